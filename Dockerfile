@@ -1,4 +1,4 @@
-# Holdfast in a container: docs/containers.md says how to run it.
+# Holdfast in a container: docs/reference/test-clusters.md says how to run it.
 #
 # The first stage builds, with what scripts/deps installs; the second has the
 # programs, the libraries that they need and an init, and Python for the services
@@ -17,9 +17,9 @@ RUN make -j"$(nproc)" build && make install-programs DESTDIR=/out PREFIX=/usr \
     && find /out/usr/lib/holdfast/drivers -type f ! -name script ! -name address -delete \
     && strip --strip-debug /out/usr/sbin/* /out/usr/bin/holdfast /out/usr/lib/libclusapi.so.0 \
        /out/usr/lib/holdfast/drivers/* \
-    && install -D scripts/docker-entrypoint /out/usr/lib/holdfast/entrypoint \
-    && install -D scripts/docker-web /out/usr/lib/holdfast/web \
-    && install -D scripts/docker-health /out/usr/lib/holdfast/health
+    && install -D packaging/docker/docker-entrypoint /out/usr/lib/holdfast/entrypoint \
+    && install -D packaging/docker/docker-web /out/usr/lib/holdfast/web \
+    && install -D packaging/docker/docker-health /out/usr/lib/holdfast/health
 # libraft may come from another suite than the rest: the runtime stage takes the
 # version that was built with, from the same lists.
 RUN dpkg-query -W -f 'libraft0=${Version}\n' libraft0 >/libraft-version

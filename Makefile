@@ -1,4 +1,4 @@
-# Holdfast. `make help` lists the targets; docs/installing.md has the variables.
+# Holdfast. `make help` lists the targets; docs/reference/packages.md has the variables.
 #
 # CC, CFLAGS, CPPFLAGS, LDFLAGS and LDLIBS are the caller's, from the environment or the command
 # line. They come after the flags that the build needs (OWN_...), so they can override those.
@@ -123,35 +123,44 @@ NET       := $(call objects,$(call sources,net))
 GROUPMGR  := $(call objects,$(call sources,groupmgr))
 CONSENSUS := $(call objects,$(call sources,consensus))
 # The descriptions of the types and the parsers of their properties are pure: every program may link them.
-TYPES_DATA := resources/types/types.c resources/types/properties.c resources/types/encoding.c \
-    $(wildcard resources/types/*/type.c resources/types/*/given*.c) resources/run/probe_read.c resources/run/rlimits.c
+TYPES_DATA := resources/schema/types.c resources/schema/properties.c resources/schema/encoding.c \
+    $(wildcard resources/types/*/type.c resources/types/*/given*.c) resources/schema/probe_read.c resources/schema/rlimits.c
 # A type's folder without a driver.c holds a handler that is a part of the monitor.
 HANDLERS  := $(filter-out $(patsubst %driver.c,%,$(wildcard resources/types/*/driver.c)),$(wildcard resources/types/*/))
 HANDLERS  := $(wildcard $(addsuffix *.c,$(HANDLERS)))
-RESOURCES := $(call objects,$(sort $(filter-out resources/driver/%,$(call sources,resources)) $(HANDLERS) $(TYPES_DATA)))
-NODE      := $(call objects,$(call sources,node))
-DEFINITION := $(call objects,$(call sources,definition))
-CLI       := $(call objects,$(call sources,cli)) $(DEFINITION)
-CLUSAPI   := $(call objects,$(call sources,clusapi))
+RESOURCES := $(call objects,$(sort $(filter-out resources/driver/%,$(call sources,resources)) $(HANDLERS) $(TYPES_DATA) resources/driver/standby_question.c))
+NODE      := $(call objects,$(call sources,node) $(call sources,api))
+DEFINITION := $(call objects,$(call sources,clients/definition))
+CLI       := $(call objects,$(call sources,clients/cli)) $(DEFINITION)
+CLUSAPI   := $(call objects,$(call sources,clients/clusapi))
 # A main.c in a folder of web/ is a program of its own.
-WEB       := $(call objects,$(filter-out %/main.c web/login/recheck.c,$(call sources,web))) $(BUILD)/web/page.o
+WEB       := $(call objects,$(filter-out %/main.c clients/web/login/recheck.c,$(call sources,clients/web))) $(BUILD)/web/page.o
 # What properties there are and what they mean, as plain data: for the command.
 PROPERTIES := $(call objects,groupmgr/state/common_table.c groupmgr/state/common_meaning.c \
     groupmgr/state/claim.c groupmgr/state/expression.c $(TYPES_DATA))
 # The table of calls without its handlers, and the check of parameters: for holdfast-web.
-CALLS     := $(BUILD)/node/api/table_without_handlers.o $(BUILD)/node/api/check_parameters.o
+CALLS     := $(BUILD)/node/api/table_without_handlers.o $(BUILD)/api/check_parameters.o
 # What the client side needs of net/: no libuv.
-CLIENTNET := $(filter-out $(BUILD)/net/rpc%,$(NET))
+CLIENTNET := $(filter-out $(BUILD)/net/rpc%,$(NET)) $(call objects,$(call sources,clients/common))
 # What the monitor needs of net/: no GnuTLS, whose start would cost each guardian 5 ms.
-PLAINNET  := $(call objects,$(wildcard net/rpc*.c net/msgpack*.c) net/address.c net/resolve.c net/socket.c)
+PLAINNET := $(call objects,$(filter-out net/local_addresses.c net/source_address.c,$(wildcard net/*.c \
+    net/rpc/*.c)) )
 
 # Each folder of resources/types/ with a driver.c makes a driver. Its file libs, if it has one,
 # names the libraries that it needs, as pkg-config knows them.
 DRIVER_NAMES := $(patsubst resources/types/%/driver.c,%,$(wildcard resources/types/*/driver.c))
 DRIVERS      := $(addprefix $(OUT)/drivers/,$(DRIVER_NAMES))
-DRIVER_KIT   := $(call objects,$(wildcard resources/driver/*.c resources/run/hold*.c resources/types/standby_question.c) $(TYPES_DATA) \
-    $(addprefix resources/run/,cgroup.c cgroup_limits.c credentials.c exec_user.c log_name.c log_owner.c \
-        log_secrets.c netlink.c realtime.c secrets.c self.c tree.c) net/msgpack.c net/msgpack_scan.c)
+DRIVER_KIT := $(call objects,$(filter-out resources/os/environment_file.c resources/os/environment_text.c \
+    resources/os/foreign_text.c resources/os/probe.c resources/os/subprocess.c,$(wildcard \
+    resources/driver/*.c resources/holds/*.c resources/os/*.c resources/schema/*.c)) net/msgpack.c \
+    net/msgpack_scan.c resources/guardian/exec_user.c resources/logs/name.c resources/logs/owner.c \
+    resources/logs/secrets.c resources/types/address/given.c resources/types/address/type.c \
+    resources/types/container/given.c resources/types/container/given_options.c \
+    resources/types/container/type.c resources/types/dummy/type.c resources/types/filesystem/given.c \
+    resources/types/filesystem/type.c resources/types/ocf/given.c resources/types/ocf/type.c \
+    resources/types/process/given.c resources/types/process/given_shell.c resources/types/process/type.c \
+    resources/types/script/type.c resources/types/systemd/given.c resources/types/systemd/type.c \
+    resources/types/vm/given.c resources/types/vm/type.c)
 driver_own   = $(call objects,$(filter-out $(TYPES_DATA),$(wildcard resources/types/$(1)/*.c)))
 driver_libs  = $(if $(wildcard resources/types/$(1)/libs),$(call libs,$(file <resources/types/$(1)/libs)))
 
@@ -160,10 +169,10 @@ PROGRAMS += $(OUT)/holdfast-web $(OUT)/holdfast-web-login
 
 # Programs for Windows spell the names of its headers in many ways. Git must not have files that
 # differ only in case, so the build writes them. Where the file system ignores case, they exist.
-SPELLINGS := $(addprefix clusapi/include/,$(shell sed -n 's/^[^#:]*://p' clusapi/spellings))
+SPELLINGS := $(addprefix clients/clusapi/include/,$(shell sed -n 's/^[^#:]*://p' clients/clusapi/spellings))
 $(SPELLINGS):
-	@header=$$(sed -n 's/^\([^#:]*\):.* $(@F)\( .*\)\{0,1\}$$/\1/p' clusapi/spellings) && { [ -e $@ ] || \
-	    echo "#include \"$$header\" /* Made from clusapi/spellings. */" >$@; }
+	@header=$$(sed -n 's/^\([^#:]*\):.* $(@F)\( .*\)\{0,1\}$$/\1/p' clients/clusapi/spellings) && { [ -e $@ ] || \
+	    echo "#include \"$$header\" /* Made from clients/clusapi/spellings. */" >$@; }
 
 .PHONY: build spellings help
 spellings: $(SPELLINGS)
@@ -173,25 +182,25 @@ $(OUT)/holdfastd: $(BUILD)/node/main.o $(NODE) $(CONSENSUS) $(RESOURCES) $(GROUP
 	$(call link,$(LIBS_NODE))
 $(OUT)/holdfast-monitor: $(BUILD)/resources/main.o $(RESOURCES) $(PLAINNET) $(BASE)
 	$(call link,$(LIB_uv))
-$(OUT)/holdfast: $(BUILD)/cli/main.o $(CLI) $(PROPERTIES) $(CLIENTNET) $(BASE)
+$(OUT)/holdfast: $(BUILD)/clients/cli/main.o $(CLI) $(PROPERTIES) $(CLIENTNET) $(BASE)
 	$(call link,$(LIB_json) $(LIB_tls))
-$(OUT)/holdfast-web: $(BUILD)/web/main.o $(WEB) $(CALLS) $(DEFINITION) $(PROPERTIES) $(CLIENTNET) $(BASE)
+$(OUT)/holdfast-web: $(BUILD)/clients/web/main.o $(WEB) $(CALLS) $(DEFINITION) $(PROPERTIES) $(CLIENTNET) $(BASE)
 	$(call link,$(LIBS_WEB))
 # AddressSanitizer wraps crypt_r(), and finds the real one only if it is there before PAM loads it.
 LIBS_LOGIN = $(LIB_pam) $(if $(findstring -fsanitize,$(OWN_LDFLAGS) $(LDFLAGS)),-Xlinker --no-as-needed -lcrypt)
-$(OUT)/holdfast-web-login: $(call objects,$(addprefix web/login/,main.c account.c recheck.c) base/digest.c base/memory.c)
+$(OUT)/holdfast-web-login: $(call objects,$(addprefix clients/web/login/,main.c account.c recheck.c) base/digest.c base/memory.c)
 	$(call link,$(LIBS_LOGIN))
 # The files of the page, as a table in C. The folder itself is listed, so that a removal counts.
-$(BUILD)/web/page.o: scripts/embed web/assets.h $(shell find web/page 2>/dev/null) $(BUILD)/flags
+$(BUILD)/web/page.o: scripts/embed clients/web/assets.h $(shell find clients/web/page 2>/dev/null) $(BUILD)/flags
 	@mkdir -p $(@D)
 	@$(if $(V),,echo "  EMBED $@")
-	$(Q)scripts/embed web/page > $(@:.o=.c)
+	$(Q)scripts/embed clients/web/page > $(@:.o=.c)
 	$(Q)$(COMPILER) -c -o $@ $(@:.o=.c)
 # -Bsymbolic-functions: the library calls its own SetEvent(), also if a program has one.
 $(OUT)/libclusapi.so: $(CLUSAPI) $(CLIENTNET) $(BASE)
 	$(call link,-shared -Wl$(comma)-soname$(comma)libclusapi.so.0$(comma)-Bsymbolic-functions $(LIB_tls))
 	$(Q)ln -sf libclusapi.so $(OUT)/libclusapi.so.0
-$(BUILD)/clusapi/%.o: FIRST += -Iclusapi/include -DHOLDFAST_C_PRINTF
+$(BUILD)/clients/clusapi/%.o: FIRST += -Iclients/clusapi/include -DHOLDFAST_C_PRINTF
 $(foreach name,$(DRIVER_NAMES),$(eval $(OUT)/drivers/$(name): $(call driver_own,$(name))))
 $(OUT)/drivers/ocf: $(call objects,resources/types/filesystem/machine.c)
 $(DRIVERS): $(DRIVER_KIT) $(BASE)
@@ -199,36 +208,36 @@ $(DRIVERS): $(DRIVER_KIT) $(BASE)
 
 # For use from the tree; `make install` writes one for $(PREFIX).
 VERSION = $(shell sed -n 's/.*define HOLDFAST_VERSION "\(.*\)"/\1/p' base/version.h)
-$(BUILD)/clusapi.pc: clusapi/clusapi.pc.in base/version.h
+$(BUILD)/clusapi.pc: clients/clusapi/clusapi.pc.in base/version.h
 	@mkdir -p $(@D)
 	$(Q)sed -e 's|@version@|$(VERSION)|' -e 's|@libdir@|$${pcfiledir}|' \
-	    -e 's|@includedir@|$${pcfiledir}/'"$$(realpath --relative-to=$(@D) clusapi/include)|" $< > $@
+	    -e 's|@includedir@|$${pcfiledir}/'"$$(realpath --relative-to=$(@D) clients/clusapi/include)|" $< > $@
 
 $(BUILD)/node/api/table_without_handlers.o: FIRST += -DCALLS_WITHOUT_HANDLERS
-$(BUILD)/node/api/table_without_handlers.o: node/api/table.c $(BUILD)/flags
+$(BUILD)/node/api/table_without_handlers.o: api/calls.c $(BUILD)/flags
 	$(compile)
 $(BUILD)/%.o: %.c $(BUILD)/flags
 	$(compile)
 
 # ------------------------------------------------------------------ python
-# `make python` writes the generated modules of python/holdfast anew, from the tables of calls and
+# `make python` writes the generated modules of clients/python/holdfast anew, from the tables of calls and
 # of error codes. They are checked in, so that the package works from the tree.
-$(BUILD)/print-tables: $(BUILD)/python/print_tables.o $(NODE) $(CONSENSUS) $(RESOURCES) $(GROUPMGR) $(NET) $(BASE)
+$(BUILD)/print-tables: $(BUILD)/clients/python/print_tables.o $(NODE) $(CONSENSUS) $(RESOURCES) $(GROUPMGR) $(NET) $(BASE)
 	$(call link,$(LIBS_NODE))
 .PHONY: python python-build
 python-build: $(BUILD)/print-tables
 python: python-build
-	$(Q)python/generate.py $(BUILD)/print-tables python/holdfast tests/cluster/data/positions.txt
+	$(Q)clients/python/generate.py $(BUILD)/print-tables clients/python/holdfast tests/system/cluster/data/positions.txt
 
 # ------------------------------------------------------------------- tests
 # tests/PART/*.c make one Criterion program each, linked with no more than the
 # part and those below it: what does not belong does not link.
 unit = $(BUILD)/tests/unit-$(1)
-tests_of = $(call objects,$(wildcard tests/$(1)/*.c) tests/no_certificates.c)
-UNITS := $(foreach p,$(PARTS) cli clusapi web,$(if $(wildcard tests/$(p)/*.c),$(call unit,$(p))))
+tests_of = $(call objects,$(wildcard $(patsubst %,tests/%/$(1)/*.c,unit sim lib)) tests/lib/no_certificates.c)
+UNITS := $(foreach p,$(PARTS) cli clusapi web,$(if $(wildcard tests/unit/$(p)/*.c),$(call unit,$(p))))
 # Criterion's assertions are large macros: optimized, and checked for undefined behaviour, they
 # take three times as long to compile. The code under test keeps both.
-$(foreach p,$(PARTS) cli clusapi web,$(BUILD)/tests/$(p)/%.o): \
+$(foreach p,$(PARTS) cli clusapi web,$(BUILD)/tests/unit/$(p)/%.o): \
     LAST += -O0 -g1 -U_FORTIFY_SOURCE -fno-sanitize=undefined
 
 $(BUILD)/tests/unit-base: $(call tests_of,base) $(BASE)
@@ -238,10 +247,20 @@ $(BUILD)/tests/unit-net: $(call tests_of,net) $(NET) $(BASE)
 # Calls between the shelves of groupmgr/ and resources/ go down only: each links without those above it.
 SHELF_STATE := $(call objects,$(wildcard groupmgr/state/*.c))
 SHELF_RULES := $(SHELF_STATE) $(call objects,$(wildcard groupmgr/rules/*.c))
-SHELF_COMMANDS := $(SHELF_RULES) $(call objects,$(wildcard groupmgr/commands/*.c))
-SHELF_RUN := $(call objects,$(wildcard resources/run/*.c))
-SHELF_TYPES := $(SHELF_RUN) $(call objects,$(sort $(wildcard resources/types/*.c) $(HANDLERS) $(TYPES_DATA)))
-SHELF_MONITOR := $(SHELF_TYPES) $(call objects,$(wildcard resources/monitor/*.c) resources/monitor_protocol.c)
+SHELF_COMMANDS := $(SHELF_RULES) $(call objects,$(wildcard groupmgr/liveness/*.c groupmgr/commands/*.c))
+SHELF_RUN := $(call objects,$(filter-out ,$(wildcard resources/guardian/*.c resources/holds/*.c \
+    resources/logs/*.c resources/os/*.c)) node/fencing/agent_secrets.c node/fencing/fence_agent.c \
+    resources/schema/probe_read.c resources/schema/rlimits.c)
+SHELF_TYPES := $(call objects,$(filter-out ,$(wildcard resources/guardian/*.c resources/handler/*.c \
+    resources/holds/*.c resources/logs/*.c resources/os/*.c resources/schema/*.c \
+    resources/types/dummy/*.c resources/types/process/*.c)) node/fencing/agent_secrets.c \
+    node/fencing/fence_agent.c resources/driver/standby_question.c resources/types/address/given.c \
+    resources/types/address/type.c resources/types/container/given.c \
+    resources/types/container/given_options.c resources/types/container/type.c \
+    resources/types/filesystem/given.c resources/types/filesystem/type.c resources/types/ocf/given.c \
+    resources/types/ocf/type.c resources/types/script/type.c resources/types/systemd/given.c \
+    resources/types/systemd/type.c resources/types/vm/given.c resources/types/vm/type.c)
+SHELF_MONITOR := $(SHELF_TYPES) $(call objects,$(wildcard resources/monitor/*.c) resources/link/monitor_protocol.c)
 SHELVES := $(addprefix $(BUILD)/tests/shelf-,state rules commands groupmgr run types monitor)
 $(BUILD)/tests/shelf-state: $(SHELF_STATE) $(BASE)
 $(BUILD)/tests/shelf-rules: $(SHELF_RULES) $(BASE)
@@ -257,14 +276,14 @@ $(BUILD)/tests/unit-groupmgr: $(call tests_of,groupmgr) $(GROUPMGR) $(BASE) \
 	$(call link,$(LIB_criterion))
 $(BUILD)/tests/unit-consensus: $(call tests_of,consensus) $(CONSENSUS) $(NET) $(BASE)
 	$(call link,$(LIB_criterion) $(LIBS_NODE))
-# Random lives of a log on real files: tests/log_lives/main.c.
+# Random lives of a log on real files: tests/sim/log_lives/main.c.
 $(BUILD)/tests/log-lives: $(call tests_of,log_lives) $(CONSENSUS) $(NET) $(BASE)
 	$(call link,$(LIBS_NODE))
-# The daemon with a fault in its state machine: tests/planted/crash.c.
+# The daemon with a fault in its state machine: tests/lib/planted/crash.c.
 $(BUILD)/tests/holdfastd-planted: $(call tests_of,planted) $(BUILD)/node/main.o $(NODE) $(CONSENSUS) \
         $(RESOURCES) $(GROUPMGR) $(NET) $(BASE)
 	$(call link,-Wl$(comma)--wrap=cluster_apply$(comma)--wrap=cluster_write $(LIBS_NODE))
-$(BUILD)/tests/unit-resources: $(call tests_of,resources) $(RESOURCES) $(NET) $(BASE) \
+$(BUILD)/tests/unit-resources: $(call tests_of,resources) $(call objects,$(addprefix node/fencing/,fence_agent.c agent_secrets.c agent_metadata.c)) $(RESOURCES) $(NET) $(BASE) \
         $(call objects,resources/driver/driver.c resources/driver/program.c resources/driver/secrets.c) | $(OUT)/holdfast-monitor $(DRIVERS)
 	$(call link,$(LIB_criterion) $(LIB_uv) $(LIB_tls))
 $(BUILD)/tests/unit-node: $(call tests_of,node) $(NODE) $(CONSENSUS) $(RESOURCES) $(GROUPMGR) $(NET) $(BASE)
@@ -275,13 +294,13 @@ $(BUILD)/tests/unit-web: $(call tests_of,web) $(WEB) $(CALLS) $(DEFINITION) $(PR
 	$(call link,$(LIB_criterion) $(LIBS_WEB))
 $(BUILD)/tests/unit-clusapi: $(call tests_of,clusapi) $(CLUSAPI) $(CLIENTNET) $(BASE)
 	$(call link,$(LIB_criterion) $(LIB_tls))
-$(BUILD)/tests/clusapi/%.o: FIRST += -Iclusapi/include -DHOLDFAST_C_PRINTF
+$(BUILD)/tests/unit/clusapi/%.o: FIRST += -Iclients/clusapi/include -DHOLDFAST_C_PRINTF
 
 # `make unit-base` and its kin: build with sanitizers and run one part's tests.
 .PHONY: $(addprefix unit-,$(PARTS) cli clusapi web)
 $(addprefix unit-,$(PARTS) cli clusapi web):
 	@+$(SUBMAKE) MODE=debug build/debug/tests/$@
-	LSAN_OPTIONS=suppressions=tests/lsan.supp:print_suppressions=0 \
+	LSAN_OPTIONS=suppressions=tests/lib/lsan.supp:print_suppressions=0 \
 	    build/debug/tests/$@
 
 # Each folder of tests/fuzz/corpus has its target tests/fuzz/NAME.c. corpus-NAME runs that over
@@ -290,8 +309,8 @@ CORPORA := $(patsubst tests/fuzz/corpus/%,%,$(wildcard tests/fuzz/corpus/*))
 FUZZED  := $(BUILD)/tests/fuzzed.a
 LIBS_FUZZED = -Wl,--as-needed $(LIBS_NODE) $(call libs,expat)
 $(FUZZED): $(NODE) $(CONSENSUS) $(RESOURCES) $(GROUPMGR) $(NET) $(BASE) \
-           $(call objects,$(wildcard definition/toml_*.c)) \
-           $(call objects,tests/fuzz/fuzz.c web/json_read.c web/json_write.c $(addprefix resources/types/ocf/,describe.c metadata.c))
+           $(call objects,$(wildcard clients/definition/toml_*.c)) \
+           $(call objects,tests/fuzz/fuzz.c base/format/json_read.c base/format/json_write.c $(addprefix resources/types/ocf/,describe.c metadata.c))
 	$(Q)rm -f $@ && $(AR) qcsT $@ $^
 $(CORPORA:%=$(BUILD)/tests/corpus-%): $(BUILD)/tests/corpus-%: \
         $(BUILD)/tests/fuzz/%.o $(BUILD)/tests/fuzz/run_corpus.o $(FUZZED)
@@ -301,7 +320,7 @@ $(CORPORA:%=$(BUILD)/tests/fuzz-%): $(BUILD)/tests/fuzz-%: $(BUILD)/tests/fuzz/%
 
 .PHONY: toml-build
 toml-build: $(BUILD)/tests/toml-reprint
-$(BUILD)/tests/toml-reprint: $(call objects,tests/cluster/toml_reprint.c $(wildcard definition/toml_*.c)) $(BASE)
+$(BUILD)/tests/toml-reprint: $(call objects,tests/system/cluster/toml_reprint.c $(wildcard clients/definition/toml_*.c)) $(BASE)
 	$(call link)
 
 .PHONY: test test-all tests-build corpora-build clusters-build objects
@@ -311,7 +330,7 @@ clusters-build: build manuals faults-build chaos-build floods-build python-build
 tests-build: clusters-build corpora-build $(UNITS) $(BUILD)/tests/play-scenarios $(BUILD)/tests/sim/sim \
              $(BUILD)/tests/log-lives $(BUILD)/tests/bench/groupmgr
 # Every file of the product, for a look at another compiler's warnings.
-objects: $(call objects,$(shell find $(PARTS) cli clusapi definition web -name '*.c'))
+objects: $(call objects,$(shell find $(PARTS) api clients -path clients/faults -prune -o -name '*.c' -print))
 # scripts/test builds what each of its steps needs.
 test:
 	@scripts/deps --test
@@ -331,7 +350,7 @@ log-lives:
 test-kernel:
 	@scripts/deps --check --kernel
 	@+$(SUBMAKE) MODE=release build manuals
-	@$(PYTEST) tests/kernel
+	@$(PYTEST) tests/machines/kernel
 
 # `make test-types`: the resource types on machines in namespaces, with the tests that take long.
 .PHONY: test-types
@@ -339,12 +358,12 @@ test-types:
 	@scripts/deps --check --test-all
 	@+$(SUBMAKE) MODE=release build bench-failover-programs
 	@HOLDFAST_TEST_LONG=1 HOLDFAST_TEST_MODE=release $(PYTEST) \
-	    -n 2 --dist loadgroup tests/types tests/cluster/test_outcomes.py \
-	    tests/chaos/test_mixed.py
+	    -n 2 --dist loadgroup tests/machines/types tests/system/cluster/test_outcomes.py \
+	    tests/system/chaos/test_mixed.py
 
 # `make test-times`: the tests that promise a time or keep a lease, held to that time and to the
 # profile's own lease. One at a time, for a quiet machine.
-TIMED_UNITS = $(shell grep -l tests/in_time.h tests/*/*.c)
+TIMED_UNITS = $(shell grep -l tests/lib/in_time.h tests/*/*.c)
 .PHONY: test-times
 test-times:
 	@scripts/deps --check --test-all
@@ -354,7 +373,7 @@ test-times:
 	    $(patsubst tests/%/,build/release/tests/unit-%,$(dir $(file))) --jobs 1 \
 	    --filter '$(basename $(notdir $(file)))/*' &&) true
 	@HOLDFAST_TEST_LONG=1 HOLDFAST_TEST_MODE=release $(PYTEST) \
-	    $(patsubst %,tests/cluster/test_%.py,addresses all_killed control copies daemon_killed \
+	    $(patsubst %,tests/system/cluster/test_%.py,addresses all_killed control copies daemon_killed \
 	    definitions disk_full disk_hangs large_state membership patience restart shutdown two_nodes)
 
 # `make test-security`: identities, rights and limits, with the tests that take long. One at a time:
@@ -364,7 +383,7 @@ test-security:
 	@scripts/deps --check --test-all
 	@+$(SUBMAKE) MODE=release build faults-build
 	@HOLDFAST_TEST_LONG=1 HOLDFAST_TEST_MODE=release $(PYTEST) \
-	    tests/security
+	    tests/system/security
 
 # `make test-web`: holdfast-web and its page, with the tests that take long. One at a time: some of
 # them measure.
@@ -373,14 +392,14 @@ test-web:
 	@scripts/deps --check --test-all
 	@+$(SUBMAKE) MODE=release build
 	@HOLDFAST_TEST_LONG=1 HOLDFAST_TEST_MODE=release $(PYTEST) \
-	    tests/web tests/cluster/test_risk.py
+	    tests/system/web tests/system/cluster/test_risk.py
 
-# `make pictures`: those of docs/console.md, from live clusters.
+# `make pictures`: those of docs/how-to/console.md, from live clusters.
 .PHONY: pictures
 pictures:
 	@scripts/deps --check --test-all
 	@+$(SUBMAKE) MODE=release build
-	@HOLDFAST_TEST_MODE=release /usr/bin/python3 -B tests/web/pictures.py docs/pictures
+	@HOLDFAST_TEST_MODE=release /usr/bin/python3 -B tests/system/web/pictures.py docs/pictures
 
 # `make lint`: the linters, on what has changed (docs/internals/testing.md).
 .PHONY: lint
@@ -392,7 +411,7 @@ lint: spellings
 # node runs are programs without them.
 .PHONY: faults-build
 faults-build: $(BUILD)/tests/faults-shim.so
-$(BUILD)/tests/faults-shim.so: tests/faults/shim.c $(BUILD)/flags
+$(BUILD)/tests/faults-shim.so: clients/faults/faults/shim.c $(BUILD)/flags
 	@mkdir -p $(@D)
 	@$(if $(V),,echo "  LINK  $@")
 	$(Q)$(filter-out -fsanitize% -fno-sanitize%,$(COMPILER) $(OWN_LDFLAGS) $(LDFLAGS)) -MMD -MP -shared -o $@ $<
@@ -402,19 +421,19 @@ $(BUILD)/tests/faults-shim.so: tests/faults/shim.c $(BUILD)/flags
 valgrind:
 	@scripts/deps --check --test-all
 	@+$(SUBMAKE) MODE=valgrind tests-build
-	@scripts/valgrind
+	@tests/tools/valgrind
 
 # `make fuzz`: each fuzzer for SECONDS, or all of them within TOTAL seconds, on one core. New inputs
 # and findings go to build/fuzz.
 .PHONY: fuzz
 fuzz:
 	@scripts/deps --check --test-all
-	@scripts/fuzz $(if $(TOTAL),--total $(TOTAL),$(or $(SECONDS),60)) $(ONLY)
+	@tests/tools/fuzz $(if $(TOTAL),--total $(TOTAL),$(or $(SECONDS),60)) $(ONLY)
 
 # `make docker-test`: the cluster of docker-compose.yml under faults.
 .PHONY: docker-test
 docker-test:
-	@HOLDFAST_NO_INSTALL=1 scripts/docker-test
+	@HOLDFAST_NO_INSTALL=1 tests/tools/docker-test
 
 # --------------------------------------------------------------- using it
 .PHONY: run install
@@ -432,18 +451,18 @@ UNITDIR    = $(PREFIX)/lib/systemd/system
 MANDIR     = $(PREFIX)/share/man
 COMPLETION = $(PREFIX)/share/bash-completion/completions
 SAMPLE     = $(PREFIX)/share/holdfast/holdfast.conf
-MONITORING = $(notdir $(wildcard monitoring/*))
+MONITORING = $(notdir $(wildcard packaging/monitoring/*))
 PAMFILE    = $(if $(wildcard /etc/pam.d/password-auth),packaging/pam/rhel,$(if \
-    $(wildcard /etc/zypp),packaging/pam/suse,scripts/holdfast.pam))
+    $(wildcard /etc/zypp),packaging/pam/suse,packaging/pam/debian))
 DOCDIR     = $(PREFIX)/share/doc/holdfast
 DOCS       = README.md CHANGELOG.md LICENSE LICENSE.GPL $(shell find docs -type f)
-HEADERS    = $(sort $(wildcard clusapi/include/*.[hH]) $(SPELLINGS))
+HEADERS    = $(sort $(wildcard clients/clusapi/include/*.[hH]) $(SPELLINGS))
 # The directory below PREFIX in which Python looks for packages, or else the customary one.
 PYTHONDIR  = $(eval PYTHONDIR := $(shell /usr/bin/python3 -c 'import site, sys; \
     lib = sys.argv[1].rstrip("/") + "/lib/"; \
     known = [d for d in site.getsitepackages() if d.startswith(lib)]; \
     print((known or [lib + "python%d.%d/site-packages" % sys.version_info[:2]])[0])' $(PREFIX)))$(PYTHONDIR)
-PYTHON_PARTS = $(patsubst python/%,%,$(wildcard python/holdfast/*.py python/holdfast/*/*.py)) holdfast/py.typed
+PYTHON_PARTS = $(patsubst clients/python/%,%,$(wildcard clients/python/holdfast/*.py clients/python/holdfast/*/*.py)) holdfast/py.typed
 # Make splits at spaces, so `make uninstall` would remove other files than it has installed.
 $(foreach name,DESTDIR PREFIX LIBDIR UNITDIR DOCDIR,$(if $(word 2,$($(name))),$(error \
     $(name) has a space in it, which make cannot handle. Choose another directory)))
@@ -462,16 +481,15 @@ INSTALLED += $(PREFIX)/sbin/holdfast-web $(MANDIR)/man8/holdfast-web.8 $(UNITDIR
 INSTALLED += $(PREFIX)/lib/holdfast/holdfast-web-login $(PREFIX)/lib/pam.d/holdfast \
     $(UNITDIR)/holdfast-web-login.socket $(UNITDIR)/holdfast-web-login@.service
 INSTALLED += $(UNITDIR)/libpod-.scope.d/holdfast.conf
-# What holdfast-faults works with: tests/faults, and of tests/chaos what is not for this tree only.
+# What holdfast-faults works with: clients/faults/faults, and of tests/system/chaos what is not for this tree only.
 FAULTS       = $(PREFIX)/lib/holdfast
-FAULTS_PARTS = $(patsubst tests/%,%,$(wildcard tests/faults/*.py) \
-    $(filter-out tests/chaos/test_% tests/chaos/run.py,$(wildcard tests/chaos/*.py)))
+FAULTS_PARTS := $(patsubst clients/faults/%,%,$(wildcard clients/faults/*/*.py))
 to = install -D -m $(1) $(2) $(DESTDIR)$(3)
 
 .PHONY: manuals
 manuals: $(BUILD)/manuals/holdfast.1
-$(BUILD)/manuals/holdfast.1: scripts/manuals docs/configuration.md docs/when-things-fail.md docs/faults.md \
-                             docs/web.md tests/faults/command.py $(PROGRAMS)
+$(BUILD)/manuals/holdfast.1: scripts/manuals docs/reference/configuration.md docs/how-to/troubleshooting.md docs/reference/fault-injection.md \
+                             docs/reference/web.md clients/faults/faults/command.py $(PROGRAMS)
 	@scripts/manuals $(OUT) $(@D)
 
 .PHONY: install-build install-programs install-files install-faults install-python install-docs \
@@ -481,28 +499,28 @@ install:
 	@+$(SUBMAKE) install-build
 	@$(GIVE_BACK)
 	@$(MAKE) --no-print-directory install-files
-	@$(if $(DESTDIR),,scripts/installed $(PREFIX) $(LIBDIR) $(PYTHONDIR))
+	@$(if $(DESTDIR),,packaging/installed $(PREFIX) $(LIBDIR) $(PYTHONDIR))
 install-build: build faults-build manuals
 # What a machine needs to run a node and control a cluster: all of it in a container.
 install-programs: build
 	$(call to,755,$(OUT)/holdfastd,$(PREFIX)/sbin/holdfastd)
 	$(call to,755,$(OUT)/holdfast-monitor,$(PREFIX)/sbin/holdfast-monitor)
 	$(call to,755,$(OUT)/holdfast-web,$(PREFIX)/sbin/holdfast-web)
-	install -D -t $(DESTDIR)$(PREFIX)/lib/holdfast/alerts web/alerts/senders/*
+	install -D -t $(DESTDIR)$(PREFIX)/lib/holdfast/alerts clients/web/alerts/senders/*
 	$(call to,755,$(OUT)/holdfast,$(PREFIX)/bin/holdfast)
 	$(foreach name,$(DRIVER_NAMES),$(call to,755,$(OUT)/drivers/$(name),$(PREFIX)/lib/holdfast/drivers/$(name)) &&) true
 	$(call to,644,$(OUT)/libclusapi.so,$(LIBDIR)/libclusapi.so.0)
-	$(call to,644,scripts/holdfast.bash-completion,$(COMPLETION)/holdfast)
+	$(call to,644,packaging/completion/holdfast.bash-completion,$(COMPLETION)/holdfast)
 install-faults: faults-build
 	$(call to,755,scripts/faults,$(PREFIX)/bin/holdfast-faults)
-	$(call to,644,scripts/holdfast-faults.bash-completion,$(COMPLETION)/holdfast-faults)
+	$(call to,644,packaging/completion/holdfast-faults.bash-completion,$(COMPLETION)/holdfast-faults)
 	install -d $(DESTDIR)$(FAULTS)/faults $(DESTDIR)$(FAULTS)/chaos
-	$(foreach part,$(FAULTS_PARTS),install -m 644 tests/$(part) $(DESTDIR)$(FAULTS)/$(part) &&) true
+	$(foreach part,$(FAULTS_PARTS),install -m 644 clients/faults/$(part) $(DESTDIR)$(FAULTS)/$(part) &&) true
 	$(call to,644,$(BUILD)/tests/faults-shim.so,$(FAULTS)/faults-shim.so)
 	$(call to,755,scripts/cluster,$(FAULTS)/cluster)
 	$(call to,644,docker-compose.yml,$(FAULTS)/docker-compose.yml)
 install-python:
-	$(foreach part,$(PYTHON_PARTS),$(call to,644,python/$(part),$(PYTHONDIR)/$(part)) &&) true
+	$(foreach part,$(PYTHON_PARTS),$(call to,644,clients/python/$(part),$(PYTHONDIR)/$(part)) &&) true
 install-docs:
 	$(Q)$(foreach file,$(DOCS),$(call to,644,$(file),$(DOCDIR)/$(file)) &&) true
 install-files: install-programs install-faults install-python install-docs manuals
@@ -510,18 +528,18 @@ install-files: install-programs install-faults install-python install-docs manua
 	install -d $(DESTDIR)$(PREFIX)/include/clusapi $(DESTDIR)$(LIBDIR)/pkgconfig $(DESTDIR)$(UNITDIR)
 	install -m 644 $(HEADERS) $(DESTDIR)$(PREFIX)/include/clusapi
 	sed -e 's|@version@|$(VERSION)|' -e 's|@includedir@|$(PREFIX)/include/clusapi|' -e 's|@libdir@|$(LIBDIR)|' \
-	    clusapi/clusapi.pc.in > $(DESTDIR)$(LIBDIR)/pkgconfig/clusapi.pc
-	sed -e 's|@sbindir@|$(PREFIX)/sbin|' scripts/holdfastd.service.in > $(DESTDIR)$(UNITDIR)/holdfastd.service
-	sed -e 's|@sbindir@|$(PREFIX)/sbin|' scripts/holdfast-web.service.in > $(DESTDIR)$(UNITDIR)/holdfast-web.service
+	    clients/clusapi/clusapi.pc.in > $(DESTDIR)$(LIBDIR)/pkgconfig/clusapi.pc
+	sed -e 's|@sbindir@|$(PREFIX)/sbin|' packaging/systemd/holdfastd.service.in > $(DESTDIR)$(UNITDIR)/holdfastd.service
+	sed -e 's|@sbindir@|$(PREFIX)/sbin|' packaging/systemd/holdfast-web.service.in > $(DESTDIR)$(UNITDIR)/holdfast-web.service
 	$(call to,755,$(OUT)/holdfast-web-login,$(PREFIX)/lib/holdfast/holdfast-web-login)
-	$(call to,644,scripts/holdfast-web-login.socket,$(UNITDIR)/holdfast-web-login.socket)
-	sed -e 's|@libexecdir@|$(PREFIX)/lib/holdfast|' scripts/holdfast-web-login@.service.in \
+	$(call to,644,packaging/systemd/holdfast-web-login.socket,$(UNITDIR)/holdfast-web-login.socket)
+	sed -e 's|@libexecdir@|$(PREFIX)/lib/holdfast|' packaging/systemd/holdfast-web-login@.service.in \
 	    > $(DESTDIR)$(UNITDIR)/holdfast-web-login@.service
 	chmod 644 $(DESTDIR)$(LIBDIR)/pkgconfig/clusapi.pc \
 	    $(addprefix $(DESTDIR)$(UNITDIR)/holdfast,d.service -web.service -web-login@.service)
-	$(call to,644,scripts/podman-scopes.conf,$(UNITDIR)/libpod-.scope.d/holdfast.conf)
+	$(call to,644,packaging/systemd/podman-scopes.conf,$(UNITDIR)/libpod-.scope.d/holdfast.conf)
 	$(call to,644,$(PAMFILE),$(PREFIX)/lib/pam.d/holdfast)
-	$(call to,644,packaging/holdfast.sysusers,$(PREFIX)/lib/sysusers.d/holdfast.conf)
+	$(call to,644,packaging/systemd/holdfast.sysusers,$(PREFIX)/lib/sysusers.d/holdfast.conf)
 	$(call to,644,$(BUILD)/manuals/holdfast-web.8,$(MANDIR)/man8/holdfast-web.8)
 	$(call to,644,$(BUILD)/manuals/holdfast.1,$(MANDIR)/man1/holdfast.1)
 	$(call to,644,$(BUILD)/manuals/holdfast-faults.1,$(MANDIR)/man1/holdfast-faults.1)
@@ -529,8 +547,8 @@ install-files: install-programs install-faults install-python install-docs manua
 	$(call to,644,$(BUILD)/manuals/holdfastd.8,$(MANDIR)/man8/holdfastd.8)
 	$(call to,644,$(BUILD)/manuals/holdfast-monitor.8,$(MANDIR)/man8/holdfast-monitor.8)
 	$(call to,644,$(BUILD)/manuals/holdfast.conf,$(SAMPLE))
-	$(call to,755,scripts/replicated-postgresql,$(dir $(SAMPLE))replicated-postgresql)
-	$(foreach name,$(MONITORING),$(call to,644,monitoring/$(name),$(dir $(SAMPLE))$(name)) &&) true
+	$(call to,755,packaging/examples/replicated-postgresql,$(dir $(SAMPLE))replicated-postgresql)
+	$(foreach name,$(MONITORING),$(call to,644,packaging/monitoring/$(name),$(dir $(SAMPLE))$(name)) &&) true
 
 # What `make install` put there. The configuration and the data stay.
 uninstall:
@@ -564,7 +582,7 @@ help:
 	@echo "make test-times     promised times and leases, held to on a quiet machine"
 	@echo "make test-web   the console, REST and metrics, with the tests that take long"
 	@echo "make test-kernel  out-of-memory killer, watchdogs, frozen disks, on Debian's kernel, emulated"
-	@echo "make pictures   take the pictures of docs/console.md anew"
+	@echo "make pictures   take the pictures of docs/how-to/console.md anew"
 	@echo "make lint       the linters, on what has changed"
 	@echo "make unit-PART  one part's unit tests: $(PARTS) cli clusapi web"
 	@echo "make sim        SEEDS=200 histories of simulated clusters, FROM=1"
@@ -597,7 +615,7 @@ deps:
 	@scripts/deps $(addprefix --,$(FOR))
 clean:
 	rm -rf build
-	@grep -ls 'Made from clusapi/spellings' $(SPELLINGS) | xargs rm -f
+	@grep -ls 'Made from clients/clusapi/spellings' $(SPELLINGS) | xargs rm -f
 
 -include $(shell find $(BUILD) -name '*.d' 2>/dev/null)
 
@@ -623,13 +641,13 @@ $(BUILD)/tests/bench/beat: $(call bench_objects,beat.c)
 	$(call link)
 
 # `make bench-failover`: CASE="owner-killed cut", RUNS=10, PROFILE=fast, ARGS= what else
-# scripts/bench-failover takes.
+# tests/bench/bench-failover takes.
 .PHONY: bench-failover bench-failover-programs
 bench-failover-programs: build $(BUILD)/tests/bench/beat
 bench-failover:
 	@scripts/deps --check --test-all
 	@+$(SUBMAKE) MODE=release bench-failover-programs
-	@scripts/bench-failover $(if $(CASE),--case $(CASE)) $(if $(RUNS),--runs $(RUNS)) \
+	@tests/bench/bench-failover $(if $(CASE),--case $(CASE)) $(if $(RUNS),--runs $(RUNS)) \
 	    $(if $(PROFILE),--profile $(PROFILE)) $(ARGS)
 
 # `make bench-groupmgr`: what decisions cost with 8,000 groups on 64 nodes.
@@ -639,22 +657,22 @@ bench-groupmgr:
 	@+$(SUBMAKE) MODE=release build/release/tests/bench/groupmgr
 	@build/release/tests/bench/groupmgr $(if $(CHECK),--check)
 
-# `make bench-sizes`: a cluster as large as docs/sizes.md says, checked. ARGS= what else
-# scripts/bench-sizes takes.
+# `make bench-sizes`: a cluster as large as docs/reference/limits.md says, checked. ARGS= what else
+# tests/bench/bench-sizes takes.
 .PHONY: bench-sizes
 bench-sizes:
 	@scripts/deps --check --test-all
 	@+$(SUBMAKE) MODE=release build
-	@scripts/bench-sizes $(ARGS)
+	@tests/bench/bench-sizes $(ARGS)
 	@HOLDFAST_TEST_MODE=release HOLDFAST_TEST_STATE_MB=256 /usr/bin/python3 -m pytest -q \
-	    -p no:cacheprovider -k fits_into tests/cluster/test_large_state.py
+	    -p no:cacheprovider -k fits_into tests/system/cluster/test_large_state.py
 
 # `make bench-processes`: a thousand processes on one node, their start and idle cost, checked.
 .PHONY: bench-processes
 bench-processes:
 	@scripts/deps --check --test-all
 	@+$(SUBMAKE) MODE=release build
-	@scripts/bench-processes $(ARGS)
+	@tests/bench/bench-processes $(ARGS)
 
 # `make bench-ending`: how long hundreds of services take to be gone (resources/monitor/lease.h).
 .PHONY: bench-ending
@@ -664,34 +682,52 @@ bench-ending:
 	@build/release/tests/bench/ending $(RUNS)
 
 # `make bench-floods`: callers that misbehave, SECONDS=60 of each kind on each node, checked. ARGS=
-# what else scripts/bench-floods takes.
+# what else tests/bench/bench-floods takes.
 .PHONY: bench-floods floods-build
 floods-build: build $(BUILD)/tests/bench/load $(BUILD)/tests/bench/flood
 bench-floods:
 	@scripts/deps --check --test-all
 	@+$(SUBMAKE) MODE=release floods-build
-	@scripts/bench-floods --seconds $(or $(SECONDS),60) $(ARGS)
+	@tests/bench/bench-floods --seconds $(or $(SECONDS),60) $(ARGS)
 
 .PHONY: bench bench-programs
 bench-programs: build $(BUILD)/tests/bench/load $(BUILD)/tests/bench/libraft
 bench:
 	@scripts/deps --check --bench
 	@+$(SUBMAKE) MODE=release bench-programs
-	@scripts/bench $(BENCH)
+	@tests/bench/bench $(BENCH)
 
 # ---- simulation
 # Whole clusters in one process on a virtual clock (docs/internals/simulation.md). The product
 # is compiled once more, with redirect.h in front of it, and linked with what
 # tests/sim puts in the place of libuv, sockets, disk and clocks.
-SIM_PRODUCT := $(filter-out base/memory.c base/clock.c base/log.c base/reset_mark.c base/stop_mark.c base/dying_mark.c base/forked.c base/heap_copy.c base/aside.c base/log_file.c base/log_journal.c base/log_line.c base/log_writer.c,$(wildcard base/*.c)) \
-    $(call sources,groupmgr) net/msgpack.c net/msgpack_scan.c net/address.c net/voucher.c \
-    $(addprefix net/,guest.c proof.c proof_params.c token.c) \
-    $(filter-out %/acked.c %/aio.c %/disk_check.c %/segments.c %/room.c %/lent_socket.c %/heap.c %/small_pool.c %/history.c %/offline_log.c,$(wildcard consensus/*.c)) \
-    $(filter-out $(addprefix node/,main.c config.c config_keys.c mark_store.c notify.c hangup.c daemon_supervisor.c own_id.c farewell.c peers_file.c peer_ids.c container.c doubt.c loop_gap.c aio_room.c machine_id.c own_name.c installed.c adapters.c driver_query.c standby.c standby_check.c api/resource_logs.c api/limits.c log_keeper.c dir_keeper.c salvage.c salvage_copy.c salvage_replay.c),$(call sources,node)) \
-    $(addprefix resources/,fence_metadata.c monitor_control.c monitor_link.c monitor_orders.c monitor_protocol.c) $(TYPES_DATA) \
-    $(addprefix resources/monitor/,host.c host_control.c lease_expiry.c lease.c life.c self_fencing.c unit.c unit_checks.c unit_controls.c unit_budget.c unit_notice.c unit_obstacle.c unit_timeout.c watchdog.c)
-# The product's own own_id.c, above small files that tests/sim/folder.c keeps.
-SIM_PRODUCT := $(filter-out node/small_file.c,$(SIM_PRODUCT)) node/own_id.c
+SIM_PRODUCT := $(filter-out base/clock.c base/memory.c base/format/json_read.c base/format/json_write.c \
+    consensus/offline_log.c consensus/transport/wire1_socket.c net/auth/api_token.c \
+    net/auth/bootstrap_secret.c node/calls/resource_logs.c node/executor/service_logs.c \
+    node/fencing/agent_secrets.c node/fencing/fence_agent.c node/identity/advertise_address.c \
+    node/identity/peer_ids.c node/inventory/adapters.c node/inventory/driver_query.c \
+    node/inventory/installed_types.c node/inventory/standby.c node/inventory/standby_check.c \
+    node/membership/generation_file.c node/peers/farewell.c node/server/limits.c \
+    resources/link/log_reopen.c resources/link/monitor_files.c \
+    resources/monitor/mark_writer.c,$(wildcard api/*.c base/*.c base/format/*.c consensus/*.c \
+    consensus/guard/*.c consensus/transport/*.c groupmgr/*.c groupmgr/liveness/*.c groupmgr/commands/*.c groupmgr/liveness/*.c \
+    groupmgr/rules/*.c groupmgr/state/*.c net/auth/*.c node/calls/*.c node/commands/*.c \
+    node/executor/*.c node/explain/*.c node/fencing/*.c node/identity/*.c node/inventory/*.c \
+    node/lease/*.c node/membership/*.c node/peers/*.c node/relay/*.c node/replica/*.c node/server/*.c \
+    node/stories/*.c node/views/*.c resources/link/*.c resources/monitor/*.c resources/schema/*.c)) \
+    base/os/memory_left.c base/os/path_watch.c base/os/pidfd.c base/os/script_flaw.c base/os/vm_pause.c \
+    consensus/storage/batch.c consensus/storage/bootstrap_id.c consensus/storage/cut.c \
+    consensus/storage/epoch.c consensus/storage/image.c consensus/storage/kept_files.c \
+    consensus/storage/raft_files.c consensus/storage/retention.c net/address.c net/msgpack.c \
+    net/msgpack_scan.c net/client/enroll.c node/daemon.c node/daemon_evicted.c node/daemon_monitor.c \
+    node/daemon_peers.c node/daemon_state.c node/stop.c node/config/web_user.c node/host/data_dir.c \
+    node/host/loop_priority.c resources/types/address/given.c resources/types/address/type.c \
+    resources/types/container/given.c resources/types/container/given_options.c \
+    resources/types/container/type.c resources/types/dummy/type.c resources/types/filesystem/given.c \
+    resources/types/filesystem/type.c resources/types/ocf/given.c resources/types/ocf/type.c \
+    resources/types/process/given.c resources/types/process/given_shell.c resources/types/process/type.c \
+    resources/types/script/type.c resources/types/systemd/given.c resources/types/systemd/type.c \
+    resources/types/vm/given.c resources/types/vm/type.c
 SIM_OBJECTS := $(patsubst %.c,$(BUILD)/sim/%.o,$(SIM_PRODUCT)) \
     $(patsubst %.c,$(BUILD)/%.o,$(wildcard tests/sim/*.c))
 SIM_WRAPPED := relay_serve_propose pulse_on_renewal marks_on_reached \
@@ -712,23 +748,23 @@ $(BUILD)/sim/%.o: LAST += -include tests/sim/redirect.h -O1 -g1 -fno-lto
 $(BUILD)/tests/sim/%.o: LAST += -fno-lto
 $(BUILD)/sim/%.o: %.c tests/sim/redirect.h $(BUILD)/flags
 	$(compile)
-$(BUILD)/sim/consensus/guard_commit.o: FIRST += -DTURN_BYTES=400
+$(BUILD)/sim/consensus/guard/commit.o: FIRST += -DTURN_BYTES=400
 $(BUILD)/sim/consensus/state_machine.o: FIRST += -DAT_ONCE_BYTES=800 -DLATER_BYTES=400
 $(BUILD)/sim/groupmgr/state/record.o $(BUILD)/sim/groupmgr/state/session.o: FIRST += -DFULL_TABLE_LOG2=5U
 $(BUILD)/sim/groupmgr/rules/rescue.o: FIRST += -DGROUPS_A_TURN=2
-$(BUILD)/sim/node/executor_looks.o: FIRST += -DLOOKS_A_TURN=5
-$(BUILD)/sim/consensus/guard_messages.o $(BUILD)/sim/consensus/parts.o: FIRST += -DPART_BYTES=2000
-$(BUILD)/sim/consensus/pieces.o: FIRST += -DPIECE_BYTES=700
-$(BUILD)/sim/node/own_id.o $(BUILD)/sim/node/own_join.o $(BUILD)/sim/node/data_dir.o $(BUILD)/sim/node/recovery.o \
-    $(BUILD)/sim/node/key_store.o \
+$(BUILD)/sim/node/executor/queue.o: FIRST += -DLOOKS_A_TURN=5
+$(BUILD)/sim/consensus/guard/guard_messages.o $(BUILD)/sim/consensus/guard/split_entries.o: FIRST += -DPART_BYTES=2000
+$(BUILD)/sim/consensus/transport/snapshot_send.o: FIRST += -DPIECE_BYTES=700
+$(BUILD)/sim/node/identity/own_id.o $(BUILD)/sim/node/identity/join_client.o $(BUILD)/sim/node/host/data_dir.o $(BUILD)/sim/node/membership/recovery.o \
+    $(BUILD)/sim/node/identity/key_store.o \
     $(BUILD)/tests/sim/folder.o $(BUILD)/tests/sim/wait.o: FIRST += -DSIM_FOLDER
 SIM_LIMITED := $(BUILD)/sim/groupmgr/state/session.o $(BUILD)/sim/groupmgr/restore.o \
-    $(BUILD)/sim/node/relay_changes.o $(BUILD)/sim/node/api/query.o \
+    $(BUILD)/sim/node/relay/relay_changes.o $(BUILD)/sim/node/calls/query.o \
     $(BUILD)/tests/sim/client.o $(BUILD)/tests/sim/generate.o
 $(SIM_LIMITED): $(SIM_NAMES)
 $(SIM_LIMITED): FIRST += -I$(BUILD)/sim/include
-$(BUILD)/sim/resources/monitor_link.o $(BUILD)/sim/resources/monitor/lease.o $(BUILD)/sim/resources/monitor/watchdog.o \
-    $(BUILD)/sim/node/data_dir.o \
+$(BUILD)/sim/resources/link/monitor_link.o $(BUILD)/sim/resources/monitor/lease.o $(BUILD)/sim/resources/monitor/watchdog.o \
+    $(BUILD)/sim/node/host/data_dir.o \
     $(BUILD)/tests/sim/loop.o $(BUILD)/tests/sim/watchdog.o: \
     FIRST += -DSIM_FILES
 $(BUILD)/tests/sim/sim: $(SIM_OBJECTS)
@@ -743,31 +779,31 @@ sim:
 	@build/release/tests/sim/sim --seeds $(SEEDS) --from $(FROM) --jobs $$(nproc)
 # ---- elections
 # A hundred changes of leader in a row, under load, in each profile: no healthy
-# node may lose its lease (tests/cluster/test_elections.py). About six minutes.
+# node may lose its lease (tests/system/cluster/test_elections.py). About six minutes.
 ELECTIONS = 100
 .PHONY: elections
 elections:
 	@scripts/deps --check
 	@+$(SUBMAKE) MODE=release build
 	@HOLDFAST_TEST_MODE=release HOLDFAST_TEST_ELECTIONS=$(ELECTIONS) \
-	    /usr/bin/python3 -m pytest -q -s -p no:cacheprovider tests/cluster/test_elections.py
+	    /usr/bin/python3 -m pytest -q -s -p no:cacheprovider tests/system/cluster/test_elections.py
 
 # ---- notifications
 # Ports of the C API over KILLS kills of the node that they follow, and how fast they tell a change
-# (tests/cluster/test_notifications.py). About two minutes.
+# (tests/system/cluster/test_notifications.py). About two minutes.
 KILLS = 50
 .PHONY: notifications
 notifications:
 	@scripts/deps --check --test-all
 	@+$(SUBMAKE) MODE=release build
 	@HOLDFAST_TEST_MODE=release HOLDFAST_TEST_KILLS=$(KILLS) \
-	    /usr/bin/python3 -m pytest -q -s -p no:cacheprovider tests/cluster/test_notifications.py
+	    /usr/bin/python3 -m pytest -q -s -p no:cacheprovider tests/system/cluster/test_notifications.py
 
 # ---- scenarios
 # The golden scenarios (docs/internals/testing.md). `make scenarios ACCEPT=1` writes their
 # transcripts anew, ONLY=name plays some.
 SCENARIOS = $(sort $(wildcard tests/scenarios/*$(ONLY)*.txt))
-$(BUILD)/tests/play-scenarios: $(call objects,$(wildcard tests/scenarios/*.c) tests/groupmgr/tree.c) \
+$(BUILD)/tests/play-scenarios: $(call objects,$(wildcard tests/scenarios/*.c) tests/unit/groupmgr/tree.c) \
                                $(call objects,$(wildcard node/stories/*.c)) $(GROUPMGR) $(BASE)
 	$(call link)
 .PHONY: scenarios
@@ -780,7 +816,7 @@ scenarios:
 # `make chaos SEED=1 MINUTES=10 BACKEND=netns NODES=5`; BACKEND=containers sees to an
 # engine first.
 CHAOS := $(BUILD)/tests/chaos-service $(BUILD)/tests/chaos-standstill
-$(CHAOS): $(BUILD)/tests/chaos-%: $(BUILD)/tests/chaos/%.o
+$(CHAOS): $(BUILD)/tests/chaos-%: $(BUILD)/tests/system/chaos/%.o
 	$(call link)
 .PHONY: chaos-build
 chaos-build: $(CHAOS)
@@ -788,7 +824,7 @@ chaos-build: $(CHAOS)
 chaos:
 	@scripts/deps --check --test-all
 	@+$(SUBMAKE) MODE=release build faults-build chaos-build
-	@$(if $(filter containers,$(BACKEND)),HOLDFAST_NO_INSTALL=1 scripts/docker-engine) scripts/chaos $(if $(SEED),--seed $(SEED)) --minutes $(or $(MINUTES),2) \
+	@$(if $(filter containers,$(BACKEND)),HOLDFAST_NO_INSTALL=1 tests/tools/docker-engine) tests/tools/chaos $(if $(SEED),--seed $(SEED)) --minutes $(or $(MINUTES),2) \
 	    $(if $(BACKEND),--backend $(BACKEND)) --nodes $(or $(NODES),3) \
 	    $(if $(PROFILE),--profile $(PROFILE))
 
@@ -798,17 +834,17 @@ chaos:
 .PHONY: model
 model:
 	@scripts/deps --check --model
-	@nice -n 10 scripts/model $(ONLY)
+	@nice -n 10 tests/tools/model $(ONLY)
 
 # ---- upgrades
-# Nodes of each release beside today's, which scripts/released builds from the history.
+# Nodes of each release beside today's, which tests/tools/released builds from the history.
 # `make upgrade ONLY=3` takes the release with that functional level.
 .PHONY: upgrade
 upgrade:
 	@scripts/deps --check --test-all
 	@+$(SUBMAKE) MODE=release build build/release/tests/sim/sim
-	@status=0; for level in $(or $(ONLY),$$(scripts/released --list)); do \
+	@status=0; for level in $(or $(ONLY),$$(tests/tools/released --list)); do \
 	    echo "0.1.0 (level $$level):"; \
-	    released=$$(scripts/released $$level) && HOLDFAST_RELEASED=$$released HOLDFAST_TEST_MODE=release \
-	        $(PYTEST) tests/upgrade || status=1; \
+	    released=$$(tests/tools/released $$level) && HOLDFAST_RELEASED=$$released HOLDFAST_TEST_MODE=release \
+	        $(PYTEST) tests/system/upgrade || status=1; \
 	done; exit $$status

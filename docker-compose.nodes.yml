@@ -1,5 +1,5 @@
 # More nodes for docker-compose.yml, which join the cluster by themselves, a new one or
-# one that runs: n4 and n5. docker-compose.nodes-7.yml has two more. docs/containers.md.
+# one that runs: n4 and n5. docker-compose.nodes-7.yml has two more. docs/reference/test-clusters.md.
 #
 #   HOLDFAST_NODES=5 scripts/compose up --detach
 #

@@ -1,10 +1,10 @@
-# Three nodes and a witness, on a network of their own: docs/containers.md.
+# Three nodes and a witness, on a network of their own: docs/reference/test-clusters.md.
 #
 #   scripts/compose up --build --detach        one cluster, or with -p NAME another one
 #   docker compose up --build --detach         the same for the first (or docker-compose 1.29)
 #
 # Names of services, containers and networks are relied upon by scripts/faults
-# and scripts/docker-test.
+# and tests/tools/docker-test.
 #
 # A new cluster is secured. Its founders' secret is made in the volume `secret`, or is the file
 # HOLDFAST_SECRET_FILE. To log in: docker compose exec n1 holdfast user invite me --full
@@ -38,7 +38,7 @@ x-node: &node
   cap_add: [CHOWN, IPC_LOCK, KILL, SETGID, SETUID, SYS_NICE]
   security_opt: ["no-new-privileges:true"]
 
-# A volume or a file of this machine; scripts/docker-entrypoint takes either.
+# A volume or a file of this machine; packaging/docker/docker-entrypoint takes either.
 x-secret: &secret "${HOLDFAST_SECRET_FILE:-secret}:/run/secrets/holdfast"
 
 # Those without a value are passed on where they are set.

@@ -36,7 +36,7 @@ uint64_t clock_wall_ms(void); /* Since 1970-01-01 UTC. */
  * never for decisions. */
 uint64_t clock_cpu_ms(void);
 
-/* For base/pause.h. clock_ticks() is the processor's time stamp counter, 0 if there
+/* For base/os/vm_pause.h. clock_ticks() is the processor's time stamp counter, 0 if there
  * is none. clock_is_virtual() is true under a hypervisor, which may pause the machine
  * and all clocks above. */
 uint64_t clock_ticks(void);

@@ -1,5 +1,5 @@
 /* Secrets, as all parts know them: their mask, how one names a file, and how they are struck out of
- * a text. docs/security.md has the rules. Pure; any thread. */
+ * a text. docs/reference/security.md has the rules. Pure; any thread. */
 #ifndef HOLDFAST_BASE_SECRET_H
 #define HOLDFAST_BASE_SECRET_H
 

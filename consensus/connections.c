@@ -2,8 +2,8 @@
 #include <stddef.h>
 
 #include "consensus/consensus_private.h"
-#include "consensus/guard.h"
-#include "consensus/transport.h"
+#include "consensus/guard/guard.h"
+#include "consensus/transport/transport.h"
 
 static const char *refuse_peer(uint32_t id, const char *disk, void *data)
 {

@@ -8,20 +8,20 @@
 #include <sys/random.h>
 
 #include "base/error.h"
-#include "base/forked.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "base/memory.h"
-#include "consensus/acked.h"
-#include "consensus/aio.h"
+#include "base/os/fork_snapshot.h"
 #include "consensus/consensus_private.h"
-#include "consensus/disk_check.h"
-#include "consensus/guard.h"
-#include "consensus/heap.h"
-#include "consensus/nudge.h"
-#include "consensus/precedence.h"
-#include "consensus/room.h"
-#include "consensus/segments.h"
-#include "consensus/transport.h"
+#include "consensus/guard/guard.h"
+#include "consensus/guard/longest_log_first.h"
+#include "consensus/guard/nudge.h"
+#include "consensus/storage/acked.h"
+#include "consensus/storage/aio.h"
+#include "consensus/storage/disk_check.h"
+#include "consensus/storage/heap.h"
+#include "consensus/storage/room.h"
+#include "consensus/storage/segments.h"
+#include "consensus/transport/transport.h"
 
 #if !defined(RAFT_VERSION_NUMBER) || RAFT_VERSION_NUMBER < 2201
 #error "libraft 0.22.1 or later is needed: 0.22.0 has other structures, and 0.15 of plain \

@@ -62,7 +62,7 @@ struct consensus_callbacks {
      * consensus_propose(). */
     void (*finished)(void *request, uint32_t code, void *data);
     /* Append the whole state to `out`. For a large state, this is called in a forked copy of this
-     * process (base/forked.h): it may only read memory and append to `out`. */
+     * process (base/os/fork_snapshot.h): it may only read memory and append to `out`. */
     void (*snapshot)(struct bytes *out, void *data);
     /* Called on the loop just before that fork. May be NULL. */
     void (*forking)(void *data);
@@ -96,7 +96,7 @@ struct consensus_callbacks {
      * NULL. */
     void (*known_by)(uint32_t id, const char *disk, void *data);
     /* Get the cluster's origin, which distinguishes two clusters that have the same founders:
-     * founders.h. May be NULL. */
+     * bootstrap_id.h. May be NULL. */
     uint64_t (*origin)(void *data);
     /* Called when a node of a later epoch says that the cluster went on without this node. May be
      * NULL. */
@@ -104,13 +104,13 @@ struct consensus_callbacks {
     /* Reports how far the log of server `id` reaches. The server is this node or one of its
      * followers: see guard_on_reach(). May be NULL. */
     void (*reached)(uint32_t id, uint64_t term, uint64_t index, void *data);
-    /* mark(): the present mark of this node's data folder (node/marks.h). refuse_mark(): why a node
+    /* mark(): the present mark of this node's data folder (node/membership/rollback.h). refuse_mark(): why a node
      * with `mark` must not take part, or NULL. Marks are exchanged on every connection, beside
      * `disk`; for a node that sends none, refuse_mark() is not called. Both may be NULL. */
     const char *(*mark)(void *data);
     const char *(*refuse_mark)(uint32_t id, const char *mark, void *data);
     /* key_for(): the key to dial node `id` with, borrowed; NULL: dial plain. vouchers(): what leads
-     * to this node's key (net/voucher.h), borrowed; sent as bytes, unless it is NULL or empty.
+     * to this node's key (net/auth/voucher.h), borrowed; sent as bytes, unless it is NULL or empty.
      * refuse_key(): why the other end of a connection, dialled or accepted, is not taken as node
      * `id`, or NULL. Its `peer` is NULL for a plain connection; its `vouchers` are NULL if the peer
      * sent none, and whenever a connection is judged again. All three may be NULL. */
@@ -134,7 +134,7 @@ struct consensus_config {
     const char *address; /* This node's address, as the other nodes know it. */
     const char *disk;    /* Identity of this data directory. */
     uint32_t epoch;      /* Peers of another epoch are refused. 0 means 1. */
-    uint64_t founders;   /* See founders.h. */
+    uint64_t founders;   /* See bootstrap_id.h. */
     bool alone; /* Before the start, force a configuration of this node alone into the log, since a
                  * majority is lost for good. Harmless if done again. */
     bool held;  /* Do not take part in the cluster until consensus_release(). */

@@ -1,17 +1,17 @@
 /* Shared only by consensus.c (opening, closing, the end of each turn of the loop), propose.c
  * (batches), state_machine.c (the functions that raft calls to apply entries), snapshot.c,
- * image_work.c (large snapshots) and members.c (configuration). */
+ * snapshot_worker.c (large snapshots) and members.c (configuration). */
 #ifndef HOLDFAST_CONSENSUS_CONSENSUS_PRIVATE_H
 #define HOLDFAST_CONSENSUS_CONSENSUS_PRIVATE_H
 
 #include <raft.h>
 #include <uv.h>
 
-#include "consensus/backlog.h"
-#include "consensus/batch.h"
+#include "consensus/apply_queue.h"
 #include "consensus/consensus.h"
-#include "consensus/election_round.h"
-#include "consensus/retention.h"
+#include "consensus/guard/election_round.h"
+#include "consensus/storage/batch.h"
+#include "consensus/storage/retention.h"
 
 /* A raft entry under way that this node proposed. */
 struct batch {
@@ -147,7 +147,7 @@ void snapshot_try_later(struct consensus *c);
  * between the snapshot before and this one. */
 void snapshot_was_taken(struct consensus *c, size_t bytes, uint64_t position, uint64_t applied);
 
-/* --------------------------------------------------------------- image_work.c */
+/* --------------------------------------------------------------- snapshot_worker.c */
 
 /* Return whether the state is known to be so large that its snapshot must be written outside the
  * loop. */

@@ -9,8 +9,8 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "consensus/consensus_private.h"
-#include "consensus/guard_private.h"
-#include "consensus/image.h"
+#include "consensus/guard/guard_private.h"
+#include "consensus/storage/image.h"
 
 enum { LOOK_US = 1000 };
 

@@ -1,16 +1,16 @@
-/* Decides whether a snapshot may be taken now, and takes small ones. image_work.c takes large
+/* Decides whether a snapshot may be taken now, and takes small ones. snapshot_worker.c takes large
  * ones. */
 #include <limits.h>
 #include <string.h>
 
 #include "base/clock.h"
-#include "base/log.h"
-#include "consensus/backlog.h"
+#include "base/log/log.h"
+#include "consensus/apply_queue.h"
 #include "consensus/consensus_private.h"
-#include "consensus/guard.h"
-#include "consensus/image.h"
-#include "consensus/room.h"
-#include "consensus/segments.h"
+#include "consensus/guard/guard.h"
+#include "consensus/storage/image.h"
+#include "consensus/storage/room.h"
+#include "consensus/storage/segments.h"
 
 enum {
     BACKLOG_MS = 100,

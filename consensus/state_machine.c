@@ -1,14 +1,14 @@
 /* Gives raft the methods of a state machine: apply entries, restore a snapshot, and take one, which
- * is in snapshot.c. See backlog.h for when entries are applied. */
+ * is in snapshot.c. See apply_queue.h for when entries are applied. */
 #include <assert.h>
 #include <string.h>
 
 #include "base/clock.h"
-#include "base/log.h"
-#include "consensus/backlog.h"
+#include "base/log/log.h"
+#include "consensus/apply_queue.h"
 #include "consensus/consensus_private.h"
-#include "consensus/guard.h"
-#include "consensus/image.h"
+#include "consensus/guard/guard.h"
+#include "consensus/storage/image.h"
 
 /* Get when the entry that is being applied came to the log. libraft raises last_applied only after
  * fsm_apply() has returned (legacy.c, applyCommand). If libraft ever raised it earlier, this

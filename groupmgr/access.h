@@ -1,5 +1,5 @@
 /* Access: the keys of nodes, the rights of users, and invitations. Included by
- * groupmgr.h. docs/security.md has the reasons.
+ * groupmgr.h. docs/reference/security.md has the reasons.
  *
  * A cluster is open or secured. In an open cluster, a caller on TCP without a key may do
  * everything, and each local user may read. In a secured cluster, a caller has only what the list
@@ -161,7 +161,7 @@ struct invitation_id {
 };
 bool invitation_id_is_none(const struct invitation_id *id);
 
-/* The state's part of a token (net/proof.h). It is not enough to join with. */
+/* The state's part of a token (net/auth/proof.h). It is not enough to join with. */
 struct invitation_secrets {
     uint8_t guest_digest[32]; /* Digest of what the guest must show. */
     uint8_t member_key[32];   /* With this, a member proves to the guest that it is one. */

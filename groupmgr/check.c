@@ -3,10 +3,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "groupmgr/liveness/fencing.h"
 #include "groupmgr/rules/cold_start.h"
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/drain.h"
-#include "groupmgr/rules/fencing.h"
 #include "groupmgr/rules/placement.h"
 #include "groupmgr/rules/queue_sleep.h"
 #include "groupmgr/rules/rescue.h"

@@ -280,7 +280,7 @@ struct group {
     uint64_t ending_resource, ending_since_ms;
     uint64_t changed_index; /* As in struct settings; its resources count, too. */
     uint64_t wanted_index;  /* Last change of what is wanted online of it: state/changed.h. */
-    /* Common properties (docs/properties.md for each). */
+    /* Common properties (docs/reference/properties.md for each). */
     char *description;
     uint32_t failover_threshold; /* 0xFFFFFFFF: number of nodes - 1. */
     uint32_t failover_period_h;
@@ -342,7 +342,7 @@ struct resource {
     struct property *in_force;
     unsigned in_force_count;
     uint64_t changed_index; /* As in struct settings. */
-    /* Common properties (docs/properties.md for each). Milliseconds. */
+    /* Common properties (docs/reference/properties.md for each). Milliseconds. */
     char *description;
     uint32_t restart_action; /* 0 never, 1 restart, 2 restart then fail over. */
     uint32_t restart_threshold;

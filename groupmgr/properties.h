@@ -3,7 +3,7 @@
 #ifndef HOLDFAST_GROUPMGR_PROPERTIES_H
 #define HOLDFAST_GROUPMGR_PROPERTIES_H
 
-#include "base/measure.h"
+#include "base/format/units.h"
 #include "groupmgr/objects.h"
 
 /* A common property, which is set by name and is a member of its object. */

@@ -1,4 +1,4 @@
-/* The cluster registry: a small replicated tree of keys and values (docs/registry.md). Included by
+/* The cluster registry: a small replicated tree of keys and values (docs/api/registry.md). Included by
  * groupmgr.h.
  *
  * A key is named by a path with backslashes; "" is the root, which always exists. Names compare

@@ -26,23 +26,23 @@
  *   msgpack.h   value trees to bytes and back; finding the end of a frame
  *   address.h   `host:port` and `unix:/path`
  *   rpc.h       servers and connections on a libuv loop
- *   rpc_gate.h  limits, and a fair share of the loop, for the callers of a server
+ *   gate.h  limits, and a fair share of the loop, for the callers of a server
  *   client.h    the blocking client, without libuv
  *   tls.h       keys, and what a connection proves; voucher.h: keys that a reader does not know yet
  *   login.h     a user's keys, and which one a cluster is called with
- *   once.h      how a client repeats a change
- *   facing.h, reachable.h   at which addresses other machines reach this one
+ *   exactly_once.h      how a client repeats a change
+ *   source_address.h, local_addresses.h   at which addresses other machines reach this one
  *
  * and inside: rpc_private.h (how rpc_*.c share a connection), client_private.h,
- * tls_session.h, socket.h and resolve.h (what both sides need of the system).
+ * session.h, socket.h and resolve.h (what both sides need of the system).
  *
  * Include the header that you use; this one is only for reading. */
 #ifndef HOLDFAST_NET_NET_H
 #define HOLDFAST_NET_NET_H
 
 #include "net/address.h"
-#include "net/client.h"
+#include "net/client/client.h"
 #include "net/msgpack.h"
-#include "net/rpc.h"
+#include "net/rpc/rpc.h"
 
 #endif

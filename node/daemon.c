@@ -6,21 +6,21 @@
 #include <unistd.h>
 
 #include "base/error.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "base/memory.h"
-#include "base/stop_mark.h"
-#include "node/credential.h"
+#include "base/os/stop_marker.h"
 #include "node/daemon_private.h"
-#include "node/farewell.h"
-#include "node/hangup.h"
-#include "node/loop_priority.h"
-#include "node/machine_id.h"
-#include "node/notify.h"
-#include "node/own_name.h"
-#include "node/peer_ids.h"
-#include "node/peers_file.h"
-#include "node/remedy.h"
-#include "node/standby.h"
+#include "node/daemon_sighup.h"
+#include "node/host/loop_priority.h"
+#include "node/host/machine_id.h"
+#include "node/host/notify.h"
+#include "node/host/peers_file.h"
+#include "node/identity/advertise_address.h"
+#include "node/identity/credential.h"
+#include "node/identity/peer_ids.h"
+#include "node/inventory/standby.h"
+#include "node/membership/rejoin_advice.h"
+#include "node/peers/farewell.h"
 
 /* -------------------------------------------------------------------- opening */
 
@@ -136,7 +136,7 @@ static uint32_t open_consensus(struct daemon *d, char **ret_why)
                                       .epoch = d->recovery.epoch,
                                       .founders = d->joined.founders,
                                       .alone = d->recovery.pending,
-                                      .held = true, /* Until marks.h releases it. */
+                                      .held = true, /* Until rollback.h releases it. */
                                       .servers = servers,
                                       .server_count =
                                           c->join == NULL && d->joined.count == 0 ? count : 0,

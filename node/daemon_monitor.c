@@ -7,19 +7,19 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "base/memory.h"
 #include "base/text.h"
 #include "node/daemon_private.h"
 #include "node/daemon_supervisor.h"
-#include "node/small_file.h"
+#include "node/host/small_file.h"
 
 #define LOST_FILE "monitor.lost" /* See executor_lost(). */
 
 /* -------------------------------------------------------------------- monitor */
 
 /* Get the end of the lease as the monitor must know it. While a virtual machine is paused its clock
- * stands still (base/pause.h), so the lease ends earlier on that clock. The monitor subtracts the
+ * stands still (base/os/vm_pause.h), so the lease ends earlier on that clock. The monitor subtracts the
  * pauses since it became ready; this function subtracts the earlier pauses. */
 static uint64_t lease_end(const struct daemon *d)
 {

@@ -1,11 +1,11 @@
 /* The daemon's callbacks for its connections to other nodes: which address to dial, which nodes to
- * refuse, and how the marks (marks.h) affect the connections. */
+ * refuse, and how the marks (rollback.h) affect the connections. */
 #include <stdio.h>
 #include <string.h>
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "node/daemon_private.h"
-#include "node/server_address.h"
+#include "node/peers/raft_address.h"
 
 const char *daemon_address_of(uint32_t id, void *data)
 {

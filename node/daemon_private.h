@@ -1,5 +1,5 @@
 /* Shared by daemon.c, which makes all parts, and the files with their callbacks: daemon_peers.c,
- * daemon_state.c, daemon_monitor.c and evicted.c. */
+ * daemon_state.c, daemon_monitor.c and daemon_evicted.c. */
 #ifndef HOLDFAST_NODE_DAEMON_PRIVATE_H
 #define HOLDFAST_NODE_DAEMON_PRIVATE_H
 
@@ -41,7 +41,7 @@ const char *daemon_refuse_key(uint32_t id, const struct tls_peer *peer,
 void daemon_on_keys(void *data);
 /* Note the address that a node gives. */
 void daemon_learn(uint32_t id, const char *address, void *data);
-/* See marks.h. */
+/* See rollback.h. */
 void daemon_on_reached(uint32_t id, uint64_t term, uint64_t index, void *data);
 const char *daemon_own_mark(void *data);
 const char *daemon_refuse_mark(uint32_t id, const char *mark, void *data);

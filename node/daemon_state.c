@@ -3,15 +3,15 @@
 #include <stdlib.h>
 
 #include "base/error.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "base/memory.h"
 #include "net/msgpack.h"
-#include "net/rpc.h"
-#include "node/copies.h"
+#include "net/rpc/rpc.h"
 #include "node/daemon_private.h"
-#include "node/farewell.h"
-#include "node/notify.h"
-#include "node/remedy.h"
+#include "node/host/notify.h"
+#include "node/membership/rejoin_advice.h"
+#include "node/peers/farewell.h"
+#include "node/replica/digest_vote.h"
 
 /* ------------------------------------------------------------------ consensus */
 

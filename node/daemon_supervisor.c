@@ -10,9 +10,9 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "base/log.h"
-#include "node/container.h"
+#include "base/log/log.h"
 #include "node/daemon.h"
+#include "node/host/in_container.h"
 
 enum { PAUSE_MS_MIN = 100, PAUSE_MS_MAX = 5000, HEALTHY_MS = 1000 };
 

@@ -8,24 +8,24 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/config_text.h"
 #include "base/error.h"
-#include "base/log.h"
+#include "base/format/config_text.h"
+#include "base/format/scan.h"
+#include "base/log/log.h"
 #include "base/memory.h"
-#include "base/scan.h"
 #include "base/text.h"
 #include "base/version.h"
 #include "consensus/consensus.h"
-#include "net/proof.h"
-#include "net/tls_own.h"
-#include "node/api/limits.h"
+#include "net/auth/proof.h"
+#include "net/tls/check_own_certificate.h"
+#include "node/config/web_user.h"
 #include "node/daemon.h"
 #include "node/daemon_supervisor.h"
-#include "node/farewell.h"
-#include "node/notify.h"
+#include "node/host/notify.h"
+#include "node/peers/farewell.h"
 #include "node/salvage.h"
-#include "node/web_user.h"
-#include "resources/run/self.h"
+#include "node/server/limits.h"
+#include "resources/os/process_setup.h"
 
 static const char usage[] =
     "usage: holdfastd [--config FILE] [--check | --print] [--foreground] [--log-format FORMAT]\n"
@@ -33,7 +33,7 @@ static const char usage[] =
     "\n"
     "The daemon of a Holdfast cluster: one runs on every node.\n"
     "\n"
-    "  --config FILE   what this node is; see docs/configuration.md. Without it,\n"
+    "  --config FILE   what this node is; see docs/reference/configuration.md. Without it,\n"
     "                  --check, --print and --salvage read " CONFIG_DEFAULT "\n"
     "  --check         only check the file: every error is printed with its line\n"
     "  --print         check it, and print what programs want to know of it\n"
@@ -41,7 +41,7 @@ static const char usage[] =
     "                  (also without it where systemd started this program)\n"
     "  --log-format FORMAT  text, json or journal, instead of log_format of the file\n"
     "  --salvage       find the entry of the log that crashes the daemon, and show what\n"
-    "                  is lost without it; see docs/when-things-fail.md\n"
+    "                  is lost without it; see docs/how-to/troubleshooting.md\n"
     "  --before ENTRY  with --salvage: drop this entry, too, and all after it\n"
     "  --yes           with --salvage: copy the data, and cut the log off\n"
     "  --help          this text\n"
@@ -64,7 +64,7 @@ static void no_more_work(uv_work_t *work, int status)
     (void)status;
 }
 
-/* Have libuv start 32 threads. These threads write the log (consensus/aio.h), and libuv's usual
+/* Have libuv start 32 threads. These threads write the log (consensus/storage/aio.h), and libuv's usual
  * four might all wait for something else: a snapshot that is being taken, the history, a disk.
  * libuv reads the variable once; services must not inherit it. */
 static void take_threads(void)
@@ -123,7 +123,7 @@ static int run(void *data)
      * large steps it is called rarely. Memory is taken only as it is used. */
     mallopt(M_TOP_PAD, HEAP_STEP_BYTES);
     mallopt(M_TRIM_THRESHOLD, 2 * HEAP_STEP_BYTES);
-    /* Use one heap for all threads. base/heap_copy.h copies only that heap for a forked child, and
+    /* Use one heap for all threads. base/os/heap_copy.h copies only that heap for a forked child, and
      * the child also needs what another thread has read from a snapshot. */
     mallopt(M_ARENA_MAX, 1);
     self_open_up_to(LIMITS_OPEN_FILES);
@@ -175,7 +175,7 @@ static int serve(const char *path, struct config *config, bool foreground, const
     log_apart();
     signal(SIGPIPE, SIG_IGN);
     signal(SIGXFSZ, SIG_IGN);        /* A write beyond the file size limit fails instead. */
-    signal(SIGHUP, on_early_hangup); /* Until the daemon has its loop: node/hangup.h. */
+    signal(SIGHUP, on_early_hangup); /* Until the daemon has its loop: node/daemon_sighup.h. */
     bool supervised = foreground || notify_is_supervised();
     struct launch launch = {path, config};
     int status = supervised ? run(&launch) : supervise(run, reload_config, &launch);

@@ -13,8 +13,8 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "base/value.h"
+#include "node/host/small_file.h"
 #include "node/salvage_private.h"
-#include "node/small_file.h"
 
 enum { STEP_BYTES = 1 << 24 };
 

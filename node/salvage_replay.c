@@ -11,13 +11,13 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "base/clean.h"
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/format/sanitize.h"
 #include "base/memory.h"
-#include "consensus/batch.h"
+#include "consensus/storage/batch.h"
 #include "net/msgpack.h"
-#include "node/replica.h"
+#include "node/replica/replica.h"
 #include "node/salvage_private.h"
 
 enum {

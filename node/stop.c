@@ -25,12 +25,12 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "base/memory.h"
-#include "net/rpc.h"
+#include "net/rpc/rpc.h"
 #include "node/daemon.h"
-#include "node/notify.h"
-#include "node/stop_times.h"
+#include "node/executor/stop_timeouts.h"
+#include "node/host/notify.h"
 
 enum {
     STEP_MS = 20,

@@ -1,5 +1,5 @@
 /* holdfast-monitor: runs the resources of one node. holdfastd starts it, and it goes on when
- * holdfastd ends. docs/resource-types.md says what it runs. */
+ * holdfastd ends. docs/types/README.md says what it runs. */
 #include <errno.h>
 #include <fcntl.h>
 #include <getopt.h>
@@ -13,15 +13,15 @@
 #include <uv.h>
 
 #include "base/error.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "base/memory.h"
+#include "resources/guardian/orphans.h"
+#include "resources/handler/driven.h"
+#include "resources/link/monitor_files.h"
 #include "resources/monitor/host.h"
-#include "resources/monitor_files.h"
-#include "resources/run/credentials.h"
-#include "resources/run/leftover.h"
-#include "resources/run/realtime.h"
-#include "resources/run/self.h"
-#include "resources/types/driven.h"
+#include "resources/os/process_setup.h"
+#include "resources/os/realtime.h"
+#include "resources/os/secret_files.h"
 #include "resources/types/process/standby.h"
 
 static const char usage[] =

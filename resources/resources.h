@@ -13,7 +13,7 @@
  * - An order names the wanted state, not a change: a repeated or outdated order has no effect.
  *   After each new connection, the monitor reports the state of all resources.
  * - The lock of the monitor's folder is free only when the monitor and all that it ran are gone, or
- *   the kernel is ending them (base/dying_mark.h).
+ *   the kernel is ending them (base/os/init_marker.h).
  * - No call of monitor.h blocks. A running resource costs no work between its checks.
  *
  * What a driver holds (a guest, a unit, an address, a mount) counts as one of these processes. If a
@@ -42,15 +42,15 @@
  *   guardian.h           the process above each process resource, and above each driver
  *   holds.h              what a guardian ends besides its own descendants
  *   pid_namespace.h      lets the kernel end the services if all guardians are killed
- *   leftover.h           ending what an earlier monitor left running
- *   self.h               names, descriptors, the out-of-memory killer
+ *   orphans.h           ending what an earlier monitor left running
+ *   process_setup.h               names, descriptors, the out-of-memory killer
  *   tree.h, cgroup.h     finding and ending all processes of a service
  *
  * Include the header that you use; this one is only for reading. */
 #ifndef HOLDFAST_RESOURCES_RESOURCES_H
 #define HOLDFAST_RESOURCES_RESOURCES_H
 
-#include "resources/monitor.h"
-#include "resources/types/types.h"
+#include "resources/link/monitor.h"
+#include "resources/schema/types.h"
 
 #endif

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/shell_word.h"
+#include "base/format/shell_quote.h"
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/commands/invitation.h"
 #include "groupmgr/state/access_list.h"

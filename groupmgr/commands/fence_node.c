@@ -3,8 +3,8 @@
 #include <stdio.h>
 
 #include "groupmgr/commands/handlers.h"
-#include "groupmgr/rules/fencing.h"
-#include "groupmgr/rules/hosting.h"
+#include "groupmgr/liveness/fencing.h"
+#include "groupmgr/liveness/hosting.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"

@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-#include "base/duration.h"
-#include "base/shell_word.h"
+#include "base/format/duration.h"
+#include "base/format/shell_quote.h"
 #include "groupmgr/commands/access.h"
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/commands/replace.h"

@@ -2,8 +2,8 @@
  * and a drain moves its groups away (DrainOnShutdown). */
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/commands/node_life.h"
+#include "groupmgr/liveness/hosting.h"
 #include "groupmgr/rules/drain.h"
-#include "groupmgr/rules/hosting.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/transition.h"
 

@@ -1,10 +1,10 @@
 /* Pauses and resumes nodes for an operator. */
 #include "groupmgr/commands/handlers.h"
+#include "groupmgr/liveness/hosting.h"
+#include "groupmgr/liveness/quarantine.h"
 #include "groupmgr/rules/drain.h"
 #include "groupmgr/rules/failback.h"
-#include "groupmgr/rules/hosting.h"
 #include "groupmgr/rules/placement.h"
-#include "groupmgr/rules/quarantine.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"

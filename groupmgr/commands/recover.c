@@ -1,7 +1,7 @@
 /* Recovery: a majority was lost for good, and the cluster goes on with one node, in a new epoch.
  *
  * Only that node applies the command: its raft configuration has already been cut down to it alone
- * (node/recovery.h), so no other node could agree or object. All other members are *vacant* from
+ * (node/membership/recovery.h), so no other node could agree or object. All other members are *vacant* from
  * then on (replace.c): their data is of the former epoch, and they come back with empty folders,
  * under their names. So their settings stay, and so do groups that only they may own. The remaining
  * node owns all other groups. The remaining node's incarnation is over, too: its lease ran out long
@@ -28,8 +28,8 @@
 #include "groupmgr/commands/evict.h"
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/commands/replace.h"
+#include "groupmgr/liveness/hosting.h"
 #include "groupmgr/rules/drain.h"
-#include "groupmgr/rules/hosting.h"
 #include "groupmgr/rules/rescue.h"
 #include "groupmgr/rules/terminate_budget.h"
 #include "groupmgr/rules/transfer.h"

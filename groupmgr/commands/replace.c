@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "groupmgr/rules/quarantine.h"
+#include "groupmgr/liveness/quarantine.h"
 #include "groupmgr/state/access_list.h"
 #include "groupmgr/state/departed.h"
 #include "groupmgr/state/digest.h"

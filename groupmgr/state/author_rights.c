@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/shell_word.h"
+#include "base/format/shell_quote.h"
 #include "groupmgr/state/access_list.h"
 
 /* The sum of all entries that match an author. */

@@ -1,12 +1,12 @@
-/* Shared by the files that fold events into stories: chronicle.c keeps the stories, effects.c their
+/* Shared by the files that fold events into stories: stories.c keeps the stories, effects.c their
  * effects; the files fold_*.c decide where an event belongs. */
 #ifndef HOLDFAST_NODE_STORIES_FOLD_H
 #define HOLDFAST_NODE_STORIES_FOLD_H
 
 #include <uthash.h>
 
-#include "node/stories/chronicle.h"
-#include "node/stories/silences.h"
+#include "node/stories/renewal_gaps.h"
+#include "node/stories/stories.h"
 
 /* Like changes of several groups within this time share a story. */
 enum { GROUPS_TOGETHER_MS = 5000 };
@@ -53,7 +53,7 @@ struct folding {
     uint64_t number;
 };
 
-/* ------------------------------------------------------------ chronicle.c */
+/* ------------------------------------------------------------ stories.c */
 
 /* Begin a story about the object of the event. One event begins one story at most. */
 struct story *story_begin(const struct folding *f, enum story_kind kind);

@@ -3,7 +3,7 @@
  * An effect begins with an event whose cause is a reason of its own: a request, a node's loss, a
  * failure. All later events of the group belong to it, until the group is as it should be or
  * another such reason takes the group over. */
-#include "base/scan.h"
+#include "base/format/scan.h"
 #include "node/stories/fold.h"
 
 /* ------------------------------------------------------------- beginnings */

@@ -1,5 +1,5 @@
 /* Folds the events of nodes: a node goes and comes, is paused, drained and resumed. */
-#include "base/scan.h"
+#include "base/format/scan.h"
 #include "node/stories/fold.h"
 
 /* Nodes that come up for the first time within this time share a story. */

@@ -1,10 +1,10 @@
 /* Folds the events that have no effects: changes of settings and of access, and notes. */
 #include <stdlib.h>
 
+#include "base/format/scan.h"
 #include "base/memory.h"
-#include "base/scan.h"
 #include "node/stories/fold.h"
-#include "node/stories/telling.h"
+#include "node/stories/text.h"
 
 /* A person who builds a cluster by hand pauses between commands. */
 enum { SITTING_MS = 5 * 60000 };

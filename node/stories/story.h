@@ -1,4 +1,4 @@
-/* A story: one cause, and its effects on groups. chronicle.h makes and owns stories, telling.h puts
+/* A story: one cause, and its effects on groups. stories.h makes and owns stories, text.h puts
  * them into words. All texts belong to the story, and names are those of that time. */
 #ifndef HOLDFAST_NODE_STORIES_STORY_H
 #define HOLDFAST_NODE_STORIES_STORY_H

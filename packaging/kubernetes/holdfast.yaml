@@ -1,4 +1,4 @@
-# Three nodes in Kubernetes, as an example: docs/containers.md.
+# Three nodes in Kubernetes, as an example: docs/reference/test-clusters.md.
 #
 #   kubectl create secret generic holdfast --from-literal=secret=$(openssl rand -hex 32)
 #   kubectl apply -f packaging/kubernetes/holdfast.yaml

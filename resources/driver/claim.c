@@ -8,7 +8,7 @@
 
 #include "base/digest.h"
 #include "base/memory.h"
-#include "resources/run/holds.h"
+#include "resources/holds/holds.h"
 
 /* A claim is a lock on one byte of a file that stays empty. Nodes that share /run but have a
  * network namespace each count as different machines. */

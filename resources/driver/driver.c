@@ -16,8 +16,8 @@
 #include "base/memory.h"
 #include "net/msgpack.h"
 #include "resources/driver/secrets.h"
-#include "resources/run/guardian.h"
-#include "resources/types/standby_question.h"
+#include "resources/driver/standby_question.h"
+#include "resources/guardian/guardian.h"
 
 enum { WATCHED_MAX = 4, UNDO_GROWTH = 4, UNDO_ENOUGH_MS = 60000 };
 enum { RESERVE_PARTS = 10, RESERVE_MS_MAX = 1000 }; /* See driver_stop_ms(). */
@@ -472,7 +472,7 @@ int driver_main(int argc, char **argv, const struct driver_ops *ops)
     bool serves = argc >= 2 && strcmp(argv[1], "serve") == 0;
     bool controls = argc >= 2 && strcmp(argv[1], "control") == 0 && ops->control != NULL;
 
-    /* holdfastd asks whether the dynamic loader gets this far: node/installed.c. */
+    /* holdfastd asks whether the dynamic loader gets this far: node/inventory/installed_types.c. */
     if (argc == 2 && strcmp(argv[1], "probe") == 0)
         _exit(0);
     if (argc == 2 && strcmp(argv[1], "could-start") == 0)

@@ -5,7 +5,7 @@
  *
  * A driver is plain sequential code. Three rules make that safe:
  *
- * 1. Hold first (resources/run/holds.h). The driver is killed when the lease ends, between any two
+ * 1. Hold first (resources/holds/holds.h). The driver is killed when the lease ends, between any two
  *    instructions. Its guardian then ends what the holds name, and all that the driver has forked.
  * 2. Any call may be the first of its process, and may find the work of a former process half done.
  *    A driver that crashes or stays silent for too long is replaced, and the call is repeated. So
@@ -25,10 +25,10 @@
 #define HOLDFAST_RESOURCES_DRIVER_H
 
 #include "base/value.h"
-#include "resources/run/holds.h"
-#include "resources/types/driven.h"
-#include "resources/types/driver_link.h"
-#include "resources/types/types.h"
+#include "resources/driver/protocol.h"
+#include "resources/handler/driven.h"
+#include "resources/holds/holds.h"
+#include "resources/schema/types.h"
 
 struct driver {
     const struct type *type;
@@ -74,7 +74,7 @@ struct driver_ops {
      * lease has ended. Starts nothing. May be NULL. */
     void (*clean_up)(struct driver *d);
     /* Carry out a control, in a process of its own beside the one that serves the resource: see
-     * resources/types/control_command.h for input, output and the exit status, which this returns.
+     * resources/handler/control_command.h for input, output and the exit status, which this returns.
      * It is killed after `time_ms`, and when the resource stops. It must neither take nor drop
      * holds: use program_become(), not program_run(). Only for types with a `control_property`. */
     int (*control)(struct driver *d, uint32_t function, uint32_t time_ms);

@@ -12,12 +12,12 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "base/escapes.h"
-#include "base/pidfd.h"
-#include "base/script_flaw.h"
+#include "base/format/escapes.h"
+#include "base/os/pidfd.h"
+#include "base/os/script_flaw.h"
 #include "resources/driver/driver.h"
 #include "resources/driver/secrets.h"
-#include "resources/run/exec.h"
+#include "resources/guardian/exec.h"
 
 enum { PROGRESS_MS = 60000, BUDGET_LOOK_MS = 50 };
 

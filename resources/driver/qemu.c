@@ -10,8 +10,8 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-#include "base/pidfd.h"
-#include "resources/run/hold_process.h"
+#include "base/os/pidfd.h"
+#include "resources/holds/process.h"
 
 enum { TERM_MS = 2000, KILL_MS = 5000, REAP_MS = 300, REAP_STEP_MS = 10 };
 

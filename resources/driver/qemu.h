@@ -2,7 +2,7 @@
 #ifndef HOLDFAST_RESOURCES_DRIVER_QEMU_H
 #define HOLDFAST_RESOURCES_DRIVER_QEMU_H
 
-#include "resources/run/holds.h"
+#include "resources/holds/holds.h"
 
 enum { GUEST_NAME_BYTES = 256, GUEST_UUID_BYTES = 37 };
 

@@ -5,8 +5,8 @@
 
 #include "base/error.h"
 #include "base/secret.h"
-#include "resources/run/log_name.h"
-#include "resources/run/log_secrets.h"
+#include "resources/logs/name.h"
+#include "resources/logs/secrets.h"
 
 /* A process is the driver of one resource, so these are the state of the process. */
 static struct secrets secrets;

@@ -1,11 +1,11 @@
 /* The secrets of a driver's resource. They are read once, at the start, and kept for later drivers
- * of the same life (resources/run/credentials.h). Whatever the driver tells the monitor or logs has
+ * of the same life (resources/os/secret_files.h). Whatever the driver tells the monitor or logs has
  * them struck out. */
 #ifndef HOLDFAST_RESOURCES_DRIVER_SECRETS_H
 #define HOLDFAST_RESOURCES_DRIVER_SECRETS_H
 
 #include "resources/driver/driver.h"
-#include "resources/run/credentials.h"
+#include "resources/os/secret_files.h"
 
 /* Read the properties that `t` marks as secret, and write the files of the property Secrets for
  * `reader`. Call it in online(), before anything is started. Returns DRIVER_DONE, or says which

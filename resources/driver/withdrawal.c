@@ -2,7 +2,7 @@
 #include <sys/socket.h>
 
 #include "resources/driver/driver.h"
-#include "resources/run/guardian.h"
+#include "resources/guardian/guardian.h"
 
 /* The monitor sends nothing else during a call. The word stays in the link until the call is over.
  */

@@ -13,15 +13,15 @@
 #include "base/clock.h"
 #include "base/digest.h"
 #include "base/error.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "base/memory.h"
 #include "base/text.h"
 #include "net/msgpack.h"
-#include "net/rpc.h"
+#include "net/rpc/rpc.h"
+#include "resources/link/monitor_protocol.h"
 #include "resources/monitor/host_private.h"
 #include "resources/monitor/mark_writer.h"
-#include "resources/monitor_protocol.h"
-#include "resources/run/cgroup.h"
+#include "resources/os/cgroup.h"
 
 /* --------------------------------------------------------------------- table */
 

@@ -1,8 +1,8 @@
 /* Takes the daemon's controls, and sends their answers. */
 #include "base/error.h"
 #include "net/msgpack.h"
+#include "resources/link/monitor_protocol.h"
 #include "resources/monitor/host_private.h"
-#include "resources/monitor_protocol.h"
 
 static void host_on_controlled(const struct control_answer *answer, void *data)
 {

@@ -5,7 +5,7 @@
 
 #include <uthash.h>
 
-#include "net/rpc.h"
+#include "net/rpc/rpc.h"
 #include "resources/monitor/host.h"
 #include "resources/monitor/lease.h"
 #include "resources/monitor/self_fencing.h"

@@ -10,10 +10,10 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "base/memory.h"
-#include "base/pause.h"
-#include "resources/run/lease_end.h"
+#include "base/os/vm_pause.h"
+#include "resources/guardian/lease_end.h"
 
 /* Pauses that follow each other within this time are one series: see missed_by(). */
 enum { SERIES_MS = 60000 };

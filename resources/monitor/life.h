@@ -4,9 +4,9 @@
 #define HOLDFAST_RESOURCES_LIFE_H
 
 #include "base/bytes.h"
-#include "resources/monitor.h"
+#include "resources/handler/handler.h"
+#include "resources/link/monitor.h"
 #include "resources/monitor/unit.h"
-#include "resources/types/handler.h"
 
 struct life {
     uint64_t operation;

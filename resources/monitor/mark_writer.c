@@ -10,9 +10,9 @@
 
 #include "base/error.h"
 #include "base/memory.h"
-#include "base/reset_mark.h"
-#include "resources/run/realtime.h"
-#include "resources/run/self.h"
+#include "base/os/reset_mark.h"
+#include "resources/os/process_setup.h"
+#include "resources/os/realtime.h"
 
 struct mark_writer {
     const char *dir;
@@ -68,7 +68,7 @@ static void become_writer(const char *dir, int link, int lock_fd)
     serve(dir, link);
 }
 
-/* Start the writing process. Returns whether it runs. Like the process of base/log_writer.h, the
+/* Start the writing process. Returns whether it runs. Like the process of base/log/writer.h, the
  * writer is not a child of this process. */
 static bool start_apart(const char *dir, int link, int lock_fd)
 {

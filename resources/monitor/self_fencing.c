@@ -6,7 +6,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "resources/monitor/lease.h"
 #include "resources/monitor/mark_writer.h"
 

@@ -35,7 +35,7 @@
  *
  * If the monitor dies, the watchdog goes on counting, because resources may still run. No other
  * monitor may touch the watchdog then, so the daemon starts none while a mark is set
- * (base/reset_mark.h). The mark is set before the watchdog is held, and cleared when nothing needs
+ * (base/os/reset_mark.h). The mark is set before the watchdog is held, and cleared when nothing needs
  * the watchdog any more. Another process sets and clears the mark, since the disk may hang
  * (mark_writer.h): a resource is not admitted before the mark is set, and nothing waits until it is
  * cleared.
@@ -77,7 +77,7 @@ struct self_fencing { /* Embedded; private. */
     struct self_fencing_facts facts;
     struct loop_timer overdue, trial;
     uv_timer_t feed;
-    bool marked;   /* The mark of base/reset_mark.h may be set. */
+    bool marked;   /* The mark of base/os/reset_mark.h may be set. */
     bool starving; /* The watchdog is not fed, and that was logged. */
     void (*broken)(const char *text, void *data);
     void *data;

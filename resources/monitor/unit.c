@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "base/memory.h"
 #include "resources/monitor/unit_private.h"
 

@@ -15,8 +15,8 @@
 #include <stdint.h>
 #include <uv.h>
 
-#include "resources/monitor.h"
-#include "resources/run/guardian.h"
+#include "resources/guardian/guardian.h"
+#include "resources/link/monitor.h"
 
 struct life;
 struct unit;

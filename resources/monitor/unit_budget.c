@@ -2,7 +2,7 @@
  * after trying to stop it in order. */
 #include <assert.h>
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "resources/monitor/unit_private.h"
 
 /* Stop a resource that has a budget as if it were taken offline, with the instructions that it has

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "base/memory.h"
 #include "base/text.h"
 #include "resources/monitor/unit_private.h"

@@ -12,7 +12,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "base/log.h"
+#include "base/log/log.h"
 
 enum { TIMEOUT_S = 1 }; /* The shortest time-out: the resource has outlived its lease already. */
 enum { TRIES_S = 60 };  /* Longest time-out to try if the driver does not tell its present one. */

@@ -19,7 +19,7 @@ import time
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
 os.environ.setdefault("HOLDFAST_TEST_MODE", "release")
-sys.path.insert(0, str(TOP / "tests" / "cluster"))
+sys.path.insert(0, str(TOP / "tests/system/cluster"))
 
 from harness import Broken, Refused, Rpc  # noqa: E402
 from faults.identities import make_secret  # noqa: E402

@@ -12,9 +12,9 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "resources/guardian/guardian.h"
 #include "resources/monitor/lease.h"
-#include "resources/run/guardian.h"
-#include "resources/run/realtime.h"
+#include "resources/os/realtime.h"
 
 enum { SERVICES_MAX = 500 };
 

@@ -1,4 +1,4 @@
-"""From a fault to the service running elsewhere: the cases of scripts/bench-failover.
+"""From a fault to the service running elsewhere: the cases of tests/bench/bench-failover.
 
 Each case breaks one thing, waits for what the cluster makes of it, and mends it.
 What it measured comes from the service's own journal (tests/bench/beat.c), never

@@ -1,4 +1,4 @@
-/* Many connections that misbehave, to a node on this machine's loopback. scripts/bench-floods makes
+/* Many connections that misbehave, to a node on this machine's loopback. tests/bench/bench-floods makes
  * a cluster and runs this program against it.
  *
  *   flood --port P --kind silent|deaf|garbage|reconnect --connections N --seconds S [--key FOLDER]
@@ -22,7 +22,7 @@
 #include "base/memory.h"
 #include "net/msgpack.h"
 #include "net/socket.h"
-#include "net/tls_session.h"
+#include "net/tls/session.h"
 #include "tests/bench/tool.h"
 
 enum {

@@ -11,7 +11,7 @@ from typing import Any
 CONNECTIONS = {"silent": 10000, "deaf": 1000, "garbage": 100, "reconnect": 1000}
 SLOWER_MOST = 2.0
 MEMORY_MORE_MB_MOST = 4.0
-LOG_ENTRIES_MOST = 2 * 8192  # consensus/retention.h
+LOG_ENTRIES_MOST = 2 * 8192  # consensus/storage/retention.h
 RELIEF_S = 15  # The node closes the connections first, and gives their memory back then.
 
 

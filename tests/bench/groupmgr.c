@@ -15,9 +15,9 @@
 #include "base/memory.h"
 #include "groupmgr/groupmgr.h"
 #include "net/msgpack.h"
-#include "node/api/forecast.h"
-#include "node/api/views.h"
-#include "node/stories/chronicle.h"
+#include "node/explain/forecast.h"
+#include "node/stories/stories.h"
+#include "node/views/views.h"
 
 enum { NODES = 64, GROUPS = 8000, RESOURCES = 5, SAMPLES = 2000, STEP_MS = 1 };
 enum { DRAIN_RATIO_MAX = 4 }; /* The bound of measure_drains(). */

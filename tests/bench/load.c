@@ -21,7 +21,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/memory.h"
-#include "net/client_private.h"
+#include "net/client/client_private.h"
 #include "tests/bench/latencies.h"
 #include "tests/bench/request.h"
 #include "tests/bench/tool.h"

@@ -27,7 +27,7 @@ void request_release(struct request *r);
 void request_renew(struct request *r, uint32_t id);
 
 /* What group.set with such a Description takes in the log, its length field
- * included: the command is that of node/api/change.c. */
+ * included: the command is that of node/calls/change.c. */
 size_t request_logged_bytes(size_t filler);
 
 enum answer {

@@ -2,7 +2,7 @@
 #ifndef HOLDFAST_TESTS_BENCH_TOOL_H
 #define HOLDFAST_TESTS_BENCH_TOOL_H
 
-#include "net/tls.h"
+#include "net/tls/tls.h"
 
 /* Print a line after the program's name, and exit with 1. */
 void die(const char *format, ...) __attribute__((format(printf, 1, 2), noreturn));

@@ -12,9 +12,9 @@
 #include "base/error.h"
 #include "groupmgr/groupmgr.h"
 #include "net/msgpack.h"
-#include "tests/draft_network.h"
-#include "tests/draft_registry.h"
 #include "tests/fuzz/fuzz.h"
+#include "tests/lib/draft_network.h"
+#include "tests/lib/draft_registry.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 

@@ -1,11 +1,11 @@
 /* A fuzz target for the envelopes of the log: the batch in an entry, and the image around a
  * snapshot. The input is tried as each. It is also put into an image with a right checksum, as a
  * leader could send it, and read as a replica would. */
-#include "consensus/batch.h"
+#include "consensus/storage/batch.h"
 
-#include "consensus/image.h"
+#include "consensus/storage/image.h"
 #include "net/msgpack.h"
-#include "node/replica.h"
+#include "node/replica/replica.h"
 #include "tests/fuzz/fuzz.h"
 
 static void try_command(const uint8_t *data, size_t size)

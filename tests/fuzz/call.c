@@ -6,10 +6,10 @@
 
 #include "consensus/consensus_private.h"
 #include "net/msgpack.h"
-#include "node/api/build.h"
-#include "node/api/private.h"
-#include "node/config.h"
-#include "node/replica.h"
+#include "node/commands/build.h"
+#include "node/config/config.h"
+#include "node/replica/replica.h"
+#include "node/server/private.h"
 #include "tests/fuzz/fuzz.h"
 
 #define PLANTED "0pen-sesame"

@@ -13,7 +13,7 @@
 #include "base/memory.h"
 #include "groupmgr/groupmgr.h"
 #include "net/msgpack.h"
-#include "tests/draft.h"
+#include "tests/lib/draft.h"
 
 enum { AS_COMMAND = 0, AS_CLUSTER = 1 };
 

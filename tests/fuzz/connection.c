@@ -6,9 +6,9 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "net/client.h"
+#include "net/client/client.h"
 #include "net/msgpack.h"
-#include "net/rpc_private.h"
+#include "net/rpc/rpc_private.h"
 #include "tests/fuzz/fuzz.h"
 
 enum way {
@@ -16,7 +16,7 @@ enum way {
     TO_DIALLER,       /* The answer to a dialler's handshake. */
     FRAMES_IN_TLS,    /* After a real handshake: frames, encrypted as they should be. */
     RECORDS_IN_TLS,   /* After a real handshake: the bytes as they are. */
-    TO_BLOCKING_CALL, /* The answer to a call of net/client.h. */
+    TO_BLOCKING_CALL, /* The answer to a call of net/client/client.h. */
     WAYS
 };
 

@@ -2,19 +2,19 @@
  * rest is its content, which the file's reader must take or refuse. */
 #include <string.h>
 
-#include "base/dying_mark.h"
-#include "base/reset_mark.h"
-#include "consensus/acked.h"
-#include "consensus/disk_check.h"
-#include "consensus/image.h"
-#include "node/data_dir.h"
-#include "node/doubt.h"
-#include "node/mark_store.h"
-#include "node/own_id.h"
-#include "node/past.h"
-#include "node/peers_file.h"
-#include "node/recovery.h"
-#include "resources/run/log_text.h"
+#include "base/os/init_marker.h"
+#include "base/os/reset_mark.h"
+#include "consensus/storage/acked.h"
+#include "consensus/storage/disk_check.h"
+#include "consensus/storage/image.h"
+#include "node/host/data_dir.h"
+#include "node/host/divergence_retry.h"
+#include "node/host/peers_file.h"
+#include "node/identity/own_id.h"
+#include "node/membership/generation_file.h"
+#include "node/membership/recovery.h"
+#include "node/replica/past.h"
+#include "resources/logs/read.h"
 #include "tests/fuzz/fuzz.h"
 
 static void read_member(const char *dir)

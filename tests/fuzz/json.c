@@ -1,6 +1,6 @@
 /* A fuzz target for the JSON of holdfast-web. What is accepted, and any bytes as a string, must be
  * written so that they read the same again. */
-#include "web/json.h"
+#include "base/format/json.h"
 
 #include "tests/fuzz/fuzz.h"
 

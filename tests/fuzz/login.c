@@ -2,7 +2,7 @@
  * answer that renews the list, and as key, certificate and authority. Nothing is dialled. */
 #include <string.h>
 
-#include "net/login_file.h"
+#include "net/client/login_file.h"
 #include "net/msgpack.h"
 #include "tests/fuzz/fuzz.h"
 

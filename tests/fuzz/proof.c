@@ -1,6 +1,6 @@
 /* A fuzz target for the parameters and answers that carry proofs, and for the subjects of
  * certificates. No input may pass as a proof: the corpus has proofs of another connection. */
-#include "net/proof.h"
+#include "net/auth/proof.h"
 
 #include <stdlib.h>
 #include <string.h>

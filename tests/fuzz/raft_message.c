@@ -3,7 +3,7 @@
  * survives being written and read again, and nothing leaks. */
 #include <assert.h>
 
-#include "consensus/assembly.h"
+#include "consensus/transport/snapshot_receive.h"
 #include "net/msgpack.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -1,6 +1,6 @@
 /* A fuzz target for tokens. What is accepted must be written and read back unchanged. The input is
  * also tried as the addresses of a sound token, since a fuzzer cannot guess the digest. */
-#include "net/token.h"
+#include "net/auth/join_token.h"
 
 #include <stdlib.h>
 #include <string.h>

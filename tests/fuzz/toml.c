@@ -1,5 +1,5 @@
 /* A fuzz target for TOML. What is accepted must be written so that it reads the same again. */
-#include "definition/toml.h"
+#include "clients/definition/toml.h"
 #include "tests/fuzz/fuzz.h"
 
 static void check_written(const struct value *root, struct arena *a)

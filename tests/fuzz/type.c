@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "net/msgpack.h"
-#include "resources/types/types.h"
+#include "resources/schema/types.h"
 #include "tests/fuzz/fuzz.h"
 
 static bool decode(const uint8_t *data, size_t size, struct arena *a, struct type *ret)

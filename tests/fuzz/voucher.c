@@ -1,7 +1,7 @@
 /* A fuzz target for chains of vouchers, and the signatures in them. The corpus has chains that were
  * really signed, so that a reader who knows every key follows them. No input may convince a reader
  * whose only key was made in this process. */
-#include "net/voucher.h"
+#include "net/auth/voucher.h"
 
 #include <string.h>
 

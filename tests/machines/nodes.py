@@ -31,9 +31,9 @@ def commands(page: str, begin: str, end: str) -> list[tuple[str, str]]:
 
 
 def documented(machine: Machine) -> str:
-    """The first example of docs/configuration.md, for this node. On a busy machine a daemon may
+    """The first example of docs/reference/configuration.md, for this node. On a busy machine a daemon may
     need longer than the usual lease to be started again."""
-    found = re.search(r"```ini\n(.*?)```", (TOP / "docs/configuration.md").read_text(), re.S)
+    found = re.search(r"```ini\n(.*?)```", (TOP / "docs/reference/configuration.md").read_text(), re.S)
     assert found is not None
     own = found[1].replace("name = n1\n", f"name = {machine.name}\n")
     return own + "[timing]\nlease_ms = 10000\n"

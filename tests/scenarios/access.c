@@ -1,7 +1,7 @@
 /* The lines about access: who calls, rights, keys and invitations. Keys and tokens are numbers. */
 #include <string.h>
 
-#include "tests/draft.h"
+#include "tests/lib/draft.h"
 #include "tests/scenarios/act.h"
 #include "tests/scenarios/object.h"
 

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/memory.h"
-#include "tests/draft_network.h"
+#include "tests/lib/draft_network.h"
 #include "tests/scenarios/object.h"
 #include "tests/scenarios/order.h"
 

@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "groupmgr/rehearse.h"
-#include "tests/groupmgr/tree.h"
 #include "tests/scenarios/stage.h"
+#include "tests/unit/groupmgr/tree.h"
 
 static bool all_obey(const struct stage *s)
 {

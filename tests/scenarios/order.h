@@ -11,7 +11,7 @@
 
 #include "base/proplist.h"
 #include "groupmgr/groupmgr.h"
-#include "tests/draft.h"
+#include "tests/lib/draft.h"
 #include "tests/scenarios/stage.h"
 #include "tests/scenarios/words.h"
 

@@ -1,5 +1,5 @@
 #include "tests/scenarios/stage.h"
-#include "node/stories/chronicle.h"
+#include "node/stories/stories.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -8,7 +8,7 @@
 
 #include "base/error.h"
 #include "base/memory.h"
-#include "tests/groupmgr/tree.h"
+#include "tests/unit/groupmgr/tree.h"
 
 /* ---------------------------------------------------------------- promises */
 

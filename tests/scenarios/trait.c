@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "base/memory.h"
-#include "tests/groupmgr/tree.h"
 #include "tests/scenarios/object.h"
+#include "tests/unit/groupmgr/tree.h"
 
 /* ------------------------------------------------------------------ fields */
 

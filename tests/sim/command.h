@@ -4,7 +4,7 @@
 
 #include "base/proplist.h"
 #include "groupmgr/groupmgr.h"
-#include "tests/draft.h"
+#include "tests/lib/draft.h"
 #include "tests/sim/sim.h"
 
 enum { COMMAND_PROPERTIES_MAX = 16, COMMAND_NAMES_MAX = 8 };

@@ -12,7 +12,7 @@
 
 #include <raft.h>
 
-#include "node/mark_store.h"
+#include "node/membership/generation_file.h"
 #include "tests/sim/sim.h"
 
 /* mark_store.c. */

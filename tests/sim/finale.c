@@ -168,7 +168,7 @@ static bool is_being_fenced(uint32_t id)
 }
 
 /* An evicted voter that the others still need: the leader's log says so, and that its daemon is to
- * run on (node/members.c). */
+ * run on (node/membership/members.c). */
 static bool still_votes(const struct machine *m)
 {
     const struct machine *boss = leader();

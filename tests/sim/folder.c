@@ -1,12 +1,12 @@
-/* The small files in a node's data folder, by their names: node/small_file.h, and what
- * node/own_id.c asks of the C library. Each is written whole and at once. */
+/* The small files in a node's data folder, by their names: node/host/small_file.h, and what
+ * node/identity/own_id.c asks of the C library. Each is written whole and at once. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/memory.h"
-#include "node/small_file.h"
+#include "node/host/small_file.h"
 #include "tests/sim/redirect.h"
 #include "tests/sim/sim.h"
 

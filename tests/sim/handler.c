@@ -1,6 +1,6 @@
 /* The resources: handlers that do what the seed says, and the truth about what
  * runs where, which the cluster's own view is held against. */
-#include "resources/types/handler.h"
+#include "resources/handler/handler.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "base/pause.h"
+#include "base/os/vm_pause.h"
 #include "groupmgr/groupmgr.h"
 #include "resources/monitor/life.h"
 #include "tests/sim/oracle.h"

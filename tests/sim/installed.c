@@ -1,6 +1,6 @@
-/* The types that are installed on a machine (node/installed.h). The type Dummy comes and goes.
+/* The types that are installed on a machine (node/inventory/installed_types.h). The type Dummy comes and goes.
  * Without the feature `typed`, nodes say nothing of their types. */
-#include "node/installed.h"
+#include "node/inventory/installed_types.h"
 
 #include <stdlib.h>
 

@@ -1,11 +1,11 @@
-/* The simulated machines have no files that could vanish: tests/log_lives and
- * tests/cluster/test_vanished_files.py test the keepers. */
+/* The simulated machines have no files that could vanish: tests/sim/log_lives and
+ * tests/system/cluster/test_vanished_files.py test the keepers. */
 #include <stdlib.h>
 
-#include "consensus/acked.h"
-#include "consensus/guard.h"
-#include "consensus/heap.h"
-#include "node/dir_keeper.h"
+#include "consensus/guard/guard.h"
+#include "consensus/storage/acked.h"
+#include "consensus/storage/heap.h"
+#include "node/host/dir_keeper.h"
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's name. */
 void __wrap_guard_keep_files(struct guard *g, uv_loop_t *loop, size_t segment_bytes);

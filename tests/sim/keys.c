@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "net/token.h"
+#include "net/auth/join_token.h"
 #include "node/daemon.h"
 #include "tests/sim/redirect.h"
 

@@ -1,5 +1,5 @@
-/* node/api/limits.h without limits: simulated work takes no time, and connections no room. */
-#include "node/api/limits.h"
+/* node/server/limits.h without limits: simulated work takes no time, and connections no room. */
+#include "node/server/limits.h"
 
 void limits_open(struct api *a)
 {

@@ -1,12 +1,12 @@
-/* consensus/history.h on a simulated disk: its snapshot, and the log after that. */
-#include "consensus/history.h"
+/* consensus/storage/history.h on a simulated disk: its snapshot, and the log after that. */
+#include "consensus/storage/history.h"
 
 #include <stdlib.h>
 
 #include "base/error.h"
 #include "base/memory.h"
-#include "consensus/batch.h"
-#include "consensus/image.h"
+#include "consensus/storage/batch.h"
+#include "consensus/storage/image.h"
 #include "tests/sim/disk.h"
 
 /* False: enough has been read. */

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "base/memory.h"
-#include "consensus/heap.h"
+#include "consensus/storage/heap.h"
 #include "tests/sim/redirect.h"
 #include "tests/sim/sim.h"
 

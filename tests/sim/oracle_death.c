@@ -7,8 +7,8 @@
 
 #include "base/clock.h"
 #include "node/daemon_private.h"
-#include "node/pulse_private.h"
-#include "resources/monitor_link.h"
+#include "node/lease/pulse_private.h"
+#include "resources/link/monitor_link.h"
 #include "tests/sim/oracle.h"
 
 enum { LOOK_MS = 50, BEFORE_MS = 500, LATE_MS = 300 };
@@ -190,7 +190,7 @@ void oracle_judge_death(const struct cluster *c, const struct command *cmd, uint
         due = leader->sent_entries_ns + patience;
     if (since.woke_ns > gone && due < since.woke_ns + patience)
         due = since.woke_ns + patience;
-    /* And it listens for a while before it takes anybody for gone (node/lead_leases.c). */
+    /* And it listens for a while before it takes anybody for gone (node/lease/lead_leases.c). */
     uint64_t listened =
         since.lead_ns + 2 * (uint64_t)leader->machine->config->timing.election_ms * MS;
     if (due < listened)

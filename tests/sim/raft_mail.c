@@ -7,9 +7,9 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "consensus/epoch.h"
-#include "consensus/transport.h"
-#include "node/config.h"
+#include "consensus/storage/epoch.h"
+#include "consensus/transport/transport.h"
+#include "node/config/config.h"
 #include "tests/sim/process.h"
 #include "tests/sim/raft_io.h"
 
@@ -129,7 +129,7 @@ static void outlived(void *arg)
         c->outlived(((const struct end *)arg)->why, c->data);
 }
 
-/* Here they come without a connection: what consensus/transport.c would have refused when that
+/* Here they come without a connection: what consensus/transport/transport.c would have refused when that
  * was to be made. The older of the two is told. */
 static bool letter_is_refused(const struct letter *l)
 {

@@ -2,11 +2,11 @@
  * acknowledged, on the simulated disk; and the guard, which must not outlive its
  * process. */
 #include "base/error.h"
-#include "consensus/acked.h"
-#include "consensus/disk_check.h"
-#include "consensus/guard.h"
-#include "consensus/room.h"
-#include "consensus/segments.h"
+#include "consensus/guard/guard.h"
+#include "consensus/storage/acked.h"
+#include "consensus/storage/disk_check.h"
+#include "consensus/storage/room.h"
+#include "consensus/storage/segments.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/process.h"
 

@@ -3,9 +3,9 @@
  * worse happens than on any connection. */
 #include <stdlib.h>
 
-#include "consensus/lent_socket.h"
-#include "consensus/transport_private.h"
-#include "net/rpc.h"
+#include "consensus/transport/private.h"
+#include "consensus/transport/wire1_socket.h"
+#include "net/rpc/rpc.h"
 #include "tests/sim/keys.h"
 #include "tests/sim/process.h"
 #include "tests/sim/raft_io.h"

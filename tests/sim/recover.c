@@ -1,5 +1,5 @@
 /* An operator who goes on without a majority that is lost for good, as
- * docs/when-things-fail.md says: `holdfast cluster recover` on a machine that is left.
+ * docs/how-to/troubleshooting.md says: `holdfast cluster recover` on a machine that is left.
  *
  * What he must know, and no program can: that the others are off, or see nobody, and stay so
  * until the cluster goes on; that nothing which may outlive its lease runs there; and that he
@@ -9,7 +9,7 @@
 
 #include "base/error.h"
 #include "net/msgpack.h"
-#include "net/rpc.h"
+#include "net/rpc/rpc.h"
 #include "node/daemon.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/truth.h"

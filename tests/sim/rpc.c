@@ -1,10 +1,10 @@
-/* net/rpc.h without sockets: connections between simulated processes.
+/* net/rpc/rpc.h without sockets: connections between simulated processes.
  *
  * As TCP: in order, nothing lost, nothing twice, until the connection breaks.
  * While a link is cut, what is sent waits; after the user time-out both ends
  * break, each on its own. A process that ends tells its peers, a machine whose
  * power goes does not. */
-#include "net/rpc.h"
+#include "net/rpc/rpc.h"
 
 #include <assert.h>
 #include <stdio.h>

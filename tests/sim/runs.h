@@ -3,7 +3,7 @@
 #ifndef HOLDFAST_SIM_RUNS_H
 #define HOLDFAST_SIM_RUNS_H
 
-#include "resources/types/handler.h"
+#include "resources/handler/handler.h"
 #include "tests/sim/sim.h"
 
 #define GUEST_TYPE "Virtual Machine"

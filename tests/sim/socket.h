@@ -2,8 +2,8 @@
 #ifndef HOLDFAST_SIM_SOCKET_H
 #define HOLDFAST_SIM_SOCKET_H
 
-#include "net/rpc.h"
-#include "net/tls.h"
+#include "net/rpc/rpc.h"
+#include "net/tls/tls.h"
 #include "tests/sim/sim.h"
 
 /* One end of a connection. Kept until the history is over. */

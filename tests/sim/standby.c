@@ -1,5 +1,5 @@
-/* Simulated nodes run no standby checks (node/standby.h). */
-#include "node/standby.h"
+/* Simulated nodes run no standby checks (node/inventory/standby.h). */
+#include "node/inventory/standby.h"
 
 struct standby *standby_open(const struct standby_config *config)
 {

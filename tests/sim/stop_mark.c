@@ -1,5 +1,5 @@
 /* No holdfast-web reads the mark of a simulated daemon. */
-#include "base/stop_mark.h"
+#include "base/os/stop_marker.h"
 
 void stop_mark_set(const char *socket, enum stop_mark mark)
 {

@@ -1,4 +1,4 @@
-/* Pretended TLS: net/tls.h without cryptography. A key is its id, a connection carries the ids of
+/* Pretended TLS: net/tls/tls.h without cryptography. A key is its id, a connection carries the ids of
  * both ends, and a signature names its signer. Nobody in the simulation forges anything. */
 #include <stdlib.h>
 #include <string.h>
@@ -6,9 +6,9 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/memory.h"
-#include "net/proof.h"
-#include "net/tls_own.h"
-#include "node/small_file.h"
+#include "net/auth/proof.h"
+#include "net/tls/check_own_certificate.h"
+#include "node/host/small_file.h"
 #include "tests/sim/redirect.h"
 #include "tests/sim/socket.h"
 

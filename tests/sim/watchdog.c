@@ -4,7 +4,7 @@
 #include <linux/watchdog.h>
 #include <stdlib.h>
 
-#include "base/reset_mark.h"
+#include "base/os/reset_mark.h"
 #include "resources/monitor/mark_writer.h"
 #include "tests/sim/redirect.h"
 #include "tests/sim/sim.h"

@@ -20,7 +20,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "resources/driver/claim.h"
-#include "resources/run/hold_address.h"
+#include "resources/holds/address.h"
 #include "resources/types/address/neighbours.h"
 #include "resources/types/address/place.h"
 

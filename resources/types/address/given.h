@@ -3,7 +3,7 @@
 #ifndef HOLDFAST_RESOURCES_TYPES_ADDRESS_GIVEN_H
 #define HOLDFAST_RESOURCES_TYPES_ADDRESS_GIVEN_H
 
-#include "resources/types/types.h"
+#include "resources/schema/types.h"
 
 struct given_address {
     uint8_t family;     /* AF_INET or AF_INET6. */

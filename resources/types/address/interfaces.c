@@ -8,7 +8,7 @@
 #include <net/if_arp.h>
 #include <unistd.h>
 
-#include "resources/run/hold_address.h"
+#include "resources/holds/address.h"
 #include "resources/types/address/lifetime.h"
 
 enum { DUMP_TRIES = 100 };

@@ -9,7 +9,7 @@
 #include <net/ethernet.h>
 
 #include "base/value.h"
-#include "resources/run/holds.h"
+#include "resources/holds/holds.h"
 
 struct neighbours {
     int fd;                  /* A packet socket. Closing it takes the kernel some 10 ms. */

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 
 #include "base/error.h"
-#include "resources/run/hold_address.h"
+#include "resources/holds/address.h"
 #include "resources/types/address/given.h"
 
 #define misconfigured(...) \

@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 #include "base/error.h"
-#include "resources/run/cgroup.h"
-#include "resources/run/hold_process.h"
+#include "resources/holds/process.h"
+#include "resources/os/cgroup.h"
 #include "resources/types/container/engine.h"
 
 /* The C library of most images keeps two real-time signals for itself, and the engines count so. */

@@ -1,4 +1,4 @@
-/* The holds (resources/run/holds.h) with which a guardian ends a container without its engine.
+/* The holds (resources/holds/holds.h) with which a guardian ends a container without its engine.
  *
  * Invariant: once the guardian has ended the holds, the container does not run and cannot begin to,
  * wherever the engine stood in a request to start it, and however late it goes on.

@@ -5,9 +5,9 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "base/pidfd.h"
+#include "base/os/pidfd.h"
 #include "resources/driver/secrets.h"
-#include "resources/run/hold_process.h"
+#include "resources/holds/process.h"
 #include "resources/types/container/custody.h"
 #include "resources/types/container/engine.h"
 #include "resources/types/container/output.h"

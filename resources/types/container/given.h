@@ -4,7 +4,7 @@
 #ifndef HOLDFAST_RESOURCES_CONTAINER_GIVEN_H
 #define HOLDFAST_RESOURCES_CONTAINER_GIVEN_H
 
-#include "resources/types/types.h"
+#include "resources/schema/types.h"
 
 /* An item of Ports: `count` consecutive ports. */
 struct given_ports {

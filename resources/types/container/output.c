@@ -9,8 +9,8 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "resources/run/guardian.h"
-#include "resources/run/hold_process.h"
+#include "resources/guardian/guardian.h"
+#include "resources/holds/process.h"
 #include "resources/types/container/engine.h"
 
 enum { FRAME_HEAD_BYTES = 8, RECONNECT_MS = 1000, FINISH_STEP_MS = 5 };

@@ -7,7 +7,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "resources/run/hold_process.h"
+#include "resources/holds/process.h"
 #include "resources/types/container/engine.h"
 #include "resources/types/container/output.h"
 

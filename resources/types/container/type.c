@@ -1,7 +1,7 @@
 /* Describes the types "docker" and "podman". Both engines speak the same API, so the types differ
  * in little but their socket. */
+#include "resources/schema/describe.h"
 #include "resources/types/container/given.h"
-#include "resources/types/describe.h"
 
 static const struct measure_word kill_or_stop[] = {{"kill", 0}, {"stop", 1}, {NULL, 0}};
 static const struct measure_word pulls[] = {{"never", 0}, {"missing", 1}, {"always", 2}, {NULL, 0}};

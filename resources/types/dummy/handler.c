@@ -10,10 +10,10 @@
 #include <unistd.h>
 
 #include "base/error.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "base/memory.h"
 #include "base/text.h"
-#include "resources/run/log_name.h"
+#include "resources/logs/name.h"
 
 /* Interval of checkpoints: short enough for any sensible PendingTimeout, long enough for
  * tests that count them. */

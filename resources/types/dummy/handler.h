@@ -7,7 +7,7 @@
 #ifndef HOLDFAST_RESOURCES_DUMMY_HANDLER_H
 #define HOLDFAST_RESOURCES_DUMMY_HANDLER_H
 
-#include "resources/types/handler.h"
+#include "resources/handler/handler.h"
 
 extern const struct handler_ops dummy_handler;
 

@@ -1,5 +1,5 @@
 /* Describes the type "dummy". */
-#include "resources/types/describe.h"
+#include "resources/schema/describe.h"
 
 #define MS_OR_NEVER .measure = {.unit = UNIT_MS, .words = never}
 

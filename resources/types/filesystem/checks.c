@@ -9,7 +9,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "resources/run/hold_mount.h"
+#include "resources/holds/mount.h"
 #include "resources/types/filesystem/kinds.h"
 
 enum { BLOCK_BYTES = 4096 };

@@ -1,4 +1,4 @@
-/* The driver of "File System". The guardian ends its hold as resources/run/hold_mount.h says.
+/* The driver of "File System". The guardian ends its hold as resources/holds/mount.h says.
  *
  * Invariant: the hold stands from before fsck until the guardian drops it; offline() does not
  * drop it. A mount(2) of a killed driver may still be under way, and may succeed
@@ -20,7 +20,7 @@
 #include "base/error.h"
 #include "resources/driver/claim.h"
 #include "resources/driver/secrets.h"
-#include "resources/run/hold_mount.h"
+#include "resources/holds/mount.h"
 #include "resources/types/filesystem/block.h"
 #include "resources/types/filesystem/checks.h"
 #include "resources/types/filesystem/directory.h"

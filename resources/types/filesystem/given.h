@@ -2,7 +2,7 @@
 #ifndef HOLDFAST_RESOURCES_FILESYSTEM_GIVEN_H
 #define HOLDFAST_RESOURCES_FILESYSTEM_GIVEN_H
 
-#include "resources/types/types.h"
+#include "resources/schema/types.h"
 
 /* Directories that no mount may hide, and those below which none may lie. NULL follows the last. */
 extern const char *const given_system_directories[], *const given_kernel_directories[];

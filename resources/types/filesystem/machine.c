@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#include "resources/run/hold_mount_table.h"
+#include "resources/holds/mount_table.h"
 #include "resources/types/filesystem/given.h"
 #include "resources/types/filesystem/kinds.h"
 

@@ -1,5 +1,5 @@
 /* Tells what the machine needs or mounts by itself, and so must never get a hold on a mount
- * (resources/run/hold_mount.h). The driver of OCF agents is linked with this file, too. Blocks. */
+ * (resources/holds/mount.h). The driver of OCF agents is linked with this file, too. Blocks. */
 #ifndef HOLDFAST_RESOURCES_FILESYSTEM_MACHINE_H
 #define HOLDFAST_RESOURCES_FILESYSTEM_MACHINE_H
 

@@ -5,7 +5,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "resources/run/hold_mount.h"
+#include "resources/holds/mount.h"
 #include "resources/types/filesystem/mounting.h"
 
 enum { RELEASE_WAIT_MS = 10000 }; /* For killed users to end, and for the kernel to let go. */

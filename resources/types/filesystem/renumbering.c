@@ -3,7 +3,7 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 
-#include "resources/run/hold_mount.h"
+#include "resources/holds/mount.h"
 #include "resources/types/filesystem/kinds.h"
 #include "resources/types/filesystem/source.h"
 

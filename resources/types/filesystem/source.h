@@ -3,7 +3,7 @@
 #define HOLDFAST_RESOURCES_FILESYSTEM_SOURCE_H
 
 #include "resources/driver/driver.h"
-#include "resources/run/hold_mount_table.h"
+#include "resources/holds/mount_table.h"
 
 /* The texts live as long as the call. */
 struct source {

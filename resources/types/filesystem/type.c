@@ -1,5 +1,5 @@
 /* Describes the type "File System". */
-#include "resources/types/describe.h"
+#include "resources/schema/describe.h"
 #include "resources/types/filesystem/given.h"
 #include "resources/types/filesystem/kinds.h"
 

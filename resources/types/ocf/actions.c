@@ -8,7 +8,7 @@
 #include "base/error.h"
 #include "resources/driver/program.h"
 #include "resources/driver/secrets.h"
-#include "resources/types/describe.h"
+#include "resources/schema/describe.h"
 #include "resources/types/ocf/files.h"
 #include "resources/types/ocf/tools.h"
 

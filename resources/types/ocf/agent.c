@@ -7,8 +7,8 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "resources/schema/types.h"
 #include "resources/types/ocf/files.h"
-#include "resources/types/types.h"
 
 #define FAMILY "ocf:"
 

@@ -7,8 +7,8 @@
 #include <sys/stat.h>
 
 #include "base/clock.h"
-#include "resources/run/hold_mount.h"
-#include "resources/types/describe.h"
+#include "resources/holds/mount.h"
+#include "resources/schema/describe.h"
 #include "resources/types/filesystem/kinds.h"
 #include "resources/types/filesystem/machine.h"
 

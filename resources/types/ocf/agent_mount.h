@@ -1,4 +1,4 @@
-/* The hold (resources/run/hold_mount.h) on what the agent Filesystem has mounted; a part of
+/* The hold (resources/holds/mount.h) on what the agent Filesystem has mounted; a part of
  * last_resort.h.
  *
  * Invariant: no hold is taken on a folder that the machine or Holdfast needs. A hold names a block

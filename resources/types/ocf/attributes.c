@@ -6,7 +6,7 @@
 #include <sys/stat.h>
 
 #include "base/digest.h"
-#include "resources/run/leftover.h"
+#include "resources/guardian/orphans.h"
 #include "resources/types/ocf/files.h"
 
 static const char *folder_of(bool lasting, struct arena *a)

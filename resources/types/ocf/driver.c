@@ -13,8 +13,8 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "resources/control.h"
 #include "resources/driver/secrets.h"
+#include "resources/schema/control.h"
 #include "resources/types/ocf/actions.h"
 #include "resources/types/ocf/commands.h"
 #include "resources/types/ocf/controls.h"

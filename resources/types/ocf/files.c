@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "resources/run/holds.h"
+#include "resources/holds/holds.h"
 
 const char *files_folder(const char *name, struct arena *a)
 {

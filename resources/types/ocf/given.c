@@ -2,8 +2,8 @@
 
 #include <stdlib.h>
 
-#include "resources/control.h"
-#include "resources/types/describe.h"
+#include "resources/schema/control.h"
+#include "resources/schema/describe.h"
 
 const char *given_control_action(const char *item, uint32_t *ret_function)
 {

@@ -5,8 +5,8 @@
 #include <net/if.h>
 
 #include "resources/driver/qemu.h"
-#include "resources/run/hold_address.h"
-#include "resources/run/hold_mount.h"
+#include "resources/holds/address.h"
+#include "resources/holds/mount.h"
 #include "resources/types/ocf/agent_mount.h"
 #include "resources/types/ocf/files.h"
 

@@ -1,6 +1,6 @@
 /* Ends what a well-known agent has made without that agent: the QEMU of VirtualDomain, the
  * address of IPaddr2, and the mount of Filesystem. These get the holds that the native types have
- * (resources/run/holds.h).
+ * (resources/holds/holds.h).
  *
  * A guardian ends all holds after any failure. So these holds are taken only once the lease has
  * ended: until then the group waits on the node, and the agent may go on trying to stop in order.

@@ -8,8 +8,8 @@
 
 #include "base/bytes.h"
 #include "base/text.h"
-#include "resources/types/describe.h"
-#include "resources/types/xml_line.h"
+#include "resources/driver/xml_line.h"
+#include "resources/schema/describe.h"
 
 enum { DESCRIPTION_BYTES_MAX = 200, DEFAULT_BYTES_MAX = 1024 };
 

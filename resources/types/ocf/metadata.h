@@ -2,8 +2,8 @@
 #ifndef HOLDFAST_RESOURCES_OCF_METADATA_H
 #define HOLDFAST_RESOURCES_OCF_METADATA_H
 
+#include "resources/schema/types.h"
 #include "resources/types/ocf/agent.h"
-#include "resources/types/types.h"
 
 enum { METADATA_PARAMETERS_MAX = 240, METADATA_LIMIT_MS = 20000 };
 

@@ -4,8 +4,8 @@
 
 #include "base/error.h"
 #include "base/text.h"
+#include "resources/driver/standby_question.h"
 #include "resources/types/ocf/agent.h"
-#include "resources/types/standby_question.h"
 
 /* Return whether the agents of the provider heartbeat use `name` for a file that must exist. */
 static bool names_a_file(const char *name)

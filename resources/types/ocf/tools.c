@@ -11,7 +11,7 @@
 
 #include "base/digest.h"
 #include "base/text.h"
-#include "resources/types/describe.h"
+#include "resources/schema/describe.h"
 #include "resources/types/ocf/attributes.h"
 #include "resources/types/ocf/files.h"
 

@@ -2,7 +2,7 @@
  * time-outs as defaults (describe.c). */
 #include <stdlib.h>
 
-#include "resources/types/describe.h"
+#include "resources/schema/describe.h"
 #include "resources/types/ocf/given.h"
 #include "resources/types/ocf/role.h"
 

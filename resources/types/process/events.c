@@ -6,7 +6,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "resources/types/process/private.h"
 
 uint32_t process_stop_timeout_ms(const struct handler *h)

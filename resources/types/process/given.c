@@ -3,9 +3,9 @@
 #include <limits.h>
 #include <string.h>
 
-#include "resources/run/probe.h"
-#include "resources/run/rlimits.h"
-#include "resources/types/types.h"
+#include "resources/os/probe.h"
+#include "resources/schema/rlimits.h"
+#include "resources/schema/types.h"
 
 const char *given_tcp_probe_fault(const char *text, struct arena *a)
 {

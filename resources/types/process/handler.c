@@ -7,10 +7,10 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "base/memory.h"
-#include "resources/run/credentials.h"
-#include "resources/run/foreign_text.h"
+#include "resources/os/foreign_text.h"
+#include "resources/os/secret_files.h"
 #include "resources/types/process/private.h"
 
 /* ------------------------------------------------------------------- online */

@@ -1,12 +1,12 @@
 /* Type "Generic Application" (alias "process"): a command line and everything it starts, under a
- * guardian (resources/run/guardian.h) of its own.
+ * guardian (resources/guardian/guardian.h) of its own.
  *
  * Its offline instruction, a DWORD named "Generic Application" or "process": 0 kills at once; 1, or
  * no instruction, stops in good order. */
 #ifndef HOLDFAST_RESOURCES_PROCESS_HANDLER_H
 #define HOLDFAST_RESOURCES_PROCESS_HANDLER_H
 
-#include "resources/types/handler.h"
+#include "resources/handler/handler.h"
 
 extern const struct handler_ops process_handler;
 

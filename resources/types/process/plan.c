@@ -1,9 +1,9 @@
 /* Turns the properties of a process into the plan of its guardian. */
-#include "resources/run/credentials.h"
-#include "resources/run/exec.h"
-#include "resources/run/probe.h"
-#include "resources/run/rlimits.h"
-#include "resources/types/environment.h"
+#include "resources/guardian/exec.h"
+#include "resources/handler/environment.h"
+#include "resources/os/probe.h"
+#include "resources/os/secret_files.h"
+#include "resources/schema/rlimits.h"
 #include "resources/types/process/given.h"
 #include "resources/types/process/private.h"
 

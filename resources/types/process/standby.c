@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "resources/types/standby_question.h"
-#include "resources/types/types.h"
+#include "resources/driver/standby_question.h"
+#include "resources/schema/types.h"
 
 struct inquiry {
     const struct value *question, *properties;

@@ -2,7 +2,7 @@
 #ifndef HOLDFAST_RESOURCES_PROCESS_STANDBY_H
 #define HOLDFAST_RESOURCES_PROCESS_STANDBY_H
 
-/* Answer the question on standard input (resources/types/standby_question.h). Returns the exit
+/* Answer the question on standard input (resources/driver/standby_question.h). Returns the exit
  * status. Blocks. */
 int process_could_start(void);
 

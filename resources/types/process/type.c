@@ -1,7 +1,7 @@
 /* Describes the type "process". */
 #include <signal.h>
 
-#include "resources/types/describe.h"
+#include "resources/schema/describe.h"
 #include "resources/types/process/given.h"
 
 static const struct measure_word kill_or_stop[] = {{"kill", 0}, {"stop", 1}, {NULL, 0}};

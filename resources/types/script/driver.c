@@ -13,7 +13,7 @@
 #include "resources/driver/driver.h"
 #include "resources/driver/program.h"
 #include "resources/driver/secrets.h"
-#include "resources/types/standby_question.h"
+#include "resources/driver/standby_question.h"
 
 static const char *const *environment(struct driver *d, const char *verb, uint32_t time_ms)
 {

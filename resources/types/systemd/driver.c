@@ -9,8 +9,8 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "base/pidfd.h"
-#include "base/shell_word.h"
+#include "base/format/shell_quote.h"
+#include "base/os/pidfd.h"
 #include "resources/driver/secrets.h"
 #include "resources/types/systemd/companions.h"
 #include "resources/types/systemd/gate.h"

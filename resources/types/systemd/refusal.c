@@ -4,7 +4,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
-#include "base/shell_word.h"
+#include "base/format/shell_quote.h"
 #include "resources/types/systemd/gate.h"
 #include "resources/types/systemd/handover.h"
 

@@ -11,7 +11,7 @@
 
 enum { ANSWER_S = 3, PAGE_ITEMS = 200, PIECE_BYTES = 65536, ANSWER_BYTES_MAX = 64 << 20 };
 
-/* net/client.h would link the TLS library into the driver of each unit. */
+/* net/client/client.h would link the TLS library into the driver of each unit. */
 static int connect_to_daemon(void)
 {
     const char *path = getenv("HOLDFAST_NODE_SOCKET"); /* An older monitor does not pass it on. */

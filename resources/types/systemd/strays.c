@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "resources/run/cgroup.h"
-#include "resources/run/hold_process.h"
-#include "resources/run/tree.h"
+#include "resources/holds/process.h"
+#include "resources/os/cgroup.h"
+#include "resources/os/tree.h"
 #include "resources/types/systemd/unit_cgroup.h"
 
 struct search {

@@ -1,5 +1,5 @@
 /* Describes the type "Generic Service". */
-#include "resources/types/describe.h"
+#include "resources/schema/describe.h"
 #include "resources/types/systemd/given.h"
 
 static const struct type_property properties[] = {

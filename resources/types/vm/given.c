@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "resources/types/types.h"
+#include "resources/schema/types.h"
 
 const char *given_domain_fault(const char *text, struct arena *a)
 {

@@ -1,6 +1,6 @@
 /* The guest of a "Virtual Machine" resource: what the driver's calls share.
  *
- * Invariant: a guest executes only while its process is held (resources/run/holds.h), so the
+ * Invariant: a guest executes only while its process is held (resources/holds/holds.h), so the
  * guardian can end it without libvirtd. The driver has libvirt start, restore and migrate guests
  * paused, takes the hold, and only then resumes the guest. A paused copy that nobody holds does no
  * harm. It is resumed only with the ticket of a migration (state.h), and destroyed otherwise. */

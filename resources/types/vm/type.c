@@ -1,5 +1,5 @@
 /* Describes the type "Virtual Machine". */
-#include "resources/types/describe.h"
+#include "resources/schema/describe.h"
 #include "resources/types/vm/actions.h"
 #include "resources/types/vm/given.h"
 

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "base/bytes.h"
-#include "resources/types/xml_line.h"
+#include "resources/driver/xml_line.h"
 
 enum { DEPTH_MAX = 256 }; /* libvirt nests up to 200 backing files. */
 

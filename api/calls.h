@@ -1,0 +1,104 @@
+/* The table of all calls that the API answers: the rights that they need, their parameters and
+ * their handlers. dispatch.c and whatif.c use it, and a test compares docs/api/calls.md with it.
+ * holdfast-web links it as $(CALLS) of the Makefile, in which every handler is NULL.
+ *
+ * A new call is a new row of table.c, and a handler in handlers.h. A new parameter goes last in its
+ * row, since clients may send them by position. `make python` then renews the Python client. A call
+ * for clients also gets a row in clients/web/rest/endpoints.c. */
+#ifndef HOLDFAST_API_CALLS_H
+#define HOLDFAST_API_CALLS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/value.h"
+#include "groupmgr/groupmgr.h"
+
+struct building;
+struct query;
+struct request;
+struct view;
+
+/* The right that a call needs. cluster_access() says who has which (groupmgr/access.h). */
+enum right {
+    RIGHT_NONE, /* Every caller that can connect. The handler decides what a stranger is told. */
+    RIGHT_READ,
+    RIGHT_OPERATE, /* Starts, stops and moves what is defined, and changes no definition. */
+    RIGHT_FULL,
+    RIGHT_DIRECT, /* Full access, but not as a visitor of holdfast-web. */
+    RIGHT_WEB,    /* The user of holdfast-web, and those of RIGHT_LOCAL. */
+    RIGHT_LOCAL,  /* Root and the daemon's user, on the Unix socket. */
+    /* Calls between nodes. In a secured cluster, no access that a user has gives any of them. */
+    RIGHT_STRANGER, /* A caller that says which node it is, or wants to be. In an open cluster it
+                     * needs full access. In a secured one it needs a key that is no user's, and
+                     * the handler must judge that key: keyring_refuse(), or an invitation. */
+    RIGHT_KNOWN,    /* A node whose peer.hello was accepted. */
+    RIGHT_MEMBER,   /* A known node whose build and settings fit: node_fault(). */
+};
+
+enum param_type {
+    PARAM_END, /* After the last parameter of a call. */
+    PARAM_BOOL,
+    PARAM_INTEGER, /* The handler checks its range. */
+    PARAM_TEXT,
+    PARAM_NAME, /* A text that may be the name of a node, group or resource. */
+    PARAM_BYTES,
+    PARAM_TEXTS, /* A list of texts. */
+    PARAM_LIST,
+    PARAM_MAP,
+};
+
+struct param {
+    const char *name;
+    enum param_type type;
+    /* UNUSED: the call ignores it. Old clients may send it, and messages do not mention it. */
+    enum { OPTIONAL, REQUIRED, UNUSED } need;
+};
+
+enum { PARAMS_MAX = 20 };
+
+struct method {
+    const char *name;
+    enum right right;
+    enum { READS, CHANGES, TELLS } does; /* TELLS: it is a notification. */
+    struct param params[PARAMS_MAX + 1];
+    /* The call becomes a command: it is applied once, and whatif.run can rehearse it. */
+    bool is_command;
+    /* Answers the call, now or later. NULL: the call exists only as a step of whatif.run. */
+    void (*serve)(const struct request *r);
+    /* For calls that become a command (serve_change() and whatif.run): fill b->cmd, whose kind is
+     * set. Returns 0, or a code with the reason in b->fault. */
+    uint32_t (*build)(struct building *b);
+    enum command_kind command;
+    /* For calls that read the state (serve_query()): write the answer, or return why there is
+     * none. */
+    uint32_t (*answer)(const struct query *q, const struct view *v, struct sink *s);
+};
+
+/* Get the row at `index`, or NULL after the last one. */
+const struct method *method_at(size_t index);
+/* Get the row of a request (of a notification if `tells`), or NULL. */
+const struct method *method_find(const char *name, bool tells);
+/* Return whether this is a call between nodes. Later versions may send more parameters with it. */
+bool method_is_internal(const struct method *m);
+
+/* Parameters that clients may send with every call, even where they have no effect. Ends with
+ * PARAM_END. */
+extern const struct param common_params[];
+const char *param_type_text(enum param_type type); /* "an integer" */
+
+enum { PARAMS_FAULT_BYTES = 400 };
+
+/* Check names and types of `params`, a map or nil. `beside` is one more key that may be there, or
+ * NULL. Returns 0, or a code with the reason in `fault`.
+ *
+ * A parameter that the call does not have is refused, and the message names it. If it were ignored,
+ * a typing error would make the call do something that the client does not want. A parameter that
+ * is nil counts as missing. */
+uint32_t method_check(const struct method *m, const struct value *params, const char *beside,
+                      char fault[PARAMS_FAULT_BYTES]);
+/* Return whether parameter `key` is there, and not nil. */
+bool param_is_given(const struct value *params, const char *key);
+
+#endif

@@ -1,0 +1,124 @@
+#include "api/positional.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "groupmgr/registry.h"
+
+/* Get the parameter at `position` of an array; NULL: the call has fewer. */
+static const struct param *param_at(const struct method *m, uint32_t position)
+{
+    for (const struct param *p = m->params; p->type != PARAM_END; p++)
+        if (p->need != UNUSED && position-- == 0)
+            return p;
+    return NULL;
+}
+
+static bool takes_bytes(const struct method *m, const struct value *key)
+{
+    for (const struct param *p = m->params; p->type != PARAM_END; p++)
+        if (p->type == PARAM_BYTES && value_is_str(key, p->name))
+            return true;
+    return false;
+}
+
+/* Copy a step of registry.write, with a text in `data` as bytes. */
+static struct value step_with_bytes(const struct value *step, struct arena *a)
+{
+    if (step->type != VALUE_MAP || step->len == 0)
+        return *step;
+    struct value_pair *pairs = arena_alloc(a, step->len * sizeof *pairs);
+
+    for (uint32_t i = 0; i < step->len; i++) {
+        pairs[i] = step->pairs[i];
+        if (pairs[i].value.type == VALUE_STR && value_is_str(&pairs[i].key, "data"))
+            pairs[i].value.type = VALUE_BIN;
+    }
+    return (struct value){.type = VALUE_MAP, .len = step->len, .pairs = pairs};
+}
+
+static struct value steps_with_bytes(const struct value *steps, struct arena *a)
+{
+    /* build_registry_write() refuses a longer list, which is not worth a copy. */
+    if (steps->type != VALUE_ARRAY || steps->len == 0 || steps->len > REGISTRY_STEPS_MAX)
+        return *steps;
+    struct value *items = arena_alloc(a, steps->len * sizeof *items);
+
+    for (uint32_t i = 0; i < steps->len; i++)
+        items[i] = step_with_bytes(&steps->items[i], a);
+    return (struct value){.type = VALUE_ARRAY, .len = steps->len, .items = items};
+}
+
+/* Libraries that keep to the first MessagePack have one type for texts and bytes, which reads as a
+ * text today. */
+static struct value_pair pair_of(const struct method *m, struct value key, struct value value,
+                                 struct arena *a)
+{
+    if (value.type == VALUE_STR && takes_bytes(m, &key))
+        value.type = VALUE_BIN;
+    else if (strcmp(m->name, "registry.write") == 0 && value_is_str(&key, "steps"))
+        value = steps_with_bytes(&value, a);
+    return (struct value_pair){key, value};
+}
+
+static struct value map_of_named(const struct method *m, const struct value *map, struct arena *a)
+{
+    struct value_pair *pairs = map->len > 0 ? arena_alloc(a, map->len * sizeof *pairs) : NULL;
+
+    for (uint32_t i = 0; i < map->len; i++)
+        pairs[i] = pair_of(m, map->pairs[i].key, map->pairs[i].value, a);
+    return (struct value){.type = VALUE_MAP, .len = map->len, .pairs = pairs};
+}
+
+/* Returns false if `array` has a value beyond the last parameter. A nil may stand there: some
+ * clients send `[nil]` for no parameters. */
+static bool map_of_positions(const struct method *m, const struct value *array, struct arena *a,
+                             struct value *ret)
+{
+    struct value_pair *pairs = arena_alloc(a, PARAMS_MAX * sizeof *pairs);
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < array->len; i++) {
+        if (array->items[i].type == VALUE_NIL)
+            continue;
+        const struct param *p = param_at(m, i);
+        if (p == NULL)
+            return false;
+        struct value key = {.type = VALUE_STR, .len = (uint32_t)strlen(p->name), .str = p->name};
+        pairs[count++] = pair_of(m, key, array->items[i], a);
+    }
+    *ret = (struct value){.type = VALUE_MAP, .len = count, .pairs = pairs};
+    return true;
+}
+
+const struct value *positional_to_map(const struct method *m, const struct value *params,
+                                      struct arena *a)
+{
+    if (params->type != VALUE_ARRAY || method_is_internal(m))
+        return params;
+    struct value *map = arena_alloc(a, sizeof *map);
+
+    if (params->len == 1 && params->items[0].type == VALUE_MAP)
+        *map = map_of_named(m, &params->items[0], a);
+    else if (!map_of_positions(m, params, a, map))
+        return params;
+    return map;
+}
+
+void positional_explain(const struct method *m, char fault[PARAMS_FAULT_BYTES])
+{
+    const struct param *p;
+
+    if (method_is_internal(m)) {
+        snprintf(fault, PARAMS_FAULT_BYTES, "the parameters of %s must be a map", m->name);
+        return;
+    }
+    size_t len = (size_t)snprintf(fault, PARAMS_FAULT_BYTES,
+                                  "too many parameters for %s; by position it takes:%s", m->name,
+                                  param_at(m, 0) == NULL ? " none" : "");
+    for (uint32_t i = 0; (p = param_at(m, i)) != NULL; i++) {
+        len += (size_t)snprintf(fault + len, PARAMS_FAULT_BYTES - len, " %s", p->name);
+        assert(len < PARAMS_FAULT_BYTES);
+    }
+}

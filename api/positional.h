@@ -1,0 +1,22 @@
+/* Parameters that come as an array, as stock MessagePack-RPC clients send them (docs/api/wire.md).
+ *
+ * An array of exactly one map stands for that map. Any other array has the call's parameters in
+ * the order of its row in table.c, without the UNUSED ones. So that order is a promise: a new
+ * parameter goes to the end of its row. Calls between nodes take no array, and promise no order.
+ *
+ * The two forms do not mix. A last map with `client` and `seq` could not be told from `properties`,
+ * and would change its meaning when the row grows. */
+#ifndef HOLDFAST_API_POSITIONAL_H
+#define HOLDFAST_API_POSITIONAL_H
+
+#include "api/calls.h"
+#include "base/value.h"
+
+/* Get the map that the array `params` stands for. It lives in `a`, and borrows from `params`.
+ * Returns `params` itself if that is no array, or an array that `m` does not take. */
+const struct value *positional_to_map(const struct method *m, const struct value *params,
+                                      struct arena *a);
+/* Say why positional_to_map() has left an array for `m` as it was. */
+void positional_explain(const struct method *m, char fault[PARAMS_FAULT_BYTES]);
+
+#endif

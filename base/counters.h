@@ -1,0 +1,24 @@
+/* Counts by a key, such as a cause or a code, in a fixed room. Keys that come when all places are
+ * taken are counted together. No allocation and no I/O. Not thread-safe. */
+#ifndef HOLDFAST_BASE_COUNTERS_H
+#define HOLDFAST_BASE_COUNTERS_H
+
+#include <stdint.h>
+
+#include "base/value.h"
+
+enum { TALLY_KEYS_MAX = 12 };
+
+/* A zeroed struct is empty. */
+struct tally {
+    unsigned used;
+    uint32_t keys[TALLY_KEYS_MAX];
+    uint64_t counts[TALLY_KEYS_MAX], others;
+};
+
+void tally_add(struct tally *t, uint32_t key);
+/* Write a map from keys to counts, with "other" for the keys that found no place. */
+void tally_write(const struct tally *t, void (*write_key)(uint32_t key, struct sink *s),
+                 struct sink *s);
+
+#endif

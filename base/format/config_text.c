@@ -1,0 +1,111 @@
+#include "base/format/config_text.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/memory.h"
+
+#define BLANKS " \t\r\n\v\f"
+#define NO_BREAK_SPACE "\xC2\xA0" /* Often comes along with text copied from a web page. */
+
+static char *skip_blanks(char *at)
+{
+    for (;;) {
+        size_t len = strspn(at, BLANKS);
+
+        if (len == 0 && strncmp(at, NO_BREAK_SPACE, 2) == 0)
+            len = 2;
+        if (len == 0)
+            return at;
+        at += len;
+    }
+}
+
+static void cut_blanks(char *text)
+{
+    size_t len = strlen(text);
+
+    for (;;) {
+        if (len >= 2 && strcmp(text + len - 2, NO_BREAK_SPACE) == 0)
+            len -= 2;
+        else if (len >= 1 && strchr(BLANKS, text[len - 1]) != NULL)
+            len--;
+        else
+            return;
+        text[len] = '\0';
+    }
+}
+
+/* Return whether a comment begins at `at`. Only call it for the beginning of the text, or after a
+ * blank. `#1` is a number, not a comment. */
+static bool is_comment(const char *at)
+{
+    return at[0] == ';' || (at[0] == '#' && !(at[1] >= '0' && at[1] <= '9'));
+}
+
+static void cut_comment(char *text)
+{
+    if (text[0] == '#' && is_comment(text))
+        text[0] = '\0';
+    for (char *at = strpbrk(text, BLANKS); at != NULL; at = strpbrk(at + 1, BLANKS))
+        if (is_comment(at + 1)) {
+            *at = '\0';
+            return;
+        }
+}
+
+/* Get the text inside quotation marks that enclose the whole value; NULL if there are none. */
+static char *quoted(char *text)
+{
+    static const char *const marks[][2] = {
+        {"\"", "\""}, {"'", "'"}, {"\u201C", "\u201D"}, {"\u201E", "\u201C"}, {"\u2018", "\u2019"}};
+
+    for (size_t i = 0; i < sizeof marks / sizeof marks[0]; i++) {
+        const char *open = marks[i][0], *close = marks[i][1];
+        if (strncmp(text, open, strlen(open)) != 0)
+            continue;
+        char *inside = text + strlen(open);
+        char *end = strstr(inside, close);
+        if (end == NULL)
+            continue;
+        const char *rest = skip_blanks(end + strlen(close));
+        if (*rest != '\0' && *rest != '#' && *rest != ';')
+            continue;
+        *end = '\0';
+        return inside;
+    }
+    return NULL;
+}
+
+char *config_text_value(char *text)
+{
+    char *value = skip_blanks(text);
+    char *inside = quoted(value);
+
+    if (inside != NULL)
+        return inside;
+    cut_comment(value);
+    cut_blanks(value);
+    return value;
+}
+
+bool config_text_equal(const char *a, const char *b)
+{
+    char *x = xstrdup(a), *y = xstrdup(b);
+    bool equal = strcmp(config_text_value(x), config_text_value(y)) == 0;
+
+    free(x);
+    free(y);
+    return equal;
+}
+
+bool config_text_is_peer(const char *line)
+{
+    const char *word = line + strspn(line, BLANKS ",");
+    size_t name = strcspn(word, BLANKS ",=:");
+
+    if (name == 0 || word[name] != '=' || word[0] == '#' || word[0] == ';')
+        return false;
+    size_t address = strcspn(word + name, BLANKS ",");
+    return memchr(word + name, ':', address) != NULL;
+}

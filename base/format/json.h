@@ -1,0 +1,41 @@
+/* JSON for the value trees of base/value.h. No I/O; any thread.
+ *
+ * The command uses jansson, which allocates each value by itself and bounds nothing. Here a tree is
+ * written in one pass, and what a stranger's text may cost is limited. */
+#ifndef HOLDFAST_BASE_FORMAT_JSON_H
+#define HOLDFAST_BASE_FORMAT_JSON_H
+
+#include "base/bytes.h"
+#include "base/value.h"
+
+enum {
+    JSON_READ_DEPTH_MAX = 24, /* Leaves room for a call's frame within MSGPACK_DEPTH_MAX. */
+    JSON_READ_VALUES_MAX = 1 << 17,
+    JSON_WRITE_DEPTH_MAX = 64,
+};
+
+/* A sink that appends compact JSON to `out` (borrowed). No release needed.
+ *
+ * The result is valid whatever the tree holds, and has the forms of `holdfast --json`: bytes that
+ * are not UTF-8 become U+FFFD; BIN, and integers above INT64_MAX, become texts (hexadecimal and
+ * decimal); a real that is not finite becomes null; a key that is a scalar but no text is quoted.
+ */
+struct json_sink {
+    struct sink sink;
+    struct bytes *out;
+    unsigned depth;
+    struct json_level {
+        uint64_t count, done; /* Of items; a pair counts as two. */
+        bool is_map;
+    } levels[JSON_WRITE_DEPTH_MAX];
+};
+void json_sink_init(struct json_sink *j, struct bytes *out);
+/* Append `v` to `out`; NULL is written as null. */
+void json_write(struct bytes *out, const struct value *v);
+
+/* Decode `text`, which must be exactly one value (RFC 8259) without repeated keys, into `a`.
+ * Returns 0, or ERROR_INVALID_DATA with the fault and its position in *ret_why (in `a`). */
+uint32_t json_read(const char *text, size_t len, struct arena *a, const struct value **ret,
+                   const char **ret_why);
+
+#endif

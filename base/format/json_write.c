@@ -1,0 +1,188 @@
+#include <assert.h>
+#include <inttypes.h>
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/format/json.h"
+#include "base/text.h"
+
+static struct json_sink *json_of(struct sink *s)
+{
+    return (struct json_sink *)s;
+}
+
+static void put(struct json_sink *j, char c)
+{
+    bytes_append(j->out, &c, 1);
+}
+
+static bool at_key(const struct json_sink *j)
+{
+    return j->depth > 0 && j->levels[j->depth - 1].is_map && j->levels[j->depth - 1].done % 2 == 0;
+}
+
+/* Write what follows a value: a separator, or the ends of the containers that it completes. */
+static void value_done(struct json_sink *j)
+{
+    for (; j->depth > 0; j->depth--) {
+        struct json_level *level = &j->levels[j->depth - 1];
+
+        if (++level->done < level->count) {
+            put(j, level->is_map && level->done % 2 == 1 ? ':' : ',');
+            return;
+        }
+        put(j, level->is_map ? '}' : ']');
+    }
+}
+
+/* Get how many bytes at the beginning of `s` stand for themselves in a string. */
+static size_t plain_len(const char *s, size_t len)
+{
+    size_t i = 0;
+
+    while (i < len) {
+        unsigned char c = (unsigned char)s[i];
+        uint32_t code;
+        size_t step = c < 0x80 ? (c >= ' ' && c != '"' && c != '\\') : 0;
+
+        if (c >= 0x80)
+            step = utf8_decode(s + i, len - i, &code);
+        if (step == 0)
+            break;
+        i += step;
+    }
+    return i;
+}
+
+static void write_str(struct sink *s, const char *text, size_t len)
+{
+    struct json_sink *j = json_of(s);
+
+    put(j, '"');
+    for (size_t i = 0; i < len; i++) {
+        size_t plain = plain_len(text + i, len - i);
+
+        bytes_append(j->out, text + i, plain);
+        i += plain;
+        if (i == len)
+            break;
+        unsigned char c = (unsigned char)text[i];
+        if (c == '"' || c == '\\')
+            bytes_append(j->out, (char[]){'\\', text[i]}, 2);
+        else if (c == '\n')
+            bytes_append(j->out, "\\n", 2);
+        else
+            bytes_printf(j->out, "\\u%04x", c < ' ' ? c : 0xFFFDU);
+    }
+    put(j, '"');
+    value_done(j);
+}
+
+static void write_word(struct sink *s, const char *word)
+{
+    struct json_sink *j = json_of(s);
+
+    if (at_key(j)) {
+        write_str(s, word, strlen(word));
+        return;
+    }
+    bytes_append(j->out, word, strlen(word));
+    value_done(j);
+}
+
+static void write_nil(struct sink *s)
+{
+    write_word(s, "null");
+}
+
+static void write_bool(struct sink *s, bool b)
+{
+    write_word(s, b ? "true" : "false");
+}
+
+static void write_uint(struct sink *s, uint64_t u)
+{
+    char digits[24] = "";
+    char *first = &digits[sizeof digits - 1];
+
+    for (uint64_t rest = u; rest > 0 || *first == '\0'; rest /= 10)
+        *--first = (char)('0' + rest % 10);
+    if (u > INT64_MAX)
+        write_str(s, first, strlen(first));
+    else
+        write_word(s, first);
+}
+
+static void write_int(struct sink *s, int64_t i)
+{
+    char digits[24];
+
+    snprintf(digits, sizeof digits, "%" PRId64, i);
+    write_word(s, digits);
+}
+
+static void write_real(struct sink *s, double real)
+{
+    char digits[32];
+
+    snprintf(digits, sizeof digits, "%.15g", real);
+    if (strtod(digits, NULL) != real)
+        snprintf(digits, sizeof digits, "%.17g", real);
+    write_word(s, isfinite(real) ? digits : "null");
+}
+
+static void write_bin(struct sink *s, const void *data, size_t len)
+{
+    static const char hex[] = "0123456789abcdef";
+    struct json_sink *j = json_of(s);
+
+    put(j, '"');
+    for (const uint8_t *at = data; len > 0; at++, len--)
+        bytes_append(j->out, (char[]){hex[*at >> 4], hex[*at & 15]}, 2);
+    put(j, '"');
+    value_done(j);
+}
+
+static void open_container(struct json_sink *j, uint64_t count, bool is_map)
+{
+    assert(j->depth < JSON_WRITE_DEPTH_MAX);
+    put(j, is_map ? '{' : '[');
+    if (count > 0) {
+        j->levels[j->depth++] = (struct json_level){.count = count, .is_map = is_map};
+        return;
+    }
+    put(j, is_map ? '}' : ']');
+    value_done(j);
+}
+
+static void write_array(struct sink *s, uint32_t items)
+{
+    open_container(json_of(s), items, false);
+}
+
+static void write_map(struct sink *s, uint32_t pairs)
+{
+    open_container(json_of(s), 2 * (uint64_t)pairs, true);
+}
+
+void json_sink_init(struct json_sink *j, struct bytes *out)
+{
+    static const struct sink_ops ops = {write_nil, write_bool, write_uint,  write_int, write_real,
+                                        write_str, write_bin,  write_array, write_map};
+
+    j->sink.ops = &ops;
+    j->out = out;
+    j->depth = 0;
+}
+
+void json_write(struct bytes *out, const struct value *v)
+{
+    struct json_sink j;
+
+    json_sink_init(&j, out);
+    if (v == NULL)
+        sink_nil(&j.sink);
+    else
+        sink_value(&j.sink, v);
+}

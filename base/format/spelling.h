@@ -1,0 +1,17 @@
+/* Finds the word that a mistyped one was meant to be. Any thread. */
+#ifndef HOLDFAST_BASE_FORMAT_SPELLING_H
+#define HOLDFAST_BASE_FORMAT_SPELLING_H
+
+#include "base/value.h"
+
+/* The candidate that `word` is most likely meant to be. Pass each candidate to nearest_take(). */
+struct nearest {
+    const char *word;
+    const char *best; /* NULL: none. Borrowed. */
+    unsigned typos;   /* Typing errors between `word` and `best`. */
+};
+void nearest_take(const char *candidate, void *nearest);
+/* Get the suggestion, for the end of a message; "" if there is none. */
+const char *nearest_text(struct arena *a, const struct nearest *n);
+
+#endif

@@ -1,0 +1,185 @@
+#include "base/format/units.h"
+
+#include <assert.h>
+#include <inttypes.h>
+
+#include "base/text.h"
+
+/* Reading stops at this amount, so that it can be multiplied without overflow. */
+#define AMOUNT_MAX (UINT64_C(1) << 33)
+
+const struct measure_word measure_switch[] = {{"off", 0}, {"on", 1}, {NULL, 0}};
+
+/* Units of time, smallest first, in the order of enum measure_unit. */
+static const struct scale {
+    const char *name;
+    uint32_t ms;
+} scales[] = {{"ms", 1}, {"s", 1000}, {"min", 60000}, {"h", 3600000}, {"d", 86400000}};
+#define SCALES (sizeof scales / sizeof scales[0])
+
+static const struct scale *scale_of(enum measure_unit unit)
+{
+    assert(unit >= UNIT_MS && unit <= UNIT_H);
+    return &scales[unit - UNIT_MS];
+}
+
+static const struct scale *scale_find(const char *name)
+{
+    if (name_equal(name, "m")) /* As in `replay --at -10m`. */
+        name = "min";
+    for (size_t i = 0; i < SCALES; i++)
+        if (name_equal(scales[i].name, name))
+            return &scales[i];
+    return NULL;
+}
+
+const char *measure_unit_name(enum measure_unit unit)
+{
+    return unit == UNIT_NONE ? "" : scale_of(unit)->name;
+}
+
+uint32_t measure_unit_ms(const char *name)
+{
+    const struct scale *scale = scale_find(name);
+
+    return scale != NULL ? scale->ms : 0;
+}
+
+const char *measure_word_of(const struct measure *m, uint32_t number)
+{
+    for (const struct measure_word *w = m->words; w != NULL && w->word != NULL; w++)
+        if (w->number == number)
+            return w->word;
+    return NULL;
+}
+
+bool measure_takes_minus_one(const struct measure *m, uint32_t max)
+{
+    return measure_word_of(m, UINT32_MAX) != NULL || (m->unit == UNIT_NONE && max == UINT32_MAX);
+}
+
+/* ---------------------------------------------------------------- reading */
+
+static bool read_word(const struct measure *m, const char *text, int64_t *ret)
+{
+    for (const struct measure_word *w = m->words; w != NULL && w->word != NULL; w++) {
+        if (name_equal(w->word, text)) {
+            *ret = w->number;
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Read a number with an optional unit, such as "-3 min", and convert it to the unit of `m`. */
+static bool read_amount(const struct measure *m, const char *text, int64_t *ret)
+{
+    bool negative = *text == '-';
+    const char *s = text + negative;
+    const struct scale *given;
+    uint64_t amount = 0, divisor = 1;
+
+    if (*s < '0' || *s > '9')
+        return false;
+    for (; *s >= '0' && *s <= '9' && amount < AMOUNT_MAX; s++)
+        amount = 10 * amount + (uint64_t)(*s - '0');
+    if (s[0] == '.' && s[1] >= '0' && s[1] <= '9')
+        for (s++; *s >= '0' && *s <= '9' && amount < AMOUNT_MAX && divisor < AMOUNT_MAX; s++) {
+            amount = 10 * amount + (uint64_t)(*s - '0');
+            divisor *= 10;
+        }
+    /* In many countries 3.000 is three thousand. */
+    if (divisor == 1000 && amount > 0 && amount % divisor == 0)
+        return false;
+    s += strspn(s, " ");
+    if (*s != '\0') {
+        given = m->unit != UNIT_NONE ? scale_find(s) : NULL;
+        if (given == NULL)
+            return false;
+        amount *= given->ms;
+        divisor *= scale_of(m->unit)->ms;
+    }
+    if (amount % divisor != 0)
+        return false;
+    amount /= divisor;
+    *ret = negative ? -(int64_t)amount : (int64_t)amount;
+    return amount <= UINT32_MAX;
+}
+
+static bool read_plain(const struct measure *m, const char *text, int64_t *ret)
+{
+    return read_word(m, text, ret) || read_amount(m, text, ret);
+}
+
+bool measure_read(const struct measure *m, const char *text, int64_t *ret)
+{
+    const char *bracket = strstr(text, " (");
+    size_t len = strlen(text);
+    struct arena a = {0};
+    int64_t inside;
+    bool good;
+
+    if (bracket == NULL || text[len - 1] != ')')
+        return read_plain(m, text, ret);
+    /* The texts before and inside the brackets must mean the same number. */
+    good = read_plain(m, arena_strndup(&a, text, (size_t)(bracket - text)), ret) &&
+           read_plain(m, arena_strndup(&a, bracket + 2, len - (size_t)(bracket - text) - 3),
+                      &inside) &&
+           inside == *ret;
+    arena_release(&a);
+    return good;
+}
+
+/* ---------------------------------------------------------------- telling */
+
+const char *measure_words(struct arena *a, const struct measure *m, const char *between)
+{
+    const char *text = "";
+
+    for (const struct measure_word *w = m->words; w != NULL && w->word != NULL; w++)
+        text = arena_printf(a, "%s%s%s", text, w == m->words ? "" : between, w->word);
+    return text;
+}
+
+const char *measure_wants(struct arena *a, const struct measure *m)
+{
+    static const char *const examples[] = {
+        [UNIT_MS] = "30s", [UNIT_S] = "5min", [UNIT_MIN] = "2h", [UNIT_H] = "6h"};
+    const char *words = measure_words(a, m, ", ");
+    const char *others = m->unit == UNIT_NONE
+                             ? "a number"
+                             : arena_printf(a, "a whole number of %s, or a time such as %s",
+                                            measure_unit_name(m->unit), examples[m->unit]);
+
+    return words[0] == '\0' ? others : arena_printf(a, "%s, or %s", words, others);
+}
+
+/* Get `number` as a whole number of the largest possible unit, such as "3 min" for 180000 ms.
+ * Returns NULL if that unit is the unit of `m`. */
+static const char *in_larger_unit(struct arena *a, const struct measure *m, int64_t number)
+{
+    const struct scale *own = scale_of(m->unit), *best = own;
+    int64_t ms = number * own->ms;
+
+    for (const struct scale *s = own; s < scales + SCALES; s++)
+        if (ms % s->ms == 0)
+            best = s;
+    if (number == 0 || best == own)
+        return NULL;
+    return arena_printf(a, "%" PRId64 " %s", ms / best->ms, best->name);
+}
+
+const char *measure_text(struct arena *a, const struct measure *m, int64_t number)
+{
+    const char *word = number >= 0 ? measure_word_of(m, (uint32_t)number) : NULL;
+    const char *larger;
+
+    if (word != NULL)
+        return arena_printf(a, "%" PRId64 " (%s)", number, word);
+    if (m->unit == UNIT_NONE)
+        return arena_printf(a, "%" PRId64, number);
+    larger = in_larger_unit(a, m, number);
+    return larger == NULL
+               ? arena_printf(a, "%" PRId64 " %s", number, measure_unit_name(m->unit))
+               : arena_printf(a, "%" PRId64 " %s (%s)", number, measure_unit_name(m->unit), larger);
+}

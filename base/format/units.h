@@ -1,0 +1,48 @@
+/* Texts for the numbers of settings: times with a unit, and choices that have words. Tables of
+ * properties keep a struct measure beside each number, and texts that people type or read are
+ * converted here. Stored settings are numbers only. Any thread. */
+#ifndef HOLDFAST_BASE_FORMAT_UNITS_H
+#define HOLDFAST_BASE_FORMAT_UNITS_H
+
+#include "base/value.h"
+
+enum measure_unit { UNIT_NONE, UNIT_MS, UNIT_S, UNIT_MIN, UNIT_H };
+
+struct measure_word {
+    const char *word; /* Compared without case; NULL ends a list. */
+    uint32_t number;
+};
+
+struct measure {
+    enum measure_unit unit;           /* The unit of a plain number. */
+    const struct measure_word *words; /* NULL: none. */
+};
+
+/* The words of a switch: "off" and "on". */
+extern const struct measure_word measure_switch[];
+
+/* Get "ms", "s", "min" or "h"; "" for UNIT_NONE. */
+const char *measure_unit_name(enum measure_unit unit);
+/* Get the milliseconds of the unit called `name`, such as "min"; 0 if there is no such unit. */
+uint32_t measure_unit_ms(const char *name);
+/* Get the word for `number`; NULL if it has none. */
+const char *measure_word_of(const struct measure *m, uint32_t number);
+/* Return whether -1 stands for UINT32_MAX, as on Windows, in a setting of at most `max`. It does if
+ * that number has a word such as "never", or is a count that is never reached. */
+bool measure_takes_minus_one(const struct measure *m, uint32_t max);
+
+/* Read the number that `text` stands for: a word, a time (500ms, 0.5s, 3min, 2h, 1d, also with a
+ * minus), a plain number, or what measure_text() writes. False if it is none of these, or no whole
+ * number of the unit of `m`. */
+bool measure_read(const struct measure *m, const char *text, int64_t *ret);
+/* Describe what measure_read() accepts: "none, restart, failover, or a number", "a whole
+ * number of ms, or a time such as 30s". */
+const char *measure_wants(struct arena *a, const struct measure *m);
+
+/* Get the text for `number`: "2 (failover)", "180000 ms (3 min)", "4". The number comes
+ * first, as it is stored. */
+const char *measure_text(struct arena *a, const struct measure *m, int64_t number);
+/* Get all words of `m`, with `between` between them; "" if there are none. */
+const char *measure_words(struct arena *a, const struct measure *m, const char *between);
+
+#endif

@@ -1,0 +1,223 @@
+#include "base/log/line.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/text.h"
+
+enum { PRIORITY_BYTES = 3 }; /* "<6>" */
+
+enum log_format log_line_format_in_use;
+
+static const struct {
+    const char *in_text, *in_json;
+    const char *priority; /* Of syslog(3). */
+} levels[] = {[LOG_DEBUG_] = {" DEBUG ", "debug", "7"},
+              [LOG_INFO_] = {" INFO ", "info", "6"},
+              [LOG_WARN_] = {" WARN ", "warn", "4"},
+              [LOG_ERROR_] = {" ERROR ", "error", "3"}};
+
+static size_t write_stamp(char *out, size_t size)
+{
+    struct timespec now;
+    struct tm utc;
+    size_t len;
+
+    clock_gettime(CLOCK_REALTIME, &now);
+    gmtime_r(&now.tv_sec, &utc);
+    len = strftime(out, size, "%Y-%m-%dT%H:%M:%S", &utc);
+    return len + (size_t)snprintf(out + len, size - len, ".%03ldZ", now.tv_nsec / 1000000);
+}
+
+/* Replace control characters. Texts also come from clients and scripts, and must not begin a line
+ * of their own or steer a terminal. */
+static void clean(char *text, size_t len)
+{
+    for (size_t i = 0; i < len; i++) {
+        unsigned char c = (unsigned char)text[i];
+        if (c < 0x20 || c == 0x7F)
+            text[i] = ' ';
+    }
+}
+
+/* Convert the result of snprintf() into the number of characters actually written. */
+static size_t printed(int answer, size_t size)
+{
+    if (answer < 0)
+        return 0;
+    return (size_t)answer < size ? (size_t)answer : size - 1;
+}
+
+/* A line that is being made. What does not fit into `room` is left out. */
+struct line {
+    char *text;
+    size_t len, room;
+};
+
+static void add(struct line *l, const char *text)
+{
+    size_t len = strnlen(text, l->room - l->len);
+
+    memcpy(l->text + l->len, text, len);
+    l->len += len;
+}
+
+static void add_cleaned(struct line *l, const char *text)
+{
+    size_t start = l->len;
+
+    add(l, text);
+    clean(l->text + start, l->len - start);
+}
+
+/* Add whole characters only, and `?` for a byte that is not UTF-8: a reader of JSON refuses the
+ * line otherwise, and journalctl shows no text. `quoted`: for a string of JSON. */
+static void add_utf8(struct line *l, const char *text, bool quoted)
+{
+    size_t start = l->len, left = strlen(text);
+    uint32_t code;
+
+    while (left > 0) {
+        size_t len = utf8_decode(text, left, &code);
+        const char *character = len != 0 ? text : "?";
+        bool escaped = quoted && (*text == '"' || *text == '\\');
+
+        len += len == 0;
+        if (len + escaped > l->room - l->len)
+            break;
+        if (escaped)
+            l->text[l->len++] = '\\';
+        memcpy(l->text + l->len, character, len);
+        l->len += len;
+        text += len;
+        left -= len;
+    }
+    clean(l->text + start, l->len - start);
+}
+
+/* Add the time, the level and the node, as a line of text begins. */
+static void add_head(struct line *l, const struct log_head *head)
+{
+    l->len += write_stamp(l->text + l->len, l->room - l->len);
+    add(l, levels[head->level].in_text);
+    add_cleaned(l, head->who == NULL ? "-" : head->who);
+    add(l, " ");
+}
+
+static void add_as_text(struct line *l, const struct log_head *head, const char *message)
+{
+    add_head(l, head);
+    add_cleaned(l, head->area);
+    add(l, ": ");
+    add_cleaned(l, message);
+}
+
+/* Add a field, unless `value` is NULL. `name` has what parts it from the field before. */
+static void add_field(struct line *l, const char *name, const char *value, bool quoted)
+{
+    if (value == NULL)
+        return;
+    add(l, name);
+    add_utf8(l, value, quoted);
+    add(l, quoted ? "\"" : "");
+}
+
+static void add_index(struct line *l, const char *name, uint64_t index)
+{
+    char number[24];
+
+    snprintf(number, sizeof number, "%" PRIu64, index);
+    add_field(l, name, index != 0 ? number : NULL, false);
+}
+
+static void add_as_json(struct line *l, const struct log_head *head, const char *message)
+{
+    add(l, "{\"time\":\"");
+    l->len += write_stamp(l->text + l->len, l->room - l->len);
+    add_field(l, "\",\"level\":\"", levels[head->level].in_json, true);
+    add_field(l, ",\"program\":\"", program_invocation_short_name, true);
+    add_field(l, ",\"source\":\"", head->who, true);
+    add_field(l, ",\"area\":\"", head->area, true);
+    if (head->about != NULL) {
+        add_field(l, ",\"group\":\"", head->about->group, true);
+        add_field(l, ",\"resource\":\"", head->about->resource, true);
+        add_field(l, ",\"node\":\"", head->about->node, true);
+        add_index(l, ",\"index\":", head->about->index);
+    }
+    add(l, ",\"message\":\"");
+    /* Keep room for the end, and for the priority: log_line_add_priority() would cut the end. */
+    size_t kept = strlen("\"}") + PRIORITY_BYTES;
+    l->room -= kept;
+    add_utf8(l, message, true);
+    l->room += kept;
+    add(l, "\"}");
+}
+
+#define FIELD(name) "\x1F" name "="
+_Static_assert(LOG_LINE_FIELD_MARK == '\x1F', "FIELD() begins with the mark");
+
+static void add_for_journal(struct line *l, const struct log_head *head, const char *message)
+{
+    char text[LOG_LINE_BYTES / 2];
+    struct line fields = {text, 0, sizeof text - 1};
+
+    add_field(&fields, FIELD("PRIORITY"), levels[head->level].priority, false);
+    add_field(&fields, FIELD("SYSLOG_IDENTIFIER"), program_invocation_short_name, false);
+    add_field(&fields, FIELD("HOLDFAST_SOURCE"), head->who, false);
+    add_field(&fields, FIELD("HOLDFAST_AREA"), head->area, false);
+    if (head->about != NULL) {
+        add_field(&fields, FIELD("HOLDFAST_GROUP"), head->about->group, false);
+        add_field(&fields, FIELD("HOLDFAST_RESOURCE"), head->about->resource, false);
+        add_field(&fields, FIELD("HOLDFAST_NODE"), head->about->node, false);
+        add_index(&fields, FIELD("HOLDFAST_INDEX"), head->about->index);
+    }
+    text[fields.len] = '\0';
+    l->room -= fields.len;
+    add_head(l, head);
+    add_field(l, (char[]){LOG_LINE_FIELD_MARK, '\0'}, head->area, false);
+    add_field(l, ": ", message, false);
+    l->room += fields.len;
+    add(l, text);
+}
+
+size_t log_line_format(char line[LOG_LINE_BYTES], const struct log_head *head, const char *format,
+                       va_list args)
+{
+    struct line l = {line, 0, LOG_LINE_BYTES - 2};
+    char message[LOG_LINE_BYTES];
+    size_t len = printed(vsnprintf(message, sizeof message, format, args), sizeof message);
+
+    clean(message, len); /* Also a NUL that %c has written. */
+    message[len] = '\0';
+    if (log_line_format_in_use == LOG_FORMAT_JSON)
+        add_as_json(&l, head, message);
+    else if (log_line_format_in_use == LOG_FORMAT_JOURNAL)
+        add_for_journal(&l, head, message);
+    else
+        add_as_text(&l, head, message);
+    line[l.len] = '\n';
+    return l.len + 1;
+}
+
+size_t log_line_add_priority(char line[LOG_LINE_BYTES], size_t len, enum log_level level)
+{
+    const char prefix[PRIORITY_BYTES] = {'<', levels[level].priority[0], '>'};
+
+    len = len + PRIORITY_BYTES < LOG_LINE_BYTES ? len + PRIORITY_BYTES : LOG_LINE_BYTES;
+    memmove(line + PRIORITY_BYTES, line, len - PRIORITY_BYTES);
+    memcpy(line, prefix, PRIORITY_BYTES);
+    line[len - 1] = '\n';
+    return len;
+}
+
+unsigned long log_line_count(const char *text, size_t len)
+{
+    unsigned long lines = 0;
+
+    for (size_t i = 0; i < len; i++)
+        lines += text[i] == '\n';
+    return lines;
+}

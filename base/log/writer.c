@@ -1,0 +1,274 @@
+#include "base/log/writer.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/log/file.h"
+#include "base/log/line.h"
+
+enum { PIPE_BYTES = 1 << 20, BUFFER_BYTES = 1 << 16, LOOK_MS = 1, RETRY_MS = 1000 };
+
+static const uint64_t ms_ns = 1000000;
+
+/* Asks the writer to open its file anew. No log line has this byte, because control characters in
+ * lines become blanks. The mark is a byte and not a line, because the pipe may also carry standard
+ * error of other programs. Their output may come in pieces, and may not end with a newline. */
+static const char reopen_mark = '\x01';
+
+/* Shared by the writer and all processes that log. */
+struct log_writer_count {
+    _Atomic uint64_t passed, written; /* Bytes. `written` includes what could not be written. */
+};
+
+struct file {
+    const char *path, *who; /* NULL: none. */
+    struct log_loss loss;
+};
+
+/* ------------------------------------------------------------------- the writer */
+
+static void put(struct file *file, const char *text, size_t len)
+{
+    log_file_write(STDOUT_FILENO, file->who, &file->loss, text, len, true);
+}
+
+static void tell(struct file *file, const char *format, ...) __attribute__((format(printf, 2, 3)));
+static void tell(struct file *file, const char *format, ...)
+{
+    const struct log_head head = {LOG_ERROR_, file->who, "log", NULL};
+    char line[LOG_LINE_BYTES];
+    va_list args;
+
+    va_start(args, format);
+    put(file, line, log_line_format(line, &head, format, args));
+    va_end(args);
+}
+
+static void open_anew(struct file *file)
+{
+    if (file->path == NULL)
+        return;
+    int fd = open(file->path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
+    if (fd < 0) {
+        tell(file, "%s cannot be opened anew, this file stays in use: %s", file->path,
+             strerror(errno));
+        return;
+    }
+    dup2(fd, STDOUT_FILENO);
+    dup2(fd, STDERR_FILENO);
+    close(fd);
+    file->loss.cut = false;
+}
+
+/* Write only the whole lines of `text`, so that no output of another process gets into the middle
+ * of a line. Returns how many bytes were used up. */
+static size_t take(const char *text, size_t len, struct file *file)
+{
+    size_t used = 0;
+
+    for (;;) {
+        const char *mark = memchr(text + used, reopen_mark, len - used);
+        if (mark == NULL)
+            break;
+        size_t end = (size_t)(mark - text);
+        put(file, text + used, end - used);
+        open_anew(file);
+        used = end + 1;
+    }
+    const char *newline = memrchr(text + used, '\n', len - used);
+    size_t end = newline != NULL ? (size_t)(newline - text) + 1 : used;
+    if (end == 0 && len == BUFFER_BYTES)
+        end = len;
+    put(file, text + used, end - used);
+    return end;
+}
+
+/* Read what comes next. If lines are missing, say so as soon as the file can be written again: the
+ * next line may come much later. */
+static ssize_t read_more(struct file *file, char *buffer, size_t size)
+{
+    struct pollfd input = {.fd = STDIN_FILENO, .events = POLLIN};
+
+    while (file->loss.lines > 0 && poll(&input, 1, RETRY_MS) == 0)
+        log_file_tell_loss(STDOUT_FILENO, file->who, &file->loss);
+    return read(STDIN_FILENO, buffer, size);
+}
+
+static void serve(struct file *file, struct log_writer_count *count) __attribute__((noreturn));
+static void serve(struct file *file, struct log_writer_count *count)
+{
+    static char buffer[BUFFER_BYTES];
+    size_t len = 0;
+    ssize_t n;
+
+    while ((n = read_more(file, buffer + len, sizeof buffer - len)) != 0) {
+        if (n < 0 && errno == EINTR)
+            continue;
+        if (n < 0)
+            break;
+        len += (size_t)n;
+        size_t used = take(buffer, len, file);
+        memmove(buffer, buffer + used, len - used);
+        len -= used;
+        atomic_fetch_add(&count->written, used);
+    }
+    put(file, buffer, len);
+    log_file_tell_loss(STDOUT_FILENO, file->who, &file->loss);
+    _exit(0);
+}
+
+/* Become the writer process. It ignores signals that go to a whole group of processes, such as
+ * Ctrl-C: the writer must still write the lines that the other processes log while they end. */
+static void become_writer(int from, int to, struct file *file, struct log_writer_count *count)
+    __attribute__((noreturn));
+static void become_writer(int from, int to, struct file *file, struct log_writer_count *count)
+{
+    static const int ignored[] = {SIGHUP, SIGINT, SIGTERM, SIGPIPE, SIGUSR1, SIGUSR2};
+
+    for (size_t i = 0; i < sizeof ignored / sizeof *ignored; i++)
+        signal(ignored[i], SIG_IGN);
+    prctl(PR_SET_NAME, "hf-log");
+    to = dup(to);
+    if (dup2(from, STDIN_FILENO) < 0 || dup2(to, STDOUT_FILENO) < 0 || chdir("/") != 0)
+        _exit(1);
+    dup2(STDOUT_FILENO, STDERR_FILENO);
+    close_range(STDERR_FILENO + 1, ~0U, 0);
+    serve(file, count);
+}
+
+/* ----------------------------------------------------------- processes that log */
+
+/* Start the writer so that it is not a child of this process. If it were a child, this process
+ * would have to reap it, or would mistake it for a process that a service has left behind. */
+static bool start_apart(int from, int to, struct file *file, struct log_writer_count *count)
+{
+    pid_t child = fork();
+    int status = 0;
+
+    if (child == 0) {
+        pid_t writer = fork();
+        if (writer == 0)
+            become_writer(from, to, file, count);
+        _exit(writer < 0);
+    }
+    while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR)
+        ;
+    return child > 0 && status == 0;
+}
+
+bool log_writer_start(struct log_writer *w, int fd, const char *path, const char *who)
+{
+    struct file file = {.path = path, .who = who};
+    int ends[2];
+    struct log_writer_count *count =
+        mmap(NULL, sizeof *count, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+
+    *w = (struct log_writer){.pipe = -1};
+    if (count == MAP_FAILED)
+        return false;
+    if (pipe2(ends, O_CLOEXEC) != 0)
+        goto unmap;
+    fcntl(ends[1], F_SETPIPE_SZ, PIPE_BYTES); /* If refused, the pipe keeps its 64 KiB. */
+    if (!start_apart(ends[0], fd, &file, count))
+        goto close_pipe;
+    close(ends[0]);
+    fcntl(ends[1], F_SETFL, O_NONBLOCK);
+    *w = (struct log_writer){.pipe = ends[1], .count = count};
+    return true;
+
+close_pipe:
+    close(ends[0]);
+    close(ends[1]);
+unmap:
+    munmap(count, sizeof *count);
+    return false;
+}
+
+/* Wait for room in the pipe, for as long as the present period still allows. */
+static bool room_wait(struct log_writer *w)
+{
+    struct pollfd room = {.fd = w->pipe, .events = POLLOUT};
+    uint64_t begin_ns = clock_boot_ns();
+
+    if (begin_ns - w->period_ns >= LOG_WRITER_PERIOD_MS * ms_ns) {
+        w->period_ns = begin_ns;
+        w->waited_ns = 0;
+    }
+    int left_ms = LOG_WRITER_WAIT_MS - (int)(w->waited_ns / ms_ns);
+    bool has_room = left_ms > 0 && poll(&room, 1, left_ms) > 0;
+
+    w->waited_ns += clock_boot_ns() - begin_ns;
+    return has_room;
+}
+
+/* Pass at most PIPE_BUF bytes to the writer: the pipe takes all of them or none. */
+static bool pass_piece(struct log_writer *w, const char *text, size_t len)
+{
+    for (;;) {
+        ssize_t n = write(w->pipe, text, len);
+        if (n == (ssize_t)len) {
+            atomic_fetch_add(&w->count->passed, len);
+            w->stuck = false;
+            return true;
+        }
+        if (n < 0 && errno == EINTR)
+            continue;
+        if (w->stuck || errno != EAGAIN || !room_wait(w))
+            break;
+    }
+    w->stuck = true;
+    return false;
+}
+
+size_t log_writer_pass(struct log_writer *w, const char *lines, size_t len)
+{
+    size_t passed = 0;
+
+    if (w->reopen_due && !pass_piece(w, &reopen_mark, 1))
+        return 0;
+    w->reopen_due = false;
+    while (passed < len) {
+        size_t piece = len - passed;
+        if (piece > PIPE_BUF) {
+            const char *end = memrchr(lines + passed, '\n', PIPE_BUF);
+            piece = end != NULL ? (size_t)(end - lines) + 1 - passed : PIPE_BUF;
+        }
+        if (!pass_piece(w, lines + passed, piece))
+            break;
+        passed += piece;
+    }
+    return passed;
+}
+
+void log_writer_reopen(struct log_writer *w)
+{
+    /* If the pipe is full, log_writer_pass() sends the mark before the next lines. */
+    w->reopen_due = !pass_piece(w, &reopen_mark, 1);
+}
+
+void log_writer_wait(const struct log_writer *w, unsigned ms)
+{
+    uint64_t until = clock_boot_ms() + ms;
+
+    while (atomic_load(&w->count->written) < atomic_load(&w->count->passed) &&
+           clock_boot_ms() < until)
+        poll(NULL, 0, LOOK_MS);
+}
+
+void log_writer_leave(struct log_writer *w)
+{
+    close(w->pipe);
+    munmap(w->count, sizeof *w->count);
+    *w = (struct log_writer){.pipe = -1};
+}

@@ -1,0 +1,90 @@
+#include "base/os/background_task.h"
+
+#include <pthread.h>
+#include <semaphore.h>
+#include <signal.h>
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/memory.h"
+
+struct aside {
+    void (*run)(void *data);
+    void *data;
+    pthread_t thread;
+    sem_t asked;
+    atomic_bool pending; /* A run was requested and has not begun. Later requests share it. */
+    atomic_bool closing;
+    _Atomic uint64_t began_ms; /* When the present run began; 0: none is under way. */
+};
+
+static void *serve(void *data)
+{
+    struct aside *a = data;
+    uint64_t ended_ms = 0;
+    bool last;
+
+    do {
+        while (sem_wait(&a->asked) != 0)
+            ;
+        /* Rest only when asked again: on an idle node this thread then wakes once for a run. */
+        uint64_t rested_ms = clock_boot_ms() - ended_ms;
+        if (rested_ms < ASIDE_REST_MS)
+            usleep((unsigned)(ASIDE_REST_MS - rested_ms) * 1000);
+        last = atomic_load(&a->closing);
+        /* Clear this before run() reads any data: a request that comes later needs another run. */
+        atomic_store(&a->pending, false);
+        atomic_store(&a->began_ms, clock_boot_ms());
+        a->run(a->data);
+        atomic_store(&a->began_ms, 0);
+        ended_ms = clock_boot_ms();
+    } while (!last);
+    return NULL;
+}
+
+struct aside *aside_open(void (*run)(void *data), void *data)
+{
+    struct aside *a = xcalloc(1, sizeof *a);
+    sigset_t all, before;
+
+    a->run = run;
+    a->data = data;
+    sem_init(&a->asked, 0, 0);
+    /* Block all signals in the new thread: the other threads handle them. */
+    sigfillset(&all);
+    pthread_sigmask(SIG_SETMASK, &all, &before);
+    int rc = pthread_create(&a->thread, NULL, serve, a);
+    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    if (rc == 0)
+        return a;
+    sem_destroy(&a->asked);
+    free(a);
+    return NULL;
+}
+
+void aside_ask(struct aside *a)
+{
+    if (!atomic_exchange(&a->pending, true))
+        sem_post(&a->asked);
+}
+
+uint64_t aside_busy_ms(const struct aside *a)
+{
+    uint64_t began_ms = atomic_load(&a->began_ms);
+
+    return began_ms != 0 ? clock_boot_ms() - began_ms : 0;
+}
+
+void aside_close(struct aside *a)
+{
+    if (a == NULL)
+        return;
+    atomic_store(&a->closing, true);
+    sem_post(&a->asked);
+    pthread_join(a->thread, NULL);
+    sem_destroy(&a->asked);
+    free(a);
+}

@@ -1,0 +1,41 @@
+/* Lets a forked child encode data of this process, while this process keeps running. The child sees
+ * the data as it was at the fork.
+ *
+ *   forked_prepare()   a thread gets the memory
+ *   forked_begin()     the thread that owns the data forks. This takes 0.3 ms for each MB of heap;
+ *                      encoding the data in that thread would take 10 ms
+ *   forked_wait()      a thread waits until the child has written all
+ *   forked_free()      a thread gives the memory back
+ *
+ * The child has one thread and none of the parent's descriptors. It blocks all signals; the kernel
+ * kills it when the parent ends. It needs memory for the bytes that it writes, and for a copy of
+ * malloc()'s heap (base/os/heap_copy.h). */
+#ifndef HOLDFAST_BASE_OS_FORK_SNAPSHOT_H
+#define HOLDFAST_BASE_OS_FORK_SNAPSHOT_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+
+struct forked;
+
+/* Get memory for a child that writes at most `size_max` bytes. Any thread. Returns NULL if there is
+ * not enough memory. */
+struct forked *forked_prepare(size_t size_max);
+/* Fork a child that calls `write`, which appends to `out`. `write` must take no lock and allocate
+ * nothing: another thread may have held the allocator's lock at the fork. `out` has its memory
+ * already. No other thread may fork meanwhile. Returns false if the fork fails or `f` is NULL; the
+ * caller must then write the data itself. */
+bool forked_begin(struct forked *f, void (*write)(struct bytes *out, void *data), void *data);
+/* Wait until the child has written everything. Call this only once, from any thread. Returns false
+ * if the child died before it finished. `*ret` is borrowed until forked_free(). */
+bool forked_wait(struct forked *f, const uint8_t **ret, size_t *ret_len);
+/* End the child, so that forked_wait() returns soon. Call it before forked_free(). */
+void forked_cancel(struct forked *f);
+/* Free `f`. If there is a child, call this after forked_wait(). Any thread. Giving many pages back
+ * takes a while. NULL is fine. */
+void forked_free(struct forked *f);
+
+#endif

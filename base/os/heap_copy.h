@@ -1,0 +1,36 @@
+/* A copy of malloc()'s heap for a forked child. Without the copy, the child would share the heap's
+ * pages with the parent.
+ *
+ * After fork() the first write to each shared page is a fault, even if the child has ended. On some
+ * virtual machines a fault takes 24 us. When all groups of a node change, faults then hold up the
+ * loop for a quarter of a second. Copying takes 1.3 us a page, once. Blocks with a mapping of their
+ * own are shared as usual. The whole heap is shared if it has less than 2 MB or more than 144 MB,
+ * or if there is too little memory for a copy. */
+#ifndef HOLDFAST_BASE_OS_HEAP_COPY_H
+#define HOLDFAST_BASE_OS_HEAP_COPY_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+struct heap_copy {
+    int fd; /* Memory as large as the heap; -1: none, and all pages are shared. */
+    uint8_t *heap;
+    uint8_t *copy; /* Where that memory is mapped. */
+    size_t size;
+    size_t len; /* Bytes copied. */
+};
+
+/* Get the memory. Any thread; takes a while. */
+void heap_copy_prepare(struct heap_copy *h);
+/* Copy the heap, and keep children from inheriting the original. Call this just before the fork.
+ * Other threads go on writing meanwhile, so the child can rely only on data that the calling thread
+ * writes. */
+void heap_copy_take(struct heap_copy *h);
+/* Put the copy where the heap was. Call this in the child before it reads anything in the heap; `h`
+ * must not be in the heap. */
+void heap_copy_use(const struct heap_copy *h);
+/* Let later children have the heap again. Call this in the parent just after the fork. */
+void heap_copy_given(const struct heap_copy *h);
+void heap_copy_free(struct heap_copy *h);
+
+#endif

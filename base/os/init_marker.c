@@ -1,0 +1,163 @@
+#include "base/os/init_marker.h"
+
+#include <ctype.h>
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/digest.h"
+#include "base/error.h"
+#include "base/memory.h"
+#include "base/os/reset_mark.h"
+
+struct process {
+    unsigned long long started; /* Clock ticks since the boot. */
+    bool lives;                 /* At least one thread of it is alive. */
+};
+
+/* Read /proc/PID/stat, "pid (name) state ...". The number of threads and the time of the start are
+ * its 20th and 22nd words. */
+static bool process_read(const char *pid, struct process *ret)
+{
+    char path[64], line[1024];
+    const char *end;
+    char state;
+    long threads;
+    ssize_t n;
+    int fd;
+
+    snprintf(path, sizeof path, "/proc/%.20s/stat", pid);
+    fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return false;
+    n = read(fd, line, sizeof line - 1);
+    close(fd);
+    if (n <= 0)
+        return false;
+    line[n] = '\0';
+    end = strrchr(line, ')');
+    if (end == NULL || sscanf(end,
+                              ") %c %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s "
+                              "%*s %ld %*s %llu",
+                              &state, &threads, &ret->started) != 3)
+        return false;
+    ret->lives = (state != 'Z' && state != 'X') || threads > 1;
+    return true;
+}
+
+/* Identifies a folder by its path and its inode. A folder that is moved keeps its inode. A folder
+ * on a file system that renumbers inodes keeps its path. A copy of the folder has both another path
+ * and another inode. */
+struct place {
+    unsigned long long inode, path;
+};
+
+static struct place place_of(const char *dir)
+{
+    struct place p = {0};
+    struct stat st;
+    char *path = realpath(dir, NULL);
+
+    if (stat(dir, &st) == 0)
+        p.inode = st.st_ino;
+    if (path != NULL)
+        p.path = digest_bytes(path, strlen(path));
+    free(path);
+    return p;
+}
+
+static char *path_in(const char *dir)
+{
+    return xasprintf("%s/monitor.init", dir);
+}
+
+uint32_t dying_mark_set(const char *dir, pid_t init)
+{
+    char *path = path_in(dir), boot[BOOT_ID_BYTES], pid[24], text[BOOT_ID_BYTES + 128];
+    struct place place = place_of(dir);
+    struct process p;
+    uint32_t code = 0;
+
+    boot_id(boot);
+    snprintf(pid, sizeof pid, "%d", (int)init);
+    if (!process_read(pid, &p))
+        p.started = 0;
+    snprintf(text, sizeof text, "%s %s %llu %llu %llu", boot, pid, p.started, place.inode,
+             place.path);
+    unlink(path);
+    if (symlink(text, path) != 0)
+        code = error_from_errno(errno);
+    free(path);
+    return code;
+}
+
+void dying_mark_clear(const char *dir)
+{
+    char *path = path_in(dir);
+
+    unlink(path);
+    free(path);
+}
+
+static bool namespace_of(const char *pid, char *ret, size_t size)
+{
+    char path[64];
+    ssize_t n;
+
+    snprintf(path, sizeof path, "/proc/%.20s/ns/pid", pid);
+    n = readlink(path, ret, size - 1);
+    if (n < 0)
+        return false;
+    ret[n] = '\0';
+    return true;
+}
+
+/* True if the PID namespace of `init` has another living process. Dead processes do not count here.
+ * (PID 1 does wait for a dead process if its parent is outside the namespace and does not reap
+ * it.) */
+static bool others_live(const char *init)
+{
+    char space[64], other[64];
+    const struct dirent *entry;
+    struct process p;
+    bool found = false;
+    DIR *proc;
+
+    if (!namespace_of(init, space, sizeof space))
+        return errno != ENOENT; /* Access denied: the process exists. */
+    proc = opendir("/proc");
+    while (proc != NULL && !found && (entry = readdir(proc)) != NULL)
+        found = isdigit((unsigned char)entry->d_name[0]) && strcmp(entry->d_name, init) != 0 &&
+                namespace_of(entry->d_name, other, sizeof other) && strcmp(space, other) == 0 &&
+                process_read(entry->d_name, &p) && p.lives;
+    if (proc != NULL)
+        closedir(proc);
+    return found;
+}
+
+bool dying_mark_holds(const char *dir)
+{
+    char *path = path_in(dir), here[BOOT_ID_BYTES], boot[BOOT_ID_BYTES], init[24];
+    char text[BOOT_ID_BYTES + 128];
+    ssize_t n = readlink(path, text, sizeof text - 1);
+    struct place here_now = place_of(dir), made;
+    unsigned long long started;
+    struct process p;
+    int words;
+
+    free(path);
+    if (n < 0)
+        return false;
+    text[n] = '\0';
+    boot_id(here);
+    words = sscanf(text, "%63s %23s %llu %llu %llu", boot, init, &started, &made.inode, &made.path);
+    if (words == 5 && made.inode != here_now.inode && made.path != here_now.path)
+        return false; /* This folder is a copy of the one that was marked. */
+    return words >= 3 && strcmp(boot, here) == 0 && process_read(init, &p) &&
+           p.started == started && p.lives && others_live(init);
+}

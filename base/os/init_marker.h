@@ -1,0 +1,27 @@
+/* A mark in a node's data folder that names PID 1 of the services' PID namespace
+ * (resources/guardian/pid_namespace.h). When that process has ended, so have all services. A daemon that
+ * finds its monitor dead learns from the mark whether the kernel is still ending the services.
+ *
+ * Invariant: if the monitor's lock is free and dying_mark_holds() is false, nothing runs that was
+ * started in the namespace. The reason: the mark is set before anything is started there, and PID 1
+ * exists until all other processes are gone. A free lock alone is no proof, since PID 1 releases
+ * the lock before the other processes are gone.
+ *
+ * The mark is a symbolic link. Its text names the boot, the process, and the start time of the
+ * process, so that the mark is void once the process is gone. The text also names the folder, so
+ * that the mark is void in a copy of the folder. Any thread. */
+#ifndef HOLDFAST_BASE_OS_INIT_MARKER_H
+#define HOLDFAST_BASE_OS_INIT_MARKER_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <sys/types.h>
+
+/* Set the mark for process `init`, which must be alive. Returns 0 or an error code. */
+uint32_t dying_mark_set(const char *dir, pid_t init);
+void dying_mark_clear(const char *dir);
+/* Return whether the kernel may still be ending services. Call it only while the monitor's lock is
+ * free. */
+bool dying_mark_holds(const char *dir);
+
+#endif

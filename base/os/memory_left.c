@@ -1,0 +1,98 @@
+#include "base/os/memory_left.h"
+
+#include <inttypes.h>
+#include <limits.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <string.h>
+
+static FILE *open_in(const char *root, const char *path)
+{
+    char whole[PATH_MAX];
+    int len = snprintf(whole, sizeof whole, "%s%s", root, path);
+
+    return len < (int)sizeof whole ? fopen(whole, "re") : NULL;
+}
+
+/* Read the number that a file begins with. False if there is none, as in "max". */
+static bool read_number(const char *root, const char *folder, const char *name, uint64_t *ret)
+{
+    char path[PATH_MAX];
+    int len = snprintf(path, sizeof path, "%s/%s", folder, name);
+    FILE *file = len < (int)sizeof path ? open_in(root, path) : NULL;
+    bool found = file != NULL && fscanf(file, "%" SCNu64, ret) == 1;
+
+    if (file != NULL)
+        fclose(file);
+    return found;
+}
+
+static uint64_t machine_left(const char *root)
+{
+    FILE *file = open_in(root, "/proc/meminfo");
+    uint64_t kib = UINT64_MAX;
+    char line[128];
+
+    while (file != NULL && fgets(line, sizeof line, file) != NULL)
+        if (sscanf(line, "MemAvailable: %" SCNu64, &kib) == 1)
+            break;
+    if (file != NULL)
+        fclose(file);
+    return kib < UINT64_MAX / 1024 ? kib * 1024 : UINT64_MAX;
+}
+
+static void lower(uint64_t *left, uint64_t limit, uint64_t used)
+{
+    uint64_t here = limit > used ? limit - used : 0;
+
+    if (here < *left)
+        *left = here;
+}
+
+/* Lower *left to the memory that the cgroup `folder` and its ancestors may still take. Stop at the
+ * mount point of the cgroups, which is the first `mount_len` bytes of `folder`. */
+static void lower_to_cgroups(const char *root, char *folder, size_t mount_len,
+                             const char *const limits[2], const char *usage, uint64_t *left)
+{
+    for (;;) {
+        uint64_t limit, used;
+        for (unsigned i = 0; i < 2 && limits[i] != NULL; i++)
+            if (read_number(root, folder, limits[i], &limit) &&
+                read_number(root, folder, usage, &used))
+                lower(left, limit, used);
+        char *slash = strrchr(folder, '/');
+        if (slash < folder + mount_len)
+            return;
+        *slash = '\0';
+    }
+}
+
+uint64_t memory_left(const char *root)
+{
+    static const char mount[] = "/sys/fs/cgroup", mount_1[] = "/sys/fs/cgroup/memory";
+    static const char *const limits[2] = {"memory.max", "memory.high"};
+    static const char *const limits_1[2] = {"memory.limit_in_bytes", NULL};
+    uint64_t left = machine_left(root);
+    FILE *file = open_in(root, "/proc/self/cgroup");
+    char line[PATH_MAX], folder[PATH_MAX + sizeof mount_1];
+
+    while (file != NULL && fgets(line, sizeof line, file) != NULL) {
+        char *controllers = strchr(line, ':');
+        char *path = controllers != NULL ? strchr(controllers + 1, ':') : NULL;
+        if (path == NULL)
+            continue;
+        *path++ = '\0';
+        path[strcspn(path, "\n")] = '\0';
+        if (controllers[1] == '\0') {
+            snprintf(folder, sizeof folder, "%s%s", mount, path);
+            lower_to_cgroups(root, folder, sizeof mount - 1, limits, "memory.current", &left);
+        } else if (strcmp(controllers + 1, "memory") == 0) {
+            snprintf(folder, sizeof folder, "%s%s", mount_1, path);
+            lower_to_cgroups(root, folder, sizeof mount_1 - 1, limits_1, "memory.usage_in_bytes",
+                             &left);
+        }
+    }
+    if (file != NULL)
+        fclose(file);
+    return left;
+}

@@ -1,0 +1,50 @@
+#include "base/os/script_flaw.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum { HEAD_BYTES = 256 }; /* The kernel reads no more of the first line. */
+
+static const char *flaw_of_first_line(char *line)
+{
+    /* Perl reads the options of that line itself, and takes CR for a blank. */
+    if (strchr(line, '\r') != NULL && strstr(line, "perl -") == NULL)
+        return "has Windows line endings (CR LF); convert it with dos2unix";
+    if (strncmp(line, "\uFEFF#!", strlen("\uFEFF#!")) == 0)
+        return "has a byte order mark before its #!; save it as UTF-8 without one";
+    if (strncmp(line, "#!", 2) != 0)
+        return NULL;
+    char *interpreter = line + 2 + strspn(line + 2, " \t");
+
+    interpreter[strcspn(interpreter, " \t")] = '\0';
+    if (interpreter[0] != '\0' && access(interpreter, F_OK) != 0 && errno == ENOENT)
+        return "names an interpreter after #! that this machine lacks; install it, or correct the "
+               "line";
+    return NULL;
+}
+
+const char *script_flaw(const char *path)
+{
+    char head[HEAD_BYTES + 1];
+    struct stat file;
+
+    if (strchr(path, '/') == NULL || stat(path, &file) != 0 || !S_ISREG(file.st_mode))
+        return NULL;
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return NULL;
+    ssize_t len = read(fd, head, HEAD_BYTES);
+    close(fd);
+    if (len < 2)
+        return NULL;
+    if (memcmp(head, "\xFF\xFE", 2) == 0 || memcmp(head, "\xFE\xFF", 2) == 0)
+        return "is in UTF-16; save it as UTF-8";
+    if (memchr(head, '\0', (size_t)len) != NULL)
+        return NULL; /* A compiled program. */
+    head[len] = '\0';
+    head[strcspn(head, "\n")] = '\0';
+    return flaw_of_first_line(head);
+}

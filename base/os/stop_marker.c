@@ -1,0 +1,37 @@
+#include "base/os/stop_marker.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/memory.h"
+
+/* The file is empty unless the node was paused. So a reader needs no permission to open it. */
+void stop_mark_set(const char *socket, enum stop_mark mark)
+{
+    char *path = xasprintf("%s.stopped", socket);
+
+    unlink(path);
+    int fd =
+        mark != STOP_MARK_NONE ? open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600) : -1;
+    free(path);
+    if (fd < 0)
+        return;
+    if (mark == STOP_MARK_PAUSED)
+        dprintf(fd, "paused\n");
+    close(fd);
+}
+
+enum stop_mark stop_mark_get(const char *socket)
+{
+    char *path = xasprintf("%s.stopped", socket);
+    struct stat file;
+    int rc = lstat(path, &file);
+
+    free(path);
+    if (rc != 0)
+        return STOP_MARK_NONE;
+    return file.st_size > 0 ? STOP_MARK_PAUSED : STOP_MARK_STOPPED;
+}

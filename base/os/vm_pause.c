@@ -1,0 +1,92 @@
+#include "base/os/vm_pause.h"
+
+#include "base/clock.h"
+
+enum {
+    RATE_NS_MIN = 5000000,   /* Shorter spans say too little about the counter's rate. */
+    SPAN_NS_MAX = 100000000, /* The tolerance grows with the span only up to here. */
+    STEADY = 1000,           /* Steady clock readings take at most 1/STEADY of the span. */
+};
+
+/* Get how far the counter may run ahead of the clock before the difference counts as a pause. Even
+ * without a pause, the counter runs ahead while the clock is slewed, and after a migration to a
+ * host with a faster counter. A pause that is shorter than the tolerance goes unseen, so the
+ * tolerance has a limit. */
+static double tolerance_ns(double span_ns)
+{
+    const double most_ns = SPAN_NS_MAX;
+
+    return (double)PAUSE_MS_MIN * 1e6 + (span_ns < most_ns ? span_ns : most_ns) / 8;
+}
+
+/* Return whether both readings of the clocks were quick, compared with the time between them. A
+ * slow reading was interrupted. */
+static bool is_steady(const struct pause_look *last, const struct pause_look *now)
+{
+    uint64_t looked = (last->after - last->before) + (now->after - now->before);
+
+    return looked <= (now->before - last->after) / STEADY;
+}
+
+/* Take the counter's rate from a span in which no pause was seen. A pause in the first span looks
+ * like a fast counter, and shows only when the next span has a lower rate. Returns the ms of such a
+ * pause. */
+static uint64_t learn_rate(struct pause_meter *m, double ticks, double ns, bool steady)
+{
+    bool proves = steady && m->ticks > 0;
+
+    if (!proves && (m->ticks == 0 || m->unproved_ns > 0)) {
+        m->unproved_ticks += ticks;
+        m->unproved_ns += ns;
+    }
+    if (steady)
+        m->ticks = ticks / ns;
+    if (!proves || m->ticks == 0)
+        return 0;
+    double missed_ns = m->unproved_ticks / m->ticks - m->unproved_ns;
+    bool paused = missed_ns > tolerance_ns(m->unproved_ns);
+
+    m->unproved_ticks = m->unproved_ns = 0;
+    return paused ? (uint64_t)(missed_ns / 1e6) : 0;
+}
+
+uint64_t pause_weigh(struct pause_meter *m, const struct pause_look *now)
+{
+    struct pause_look last = m->last;
+    double ns, missed_ns = 0;
+
+    /* Start over if this is the first reading, or if the counter or the clock went back. They go
+     * back if the machine slept, or now runs on another host. */
+    if (last.after == 0 || now->before < last.after || now->boot_ns < last.boot_ns) {
+        m->last = *now;
+        return 0;
+    }
+    ns = (double)(now->boot_ns - last.boot_ns);
+    if (m->ticks > 0)
+        missed_ns = (double)(now->before - last.after) / m->ticks - ns;
+    if (missed_ns > tolerance_ns(ns)) {
+        m->last = *now;
+        if (m->doubted) /* Two pauses in a row: perhaps there was none, and the counter
+                         * has become faster. Measure its rate anew. */
+            m->ticks = 0;
+        m->doubted = true;
+        return (uint64_t)(missed_ns / 1e6);
+    }
+    if (ns < (double)RATE_NS_MIN)
+        return 0; /* Too short a span: go on measuring from `last`. */
+    m->doubted = false;
+    m->last = *now;
+    return learn_rate(m, (double)(now->before - last.after), ns, is_steady(&last, now));
+}
+
+uint64_t pause_look(struct pause_meter *m)
+{
+    struct pause_look now;
+
+    now.before = clock_ticks();
+    if (now.before == 0)
+        return 0;
+    now.boot_ns = clock_boot_ns();
+    now.after = clock_ticks();
+    return pause_weigh(m, &now);
+}

@@ -1,0 +1,42 @@
+/* Finds out whether this machine was paused while its clocks stood still.
+ *
+ * While a hypervisor has paused a virtual machine with kvm-clock, the kernel's clocks stand still,
+ * and with them its timers and clock_boot_ms(). The processor's time stamp counter goes on
+ * counting, and is not reset when the machine goes on. So the length of the pause is what the
+ * counter has counted and the clock has not. A machine that was saved and restored, or migrated,
+ * gets its counter back as it was: such a pause is not seen here (docs/internals/consistency.md).
+ *
+ * pause_look() reads a few clocks and makes no system call. Even if it is interrupted, it never
+ * reports more time than the clock has missed. It does not report a pause of up to PAUSE_MS_MIN. If
+ * the last call was long ago, that limit rises to PAUSE_MS_UNSEEN. A pause right after the first
+ * call is reported one call late. Each thread needs a meter of its own. */
+#ifndef HOLDFAST_BASE_OS_VM_PAUSE_H
+#define HOLDFAST_BASE_OS_VM_PAUSE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum { PAUSE_MS_MIN = 10, PAUSE_MS_UNSEEN = 23 };
+
+/* One reading of the counter and the clock. */
+struct pause_look {
+    uint64_t before, after; /* The counter before and after the clock was read. */
+    uint64_t boot_ns;       /* The clock: clock_boot_ns(). */
+};
+
+struct pause_meter {
+    struct pause_look last;
+    double ticks; /* Counter ticks in a nanosecond; 0: not known yet. */
+    /* Ticks and time of the spans in which the rate was unknown, or known from one span only.
+     * A pause may hide in these spans. */
+    double unproved_ticks, unproved_ns;
+    bool doubted; /* The last reading showed a pause. */
+};
+
+/* Get how many ms clock_boot_ms() has missed since the last call; 0 the first time, and on machines
+ * without such a counter. */
+uint64_t pause_look(struct pause_meter *m);
+/* Evaluate a reading. pause_look() calls this. */
+uint64_t pause_weigh(struct pause_meter *m, const struct pause_look *now);
+
+#endif

@@ -1,0 +1,103 @@
+#include "clients/cli/aliases.h"
+
+#include <string.h>
+
+#include "base/text.h"
+
+/* Verbs of other tools (`there`), and the verbs of this command that do the same (`here`). If a
+ * verb has several rows, take the first row with a `here` that is a verb of the noun. */
+static const struct {
+    const char *there, *here;
+} habits[] = {
+    {"start", "online"},    {"enable", "online"}, {"up", "online"},      {"stop", "offline"},
+    {"disable", "offline"}, {"down", "offline"},  {"status", "show"},    {"info", "show"},
+    {"describe", "show"},   {"ls", "list"},       {"rm", "delete"},      {"remove", "delete"},
+    {"remove", "evict"},    {"delete", "evict"},  {"leave", "evict"},    {"add", "create"},
+    {"add", "join"},        {"create", "join"},   {"new", "create"},     {"init", "create"},
+    {"log", "logs"},        {"migrate", "move"},  {"relocate", "move"},  {"failover", "move"},
+    {"drain", "pause"},     {"standby", "pause"}, {"unpause", "resume"}, {"unstandby", "resume"},
+    {"edit", "set"},        {"configure", "set"}, {"modify", "set"},     {"abort", "cancel"},
+    {"online", "resume"},   {"add", "invite"},    {"create", "invite"},  {"delete", "remove"},
+    {"rm", "remove"},       {"allow", "grant"},   {"block", "deny"},     {"unblock", "undeny"},
+};
+
+struct found {
+    const char *list; /* "`holdfast group online` or `holdfast resource online`" */
+    unsigned count;
+    bool drains; /* The typed verb moves groups away, which a pause alone does not. */
+};
+
+static void find_verb(struct arena *a, const char *noun, const char *verb, struct found *f)
+{
+    enum { NAMED_MAX = 3 };
+
+    for (unsigned i = 0; i < command_count; i++) {
+        const struct command *c = &commands[i];
+
+        /* If the noun was left out, skip `what-if` and `wait`. Their verbs repeat the verbs or
+         * nouns of other commands, and the user means those other commands. */
+        if (c->verb == NULL || strcmp(c->verb, verb) != 0 ||
+            (noun != NULL ? strcmp(c->noun, noun) != 0
+                          : strcmp(c->noun, "what-if") == 0 || strcmp(c->noun, "wait") == 0))
+            continue;
+        if (f->count++ < NAMED_MAX)
+            f->list = arena_printf(a, "%s%s`holdfast %s %s%s`", f->list, f->count > 1 ? " or " : "",
+                                   c->noun, c->verb, f->drains ? " --drain" : "");
+    }
+}
+
+const char *habit_text(struct arena *a, const char *noun, const char *word)
+{
+    struct found f = {.list = "",
+                      .drains = strcmp(word, "drain") == 0 || strcmp(word, "standby") == 0};
+
+    if (strcmp(word, "cleanup") == 0)
+        return "; `holdfast group online GROUP` forgets failures and starts what has failed";
+    if (strcmp(word, "ban") == 0)
+        return "; `holdfast resource owners RESOURCE remove NODE` keeps its group off a node";
+    if (noun != NULL && strcmp(noun, "user") == 0) /* Users are entries of the list of access. */
+        noun = strcmp(word, "add") == 0 || strcmp(word, "create") == 0 ? noun : "access";
+    find_verb(a, noun, word, &f);
+    for (size_t i = 0; i < sizeof habits / sizeof habits[0] && f.count == 0; i++)
+        if (strcmp(habits[i].there, word) == 0)
+            find_verb(a, noun, habits[i].here, &f);
+    return f.count == 0 ? "" : arena_printf(a, "; did you mean %s?", f.list);
+}
+
+const char *habit_of_property(const char *word)
+{
+    static const struct {
+        const char *there, *text;
+    } attributes[] = {
+        {"allow-migrate", "; agents do not migrate here, but the type `vm` does, with "
+                          "LiveMigration=on"},
+        {"migration-threshold", "; a resource's RestartThreshold counts the restarts before its "
+                                "group moves, so it is one less"},
+        {"resource-stickiness", "; a group stays where it is, unless it has AutoFailbackType=on"},
+        {"maintenance-mode", "; there is none for the whole cluster, but `holdfast resource "
+                             "maintenance RESOURCE on`"},
+        {"stonith-enabled", "; the cluster's FencingRequired makes failovers wait for fencing"},
+        {"target-role",
+         "; `holdfast group online` and `holdfast group offline` say what is wanted"},
+    };
+
+    for (size_t i = 0; i < sizeof attributes / sizeof attributes[0]; i++)
+        if (name_equal(word, attributes[i].there))
+            return attributes[i].text;
+    return "";
+}
+
+const char *habit_of_type(struct arena *a, const char *word)
+{
+    static const char *const classes[] = {"lsb:", "service:"};
+
+    if (strncmp(word, "stonith:", strlen("stonith:")) == 0)
+        return "; fence devices are no resources: see `holdfast fence create --help`";
+    for (size_t i = 0; i < sizeof classes / sizeof classes[0]; i++) {
+        size_t len = strlen(classes[i]);
+
+        if (strncmp(word, classes[i], len) == 0 && word[len] != '\0')
+            return arena_printf(a, "; did you mean `systemd:%s`?", word + len);
+    }
+    return "";
+}

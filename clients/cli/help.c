@@ -1,0 +1,194 @@
+/* Prints the text of --help, from the table of commands. */
+#include <ctype.h>
+#include <string.h>
+
+#include "clients/cli/output/output.h"
+#include "clients/cli/properties.h"
+
+enum { OPTION_WIDTH = 24 };
+
+static const char *operand_text(enum word_kind kind)
+{
+    switch (kind) {
+    case WORD_GROUP:
+    case WORD_NODE:
+    case WORD_NETWORK:
+    case WORD_NEW_GROUP:
+    case WORD_ACCESS:
+        return " NAME";
+    case WORD_RESOURCE:
+        return " [GROUP/]NAME";
+    case WORD_NEW_RESOURCE:
+        return " GROUP/NAME";
+    case WORD_TYPE:
+        return " TYPE";
+    case WORD_OPERATION:
+    case WORD_INVITATION:
+        return " ID";
+    case WORD_ANYTHING:
+        return " GROUP|NODE|RESOURCE";
+    case WORD_FILE:
+        return " FILE";
+    case WORD_NONE:
+        break;
+    }
+    return "";
+}
+
+static const char *rest_text(enum rest_kind kind)
+{
+    switch (kind) {
+    case REST_SETTINGS:
+        return " [PROP=VALUE]...";
+    case REST_NAMES:
+        return " [PROP]...";
+    case REST_ADDRESSES:
+        return " [TOKEN | HOST:PORT...]";
+    case REST_TOKEN:
+        return " [TOKEN]";
+    case REST_STORY:
+        return " [ID]";
+    case REST_NEW_NAME:
+        return " [NAME]";
+    case REST_ONE_NAME:
+        return " NEW-NAME";
+    case REST_NODES:
+        return " [NODE]...";
+    case REST_GROUPS:
+        return " [GROUP]...";
+    case REST_NODE:
+        return " [NODE]";
+    case REST_SWITCH:
+        return " on|off";
+    case REST_STATE:
+        return " [STATE]";
+    case REST_OWNERS:
+        return " [add|remove|set NODE...]";
+    case REST_KEY:
+        return " [KEY]";
+    case REST_KEY_NAME:
+        return " KEY [NAME]";
+    case REST_KEY_VALUE:
+        return " KEY NAME VALUE";
+    case REST_NONE:
+        break;
+    }
+    return "";
+}
+
+static void print_option(FILE *to, enum option_id id)
+{
+    const struct option_spec *o = &option_specs[id];
+    char words[64];
+
+    snprintf(words, sizeof words, "--%s%s%s", o->name, o->argument == NULL ? "" : " ",
+             o->argument == NULL ? "" : o->argument);
+    fprintf(to, "  %-*s  %s\n", OPTION_WIDTH, words, o->help);
+}
+
+static void print_common_options(FILE *to)
+{
+    fputs("\nWith every command, anywhere on the line:\n", to);
+    for (unsigned id = 0; id < OPTION_COUNT; id++) {
+        if (option_specs[id].everywhere)
+            print_option(to, (enum option_id)id);
+    }
+}
+
+/* "group offline NAME [--wait]": what is typed after `holdfast`. */
+static void print_usage(FILE *to, const struct command *c)
+{
+    fprintf(to, "Usage: holdfast %s%s%s%s", c->noun, c->verb == NULL ? "" : " ",
+            c->verb == NULL ? "" : c->verb, operand_text(c->operand));
+    for (unsigned id = 0; id < OPTION_COUNT; id++) {
+        const struct option_spec *o = &option_specs[id];
+        const char *argument =
+            id == OPTION_TO && c->run == run_resource_move ? "GROUP" : o->argument;
+        bool needed = c->needed & option_bit(id);
+        if (!(c->options & option_bit(id)))
+            continue;
+        fprintf(to, " %s--%s%s%s%s%s", needed ? "" : "[", o->name, argument == NULL ? "" : " ",
+                argument == NULL ? "" : argument, needed ? "" : "]", id == OPTION_SET ? "..." : "");
+    }
+    fprintf(to, "%s\n", rest_text(c->rest));
+}
+
+static void print_commands(FILE *to, const char *noun)
+{
+    for (unsigned i = 0; i < command_count; i++) {
+        const struct command *c = &commands[i];
+        char words[64];
+        if (noun != NULL && strcmp(c->noun, noun) != 0)
+            continue;
+        snprintf(words, sizeof words, "%s%s%s%s", c->noun, c->verb == NULL ? "" : " ",
+                 c->verb == NULL ? "" : c->verb, operand_text(c->operand));
+        fprintf(to, "  %-35s  %s\n", words, c->summary);
+    }
+}
+
+/* List the properties in the help of `set`. Other commands that take properties refer to it. */
+static void print_properties(FILE *to, const struct command *c)
+{
+    const char *noun = strcmp(c->noun, "what-if") == 0 ? "group" : c->noun;
+    struct property_info info;
+    struct arena a = {0};
+
+    if (c->rest != REST_SETTINGS || !property_at(noun, NULL, 0, &info))
+        return;
+    if (c->noun != noun || (strcmp(c->verb, "set") != 0 && command_find(noun, "set") != NULL)) {
+        fprintf(to, "\n`holdfast %s set --help` lists the properties.\n", noun);
+        return;
+    }
+    fputs("\nProperties (TIME is 500ms, 30s, 3min, 2h, 1d, or a number in the unit of the "
+          "default):\n",
+          to);
+    for (unsigned i = 0; property_at(noun, NULL, i, &info); i++)
+        fprintf(to, "  %s=%s\n        %s%s%s\n", info.name, property_values(&a, &info),
+                info.description, info.kind == SETTING_DWORD ? "; default " : "",
+                info.kind == SETTING_DWORD ? property_preset(&a, &info) : "");
+    if (strcmp(noun, "resource") == 0)
+        fputs("Its type has others: `holdfast type show TYPE`.\n", to);
+    arena_release(&a);
+}
+
+static void help_command(const struct command *c, FILE *to)
+{
+    print_usage(to, c);
+    fprintf(to, "%c%s.\n", toupper((unsigned char)c->summary[0]), c->summary + 1);
+    if (c->options != 0)
+        fputs("\nOptions:\n", to);
+    for (unsigned id = 0; id < OPTION_COUNT; id++) {
+        if (c->options & option_bit(id))
+            print_option(to, (enum option_id)id);
+    }
+    if (c->notes != NULL)
+        fprintf(to, "\n%s", c->notes);
+    print_properties(to, c);
+    print_common_options(to);
+}
+
+static void help_all(FILE *to)
+{
+    fputs("Usage: holdfast [OPTION]... NOUN VERB ...\n"
+          "The command of Holdfast, the failover cluster manager.\n\n",
+          to);
+    print_commands(to, NULL);
+    print_common_options(to);
+    fputs("\nOptions of a command: holdfast NOUN VERB --help\n"
+          "Exit status: 0 done, 1 refused or failed, 2 usage, 3 no cluster reached, 4 timed out,\n"
+          "5 `plan` has found differences\n",
+          to);
+}
+
+void cli_help(const struct cli *cli, FILE *to)
+{
+    if (cli->command != NULL) {
+        help_command(cli->command, to);
+    } else if (cli->noun != NULL) {
+        fprintf(to, "Usage: holdfast %s VERB ...\n\n", cli->noun);
+        print_commands(to, cli->noun);
+        fprintf(to, "\nOptions of each: holdfast %s VERB --help\n", cli->noun);
+    } else {
+        help_all(to);
+    }
+}

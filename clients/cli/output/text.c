@@ -1,0 +1,250 @@
+#include "clients/cli/output/output.h"
+
+#include <string.h>
+#include <time.h>
+#include <wchar.h>
+
+#include "base/bytes.h"
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/text.h"
+
+static unsigned char_width(uint32_t c)
+{
+    int w = wcwidth((wchar_t)c);
+    return w < 0 ? 1 : (unsigned)w;
+}
+
+unsigned text_width(const char *s)
+{
+    size_t len = strlen(s);
+    unsigned width = 0;
+
+    for (size_t i = 0; i < len;) {
+        uint32_t c = '?';
+        size_t n = utf8_decode(s + i, len - i, &c);
+        width += char_width(c);
+        i += n == 0 ? 1 : n;
+    }
+    return width;
+}
+
+const char *text_fit(struct arena *a, const char *s, unsigned width)
+{
+    size_t len = strlen(s), i = 0;
+    unsigned used = 0;
+
+    while (i < len) {
+        uint32_t c = '?';
+        size_t n = utf8_decode(s + i, len - i, &c);
+        if (used + char_width(c) > width)
+            break;
+        used += char_width(c);
+        i += n == 0 ? 1 : n;
+    }
+    return arena_strndup(a, s, i);
+}
+
+/* ------------------------------------------------------------------- time */
+
+const char *text_ago(struct arena *a, uint64_t now_ms, uint64_t since_ms)
+{
+    if (since_ms == 0)
+        return "-";
+    return arena_printf(a, "%s ago", text_duration(a, now_ms > since_ms ? now_ms - since_ms : 0));
+}
+
+const char *text_time(struct arena *a, uint64_t stamp_ms)
+{
+    time_t t = (time_t)(stamp_ms / 1000);
+    struct tm tm;
+    char day[64];
+
+    if (stamp_ms > (uint64_t)INT64_MAX / 2 || localtime_r(&t, &tm) == NULL ||
+        strftime(day, sizeof day, "%Y-%m-%d %H:%M:%S", &tm) == 0)
+        return "-";
+    const char *text = arena_printf(a, "%s.%03u", day, (unsigned)(stamp_ms % 1000));
+    long minutes = (tm.tm_gmtoff < 0 ? -tm.tm_gmtoff : tm.tm_gmtoff) / 60;
+    if (minutes == 0) /* UTC, as in the logs. */
+        return text;
+    return arena_printf(a, "%s%c%02ld:%02ld", text, tm.tm_gmtoff < 0 ? '-' : '+', minutes / 60,
+                        minutes % 60);
+}
+
+/* ----------------------------------------------------------------- values */
+
+static const char *text_hex(struct arena *a, const uint8_t *p, size_t len)
+{
+    static const char digits[] = "0123456789abcdef";
+    char *text = arena_alloc(a, 2 * len + 1);
+
+    for (size_t i = 0; i < len; i++) {
+        text[2 * i] = digits[p[i] >> 4];
+        text[2 * i + 1] = digits[p[i] & 15];
+    }
+    return text;
+}
+
+/* "a, b, c" of an array, "k v, k v" of a map. */
+static const char *text_items(struct arena *a, const struct value *v)
+{
+    struct bytes out = BYTES_INIT;
+    const char *text;
+
+    for (uint32_t i = 0; i < v->len; i++) {
+        const char *comma = i == 0 ? "" : ", ";
+        if (v->type == VALUE_ARRAY)
+            bytes_printf(&out, "%s%s", comma, text_value(a, &v->items[i]));
+        else
+            bytes_printf(&out, "%s%s %s", comma, text_value(a, &v->pairs[i].key),
+                         text_value(a, &v->pairs[i].value));
+    }
+    text = out.len == 0 ? "-" : arena_strndup(a, (const char *)out.data, out.len);
+    bytes_release(&out);
+    return text;
+}
+
+const char *text_value(struct arena *a, const struct value *v)
+{
+    if (v == NULL)
+        return "-";
+    switch (v->type) {
+    case VALUE_NIL:
+        return "-";
+    case VALUE_BOOL:
+        return v->boolean ? "yes" : "no";
+    case VALUE_UINT:
+        return arena_printf(a, "%llu", (unsigned long long)v->uint);
+    case VALUE_INT:
+        return arena_printf(a, "%lld", (long long)v->integer);
+    case VALUE_REAL:
+        return arena_printf(a, "%g", v->real);
+    case VALUE_STR:
+        return v->len == 0 ? "-" : text_clean(a, v->str, v->len);
+    case VALUE_BIN:
+        return v->len == 0 ? "-" : text_hex(a, v->bin, v->len);
+    case VALUE_ARRAY:
+    case VALUE_MAP:
+        return text_items(a, v);
+    }
+    return "-";
+}
+
+const char *text_field(struct arena *a, const struct value *v, const char *key)
+{
+    return text_value(a, value_get(v, key));
+}
+
+const char *text_state(struct arena *a, const struct value *v, const char *key)
+{
+    return value_is_true(v, "may_still_run") && value_is_str(value_get(v, key), "Offline")
+               ? "Offline (unconfirmed)"
+               : text_field(a, v, key);
+}
+
+const char *text_state_as_known(struct arena *a, const struct value *v, const char *key,
+                                bool outdated)
+{
+    const char *state = text_state(a, v, key);
+
+    return outdated ? arena_printf(a, "was %s", state) : state;
+}
+
+bool text_is_known(const char *text)
+{
+    return strcmp(text, "-") != 0 && text[0] != '\0';
+}
+
+const char *text_since(struct arena *a, const struct value *v)
+{
+    uint64_t since_ms = 0;
+
+    value_get_uint(v, "since_ms", &since_ms);
+    return text_ago(a, clock_wall_ms(), since_ms);
+}
+
+const char *text_age(const struct cli *cli, struct arena *a, const struct value *v)
+{
+    uint64_t since_ms = 0;
+
+    value_get_uint(v, "since_ms", &since_ms);
+    return text_ago(a, cli->then_ms != 0 ? cli->then_ms : clock_wall_ms(), since_ms);
+}
+
+const char *text_for(struct arena *a, const struct value *v)
+{
+    uint64_t since_ms = 0, now_ms = clock_wall_ms();
+
+    if (!value_get_uint(v, "since_ms", &since_ms) || since_ms == 0)
+        return "";
+    return arena_printf(a, " for %s", text_duration(a, now_ms > since_ms ? now_ms - since_ms : 0));
+}
+
+const char *text_failure(struct arena *a, const struct value *v)
+{
+    const struct value *text = value_get(v, "text");
+    bool has_text = text != NULL && text->type == VALUE_STR && text->len > 0;
+    uint32_t code = 0;
+
+    value_get_u32(v, "code", &code);
+    if (code == 0)
+        return has_text ? text_value(a, text) : "";
+    return arena_printf(a, "%s (%u %s)", has_text ? text_value(a, text) : error_text(code), code,
+                        error_name(code));
+}
+
+const char *text_try(struct arena *a, const struct value *resource)
+{
+    const struct value *recovery = value_get_map(resource, "recovery");
+    uint32_t try = 0, tries = 0;
+
+    value_get_u32(recovery, "try", &try);
+    value_get_u32(recovery, "tries", &tries);
+    if (try == 0)
+        return "";
+    return tries == UINT32_MAX ? arena_printf(a, ", try %u", try)
+                               : arena_printf(a, ", try %u of %u", try, tries);
+}
+
+const char *text_recovery(struct arena *a, const struct value *resource)
+{
+    const struct value *recovery = value_get_map(resource, "recovery");
+    uint64_t in_ms = 0;
+
+    if (recovery == NULL)
+        return "";
+    if (!value_is_str(value_get(recovery, "step"), "restart"))
+        return arena_printf(a, "starts on %s next", text_field(a, recovery, "node"));
+    value_get_uint(recovery, "in_ms", &in_ms);
+    return arena_printf(a, "starts again in %s%s", text_duration(a, in_ms), text_try(a, resource));
+}
+
+const char *text_pid(struct arena *a, const struct value *v)
+{
+    uint64_t pid = 0;
+
+    return value_get_uint(v, "pid", &pid) && pid == 0 ? "-" : text_field(a, v, "pid");
+}
+
+const char *text_needs(struct arena *a, const struct value *resource)
+{
+    const char *expression = text_field(a, resource, "expression");
+
+    return strstr(expression, " or ") != NULL ? expression : text_field(a, resource, "providers");
+}
+
+const char *text_persistent(struct arena *a, const struct value *v)
+{
+    const struct value *p = value_get(v, "persistent");
+
+    if (p != NULL && p->type == VALUE_BOOL)
+        return p->boolean ? "Online" : "Offline";
+    return text_value(a, p);
+}
+
+const char *text_group_count(struct arena *a, const struct value *v)
+{
+    const char *count = text_field(a, v, "groups");
+
+    return arena_printf(a, "%s group%s", count, strcmp(count, "1") == 0 ? "" : "s");
+}

@@ -1,0 +1,333 @@
+#include <ctype.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/text.h"
+#include "clients/cli/aliases.h"
+#include "clients/cli/call.h"
+#include "clients/cli/connect.h"
+#include "clients/cli/suggest.h"
+
+enum { TIMEOUT_S_MAX = 30 * 86400 };
+
+/* ------------------------------------------------------------------ words */
+
+enum option_id option_named(const char *word, const char **ret_value)
+{
+    size_t len = strcspn(word, "=");
+
+    *ret_value = word[len] == '=' ? word + len + 1 : NULL;
+    if (strcmp(word, "-h") == 0)
+        return OPTION_HELP;
+    if (strncmp(word, "--", 2) != 0)
+        return OPTION_COUNT;
+    for (unsigned id = 0; id < OPTION_COUNT; id++) {
+        if (strlen(option_specs[id].name) == len - 2 &&
+            strncmp(option_specs[id].name, word + 2, len - 2) == 0)
+            return (enum option_id)id;
+    }
+    return OPTION_COUNT;
+}
+
+static void take_option(struct cli *cli, enum option_id id, const char *value)
+{
+    if (id == OPTION_SET)
+        cli->sets[cli->set_count++] = value;
+    cli->options[id] = value;
+}
+
+/* Take a word: first the noun, then verb, operand, and the rest. */
+static void take_word(struct cli *cli, const char *word)
+{
+    if (cli->noun == NULL && strcmp(word, "help") == 0) {
+        cli->options[OPTION_HELP] = "";
+    } else if (cli->noun == NULL) {
+        cli->noun = word;
+        cli->command = command_find(word, NULL);
+    } else if (cli->command == NULL && cli->verb == NULL) {
+        cli->verb = word;
+        cli->command = command_find(cli->noun, word);
+    } else if (cli->operand == NULL && cli->command != NULL && cli->command->operand != WORD_NONE) {
+        cli->operand = word;
+    } else {
+        cli->rest[cli->rest_count++] = word;
+    }
+}
+
+/* Refuse an unknown option, and suggest a similar one. If the command is already known, suggest
+ * only options that it has. */
+static int refuse_option(struct cli *cli, const char *word)
+{
+    size_t len = strcspn(word, "=");
+    struct nearest n = {.word = arena_strndup(&cli->arena, word, len)};
+
+    for (unsigned id = 0; id < OPTION_COUNT; id++) {
+        const struct option_spec *o = &option_specs[id];
+        if (cli->command == NULL || o->everywhere || (cli->command->options & option_bit(id)) != 0)
+            nearest_take(arena_printf(&cli->arena, "--%s", o->name), &n);
+    }
+    return cli_usage(cli, "unknown option %s%s", word, nearest_text(&cli->arena, &n));
+}
+
+/* Take all words, strictly or leniently. Strict: stop at the first fault and report it. Lenient:
+ * pass over faults. */
+static int take_words(struct cli *cli, int argc, char *const argv[], bool strict,
+                      enum option_id *ret_awaited)
+{
+    bool options_end = false;
+
+    cli->sets = arena_alloc(&cli->arena, (size_t)argc * sizeof *cli->sets + 1);
+    cli->rest = arena_alloc(&cli->arena, (size_t)argc * sizeof *cli->rest + 1);
+    *ret_awaited = OPTION_COUNT;
+    for (int i = 0; i < argc; i++) {
+        const char *value;
+        enum option_id id;
+
+        if (options_end || argv[i][0] != '-' || argv[i][1] == '\0') {
+            take_word(cli, argv[i]);
+            continue;
+        }
+        if (strcmp(argv[i], "--") == 0) {
+            options_end = true;
+            continue;
+        }
+        id = option_named(argv[i], &value);
+        if (id == OPTION_COUNT) {
+            if (strict)
+                return refuse_option(cli, argv[i]);
+            continue;
+        }
+        if (option_specs[id].argument == NULL && value != NULL && strict)
+            return cli_usage(cli, "--%s takes no value", option_specs[id].name);
+        if (option_specs[id].argument != NULL && value == NULL) {
+            if (i + 1 == argc) {
+                *ret_awaited = id;
+                return strict ? cli_usage(cli, "--%s needs a value: %s", option_specs[id].name,
+                                          option_specs[id].argument)
+                              : CLI_DONE;
+            }
+            value = argv[++i];
+        }
+        take_option(cli, id, value == NULL ? "" : value);
+    }
+    return CLI_DONE;
+}
+
+/* ----------------------------------------------------------- what it means */
+
+/* Suggest the command that `word` means in other tools, or else the verb of `noun` that is nearest
+ * to `word`. `noun` NULL: suggest a noun. */
+static const char *suggestion(struct cli *cli, const char *noun, const char *word)
+{
+    const char *habit = habit_text(&cli->arena, noun, word);
+    struct nearest n = {.word = word};
+
+    if (habit[0] != '\0')
+        return habit;
+
+    for (unsigned i = 0; i < command_count; i++) {
+        const char *name = noun == NULL ? commands[i].noun : commands[i].verb;
+        if (name != NULL && (noun == NULL || strcmp(noun, commands[i].noun) == 0))
+            nearest_take(name, &n);
+    }
+    return nearest_text(&cli->arena, &n);
+}
+
+static int check_command(struct cli *cli)
+{
+    const char *verbs = NULL;
+
+    if (cli->command != NULL)
+        return CLI_DONE;
+    if (cli->noun == NULL)
+        return cli_usage(cli, "nothing to do: name a noun and a verb, as in `holdfast cluster "
+                              "status`");
+    if (!command_noun_exists(cli->noun))
+        return cli_usage(cli, "unknown noun `%s`%s", cli->noun, suggestion(cli, NULL, cli->noun));
+    if (cli->verb != NULL)
+        return cli_usage(cli, "`%s` has no verb `%s`%s", cli->noun, cli->verb,
+                         suggestion(cli, cli->noun, cli->verb));
+    for (unsigned i = 0; i < command_count; i++) {
+        if (strcmp(commands[i].noun, cli->noun) == 0)
+            verbs = verbs == NULL ? commands[i].verb
+                                  : arena_printf(&cli->arena, "%s, %s", verbs, commands[i].verb);
+    }
+    return cli_usage(cli, "`%s` needs a verb: %s", cli->noun, verbs);
+}
+
+/* "group offline", "why" */
+static const char *command_words(struct cli *cli)
+{
+    return cli->command->verb == NULL
+               ? cli->command->noun
+               : arena_printf(&cli->arena, "%s %s", cli->command->noun, cli->command->verb);
+}
+
+/* Get a hint for a misplaced name, which is most likely meant for an option: `group move web n2`.
+ */
+static const char *option_meant(struct cli *cli, const char *name)
+{
+    static const enum option_id named[] = {OPTION_TO, OPTION_NODE, OPTION_TARGET};
+
+    for (size_t i = 0; i < sizeof named / sizeof named[0]; i++)
+        if (cli->options[named[i]] == NULL && (cli->command->options & option_bit(named[i])) != 0)
+            return arena_printf(&cli->arena, "; did you mean --%s %s?", option_specs[named[i]].name,
+                                name);
+    return "";
+}
+
+static int check_options(struct cli *cli)
+{
+    const char *words = command_words(cli);
+
+    for (unsigned id = 0; id < OPTION_COUNT; id++) {
+        const struct option_spec *o = &option_specs[id];
+        if (cli->options[id] != NULL && !o->everywhere && !(cli->command->options & option_bit(id)))
+            return cli_usage(cli, "`%s` has no option --%s%s", words, o->name,
+                             id == OPTION_TO || id == OPTION_NODE || id == OPTION_TARGET
+                                 ? option_meant(cli, cli->options[id])
+                                 : "");
+        if (cli->options[id] == NULL && id == OPTION_TO && cli->command->run == run_resource_move)
+            return cli_usage(cli,
+                             "`resource move` needs --to GROUP: it puts a resource into another "
+                             "group; `holdfast group move GROUP --to NODE` moves a group "
+                             "to another node");
+        if (cli->options[id] == NULL && (cli->command->needed & option_bit(id)))
+            return cli_usage(cli, "`%s` needs --%s %s", words, o->name, o->argument);
+        if (cli->options[id] != NULL && cli->options[id][0] == '\0' && o->argument != NULL &&
+            id != OPTION_PREFERRED)
+            return cli_usage(cli, "--%s is empty: it needs a value: %s", o->name, o->argument);
+    }
+    return CLI_DONE;
+}
+
+/* Check the operand: NAME, or GROUP/NAME with both parts where the group is needed. */
+static int check_operand(struct cli *cli)
+{
+    const struct command *command = cli->command;
+    const char *what = command->operand == WORD_NEW_RESOURCE ? "GROUP/NAME"
+                       : command->operand == WORD_INVITATION ? "an invited name, or an id"
+                       : command->operand == WORD_FILE       ? "a file, or - for standard input"
+                       : command->operand == WORD_OPERATION  ? "the number of an operation"
+                                                             : "a name";
+    const char *slash;
+
+    if (command->operand == WORD_NONE) {
+        if (cli->rest_count > 0 && command->rest == REST_NONE)
+            return cli_usage(cli, "`%s` is too much here", cli->rest[0]);
+        if (cli->rest_count > 1 && command->rest == REST_NEW_NAME)
+            return cli_usage(cli, "`%s` is too much after `%s`", cli->rest[1], cli->rest[0]);
+        return CLI_DONE;
+    }
+    if (cli->operand == NULL || cli->operand[0] == '\0')
+        return cli_usage(cli, "`%s` needs %s", command_words(cli), what);
+    if (command->rest == REST_NONE && cli->rest_count > 0)
+        return cli_usage(cli, "`%s` is too much after `%s`%s", cli->rest[0], cli->operand,
+                         option_meant(cli, cli->rest[0]));
+    if (command->rest == REST_NODE && cli->rest_count > 1)
+        return cli_usage(cli, "`%s` is too much after `%s`", cli->rest[1], cli->rest[0]);
+    if (command->rest == REST_SWITCH &&
+        (cli->rest_count != 1 ||
+         (strcmp(cli->rest[0], "on") != 0 && strcmp(cli->rest[0], "off") != 0)))
+        return cli_usage(cli, "`%s` needs on or off after `%s`", command_words(cli), cli->operand);
+    if (command->rest == REST_ONE_NAME && cli->rest_count != 1)
+        return cli_usage(cli, "`%s` needs one new name after `%s`", command_words(cli),
+                         cli->operand);
+    if (command->operand == WORD_OPERATION &&
+        cli->operand[strspn(cli->operand, "0123456789")] != '\0')
+        return cli_usage(cli, "`%s` is no number of an operation", cli->operand);
+    if (command->operand != WORD_RESOURCE && command->operand != WORD_NEW_RESOURCE)
+        return CLI_DONE;
+    slash = strchr(cli->operand, '/');
+    if (slash == NULL && command->operand == WORD_NEW_RESOURCE)
+        return cli_usage(cli, "`%s` does not say in which group: write GROUP/%s", cli->operand,
+                         cli->operand);
+    if (slash != NULL && ((slash == cli->operand && strchr(slash + 1, '/') == NULL) ||
+                          cli->operand[strlen(cli->operand) - 1] == '/'))
+        return cli_usage(cli, "`%s` is no GROUP/NAME", cli->operand);
+    return CLI_DONE;
+}
+
+static int check_number(struct cli *cli, enum option_id id, uint64_t smallest, uint64_t largest)
+{
+    const char *text = cli->options[id];
+    unsigned long long n;
+    char *end;
+
+    if (text == NULL)
+        return CLI_DONE;
+    errno = 0;
+    n = strtoull(text, &end, 10);
+    if (!isdigit((unsigned char)text[0]) || *end != '\0' || errno != 0 || n < smallest ||
+        n > largest)
+        return cli_usage(cli, "--%s %s: not a number of at least %u", option_specs[id].name, text,
+                         (unsigned)smallest);
+    return CLI_DONE;
+}
+
+static int take_timeout(struct cli *cli)
+{
+    const char *text = cli->options[OPTION_TIMEOUT];
+    uint64_t ms;
+
+    cli->timeout_ms = CALL_TIMEOUT_MS;
+    if (text == NULL)
+        return CLI_DONE;
+    if (!duration_parse(text, 1, TIMEOUT_S_MAX * UINT64_C(1000), &ms))
+        return cli_usage(
+            cli, "--timeout %s: not a time from 1ms to 30d, such as 30 (seconds), 500ms or 2min",
+            text);
+    cli->timeout_ms = (unsigned)ms;
+    cli->deadline_ms = clock_boot_ms() + cli->timeout_ms;
+    return CLI_DONE;
+}
+
+int cli_parse(struct cli *cli, int argc, char *const argv[])
+{
+    enum option_id awaited;
+    int status;
+
+    /* Look for --json first: it applies also to faults in the words before it. */
+    for (int i = 0; i < argc && strcmp(argv[i], "--") != 0; i++) {
+        if (strcmp(argv[i], "--json") == 0)
+            cli->options[OPTION_JSON] = "";
+    }
+    status = take_words(cli, argc, argv, true, &awaited);
+    if (status != CLI_DONE)
+        return status;
+    if (cli_has(cli, OPTION_VERSION) || (cli_has(cli, OPTION_HELP) && cli->noun == NULL))
+        return CLI_DONE;
+    if (cli_has(cli, OPTION_HELP) && cli->verb == NULL && command_noun_exists(cli->noun))
+        return CLI_DONE;
+    status = check_command(cli);
+    if (status != CLI_DONE || cli_has(cli, OPTION_HELP))
+        return status;
+    status = check_options(cli);
+    if (status == CLI_DONE)
+        status = check_operand(cli);
+    if (status == CLI_DONE)
+        status = check_number(cli, OPTION_LIMIT, 1, UINT32_MAX);
+    if (status == CLI_DONE)
+        status = check_number(cli, OPTION_LINES, 0, UINT32_MAX);
+    if (status == CLI_DONE)
+        status = check_number(cli, OPTION_LEVEL, 1, UINT32_MAX);
+    if (status == CLI_DONE)
+        status = check_number(cli, OPTION_INDEX, 1, INT64_MAX);
+    if (status == CLI_DONE)
+        status = check_number(cli, OPTION_EXPECT, 1, INT64_MAX);
+    if (status == CLI_DONE)
+        status = take_timeout(cli);
+    if (status == CLI_DONE)
+        status = connect_take_address(cli);
+    return status;
+}
+
+bool cli_parse_leniently(struct cli *cli, int argc, char *const argv[], enum option_id *ret_awaited)
+{
+    cli->quiet = true;
+    take_words(cli, argc, argv, false, ret_awaited);
+    return connect_take_address(cli) == CLI_DONE;
+}

@@ -1,0 +1,309 @@
+/* `holdfast cluster create`: this machine becomes the first node of a new cluster.
+ *
+ *     check file, folder, address -> write file -> start daemon -> wait for its answer
+ *
+ * Everything that can be refused is refused before anything is changed. If a later step fails (the
+ * data folder cannot be made, or the daemon does not answer), the command undoes its changes, so
+ * that it can be run again. Once the daemon has answered, nothing is undone: other nodes may have
+ * joined the cluster. */
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/format/config_text.h"
+#include "base/format/shell_quote.h"
+#include "base/text.h"
+#include "clients/cli/output/output.h"
+#include "clients/cli/setup/join.h"
+#include "net/local_addresses.h"
+#include "net/source_address.h"
+
+enum { ADDRESSES_MAX = 16, LOOK_UP_MS = 2000, POLL_MS = 50 };
+
+struct choice {
+    struct reachable all[ADDRESSES_MAX]; /* The first is taken if there is no --address. */
+    unsigned count;
+};
+
+/* ------------------------------------------------------------------ checks */
+
+static int check_file(struct join *j)
+{
+    struct arena *a = &j->cli->arena;
+    int status;
+
+    if (!j->file_exists)
+        return CLI_DONE;
+    status = join_print_file(j);
+    if (status != CLI_DONE)
+        return status;
+    cli_report(
+        j->cli, j->about, ERROR_ALREADY_EXISTS,
+        arena_printf(a, "%s is of cluster %s already, with this machine as node %s", j->config,
+                     j->cluster, j->name),
+        join_is_running(j)
+            ? arena_printf(a, "holdfast --socket %s cluster status", shell_path(j->socket).text)
+            : arena_printf(a, "%s; or, if that cluster no longer exists, move the file and %s away",
+                           join_has_unit(j)
+                               ? "systemctl enable --now holdfastd"
+                               : arena_printf(a, "%s --config %s", shell_path(j->holdfastd).text,
+                                              shell_path(j->config).text),
+                           j->data));
+    return CLI_FAILED;
+}
+
+static int take_name(struct join *j)
+{
+    struct arena *a = &j->cli->arena;
+    const char *given = j->cli->rest_count > 0 ? j->cli->rest[0] : NULL;
+
+    j->cluster = given != NULL
+                     ? given
+                     : arena_printf(a, "%.*s-cluster", (int)strcspn(j->name, "."), j->name);
+    /* Check that the name can be written to the configuration file of each node. */
+    if (!name_is_valid(j->cluster) ||
+        strcmp(config_text_value(arena_strndup(a, j->cluster, strlen(j->cluster))), j->cluster) !=
+            0)
+        return cli_usage(j->cli, "`%s` cannot be the name of a cluster", j->cluster);
+    j->about = arena_printf(a, "cluster %s", j->cluster);
+    return CLI_DONE;
+}
+
+static int check_folder(struct join *j)
+{
+    struct arena *a = &j->cli->arena;
+
+    join_read_folder(j);
+    if (join_is_running(j)) {
+        cli_report(j->cli, j->about, ERROR_BUSY,
+                   arena_printf(a, "holdfastd runs on %s with another configuration file", j->data),
+                   "another --data, or stop that one first");
+        return CLI_FAILED;
+    }
+    if (!j->begun && !j->rejoins)
+        return CLI_DONE;
+    cli_report(j->cli, j->about, ERROR_ALREADY_EXISTS,
+               arena_printf(a, "%s has data of a node of another cluster", j->data),
+               arena_printf(a, "another --data; or, if that cluster no longer exists, mv %s %s.old",
+                            shell_path(j->data).text, shell_path(j->data).text));
+    return CLI_FAILED;
+}
+
+/* ------------------------------------------------------------------ its address */
+
+/* If the name in --address resolves to a loopback address on this machine, listen at another
+ * address of this machine. The name is right for the other nodes. But a daemon that knows no other
+ * node yet would listen on the loopback address, where the other nodes cannot reach it. */
+static void listen_for_others(struct join *j, const struct address *given, const struct choice *c)
+{
+    char text[300];
+
+    if (c->count == 0 || !facing_is_own_name(given, LOOK_UP_MS))
+        return;
+    struct address own = c->all[0].address;
+    own.port = given->port;
+    j->listen = arena_printf(&j->cli->arena, "%s", address_format(&own, text, sizeof text));
+}
+
+static int take_address(struct join *j, struct choice *c)
+{
+    const char *given = j->cli->options[OPTION_ADDRESS];
+    struct address address = {.port = 0};
+    char text[300];
+
+    c->count = reachable_list(c->all, ADDRESSES_MAX);
+    if (given != NULL && (address_parse(given, PORT_USUAL, &address) != 0 || address.is_unix))
+        return cli_usage(j->cli, "--address %s: not HOST:PORT", given);
+    if (given == NULL && c->count == 0) {
+        cli_report(j->cli, j->about, ERROR_NETWORK_UNREACHABLE,
+                   "this machine has no address at which others could reach it",
+                   "connect it to their network, or --address HOST:PORT");
+        return CLI_FAILED;
+    }
+    if (given == NULL) {
+        address = c->all[0].address;
+        address.port = PORT_USUAL;
+    } else {
+        listen_for_others(j, &address, c);
+    }
+    address_format(&address, text, sizeof text);
+    j->address = arena_strndup(&j->cli->arena, text, strlen(text));
+    return join_check_address(j);
+}
+
+/* ------------------------------------------------------------------ doing it */
+
+static int wait_for_answer(struct join *j)
+{
+    struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};
+    struct cli *cli = j->cli;
+    struct arena *a = &cli->arena;
+    const char *socket = arena_printf(a, "unix:%s", j->socket);
+    const char *why = "";
+
+    if (cli->deadline_ms == 0)
+        cli->deadline_ms = clock_boot_ms() + cli->timeout_ms;
+    while (!join_ask_one(j, socket, &why)) {
+        if (join_has_ended(j))
+            return CLI_FAILED;
+        if (clock_boot_ms() >= cli->deadline_ms) {
+            const char *words = join_last_words(j);
+            cli_report(cli, j->about, ERROR_TIMEOUT,
+                       arena_printf(a, "holdfastd does not answer: %s; it was stopped again",
+                                    words[0] != '\0' ? words : why),
+                       "mend that, or give it longer with --timeout S");
+            return CLI_TIMED_OUT;
+        }
+        why = "";
+        nanosleep(&pause, NULL);
+    }
+    return CLI_DONE;
+}
+
+/* Undo the changes. The order matters: if this is interrupted, no daemon starts on what is left.
+ * Set aside all that the daemon has written, even if that is only its identity, as happens if the
+ * daemon is stopped early. */
+static void take_back(struct join *j)
+{
+    join_stop(j);
+    join_forbid_found(j);
+    unlink(j->config);
+    join_read_folder(j);
+    if ((j->begun || j->disk != NULL) && join_lock_folder(j) == CLI_DONE) {
+        join_set_aside(j);
+        join_unlock_folder(j);
+    }
+}
+
+/* Allow the daemon to found the cluster. If the folder cannot be prepared, remove the configuration
+ * file. Otherwise the command could not be run again, and the next boot would start a daemon with
+ * that file. */
+static int let_found(struct join *j)
+{
+    int status = join_let_found(j);
+
+    if (status != CLI_DONE) {
+        join_forbid_found(j);
+        unlink(j->config);
+    }
+    return status;
+}
+
+static int start(struct join *j)
+{
+    int status = join_start(j);
+
+    if (status == CLI_DONE)
+        status = wait_for_answer(j);
+    if (status != CLI_DONE) {
+        take_back(j);
+        return status;
+    }
+    return join_wait(j);
+}
+
+/* ------------------------------------------------------------------ telling it */
+
+static int show_json(const struct join *j, const struct choice *c, const char *next)
+{
+    json_t *o = json_object(), *all = json_array();
+
+    for (unsigned i = 0; i < c->count; i++)
+        json_array_append_new(all, json_from_text(c->all[i].address.host));
+    json_object_set_new(o, "cluster", json_from_text(j->cluster));
+    json_object_set_new(o, "name", json_from_text(j->name));
+    json_object_set_new(o, "state",
+                        json_from_value(j->member != NULL ? value_get(j->member, "state") : NULL));
+    json_object_set_new(o, "address", json_from_text(j->address));
+    json_object_set_new(o, "addresses", all);
+    json_object_set_new(o, "config", json_from_text(j->config));
+    json_object_set_new(o, "data", json_from_text(j->data));
+    json_object_set_new(o, "secured", json_boolean(!cli_has(j->cli, OPTION_OPEN)));
+    json_object_set_new(o, "next", json_from_text(next));
+    return json_print(j->cli, o);
+}
+
+/* Tell why this address was chosen, and how to choose another. */
+static void show_choice(const struct join *j, const struct choice *c)
+{
+    FILE *out = j->cli->io->out;
+
+    if (c->count < 2 || cli_has(j->cli, OPTION_ADDRESS))
+        return;
+    fprintf(out, "%s: %s is the address of %s, %s; this machine also has", j->about, j->address,
+            c->all[0].device,
+            c->all[0].has_default_route ? "which has the default route" : "its first device");
+    for (unsigned i = 1; i < c->count; i++)
+        fprintf(out, "%s %s (%s)", i > 1 ? "," : "", c->all[i].address.host, c->all[i].device);
+    fprintf(out, ".\n  To take another, change it in %s and restart holdfastd.\n", j->config);
+}
+
+static const char *next_command(const struct join *j)
+{
+    struct arena *a = &j->cli->arena;
+
+    if (cli_has(j->cli, OPTION_OPEN))
+        return arena_printf(a, "holdfast node join %s",
+                            shell_operand_with(j->address, "--wait", NULL).text);
+    if (cli_has(j->cli, OPTION_SOCKET) || cli_has(j->cli, OPTION_DATA))
+        return arena_printf(a, "holdfast --socket %s node invite NAME", shell_path(j->socket).text);
+    return "holdfast node invite NAME";
+}
+
+static int show(struct join *j, const struct choice *c)
+{
+    const char *next = next_command(j);
+    bool is_open = cli_has(j->cli, OPTION_OPEN);
+    bool started = !cli_has(j->cli, OPTION_NO_START);
+    FILE *out = j->cli->io->out;
+    struct address own;
+
+    if (cli_has(j->cli, OPTION_JSON))
+        return show_json(j, c, next);
+    if (started)
+        fprintf(out, "%s: Up, with node %s at %s\n", j->about, j->name, j->address);
+    else
+        fprintf(out, "%s: %s is written; the cluster begins when holdfastd starts\n", j->about,
+                j->config);
+    show_choice(j, c);
+    if (is_open)
+        fprintf(out, "%s: open: whoever reaches %s may do everything\n", j->about, j->address);
+    fprintf(out, "%s:\n  %s\n",
+            address_parse(j->address, 0, &own) == 0 && address_is_loopback(&own)
+                ? "At this address only other nodes on this machine can join it"
+            : is_open ? "Next, on each other machine"
+                      : "Next, here, for each other machine",
+            next);
+    return CLI_DONE;
+}
+
+int run_cluster_create(struct cli *cli)
+{
+    struct join j = {
+        .cli = cli, .founds = true, .about = "cluster create", .lock = -1, .monitor_lock = -1};
+    struct choice c;
+    int status;
+
+    join_find_file(&j);
+    status = check_file(&j);
+    if (status != CLI_DONE)
+        return status;
+    join_fill_in(&j);
+    status = take_name(&j);
+    if (status == CLI_DONE)
+        status = check_folder(&j);
+    if (status == CLI_DONE)
+        status = take_address(&j, &c);
+    if (status == CLI_DONE)
+        status = join_write_file(&j);
+    if (status == CLI_DONE)
+        status = let_found(&j);
+    if (status == CLI_DONE && !cli_has(cli, OPTION_NO_START))
+        status = start(&j);
+    if (status == CLI_DONE)
+        status = show(&j, &c);
+    arena_release(&j.answers);
+    return status;
+}

@@ -1,0 +1,207 @@
+#include "clients/cli/setup/enroll.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "clients/cli/output/output.h"
+#include "net/client/enroll.h"
+#include "net/client/exactly_once.h"
+
+enum { CALL_MS = 30000, PAUSE_MS = 200 };
+
+/* ------------------------------------------------------------------ the token */
+
+bool visit_has_token(const struct cli *cli)
+{
+    bool has = cli_has(cli, OPTION_TOKEN_FILE);
+
+    for (unsigned i = 0; i < cli->rest_count; i++)
+        has |= strcmp(cli->rest[i], "-") == 0 || token_is_meant(cli->rest[i]);
+    return has;
+}
+
+/* Read all of a file; from a terminal only one line, so that Enter ends the input. */
+static const char *read_text(struct cli *cli, FILE *from)
+{
+    char *text = arena_alloc(&cli->arena, TOKEN_TEXT_BYTES_MAX + 2);
+
+    if (!isatty(fileno(from))) {
+        text[fread(text, 1, TOKEN_TEXT_BYTES_MAX + 1, from)] = '\0';
+        return text;
+    }
+    fputs("Token: ", cli->io->err);
+    return fgets(text, TOKEN_TEXT_BYTES_MAX + 2, from) != NULL ? text : "";
+}
+
+/* Take the token from `text`, which may be all that `invite` has printed, also with --json.
+ * Returns NULL, or what is wrong. */
+static const char *find_token(struct arena *a, const char *text, struct token *ret)
+{
+    const char *fault = token_parse(text, ret);
+
+    for (const char *at = text; fault != NULL && (at = strstr(at, "hf1-")) != NULL; at++)
+        fault = token_parse(arena_strndup(a, at, strcspn(at, " \t\r\n'\"`")), ret);
+    return fault;
+}
+
+int visit_read_token(struct visit *v, struct token *ret)
+{
+    struct cli *cli = v->cli;
+    const char *path = cli->options[OPTION_TOKEN_FILE], *text = "";
+
+    if (path != NULL && cli->rest_count > 0)
+        return cli_usage(cli, "--token-file stands in the place of the token: give only one");
+    if (path != NULL) {
+        FILE *file = fopen(path, "re");
+        if (file == NULL) {
+            int error = errno;
+            cli_report(cli, v->about, error_from_errno(error),
+                       arena_printf(&cli->arena, "cannot read %s: %s",
+                                    token_is_meant(path) ? "the --token-file" : path,
+                                    strerror(error)),
+                       "--token-file takes a file that holds the token");
+            return CLI_FAILED;
+        }
+        text = read_text(cli, file);
+        fclose(file);
+    } else if (cli->rest_count == 1 && strcmp(cli->rest[0], "-") == 0) {
+        text = cli->io->in != NULL ? read_text(cli, cli->io->in) : "";
+    } else {
+        for (unsigned i = 0; i < cli->rest_count; i++) /* A line break may have split it. */
+            text = arena_printf(&cli->arena, "%s%s", text, cli->rest[i]);
+    }
+    const char *fault = find_token(&cli->arena, text, ret);
+    return fault != NULL ? cli_usage(cli, "%s", fault) : visit_take_token(v, ret);
+}
+
+int visit_take_token(struct visit *v, const struct token *token)
+{
+    uint32_t code = proof_derive(token->secret, sizeof token->secret, &v->credential.keys);
+
+    if (code != 0) {
+        cli_report(v->cli, v->about, code, "this machine's GnuTLS forbids Ed25519", NULL);
+        return CLI_FAILED;
+    }
+    v->credential.kind = PROOF_TOKEN;
+    v->members = token->members;
+    return CLI_DONE;
+}
+
+/* --------------------------------------------------------------------- calling */
+
+/* The outcome of asking one member. */
+struct attempt {
+    uint32_t code;
+    const char *why;
+    bool is_proved; /* The member has proved itself, and the call was sent. */
+};
+
+static struct attempt ask(struct visit *v, const struct call *call, struct arena *a,
+                          const struct value **ret)
+{
+    struct bytes params = BYTES_INIT;
+    struct attempt t = {.is_proved = true};
+    struct msgpack_sink m;
+    char *why = NULL;
+
+    if (v->client == NULL)
+        t.code =
+            guest_connect(&v->members.items[v->asked], v->key, &v->credential, &v->client, &why);
+    if (t.code != 0) {
+        t = (struct attempt){t.code, arena_printf(a, "%s", why), false};
+        v->client = NULL;
+        free(why);
+        return t;
+    }
+    msgpack_sink_init(&m, &params);
+    sink_map(&m.sink, call->pair_count + PROOF_PAIRS);
+    bytes_append(&params, call->pairs.data, call->pairs.len);
+    proof_sink_pairs(&v->credential, client_tls(v->client), &m.sink);
+    t.code = client_call(v->client, call->method, &params, CALL_MS, a, ret, &t.why);
+    bytes_release(&params);
+    if (t.why == NULL || t.why[0] == '\0')
+        t.why = error_text(t.code);
+    return t;
+}
+
+static bool may_be_lost(uint32_t code)
+{
+    return code == RPC_S_CALL_FAILED || code == ERROR_TIMEOUT || code == RPC_S_SERVER_TOO_BUSY ||
+           code_is_of_node_state(code);
+}
+
+static int report(const struct visit *v, uint32_t code, const char *why)
+{
+    struct arena *a = &v->cli->arena;
+
+    why = text_clean(a, why, strlen(why));
+    if (code != RPC_S_SERVER_UNAVAILABLE) {
+        cli_report(v->cli, v->about, code, why,
+                   code == ERROR_ACCESS_DENIED ? "on a member: holdfast access list --invitations"
+                                               : NULL);
+        return CLI_FAILED;
+    }
+    cli_report(v->cli, v->about, code, arena_printf(a, "no member answers: %s", why),
+               v->credential.kind == PROOF_TOKEN
+                   ? "check that a majority is up; if this machine reaches the nodes at other "
+                     "addresses, put these after the @ of the token"
+                   : "HOST:PORT of a node that is up and has a quorum");
+    return CLI_NO_CLUSTER;
+}
+
+/* A refusal counts at once only from a member that has proved itself: an address of the token may
+ * belong to another cluster by now. */
+static int ask_all(struct visit *v, const struct call *call, struct arena *a,
+                   const struct value **ret)
+{
+    struct timespec pause = {.tv_nsec = PAUSE_MS * 1000000L};
+    struct cli *cli = v->cli;
+    uint64_t until_ms =
+        cli->deadline_ms != 0 ? cli->deadline_ms : clock_boot_ms() + cli->timeout_ms;
+    bool was_sent = false;
+
+    for (;;) {
+        const char *silent = "", *refusal = NULL;
+
+        for (unsigned i = 0; i < v->members.count; i++) {
+            struct attempt t = ask(v, call, a, ret);
+            if (t.code == 0)
+                return CLI_DONE;
+            if (t.is_proved && !may_be_lost(t.code))
+                return report(v, t.code, t.why);
+            was_sent |= t.is_proved;
+            refusal = t.code == ERROR_ACCESS_DENIED ? t.why : refusal;
+            silent = arena_printf(a, "%s%s%s", silent, i > 0 ? "; " : "", t.why);
+            client_close(v->client);
+            v->client = NULL;
+            v->asked = (v->asked + 1) % v->members.count;
+        }
+        if (refusal != NULL)
+            return report(v, ERROR_ACCESS_DENIED, refusal);
+        if (!was_sent || clock_boot_ms() + PAUSE_MS >= until_ms)
+            return report(v, RPC_S_SERVER_UNAVAILABLE, silent);
+        nanosleep(&pause, NULL);
+    }
+}
+
+int visit_call(struct visit *v, struct call *call, struct arena *a, const struct value **ret)
+{
+    uint32_t code = v->key == NULL ? tls_key_make("guest", "holdfast", &v->key) : 0;
+    int status = code == 0 ? ask_all(v, call, a, ret) : report(v, code, "cannot make a key");
+
+    call_release(call);
+    return status;
+}
+
+void visit_release(struct visit *v)
+{
+    client_close(v->client);
+    tls_key_drop(v->key);
+    v->client = NULL;
+    v->key = NULL;
+}

@@ -1,0 +1,286 @@
+/* On behalf of a joining node, asks the cluster for its members and for the settings that all nodes
+ * share. Evicts the old member that has the same name as the joining node. */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/format/config_text.h"
+#include "base/text.h"
+#include "clients/cli/connect.h"
+#include "clients/cli/output/output.h"
+#include "clients/cli/setup/join.h"
+#include "net/client/client.h"
+#include "net/resolve.h"
+#include "net/socket.h"
+#include "net/source_address.h"
+
+enum {
+    CONNECT_MS = 2000,
+    ASK_MS = 6000,
+    DOWN_MS = 20000, /* Longest wait until a node is declared down: a lease and a margin. */
+    TELL_MS = 3000,  /* After this long, say what the command is waiting for. */
+    POLL_MS = 100,
+    NODE_EVICT_FORCE = 0x1,
+    NODE_EVICT_REPLACE = 0x2, /* Needs functional level REPLACE_LEVEL. */
+    REPLACE_LEVEL = 3,
+};
+
+/* -------------------------------------------------------------- the own address */
+
+/* Find the address by which the members can reach this node. Use the port of the member that
+ * answered: all nodes of a cluster usually have the same port. */
+static int find_address(struct join *j)
+{
+    struct arena *a = &j->cli->arena;
+    const struct address *member = &j->cli->addresses.items[0];
+    struct address own;
+    char text[300];
+
+    if (!facing_find(member, CONNECT_MS, &own) || strcmp(own.host, member->host) == 0 ||
+        (address_is_loopback(member) && strncmp(own.host, "127.", 4) == 0)) {
+        cli_report(j->cli, j->about, ERROR_INVALID_PARAMETER,
+                   "cannot find out at which address the other nodes reach it",
+                   "--address HOST:PORT");
+        return CLI_FAILED;
+    }
+    own.port = member->port;
+    address_format(&own, text, sizeof text);
+    j->address = arena_printf(a, "%s%s", text, cli_has(j->cli, OPTION_WITNESS) ? "/witness" : "");
+    return CLI_DONE;
+}
+
+int join_check_address(struct join *j)
+{
+    struct arena *a = &j->cli->arena;
+    const char *wanted = j->listen != NULL ? j->listen : j->address;
+    const char *slash = strrchr(wanted, '/');
+    const char *plain = slash != NULL ? arena_strndup(a, wanted, (size_t)(slash - wanted)) : wanted;
+    struct addrinfo *list = NULL;
+    struct address own;
+    int error = 0, on = 1;
+
+    if (address_parse(plain, 0, &own) != 0 ||
+        resolve(own.host, own.port, CONNECT_MS, &list) != NULL || list == NULL)
+        return CLI_DONE; /* Leave the check to the daemon. */
+    int fd = socket(list->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (fd >= 0) {
+        setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+        error = bind(fd, list->ai_addr, list->ai_addrlen) != 0 ? errno : 0;
+        close(fd);
+    }
+    freeaddrinfo(list);
+    /* The address of a joining node may be configured later. */
+    if (error == 0 || (error != EADDRINUSE && !j->founds))
+        return CLI_DONE;
+    if (error == EADDRINUSE)
+        cli_report(j->cli, j->about, ERROR_BUSY,
+                   arena_printf(a, "%s is in use by another program", plain),
+                   "--address HOST:PORT with another port, or end that program");
+    else
+        cli_report(j->cli, j->about, error_from_errno(error),
+                   arena_printf(a, "nothing can listen on %s here: %s", plain, strerror(error)),
+                   "--address HOST:PORT with an address of this machine");
+    return CLI_FAILED;
+}
+
+/* -------------------------------------------------------------------- members */
+
+bool join_ask_one(struct join *j, const char *seed, const char **ret_why)
+{
+    struct arena *a = &j->cli->arena;
+    struct bytes params = BYTES_INIT;
+    struct client *client = NULL;
+    const char *message = "";
+    struct address address;
+    struct msgpack_sink m;
+    char *text = NULL;
+
+    if (address_parse(seed, 0, &address) != 0)
+        return false;
+    msgpack_sink_init(&m, &params);
+    sink_map(&m.sink, 1);
+    sink_kv_uint(&m.sink, "timeout_ms", ASK_MS);
+    uint32_t code = client_open(&address, CONNECT_MS, &client, &text);
+    if (code == 0)
+        code = client_call(client, "cluster.get", &params, ASK_MS, a, &j->settings, &message);
+    if (message == NULL || message[0] == '\0')
+        message = error_text(code);
+    if (code != 0) /* The text of client_open() names the address itself. */
+        *ret_why = arena_printf(a, "%s%s%s", *ret_why, (*ret_why)[0] != '\0' ? "; " : "",
+                                text != NULL ? text : arena_printf(a, "%s: %s", seed, message));
+    bytes_release(&params);
+    client_close(client);
+    free(text);
+    j->is_denied |= code == ERROR_ACCESS_DENIED;
+    if (code != 0)
+        return false;
+    j->seed = seed;
+    j->cli->addresses = (struct address_list){.count = 1, .items = {address}};
+    cli_begin_with_first(j->cli);
+    return true;
+}
+
+int join_read_member(struct join *j)
+{
+    struct call call;
+    int status;
+
+    arena_release(&j->answers);
+    j->member = j->nodes = NULL;
+    if (join_is_guest(j)) {
+        status = join_preview(j);
+    } else {
+        call_init(&call, "node.list", false);
+        status = cli_call(j->cli, &call, j->about, &j->answers, &j->nodes);
+    }
+    for (uint32_t i = 0; status == CLI_DONE && j->nodes->type == VALUE_ARRAY && i < j->nodes->len;
+         i++) {
+        const char *name;
+
+        if (value_get_str(&j->nodes->items[i], "name", SIZE_MAX, &name) &&
+            name_equal(name, j->name))
+            j->member = &j->nodes->items[i];
+    }
+    return status;
+}
+
+static int check_cluster(struct join *j)
+{
+    struct arena *a = &j->cli->arena;
+    const char *cluster;
+
+    if (!value_get_str(j->settings, "name", SIZE_MAX, &cluster) ||
+        value_get_map(j->settings, "timing") == NULL) {
+        cli_report(j->cli, j->about, ERROR_INVALID_DATA,
+                   arena_printf(a,
+                                "%s does not say what a new node must know: it is older than this "
+                                "program, or no node of a cluster",
+                                j->seed),
+                   "name a member that is upgraded already");
+        return CLI_FAILED;
+    }
+    if (j->cluster != NULL && !name_equal(j->cluster, cluster) &&
+        !config_text_equal(j->cluster, cluster)) {
+        cli_report(
+            j->cli, j->about, ERROR_ALREADY_EXISTS,
+            arena_printf(a, "%s says cluster %s, but %s is of cluster %s", j->config, j->cluster,
+                         j->seed, cluster),
+            arena_printf(a,
+                         "name a member of the right cluster; or, if this machine is to leave "
+                         "its own, stop holdfastd and move %s and %s away",
+                         j->config, j->data));
+        return CLI_FAILED;
+    }
+    j->cluster = cluster;
+    return CLI_DONE;
+}
+
+/* Refuse to join a cluster that is full. Otherwise the new node's daemon would keep asking to join,
+ * waiting for a member to be evicted. */
+static int check_room(struct join *j)
+{
+    if (j->member != NULL || j->nodes->type != VALUE_ARRAY || j->nodes->len < MEMBERS_MAX)
+        return CLI_DONE;
+    cli_report(j->cli, j->about, ERROR_CLUSTER_TOO_MANY_NODES,
+               arena_printf(&j->cli->arena, "cluster %s has %u nodes, and cannot have more",
+                            j->cluster, (unsigned)j->nodes->len),
+               "evict one that is gone for good: holdfast node evict NODE");
+    return CLI_FAILED;
+}
+
+static int find_member(struct join *j)
+{
+    struct arena *a = &j->cli->arena;
+    const char *why = "";
+
+    if (join_is_guest(j))
+        return join_ask_as_guest(j);
+    for (unsigned i = 0; i < j->seed_count && j->seed == NULL && !j->is_denied; i++)
+        (void)join_ask_one(j, j->seeds[i], &why);
+    /* A node that has joined needs no token to repeat the command. */
+    if (j->is_denied && j->running && j->begun)
+        (void)join_ask_one(j, arena_printf(a, "unix:%s", j->socket), &why);
+    if (j->seed != NULL)
+        return CLI_DONE;
+    if (j->is_denied) {
+        int status = join_become_guest(j);
+        return status == CLI_DONE ? join_ask_as_guest(j) : status;
+    }
+    cli_report(j->cli, j->about, RPC_S_SERVER_UNAVAILABLE,
+               arena_printf(a, "no member answers: %s", why),
+               "HOST:PORT of a node that is up and has a quorum (holdfast node list, there); if "
+               "there is no cluster yet, `holdfast cluster create` on the first machine");
+    return CLI_NO_CLUSTER;
+}
+
+int join_ask(struct join *j)
+{
+    int status = find_member(j);
+
+    if (status == CLI_DONE)
+        status = check_cluster(j);
+    if (status == CLI_DONE)
+        status = join_read_member(j);
+    if (status == CLI_DONE)
+        status = check_room(j);
+    if (status == CLI_DONE && j->address == NULL)
+        status = find_address(j);
+    return status != CLI_DONE || j->running ? status : join_check_address(j);
+}
+
+/* --------------------------------------------------------------- the old member */
+
+/* Wait until the cluster sees the old member as down. This command holds the locks of the folder,
+ * so no daemon runs in it. But the other nodes notice that only when the node's lease has run out.
+ * If the old member runs on another machine, it stays up; then give up after DOWN_MS, or earlier if
+ * --timeout is over. */
+static int wait_until_down(struct join *j)
+{
+    struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};
+    uint64_t began_ms = clock_boot_ms(), until_ms = began_ms + DOWN_MS;
+    bool is_cut_short = j->cli->deadline_ms != 0 && j->cli->deadline_ms < until_ms, told = false;
+    int status = CLI_DONE;
+
+    if (is_cut_short)
+        until_ms = j->cli->deadline_ms;
+    while (status == CLI_DONE && j->member != NULL &&
+           !value_is_str(value_get(j->member, "state"), "Down")) {
+        if (clock_boot_ms() + POLL_MS >= until_ms) {
+            cli_report(j->cli, j->about, ERROR_CANT_EVICT_ACTIVE_NODE,
+                       arena_printf(&j->cli->arena, "it is %s, at %s: nothing was changed",
+                                    text_field(&j->cli->arena, j->member, "state"),
+                                    text_field(&j->cli->arena, j->member, "address")),
+                       "is this the machine that was meant? If so, stop holdfastd where it runs");
+            return is_cut_short ? CLI_TIMED_OUT : CLI_FAILED;
+        }
+        if (!told && clock_boot_ms() - began_ms >= TELL_MS && !cli_has(j->cli, OPTION_JSON)) {
+            fprintf(j->cli->io->err, "%s: waiting until the cluster sees it as Down\n", j->about);
+            told = true;
+        }
+        nanosleep(&pause, NULL);
+        status = join_read_member(j);
+    }
+    return status;
+}
+
+int join_evict(struct join *j)
+{
+    const struct value *result;
+    struct call call;
+    uint64_t level = 0;
+    int status = wait_until_down(j);
+
+    if (status != CLI_DONE || j->member == NULL || join_is_guest(j))
+        return status;
+    call_init(&call, "node.evict", true);
+    call_str(&call, "name", j->name);
+    /* FORCE evicts the node although it owns groups. REPLACE keeps its settings and its groups for
+     * the new node; below REPLACE_LEVEL the groups go to other nodes. */
+    value_get_uint(j->settings, "level", &level);
+    call_uint(&call, "flags", NODE_EVICT_FORCE | (level >= REPLACE_LEVEL ? NODE_EVICT_REPLACE : 0));
+    return cli_call(j->cli, &call, j->about, &j->cli->arena, &result);
+}

@@ -1,0 +1,182 @@
+/* `holdfast node join` in a secured cluster. This machine has no rights there, so it asks as a
+ * guest (clients/cli/setup/enroll.h): with a token, or with the secret or the certificate that its file names. */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/error.h"
+#include "base/format/shell_quote.h"
+#include "clients/cli/connect.h"
+#include "clients/cli/output/output.h"
+#include "clients/cli/setup/join.h"
+
+static const char *token_path(const struct join *j)
+{
+    return arena_printf(&j->cli->arena, "%s/%s", j->data, TOKEN_FILE);
+}
+
+/* ---------------------------------------------------------------- what to show */
+
+/* Take the token that an earlier run has left for the daemon. Returns false if there is none. */
+static bool recall_token(struct join *j)
+{
+    FILE *f = fopen(token_path(j), "re");
+    char text[TOKEN_TEXT_BYTES_MAX + 1];
+
+    if (f == NULL)
+        return false;
+    text[fread(text, 1, sizeof text - 1, f)] = '\0';
+    fclose(f);
+    return token_parse(text, &j->token) == NULL;
+}
+
+static int take_credential_of_file(struct join *j)
+{
+    struct visit *v = &j->visit;
+    char *why = NULL;
+    uint32_t code = j->tls.key != NULL ? tls_key_load(&j->tls, &v->key, &why) : 0;
+
+    v->credential.kind = j->secret != NULL ? PROOF_SECRET : PROOF_AUTHORITY;
+    if (code == 0 && j->secret != NULL)
+        code = proof_read_secret(j->secret, &v->credential.keys, &why);
+    if (code != 0)
+        cli_report(j->cli, j->about, code, why, NULL);
+    free(why);
+    return code == 0 ? CLI_DONE : CLI_FAILED;
+}
+
+int join_become_guest(struct join *j)
+{
+    struct arena *a = &j->cli->arena;
+
+    if (j->secret != NULL || j->tls.key != NULL)
+        return take_credential_of_file(j);
+    if (recall_token(j))
+        return visit_take_token(&j->visit, &j->token);
+    cli_report(j->cli, j->about, ERROR_ACCESS_DENIED,
+               "the cluster is secured, so a node joins only with a token: nothing was changed",
+               arena_printf(a,
+                            "on a member: `holdfast node invite %s`; then repeat this command with "
+                            "the token that it prints",
+                            shell_operand(j->name).text));
+    return CLI_FAILED;
+}
+
+/* ---------------------------------------------------------------------- asking */
+
+/* Returns true, after a report, if the daemon would be started without [tls]. */
+static bool lacks_tls(const struct join *j)
+{
+    if (j->tls.key != NULL || cli_has(j->cli, OPTION_NO_START))
+        return false;
+    cli_report(j->cli, j->about, ERROR_ACCESS_DENIED,
+               "the nodes of this cluster need a certificate of its authority: nothing was changed",
+               arena_printf(&j->cli->arena,
+                            "repeat this with --no-start, add [tls] to %s, and start holdfastd",
+                            j->config));
+    return true;
+}
+
+int join_preview(struct join *j)
+{
+    const struct value *answer;
+    const char *name;
+    struct call call;
+
+    call_init(&call, "peer.preview", false);
+    if (j->file_exists || cli_has(j->cli, OPTION_NAME))
+        call_str(&call, "name", j->name);
+    call_str(&call, "disk", j->disk);
+    j->visit.about = j->about;
+    int status = visit_call(&j->visit, &call, &j->answers, &answer);
+    if (status != CLI_DONE)
+        return status;
+    j->nodes = value_get_array(answer, "nodes");
+    if (j->nodes == NULL || !value_get_str(answer, "name", SIZE_MAX, &name)) {
+        cli_report(j->cli, j->about, ERROR_INVALID_DATA, "the member's answer is malformed", NULL);
+        return CLI_FAILED;
+    }
+    if (j->settings == NULL && value_is_true(answer, "needs_tls") && lacks_tls(j))
+        return CLI_FAILED;
+    if (j->settings == NULL) { /* These outlive `answers`. */
+        struct bytes copy = BYTES_INIT;
+        struct msgpack_sink m;
+
+        msgpack_sink_init(&m, &copy);
+        sink_value(&m.sink, answer);
+        if (msgpack_read(copy.data, copy.len, &j->cli->arena, &answer) == 0)
+            j->settings = value_get(answer, "settings");
+        bytes_release(&copy);
+        j->name = arena_printf(&j->cli->arena, "%s", name);
+        j->about = arena_printf(&j->cli->arena, "node %s", name);
+    }
+    return CLI_DONE;
+}
+
+int join_ask_as_guest(struct join *j)
+{
+    struct address_list *members = &j->visit.members;
+    char text[300];
+
+    members->count = 0;
+    for (unsigned i = 0; i < j->seed_count && members->count < ADDRESS_LIST_MAX; i++)
+        members->count += address_parse(j->seeds[i], 0, &members->items[members->count]) == 0;
+    int status = join_preview(j);
+    if (status != CLI_DONE)
+        return status;
+    const struct address *answering = &members->items[j->visit.asked];
+    j->seed = arena_printf(&j->cli->arena, "%s", address_format(answering, text, sizeof text));
+    j->cli->addresses = (struct address_list){.count = 1, .items = {*answering}};
+    cli_begin_with_first(j->cli);
+    return CLI_DONE;
+}
+
+/* ------------------------------------------------------------------ the token */
+
+void join_forget_token(const struct join *j)
+{
+    unlink(token_path(j));
+}
+
+/* Let the daemon read the file, also if it runs as another user than this command. */
+static bool give_to_owner(const struct join *j, int fd)
+{
+    struct stat folder;
+
+    return stat(j->data, &folder) == 0 &&
+           (folder.st_uid == geteuid() || fchown(fd, folder.st_uid, (gid_t)-1) == 0);
+}
+
+int join_leave_token(struct join *j)
+{
+    const char *path = token_path(j), *next = arena_printf(&j->cli->arena, "%s.new", path);
+
+    if (j->visit.credential.kind != PROOF_TOKEN) {
+        join_forget_token(j); /* The daemon would prefer an old token. */
+        return CLI_DONE;
+    }
+    if (join_make_folder(j) != CLI_DONE)
+        return CLI_FAILED;
+    char *text = token_format(&j->token);
+    unlink(next);
+    int fd = open(next, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    bool good = fd >= 0 && dprintf(fd, "%s\n", text) > 0 && give_to_owner(j, fd) &&
+                fsync(fd) == 0 && rename(next, path) == 0;
+    int error = errno;
+
+    free(text);
+    if (fd >= 0)
+        close(fd);
+    if (good) {
+        join_sync_folder(j);
+        return CLI_DONE;
+    }
+    unlink(next);
+    cli_report(j->cli, j->about, error_from_errno(error),
+               arena_printf(&j->cli->arena, "cannot write %s: %s", path, strerror(error)),
+               error == EACCES ? "run it as root, or as the user of holdfastd" : NULL);
+    return CLI_FAILED;
+}

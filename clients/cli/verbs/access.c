@@ -1,0 +1,309 @@
+/* `holdfast access ...` and `holdfast whoami`: who may do what. */
+#include <string.h>
+
+#include "base/error.h"
+#include "base/key_id.h"
+#include "base/text.h"
+#include "clients/cli/accounts.h"
+#include "clients/cli/call.h"
+#include "clients/cli/output/output.h"
+
+/* Get the beginning of the key that `v` has under "key". */
+static const char *text_key(struct arena *a, const struct value *v)
+{
+    const char *text = text_field(a, v, "key");
+    struct key_id key;
+
+    return key_id_parse(text, &key) ? arena_printf(a, "%s", key_id_brief(&key).text) : text;
+}
+
+const char *text_last_seen(struct arena *a, const struct value *seen)
+{
+    const char *address = text_field(a, seen, "address");
+
+    if (seen == NULL)
+        return NULL;
+    return arena_printf(a, "%s ago, %s%s at %s", text_duration(a, value_number(seen, "ago_ms")),
+                        text_is_known(address) ? "from " : "on the socket",
+                        text_is_known(address) ? address : "", text_field(a, seen, "node"));
+}
+
+void table_add_access(struct table *t, struct arena *a, const struct value *entry)
+{
+    if (value_is_true(entry, "denied"))
+        table_add_styled(t, "denied", STYLE_BAD);
+    else
+        table_add(t, text_field(a, entry, "access"));
+}
+
+void show_unanswered(const struct cli *cli, struct arena *a, const struct value *answer)
+{
+    const struct value *nodes = value_get_array(answer, "unanswered");
+
+    if (nodes != NULL && nodes->len > 0)
+        fprintf(cli->io->err, "! no answer from %s: calls that came in there are not shown\n",
+                text_value(a, nodes));
+}
+
+static void show_entries(const struct cli *cli, struct arena *a, const struct value *entries)
+{
+    static const struct column columns[] = {
+        {.title = "NAME"},
+        {.title = "KIND"},
+        {.title = "ACCESS"},
+        {.title = "ACCOUNT", .optional = true},
+        {.title = "BY", .optional = true},
+        {.title = "KEY", .optional = true},
+        {.title = "LAST SEEN", .optional = true},
+    };
+    struct table t;
+
+    table_init(&t, a, columns, 7);
+    table_add(&t, "root");
+    table_add(&t, "built in");
+    table_add(&t, "full");
+    for (unsigned i = 0; i < 4; i++)
+        table_add(&t, NULL);
+    for (uint32_t i = 0; entries != NULL && i < entries->len; i++) {
+        const struct value *e = &entries->items[i];
+
+        table_add(&t, text_field(a, e, "name"));
+        table_add(&t, text_field(a, e, "kind"));
+        table_add_access(&t, a, e);
+        table_add(&t, account_name(cli, a, text_field(a, e, "name")));
+        table_add(&t, text_is_known(text_field(a, e, "by")) ? text_field(a, e, "by") : NULL);
+        table_add(&t, text_key(a, e));
+        table_add(&t, text_last_seen(a, value_get_map(e, "last_seen")));
+    }
+    table_print(&t, cli);
+    table_release(&t);
+}
+
+/* Round to the nearest hour or day, so that a new token for 3 h does not read "2 h". */
+static const char *text_left(struct arena *a, uint64_t ms)
+{
+    const uint64_t hour_ms = 3600 * UINT64_C(1000);
+
+    return text_duration(a, ms + (ms >= 48 * hour_ms  ? 12 * hour_ms
+                                  : ms >= 2 * hour_ms ? hour_ms / 2
+                                                      : 0));
+}
+
+static void show_invitations(const struct cli *cli, struct arena *a, const struct value *list)
+{
+    static const struct column columns[] = {
+        {.title = "ID"},
+        {.title = "NAME"},
+        {.title = "ROLE"},
+        {.title = "STATE"},
+        {.title = "VALID FOR", .optional = true},
+        {.title = "BY", .optional = true},
+    };
+    struct table t;
+
+    if (list->type != VALUE_ARRAY || list->len == 0) {
+        fputs("no invitations\n", cli->io->out);
+        return;
+    }
+    table_init(&t, a, columns, 6);
+    for (uint32_t i = 0; i < list->len; i++) {
+        const struct value *one = &list->items[i];
+        uint64_t left_ms = value_number(one, "left_ms");
+
+        table_add(&t, text_field(a, one, "id"));
+        table_add(&t, text_field(a, one, "name"));
+        table_add(&t, text_field(a, one, "role"));
+        table_add(&t, text_field(a, one, "state"));
+        table_add(&t, left_ms != 0 ? text_left(a, left_ms) : NULL);
+        table_add(&t, text_field(a, one, "by"));
+    }
+    table_print(&t, cli);
+    table_release(&t);
+}
+
+int run_access_list(struct cli *cli)
+{
+    bool invitations = cli_has(cli, OPTION_INVITATIONS);
+    struct arena *a = &cli->arena;
+    const struct value *answer;
+    int status =
+        cli_read(cli, invitations ? "invitation.list" : "access.list", NULL, NULL, &answer);
+
+    if (status != CLI_DONE)
+        return status;
+    if (cli_has(cli, OPTION_JSON))
+        return json_print_value(cli, answer);
+    if (invitations) {
+        show_invitations(cli, a, answer);
+        return CLI_DONE;
+    }
+    show_entries(cli, a, value_get_array(answer, "entries"));
+    show_unanswered(cli, a, answer);
+    if (!value_is_true(answer, "secured"))
+        fputs("! the cluster is open: a caller on TCP without a key may do everything: `holdfast "
+              "cluster secure --check`\n",
+              cli->io->err);
+    return CLI_DONE;
+}
+
+/* ---------------------------------------------------------------- changes */
+
+/* Returns whether `name` is a subject in one of OpenSSL's forms, which no certificate matches. */
+static bool is_foreign_subject(const char *name)
+{
+    return strncmp(name, "subject:", 8) == 0 &&
+           (name[8] == '/' || strchr(name, '=') == NULL || strstr(name, " = ") != NULL ||
+            strstr(name, "emailAddress=") != NULL);
+}
+
+static int change_entry(struct cli *cli, const char *method, const char *access, const char *done)
+{
+    struct change change = {.kind = "access of", .doing = done, .done = done};
+    struct call call;
+    const char *name;
+    int status = account_number(cli, cli->operand, &name);
+
+    if (status != CLI_DONE)
+        return status;
+    if (is_foreign_subject(name) && cli->command->run != run_access_remove)
+        return cli_usage(cli, "no certificate has a subject of this form: `holdfast whoami` with "
+                              "the certificate shows it, as in subject:EMAIL=o@x,CN=ops,O=Example");
+    change.name = cli_has(cli, OPTION_JSON) ? name : account_text(cli, &cli->arena, name);
+    call_init(&call, method, true);
+    call_str(&call, "name", name);
+    call_str(&call, "access", access);
+    return cli_change(cli, &call, CLI_DONE, &change);
+}
+
+int run_access_grant(struct cli *cli)
+{
+    bool full = cli_has(cli, OPTION_FULL);
+
+    if (full && cli_has(cli, OPTION_READ))
+        return cli_usage(cli, "give --read or --full, not both");
+    return change_entry(cli, "access.grant", full ? "full" : "read", full ? "full" : "read");
+}
+
+int run_access_deny(struct cli *cli)
+{
+    return change_entry(cli, "access.deny", NULL, "denied");
+}
+
+int run_access_undeny(struct cli *cli)
+{
+    return change_entry(cli, "access.undeny", NULL, "not denied");
+}
+
+/* Name the entries of `list` whose access `name` has given. These stay when `name` goes. */
+static void tell_given_by(struct cli *cli, const struct value *list, const char *name)
+{
+    const struct value *entries = value_get_array(list, "entries");
+    struct arena *a = &cli->arena;
+    const char *names = "";
+
+    for (uint32_t i = 0; entries != NULL && i < entries->len; i++) {
+        const char *given = text_field(a, &entries->items[i], "name");
+
+        if (name_equal(text_field(a, &entries->items[i], "by"), name) && !name_equal(given, name))
+            names = arena_printf(a, "%s%s%s", names, names[0] != '\0' ? ", " : "", given);
+    }
+    if (names[0] != '\0')
+        fprintf(cli->io->err, "! these keep the access that %s gave them: %s\n",
+                text_clean(a, name, strlen(name)), names);
+}
+
+int run_access_remove(struct cli *cli)
+{
+    int status = change_entry(cli, "access.remove", NULL, "removed");
+    const char *name;
+
+    if (status == CLI_DONE && !cli_has(cli, OPTION_JSON) &&
+        account_number(cli, cli->operand, &name) == CLI_DONE)
+        tell_given_by(cli, cli_read_quietly(cli, "access.list", NULL), name);
+    return status;
+}
+
+/* Get the id of the invitation that the operand means: its id, or the name for which it is open. */
+static int find_invitation(struct cli *cli, const char **ret)
+{
+    struct arena *a = &cli->arena;
+    const struct value *list;
+    unsigned found = 0;
+    int status = cli_read(cli, "invitation.list", NULL, NULL, &list);
+
+    if (status != CLI_DONE)
+        return status;
+    for (uint32_t i = 0; list->type == VALUE_ARRAY && i < list->len; i++) {
+        const struct value *one = &list->items[i];
+
+        if (name_equal(text_field(a, one, "id"), cli->operand) ||
+            (value_is_str(value_get(one, "state"), "open") &&
+             name_equal(text_field(a, one, "name"), cli->operand))) {
+            *ret = text_field(a, one, "id");
+            found++;
+        }
+    }
+    /* The node judges an id that is not listed. */
+    if (found == 0 && cli->operand[strspn(cli->operand, "0123456789abcdef")] == '\0') {
+        *ret = cli->operand;
+        found = 1;
+    }
+    if (found == 1)
+        return CLI_DONE;
+    cli_report(cli, arena_printf(a, "invitation %s", cli->operand),
+               found == 0 ? ERROR_NOT_FOUND : ERROR_INVALID_PARAMETER,
+               found == 0 ? "no invitation has this id, and none is open for this name"
+                          : "a node and a user are invited under this name: give the id",
+               "holdfast access list --invitations");
+    return CLI_FAILED;
+}
+
+int run_access_revoke(struct cli *cli)
+{
+    struct change change = {
+        .kind = "invitation", .name = cli->operand, .doing = "revoked", .done = "revoked"};
+    const char *id = NULL;
+    int status = find_invitation(cli, &id);
+    struct call call;
+
+    call_init(&call, "invitation.revoke", true);
+    call_str(&call, "id", id);
+    return cli_change(cli, &call, status, &change);
+}
+
+/* ----------------------------------------------------------------- whoami */
+
+static const char *text_may(const struct value *access)
+{
+    if (value_is_str(access, "full"))
+        return "may do everything";
+    if (value_is_str(access, "read"))
+        return "may read, not change";
+    return value_is_str(access, "none") ? "may do nothing"
+                                        : "has rights that this node cannot tell yet";
+}
+
+int run_whoami(struct cli *cli)
+{
+    struct arena *a = &cli->arena;
+    const struct value *answer, *you;
+    int status = cli_read(cli, "identity.get", NULL, NULL, &answer);
+    json_t *j;
+
+    if (status != CLI_DONE)
+        return status;
+    you = value_get_map(answer, "you");
+    if (!cli_has(cli, OPTION_JSON)) {
+        const char *name = text_field(a, you, "name"), *account = account_name(cli, a, name);
+
+        fprintf(cli->io->out, "%s (%s) %s in cluster %s, which is %s\n", name,
+                account != NULL ? account : text_author_kind(a, you),
+                text_may(value_get(you, "access")), text_field(a, answer, "cluster"),
+                value_is_true(answer, "secured") ? "secured" : "open");
+        return CLI_DONE;
+    }
+    j = you != NULL ? json_from_value(you) : json_object();
+    json_object_set_new(j, "cluster", json_from_text(text_field(a, answer, "cluster")));
+    json_object_set_new(j, "secured", json_boolean(value_is_true(answer, "secured")));
+    return json_print(cli, j);
+}

@@ -1,0 +1,136 @@
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/format/shell_quote.h"
+#include "clients/cli/call.h"
+#include "clients/cli/output/output.h"
+#include "clients/cli/wait/wait.h"
+
+static int say_json(struct cli *cli, const struct change *change, const struct value *answer)
+{
+    json_t *j = json_object();
+
+    json_object_set_new(j, "name", json_from_text(change->name));
+    if (answer->type == VALUE_MAP) {
+        json_t *fields = json_from_value(answer);
+        json_object_update_missing(j, fields);
+        json_decref(fields);
+    }
+    return json_print(cli, j);
+}
+
+/* "group DemoGroup: going offline (operation 42)" */
+static int say(struct cli *cli, const struct change *change, const struct value *answer,
+               uint32_t code)
+{
+    struct arena *a = &cli->arena;
+    const char *detail = text_field(a, answer, "detail");
+    const char *done = code == 0 && change->find_done != NULL
+                           ? change->find_done(cli, change, value_number(answer, "index"))
+                           : change->done;
+    FILE *out = cli->io->out;
+
+    fprintf(out, "%s %s: ", change->kind, text_clean(a, change->name, strlen(change->name)));
+    if (code == ERROR_IO_PENDING)
+        fprintf(out, "%s (operation %s)", change->doing, text_field(a, answer, "index"));
+    else if (code == ERROR_CLUSTER_GROUP_QUEUED)
+        fprintf(out, "queued (operation %s)", text_field(a, answer, "index"));
+    else
+        fputs(text_clean(a, done, strlen(done)), out);
+    if (code == ERROR_RESOURCE_PROPERTIES_STORED)
+        fputs(", in force when it is next brought online", out);
+    if (strcmp(detail, "-") != 0)
+        fprintf(out, ": %s", detail);
+    fputc('\n', out);
+    return CLI_DONE;
+}
+
+const char *change_find_offline(struct cli *cli, const struct change *change, uint64_t index)
+{
+    struct arena *a = &cli->arena;
+    const struct value *object =
+        cli_read_quietly(cli, arena_printf(a, "%s.get", change->kind), change->name);
+
+    (void)index;
+    return value_is_true(object, "may_still_run")
+               ? arena_printf(a, "wanted offline; it may still run on %s, which is down",
+                              text_field(a, object, "owner"))
+               : change->done;
+}
+
+/* Get the group that the command is about; NULL: none. */
+static const char *group_meant(struct cli *cli)
+{
+    const struct value *resource;
+    const char *group = NULL;
+
+    if (cli->command->operand == WORD_GROUP)
+        return cli->operand;
+    if (cli->command->operand != WORD_RESOURCE)
+        return NULL;
+    resource = cli_read_quietly(cli, "resource.get", resource_plain_name(cli->operand));
+    value_get_str(resource, "group", SIZE_MAX, &group);
+    return group;
+}
+
+bool explain_busy(struct cli *cli, uint32_t code)
+{
+    struct arena *a = &cli->arena;
+    const char *name = code == ERROR_INVALID_STATE ? group_meant(cli) : NULL;
+    const struct value *group = name == NULL ? NULL : cli_read_quietly(cli, "group.get", name);
+    const struct value *operation = value_get_map(group, "operation");
+    bool queued = false, cancelled = false;
+
+    value_get_bool(operation, "queued", &queued);
+    value_get_bool(operation, "cancelled", &cancelled);
+    if (operation == NULL || queued || (cli->verb != NULL && strcmp(cli->verb, "cancel") == 0))
+        return false;
+    cli_report(cli, arena_printf(a, "group %s", name), code,
+               arena_printf(a, "its %s %s, begun %s: %s", text_field(a, operation, "kind"),
+                            cancelled ? "was cancelled but has not ended yet" : "is under way",
+                            text_since(a, operation), text_field(a, operation, "cause_text")),
+               arena_printf(a,
+                            cancelled ? "holdfast operation wait %s"
+                                      : "holdfast operation wait %s; or holdfast group cancel "
+                                        "%s to end it",
+                            text_field(a, operation, "id"), shell_operand(name).text));
+    return true;
+}
+
+int cli_change(struct cli *cli, struct call *call, int status, const struct change *change)
+{
+    const char *about = arena_printf(&cli->arena, "%s %s", change->kind, change->name);
+    uint64_t begun_ms = clock_boot_ms(), operation = 0;
+    const struct value *answer;
+    uint32_t code = 0;
+
+    if (status != CLI_DONE) {
+        call_release(call);
+        return status;
+    }
+    if (cli_has(cli, OPTION_EXPECT)) /* The parser has checked it. */
+        call_uint(call, "expect", strtoull(cli->options[OPTION_EXPECT], NULL, 10));
+    if (cli_has(cli, OPTION_RISK_TWICE))
+        call_true(call, "risk_running_twice");
+    if (call->explain == NULL)
+        call->explain = explain_busy;
+    status = cli_call(cli, call, about, &cli->arena, &answer);
+    if (status != CLI_DONE)
+        return status;
+    value_get_u32(answer, "code", &code);
+    value_get_uint(answer, "index", &operation);
+    if (value_get(answer, "warning") != NULL)
+        fprintf(cli->io->err, "! %s\n", text_field(&cli->arena, answer, "warning"));
+    if (change->warn != NULL && code != 0 && !cli_has(cli, OPTION_JSON))
+        change->warn(cli);
+    if (cli_has(cli, OPTION_WAIT) && change->drains)
+        return cli_wait_drain(cli, change->name, operation, begun_ms);
+    if (cli_has(cli, OPTION_WAIT) && change->want != NULL)
+        return cli_wait(cli, change, operation, begun_ms);
+    if (change->quiet)
+        return CLI_DONE;
+    return cli_has(cli, OPTION_JSON) ? say_json(cli, change, answer)
+                                     : say(cli, change, answer, code);
+}

@@ -1,0 +1,224 @@
+/* `export`, `plan` and `apply`. */
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/text.h"
+#include "clients/cli/call.h"
+#include "clients/cli/output/output.h"
+#include "clients/cli/verbs/show_plan.h"
+
+enum { FILE_BYTES_MAX = 256 << 20, READ_BYTES = 1 << 16 };
+
+/* The cluster as clients/definition/remote.h calls it, for one run of the command. */
+struct connection {
+    struct remote remote;
+    struct cli *cli;
+    int status; /* The enum cli_exit of the failure. */
+};
+
+static bool on_call(struct remote *r, struct remote_call *wanted, struct arena *a,
+                    const struct value **ret)
+{
+    struct connection *c = r->data;
+    struct call call;
+
+    call_init(&call, wanted->method, wanted->changing);
+    call.tolerates = wanted->tolerates;
+    for (uint32_t i = 0; i < wanted->params.len; i++)
+        sink_value(call_value(&call, wanted->params.pairs[i].key.str),
+                   &wanted->params.pairs[i].value);
+    if (r->deadline_ms > c->cli->deadline_ms)
+        c->cli->deadline_ms = r->deadline_ms;
+    c->status = cli_call(c->cli, &call, wanted->about, a, ret);
+    if (wanted->tolerates != NULL && wanted->tolerates(c->cli->refused))
+        wanted->refused = c->cli->refused;
+    return c->status == CLI_DONE;
+}
+
+static void on_refusal(struct remote *r, const char *about, uint32_t code, const char *cause,
+                       const char *remedy)
+{
+    struct connection *c = r->data;
+
+    cli_report_outcome(c->cli, about, r->outcome, code, cause,
+                       remedy != NULL ? text_clean(r->arena, remedy, strlen(remedy)) : NULL);
+    c->status = code == ERROR_TIMEOUT && r->outcome == NULL ? CLI_TIMED_OUT : CLI_FAILED;
+}
+
+static void on_warning(struct remote *r, const char *line)
+{
+    const struct connection *c = r->data;
+
+    fprintf(c->cli->io->err, "! %s\n", text_clean(r->arena, line, strlen(line)));
+}
+
+static void connection_init(struct connection *c, struct cli *cli)
+{
+    *c = (struct connection){.remote = {.call = on_call,
+                                        .refuse = on_refusal,
+                                        .warn = on_warning,
+                                        .data = c,
+                                        .arena = &cli->arena,
+                                        .stale = cli_has(cli, OPTION_STALE)},
+                             .cli = cli};
+}
+
+int run_export(struct cli *cli)
+{
+    struct bytes text = BYTES_INIT;
+    struct connection c;
+    struct value tree;
+
+    connection_init(&c, cli);
+    if (!remote_export(&c.remote, cli->rest, cli->rest_count, &tree, NULL))
+        return c.status;
+    if (cli_has(cli, OPTION_JSON))
+        return json_print_value(cli, &tree);
+    toml_write(&tree, &text);
+    if (text.len > 0)
+        fwrite(text.data, 1, text.len, cli->io->out);
+    bytes_release(&text);
+    return CLI_DONE;
+}
+
+/* Read all of `f`. Returns 0 or an errno. */
+static int read_all(FILE *f, struct bytes *text)
+{
+    size_t len;
+
+    do {
+        len = fread(bytes_reserve(text, READ_BYTES), 1, READ_BYTES, f);
+        text->len += len;
+    } while (len > 0 && text->len <= FILE_BYTES_MAX);
+    if (ferror(f))
+        return errno;
+    return text->len > FILE_BYTES_MAX ? EFBIG : 0;
+}
+
+static bool reads_input(const struct cli *cli)
+{
+    return strcmp(cli->operand, "-") == 0;
+}
+
+static int read_text(struct cli *cli, const char *path, struct bytes *text)
+{
+    FILE *f = reads_input(cli) ? cli->io->in : fopen(path, "re");
+    int error = f != NULL ? read_all(f, text) : reads_input(cli) ? EBADF : errno;
+
+    if (f != NULL && !reads_input(cli))
+        fclose(f);
+    if (error == 0)
+        return CLI_DONE;
+    cli_report(cli, path, error == ENOENT ? ERROR_FILE_NOT_FOUND : ERROR_INVALID_DATA,
+               arena_printf(&cli->arena, "cannot be read: %s", strerror(error)),
+               "name a file such as `holdfast export` writes, or - for standard input");
+    return CLI_FAILED;
+}
+
+static int make_plan(struct connection *c, struct planned *ret)
+{
+    struct bytes text = BYTES_INIT;
+    struct cli *cli = c->cli;
+
+    *ret = (struct planned){.path = reads_input(cli) ? "standard input" : cli->operand};
+    if (cli_has(cli, OPTION_INDEX)) /* The parser has checked it. */
+        ret->approved_index = strtoull(cli->options[OPTION_INDEX], NULL, 10);
+    ret->risk_running_twice = cli_has(cli, OPTION_RISK_TWICE);
+    int status = read_text(cli, ret->path, &text);
+    if (status == CLI_DONE && (!planned_read(&c->remote, ret, (const char *)text.data, text.len) ||
+                               !planned_make(&c->remote, ret, cli_has(cli, OPTION_DELETE))))
+        status = c->status;
+    bytes_release(&text);
+    return status;
+}
+
+static int print_json(struct cli *cli, const struct planned *p, bool applied)
+{
+    struct value document = planned_document(&cli->arena, p, applied);
+
+    return json_print_value(cli, &document);
+}
+
+int run_plan(struct cli *cli)
+{
+    struct connection c;
+    struct planned p;
+
+    connection_init(&c, cli);
+    int status = make_plan(&c, &p);
+    if (status != CLI_DONE)
+        return status;
+    if (cli_has(cli, OPTION_JSON))
+        print_json(cli, &p, false);
+    else
+        plan_print(cli, &p);
+    if (!cli_has(cli, OPTION_JSON) && p.plan.step_count > 0 && p.index != 0)
+        fprintf(cli->io->out, "to apply it only if nothing has changed: --index %" PRIu64 "\n",
+                p.index);
+    if (!cli_has(cli, OPTION_JSON))
+        plan_print_warnings(cli, &p);
+    return p.plan.difference_count > 0 ? CLI_DIFFERS : CLI_DONE;
+}
+
+/* Ask whether to go on, if somebody has seen the plan on a terminal, even a dumb one, and can
+ * answer. */
+static int confirm(struct cli *cli)
+{
+    const struct cli_io *io = cli->io;
+    uint64_t asked_ms = clock_boot_ms();
+    char line[16] = "";
+
+    if (cli_has(cli, OPTION_YES) || reads_input(cli) || !isatty(fileno(io->out)) ||
+        io->in == NULL || !isatty(fileno(io->in)))
+        return CLI_DONE;
+    fputs("Apply this? [y/N] ", io->out);
+    fflush(io->out);
+    if (fgets(line, sizeof line, io->in) != NULL)
+        line[strcspn(line, "\r\n")] = '\0';
+    if (cli->deadline_ms != 0)
+        cli->deadline_ms += clock_boot_ms() - asked_ms;
+    if (name_equal(line, "y") || name_equal(line, "yes"))
+        return CLI_DONE;
+    cli_report(cli, NULL, ERROR_CANCELLED, "nothing was changed", "");
+    return CLI_FAILED;
+}
+
+static int take_steps(struct connection *c, struct planned *p)
+{
+    struct cli *cli = c->cli;
+
+    c->remote.deadline_ms = cli->deadline_ms;
+    if (planned_apply(&c->remote, p))
+        return !cli_has(cli, OPTION_WAIT) || planned_await(&c->remote, p) ? CLI_DONE : c->status;
+    if (!cli_has(cli, OPTION_JSON))
+        fprintf(cli->io->err, "! %u of %u steps are done: `holdfast apply` goes on from there\n",
+                p->steps_done, p->plan.step_count);
+    return c->status;
+}
+
+int run_apply(struct cli *cli)
+{
+    bool json = cli_has(cli, OPTION_JSON);
+    struct connection c;
+    struct planned p;
+
+    connection_init(&c, cli);
+    int status = make_plan(&c, &p);
+    if (status == CLI_DONE && !json) {
+        plan_print(cli, &p);
+        plan_print_warnings(cli, &p);
+        status = p.plan.step_count > 0 ? confirm(cli) : CLI_DONE;
+    }
+    if (status == CLI_DONE)
+        status = take_steps(&c, &p);
+    if (status != CLI_DONE)
+        return status;
+    if (json)
+        return print_json(cli, &p, true);
+    fputs(p.plan.step_count > 0 ? "applied\n" : "nothing to do\n", cli->io->out);
+    return CLI_DONE;
+}

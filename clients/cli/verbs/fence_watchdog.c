@@ -1,0 +1,166 @@
+/* `holdfast fence test NODE --watchdog`: makes the watchdog of a node reset it, and measures how
+ * long that takes.
+ *
+ * From outside, only the node's answers show that it lives. The node's watchdog was last fed before
+ * the first answer arrived. The node was still alive when we sent the last question that it
+ * answered. So after the last feeding, the node lived for at least the time between these two
+ * moments. If that time is too long, the reset was certainly too late. */
+#include <string.h>
+#include <time.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "clients/cli/call.h"
+#include "clients/cli/output/output.h"
+
+enum { LOOK_MS = 100, BACK_MS_MAX = 15 * 60000 };
+
+struct trial {
+    const char *about;
+    const char *boot; /* Boot id of the machine before the trial. */
+    uint64_t timeout_ms, lasts_ms;
+    uint64_t begun_ms; /* Start of the trial; `alive_ms` and `back_ms` count from here. */
+    uint64_t alive_ms; /* Last sign of life. */
+    uint64_t back_ms;  /* First sign of life after the reset; 0: none yet. */
+};
+
+static bool explain_old(struct cli *cli, uint32_t code)
+{
+    if (code != ERROR_INVALID_FUNCTION)
+        return false;
+    cli_report(cli, NULL, ERROR_NOT_SUPPORTED,
+               arena_printf(&cli->arena, "the programs of the node at %s are too old for this",
+                            cli->where),
+               "upgrade them, or ask another node");
+    return true;
+}
+
+static int begin(struct cli *cli, struct trial *t)
+{
+    const struct value *answer;
+    struct call call;
+    int status;
+
+    call_init(&call, "fence.watchdog", false);
+    call.explain = explain_old;
+    call.begins = true;
+    call_str(&call, "name", cli->operand);
+    call_true(&call, "begin");
+    if (cli_has(cli, OPTION_FORCE))
+        call_true(&call, "force");
+    status = cli_call(cli, &call, t->about, &cli->arena, &answer);
+    if (status != CLI_DONE)
+        return status;
+    t->begun_ms = clock_boot_ms();
+    t->boot = text_field(&cli->arena, answer, "boot");
+    value_get_uint(answer, "timeout_ms", &t->timeout_ms);
+    value_get_uint(answer, "lasts_ms", &t->lasts_ms);
+    return CLI_DONE;
+}
+
+static void look(struct cli *cli, struct trial *t)
+{
+    uint64_t asked_ms = clock_boot_ms();
+    const struct value *answer;
+    struct arena a = {0};
+    struct call call;
+
+    call_init(&call, "fence.watchdog", false);
+    call_str(&call, "name", cli->operand);
+    cli->quiet = true;
+    if (cli_call(cli, &call, NULL, &a, &answer) != CLI_DONE)
+        ;
+    else if (strcmp(text_field(&a, answer, "boot"), t->boot) == 0)
+        t->alive_ms = asked_ms - t->begun_ms;
+    else
+        t->back_ms = clock_boot_ms() - t->begun_ms;
+    cli->quiet = false;
+    arena_release(&a);
+}
+
+/* Ask until the node is back after the reset, or has lived on for longer than `lasts_ms`. */
+static int follow(struct cli *cli, struct trial *t)
+{
+    const struct timespec pause = {.tv_nsec = LOOK_MS * 1000000L};
+    uint64_t end_ms =
+        cli->deadline_ms != 0 ? cli->deadline_ms : t->begun_ms + t->lasts_ms + BACK_MS_MAX;
+
+    while (t->back_ms == 0 && t->alive_ms <= t->lasts_ms) {
+        if (clock_boot_ms() >= end_ms) {
+            cli_report(
+                cli, t->about, ERROR_TIMEOUT,
+                arena_printf(&cli->arena,
+                             "its last sign of life came %s after its watchdog was fed last, "
+                             "and it is not back",
+                             text_duration(&cli->arena, t->alive_ms)),
+                "look at its console");
+            return CLI_TIMED_OUT;
+        }
+        nanosleep(&pause, NULL);
+        look(cli, t);
+    }
+    return CLI_DONE;
+}
+
+static void print_json(const struct cli *cli, const struct trial *t, bool in_time)
+{
+    json_t *j = json_object();
+
+    json_object_set_new(j, "name", json_from_text(cli->operand));
+    json_object_set_new(j, "in_time", json_boolean(in_time));
+    json_object_set_new(j, "timeout_ms", json_integer((json_int_t)t->timeout_ms));
+    json_object_set_new(j, "alive_ms", json_integer((json_int_t)t->alive_ms));
+    json_object_set_new(j, "back_ms",
+                        t->back_ms != 0 ? json_integer((json_int_t)t->back_ms) : json_null());
+    json_print(cli, j);
+}
+
+static void print_text(struct cli *cli, const struct trial *t, bool in_time)
+{
+    const char *alive = text_duration(&cli->arena, t->alive_ms);
+    const char *counted = text_duration(&cli->arena, t->timeout_ms);
+    FILE *out = cli->io->out;
+
+    if (t->back_ms == 0)
+        fprintf(out,
+                "%s: NOT reset: it is still there %s after its watchdog was fed last, and "
+                "SelfFencing counts on %s\n"
+                "  try: see that `[fencing] watchdog` names the device of the machine's own timer, "
+                "and that the firmware lets it reset the machine; until then use no SelfFencing "
+                "there\n",
+                t->about, alive, counted);
+    else
+        fprintf(out,
+                "%s: reset %s: its last sign of life came %s after its watchdog was fed last, and "
+                "SelfFencing counts on %s; back after %s\n",
+                t->about, in_time ? "in time" : "TOO LATE", alive, counted,
+                text_duration(&cli->arena, t->back_ms));
+    if (t->back_ms != 0 && !in_time)
+        fputs(
+            "  try: another device as `[fencing] watchdog`; until then use no SelfFencing there\n",
+            out);
+}
+
+int run_fence_test_watchdog(struct cli *cli)
+{
+    const char *name = text_clean(&cli->arena, cli->operand, strlen(cli->operand));
+    struct trial t = {.about = arena_printf(&cli->arena, "node %s", name)};
+    int status = begin(cli, &t);
+    bool in_time;
+
+    if (status != CLI_DONE)
+        return status;
+    if (cli->io->err_is_terminal && !cli_has(cli, OPTION_JSON))
+        fprintf(cli->io->err,
+                "%s: its watchdog is to reset it within %s; waiting until it is back\n", t.about,
+                text_duration(&cli->arena, t.timeout_ms));
+    status = follow(cli, &t);
+    if (status != CLI_DONE)
+        return status;
+    in_time = t.back_ms != 0 && t.alive_ms <= t.timeout_ms;
+    if (cli_has(cli, OPTION_JSON))
+        print_json(cli, &t, in_time);
+    else
+        print_text(cli, &t, in_time);
+    return in_time ? CLI_DONE : CLI_FAILED;
+}

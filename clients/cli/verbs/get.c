@@ -1,0 +1,173 @@
+/* `holdfast group get` and the other `get` commands: print properties, for people and for
+ * scripts. */
+#include <string.h>
+#include <unistd.h>
+
+#include "base/error.h"
+#include "base/format/shell_quote.h"
+#include "base/text.h"
+#include "clients/cli/call.h"
+#include "clients/cli/output/output.h"
+#include "clients/cli/properties.h"
+#include "clients/cli/suggest.h"
+
+static int print_json(struct cli *cli, const struct value *object,
+                      const struct property_shown *list, unsigned count)
+{
+    const struct value *pending = value_get_map(object, "pending_properties");
+    json_t *j = json_object();
+
+    for (unsigned i = 0; i < count; i++) {
+        const char *key = text_value(&cli->arena, &list[i].pair->key);
+        if (!list[i].missing || cli->rest_count > 0)
+            json_object_set_new(j, key, json_from_value(&list[i].pair->value));
+    }
+    if (cli->rest_count == 0 && pending != NULL && pending->len > 0)
+        json_object_set_new(j, "pending_properties", json_from_value(pending));
+    return json_print(cli, j);
+}
+
+/* Print a value so that scripts and `set` can use it. Print a text unchanged, with its newlines and
+ * tabs. If there is no value, print an empty line and not "-". On a terminal the text is cleaned,
+ * so that it cannot control the terminal. */
+static void print_one(struct cli *cli, const struct value *v)
+{
+    if (v->type == VALUE_STR && !isatty(fileno(cli->io->out)))
+        fwrite(v->str, 1, v->len, cli->io->out);
+    else if (v->type != VALUE_NIL && (v->type != VALUE_STR || v->len > 0))
+        fputs(text_value(&cli->arena, v), cli->io->out);
+    fputc('\n', cli->io->out);
+}
+
+/* Print a value without its name. */
+static void print_bare(struct cli *cli, const struct value *v)
+{
+    if (v->type != VALUE_ARRAY)
+        print_one(cli, v);
+    for (uint32_t i = 0; v->type == VALUE_ARRAY && i < v->len; i++)
+        print_one(cli, &v->items[i]);
+}
+
+static int print_list(struct cli *cli, const struct value *object,
+                      const struct property_shown *list, unsigned count)
+{
+    if (cli_has(cli, OPTION_JSON))
+        return print_json(cli, object, list, count);
+    if (cli->rest_count == 1)
+        print_bare(cli, &list[0].pair->value);
+    else
+        properties_print(cli, &cli->arena, "", list, count);
+    return CLI_DONE;
+}
+
+static int refuse_property(struct cli *cli, const char *kind, const struct property_shown *all,
+                           unsigned count, const char *wrong)
+{
+    const char *name = cli->operand == NULL ? "" : cli->operand;
+    const char *blank = cli->operand == NULL ? "" : " ";
+    struct nearest nearest = {.word = wrong};
+    struct arena *a = &cli->arena;
+    const char *hint = property_elsewhere(a, kind, "get", wrong);
+
+    for (unsigned i = 0; i < count; i++)
+        nearest_take(text_value(a, &all[i].pair->key), &nearest);
+    if (hint[0] == '\0')
+        hint = nearest_text(a, &nearest);
+    cli_report(cli, arena_printf(a, "%s%s%s", kind, blank, name), ERROR_FILE_NOT_FOUND,
+               arena_printf(a, "it has no property %s%s", wrong, hint),
+               cli->operand == NULL
+                   ? arena_printf(a, "holdfast %s get", kind)
+                   : arena_printf(a, "holdfast %s get %s", kind, shell_operand(name).text));
+    return CLI_FAILED;
+}
+
+/* Add `changed_index`, which is told only to a caller that names it. */
+static struct property_shown *with_changed_index(struct cli *cli, const struct value *object,
+                                                 struct property_shown *all, unsigned *count)
+{
+    for (uint32_t i = 0; i < object->len; i++) {
+        if (!value_is_str(&object->pairs[i].key, "changed_index"))
+            continue;
+        struct property_shown *more = arena_alloc(&cli->arena, (*count + 1) * sizeof *more);
+
+        memcpy(more, all, *count * sizeof *more);
+        more[(*count)++] =
+            (struct property_shown){.pair = &object->pairs[i],
+                                    .value = text_value(&cli->arena, &object->pairs[i].value),
+                                    .origin = "",
+                                    .description = "the last change of its settings, for --expect"};
+        return more;
+    }
+    return all;
+}
+
+static int get_properties(struct cli *cli, const char *kind, const struct value *object,
+                          const struct property_field *fields)
+{
+    struct property_shown *all, *list;
+    unsigned count = properties_of(cli, kind, object, fields, &all);
+
+    if (cli->rest_count == 0)
+        return print_list(cli, object, all, count);
+    all = with_changed_index(cli, object, all, &count);
+    list = arena_alloc(&cli->arena, cli->rest_count * sizeof *list);
+    for (unsigned i = 0; i < cli->rest_count; i++) {
+        unsigned k = 0;
+
+        while (k < count && !name_equal(all[k].pair->key.str, cli->rest[i]))
+            k++;
+        if (k == count)
+            return refuse_property(cli, kind, all, count, cli->rest[i]);
+        list[i] = all[k];
+    }
+    return print_list(cli, object, list, cli->rest_count);
+}
+
+int run_group_get(struct cli *cli)
+{
+    static const struct property_field fields[] = {
+        {"description", "for people"},
+        {"preferred", "nodes that it prefers, best first; set by --preferred"},
+        {"persistent", "what is wanted of it; set by online and offline"},
+        {NULL, NULL}};
+    const char *about = arena_printf(&cli->arena, "group %s", cli->operand);
+    const struct value *group;
+    int status = cli_read(cli, "group.get", cli->operand, about, &group);
+
+    return status == CLI_DONE ? get_properties(cli, "group", group, fields) : status;
+}
+
+int run_node_get(struct cli *cli)
+{
+    const char *about = arena_printf(&cli->arena, "node %s", cli->operand);
+    const struct value *node;
+    int status = cli_read(cli, "node.get", cli->operand, about, &node);
+
+    return status == CLI_DONE ? get_properties(cli, "node", node, NULL) : status;
+}
+
+int run_cluster_get(struct cli *cli)
+{
+    static const struct property_field fields[] = {
+        {"epoch", "how often it went on without a majority"},
+        {"level", "its functional level"},
+        {"level_possible", "what update-level can raise that to"},
+        {NULL, NULL}};
+    const struct value *cluster;
+    int status = cli_read(cli, "cluster.get", NULL, NULL, &cluster);
+
+    return status == CLI_DONE ? get_properties(cli, "cluster", cluster, fields) : status;
+}
+
+int run_resource_get(struct cli *cli)
+{
+    const struct value *resource;
+    int status = cli_read_resource(cli, cli->operand, &resource);
+
+    if (status == CLI_DONE)
+        status = get_properties(cli, "resource", resource, NULL);
+    /* A single value is printed for scripts: add nothing to it. */
+    if (status == CLI_DONE && cli->rest_count != 1 && !cli_has(cli, OPTION_JSON))
+        properties_print_pending(cli, &cli->arena, "", resource);
+    return status;
+}

@@ -1,0 +1,232 @@
+/* `holdfast node invite` and `holdfast user invite`. The command makes the token itself: the
+ * cluster gets only what it needs to check it (net/auth/proof.h). */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/error.h"
+#include "base/text.h"
+#include "clients/cli/call.h"
+#include "clients/cli/output/output.h"
+#include "groupmgr/access.h"
+#include "net/auth/join_token.h"
+#include "net/auth/proof.h"
+
+enum { MEMBERS_IN_TOKEN = 3, VALID_DAYS_MAX = INVITATION_VALID_S_MAX / 86400 };
+
+struct invite {
+    struct cli *cli;
+    const char *about, *name;
+    const char *role; /* "node", "read" or "full"; NULL at first: what the user has. */
+    uint64_t valid_ms;
+    bool replaces;            /* A member has this name. */
+    const struct value *user; /* The entry of the user who has this name; NULL: none. */
+    bool ends_open;           /* An invitation for this name is open. */
+    struct token token;
+    struct proof_keys keys;
+};
+
+static bool is_for_node(const struct invite *v)
+{
+    return v->role != NULL && strcmp(v->role, "node") == 0;
+}
+
+static const char *id_text(struct arena *a, const uint8_t *id, size_t len)
+{
+    const char *text = "";
+
+    for (size_t i = 0; i < len; i++)
+        text = arena_printf(a, "%s%02x", text, id[i]);
+    return text;
+}
+
+static void add_member(struct invite *v, const struct value *node)
+{
+    struct address_list *list = &v->token.members;
+    const char *address = "";
+
+    if (is_for_node(v) || !value_get_str(node, "client_address", SIZE_MAX, &address) ||
+        address[0] == '\0')
+        value_get_str(node, "address", SIZE_MAX, &address);
+    if (list->count < MEMBERS_IN_TOKEN && address_parse(address, 0, &list->items[list->count]) == 0)
+        list->count++;
+}
+
+/* Add the node that answers. While no member is up, it may be an evicted one, and in no list. */
+static void add_answering(struct invite *v)
+{
+    struct call call;
+
+    call_init(&call, "identity.get", false);
+    add_member(v, cli_call_quietly(v->cli, &call));
+}
+
+/* Choose the members for the token: those that are not down come first. */
+static int choose_members(struct invite *v)
+{
+    const struct value *nodes;
+    bool any_up = false;
+    int status = cli_read(v->cli, "node.list", NULL, v->about, &nodes);
+
+    for (int down = 0; status == CLI_DONE && nodes->type == VALUE_ARRAY && down <= 1; down++) {
+        if (down && !any_up)
+            add_answering(v);
+        for (const struct value *n = nodes->items; n < nodes->items + nodes->len; n++) {
+            bool is_down = value_is_str(value_get(n, "state"), "Down");
+            const char *name = "";
+
+            value_get_str(n, "name", SIZE_MAX, &name);
+            any_up |= !is_down;
+            if (is_for_node(v) && name_equal(name, v->name))
+                v->replaces = true;
+            else if (is_down == down)
+                add_member(v, n);
+        }
+    }
+    if (status != CLI_DONE || v->token.members.count > 0)
+        return status;
+    cli_report(v->cli, v->about, ERROR_CLUSTER_NODE_NOT_FOUND,
+               "there is no other member that it could ask", "holdfast node list");
+    return CLI_FAILED;
+}
+
+static bool has_name(const struct invite *v, const struct value *item)
+{
+    const char *name;
+
+    return value_get_str(item, "name", SIZE_MAX, &name) && name_equal(name, v->name);
+}
+
+/* Look for a user of this name. That user keeps its level, unless the command line has one. */
+static int find_user(struct invite *v)
+{
+    const struct value *list = NULL, *entries;
+    int status = cli_read(v->cli, "access.list", NULL, v->about, &list);
+
+    entries = status == CLI_DONE ? value_get_array(list, "entries") : NULL;
+    for (uint32_t i = 0; entries != NULL && i < entries->len; i++)
+        if (has_name(v, &entries->items[i]))
+            v->user = &entries->items[i];
+    if (v->role == NULL)
+        v->role = value_is_str(value_get(v->user, "access"), "full") ? "full" : "read";
+    return status;
+}
+
+static bool is_invited(const struct invite *v)
+{
+    const struct value *list = cli_read_quietly(v->cli, "invitation.list", NULL);
+
+    for (uint32_t i = 0; list != NULL && list->type == VALUE_ARRAY && i < list->len; i++) {
+        const struct value *one = &list->items[i];
+
+        if (has_name(v, one) && value_is_str(value_get(one, "state"), "open") &&
+            value_is_str(value_get(one, "role"), "node") == is_for_node(v))
+            return true;
+    }
+    return false;
+}
+
+static void tell_what_ends(const struct invite *v)
+{
+    struct arena *a = &v->cli->arena;
+    const char *name = text_clean(a, v->name, strlen(v->name));
+
+    if (v->ends_open)
+        fprintf(v->cli->io->err, "! the earlier token for %s is void now\n", name);
+    if (v->user != NULL)
+        fprintf(v->cli->io->err,
+                "! %s exists, with %s access: the login replaces that user's key. For a second "
+                "machine, invite another name\n",
+                name, text_field(a, v->user, "access"));
+}
+
+static int create(struct invite *v)
+{
+    const struct value *result;
+    struct call call;
+
+    call_init(&call, "invitation.create", true);
+    call_str(&call, "name", v->name);
+    call_str(&call, "role", v->role);
+    call_uint(&call, "valid_s", v->valid_ms / 1000);
+    call_str(&call, "id", id_text(&v->cli->arena, v->keys.id, sizeof v->keys.id));
+    sink_bin(call_value(&call, "guest_digest"), v->keys.guest_digest, sizeof v->keys.guest_digest);
+    sink_bin(call_value(&call, "member_key"), v->keys.member_key, sizeof v->keys.member_key);
+    return cli_call(v->cli, &call, v->about, &v->cli->arena, &result);
+}
+
+static int show(const struct invite *v, const char *token)
+{
+    struct arena *a = &v->cli->arena;
+    const char *quote = strchr(token, '[') != NULL ? "'" : ""; /* Shells take [::1] as a pattern. */
+    const char *token_word = arena_printf(a, "%s%s%s", quote, token, quote);
+    const char *name = text_clean(a, v->name, strlen(v->name));
+    const char *next = !is_for_node(v) ? arena_printf(a, "holdfast login %s", token_word)
+                                       : arena_printf(a, "holdfast node join %s%s --wait",
+                                                      token_word, v->replaces ? " --replace" : "");
+
+    if (cli_has(v->cli, OPTION_JSON))
+        return json_print(v->cli, json_pack("{s:o, s:s, s:s, s:I, s:o, s:o}", "name",
+                                            json_from_text(v->name), "role", v->role, "id",
+                                            id_text(a, v->keys.id, sizeof v->keys.id), "valid_s",
+                                            (json_int_t)(v->valid_ms / 1000), "token",
+                                            json_from_text(token), "next", json_from_text(next)));
+    if (is_for_node(v))
+        fprintf(v->cli->io->out, "On the machine that is to %s %s", v->replaces ? "replace" : "be",
+                name);
+    else
+        fprintf(v->cli->io->out, "For %s, who may then %s", name,
+                strcmp(v->role, "full") == 0 ? "do everything" : "read");
+    fprintf(v->cli->io->out, ", once, within %s:\n  %s\n", text_duration(a, v->valid_ms), next);
+    return CLI_DONE;
+}
+
+static int invite(struct cli *cli, const char *noun, const char *role)
+{
+    struct invite v = {.cli = cli,
+                       .about = arena_printf(&cli->arena, "%s %s", noun, cli->operand),
+                       .name = cli->operand,
+                       .role = role,
+                       .valid_ms = INVITATION_VALID_S * UINT64_C(1000)};
+    const char *valid = cli->options[OPTION_VALID];
+
+    if (valid != NULL &&
+        !duration_parse(valid, 1000, VALID_DAYS_MAX * UINT64_C(86400000), &v.valid_ms))
+        return cli_usage(cli, "--valid %s: not a time from 1s to %dd, such as 10min or 2d", valid,
+                         VALID_DAYS_MAX);
+    uint32_t code = token_make(&v.token);
+    if (code == 0)
+        code = proof_derive(v.token.secret, sizeof v.token.secret, &v.keys);
+    if (code != 0) {
+        cli_report(cli, v.about, code, "cannot make a token", NULL);
+        return CLI_FAILED;
+    }
+    int status = choose_members(&v);
+    if (status == CLI_DONE && !is_for_node(&v))
+        status = find_user(&v);
+    if (status != CLI_DONE)
+        return status;
+    v.ends_open = is_invited(&v);
+    status = create(&v);
+    if (status != CLI_DONE)
+        return status;
+    tell_what_ends(&v);
+    char *token = token_format(&v.token);
+    status = show(&v, token);
+    free(token);
+    return status;
+}
+
+int run_node_invite(struct cli *cli)
+{
+    return invite(cli, "node", "node");
+}
+
+int run_user_invite(struct cli *cli)
+{
+    if (cli_has(cli, OPTION_READ) && cli_has(cli, OPTION_FULL))
+        return cli_usage(cli, "--read and --full exclude each other");
+    return invite(cli, "user",
+                  cli_has(cli, OPTION_FULL)   ? "full"
+                  : cli_has(cli, OPTION_READ) ? "read"
+                                              : NULL);
+}

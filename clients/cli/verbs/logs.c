@@ -1,0 +1,180 @@
+/* `holdfast resource logs`: what a service wrote, wherever it runs. */
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/format/shell_quote.h"
+#include "base/text.h"
+#include "clients/cli/call.h"
+#include "clients/cli/output/output.h"
+#include "net/client/exactly_once.h"
+
+enum {
+    LINES_PRESET = 20,
+    POLL_MS = 250,
+    QUORUM_WAIT_MS = 2000, /* After this time the node's own copy of the state is good enough. */
+};
+
+int cli_read_logs(struct cli *cli, const char *resource, const char *node, unsigned lines,
+                  const struct value *after, struct arena *a, const struct value **ret)
+{
+    uint64_t next = 0;
+    const char *from;
+    struct call call;
+
+    call_init(&call, "resource.logs", false);
+    call_str(&call, "name", resource);
+    call_str(&call, "node", node);
+    call_uint(&call, "lines", lines);
+    if (after != NULL && value_get_uint(after, "next", &next) &&
+        value_get_str(after, "node", SIZE_MAX, &from)) {
+        call_uint(&call, "after", next);
+        call_str(&call, "after_node", from);
+    }
+    return cli_call(cli, &call, arena_printf(a, "resource %s", resource), a, ret);
+}
+
+/* Clean the text for a terminal, so that it cannot control the terminal. If the output is not a
+ * terminal, print the text unchanged. */
+static void print_text(const struct cli *cli, struct arena *a, const char *text)
+{
+    FILE *out = cli->io->out;
+
+    if (!cli->io->out_is_terminal && !isatty(fileno(cli->io->out))) {
+        fputs(text, out);
+        return;
+    }
+    for (size_t len; *text != '\0'; text += len + (text[len] == '\n')) {
+        len = strcspn(text, "\n");
+        fprintf(out, "%s\n", text_clean(a, text, len));
+    }
+}
+
+static void print_logs(const struct cli *cli, struct arena *a, const struct value *logs)
+{
+    const char *text = "";
+    json_t *j;
+
+    value_get_str(logs, "text", SIZE_MAX, &text);
+    if (!cli_has(cli, OPTION_JSON)) {
+        print_text(cli, a, text);
+    } else if (!cli_has(cli, OPTION_FOLLOW)) {
+        json_print_value(cli, logs);
+    } else if (text[0] != '\0') { /* One document a line, as with events. */
+        j = json_from_value(logs);
+        json_dumpf(j, cli->io->out, JSON_COMPACT);
+        json_decref(j);
+        fputc('\n', cli->io->out);
+    }
+    fflush(cli->io->out);
+}
+
+/* After a failover, tell where the reason is: in the log of the node on which the service
+ * failed. */
+static void tell_elsewhere(const struct cli *cli, struct arena *a, const char *name,
+                           const struct value *logs)
+{
+    const struct value *failed = value_get_map(logs, "failed_on");
+    const char *node = text_field(a, failed, "node");
+    uint64_t stamp_ms = 0;
+
+    if (failed == NULL || cli_has(cli, OPTION_NODE) || cli_has(cli, OPTION_JSON))
+        return;
+    value_get_uint(failed, "stamp_ms", &stamp_ms);
+    fprintf(cli->io->err,
+            "! this is from %s; the resource failed on %s %s: `holdfast resource logs %s`\n",
+            text_field(a, logs, "node"), node, text_ago(a, clock_wall_ms(), stamp_ms),
+            shell_operand_with(text_clean(a, name, strlen(name)), "--node", node).text);
+}
+
+/* Read the resource, but wait only briefly for the answer, and report no error. */
+static int read_briefly(struct cli *cli, const char *words, const struct value **ret)
+{
+    uint64_t deadline_ms = cli->deadline_ms;
+    int status;
+
+    cli->deadline_ms = clock_boot_ms() + (cli->timeout_ms / 2 < QUORUM_WAIT_MS ? cli->timeout_ms / 2
+                                                                               : QUORUM_WAIT_MS);
+    cli->quiet = true;
+    status = cli_read_resource(cli, words, ret);
+    cli->quiet = false;
+    cli->deadline_ms = deadline_ms;
+    return status;
+}
+
+/* Check `words`, NAME or GROUP/NAME, and get the name of the resource. Without a quorum, go on as
+ * with --stale: logs are needed most when the cluster is in trouble. */
+static int find_resource(struct cli *cli, const char *words, const char **ret_name)
+{
+    const struct value *resource = NULL;
+    int status = read_briefly(cli, words, &resource);
+
+    if (status == CLI_TIMED_OUT || (status == CLI_FAILED && code_is_of_node_state(cli->refused))) {
+        cli->options[OPTION_STALE] = "";
+        status = read_briefly(cli, words, &resource);
+    }
+    *ret_name = resource_plain_name(words);
+    if (status == CLI_FAILED && cli->refused == ERROR_CLUSTER_NODE_NOT_READY)
+        return CLI_DONE;    /* The node knows no resources yet, and looks for a log of that name. */
+    if (status != CLI_DONE) /* Ask once more, and report the error. */
+        status = cli_read_resource(cli, words, &resource);
+    if (status == CLI_DONE)
+        value_get_str(resource, "name", SIZE_MAX, ret_name);
+    return status;
+}
+
+static int follow(struct cli *cli, const char *name, unsigned lines, const struct value *last)
+{
+    const struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};
+    struct arena kept = {0};
+    int status = CLI_DONE;
+
+    while (status == CLI_DONE) {
+        const struct value *logs;
+        struct arena a = {0};
+
+        if (cli->deadline_ms != 0 && clock_boot_ms() + POLL_MS >= cli->deadline_ms) {
+            cli_report(cli, NULL, ERROR_TIMEOUT,
+                       arena_printf(&cli->arena, "followed for %s",
+                                    text_duration(&cli->arena, cli->timeout_ms)),
+                       "");
+            status = CLI_TIMED_OUT;
+            break;
+        }
+        nanosleep(&pause, NULL);
+        cli->quiet = true; /* While the resource moves, its node may be away: report no errors. */
+        status = cli_read_logs(cli, name, cli->options[OPTION_NODE], lines, last, &a, &logs);
+        cli->quiet = false;
+        if (status != CLI_DONE) {
+            arena_release(&a);
+            status = find_resource(cli, cli->operand, &name);
+            continue;
+        }
+        print_logs(cli, &a, logs);
+        arena_release(&kept);
+        kept = a;
+        last = logs;
+    }
+    arena_release(&kept);
+    return status;
+}
+
+int run_resource_logs(struct cli *cli)
+{
+    const char *lines = cli->options[OPTION_LINES], *name;
+    unsigned count = lines == NULL ? LINES_PRESET : (unsigned)strtoul(lines, NULL, 10);
+    const struct value *logs;
+    int status = find_resource(cli, cli->operand, &name);
+
+    if (status != CLI_DONE)
+        return status;
+    status = cli_read_logs(cli, name, cli->options[OPTION_NODE], count, NULL, &cli->arena, &logs);
+    if (status != CLI_DONE)
+        return status;
+    print_logs(cli, &cli->arena, logs);
+    tell_elsewhere(cli, &cli->arena, name, logs);
+    return cli_has(cli, OPTION_FOLLOW) ? follow(cli, name, count, logs) : CLI_DONE;
+}

@@ -1,0 +1,129 @@
+/* `holdfast network`: shows the networks that the nodes see, and changes their settings. */
+#include "clients/cli/call.h"
+#include "clients/cli/output/output.h"
+
+static const char *text_prefixed(struct arena *a, const struct value *v)
+{
+    return arena_printf(a, "%s/%s", text_field(a, v, "address"), text_field(a, v, "prefix_length"));
+}
+
+static const char *text_role(const struct value *network)
+{
+    uint64_t role = value_number(network, "role");
+
+    return role == 0 ? "none" : role == 1 ? "cluster" : "all";
+}
+
+/* Get "2 of 3 up". */
+static const char *text_interfaces(struct arena *a, const struct value *network)
+{
+    const struct value *list = value_get_array(network, "interfaces");
+    uint32_t count = list != NULL ? list->len : 0, up = 0;
+
+    for (uint32_t i = 0; i < count; i++)
+        up += value_is_str(value_get(&list->items[i], "state"), "Up");
+    return arena_printf(a, "%u of %u up", up, count);
+}
+
+int run_network_list(struct cli *cli)
+{
+    static const struct column columns[] = {{.title = "NETWORK"}, {.title = "STATE"},
+                                            {.title = "SUBNET"},  {.title = "INTERFACES"},
+                                            {.title = "ROLE"},    {.title = "CARRIES CLUSTER"}};
+    struct arena *a = &cli->arena;
+    const struct value *list;
+    struct table t;
+    int status = cli_read(cli, "network.list", NULL, NULL, &list);
+
+    if (status != CLI_DONE)
+        return status;
+    if (cli_has(cli, OPTION_JSON))
+        return json_print_value(cli, list);
+    table_init(&t, a, columns, sizeof columns / sizeof columns[0]);
+    for (uint32_t i = 0; list->type == VALUE_ARRAY && i < list->len; i++) {
+        const struct value *n = &list->items[i];
+
+        table_add(&t, text_field(a, n, "name"));
+        table_add_state(&t, n, "state");
+        table_add(&t, text_prefixed(a, n));
+        table_add(&t, text_interfaces(a, n));
+        table_add(&t, text_role(n));
+        table_add(&t, text_field(a, n, "carries_cluster"));
+    }
+    table_print(&t, cli);
+    table_release(&t);
+    return CLI_DONE;
+}
+
+void show_interface_table(const struct cli *cli, struct arena *a, const struct value *interfaces)
+{
+    static const struct column columns[] = {{.title = "INTERFACE"}, {.title = "STATE"},
+                                            {.title = "ADDRESS"},   {.title = "NETWORK"},
+                                            {.title = "HARDWARE"},  {.title = "CARRIES CLUSTER"}};
+    struct table t;
+
+    if (interfaces == NULL || interfaces->len == 0)
+        return;
+    table_init(&t, a, columns, sizeof columns / sizeof columns[0]);
+    for (uint32_t i = 0; i < interfaces->len; i++) {
+        const struct value *one = &interfaces->items[i];
+
+        table_add(&t, text_field(a, one, "name"));
+        table_add_state(&t, one, "state");
+        table_add(&t, text_prefixed(a, one));
+        table_add(&t, text_field(a, one, "network"));
+        table_add(&t, text_field(a, one, "hardware_address"));
+        table_add(&t, text_field(a, one, "carries_cluster"));
+    }
+    fputc('\n', cli->io->out);
+    table_print(&t, cli);
+    table_release(&t);
+}
+
+int run_network_show(struct cli *cli)
+{
+    struct arena *a = &cli->arena;
+    const struct value *n;
+    struct table t;
+    int status =
+        cli_read(cli, "network.get", cli->operand, arena_printf(a, "network %s", cli->operand), &n);
+
+    if (status != CLI_DONE)
+        return status;
+    if (cli_has(cli, OPTION_JSON))
+        return json_print_value(cli, n);
+    const char *state = text_field(a, n, "state");
+    const char *description = text_field(a, value_get_map(n, "properties"), "Description");
+    fprintf(cli->io->out, "network %s: %s\n", text_field(a, n, "name"),
+            style_text(cli, a, style_of_state(state), state));
+    pairs_init(&t, a);
+    pairs_add(&t, "id", text_field(a, n, "id"));
+    pairs_add(&t, "subnet", text_prefixed(a, n));
+    pairs_add(&t, "role", text_role(n));
+    if (text_is_known(description))
+        pairs_add(&t, "description", description);
+    table_print(&t, cli);
+    table_release(&t);
+    show_interface_table(cli, a, value_get_array(n, "interfaces"));
+    return CLI_DONE;
+}
+
+int run_network_set(struct cli *cli)
+{
+    return cli_set_properties(cli, "network.set", "network", cli->operand);
+}
+
+int run_network_rename(struct cli *cli)
+{
+    struct call call;
+
+    call_init(&call, "network.rename", true);
+    call_str(&call, "name", cli->operand);
+    call_str(&call, "new_name", cli->rest[0]);
+    return cli_change(
+        cli, &call, CLI_DONE,
+        &(struct change){.kind = "network",
+                         .name = cli->operand,
+                         .doing = "being renamed",
+                         .done = arena_printf(&cli->arena, "is %s now", cli->rest[0])});
+}

@@ -1,0 +1,249 @@
+/* `holdfast registry`: reads and writes the cluster registry (docs/api/registry.md). */
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/error.h"
+#include "base/proplist_text.h"
+#include "clients/cli/call.h"
+#include "clients/cli/output/output.h"
+
+/* The types of values that the command reads or writes, by their numbers on Windows. */
+enum { SZ = 1, EXPAND_SZ = 2, BINARY = 3, DWORD = 4, MULTI_SZ = 7, QWORD = 11 };
+
+static const char *key_shown(const char *key)
+{
+    return key[0] != '\0' ? key : "(root)";
+}
+
+/* ---------------------------------------------------------------- reading */
+
+static const char *text_type(struct arena *a, uint64_t type)
+{
+    static const char *const names[] = {
+        [0] = "none",      [SZ] = "sz",          [EXPAND_SZ] = "expand", [BINARY] = "binary",
+        [DWORD] = "dword", [MULTI_SZ] = "multi", [QWORD] = "qword"};
+
+    return type < sizeof names / sizeof names[0] && names[type] != NULL
+               ? names[type]
+               : arena_printf(a, "%" PRIu64, type);
+}
+
+/* Decode the texts in `data`, each of which ends with a NUL. False if they are not UTF-16. */
+static bool texts_decode(struct arena *a, const struct value *data, struct value *ret)
+{
+    struct value *texts = arena_alloc(a, (data->len / 4 + 1) * sizeof *texts);
+
+    *ret = (struct value){.type = VALUE_ARRAY, .items = texts};
+    for (size_t at = 0, len; at < data->len; at += len + PROPLIST_UTF16) {
+        len = proplist_text_len(data->bin + at, data->len - at, PROPLIST_UTF16);
+        if (len == 0)
+            break;
+        const char *text = proplist_text_to_utf8(data->bin + at, len, PROPLIST_UTF16, a);
+        if (text == NULL)
+            return false;
+        texts[ret->len++] =
+            (struct value){.type = VALUE_STR, .len = (uint32_t)strlen(text), .str = text};
+    }
+    return data->len % PROPLIST_UTF16 == 0;
+}
+
+/* Get what the data of `value` means by its type: a number, a text or a list of texts. Nil if the
+ * type has no such meaning, or the data does not fit it. */
+static struct value meaning_of(struct arena *a, const struct value *value)
+{
+    const struct value *data = value_get(value, "data");
+    uint64_t type = value_number(value, "type");
+    struct value meant = {.type = VALUE_UINT};
+
+    if (data == NULL || data->type != VALUE_BIN)
+        return (struct value){.type = VALUE_NIL};
+    if ((type == DWORD && data->len == 4) || (type == QWORD && data->len == 8)) {
+        for (uint32_t i = data->len; i-- > 0;)
+            meant.uint = meant.uint << 8 | data->bin[i];
+        return meant;
+    }
+    if ((type != SZ && type != EXPAND_SZ && type != MULTI_SZ) || !texts_decode(a, data, &meant))
+        return (struct value){.type = VALUE_NIL};
+    if (type == MULTI_SZ)
+        return meant;
+    return meant.len > 0 ? meant.items[0] : (struct value){.type = VALUE_STR, .str = ""};
+}
+
+static int print_json(struct cli *cli, const struct value *key)
+{
+    const struct value *values = value_get_array(key, "values");
+    json_t *j = json_from_value(key);
+
+    for (uint32_t i = 0; values != NULL && i < values->len; i++) {
+        struct value meant = meaning_of(&cli->arena, &values->items[i]);
+
+        json_object_set_new(json_array_get(json_object_get(j, "values"), i), "value",
+                            json_from_value(&meant));
+    }
+    return json_print(cli, j);
+}
+
+static void print_key(struct cli *cli, const struct value *key)
+{
+    static const struct column columns[] = {
+        {.title = "NAME"}, {.title = "TYPE"}, {.title = "VALUE"}};
+    const struct value *subkeys = value_get_array(key, "subkeys");
+    const struct value *values = value_get_array(key, "values");
+    struct arena *a = &cli->arena;
+    struct table t;
+
+    table_init(&t, a, columns, 3);
+    for (uint32_t i = 0; subkeys != NULL && i < subkeys->len; i++) {
+        table_add(&t, arena_printf(a, "%s\\", text_field(a, &subkeys->items[i], "name")));
+        table_add(&t, "key");
+        table_add(&t, NULL);
+    }
+    for (uint32_t i = 0; values != NULL && i < values->len; i++) {
+        const struct value *v = &values->items[i];
+        struct value meant = meaning_of(a, v);
+
+        table_add(&t,
+                  value_is_str(value_get(v, "name"), "") ? "(default)" : text_field(a, v, "name"));
+        table_add(&t, text_type(a, value_number(v, "type")));
+        table_add(&t, meant.type != VALUE_NIL ? text_value(a, &meant) : text_field(a, v, "data"));
+    }
+    if (t.cell_count > 0)
+        table_print(&t, cli);
+    else
+        fputs("no subkeys and no values\n", cli->io->out);
+    table_release(&t);
+}
+
+static bool explain_missing(struct cli *cli, uint32_t code)
+{
+    struct arena *a = &cli->arena;
+
+    if (code != ERROR_FILE_NOT_FOUND && code != ERROR_CLUSTER_DATABASE_UPDATE_CONDITION_FAILED)
+        return false;
+    cli_report(cli, arena_printf(a, "key %s", key_shown(cli->rest_count > 0 ? cli->rest[0] : "")),
+               ERROR_FILE_NOT_FOUND,
+               cli->rest_count > 1 ? arena_printf(a, "no such value: %s", cli->rest[1])
+                                   : "no such key",
+               "`holdfast registry get` lists the keys; write a path in quotes: 'Backup\\Jobs'");
+    return true;
+}
+
+int run_registry_get(struct cli *cli)
+{
+    const char *path = cli->rest_count > 0 ? cli->rest[0] : "";
+    const struct value *key;
+    struct call call;
+
+    if (cli->rest_count > 1)
+        return cli_usage(cli, "`%s` is too much after `%s`", cli->rest[1], path);
+    call_init(&call, "registry.get", false);
+    call.explain = explain_missing;
+    call_str(&call, "key", path);
+    if (cli_has(cli, OPTION_STALE))
+        call_true(&call, "stale");
+    int status = cli_call(cli, &call, arena_printf(&cli->arena, "key %s", key_shown(path)),
+                          &cli->arena, &key);
+    if (status != CLI_DONE)
+        return status;
+    if (cli_has(cli, OPTION_JSON))
+        return print_json(cli, key);
+    print_key(cli, key);
+    return CLI_DONE;
+}
+
+/* ---------------------------------------------------------------- writing */
+
+/* Begin a step about the KEY and NAME of the command line; `more` pairs follow. */
+static void step_begin(const struct cli *cli, const char *verb, uint32_t more, struct sink *s)
+{
+    sink_map(s, 3 + more);
+    sink_kv_str(s, "do", verb);
+    sink_kv_str(s, "key", cli->rest[0]);
+    sink_kv_str(s, "value", cli->rest_count > 1 ? cli->rest[1] : NULL);
+}
+
+static int write_steps(struct cli *cli, struct call *call, const char *done)
+{
+    const char *what =
+        cli->rest_count > 1 ? arena_printf(&cli->arena, "value %s %s", cli->rest[1], done) : done;
+
+    return cli_change(cli, call, CLI_DONE,
+                      &(struct change){.kind = "key",
+                                       .name = key_shown(cli->rest[0]),
+                                       .doing = "being changed",
+                                       .done = what});
+}
+
+/* Append the decimal or 0x number `text` as `size` bytes. False if it is none, or does not fit. */
+static bool number_encode(const char *text, size_t size, struct bytes *out)
+{
+    bool is_hex = text[0] == '0' && (text[1] == 'x' || text[1] == 'X');
+    const char *digits = is_hex ? text + 2 : text;
+
+    errno = 0;
+    uint64_t number = strtoull(digits, NULL, is_hex ? 16 : 10);
+    if (errno != 0 || digits[0] == '\0' || (size == 4 && number > UINT32_MAX) ||
+        digits[strspn(digits, is_hex ? "0123456789abcdefABCDEF" : "0123456789")] != '\0')
+        return false;
+    for (size_t i = 0; i < size; i++)
+        bytes_append(out, &(uint8_t){(uint8_t)(number >> 8 * i)}, 1);
+    return true;
+}
+
+static bool data_encode(const char *text, uint32_t type, struct bytes *out)
+{
+    if (type != SZ)
+        return number_encode(text, type == DWORD ? 4 : 8, out);
+    if (!proplist_text_from_utf8(text, strlen(text), PROPLIST_UTF16, out))
+        return false;
+    bytes_append(out, "\0", PROPLIST_UTF16);
+    return true;
+}
+
+int run_registry_set(struct cli *cli)
+{
+    uint32_t type = cli_has(cli, OPTION_DWORD) ? DWORD : cli_has(cli, OPTION_QWORD) ? QWORD : SZ;
+    struct bytes data = BYTES_INIT;
+    struct call call;
+
+    if (cli->rest_count != 3)
+        return cli_usage(cli, "`registry set` needs KEY NAME VALUE");
+    if (cli_has(cli, OPTION_DWORD) && cli_has(cli, OPTION_QWORD))
+        return cli_usage(cli, "give --dword or --qword, not both");
+    if (!data_encode(cli->rest[2], type, &data)) {
+        bytes_release(&data);
+        return cli_usage(cli, "`%s` is not %s", cli->rest[2],
+                         type == SZ      ? "text in UTF-8"
+                         : type == DWORD ? "a number of 32 bits"
+                                         : "a number of 64 bits");
+    }
+    call_init(&call, "registry.write", true);
+    struct sink *s = call_value(&call, "steps");
+    sink_array(s, 1);
+    step_begin(cli, "set", 2, s);
+    sink_kv_uint(s, "type", type);
+    sink_kv_bin(s, "data", data.data, data.len);
+    bytes_release(&data);
+    return write_steps(cli, &call, "set");
+}
+
+/* The condition makes a mistyped name an error: the steps that delete accept what is absent. */
+int run_registry_delete(struct cli *cli)
+{
+    bool of_value = cli->rest_count == 2;
+    struct call call;
+
+    if (cli->rest_count != 1 && !of_value)
+        return cli_usage(cli, "`registry delete` needs KEY, or KEY NAME");
+    if (!of_value && cli->rest[0][0] == '\0')
+        return cli_usage(cli, "the root cannot be deleted: name a key");
+    call_init(&call, "registry.write", true);
+    call.explain = explain_missing;
+    struct sink *s = call_value(&call, "steps");
+    sink_array(s, 2);
+    step_begin(cli, of_value ? "exists" : "key-exists", 0, s);
+    step_begin(cli, of_value ? "delete" : "delete-key", 0, s);
+    return write_steps(cli, &call, "deleted");
+}

@@ -1,0 +1,73 @@
+/* `holdfast node rekey`: has a node make a new key, and waits until the old one is void. */
+#include <string.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "clients/cli/call.h"
+#include "clients/cli/output/output.h"
+
+enum { LOOK_US = 100000, TEXT_BYTES_MAX = 100 };
+
+/* Get the key that `node` shows; NULL: it has announced none. */
+static const char *first_key(const struct value *node)
+{
+    const struct value *keys = value_get_array(node, "keys");
+
+    return keys != NULL && keys->len > 0 && keys->items[0].type == VALUE_STR ? keys->items[0].str
+                                                                             : NULL;
+}
+
+static int wait_for_key(struct cli *cli, const char *about, const char *key)
+{
+    uint64_t until_ms =
+        cli->deadline_ms != 0 ? cli->deadline_ms : clock_boot_ms() + CALL_TIMEOUT_MS;
+    const struct value *node;
+
+    for (;;) {
+        int status = cli_read(cli, "node.get", cli->operand, about, &node);
+
+        if (status != CLI_DONE)
+            return status;
+        const char *listed = first_key(node);
+        if (listed != NULL && strcmp(listed, key) == 0 && value_get_array(node, "keys")->len == 1)
+            return CLI_DONE;
+        if (clock_boot_ms() + 2 * LOOK_US / 1000 >= until_ms)
+            break;
+        usleep(LOOK_US);
+    }
+    cli_report(cli, about, ERROR_TIMEOUT, "it has a new key, but the old one is still listed",
+               "the node goes on by itself while it runs: `holdfast node show` tells its keys");
+    return CLI_TIMED_OUT;
+}
+
+int run_node_rekey(struct cli *cli)
+{
+    const char *about = arena_printf(&cli->arena, "node %s", cli->operand), *key = "";
+    const struct value *node, *answer;
+    struct call call;
+    int status = cli_read(cli, "node.get", cli->operand, about, &node);
+
+    if (status != CLI_DONE)
+        return status;
+    const char *old = first_key(node);
+    call_init(&call, "node.rekey", false);
+    call_str(&call, "name", cli->operand);
+    call_str(&call, "replaces", old);
+    status = cli_call(cli, &call, about, &cli->arena, &answer);
+    if (status != CLI_DONE)
+        return status;
+    value_get_str(answer, "key", TEXT_BYTES_MAX, &key);
+    status = wait_for_key(cli, about, key);
+    if (status != CLI_DONE)
+        return status;
+    if (cli_has(cli, OPTION_JSON))
+        return json_print_value(cli, answer);
+    if (old != NULL && strcmp(old, key) == 0)
+        fprintf(cli->io->out, "%s: has read the files of [tls] again; its key is still %s\n", about,
+                key);
+    else
+        fprintf(cli->io->out, "%s: its key is %s; the old one opens nothing any more\n", about,
+                key);
+    return CLI_DONE;
+}

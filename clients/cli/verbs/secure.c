@@ -1,0 +1,148 @@
+/* `holdfast cluster secure`: shows who would be refused, secures the cluster, or opens it. */
+#include "base/error.h"
+#include "clients/cli/call.h"
+#include "clients/cli/output/output.h"
+
+enum { DAY_MS = 24 * 3600 * 1000 }; /* Nodes remember their callers for this long. */
+
+static const char DISCORD_REMEDY[] = "give all nodes certificates of one authority, or none [tls]";
+
+static void show_callers(const struct cli *cli, struct arena *a, const struct value *callers)
+{
+    static const struct column columns[] = {
+        {.title = "CALLER"},
+        {.title = "KIND"},
+        {.title = "FROM"},
+        {.title = "AT"},
+        {.title = "CALLS", .right = true},
+        {.title = "LAST"},
+    };
+    struct table t;
+
+    table_init(&t, a, columns, 6);
+    t.indent = "  ";
+    for (uint32_t i = 0; i < callers->len; i++) {
+        const struct value *caller = &callers->items[i];
+        const char *address = text_field(a, caller, "address");
+
+        table_add(&t, text_field(a, caller, "name"));
+        table_add(&t, text_author_kind(a, caller));
+        table_add(&t, text_is_known(address) ? address : "the socket");
+        table_add(&t, text_field(a, caller, "node"));
+        table_add(&t, text_field(a, caller, "calls"));
+        table_add(&t, arena_printf(a, "%s ago", text_duration(a, value_number(caller, "ago_ms"))));
+    }
+    table_print(&t, cli);
+    table_release(&t);
+}
+
+static void show_never_up(struct cli *cli, const struct value *check, const char *are)
+{
+    const struct value *addresses = value_get_array(check, "never_up");
+
+    if (addresses == NULL || addresses->len == 0)
+        return;
+    fprintf(cli->io->out,
+            "These founders have never been up: %s\n"
+            "They %s refused, unless they have a listed key, the founders' secret or a company's "
+            "certificate.\n"
+            "Their votes count, so the cluster survives fewer failures until they are up.\n"
+            "To let one in:   holdfast node invite NAME\n"
+            "To give one up:  holdfast node evict ADDRESS\n",
+            text_value(&cli->arena, addresses), are);
+}
+
+/* Print the callers that a secured cluster refuses. `are` is "would be" or "are now". */
+static void show_refused(struct cli *cli, const struct value *check, const char *are)
+{
+    const struct value *callers = value_get_array(check, "callers");
+    uint64_t watched_ms = value_number(check, "watched_ms");
+    struct arena *a = &cli->arena;
+    const char *period = watched_ms < DAY_MS ? text_duration(a, watched_ms) : "day";
+    FILE *out = cli->io->out;
+
+    show_unanswered(cli, a, check);
+    show_never_up(cli, check, are);
+    if (callers == NULL || callers->len == 0) {
+        fprintf(out, "No callers of the last %s %s refused.\n", period, are);
+        return;
+    }
+    fprintf(out, "These callers of the last %s %s refused:\n", period, are);
+    show_callers(cli, a, callers);
+    if (value_number(check, "more") > 0)
+        fprintf(out, "  and %s more\n", text_field(a, check, "more"));
+    fputs("For a caller on TCP:  holdfast user invite NAME --full   (or --read)\n"
+          "For a local user:     holdfast access grant uid:NUMBER\n"
+          "A node's `holdfast node join` is listed as a caller, too; that node needs nothing.\n",
+          out);
+}
+
+static int secure_check(struct cli *cli)
+{
+    struct arena *a = &cli->arena;
+    const struct value *check, *without_key;
+    const char *discord;
+    struct call call;
+    int status;
+
+    call_init(&call, "cluster.secure", false);
+    call_true(&call, "check");
+    status = cli_call(cli, &call, NULL, a, &check);
+    if (status != CLI_DONE)
+        return status;
+    if (cli_has(cli, OPTION_JSON))
+        return json_print_value(cli, check);
+    if (value_is_true(check, "secured")) {
+        fputs("The cluster is secured already.\n", cli->io->out);
+        show_never_up(cli, check, "are");
+        return CLI_DONE;
+    }
+    show_refused(cli, check, "would be");
+    without_key = value_get_array(check, "without_key");
+    if (without_key != NULL && without_key->len > 0)
+        fprintf(cli->io->out,
+                "The cluster cannot be secured yet. No key is listed for %s: a node announces its "
+                "key when it is up at functional level 3.\n",
+                text_value(a, without_key));
+    else if (value_get_str(check, "discord", SIZE_MAX, &discord))
+        fprintf(cli->io->out, "The cluster cannot be secured yet. Node %s: %s.\n", discord,
+                DISCORD_REMEDY);
+    else
+        fputs("To secure the cluster:  holdfast cluster secure\n", cli->io->out);
+    return CLI_DONE;
+}
+
+int run_cluster_secure(struct cli *cli)
+{
+    bool off = cli_has(cli, OPTION_OFF);
+    struct change change = {.kind = "cluster", .name = "access"};
+    const struct value *check = NULL;
+    const char *discord;
+    struct call call;
+    int status;
+
+    if (off && cli_has(cli, OPTION_CHECK))
+        return cli_usage(cli, "give --check or --off, not both");
+    if (cli_has(cli, OPTION_CHECK))
+        return secure_check(cli);
+    /* Ask first: this caller itself may be refused afterwards. */
+    if (!off) {
+        call_init(&call, "cluster.secure", false);
+        call_true(&call, "check");
+        check = cli_call_quietly(cli, &call);
+    }
+    if (!value_is_true(check, "secured") && value_get_str(check, "discord", SIZE_MAX, &discord)) {
+        cli_report(cli, "cluster secure", ERROR_INVALID_STATE, discord, DISCORD_REMEDY);
+        return CLI_FAILED;
+    }
+    change.doing = change.done =
+        off ? "open; a caller on TCP without a key may do everything" : "secured";
+    call_init(&call, "cluster.secure", true);
+    if (off)
+        call_true(&call, "off");
+    status = cli_change(cli, &call, CLI_DONE, &change);
+    if (status == CLI_DONE && check != NULL && !value_is_true(check, "secured") &&
+        !cli_has(cli, OPTION_JSON))
+        show_refused(cli, check, "are now");
+    return status;
+}

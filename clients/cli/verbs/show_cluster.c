@@ -1,0 +1,217 @@
+#include <string.h>
+
+#include "base/clock.h"
+#include "clients/cli/call.h"
+#include "clients/cli/output/output.h"
+#include "clients/cli/verbs/warnings.h"
+
+/* ----------------------------------------------------------------- tables */
+
+/* Get a number, or the length of a list. */
+static const char *text_count(struct arena *a, const struct value *v, const char *key)
+{
+    const struct value *list = value_get_array(v, key);
+    return list == NULL ? text_field(a, v, key) : arena_printf(a, "%u", list->len);
+}
+
+bool node_log_waits(const struct value *node)
+{
+    const struct value *log = value_get(node, "log"); /* Nodes of older versions do not send it. */
+
+    return log != NULL && !value_is_str(log, "current");
+}
+
+/* "voter, leader" */
+static const char *node_role(struct arena *a, const struct value *node)
+{
+    static const char *const flags[] = {"witness", "leader", "leaving"};
+    const char *role = text_field(a, node, "role");
+
+    for (size_t i = 0; i < sizeof flags / sizeof flags[0]; i++) {
+        bool set = false;
+        if (value_get_bool(node, flags[i], &set) && set)
+            role = strcmp(role, "-") == 0 ? flags[i] : arena_printf(a, "%s, %s", role, flags[i]);
+    }
+    if (node_log_waits(node))
+        role = arena_printf(a, "%s, log waits", role);
+    return role;
+}
+
+void show_node_table(const struct cli *cli, struct arena *a, const struct value *nodes)
+{
+    static const struct column columns[] = {
+        {.title = "NODE"},
+        {.title = "STATE"},
+        {.title = "ROLE"},
+        {.title = "ADDRESS"},
+        {.title = "VERSION", .optional = true},
+        {.title = "GROUPS", .right = true},
+        {.title = "SINCE"},
+    };
+    struct table t;
+
+    table_init(&t, a, columns, 7);
+    t.outdated = cli->outdated;
+    for (uint32_t i = 0; nodes != NULL && i < nodes->len; i++) {
+        const struct value *node = &nodes->items[i];
+        table_add(&t, text_field(a, node, "name"));
+        table_add_state(&t, node, "state");
+        table_add(&t, node_role(a, node));
+        table_add(&t, text_field(a, node, "address"));
+        table_add(&t, text_field(a, node, "version"));
+        table_add(&t, text_count(a, node, "groups"));
+        table_add(&t, text_age(cli, a, node));
+    }
+    table_print(&t, cli);
+    table_release(&t);
+}
+
+void show_group_table(const struct cli *cli, struct arena *a, const struct value *groups)
+{
+    static const struct column columns[] = {
+        {.title = "GROUP"},
+        {.title = "STATE"},
+        {.title = "OWNER"},
+        {.title = "PERSISTENT"},
+        {.title = "OPERATION", .optional = true},
+        {.title = "SINCE"},
+    };
+    struct table t;
+
+    if (groups == NULL || groups->len == 0) {
+        fputs("no groups yet\n", cli->io->out);
+        return;
+    }
+    table_init(&t, a, columns, 6);
+    t.outdated = cli->outdated;
+    for (uint32_t i = 0; i < groups->len; i++) {
+        const struct value *group = &groups->items[i];
+        table_add(&t, text_field(a, group, "name"));
+        table_add_state(&t, group, "state");
+        table_add(&t, text_field(a, group, "owner"));
+        table_add(&t, text_persistent(a, group));
+        table_add(&t, text_field(a, value_get_map(group, "operation"), "kind"));
+        table_add(&t, text_age(cli, a, group));
+    }
+    table_print(&t, cli);
+    table_release(&t);
+}
+
+/* ----------------------------------------------------------------- status */
+
+bool status_quorum_is_lost(const struct value *status)
+{
+    bool quorum = true;
+
+    value_get_bool(status, "quorum", &quorum);
+    return !quorum;
+}
+
+static const char *text_leader(struct arena *a, const struct value *status)
+{
+    const char *leader = text_field(a, status, "leader");
+    return strcmp(leader, "-") == 0 ? "none" : leader;
+}
+
+/* Get " in epoch 2"; "" in the first epoch, which most clusters never leave. */
+static const char *text_epoch(struct arena *a, const struct value *status)
+{
+    uint64_t epoch = 1;
+
+    value_get_uint(status, "epoch", &epoch);
+    return epoch > 1 ? arena_printf(a, " in epoch %llu", (unsigned long long)epoch) : "";
+}
+
+static const char *text_secured(const struct value *status)
+{
+    bool secured;
+
+    if (!value_get_bool(status, "secured", &secured)) /* Nodes of older versions do not send it. */
+        return "";
+    return secured ? ", secured" : ", open";
+}
+
+static void status_print_json(const struct cli *cli, const struct value *status,
+                              const struct warnings *warnings)
+{
+    json_t *j = json_from_value(status);
+
+    json_object_set_new(j, "warnings", warnings_json(warnings));
+    json_print(cli, j);
+}
+
+/* Get the line before the tables. If the copy is old, the line gives the time of the copy: the
+ * tables show which nodes were Up and which services were Online at that time. */
+static const char *text_tables(struct arena *a, const struct value *copy)
+{
+    return copy_is_old(copy) ? arena_printf(a, "\nAs it was %s:\n\n", copy_age(a, copy)) : "\n";
+}
+
+static void status_print(struct cli *cli, const struct value *status,
+                         const struct warnings *warnings)
+{
+    struct arena *a = &cli->arena;
+    const struct value *copy = value_get_map(status, "copy");
+    FILE *out = cli->io->out;
+
+    if (copy_is_unread(copy)) {
+        fprintf(out, "cluster %s: node %s waits for a quorum\n",
+                style_text(cli, a, STYLE_HEAD, text_field(a, copy, "cluster")),
+                text_field(a, copy, "node"));
+        warnings_print(warnings, cli, a);
+        return;
+    }
+    fprintf(out, "cluster %s%s, as node %s sees it at index %s\n",
+            style_text(cli, a, STYLE_HEAD, text_field(a, status, "name")), text_epoch(a, status),
+            text_field(a, status, "node"), text_field(a, status, "index"));
+    fprintf(out, "leader %s, term %s, quorum %s%s\n", text_leader(a, status),
+            text_field(a, status, "term"),
+            style_text(cli, a, status_quorum_is_lost(status) ? STYLE_BAD : STYLE_PLAIN,
+                       text_field(a, status, "quorum")),
+            text_secured(status));
+    warnings_print(warnings, cli, a);
+    fputs(text_tables(a, copy), out);
+    show_node_table(cli, a, value_get_array(status, "nodes"));
+    fputc('\n', out);
+    show_group_table(cli, a, value_get_array(status, "groups"));
+}
+
+int run_cluster_status(struct cli *cli)
+{
+    const struct value *status;
+    struct warnings warnings;
+    int exit = cli_read(cli, "cluster.status", NULL, NULL, &status);
+
+    if (exit != CLI_DONE)
+        return exit;
+    cli_tell_silent(cli);
+    cli->outdated = status_quorum_is_lost(status);
+    warnings_read(&warnings, cli, status);
+    if (cli_has(cli, OPTION_JSON))
+        status_print_json(cli, status, &warnings);
+    else
+        status_print(cli, status, &warnings);
+    warnings_release(&warnings);
+    return CLI_DONE;
+}
+
+int run_cluster_digest(struct cli *cli)
+{
+    static const char *const keys[] = {"node", "position", "index", "digest", "bytes", "objects"};
+    struct arena *a = &cli->arena;
+    const struct value *digest;
+    struct table t;
+    int exit = cli_read(cli, "cluster.digest", NULL, NULL, &digest);
+
+    if (exit != CLI_DONE)
+        return exit;
+    if (cli_has(cli, OPTION_JSON))
+        return json_print_value(cli, digest);
+    pairs_init(&t, a);
+    t.indent = "";
+    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++)
+        pairs_add(&t, keys[i], text_field(a, digest, keys[i]));
+    table_print(&t, cli);
+    table_release(&t);
+    return CLI_DONE;
+}

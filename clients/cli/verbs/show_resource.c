@@ -1,0 +1,143 @@
+#include <string.h>
+
+#include "clients/cli/call.h"
+#include "clients/cli/output/output.h"
+#include "clients/cli/properties.h"
+
+static int read_list(struct cli *cli, const struct value **ret)
+{
+    const char *group = cli->options[OPTION_GROUP];
+    struct list_call list = {.method = "resource.list",
+                             .group = group,
+                             /* The table shows no properties, and they may be most of the
+                              * answer. */
+                             .detail = cli_has(cli, OPTION_JSON) ? NULL : "state",
+                             .about = group != NULL ? arena_printf(&cli->arena, "group %s", group)
+                                                    : NULL};
+
+    return cli_read_list(cli, &list, ret);
+}
+
+static const char *text_lock(const struct value *resource)
+{
+    bool locked = false;
+
+    value_get_bool(resource, "locked", &locked);
+    return locked ? "locked" : "-";
+}
+
+void show_resource_table(const struct cli *cli, struct arena *a, const struct value *resources)
+{
+    static const struct column columns[] = {
+        {.title = "RESOURCE"},
+        {.title = "GROUP"},
+        {.title = "STATE"},
+        {.title = "OWNER"},
+        {.title = "TYPE"},
+        {.title = "NEEDS", .optional = true},
+        {.title = "SINCE"},
+        {.title = "LOCK", .optional = true},
+        {.title = "NOTE", .optional = true},
+    };
+    struct table t;
+
+    if (resources == NULL || resources->len == 0) {
+        fputs("no resources yet\n", cli->io->out);
+        return;
+    }
+    table_init(&t, a, columns, sizeof columns / sizeof columns[0]);
+    t.outdated = cli->outdated;
+    for (uint32_t i = 0; i < resources->len; i++) {
+        const struct value *r = &resources->items[i];
+        table_add(&t, text_field(a, r, "name"));
+        table_add(&t, text_field(a, r, "group"));
+        table_add_state(&t, r, "state");
+        table_add(&t, text_field(a, r, "owner"));
+        table_add(&t, text_field(a, r, "type"));
+        table_add(&t, text_needs(a, r));
+        table_add(&t, text_age(cli, a, r));
+        table_add(&t, text_lock(r));
+        table_add(&t, text_notice(a, r));
+    }
+    table_print(&t, cli);
+    table_release(&t);
+}
+
+int run_resource_list(struct cli *cli)
+{
+    const struct value *list;
+    int status = read_list(cli, &list);
+
+    if (status != CLI_DONE)
+        return status;
+    if (cli_has(cli, OPTION_JSON))
+        return json_print_value(cli, list);
+    cli_note_outdated(cli);
+    show_resource_table(cli, &cli->arena, list->type == VALUE_ARRAY ? list : NULL);
+    return CLI_DONE;
+}
+
+static void show_properties(struct cli *cli, const struct value *resource)
+{
+    struct property_shown *list;
+    unsigned count = properties_of(cli, "resource", resource, NULL, &list);
+
+    if (count == 0)
+        return;
+    fputs("\nproperties\n", cli->io->out);
+    properties_print(cli, &cli->arena, "  ", list, count);
+    properties_print_pending(cli, &cli->arena, "  ", resource);
+}
+
+int run_resource_show(struct cli *cli)
+{
+    struct arena *a = &cli->arena;
+    const struct value *r;
+    const char *state;
+    struct table t;
+    int status = cli_read_resource(cli, cli->operand, &r);
+
+    if (status != CLI_DONE)
+        return status;
+    if (cli_has(cli, OPTION_JSON))
+        return json_print_value(cli, r);
+    cli_note_outdated(cli);
+    state = text_state_as_known(a, r, "state", cli->outdated);
+    fprintf(cli->io->out, "resource %s: %s on %s%s\n", text_field(a, r, "name"),
+            style_text(cli, a, style_of_state(state), state), text_field(a, r, "owner"),
+            cli->outdated ? "" : text_for(a, r));
+    pairs_init(&t, a);
+    pairs_add(&t, "group", text_field(a, r, "group"));
+    pairs_add(&t, "type", text_field(a, r, "type"));
+    pairs_add(&t, "persistent", text_persistent(a, r));
+    pairs_add(&t, "needs", text_needs(a, r));
+    if (value_get_array(r, "possible") != NULL)
+        pairs_add(&t, "possible owners", text_field(a, r, "possible"));
+    if (strcmp(text_field(a, r, "refused"), "-") != 0)
+        pairs_add(&t, "cannot run on", text_field(a, r, "refused"));
+    if (text_is_known(text_field(a, r, "type_missing_on")))
+        pairs_add(&t, "type missing on", text_field(a, r, "type_missing_on"));
+    pairs_add(&t, "cause", text_field(a, r, "cause"));
+    if (text_failure(a, r)[0] != '\0')
+        pairs_add(&t, "last result", text_failure(a, r));
+    if (text_is_known(text_field(a, r, "obstacle"))) {
+        pairs_add(&t, "being ended", text_field(a, r, "obstacle"));
+        pairs_add(&t, "what helps",
+                  text_obstacle_remedy(a, text_field(a, r, "name"), text_field(a, r, "owner")));
+    }
+    if (text_notice(a, r)[0] != '\0')
+        pairs_add(&t, "notice", text_notice(a, r));
+    if (value_get_map(r, "verdict") != NULL)
+        pairs_add(&t, "verdict", text_field(a, value_get_map(r, "verdict"), "cause_text"));
+    if (text_recovery(a, r)[0] != '\0')
+        pairs_add(&t, "next", text_recovery(a, r));
+    pairs_add(&t, "locked", text_field(a, r, "locked"));
+    if (strcmp(text_field(a, r, "maintenance"), "yes") == 0)
+        pairs_add(&t, "maintenance", "yes");
+    if (strcmp(text_pid(a, r), "-") != 0)
+        pairs_add(&t, "pid", text_pid(a, r));
+    table_print(&t, cli);
+    table_release(&t);
+    show_properties(cli, r);
+    return CLI_DONE;
+}

@@ -1,0 +1,244 @@
+/* `holdfast type list` and `holdfast type show`. */
+#include <string.h>
+
+#include "base/text.h"
+#include "clients/cli/call.h"
+#include "clients/cli/output/output.h"
+#include "clients/cli/properties.h"
+#include "resources/schema/types.h"
+
+enum { LINE_COLUMNS = 100 };
+
+/* ------------------------------------------------------------------ type list */
+
+/* Return whether the type is left out of the table: a member of a family that no resource uses. */
+static bool is_unused_member(const struct value *type)
+{
+    const char *family;
+
+    return value_get_str(type, "member_of", SIZE_MAX, &family) && !value_is_true(type, "in_use");
+}
+
+/* Get the heading under which a member is listed: its name up to the last colon, and the nodes that
+ * lack it. */
+static const char *heading_of(struct arena *a, const struct value *type, const char **ret_word)
+{
+    const char *name = text_field(a, type, "name"), *colon = strrchr(name, ':');
+    const char *missing = text_field(a, type, "missing_on");
+
+    *ret_word = colon != NULL ? colon + 1 : name;
+    return arena_printf(a, "%.*sNAME%s%s", (int)(*ret_word - name), name,
+                        text_is_known(missing) ? ", missing on " : "",
+                        text_is_known(missing) ? missing : "");
+}
+
+/* Print the unused members only by name, many to a line. */
+static void list_members(struct cli *cli, const struct value *types)
+{
+    struct arena *a = &cli->arena;
+    const char **headings = arena_alloc(a, (types->len + (size_t)1) * sizeof *headings);
+    const char **words = arena_alloc(a, (types->len + (size_t)1) * sizeof *words);
+    unsigned columns = cli->io->columns != 0 ? cli->io->columns : LINE_COLUMNS;
+    FILE *out = cli->io->out;
+
+    for (uint32_t i = 0; i < types->len; i++)
+        if (is_unused_member(&types->items[i]))
+            headings[i] = heading_of(a, &types->items[i], &words[i]);
+    for (uint32_t i = 0; i < types->len; i++) {
+        const char *heading = headings[i];
+        unsigned at = columns;
+
+        if (heading == NULL)
+            continue;
+        fprintf(out, "\n%s", heading);
+        for (uint32_t k = i; k < types->len; k++) {
+            if (headings[k] == NULL || strcmp(headings[k], heading) != 0)
+                continue;
+            if (at + 2 + text_width(words[k]) > columns) {
+                fputc('\n', out);
+                at = 0;
+            }
+            fprintf(out, "  %s", words[k]);
+            at += 2 + text_width(words[k]);
+            headings[k] = NULL;
+        }
+        fputc('\n', out);
+    }
+}
+
+int run_type_list(struct cli *cli)
+{
+    static const struct column columns[] = {{.title = "TYPE"},
+                                            {.title = "ALIAS", .optional = true},
+                                            {.title = "MISSING ON", .optional = true},
+                                            {.title = "DESCRIPTION"}};
+    static const struct value none = {.type = VALUE_ARRAY};
+    struct arena *a = &cli->arena;
+    const struct value *types;
+    struct table t;
+    int status = cli_read(cli, "type.list", NULL, NULL, &types);
+
+    if (status != CLI_DONE)
+        return status;
+    if (cli_has(cli, OPTION_JSON))
+        return json_print_value(cli, types);
+    if (types->type != VALUE_ARRAY)
+        types = &none;
+    table_init(&t, a, columns, 4);
+    for (uint32_t i = 0; i < types->len; i++) {
+        const struct value *type = &types->items[i];
+
+        if (is_unused_member(type))
+            continue;
+        table_add(&t, text_field(a, type, "name"));
+        table_add(&t, value_is_true(type, "in_use") ? "-" : text_field(a, type, "alias"));
+        table_add(&t, text_field(a, type, "missing_on"));
+        table_add(&t, text_field(a, type, "description"));
+    }
+    table_print(&t, cli);
+    table_release(&t);
+    list_members(cli, types);
+    return CLI_DONE;
+}
+
+/* ------------------------------------------------------------------ type show */
+
+static void add_property(struct table *t, struct arena *a, const struct property_info *info)
+{
+    static const char *const kinds[] = {
+        [SETTING_SZ] = "SZ", [SETTING_DWORD] = "DWORD", [SETTING_MULTI_SZ] = "MULTI_SZ"};
+
+    table_add(t, info->name);
+    table_add(t, kinds[info->kind]);
+    table_add(t, info->required ? "(needed)" : property_preset(a, info));
+    table_add(t, property_values(a, info));
+    table_add(t, arena_printf(a, "%s%s", info->secret ? "(secret) " : "", info->description));
+}
+
+static void properties_table(struct table *t, struct arena *a)
+{
+    enum { DEFAULT_WIDTH = 32 }; /* Agents have long paths as defaults. */
+    static const struct column columns[] = {{.title = "PROPERTY"},
+                                            {.title = "TYPE"},
+                                            {.title = "DEFAULT", .most = DEFAULT_WIDTH},
+                                            {.title = "VALUES", .optional = true},
+                                            {.title = "DESCRIPTION"}};
+
+    table_init(t, a, columns, 5);
+    t->indent = "  ";
+}
+
+/* If `known` is not NULL, it describes the properties that it has. */
+static void show_properties(const struct cli *cli, struct arena *a, const struct type *type,
+                            const struct type *known)
+{
+    struct property_info info, better;
+    struct table t;
+
+    if (type->property_count == 0) {
+        fputs("  no properties of its own\n", cli->io->out);
+        return;
+    }
+    properties_table(&t, a);
+    for (unsigned i = 0; property_at("resource", type, i, &info) && info.own; i++)
+        add_property(&t, a,
+                     known != NULL && property_find("resource", known, info.name, &better) ? &better
+                                                                                           : &info);
+    table_print(&t, cli);
+    table_release(&t);
+}
+
+static void show_common(const struct cli *cli, struct arena *a, const struct type *type,
+                        const struct value *names)
+{
+    struct property_info info;
+    struct table t;
+
+    if (names == NULL || names->len == 0)
+        return;
+    fputs("\nand what all resources have:\n\n", cli->io->out);
+    properties_table(&t, a);
+    for (uint32_t i = 0; i < names->len; i++) {
+        const char *name = text_value(a, &names->items[i]);
+
+        if (property_find("resource", NULL, name, &info)) {
+            if (name_equal(name, "TerminateBudget"))
+                info.preset = type->ending_ms;
+            add_property(&t, a, &info);
+            continue;
+        }
+        table_add(&t, name); /* The node is newer than this command. */
+        for (unsigned column = 1; column < 5; column++)
+            table_add(&t, "-");
+    }
+    table_print(&t, cli);
+    table_release(&t);
+}
+
+static const char *text_instruction(struct arena *a, const struct type *type)
+{
+    const struct property_info info = {
+        .kind = SETTING_DWORD, .max = type->instruction_max, .measure = type->instruction};
+
+    if (!type_takes_instruction(type))
+        return "none";
+    return arena_printf(a, "--set %s=%s%s with offline or move", type->alias,
+                        property_values(a, &info), type->instruction_is_text ? "|TEXT" : "");
+}
+
+static void show_facts(const struct cli *cli, struct arena *a, const struct type *type,
+                       const struct value *answer)
+{
+    static const struct measure ms = {.unit = UNIT_MS};
+    struct table t;
+
+    pairs_init(&t, a);
+    if (type->family != NULL)
+        pairs_add(&t, "members", arena_printf(a, "%s..., see `holdfast type list`", type->family));
+    if (type->shorthand != NULL)
+        pairs_add(
+            &t, "shorthand",
+            arena_printf(a, "--type %sVALUE sets %s", type->shorthand, type->shorthand_property));
+    if (text_is_known(text_field(a, answer, "nodes")))
+        pairs_add(&t, "on nodes", text_field(a, answer, "nodes"));
+    if (text_is_known(text_field(a, answer, "missing_on")))
+        pairs_add(&t, "missing on", text_field(a, answer, "missing_on"));
+    pairs_add(&t, "instruction", text_instruction(a, type));
+    pairs_add(&t, "looks alive",
+              arena_printf(a, "every %s, unless LooksAlivePollInterval is set",
+                           text_duration(a, type->looks_alive_ms)));
+    pairs_add(&t, "ending",
+              type->ending_ms == 0
+                  ? "within its node's lease"
+                  : arena_printf(a, "%s after its node's lease: the default TerminateBudget",
+                                 measure_text(a, &ms, type->ending_ms)));
+    table_print(&t, cli);
+    table_release(&t);
+}
+
+int run_type_show(struct cli *cli)
+{
+    struct arena *a = &cli->arena;
+    const char *about = arena_printf(a, "type %s", cli->operand);
+    const struct value *answer;
+    const struct type *type;
+    int status = cli_read(cli, "type.get", cli->operand, about, &answer);
+
+    if (status != CLI_DONE)
+        return status;
+    if (cli_has(cli, OPTION_JSON))
+        return json_print_value(cli, answer);
+    type = type_of_answer(a, answer);
+    fprintf(cli->io->out, "type %s", type->name);
+    if (type->alias[0] != '\0' && strcmp(type->alias, type->name) != 0)
+        fprintf(cli->io->out, " (alias %s)", type->alias);
+    fprintf(cli->io->out, ": %s\n", type->description);
+    /* An older node tells only the properties, and less about them than this command knows. */
+    bool is_whole = value_get(answer, "ending_ms") != NULL;
+    if (is_whole)
+        show_facts(cli, a, type, answer);
+    fputc('\n', cli->io->out);
+    show_properties(cli, a, type, is_whole ? NULL : type_find(type->name));
+    show_common(cli, a, type, value_get_array(answer, "common"));
+    return CLI_DONE;
+}

@@ -1,0 +1,105 @@
+/* `holdfast token ...`: the tokens with which programs call holdfast-web. The command makes a token
+ * itself, and the cluster gets only its digest. */
+#include <string.h>
+
+#include "base/error.h"
+#include "clients/cli/call.h"
+#include "clients/cli/output/output.h"
+#include "net/auth/api_token.h"
+
+static const char ENTRY_PREFIX[] = "token:";
+
+/* Get the name of a token without the prefix of its entry, under which events show it. */
+static const char *plain_name(const char *name)
+{
+    size_t len = strlen(ENTRY_PREFIX);
+
+    return strncmp(name, ENTRY_PREFIX, len) == 0 ? name + len : name;
+}
+
+int run_token_create(struct cli *cli)
+{
+    bool full = cli_has(cli, OPTION_FULL), operate = cli_has(cli, OPTION_OPERATE);
+    const char *access = full ? "full" : operate ? "operate" : "read";
+    const char *name = plain_name(cli->operand);
+    const char *about = arena_printf(&cli->arena, "token %s", name);
+    const struct value *result;
+    struct key_id digest;
+    struct bearer token;
+    struct call call;
+
+    if (full + operate + cli_has(cli, OPTION_READ) > 1)
+        return cli_usage(cli, "give one of --read, --operate and --full");
+    if (bearer_make(&token) != 0 || !bearer_digest(token.text, &digest)) {
+        cli_report(cli, about, ERROR_GEN_FAILURE, "cannot make a token", NULL);
+        return CLI_FAILED;
+    }
+    call_init(&call, "token.create", true);
+    call_str(&call, "name", name);
+    call_str(&call, "digest", key_id_text(&digest).text);
+    call_str(&call, "access", access);
+    int status = cli_call(cli, &call, about, &cli->arena, &result);
+    if (status != CLI_DONE)
+        return status;
+    if (cli_has(cli, OPTION_JSON))
+        return json_print(cli, json_pack("{s:o, s:s, s:s}", "name", json_from_text(name), "access",
+                                         access, "token", token.text));
+    fprintf(cli->io->out, "%s\n", token.text);
+    return CLI_DONE;
+}
+
+static void show_tokens(const struct cli *cli, struct arena *a, const struct value *tokens)
+{
+    static const struct column columns[] = {{.title = "NAME"},
+                                            {.title = "ACCESS"},
+                                            {.title = "BY"},
+                                            {.title = "LAST SEEN", .optional = true}};
+    struct table t;
+
+    table_init(&t, a, columns, 4);
+    for (const struct value *e = tokens->items; e < tokens->items + tokens->len; e++) {
+        table_add(&t, plain_name(text_field(a, e, "name")));
+        table_add_access(&t, a, e);
+        table_add(&t, text_field(a, e, "by"));
+        table_add(&t, text_last_seen(a, value_get_map(e, "last_seen")));
+    }
+    table_print(&t, cli);
+    table_release(&t);
+}
+
+int run_token_list(struct cli *cli)
+{
+    struct arena *a = &cli->arena;
+    const struct value *answer;
+    int status = cli_read(cli, "access.list", NULL, NULL, &answer);
+
+    if (status != CLI_DONE)
+        return status;
+    const struct value *entries = value_get_array(answer, "entries");
+    uint32_t count = entries != NULL ? entries->len : 0;
+    struct value *items = arena_alloc(a, (count + 1) * sizeof *items);
+    struct value tokens = {.type = VALUE_ARRAY, .items = items};
+
+    for (uint32_t i = 0; i < count; i++)
+        if (value_is_str(value_get(&entries->items[i], "kind"), "token"))
+            items[tokens.len++] = entries->items[i];
+    if (cli_has(cli, OPTION_JSON))
+        return json_print_value(cli, &tokens);
+    if (tokens.len == 0)
+        fputs("no tokens\n", cli->io->out);
+    else
+        show_tokens(cli, a, &tokens);
+    show_unanswered(cli, a, answer);
+    return CLI_DONE;
+}
+
+int run_token_revoke(struct cli *cli)
+{
+    const char *name = plain_name(cli->operand);
+    struct change change = {.kind = "token", .name = name, .doing = "revoked", .done = "revoked"};
+    struct call call;
+
+    call_init(&call, "access.remove", true);
+    call_str(&call, "name", arena_printf(&cli->arena, "%s%s", ENTRY_PREFIX, name));
+    return cli_change(cli, &call, CLI_DONE, &change);
+}

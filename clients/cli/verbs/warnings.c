@@ -1,0 +1,102 @@
+#include "clients/cli/verbs/warnings.h"
+
+#include <stdlib.h>
+
+#include "base/error.h"
+#include "base/memory.h"
+#include "clients/cli/call.h"
+
+void warnings_add(struct warnings *w, struct warning one)
+{
+    if (w->count == w->size) {
+        w->size = 2 * w->size + 16;
+        w->items = xrealloc(w->items, w->size * sizeof *w->items);
+    }
+    w->items[w->count++] = one;
+}
+
+/* The read of the status has just brought the node's copy up to date, or was not meant to. So this
+ * read is stale: it needs no second barrier, and is answered even if the quorum is lost now. */
+static const struct value *read_items(struct cli *cli)
+{
+    struct call call;
+
+    call_init(&call, "cluster.attention", false);
+    if (!cli_has(cli, OPTION_STALE)) /* With the option, cli_call_quietly() adds it. */
+        call_true(&call, "stale");
+    return value_get_array(cli_call_quietly(cli, &call), "items");
+}
+
+static const char *text_or_null(struct arena *a, const struct value *item, const char *key)
+{
+    const char *text = text_field(a, item, key);
+
+    return text_is_known(text) ? text : NULL;
+}
+
+static void add_item(struct warnings *w, struct cli *cli, const struct value *status,
+                     const struct value *item)
+{
+    struct arena *a = &cli->arena;
+    const struct warning one = {.urgent = !value_is_str(value_get(item, "severity"), "notice"),
+                                .text = text_field(a, item, "text"),
+                                .remedy = text_or_null(a, item, "advice"),
+                                .does = text_or_null(a, item, "does")};
+
+    if (value_is_str(value_get(item, "kind"), "no-quorum"))
+        warnings_add_no_quorum(w, cli, status, one);
+    else
+        warnings_add(w, one);
+}
+
+void warnings_read(struct warnings *w, struct cli *cli, const struct value *status)
+{
+    const struct value *items = read_items(cli);
+    bool lacks_call = cli->refused == ERROR_INVALID_FUNCTION;
+
+    *w = (struct warnings){0};
+    if (items != NULL) {
+        for (uint32_t i = 0; i < items->len; i++)
+            add_item(w, cli, status, &items->items[i]);
+        return;
+    }
+    warnings_add_from_status(w, cli, status);
+    if (!lacks_call)
+        warnings_add(w, (struct warning){.text = "the node did not say what needs care, so there "
+                                                 "may be more",
+                                         .remedy = "ask again"});
+}
+
+void warnings_release(struct warnings *w)
+{
+    free(w->items);
+}
+
+void warnings_print(const struct warnings *w, const struct cli *cli, struct arena *a)
+{
+    for (unsigned i = 0; i < w->count; i++) {
+        const struct warning *one = &w->items[i];
+        const char *line = arena_printf(a, "! %s%s%s", one->text, one->remedy == NULL ? "" : ": ",
+                                        one->remedy == NULL ? "" : one->remedy);
+        fprintf(cli->io->out, "%s\n",
+                style_text(cli, a, one->urgent ? STYLE_BAD : STYLE_BUSY, line));
+        if (one->does != NULL)
+            fprintf(cli->io->out, "  Holdfast %s\n", one->does);
+    }
+}
+
+json_t *warnings_json(const struct warnings *w)
+{
+    json_t *list = json_array();
+
+    for (unsigned i = 0; i < w->count; i++) {
+        const struct warning *one = &w->items[i];
+        json_t *j = json_object();
+        json_object_set_new(j, "text", json_from_text(one->text));
+        json_object_set_new(j, "remedy",
+                            one->remedy == NULL ? json_null() : json_from_text(one->remedy));
+        json_object_set_new(j, "urgent", json_boolean(one->urgent));
+        json_array_append_new(list, j);
+    }
+    return list;
+}

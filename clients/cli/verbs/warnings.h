@@ -1,0 +1,33 @@
+/* The lines of `cluster status` that say what needs care. The node judges that (cluster.attention,
+ * docs/reference/attention.md), and the command prints it. */
+#ifndef HOLDFAST_CLIENTS_CLI_VERBS_WARNINGS_H
+#define HOLDFAST_CLIENTS_CLI_VERBS_WARNINGS_H
+
+#include "clients/cli/output/output.h"
+
+struct warning {
+    bool urgent;
+    const char *text;   /* One line. */
+    const char *remedy; /* NULL: the text has it. */
+    const char *does;   /* Holdfast's own reaction to the trouble; may be NULL. */
+};
+struct warnings {
+    struct warning *items; /* Owned; the texts are in the arena of the run. */
+    unsigned count, size;
+};
+
+/* Ask the node what needs care. `status` is its answer to cluster.status. */
+void warnings_read(struct warnings *w, struct cli *cli, const struct value *status);
+void warnings_release(struct warnings *w);
+void warnings_print(const struct warnings *w, const struct cli *cli, struct arena *a);
+json_t *warnings_json(const struct warnings *w);
+
+void warnings_add(struct warnings *w, struct warning one);
+/* Add `lost`, the warning that there is no quorum. Its remedy names the voters that do not answer,
+ * if the node tells them. Further lines say how old `status` is. */
+void warnings_add_no_quorum(struct warnings *w, struct cli *cli, const struct value *status,
+                            struct warning lost);
+/* Add what `status` itself shows, for a node that does not answer cluster.attention. */
+void warnings_add_from_status(struct warnings *w, struct cli *cli, const struct value *status);
+
+#endif

@@ -1,0 +1,105 @@
+/* Warnings for a node of 0.1.0 (level 2), which lacks cluster.attention: those that its own
+ * command gave. Add no new ones here, but in node/explain/attention.h. */
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/format/shell_quote.h"
+#include "clients/cli/verbs/warnings.h"
+
+static void urge(struct warnings *w, const char *text, const char *remedy)
+{
+    warnings_add(w, (struct warning){.urgent = true, .text = text, .remedy = remedy});
+}
+
+static void note(struct warnings *w, const char *text, const char *remedy)
+{
+    warnings_add(w, (struct warning){.text = text, .remedy = remedy});
+}
+
+static bool is_down(const struct value *node)
+{
+    return value_is_str(value_get(node, "state"), "Down");
+}
+
+static void find_node(struct warnings *w, struct arena *a, const struct value *node)
+{
+    const char *name = text_field(a, node, "name");
+    const char *why = arena_printf(a, "`holdfast why %s`", shell_operand(name).text);
+    uint64_t until_ms = value_number(node, "quarantined_until_ms");
+
+    if (is_down(node))
+        urge(w, arena_printf(a, "node %s has been Down%s", name, text_for(a, node)), why);
+    if (node_log_waits(node) || value_is_true(node, "disk_low"))
+        urge(w, arena_printf(a, "node %s: its disk is full or too slow for the log", name),
+             "free some space in its data folder");
+    if (value_is_str(value_get(node, "drain"), "in-progress"))
+        note(w, arena_printf(a, "node %s is being drained", name), NULL);
+    if (value_is_str(value_get(node, "drain"), "failed"))
+        urge(w, arena_printf(a, "node %s could not be drained", name), why);
+    if (until_ms != 0)
+        urge(w,
+             arena_printf(a, "node %s is in quarantine, which ends %s", name,
+                          text_in(a, clock_wall_ms(), until_ms)),
+             why);
+}
+
+static void find_votes(struct warnings *w, struct arena *a, const struct value *nodes)
+{
+    unsigned voters = 0, up = 0;
+
+    for (uint32_t i = 0; nodes != NULL && i < nodes->len; i++) {
+        bool votes = value_is_str(value_get(&nodes->items[i], "role"), "voter");
+
+        voters += votes;
+        up += votes && !is_down(&nodes->items[i]);
+    }
+    if (up == voters / 2 + 1 && up < voters)
+        note(w,
+             arena_printf(a, "%u of %u voters are up: one more lost and the quorum is lost", up,
+                          voters),
+             "bring those back that are Down");
+}
+
+static void find_group(struct warnings *w, struct arena *a, const struct value *group)
+{
+    const char *name = text_field(a, group, "name"), *state = text_field(a, group, "state");
+    const char *wait = text_field(a, value_get_map(group, "operation"), "wait_text");
+    const char *why = arena_printf(a, "`holdfast why %s`", shell_operand(name).text);
+    bool wanted = strcmp(text_persistent(a, group), "Online") == 0;
+
+    if (strcmp(state, "Failed") == 0 || (wanted && strcmp(state, "Offline") == 0))
+        urge(w,
+             arena_printf(a, "group %s has been %s%s%s", name, state, text_for(a, group),
+                          wanted ? " and should be Online" : ""),
+             why);
+    if (text_is_known(wait))
+        note(w, arena_printf(a, "group %s: its operation is queued: %s", name, wait), why);
+}
+
+void warnings_add_from_status(struct warnings *w, struct cli *cli, const struct value *status)
+{
+    static const struct warning lost = {
+        .urgent = true,
+        .text = "no quorum: nothing can be changed until a majority is up",
+        .remedy = "if it is gone for good, see `holdfast cluster recover --help`"};
+    struct arena *a = &cli->arena;
+    const struct value *nodes = value_get_array(status, "nodes");
+    const struct value *groups = value_get_array(status, "groups");
+    const char *read_only = text_field(a, status, "read_only");
+
+    if (status_quorum_is_lost(status))
+        warnings_add_no_quorum(w, cli, status, lost);
+    if (text_is_known(read_only))
+        urge(w, arena_printf(a, "nothing can be changed: %s", read_only), NULL);
+    for (uint32_t i = 0; groups != NULL && i < groups->len; i++)
+        find_group(w, a, &groups->items[i]);
+    for (uint32_t i = 0; nodes != NULL && i < nodes->len; i++)
+        find_node(w, a, &nodes->items[i]);
+    if (!status_quorum_is_lost(status))
+        find_votes(w, a, nodes);
+    if (value_number(status, "level_possible") > value_number(status, "level"))
+        note(w,
+             arena_printf(a, "functional level %s: all nodes know %s",
+                          text_field(a, status, "level"), text_field(a, status, "level_possible")),
+             "once none is to go back to an older version: `holdfast cluster update-level`");
+}

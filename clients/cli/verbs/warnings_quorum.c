@@ -1,0 +1,95 @@
+/* What the command adds to the warning of a lost quorum: which voters are missing, and how old the
+ * rest of its output is. */
+#include <string.h>
+
+#include "clients/cli/call.h"
+#include "clients/cli/verbs/warnings.h"
+
+/* Ask which voters are missing. NULL if the node does not tell: users who may only read are
+ * refused. The answer takes a second or two, because the node asks the others; so do not ask with
+ * --json, which programs use often. */
+static const struct value *survey_lost(struct cli *cli)
+{
+    enum { PATIENCE_MS = 4000 };
+    unsigned timeout_ms = cli->timeout_ms;
+    const struct value *survey;
+
+    if (cli_has(cli, OPTION_JSON))
+        return NULL;
+    cli->timeout_ms = PATIENCE_MS;
+    survey = cli_read_quietly(cli, "cluster.survey", NULL);
+    cli->timeout_ms = timeout_ms;
+    return survey;
+}
+
+/* Returns whether `list`, which may be NULL, has an object with the `id` of `node`. */
+static bool lists_node(const struct value *list, const struct value *node)
+{
+    for (uint32_t i = 0; list != NULL && i < list->len; i++)
+        if (value_number(&list->items[i], "id") == value_number(node, "id"))
+            return true;
+    return false;
+}
+
+/* List the voters that do not answer: "n2 (10.0.0.2:7400), n3 (10.0.0.3:7400)". A voter in
+ * `refusals` counts as answering. Returns NULL if the voters are not known. */
+static const char *find_missing(struct arena *a, const struct value *survey,
+                                const struct value *refusals)
+{
+    const struct value *members = value_get_array(survey, "members");
+    const char *list = "";
+
+    for (uint32_t i = 0; members != NULL && i < members->len; i++) {
+        const struct value *m = &members->items[i];
+        const char *name = text_field(a, m, "name"), *address = text_field(a, m, "address");
+        if (!value_is_true(m, "dropped") || value_is_true(m, "reached") ||
+            !value_is_str(value_get(m, "role"), "voter") || lists_node(refusals, m))
+            continue;
+        if (strcmp(name, "-") == 0)
+            name = arena_printf(a, "node %s", text_field(a, m, "id"));
+        list = arena_printf(a, "%s%s%s", list, list[0] == '\0' ? "" : ", ", name);
+        if (strcmp(address, "-") != 0)
+            list = arena_printf(a, "%s (%s)", list, address);
+    }
+    return members == NULL ? NULL : list;
+}
+
+/* Get the remedy for the voters that are missing; `otherwise` if these are not known. The advice to
+ * give up their data comes last: they may be about to start. */
+static const char *remedy_for_missing(struct cli *cli, const struct value *status,
+                                      const char *otherwise)
+{
+    const struct value *refusals = value_get_array(status, "refused_by");
+    const char *missing = find_missing(&cli->arena, survey_lost(cli), refusals);
+    bool refused = refusals != NULL && refusals->len > 0;
+
+    if (missing == NULL)
+        return otherwise;
+    if (missing[0] == '\0')
+        return refused ? NULL : "enough of them answer, and will elect a leader in a moment";
+    return arena_printf(&cli->arena,
+                        "start holdfastd on %s, which %s not answer; if it runs there, mend the "
+                        "network between the nodes; only if too many are gone for good, see "
+                        "`holdfast cluster recover --help`",
+                        missing, strchr(missing, ',') != NULL ? "do" : "does");
+}
+
+void warnings_add_no_quorum(struct warnings *w, struct cli *cli, const struct value *status,
+                            struct warning lost)
+{
+    const struct value *copy = value_get_map(status, "copy");
+    struct arena *a = &cli->arena;
+
+    lost.remedy = remedy_for_missing(cli, status, lost.remedy);
+    warnings_add(w, lost);
+    if (!copy_is_old(copy))
+        return;
+    if (!copy_is_unread(copy)) {
+        const char *text =
+            arena_printf(a, "what follows is what node %s knew %s; the others may have gone on",
+                         text_field(a, copy, "node"), copy_age(a, copy));
+        warnings_add(w, (struct warning){.urgent = true, .text = text});
+    }
+    if (!copy_is_unread(copy) || copy_runs_services(copy))
+        warnings_add(w, (struct warning){.urgent = true, .text = copy_services(a, copy)});
+}

@@ -1,0 +1,49 @@
+/* What the commands share that wait for the outcome of a call. */
+#ifndef HOLDFAST_CLIENTS_CLI_WAIT_WAIT_H
+#define HOLDFAST_CLIENTS_CLI_WAIT_WAIT_H
+
+#include "clients/cli/call.h"
+#include "clients/common/outcome.h"
+
+enum { WAIT_POLL_MS = 75 };
+
+/* A wait for one call. The caller sets the first five members. */
+struct wait {
+    struct cli *cli;
+    const struct change *change;
+    const char *about; /* "group DemoGroup" */
+    uint64_t operation;
+    uint64_t begun_ms; /* By clock_boot_ms(), as all times here. */
+
+    enum outcome_stage stage;
+    const struct value *outcome; /* The last answer of operation.get; may be NULL. */
+    uint64_t watched_ms;         /* Since when a service has had to stay Online; 0: none has. */
+    bool extended;               /* --timeout was extended for that. */
+    unsigned turns;              /* Updates of the live line. */
+    uint64_t life;               /* Private to wait_old.c. */
+};
+
+/* Read the outcome into `a`, and update `w`. Returns as cli_call(). */
+int wait_read_outcome(struct wait *w, struct arena *a);
+/* Return whether --timeout leaves no time for another poll. */
+bool wait_is_late(const struct wait *w);
+void wait_pause(void);
+/* Return whether `object` has the state and the owner that the call asked for. */
+bool wait_is_as_asked(const struct wait *w, struct arena *a, const struct value *object);
+bool state_is_pending(const char *state);
+/* Get "0.2 s, then watched for 3.0 s". */
+const char *wait_duration(const struct wait *w, struct arena *a);
+/* Wait for the outcome of the drain of `node`, and report it. Returns an enum cli_exit. */
+int cli_wait_drain(struct cli *cli, const char *node, uint64_t operation, uint64_t begun_ms);
+
+/* ------------------------------------------------- wait_old.c: STAGE_MISSING */
+
+enum { OLD_START_PROOF_MS = 3000, OLD_MOVE_PROOF_MS = 1000 };
+
+/* Return whether nothing in the group is pending. A resource may be pending even if the group is
+ * Failed. */
+bool old_is_at_rest(struct arena *a, const struct value *group);
+/* Return whether the operation on `object`, a group or resource, has ended. */
+bool old_has_ended(struct wait *w, struct arena *a, const struct value *object);
+
+#endif

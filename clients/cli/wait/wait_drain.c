@@ -1,0 +1,269 @@
+/* --wait of a drain: follows it until the cluster has decided its outcome, and reports that. */
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/format/shell_quote.h"
+#include "base/text.h"
+#include "clients/cli/output/output.h"
+#include "clients/cli/verbs/move_blockers_old.h"
+#include "clients/cli/wait/wait.h"
+
+struct drain {
+    struct wait wait;
+    const char *name;
+    struct arena answers; /* Holds only the last poll's answers: a wait may be long. */
+    const struct value *node;
+    /* The groups that the node owns or that have left it; NULL: not asked yet. */
+    const struct value *left;
+    /* The rest is used only with STAGE_MISSING. */
+    uint64_t changed; /* Index of the last change of a group that has left. */
+    uint64_t rest_ms; /* When all groups were first seen at rest after `changed`; 0: not yet. */
+    bool needs_proof; /* A group that left has a service that cannot tell when it is ready. */
+};
+
+static bool is_elsewhere(const struct drain *d, const struct value *group)
+{
+    const char *owner;
+
+    return !value_get_str(group, "owner", SIZE_MAX, &owner) || !name_equal(owner, d->name);
+}
+
+static bool is_failed(const struct value *group)
+{
+    return value_is_str(value_get(group, "state"), "Failed");
+}
+
+/* Returns whether the group is still Pending, or will soon be started again by itself. Nodes of
+ * older versions do not send `recovers`. */
+static bool is_on_its_way(const struct value *group)
+{
+    bool recovers = false;
+
+    value_get_bool(group, "recovers", &recovers);
+    return value_is_str(value_get(group, "state"), "Pending") || recovers;
+}
+
+/* Find a group that has left the node, but for which is_on_its_way() is still true on its new node.
+ * The drain itself is over once all groups have left. */
+static const struct value *find_on_its_way(const struct drain *d)
+{
+    for (uint32_t i = 0; d->left != NULL && i < d->left->len; i++)
+        if (is_elsewhere(d, &d->left->items[i]) && is_on_its_way(&d->left->items[i]))
+            return &d->left->items[i];
+    return NULL;
+}
+
+static bool has_left(const struct drain *d, const char *group)
+{
+    for (uint32_t i = 0; i < d->left->len; i++)
+        if (value_is_str(value_get(&d->left->items[i], "name"), group))
+            return is_elsewhere(d, &d->left->items[i]);
+    return false;
+}
+
+/* Returns whether a group that has left runs a service that cannot tell when it is ready. */
+static bool has_unready(const struct drain *d)
+{
+    struct list_call call = {.method = "resource.list", .detail = "state"};
+    const struct value *list;
+    bool quiet = d->wait.cli->quiet;
+
+    d->wait.cli->quiet = true;
+    int status = cli_read_list(d->wait.cli, &call, &list);
+    d->wait.cli->quiet = quiet;
+    for (uint32_t i = 0; status == CLI_DONE && i < list->len; i++) {
+        const struct value *r = &list->items[i];
+        const char *group;
+        bool tells_ready = true;
+
+        value_get_bool(r, "tells_ready", &tells_ready);
+        if (!tells_ready && !value_is_str(value_get(r, "state"), "Offline") &&
+            value_get_str(r, "group", SIZE_MAX, &group) && has_left(d, group))
+            return true;
+    }
+    return false;
+}
+
+/* Returns whether the groups that have left the node have been unchanged for long enough.
+ * wait_old.c makes the same check after a single move. Call this only while is_on_its_way() is
+ * false for all of these groups. */
+static bool is_proved(struct drain *d)
+{
+    uint64_t now_ms = clock_boot_ms(), changed = 0;
+
+    for (uint32_t i = 0; d->left != NULL && i < d->left->len; i++) {
+        uint64_t index = value_number(value_get_map(&d->left->items[i], "why"), "index");
+
+        if (is_elsewhere(d, &d->left->items[i]) && index > changed)
+            changed = index;
+    }
+    if (d->rest_ms == 0 || changed != d->changed) {
+        d->changed = changed;
+        d->rest_ms = now_ms;
+        d->needs_proof = d->needs_proof || (changed != 0 && has_unready(d));
+        d->wait.watched_ms = d->needs_proof ? now_ms : 0;
+    }
+    return !d->needs_proof || now_ms - d->rest_ms >= OLD_MOVE_PROOF_MS;
+}
+
+static int read_drain(struct drain *d)
+{
+    struct cli *cli = d->wait.cli;
+    const struct value *answer;
+    struct call call;
+    int status;
+
+    arena_release(&d->answers);
+    d->left = NULL;
+    status = wait_read_outcome(&d->wait, &d->answers);
+    if (status != CLI_DONE)
+        return status;
+    if (!outcome_is_of_drain(d->wait.outcome))
+        d->wait.stage = STAGE_MISSING;
+    call_init(&call, "node.get", false);
+    call_str(&call, "name", d->name);
+    status = cli_call(cli, &call, d->wait.about, &d->answers, &d->node);
+    if (status != CLI_DONE || !value_is_str(value_get(d->node, "drain"), "completed"))
+        return status;
+    call_init(&call, "why.get", false);
+    call_str(&call, "name", d->name);
+    call_str(&call, "kind", "node");
+    status = cli_call(cli, &call, d->wait.about, &d->answers, &answer);
+    if (status == CLI_DONE)
+        d->left = value_get_array(answer, "groups");
+    return status;
+}
+
+/* Get why a failed drain has left its first group behind: "; web stays: n2 is paused", or "". */
+static const char *text_staying(const struct drain *d)
+{
+    struct cli *cli = d->wait.cli;
+    const struct value *groups;
+    struct call call;
+
+    if (!value_is_str(value_get(d->node, "drain"), "failed"))
+        return "";
+    call_init(&call, "why.get", false);
+    call_str(&call, "name", d->name);
+    call_str(&call, "kind", "node");
+    groups = value_get_array(cli_call_quietly(cli, &call), "groups");
+    for (uint32_t i = 0; groups != NULL && i < groups->len; i++) {
+        const char *name = text_field(&cli->arena, &groups->items[i], "name"), *text, *remedy;
+
+        if (!is_elsewhere(d, &groups->items[i]))
+            return obstacles_of_drain(cli, name, &text, &remedy)
+                       ? arena_printf(&cli->arena, "; %s stays: %s", name, text)
+                       : "";
+    }
+    return "";
+}
+
+/* Print where the first groups went, and every group that has failed on its new node. */
+static void show_moved(const struct drain *d)
+{
+    enum { SHOWN_MAX = 20 };
+    struct arena *a = &d->wait.cli->arena;
+    FILE *out = d->wait.cli->io->out;
+    unsigned count = 0;
+
+    for (uint32_t i = 0; d->left != NULL && i < d->left->len; i++) {
+        const struct value *group = &d->left->items[i];
+        const char *name = text_field(a, group, "name"), *owner = text_field(a, group, "owner");
+
+        if (!is_elsewhere(d, group))
+            continue;
+        if (is_failed(group))
+            fprintf(out, "! group %s is Failed on %s: `holdfast why %s`\n", name, owner,
+                    shell_operand(name).text);
+        else if (++count <= SHOWN_MAX)
+            fprintf(out, "  group %s moved to %s and is %s\n", name, owner,
+                    text_field(a, group, "state"));
+    }
+    if (count > SHOWN_MAX)
+        fprintf(out, "  and %u more: `holdfast why %s` lists all\n", count - SHOWN_MAX,
+                shell_operand(d->name).text);
+}
+
+static int drain_failed(const struct drain *d)
+{
+    struct cli *cli = d->wait.cli;
+    struct arena *a = &cli->arena;
+    const struct value *outcome = d->wait.stage == STAGE_DECIDED ? d->wait.outcome : NULL;
+    const char *what =
+        outcome != NULL && !outcome_shows_in_state(outcome)
+            ? arena_printf(a, "%s It", text_field(a, outcome, "message"))
+            : arena_printf(a, "the drain ended after %s: %s; it", wait_duration(&d->wait, a),
+                           text_field(a, d->node, "drain"));
+    uint32_t code = ERROR_OPERATION_ABORTED;
+
+    value_get_u32(outcome, "code", &code);
+    cli_report_outcome(
+        cli, d->wait.about, outcome != NULL ? text_field(a, outcome, "outcome") : "failed", code,
+        arena_printf(a, "%s owns %s%s", what, text_group_count(a, d->node), text_staying(d)),
+        arena_printf(a, "holdfast why %s", shell_operand(d->name).text));
+    return CLI_FAILED;
+}
+
+static int drain_ended(const struct drain *d)
+{
+    struct cli *cli = d->wait.cli;
+    struct arena *a = &cli->arena;
+
+    if (d->wait.stage == STAGE_DECIDED ? value_number(d->wait.outcome, "code") != 0
+                                       : !value_is_str(value_get(d->node, "drain"), "completed"))
+        return drain_failed(d);
+    if (cli_has(cli, OPTION_JSON))
+        return json_print_value(cli, d->node);
+    fprintf(cli->io->out, "%s: %s and drained after %s\n", d->wait.about,
+            text_field(a, d->node, "state"), wait_duration(&d->wait, a));
+    show_moved(d);
+    return CLI_DONE;
+}
+
+static int drain_late(const struct drain *d)
+{
+    struct cli *cli = d->wait.cli;
+    struct arena *a = &cli->arena;
+    const struct value *group = find_on_its_way(d);
+    const char *name = text_field(a, group, "name");
+
+    if (group == NULL)
+        cli_report(cli, d->wait.about, ERROR_TIMEOUT, "still draining; that goes on",
+                   arena_printf(a, "holdfast node show %s", shell_operand(d->name).text));
+    else
+        cli_report(cli, d->wait.about, ERROR_TIMEOUT,
+                   arena_printf(a, "drained, but group %s is still %s on %s; that goes on", name,
+                                text_field(a, group, "state"), text_field(a, group, "owner")),
+                   arena_printf(a, "holdfast why %s", shell_operand(name).text));
+    return CLI_TIMED_OUT;
+}
+
+static bool has_ended(struct drain *d)
+{
+    if (d->wait.stage != STAGE_MISSING)
+        return d->wait.stage == STAGE_DECIDED;
+    return !value_is_str(value_get(d->node, "drain"), "in-progress") &&
+           find_on_its_way(d) == NULL && (is_proved(d) || wait_is_late(&d->wait));
+}
+
+int cli_wait_drain(struct cli *cli, const char *node, uint64_t operation, uint64_t begun_ms)
+{
+    struct drain d = {.wait = {.cli = cli,
+                               .about = arena_printf(&cli->arena, "node %s", node),
+                               .operation = operation,
+                               .begun_ms = begun_ms},
+                      .name = node};
+    int status;
+
+    for (; (status = read_drain(&d)) == CLI_DONE; wait_pause()) {
+        bool ended = has_ended(&d);
+
+        if (ended || wait_is_late(&d.wait)) {
+            status = ended ? drain_ended(&d) : drain_late(&d);
+            break;
+        }
+    }
+    arena_release(&d.answers);
+    return status;
+}

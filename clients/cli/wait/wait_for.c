@@ -1,0 +1,372 @@
+/* `wait`: waits until a group, a resource or nodes have the requested state, or until no operation
+ * is under way. Scripts that break a cluster use it to find out when all is well again. So the wait
+ * goes on while no node can be reached, or none has a quorum.
+ *
+ * A dead node still shows as Up, and its groups as Online, until its lease is over. After a power
+ * cut of all nodes, this lasts until one lease period after a new leader is elected. So if the
+ * object already has such a state when the wait begins, the wait ends only after the node has
+ * renewed its lease.
+ *
+ * A resource that could not be stopped stays where it is, and nothing tries again. So a wait for it
+ * to be Offline or on another node fails at once. */
+#include <string.h>
+#include <time.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/format/shell_quote.h"
+#include "base/text.h"
+#include "clients/cli/call.h"
+#include "clients/cli/output/output.h"
+#include "net/client/exactly_once.h"
+
+enum {
+    POLL_MS = 100,
+    /* A stop that failed longer ago than this has nothing to do with a wait that begins now. */
+    STAYED_LATELY_MS = 10000,
+};
+
+/* The state that a command waits for, and the object that must reach it. */
+struct goal {
+    const char *method;
+    const char *about; /* "group web"; "all nodes" */
+    const char *state; /* As the cluster writes it; NULL: nothing under way. */
+    const char *node, *not_node;
+    const char *words; /* GROUP/NAME, until a node has told where the name begins; NULL: none. */
+    const char *group; /* The group that the resource must be in; NULL: any. */
+};
+
+static const char *const group_states[] = {"Online",  "Offline",       "Failed",
+                                           "Pending", "PartialOnline", NULL};
+static const char *const resource_states[] = {"Online", "Offline", "Failed", NULL};
+static const char *const node_states[] = {"Up", "Down", "Paused", NULL};
+
+const char *const *wait_states(const struct cli *cli)
+{
+    return cli->command->run == run_wait_group      ? group_states
+           : cli->command->run == run_wait_resource ? resource_states
+                                                    : node_states;
+}
+
+/* Get the state that follows the object on the command line. The default is the first of
+ * wait_states(). */
+static int take_state(struct cli *cli, const char **ret)
+{
+    const char *const *states = wait_states(cli);
+    const char *all = states[0];
+
+    *ret = states[0];
+    if (cli->rest_count == 0)
+        return CLI_DONE;
+    for (unsigned i = 0; states[i] != NULL; i++) {
+        if (cli->rest_count == 1 && name_equal(states[i], cli->rest[0])) {
+            *ret = states[i];
+            return CLI_DONE;
+        }
+        if (i > 0)
+            all = arena_printf(&cli->arena, "%s, %s", all, states[i]);
+    }
+    return cli_usage(cli, "`%s` is no state to wait for; there are: %s",
+                     cli->rest[cli->rest_count - 1], all);
+}
+
+static bool is_on(const struct goal *g, const char *owner)
+{
+    return (g->node == NULL || name_equal(g->node, owner)) &&
+           (g->not_node == NULL || !name_equal(g->not_node, owner));
+}
+
+/* Returns whether `v`, an object or each object of a list, has the state that `g` asks for. */
+static bool is_reached(const struct goal *g, struct arena *a, const struct value *v)
+{
+    if (g->state == NULL)
+        return v->len == 0;
+    for (uint32_t i = 0; v->type == VALUE_ARRAY && i < v->len; i++)
+        if (!name_equal(text_field(a, &v->items[i], "state"), g->state))
+            return false;
+    return v->type == VALUE_ARRAY ||
+           (name_equal(text_state(a, v, "state"), g->state) && is_on(g, text_field(a, v, "owner")));
+}
+
+/* Describe the present state: "Online on n2". If `v` is a list, name the objects that do not have
+ * the wanted state yet. */
+static const char *how_it_is(const struct goal *g, struct arena *a, const struct value *v)
+{
+    const char *text = "";
+
+    if (v == NULL)
+        return "not known";
+    if (g->state == NULL)
+        return arena_printf(a, "%u under way", v->len);
+    if (v->type != VALUE_ARRAY)
+        return value_get(v, "owner") == NULL
+                   ? text_field(a, v, "state")
+                   : arena_printf(a, "%s on %s", text_state(a, v, "state"),
+                                  text_field(a, v, "owner"));
+    for (uint32_t i = 0; i < v->len; i++) {
+        const char *state = text_field(a, &v->items[i], "state");
+        if (!name_equal(state, g->state))
+            text = arena_printf(a, "%s%s%s %s", text, text[0] != '\0' ? ", " : "",
+                                text_field(a, &v->items[i], "name"), state);
+    }
+    return text[0] != '\0' ? text : g->state;
+}
+
+static const char *goal_text(const struct goal *g, struct arena *a)
+{
+    return arena_printf(a, "%s%s%s%s%s", g->state != NULL ? g->state : "nothing under way",
+                        g->node != NULL ? " on " : "", g->node != NULL ? g->node : "",
+                        g->not_node != NULL ? ", not on " : "",
+                        g->not_node != NULL ? g->not_node : "");
+}
+
+/* Split GROUP/NAME, once a node answers. */
+static int take_name(struct cli *cli, struct goal *g)
+{
+    int status =
+        g->words == NULL ? CLI_DONE : cli_split_resource(cli, g->words, &g->group, &cli->operand);
+
+    if (status != CLI_DONE || g->words == NULL)
+        return status;
+    g->words = NULL;
+    g->about = arena_printf(&cli->arena, "resource %s", cli->operand);
+    return CLI_DONE;
+}
+
+/* Check that --not-node names a node: with a mistyped name, the wait would end at once. */
+static int check_not_node(struct cli *cli, const struct goal *g, struct arena *a)
+{
+    const struct value *node;
+    struct call call;
+
+    if (g->not_node == NULL)
+        return CLI_DONE;
+    call_init(&call, "node.get", false);
+    call_str(&call, "name", g->not_node);
+    return cli_call(cli, &call, arena_printf(a, "node %s", g->not_node), a, &node);
+}
+
+/* Ask once. If `quiet`, report no errors: they may be temporary (no node answers, or none has a
+ * quorum). */
+static int look(struct cli *cli, struct goal *g, bool quiet, struct arena *a,
+                const struct value **ret)
+{
+    bool before = cli->quiet;
+    struct call call;
+
+    cli->quiet = quiet;
+    int status = take_name(cli, g);
+    if (status == CLI_DONE) {
+        call_init(&call, g->method, false);
+        call_str(&call, "name", cli->operand);
+        status = cli_call(cli, &call, g->about, a, ret);
+    }
+    if (status == CLI_DONE)
+        status = cli_check_group(cli, g->about, g->group, *ret);
+    if (status == CLI_DONE && is_reached(g, a, *ret))
+        status = check_not_node(cli, g, a);
+    cli->quiet = before;
+    return status;
+}
+
+/* ----------------------------------------------------------- signs of life */
+
+struct proof {
+    const struct value *first; /* node.list when the goal was first seen; NULL: not read yet. */
+    bool given;                /* The nodes concerned are alive. */
+    const char *silent;        /* Name of a node that is not known to be alive; NULL: none. */
+};
+
+/* Returns whether the goal is a state that only a living node has. */
+static bool needs_life(const struct goal *g)
+{
+    return g->state != NULL &&
+           (strcmp(g->state, "Online") == 0 || strcmp(g->state, "PartialOnline") == 0 ||
+            strcmp(g->state, "Up") == 0 || strcmp(g->state, "Paused") == 0);
+}
+
+/* Returns whether `node` has the same lease as in the list `first`. Returns false for nodes of
+ * older versions, which do not report their renewals. */
+static bool has_same_lease(const struct value *node, const struct value *first)
+{
+    for (uint32_t i = 0; value_get(node, "renewal") != NULL && i < first->len; i++) {
+        const struct value *then = &first->items[i];
+
+        if (value_number(then, "id") == value_number(node, "id"))
+            return value_number(then, "incarnation") == value_number(node, "incarnation") &&
+                   value_number(then, "renewal") == value_number(node, "renewal");
+    }
+    return false;
+}
+
+/* Check whether the leases that `v` depends on were renewed. A group or resource depends on the
+ * lease of its owner, a node on its own lease, and a list of nodes on the leases of all nodes. */
+static void prove(struct cli *cli, struct proof *p, struct arena *a, const struct value *v)
+{
+    const char *name = text_field(a, v, value_get(v, "owner") != NULL ? "owner" : "name");
+    const struct value *nodes;
+    struct call call;
+
+    call_init(&call, "node.list", false);
+    cli->quiet = true;
+    int status = cli_call(cli, &call, NULL, p->first == NULL ? &cli->arena : a, &nodes);
+    cli->quiet = false;
+    if (status != CLI_DONE)
+        return;
+    if (p->first == NULL)
+        p->first = nodes;
+    p->silent = NULL;
+    for (uint32_t i = 0; nodes->type == VALUE_ARRAY && i < nodes->len; i++) {
+        const char *one = text_field(a, &nodes->items[i], "name");
+
+        if ((v->type == VALUE_ARRAY || name_equal(one, name)) &&
+            has_same_lease(&nodes->items[i], p->first))
+            p->silent = arena_strndup(&cli->arena, one, strlen(one));
+    }
+    p->given = p->silent == NULL;
+}
+
+/* Returns whether to believe `v`, which has the wanted state. After a renewal, believe only the
+ * next look(), not the present `v`: a node that has restarted has lost what it ran. If --timeout is
+ * too short to see a renewal, do not fail: accept `v` with a warning. */
+static bool is_believed(struct cli *cli, const struct goal *g, struct proof *p, struct arena *a,
+                        const struct value *v)
+{
+    if (p->given || !needs_life(g))
+        return true;
+    prove(cli, p, a, v);
+    if (cli->deadline_ms == 0 || clock_boot_ms() + UINT64_C(2) * POLL_MS < cli->deadline_ms)
+        return false;
+    if (p->silent != NULL && !cli_has(cli, OPTION_JSON))
+        fprintf(cli->io->err,
+                "! node %s has not renewed its lease during this wait: it may be dead\n",
+                p->silent);
+    return true;
+}
+
+/* ---------------------------------------------------------------- waiting */
+
+static bool is_over(const struct cli *cli)
+{
+    return cli->deadline_ms != 0 && clock_boot_ms() >= cli->deadline_ms;
+}
+
+static int tell_reached(struct cli *cli, const struct goal *g, struct arena *a,
+                        const struct value *v, uint64_t begun_ms)
+{
+    if (cli_has(cli, OPTION_JSON))
+        return json_print_value(cli, v);
+    fprintf(cli->io->out, "%s: %s after %s\n", g->about,
+            g->state != NULL ? how_it_is(g, a, v) : "nothing under way",
+            text_duration(a, clock_boot_ms() - begun_ms));
+    return CLI_DONE;
+}
+
+/* Get the resource that has just stayed online, and so keeps `v` from the goal; NULL: none. */
+static const struct value *find_stayed(const struct goal *g, struct arena *a, const struct value *v)
+{
+    const struct value *r = g->state != NULL && v->type == VALUE_MAP ? outcome_stayed(v) : NULL;
+
+    if (r == NULL || value_get_map(v, "operation") != NULL ||
+        value_number(v, "since_ms") + STAYED_LATELY_MS < clock_wall_ms())
+        return NULL;
+    return strcmp(g->state, "Offline") == 0 || !is_on(g, text_field(a, v, "owner")) ? r : NULL;
+}
+
+static int tell_stayed(struct cli *cli, const struct goal *g, struct arena *a,
+                       const struct value *v)
+{
+    const struct value *r = outcome_stayed(v);
+
+    cli_report(cli, g->about, (uint32_t)value_number(r, "code"),
+               arena_printf(a, "%s; waited for: %s; %s", how_it_is(g, a, v), goal_text(g, a),
+                            text_stayed(a, r)),
+               arena_printf(a, "holdfast why %s", shell_operand(cli->operand).text));
+    return CLI_FAILED;
+}
+
+static int wait_for(struct cli *cli, struct goal *g)
+{
+    const struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};
+    uint64_t begun_ms = clock_boot_ms();
+    const char *last = "not known";
+    struct proof proof = {0};
+
+    for (;;) {
+        const struct value *v = NULL;
+        struct arena a = {0};
+        int status = look(cli, g, true, &a, &v);
+        bool reached = status == CLI_DONE && is_reached(g, &a, v);
+        bool settled = reached || (status == CLI_DONE && find_stayed(g, &a, v) != NULL);
+
+        /* An object that gets its state during the wait needs no proof: its node has reported
+         * that state. */
+        if (!settled)
+            proof = (struct proof){.given = status == CLI_DONE && v->type != VALUE_ARRAY};
+        if (settled && is_believed(cli, g, &proof, &a, v)) {
+            status = reached ? tell_reached(cli, g, &a, v, begun_ms) : tell_stayed(cli, g, &a, v);
+            arena_release(&a);
+            return status;
+        }
+        if (status == CLI_DONE)
+            last = arena_printf(&cli->arena, "%s", how_it_is(g, &a, v));
+        arena_release(&a);
+        /* Waiting does not help with this kind of refusal (an unknown name, for example). Ask once
+         * more, this time reporting the error. */
+        if (status == CLI_FAILED && !code_is_of_node_state(cli->refused))
+            return look(cli, g, false, &cli->arena, &v);
+        if (is_over(cli)) {
+            cli_report(cli, g->about, ERROR_TIMEOUT,
+                       arena_printf(&cli->arena, "still %s after %s; waited for: %s", last,
+                                    text_duration(&cli->arena, cli->timeout_ms),
+                                    goal_text(g, &cli->arena)),
+                       cli->operand == NULL ? NULL
+                                            : arena_printf(&cli->arena, "holdfast why %s",
+                                                           shell_operand(cli->operand).text));
+            return CLI_TIMED_OUT;
+        }
+        nanosleep(&pause, NULL);
+    }
+}
+
+static int wait_for_object(struct cli *cli, const char *kind)
+{
+    struct arena *a = &cli->arena;
+    struct goal g = {.method = arena_printf(a, "%s.get", kind),
+                     .about = arena_printf(a, "%s %s", kind, cli->operand),
+                     .node = cli->options[OPTION_NODE],
+                     .not_node = cli->options[OPTION_NOT_NODE]};
+    int status = take_state(cli, &g.state);
+
+    if (strcmp(kind, "resource") == 0 && strchr(cli->operand, '/') != NULL)
+        g.words = cli->operand;
+    return status != CLI_DONE ? status : wait_for(cli, &g);
+}
+
+int run_wait_group(struct cli *cli)
+{
+    return wait_for_object(cli, "group");
+}
+
+int run_wait_resource(struct cli *cli)
+{
+    return wait_for_object(cli, "resource");
+}
+
+int run_wait_node(struct cli *cli)
+{
+    return wait_for_object(cli, "node");
+}
+
+int run_wait_nodes(struct cli *cli)
+{
+    struct goal g = {.method = "node.list", .about = "all nodes"};
+    int status = take_state(cli, &g.state);
+
+    return status != CLI_DONE ? status : wait_for(cli, &g);
+}
+
+int run_wait_idle(struct cli *cli)
+{
+    return wait_for(cli, &(struct goal){.method = "operation.list", .about = "the cluster"});
+}

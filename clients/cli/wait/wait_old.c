@@ -1,0 +1,97 @@
+/* Judges a call by the present state, if the node has no outcome of it: nodes of 0.1.0 have none.
+ *
+ * A service that cannot tell when it is ready is Online as soon as it has been started, even if it
+ * ends a moment later. So it must stay Online for as long as newer nodes would watch it. */
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/text.h"
+#include "clients/cli/output/output.h"
+#include "clients/cli/wait/wait.h"
+
+static bool waits_turn(const struct value *resource)
+{
+    bool waits = false;
+
+    return value_get_bool(resource, "waits_turn", &waits) && waits;
+}
+
+bool old_is_at_rest(struct arena *a, const struct value *group)
+{
+    const struct value *resources = value_get_array(group, "resources");
+
+    for (uint32_t i = 0; resources != NULL && i < resources->len; i++)
+        if (state_is_pending(text_field(a, &resources->items[i], "state")) &&
+            !waits_turn(&resources->items[i]))
+            return false;
+    return !state_is_pending(text_field(a, group, "state"));
+}
+
+/* Returns whether the cluster is about to restart the object or to fail it over. */
+static bool recovers(const struct value *object)
+{
+    bool group = false;
+
+    value_get_bool(object, "recovers", &group);
+    return group || value_get_map(object, "recovery") != NULL;
+}
+
+/* Get the life of a resource that must stay Online for a while; otherwise 0. A resource must do so
+ * if this operation or a later one brought it Online, and it cannot tell when it is ready. A life
+ * lasts from one start to the next; its number is the index at which the resource last began to
+ * start or stop. */
+static uint64_t unproved_life(const struct wait *w, const struct value *resource)
+{
+    bool tells_ready = true;
+    uint64_t life = 0;
+
+    value_get_bool(resource, "tells_ready", &tells_ready);
+    value_get_uint(resource, "operation", &life);
+    return tells_ready || life < w->operation ||
+                   !value_is_str(value_get(resource, "state"), "Online")
+               ? 0
+               : life;
+}
+
+static uint64_t proof_ms(const struct wait *w)
+{
+    return strcmp(w->change->want, "Online") == 0 ? OLD_START_PROOF_MS : OLD_MOVE_PROOF_MS;
+}
+
+/* Returns whether all services have stayed Online for long enough. A restart between two polls
+ * begins a life with a higher number, so it is enough to compare the newest one. */
+static bool is_proved(struct wait *w, const struct value *object)
+{
+    const struct value *resources = value_get_array(object, "resources");
+    uint64_t now_ms = clock_boot_ms(), newest = unproved_life(w, object);
+
+    for (uint32_t i = 0; resources != NULL && i < resources->len; i++) {
+        uint64_t life = unproved_life(w, &resources->items[i]);
+        newest = life > newest ? life : newest;
+    }
+    if (newest != w->life) {
+        w->life = newest;
+        w->watched_ms = newest != 0 ? now_ms : 0;
+    }
+    return newest == 0 || now_ms - w->watched_ms >= proof_ms(w) ||
+           (w->cli->deadline_ms != 0 && now_ms + WAIT_POLL_MS >= w->cli->deadline_ms);
+}
+
+/* If another operation has begun meanwhile, the state stays
+ * Pending: wait for that one, too, and take the state in which it ends. */
+bool old_has_ended(struct wait *w, struct arena *a, const struct value *object)
+{
+    uint64_t running = 0;
+
+    value_get_uint(value_get_map(object, "operation"), "id", &running);
+    if (strcmp(w->change->want, "Offline") == 0 && value_is_true(object, "may_still_run"))
+        return false;
+    if (!old_is_at_rest(a, object) || (running != 0 && running == w->operation))
+        return false;
+    if (wait_is_as_asked(w, a, object))
+        return is_proved(w, object);
+    /* A service that is Online on the wrong node must also stay Online for a while. Otherwise the
+     * report would suggest that the service is safe on that node. */
+    return !recovers(object) &&
+           (value_is_str(value_get(object, "state"), "Failed") || is_proved(w, object));
+}

@@ -1,0 +1,108 @@
+#include "clients/cli/watch/asker.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "net/msgpack.h"
+
+enum { READ_BYTES = 1 << 16 };
+
+bool asker_start(struct asker *a, struct cli *cli, void (*ask)(struct cli *, int fd, const void *),
+                 const void *data)
+{
+    pid_t parent = getpid();
+    int ends[2];
+
+    asker_stop(a);
+    if (pipe2(ends, O_CLOEXEC) != 0)
+        return false;
+    pid_t pid = fork();
+    if (pid == 0) {
+        prctl(PR_SET_PDEATHSIG, SIGKILL);
+        close(ends[0]);
+        if (getppid() == parent)
+            ask(cli, ends[1], data);
+        _exit(0);
+    }
+    close(ends[1]);
+    if (pid < 0) {
+        close(ends[0]);
+        return false;
+    }
+    a->pid = pid;
+    a->fd = ends[0];
+    return true;
+}
+
+static void send_all(int fd, const void *data, size_t len)
+{
+    for (size_t sent = 0; sent < len;) {
+        ssize_t n = write(fd, (const char *)data + sent, len - sent);
+
+        if (n < 0 && errno != EINTR)
+            _exit(0); /* The parent is gone. */
+        sent += n > 0 ? (size_t)n : 0;
+    }
+}
+
+/* A message is its length, and then its bytes. */
+void asker_send(int fd, const struct bytes *message)
+{
+    send_all(fd, &message->len, sizeof message->len);
+    send_all(fd, message->data, message->len);
+}
+
+/* Decode the first message, if it is whole. */
+static bool take_message(struct asker *a)
+{
+    size_t len;
+
+    if (a->received.len < sizeof len)
+        return false;
+    memcpy(&len, a->received.data, sizeof len);
+    if (a->received.len - sizeof len < len)
+        return false;
+    arena_release(&a->arena);
+    const char *kept = arena_strndup(&a->arena, (const char *)a->received.data + sizeof len, len);
+    if (msgpack_read((const uint8_t *)kept, len, &a->arena, &a->news) != 0)
+        a->news = NULL;
+    bytes_consume(&a->received, sizeof len + len);
+    return true;
+}
+
+bool asker_read(struct asker *a)
+{
+    ssize_t n = read(a->fd, bytes_reserve(&a->received, READ_BYTES), READ_BYTES);
+    bool replaced = false;
+
+    if (n == 0 || (n < 0 && errno != EINTR))
+        asker_stop(a);
+    a->received.len += n > 0 ? (size_t)n : 0;
+    while (take_message(a))
+        replaced = true;
+    return replaced;
+}
+
+void asker_stop(struct asker *a)
+{
+    if (a->pid == 0)
+        return;
+    kill(a->pid, SIGKILL);
+    while (waitpid(a->pid, NULL, 0) < 0 && errno == EINTR)
+        ;
+    close(a->fd);
+    a->pid = 0;
+    bytes_clear(&a->received);
+}
+
+void asker_release(struct asker *a)
+{
+    asker_stop(a);
+    bytes_release(&a->received);
+    arena_release(&a->arena);
+    a->news = NULL;
+}

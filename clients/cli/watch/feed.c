@@ -1,0 +1,245 @@
+#include "clients/cli/watch/feed.h"
+
+#include <limits.h>
+#include <poll.h>
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "clients/cli/call.h"
+#include "clients/cli/connect.h"
+#include "clients/cli/output/output.h"
+#include "clients/cli/watch/asker.h"
+#include "net/client/client.h"
+
+enum {
+    ELECTION_MS = 2500, /* A node without a leader may be electing one for so long. */
+    /* No event tells of a majority that is lost, or of a node that hangs. So in quiet times a small
+     * call is made this often, and must be answered within PULSE_TIMEOUT_MS. */
+    PULSE_MS = 1000,
+    PULSE_TIMEOUT_MS = 3000,
+    ANSWER_TIMEOUT_MS = 10000,
+    REFRESH_MS = 10000,  /* Answers have durations in their texts, and facts that no event tells. */
+    UNSETTLED_MS = 2000, /* Replaces REFRESH_MS without a majority, or with an old forecast. */
+    PAUSE_MS_MIN = 100,  /* Between two answers; a large one gets twice the time that it took. */
+    RECONNECT_MS = 500,
+};
+
+const char feed_too_old[] = "this node's holdfastd is too old to be watched";
+
+struct feed {
+    struct cli *cli;
+    int fd;
+    const char *method;
+    struct arena arena;         /* Holds `answer`. */
+    const struct value *answer; /* The last one that was sent; NULL: none. */
+    uint64_t answered_ms;
+    bool changed;
+    struct arena scratch; /* For one call. */
+    const char *why;      /* Words for the last failure, in `scratch`. */
+};
+
+bool feed_seek_majority(struct cli *cli)
+{
+    uint64_t deadline_ms = cli->deadline_ms, end_ms = clock_boot_ms() + ELECTION_MS;
+    unsigned asked = cli->asked;
+    bool reached = cli->reached;
+
+    if (deadline_ms == 0 || end_ms < deadline_ms)
+        cli->deadline_ms = end_ms;
+    bool found = cli_read_quietly(cli, "cluster.get", NULL) != NULL;
+    cli->deadline_ms = deadline_ms;
+    if (!found) { /* Stay with one node, or each answer would be another node's story. */
+        cli_disconnect(cli);
+        cli->asked = asked;
+        cli->reached = reached;
+    }
+    return found;
+}
+
+/* ----------------------------------------------------------------- follow */
+
+static void tell(struct feed *f, const char *lost)
+{
+    struct bytes message = BYTES_INIT;
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &message);
+    sink_map(&m.sink, 5);
+    sink_str(&m.sink, "answer");
+    if (f->answer != NULL)
+        sink_value(&m.sink, f->answer);
+    else
+        sink_nil(&m.sink);
+    sink_kv_str(&m.sink, "lost", lost);
+    sink_kv_uint(&m.sink, "age_ms", clock_boot_ms() - f->answered_ms);
+    sink_kv_bool(&m.sink, "changed", f->changed);
+    sink_kv_uint(&m.sink, "address", f->cli->asked);
+    asker_send(f->fd, &message);
+    bytes_release(&message);
+}
+
+/* Make a stale read on this very connection. cli_call() would go on with another one, which follows
+ * no events. */
+static uint32_t ask(struct feed *f, const char *method, unsigned timeout_ms, struct arena *a,
+                    const struct value **ret)
+{
+    struct bytes params = BYTES_INIT;
+    struct msgpack_sink m;
+    const char *message;
+
+    msgpack_sink_init(&m, &params);
+    sink_map(&m.sink, 1);
+    sink_kv_bool(&m.sink, "stale", true);
+    uint32_t code = client_call(f->cli->client, method, &params, timeout_ms, a, ret, &message);
+    if (code != 0)
+        f->why = arena_printf(&f->scratch, "%s", message);
+    bytes_release(&params);
+    return code;
+}
+
+/* Look for a majority on a connection of its own. If another node has it, *ret_leave is set, and
+ * the next connection goes there. */
+static bool majority_is_near(struct feed *f, bool *ret_leave)
+{
+    struct cli other = *f->cli;
+
+    other.client = NULL;
+    other.arena = (struct arena){0};
+    bool found = feed_seek_majority(&other);
+    *ret_leave = other.asked != f->cli->asked;
+    f->cli->asked = other.asked;
+    cli_disconnect(&other);
+    arena_release(&other.arena);
+    return found;
+}
+
+/* Wait until the answer may have changed, but at least `pause_ms`. */
+static uint32_t await_change(struct feed *f, uint64_t pause_ms)
+{
+    bool quorum = value_is_true(f->answer, "quorum"), current = true;
+    uint64_t begun_ms = clock_boot_ms(), pulse_ms = begun_ms + PULSE_MS;
+
+    value_get_bool(f->answer, "current", &current);
+    uint64_t end_ms = begun_ms + (quorum && current ? REFRESH_MS : UNSETTLED_MS);
+    f->changed = false;
+    for (uint64_t now_ms = begun_ms; now_ms < end_ms; now_ms = clock_boot_ms()) {
+        uint64_t until_ms = end_ms < pulse_ms ? end_ms : pulse_ms;
+        const struct value *got = NULL;
+        const char *method;
+        uint32_t code;
+
+        arena_release(&f->scratch);
+        f->why = "";
+        if (now_ms < until_ms) {
+            code = client_wait_notification(f->cli->client, (unsigned)(until_ms - now_ms),
+                                            &f->scratch, &method, &got);
+            f->changed |= code == 0;
+            code = code == ERROR_TIMEOUT ? 0 : code;
+        } else {
+            code = ask(f, "cluster.get", PULSE_TIMEOUT_MS, &f->scratch, &got);
+            f->changed |= value_is_true(value_get(got, "copy"), "quorum") != quorum;
+            pulse_ms = clock_boot_ms() + PULSE_MS;
+        }
+        if (code != 0)
+            return code;
+        end_ms = f->changed ? begun_ms + pause_ms : end_ms;
+    }
+    return 0;
+}
+
+/* Follow the connected node. Returns why that has ended; 0: another node is better. */
+static uint32_t follow_node(struct feed *f)
+{
+    uint32_t code = ask(f, "events.follow", PULSE_TIMEOUT_MS, &f->scratch, NULL);
+    bool leave = false, sought = false;
+
+    f->changed = true;
+    while (code == 0 && !leave) {
+        uint64_t begun_ms = clock_boot_ms();
+        const struct value *answer = NULL;
+        struct arena a = {0};
+
+        code = ask(f, f->method, ANSWER_TIMEOUT_MS, &a, &answer);
+        /* An election is no loss of the majority: look for one before telling that. */
+        if (code != 0 || (!value_is_true(answer, "quorum") && !sought)) {
+            arena_release(&a);
+            sought = code == 0;
+            f->changed |= sought && majority_is_near(f, &leave);
+            continue;
+        }
+        sought = false;
+        arena_release(&f->arena);
+        f->arena = a;
+        f->answer = answer;
+        f->answered_ms = clock_boot_ms();
+        tell(f, NULL);
+        code = await_change(f, PAUSE_MS_MIN + 2 * (f->answered_ms - begun_ms));
+    }
+    return code;
+}
+
+static const char *failure_text(struct feed *f, uint32_t code)
+{
+    char address[300];
+    const char *why = f->why[0] != '\0' ? f->why : error_text(code);
+
+    if (code == ERROR_INVALID_FUNCTION)
+        why = feed_too_old;
+    else if (code == ERROR_TIMEOUT)
+        why = "it does not answer in time";
+    else if (code == RPC_S_CALL_FAILED)
+        why = "the connection has ended";
+    address_format(&f->cli->addresses.items[f->cli->asked], address, sizeof address);
+    return arena_printf(&f->scratch, "%s: %s", address, why);
+}
+
+void feed_follow(struct cli *cli, int fd, const void *method)
+{
+    struct feed f = {.cli = cli, .fd = fd, .method = method};
+
+    cli->deadline_ms = 0;
+    for (;;) {
+        uint32_t code = connect_to_node(cli, UINT_MAX, 0, &f.scratch, &f.why);
+
+        if (code != 0) {
+            tell(&f, f.why[0] != '\0' ? f.why : error_text(code));
+        } else if ((code = follow_node(&f)) != 0) {
+            tell(&f, failure_text(&f, code));
+            cli->asked = (cli->asked + 1) % cli->addresses.count;
+        }
+        cli_disconnect(cli);
+        arena_release(&f.scratch);
+        poll(NULL, 0, code == RPC_S_CALL_FAILED || code == 0 ? PAUSE_MS_MIN : RECONNECT_MS);
+    }
+}
+
+/* -------------------------------------------------------------------- why */
+
+void feed_why(struct cli *cli, int fd, const void *question)
+{
+    const struct why_question *q = question;
+    struct bytes message = BYTES_INIT;
+    struct msgpack_sink m;
+    char *text = NULL;
+    size_t len;
+    FILE *to = open_memstream(&text, &len);
+    const struct cli_io io = {.out = to, .err = to, .socket = cli->io->socket};
+    struct cli asking = *cli;
+
+    if (to == NULL)
+        return;
+    asking.io = &io;
+    asking.asked = q->address;
+    asking.reached = false; /* Say at once if no node can be reached. */
+    asking.deadline_ms = 0;
+    asking.operand = q->name;
+    asking.options[OPTION_STALE] = "";
+    why_tell(&asking, q->kind, q->name);
+    fclose(to);
+    msgpack_sink_init(&m, &message);
+    sink_str(&m.sink, text);
+    asker_send(fd, &message);
+    bytes_release(&message);
+    free(text);
+}

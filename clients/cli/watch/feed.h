@@ -1,0 +1,30 @@
+/* The tasks of `holdfast watch`'s askers: follow one call, or ask why. */
+#ifndef HOLDFAST_CLIENTS_CLI_WATCH_FEED_H
+#define HOLDFAST_CLIENTS_CLI_WATCH_FEED_H
+
+#include "clients/cli/cli.h"
+
+/* Why a node that refuses cluster.overview with ERROR_INVALID_FUNCTION cannot be watched. */
+extern const char feed_too_old[];
+
+/* Wait a moment for a node that has a majority; `cli` is then connected to it, and its copy of the
+ * state is current. Returns false if there is none. Reports nothing. */
+bool feed_seek_majority(struct cli *cli);
+
+/* For asker_start(): make the read `method`, a string, again whenever an event has happened or the
+ * majority has come or gone, for ever and at whichever node answers. Each message is
+ *
+ *     {answer, lost, age_ms, changed, address}
+ *
+ * `lost` is nil, or why no node answers; `answer` is then the last one, which is `age_ms` old, or
+ * nil. `changed`: more than time has led to the answer. `address`: the position of its node. */
+void feed_follow(struct cli *cli, int fd, const void *method);
+
+struct why_question {
+    const char *kind, *name;
+    unsigned address; /* Position of the node to ask first. */
+};
+/* For asker_start(): send, as one text, what `holdfast why` prints. */
+void feed_why(struct cli *cli, int fd, const void *question);
+
+#endif

@@ -1,0 +1,225 @@
+#include "clients/cli/watch/live.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <poll.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "clients/cli/connect.h"
+#include "clients/cli/output/output.h"
+#include "clients/cli/watch/asker.h"
+#include "clients/cli/watch/feed.h"
+#include "clients/cli/watch/keys.h"
+#include "clients/cli/watch/screen.h"
+
+enum {
+    TICK_MS = 1000,      /* Ages go on without any news. */
+    SEQUENCE_MS = 100,   /* The bytes of one key come within this time. */
+    WHY_PAUSE_MS = 1000, /* An open why is asked again after a change, but not more often. */
+};
+
+/* The risk has a feed of its own, so that a forecast never holds up the overview. */
+enum { ASKER_OVERVIEW, ASKER_RISK, ASKER_WHY, ASKER_COUNT };
+
+enum ending { ENDING_NONE, ENDING_ASKED, ENDING_TIME, ENDING_NO_PROCESS };
+
+struct live {
+    struct cli *cli;
+    struct terminal *terminal;
+    struct screen screen;
+    struct asker askers[ASKER_COUNT];
+    const struct value *first; /* The overview, until its feed has one. */
+    uint64_t answered_ms;      /* When the overview that is shown was made. */
+    bool why_is_old;
+    uint64_t why_asked_ms;
+    uint8_t typed[256]; /* Bytes that are no whole key yet. */
+    size_t typed_len;
+    uint64_t typed_ms;
+    enum ending ending;
+    int signal; /* The signal that asked to end; 0: none. */
+};
+
+static struct page page_of(const struct live *l)
+{
+    const struct value *news = l->askers[ASKER_OVERVIEW].news, *risk = l->askers[ASKER_RISK].news;
+    struct page p = {.overview = value_get_map(news, "answer"),
+                     .since_answer_ms = clock_boot_ms() - l->answered_ms,
+                     .live = true};
+    const char *risk_lost;
+
+    if (p.overview == NULL)
+        p.overview = l->first;
+    value_get_str(news, "lost", SIZE_MAX, &p.lost);
+    if (!value_get_str(risk, "lost", SIZE_MAX, &risk_lost))
+        p.risk = value_get_map(risk, "answer");
+    return p;
+}
+
+static void take_size(struct live *l)
+{
+    l->screen.columns = l->terminal->columns;
+    l->screen.rows = l->terminal->rows;
+}
+
+static void draw(struct live *l)
+{
+    struct arena a = {0};
+    struct page p = page_of(l);
+
+    take_size(l);
+    struct sheet frame = screen_frame(&l->screen, &p, &a);
+    terminal_show(l->terminal, &frame, l->cli->io->colour ? PAINT_COLOUR : PAINT_NO_COLOUR,
+                  l->screen.selected);
+    arena_release(&a);
+}
+
+static void ask_why(struct live *l)
+{
+    const struct value *news = l->askers[ASKER_OVERVIEW].news;
+    struct why_question q = {l->screen.why.kind, l->screen.why.name,
+                             news != NULL ? (unsigned)value_number(news, "address")
+                                          : l->cli->asked};
+
+    l->why_is_old = false;
+    l->why_asked_ms = clock_boot_ms();
+    if (!asker_start(&l->askers[ASKER_WHY], l->cli, feed_why, &q))
+        l->screen.why.text = "No process could be started to ask.";
+}
+
+/* Act on the keys that are whole; with `final`, on all that was typed. */
+static void press_keys(struct live *l, bool final)
+{
+    uint32_t key;
+    size_t len;
+
+    while (l->typed_len > 0 && l->ending == ENDING_NONE &&
+           (len = key_read(l->typed, l->typed_len, final, &key)) > 0) {
+        struct page p = page_of(l);
+
+        l->typed_len -= len;
+        memmove(l->typed, l->typed + len, l->typed_len);
+        if (key == KEY_REDRAW)
+            terminal_refresh(l->terminal);
+        enum screen_wish wish = screen_press(&l->screen, &p, key);
+        if (wish == SCREEN_ENDS)
+            l->ending = ENDING_ASKED;
+        else if (wish == SCREEN_ASKS_WHY)
+            ask_why(l);
+    }
+}
+
+static void read_keys(struct live *l)
+{
+    assert(l->typed_len <= sizeof l->typed);
+    ssize_t n = read(l->terminal->in, l->typed + l->typed_len, sizeof l->typed - l->typed_len);
+
+    if (n == 0 || (n < 0 && errno != EINTR && errno != EAGAIN))
+        l->ending = ENDING_ASKED; /* The terminal is gone. */
+    l->typed_len += n > 0 ? (size_t)n : 0;
+    l->typed_ms = clock_boot_ms();
+    press_keys(l, l->typed_len == sizeof l->typed);
+}
+
+/* Returns whether there is something new to show. */
+static bool read_asker(struct live *l, unsigned which)
+{
+    struct asker *a = &l->askers[which];
+
+    if (!asker_read(a)) {
+        if (a->pid == 0 && which != ASKER_WHY)
+            l->ending = ENDING_NO_PROCESS;
+        return false;
+    }
+    if (which == ASKER_WHY)
+        l->screen.why.text = a->news != NULL ? a->news->str : NULL;
+    if (which == ASKER_OVERVIEW && value_get_map(a->news, "answer") != NULL) {
+        l->answered_ms = clock_boot_ms() - value_number(a->news, "age_ms");
+        l->why_is_old |= value_is_true(a->news, "changed");
+    }
+    return true;
+}
+
+/* Wait for one thing to happen, and act on it. Returns whether the screen may have changed. */
+static bool take_turn(struct live *l, uint64_t until_ms)
+{
+    struct pollfd fds[ASKER_COUNT + 2];
+    struct pollfd *signals = &fds[ASKER_COUNT], *keys = signals + 1;
+    uint64_t now_ms = clock_boot_ms();
+    bool changed = false;
+
+    for (unsigned i = 0; i < ASKER_COUNT; i++)
+        fds[i] = (struct pollfd){l->askers[i].pid != 0 ? l->askers[i].fd : -1, POLLIN, 0};
+    *signals = (struct pollfd){l->terminal->signals, POLLIN, 0};
+    *keys = (struct pollfd){l->terminal->in, POLLIN, 0};
+    if (l->typed_len > 0 && l->typed_ms + SEQUENCE_MS < until_ms)
+        until_ms = l->typed_ms + SEQUENCE_MS;
+    poll(fds, ASKER_COUNT + 2, until_ms > now_ms ? (int)(until_ms - now_ms) : 0);
+    if (signals->revents != 0) { /* Go no further: after a stop, a shell may have read the keys. */
+        l->signal = terminal_take_signal(l->terminal);
+        l->ending = l->signal != 0 ? ENDING_ASKED : l->ending;
+        return true;
+    }
+    for (unsigned i = 0; i < ASKER_COUNT; i++)
+        changed |= fds[i].revents != 0 && read_asker(l, i);
+    if (keys->revents != 0)
+        read_keys(l);
+    else if (l->typed_len > 0 && clock_boot_ms() >= l->typed_ms + SEQUENCE_MS)
+        press_keys(l, true);
+    else
+        return changed;
+    return true;
+}
+
+static void go_on(struct live *l)
+{
+    uint64_t tick_ms = 0, end_ms = l->cli->deadline_ms != 0 ? l->cli->deadline_ms : UINT64_MAX;
+    bool changed = true;
+
+    while (l->ending == ENDING_NONE) {
+        uint64_t now_ms = clock_boot_ms();
+
+        if (changed || now_ms >= tick_ms) {
+            draw(l);
+            tick_ms = now_ms + TICK_MS;
+        }
+        if (l->why_is_old && l->screen.why.kind[0] != '\0' && l->askers[ASKER_WHY].pid == 0 &&
+            now_ms >= l->why_asked_ms + WHY_PAUSE_MS)
+            ask_why(l);
+        if (now_ms >= end_ms)
+            l->ending = ENDING_TIME;
+        else
+            changed = take_turn(l, tick_ms < end_ms ? tick_ms : end_ms);
+    }
+}
+
+int live_run(struct cli *cli, struct terminal *t, const struct value *overview)
+{
+    struct live l = {.cli = cli,
+                     .terminal = t,
+                     .screen = {.ascii = cli->io->ascii},
+                     .first = overview,
+                     .answered_ms = clock_boot_ms()};
+
+    cli_disconnect(cli);
+    if (!asker_start(&l.askers[ASKER_OVERVIEW], cli, feed_follow, "cluster.overview") ||
+        !asker_start(&l.askers[ASKER_RISK], cli, feed_follow, "cluster.risk"))
+        l.ending = ENDING_NO_PROCESS;
+    go_on(&l);
+    for (unsigned i = 0; i < ASKER_COUNT; i++)
+        asker_release(&l.askers[i]);
+    terminal_close(t, l.signal);
+    if (l.ending == ENDING_ASKED)
+        return CLI_DONE;
+    if (l.ending == ENDING_NO_PROCESS) {
+        cli_report(cli, NULL, ERROR_NOT_ENOUGH_MEMORY,
+                   "the process that asks the cluster has ended, or could not be started", "");
+        return CLI_FAILED;
+    }
+    cli_report(
+        cli, NULL, ERROR_TIMEOUT,
+        arena_printf(&cli->arena, "watched for %s", text_duration(&cli->arena, cli->timeout_ms)),
+        "");
+    return CLI_TIMED_OUT;
+}

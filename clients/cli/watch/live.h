@@ -1,0 +1,12 @@
+/* The live page of `holdfast watch`: joins terminal, screen and feeds. */
+#ifndef HOLDFAST_CLIENTS_CLI_WATCH_LIVE_H
+#define HOLDFAST_CLIENTS_CLI_WATCH_LIVE_H
+
+#include "clients/cli/cli.h"
+#include "clients/cli/watch/terminal.h"
+
+/* Show `overview`, and what follows it, on the open terminal `t` until the user or --timeout ends
+ * it. Closes `t`. Returns an enum cli_exit. */
+int live_run(struct cli *cli, struct terminal *t, const struct value *overview);
+
+#endif

@@ -1,0 +1,90 @@
+/* The section of care: each item, what Holdfast does about it, and what the operator can type. */
+#include "base/format/shell_quote.h"
+#include "clients/cli/watch/page_private.h"
+
+/* Get the command line of an action. Commands are named as their calls are, and a parameter that is
+ * true is the switch of its name; only `on` is a word. The only `flags` that an action has are
+ * those of --force. */
+static const char *command_line(struct arena *a, const struct value *action)
+{
+    const struct value *params = value_get_map(action, "params");
+    const char *method = field_text(action, "method"), *name = field_text(params, "name");
+    size_t noun = strcspn(method, ".");
+    const char *switches = value_get(params, "flags") != NULL ? " --force" : "", *last_word = "";
+
+    for (uint32_t i = 0; params != NULL && i < params->len; i++) {
+        const struct value_pair *pair = &params->pairs[i];
+
+        if (pair->key.type != VALUE_STR || pair->value.type != VALUE_BOOL)
+            continue;
+        if (value_is_str(&pair->key, "on"))
+            last_word = pair->value.boolean ? " on" : " off";
+        else if (pair->value.boolean)
+            switches = arena_printf(a, "%s --%s", switches, pair->key.str);
+    }
+    const char *verb = arena_printf(a, "%.*s %s%s", (int)noun, method,
+                                    method + noun + (method[noun] != '\0'), switches);
+    return arena_printf(a, "holdfast %s %s%s", verb, shell_operand(name).text, last_word);
+}
+
+static void put_details(const struct value *item, struct sheet *s)
+{
+    const struct value *actions = field_list(item, "actions");
+    const char *does = field_text(item, "does"), *advice = field_text(item, "advice");
+
+    sheet_line(s, 2);
+    sheet_wrap(s, 2, INK_PLAIN, field_text(item, "text"));
+    if (does[0] != '\0')
+        sheet_wrap(s, 2, INK_PLAIN, arena_printf(s->arena, " Holdfast %s.", does));
+    if (advice[0] != '\0') {
+        sheet_line(s, 2);
+        sheet_put(s, INK_STRONG, "You: ");
+        sheet_wrap(s, 2, INK_PLAIN, advice);
+    }
+    for (uint32_t i = 0; i < actions->len; i++) {
+        const char *command = command_line(s->arena, &actions->items[i]);
+
+        if (strstr(advice, arena_printf(s->arena, "`%s`", command)) != NULL)
+            continue;
+        sheet_line(s, 2);
+        sheet_wrap(s, 4, INK_PLAIN,
+                   arena_printf(s->arena, "%s: ", field_text(&actions->items[i], "label")));
+        sheet_wrap(s, 4, INK_STRONG, command);
+    }
+}
+
+static void put_item(const struct page *p, const struct value *item, bool open, struct sheet *s)
+{
+    const struct value *severity = value_get(item, "severity"), *names = field_list(item, "names");
+    const char *age = page_age(p, s->arena, item, "since_ms"), *title = field_text(item, "title");
+    struct target target = {.id = arena_printf(s->arena, "care %s", field_text(item, "key")),
+                            .hint = title};
+
+    if (names->len > 0 && names->items[0].type == VALUE_STR) {
+        target.kind = field_text(item, "object");
+        target.name = names->items[0].str;
+    }
+    sheet_line(s, 0);
+    if (value_is_str(severity, "notice"))
+        sheet_put(s, INK_FAINT, "· ");
+    else
+        page_put_mark(p, value_is_str(severity, "critical") ? MARK_CRITICAL : MARK_WARNING, s);
+    page_put_target(s, NULL, target, INK_STRONG, title, s->width);
+    if (age[0] != '\0')
+        sheet_put(s, INK_FAINT, arena_printf(s->arena, "  for %s", age));
+    if (open || (p->selected != NULL && strcmp(p->selected, target.id) == 0))
+        put_details(item, s);
+}
+
+void page_care(const struct page *p, unsigned open, struct sheet *s)
+{
+    const struct value *items = field_list(p->overview, "attention");
+
+    page_put_heading("What needs care", s);
+    for (uint32_t i = 0; i < items->len; i++)
+        put_item(p, &items->items[i], i < open, s);
+    if (items->len == 0) {
+        sheet_line(s, 2);
+        sheet_put(s, INK_PLAIN, p->lost != NULL ? "Not known." : "Nothing.");
+    }
+}

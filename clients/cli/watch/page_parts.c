@@ -1,0 +1,101 @@
+/* Shared parts of the page's sections: fields, marks, headings, ages. */
+#include "base/format/duration.h"
+#include "clients/cli/watch/page_private.h"
+
+static const struct {
+    const char *name, *sign;
+    enum ink ink;
+} marks[MARK_COUNT] = {
+    [MARK_CRITICAL] = {"critical", "✖", INK_BAD}, [MARK_WARNING] = {"warning", "▲", INK_WARNING},
+    [MARK_BUSY] = {"busy", "↻", INK_BUSY},        [MARK_OK] = {"ok", "✓", INK_GOOD},
+    [MARK_OFF] = {"off", "–", INK_FAINT},
+};
+
+const char *field_text(const struct value *v, const char *key)
+{
+    const struct value *text = value_get(v, key);
+
+    return text != NULL && text->type == VALUE_STR ? text->str : "";
+}
+
+const struct value *field_list(const struct value *v, const char *key)
+{
+    static const struct value empty = {.type = VALUE_ARRAY};
+    const struct value *list = value_get_array(v, key);
+
+    return list != NULL ? list : &empty;
+}
+
+enum mark field_mark(const struct value *v)
+{
+    const struct value *name = value_get(v, "mark");
+
+    for (enum mark mark = 0; mark < MARK_COUNT; mark++)
+        if (value_is_str(name, marks[mark].name))
+            return mark;
+    return MARK_WARNING; /* A mark of a later version must not pass for good. */
+}
+
+const char *mark_sign(enum mark mark)
+{
+    return marks[mark].sign;
+}
+
+enum ink mark_ink(enum mark mark)
+{
+    return marks[mark].ink;
+}
+
+void page_put_mark(const struct page *p, enum mark mark, struct sheet *s)
+{
+    if (p->lost != NULL && mark == MARK_OK)
+        sheet_put(s, INK_FAINT, "?");
+    else
+        sheet_put(s, mark_ink(mark), mark_sign(mark));
+    sheet_skip_to(s, s->width - sheet_room(s) + 1);
+}
+
+void page_put_heading(const char *text, struct sheet *s)
+{
+    struct bytes rule = BYTES_INIT;
+
+    sheet_line(s, 0);
+    sheet_put(s, INK_STRONG, text);
+    for (unsigned i = 0; i < sheet_room(s); i++)
+        bytes_printf(&rule, "%s", i == 0 ? " " : "─");
+    if (rule.len > 0)
+        sheet_put(s, INK_FAINT, arena_strndup(s->arena, (const char *)rule.data, rule.len));
+    bytes_release(&rule);
+}
+
+void page_put_target(struct sheet *s, const char *place, struct target target, enum ink ink,
+                     const char *text, unsigned most)
+{
+    struct target *kept = arena_alloc(s->arena, sizeof *kept);
+
+    *kept = target;
+    if (kept->id == NULL)
+        kept->id = arena_printf(s->arena, "%s %s %s", place, target.kind, target.name);
+    s->target = kept;
+    sheet_put_within(s, ink, text, most);
+    s->target = NULL;
+}
+
+const char *page_age(const struct page *p, struct arena *a, const struct value *v, const char *key)
+{
+    uint64_t now_ms = value_number(p->overview, "now_ms") + p->since_answer_ms;
+    uint64_t then_ms = value_number(v, key), age_ms = now_ms > then_ms ? now_ms - then_ms : 0;
+
+    if (then_ms == 0)
+        return "";
+    /* The page is drawn once a second: fractions would be wrong for most of that time. */
+    return age_ms < 10000 ? arena_printf(a, "%u s", (unsigned)(age_ms / 1000))
+                          : text_duration(a, age_ms);
+}
+
+const struct value *page_risk(const struct page *p)
+{
+    bool holds = value_is_true(p->overview, "quorum") && value_is_true(p->risk, "quorum");
+
+    return holds && p->lost == NULL ? p->risk : NULL;
+}

@@ -1,0 +1,44 @@
+/* The sections of the page, and what they share. Only page*.c include this file. */
+#ifndef HOLDFAST_CLIENTS_CLI_WATCH_PAGE_PRIVATE_H
+#define HOLDFAST_CLIENTS_CLI_WATCH_PAGE_PRIVATE_H
+
+#include "clients/cli/watch/page.h"
+
+/* The worst comes first. */
+enum mark { MARK_CRITICAL, MARK_WARNING, MARK_BUSY, MARK_OK, MARK_OFF, MARK_COUNT };
+
+/* How groups that are as wanted are shown. The others always have their names. */
+enum density {
+    DENSITY_RESOURCES, /* A card for each node, with groups and their resources. */
+    DENSITY_NAMES,     /* No resources. */
+    DENSITY_TILES,     /* A character for each group. */
+    DENSITY_COUNTS,    /* No cards: a number for each node. */
+};
+
+/* Get the text under `key`, or "". */
+const char *field_text(const struct value *v, const char *key);
+/* Get the array under `key`, or an empty one. */
+const struct value *field_list(const struct value *v, const char *key);
+enum mark field_mark(const struct value *v);
+
+const char *mark_sign(enum mark mark); /* "✓" */
+enum ink mark_ink(enum mark mark);
+
+/* Add a mark of the present state, and a blank. While the page is lost, nothing is called well. */
+void page_put_mark(const struct page *p, enum mark mark, struct sheet *s);
+void page_put_heading(const char *text, struct sheet *s);
+/* Add the name of something that can be selected. `place` tells targets of equal names apart. */
+void page_put_target(struct sheet *s, const char *place, struct target target, enum ink ink,
+                     const char *text, unsigned most);
+/* Get how long ago the time under `key` was: "12 s"; "" if there is none. */
+const char *page_age(const struct page *p, struct arena *a, const struct value *v, const char *key);
+/* Get the answer of cluster.risk if it is to be shown; else NULL. */
+const struct value *page_risk(const struct page *p);
+
+/* The first `open` items are told in full, and so is the selected one; of others only the title. */
+void page_care(const struct page *p, unsigned open, struct sheet *s);
+void page_places(const struct page *p, enum density density, struct sheet *s);
+void page_found(const struct page *p, struct sheet *s);
+void page_stories(const struct page *p, struct sheet *s);
+
+#endif

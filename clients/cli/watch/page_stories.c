@@ -1,0 +1,64 @@
+/* The section of stories: one for each cause, with its effects on groups. */
+#include <inttypes.h>
+
+#include "base/format/duration.h"
+#include "clients/cli/watch/page_private.h"
+
+/* The marks of a story tell how it went then, so a lost page leaves them as they are. */
+static void put_mark(const struct value *v, struct sheet *s)
+{
+    sheet_put(s, mark_ink(field_mark(v)), mark_sign(field_mark(v)));
+    sheet_put(s, INK_PLAIN, " ");
+}
+
+static void put_effect(const char *place, const struct value *effect, struct sheet *s)
+{
+    const char *group = field_text(effect, "group");
+
+    sheet_line(s, 2);
+    put_mark(effect, s);
+    page_put_target(s, place, (struct target){.kind = "group", .name = group, .hint = group},
+                    INK_PLAIN, group, s->width / 2);
+    sheet_wrap(s, 4, INK_FAINT, arena_printf(s->arena, " %s", field_text(effect, "text")));
+}
+
+static void put_story(const struct page *p, const struct value *story, struct sheet *s)
+{
+    const struct value *effects = field_list(story, "effects");
+    const char *place = arena_printf(s->arena, "story %" PRIu64, value_number(story, "id"));
+    const char *title = field_text(story, "title"), *text = field_text(story, "text");
+    const char *age = arena_printf(s->arena, "  %s ago", page_age(p, s->arena, story, "latest_ms"));
+    struct target target = {.id = place, .name = field_text(story, "name"), .hint = title};
+    uint64_t count = value_number(story, "count");
+
+    if (target.name[0] != '\0' && !value_is_str(value_get(story, "object"), "cluster"))
+        target.kind = field_text(story, "object");
+    sheet_line(s, 0);
+    put_mark(story, s);
+    page_put_target(s, place, target, INK_STRONG, title, s->width);
+    sheet_wrap(s, 2, INK_FAINT, age);
+    if (text[0] != '\0') {
+        sheet_line(s, 2);
+        sheet_wrap(s, 2, INK_PLAIN, text);
+    }
+    for (uint32_t i = 0; i < effects->len; i++)
+        put_effect(place, &effects->items[i], s);
+    if (count > effects->len) {
+        sheet_line(s, 4);
+        sheet_put(s, INK_FAINT,
+                  arena_printf(s->arena, "and %" PRIu64 " more", count - effects->len));
+    }
+}
+
+void page_stories(const struct page *p, struct sheet *s)
+{
+    const struct value *stories = field_list(p->overview, "stories");
+
+    page_put_heading("What happened last, and why", s);
+    for (uint32_t i = 0; i < stories->len; i++)
+        put_story(p, &stories->items[i], s);
+    if (stories->len == 0) {
+        sheet_line(s, 2);
+        sheet_put(s, INK_PLAIN, "Nothing lately.");
+    }
+}

@@ -1,0 +1,36 @@
+/* The part of the page that a terminal shows, and what the keys do to it: scrolling, selecting,
+ * finding, asking why. Pure. */
+#ifndef HOLDFAST_CLIENTS_CLI_WATCH_SCREEN_H
+#define HOLDFAST_CLIENTS_CLI_WATCH_SCREEN_H
+
+#include "base/text.h"
+#include "clients/cli/watch/page.h"
+
+/* A zeroed struct with a size is a screen at the top of the page. */
+struct screen {
+    unsigned columns, rows;
+    bool ascii;
+    unsigned top;                      /* First line of the body that is shown. */
+    char selected[2 * NAME_BYTES_MAX]; /* Id of a target; "": none. */
+    char find[NAME_BYTES_MAX + 1];
+    bool typing; /* Keys go into `find`. */
+    struct {
+        char kind[16]; /* "": the page is shown, and not why. */
+        char name[NAME_BYTES_MAX + 1];
+        const char *text; /* The caller puts the answer here; borrowed. NULL: none yet. */
+        unsigned top;
+    } why;
+};
+
+enum screen_wish {
+    SCREEN_GOES_ON,
+    SCREEN_ASKS_WHY, /* Of `why.kind` and `why.name`. */
+    SCREEN_ENDS,
+};
+
+/* In both functions, `find` and `selected` of `page` are taken from the screen. */
+enum screen_wish screen_press(struct screen *s, const struct page *page, uint32_t key);
+/* Get exactly `rows` lines, in `a`. */
+struct sheet screen_frame(struct screen *s, const struct page *page, struct arena *a);
+
+#endif

@@ -1,0 +1,208 @@
+#include "clients/cli/watch/sheet.h"
+
+#include <assert.h>
+
+#include "base/text.h"
+#include "clients/cli/output/output.h"
+
+/* Get `items` with room for one more than `count`. */
+static void *grown(struct arena *a, void *items, unsigned count, unsigned *size, size_t item_bytes)
+{
+    if (count < *size)
+        return items;
+    *size = *size == 0 ? 4 : 2 * *size;
+    void *more = arena_alloc(a, *size * item_bytes);
+    return count == 0 ? more : memcpy(more, items, count * item_bytes);
+}
+
+static const char *in_ascii(uint32_t c)
+{
+    static const struct {
+        uint32_t c;
+        const char *text;
+    } signs[] = {{U'✓', "+"},  {U'–', "-"},   {U'↻', "~"},  {U'▲', "!"}, {U'✖', "X"},
+                 {U'→', "->"}, {U'…', "..."}, {U'·', "-"},  {U'─', "-"}, {U'▪', "o"},
+                 {U'↑', "^"},  {U'↓', "v"},   {U'“', "\""}, {U'”', "\""}};
+
+    for (size_t i = 0; i < sizeof signs / sizeof signs[0]; i++)
+        if (signs[i].c == c)
+            return signs[i].text;
+    return "?";
+}
+
+/* Get `text` as the terminal may get it. */
+static const char *printable(const struct sheet *s, const char *text)
+{
+    const char *clean = text_clean(s->arena, text, strlen(text));
+    size_t len = strlen(clean);
+
+    if (!s->ascii)
+        return clean;
+    char *ascii = arena_alloc(s->arena, len + 1), *end = ascii; /* No sign gets longer. */
+    for (size_t i = 0; i < len;) {
+        uint32_t c;
+
+        i += utf8_decode(clean + i, len - i, &c);
+        if (c < 0x80)
+            *end++ = (char)c;
+        else
+            end = stpcpy(end, in_ascii(c));
+    }
+    return ascii;
+}
+
+static struct line *last_line(const struct sheet *s)
+{
+    assert(s->count > 0);
+    return &s->lines[s->count - 1];
+}
+
+static void line_add(struct arena *a, struct line *l, struct span span)
+{
+    assert(span.column >= l->width);
+    l->spans = grown(a, l->spans, l->count, &l->size, sizeof span);
+    l->spans[l->count++] = span;
+    l->width = span.column + span.width;
+}
+
+/* Add `text`, which is printable and fits. */
+static void add(struct sheet *s, enum ink ink, const char *text)
+{
+    struct line *l = last_line(s);
+
+    if (text[0] != '\0')
+        line_add(s->arena, l, (struct span){text, l->width, text_width(text), ink, s->target});
+}
+
+struct sheet sheet_like(const struct sheet *s, unsigned width)
+{
+    return (struct sheet){.arena = s->arena, .width = width, .ascii = s->ascii};
+}
+
+void sheet_line(struct sheet *s, unsigned indent)
+{
+    s->lines = grown(s->arena, s->lines, s->count, &s->size, sizeof *s->lines);
+    s->lines[s->count++] = (struct line){0};
+    sheet_skip_to(s, indent);
+}
+
+void sheet_skip_to(struct sheet *s, unsigned column)
+{
+    struct line *l = last_line(s);
+
+    if (column > l->width)
+        l->width = column < s->width ? column : s->width;
+}
+
+unsigned sheet_room(const struct sheet *s)
+{
+    return s->width - last_line(s)->width;
+}
+
+unsigned sheet_measure(const struct sheet *s, const char *text)
+{
+    return text_width(printable(s, text));
+}
+
+/* Get at most `most` columns of the printable `text`. */
+static const char *cut(const struct sheet *s, const char *text, unsigned most)
+{
+    const char *dots = printable(s, "…");
+
+    if (text_width(text) <= most)
+        return text;
+    if (most <= text_width(dots))
+        return text_fit(s->arena, text, most);
+    return arena_printf(s->arena, "%s%s", text_fit(s->arena, text, most - text_width(dots)), dots);
+}
+
+void sheet_put_within(struct sheet *s, enum ink ink, const char *text, unsigned most)
+{
+    add(s, ink, cut(s, printable(s, text), most < sheet_room(s) ? most : sheet_room(s)));
+}
+
+void sheet_put(struct sheet *s, enum ink ink, const char *text)
+{
+    sheet_put_within(s, ink, text, s->width);
+}
+
+void sheet_put_right(struct sheet *s, enum ink ink, const char *text)
+{
+    if (sheet_room(s) < 2)
+        return;
+    text = cut(s, printable(s, text), sheet_room(s) - 1);
+    sheet_skip_to(s, s->width - text_width(text));
+    add(s, ink, text);
+}
+
+/* Returns whether a line may end before `text[at]`. "web → n2" stays together. */
+static bool may_break(const struct sheet *s, const char *text, size_t at)
+{
+    const char *arrow = s->ascii ? "->" : "→";
+    size_t len = strlen(arrow);
+
+    return text[at] == ' ' && strncmp(text + at + 1, arrow, len) != 0 &&
+           (at < len || strncmp(text + at - len, arrow, len) != 0);
+}
+
+void sheet_wrap(struct sheet *s, unsigned indent, enum ink ink, const char *text)
+{
+    const char *rest = printable(s, text);
+
+    if (indent + 2 > s->width) { /* A wide character would fit into no line. */
+        sheet_put(s, ink, text);
+        return;
+    }
+    while (text_width(rest) > sheet_room(s)) {
+        size_t fits = strlen(text_fit(s->arena, rest, sheet_room(s))), len = fits;
+
+        while (len > 0 && !may_break(s, rest, len))
+            len--;
+        if (len == 0 && last_line(s)->width <= indent)
+            len = fits; /* A word that is longer than a line. */
+        add(s, ink, arena_strndup(s->arena, rest, len));
+        rest += len + strspn(rest + len, " ");
+        if (rest[0] != '\0')
+            sheet_line(s, indent);
+    }
+    add(s, ink, rest);
+}
+
+void sheet_paste(struct sheet *s, unsigned row, unsigned column, const struct sheet *part)
+{
+    assert(column + part->width <= s->width);
+    while (s->count < row + part->count)
+        sheet_line(s, 0);
+    for (unsigned i = 0; i < part->count; i++) {
+        for (unsigned k = 0; k < part->lines[i].count; k++) {
+            struct span span = part->lines[i].spans[k];
+
+            span.column += column;
+            line_add(s->arena, &s->lines[row + i], span);
+        }
+    }
+}
+
+void line_write(const struct line *l, enum paint paint, const char *selected, struct bytes *out)
+{
+    static const char *const codes[][2] = {
+        [INK_PLAIN] = {"", ""},    [INK_FAINT] = {"2", "2"}, [INK_STRONG] = {"1", "1"},
+        [INK_GOOD] = {"", "32"},   [INK_BUSY] = {"", "36"},  [INK_WARNING] = {"1", "1;33"},
+        [INK_BAD] = {"1", "1;31"},
+    };
+    unsigned column = 0;
+
+    for (unsigned i = 0; i < l->count; i++) {
+        const struct span *span = &l->spans[i];
+        const char *code = codes[span->ink][paint == PAINT_COLOUR];
+
+        if (span->target != NULL && strcmp(span->target->id, selected) == 0)
+            code = "7";
+        bytes_printf(out, "%*s", (int)(span->column - column), "");
+        if (paint == PAINT_NONE || code[0] == '\0')
+            bytes_printf(out, "%s", span->text);
+        else
+            bytes_printf(out, "\033[%sm%s\033[m", code, span->text);
+        column = span->column + span->width;
+    }
+}

@@ -1,0 +1,66 @@
+/* Lines of styled text that never get wider than their sheet. All text passes through here on its
+ * way to the terminal, and is made harmless here (base/format/sanitize.h). Pure. */
+#ifndef HOLDFAST_CLIENTS_CLI_WATCH_SHEET_H
+#define HOLDFAST_CLIENTS_CLI_WATCH_SHEET_H
+
+#include "base/bytes.h"
+#include "base/value.h"
+
+enum ink { INK_PLAIN, INK_FAINT, INK_STRONG, INK_GOOD, INK_BUSY, INK_WARNING, INK_BAD };
+
+/* Something that the user can select. */
+struct target {
+    const char *id;   /* Unique in a page, and equal in the next one. */
+    const char *kind; /* "group", "node" or "resource"; NULL: there is no why to ask. */
+    const char *name;
+    const char *hint; /* Said of it while it is selected. */
+};
+
+struct span {
+    const char *text;
+    unsigned column, width;
+    enum ink ink;
+    const struct target *target; /* NULL: none. */
+};
+
+struct line {
+    struct span *spans; /* From left to right, with blanks between them. */
+    unsigned count, size;
+    unsigned width; /* The column at which the next text begins. */
+};
+
+/* Fill in the first three members to begin a sheet. */
+struct sheet {
+    struct arena *arena; /* Borrowed; holds lines and texts. */
+    unsigned width;
+    bool ascii;                  /* Signs become ASCII, and other characters beyond it `?`. */
+    const struct target *target; /* For the texts that are put from now on. */
+    struct line *lines;
+    unsigned count, size;
+};
+
+/* Get an empty sheet of another width, otherwise like `s`. */
+struct sheet sheet_like(const struct sheet *s, unsigned width);
+/* Begin a line at `indent`. The functions below add to the last line. */
+void sheet_line(struct sheet *s, unsigned indent);
+/* Go on at `column`, unless the line is longer already. */
+void sheet_skip_to(struct sheet *s, unsigned column);
+unsigned sheet_room(const struct sheet *s); /* Columns left in the last line. */
+unsigned sheet_measure(const struct sheet *s, const char *text);
+/* Add `text`, cut with an ellipsis if it takes more than the room, or than `most` columns. */
+void sheet_put(struct sheet *s, enum ink ink, const char *text);
+void sheet_put_within(struct sheet *s, enum ink ink, const char *text, unsigned most);
+/* Add `text` at the right edge, and at least one blank before it. */
+void sheet_put_right(struct sheet *s, enum ink ink, const char *text);
+/* Add all of `text`, breaking it at blanks into further lines, which begin at `indent`. */
+void sheet_wrap(struct sheet *s, unsigned indent, enum ink ink, const char *text);
+/* Add the lines of `part` to those of `s` from `row` on, at `column`. The lines must not reach that
+ * column yet, and `part` must fit. Lines are added to `s` as needed. */
+void sheet_paste(struct sheet *s, unsigned row, unsigned column, const struct sheet *part);
+
+enum paint { PAINT_NONE, PAINT_NO_COLOUR, PAINT_COLOUR }; /* Which escape sequences may be used. */
+
+/* Append `l` to `out`, without a line break. The target with the id `selected` is highlighted. */
+void line_write(const struct line *l, enum paint paint, const char *selected, struct bytes *out);
+
+#endif

@@ -1,0 +1,165 @@
+#include "clients/cli/watch/terminal.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <sys/ioctl.h>
+#include <sys/signalfd.h>
+#include <unistd.h>
+
+#include "base/memory.h"
+
+/* Switch to the alternate screen, hide the cursor, and stop wrapping. A terminal that takes a
+ * character for wider than we do then spoils one line, and does not scroll. */
+#define TAKE_OVER "\033[?1049h\033[?25l\033[?7l"
+#define GIVE_BACK "\033[m\033[?7h\033[?25h\033[?1049l"
+
+enum { COLUMNS_DEFAULT = 80, ROWS_DEFAULT = 24, SIZE_MAX_CELLS = 1000 };
+
+/* An error is left alone: a terminal that is gone also sends SIGHUP, and ends its input. */
+static void send_bytes(const struct terminal *t, const void *data, size_t len)
+{
+    for (size_t sent = 0; sent < len;) {
+        ssize_t n = write(t->out, (const char *)data + sent, len - sent);
+
+        if (n < 0 && errno == EAGAIN)
+            poll(&(struct pollfd){.fd = t->out, .events = POLLOUT}, 1, -1);
+        else if (n < 0 && errno != EINTR)
+            return;
+        sent += n > 0 ? (size_t)n : 0;
+    }
+}
+
+static void forget_shown(struct terminal *t)
+{
+    for (unsigned i = 0; t->shown != NULL && i < t->rows; i++)
+        bytes_release(&t->shown[i]);
+    free(t->shown);
+    t->shown = NULL;
+}
+
+static unsigned side(unsigned cells, unsigned otherwise)
+{
+    return cells == 0 ? otherwise : cells < SIZE_MAX_CELLS ? cells : SIZE_MAX_CELLS;
+}
+
+void terminal_refresh(struct terminal *t)
+{
+    struct winsize size = {0};
+
+    forget_shown(t);
+    (void)ioctl(t->out, TIOCGWINSZ, &size); /* A serial line has no size. */
+    t->columns = side(size.ws_col, COLUMNS_DEFAULT);
+    t->rows = side(size.ws_row, ROWS_DEFAULT);
+}
+
+/* In the background, tcsetattr() stops the process until it is in the foreground. */
+static void take_over(struct terminal *t)
+{
+    struct termios modes = t->modes_before;
+
+    modes.c_lflag &= ~(tcflag_t)(ICANON | ECHO);
+    modes.c_cc[VMIN] = 1;
+    modes.c_cc[VTIME] = 0;
+    tcsetattr(t->in, TCSANOW, &modes);
+    send_bytes(t, TAKE_OVER, strlen(TAKE_OVER));
+    terminal_refresh(t);
+}
+
+static void give_back(struct terminal *t)
+{
+    send_bytes(t, GIVE_BACK, strlen(GIVE_BACK));
+    tcsetattr(t->in, TCSANOW, &t->modes_before);
+    forget_shown(t);
+}
+
+bool terminal_open(struct terminal *t, int in, int out)
+{
+    static const int taken[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGTSTP, SIGCONT, SIGWINCH};
+    sigset_t set;
+
+    *t = (struct terminal){.in = in, .out = out};
+    /* Started in the background, wait here: the modes are now those of the shell's line editor. */
+    if (tcdrain(in) != 0 || tcgetattr(in, &t->modes_before) != 0)
+        return false;
+    sigemptyset(&set);
+    for (size_t i = 0; i < sizeof taken / sizeof taken[0]; i++)
+        sigaddset(&set, taken[i]);
+    t->signals = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
+    if (t->signals < 0)
+        return false;
+    sigprocmask(SIG_BLOCK, &set, &t->mask_before);
+    take_over(t);
+    return true;
+}
+
+void terminal_close(struct terminal *t, int signal)
+{
+    give_back(t);
+    close(t->signals);
+    if (signal != 0)
+        raise(signal);
+    sigprocmask(SIG_SETMASK, &t->mask_before, NULL);
+}
+
+static void suspend(struct terminal *t)
+{
+    sigset_t stop;
+
+    give_back(t);
+    sigemptyset(&stop);
+    sigaddset(&stop, SIGTSTP);
+    raise(SIGTSTP);
+    sigprocmask(SIG_UNBLOCK, &stop, NULL); /* The process stops here. */
+    sigprocmask(SIG_BLOCK, &stop, NULL);
+    take_over(t); /* No SIGCONT comes if the kernel has left out the stop, as without a shell. */
+}
+
+int terminal_take_signal(struct terminal *t)
+{
+    struct signalfd_siginfo info;
+
+    if (read(t->signals, &info, sizeof info) != sizeof info)
+        return 0;
+    if (info.ssi_signo == SIGTSTP)
+        suspend(t);
+    else if (info.ssi_signo == SIGCONT) /* After SIGSTOP, a shell has had the terminal. */
+        take_over(t);
+    else if (info.ssi_signo == SIGWINCH)
+        terminal_refresh(t);
+    else
+        return (int)info.ssi_signo;
+    return 0;
+}
+
+static bool is_same(const struct bytes *a, const struct bytes *b)
+{
+    return a->len == b->len && memcmp(a->data, b->data, a->len) == 0;
+}
+
+/* Rows are written over, in one write, and never cleared first: that would flicker. */
+void terminal_show(struct terminal *t, const struct sheet *frame, enum paint paint,
+                   const char *selected)
+{
+    struct bytes out = BYTES_INIT;
+
+    if (t->shown == NULL)
+        t->shown = xcalloc(t->rows, sizeof *t->shown);
+    for (unsigned i = 0; i < t->rows; i++) {
+        const struct line *l = &frame->lines[i];
+        const struct span *last = l->count > 0 ? &l->spans[l->count - 1] : NULL;
+        struct bytes row = BYTES_INIT;
+
+        bytes_printf(&row, "\033[%u;1H", i + 1);
+        line_write(l, paint, selected, &row);
+        /* The cursor stays on the last character of a full row, and would erase it. */
+        if (last == NULL || last->column + last->width < t->columns)
+            bytes_printf(&row, "\033[K");
+        if (!is_same(&row, &t->shown[i]))
+            bytes_append(&out, row.data, row.len);
+        bytes_release(&t->shown[i]);
+        t->shown[i] = row;
+    }
+    send_bytes(t, out.data, out.len);
+    bytes_release(&out);
+}

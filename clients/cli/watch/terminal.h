@@ -1,0 +1,33 @@
+/* A terminal that shows one frame after another, and gives keys as they are pressed. Signals that
+ * would end or stop the process are read from a descriptor, so the terminal is always put back. */
+#ifndef HOLDFAST_CLIENTS_CLI_WATCH_TERMINAL_H
+#define HOLDFAST_CLIENTS_CLI_WATCH_TERMINAL_H
+
+#include <signal.h>
+#include <termios.h>
+
+#include "clients/cli/watch/sheet.h"
+
+struct terminal {
+    int in, out;
+    int signals;            /* Readable when terminal_take_signal() has work. */
+    unsigned columns, rows; /* At least 1. */
+    struct termios modes_before;
+    sigset_t mask_before;
+    struct bytes *shown; /* The text of each row; NULL: not known. */
+};
+
+/* Take the terminal over. Returns false, having changed nothing, if `in` is no terminal. */
+bool terminal_open(struct terminal *t, int in, int out);
+/* Put the terminal back. If `signal` is not 0, the process then dies of it. */
+void terminal_close(struct terminal *t, int signal);
+/* Act on a signal: take a new size, or stop the process until it is continued. Returns the signal
+ * if it asks for the end, else 0. */
+int terminal_take_signal(struct terminal *t);
+/* Take the size anew, and let the next frame be written in full. */
+void terminal_refresh(struct terminal *t);
+/* Write the lines of `frame` that differ from those shown. It has `rows` lines. */
+void terminal_show(struct terminal *t, const struct sheet *frame, enum paint paint,
+                   const char *selected);
+
+#endif

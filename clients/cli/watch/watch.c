@@ -1,0 +1,103 @@
+/* `holdfast watch`: the console's page in a terminal.
+ *
+ *     feed.h, in askers -> page.h -> screen.h -> terminal.h        joined by live.h
+ *
+ * This file gets the first answer, and prints the page once where it cannot or need not be live. */
+#include "base/error.h"
+#include "clients/cli/call.h"
+#include "clients/cli/output/output.h"
+#include "clients/cli/watch/feed.h"
+#include "clients/cli/watch/live.h"
+#include "clients/cli/watch/page.h"
+
+enum {
+    PRINTED_COLUMNS = 100, /* Without a terminal. */
+    PRINTED_ROWS = 200,    /* A printed page gives up details only beyond this length. */
+};
+
+/* Version 0.1.0 (level 2) knows history.get, but not its `detail`. */
+static bool explain_old(struct cli *cli, uint32_t code)
+{
+    if (code != ERROR_INVALID_FUNCTION && code != ERROR_INVALID_PARAMETER)
+        return false;
+    cli_report(cli, NULL, ERROR_INVALID_FUNCTION, feed_too_old,
+               "upgrade it, or ask another node; until then: `holdfast cluster status`, "
+               "`holdfast events --follow`, `holdfast replay`");
+    return true;
+}
+
+static int read_past(struct cli *cli, const struct value **ret)
+{
+    int status = cli_read_past(cli, "overview", explain_old, ret);
+
+    if (status == CLI_DONE && *ret != NULL && value_get(*ret, "verdict") == NULL)
+        return explain_old(cli, ERROR_INVALID_FUNCTION) ? CLI_FAILED : status;
+    return status;
+}
+
+static int read_present(struct cli *cli, const char *method, const struct value **ret)
+{
+    struct call call;
+
+    call_init(&call, method, false);
+    call.explain = explain_old;
+    call_true(&call, "stale");
+    return cli_call(cli, &call, NULL, &cli->arena, ret);
+}
+
+static int print_json(const struct cli *cli, const struct page *p)
+{
+    json_t *j = json_object();
+
+    json_object_set_new(j, "overview", json_from_value(p->overview));
+    json_object_set_new(j, "risk", p->risk != NULL ? json_from_value(p->risk) : json_null());
+    return json_print(cli, j);
+}
+
+static int print_page(struct cli *cli, const struct page *p)
+{
+    const struct cli_io *io = cli->io;
+    unsigned columns = io->out_is_terminal && io->columns != 0 ? io->columns : PRINTED_COLUMNS;
+    enum paint paint = io->out_is_terminal && io->colour ? PAINT_COLOUR : PAINT_NONE;
+    struct sheet s = {.arena = &cli->arena, .width = columns, .ascii = io->ascii};
+    struct bytes text = BYTES_INIT;
+
+    if (cli_has(cli, OPTION_JSON))
+        return print_json(cli, p);
+    page_head(p, &s);
+    sheet_line(&s, 0);
+    page_body(p, PRINTED_ROWS, &s);
+    for (unsigned i = 0; i < s.count; i++) {
+        line_write(&s.lines[i], paint, "", &text);
+        bytes_append(&text, "\n", 1);
+    }
+    fwrite(text.data, 1, text.len, io->out);
+    bytes_release(&text);
+    return CLI_DONE;
+}
+
+static bool may_be_live(const struct cli *cli)
+{
+    return !cli_has(cli, OPTION_ONCE) && !cli_has(cli, OPTION_JSON) && cli->io->in != NULL &&
+           cli->io->out_is_terminal;
+}
+
+int run_watch(struct cli *cli)
+{
+    struct page page = {0};
+    struct terminal terminal;
+    int status;
+
+    if (cli_has(cli, OPTION_AT)) {
+        status = read_past(cli, &page.overview);
+        return status == CLI_DONE && page.overview != NULL ? print_page(cli, &page) : status;
+    }
+    (void)feed_seek_majority(cli); /* Without one, the page says so. */
+    status = read_present(cli, "cluster.overview", &page.overview);
+    if (status != CLI_DONE)
+        return status;
+    if (may_be_live(cli) && terminal_open(&terminal, fileno(cli->io->in), fileno(cli->io->out)))
+        return live_run(cli, &terminal, page.overview);
+    status = read_present(cli, "cluster.risk", &page.risk);
+    return status == CLI_DONE ? print_page(cli, &page) : status;
+}

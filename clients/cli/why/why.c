@@ -1,0 +1,238 @@
+#include "clients/cli/why/why.h"
+#include "base/format/shell_quote.h"
+
+#include <string.h>
+
+#include "base/text.h"
+#include "clients/cli/call.h"
+#include "clients/cli/output/output.h"
+#include "clients/cli/properties.h"
+
+static void tell_operation(const struct story *s)
+{
+    const struct value *op = value_get_map(s->group, "operation");
+    const char *target = text_field(s->a, op, "target"),
+               *resource = text_field(s->a, op, "resource");
+
+    if (op == NULL)
+        return;
+    fprintf(s->out, "\nOperation %s, %s%s%s%s%s, %s%s: %s.\n", text_field(s->a, op, "id"),
+            text_field(s->a, op, "kind"), text_is_known(resource) ? " of resource " : "",
+            text_is_known(resource) ? resource : "", text_is_known(target) ? " to " : "",
+            text_is_known(target) ? target : "", value_is_true(op, "queued") ? "queued " : "began ",
+            text_since(s->a, op), text_field(s->a, op, "cause_text"));
+    if (value_is_true(op, "queued"))
+        fprintf(s->out, "  It waits: %s.\n", text_field(s->a, op, "wait_text"));
+    if (value_is_true(op, "returning"))
+        fputs("  It failed at its target, and goes back.\n", s->out);
+}
+
+static void tell_status(const struct story *s)
+{
+    static const struct {
+        const char *name, *text;
+    } texts[] = {
+        {"locked-mode", "A resource of it is locked: what changes its state is refused, or waits."},
+        {"preempted", "It was taken offline to make room for a group of higher priority."},
+        {"physical-resources-lacking", "No node has the room that it needs."},
+        {"embedded-failure", "Something within one of its resources failed."},
+        {"offline-due-to-antiaffinity-conflict",
+         "It is offline because the nodes that could run it have a group that it must keep away "
+         "from."},
+    };
+    const struct value *status = value_get_array(s->group, "status");
+    const char *drained_from = text_field(s->a, s->group, "drained_from");
+    const char *failovers = text_failovers(s->a, s->group);
+
+    for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
+        if (value_has_str(status, texts[i].name))
+            fprintf(s->out, "%s\n", texts[i].text);
+    if (failovers != NULL)
+        fprintf(s->out,
+                "It has had %s.\n"
+                "  Once the cause is mended, `holdfast group online %s` gives it all failovers "
+                "again.\n",
+                failovers, shell_operand(text_field(s->a, s->group, "name")).text);
+    if (text_is_known(drained_from))
+        fprintf(
+            s->out,
+            "It left %s when that node was drained, and may go back when the node is resumed.\n",
+            drained_from);
+}
+
+/* Get why no other node takes the group: either the nodes wait for something, or none can run
+ * it. */
+static const char *nowhere_text(const struct story *s, const struct value *candidates)
+{
+    for (uint32_t i = 0; i < candidates->len; i++) {
+        const struct value *rule = value_get(&candidates->items[i], "rule");
+
+        if (value_is_str(rule, "owner-ending"))
+            return arena_printf(s->a, "Other nodes wait for the TerminateBudget of %s on %s",
+                                text_field(s->a, s->group, "ending_resource"),
+                                text_field(s->a, s->group, "owner"));
+        if (value_is_str(rule, "owner-not-fenced"))
+            return arena_printf(s->a, "Other nodes wait until %s is known to be off",
+                                text_field(s->a, s->group, "owner"));
+    }
+    return "No other node can take it";
+}
+
+/* If the group's owner cannot run it, tell why no other node does. */
+static void tell_nowhere(const struct story *s)
+{
+    const struct value *nowhere = value_get_map(s->group, "nowhere");
+    const struct value *candidates = value_get_array(nowhere, "candidates");
+
+    if (candidates == NULL || candidates->len == 0)
+        return;
+    fprintf(s->out, "  %s, %s:\n", nowhere_text(s, candidates),
+            text_command(s->a, value_get(nowhere, "why")));
+    show_candidates(s->cli, s->a, candidates, "    ");
+}
+
+static void tell_place(const struct story *s)
+{
+    const struct value *placement = value_get_map(s->group, "placement");
+    const struct value *candidates = value_get_array(placement, "candidates");
+    const struct value *node = value_get_map(s->answer, "node");
+    const struct value *former = value_get_map(s->answer, "former");
+    const char *owner = text_field(s->a, s->group, "owner");
+
+    fprintf(s->out, "\nIt %s on %s", s->is, owner);
+    story_tell_why(s, value_get(placement, "why"), "  ");
+    if (former != NULL) {
+        why_tell_lapse(s, former);
+        why_tell_trouble(s, former);
+    }
+    if (!value_is_str(value_get(node, "state"), "Up"))
+        fprintf(s->out, "  %s is %s%s.\n", owner, text_field(s->a, node, "state"),
+                text_for(s->a, node));
+    if (former == NULL || strcmp(text_field(s->a, former, "name"), owner) != 0)
+        why_tell_trouble(s, node);
+    if (candidates != NULL && candidates->len > 0) {
+        fputs("  The nodes at that time:\n", s->out);
+        show_candidates(s->cli, s->a, candidates, "    ");
+    }
+    tell_nowhere(s);
+    why_tell_staying(s, node, text_field(s->a, s->group, "name"));
+}
+
+/* Tell about the resource that was asked for. */
+static void tell_named(struct story *s, const char *name)
+{
+    const struct value *r = why_find_resource(s, name);
+
+    fprintf(s->out, "resource %s of group %s\n", name, text_field(s->a, s->group, "name"));
+    if (r != NULL)
+        why_tell_resource(s, r);
+    fputc('\n', s->out);
+}
+
+static void tell_group(struct story *s)
+{
+    const char *state = text_state(s->a, s->group, "state"),
+               *wanted = text_persistent(s->a, s->group);
+    const char *resource = text_field(s->a, s->answer, "resource");
+
+    if (text_is_known(resource))
+        tell_named(s, resource);
+    fprintf(s->out, "group %s: %s%s on %s%s; wanted %s\n", text_field(s->a, s->group, "name"),
+            story_is_past(s) ? "was " : "", story_state(s, state),
+            text_field(s->a, s->group, "owner"), story_is_past(s) ? "" : text_for(s->a, s->group),
+            wanted);
+    tell_place(s);
+    fprintf(s->out, "\nIt %s %s", s->is, state);
+    story_tell_why(s, value_get(s->group, "why"), "  ");
+    story_tell_asked(s);
+    tell_status(s);
+    tell_operation(s);
+    why_tell_resources(s, resource);
+    why_tell_next(s);
+}
+
+/* Split the operand, which is NAME or GROUP/RESOURCE. A group's NAME may itself contain a slash. */
+static int find_subject(struct cli *cli, const char **ret_group, const char **ret_name)
+{
+    const char *words = cli->operand;
+    int status;
+
+    *ret_group = NULL;
+    *ret_name = words;
+    if (strchr(words, '/') == NULL)
+        return CLI_DONE;
+    status = cli_split_resource(cli, arena_printf(&cli->arena, "%s/", words), ret_group, ret_name);
+    if (status != CLI_DONE || (*ret_name)[0] != '\0')
+        return status != CLI_DONE ? status : cli_split_resource(cli, words, ret_group, ret_name);
+    *ret_group = NULL;
+    *ret_name = words;
+    return CLI_DONE;
+}
+
+int why_tell(struct cli *cli, const char *kind, const char *name)
+{
+    struct story s = {.cli = cli, .a = &cli->arena, .out = cli->io->out};
+    struct call call;
+    int status;
+
+    call_init(&call, "why.get", false);
+    call_str(&call, "name", name);
+    call_str(&call, "kind", kind);
+    if (cli_has(cli, OPTION_STALE))
+        call_true(&call, "stale");
+    status = cli_call(cli, &call, cli->operand, &cli->arena, &s.answer);
+    if (status != CLI_DONE)
+        return status;
+    if (cli_has(cli, OPTION_JSON))
+        return json_print_value(cli, s.answer);
+    value_get_uint(s.answer, "now_ms", &s.now_ms);
+    s.group = value_get_map(s.answer, "group");
+    s.is = story_is_past(&s) ? "was" : "is";
+    copy_tell(cli, s.a, value_get_map(s.answer, "copy"), s.out);
+    if (s.group != NULL)
+        tell_group(&s);
+    else
+        why_tell_node(&s);
+    why_tell_exposed(&s, value_get_map(s.answer, "node"));
+    return CLI_DONE;
+}
+
+/* Get the answer to `method` if its object is called `name`; otherwise NULL. */
+static const struct value *namesake(struct cli *cli, const char *method, const char *name)
+{
+    const struct value *object = cli_read_quietly(cli, method, name);
+
+    return name_equal(text_field(&cli->arena, object, "name"), name) ? object : NULL;
+}
+
+/* A node tells of a group first, then of a node. Tell of the others that have the same name. */
+static int tell_namesakes(struct cli *cli, const char *name)
+{
+    const struct value *node = namesake(cli, "node.get", name);
+    const struct value *resource = namesake(cli, "resource.get", name);
+    const char *home = resource != NULL ? text_field(&cli->arena, resource, "group") : name;
+    bool is_elsewhere = !name_equal(home, name);
+    bool is_group = (node != NULL || is_elsewhere) && namesake(cli, "group.get", name) != NULL;
+    int status = CLI_DONE;
+
+    if (is_group && node != NULL) {
+        fputs("\nA node has that name, too.\n\n", cli->io->out);
+        status = why_tell(cli, "node", name);
+    }
+    if (is_elsewhere && (is_group || node != NULL))
+        fprintf(cli->io->out, "\nA resource has that name, too: `holdfast why %s`\n",
+                shell_operand(arena_printf(&cli->arena, "%s/%s", home, name)).text);
+    return status;
+}
+
+int run_why(struct cli *cli)
+{
+    const char *group, *name;
+    int status = find_subject(cli, &group, &name);
+
+    if (status == CLI_DONE)
+        status = why_tell(cli, group != NULL ? "resource" : NULL, name);
+    if (status != CLI_DONE || group != NULL || cli_has(cli, OPTION_JSON))
+        return status;
+    return tell_namesakes(cli, name);
+}

@@ -1,0 +1,216 @@
+#include "base/format/shell_quote.h"
+#include "clients/cli/why/why.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "clients/cli/call.h"
+#include "clients/cli/output/output.h"
+
+static void plan_add(struct story *s, const struct value *of, const char *key, const char *text)
+{
+    uint64_t at_ms = 0;
+
+    if (value_get_uint(of, key, &at_ms) && at_ms != 0 && s->plan_count < PLANS_MAX)
+        s->plans[s->plan_count++] = (struct plan){at_ms, text};
+}
+
+static int compare_plans(const void *x, const void *y)
+{
+    const struct plan *a = x, *b = y;
+
+    if (a->at_ms != b->at_ms)
+        return a->at_ms < b->at_ms ? -1 : 1;
+    return strcmp(a->text, b->text);
+}
+
+/* Add the ends of quarantines that keep nodes from taking the group: the quarantine of its owner,
+ * and those of other nodes. */
+static void plan_quarantines(struct story *s)
+{
+    const struct value *nowhere = value_get_map(s->group, "nowhere");
+    const struct value *candidates = value_get_array(nowhere, "candidates");
+    const char *owner = text_field(s->a, s->group, "owner");
+
+    if (candidates == NULL || candidates->len == 0)
+        return;
+    plan_add(
+        s, value_get_map(s->answer, "node"), "quarantined_until_ms",
+        arena_printf(s->a, "the quarantine of %s is over, and the group may start there", owner));
+    for (uint32_t i = 0; i < candidates->len; i++) {
+        const char *name = text_field(s->a, &candidates->items[i], "node");
+        if (!name_equal(name, owner))
+            plan_add(s, &candidates->items[i], "until_ms",
+                     arena_printf(s->a, "the quarantine of %s is over, and the group may go there",
+                                  name));
+    }
+}
+
+static void plan_owner(struct story *s)
+{
+    const char *owner = text_field(s->a, s->group, "owner");
+
+    plan_add(s, s->group, "cold_start_at_ms",
+             arena_printf(s->a,
+                          "%s has had its time to come back after a start of the whole cluster "
+                          "(ClusterGroupWaitDelay), and another node takes the group",
+                          owner));
+    /* The group may wait only for its turn, since few groups go at a time. Older daemons know no
+     * turns, and send no `awaits_owner`. */
+    bool in_turn =
+        value_get(s->group, "awaits_owner") != NULL && !value_is_true(s->group, "awaits_owner");
+    plan_add(
+        s, s->group, "rescue_at_ms",
+        in_turn ? "it is its turn among many, and it goes to another node"
+                : arena_printf(s->a, "it waits no longer for %s, and goes to another node", owner));
+    plan_add(s, s->group, "ending_at_ms",
+             arena_printf(s->a,
+                          "the TerminateBudget of %s on %s is over, and another node may start it",
+                          text_field(s->a, s->group, "ending_resource"), owner));
+    plan_quarantines(s);
+}
+
+static void plan_group(struct story *s)
+{
+    const struct value *resources = value_get_array(s->group, "resources");
+    bool delayed =
+        strcmp(text_field(s->a, value_get_map(s->group, "properties"), "GroupStartDelay"), "0");
+
+    plan_owner(s);
+    plan_add(s, s->group, "start_at_ms",
+             delayed ? "its GroupStartDelay is over, and it is started"
+                     : "it is its turn among many, and it is started");
+    plan_add(s, s->group, "failback_at_ms", "it may go back to a node that it prefers");
+    plan_add(s, s->group, "refusals_until_ms",
+             "nodes where it could not come online no longer come last");
+    for (uint32_t i = 0; resources != NULL && i < resources->len; i++) {
+        const struct value *r = &resources->items[i];
+        const char *name = text_field(s->a, r, "name");
+        plan_add(s, r, "restart_at_ms",
+                 arena_printf(s->a, "resource %s starts again%s", name, text_try(s->a, r)));
+        plan_add(s, r, "retry_at_ms",
+                 arena_printf(s->a, "resource %s is tried again%s", name,
+                              value_is_true(r, "retry_early")
+                                  ? ", or sooner if a node gets what it lacks"
+                                  : " (RetryPeriodOnFailure)"));
+    }
+}
+
+/* Tell which resources are pending: they go on when their handler has answered. */
+static unsigned tell_pending(const struct story *s)
+{
+    const struct value *resources = value_get_array(s->group, "resources");
+    unsigned count = 0;
+
+    for (uint32_t i = 0; resources != NULL && i < resources->len; i++) {
+        const struct value *r = &resources->items[i];
+        const char *state = text_field(s->a, r, "state");
+        uint64_t limit_ms = UINT32_MAX;
+
+        if ((strcmp(state, "OnlinePending") != 0 && strcmp(state, "OfflinePending") != 0) ||
+            value_is_true(r, "waits_turn") || value_number(r, "ending_at_ms") != 0)
+            continue;
+        count++;
+        value_get_uint(value_get_map(r, "properties"), "PendingTimeout", &limit_ms);
+        fprintf(s->out, "  when resource %s is no longer %s", text_field(s->a, r, "name"), state);
+        if (limit_ms != UINT32_MAX)
+            fprintf(s->out, "; it fails after %s without a sign of progress",
+                    text_duration(s->a, limit_ms));
+        fputc('\n', s->out);
+    }
+    return count;
+}
+
+/* Tell that a group waits until its owner, which is down, is known to be off. */
+static unsigned tell_fencing(const struct story *s)
+{
+    const struct value *node = value_get_map(s->answer, "node");
+    const char *owner = text_field(s->a, s->group, "owner"),
+               *fencing = text_field(s->a, node, "fencing");
+    bool waits = value_is_true(node, "awaits_fencing");
+
+    if (waits)
+        fprintf(s->out, "  when %s is known to be off%s\n", owner,
+                strcmp(fencing, "under-way") == 0 ? ": it is being fenced" : "");
+    if (waits || value_number(s->group, "ending_at_ms") != 0)
+        fprintf(s->out, "  at once if you have seen that %s is off: `holdfast fence confirm %s`\n",
+                owner, shell_operand(owner).text);
+    if (!waits && value_number(s->group, "ending_at_ms") != 0)
+        fprintf(s->out,
+                "  sooner in future with a fence device for %s (`holdfast fence --help`), or if "
+                "you lower the budget: `holdfast resource set %s TerminateBudget=TIME`\n"
+                "    (never below the time that it needs to stop; of an agent or a script, lower "
+                "StopTimeout instead)\n",
+                owner, shell_operand(text_field(s->a, s->group, "ending_resource")).text);
+    return waits;
+}
+
+static unsigned tell_obstacle(const struct story *s)
+{
+    const struct value *obstacle = value_get_map(s->group, "obstacle");
+
+    if (obstacle != NULL)
+        fprintf(s->out, "  it goes on when %s has ended resource %s\n",
+                text_field(s->a, s->group, "owner"), text_field(s->a, obstacle, "resource"));
+    return obstacle != NULL;
+}
+
+/* Returns whether to suggest `group online`. An operator who has removed the cause need not wait
+ * for the next planned event. Do not suggest the command if that event would come before the
+ * operator has typed it. */
+static bool helps_to_try(const struct story *s)
+{
+    enum { SOON_MS = 10000 };
+    const struct value *node = value_get_map(s->answer, "node");
+
+    return value_get_map(s->group, "operation") == NULL &&
+           strcmp(text_persistent(s->a, s->group), "Online") == 0 &&
+           !value_is_str(value_get(s->group, "state"), "Online") &&
+           !value_is_str(value_get(s->group, "state"), "Pending") &&
+           !value_is_str(value_get(node, "state"), "Down") &&
+           (s->plan_count == 0 || s->plans[0].at_ms > s->now_ms + SOON_MS);
+}
+
+void why_tell_next(struct story *s)
+{
+    const struct value *operation = value_get_map(s->group, "operation");
+    unsigned told = 0;
+
+    if (story_is_past(s)) {
+        fputs("\nWhat comes next:\n  nothing is decided here before a majority is up again: "
+              "`holdfast cluster status --stale`\n",
+              s->out);
+        return;
+    }
+    plan_group(s);
+    qsort(s->plans, s->plan_count, sizeof s->plans[0], compare_plans);
+    fputs("\nWhat comes next:\n", s->out);
+    told += tell_pending(s);
+    for (unsigned i = 0; i < s->plan_count; i++, told++)
+        fprintf(s->out, "  %s: %s\n", text_in(s->a, s->now_ms, s->plans[i].at_ms),
+                s->plans[i].text);
+    told += tell_fencing(s);
+    told += tell_obstacle(s);
+    if (operation != NULL && value_is_true(operation, "queued")) {
+        fprintf(s->out, "  the %s that waits begins when that has changed: %s\n",
+                text_field(s->a, operation, "kind"), text_field(s->a, operation, "wait_text"));
+        told++;
+    }
+    operation = value_get_map(s->group, "next_operation");
+    if (operation != NULL) {
+        fprintf(s->out, "  then operation %s begins: %s%s%s\n", text_field(s->a, operation, "id"),
+                text_field(s->a, operation, "kind"),
+                text_is_known(text_field(s->a, operation, "target")) ? " to " : "",
+                text_is_known(text_field(s->a, operation, "target"))
+                    ? text_field(s->a, operation, "target")
+                    : "");
+        told++;
+    }
+    if (told == 0)
+        fputs("  nothing by itself: it stays so until something happens to it or somebody acts\n",
+              s->out);
+    if (helps_to_try(s))
+        fprintf(s->out, "  to try now: `holdfast group online %s`\n",
+                shell_operand(text_field(s->a, s->group, "name")).text);
+}

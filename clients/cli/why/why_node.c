@@ -1,0 +1,254 @@
+#include "base/format/shell_quote.h"
+#include "clients/cli/why/why.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "clients/cli/call.h"
+#include "clients/cli/output/output.h"
+#include "clients/cli/verbs/move_blockers_old.h"
+
+/* "  n1 reports now: its disk is full: ..." */
+void why_tell_trouble(const struct story *s, const struct value *node)
+{
+    const char *trouble = text_field(s->a, node, "trouble");
+
+    if (text_is_known(trouble))
+        fprintf(s->out, "  %s reports now: %s.\n", text_field(s->a, node, "name"), trouble);
+}
+
+static void tell_data(const struct story *s, const struct value *node)
+{
+    const char *deviant = text_deviant(node), *refused = text_refused(s->a, node);
+
+    if (deviant != NULL)
+        fprintf(s->out, "  It %s: %s.\n", deviant, deviant_remedy);
+    if (refused != NULL)
+        fprintf(s->out, "  Since then %s.\n", refused);
+}
+
+/* Get when the node lost its lease: ", at 2026-01-31 12:00:00.123, 5 min ago". If only the time of
+ * the node's explanation is known, the text is ", before ...". */
+static const char *lapse_time(const struct story *s, const struct value *lapse)
+{
+    uint64_t down_ms = value_number(lapse, "down_ms");
+    uint64_t told_ms = value_number(value_get_map(lapse, "why"), "stamp_ms");
+    uint64_t ms = down_ms != 0 ? down_ms : told_ms;
+
+    if (ms == 0)
+        return "";
+    return arena_printf(s->a, ", %s %s, %s", down_ms != 0 ? "at" : "before", text_time(s->a, ms),
+                        text_ago(s->a, s->now_ms, ms));
+}
+
+/* " n1 lost its lease: it was not heard of for 2021 ms. n1 reports that its daemon or monitor was
+ * frozen, for 5200 ms." A node tells the reason when it comes back; if it is back and has told
+ * none, it does not know the reason. */
+void why_tell_lapse(const struct story *s, const struct value *node)
+{
+    const struct value *lapse = value_get_map(node, "lapse");
+    const char *name = text_field(s->a, node, "name"), *state = text_field(s->a, node, "state");
+    bool back = strcmp(state, "Up") == 0 || strcmp(state, "Paused") == 0;
+    const struct value *why = value_get_map(lapse, "why");
+    uint64_t unheard_ms = 0, ms = 0;
+
+    if (lapse == NULL || lapse->type != VALUE_MAP)
+        return;
+    value_get_uint(lapse, "unheard_ms", &unheard_ms);
+    value_get_uint(lapse, "ms", &ms);
+    fprintf(s->out, "  %s lost its lease", name);
+    if (unheard_ms != 0)
+        fprintf(s->out, ": it was not heard of for %" PRIu64 " ms", unheard_ms);
+    fputs(".\n", s->out);
+    if (why != NULL)
+        fprintf(s->out, "  %s reports that %s, for %" PRIu64 " ms.\n", name,
+                text_field(s->a, why, "cause_text"), ms);
+    else if (back)
+        fprintf(s->out, "  %s does not know why: Holdfast or the machine was restarted.\n", name);
+    else if (!text_is_known(text_field(s->a, node, "trouble")))
+        fprintf(s->out, "  The cause is not known: %s can report it only when it is back.\n", name);
+    if (!back && text_is_known(text_field(s->a, node, "exposed")))
+        fprintf(s->out,
+                "  Unless %s is off, look there: its services may have outlived Holdfast.\n", name);
+}
+
+void why_tell_exposed(const struct story *s, const struct value *node)
+{
+    const char *exposed = text_field(s->a, node, "exposed");
+
+    if (text_is_known(exposed) && !value_is_true(node, "witness"))
+        fprintf(s->out,
+                "\n! Services on %s could run twice: they would survive if all Holdfast processes "
+                "there were killed.\n  The reason: %s.\n",
+                text_field(s->a, node, "name"), exposed);
+}
+
+/* Get a line for each thing that went wrong in the node's last fencing, as far as its events are
+ * kept: "  a level of its fence devices failed: pdu: off: timeout\n". */
+static const char *fencing_failures(const struct story *s, const struct value *node)
+{
+    const struct value *events = cli_read_events_quietly(s->cli, 0);
+    const char *lines = "";
+
+    for (uint32_t i = 0; events != NULL && i < events->len; i++) {
+        const struct value *e = &events->items[i], *cause = value_get(e, "cause");
+        const char *text = text_field(s->a, e, "text");
+
+        if (!value_is_str(value_get(e, "object"), "node") ||
+            value_number(e, "id") != value_number(node, "id"))
+            continue;
+        if (value_is_str(cause, "fencing-begun") || value_is_str(cause, "node-up"))
+            lines = "";
+        else if (value_is_str(cause, "fencing-failed"))
+            lines = arena_printf(s->a, "%s  %s\n", lines, text);
+        else if (value_is_str(cause, "fencing-level-failed") ||
+                 value_is_str(cause, "power-on-failed"))
+            lines =
+                arena_printf(s->a, "%s  %s: %s\n", lines, text_field(s->a, e, "cause_text"), text);
+    }
+    return lines;
+}
+
+static void tell_fencing_failed(const struct story *s, const struct value *node)
+{
+    const char *name = text_field(s->a, node, "name");
+
+    if (value_is_true(node, "awaits_fencing"))
+        fprintf(s->out,
+                "  Its groups wait: see that it is off, then `holdfast fence confirm %s`.\n",
+                shell_operand(name).text);
+    else if (value_is_str(value_get(node, "state"), "Down"))
+        fputs("  Its groups do not wait for that, since FencingRequired is off.\n", s->out);
+    if (value_is_true(node, "fenceable"))
+        fprintf(s->out, "  `holdfast fence test %s` asks its devices.\n", shell_operand(name).text);
+}
+
+static void tell_fencing(const struct story *s, const struct value *node)
+{
+    const struct value *why = value_get_map(node, "fencing_why");
+
+    if (why == NULL)
+        return;
+    fprintf(s->out, "\nFencing: %s,\n  %s.\n%s", text_field(s->a, why, "cause_text"),
+            text_command(s->a, why), fencing_failures(s, node));
+    if (value_is_str(value_get(node, "fencing"), "failed"))
+        tell_fencing_failed(s, node);
+}
+
+static void tell_node_status(const struct story *s, const struct value *node)
+{
+    const struct value *status = value_get_array(node, "status");
+    const char *drain = text_field(s->a, node, "drain");
+    uint64_t until_ms = 0;
+
+    if (value_is_true(node, "leader"))
+        fputs("It leads the cluster.\n", s->out);
+    if (value_is_true(node, "paused") && value_is_str(value_get(node, "cause"), "node-stopped"))
+        fputs("It is off for maintenance.\n", s->out);
+    if (value_is_true(node, "paused"))
+        fputs("It receives no groups until it is resumed.\n", s->out);
+    if (text_is_known(drain) && strcmp(drain, "not-initiated") != 0)
+        fprintf(s->out, "Its drain is %s%s; it owns %s.\n",
+                strcmp(drain, "in-progress") == 0 ? "under way" : drain,
+                strcmp(drain, "failed") == 0 ? ": some groups could not move away" : "",
+                text_group_count(s->a, node));
+    if (value_is_true(node, "leaving"))
+        fputs("It is about to stop: its groups move away.\n", s->out);
+    if (value_has_str(status, "isolated"))
+        fputs("Its groups wait for it to come back (ResiliencyPeriod).\n", s->out);
+    if (value_get_uint(node, "quarantined_until_ms", &until_ms) && until_ms != 0)
+        fprintf(s->out,
+                "It left %s time%s, and is in quarantine: that ends %s, or by `holdfast node "
+                "resume %s`.\n",
+                text_field(s->a, node, "departures"), plural_s(value_number(node, "departures")),
+                text_in(s->a, s->now_ms, until_ms),
+                shell_operand(text_field(s->a, node, "name")).text);
+    if (text_departures(s->a, node) != NULL)
+        fprintf(s->out, "It %s.\n", text_departures(s->a, node));
+    if (strcmp(text_field(s->a, value_get_map(node, "properties"), "AvoidPlacement"), "1") == 0)
+        fputs("It is to be avoided: groups come here only if no other node can take them.\n",
+              s->out);
+}
+
+static void tell_node_groups(const struct story *s)
+{
+    static const struct column columns[] = {
+        {.title = "GROUP"}, {.title = "STATE"}, {.title = "ON"}, {.title = "CAME THERE"}};
+    const struct value *groups = value_get_array(s->answer, "groups");
+    struct table t;
+
+    if (groups == NULL || groups->len == 0) {
+        fputs("\nIt owns no groups.\n", s->out);
+        return;
+    }
+    fputs("\nGroups that it owns, or that left it by a drain:\n", s->out);
+    table_init(&t, s->a, columns, 4);
+    t.indent = "  ";
+    for (uint32_t i = 0; i < groups->len; i++) {
+        const struct value *g = &groups->items[i];
+        table_add(&t, text_field(s->a, g, "name"));
+        table_add_state(&t, g, "state");
+        table_add(&t, text_field(s->a, g, "owner"));
+        table_add(&t, text_field(s->a, value_get_map(g, "placed"), "cause_text"));
+    }
+    table_print(&t, s->cli);
+    table_release(&t);
+}
+
+static bool drain_has_failed(const struct story *s, const struct value *node)
+{
+    return value_is_str(value_get(node, "drain"), "failed") && !story_is_past(s);
+}
+
+void why_tell_staying(const struct story *s, const struct value *node, const char *group)
+{
+    const char *text, *remedy;
+
+    if (!drain_has_failed(s, node) || !obstacles_of_drain(s->cli, group, &text, &remedy))
+        return;
+    fprintf(s->out, "\nThe drain of %s has left %s there. As things are now: %s.\n",
+            text_field(s->a, node, "name"), group, text);
+    if (remedy != NULL)
+        fprintf(s->out, "  What helps: %s; then drain again.\n", remedy);
+}
+
+/* Tell why groups stay after a failed drain. Only the first few: each takes several calls. */
+static void tell_staying_groups(const struct story *s, const struct value *node)
+{
+    enum { TOLD_MAX = 5 };
+    const struct value *groups = value_get_array(s->answer, "groups");
+    const char *name = text_field(s->a, node, "name");
+    unsigned count = 0;
+
+    if (groups == NULL || !drain_has_failed(s, node))
+        return;
+    for (uint32_t i = 0; i < groups->len; i++)
+        if (name_equal(text_field(s->a, &groups->items[i], "owner"), name) && ++count <= TOLD_MAX)
+            why_tell_staying(s, node, text_field(s->a, &groups->items[i], "name"));
+    if (count > TOLD_MAX)
+        fprintf(s->out, "\nIt has left %u more: `holdfast why GROUP` tells of each.\n",
+                count - TOLD_MAX);
+}
+
+void why_tell_node(const struct story *s)
+{
+    const struct value *node = value_get_map(s->answer, "node");
+    const char *state = text_field(s->a, node, "state");
+
+    fprintf(s->out, "node %s: %s%s%s\n\nIt %s %s", text_field(s->a, node, "name"),
+            story_is_past(s) ? "was " : "", story_state(s, state),
+            story_is_past(s) ? "" : text_for(s->a, node), s->is, state);
+    story_tell_why(s, value_get(node, "why"), "  ");
+    story_tell_asked(s);
+    why_tell_trouble(s, node);
+    tell_data(s, node);
+    if (value_get_map(node, "lapse") != NULL) {
+        fprintf(s->out, "\nThe last time%s:\n", lapse_time(s, value_get_map(node, "lapse")));
+        why_tell_lapse(s, node);
+    }
+    tell_node_status(s, node);
+    tell_fencing(s, node);
+    tell_node_groups(s);
+    tell_staying_groups(s, node);
+}

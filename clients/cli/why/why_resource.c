@@ -1,0 +1,325 @@
+#include "base/format/shell_quote.h"
+#include "clients/cli/why/why.h"
+
+#include <string.h>
+
+#include "base/text.h"
+#include "clients/cli/call.h"
+#include "clients/cli/output/output.h"
+#include "clients/cli/properties.h"
+#include "clients/cli/verbs/move_blockers_old.h"
+
+static const char *wanted_state(const struct story *s, const struct value *resource)
+{
+    const char *own = text_persistent(s->a, resource);
+
+    return strcmp(own, "inherited") == 0 ? text_persistent(s->a, s->group) : own;
+}
+
+/* Returns whether the resource failed within the last day, even if it works again: an operator may
+ * ask why it was down last night. */
+static bool has_failed_lately(const struct story *s, const struct value *r)
+{
+    const uint64_t lately_ms = UINT64_C(24) * 3600 * 1000;
+    uint64_t stamp_ms = 0;
+
+    value_get_uint(value_get_map(r, "verdict"), "stamp_ms", &stamp_ms);
+    return stamp_ms != 0 && stamp_ms + lately_ms > s->now_ms;
+}
+
+/* Returns whether settings of the resource are not in force yet. */
+static bool has_pending(const struct value *r)
+{
+    const struct value *pending = value_get_map(r, "pending_properties");
+
+    return pending != NULL && pending->len > 0;
+}
+
+/* Returns whether a client has taken this resource offline while its group is wanted Online. */
+static bool is_kept_offline(const struct story *s, const struct value *r)
+{
+    return strcmp(text_persistent(s->a, r), "Offline") == 0 &&
+           strcmp(text_persistent(s->a, s->group), "Online") == 0;
+}
+
+static bool is_remarkable(const struct story *s, const struct value *r)
+{
+    return strcmp(text_state(s->a, r, "state"), wanted_state(s, r)) != 0 || is_kept_offline(s, r) ||
+           value_is_true(r, "locked") || value_is_true(r, "maintenance") ||
+           text_is_known(text_field(s->a, r, "refused")) ||
+           text_is_known(text_field(s->a, r, "type_missing_on")) ||
+           value_has_str(value_get_array(r, "status"), "embedded-failure") || has_pending(r) ||
+           outcome_stayed(r) != NULL || outcome_has_ended(r) ||
+           value_get_map(r, "notice") != NULL || text_is_known(text_field(s->a, r, "obstacle"));
+}
+
+/* "It failed before, on n1: disk is gone (1117 ERROR_IO_DEVICE)." */
+static void tell_former_failure(const struct story *s, const struct value *r)
+{
+    const struct value *failures = value_get_array(s->answer, "failures");
+    const char *name = text_field(s->a, r, "name");
+
+    for (uint32_t i = 0; failures != NULL && i < failures->len; i++) {
+        const struct value *f = &failures->items[i];
+        const char *text = text_failure(s->a, f);
+        if (!name_equal(text_field(s->a, f, "resource"), name) || text[0] == '\0')
+            continue;
+        const char *node = text_field(s->a, f, "node"); /* No name: it is no longer a member. */
+        fprintf(s->out, "    It failed before%s%s: %s.\n    ", text_is_known(node) ? ", on " : "",
+                text_is_known(node) ? node : "", text);
+        return;
+    }
+    fputs("    It has failed before. ", s->out);
+}
+
+static void tell_verdict(const struct story *s, const struct value *r)
+{
+    const struct value *verdict = value_get_map(r, "verdict");
+    uint64_t restarts = 0;
+
+    if (verdict == NULL)
+        return;
+    value_get_uint(r, "restarts", &restarts);
+    if (value_is_str(value_get(r, "state"), "Failed"))
+        fputs("    ", s->out);
+    else
+        tell_former_failure(s, r);
+    fprintf(s->out, "What was done about it: %s", text_field(s->a, verdict, "cause_text"));
+    if (restarts > 0)
+        fprintf(s->out, " (%llu restart%s in this period)", (unsigned long long)restarts,
+                plural_s(restarts));
+    fprintf(s->out, ",\n      %s.\n", text_command(s->a, verdict));
+}
+
+const struct value *why_find_resource(const struct story *s, const char *name)
+{
+    const struct value *resources = value_get_array(s->group, "resources");
+
+    for (uint32_t i = 0; resources != NULL && i < resources->len; i++)
+        if (name_equal(text_field(s->a, &resources->items[i], "name"), name))
+            return &resources->items[i];
+    return NULL;
+}
+
+/* If a dependency is part of the reason, print "It needs a, b: a is Failed." */
+static void tell_needs(const struct story *s, const struct value *r)
+{
+    const struct value *providers = value_get_array(r, "providers");
+    const char *list = "";
+
+    for (uint32_t i = 0; providers != NULL && i < providers->len; i++) {
+        const char *name = text_value(s->a, &providers->items[i]);
+        const char *state = text_field(s->a, why_find_resource(s, name), "state");
+        if (strcmp(state, "Online") != 0)
+            list =
+                arena_printf(s->a, "%s%s%s is %s", list, list[0] == '\0' ? "" : ", ", name, state);
+    }
+    if (list[0] != '\0')
+        fprintf(s->out, "    It needs %s: %s.\n", text_needs(s->a, r), list);
+}
+
+/* "db: Failed for 12 s, wanted Online: disk is gone (1117 ERROR_IO_DEVICE)" */
+static void tell_resource_state(const struct story *s, const struct value *r)
+{
+    const char *state = text_state(s->a, r, "state"), *wanted = wanted_state(s, r);
+    const char *failure = text_failure(s->a, r);
+
+    fprintf(s->out, "  %s: ", text_field(s->a, r, "name"));
+    if (value_is_true(r, "waits_turn")) {
+        fprintf(s->out, "waits for its turn to %s\n",
+                strcmp(state, "OnlinePending") == 0 ? "come online" : "go offline");
+        return;
+    }
+    fprintf(s->out, "%s%s", story_state(s, state), text_for(s->a, r));
+    if (strcmp(state, wanted) != 0)
+        fprintf(s->out, ", wanted %s", wanted);
+    if (strcmp(state, "Failed") == 0 && failure[0] != '\0')
+        fprintf(s->out, ": %s", failure);
+    fputs("\n   ", s->out);
+    story_tell_why(s, value_get(r, "why"), "    ");
+}
+
+/* Show the last lines that the resource wrote; nothing if this user may not read them, or the node
+ * does not answer. */
+static void tell_output(struct story *s, const struct value *r)
+{
+    enum { LINES_TOLD = 5 };
+    const struct value *logs;
+    const char *text = "";
+
+    if (s->no_logs || story_is_past(s))
+        return;
+    s->cli->quiet = true;
+    s->no_logs = cli_read_logs(s->cli, text_field(s->a, r, "name"), NULL, LINES_TOLD, NULL, s->a,
+                               &logs) != CLI_DONE;
+    s->cli->quiet = false;
+    if (s->no_logs || !value_get_str(logs, "text", SIZE_MAX, &text) || text[0] == '\0')
+        return;
+    fprintf(s->out, "    The last it wrote (holdfast resource logs %s):\n",
+            shell_operand(text_field(s->a, r, "name")).text);
+    for (size_t len; *text != '\0'; text += len + (text[len] == '\n')) {
+        len = strcspn(text, "\n");
+        fprintf(s->out, "      %s\n", text_clean(s->a, text, len));
+    }
+}
+
+static bool is_starting(const struct value *r)
+{
+    return value_is_str(value_get(r, "state"), "OnlinePending") && !value_is_true(r, "waits_turn");
+}
+
+static void tell_readiness(const struct story *s, const struct value *r)
+{
+    static const struct {
+        const char *property, *condition;
+        bool is_switch;
+    } ways[] = {
+        {"OneShot", "its CommandLine exits with 0", true},
+        {"ReadyNotify", "it sends READY=1 by sd_notify", true},
+        {"ReadyTcp", "its ReadyTcp takes connections", false},
+        {"ReadyHttp", "its ReadyHttp answers with a status from 200 to 399", false},
+        {"ReadyCommand", "its ReadyCommand exits with 0", false},
+    };
+    const struct value *properties = value_get_map(r, "properties");
+
+    for (size_t i = 0; i < sizeof ways / sizeof ways[0]; i++) {
+        const char *text = text_field(s->a, properties, ways[i].property);
+
+        if (ways[i].is_switch && strcmp(text, "1") == 0)
+            fprintf(s->out, "    It is Online once %s\n", ways[i].condition);
+        else if (!ways[i].is_switch && text_is_known(text))
+            fprintf(s->out, "    It is Online once %s: %s\n", ways[i].condition, text);
+    }
+}
+
+/* If the resource's node is down and may still be stopping the resource, say so. */
+static void tell_ending(const struct story *s, const struct value *r)
+{
+    uint64_t until_ms = value_number(r, "ending_at_ms");
+
+    if (until_ms != 0)
+        fprintf(s->out, "    It may still run on %s: its TerminateBudget is over %s.\n",
+                text_field(s->a, s->group, "owner"), text_in(s->a, s->now_ms, until_ms));
+    else if (value_is_true(r, "may_still_run"))
+        fprintf(s->out, "    It may still run on %s, which is not known to be off.\n",
+                text_field(s->a, s->group, "owner"));
+}
+
+/* Tell if the resource stayed online, has stopped by itself, or cannot be ended. */
+static void tell_outcome(const struct story *s, const struct value *r)
+{
+    const char *name = text_field(s->a, r, "name"), *failure = text_failure(s->a, r);
+    const char *obstacle = text_field(s->a, r, "obstacle"), *owner = text_field(s->a, r, "owner");
+
+    if (outcome_stayed(r) != NULL)
+        fprintf(s->out,
+                "    It could not be stopped: %s.\n"
+                "    Mend that and ask again, or end it at once: `holdfast resource offline %s"
+                "`.\n",
+                failure, shell_operand_with(name, "--force", NULL).text);
+    if (outcome_has_ended(r) && failure[0] != '\0')
+        fprintf(s->out, "    Its handler says: %s.\n", failure);
+    if (outcome_has_ended(r) && strcmp(wanted_state(s, r), "Offline") == 0)
+        fprintf(s->out, "    That is no failure: `holdfast group online %s` starts it again.\n",
+                shell_operand(text_field(s->a, s->group, "name")).text);
+    if (text_is_known(obstacle))
+        fprintf(s->out,
+                "    It is being ended on %s, and %s.\n"
+                "    Until it has ended it starts nowhere. What helps: %s.\n",
+                owner, obstacle, text_obstacle_remedy(s->a, name, owner));
+}
+
+static void tell_refusals(const struct story *s, const struct value *r)
+{
+    const char *refused = text_field(s->a, r, "refused");
+
+    if (!text_is_known(refused))
+        return;
+    fprintf(s->out,
+            "    It cannot come online on %s: its handler said so at its last start there.\n",
+            refused);
+    if (value_number(s->group, "refusals_until_ms") != 0)
+        fputs("    It is still tried there if no other node is left.\n", s->out);
+    fprintf(s->out, "    What helps: %s.\n",
+            obstacles_refusal_remedy(s->a, text_field(s->a, s->group, "name"),
+                                     text_field(s->a, r, "name"), refused));
+}
+
+void why_tell_resource(struct story *s, const struct value *r)
+{
+    const char *failure = text_failure(s->a, r);
+
+    tell_resource_state(s, r);
+    tell_outcome(s, r);
+    if (is_kept_offline(s, r) && !outcome_has_ended(r))
+        fprintf(s->out,
+                "    It is wanted Offline, since a client has asked for that: `holdfast resource "
+                "online %s` ends it.\n",
+                shell_operand(text_field(s->a, r, "name")).text);
+    tell_ending(s, r);
+    tell_verdict(s, r);
+    if (is_starting(r))
+        tell_readiness(s, r);
+    if (is_starting(r) || value_is_str(value_get(r, "state"), "Failed") ||
+        text_is_known(text_field(s->a, r, "obstacle")))
+        tell_output(s, r);
+    if (strcmp(wanted_state(s, r), "Online") == 0 && !value_is_str(value_get(r, "state"), "Online"))
+        tell_needs(s, r);
+    if (value_get_map(r, "notice") != NULL)
+        fprintf(s->out, "    Its handler reports: %s.\n", text_notice(s->a, r));
+    properties_print_pending(s->cli, s->a, "    ", r);
+    if (value_is_true(r, "locked"))
+        fputs("    It is locked: its handler says that its state must not be changed now.\n",
+              s->out);
+    if (value_is_true(r, "maintenance"))
+        fputs("    It is in maintenance: its failures are noted, not acted upon.\n", s->out);
+    if (value_has_str(value_get_array(r, "status"), "embedded-failure"))
+        fprintf(s->out, "    Something within it failed%s%s.\n", failure[0] == '\0' ? "" : ": ",
+                failure);
+    tell_refusals(s, r);
+    if (text_is_known(text_field(s->a, r, "type_missing_on")))
+        fprintf(s->out, "    It does not start on %s: its type %s is not installed there.\n",
+                text_field(s->a, r, "type_missing_on"), text_field(s->a, r, "type"));
+}
+
+/* Tell about the resources that are in an unusual state now. If `past`, tell instead about those
+ * that are back to normal but failed within the last day. Leave out the one called `but`. Returns
+ * how many there are. */
+static unsigned tell_some_resources(struct story *s, const char *but, bool past)
+{
+    const struct value *resources = value_get_array(s->group, "resources");
+    unsigned told = 0;
+
+    for (uint32_t i = 0; resources != NULL && i < resources->len; i++) {
+        const struct value *r = &resources->items[i];
+        bool now = is_remarkable(s, r);
+        if (name_equal(text_field(s->a, r, "name"), but) ||
+            (past ? now || !has_failed_lately(s, r) : !now))
+            continue;
+        if (told++ == 0)
+            fputs(past ? "\nResources that failed within a day, and are as wanted again:\n"
+                       : "\nResources that are not as usual:\n",
+                  s->out);
+        why_tell_resource(s, r);
+    }
+    return told;
+}
+
+void why_tell_resources(struct story *s, const char *but)
+{
+    const struct value *resources = value_get_array(s->group, "resources");
+    uint32_t count = resources == NULL ? 0 : resources->len;
+    unsigned told = tell_some_resources(s, but, false);
+
+    told += tell_some_resources(s, but, true);
+    if (told > 0 || text_is_known(but))
+        return;
+    if (count == 0)
+        fputs("\nIt has no resources.\n", s->out);
+    else
+        fprintf(s->out, "\nIts %s %s as wanted.\n",
+                count == 1 ? "resource" : arena_printf(s->a, "%u resources", count),
+                count == 1         ? s->is
+                : story_is_past(s) ? "were"
+                                   : "are");
+}

@@ -1,0 +1,36 @@
+#include "clients/cli/why/why.h"
+
+#include "clients/cli/call.h"
+#include "clients/cli/output/output.h"
+
+const char *story_state(const struct story *s, const char *state)
+{
+    return style_text(s->cli, s->a, style_of_state(state), state);
+}
+
+/* " because a client asked for a move,\n  by command 42 (group-move) at ..., 3 s ago.\n" */
+void story_tell_why(const struct story *s, const struct value *why, const char *indent)
+{
+    const char *cause = text_field(s->a, why, "cause_text");
+
+    if (why == NULL || why->type != VALUE_MAP) {
+        fputs(".\n", s->out);
+        return;
+    }
+    fprintf(s->out, "%s%s,\n%s%s.\n", text_is_known(cause) ? " because " : "",
+            text_is_known(cause) ? cause : "", indent, text_command(s->a, why));
+}
+
+void story_tell_asked(const struct story *s)
+{
+    const struct value *by = value_get_map(s->answer, "asked");
+
+    if (by != NULL)
+        fprintf(s->out, "The last request came from %s,\n  %s.\n", text_author(s->a, by),
+                text_command(s->a, by));
+}
+
+bool story_is_past(const struct story *s)
+{
+    return copy_is_old(value_get_map(s->answer, "copy"));
+}

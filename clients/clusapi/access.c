@@ -1,0 +1,124 @@
+/* The access of handles, and ClusterSetAccountAccess(). */
+#include "clients/clusapi/access.h"
+
+#include <string.h>
+
+#include "base/error.h"
+#include "clients/clusapi/object.h"
+#include "clients/clusapi/session.h"
+#include "clients/clusapi/wide.h"
+
+#include <ClusAPI.h>
+
+enum { ACCOUNT_BYTES_MAX = 1024 };
+
+static const DWORD ASKS_READ = GENERIC_READ | CLUSAPI_READ_ACCESS;
+static const DWORD ASKS_BOTH = GENERIC_WRITE | GENERIC_EXECUTE | GENERIC_ALL;
+
+uint32_t access_check(uint32_t desired)
+{
+    const DWORD reads = ASKS_READ | ASKS_BOTH | MAXIMUM_ALLOWED;
+
+    if ((desired & ~(reads | CLUSAPI_CHANGE_ACCESS)) != 0 || (desired & reads) == 0)
+        return ERROR_INVALID_PARAMETER;
+    return ERROR_SUCCESS;
+}
+
+/* Decide by `identity`, the answer to identity.get. */
+static uint32_t grant_by(const struct value *identity, bool needs_change, uint32_t *ret_granted)
+{
+    const struct value *you = value_get_map(identity, "you");
+    const char *access;
+
+    if (you == NULL || !value_get_str(you, "access", 16, &access))
+        return RPC_S_SERVER_UNAVAILABLE; /* The node was just started, and cannot tell. */
+    bool may_read = strcmp(access, "read") == 0;
+    /* An open cluster grants a reader what it asks for, and refuses each change. Programs that
+     * local users run on such clusters rely on OpenCluster() for reading. */
+    if (strcmp(access, "full") == 0 ||
+        (may_read && needs_change && !value_is_true(identity, "secured")))
+        *ret_granted = CLUSAPI_ALL_ACCESS;
+    else if (may_read && !needs_change)
+        *ret_granted = CLUSAPI_READ_ACCESS;
+    else
+        return ERROR_ACCESS_DENIED;
+    return ERROR_SUCCESS;
+}
+
+uint32_t access_grant(struct session *s, uint32_t desired, uint32_t *ret_granted)
+{
+    static const struct call call = {.method = "identity.get"};
+    bool needs_change = (desired & (ASKS_BOTH | CLUSAPI_CHANGE_ACCESS)) != 0;
+    const struct value *identity = NULL;
+    struct arena a = {0};
+
+    if (!needs_change && (desired & MAXIMUM_ALLOWED) == 0) {
+        *ret_granted = CLUSAPI_READ_ACCESS;
+        return ERROR_SUCCESS;
+    }
+    uint32_t code = session_call(s, &call, &a, &identity);
+    if (code == ERROR_SUCCESS) {
+        code = grant_by(identity, needs_change, ret_granted);
+    } else if (code == ERROR_INVALID_FUNCTION) { /* A node without identities. */
+        *ret_granted = CLUSAPI_ALL_ACCESS;
+        code = ERROR_SUCCESS;
+    }
+    arena_release(&a);
+    return code;
+}
+
+/* -------------------------------------------------------------------- accounts */
+
+/* Get the name of the entry for `account`. S-1-22 is the authority of Unix accounts, as Samba
+ * shows them to Windows. */
+static const char *entry_name(const char *account, struct arena *a)
+{
+    static const char user[] = "S-1-22-1-", group[] = "S-1-22-2-";
+
+    if (strncmp(account, user, sizeof user - 1) == 0)
+        return arena_printf(a, "uid:%s", account + sizeof user - 1);
+    if (strncmp(account, group, sizeof group - 1) == 0)
+        return arena_printf(a, "gid:%s", account + sizeof group - 1);
+    return account;
+}
+
+static uint32_t choose_call(DWORD access, DWORD control, struct call *ret)
+{
+    if (control == CLUSTER_DELETE_ACCESS_CONTROL_ENTRY) {
+        ret->method = "access.remove";
+        return ERROR_SUCCESS;
+    }
+    if (control > CLUSTER_DELETE_ACCESS_CONTROL_ENTRY || access == 0 || access > CLUSAPI_NO_ACCESS)
+        return ERROR_INVALID_PARAMETER;
+    if (control == CLUSTER_SET_ACCESS_TYPE_DENIED || access == CLUSAPI_NO_ACCESS) {
+        ret->method = "access.deny";
+        return ERROR_SUCCESS;
+    }
+    ret->method = "access.grant";
+    ret->access = access == CLUSAPI_READ_ACCESS ? "read" : "full";
+    return ERROR_SUCCESS;
+}
+
+DWORD WINAPI ClusterSetAccountAccess(HCLUSTER hCluster, LPCWSTR szAccountSID, DWORD dwAccess,
+                                     DWORD dwControlType)
+{
+    struct object *o = handle_get(hCluster, HANDLE_CLUSTER);
+    struct call call = {.changing = true};
+    const struct value *answer;
+    const char *account;
+    struct arena a = {0};
+
+    if (o == NULL)
+        return ERROR_INVALID_HANDLE;
+    uint32_t code =
+        o->may_change ? choose_call(dwAccess, dwControlType, &call) : ERROR_ACCESS_DENIED;
+    if (code == ERROR_SUCCESS)
+        code = wide_to_utf8(szAccountSID, ACCOUNT_BYTES_MAX, &a, &account);
+    if (code == ERROR_SUCCESS) {
+        call.name = entry_name(account, &a);
+        code = session_call(o->session, &call, &a, &answer);
+    }
+    arena_release(&a);
+    handled_release(o);
+    return code;
+}

@@ -1,0 +1,112 @@
+/* OpenCluster() and the other calls about a cluster as a whole. */
+#include "clients/clusapi/access.h"
+#include "clients/clusapi/listing.h"
+#include "clients/clusapi/locate.h"
+#include "clients/clusapi/session.h"
+#include "clients/clusapi/wide.h"
+
+#include <ClusAPI.h>
+
+HCLUSTER WINAPI OpenClusterEx(LPCWSTR lpszClusterName, DWORD DesiredAccess, DWORD *GrantedAccess)
+{
+    struct object o = {0};
+    void *handle = NULL;
+    DWORD granted = 0;
+
+    uint32_t code = access_check(DesiredAccess);
+    if (code == ERROR_SUCCESS)
+        code = locate_cluster(lpszClusterName, &o.session);
+    if (code == ERROR_SUCCESS)
+        code = access_grant(o.session, DesiredAccess, &granted);
+    if (code == ERROR_SUCCESS) {
+        o.may_change = o.cluster_may_change = (granted & CLUSAPI_CHANGE_ACCESS) != 0;
+        handle = object_handle_new(HANDLE_CLUSTER, &o);
+        if (GrantedAccess != NULL)
+            *GrantedAccess = granted;
+    }
+    session_release(o.session);
+    return handle_or_error(code, handle);
+}
+
+HCLUSTER WINAPI OpenCluster(LPCWSTR lpszClusterName)
+{
+    return OpenClusterEx(lpszClusterName, GENERIC_ALL, NULL);
+}
+
+BOOL WINAPI CloseCluster(HCLUSTER hCluster)
+{
+    object_close(hCluster, HANDLE_CLUSTER);
+    return TRUE;
+}
+
+/* Fill in the version of Windows whose behaviour this library has. */
+static uint32_t version_fill(LPCLUSTERVERSIONINFO info)
+{
+    if (info->dwVersionInfoSize != sizeof *info)
+        return ERROR_INVALID_PARAMETER;
+    memset(info, 0, sizeof *info);
+    info->dwVersionInfoSize = sizeof *info;
+    info->MajorVersion = 10;
+    wcscpy(info->szVendorId, L"Holdfast");
+    info->dwClusterHighestVersion = CLUSTER_MAKE_VERSION(NT10_MAJOR_VERSION, 0);
+    info->dwClusterLowestVersion = CLUSTER_MAKE_VERSION(NT10_MAJOR_VERSION, 0);
+    return ERROR_SUCCESS;
+}
+
+DWORD WINAPI GetClusterInformation(HCLUSTER hCluster, LPWSTR lpszClusterName,
+                                   LPDWORD lpcchClusterName, LPCLUSTERVERSIONINFO lpClusterInfo)
+{
+    const char *name = "";
+    struct arena a = {0};
+    uint32_t code = ERROR_INVALID_PARAMETER;
+    struct object *o = handle_get(hCluster, HANDLE_CLUSTER);
+
+    if (o == NULL)
+        return ERROR_INVALID_HANDLE;
+    if (lpcchClusterName != NULL)
+        code = listing_cluster_name(o->session, &a, &name);
+    if (code == ERROR_SUCCESS && lpClusterInfo != NULL)
+        code = version_fill(lpClusterInfo);
+    if (code == ERROR_SUCCESS)
+        code = wide_copy_out(name, lpszClusterName, lpcchClusterName);
+    arena_release(&a);
+    handled_release(o);
+    return code;
+}
+
+DWORD WINAPI GetNodeClusterState(LPCWSTR lpszNodeName, LPDWORD pdwClusterState)
+{
+    return pdwClusterState != NULL ? locate_node_state(lpszNodeName, pdwClusterState)
+                                   : ERROR_INVALID_PARAMETER;
+}
+
+DWORD WINAPI GetClusterQuorumResource(HCLUSTER hCluster, LPWSTR lpszResourceName,
+                                      LPDWORD lpcchResourceName, LPWSTR lpszDeviceName,
+                                      LPDWORD lpcchDeviceName, LPDWORD lpdwMaxQuorumLogSize)
+{
+    const struct value *cluster;
+    struct arena a = {0};
+    uint32_t code = object_read(hCluster, HANDLE_CLUSTER, &a, &cluster); /* Needs a quorum. */
+
+    arena_release(&a);
+    if (code != ERROR_SUCCESS)
+        return code;
+    if (lpdwMaxQuorumLogSize != NULL)
+        *lpdwMaxQuorumLogSize = CLUS_NODE_MAJORITY_QUORUM;
+    code = wide_copy_out("", lpszResourceName, lpcchResourceName);
+    uint32_t device_code = wide_copy_out("", lpszDeviceName, lpcchDeviceName);
+    return code != ERROR_SUCCESS ? code : device_code;
+}
+
+DWORD WINAPI SetClusterQuorumResource(HRESOURCE hResource, LPCWSTR lpszDeviceName,
+                                      DWORD dwMaxQuoLogSize)
+{
+    struct object *resource = NULL;
+    uint32_t code = object_get_for_change(hResource, HANDLE_RESOURCE, &resource);
+
+    (void)lpszDeviceName;
+    handled_release(resource);
+    if (code == ERROR_SUCCESS && dwMaxQuoLogSize != CLUS_NODE_MAJORITY_QUORUM)
+        code = ERROR_NOT_QUORUM_CAPABLE;
+    return code;
+}

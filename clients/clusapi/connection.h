@@ -1,0 +1,36 @@
+/* A connection to the cluster for one call at a time. If the connection breaks or its node cannot
+ * serve, it reconnects to the same node or to another. Its client id and sequence number let the
+ * cluster recognize a change that is sent again. One thread at a time. */
+#ifndef HOLDFAST_CLIENTS_CLUSAPI_CONNECTION_H
+#define HOLDFAST_CLIENTS_CLUSAPI_CONNECTION_H
+
+#include <stdint.h>
+
+#include "base/value.h"
+#include "clients/clusapi/call_encode.h"
+#include "clients/clusapi/route.h"
+#include "net/client/client.h"
+
+struct connection {
+    struct route *route;    /* Borrowed, outlives the connection. */
+    struct client *client;  /* NULL: not connected. */
+    struct address address; /* The node connected to, or to be tried next. */
+    bool refused;           /* The last connection_open() reached a node, which denied access. */
+    uint64_t id;            /* Client id: random, never 0. */
+    uint64_t seq;           /* Sequence number of the last change. */
+};
+
+void connection_init(struct connection *c, struct route *route, const struct address *first);
+void connection_release(struct connection *c);
+
+/* Connect to c->address and learn the route from that node. */
+uint32_t connection_open(struct connection *c, unsigned timeout_ms);
+
+/* Close the connection, and let the next call begin with another node. */
+void connection_leave(struct connection *c);
+
+/* As session_call(), for at most `timeout_ms`. */
+uint32_t connection_call(struct connection *c, const struct call *call, unsigned timeout_ms,
+                         struct arena *a, const struct value **ret_result);
+
+#endif

@@ -1,0 +1,230 @@
+/* The control codes that tell single facts about an object, or change one. */
+#include "base/text.h"
+#include "clients/clusapi/answer.h"
+#include "clients/clusapi/control/control.h"
+#include "clients/clusapi/listing.h"
+#include "clients/clusapi/session.h"
+#include "clients/clusapi/wide.h"
+
+static uint32_t text_answer(struct control *c, const char *text)
+{
+    wide_append(&c->out, text);
+    return ERROR_SUCCESS;
+}
+
+static uint32_t dword_answer(struct control *c, DWORD number)
+{
+    bytes_append(&c->out, &number, sizeof number);
+    return ERROR_SUCCESS;
+}
+
+/* Get the text in the input buffer, which must have its NUL. */
+static uint32_t text_input(const struct control *c, const char **ret)
+{
+    size_t len = proplist_text_len(c->in, c->in_size, PROPLIST_WCHAR);
+
+    if (len + sizeof(WCHAR) > c->in_size)
+        return ERROR_INVALID_PARAMETER;
+    *ret = proplist_text_to_utf8(c->in, len, PROPLIST_WCHAR, c->subject.arena);
+    return *ret != NULL ? ERROR_SUCCESS : ERROR_INVALID_NAME;
+}
+
+uint32_t control_nothing(struct control *c)
+{
+    (void)c;
+    return ERROR_SUCCESS;
+}
+
+uint32_t control_get_zero(struct control *c)
+{
+    return dword_answer(c, 0);
+}
+
+uint32_t control_get_name(struct control *c)
+{
+    return text_answer(c, answer_text(c->subject.answer, "name"));
+}
+
+uint32_t control_set_name(struct control *c)
+{
+    const char *name = NULL;
+    uint32_t code = text_input(c, &name);
+
+    if (code != ERROR_SUCCESS)
+        return code;
+    return SetClusterResourceName(c->handle, wide_from_utf8(name, c->subject.arena));
+}
+
+uint32_t control_get_id(struct control *c)
+{
+    return text_answer(c, answer_id(c->subject.answer, c->subject.kind, c->subject.arena));
+}
+
+uint32_t control_get_node(struct control *c)
+{
+    return text_answer(c, answer_text(c->subject.answer, "node"));
+}
+
+uint32_t control_get_network(struct control *c)
+{
+    return text_answer(c, answer_text(c->subject.answer, "network"));
+}
+
+uint32_t control_get_type(struct control *c)
+{
+    const char *type = "";
+    uint32_t code = type_name_of(c->subject.session, c->subject.answer, c->subject.arena, &type);
+
+    return code != ERROR_SUCCESS ? code : text_answer(c, type);
+}
+
+uint32_t control_get_class(struct control *c)
+{
+    const struct subject *of = &c->subject;
+    CLUSTER_RESOURCE_CLASS class =
+        type_class(of->kind == HANDLE_RESOURCE ? answer_text(of->answer, "type") : of->type.name);
+
+    dword_answer(c, class);
+    return dword_answer(c, class != CLUS_RESCLASS_UNKNOWN ? (DWORD)CLUS_RESSUBCLASS_SHARED : 0);
+}
+
+/* --------------------------------------------------------------- failures */
+
+static uint32_t now_read(const struct subject *of, uint64_t *ret_ms)
+{
+    const struct value *time = NULL;
+    uint32_t code =
+        session_call(of->session, &(struct call){.method = "cluster.time"}, of->arena, &time);
+
+    *ret_ms = value_number(time, "now_ms");
+    return code;
+}
+
+/* Get how often a group may fail over in a period. */
+static uint32_t failovers_allowed(const struct subject *of, uint64_t *ret)
+{
+    const struct value *nodes = NULL;
+    uint64_t hosts = 0;
+
+    *ret = value_number(value_get(of->answer, "properties"), "FailoverThreshold");
+    if (*ret != MAXDWORD)
+        return ERROR_SUCCESS;
+    uint32_t code = listing_get(of->session, HANDLE_NODE, LISTING_ALL, of->arena, &nodes);
+    for (uint32_t i = 0; i < answer_count(nodes); i++)
+        hosts += !value_is_true(&nodes->items[i], "witness");
+    *ret = hosts > 0 ? hosts - 1 : 0;
+    return code;
+}
+
+uint32_t control_get_failure_info(struct control *c)
+{
+    const struct subject *of = &c->subject;
+    const struct value *properties = value_get(of->answer, "properties");
+    bool is_group = of->kind == HANDLE_GROUP;
+    uint64_t used = value_number(of->answer, is_group ? "failovers" : "restarts");
+    uint64_t until_ms = is_group ? value_number(of->answer, "failovers_since_ms") +
+                                       value_number(properties, "FailoverPeriod") * 3600000
+                                 : value_number(of->answer, "restarts_since_ms") +
+                                       value_number(properties, "RestartPeriod");
+    uint64_t allowed = value_number(properties, "RestartThreshold"), now_ms = 0;
+
+    uint32_t code = now_read(of, &now_ms);
+    if (code == ERROR_SUCCESS && is_group)
+        code = failovers_allowed(of, &allowed);
+    if (used == 0 || until_ms <= now_ms) { /* No period is running. */
+        used = 0;
+        until_ms = now_ms;
+    }
+    dword_answer(c, (DWORD)(allowed > used ? allowed - used : 0));
+    dword_answer(c, (DWORD)((until_ms - now_ms + 999) / 1000));
+    return code;
+}
+
+uint32_t control_get_last_move(struct control *c)
+{
+    const struct subject *of = &c->subject;
+    const struct value *why = value_get(value_get(of->answer, "placement"), "why"), *owner = NULL;
+    uint64_t moved_ms = value_number(why, "stamp_ms"), now_ms = 0, up_ms = GetTickCount64();
+    CLUSCTL_GROUP_GET_LAST_MOVE_TIME_OUTPUT move;
+    FILETIME when = filetime_of_stamp(moved_ms);
+
+    uint32_t code = now_read(of, &now_ms);
+    if (code == ERROR_SUCCESS)
+        code = object_look_up(of->session, HANDLE_NODE, answer_text(of->answer, "owner"), of->arena,
+                              &owner);
+    uint64_t ago_ms = now_ms > moved_ms ? now_ms - moved_ms : 0;
+    memset(&move, 0, sizeof move);
+    move.GetTickCount64 = up_ms > ago_ms ? up_ms - ago_ms : 0;
+    move.NodeId = (DWORD)value_number(owner, "id");
+    FileTimeToSystemTime(&when, &move.GetSystemTime);
+    bytes_append(&c->out, &move, sizeof move);
+    return code;
+}
+
+uint32_t control_get_state_time(struct control *c)
+{
+    FILETIME when = filetime_of_stamp(value_number(c->subject.answer, "since_ms"));
+
+    bytes_append(&c->out, &when, sizeof when);
+    return ERROR_SUCCESS;
+}
+
+/* --------------------------------------------------------------- questions */
+
+uint32_t control_query_delete(struct control *c)
+{
+    struct call call = {.method =
+                            c->subject.kind == HANDLE_GROUP ? "group.delete" : "resource.delete"};
+    uint32_t code = object_rehearse(c->object, &call);
+
+    return code == ERROR_RESOURCE_ONLINE ? ERROR_INVALID_STATE : code;
+}
+
+uint32_t control_query_maintenance(struct control *c)
+{
+    return dword_answer(c, value_is_true(c->subject.answer, "maintenance"));
+}
+
+uint32_t control_set_maintenance(struct control *c)
+{
+    CLUS_MAINTENANCE_MODE_INFO info;
+    struct params more;
+
+    if (c->in_size < sizeof info)
+        return ERROR_INVALID_PARAMETER;
+    memcpy(&info, c->in, sizeof info);
+    params_init(&more);
+    sink_bool(params_add(&more, "on"), info.InMaintenance != FALSE);
+    uint32_t code =
+        object_send(c->object, &(struct call){.method = "resource.maintenance", .more = &more});
+    params_release(&more);
+    return code;
+}
+
+/* Tell whether a majority of the voters is up without the node that the input names. An evicted
+ * voter no longer counts among the voters. */
+uint32_t control_check_voter(struct control *c)
+{
+    const struct subject *of = &c->subject;
+    const struct value *node = NULL, *nodes = NULL;
+    const char *name = NULL;
+    unsigned voters = 0, up = 0;
+
+    uint32_t code = text_input(c, &name);
+    if (code == ERROR_SUCCESS)
+        code = object_look_up(of->session, HANDLE_NODE, name, of->arena, &node);
+    if (code == ERROR_SUCCESS)
+        code = listing_get(of->session, HANDLE_NODE, LISTING_ALL, of->arena, &nodes);
+    for (uint32_t i = 0; i < answer_count(nodes); i++) {
+        const struct value *n = &nodes->items[i];
+        bool is_asked = value_number(n, "id") == value_number(node, "id");
+
+        if (!answer_is(n, "role", "voter") ||
+            (is_asked && c->code == CLUSCTL_CLUSTER_CHECK_VOTER_EVICT))
+            continue;
+        voters++;
+        up += !is_asked && value_number(n, "state_code") != ClusterNodeDown;
+    }
+    dword_answer(c, up > voters / 2 ? CLUSTER_QUORUM_MAINTAINED : CLUSTER_QUORUM_LOST);
+    return code;
+}

@@ -1,0 +1,87 @@
+/* The control codes about properties. */
+#include "clients/clusapi/answer.h"
+#include "clients/clusapi/control/control.h"
+#include "clients/clusapi/wide.h"
+
+static void list_answer(struct control *c, struct proplist_builder *list)
+{
+    bytes_append(&c->out, list->bytes.data, list->bytes.len);
+    proplist_builder_release(list);
+}
+
+uint32_t control_get_properties(struct control *c)
+{
+    struct proplist_builder list;
+
+    proplist_builder_init(&list, PROPLIST_WCHAR);
+    uint32_t code = properties_get(&c->subject, c->set, &list);
+    list_answer(c, &list);
+    return code;
+}
+
+uint32_t control_enum_properties(struct control *c)
+{
+    struct proplist_builder list;
+
+    proplist_builder_init(&list, PROPLIST_WCHAR);
+    uint32_t code = properties_get(&c->subject, c->set, &list);
+    properties_names(&list, &c->out);
+    proplist_builder_release(&list);
+    return code;
+}
+
+uint32_t control_get_formats(struct control *c)
+{
+    struct proplist_builder list, formats;
+    struct proplist_property p;
+
+    proplist_builder_init(&list, PROPLIST_WCHAR);
+    proplist_builder_init(&formats, PROPLIST_WCHAR);
+    uint32_t code = properties_get(&c->subject, c->set, &list);
+    if (code == ERROR_SUCCESS && c->set == PROPERTIES_COMMON)
+        code = properties_get(&c->subject, PROPERTIES_READ_ONLY, &list);
+    for (struct proplist reader = wide_list_of(&list); proplist_next(&reader, &p);)
+        properties_format_add(&formats, proplist_name(&p, c->subject.arena),
+                              LOWORD(p.value.syntax));
+    proplist_builder_release(&list);
+    list_answer(c, &formats);
+    return code;
+}
+
+uint32_t control_get_resource_formats(struct control *c)
+{
+    const struct value *declared =
+        value_get(c->subject.type.description,
+                  c->set == PROPERTIES_COMMON ? "common_properties" : "properties");
+    struct proplist_builder formats;
+
+    proplist_builder_init(&formats, PROPLIST_WCHAR);
+    for (uint32_t i = 0; i < answer_count(declared); i++) {
+        const struct value *p = &declared->items[i];
+
+        properties_format_add(&formats, answer_text(p, "name"),
+                              answer_is(p, "type", "DWORD")      ? CLUSPROP_FORMAT_DWORD
+                              : answer_is(p, "type", "MULTI_SZ") ? CLUSPROP_FORMAT_MULTI_SZ
+                                                                 : CLUSPROP_FORMAT_SZ);
+    }
+    list_answer(c, &formats);
+    return ERROR_SUCCESS;
+}
+
+static uint32_t list_set(struct control *c, bool only_check)
+{
+    struct proplist list;
+    uint32_t code = c->in_size > 0 ? wide_list_open(c->in, c->in_size, &list) : ERROR_INVALID_DATA;
+
+    return code != ERROR_SUCCESS ? code : properties_set(&c->subject, c->set, list, only_check);
+}
+
+uint32_t control_set_properties(struct control *c)
+{
+    return list_set(c, false);
+}
+
+uint32_t control_validate_properties(struct control *c)
+{
+    return list_set(c, true);
+}

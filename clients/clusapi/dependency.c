@@ -1,0 +1,82 @@
+/* The API's calls for dependencies between resources. */
+#include "clients/clusapi/answer.h"
+#include "clients/clusapi/object.h"
+#include "clients/clusapi/wide.h"
+
+#include <ClusAPI.h>
+
+enum { EXPRESSION_BYTES_MAX = 1 << 20 }; /* The cluster has a lower limit, and says so. */
+
+static DWORD dependency_change(const char *method, HRESOURCE resource, HRESOURCE provider)
+{
+    struct change change = {.call.method = method, .provider = provider};
+
+    return provider != NULL ? object_change(resource, HANDLE_RESOURCE, &change)
+                            : (DWORD)ERROR_INVALID_HANDLE;
+}
+
+DWORD WINAPI AddClusterResourceDependency(HRESOURCE hResource, HRESOURCE hDependsOn)
+{
+    return dependency_change("resource.depend", hResource, hDependsOn);
+}
+
+DWORD WINAPI RemoveClusterResourceDependency(HRESOURCE hResource, HRESOURCE hDependsOn)
+{
+    return dependency_change("resource.undepend", hResource, hDependsOn);
+}
+
+BOOL WINAPI CanResourceBeDependent(HRESOURCE hResource, HRESOURCE hResourceDependent)
+{
+    struct object *resource = handle_get(hResource, HANDLE_RESOURCE), *provider = NULL;
+    uint32_t code = ERROR_INVALID_HANDLE;
+    struct arena a = {0};
+
+    if (resource != NULL && hResourceDependent != NULL)
+        code = object_get_second(resource, hResourceDependent, HANDLE_RESOURCE, &provider);
+    if (code == ERROR_SUCCESS)
+        code = object_rehearse(resource, &(struct call){.method = "resource.depend",
+                                                        .on = object_reference(provider, &a)});
+    if (code != ERROR_SUCCESS)
+        SetLastError(code);
+    arena_release(&a);
+    handled_release(provider);
+    handled_release(resource);
+    return code == ERROR_SUCCESS;
+}
+
+DWORD WINAPI SetClusterResourceDependencyExpression(HRESOURCE hResource,
+                                                    LPCWSTR lpszDependencyExpression)
+{
+    const char *expression = "";
+    struct arena a = {0};
+    struct params more;
+    struct change change = {.call = {.method = "resource.dependencies", .more = &more}};
+    uint32_t code = ERROR_INVALID_PARAMETER;
+
+    params_init(&more);
+    if (lpszDependencyExpression == NULL ||
+        wide_to_utf8(lpszDependencyExpression, EXPRESSION_BYTES_MAX, &a, &expression) == 0) {
+        sink_str(params_add(&more, "expression"), expression);
+        code = object_change(hResource, HANDLE_RESOURCE, &change);
+    }
+    params_release(&more);
+    arena_release(&a);
+    return code;
+}
+
+DWORD WINAPI GetClusterResourceDependencyExpression(HRESOURCE hResource,
+                                                    LPWSTR lpszDependencyExpression,
+                                                    LPDWORD lpcchDependencyExpression)
+{
+    const struct value *resource = NULL;
+    struct arena a = {0};
+    uint32_t code = lpcchDependencyExpression != NULL
+                        ? object_read(hResource, HANDLE_RESOURCE, &a, &resource)
+                        : ERROR_INVALID_PARAMETER;
+
+    if (code == ERROR_SUCCESS)
+        code = wide_copy_out(answer_text(resource, "expression"), lpszDependencyExpression,
+                             lpcchDependencyExpression);
+    arena_release(&a);
+    return code;
+}

@@ -1,0 +1,161 @@
+/* Opens the enumerations of all groups and of all resources, whose items have properties. */
+#include "clients/clusapi/answer.h"
+#include "clients/clusapi/control/properties.h"
+#include "clients/clusapi/enum/enumeration.h"
+#include "clients/clusapi/listing.h"
+#include "clients/clusapi/wide.h"
+
+/* The properties that the caller asks for. */
+struct wish {
+    enum property_set set;
+    LPCWSTR multi_sz;
+    DWORD size;
+    const char **names; /* NULL follows the last one. */
+    unsigned count;
+};
+
+static uint32_t wish_read(struct wish *w, struct arena *a)
+{
+    size_t len = w->multi_sz != NULL ? w->size / sizeof(WCHAR) : 0;
+
+    w->names = arena_alloc(a, (len / 2 + 1) * sizeof *w->names);
+    for (size_t at = 0; at < len && w->multi_sz[at] != L'\0';) {
+        size_t end = at + wcsnlen(w->multi_sz + at, len - at);
+
+        if (end == len || wide_to_utf8(w->multi_sz + at, PROPLIST_BYTES_MAX, a,
+                                       &w->names[w->count++]) != ERROR_SUCCESS)
+            return ERROR_INVALID_PARAMETER;
+        at = end + 1;
+    }
+    return ERROR_SUCCESS;
+}
+
+static uint32_t wish_grant(const struct wish *w, struct subject *of, struct enumeration *e,
+                           struct span *ret)
+{
+    struct proplist_builder all, picked;
+
+    if (w->count == 0)
+        return ERROR_SUCCESS;
+    proplist_builder_init(&all, PROPLIST_WCHAR);
+    proplist_builder_init(&picked, PROPLIST_WCHAR);
+    bool wants_all = strcmp(w->names[0], "*") == 0;
+    uint32_t code = properties_get(of, w->set, wants_all ? &picked : &all);
+    if (code == ERROR_SUCCESS && !wants_all && properties_pick(&all, w->names, &picked) < w->count)
+        code = ERROR_INVALID_PARAMETER;
+    *ret = (struct span){
+        memcpy(arena_alloc(&e->arena, picked.bytes.len), picked.bytes.data, picked.bytes.len),
+        picked.bytes.len};
+    proplist_builder_release(&all);
+    proplist_builder_release(&picked);
+    return code;
+}
+
+static uint32_t item_add(struct enumeration *e, struct subject *of, const struct wish wishes[2])
+{
+    struct item *item = enumeration_add_object(e, 0, of->kind, of->answer);
+
+    item->state = (int)value_number(of->answer, "state_code");
+    item->owner = arena_printf(&e->arena, "%s",
+                               answer_text(of->answer, of->group != NULL ? "group" : "owner"));
+    item->owner_id = answer_id(of->group, HANDLE_GROUP, &e->arena);
+    uint32_t code = wish_grant(&wishes[0], of, e, &item->properties);
+    return code != ERROR_SUCCESS ? code : wish_grant(&wishes[1], of, e, &item->read_only);
+}
+
+/* Add a group that is in the list of groups. Only group.get has its properties. */
+static uint32_t group_add(struct enumeration *e, struct session *s, const struct value *listed,
+                          const struct wish wishes[2])
+{
+    struct arena a = {0};
+    struct subject of = {.session = s, .kind = HANDLE_GROUP, .answer = listed, .arena = &a};
+    uint32_t code = ERROR_SUCCESS;
+
+    if (wishes[0].count + wishes[1].count > 0)
+        code = object_look_up(s, HANDLE_GROUP, answer_text(listed, "name"), &a, &of.answer);
+    if (code == ERROR_SUCCESS)
+        code = item_add(e, &of, wishes);
+    arena_release(&a);
+    return code == ERROR_GROUP_NOT_FOUND ? ERROR_SUCCESS : code; /* It was deleted meanwhile. */
+}
+
+static uint32_t resources_add(struct enumeration *e, struct session *s, const struct value *groups,
+                              const struct wish wishes[2], struct arena *a)
+{
+    /* The first resource's type serves for all: it only says which properties are common. */
+    struct subject of = {.session = s, .kind = HANDLE_RESOURCE, .arena = a};
+    const struct value *all = NULL;
+    uint32_t code = listing_get(s, HANDLE_RESOURCE,
+                                wishes[0].count > 0 ? LISTING_ALL : LISTING_STATES, a, &all);
+    uint32_t at = 0;
+
+    for (uint32_t i = 0; code == ERROR_SUCCESS && i < answer_count(all); i++) {
+        const char *group = answer_text(&all->items[i], "group");
+        uint32_t from = at;
+
+        /* Both lists are in the order of the groups. */
+        while (at < answer_count(groups) && !answer_is(&groups->items[at], "name", group))
+            at++;
+        of.answer = &all->items[i];
+        if (at < answer_count(groups)) {
+            of.group = &groups->items[at];
+        } else { /* The group was made or renamed after its list was read. */
+            at = from;
+            code = object_look_up(s, HANDLE_GROUP, group, a, &of.group);
+        }
+        if (code == ERROR_SUCCESS)
+            code = item_add(e, &of, wishes);
+        else if (code == ERROR_GROUP_NOT_FOUND)
+            code = ERROR_SUCCESS;
+    }
+    return code;
+}
+
+static uint32_t fill(struct enumeration *e, const struct object *o,
+                     const struct enumeration_request *r, struct arena *a)
+{
+    struct wish wishes[2];
+    const struct value *groups = NULL;
+
+    memcpy(wishes, r->more, sizeof wishes);
+    uint32_t code = wish_read(&wishes[0], a);
+    if (code == ERROR_SUCCESS)
+        code = wish_read(&wishes[1], a);
+    if (code == ERROR_SUCCESS)
+        code = listing_get(o->session, HANDLE_GROUP, LISTING_STATES, a, &groups);
+    if (code == ERROR_SUCCESS && r->types == CLUSTER_ENUM_RESOURCE)
+        return resources_add(e, o->session, groups, wishes, a);
+    for (uint32_t i = 0; code == ERROR_SUCCESS && i < answer_count(groups); i++)
+        code = group_add(e, o->session, &groups->items[i], wishes);
+    return code;
+}
+
+static void *with_properties_open(HCLUSTER cluster, DWORD type, LPCWSTR common, DWORD common_size,
+                                  LPCWSTR read_only, DWORD read_only_size, DWORD flags)
+{
+    const struct wish wishes[] = {
+        {.set = PROPERTIES_COMMON, .multi_sz = common, .size = common_size},
+        {.set = PROPERTIES_READ_ONLY, .multi_sz = read_only, .size = read_only_size}};
+
+    if (flags != 0)
+        return handle_or_error(ERROR_INVALID_PARAMETER, NULL);
+    return enumeration_open(
+        type == CLUSTER_ENUM_GROUP ? HANDLE_GROUP_ENUM_EX : HANDLE_RESOURCE_ENUM_EX,
+        &(struct enumeration_request){cluster, HANDLE_CLUSTER, type, type, wishes, fill});
+}
+
+HGROUPENUMEX WINAPI ClusterGroupOpenEnumEx(HCLUSTER hCluster, LPCWSTR lpszProperties,
+                                           DWORD cbProperties, LPCWSTR lpszRoProperties,
+                                           DWORD cbRoProperties, DWORD dwFlags)
+{
+    return with_properties_open(hCluster, CLUSTER_ENUM_GROUP, lpszProperties, cbProperties,
+                                lpszRoProperties, cbRoProperties, dwFlags);
+}
+
+HRESENUMEX WINAPI ClusterResourceOpenEnumEx(HCLUSTER hCluster, LPCWSTR lpszProperties,
+                                            DWORD cbProperties, LPCWSTR lpszRoProperties,
+                                            DWORD cbRoProperties, DWORD dwFlags)
+{
+    return with_properties_open(hCluster, CLUSTER_ENUM_RESOURCE, lpszProperties, cbProperties,
+                                lpszRoProperties, cbRoProperties, dwFlags);
+}

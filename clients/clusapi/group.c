@@ -1,0 +1,390 @@
+/* The API's calls for groups. */
+#include "base/text.h"
+#include "clients/clusapi/answer.h"
+#include "clients/clusapi/moment.h"
+#include "clients/clusapi/operation.h"
+#include "clients/clusapi/registry/store.h"
+#include "clients/clusapi/wide.h"
+
+#include <ClusAPI.h>
+
+enum { SYNCHRONOUS_POLL_MS = 100 };
+
+HGROUP WINAPI OpenClusterGroupEx(HCLUSTER hCluster, LPCWSTR lpszGroupName, DWORD dwDesiredAccess,
+                                 DWORD *lpdwGrantedAccess)
+{
+    return object_open(hCluster, HANDLE_GROUP, lpszGroupName, dwDesiredAccess, lpdwGrantedAccess);
+}
+
+HGROUP WINAPI OpenClusterGroup(HCLUSTER hCluster, LPCWSTR lpszGroupName)
+{
+    return OpenClusterGroupEx(hCluster, lpszGroupName, GENERIC_ALL, NULL);
+}
+
+BOOL WINAPI CloseClusterGroup(HGROUP hGroup)
+{
+    return object_close(hGroup, HANDLE_GROUP);
+}
+
+HCLUSTER WINAPI GetClusterFromGroup(HGROUP hGroup)
+{
+    return object_cluster(hGroup, HANDLE_GROUP);
+}
+
+HGROUP WINAPI CreateClusterGroup(HCLUSTER hCluster, LPCWSTR lpszGroupName)
+{
+    struct call create = {.method = "group.create"};
+    void *group = NULL;
+    struct object *cluster = NULL;
+    uint32_t code = object_get_for_change(hCluster, HANDLE_CLUSTER, &cluster);
+
+    if (code == ERROR_SUCCESS)
+        code = object_create(cluster, HANDLE_GROUP, lpszGroupName, &create, &group);
+    handled_release(cluster);
+    return handle_or_error(code, group);
+}
+
+static bool group_type_is_free(CLUSGROUP_TYPE type)
+{
+    return type != ClusGroupTypeCoreCluster && type != ClusGroupTypeAvailableStorage &&
+           type != ClusGroupTypeSharedVolume && type != ClusGroupTypeStoragePool;
+}
+
+static uint32_t group_type_note(HGROUP handle, CLUSGROUP_TYPE type)
+{
+    struct object *group = NULL;
+    struct arena a = {0};
+    uint32_t code = object_get_for_change(handle, HANDLE_GROUP, &group);
+
+    if (code == ERROR_SUCCESS)
+        code = store_write(group->session,
+                           &(struct key_step){"set", key_path_of(HANDLE_GROUP, group->id, &a),
+                                              key_value_of_dword("GroupType", type, &a)},
+                           1, NULL);
+    arena_release(&a);
+    handled_release(group);
+    return code;
+}
+
+HGROUP WINAPI CreateClusterGroupEx(HCLUSTER hCluster, LPCWSTR lpszGroupName,
+                                   PCLUSTER_CREATE_GROUP_INFO pGroupInfo)
+{
+    if (pGroupInfo != NULL && (pGroupInfo->dwVersion != CLUSTER_CREATE_GROUP_INFO_VERSION_1 ||
+                               !group_type_is_free(pGroupInfo->groupType)))
+        return handle_or_error(ERROR_INVALID_PARAMETER, NULL);
+    HGROUP group = CreateClusterGroup(hCluster, lpszGroupName);
+    if (group == NULL || pGroupInfo == NULL || pGroupInfo->groupType == ClusGroupTypeUnknown)
+        return group;
+    uint32_t code = group_type_note(group, pGroupInfo->groupType);
+    if (code != ERROR_SUCCESS) {
+        DeleteClusterGroup(group);
+        CloseClusterGroup(group);
+    }
+    return handle_or_error(code, group);
+}
+
+DWORD WINAPI SetClusterGroupNodeList(HGROUP hGroup, DWORD NodeCount, HNODE NodeList[])
+{
+    struct object *group = NULL;
+    struct params more;
+    uint32_t code = NodeCount == 0 || NodeList != NULL
+                        ? object_get_for_change(hGroup, HANDLE_GROUP, &group)
+                        : ERROR_INVALID_PARAMETER;
+
+    params_init(&more);
+    struct sink *names = params_add(&more, "preferred");
+    sink_array(names, NodeCount);
+    for (DWORD i = 0; code == ERROR_SUCCESS && i < NodeCount; i++) {
+        struct object *node = NULL;
+
+        object_get_second(group, NodeList[i], HANDLE_NODE, &node);
+        if (node != NULL)
+            sink_str(names, node->name);
+        else
+            code = ERROR_INVALID_PARAMETER;
+        handled_release(node);
+    }
+    if (code == ERROR_SUCCESS)
+        code = object_send(group, &(struct call){.method = "group.set", .more = &more});
+    params_release(&more);
+    handled_release(group);
+    return code;
+}
+
+DWORD WINAPI DeleteClusterGroup(HGROUP hGroup)
+{
+    struct change change = {.call.method = "group.delete"};
+    return object_change(hGroup, HANDLE_GROUP, &change);
+}
+
+DWORD WINAPI SetClusterGroupName(HGROUP hGroup, LPCWSTR lpszGroupName)
+{
+    return object_rename(hGroup, HANDLE_GROUP, "group.rename", lpszGroupName);
+}
+
+CLUSTER_GROUP_STATE WINAPI GetClusterGroupState(HGROUP hGroup, LPWSTR lpszNodeName,
+                                                LPDWORD lpcchNodeName)
+{
+    const struct value *group = NULL;
+    const char *owner = "";
+    struct arena a = {0};
+
+    uint32_t code = object_read(hGroup, HANDLE_GROUP, &a, &group);
+    if (code == ERROR_SUCCESS) {
+        value_get_str(group, "owner", 255, &owner);
+        code = wide_copy_out(owner, lpszNodeName, lpcchNodeName);
+    }
+    int state = object_state(code, group);
+    arena_release(&a);
+    return (CLUSTER_GROUP_STATE)state;
+}
+
+/* Get the group's state. If the group has failed and a restart or a failover is to come, return
+ * Pending. */
+static CLUSTER_GROUP_STATE group_progress(HGROUP group)
+{
+    const struct value *object = NULL;
+    struct arena a = {0};
+
+    uint32_t code = object_read(group, HANDLE_GROUP, &a, &object);
+    int state = object_state(code, object);
+    if (state == ClusterGroupFailed && value_is_true(object, "recovers"))
+        state = ClusterGroupPending;
+    arena_release(&a);
+    return (CLUSTER_GROUP_STATE)state;
+}
+
+/* Wait until the group is no longer Pending, and get its state. The time-outs of its resources end
+ * the wait. */
+static CLUSTER_GROUP_STATE group_wait(HGROUP group)
+{
+    CLUSTER_GROUP_STATE state;
+
+    while ((state = group_progress(group)) == ClusterGroupPending)
+        Sleep(SYNCHRONOUS_POLL_MS);
+    return state;
+}
+
+static DWORD group_wait_online(HGROUP group)
+{
+    HOLDFAST_OUTCOME outcome;
+    DWORD code = operation_await(group, HANDLE_GROUP, INFINITE, &outcome);
+
+    if (code == ERROR_SUCCESS && outcome.Result != HoldfastResultDone)
+        return outcome.Result == HoldfastResultFailed ? ERROR_RESOURCE_FAILED
+                                                      : ERROR_GROUP_NOT_ONLINE;
+    if (code != ERROR_NOT_FOUND)
+        return code;
+    switch (group_wait(group)) { /* Nodes of 0.1.0 have no outcomes. */
+    case ClusterGroupOnline:
+        return ERROR_SUCCESS;
+    case ClusterGroupStateUnknown:
+        return GetLastError();
+    case ClusterGroupFailed:
+        return ERROR_RESOURCE_FAILED;
+    default:
+        return ERROR_GROUP_NOT_ONLINE;
+    }
+}
+
+/* Wait a moment for a change that has returned `code` to end in the state `goal`. */
+static DWORD group_wait_moment(HGROUP group, DWORD code, CLUSTER_GROUP_STATE goal)
+{
+    DWORD last_error = GetLastError();
+
+    for (struct moment m = moment_begin(); code == ERROR_IO_PENDING && moment_pause(&m);) {
+        CLUSTER_GROUP_STATE state = group_progress(group);
+
+        if (state == goal)
+            code = operation_confirm(group, HANDLE_GROUP);
+        if (state != ClusterGroupPending)
+            break;
+    }
+    SetLastError(last_error);
+    return code;
+}
+
+/* Where a group is. */
+struct whereabouts {
+    CLUSTER_GROUP_STATE state;
+    WCHAR owner[NAME_BYTES_MAX + 1];
+};
+
+static struct whereabouts whereabouts_get(HGROUP group)
+{
+    struct whereabouts w = {0};
+    DWORD last_error = GetLastError();
+
+    w.state = GetClusterGroupState(group, w.owner, &(DWORD){ARRAYSIZE(w.owner)});
+    SetLastError(last_error);
+    return w;
+}
+
+/* Return whether a group has left the node where it `was`, for `destination` unless that is NULL. A
+ * group that cannot start there goes on, or comes back. */
+static bool has_arrived(HGROUP group, const struct whereabouts *was, HNODE destination)
+{
+    struct whereabouts is = whereabouts_get(group);
+    struct object *node = handle_get(destination, HANDLE_NODE);
+    struct arena a = {0};
+    bool arrived = is.state == was->state && is.state != ClusterGroupPending &&
+                   (node != NULL ? wcscmp(is.owner, wide_from_utf8(node->name, &a)) == 0
+                                 : wcscmp(is.owner, was->owner) != 0);
+
+    arena_release(&a);
+    handled_release(node);
+    return arrived;
+}
+
+DWORD WINAPI OnlineClusterGroupEx(HGROUP hGroup, HNODE hDestinationNode, DWORD dwOnlineFlags,
+                                  PBYTE lpInBuffer, DWORD cbInBufferSize)
+{
+    struct change change = {.call = {.method = "group.online", .flags = dwOnlineFlags},
+                            .node = hDestinationNode,
+                            .buffer = lpInBuffer,
+                            .buffer_size = cbInBufferSize};
+    DWORD code = object_change(hGroup, HANDLE_GROUP, &change);
+    if (code == ERROR_IO_PENDING && (dwOnlineFlags & CLUSAPI_GROUP_ONLINE_SYNCHRONOUS) != 0)
+        code = group_wait_online(hGroup);
+    return code;
+}
+
+DWORD WINAPI OnlineClusterGroup(HGROUP hGroup, HNODE hDestinationNode)
+{
+    DWORD code = OnlineClusterGroupEx(hGroup, hDestinationNode, 0, NULL, 0);
+    return group_wait_moment(hGroup, code, ClusterGroupOnline);
+}
+
+DWORD WINAPI OfflineClusterGroupEx(HGROUP hGroup, DWORD dwOfflineFlags, PBYTE lpInBuffer,
+                                   DWORD cbInBufferSize)
+{
+    struct change change = {.call = {.method = "group.offline", .flags = dwOfflineFlags},
+                            .buffer = lpInBuffer,
+                            .buffer_size = cbInBufferSize};
+    return object_change(hGroup, HANDLE_GROUP, &change);
+}
+
+DWORD WINAPI OfflineClusterGroup(HGROUP hGroup)
+{
+    DWORD code = OfflineClusterGroupEx(hGroup, 0, NULL, 0);
+    return group_wait_moment(hGroup, code, ClusterGroupOffline);
+}
+
+DWORD WINAPI MoveClusterGroupEx(HGROUP hGroup, HNODE hDestinationNode, DWORD dwMoveFlags,
+                                PBYTE lpInBuffer, DWORD cbInBufferSize)
+{
+    struct change change = {.call = {.method = "group.move", .flags = dwMoveFlags},
+                            .node = hDestinationNode,
+                            .buffer = lpInBuffer,
+                            .buffer_size = cbInBufferSize};
+    return object_change(hGroup, HANDLE_GROUP, &change);
+}
+
+DWORD WINAPI MoveClusterGroup(HGROUP hGroup, HNODE hDestinationNode)
+{
+    struct object *group = NULL;
+    DWORD code = object_get_for_change(hGroup, HANDLE_GROUP, &group);
+
+    if (code != ERROR_SUCCESS)
+        return code;
+    handled_release(group);
+    struct whereabouts was = whereabouts_get(hGroup);
+    code = MoveClusterGroupEx(hGroup, hDestinationNode, 0, NULL, 0);
+    if (code != ERROR_IO_PENDING || was.state == ClusterGroupStateUnknown)
+        return code;
+    code = group_wait_moment(hGroup, code, was.state);
+    return has_arrived(hGroup, &was, hDestinationNode) ? code : ERROR_IO_PENDING;
+}
+
+DWORD WINAPI CancelClusterGroupOperation(HGROUP hGroup, DWORD dwCancelFlags_RESERVED)
+{
+    struct change change = {.call.method = "group.cancel"};
+
+    return dwCancelFlags_RESERVED == 0 ? object_change(hGroup, HANDLE_GROUP, &change)
+                                       : ERROR_INVALID_PARAMETER;
+}
+
+DWORD WINAPI OnlineClusterGroupEx2(HGROUP hGroup, HNODE hDestinationNode, DWORD dwOnlineFlags,
+                                   PBYTE lpInBuffer, DWORD cbInBufferSize, LPCWSTR lpszReason)
+{
+    (void)lpszReason;
+    return OnlineClusterGroupEx(hGroup, hDestinationNode, dwOnlineFlags, lpInBuffer,
+                                cbInBufferSize);
+}
+
+DWORD WINAPI OfflineClusterGroupEx2(HGROUP hGroup, DWORD dwOfflineFlags, PBYTE lpInBuffer,
+                                    DWORD cbInBufferSize, LPCWSTR lpszReason)
+{
+    (void)lpszReason;
+    return OfflineClusterGroupEx(hGroup, dwOfflineFlags, lpInBuffer, cbInBufferSize);
+}
+
+DWORD WINAPI MoveClusterGroupEx2(HGROUP hGroup, HNODE hDestinationNode, DWORD dwMoveFlags,
+                                 PBYTE lpInBuffer, DWORD cbInBufferSize, LPCWSTR lpszReason)
+{
+    (void)lpszReason;
+    return MoveClusterGroupEx(hGroup, hDestinationNode, dwMoveFlags, lpInBuffer, cbInBufferSize);
+}
+
+/* -------------------------------------------------------------- destroying */
+
+/* Delete the resources of `group` that no other one depends on. */
+static uint32_t leaves_delete(const struct object *group, const struct value *resources,
+                              struct arena *a)
+{
+    uint32_t code = ERROR_SUCCESS;
+
+    for (uint32_t i = 0; code == ERROR_SUCCESS && i < resources->len; i++) {
+        const char *name = answer_text(&resources->items[i], "name");
+        const struct object resource = {.handled.kind = HANDLE_RESOURCE,
+                                        .session = group->session,
+                                        .name = arena_printf(a, "%s", name),
+                                        .id = value_number(&resources->items[i], "id")};
+        bool is_needed = false;
+
+        for (uint32_t j = 0; j < resources->len; j++)
+            is_needed |= value_has_str(value_get(&resources->items[j], "providers"), name);
+        if (!is_needed)
+            code = object_send(&resource, &(struct call){.method = "resource.delete"});
+    }
+    return code;
+}
+
+/* Dependencies have no cycles, so each round deletes at least one resource. */
+static uint32_t resources_delete(const struct object *group)
+{
+    uint32_t code, count;
+
+    do {
+        const struct value *now = NULL;
+        struct arena a = {0};
+
+        code = object_fetch(group, &a, &now);
+        count = answer_count(value_get(now, "resources"));
+        if (code == ERROR_SUCCESS && count > 0)
+            code = leaves_delete(group, value_get(now, "resources"), &a);
+        arena_release(&a);
+    } while (code == ERROR_SUCCESS && count > 0);
+    return code;
+}
+
+DWORD WINAPI DestroyClusterGroup(HGROUP hGroup)
+{
+    struct object *group = NULL;
+    uint32_t code = object_get_for_change(hGroup, HANDLE_GROUP, &group);
+
+    if (code == ERROR_SUCCESS)
+        code = OfflineClusterGroupEx(hGroup, 0, NULL, 0);
+    if (code == ERROR_IO_PENDING) {
+        /* If the group does not end Offline, nothing is deleted: a part of it would be left. */
+        CLUSTER_GROUP_STATE state = group_wait(hGroup);
+
+        code = state == ClusterGroupStateUnknown                             ? GetLastError()
+               : state == ClusterGroupOffline || state == ClusterGroupFailed ? ERROR_SUCCESS
+                                                                             : ERROR_INVALID_STATE;
+    }
+    if (code == ERROR_SUCCESS)
+        code = resources_delete(group);
+    handled_release(group);
+    return code == ERROR_SUCCESS ? DeleteClusterGroup(hGroup) : code;
+}

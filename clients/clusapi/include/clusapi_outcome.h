@@ -1,0 +1,28 @@
+/* How an operation has ended (docs/reference/operations.md, "Outcomes"). The state of a group cannot tell
+ * that: it is Offline also after a stop that was cut short. Included by ClusAPI.h. */
+#ifndef HOLDFAST_CLUSAPI_OUTCOME_H
+#define HOLDFAST_CLUSAPI_OUTCOME_H
+
+typedef enum HOLDFAST_RESULT {
+    HoldfastResultDone = 1,
+    HoldfastResultFailed,
+    HoldfastResultCancelled,
+    HoldfastResultAborted /* The owner was lost, or another operation took its place. */
+} HOLDFAST_RESULT;
+
+typedef struct HOLDFAST_OUTCOME {
+    HOLDFAST_RESULT Result;
+    DWORD Code;          /* 0 only with HoldfastResultDone. */
+    WCHAR Message[1024]; /* A sentence for people; cut off if it is longer. */
+} HOLDFAST_OUTCOME;
+
+/* Right after an online, offline, move, restart or drain, HoldfastGetLastOperation gives the number
+ * of that call on the same thread, or 0 if the call was refused. HoldfastWaitForOperation waits up
+ * to dwMilliseconds (or INFINITE) for its outcome, and returns 0 once it has filled in *pOutcome.
+ * ERROR_TIMEOUT: the operation goes on. ERROR_NOT_FOUND: the node has no outcome of that number.
+ * Unlike Windows: only Holdfast has these. They tell how an operation has ended. */
+ULONGLONG WINAPI HoldfastGetLastOperation(void);
+DWORD WINAPI HoldfastWaitForOperation(HCLUSTER hCluster, ULONGLONG Operation, DWORD dwMilliseconds,
+                                      HOLDFAST_OUTCOME *pOutcome);
+
+#endif

@@ -1,0 +1,26 @@
+/* Reads the lists of a cluster's objects, and single facts that several parts of the API show. All
+ * results live in the caller's arena. Any thread. */
+#ifndef HOLDFAST_CLIENTS_CLUSAPI_LISTING_H
+#define HOLDFAST_CLIENTS_CLUSAPI_LISTING_H
+
+#include "clients/clusapi/object.h"
+
+/* How much a list tells of each group or resource: `detail` in docs/api/calls.md. */
+enum listing_detail { LISTING_NAMES, LISTING_STATES, LISTING_ALL };
+
+/* Get all nodes, groups, resources, networks or interfaces, as an array. A cluster whose functional
+ * level has no networks gives an empty array of them. */
+uint32_t listing_get(struct session *s, enum handle_kind kind, enum listing_detail detail,
+                     struct arena *a, const struct value **ret);
+
+/* Get the nodes that may own `resource`, an answer of the cluster, as an array. */
+uint32_t listing_possible_owners(struct session *s, const struct value *resource, struct arena *a,
+                                 const struct value **ret);
+
+/* Get the name of the cluster, as the called node has it. */
+uint32_t listing_cluster_name(struct session *s, struct arena *a, const char **ret);
+
+/* Convert a stamp of the cluster, in ms since 1970. */
+FILETIME filetime_of_stamp(uint64_t stamp_ms);
+
+#endif

@@ -1,0 +1,18 @@
+/* The moment for which the functions without Ex wait for the end of an operation. Many programs
+ * take any result but 0 for a failure, or go on as if the operation had ended. Any thread. */
+#ifndef HOLDFAST_CLIENTS_CLUSAPI_MOMENT_H
+#define HOLDFAST_CLIENTS_CLUSAPI_MOMENT_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct moment {
+    uint64_t until_ms;
+    unsigned pause_ms;
+};
+
+struct moment moment_begin(void);
+/* Pause before the next look at the object. Returns false if the moment is over. */
+bool moment_pause(struct moment *m);
+
+#endif

@@ -1,0 +1,140 @@
+#include "clients/clusapi/notify/mirror.h"
+
+#include "clients/clusapi/answer.h"
+#include "clients/clusapi/listing.h"
+#include "clients/clusapi/resource_type.h"
+
+const enum handle_kind mirror_kinds[] = {HANDLE_NODE,    HANDLE_GROUP,     HANDLE_RESOURCE,
+                                         HANDLE_NETWORK, HANDLE_INTERFACE, HANDLE_NONE};
+
+enum handle_kind mirror_parent_kind(enum handle_kind kind)
+{
+    if (kind == HANDLE_RESOURCE)
+        return HANDLE_GROUP;
+    return kind == HANDLE_GROUP || kind == HANDLE_INTERFACE ? HANDLE_NODE : HANDLE_NONE;
+}
+
+struct mirrored *mirror_find(const struct mirror *m, enum handle_kind kind, uint64_t id)
+{
+    struct mirrored *o;
+
+    HASH_FIND(by_id, m->by_id[kind], &id, sizeof id, o);
+    return o;
+}
+
+struct mirrored *mirror_find_name(const struct mirror *m, enum handle_kind kind, const char *name)
+{
+    struct mirrored *o;
+
+    HASH_FIND(by_name, m->by_name[kind], name, (unsigned)strlen(name), o);
+    return o;
+}
+
+static void name_set(struct mirror *m, struct mirrored *o, const char *name)
+{
+    o->name = xstrdup(name);
+    HASH_ADD_KEYPTR(by_name, m->by_name[o->kind], o->name, (unsigned)strlen(o->name), o);
+}
+
+static void name_clear(struct mirror *m, struct mirrored *o)
+{
+    HASH_DELETE(by_name, m->by_name[o->kind], o);
+    free(o->name);
+}
+
+struct mirrored *mirror_add(struct mirror *m, enum handle_kind kind, uint64_t id, const char *name)
+{
+    struct mirrored *o = xcalloc(1, sizeof *o);
+
+    o->kind = kind;
+    o->id = id;
+    HASH_ADD(by_id, m->by_id[kind], id, sizeof o->id, o);
+    name_set(m, o, name);
+    return o;
+}
+
+void mirror_rename(struct mirror *m, struct mirrored *o, const char *name)
+{
+    name_clear(m, o);
+    name_set(m, o, name);
+}
+
+void mirror_remove(struct mirror *m, struct mirrored *o)
+{
+    HASH_DELETE(by_id, m->by_id[o->kind], o);
+    name_clear(m, o);
+    free(o->type);
+    bytes_release(&o->providers);
+    free(o);
+}
+
+void mirror_release(struct mirror *m)
+{
+    for (const enum handle_kind *kind = mirror_kinds; *kind != HANDLE_NONE; kind++)
+        for (struct mirrored *o = m->by_id[*kind], *next; o != NULL; o = next) {
+            next = o->by_id.next;
+            mirror_remove(m, o);
+        }
+}
+
+void mirror_resource_ids(const struct mirror *m, const struct value *names, struct bytes *ids)
+{
+    for (uint32_t i = 0; i < answer_count(names); i++) {
+        const struct mirrored *r = mirror_find_name(m, HANDLE_RESOURCE, answer_text_at(names, i));
+
+        if (r != NULL)
+            bytes_append(ids, &r->id, sizeof r->id);
+    }
+}
+
+bool ids_have(const struct bytes *ids, uint64_t id)
+{
+    for (size_t at = 0; at < ids->len; at += sizeof id)
+        if (memcmp(ids->data + at, &id, sizeof id) == 0)
+            return true;
+    return false;
+}
+
+/* ---------------------------------------------------------------- loading */
+
+static uint32_t listed_add(struct mirror *m, struct session *s, enum handle_kind kind,
+                           const struct value *listed, struct arena *a)
+{
+    const char *parent_key = kind == HANDLE_GROUP      ? "owner"
+                             : kind == HANDLE_RESOURCE ? "group"
+                                                       : "node";
+    const struct mirrored *parent =
+        mirror_find_name(m, mirror_parent_kind(kind), answer_text(listed, parent_key));
+    const char *type = NULL;
+
+    /* A resource that moves to another group while the pages are read may be listed twice. */
+    if (mirror_find(m, kind, value_number(listed, "id")) != NULL)
+        return ERROR_SUCCESS;
+    struct mirrored *o =
+        mirror_add(m, kind, value_number(listed, "id"), answer_text(listed, "name"));
+    uint32_t code = kind == HANDLE_RESOURCE ? type_name_of(s, listed, a, &type) : ERROR_SUCCESS;
+    o->state = (int)value_number(listed, "state_code");
+    o->parent = parent != NULL ? parent->id : 0;
+    o->type = xstrdup(type);
+    return code;
+}
+
+uint32_t mirror_load(struct mirror *m, struct session *s)
+{
+    uint32_t code = ERROR_SUCCESS;
+
+    for (const enum handle_kind *kind = mirror_kinds; code == 0 && *kind != HANDLE_NONE; kind++) {
+        const struct value *all = NULL;
+        struct arena a = {0};
+
+        code = listing_get(s, *kind, LISTING_STATES, &a, &all);
+        for (uint32_t i = 0; code == ERROR_SUCCESS && i < answer_count(all); i++)
+            code = listed_add(m, s, *kind, &all->items[i], &a);
+        for (uint32_t i = 0; code == 0 && *kind == HANDLE_RESOURCE && i < answer_count(all); i++)
+            mirror_resource_ids(
+                m, value_get(&all->items[i], "providers"),
+                &mirror_find(m, *kind, value_number(&all->items[i], "id"))->providers);
+        arena_release(&a);
+    }
+    return code;
+}

@@ -1,0 +1,329 @@
+#include "clients/clusapi/notify/queue.h"
+
+#include <pthread.h>
+#include <utlist.h>
+
+#include "base/memory.h"
+#include "clients/clusapi/deadline.h"
+#include "clients/clusapi/notify/filter.h"
+#include "clients/clusapi/registry/store.h"
+
+/* The loss of a node of the largest cluster makes a few hundred thousand notifications. */
+enum { QUEUE_BYTES_MAX = 128 << 20 };
+
+struct registered {
+    struct registration r; /* Owns its texts. */
+    struct registered *next;
+};
+
+struct queued {
+    struct notification n; /* Its texts are in `texts`. */
+    size_t bytes;
+    struct queued *prev, *next;
+    char texts[];
+};
+
+struct event {
+    HANDLE handle; /* The program closes it. */
+    struct event *next;
+};
+
+struct queue {
+    struct handled handled;
+    enum port_version version;
+    pthread_mutex_t mutex; /* Protects all that follows. */
+    pthread_cond_t changed;
+    struct registered *registrations;
+    struct queued *waiting;
+    size_t bytes;
+    struct queued *overflow; /* The notification that tells that later ones are dropped; or NULL. */
+    bool closed;
+    struct event *events;
+};
+
+/* Set or reset the events, and forget those that the program has closed. Mutex held. */
+static void events_update(struct queue *q)
+{
+    DWORD last_error = GetLastError();
+
+    for (struct event **at = &q->events, *e; (e = *at) != NULL;) {
+        if (q->waiting != NULL || q->closed ? SetEvent(e->handle) : ResetEvent(e->handle)) {
+            at = &e->next;
+        } else {
+            *at = e->next;
+            free(e);
+        }
+    }
+    SetLastError(last_error);
+}
+
+static void first_drop(struct queue *q)
+{
+    struct queued *first = q->waiting;
+
+    DL_DELETE(q->waiting, first);
+    if (first == q->overflow)
+        q->overflow = NULL;
+    q->bytes -= first->bytes;
+    bytes_release(&first->n.buffer);
+    free(first);
+    if (q->waiting == NULL)
+        events_update(q);
+}
+
+static void registered_free(struct registered *entry)
+{
+    free((char *)(uintptr_t)entry->r.topic.name);
+    free((char *)(uintptr_t)entry->r.id);
+    free(entry);
+}
+
+static void queue_free(struct handled *h)
+{
+    struct queue *q = (struct queue *)h;
+
+    while (q->waiting != NULL)
+        first_drop(q);
+    for (struct registered *r = q->registrations, *next; r != NULL; r = next) {
+        next = r->next;
+        registered_free(r);
+    }
+    for (struct event *e = q->events, *next; e != NULL; e = next) {
+        next = e->next;
+        free(e);
+    }
+    pthread_cond_destroy(&q->changed);
+    pthread_mutex_destroy(&q->mutex);
+    free(q);
+}
+
+struct queue *queue_new(enum port_version version)
+{
+    struct queue *q = xmalloc(sizeof *q);
+
+    *q = (struct queue){.handled = {.free = queue_free, .references = 1},
+                        .version = version,
+                        .mutex = PTHREAD_MUTEX_INITIALIZER,
+                        .changed = PTHREAD_COND_INITIALIZER};
+    return q;
+}
+
+void queue_close(struct queue *q)
+{
+    pthread_mutex_lock(&q->mutex);
+    q->closed = true;
+    pthread_cond_broadcast(&q->changed);
+    events_update(q);
+    pthread_mutex_unlock(&q->mutex);
+}
+
+/* --------------------------------------------------- putting in; mutex held */
+
+static void append(struct queue *q, const struct registration *r, uint64_t flag,
+                   const struct notice *n)
+{
+    const char *texts[] = {n->id, n->name, n->parent_id, n->type_name};
+    size_t bytes = sizeof(struct queued);
+
+    for (size_t i = 0; i < ARRAYSIZE(texts); i++) {
+        texts[i] = texts[i] != NULL ? texts[i] : "";
+        bytes += strlen(texts[i]) + 1;
+    }
+    struct queued *entry = xcalloc(1, bytes);
+    const char **copies[] = {&entry->n.id, &entry->n.name, &entry->n.parent_id,
+                             &entry->n.type_name};
+    char *at = entry->texts;
+
+    entry->n = (struct notification){.key = r->key, .type = n->topic.type, .flag = flag};
+    for (size_t i = 0; i < ARRAYSIZE(texts); i++) {
+        *copies[i] = at;
+        at = stpcpy(at, texts[i]) + 1;
+    }
+    if (q->version != PORT_V1)
+        bytes_append(&entry->n.buffer, n->buffer, n->buffer_len);
+    entry->bytes = bytes + entry->n.buffer.size;
+    q->bytes += entry->bytes;
+    DL_APPEND(q->waiting, entry);
+    pthread_cond_broadcast(&q->changed);
+    if (q->waiting == entry)
+        events_update(q);
+}
+
+/* A loss is told whatever the filter is: a program that is not told would trust what it knows. */
+static void loss_append(struct queue *q, const struct registration *r)
+{
+    const struct notice loss = {.topic.type = CLUSTER_OBJECT_TYPE_CLUSTER,
+                                .name = r->covers_all ? r->id : ""};
+
+    append(q, r,
+           q->version == PORT_V1 ? (uint64_t)CLUSTER_CHANGE_CLUSTER_RECONNECT
+                                 : CLUSTER_CHANGE_CLUSTER_LOST_NOTIFICATIONS_V2,
+           &loss);
+}
+
+static void put(struct queue *q, const struct registration *r, uint64_t flag,
+                const struct notice *n)
+{
+    /* Nothing follows the word of an overflow until the program has read it. What the program reads
+     * from the cluster afterwards is then newer than all that was dropped. */
+    if (q->overflow != NULL)
+        return;
+    if (q->bytes <= QUEUE_BYTES_MAX) {
+        append(q, r, flag, n);
+        return;
+    }
+    loss_append(q, r);
+    q->overflow = q->waiting->prev;
+}
+
+static void offer_to(struct queue *q, const struct registration *r, const struct notice *n)
+{
+    uint64_t flag = filter_match(q->version, r, n);
+    struct notice told = *n;
+
+    if (flag == 0)
+        return;
+    if (flag == PORT_BATCHES)
+        told.name = r->topic.name;
+    else if (n->topic.type == CLUSTER_OBJECT_TYPE_REGISTRY)
+        told.name = key_path_below(n->topic.name, r->covers_all ? "" : r->topic.name);
+    put(q, r, flag, &told);
+}
+
+/* ---------------------------------------------------------- registrations */
+
+void queue_register(struct queue *q, const struct registration *r, const struct notice *first)
+{
+    struct registered *entry;
+
+    pthread_mutex_lock(&q->mutex);
+    LL_FOREACH(q->registrations, entry)
+    if (entry->r.handle == r->handle && entry->r.key == r->key &&
+        entry->r.topic.type == r->topic.type && strcmp(entry->r.topic.name, r->topic.name) == 0)
+        break;
+    if (entry == NULL) {
+        entry = xcalloc(1, sizeof *entry);
+        entry->r = *r;
+        entry->r.topic.name = xstrdup(r->topic.name);
+        entry->r.id = xstrdup(r->id);
+        LL_APPEND(q->registrations, entry);
+    }
+    entry->r.filter |= r->filter;
+    if (first != NULL)
+        offer_to(q, r, first);
+    pthread_mutex_unlock(&q->mutex);
+}
+
+void *queue_awaits_closing(struct queue *q, const void *handle)
+{
+    void *source = NULL;
+
+    pthread_mutex_lock(&q->mutex);
+    for (const struct registered *entry = q->registrations; entry != NULL; entry = entry->next)
+        if (entry->r.handle == handle && filter_close_flag(q->version, &entry->r) != 0)
+            source = entry->r.source;
+    pthread_mutex_unlock(&q->mutex);
+    return source;
+}
+
+void queue_forget_handle(struct queue *q, const void *handle)
+{
+    pthread_mutex_lock(&q->mutex);
+    for (struct registered **at = &q->registrations, *entry; (entry = *at) != NULL;) {
+        const struct registration *r = &entry->r;
+        uint64_t flag = filter_close_flag(q->version, r);
+
+        if (r->handle != handle) {
+            at = &entry->next;
+            continue;
+        }
+        if (flag != 0) /* Even into a full queue: programs end their loops on it. */
+            append(q, r, flag,
+                   &(struct notice){.topic = r->topic,
+                                    .id = r->id,
+                                    .name = r->covers_all ? r->id : r->topic.name});
+        *at = entry->next;
+        registered_free(entry);
+    }
+    pthread_mutex_unlock(&q->mutex);
+}
+
+/* ---------------------------------------------------------------- changes */
+
+bool queue_wants_buffer(struct queue *q, const void *source, const struct notice *n)
+{
+    bool wants = false;
+
+    if (q->version == PORT_V1)
+        return false;
+    pthread_mutex_lock(&q->mutex);
+    for (const struct registered *entry = q->registrations; entry != NULL; entry = entry->next)
+        wants |= entry->r.source == source && filter_match(q->version, &entry->r, n) != 0;
+    pthread_mutex_unlock(&q->mutex);
+    return wants;
+}
+
+void queue_offer(struct queue *q, const void *source, const struct notice *n)
+{
+    pthread_mutex_lock(&q->mutex);
+    for (const struct registered *entry = q->registrations; entry != NULL; entry = entry->next)
+        if (entry->r.source == source)
+            offer_to(q, &entry->r, n);
+    pthread_mutex_unlock(&q->mutex);
+}
+
+void queue_tell_loss(struct queue *q, const void *source, enum loss loss)
+{
+    const struct notice asked = {.topic.type = CLUSTER_OBJECT_TYPE_CLUSTER,
+                                 .flag = q->version == PORT_V1
+                                             ? CLUSTER_CHANGE_CLUSTER_RECONNECT_V2
+                                             : CLUSTER_CHANGE_CLUSTER_LOST_NOTIFICATIONS_V2};
+    const struct registration *told = NULL;
+    bool matters = (loss == LOSS_OF_EVENTS && q->version != PORT_OF_BATCHES) ||
+                   (loss == LOSS_OF_DETAILS && q->version == PORT_V2);
+
+    pthread_mutex_lock(&q->mutex);
+    for (const struct registered *entry = q->registrations; entry != NULL; entry = entry->next) {
+        if (entry->r.source != source)
+            continue;
+        matters |= loss == LOSS_OF_REGISTRY && filter_needs_registry(q->version, &entry->r);
+        if (told == NULL || filter_match(q->version, &entry->r, &asked) != 0)
+            told = &entry->r;
+    }
+    if (told != NULL && matters && q->overflow == NULL)
+        loss_append(q, told);
+    pthread_mutex_unlock(&q->mutex);
+}
+
+/* ------------------------------------------------------------- taking out */
+
+uint32_t queue_take(struct queue *q, DWORD wait_ms, notification_reader *read, void *data)
+{
+    const struct timespec until = deadline_in(wait_ms);
+    uint32_t code = WAIT_TIMEOUT;
+    int rc = 0;
+
+    pthread_mutex_lock(&q->mutex);
+    while (q->waiting == NULL && !q->closed && rc == 0)
+        rc = wait_ms == INFINITE
+                 ? pthread_cond_wait(&q->changed, &q->mutex)
+                 : pthread_cond_clockwait(&q->changed, &q->mutex, CLOCK_MONOTONIC, &until);
+    if (q->closed)
+        code = ERROR_INVALID_HANDLE;
+    else if (q->waiting != NULL && (code = read(&q->waiting->n, data)) == ERROR_SUCCESS)
+        first_drop(q);
+    pthread_mutex_unlock(&q->mutex);
+    return code;
+}
+
+HANDLE queue_event_new(struct queue *q)
+{
+    struct event *e = xcalloc(1, sizeof *e);
+    HANDLE handle = e->handle = CreateEventW(NULL, TRUE, FALSE, NULL);
+
+    pthread_mutex_lock(&q->mutex);
+    LL_PREPEND(q->events, e);
+    events_update(q);
+    pthread_mutex_unlock(&q->mutex);
+    return handle;
+}

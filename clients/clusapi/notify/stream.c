@@ -1,0 +1,249 @@
+#include "clients/clusapi/notify/stream.h"
+
+#include <pthread.h>
+
+#include "base/clock.h"
+#include "base/memory.h"
+#include "clients/clusapi/answer.h"
+#include "clients/clusapi/connection.h"
+#include "clients/clusapi/session.h"
+
+enum {
+    SILENCE_MS = 1000,
+    CHECK_MS = 2000,   /* Longer than an election, so that a node is not left for that. */
+    ATTEMPT_MS = 4000, /* For finding a node; stream_stop() takes effect between attempts. */
+    PAUSE_MS = 200,    /* After a refusal, which comes at once. */
+};
+
+struct stream {
+    struct connection connection;
+    unsigned patience_ms;
+    uint64_t epoch, position, registry_position;
+    uint64_t broken_ms; /* Since when no node serves; 0: one does, or that was told. */
+    /* What is to be handed out before anything else, in this order. */
+    bool tells_reconnect, tells_gap, tells_registry_gap;
+    pthread_mutex_t mutex; /* Protects what follows. */
+    struct client *client; /* connection.client, while it follows events; else NULL. */
+    bool stopped;
+};
+
+void stream_newest_call(struct call *ret, struct params *ret_more)
+{
+    params_init(ret_more);
+    sink_uint(params_add(ret_more, "limit"), 1);
+    *ret = (struct call){.method = "events.list", .more = ret_more};
+}
+
+uint64_t stream_newest(const struct value *answer)
+{
+    return answer_count(answer) > 0 ? value_number(&answer->items[0], "number") : 0;
+}
+
+/* Make a call at the present node, and at no other. */
+static uint32_t call_here(struct stream *s, const struct call *call, struct arena *a,
+                          const struct value **ret)
+{
+    struct bytes params = BYTES_INIT;
+
+    call_encode(call, NULL, CHECK_MS, &params);
+    uint32_t code =
+        client_call(s->connection.client, call->method, &params, CHECK_MS, a, ret, NULL);
+    bytes_release(&params);
+    return code;
+}
+
+/* Set or clear s->client. Returns false if the stream was stopped. */
+static bool client_publish(struct stream *s, struct client *client)
+{
+    pthread_mutex_lock(&s->mutex);
+    s->client = client;
+    bool goes_on = !s->stopped;
+    pthread_mutex_unlock(&s->mutex);
+    return goes_on;
+}
+
+/* Find a node that has a quorum and all events so far, and follow its events. */
+static uint32_t follow(struct stream *s, unsigned timeout_ms, struct arena *a,
+                       const struct value **ret)
+{
+    struct params more;
+    struct call call;
+
+    stream_newest_call(&call, &more);
+    uint32_t code = connection_call(&s->connection, &call, timeout_ms, a, ret);
+    params_release(&more);
+    if (code != ERROR_SUCCESS)
+        return code;
+    if (answer_count(*ret) > 0 && stream_newest(*ret) == 0)
+        return RPC_S_PROCNUM_OUT_OF_RANGE;
+    params_init(&more);
+    sink_bool(params_add(&more, "registry"), true);
+    if (s->epoch != 0)
+        sink_uint(params_add(&more, "after"), s->position);
+    code = call_here(s, &(struct call){.method = "events.follow", .more = &more}, a, ret);
+    params_release(&more);
+    return code;
+}
+
+uint32_t stream_open(struct session *session, struct stream **ret)
+{
+    struct stream *s = xcalloc(1, sizeof *s);
+    const struct value *answer = NULL;
+    struct arena a = {0};
+
+    pthread_mutex_init(&s->mutex, NULL);
+    s->patience_ms = session_lend(session, &s->connection);
+    uint32_t code = follow(s, s->patience_ms, &a, &answer);
+    if (code == ERROR_SUCCESS) {
+        s->epoch = value_number(answer, "epoch");
+        s->position = value_number(answer, "number");
+        s->registry_position = value_number(answer, "registry_number");
+        s->client = s->connection.client;
+        *ret = s;
+    } else {
+        stream_free(s);
+    }
+    arena_release(&a);
+    return code;
+}
+
+void stream_free(struct stream *s)
+{
+    if (s == NULL)
+        return;
+    connection_release(&s->connection);
+    pthread_mutex_destroy(&s->mutex);
+    free(s);
+}
+
+void stream_stop(struct stream *s)
+{
+    pthread_mutex_lock(&s->mutex);
+    s->stopped = true;
+    if (s->client != NULL)
+        client_interrupt(s->client);
+    pthread_mutex_unlock(&s->mutex);
+}
+
+uint64_t stream_position(const struct stream *s)
+{
+    return s->position;
+}
+
+void stream_skip(struct stream *s, uint64_t number)
+{
+    if (number > s->position)
+        s->position = number;
+}
+
+/* ------------------------------------------------------------ reconnecting */
+
+static void node_leave(struct stream *s)
+{
+    client_publish(s, NULL);
+    connection_leave(&s->connection);
+    s->broken_ms = clock_boot_ms();
+}
+
+static bool reconnect(struct stream *s, struct arena *a)
+{
+    const struct value *answer = NULL;
+    uint32_t code = follow(s, ATTEMPT_MS, a, &answer);
+
+    /* After a recovery, numbers may have gone back: follow anew, from the present. */
+    if (code == ERROR_SUCCESS && (value_number(answer, "epoch") != s->epoch ||
+                                  value_number(answer, "number") < s->position)) {
+        s->epoch = value_number(answer, "epoch");
+        s->position = value_number(answer, "number");
+        s->tells_gap = s->tells_registry_gap = true;
+        code = ERROR_RETRY;
+    }
+    if (code != ERROR_SUCCESS) {
+        connection_leave(&s->connection);
+        Sleep(PAUSE_MS);
+        return false;
+    }
+    s->tells_reconnect = true;
+    s->tells_registry_gap |= value_number(answer, "registry_number") != s->registry_position;
+    s->registry_position = value_number(answer, "registry_number");
+    return true;
+}
+
+/* Return whether the node answers, and has a quorum. */
+static bool node_serves(struct stream *s, struct arena *a)
+{
+    const struct value *answer;
+    struct params more;
+    struct call call;
+
+    stream_newest_call(&call, &more);
+    uint32_t code = call_here(s, &call, a, &answer);
+    params_release(&more);
+    return code == ERROR_SUCCESS;
+}
+
+/* ---------------------------------------------------------------- receiving */
+
+/* Wait for a notification of the node. False if none came, or if it is of no use. */
+static bool receive(struct stream *s, struct arena *a, enum stream_item *ret_item,
+                    const struct value **ret)
+{
+    const char *method = "";
+    uint32_t code = client_wait_notification(s->client, SILENCE_MS, a, &method, ret);
+
+    if (code != ERROR_SUCCESS) {
+        if (code != ERROR_TIMEOUT || !node_serves(s, a))
+            node_leave(s);
+        return false;
+    }
+    uint64_t number = value_number(*ret, "number");
+    if (strcmp(method, "event") == 0 && number > s->position) {
+        /* What the caller reads after a gap is at least as new as this event. */
+        *ret_item = number == s->position + 1 ? STREAM_EVENT : STREAM_GAP;
+        s->position = number;
+        return true;
+    }
+    if (strcmp(method, "registry") == 0 && number != s->registry_position) {
+        *ret = value_get_array(*ret, "changes");
+        *ret_item = *ret != NULL && number == s->registry_position + 1 ? STREAM_REGISTRY
+                                                                       : STREAM_REGISTRY_GAP;
+        s->registry_position = number;
+        return true;
+    }
+    return false;
+}
+
+static bool flag_take(bool *flag)
+{
+    bool was_set = *flag;
+
+    *flag = false;
+    return was_set;
+}
+
+enum stream_item stream_next(struct stream *s, struct arena *a, const struct value **ret)
+{
+    enum stream_item item = STREAM_STOPPED;
+
+    for (struct client *client = s->client; client_publish(s, client); arena_release(a)) {
+        if (client == NULL && reconnect(s, a)) {
+            client = s->connection.client;
+        } else if (client == NULL) {
+            if (s->broken_ms != 0 && clock_boot_ms() - s->broken_ms >= s->patience_ms) {
+                s->broken_ms = 0;
+                return STREAM_UNAVAILABLE;
+            }
+        } else if (flag_take(&s->tells_reconnect)) {
+            return STREAM_RECONNECTED;
+        } else if (flag_take(&s->tells_gap)) {
+            return STREAM_GAP;
+        } else if (flag_take(&s->tells_registry_gap)) {
+            return STREAM_REGISTRY_GAP;
+        } else if (receive(s, a, &item, ret)) {
+            return item;
+        } else {
+            client = s->client;
+        }
+    }
+    return STREAM_STOPPED;
+}

@@ -1,0 +1,49 @@
+/* The events of a cluster, and the changes of its registry, over a connection that outlives the
+ * node that it talks to.
+ *
+ * Invariant: the stream hands out the events in the cluster's order, each once. Where it cannot,
+ * it first says STREAM_GAP. That holds because events have gapless numbers that all nodes agree on:
+ * the stream asks each new node for what follows the last number, and checks every number. Changes
+ * of the registry have numbers too, but no node keeps them, so a reconnection may give
+ * STREAM_REGISTRY_GAP.
+ *
+ * A node that is frozen or cut off sends nothing, just as a quiet cluster does. So after a silence,
+ * the stream makes a read that needs a quorum, and leaves the node if that fails.
+ *
+ * One thread, except for stream_stop(). */
+#ifndef HOLDFAST_CLIENTS_CLUSAPI_NOTIFY_STREAM_H
+#define HOLDFAST_CLIENTS_CLUSAPI_NOTIFY_STREAM_H
+
+#include "clients/clusapi/object.h"
+
+enum stream_item {
+    STREAM_EVENT,    /* With an event. */
+    STREAM_REGISTRY, /* With the changes of one write. */
+    STREAM_GAP,
+    STREAM_REGISTRY_GAP,
+    STREAM_RECONNECTED,
+    STREAM_UNAVAILABLE, /* No node has served for as long as a call is tried. The stream goes on. */
+    STREAM_STOPPED,
+};
+
+struct stream;
+
+/* Begin with what happens from now on. `s` must outlive the stream. RPC_S_PROCNUM_OUT_OF_RANGE: the
+ * node is of a release that does not number its events. */
+uint32_t stream_open(struct session *s, struct stream **ret);
+void stream_free(struct stream *s); /* NULL is fine. */
+/* Make stream_next() return STREAM_STOPPED, now or soon. Any thread. */
+void stream_stop(struct stream *s);
+
+/* Wait for the next item. *ret lives in `a`, which must be empty. */
+enum stream_item stream_next(struct stream *s, struct arena *a, const struct value **ret);
+/* Get the number of the last event that was handed out or skipped. */
+uint64_t stream_position(const struct stream *s);
+/* Hand out no event up to this number. */
+void stream_skip(struct stream *s, uint64_t number);
+
+/* The read that tells the number of the newest event: stream_newest() takes it from the answer. */
+void stream_newest_call(struct call *ret, struct params *ret_more);
+uint64_t stream_newest(const struct value *answer);
+
+#endif

@@ -1,0 +1,271 @@
+/* Tells single changes of objects, with the buffers that Microsoft's protocol gives them. */
+#include "clients/clusapi/answer.h"
+#include "clients/clusapi/notify/filter.h"
+#include "clients/clusapi/notify/teller.h"
+#include "clients/clusapi/session.h"
+#include "clients/clusapi/wide.h"
+
+static const char *parent_id(struct teller *t, const struct mirrored *o)
+{
+    return o->parent != 0 ? object_id_text(mirror_parent_kind(o->kind), o->parent, &t->arena) : "";
+}
+
+static struct mirrored *parent_of(const struct teller *t, const struct mirrored *o)
+{
+    return mirror_find(&t->mirror, mirror_parent_kind(o->kind), o->parent);
+}
+
+struct notice notice_of(struct teller *t, const struct mirrored *o, uint64_t flag)
+{
+    return (struct notice){.topic = {filter_type_of(o->kind), o->id, o->name},
+                           .flag = flag,
+                           .id = object_id_text(o->kind, o->id, &t->arena),
+                           .name = o->name,
+                           .parent_id = parent_id(t, o),
+                           .type_name = o->type};
+}
+
+struct notice notice_of_cluster(struct teller *t, uint64_t flag)
+{
+    const char *name = session_cluster_name(t->session, &t->arena);
+
+    return (struct notice){
+        .topic = {CLUSTER_OBJECT_TYPE_CLUSTER, 0, name}, .flag = flag, .id = name, .name = name};
+}
+
+struct notice notice_of_state(struct teller *t, const struct mirrored *o)
+{
+    struct notice n = notice_of(t, o, filter_flags(filter_type_of(o->kind))->state);
+
+    n.buffer = &o->state;
+    n.buffer_len = sizeof o->state;
+    return n;
+}
+
+void tell(struct teller *t, struct notice n, const void *buffer, size_t len)
+{
+    n.buffer = buffer;
+    n.buffer_len = len;
+    queue_offer(t->queue, t->source, &n);
+}
+
+void tell_text(struct teller *t, struct notice n, const char *text)
+{
+    const WCHAR *wide = wide_from_utf8(text, &t->arena);
+
+    tell(t, n, wide, (wcslen(wide) + 1) * sizeof *wide);
+}
+
+void tell_ids(struct teller *t, struct notice n, enum handle_kind kind, const struct bytes *ids)
+{
+    struct bytes texts = BYTES_INIT;
+
+    for (size_t i = 0; i < ids->len / sizeof(uint64_t); i++)
+        wide_append(&texts, object_id_text(kind, ((const uint64_t *)(const void *)ids->data)[i],
+                                           &t->arena));
+    wide_append(&texts, "");
+    tell(t, n, texts.data, texts.len);
+    bytes_release(&texts);
+}
+
+/* ------------------------------------------------------------- properties */
+
+const struct value *teller_fetch(struct teller *t, const struct mirrored *o)
+{
+    const struct object object = {.handled.kind = o != NULL ? o->kind : HANDLE_CLUSTER,
+                                  .session = t->session,
+                                  .name = o != NULL ? o->name : NULL,
+                                  .id = o != NULL ? o->id : 0};
+    const struct value *now = NULL;
+
+    return object_fetch(&object, &t->arena, &now) == ERROR_SUCCESS ? now : NULL;
+}
+
+/* Append the properties `names` of `o` to `list`, as far as they can be read. */
+static void properties_fetch(struct teller *t, const struct mirrored *o, const char *const *names,
+                             struct proplist_builder *list)
+{
+    struct subject of = {.session = t->session,
+                         .kind = o != NULL ? o->kind : HANDLE_CLUSTER,
+                         .answer = teller_fetch(t, o),
+                         .arena = &t->arena};
+    struct proplist_builder all;
+
+    if (of.answer == NULL)
+        return;
+    proplist_builder_init(&all, PROPLIST_WCHAR);
+    properties_get(&of, PROPERTIES_COMMON, names != NULL ? &all : list);
+    properties_get(&of, PROPERTIES_READ_ONLY, names != NULL ? &all : list);
+    if (names != NULL)
+        properties_pick(&all, names, list);
+    proplist_builder_release(&all);
+}
+
+void tell_common(struct teller *t, const struct mirrored *o, const char *const *names)
+{
+    struct notice n = o != NULL ? notice_of(t, o, 0) : notice_of_cluster(t, 0);
+    struct proplist_builder list;
+
+    n.flag = filter_flags(n.topic.type)->common;
+    proplist_builder_init(&list, PROPLIST_WCHAR);
+    if (queue_wants_buffer(t->queue, t->source, &n))
+        properties_fetch(t, o, names, &list);
+    tell(t, n, list.bytes.data, list.bytes.len);
+    proplist_builder_release(&list);
+}
+
+void tell_name(struct teller *t, struct mirrored *o, const char *name)
+{
+    struct proplist_builder list;
+
+    if (strcmp(o->name, name) == 0)
+        return;
+    mirror_rename(&t->mirror, o, name);
+    proplist_builder_init(&list, PROPLIST_WCHAR);
+    proplist_add_sz(&list, o->kind == HANDLE_NODE ? "NodeName" : "Name", name);
+    tell(t, notice_of(t, o, filter_flags(filter_type_of(o->kind))->common), list.bytes.data,
+         list.bytes.len);
+    proplist_builder_release(&list);
+}
+
+/* ------------------------------------------------------------------- life */
+
+static void membership_tell(struct teller *t)
+{
+    struct bytes info = BYTES_INIT;
+    DWORD head[] = {TRUE, 0}; /* HasQuorum: only a majority makes events. UpnodesSize. */
+
+    bytes_append(&info, head, sizeof head);
+    for (const struct mirrored *n = t->mirror.by_id[HANDLE_NODE]; n != NULL; n = n->by_id.next)
+        if (n->state != ClusterNodeDown)
+            bytes_append(&info, &(BYTE){(BYTE)n->id}, 1);
+    head[1] = (DWORD)(info.len - sizeof head);
+    memcpy(info.data, head, sizeof head);
+    tell(t, notice_of_cluster(t, CLUSTER_CHANGE_CLUSTER_MEMBERSHIP_V2), info.data, info.len);
+    bytes_release(&info);
+}
+
+/* Get the type of a new group, if the port reports it. */
+static DWORD group_type(struct teller *t, const struct mirrored *group, const struct notice *n)
+{
+    struct proplist_builder list;
+    DWORD type = ClusGroupTypeUnknown;
+
+    proplist_builder_init(&list, PROPLIST_WCHAR);
+    if (queue_wants_buffer(t->queue, t->source, n))
+        properties_fetch(t, group, (const char *[]){"GroupType", NULL}, &list);
+    struct proplist found = wide_list_of(&list);
+    proplist_find_dword(&found, "GroupType", &type);
+    proplist_builder_release(&list);
+    return type;
+}
+
+void tell_added(struct teller *t, const struct mirrored *o)
+{
+    const struct type_flags *flags = filter_flags(filter_type_of(o->kind));
+    const struct mirrored *parent = parent_of(t, o);
+    struct notice n = notice_of(t, o, flags->added);
+
+    n.topic = (struct topic){flags->added_to, o->parent, parent != NULL ? parent->name : ""};
+    if (o->kind == HANDLE_RESOURCE) {
+        n.parent_id = parent != NULL ? parent_id(t, parent) : "";
+        tell_text(t, n, parent_id(t, o));
+    } else {
+        tell(t, n, &(DWORD){o->kind == HANDLE_GROUP ? group_type(t, o, &n) : (DWORD)o->state},
+             sizeof(DWORD));
+    }
+}
+
+void tell_deleted(struct teller *t, struct mirrored *o)
+{
+    struct notice n = notice_of(t, o, filter_flags(filter_type_of(o->kind))->deleted);
+
+    if (o->kind == HANDLE_RESOURCE) {
+        tell_text(t, n, parent_id(t, o));
+        tell_providers(t, o, &(struct bytes)BYTES_INIT);
+    } else {
+        tell(t, n, &o->state, sizeof o->state);
+    }
+    mirror_remove(&t->mirror, o);
+}
+
+void tell_state(struct teller *t, struct mirrored *o, int state)
+{
+    bool was_down = o->state == ClusterNodeDown;
+
+    o->state = state;
+    struct notice n = notice_of_state(t, o);
+    queue_offer(t->queue, t->source, &n);
+    if (o->kind == HANDLE_RESOURCE && (state & ClusterResourcePending) == 0) {
+        n.flag = CLUSTER_CHANGE_RESOURCE_TERMINAL_STATE_V2;
+        queue_offer(t->queue, t->source, &n);
+    }
+    if (o->kind == HANDLE_NODE && was_down != (state == ClusterNodeDown))
+        membership_tell(t);
+}
+
+/* -------------------------------------------------------------- relations */
+
+/* Tell the parent of `o` that it has gained or lost `o`. */
+static void parent_tell(struct teller *t, const struct mirrored *o, uint64_t flag)
+{
+    const struct mirrored *parent = parent_of(t, o);
+
+    if (parent != NULL)
+        tell_text(t, notice_of(t, parent, flag), object_id_text(o->kind, o->id, &t->arena));
+}
+
+void tell_parent(struct teller *t, struct mirrored *o, uint64_t parent)
+{
+    bool is_group = o->kind == HANDLE_GROUP;
+
+    if (parent == 0 || parent == o->parent || o->kind == HANDLE_INTERFACE) {
+        o->parent = parent != 0 ? parent : o->parent;
+        return;
+    }
+    parent_tell(t, o,
+                is_group ? (uint64_t)CLUSTER_CHANGE_NODE_GROUP_LOST_V2
+                         : CLUSTER_CHANGE_GROUP_RESOURCE_LOST_V2);
+    o->parent = parent;
+    parent_tell(t, o,
+                is_group ? (uint64_t)CLUSTER_CHANGE_NODE_GROUP_GAINED_V2
+                         : CLUSTER_CHANGE_GROUP_RESOURCE_GAINED_V2);
+    tell_text(t,
+              notice_of(t, o,
+                        is_group ? (uint64_t)CLUSTER_CHANGE_GROUP_OWNER_NODE_V2
+                                 : CLUSTER_CHANGE_RESOURCE_OWNER_GROUP_V2),
+              parent_id(t, o));
+}
+
+/* Tell the dependents of each resource that `ids` has, and `other` lacks. */
+static void dependents_tell(struct teller *t, const struct bytes *ids, const struct bytes *other)
+{
+    for (size_t i = 0; i < ids->len / sizeof(uint64_t); i++) {
+        uint64_t id = ((const uint64_t *)(const void *)ids->data)[i];
+        const struct mirrored *provider = mirror_find(&t->mirror, HANDLE_RESOURCE, id);
+        struct bytes dependents = BYTES_INIT;
+
+        if (provider == NULL || ids_have(other, id))
+            continue;
+        struct notice n = notice_of(t, provider, CLUSTER_CHANGE_RESOURCE_DEPENDENTS_V2);
+        if (!queue_wants_buffer(t->queue, t->source, &n))
+            continue;
+        for (const struct mirrored *r = t->mirror.by_id[HANDLE_RESOURCE]; r != NULL;
+             r = r->by_id.next)
+            if (ids_have(&r->providers, id))
+                bytes_append(&dependents, &r->id, sizeof r->id);
+        tell_ids(t, n, HANDLE_RESOURCE, &dependents);
+        bytes_release(&dependents);
+    }
+}
+
+void tell_providers(struct teller *t, struct mirrored *o, struct bytes *providers)
+{
+    struct bytes former = o->providers;
+
+    o->providers = *providers;
+    *providers = (struct bytes)BYTES_INIT;
+    dependents_tell(t, &former, &o->providers);
+    dependents_tell(t, &o->providers, &former);
+    bytes_release(&former);
+}

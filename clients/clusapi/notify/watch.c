@@ -1,0 +1,208 @@
+#include "clients/clusapi/notify/watch.h"
+
+#include <pthread.h>
+#include <signal.h>
+
+#include "clients/clusapi/deadline.h"
+#include "clients/clusapi/notify/stream.h"
+#include "clients/clusapi/notify/teller.h"
+#include "clients/clusapi/session.h"
+
+enum { RELOAD_PAUSE_MS = 200 };
+
+struct watch {
+    struct handled handled; /* One reference is the thread's, one the port's. */
+    struct stream *stream;
+    atomic_bool closed;
+    pthread_mutex_t mutex; /* Protects what follows. The thread holds it while it tells a change. */
+    pthread_cond_t advanced;
+    struct teller teller;
+    uint64_t position; /* The events up to this number were told. */
+};
+
+static void watch_free(struct handled *h)
+{
+    struct watch *w = (struct watch *)h;
+
+    stream_free(w->stream);
+    mirror_release(&w->teller.mirror);
+    handled_release(w->teller.queue);
+    session_release(w->teller.session);
+    pthread_cond_destroy(&w->advanced);
+    pthread_mutex_destroy(&w->mutex);
+    free(w);
+}
+
+/* Ask the cluster for the number of its newest event. */
+static uint32_t newest_fetch(struct watch *w, unsigned wait_ms, uint64_t *ret)
+{
+    const struct value *answer = NULL;
+    struct arena a = {0};
+    struct params more;
+    struct call call;
+
+    stream_newest_call(&call, &more);
+    call.within_ms = wait_ms;
+    uint32_t code = session_call(w->teller.session, &call, &a, &answer);
+    if (code == ERROR_SUCCESS)
+        *ret = stream_newest(answer);
+    params_release(&more);
+    arena_release(&a);
+    return code;
+}
+
+/* Read the mirror anew after a gap, for as long as it takes. False if the watch was closed. Skip
+ * the events that are older than the new mirror: they would tell the past after the present. */
+static bool mirror_reload(struct watch *w, struct mirror *ret)
+{
+    uint64_t newest = 0;
+
+    while (!w->closed && (newest_fetch(w, SESSION_CALL_MS, &newest) != ERROR_SUCCESS ||
+                          mirror_load(ret, w->teller.session) != ERROR_SUCCESS)) {
+        mirror_release(ret);
+        Sleep(RELOAD_PAUSE_MS);
+    }
+    stream_skip(w->stream, newest);
+    return !w->closed;
+}
+
+static void item_tell(struct teller *t, enum stream_item item, const struct value *value,
+                      struct mirror *now)
+{
+    switch (item) {
+    case STREAM_EVENT:
+        tell_event(t, value);
+        break;
+    case STREAM_REGISTRY:
+        tell_registry(t, value);
+        break;
+    case STREAM_GAP:
+        queue_tell_loss(t->queue, t->source, LOSS_OF_EVENTS);
+        tell_differences(t, now);
+        break;
+    case STREAM_REGISTRY_GAP:
+        queue_tell_loss(t->queue, t->source, LOSS_OF_REGISTRY);
+        break;
+    case STREAM_RECONNECTED:
+        tell(t, notice_of_cluster(t, CLUSTER_CHANGE_CLUSTER_RECONNECT_V2), NULL, 0);
+        break;
+    case STREAM_UNAVAILABLE:
+        tell(t, notice_of_cluster(t, CLUSTER_CHANGE_CLUSTER_STATE_V2), NULL, 0);
+        break;
+    case STREAM_STOPPED:
+        break;
+    }
+}
+
+static void *watch_run(void *data)
+{
+    struct watch *w = data;
+
+    for (enum stream_item item = STREAM_EVENT; item != STREAM_STOPPED;) {
+        const struct value *value = NULL;
+        struct mirror now = {0};
+        struct arena a = {0};
+
+        item = stream_next(w->stream, &a, &value);
+        if (item == STREAM_GAP && !mirror_reload(w, &now))
+            item = STREAM_STOPPED;
+        pthread_mutex_lock(&w->mutex);
+        item_tell(&w->teller, item, value, &now);
+        arena_release(&w->teller.arena);
+        w->position = stream_position(w->stream);
+        pthread_cond_broadcast(&w->advanced);
+        pthread_mutex_unlock(&w->mutex);
+        mirror_release(&now);
+        arena_release(&a);
+    }
+    handled_release(w);
+    return NULL;
+}
+
+/* Start the thread with all signals blocked: they are for the program's own threads. */
+static uint32_t thread_start(struct watch *w)
+{
+    sigset_t all, former;
+    pthread_t thread;
+
+    sigfillset(&all);
+    pthread_sigmask(SIG_SETMASK, &all, &former);
+    int rc = pthread_create(&thread, NULL, watch_run, handled_retain(w));
+    pthread_sigmask(SIG_SETMASK, &former, NULL);
+    if (rc != 0) {
+        atomic_fetch_sub(&w->handled.references, 1);
+        return ERROR_NOT_ENOUGH_MEMORY;
+    }
+    pthread_detach(thread);
+    return ERROR_SUCCESS;
+}
+
+uint32_t watch_open(struct session *s, struct queue *q, struct watch **ret)
+{
+    struct watch *w = xmalloc(sizeof *w);
+
+    *w = (struct watch){
+        .handled = {.free = watch_free, .references = 1},
+        .mutex = PTHREAD_MUTEX_INITIALIZER,
+        .advanced = PTHREAD_COND_INITIALIZER,
+        .teller = {.session = session_retain(s), .queue = handled_retain(q), .source = w}};
+    uint32_t code = stream_open(s, &w->stream);
+    if (code == ERROR_SUCCESS) {
+        w->position = stream_position(w->stream);
+        code = mirror_load(&w->teller.mirror, s);
+    }
+    if (code == ERROR_SUCCESS)
+        code = thread_start(w);
+    if (code == ERROR_SUCCESS)
+        *ret = w;
+    else
+        handled_release(w);
+    return code;
+}
+
+void watch_close(struct watch *w)
+{
+    w->closed = true;
+    stream_stop(w->stream);
+    handled_release(w);
+}
+
+const struct session *watch_session(const struct watch *w)
+{
+    return w->teller.session;
+}
+
+uint32_t watch_catch_up(struct watch *w, unsigned wait_ms)
+{
+    struct timespec until = deadline_in(wait_ms);
+    uint64_t newest = 0;
+    uint32_t code = newest_fetch(w, wait_ms, &newest);
+
+    if (code != ERROR_SUCCESS || pthread_mutex_clocklock(&w->mutex, CLOCK_MONOTONIC, &until) != 0)
+        return code;
+    while (w->position < newest &&
+           pthread_cond_clockwait(&w->advanced, &w->mutex, CLOCK_MONOTONIC, &until) == 0)
+        ;
+    pthread_mutex_unlock(&w->mutex);
+    return ERROR_SUCCESS;
+}
+
+uint32_t watch_register(struct watch *w, struct registration *r, enum handle_kind kind)
+{
+    struct teller *t = &w->teller;
+    /* Without this wait, the registration could get changes that were made before it. */
+    uint32_t code = watch_catch_up(w, SESSION_CALL_MS);
+
+    if (code != ERROR_SUCCESS)
+        return code;
+    pthread_mutex_lock(&w->mutex);
+    const struct mirrored *o = kind == HANDLE_NODE
+                                   ? mirror_find_name(&t->mirror, kind, r->topic.name)
+                                   : mirror_find(&t->mirror, kind, r->topic.id);
+    struct notice state = o != NULL ? notice_of_state(t, o) : (struct notice){0};
+    r->source = w;
+    queue_register(t->queue, r, o != NULL ? &state : NULL);
+    arena_release(&t->arena);
+    pthread_mutex_unlock(&w->mutex);
+    return ERROR_SUCCESS;
+}

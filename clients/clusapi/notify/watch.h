@@ -1,0 +1,28 @@
+/* A watch: a thread that follows one cluster, and offers its changes to a queue.
+ *
+ * Invariant: a registration is offered every change that is made after watch_register() has
+ * returned, or is told of a loss. The stream is open before the mirror is read, so no change falls
+ * between the two; and the stream tells of every gap (stream.h). After a gap the watch reads the
+ * mirror anew, so the last state that a port has told of an object is always the true one.
+ *
+ * Any thread. */
+#ifndef HOLDFAST_CLIENTS_CLUSAPI_NOTIFY_WATCH_H
+#define HOLDFAST_CLIENTS_CLUSAPI_NOTIFY_WATCH_H
+
+#include "clients/clusapi/notify/queue.h"
+
+struct watch;
+
+/* Begin to watch. The watch takes references of its own to `s` and `q`. */
+uint32_t watch_open(struct session *s, struct queue *q, struct watch **ret);
+/* End the watch. Its thread frees it, as soon as a call that it may be in has ended. */
+void watch_close(struct watch *w);
+const struct session *watch_session(const struct watch *w);
+
+/* Wait, for at most `wait_ms`, until the queue was offered all changes that were made so far. */
+uint32_t watch_catch_up(struct watch *w, unsigned wait_ms);
+/* Add `r` to the queue, for the changes from now on. If `r` is about one object of `kind`, offer it
+ * that object's state. */
+uint32_t watch_register(struct watch *w, struct registration *r, enum handle_kind kind);
+
+#endif

@@ -1,0 +1,115 @@
+/* Changes to the objects of object.h. */
+#include "base/text.h"
+#include "clients/clusapi/answer.h"
+#include "clients/clusapi/operation.h"
+#include "clients/clusapi/session.h"
+#include "clients/clusapi/wide.h"
+
+static uint32_t code_of(const struct value *answer)
+{
+    uint32_t code;
+
+    return value_get_u32(answer, "code", &code) ? code : RPC_S_CALL_FAILED;
+}
+
+uint32_t object_send(const struct object *o, struct call *call)
+{
+    const struct value *answer = NULL;
+    struct arena a = {0};
+
+    call->changing = true;
+    call->name = object_reference(o, &a);
+    uint32_t code = session_call(o->session, call, &a, &answer);
+    operation_note(code == ERROR_SUCCESS ? value_number(answer, "index") : 0);
+    if (code == ERROR_SUCCESS)
+        code = code_of(answer);
+    call->name = NULL;
+    arena_release(&a);
+    return code;
+}
+
+uint32_t object_rehearse(const struct object *o, struct call *call)
+{
+    const struct value *answer = NULL;
+    struct arena a = {0};
+    struct params more;
+
+    call->name = object_reference(o, &a);
+    params_init(&more);
+    sink_uint(params_add(&more, "horizon_ms"), 0);
+    sink_array(params_add(&more, "steps"), 1);
+    call_encode_step(call, &more.bytes);
+    uint32_t code = session_call(o->session, &(struct call){.method = "whatif.run", .more = &more},
+                                 &a, &answer);
+    if (code == ERROR_SUCCESS) {
+        const struct value *replies = value_get(answer, "replies");
+
+        code = answer_count(replies) == 1 ? code_of(&replies->items[0]) : RPC_S_CALL_FAILED;
+    }
+    call->name = NULL;
+    params_release(&more);
+    arena_release(&a);
+    return code;
+}
+
+/* Get the text by which a call about `o` names the object of a second handle; NULL for NULL. */
+static uint32_t second_reference(const struct object *o, void *handle, enum handle_kind kind,
+                                 struct arena *a, const char **ret)
+{
+    struct object *second = NULL;
+    uint32_t code = object_get_second(o, handle, kind, &second);
+
+    if (second != NULL)
+        *ret = arena_printf(a, "%s", object_reference(second, a));
+    handled_release(second);
+    return code;
+}
+
+uint32_t object_change(void *handle, enum handle_kind kind, struct change *change)
+{
+    struct call call = change->call;
+    struct bytes instructions = BYTES_INIT;
+    struct object *o = handle_get(handle, kind);
+    struct arena a = {0};
+
+    operation_note(0);
+    if (o == NULL)
+        return ERROR_INVALID_HANDLE;
+    uint32_t code = second_reference(o, change->node, HANDLE_NODE, &a, &call.node);
+    if (code == ERROR_SUCCESS)
+        code = second_reference(o, change->group, HANDLE_GROUP, &a, &call.group);
+    if (code == ERROR_SUCCESS)
+        code = second_reference(o, change->provider, HANDLE_RESOURCE, &a, &call.on);
+    if (code == ERROR_SUCCESS && !o->may_change)
+        code = ERROR_ACCESS_DENIED;
+    if (code == ERROR_SUCCESS)
+        code = wide_convert_buffer(change->buffer, change->buffer_size, &instructions);
+    if (code == ERROR_SUCCESS) {
+        call.instructions = instructions.data;
+        call.instructions_len = instructions.len;
+        code = object_send(o, &call);
+    }
+    bytes_release(&instructions);
+    arena_release(&a);
+    handled_release(o);
+    return code;
+}
+
+uint32_t object_rename(void *handle, enum handle_kind kind, const char *method, LPCWSTR name)
+{
+    struct call call = {.method = method};
+    struct object *o = NULL;
+    struct arena a = {0};
+    uint32_t code = object_get_for_change(handle, kind, &o);
+
+    if (code == ERROR_SUCCESS)
+        code = wide_to_utf8(name, NAME_BYTES_MAX, &a, &call.new_name);
+    if (code == ERROR_SUCCESS)
+        code = object_send(o, &call);
+    /* A cluster that renames takes ids, even if its level was lower when the session was opened. */
+    if (code == ERROR_SUCCESS)
+        session_note_level(o->session, GUID_LEVEL);
+    handled_release(o);
+    arena_release(&a);
+    return code == ERROR_OBJECT_ALREADY_EXISTS ? ERROR_ALREADY_EXISTS : code;
+}

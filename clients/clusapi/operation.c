@@ -1,0 +1,103 @@
+#include "clients/clusapi/operation.h"
+
+#include "base/clock.h"
+#include "clients/clusapi/answer.h"
+#include "clients/clusapi/reason.h"
+#include "clients/clusapi/session.h"
+#include "clients/clusapi/wide.h"
+#include "clients/common/outcome.h"
+
+enum { PAUSE_MS_MAX = 64, CONFIRM_MS = 1000 };
+
+static _Thread_local uint64_t last_operation;
+
+void operation_note(uint64_t index)
+{
+    last_operation = index;
+}
+
+ULONGLONG WINAPI HoldfastGetLastOperation(void)
+{
+    return last_operation;
+}
+
+static void outcome_copy_out(const struct value *answer, HOLDFAST_OUTCOME *ret)
+{
+    unsigned count = ARRAYSIZE(ret->Message);
+
+    ret->Result = answer_is(answer, "outcome", "done")        ? HoldfastResultDone
+                  : answer_is(answer, "outcome", "cancelled") ? HoldfastResultCancelled
+                  : answer_is(answer, "outcome", "aborted")   ? HoldfastResultAborted
+                                                              : HoldfastResultFailed;
+    ret->Code = (DWORD)value_number(answer, "code");
+    wide_copy_out(answer_text(answer, "message"), ret->Message, &count);
+    reason_tell(ret->Code, "the operation", answer_text(answer, "message"));
+}
+
+/* Ask once. Returns ERROR_IO_PENDING while the outcome is open. */
+static DWORD outcome_read(struct session *s, uint64_t id, bool *ret_watched, HOLDFAST_OUTCOME *ret)
+{
+    const struct value *answer = NULL;
+    struct arena a = {0};
+    struct params more;
+
+    params_init(&more);
+    sink_uint(params_add(&more, "id"), id);
+    sink_bool(params_add(&more, "ended"), true);
+    DWORD code =
+        session_call(s, &(struct call){.method = "operation.get", .more = &more}, &a, &answer);
+    enum outcome_stage stage = outcome_stage(code == ERROR_SUCCESS ? answer : NULL);
+
+    *ret_watched = stage == STAGE_WATCHED;
+    if (stage == STAGE_DECIDED)
+        outcome_copy_out(answer, ret);
+    else if (stage != STAGE_MISSING)
+        code = ERROR_IO_PENDING;
+    else if (code == ERROR_SUCCESS || outcome_is_missing(code))
+        code = ERROR_NOT_FOUND;
+    params_release(&more);
+    arena_release(&a);
+    return code;
+}
+
+/* Wait for `ms`, and up to `watched_ms` longer while a service only has to stay Online. */
+static DWORD outcome_await(void *handle, enum handle_kind kind, uint64_t id, DWORD ms,
+                           DWORD watched_ms, HOLDFAST_OUTCOME *ret)
+{
+    struct object *o = handle_get(handle, kind);
+    uint64_t until_ms = clock_boot_ms() + ms;
+    DWORD code, pause_ms = 1;
+    bool watched;
+
+    if (o == NULL)
+        return ERROR_INVALID_HANDLE;
+    while ((code = outcome_read(o->session, id, &watched, ret)) == ERROR_IO_PENDING &&
+           (ms == INFINITE || clock_boot_ms() < until_ms + (watched ? watched_ms : 0))) {
+        Sleep(pause_ms);
+        if (pause_ms < PAUSE_MS_MAX)
+            pause_ms *= 2;
+    }
+    handled_release(o);
+    return code == ERROR_IO_PENDING ? ERROR_TIMEOUT : code;
+}
+
+DWORD WINAPI HoldfastWaitForOperation(HCLUSTER hCluster, ULONGLONG Operation, DWORD dwMilliseconds,
+                                      HOLDFAST_OUTCOME *pOutcome)
+{
+    if (pOutcome == NULL)
+        return ERROR_INVALID_PARAMETER;
+    return outcome_await(hCluster, HANDLE_CLUSTER, Operation, dwMilliseconds, 0, pOutcome);
+}
+
+DWORD operation_await(void *handle, enum handle_kind kind, DWORD ms, HOLDFAST_OUTCOME *ret)
+{
+    return outcome_await(handle, kind, last_operation, ms, WATCHED_MS_MAX, ret);
+}
+
+DWORD operation_confirm(void *handle, enum handle_kind kind)
+{
+    HOLDFAST_OUTCOME outcome = {0};
+    DWORD code = operation_await(handle, kind, CONFIRM_MS, &outcome);
+
+    return code == ERROR_SUCCESS || code == ERROR_NOT_FOUND ? outcome.Code : ERROR_IO_PENDING;
+}

@@ -1,0 +1,12 @@
+/* The reasons of errors. The API has only codes, so a developer who sets HOLDFAST_DEBUG_OUTPUT gets
+ * the sentences on stderr. Any thread. */
+#ifndef HOLDFAST_CLIENTS_CLUSAPI_REASON_H
+#define HOLDFAST_CLIENTS_CLUSAPI_REASON_H
+
+#include <stdint.h>
+
+/* Tell why `about` has failed with `code`, and return `code`. Nothing is told if `code` is 0, or if
+ * `why` is NULL. */
+uint32_t reason_tell(uint32_t code, const char *about, const char *why);
+
+#endif

@@ -1,0 +1,79 @@
+/* The cluster's registry as it is stored (docs/api/registry.md), without the objects' properties that
+ * view.h adds. Paths and names are UTF-8. Data is as a program has it: texts are made of WCHARs.
+ * Results live in the caller's arena. Any thread. */
+#ifndef HOLDFAST_CLIENTS_CLUSAPI_REGISTRY_STORE_H
+#define HOLDFAST_CLIENTS_CLUSAPI_REGISTRY_STORE_H
+
+#include "base/proplist.h"
+#include "clients/clusapi/object.h"
+
+#define KEY_OF_TYPES "ResourceTypes"
+enum { KEY_PATH_BYTES_MAX = 16384 };
+
+struct key_value {
+    const char *name;
+    uint32_t type; /* REG_... */
+    const uint8_t *data;
+    size_t len;
+};
+
+struct subkey {
+    const char *name;
+    uint64_t written_ms;
+};
+
+struct key_content {
+    uint64_t written_ms;
+    struct key_value *values;
+    unsigned value_count;
+    struct subkey *subkeys;
+    unsigned subkey_count;
+};
+
+/* A step of registry.write (docs/api/calls.md). */
+struct key_step {
+    const char *does;
+    const char *key;
+    struct key_value value; /* `name` NULL: the step is about the key. */
+};
+
+/* Join two paths; either may be "". */
+const char *key_path_join(const char *key, const char *below, struct arena *a);
+/* Get what follows `key` in `path`: "" if they are equal; NULL if `path` is not at or below it. */
+const char *key_path_below(const char *path, const char *key);
+/* Get the path of an object's key, or of a resource type's. */
+const char *key_path_of(enum handle_kind kind, uint64_t id, struct arena *a);
+const char *key_path_of_type(const char *type, struct arena *a);
+/* If `path` is at or below the key that has all objects of a kind, get that kind and the rest of
+ * the path. Otherwise return HANDLE_NONE. */
+enum handle_kind key_path_kind(const char *path, const char **ret_rest);
+/* Get the name of that key; NULL if objects of `kind` have none. */
+const char *key_path_folder(enum handle_kind kind);
+
+/* Read a key. ERROR_FILE_NOT_FOUND if there is none, as in a cluster that has no registry yet. */
+uint32_t store_get(struct session *s, const char *key, struct arena *a, struct key_content *ret);
+/* Read a key without the data of its values. Their `len` is at least what the data has. */
+uint32_t store_list(struct session *s, const char *key, struct arena *a, struct key_content *ret);
+/* Read, at one instant, the values that `key` and `value.name` of each step name. Fills in type and
+ * data; `value.data` is NULL for a value that is missing. */
+uint32_t store_read(struct session *s, struct key_step *reads, unsigned count, struct arena *a);
+/* Apply all steps or none. *ret_failed (NULL is fine) is the step at fault, or -1. */
+uint32_t store_write(struct session *s, const struct key_step *steps, unsigned count,
+                     int *ret_failed);
+
+/* Take `type` and `data` from a map that the cluster sent. */
+void key_value_decode(const struct value *map, struct arena *a, struct key_value *ret);
+/* Find a value; NULL if `content` has none of that name. */
+const struct key_value *key_value_find(const struct key_content *content, const char *name);
+/* Get a value's text, or its number; `otherwise` if `v` is NULL or of another type. */
+const char *key_value_text(const struct key_value *v, const char *otherwise, struct arena *a);
+uint32_t key_value_dword(const struct key_value *v, uint32_t otherwise);
+/* Make a value of type REG_SZ, or REG_DWORD. */
+struct key_value key_value_of_text(const char *name, const char *text, struct arena *a);
+struct key_value key_value_of_dword(const char *name, uint32_t number, struct arena *a);
+/* Convert between values and properties. The data is borrowed. A value that is not what its type
+ * says is added as a BINARY property; one without a name is left out. */
+struct key_value key_value_of_property(const char *name, const struct proplist_value *property);
+void key_value_add_to_list(const struct key_value *v, struct proplist_builder *list);
+
+#endif

@@ -1,0 +1,294 @@
+#include "clients/clusapi/registry/view.h"
+
+#include "base/text.h"
+#include "clients/clusapi/answer.h"
+#include "clients/clusapi/control/properties.h"
+#include "clients/clusapi/listing.h"
+#include "clients/clusapi/wide.h"
+
+/* What a path stands for. */
+struct meaning {
+    enum { STORED_ONLY, FOLDER, OBJECT, PARAMETERS } form;
+    enum handle_kind kind; /* HANDLE_NONE: resource types. */
+    const char *rest;      /* The path below the folder. */
+};
+
+static struct meaning meaning_of(const char *path)
+{
+    struct meaning m = {OBJECT, HANDLE_CLUSTER, ""};
+
+    if (path[0] == '\0')
+        return m;
+    m.kind = key_path_kind(path, &m.rest);
+    if (m.kind == HANDLE_NONE)
+        m.rest = key_path_below(path, KEY_OF_TYPES);
+    if (m.rest == NULL)
+        return (struct meaning){STORED_ONLY, HANDLE_NONE, ""};
+    const char *below = strchr(m.rest, '\\');
+    if (m.rest[0] == '\0')
+        m.form = FOLDER;
+    else if (below != NULL)
+        m.form = m.kind == HANDLE_RESOURCE && name_equal(below + 1, "Parameters") ? PARAMETERS
+                                                                                  : STORED_ONLY;
+    return m;
+}
+
+bool key_is_built_in(const char *path)
+{
+    return meaning_of(path).form != STORED_ONLY;
+}
+
+/* ------------------------------------------------------------- properties */
+
+/* The properties that a key shows as values. */
+struct shown {
+    struct subject subject;
+    struct key_content content;
+    unsigned read_only_count; /* The first values. */
+    enum property_set set;    /* Of the others. */
+};
+
+static uint32_t subject_find(struct subject *of, const struct meaning *m)
+{
+    const char *id = arena_strndup(of->arena, m->rest, strcspn(m->rest, "\\"));
+    uint32_t code = m->kind == HANDLE_NONE ? type_look_up(of->session, id, of->arena, &of->type)
+                                           : object_look_up(of->session, m->kind,
+                                                            m->kind != HANDLE_CLUSTER ? id : NULL,
+                                                            of->arena, &of->answer);
+
+    of->kind = m->kind;
+    if (code == ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND || object_is_missing(m->kind, code))
+        return ERROR_FILE_NOT_FOUND;
+    /* A look-up also takes the object's name, which is not the name of its key. */
+    if (code == ERROR_SUCCESS && key_path_folder(m->kind) != NULL &&
+        !name_equal(answer_id(of->answer, m->kind, of->arena), id))
+        return ERROR_FILE_NOT_FOUND;
+    return code;
+}
+
+static void values_take(struct key_content *content, struct proplist list, struct arena *a)
+{
+    struct proplist_property p;
+
+    content->values = arena_alloc(a, (list.count_left + 1) * sizeof *content->values);
+    while (proplist_next(&list, &p)) {
+        p.value.data = memcpy(arena_alloc(a, p.value.len), p.value.data, p.value.len);
+        content->values[content->value_count++] =
+            key_value_of_property(proplist_name(&p, a), &p.value);
+    }
+}
+
+/* ERROR_FILE_NOT_FOUND if the key belongs to an object that does not exist. */
+static uint32_t shown_get(struct session *s, const char *path, struct arena *a, struct shown *ret)
+{
+    struct meaning m = meaning_of(path);
+    struct proplist_builder list;
+
+    *ret = (struct shown){.subject = {.session = s, .arena = a},
+                          .set = m.form == PARAMETERS ? PROPERTIES_PRIVATE : PROPERTIES_COMMON};
+    if (m.form == STORED_ONLY || m.form == FOLDER)
+        return ERROR_SUCCESS;
+    uint32_t code = subject_find(&ret->subject, &m);
+    if (code != ERROR_SUCCESS || ret->subject.type.agent != NULL)
+        return code; /* The properties of a type that a program has made are stored. */
+    proplist_builder_init(&list, PROPLIST_WCHAR);
+    if (m.form == OBJECT)
+        code = properties_get(&ret->subject, PROPERTIES_READ_ONLY, &list);
+    ret->read_only_count = wide_list_of(&list).count_left;
+    if (code == ERROR_SUCCESS)
+        code = properties_get(&ret->subject, ret->set, &list);
+    values_take(&ret->content, wide_list_of(&list), a);
+    proplist_builder_release(&list);
+    return code;
+}
+
+/* ---------------------------------------------------------------- listing */
+
+static void subkey_add(struct bytes *subkeys, const char *name)
+{
+    bytes_append(subkeys, &(struct subkey){.name = name}, sizeof(struct subkey));
+}
+
+/* Append the built-in keys just below `path`. */
+static uint32_t built_in_subkeys(struct session *s, const char *path, struct arena *a,
+                                 struct bytes *subkeys)
+{
+    struct meaning m = meaning_of(path);
+    const struct value *objects = NULL;
+    const char **types = NULL;
+    uint32_t code = ERROR_SUCCESS;
+
+    if (m.kind == HANDLE_CLUSTER) {
+        for (enum handle_kind kind = 0; kind < HANDLE_KIND_COUNT; kind++)
+            if (key_path_folder(kind) != NULL)
+                subkey_add(subkeys, key_path_folder(kind));
+        subkey_add(subkeys, KEY_OF_TYPES);
+    } else if (m.form == OBJECT && m.kind == HANDLE_RESOURCE) {
+        subkey_add(subkeys, "Parameters");
+    } else if (m.form == FOLDER) {
+        code = m.kind == HANDLE_NONE ? type_names(s, a, &types)
+                                     : listing_get(s, m.kind, LISTING_NAMES, a, &objects);
+    }
+    for (; types != NULL && *types != NULL; types++)
+        subkey_add(subkeys, *types);
+    for (uint32_t i = 0; i < answer_count(objects); i++)
+        subkey_add(subkeys, answer_id(&objects->items[i], m.kind, a));
+    return code;
+}
+
+/* Move `b` into the arena. */
+static void *bytes_keep(struct bytes *b, struct arena *a)
+{
+    void *kept = arena_alloc(a, b->len + 1);
+
+    if (b->len > 0)
+        memcpy(kept, b->data, b->len);
+    bytes_release(b);
+    return kept;
+}
+
+uint32_t key_list(struct session *s, const char *path, struct arena *a, struct key_content *ret)
+{
+    struct bytes values = BYTES_INIT, subkeys = BYTES_INIT;
+    struct key_content stored = {0};
+    struct shown shown;
+
+    uint32_t code = store_list(s, path, a, &stored);
+    if (!key_is_built_in(path) || (code != ERROR_SUCCESS && code != ERROR_FILE_NOT_FOUND)) {
+        *ret = stored;
+        return code;
+    }
+    code = shown_get(s, path, a, &shown);
+    if (code == ERROR_SUCCESS)
+        code = built_in_subkeys(s, path, a, &subkeys);
+    bytes_append(&values, shown.content.values, shown.content.value_count * sizeof *ret->values);
+    for (unsigned i = 0; i < stored.value_count; i++)
+        if (key_value_find(&shown.content, stored.values[i].name) == NULL)
+            bytes_append(&values, &stored.values[i], sizeof *ret->values);
+    for (unsigned i = 0; i < stored.subkey_count; i++)
+        if (!key_is_built_in(key_path_join(path, stored.subkeys[i].name, a)))
+            bytes_append(&subkeys, &stored.subkeys[i], sizeof *ret->subkeys);
+    *ret = (struct key_content){.written_ms = stored.written_ms,
+                                .value_count = (unsigned)(values.len / sizeof *ret->values),
+                                .subkey_count = (unsigned)(subkeys.len / sizeof *ret->subkeys)};
+    ret->values = bytes_keep(&values, a);
+    ret->subkeys = bytes_keep(&subkeys, a);
+    return code;
+}
+
+/* ----------------------------------------------------------------- values */
+
+uint32_t key_read(struct session *s, struct key_step *reads, unsigned count, struct arena *a)
+{
+    uint32_t code = store_read(s, reads, count, a);
+
+    for (unsigned i = 0; code == ERROR_SUCCESS && i < count; i++) {
+        struct shown shown;
+
+        code = shown_get(s, reads[i].key, a, &shown);
+        const struct key_value *property = key_value_find(&shown.content, reads[i].value.name);
+        if (property != NULL)
+            reads[i].value = *property;
+        if (code == ERROR_FILE_NOT_FOUND)
+            code = ERROR_SUCCESS;
+    }
+    return code;
+}
+
+static uint32_t property_write(struct shown *shown, const struct key_value *property,
+                               const struct key_step *step)
+{
+    struct proplist_builder list;
+
+    if (step->value.data == NULL || property < shown->content.values + shown->read_only_count)
+        return ERROR_ACCESS_DENIED;
+    proplist_builder_init(&list, PROPLIST_WCHAR);
+    key_value_add_to_list(&step->value, &list);
+    uint32_t code = properties_set(&shown->subject, shown->set, wide_list_of(&list), false);
+    proplist_builder_release(&list);
+    return code == ERROR_RESOURCE_PROPERTIES_STORED ? ERROR_SUCCESS : code;
+}
+
+static uint32_t stored_write(struct session *s, const struct key_step *step)
+{
+    bool deletes = step->value.data == NULL;
+    const struct key_step steps[] = {
+        {deletes ? "exists" : "key-exists", step->key, {.name = deletes ? step->value.name : NULL}},
+        *step};
+    unsigned first = !deletes && key_is_built_in(step->key);
+    uint32_t code = store_write(s, steps + first, ARRAYSIZE(steps) - first, NULL);
+
+    if (code == ERROR_CLUSTER_DATABASE_UPDATE_CONDITION_FAILED)
+        code = deletes ? ERROR_FILE_NOT_FOUND : ERROR_KEY_DELETED;
+    return code;
+}
+
+uint32_t key_write(struct session *s, const struct key_step *step)
+{
+    struct arena a = {0};
+    struct shown shown;
+    uint32_t code = shown_get(s, step->key, &a, &shown);
+    const struct key_value *property = key_value_find(&shown.content, step->value.name);
+
+    if (code == ERROR_SUCCESS)
+        code = property != NULL ? property_write(&shown, property, step) : stored_write(s, step);
+    else if (code == ERROR_FILE_NOT_FOUND)
+        code = ERROR_KEY_DELETED;
+    arena_release(&a);
+    return code;
+}
+
+uint32_t key_step_is_property(struct session *s, const struct key_step *step, bool *ret)
+{
+    struct arena a = {0};
+    struct shown shown = {0};
+    uint32_t code = step->value.name != NULL ? shown_get(s, step->key, &a, &shown) : ERROR_SUCCESS;
+
+    *ret = key_value_find(&shown.content, step->value.name) != NULL;
+    arena_release(&a);
+    return code == ERROR_FILE_NOT_FOUND ? ERROR_KEY_DELETED : code;
+}
+
+/* ------------------------------------------------------ a caller's arguments */
+
+uint32_t key_path_under(const struct object *o, LPCWSTR below, struct arena *a, const char **ret)
+{
+    const char *text = "";
+    uint32_t code = below != NULL ? wide_to_utf8(below, KEY_PATH_BYTES_MAX, a, &text) : 0;
+
+    text += strspn(text, "\\");
+    size_t len = strlen(text);
+    while (len > 0 && text[len - 1] == '\\')
+        len--;
+    *ret = key_path_join(o->name, arena_strndup(a, text, len), a);
+    return code;
+}
+
+/* Clear what follows the end of a text. Programs often pass a whole buffer, whose rest need not be
+ * characters. */
+static void rest_clear(uint32_t type, uint8_t *data, size_t size)
+{
+    size_t at = 0, len;
+
+    if (type != REG_SZ && type != REG_EXPAND_SZ && type != REG_MULTI_SZ)
+        return;
+    do {
+        len = proplist_text_len(data + at, size - at, PROPLIST_WCHAR);
+        at += len + sizeof(WCHAR);
+    } while (type == REG_MULTI_SZ && len > 0 && at < size);
+    if (at < size)
+        memset(data + at, 0, size - at);
+}
+
+uint32_t key_value_of_caller(LPCWSTR name, DWORD type, const void *data, DWORD size,
+                             struct arena *a, struct key_value *ret)
+{
+    if ((data == NULL && size > 0) || size > PROPLIST_BYTES_MAX)
+        return ERROR_INVALID_PARAMETER;
+    uint8_t *copy = arena_alloc(a, size + 1);
+    if (size > 0)
+        memcpy(copy, data, size);
+    rest_clear(type, copy, size);
+    *ret = (struct key_value){"", type, copy, size};
+    return name != NULL ? wide_to_utf8(name, NAME_BYTES_MAX, a, &ret->name) : ERROR_SUCCESS;
+}

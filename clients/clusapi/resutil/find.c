@@ -1,0 +1,215 @@
+/* Reads properties from a program's lists. */
+#include "clients/clusapi/resutil/resutil.h"
+#include "clients/clusapi/wide.h"
+
+/* Find the first value of a property that has `syntax`. Returns 0, ERROR_FILE_NOT_FOUND, or what is
+ * wrong with the list, the name or the format. */
+static uint32_t value_find(const void *list, DWORD size, LPCWSTR name, uint32_t syntax,
+                           struct proplist_value *ret)
+{
+    struct proplist_property property;
+    struct proplist properties;
+    const char *utf8;
+    struct arena a = {0};
+
+    /* A property's name can be as long as its list. */
+    uint32_t code = wide_to_utf8(name, PROPLIST_BYTES_MAX, &a, &utf8);
+    if (code == ERROR_SUCCESS)
+        code = wide_list_open(list, size, &properties);
+    if (code == ERROR_SUCCESS)
+        code = proplist_find(&properties, utf8, &property);
+    arena_release(&a);
+    if (code != ERROR_SUCCESS)
+        return code;
+    while (proplist_value_next(&property, ret))
+        if (ret->syntax == syntax)
+            return ERROR_SUCCESS;
+    return ERROR_INVALID_DATA;
+}
+
+/* Find a number, whose size its syntax fixes, and copy it to `to`. */
+static uint32_t number_find(const void *list, DWORD size, LPCWSTR name, uint32_t syntax, void *to)
+{
+    struct proplist_value value;
+    uint32_t code = value_find(list, size, name, syntax, &value);
+
+    if (code == ERROR_SUCCESS && to != NULL)
+        memcpy(to, value.data, value.len);
+    return code;
+}
+
+/* Find a text or bytes, and put the address of a copy at `to`. */
+static uint32_t copy_find(const void *list, DWORD size, LPCWSTR name, uint32_t syntax, void *to,
+                          DWORD *ret_size)
+{
+    struct proplist_value value;
+    uint32_t code = value_find(list, size, name, syntax, &value);
+
+    if (code == ERROR_SUCCESS && ret_size != NULL)
+        *ret_size = value.len;
+    if (code != ERROR_SUCCESS || to == NULL)
+        return code;
+    void *copy = local_copy(value.data, value.len);
+    memcpy(to, &copy, sizeof copy);
+    return copy != NULL ? ERROR_SUCCESS : ERROR_NOT_ENOUGH_MEMORY;
+}
+
+DWORD WINAPI ResUtilFindDwordProperty(const PVOID list, DWORD size, LPCWSTR name, LPDWORD ret)
+{
+    return number_find(list, size, name, PROPLIST_DWORD, ret);
+}
+
+DWORD WINAPI ResUtilFindLongProperty(const PVOID list, DWORD size, LPCWSTR name, LPLONG ret)
+{
+    return number_find(list, size, name, PROPLIST_LONG, ret);
+}
+
+DWORD WINAPI ResUtilFindULargeIntegerProperty(const PVOID list, DWORD size, LPCWSTR name,
+                                              ULONGLONG *ret)
+{
+    return number_find(list, size, name, PROPLIST_ULARGE_INTEGER, ret);
+}
+
+DWORD WINAPI ResUtilFindFileTimeProperty(const PVOID list, DWORD size, LPCWSTR name, LPFILETIME ret)
+{
+    return number_find(list, size, name, PROPLIST_FILETIME, ret);
+}
+
+DWORD WINAPI ResUtilFindSzProperty(const PVOID list, DWORD size, LPCWSTR name, LPWSTR *ret)
+{
+    return copy_find(list, size, name, PROPLIST_SZ, ret, NULL);
+}
+
+DWORD WINAPI ResUtilFindExpandSzProperty(const PVOID list, DWORD size, LPCWSTR name, LPWSTR *ret)
+{
+    return copy_find(list, size, name, PROPLIST_EXPAND_SZ, ret, NULL);
+}
+
+DWORD WINAPI ResUtilFindExpandedSzProperty(const PVOID list, DWORD size, LPCWSTR name, LPWSTR *ret)
+{
+    return copy_find(list, size, name, PROPLIST_EXPANDED_SZ, ret, NULL);
+}
+
+DWORD WINAPI ResUtilFindMultiSzProperty(const PVOID list, DWORD size, LPCWSTR name, LPWSTR *ret,
+                                        LPDWORD ret_size)
+{
+    return copy_find(list, size, name, PROPLIST_MULTI_SZ, ret, ret_size);
+}
+
+DWORD WINAPI ResUtilFindBinaryProperty(const PVOID list, DWORD size, LPCWSTR name, LPBYTE *ret,
+                                       LPDWORD ret_size)
+{
+    return copy_find(list, size, name, PROPLIST_BINARY, ret, ret_size);
+}
+
+/* ------------------------------------------------- one value after another */
+
+static size_t entry_size(const CLUSPROP_VALUE *value)
+{
+    return sizeof *value + (((size_t)value->cbLength + 3) & ~(size_t)3);
+}
+
+/* Return whether the value at `at` has `format`, has `len` bytes unless that is 0, and is whole. */
+static bool value_is(const void *at, WORD format, DWORD len, const DWORD *left)
+{
+    const CLUSPROP_VALUE *value = at;
+
+    return value != NULL &&
+           (left == NULL || (*left >= sizeof *value && *left >= entry_size(value))) &&
+           value->Syntax.wFormat == format && (len == 0 || value->cbLength == len);
+}
+
+static uint32_t value_pass(const void *value, LPBYTE *list, DWORD *left)
+{
+    if (list != NULL)
+        *list += entry_size(value);
+    if (left != NULL)
+        *left -= (DWORD)entry_size(value);
+    return ERROR_SUCCESS;
+}
+
+DWORD WINAPI ResUtilGetDwordProperty(LPDWORD ret, const PCLUSPROP_DWORD value, DWORD old,
+                                     DWORD least, DWORD most, LPBYTE *list, LPDWORD left)
+{
+    (void)old;
+    if (!value_is(value, CLUSPROP_FORMAT_DWORD, sizeof *ret, left) || value->dw < least ||
+        value->dw > most)
+        return ERROR_INVALID_PARAMETER;
+    *ret = value->dw;
+    return value_pass(value, list, left);
+}
+
+DWORD WINAPI ResUtilGetLongProperty(LPLONG ret, const PCLUSPROP_LONG value, LONG old, LONG least,
+                                    LONG most, LPBYTE *list, LPDWORD left)
+{
+    (void)old;
+    if (!value_is(value, CLUSPROP_FORMAT_LONG, sizeof *ret, left) || value->l < least ||
+        value->l > most)
+        return ERROR_INVALID_PARAMETER;
+    *ret = value->l;
+    return value_pass(value, list, left);
+}
+
+static uint64_t ticks_of(FILETIME time)
+{
+    return (uint64_t)time.dwHighDateTime << 32 | time.dwLowDateTime;
+}
+
+DWORD WINAPI ResUtilGetFileTimeProperty(LPFILETIME ret, const PCLUSPROP_FILETIME value,
+                                        FILETIME old, FILETIME least, FILETIME most, LPBYTE *list,
+                                        LPDWORD left)
+{
+    (void)old;
+    if (!value_is(value, CLUSPROP_FORMAT_FILETIME, sizeof *ret, left) ||
+        ticks_of(value->ft) < ticks_of(least) || ticks_of(value->ft) > ticks_of(most))
+        return ERROR_INVALID_PARAMETER;
+    *ret = value->ft;
+    return value_pass(value, list, left);
+}
+
+/* Get `old` if it has the bytes of `value`, else those bytes. */
+static void *bytes_choose(void *value, const void *old, size_t old_size)
+{
+    CLUSPROP_BINARY *bytes = value;
+
+    if (old != NULL && old_size == bytes->cbLength && memcmp(old, bytes->rgb, old_size) == 0)
+        return (void *)old;
+    return bytes->rgb;
+}
+
+static bool text_ends(const CLUSPROP_SZ *value)
+{
+    return proplist_text_len(value->sz, value->cbLength, PROPLIST_WCHAR) + sizeof(WCHAR) <=
+           value->cbLength;
+}
+
+DWORD WINAPI ResUtilGetSzProperty(LPWSTR *ret, const PCLUSPROP_SZ value, LPCWSTR old, LPBYTE *list,
+                                  LPDWORD left)
+{
+    if (!(value_is(value, CLUSPROP_FORMAT_SZ, 0, left) ||
+          value_is(value, CLUSPROP_FORMAT_EXPAND_SZ, 0, left)) ||
+        !text_ends(value))
+        return ERROR_INVALID_PARAMETER;
+    *ret = bytes_choose(value, old, old != NULL ? (wcslen(old) + 1) * sizeof *old : 0);
+    return value_pass(value, list, left);
+}
+
+DWORD WINAPI ResUtilGetMultiSzProperty(LPWSTR *ret, LPDWORD ret_size, const PCLUSPROP_SZ value,
+                                       LPCWSTR old, DWORD old_size, LPBYTE *list, LPDWORD left)
+{
+    if (!value_is(value, CLUSPROP_FORMAT_MULTI_SZ, 0, left) || !text_ends(value))
+        return ERROR_INVALID_PARAMETER;
+    *ret = bytes_choose(value, old, old_size);
+    *ret_size = value->cbLength;
+    return value_pass(value, list, left);
+}
+
+DWORD WINAPI ResUtilGetBinaryProperty(LPBYTE *ret, LPDWORD ret_size, const PCLUSPROP_BINARY value,
+                                      const LPBYTE old, DWORD old_size, LPBYTE *list, LPDWORD left)
+{
+    if (!value_is(value, CLUSPROP_FORMAT_BINARY, 0, left))
+        return ERROR_INVALID_PARAMETER;
+    *ret = bytes_choose(value, old, old_size);
+    *ret_size = value->cbLength;
+    return value_pass(value, list, left);
+}

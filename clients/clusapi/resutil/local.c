@@ -1,0 +1,129 @@
+/* Memory that the program frees, texts, paths and worker threads. */
+#include <sys/stat.h>
+
+#include "clients/clusapi/resutil/resutil.h"
+#include "clients/clusapi/wide.h"
+
+void *local_copy(const void *data, size_t len)
+{
+    void *copy = LocalAlloc(LMEM_FIXED, len);
+
+    return copy != NULL && len > 0 ? memcpy(copy, data, len) : copy;
+}
+
+uint32_t local_replace(void *at, const void *data, size_t len)
+{
+    void *copy = data != NULL ? local_copy(data, len) : NULL, *former;
+
+    if (data != NULL && copy == NULL)
+        return ERROR_NOT_ENOUGH_MEMORY;
+    memcpy(&former, at, sizeof former);
+    memcpy(at, &copy, sizeof copy);
+    LocalFree(former);
+    return ERROR_SUCCESS;
+}
+
+uint32_t required_copy_out(uint32_t code, const struct bytes *data, void *buffer, DWORD size,
+                           DWORD *ret_returned, DWORD *ret_required)
+{
+    DWORD len = 0;
+
+    if (code == ERROR_SUCCESS)
+        code = bytes_copy_out(data->data, data->len, buffer, size, &len);
+    bool is_copied = code == ERROR_SUCCESS && buffer != NULL;
+    if (ret_returned != NULL)
+        *ret_returned = is_copied ? len : 0;
+    if (ret_required != NULL)
+        *ret_required = is_copied ? 0 : len;
+    return code;
+}
+
+LPWSTR WINAPI ResUtilDupString(LPCWSTR pszInString)
+{
+    if (pszInString == NULL)
+        return handle_or_error(ERROR_INVALID_PARAMETER, NULL);
+    return local_copy(pszInString, (wcslen(pszInString) + 1) * sizeof(WCHAR));
+}
+
+LPWSTR WINAPI ResUtilExpandEnvironmentStrings(LPCWSTR pszSrc)
+{
+    WCHAR *text = NULL;
+
+    /* Another thread may change the environment between two rounds. */
+    for (DWORD room = 0, needed; (needed = ExpandEnvironmentStringsW(pszSrc, text, room)) > room;) {
+        LocalFree(text);
+        text = LocalAlloc(LPTR, needed * sizeof *text);
+        if (text == NULL)
+            break;
+        room = needed;
+    }
+    return text;
+}
+
+/* ------------------------------------------------------------------ paths */
+
+BOOL WINAPI ResUtilIsPathValid(LPCWSTR pszPath)
+{
+    return pszPath != NULL && pszPath[0] == L'/' && wcslen(pszPath) < PATH_MAX;
+}
+
+DWORD WINAPI ResUtilCreateDirectoryTree(LPCWSTR pszPath)
+{
+    const char *path = "";
+    struct arena a = {0};
+    uint32_t code = wide_to_utf8(pszPath, PATH_MAX, &a, &path);
+
+    for (size_t i = 1; code == ERROR_SUCCESS && i < strlen(path); i++)
+        if (path[i] == '/' && mkdir(arena_strndup(&a, path, i), 0777) != 0 && errno != EEXIST)
+            code = error_from_errno(errno);
+    arena_release(&a);
+    return code;
+}
+
+/* ---------------------------------------------------------------- workers */
+
+struct work {
+    PCLUS_WORKER worker;
+    PWORKER_START_ROUTINE run;
+    void *parameter;
+};
+
+static DWORD WINAPI work_run(void *data)
+{
+    struct work work = *(struct work *)data;
+
+    LocalFree(data);
+    return work.run(work.worker, work.parameter);
+}
+
+DWORD WINAPI ClusWorkerCreate(PCLUS_WORKER lpWorker, PWORKER_START_ROUTINE lpStartAddress,
+                              PVOID lpParameter)
+{
+    struct work *work =
+        local_copy(&(struct work){lpWorker, lpStartAddress, lpParameter}, sizeof *work);
+
+    if (work == NULL)
+        return ERROR_NOT_ENOUGH_MEMORY;
+    lpWorker->Terminate = FALSE;
+    lpWorker->hThread = CreateThread(NULL, 0, work_run, work, 0, NULL);
+    if (lpWorker->hThread != NULL)
+        return ERROR_SUCCESS;
+    LocalFree(work);
+    return GetLastError();
+}
+
+BOOL WINAPI ClusWorkerCheckTerminate(PCLUS_WORKER lpWorker)
+{
+    return __atomic_load_n(&lpWorker->Terminate, __ATOMIC_SEQ_CST);
+}
+
+VOID WINAPI ClusWorkerTerminate(PCLUS_WORKER lpWorker)
+{
+    HANDLE thread = __atomic_exchange_n(&lpWorker->hThread, NULL, __ATOMIC_SEQ_CST);
+
+    __atomic_store_n(&lpWorker->Terminate, TRUE, __ATOMIC_SEQ_CST);
+    if (thread != NULL) {
+        WaitForSingleObject(thread, INFINITE);
+        CloseHandle(thread);
+    }
+}

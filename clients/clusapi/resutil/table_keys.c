@@ -1,0 +1,334 @@
+/* Reads the properties of a table from a key of the registry, and writes them to it. */
+#include "base/text.h"
+#include "clients/clusapi/control/properties.h"
+#include "clients/clusapi/registry/view.h"
+#include "clients/clusapi/resutil/resutil.h"
+#include "clients/clusapi/wide.h"
+
+/* The properties that a table has, and the others. */
+enum { KNOWN = 1, UNKNOWN = 2 };
+
+/* Get the place of an item's value. */
+static uint32_t place_of(const struct object *key, const RESUTIL_PROPERTY_ITEM *item,
+                         struct arena *a, struct key_step *ret)
+{
+    *ret = (struct key_step){.does = "set"};
+    uint32_t code = key_path_under(key, item->KeyName, a, &ret->key);
+
+    return code != ERROR_SUCCESS ? code
+                                 : wide_to_utf8(item->Name, NAME_BYTES_MAX, a, &ret->value.name);
+}
+
+/* Read an item's value into `a`. ERROR_FILE_NOT_FOUND, with the default, if the key lacks it. */
+static uint32_t item_read(HKEY handle, const RESUTIL_PROPERTY_ITEM *item, struct arena *a,
+                          struct proplist_value *ret)
+{
+    struct object *key = handle_get(handle, HANDLE_KEY);
+    struct key_step read = {0};
+    uint32_t code = key != NULL ? place_of(key, item, a, &read) : ERROR_INVALID_HANDLE;
+
+    *ret = item_default(item);
+    if (code == ERROR_SUCCESS && (item->Flags & RESUTIL_PROPITEM_IN_MEMORY) == 0)
+        code = key_read(key->session, &read, 1, a);
+    handled_release(key);
+    if (code != ERROR_SUCCESS || read.value.data == NULL)
+        return code != ERROR_SUCCESS ? code : ERROR_FILE_NOT_FOUND;
+    uint32_t type = key_value_of_property("", ret).type;
+    if ((read.value.type != type && !(type == REG_EXPAND_SZ && read.value.type == REG_SZ)) ||
+        (!item_is_pointer(item) && read.value.len != ret->len))
+        return ERROR_INVALID_DATA;
+    if (type == REG_SZ || type == REG_EXPAND_SZ) /* It may have been stored without its NUL. */
+        read.value = key_value_of_text("", key_value_text(&read.value, "", a), a);
+    ret->data = read.value.data;
+    ret->len = (uint32_t)read.value.len;
+    return ERROR_SUCCESS;
+}
+
+/* ---------------------------------------------------------------- reading */
+
+static uint32_t stored_add(HKEY key, const RESUTIL_PROPERTY_ITEM *item,
+                           struct proplist_builder *list)
+{
+    struct proplist_value value;
+    struct arena a = {0};
+    uint32_t code = item != NULL ? item_read(key, item, &a, &value) : ERROR_BAD_ARGUMENTS;
+
+    if (code == ERROR_SUCCESS || code == ERROR_FILE_NOT_FOUND)
+        code = item_add(item, value, list);
+    arena_release(&a);
+    return code;
+}
+
+/* Append the values of a key that `table` (NULL is fine) lacks to `list`. */
+static uint32_t unknown_add(HKEY handle, const RESUTIL_PROPERTY_ITEM *table,
+                            struct proplist_builder *list)
+{
+    struct object *key = handle_get(handle, HANDLE_KEY);
+    struct key_content content = {0};
+    struct arena a = {0};
+    uint32_t code =
+        key != NULL ? key_list(key->session, key->name, &a, &content) : ERROR_INVALID_HANDLE;
+
+    for (unsigned i = 0; code == ERROR_SUCCESS && i < content.value_count; i++) {
+        struct key_step read = {.key = key->name, .value.name = content.values[i].name};
+
+        if (item_find(table, read.value.name) == NULL)
+            code = key_read(key->session, &read, 1, &a);
+        if (read.value.data != NULL)
+            key_value_add_to_list(&read.value, list);
+    }
+    arena_release(&a);
+    handled_release(key);
+    return code;
+}
+
+static DWORD list_get(HKEY key, const RESUTIL_PROPERTY_ITEM *table, unsigned parts, void *buffer,
+                      DWORD size, DWORD *ret_returned, DWORD *ret_required)
+{
+    uint32_t code = table != NULL || parts == UNKNOWN ? ERROR_SUCCESS : ERROR_BAD_ARGUMENTS;
+    struct proplist_builder list;
+
+    proplist_builder_init(&list, PROPLIST_WCHAR);
+    for (const RESUTIL_PROPERTY_ITEM *item = table; code == 0 && item != NULL && item->Name != NULL;
+         item++)
+        code = stored_add(key, item, &list);
+    if (code == ERROR_SUCCESS && (parts & UNKNOWN) != 0)
+        code = unknown_add(key, table, &list);
+    code = required_copy_out(code, &list.bytes, buffer, size, ret_returned, ret_required);
+    proplist_builder_release(&list);
+    return code;
+}
+
+DWORD WINAPI ResUtilGetProperties(HKEY key, const PRESUTIL_PROPERTY_ITEM table, PVOID buffer,
+                                  DWORD size, LPDWORD ret_returned, LPDWORD ret_required)
+{
+    return list_get(key, table, KNOWN, buffer, size, ret_returned, ret_required);
+}
+
+DWORD WINAPI ResUtilGetAllProperties(HKEY key, const PRESUTIL_PROPERTY_ITEM table, PVOID buffer,
+                                     DWORD size, LPDWORD ret_returned, LPDWORD ret_required)
+{
+    return list_get(key, table, KNOWN | UNKNOWN, buffer, size, ret_returned, ret_required);
+}
+
+DWORD WINAPI ResUtilGetPrivateProperties(HKEY key, PVOID buffer, DWORD size, LPDWORD ret_returned,
+                                         LPDWORD ret_required)
+{
+    return list_get(key, NULL, UNKNOWN, buffer, size, ret_returned, ret_required);
+}
+
+/* On input, `buffer` has a list of *returned bytes; or it was too small, and *required is the size
+ * of that list. */
+DWORD WINAPI ResUtilAddUnknownProperties(HKEY key, const PRESUTIL_PROPERTY_ITEM table, PVOID buffer,
+                                         DWORD size, LPDWORD returned, LPDWORD required)
+{
+    struct proplist_builder list;
+    bool has_list = buffer != NULL && *returned >= sizeof(DWORD) && *returned <= size;
+    DWORD missing = !has_list && *required > sizeof(DWORD) ? *required - (DWORD)sizeof(DWORD) : 0;
+
+    proplist_builder_init(&list, PROPLIST_WCHAR);
+    if (has_list) {
+        bytes_clear(&list.bytes);
+        bytes_append(&list.bytes, buffer, wide_list_size(buffer, *returned));
+    }
+    uint32_t code = unknown_add(key, table, &list);
+    code = required_copy_out(code, &list.bytes, buffer, missing > 0 ? 0 : size, returned, required);
+    *required += missing;
+    proplist_builder_release(&list);
+    return code;
+}
+
+DWORD WINAPI ResUtilEnumPrivateProperties(HKEY key, LPWSTR buffer, DWORD size, LPDWORD ret_returned,
+                                          LPDWORD ret_required)
+{
+    struct bytes names = BYTES_INIT;
+    struct proplist_builder list;
+
+    proplist_builder_init(&list, PROPLIST_WCHAR);
+    uint32_t code = unknown_add(key, NULL, &list);
+    properties_names(&list, &names);
+    code = required_copy_out(code, &names, buffer, size, ret_returned, ret_required);
+    proplist_builder_release(&list);
+    bytes_release(&names);
+    return code;
+}
+
+DWORD WINAPI ResUtilGetPropertySize(HKEY key, const PRESUTIL_PROPERTY_ITEM item, LPDWORD total,
+                                    LPDWORD count)
+{
+    struct proplist_builder list;
+
+    proplist_builder_init(&list, PROPLIST_WCHAR);
+    uint32_t code = stored_add(key, item, &list);
+    if (code == ERROR_SUCCESS) {
+        *total += (DWORD)(list.bytes.len - sizeof(DWORD));
+        *count += 1;
+    }
+    proplist_builder_release(&list);
+    return code;
+}
+
+DWORD WINAPI ResUtilGetProperty(HKEY key, const PRESUTIL_PROPERTY_ITEM item, PVOID *at,
+                                LPDWORD left)
+{
+    struct proplist_builder list;
+    DWORD len = 0;
+
+    proplist_builder_init(&list, PROPLIST_WCHAR);
+    uint32_t code = stored_add(key, item, &list);
+    if (code == ERROR_SUCCESS)
+        code = bytes_copy_out(list.bytes.data + sizeof(DWORD), list.bytes.len - sizeof(DWORD), *at,
+                              *left, &len);
+    if (code == ERROR_SUCCESS && *at != NULL) {
+        *at = (BYTE *)*at + len;
+        *left -= len;
+    }
+    proplist_builder_release(&list);
+    return code;
+}
+
+DWORD WINAPI ResUtilGetPropertiesToParameterBlock(HKEY key, const PRESUTIL_PROPERTY_ITEM table,
+                                                  LPBYTE block, BOOL checks_required,
+                                                  LPWSTR *ret_faulty)
+{
+    uint32_t code = table != NULL && block != NULL ? ERROR_SUCCESS : ERROR_BAD_ARGUMENTS;
+    struct arena a = {0};
+
+    for (const RESUTIL_PROPERTY_ITEM *item = table; code == 0 && item->Name != NULL; item++) {
+        struct proplist_value value;
+
+        if ((item->Flags & RESUTIL_PROPITEM_IN_MEMORY) != 0)
+            continue;
+        code = item_read(key, item, &a, &value);
+        if (code == ERROR_FILE_NOT_FOUND)
+            code = checks_required && (item->Flags & RESUTIL_PROPITEM_REQUIRED) != 0
+                       ? ERROR_INVALID_DATA
+                       : ERROR_SUCCESS;
+        if (code == ERROR_SUCCESS)
+            code = item_put(item, block, value, true);
+        if (ret_faulty != NULL)
+            *ret_faulty = code != ERROR_SUCCESS ? item->Name : NULL;
+    }
+    arena_release(&a);
+    return code;
+}
+
+/* ---------------------------------------------------------------- writing */
+
+static bool values_differ(const struct key_value *a, const struct key_value *b)
+{
+    if (a->data == NULL || b->data == NULL)
+        return a->data != b->data;
+    return a->type != b->type || a->len != b->len || memcmp(a->data, b->data, a->len) != 0;
+}
+
+/* Write a value, or delete it if it has no bytes. `item` gives only its place. */
+static uint32_t value_write(HKEY handle, const RESUTIL_PROPERTY_ITEM *item,
+                            const struct proplist_value *value, bool forces)
+{
+    struct key_step step = {0};
+    struct object *key = NULL;
+    struct arena a = {0};
+
+    uint32_t code = object_get_for_change(handle, HANDLE_KEY, &key);
+    if (code == ERROR_SUCCESS)
+        code = place_of(key, item, &a, &step);
+    struct key_step had = step, create = {.does = "create-key", .key = step.key};
+    if (code == ERROR_SUCCESS)
+        code = key_read(key->session, &had, 1, &a);
+    if (value->len > 0)
+        step.value = key_value_of_property(step.value.name, value);
+    else
+        step.does = "delete";
+    bool writes = values_differ(&had.value, &step.value) || (forces && value->len > 0);
+    if (code == ERROR_SUCCESS && writes && item->KeyName != NULL)
+        code = store_write(key->session, &create, 1, NULL);
+    if (code == ERROR_SUCCESS && writes)
+        code = key_write(key->session, &step);
+    arena_release(&a);
+    handled_release(key);
+    return code;
+}
+
+/* Write those properties of a list that `parts` selects. */
+static uint32_t list_write(HKEY key, const RESUTIL_PROPERTY_ITEM *table, unsigned parts,
+                           const void *list, DWORD size, bool forces)
+{
+    struct proplist_property p;
+    struct proplist all = {0};
+    struct arena a = {0};
+    uint32_t code = size > 0 ? wide_list_open(list, size, &all) : ERROR_INVALID_DATA;
+
+    while (code == ERROR_SUCCESS && proplist_next(&all, &p)) {
+        const char *name = proplist_name(&p, &a);
+        const RESUTIL_PROPERTY_ITEM *item = item_find(table, name);
+
+        if (item == NULL && (parts & UNKNOWN) != 0) {
+            code = value_write(key, &(RESUTIL_PROPERTY_ITEM){.Name = wide_from_utf8(name, &a)},
+                               &p.value, forces);
+        } else if (item != NULL && (parts & KNOWN) != 0 &&
+                   (item->Flags & RESUTIL_PROPITEM_IN_MEMORY) == 0) {
+            p.value.syntax = item_default(item).syntax;
+            code = value_write(key, item, &p.value, forces);
+        }
+    }
+    arena_release(&a);
+    return code;
+}
+
+DWORD WINAPI ResUtilSetPropertyTableEx(HKEY key, const PRESUTIL_PROPERTY_ITEM table, PVOID reserved,
+                                       BOOL allows_unknown, const PVOID list, DWORD size,
+                                       BOOL forces, LPBYTE block)
+{
+    DWORD code = ResUtilVerifyPropertyTable(table, reserved, allows_unknown, list, size, NULL);
+
+    if (code == ERROR_SUCCESS)
+        code = list_write(key, table, KNOWN | UNKNOWN, list, size, forces);
+    if (code == ERROR_SUCCESS)
+        code = ResUtilVerifyPropertyTable(table, reserved, allows_unknown, list, size, block);
+    return code;
+}
+
+DWORD WINAPI ResUtilSetPropertyTable(HKEY key, const PRESUTIL_PROPERTY_ITEM table, PVOID reserved,
+                                     BOOL allows_unknown, const PVOID list, DWORD size,
+                                     LPBYTE block)
+{
+    return ResUtilSetPropertyTableEx(key, table, reserved, allows_unknown, list, size, FALSE,
+                                     block);
+}
+
+DWORD WINAPI ResUtilSetPropertyParameterBlockEx(HKEY key, const PRESUTIL_PROPERTY_ITEM table,
+                                                PVOID reserved, const LPBYTE from, const PVOID list,
+                                                DWORD size, BOOL forces, LPBYTE to)
+{
+    uint32_t code = table != NULL && from != NULL ? ERROR_SUCCESS : ERROR_BAD_ARGUMENTS;
+
+    (void)reserved;
+    for (const RESUTIL_PROPERTY_ITEM *item = table; code == 0 && item->Name != NULL; item++) {
+        struct proplist_value value = item_in_block(item, from);
+
+        if ((item->Flags & (RESUTIL_PROPITEM_IN_MEMORY | RESUTIL_PROPITEM_READ_ONLY)) == 0)
+            code = value_write(key, item, &value, forces);
+        if (code == ERROR_SUCCESS && to != NULL && item_in_block(item, to).data != value.data)
+            code = item_put(item, to, value, true);
+    }
+    return code == 0 && list != NULL ? list_write(key, table, UNKNOWN, list, size, forces) : code;
+}
+
+DWORD WINAPI ResUtilSetPropertyParameterBlock(HKEY key, const PRESUTIL_PROPERTY_ITEM table,
+                                              PVOID reserved, const LPBYTE from, const PVOID list,
+                                              DWORD size, LPBYTE to)
+{
+    return ResUtilSetPropertyParameterBlockEx(key, table, reserved, from, list, size, FALSE, to);
+}
+
+DWORD WINAPI ResUtilSetUnknownProperties(HKEY key, const PRESUTIL_PROPERTY_ITEM table,
+                                         const PVOID list, DWORD size)
+{
+    return list_write(key, table, UNKNOWN, list, size, false);
+}
+
+DWORD WINAPI ResUtilSetPrivatePropertyList(HKEY key, const PVOID list, DWORD size)
+{
+    return list_write(key, NULL, UNKNOWN, list, size, false);
+}

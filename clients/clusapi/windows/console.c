@@ -1,0 +1,139 @@
+/* SetConsoleCtrlHandler(). A handler of Windows may call any function, so it cannot run in a signal
+ * handler. The signal handler only wakes a thread, which starts another for each signal. */
+#include <errno.h>
+#include <pthread.h>
+#include <semaphore.h>
+#include <signal.h>
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <unistd.h>
+
+#include "clients/clusapi/windows/last_error.h"
+
+enum { HANDLERS_MAX = 32 };
+
+static struct control {
+    int signal;
+    DWORD event;
+    atomic_bool is_pending;
+} controls[] = {
+    {.signal = SIGINT, .event = CTRL_C_EVENT},
+    {.signal = SIGQUIT, .event = CTRL_BREAK_EVENT},
+    {.signal = SIGHUP, .event = CTRL_CLOSE_EVENT},
+    {.signal = SIGTERM, .event = CTRL_SHUTDOWN_EVENT},
+};
+
+struct handlers {
+    PHANDLER_ROUTINE routines[HANDLERS_MAX]; /* The oldest first. */
+    size_t count;
+};
+
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static struct handlers handlers;
+static _Atomic pid_t listening_pid; /* The process that has the thread; 0 before it is started. */
+static sem_t signalled;
+
+/* Let the signal do what it does without a handler. */
+static void signal_pass(int number)
+{
+    signal(number, SIG_DFL);
+    kill(getpid(), number);
+}
+
+static void on_signal(int number)
+{
+    int errnum = errno;
+
+    /* The child of a fork has this handler, but not the thread. */
+    if (getpid() != listening_pid)
+        signal_pass(number);
+    for (size_t i = 0; i < ARRAYSIZE(controls); i++) {
+        if (controls[i].signal == number)
+            controls[i].is_pending = true;
+    }
+    sem_post(&signalled);
+    errno = errnum;
+}
+
+static DWORD WINAPI handlers_call(void *control)
+{
+    const struct control *c = control;
+    bool is_handled = false;
+
+    pthread_mutex_lock(&lock);
+    struct handlers called = handlers;
+    pthread_mutex_unlock(&lock);
+    while (called.count > 0 && !is_handled)
+        is_handled = called.routines[--called.count](c->event);
+    if (!is_handled || c->event >= CTRL_CLOSE_EVENT)
+        signal_pass(c->signal);
+    return 0;
+}
+
+static DWORD WINAPI signals_listen(void *unused)
+{
+    (void)unused;
+    while (sem_wait(&signalled) == 0 || errno == EINTR) {
+        for (size_t i = 0; i < ARRAYSIZE(controls); i++) {
+            if (!atomic_exchange(&controls[i].is_pending, false))
+                continue;
+            if (!CloseHandle(CreateThread(NULL, 0, handlers_call, &controls[i], 0, NULL)))
+                handlers_call(&controls[i]);
+        }
+    }
+    return 0;
+}
+
+static void signal_catch(int number)
+{
+    sigaction(number, &(struct sigaction){.sa_handler = on_signal, .sa_flags = SA_RESTART}, NULL);
+}
+
+/* Lock held. */
+static DWORD handler_add(PHANDLER_ROUTINE routine)
+{
+    if (handlers.count == HANDLERS_MAX)
+        return ERROR_NOT_ENOUGH_MEMORY;
+    if (listening_pid != getpid()) {
+        sem_init(&signalled, 0, 0);
+        if (!CloseHandle(CreateThread(NULL, 0, signals_listen, NULL, 0, NULL)))
+            return ERROR_NOT_ENOUGH_MEMORY;
+        listening_pid = getpid();
+        for (size_t i = 0; i < ARRAYSIZE(controls); i++) {
+            struct sigaction old;
+            if (sigaction(controls[i].signal, NULL, &old) == 0 && old.sa_handler != SIG_IGN)
+                signal_catch(controls[i].signal);
+        }
+    }
+    handlers.routines[handlers.count++] = routine;
+    return ERROR_SUCCESS;
+}
+
+/* Lock held. */
+static DWORD handler_remove(PHANDLER_ROUTINE routine)
+{
+    for (size_t i = handlers.count; i-- > 0;) {
+        if (handlers.routines[i] != routine)
+            continue;
+        handlers.count--;
+        memmove(handlers.routines + i, handlers.routines + i + 1,
+                (handlers.count - i) * sizeof routine);
+        return ERROR_SUCCESS;
+    }
+    return ERROR_INVALID_PARAMETER;
+}
+
+BOOL WINAPI SetConsoleCtrlHandler(PHANDLER_ROUTINE HandlerRoutine, BOOL Add)
+{
+    DWORD code = ERROR_SUCCESS;
+
+    pthread_mutex_lock(&lock);
+    if (HandlerRoutine != NULL)
+        code = Add ? handler_add(HandlerRoutine) : handler_remove(HandlerRoutine);
+    else if (Add || listening_pid != getpid())
+        signal(SIGINT, Add ? SIG_IGN : SIG_DFL);
+    else
+        signal_catch(SIGINT);
+    pthread_mutex_unlock(&lock);
+    return code == ERROR_SUCCESS ? TRUE : fail(code);
+}

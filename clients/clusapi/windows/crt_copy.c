@@ -1,0 +1,191 @@
+/* The functions of windows_crt.h that copy and convert into a buffer of a given size. */
+#include <errno.h>
+#include <stdbool.h>
+#include <stdlib.h>
+
+#include "clients/clusapi/windows/units.h"
+
+#include <windows.h>
+
+/* Leave an empty text, and set errno. */
+static errno_t refuse(enum width w, void *to, size_t size, errno_t errnum)
+{
+    if (to != NULL && size > 0)
+        units_put(w, to, 0, NULL, 0);
+    errno = errnum;
+    return errnum;
+}
+
+/* Copy or append up to `count` units. */
+static errno_t copy(enum width w, void *to, size_t size, bool appends, const void *from,
+                    size_t count)
+{
+    if (to == NULL || size == 0 || (from == NULL && count > 0))
+        return refuse(w, to, size, EINVAL);
+    size_t at = appends ? units_len(w, to, size) : 0;
+    if (at == size)
+        return refuse(w, to, size, EINVAL);
+    size_t room = size - at;
+    size_t len = units_len(w, from, min(count, room));
+    if (len == room && count != _TRUNCATE)
+        return refuse(w, to, size, ERANGE);
+    units_put(w, to, at, from, min(len, room - 1));
+    return len == room ? STRUNCATE : 0;
+}
+
+/* A count that takes the whole text, and is not _TRUNCATE. */
+#define WHOLE (_TRUNCATE - 1)
+
+errno_t wcscpy_s(wchar_t *to, size_t size, const wchar_t *from)
+{
+    return copy(WIDE, to, size, false, from, WHOLE);
+}
+
+errno_t wcsncpy_s(wchar_t *to, size_t size, const wchar_t *from, size_t count)
+{
+    return copy(WIDE, to, size, false, from, count);
+}
+
+errno_t wcscat_s(wchar_t *to, size_t size, const wchar_t *from)
+{
+    return copy(WIDE, to, size, true, from, WHOLE);
+}
+
+errno_t wcsncat_s(wchar_t *to, size_t size, const wchar_t *from, size_t count)
+{
+    return copy(WIDE, to, size, true, from, count);
+}
+
+errno_t strcpy_s(char *to, size_t size, const char *from)
+{
+    return copy(NARROW, to, size, false, from, WHOLE);
+}
+
+errno_t strncpy_s(char *to, size_t size, const char *from, size_t count)
+{
+    return copy(NARROW, to, size, false, from, count);
+}
+
+errno_t strcat_s(char *to, size_t size, const char *from)
+{
+    return copy(NARROW, to, size, true, from, WHOLE);
+}
+
+errno_t strncat_s(char *to, size_t size, const char *from, size_t count)
+{
+    return copy(NARROW, to, size, true, from, count);
+}
+
+errno_t memmove_s(void *to, size_t size, const void *from, size_t count)
+{
+    if (count == 0)
+        return 0;
+    if (to == NULL || from == NULL)
+        return errno = EINVAL;
+    if (count > size)
+        return errno = ERANGE;
+    memmove(to, from, count);
+    return 0;
+}
+
+errno_t memcpy_s(void *to, size_t size, const void *from, size_t count)
+{
+    errno_t errnum = memmove_s(to, size, from, count);
+
+    if (errnum != 0 && to != NULL)
+        memset(to, 0, size);
+    return errnum;
+}
+
+/* Hand out `text`, the result of a conversion, and release it. `is_valid` tells whether the
+ * conversion took all that it needed. */
+static errno_t converted_store(enum width w, size_t *converted, void *to, size_t size,
+                               struct bytes *text, size_t count, bool is_valid)
+{
+    errno_t errnum = 0;
+    size_t len = text->len / w;
+
+    units_append(w, text, 0);
+    if (!is_valid)
+        errnum = refuse(w, to, size, EILSEQ);
+    else if (to != NULL || size > 0)
+        errnum = copy(w, to, size, false, text->data, count);
+    if (converted != NULL)
+        *converted = errnum == 0 ? len + 1 : errnum == STRUNCATE ? size : 0;
+    bytes_release(text);
+    return errnum;
+}
+
+errno_t mbstowcs_s(size_t *converted, wchar_t *to, size_t size, const char *from, size_t count)
+{
+    struct bytes text = BYTES_INIT;
+    enum encoding e = encoding_current();
+    size_t used = 1;
+
+    if (from == NULL)
+        return refuse(WIDE, to, size, EINVAL);
+    for (size_t i = 0; (to == NULL || i < count) && used > 0 && *from != '\0'; i++) {
+        wchar_t character = 0;
+        used = encoding_decode(e, from, MB_LEN_MAX, &character);
+        units_append(WIDE, &text, character);
+        from += used;
+    }
+    return converted_store(WIDE, converted, to, size, &text, count, used > 0);
+}
+
+errno_t wcstombs_s(size_t *converted, char *to, size_t size, const wchar_t *from, size_t count)
+{
+    struct bytes text = BYTES_INIT;
+    enum encoding e = encoding_current();
+    size_t bytes_max = to == NULL ? SIZE_MAX : count;
+    size_t used = 1;
+
+    if (from == NULL)
+        return refuse(NARROW, to, size, EINVAL);
+    for (; text.len < bytes_max && used > 0 && *from != '\0'; from++) {
+        char encoded[MB_LEN_MAX];
+        used = encoding_encode(e, *from, encoded);
+        if (used > bytes_max - text.len)
+            break;
+        bytes_append(&text, encoded, used);
+    }
+    return converted_store(NARROW, converted, to, size, &text, count, used > 0);
+}
+
+static errno_t number_store(enum width w, unsigned value, bool is_negative, void *to, size_t size,
+                            int radix)
+{
+    char digits[sizeof value * CHAR_BIT + 2] = "";
+    char *first = digits + sizeof digits - 1;
+    struct bytes text = BYTES_INIT;
+
+    if (radix < 2 || radix > 36)
+        return refuse(w, to, size, EINVAL);
+    if (is_negative)
+        value = -value;
+    do {
+        *--first = "0123456789abcdefghijklmnopqrstuvwxyz"[value % (unsigned)radix];
+        value /= (unsigned)radix;
+    } while (value > 0);
+    if (is_negative)
+        *--first = '-';
+    units_append_narrow(w, &text, first);
+    errno_t errnum = copy(w, to, size, false, text.data, text.len / w);
+    bytes_release(&text);
+    return errnum;
+}
+
+errno_t _itow_s(int value, wchar_t *to, size_t size, int radix)
+{
+    return number_store(WIDE, (unsigned)value, value < 0 && radix == 10, to, size, radix);
+}
+
+errno_t _ultow_s(ULONG value, wchar_t *to, size_t size, int radix)
+{
+    return number_store(WIDE, value, false, to, size, radix);
+}
+
+errno_t _itoa_s(int value, char *to, size_t size, int radix)
+{
+    return number_store(NARROW, (unsigned)value, value < 0 && radix == 10, to, size, radix);
+}

@@ -1,0 +1,325 @@
+/* Each conversion is read here and takes its argument here. Numbers are then printed by the C
+ * library, so that all its flags keep working. */
+#include "clients/clusapi/windows/format.h"
+
+#include <errno.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#pragma GCC diagnostic ignored "-Wformat-nonliteral"
+
+enum size { SIZE_NONE, SIZE_CHAR, SIZE_SHORT, SIZE_32, SIZE_LONG, SIZE_64, SIZE_LONG_DOUBLE };
+
+struct conversion {
+    char flags[8];
+    int width;     /* Not negative. */
+    int precision; /* Negative: none. */
+    enum size size;
+    wchar_t letter;
+};
+
+struct formatter {
+    struct bytes *out;
+    enum width w;
+    const void *format;
+    size_t at;
+    holdfast_kinds kinds; /* Of the arguments that are left. */
+    holdfast_kinds kind_after_known;
+    va_list arguments;
+    int errnum; /* The caller's errno, for %m. */
+};
+
+static wchar_t peek(const struct formatter *f)
+{
+    return units_at(f->w, f->format, f->at);
+}
+
+/* Skip `word` if the format goes on with it. */
+static bool skip(struct formatter *f, const char *word)
+{
+    size_t len = 0;
+
+    for (; word[len] != '\0'; len++) {
+        if (units_at(f->w, f->format, f->at + len) != (unsigned char)word[len])
+            return false;
+    }
+    f->at += len;
+    return true;
+}
+
+/* Get the kind of the next argument; the caller then takes the argument. */
+static unsigned kind_take(struct formatter *f)
+{
+    unsigned kind = f->kinds & 3;
+
+    f->kinds = f->kinds >> 2 | f->kind_after_known << 62;
+    return kind;
+}
+
+/* NOLINTBEGIN(clang-analyzer-valist.Uninitialized): format_append() has copied the list. */
+
+static int number_read(struct formatter *f)
+{
+    long long number = 0;
+
+    if (skip(f, "*")) {
+        kind_take(f);
+        number = va_arg(f->arguments, int);
+        return number == INT_MIN ? -INT_MAX : (int)number;
+    }
+    for (; peek(f) >= '0' && peek(f) <= '9'; f->at++)
+        number = min(number * 10 + (peek(f) - '0'), INT_MAX);
+    return (int)number;
+}
+
+static enum size size_read(struct formatter *f)
+{
+    static const struct {
+        const char *word;
+        enum size size;
+    } sizes[] = {
+        {"hh", SIZE_CHAR}, {"h", SIZE_SHORT}, {"ll", SIZE_64},  {"l", SIZE_LONG},
+        {"w", SIZE_LONG},  {"I64", SIZE_64},  {"I32", SIZE_32}, {"I", SIZE_64},
+        {"z", SIZE_64},    {"j", SIZE_64},    {"t", SIZE_64},   {"L", SIZE_LONG_DOUBLE},
+        {"q", SIZE_64},
+    };
+
+    for (size_t i = 0; i < ARRAYSIZE(sizes); i++) {
+        if (skip(f, sizes[i].word))
+            return sizes[i].size;
+    }
+    return SIZE_NONE;
+}
+
+static void flag_add(struct conversion *c, char flag)
+{
+    if (strchr(c->flags, flag) == NULL)
+        c->flags[strlen(c->flags)] = flag;
+}
+
+/* Read what follows a '%'. */
+static struct conversion conversion_read(struct formatter *f)
+{
+    struct conversion c = {.precision = -1};
+
+    for (; peek(f) != 0 && wcschr(L"-+ #0'", peek(f)) != NULL; f->at++)
+        flag_add(&c, (char)peek(f));
+    c.width = number_read(f);
+    if (c.width < 0) {
+        flag_add(&c, '-');
+        c.width = -c.width;
+    }
+    if (skip(f, "."))
+        c.precision = number_read(f);
+    c.size = size_read(f);
+    c.letter = peek(f);
+    f->at += c.letter != 0;
+    return c;
+}
+
+/* Let the C library print. Returns false with errno if it cannot. */
+static bool library_vprint(struct formatter *f, const char *format, va_list arguments)
+{
+    char *text;
+
+    errno = f->errnum;
+    if (vasprintf(&text, format, arguments) < 0)
+        return false;
+    units_append_narrow(f->w, f->out, text);
+    free(text);
+    return true;
+}
+
+/* Print one value. The arguments after `size` are the width, the precision and the value. */
+static bool library_print(struct formatter *f, const struct conversion *c, const char *size, ...)
+{
+    char format[24];
+    bool printed;
+
+    snprintf(format, sizeof format, "%%%s*.*%s%c", c->flags, size, (char)c->letter);
+    WITH_ARGUMENTS(printed, size, library_vprint(f, format, arguments));
+    return printed;
+}
+
+static bool integer_print(struct formatter *f, const struct conversion *c)
+{
+    unsigned kind = kind_take(f);
+
+    if (c->size >= SIZE_64 || (c->size == SIZE_LONG && kind != HOLDFAST_KIND_32))
+        return library_print(f, c, "ll", c->width, c->precision, va_arg(f->arguments, long long));
+    const char *size = c->size == SIZE_CHAR ? "hh" : c->size == SIZE_SHORT ? "h" : "";
+    return library_print(f, c, size, c->width, c->precision, va_arg(f->arguments, int));
+}
+
+static bool float_print(struct formatter *f, const struct conversion *c)
+{
+    kind_take(f);
+    if (c->size == SIZE_LONG_DOUBLE)
+        return library_print(f, c, "L", c->width, c->precision, va_arg(f->arguments, long double));
+    return library_print(f, c, "", c->width, c->precision, va_arg(f->arguments, double));
+}
+
+/* Get the width of the text or character that the format asks for. */
+static enum width width_asked(const struct formatter *f, const struct conversion *c)
+{
+    if (c->size == SIZE_SHORT || c->size == SIZE_LONG)
+        return c->size == SIZE_SHORT ? NARROW : WIDE;
+    if (c->letter == 's' || c->letter == 'c')
+        return f->w;
+    return f->w == WIDE ? NARROW : WIDE;
+}
+
+/* Pad what `out` has from `start` on to the width of the field. */
+static void field_pad(struct formatter *f, const struct conversion *c, size_t start)
+{
+    size_t size = f->out->len - start;
+
+    if (size / f->w >= (size_t)c->width)
+        return;
+    size_t missing = (size_t)c->width - size / f->w;
+    bool is_left = strchr(c->flags, '-') != NULL;
+    struct bytes text = BYTES_INIT;
+    if (!is_left && size > 0) {
+        bytes_append(&text, f->out->data + start, size);
+        f->out->len = start;
+    }
+    for (size_t i = 0; i < missing; i++)
+        units_append(f->w, f->out, ' ');
+    bytes_append(f->out, text.data, text.len);
+    bytes_release(&text);
+}
+
+static void text_print(struct formatter *f, const struct conversion *c)
+{
+    unsigned kind = kind_take(f);
+    const void *text = va_arg(f->arguments, const void *);
+    size_t len_max = c->precision < 0 ? SIZE_MAX : (size_t)c->precision;
+    size_t start = f->out->len;
+    enum width w = kind == HOLDFAST_KIND_WIDE ? WIDE : width_asked(f, c);
+
+    if (text == NULL || kind == HOLDFAST_KIND_NARROW)
+        w = NARROW;
+    if (text == NULL)
+        text = "(null)";
+    if (w == f->w)
+        bytes_append(f->out, text, units_len(w, text, len_max) * w);
+    else if (w == NARROW)
+        encoding_append_wide(f->out, text, SIZE_MAX, len_max);
+    else
+        encoding_append_narrow(f->out, text, units_len(w, text, len_max), len_max);
+    field_pad(f, c, start);
+}
+
+static void character_print(struct formatter *f, const struct conversion *c)
+{
+    kind_take(f);
+    wchar_t character = (wchar_t)va_arg(f->arguments, int);
+    char byte = (char)character;
+    size_t start = f->out->len;
+    enum width w = width_asked(f, c);
+
+    if (w == f->w || character == 0)
+        units_append(f->w, f->out, character);
+    else if (w == NARROW)
+        encoding_append_wide(f->out, &byte, 1, 1);
+    else
+        encoding_append_narrow(f->out, &character, 1, SIZE_MAX);
+    field_pad(f, c, start);
+}
+
+/* Print one conversion. One that is unknown is printed as it stands. */
+static bool conversion_print(struct formatter *f)
+{
+    size_t begin = f->at - 1;
+    struct conversion c = conversion_read(f);
+
+    if (c.letter == 0 || c.letter == 'n') {
+        errno = EINVAL;
+        return false;
+    }
+    if (wcschr(L"diuoxXbB", c.letter) != NULL)
+        return integer_print(f, &c);
+    if (wcschr(L"aAeEfFgG", c.letter) != NULL)
+        return float_print(f, &c);
+    if (c.letter == 'm')
+        return library_print(f, &c, "", c.width, c.precision);
+    if (c.letter == 'p') {
+        kind_take(f);
+        return library_print(f, &c, "", c.width, c.precision, va_arg(f->arguments, void *));
+    }
+    if (c.letter == 's' || c.letter == 'S')
+        text_print(f, &c);
+    else if (c.letter == 'c' || c.letter == 'C')
+        character_print(f, &c);
+    else if (c.letter == '%')
+        units_append(f->w, f->out, '%');
+    else
+        bytes_append(f->out, (const char *)f->format + begin * f->w, (f->at - begin) * f->w);
+    return true;
+}
+
+/* Return whether the format has %1$d or %n. Windows has neither, so it is a format of C. */
+static bool is_for_library(struct formatter f)
+{
+    while (peek(&f) != 0) {
+        if (!skip(&f, "%")) {
+            f.at++;
+            continue;
+        }
+        while (peek(&f) != 0 && wcschr(L"0123456789hljzt", peek(&f)) != NULL)
+            f.at++;
+        if (peek(&f) == '$' || peek(&f) == 'n')
+            return true;
+        skip(&f, "%");
+    }
+    return false;
+}
+
+static bool all_print(struct formatter *f)
+{
+    if (is_for_library((struct formatter){.w = f->w, .format = f->format})) {
+        char *narrow = f->w == WIDE ? encoding_narrow(f->format) : NULL;
+        bool printed = library_vprint(f, narrow != NULL ? narrow : f->format, f->arguments);
+        free(narrow);
+        return printed;
+    }
+    while (peek(f) != 0) {
+        wchar_t unit = peek(f);
+        f->at++;
+        if (unit != '%')
+            units_append(f->w, f->out, unit);
+        else if (!conversion_print(f))
+            return false;
+    }
+    return true;
+}
+
+/* NOLINTEND(clang-analyzer-valist.Uninitialized) */
+
+int format_append(struct bytes *out, enum width w, holdfast_kinds kinds, const void *format,
+                  va_list arguments)
+{
+    struct formatter f = {
+        .out = out,
+        .w = w,
+        .format = format,
+        .kinds = kinds,
+        .kind_after_known = kinds == HOLDFAST_KINDS_WINDOWS ? HOLDFAST_KIND_32 : 0,
+        .errnum = errno,
+    };
+    size_t start = out->len;
+
+    if (format == NULL) {
+        errno = EINVAL;
+        return -1;
+    }
+    va_copy(f.arguments, arguments);
+    bool printed = all_print(&f);
+    va_end(f.arguments);
+    if (!printed)
+        return -1;
+    size_t len = (out->len - start) / w;
+    errno = len > INT_MAX ? EOVERFLOW : f.errnum;
+    return len > INT_MAX ? -1 : (int)len;
+}

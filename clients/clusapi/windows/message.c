@@ -1,0 +1,197 @@
+/* FormatMessage(). A message is put together as wide text, also for the narrow function. */
+#include <stdlib.h>
+
+#include "base/error.h"
+#include "base/memory.h"
+#include "clients/clusapi/windows/format.h"
+#include "clients/clusapi/windows/last_error.h"
+
+enum { INSERT_FORMAT_MAX = 32 };
+
+struct message {
+    struct bytes text; /* Wide. */
+    enum width w;      /* Of the caller's texts. */
+    DWORD flags;
+    va_list *arguments; /* May be NULL. With ARGUMENT_ARRAY it points to DWORD_PTRs. */
+};
+
+/* Get the text of an error code or HRESULT; NULL if it has none. */
+static const char *system_text(DWORD id)
+{
+    static const struct {
+        HRESULT result;
+        const char *text;
+    } results[] = {
+        {E_NOTIMPL, "not implemented"},
+        {E_NOINTERFACE, "no such interface"},
+        {E_POINTER, "a pointer is not valid"},
+        {E_ABORT, "the operation was aborted"},
+        {E_FAIL, "unspecified error"},
+        {E_UNEXPECTED, "unexpected failure"},
+        {E_PENDING, "the data is not there yet"},
+    };
+
+    for (size_t i = 0; i < ARRAYSIZE(results); i++) {
+        if ((DWORD)results[i].result == id)
+            return results[i].text;
+    }
+    if (HIWORD(id) == (0x8000 | FACILITY_WIN32))
+        id = LOWORD(id);
+    return strcmp(error_name(id), "unknown") == 0 ? NULL : error_text(id);
+}
+
+static void append(struct message *m, const wchar_t *text)
+{
+    bytes_append(&m->text, text, wcslen(text) * sizeof *text);
+}
+
+/* Append a line break of the source, which a width turns into a blank. */
+static void line_end(struct message *m)
+{
+    append(m, m->flags & FORMAT_MESSAGE_MAX_WIDTH_MASK ? L" " : L"\r\n");
+}
+
+static DWORD system_message_build(struct message *m, DWORD id)
+{
+    const char *text = system_text(id);
+
+    if (text == NULL)
+        return ERROR_MR_MID_NOT_FOUND;
+    units_append(WIDE, &m->text, (wchar_t)towupper((unsigned char)text[0]));
+    units_append_narrow(WIDE, &m->text, text + 1);
+    append(m, L".");
+    line_end(m);
+    return ERROR_SUCCESS;
+}
+
+/* Get the argument `number`, counted from 1. Each has the size of a pointer, in a list too. */
+static DWORD_PTR argument_get(const struct message *m, unsigned number)
+{
+    DWORD_PTR value = 0;
+    va_list list;
+
+    if (m->flags & FORMAT_MESSAGE_ARGUMENT_ARRAY)
+        return ((const DWORD_PTR *)(const void *)m->arguments)[number - 1];
+    va_copy(list, *m->arguments); /* NOLINT(clang-analyzer-valist.Uninitialized): the caller's. */
+    while (number-- > 0)
+        value = va_arg(list, DWORD_PTR);
+    va_end(list);
+    return value;
+}
+
+/* Append one value, with the meaning that `format` has in a function of the caller's width. */
+static bool value_append(struct message *m, const wchar_t *format, ...)
+{
+    struct bytes narrow = BYTES_INIT;
+    char *narrow_format = encoding_narrow(format);
+    struct bytes *out = m->w == WIDE ? &m->text : &narrow;
+    const void *used = m->w == WIDE ? (const void *)format : narrow_format;
+    int len;
+
+    WITH_ARGUMENTS(len, format, format_append(out, m->w, HOLDFAST_KINDS_WINDOWS, used, arguments));
+    encoding_append_wide(&m->text, (const char *)narrow.data, narrow.len, SIZE_MAX);
+    bytes_release(&narrow);
+    free(narrow_format);
+    return len >= 0;
+}
+
+/* Append the insert whose number is at `at`. Returns where the source goes on; NULL on failure. */
+static const wchar_t *insert_append(struct message *m, const wchar_t *at)
+{
+    wchar_t format[INSERT_FORMAT_MAX + 2] = L"%s";
+    unsigned number = (unsigned)(*at++ - '0');
+
+    if (*at >= '0' && *at <= '9')
+        number = number * 10 + (unsigned)(*at++ - '0');
+    if (*at == '!') {
+        /* The format must take exactly the one argument that it gets. */
+        size_t len = wcscspn(++at, L"!*%$naAeEfFgG");
+        if (at[len] != '!' || len > INSERT_FORMAT_MAX)
+            return NULL;
+        units_put(WIDE, format, 1, at, len);
+        at += len + 1;
+    }
+    return m->arguments != NULL && value_append(m, format, argument_get(m, number)) ? at : NULL;
+}
+
+static DWORD string_message_build(struct message *m, const wchar_t *at)
+{
+    bool keeps_inserts = m->flags & FORMAT_MESSAGE_IGNORE_INSERTS;
+
+    while (at != NULL && *at != 0) {
+        wchar_t c = *at++;
+        if (c == '\r' || c == '\n') {
+            at += c == '\r' && *at == '\n';
+            line_end(m);
+        } else if (c != '%') {
+            units_append(WIDE, &m->text, c);
+        } else if (*at == '0' || *at == 0) {
+            return *at == '0' ? ERROR_SUCCESS : ERROR_INVALID_PARAMETER;
+        } else if (*at == 'n' || *at == 'r' || *at == 't') {
+            append(m, *at == 'n' ? L"\r\n" : *at == 'r' ? L"\r" : L"\t");
+            at++;
+        } else if (*at >= '1' && *at <= '9' && !keeps_inserts) {
+            at = insert_append(m, at);
+        } else {
+            append(m, keeps_inserts ? L"%" : L"");
+            units_append(WIDE, &m->text, *at++);
+        }
+    }
+    return at == NULL ? ERROR_INVALID_PARAMETER : ERROR_SUCCESS;
+}
+
+static DWORD message_build(struct message *m, const void *source, DWORD id)
+{
+    if (m->flags & FORMAT_MESSAGE_FROM_STRING) {
+        wchar_t *wide = m->w == NARROW ? encoding_widen(source) : NULL;
+        DWORD code = string_message_build(m, m->w == NARROW ? wide : source);
+        free(wide);
+        return code;
+    }
+    if (m->flags & FORMAT_MESSAGE_FROM_SYSTEM)
+        return system_message_build(m, id);
+    /* No module has a table of messages here. */
+    return m->flags & FORMAT_MESSAGE_FROM_HMODULE ? ERROR_MR_MID_NOT_FOUND
+                                                  : ERROR_INVALID_PARAMETER;
+}
+
+static DWORD message_format(struct message m, const void *source, DWORD id, void *to, size_t size)
+{
+    struct bytes narrow = BYTES_INIT;
+    DWORD code = to == NULL ? ERROR_INVALID_PARAMETER : message_build(&m, source, id);
+
+    if (m.w == NARROW)
+        encoding_append_narrow(&narrow, (wchar_t *)(void *)m.text.data, m.text.len / WIDE,
+                               SIZE_MAX);
+    const struct bytes *text = m.w == NARROW ? &narrow : &m.text;
+    size_t len = text->len / m.w;
+    if (code == ERROR_SUCCESS && (m.flags & FORMAT_MESSAGE_ALLOCATE_BUFFER)) {
+        size = max(size, len + 1);
+        void *allocated = xcalloc(size, m.w);
+        memcpy(to, &allocated, sizeof allocated);
+        to = allocated;
+    }
+    if (code == ERROR_SUCCESS && len >= size)
+        code = ERROR_INSUFFICIENT_BUFFER;
+    if (code == ERROR_SUCCESS)
+        units_put(m.w, to, 0, text->data, len);
+    bytes_release(&narrow);
+    bytes_release(&m.text);
+    return code == ERROR_SUCCESS ? (DWORD)len : (DWORD)fail(code);
+}
+
+DWORD WINAPI FormatMessageW(DWORD dwFlags, LPCVOID lpSource, DWORD dwMessageId, DWORD dwLanguageId,
+                            LPWSTR lpBuffer, DWORD nSize, va_list *Arguments)
+{
+    (void)dwLanguageId;
+    return message_format((struct message){.w = WIDE, .flags = dwFlags, .arguments = Arguments},
+                          lpSource, dwMessageId, lpBuffer, nSize);
+}
+
+DWORD WINAPI FormatMessageA(DWORD dwFlags, LPCVOID lpSource, DWORD dwMessageId, DWORD dwLanguageId,
+                            LPSTR lpBuffer, DWORD nSize, va_list *Arguments)
+{
+    (void)dwLanguageId;
+    return message_format((struct message){.w = NARROW, .flags = dwFlags, .arguments = Arguments},
+                          lpSource, dwMessageId, lpBuffer, nSize);
+}

@@ -1,0 +1,141 @@
+/* The functions of strsafe.h. All that write go through store(). */
+#include <stdbool.h>
+
+#include "clients/clusapi/windows/format.h"
+
+#include <strsafe.h>
+
+/* Where a call writes, and what its caller wants to know. */
+struct target {
+    enum width w;
+    size_t scale; /* What a unit counts in the caller's sizes: 1, or its bytes. */
+    void *buffer;
+    size_t size; /* As the caller counts. */
+    void *end;   /* An LPWSTR * or LPSTR *, or NULL. */
+    size_t *left;
+    DWORD flags;
+};
+
+static size_t room_of(const struct target *t)
+{
+    size_t room = t->size / t->scale;
+
+    return t->buffer == NULL || room > STRSAFE_MAX_CCH ? 0 : room;
+}
+
+/* Do what the flags ask for after a failure. Returns the length of the text in the buffer. */
+static size_t failure_clean(const struct target *t, size_t len_before, size_t len)
+{
+    if (t->flags & STRSAFE_NO_TRUNCATION)
+        len = len_before;
+    if (t->flags & STRSAFE_FILL_ON_FAILURE) {
+        memset(t->buffer, LOBYTE(t->flags), room_of(t) * t->w);
+        len = LOBYTE(t->flags) == 0 ? 0 : room_of(t) - 1;
+    }
+    if (t->flags & STRSAFE_NULL_ON_FAILURE)
+        len = 0;
+    units_put(t->w, t->buffer, len, NULL, 0);
+    return len;
+}
+
+/* Write `len` units from the index `at` on, which is inside the buffer. */
+static HRESULT store(const struct target *t, size_t at, const void *text, size_t len)
+{
+    size_t fits = min(len, room_of(t) - 1 - at);
+    size_t end = at + fits;
+
+    units_put(t->w, t->buffer, at, text, fits);
+    if (fits < len)
+        end = failure_clean(t, at, end);
+    char *nul = (char *)t->buffer + end * t->w;
+    if (fits == len && (t->flags & STRSAFE_FILL_BEHIND_NULL))
+        memset(nul + t->w, LOBYTE(t->flags), (room_of(t) - end - 1) * t->w);
+    if (t->end != NULL)
+        memcpy(t->end, &nul, sizeof nul);
+    if (t->left != NULL)
+        *t->left = t->size - end * t->scale;
+    return fits == len ? S_OK : STRSAFE_E_INSUFFICIENT_BUFFER;
+}
+
+/* Copy or append up to `count` of `from`, as the caller counts. */
+static HRESULT copy(const struct target *t, bool appends, const void *from, size_t count)
+{
+    size_t room = room_of(t);
+    size_t at = appends ? units_len(t->w, t->buffer, room) : 0;
+
+    if (at == room || (from == NULL && !(t->flags & STRSAFE_IGNORE_NULLS)))
+        return STRSAFE_E_INVALID_PARAMETER;
+    return store(t, at, from,
+                 from == NULL ? 0 : units_len(t->w, from, min(count / t->scale, room)));
+}
+
+static HRESULT print(const struct target *t, const void *format, va_list arguments)
+{
+    struct bytes text = BYTES_INIT;
+
+    if (format == NULL || room_of(t) == 0)
+        return copy(t, false, NULL, 0);
+    int len = format_append(&text, t->w, HOLDFAST_KINDS_WINDOWS, format, arguments);
+    HRESULT result = store(t, 0, text.data, len < 0 ? 0 : (size_t)len);
+    bytes_release(&text);
+    return len < 0 ? STRSAFE_E_INVALID_PARAMETER : result;
+}
+
+static HRESULT measure(enum width w, size_t scale, const void *text, size_t size, size_t *length)
+{
+    size_t room = text == NULL || size / scale > STRSAFE_MAX_CCH ? 0 : size / scale;
+    size_t len = units_len(w, text, room);
+
+    if (length != NULL)
+        *length = len < room ? len * scale : 0;
+    return len < room ? S_OK : STRSAFE_E_INVALID_PARAMETER;
+}
+
+#define PLAIN(w, scale) (&(struct target){w, scale, to, size, NULL, NULL, 0})
+#define EX(w, scale) (&(struct target){w, scale, to, size, end, left, flags})
+
+/* Define the functions for one way to count, Cch or Cb, and one width, W or A. */
+/* clang-format off */
+/* NOLINTBEGIN(bugprone-macro-parentheses): STR and CSTR are types. */
+#define FAMILY(count, suffix, STR, CSTR, w, scale)                                                \
+    HRESULT String##count##Copy##suffix(STR to, size_t size, CSTR from)                           \
+    { return copy(PLAIN(w, scale), false, from, SIZE_MAX); }                                      \
+    HRESULT String##count##CopyN##suffix(STR to, size_t size, CSTR from, size_t from_size)        \
+    { return copy(PLAIN(w, scale), false, from, from_size); }                                     \
+    HRESULT String##count##CopyEx##suffix(STR to, size_t size, CSTR from, STR *end, size_t *left, \
+                                          DWORD flags)                                            \
+    { return copy(EX(w, scale), false, from, SIZE_MAX); }                                         \
+    HRESULT String##count##Cat##suffix(STR to, size_t size, CSTR from)                            \
+    { return copy(PLAIN(w, scale), true, from, SIZE_MAX); }                                       \
+    HRESULT String##count##CatN##suffix(STR to, size_t size, CSTR from, size_t from_size)         \
+    { return copy(PLAIN(w, scale), true, from, from_size); }                                      \
+    HRESULT String##count##CatEx##suffix(STR to, size_t size, CSTR from, STR *end, size_t *left,  \
+                                         DWORD flags)                                             \
+    { return copy(EX(w, scale), true, from, SIZE_MAX); }                                          \
+    HRESULT String##count##VPrintf##suffix(STR to, size_t size, CSTR format, va_list arguments)   \
+    { return print(PLAIN(w, scale), format, arguments); }                                         \
+    HRESULT String##count##VPrintfEx##suffix(STR to, size_t size, STR *end, size_t *left,         \
+                                             DWORD flags, CSTR format, va_list arguments)         \
+    { return print(EX(w, scale), format, arguments); }                                            \
+    HRESULT String##count##Printf##suffix(STR to, size_t size, CSTR format, ...)                  \
+    {                                                                                             \
+        HRESULT result;                                                                           \
+        WITH_ARGUMENTS(result, format, print(PLAIN(w, scale), format, arguments));                \
+        return result;                                                                            \
+    }                                                                                             \
+    HRESULT String##count##PrintfEx##suffix(STR to, size_t size, STR *end, size_t *left,          \
+                                            DWORD flags, CSTR format, ...)                        \
+    {                                                                                             \
+        HRESULT result;                                                                           \
+        WITH_ARGUMENTS(result, format, print(EX(w, scale), format, arguments));                   \
+        return result;                                                                            \
+    }                                                                                             \
+    HRESULT String##count##Length##suffix(CSTR text, size_t size, size_t *length)                 \
+    { return measure(w, scale, text, size, length); }
+/* NOLINTEND(bugprone-macro-parentheses) */
+/* clang-format on */
+
+FAMILY(Cch, W, LPWSTR, LPCWSTR, WIDE, 1)
+FAMILY(Cch, A, LPSTR, LPCSTR, NARROW, 1)
+FAMILY(Cb, W, LPWSTR, LPCWSTR, WIDE, sizeof(WCHAR))
+FAMILY(Cb, A, LPSTR, LPCSTR, NARROW, 1)

@@ -1,0 +1,57 @@
+/* Text whose width is a parameter, so that one function serves the W and the A form of a call. A
+ * unit is a char or a wchar_t; all lengths count units. */
+#ifndef HOLDFAST_CLIENTS_CLUSAPI_WINDOWS_UNITS_H
+#define HOLDFAST_CLIENTS_CLUSAPI_WINDOWS_UNITS_H
+
+#include <assert.h>
+#include <stdint.h>
+#include <string.h>
+#include <wchar.h>
+
+#include "base/bytes.h"
+#include "clients/clusapi/windows/encoding.h"
+
+/* The value is the size of a unit. */
+enum width { NARROW = sizeof(char), WIDE = sizeof(wchar_t) };
+
+static inline wchar_t units_at(enum width w, const void *text, size_t index)
+{
+    return w == WIDE ? ((const wchar_t *)text)[index] : ((const unsigned char *)text)[index];
+}
+
+/* Get the length of `text`, but at most `len_max`. */
+static inline size_t units_len(enum width w, const void *text, size_t len_max)
+{
+    size_t len = 0;
+
+    while (len < len_max && units_at(w, text, len) != 0)
+        len++;
+    return len;
+}
+
+/* Write `len` units and a NUL to `to`, from its index `at` on. `from` may be NULL if `len` is 0. */
+static inline void units_put(enum width w, void *to, size_t at, const void *from, size_t len)
+{
+    assert(len == 0 || from != NULL);
+    if (len > 0)
+        memmove((char *)to + at * w, from, len * w);
+    memset((char *)to + (at + len) * w, 0, w);
+}
+
+static inline void units_append(enum width w, struct bytes *out, wchar_t unit)
+{
+    char narrow = (char)unit;
+
+    bytes_append(out, w == WIDE ? (const void *)&unit : &narrow, w);
+}
+
+/* Append the narrow `text` to `out`, in units of `w`. */
+static inline void units_append_narrow(enum width w, struct bytes *out, const char *text)
+{
+    if (w == WIDE)
+        encoding_append_wide(out, text, SIZE_MAX, SIZE_MAX);
+    else
+        bytes_append(out, text, strlen(text));
+}
+
+#endif

@@ -1,0 +1,254 @@
+#include "clients/clusapi/windows/waitable.h"
+
+#include <errno.h>
+#include <pthread.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include "base/memory.h"
+#include "clients/clusapi/windows/last_error.h"
+
+struct owner {
+    struct waitable *mutexes;
+};
+
+/* A call that waits; it lives on the stack of its thread. */
+struct wait {
+    struct waitable *objects[MAXIMUM_WAIT_OBJECTS];
+    DWORD count;
+    bool needs_all;
+    struct owner *owner;
+    DWORD result; /* WAIT_TIMEOUT until the wait has ended. */
+    pthread_cond_t ended;
+    struct wait *next;
+};
+
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static struct wait *waits; /* The oldest first. */
+static _Thread_local struct owner self;
+static pthread_key_t thread_end_key;
+static pthread_once_t thread_end_once = PTHREAD_ONCE_INIT;
+
+static void waitable_free(struct handled *h)
+{
+    free(h);
+}
+
+void *waitable_new(enum waitable_type type, size_t size)
+{
+    struct waitable *w = xcalloc(1, size);
+
+    w->handled.kind = HANDLE_WAITABLE;
+    w->handled.free = waitable_free;
+    w->type = type;
+    return w;
+}
+
+void *waitable_get(HANDLE handle, enum waitable_type type)
+{
+    struct waitable *w = handle_get(handle, HANDLE_WAITABLE);
+
+    if (w != NULL && w->type == type)
+        return w;
+    handled_release(w);
+    return fail_null(ERROR_INVALID_HANDLE);
+}
+
+static void on_thread_end(void *owner)
+{
+    (void)owner;
+    waitables_abandon();
+}
+
+static void thread_end_key_create(void)
+{
+    if (pthread_key_create(&thread_end_key, on_thread_end) != 0)
+        abort();
+}
+
+/* Get the calling thread as an owner, and see to it that its end abandons its mutexes. */
+static struct owner *owner_self(void)
+{
+    pthread_once(&thread_end_once, thread_end_key_create);
+    pthread_setspecific(thread_end_key, &self);
+    return &self;
+}
+
+static void mutex_take(struct waitable *mutex, struct owner *owner)
+{
+    if (mutex->count++ > 0)
+        return;
+    mutex->owner = owner;
+    mutex->is_abandoned = false;
+    mutex->next_owned = owner->mutexes;
+    owner->mutexes = handled_retain(mutex);
+}
+
+/* Free the mutex that `link` points to in its owner's list. */
+static void mutex_free(struct waitable **link)
+{
+    struct waitable *mutex = *link;
+
+    *link = mutex->next_owned;
+    mutex->owner = NULL;
+    mutex->count = 0;
+    handled_release(mutex);
+}
+
+void waitable_own(struct waitable *mutex)
+{
+    mutex_take(mutex, owner_self());
+}
+
+bool waitable_disown(struct waitable *mutex)
+{
+    struct waitable **link = &self.mutexes;
+
+    if (mutex->owner != &self)
+        return false;
+    if (--mutex->count > 0)
+        return true;
+    while (*link != mutex)
+        link = &(*link)->next_owned;
+    mutex_free(link);
+    return true;
+}
+
+void waitables_abandon(void)
+{
+    waitables_lock();
+    while (self.mutexes != NULL) {
+        self.mutexes->is_abandoned = true;
+        mutex_free(&self.mutexes);
+    }
+    waitables_unlock();
+}
+
+static bool is_signalled(const struct waitable *w, const struct owner *owner)
+{
+    return w->type == WAITABLE_MUTEX ? w->owner == NULL || w->owner == owner : w->count > 0;
+}
+
+/* Take the signalled object at `index`. Returns what a wait for it alone would return. */
+static DWORD object_take(const struct wait *wait, DWORD index)
+{
+    struct waitable *w = wait->objects[index];
+    DWORD result = index + (w->is_abandoned ? WAIT_ABANDONED_0 : WAIT_OBJECT_0);
+
+    if (w->type == WAITABLE_MUTEX)
+        mutex_take(w, wait->owner);
+    else if (!w->stays_signalled)
+        w->count--;
+    return result;
+}
+
+/* End the wait if its objects allow it. Lock held. */
+static bool wait_try(struct wait *wait)
+{
+    for (DWORD i = 0; i < wait->count; i++) {
+        bool signalled = is_signalled(wait->objects[i], wait->owner);
+        if (wait->needs_all && !signalled)
+            return false;
+        if (!wait->needs_all && signalled) {
+            wait->result = object_take(wait, i);
+            return true;
+        }
+    }
+    if (!wait->needs_all)
+        return false;
+    wait->result = WAIT_OBJECT_0;
+    for (DWORD i = 0; i < wait->count; i++) {
+        if (object_take(wait, i) >= WAIT_ABANDONED_0)
+            wait->result = WAIT_ABANDONED_0;
+    }
+    return true;
+}
+
+void waitables_lock(void)
+{
+    pthread_mutex_lock(&lock);
+}
+
+void waitables_unlock(void)
+{
+    for (struct wait *wait = waits; wait != NULL; wait = wait->next) {
+        if (wait->result == WAIT_TIMEOUT && wait_try(wait))
+            pthread_cond_signal(&wait->ended);
+    }
+    pthread_mutex_unlock(&lock);
+}
+
+/* Block until another thread ends the wait, or the time is over. Lock held. */
+static void wait_block(struct wait *wait, DWORD timeout_ms)
+{
+    struct timespec end;
+    struct wait **link = &waits;
+    int rc = 0;
+
+    clock_gettime(CLOCK_MONOTONIC, &end);
+    long ns = end.tv_nsec + (long)(timeout_ms % 1000) * 1000000;
+    end.tv_sec += timeout_ms / 1000 + ns / 1000000000;
+    end.tv_nsec = ns % 1000000000;
+
+    pthread_cond_init(&wait->ended, NULL);
+    while (*link != NULL)
+        link = &(*link)->next;
+    *link = wait;
+    while (wait->result == WAIT_TIMEOUT && rc != ETIMEDOUT) {
+        rc = timeout_ms == INFINITE
+                 ? pthread_cond_wait(&wait->ended, &lock)
+                 : pthread_cond_clockwait(&wait->ended, &lock, CLOCK_MONOTONIC, &end);
+    }
+    for (link = &waits; *link != wait;)
+        link = &(*link)->next;
+    *link = wait->next;
+    pthread_cond_destroy(&wait->ended);
+}
+
+/* Get references to the objects; on failure `wait` has those that were got. */
+static DWORD wait_fill(struct wait *wait, const HANDLE *handles, DWORD count)
+{
+    if (handles == NULL || count == 0 || count > MAXIMUM_WAIT_OBJECTS)
+        return ERROR_INVALID_PARAMETER;
+    for (DWORD i = 0; i < count; i++) {
+        for (DWORD before = 0; wait->needs_all && before < i; before++) {
+            if (handles[before] == handles[i])
+                return ERROR_INVALID_PARAMETER;
+        }
+        wait->objects[i] = handle_get(handles[i], HANDLE_WAITABLE);
+        if (wait->objects[i] == NULL)
+            return ERROR_INVALID_HANDLE;
+        wait->count++;
+    }
+    return ERROR_SUCCESS;
+}
+
+DWORD WINAPI WaitForMultipleObjects(DWORD nCount, const HANDLE *lpHandles, BOOL bWaitAll,
+                                    DWORD dwMilliseconds)
+{
+    struct wait wait = {.needs_all = bWaitAll, .owner = owner_self(), .result = WAIT_TIMEOUT};
+    DWORD code = wait_fill(&wait, lpHandles, nCount);
+
+    if (code == ERROR_SUCCESS) {
+        pthread_mutex_lock(&lock);
+        if (!wait_try(&wait) && dwMilliseconds > 0)
+            wait_block(&wait, dwMilliseconds);
+        pthread_mutex_unlock(&lock);
+    } else {
+        SetLastError(code);
+        wait.result = WAIT_FAILED;
+    }
+    for (DWORD i = 0; i < wait.count; i++)
+        handled_release(wait.objects[i]);
+    return wait.result;
+}
+
+DWORD WINAPI WaitForSingleObject(HANDLE hHandle, DWORD dwMilliseconds)
+{
+    return WaitForMultipleObjects(1, &hHandle, FALSE, dwMilliseconds);
+}
+
+BOOL WINAPI CloseHandle(HANDLE hObject)
+{
+    return handle_close(hObject, HANDLE_WAITABLE) ? TRUE : fail(ERROR_INVALID_HANDLE);
+}

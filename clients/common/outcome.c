@@ -1,0 +1,38 @@
+#include "clients/common/outcome.h"
+
+#include "base/error.h"
+
+bool outcome_is_missing(uint32_t code)
+{
+    /* 0.1.0 (level 2) does not know the parameter `ended`. */
+    return code == ERROR_NOT_FOUND || code == ERROR_INVALID_PARAMETER;
+}
+
+enum outcome_stage outcome_stage(const struct value *answer)
+{
+    bool ended;
+
+    if (!value_get_bool(answer, "ended", &ended))
+        return STAGE_MISSING;
+    if (!ended)
+        return value_is_true(answer, "watched") ? STAGE_WATCHED : STAGE_UNDER_WAY;
+    if (value_get(answer, "kind") != NULL)
+        return STAGE_DECIDED;
+    /* The node answers from its events. They show a failure, but not what the call asked for. */
+    return value_get(answer, "message") != NULL && value_number(answer, "code") != 0
+               ? STAGE_DECIDED
+               : STAGE_MISSING;
+}
+
+bool outcome_shows_in_state(const struct value *answer)
+{
+    const struct value *fault = value_get(answer, "fault");
+
+    return value_is_str(value_get(answer, "outcome"), "failed") &&
+           !value_is_str(fault, "stop-cut-short") && !value_is_str(fault, "state-lost");
+}
+
+bool outcome_is_of_drain(const struct value *answer)
+{
+    return value_is_str(value_get(answer, "group"), "");
+}

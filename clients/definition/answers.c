@@ -1,0 +1,173 @@
+/* Reads from the cluster what a definition is made of, or compared with. */
+#include "base/error.h"
+#include "clients/definition/calls.h"
+#include "groupmgr/names.h"
+
+enum { NETWORKS_SINCE_LEVEL = 3, PAGE_ITEMS = 1000 };
+
+/* Get a call that reads the object `name`; `noun` NULL: a call without a name. */
+static struct remote_call reading(struct remote *r, const char *method, const char *noun,
+                                  const char *name, bool stale)
+{
+    struct remote_call call = {.method = method, .params = TREE_MAP};
+
+    if (noun != NULL) {
+        call.about = planned_object(r->arena, noun, name);
+        tree_put(r->arena, &call.params, "name", tree_text(name));
+    }
+    if (stale || r->stale)
+        tree_put(r->arena, &call.params, "stale", tree_bool(true));
+    return call;
+}
+
+static bool ask(struct remote *r, struct remote_call *call, struct value *ret)
+{
+    const struct value *answer;
+
+    if (!r->call(r, call, r->arena, &answer))
+        return false;
+    *ret = *answer;
+    return true;
+}
+
+bool remote_get(struct remote *r, const char *noun, const char *name, struct arena *a,
+                const struct value **ret)
+{
+    struct remote_call call = reading(r, arena_printf(a, "%s.get", noun), noun, name, false);
+
+    return r->call(r, &call, a, ret);
+}
+
+static bool read_into(struct remote *r, const char *method, struct value *ret)
+{
+    struct remote_call call = reading(r, method, NULL, NULL, false);
+
+    return ask(r, &call, ret);
+}
+
+static bool read_names(struct remote *r, const char *method, struct value *ret)
+{
+    const char *after = "";
+
+    *ret = TREE_ARRAY;
+    do {
+        struct remote_call call = reading(r, method, NULL, NULL, false);
+        struct value page;
+
+        tree_put(r->arena, &call.params, "detail", tree_text("name"));
+        tree_put(r->arena, &call.params, "limit", tree_number(PAGE_ITEMS));
+        if (after[0] != '\0')
+            tree_put(r->arena, &call.params, "after", tree_text(after));
+        if (!ask(r, &call, &page))
+            return false;
+        /* Nodes of older versions send the whole list instead of a page. */
+        struct value items = page.type == VALUE_ARRAY ? page : tree_array_at(&page, "items");
+        for (uint32_t i = 0; i < items.len; i++)
+            tree_append(r->arena, ret, items.items[i]);
+        after = tree_text_at(&page, "next");
+    } while (after[0] != '\0');
+    return true;
+}
+
+static bool read_settings(struct remote *r, struct cluster_answers *all)
+{
+    return read_into(r, "cluster.get", &all->cluster) && read_into(r, "node.list", &all->nodes) &&
+           read_into(r, "fence.list", &all->fencing) &&
+           (value_number(&all->cluster, "level") < NETWORKS_SINCE_LEVEL ||
+            read_into(r, "network.list", &all->networks));
+}
+
+static bool read_group(struct remote *r, const char *name, struct cluster_answers *all)
+{
+    const struct value *group;
+
+    if (!remote_get(r, "group", name, r->arena, &group))
+        return false;
+    tree_append(r->arena, &all->groups, *group);
+    return true;
+}
+
+/* Read the groups that the sorted map `only` has; all if it is NULL. */
+static bool read_groups(struct remote *r, const struct value *only, struct cluster_answers *all)
+{
+    struct value groups;
+    bool ok = read_names(r, "group.list", &groups);
+
+    all->group_count = groups.len;
+    for (uint32_t i = 0; ok && i < groups.len; i++) {
+        const char *name = tree_text_at(&groups.items[i], "name");
+
+        if (only == NULL || tree_find_sorted(only, name).type != VALUE_NIL)
+            ok = read_group(r, name, all);
+    }
+    return ok;
+}
+
+static bool is_about_a_type(uint32_t code)
+{
+    return code == ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND ||
+           code == ERROR_CLUSTER_RESTYPE_NOT_SUPPORTED;
+}
+
+static bool read_types(struct remote *r, const struct value *tree, struct cluster_answers *all)
+{
+    struct value names = definition_members(r->arena, tree, all);
+    struct value in_use = definition_members(r->arena, NULL, all);
+
+    for (uint32_t i = 0; i < names.len; i++) {
+        const char *name = names.items[i].str;
+        /* For a type in use, only the description that the cluster goes by counts. */
+        struct remote_call call =
+            reading(r, "type.get", "type", name, value_has_str(&in_use, name));
+        struct value type = TREE_NIL;
+
+        call.tolerates = is_about_a_type;
+        if (ask(r, &call, &type) || call.refused == ERROR_CLUSTER_RESTYPE_NOT_SUPPORTED)
+            tree_put(r->arena, &all->types, name, type);
+        else if (call.refused == 0)
+            return false;
+    }
+    return true;
+}
+
+uint64_t answers_index(const struct cluster_answers *answers)
+{
+    const struct value *c = &answers->cluster;
+
+    if (value_number(c, "changed_index") == 0)
+        return 0;
+    return index_in_epoch(value_number(c, "index"), (uint32_t)value_number(c, "epoch"));
+}
+
+bool remote_export(struct remote *r, const char *const names[], unsigned count, struct value *ret,
+                   uint64_t *ret_index)
+{
+    struct cluster_answers all = {.groups = TREE_ARRAY, .types = TREE_MAP};
+    struct value seen = TREE_MAP;
+    bool ok = count > 0 || (read_settings(r, &all) && read_groups(r, NULL, &all));
+
+    for (unsigned i = 0; ok && i < count; i++) {
+        if (tree_find(&seen, names[i]).type == VALUE_NIL)
+            ok = read_group(r, names[i], &all);
+        tree_put(r->arena, &seen, names[i], tree_bool(true));
+    }
+    if (!ok || !read_types(r, NULL, &all))
+        return false;
+    *ret = definition_export(r->arena, &all);
+    if (ret_index != NULL)
+        *ret_index = answers_index(&all);
+    return true;
+}
+
+bool answers_for_plan(struct remote *r, const struct value *tree, struct cluster_answers *ret)
+{
+    const struct value *groups = value_get_map(tree, "group");
+    struct value named = TREE_MAP;
+
+    for (uint32_t i = 0; groups != NULL && i < groups->len; i++)
+        tree_put(r->arena, &named, groups->pairs[i].key.str, tree_bool(true));
+    tree_sort(&named);
+    *ret = (struct cluster_answers){.groups = TREE_ARRAY, .types = TREE_MAP};
+    return read_settings(r, ret) && read_names(r, "resource.list", &ret->resources) &&
+           read_groups(r, &named, ret) && read_types(r, tree, ret);
+}

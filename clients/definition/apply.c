@@ -1,0 +1,348 @@
+/* Takes the steps of a plan, turn by turn. */
+#include <string.h>
+#include <time.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/format/shell_quote.h"
+#include "base/text.h"
+#include "clients/definition/calls.h"
+
+/* Get the groups of the steps from turn `first` to turn `last`, as a sorted map. */
+static struct value groups_of_turns(struct arena *a, const struct plan *plan, unsigned first,
+                                    unsigned last)
+{
+    struct value groups = TREE_MAP;
+
+    for (unsigned i = 0; i < plan->step_count; i++) {
+        const struct step *s = &plan->steps[i];
+
+        if (s->group != NULL && s->turn > 0 && s->turn >= first && s->turn <= last)
+            tree_put(a, &groups, s->group, tree_bool(true));
+    }
+    tree_sort(&groups);
+    return groups;
+}
+
+/* Find one of `groups` with an operation under way. A queued one may wait for ever: it counts only
+ * while another operation runs, which may be making room for it. */
+static bool find_busy(struct remote *r, const struct value *groups, struct arena *a,
+                      const char **ret)
+{
+    const struct value *operations;
+    struct remote_call call = {.method = "operation.list", .params = TREE_MAP};
+    bool ok = r->call(r, &call, a, &operations);
+    const char *found = NULL;
+    bool any_runs = false;
+
+    for (uint32_t i = 0; ok && i < operations->len; i++) {
+        const char *group = tree_text_at(&operations->items[i], "group");
+
+        any_runs |= !value_is_true(&operations->items[i], "queued");
+        if (tree_find_sorted(groups, group).type != VALUE_NIL)
+            found = group;
+    }
+    *ret = any_runs ? found : NULL;
+    return ok;
+}
+
+bool remote_pause(struct remote *r, const char *group, const char *cause, const char *remedy,
+                  long *pause_ms)
+{
+    if (r->deadline_ms != 0 && clock_boot_ms() + 2 * (uint64_t)*pause_ms >= r->deadline_ms) {
+        r->refuse(r, planned_object(r->arena, "group", group), ERROR_TIMEOUT, cause, remedy);
+        return false;
+    }
+    nanosleep(&(struct timespec){.tv_nsec = *pause_ms * 1000000}, NULL);
+    if (*pause_ms < POLL_MS_MAX)
+        *pause_ms += *pause_ms / 2;
+    return true;
+}
+
+/* Wait until none of `groups` has an operation under way. */
+static bool await_rest(struct remote *r, const struct value *groups)
+{
+    for (long pause_ms = POLL_MS_MIN;;) {
+        struct arena a = {0};
+        const char *busy;
+        bool ok = find_busy(r, groups, &a, &busy);
+
+        if (busy != NULL)
+            ok = remote_pause(r, busy, "its operation is still under way",
+                              "holdfast operation list", &pause_ms);
+        arena_release(&a);
+        if (!ok || busy == NULL)
+            return ok;
+    }
+}
+
+/* Wait until the next step, the first of its turn, may be taken. */
+static bool await_turn(struct remote *r, const struct planned *p)
+{
+    const struct step *steps = p->plan.steps;
+    unsigned turn = steps[p->steps_done].turn;
+    struct step_failure failure = {0};
+    struct arena a = {0};
+    struct value groups = groups_of_turns(&a, &p->plan, turn - 1, turn);
+    bool ok = await_rest(r, &groups);
+
+    arena_release(&a);
+    for (unsigned i = p->steps_done;
+         ok && failure.code == 0 && i-- > 0 && steps[i].turn == turn - 1;)
+        if (step_is_stop(&steps[i]))
+            ok = step_await(r, p, i, &failure);
+    if (failure.code != 0)
+        step_failure_tell(r, &failure);
+    return ok && failure.code == 0;
+}
+
+/* An earlier apply may have begun the stops that come before the starts of this one. */
+static bool await_earlier_stops(struct remote *r, const struct planned *p)
+{
+    struct value groups = TREE_MAP;
+
+    for (unsigned i = 0; i < p->plan.goal_count; i++) {
+        const struct goal *goal = &p->plan.goals[i];
+
+        if (goal->is_offline && goal->state != NULL && strcmp(goal->state, "Offline") != 0)
+            tree_put(r->arena, &groups, goal->group, tree_bool(true));
+    }
+    tree_sort(&groups);
+    return await_rest(r, &groups) && (p->risk_running_twice || earlier_stops_check(r, p));
+}
+
+static bool exists_already(uint32_t code)
+{
+    return code == ERROR_OBJECT_ALREADY_EXISTS;
+}
+
+static bool take_step(struct remote *r, struct planned *p, const struct step *step)
+{
+    struct arena a = {0};
+    struct remote_call call = {.method = step->method,
+                               .params = TREE_MAP,
+                               .changing = true,
+                               .tolerates = step_is_creation(step) ? exists_already : NULL,
+                               .about = planned_object(&a, step->noun, step->name)};
+    const struct value *answer;
+    uint64_t expect = condition_of(p, step);
+
+    for (uint32_t i = 0; i < step->params.len; i++)
+        tree_put(&a, &call.params, step->params.pairs[i].key.str, step->params.pairs[i].value);
+    if (expect != 0)
+        tree_put(&a, &call.params, "expect", tree_number((int64_t)expect));
+    bool ok = r->call(r, &call, &a, &answer);
+    if (!ok && call.refused != 0)
+        r->refuse(r, call.about, call.refused, "somebody has created it since the plan was made",
+                  CREATED_MEANWHILE_REMEDY);
+    if (ok) {
+        p->indexes[p->steps_done] = value_number(answer, "index");
+        conditions_follow(p, step, p->indexes[p->steps_done]);
+    }
+    if (ok && value_get(answer, "warning") != NULL)
+        warnings_take(r, p, call.about, tree_text_at(answer, "warning"));
+    arena_release(&a);
+    return ok;
+}
+
+bool step_is_creation(const struct step *step)
+{
+    return strcmp(step->method, "group.create") == 0 ||
+           strcmp(step->method, "resource.create") == 0;
+}
+
+bool step_is_start(const struct step *step)
+{
+    return strcmp(step->method, "group.online") == 0 ||
+           strcmp(step->method, "resource.online") == 0;
+}
+
+bool step_is_stop(const struct step *step)
+{
+    return strcmp(step->method, "group.offline") == 0 ||
+           strcmp(step->method, "resource.offline") == 0;
+}
+
+const char *why_remedy(struct arena *a, const char *name)
+{
+    return arena_printf(a, "holdfast why %s", shell_operand(name).text);
+}
+
+/* The objects that are not as the definition says in the end. */
+struct misses {
+    struct value groups;                /* A map of their groups, in the order of the findings. */
+    struct step_failure first;
+};
+
+static void misses_add(struct remote *r, struct misses *m, const char *group,
+                       const struct step_failure *f)
+{
+    if (m->groups.len == 0)
+        m->first = *f;
+    if (tree_find(&m->groups, group).type == VALUE_NIL)
+        tree_put(r->arena, &m->groups, group, tree_bool(true));
+}
+
+static void miss(struct remote *r, struct misses *m, const char *group, const char *about,
+                 const char *state, const char *wanted, const char *remedy)
+{
+    struct step_failure f = {
+        .code = ERROR_INVALID_STATE,
+        .about = arena_printf(r->arena, "%s", about),
+        .cause = arena_printf(r->arena, "all is set, but it is %s and not %s", state, wanted),
+        .remedy = arena_printf(r->arena, "%s", remedy)};
+
+    misses_add(r, m, group, &f);
+}
+
+static void tell_misses(struct remote *r, const struct misses *m)
+{
+    struct bytes cause = BYTES_INIT;
+    struct step_failure f = m->first;
+
+    bytes_printf(&cause, "%s", f.cause);
+    for (uint32_t i = 1; i < m->groups.len; i++)
+        bytes_printf(&cause, "%s%s", i > 1 ? ", " : "; other groups that are not as defined: ",
+                     m->groups.pairs[i].key.str);
+    f.cause = arena_strndup(r->arena, (const char *)cause.data, cause.len);
+    step_failure_tell(r, &f);
+    bytes_release(&cause);
+}
+
+/* Note a miss unless the object that `step` has started or stopped is so now. */
+static bool check_state(struct remote *r, const struct step *step, struct misses *m)
+{
+    const char *about = planned_object(r->arena, step->noun, step->name);
+    const char *wanted = step_is_start(step) ? "Online" : "Offline";
+    const struct value *object;
+    struct arena a = {0};
+    bool ok = remote_get(r, step->noun, step->name, &a, &object);
+
+    /* A group without resources is always Offline. */
+    const struct value *resources = ok ? value_get(object, "resources") : NULL;
+    if (ok && !value_is_str(value_get(object, "state"), wanted) &&
+        (resources == NULL || resources->len > 0))
+        miss(r, m, step->group, about, tree_text_at(object, "state"), wanted,
+             why_remedy(&a, step->name));
+    arena_release(&a);
+    return ok;
+}
+
+static bool is_deleted(const struct plan *plan, const struct step *step)
+{
+    for (unsigned i = 0; i < plan->difference_count; i++)
+        if (plan->differences[i].name == step->name)
+            return plan->differences[i].kind == DIFFERENCE_DELETED;
+    return false;
+}
+
+/* Find the first of `count` goals that `group`, an answer to group.get, does not meet. */
+static const struct goal *find_unmet(const struct goal goals[], unsigned count,
+                                     const struct value *group, const char **ret_state)
+{
+    struct value resources = tree_array_at(group, "resources");
+
+    for (const struct goal *goal = goals; goal < goals + count; goal++) {
+        *ret_state = "gone";
+        for (uint32_t i = 0; i < resources.len; i++)
+            if (name_equal(tree_text_at(&resources.items[i], "name"), goal->name))
+                *ret_state = tree_text_at(&resources.items[i], "state");
+        if ((goal->is_online && strcmp(*ret_state, "Online") != 0) ||
+            (goal->is_offline && strcmp(*ret_state, "Offline") != 0 &&
+             strcmp(*ret_state, "Failed") != 0))
+            return goal;
+    }
+    return NULL;
+}
+
+/* Note a miss unless the `count` goals of one group are met, once no restart or failover is to
+ * come. */
+static bool await_goals(struct remote *r, const struct goal goals[], unsigned count,
+                        struct misses *m)
+{
+    bool ok = true, waits = true;
+
+    for (long pause_ms = POLL_MS_MIN; ok && waits;) {
+        const struct value *group;
+        struct arena a = {0};
+        const char *state = "";
+
+        ok = remote_get(r, "group", goals->group, &a, &group);
+        const struct goal *unmet = ok ? find_unmet(goals, count, group, &state) : NULL;
+        waits = unmet != NULL && tree_find(&m->groups, goals->group).type == VALUE_NIL &&
+                (value_is_true(group, "recovers") || strstr(state, "Pending"));
+        if (waits) {
+            ok = remote_pause(r, goals->group, "it is still on its way",
+                              why_remedy(&a, goals->group), &pause_ms);
+        } else if (unmet != NULL) {
+            bool is_left = unmet->shortfall == SHORTFALL_NOT_STARTED ||
+                           unmet->shortfall == SHORTFALL_NOT_STOPPED;
+
+            miss(r, m, unmet->group, planned_object(&a, "resource", unmet->name), state,
+                 unmet->is_online ? "Online" : "Offline",
+                 is_left ? shortfall_remedy(&a, unmet) : why_remedy(&a, unmet->name));
+        }
+        arena_release(&a);
+    }
+    return ok;
+}
+
+/* Get the groups of the goals and of the operations, as a sorted map. */
+static struct value groups_to_await(struct arena *a, const struct plan *plan)
+{
+    struct value groups = groups_of_turns(a, plan, 1, UINT32_MAX);
+
+    for (unsigned i = 0; i < plan->goal_count; i++)
+        if (plan->goals[i].is_online || plan->goals[i].is_offline)
+            tree_put(a, &groups, plan->goals[i].group, tree_bool(true));
+    tree_sort(&groups);
+    return groups;
+}
+
+bool planned_await(struct remote *r, const struct planned *p)
+{
+    const struct plan *plan = &p->plan;
+    struct value groups = groups_to_await(r->arena, plan);
+    struct misses misses = {.groups = TREE_MAP};
+    bool ok = await_rest(r, &groups);
+
+    for (unsigned i = 0; ok && i < plan->step_count; i++) {
+        const struct step *step = &plan->steps[i];
+        struct step_failure failure;
+
+        if (!step_is_start(step) && (!step_is_stop(step) || is_deleted(plan, step)))
+            continue;
+        ok = step_await(r, p, i, &failure);
+        if (failure.code != 0)
+            misses_add(r, &misses, step->group, &failure);
+        else if (ok)
+            ok = check_state(r, step, &misses);
+    }
+    for (unsigned first = 0, next = 0; ok && first < plan->goal_count; first = next) {
+        while (next < plan->goal_count && plan->goals[next].group == plan->goals[first].group)
+            next++;
+        ok = await_goals(r, &plan->goals[first], next - first, &misses);
+    }
+    if (ok && misses.groups.len > 0)
+        tell_misses(r, &misses);
+    return ok && misses.groups.len == 0;
+}
+
+bool planned_apply(struct remote *r, struct planned *p)
+{
+    const struct plan *plan = &p->plan;
+    bool has_started = false;
+
+    p->indexes = arena_alloc(r->arena, (plan->step_count + 1) * sizeof *p->indexes);
+    for (p->steps_done = 0; p->steps_done < plan->step_count; p->steps_done++) {
+        const struct step *step = &plan->steps[p->steps_done];
+        unsigned turn_before = p->steps_done > 0 ? step[-1].turn : 0;
+
+        if ((step->turn != turn_before && !await_turn(r, p)) ||
+            (step_is_start(step) && !has_started && !await_earlier_stops(r, p)) ||
+            !condition_holds(r, p, step) || !take_step(r, p, step))
+            return false;
+        has_started |= step_is_start(step);
+    }
+    return true;
+}

@@ -1,0 +1,141 @@
+/* Reads how the starts and stops of a plan have ended. */
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/text.h"
+#include "clients/common/outcome.h"
+#include "clients/definition/calls.h"
+
+void step_failure_tell(struct remote *r, const struct step_failure *f)
+{
+    r->outcome = f->outcome;
+    /* The message of an outcome names its object. */
+    r->refuse(r, f->outcome == NULL ? f->about : NULL, f->code, f->cause, f->remedy);
+}
+
+static void fail_unconfirmed(struct arena *a, const struct value *object, struct step_failure *f)
+{
+    f->code = ERROR_CLUSTER_NODE_ISOLATED;
+    f->cause = arena_printf(a, "it is to be offline, but may still run on %s, which is down",
+                            tree_text_at(object, "owner"));
+    f->remedy = "apply again when that node is fenced or back, or add --risk-running-twice";
+}
+
+static bool outcome_read(struct remote *r, uint64_t index, struct arena *a,
+                         const struct value **ret)
+{
+    struct remote_call call = {
+        .method = "operation.get", .params = TREE_MAP, .tolerates = outcome_is_missing};
+
+    tree_put(a, &call.params, "id", tree_number((int64_t)index));
+    tree_put(a, &call.params, "ended", tree_bool(true));
+    if (r->call(r, &call, a, ret))
+        return true;
+    *ret = NULL;
+    return call.refused != 0;
+}
+
+/* Look once at step `i`. *ret_stage is STAGE_DECIDED if nothing is left to wait for. */
+static bool step_look(struct remote *r, const struct planned *p, unsigned i, struct arena *a,
+                      enum outcome_stage *ret_stage, struct step_failure *f)
+{
+    const struct step *step = &p->plan.steps[i];
+    const struct value *outcome, *object;
+
+    if (!outcome_read(r, p->indexes[i], a, &outcome))
+        return false;
+    enum outcome_stage stage = outcome_stage(outcome);
+    *ret_stage = STAGE_DECIDED;
+    if (stage == STAGE_DECIDED && value_number(outcome, "code") == 0)
+        return true;
+    if (!remote_get(r, step->noun, step->name, a, &object))
+        return false;
+    const struct value *resources = value_get_array(object, "resources");
+    if (resources != NULL && resources->len == 0) /* A definition may want an empty group online. */
+        return true;
+    if (stage == STAGE_DECIDED) {
+        f->code = (uint32_t)value_number(outcome, "code");
+        f->outcome = arena_printf(r->arena, "%s", tree_text_at(outcome, "outcome"));
+        f->cause = arena_printf(r->arena, "%s It is %s", tree_text_at(outcome, "message"),
+                                tree_text_at(object, "state"));
+    } else if (step_is_stop(step) && value_is_true(object, "may_still_run")) {
+        if (!p->risk_running_twice)
+            fail_unconfirmed(r->arena, object, f);
+    } else if (stage != STAGE_MISSING) {
+        if (!value_is_true(outcome, "queued"))
+            *ret_stage = stage;
+    } else if (step_is_stop(step) && !value_is_str(value_get(object, "state"), "Offline")) {
+        f->code = ERROR_INVALID_STATE;
+        f->cause =
+            arena_printf(r->arena, "it is %s and not Offline", tree_text_at(object, "state"));
+    }
+    return true;
+}
+
+bool step_await(struct remote *r, const struct planned *p, unsigned i, struct step_failure *ret)
+{
+    const struct step *step = &p->plan.steps[i];
+    bool extended = r->deadline_ms == 0;
+
+    *ret = (struct step_failure){.about = planned_object(r->arena, step->noun, step->name),
+                                 .remedy = why_remedy(r->arena, step->name)};
+    for (long pause_ms = POLL_MS_MIN;;) {
+        enum outcome_stage stage;
+        struct arena a = {0};
+        bool ok = step_look(r, p, i, &a, &stage, ret);
+
+        arena_release(&a);
+        if (!ok || stage == STAGE_DECIDED)
+            return ok;
+        if (stage == STAGE_WATCHED && !extended &&
+            r->deadline_ms < clock_boot_ms() + WATCHED_MS_MAX) {
+            r->deadline_ms = clock_boot_ms() + WATCHED_MS_MAX;
+            extended = true;
+        }
+        if (!remote_pause(r, step->group, "it is still on its way", ret->remedy, &pause_ms))
+            return false;
+    }
+}
+
+/* Fill in `f` if the resource of `goal` in `group` may still run on a lost node. */
+static void goal_look(struct arena *a, const struct goal *goal, const struct value *group,
+                      struct step_failure *f)
+{
+    struct value resources = tree_array_at(group, "resources");
+
+    for (uint32_t i = 0; i < resources.len; i++) {
+        const struct value *resource = &resources.items[i];
+
+        if (name_equal(tree_text_at(resource, "name"), goal->name) &&
+            value_is_true(resource, "may_still_run")) {
+            fail_unconfirmed(a, group, f);
+            f->about = planned_object(a, "resource", goal->name);
+        }
+    }
+}
+
+bool earlier_stops_check(struct remote *r, const struct planned *p)
+{
+    const struct value *group = NULL;
+    const char *read = NULL;
+    struct step_failure f = {0};
+    struct arena a = {0};
+    bool ok = true;
+
+    for (unsigned i = 0; ok && f.code == 0 && i < p->plan.goal_count; i++) {
+        const struct goal *goal = &p->plan.goals[i];
+
+        if (!goal->is_offline || goal->state == NULL)
+            continue;
+        if (goal->group != read) {
+            arena_release(&a);
+            ok = remote_get(r, "group", goal->group, &a, &group);
+            read = goal->group;
+        }
+        if (ok)
+            goal_look(r->arena, goal, group, &f);
+    }
+    arena_release(&a);
+    if (f.code != 0)
+        step_failure_tell(r, &f);
+    return ok && f.code == 0;
+}

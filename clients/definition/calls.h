@@ -1,0 +1,99 @@
+/* Shared parts of the files behind remote.h. Results are as there. */
+#ifndef HOLDFAST_CLIENTS_DEFINITION_CALLS_H
+#define HOLDFAST_CLIENTS_DEFINITION_CALLS_H
+
+#include "clients/definition/remote.h"
+#include "clients/definition/tree.h"
+
+/* Get "cluster.toml:12" for a key of the definition; the path alone if its line is unknown. */
+const char *planned_place(struct arena *a, const struct planned *p, const char *key);
+
+/* Read all that definition_plan() needs for `tree`. (answers.c) */
+bool answers_for_plan(struct remote *r, const struct value *tree, struct cluster_answers *ret);
+
+/* Read the object into `a`, with NOUN.get. (answers.c) */
+bool remote_get(struct remote *r, const char *noun, const char *name, struct arena *a,
+                const struct value **ret);
+
+/* Get an index up to which the answers have all changes of settings; 0 below functional level 3. It
+ * is that of cluster.get, which is read first. (answers.c) */
+uint64_t answers_index(const struct cluster_answers *answers);
+
+#define CREATED_MEANWHILE_REMEDY "apply the file again; somebody else may be applying it just now"
+
+/* (apply.c) */
+bool step_is_creation(const struct step *step); /* Of a group or resource. */
+bool step_is_start(const struct step *step);
+bool step_is_stop(const struct step *step);
+/* Sleep for `*pause_ms`, and make the next pause longer. Fails if the time is over. */
+enum { POLL_MS_MIN = 5, POLL_MS_MAX = 250 };
+bool remote_pause(struct remote *r, const char *group, const char *cause, const char *remedy,
+                  long *pause_ms);
+const char *why_remedy(struct arena *a, const char *name);
+
+/* ----------------------------------------------------------- apply_outcome.c */
+
+/* Why a start or stop is not done. The texts are in the remote's arena. */
+struct step_failure {
+    uint32_t code;       /* 0: it is done. */
+    const char *outcome; /* NULL: the cluster has not decided one. */
+    const char *about, *cause, *remedy;
+};
+
+/* Wait for the outcome of step `i`, a start or stop that was taken. A start that stays in the queue
+ * is not waited for, and no failure. */
+bool step_await(struct remote *r, const struct planned *p, unsigned i, struct step_failure *ret);
+/* Fail if a resource that is to be offline may still run after an earlier attempt to stop it. The
+ * plan has no step for that resource, but its starts may rely on the stop. */
+bool earlier_stops_check(struct remote *r, const struct planned *p);
+void step_failure_tell(struct remote *r, const struct step_failure *f);
+
+/* Rehearse the steps, and fill in what comes of them. (rehearsal.c) */
+bool planned_rehearse(struct remote *r, struct planned *p, const struct cluster_answers *answers);
+
+/* Add the starts and stops in `answer` of whatif.run. (transitions.c) */
+void transitions_take(struct arena *a, struct planned *p, const struct value *answer);
+/* Drop repetitions, and warn if the list is incomplete. (transitions.c) */
+void transitions_finish(struct arena *a, struct planned *p);
+
+/* Correct the goals' shortfalls by the rehearsal, and fill in `unstarted`. (shortfall.c) */
+void shortfalls_settle(struct arena *a, struct planned *p);
+/* Get the command that ends the shortfall of `goal`. (shortfall.c) */
+const char *shortfall_remedy(struct arena *a, const struct goal *goal);
+
+/* --------------------------------------------------------------- warnings.c */
+
+/* Add the warning that `step` would be answered with. */
+void warnings_foresee(struct arena *a, struct planned *p, const struct step *step,
+                      const char *text);
+/* Add one for each start that fails in `answer` of whatif.run, unless one from `first` on tells the
+ * cause. `effects` must have the answer's groups. */
+void warnings_of_starts(struct arena *a, struct planned *p, const struct value *answer,
+                        uint32_t first);
+/* Add to `stopped` the resources that are stopped in `answer` of whatif.run. */
+void warnings_note_stops(struct arena *a, struct planned *p, const struct value *answer);
+/* Sort `stopped`, and add a warning for each whose stop no difference or effect shows. */
+void warnings_of_stops(struct arena *a, struct planned *p);
+/* Add one for each step that gives its resource a disk or address which an earlier step gives to
+ * another group, in another part of the rehearsal. `parts` has the part of each step. */
+void warnings_of_rivals(struct arena *a, struct planned *p, const unsigned parts[]);
+/* Add one for each fence agent that the answering node lacks. */
+bool warnings_of_agents(struct remote *r, struct planned *p);
+/* Add and tell the warning that a step was answered with, unless it was foreseen. */
+void warnings_take(struct remote *r, struct planned *p, const char *about, const char *text);
+
+/* -------------------------------------------------------------- condition.c */
+
+/* Note `index`, and the `changed_index` of all that the plan is about. */
+void conditions_gather(struct arena *a, struct planned *p, const struct cluster_answers *answers);
+/* Check `approved_index`. */
+bool conditions_check(struct remote *r, const struct planned *p,
+                      const struct cluster_answers *answers);
+/* Get the `expect` of the step that is taken next; 0: none. */
+uint64_t condition_of(const struct planned *p, const struct step *step);
+/* Refuse a start or stop, which takes no `expect`, if others have come in between. */
+bool condition_holds(struct remote *r, const struct planned *p, const struct step *step);
+/* Note that `step` has been taken, as the command `index`. */
+void conditions_follow(struct planned *p, const struct step *step, uint64_t index);
+
+#endif

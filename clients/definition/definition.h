@@ -1,0 +1,109 @@
+/* Definitions: what a cluster is to have, as a tree of base/value.h. docs/reference/definition-files.md has its
+ * form and the rules.
+ *
+ *     text <-> toml.h <-> tree --- from_tree.c ---> entries (entry.h) --+
+ *                         tree <-- to_tree.c --+                        +--> steps.c --> plan
+ *     answers of a node ------ from_cluster.c -+--> entries ------------+
+ *
+ * Pure: no I/O, and no knowledge of TOML or of calls (remote.h has those). All results
+ * are in the arena, and borrow from the arguments. Any thread. */
+#ifndef HOLDFAST_CLIENTS_DEFINITION_DEFINITION_H
+#define HOLDFAST_CLIENTS_DEFINITION_DEFINITION_H
+
+#include "base/value.h"
+
+/* A cluster's objects, as the answers to calls of docs/api/calls.md. A nil counts as an empty answer. */
+struct cluster_answers {
+    struct value cluster;   /* cluster.get */
+    struct value nodes;     /* node.list */
+    struct value networks;  /* network.list */
+    struct value fencing;   /* fence.list */
+    struct value groups;    /* An array: group.get of the groups to export, or of a tree's. */
+    struct value resources; /* resource.list; names suffice. Only for a plan. */
+    struct value types;     /* A map: type.get for each name of definition_members(); nil for a
+                             * type that exists and cannot be described. */
+    uint32_t group_count;   /* Of the whole cluster. Only for a plan. */
+};
+
+/* Get the names of the members of families (ocf:...) that `tree` or the groups of `answers` use,
+ * as an array. `tree` may be NULL, or invalid. */
+struct value definition_members(struct arena *a, const struct value *tree,
+                                const struct cluster_answers *answers);
+
+/* Get the definition of all that is in `answers`. */
+struct value definition_export(struct arena *a, const struct cluster_answers *answers);
+
+/* ------------------------------------------------------------------ plans */
+
+enum difference_kind { DIFFERENCE_NEW, DIFFERENCE_CHANGED, DIFFERENCE_DELETED, DIFFERENCE_KEPT };
+
+/* An object that is not as the tree says. DIFFERENCE_KEPT: it would be deleted, if that were
+ * allowed. */
+struct difference {
+    enum difference_kind kind;
+    const char *noun, *name; /* "resource", "db"; the cluster's name is "". */
+    const char *group;       /* Of a resource; otherwise NULL. */
+    /* An array of maps {name, from, to}, with values as a tree has them, and nil for none. Secrets
+     * are masked. */
+    struct value settings;
+    bool runs; /* The object is a resource that runs now. */
+};
+
+/* A changing call. */
+struct step {
+    const char *method;
+    struct value params; /* May hold secrets. */
+    const char *noun;    /* Of the object that the call is about. */
+    const char *name;    /* Likewise; as `key` of a fault, if the tree has the object. */
+    const char *group;   /* The group concerned, or NULL. Equal groups have equal pointers. */
+    const char *type;    /* Of the resource that the call is about, or NULL. */
+    /* A step may be taken when the operations that steps of lower turns began have ended. From turn
+     * 1 on, its group must have no other operation under way either. */
+    unsigned turn;
+};
+
+/* The cause for which a resource is not as the tree says, although no step is about that. */
+enum shortfall {
+    SHORTFALL_NONE,
+    SHORTFALL_NOT_STARTED,   /* It is wanted online already, and has failed or waits. */
+    SHORTFALL_NOT_STOPPED,   /* It is wanted offline already, and runs. */
+    SHORTFALL_NOT_RESTARTED, /* It runs with former properties. */
+};
+
+/* The outcome that the tree asks for one of its resources. */
+struct goal {
+    const char *name, *group; /* Pointers as in struct step. */
+    bool is_online,
+        is_offline;         /* Neither: the tree does not say, or a provider is to be offline. */
+    bool is_of_whole_group; /* All resources of its group are to be online. */
+    bool is_reverted;       /* The tree restores the properties that the resource runs with. */
+    const char *state;      /* The state that it has now; NULL: it is new. */
+    enum shortfall shortfall;
+};
+
+struct plan {
+    struct goal *goals; /* Those of a group stand together. */
+    unsigned goal_count;
+    struct difference *differences;
+    unsigned difference_count;
+    struct step *steps; /* In the order in which to take them. */
+    unsigned step_count;
+    struct value warnings; /* An array of texts: resources that were probably renamed. */
+};
+
+/* The first reason why a tree cannot be applied. It quotes no secret. */
+struct definition_fault {
+    const char *key; /* The very pointer that the tree has for the key at fault. */
+    const char *cause, *remedy;
+};
+
+/* Find how the cluster differs from the map `tree`, and the calls that end that. Nothing is deleted
+ * unless `deletes`. Returns false and fills `fault` if the tree is invalid for this cluster. The
+ * cluster may still refuse a step, which whatif.run tells beforehand.
+ *
+ * If the steps are broken off anywhere, a new plan has the rest. */
+bool definition_plan(struct arena *a, const struct value *tree,
+                     const struct cluster_answers *answers, bool deletes, struct plan *ret,
+                     struct definition_fault *fault);
+
+#endif

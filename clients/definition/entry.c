@@ -1,0 +1,119 @@
+#include "clients/definition/entry.h"
+
+#include <stdlib.h>
+
+#include "base/text.h"
+#include "resources/schema/types.h"
+
+const char *const entry_nouns[] = {
+    [ENTRY_CLUSTER] = "cluster", [ENTRY_FENCE] = "fence", [ENTRY_NODE] = "node",
+    [ENTRY_NETWORK] = "network", [ENTRY_GROUP] = "group", [ENTRY_RESOURCE] = "resource"};
+
+const char *const wanted_words[] = {
+    [WANTED_OFFLINE] = "offline", [WANTED_ONLINE] = "online", [WANTED_ABSENT] = "absent"};
+
+struct entry *entries_add(struct arena *a, struct entries *list, enum entry_kind kind,
+                          const char *name)
+{
+    list->items = tree_grow(a, list->items, list->count, sizeof *list->items);
+    list->items[list->count] = (struct entry){
+        .kind = kind, .name = name, .properties = TREE_MAP, .levels = TREE_MAP, .needs = ""};
+    return &list->items[list->count++];
+}
+
+static int entry_compare(const void *a, const void *b)
+{
+    return name_compare(((const struct entry *)a)->name, ((const struct entry *)b)->name);
+}
+
+void entries_sort(struct entries *list)
+{
+    if (list->count > 1)
+        qsort(list->items, list->count, sizeof *list->items, entry_compare);
+}
+
+struct entry *entries_find(const struct entries *list, const char *name)
+{
+    if (list->count == 0)
+        return NULL;
+    return bsearch(&(struct entry){.name = name}, list->items, list->count, sizeof *list->items,
+                   entry_compare);
+}
+
+bool entry_key_is_reserved(enum entry_kind kind, const char *key)
+{
+    static const char *const keys[ENTRY_RESOURCE + 1][6] = {
+        [ENTRY_FENCE] = {"state", "parameters"},
+        [ENTRY_NODE] = {"fence"},
+        [ENTRY_NETWORK] = {"subnet"},
+        [ENTRY_GROUP] = {"state", "preferred", "resource"},
+        [ENTRY_RESOURCE] = {"type", "state", "needs", "possible", "parameters"},
+    };
+
+    for (const char *const *reserved = keys[kind]; *reserved != NULL; reserved++)
+        if (strcmp(*reserved, key) == 0)
+            return true;
+    return false;
+}
+
+const struct type *entry_type_find(struct arena *a, const struct cluster_answers *answers,
+                                   const char *name)
+{
+    const struct type *family = type_find(name);
+
+    if (!type_is_member(name))
+        return family;
+    for (uint32_t i = 0; i < answers->types.len; i++) {
+        const struct value_pair *answer = &answers->types.pairs[i];
+
+        if (!name_equal(answer->key.str, name))
+            continue;
+        if (!name_equal(tree_text_at(&answer->value, "name"), name))
+            return family;
+        struct type *member = (struct type *)type_of_answer(a, &answer->value);
+        member->ending_ms_for = family->ending_ms_for;
+        return member;
+    }
+    return NULL;
+}
+
+const char *entry_type_word(const struct entry *r)
+{
+    return r->type != NULL && !type_is_member(r->type_name) ? r->type->alias : r->type_name;
+}
+
+static void add_member(struct arena *a, struct value *names, const struct value *resource)
+{
+    const char *type = tree_text_at(resource, "type");
+
+    if (type_is_member(type) && !value_has_str(names, type))
+        tree_append(a, names, tree_text(type));
+}
+
+struct value definition_members(struct arena *a, const struct value *tree,
+                                const struct cluster_answers *answers)
+{
+    const struct value *groups = value_get_map(tree, "group");
+    struct value names = TREE_ARRAY;
+
+    for (uint32_t i = 0; groups != NULL && i < groups->len; i++) {
+        const struct value *resources = value_get_map(&groups->pairs[i].value, "resource");
+
+        for (uint32_t k = 0; resources != NULL && k < resources->len; k++)
+            add_member(a, &names, &resources->pairs[k].value);
+    }
+    for (uint32_t i = 0; i < answers->groups.len; i++) {
+        struct value resources = tree_array_at(&answers->groups.items[i], "resources");
+
+        for (uint32_t k = 0; k < resources.len; k++)
+            add_member(a, &names, &resources.items[k]);
+    }
+    return names;
+}
+
+bool definition_refuse(struct definition_fault *fault, const char *key, const char *cause,
+                       const char *remedy)
+{
+    *fault = (struct definition_fault){.key = key, .cause = cause, .remedy = remedy};
+    return false;
+}

@@ -1,0 +1,124 @@
+/* The objects of a definition in one form, whether they come from a tree or from a cluster, so that
+ * equal settings are equal values. Private to the files behind definition.h. */
+#ifndef HOLDFAST_CLIENTS_DEFINITION_ENTRY_H
+#define HOLDFAST_CLIENTS_DEFINITION_ENTRY_H
+
+#include "clients/definition/definition.h"
+#include "clients/definition/property.h"
+#include "clients/definition/tree.h"
+#include "groupmgr/names.h"
+
+enum entry_kind {
+    ENTRY_CLUSTER,
+    ENTRY_FENCE,
+    ENTRY_NODE,
+    ENTRY_NETWORK,
+    ENTRY_GROUP,
+    ENTRY_RESOURCE,
+};
+extern const char *const entry_nouns[ENTRY_RESOURCE + 1];
+
+enum wanted { WANTED_AS_IS, WANTED_OFFLINE, WANTED_ONLINE, WANTED_ABSENT };
+extern const char *const wanted_words[WANTED_ABSENT + 1]; /* NULL for WANTED_AS_IS. */
+
+struct entries {
+    struct entry *items; /* Sorted by name. */
+    unsigned count;
+};
+
+struct entry {
+    enum entry_kind kind;
+    const char *name;
+    struct value properties; /* A map, without defaults and without TerminateBudget. */
+    enum wanted state;       /* A resource without one of its own has that of its group. */
+    struct value owners;     /* Preferred, or possible and sorted; nil: none said. */
+    struct value levels;     /* Of a node: a map from "1" to "9" to arrays of fence devices. */
+    const char *subnet;      /* Of a network; NULL: not said. */
+
+    /* Of a group. */
+    struct entries resources;
+    bool start_is_coming;    /* The cluster may be about to start all that is wanted of it. */
+    struct entry **in_order; /* The resources, each after those that it needs. */
+
+    /* Of a resource. */
+    const char *type_name;
+    const struct type *type; /* NULL: unknown to this program. */
+    bool has_budget;         /* false: `budget_ms` is the default for its type and properties. */
+    uint32_t budget_ms;
+    const char *needs, *needs_key; /* The expression, or ""; where it stands in the tree. */
+    struct entry **providers;
+    unsigned provider_count;
+    const uint32_t *tokens; /* As in groupmgr/state/expression.h. */
+    unsigned token_count;
+    enum { UNSEEN, ON_THE_WAY, ORDERED } visit; /* For needs.c. */
+    bool is_blocked;                            /* A provider is wanted offline. */
+    bool runs;
+    const char *present_state; /* As the cluster names it: "Failed". */
+    bool has_pending;          /* It runs with properties that have been changed since. */
+    /* The settings that it runs with; NULL unless `has_pending`, or if a secret hides them. */
+    const struct entry *in_force;
+    bool is_unstarted; /* The resource has not been started since its creation. */
+    bool lacks_start;  /* Unstarted, although the cluster wants it online. */
+};
+
+struct definition {
+    struct entries of[ENTRY_GROUP + 1];
+};
+
+/* Add an entry that has only defaults. The result is valid until the next one is added. */
+struct entry *entries_add(struct arena *a, struct entries *list, enum entry_kind kind,
+                          const char *name);
+void entries_sort(struct entries *list);
+struct entry *entries_find(const struct entries *list, const char *name); /* NULL: none. */
+
+/* Return whether `key` has a meaning of its own in the table of such an object. */
+bool entry_key_is_reserved(enum entry_kind kind, const char *key);
+/* Get the type of that name; NULL if there is none. */
+const struct type *entry_type_find(struct arena *a, const struct cluster_answers *answers,
+                                   const char *name);
+/* Get the name of a resource's type as people write it: "process". */
+const char *entry_type_word(const struct entry *r);
+
+/* Fill `fault`, and return false. */
+bool definition_refuse(struct definition_fault *fault, const char *key, const char *cause,
+                       const char *remedy);
+
+/* ------------------------------------------------------- entry_property.c */
+
+#define BUDGET_PROPERTY "TerminateBudget"
+
+/* Get what is known of the property `name` of `e`. False if `e` cannot have it. */
+bool entry_property_info(const struct entry *e, const char *name, struct property_info *ret);
+/* Give `e` the property; it takes words and times for numbers. Returns NULL, or what is wrong with
+ * the value. */
+const char *entry_property_take(struct arena *a, struct entry *e, const struct property_info *info,
+                                const struct value *given);
+/* Call this when `e` has all its properties. */
+void entry_properties_finish(struct entry *e);
+/* Get the value of a property as people write it, with secrets masked; `v` nil: the default. */
+struct value entry_property_shown(struct arena *a, const struct entry *e, const char *name,
+                                  struct value v);
+/* Return whether the mask in this property stands for the present value. */
+bool entry_property_may_be_masked(const struct entry *e, const struct property_info *info);
+
+/* ---------------------------------------------------------------- needs.c */
+
+/* Read `needs` of all resources of `group`, and bring it into its one form. Fills `providers`,
+ * `tokens`, `is_blocked` and `in_order`. */
+bool needs_link(struct arena *a, struct entry *group, struct definition_fault *fault);
+/* Want those providers of `group` online that have no state in the tree, are new or lack their
+ * start, and are newly needed by a resource that runs on. `present` is the cluster's entry for the
+ * group. */
+void needs_want_new_providers(const struct entry *group, const struct entry *present);
+/* Get the expression for needing all of the array `names`; NULL if it is no such array. */
+const char *needs_all(struct arena *a, const struct value *names);
+
+/* ------------------------------------------- from_cluster.c, from_tree.c */
+
+struct definition definition_from_cluster(struct arena *a, const struct cluster_answers *answers);
+/* `present` is the definition of `answers`. */
+bool definition_from_tree(struct arena *a, const struct value *tree,
+                          const struct cluster_answers *answers, const struct definition *present,
+                          struct definition *ret, struct definition_fault *fault);
+
+#endif

@@ -1,0 +1,200 @@
+/* Makes entries of a node's answers. */
+#include <inttypes.h>
+
+#include "base/secret.h"
+#include "clients/definition/entry.h"
+
+/* A property that only a newer program knows is left out, and so is never changed. A value that
+ * today's description of its type would refuse is kept as it is. */
+static void take_properties(struct arena *a, struct entry *e, const struct value *map)
+{
+    struct property_info info;
+
+    for (uint32_t i = 0; map != NULL && i < map->len; i++) {
+        const struct value_pair *p = &map->pairs[i];
+
+        if (p->key.type == VALUE_STR && p->value.type != VALUE_NIL &&
+            entry_property_info(e, p->key.str, &info) &&
+            entry_property_take(a, e, &info, &p->value) != NULL)
+            tree_put(a, &e->properties, info.name, p->value);
+    }
+    entry_properties_finish(e);
+}
+
+static struct entry *add(struct arena *a, struct definition *d, enum entry_kind kind,
+                         const struct value *answer)
+{
+    const char *name = kind == ENTRY_CLUSTER ? "" : tree_text_at(answer, "name");
+    struct entry *e = entries_add(a, &d->of[kind], kind, name);
+
+    take_properties(a, e, value_get_map(answer, kind == ENTRY_FENCE ? "parameters" : "properties"));
+    return e;
+}
+
+/* Take a fence level, such as "2=pdu1:4,pdu2:4". */
+static void take_level(struct arena *a, struct entry *node, const char *text)
+{
+    struct value devices = TREE_ARRAY;
+
+    for (const char *at = text + strcspn(text, "="); *at != '\0'; at += strcspn(at, ",")) {
+        at++;
+        tree_append(a, &devices, tree_text(arena_strndup(a, at, strcspn(at, ","))));
+    }
+    tree_put(a, &node->levels, arena_strndup(a, text, strcspn(text, "=")), devices);
+}
+
+static void add_fencing(struct arena *a, struct definition *d, const struct value *fencing)
+{
+    struct value devices = tree_array_at(fencing, "devices");
+    struct value nodes = tree_array_at(fencing, "nodes");
+
+    for (uint32_t i = 0; i < devices.len; i++)
+        add(a, d, ENTRY_FENCE, &devices.items[i]);
+    for (uint32_t i = 0; i < nodes.len; i++) {
+        struct entry *n = entries_find(&d->of[ENTRY_NODE], tree_text_at(&nodes.items[i], "name"));
+        struct value levels = tree_array_at(&nodes.items[i], "levels");
+
+        for (uint32_t k = 0; n != NULL && k < levels.len; k++)
+            take_level(a, n, levels.items[k].str);
+    }
+}
+
+static enum wanted wanted_in(const struct value *answer, enum wanted inherited)
+{
+    const struct value *persistent = value_get(answer, "persistent");
+
+    if (value_is_str(persistent, "Online"))
+        return WANTED_ONLINE;
+    return value_is_str(persistent, "Offline") ? WANTED_OFFLINE : inherited;
+}
+
+static bool has_mask(const struct value *v)
+{
+    for (uint32_t i = 0; v->type == VALUE_ARRAY && i < v->len; i++)
+        if (has_mask(&v->items[i]))
+            return true;
+    return v->type == VALUE_STR && strstr(v->str, SECRET_MASK) != NULL;
+}
+
+/* Return whether `map` has `key`, even if with nil. */
+static bool has_key(const struct value *map, const char *key)
+{
+    for (uint32_t i = 0; map->type == VALUE_MAP && i < map->len; i++)
+        if (value_is_str(&map->pairs[i].key, key))
+            return true;
+    return false;
+}
+
+/* Get `in_force` of `r`, which has no properties yet. */
+static const struct entry *in_force_of(struct arena *a, const struct entry *r,
+                                       const struct value *answer)
+{
+    const struct value set = tree_find(answer, "properties");
+    const struct value former = tree_find(answer, "pending_properties");
+    struct entry *running = memcpy(arena_alloc(a, sizeof *running), r, sizeof *r);
+    struct value all = TREE_MAP;
+
+    for (uint32_t i = 0; former.type == VALUE_MAP && i < former.len; i++) {
+        if (has_mask(&former.pairs[i].value))
+            return NULL;
+        tree_put(a, &all, former.pairs[i].key.str, former.pairs[i].value);
+    }
+    for (uint32_t i = 0; set.type == VALUE_MAP && i < set.len; i++)
+        if (!has_key(&former, set.pairs[i].key.str))
+            tree_put(a, &all, set.pairs[i].key.str, set.pairs[i].value);
+    take_properties(a, running, &all);
+    return running;
+}
+
+static void add_resource(struct arena *a, const struct cluster_answers *answers,
+                         struct entry *group, const struct value *answer)
+{
+    struct entry *r =
+        entries_add(a, &group->resources, ENTRY_RESOURCE, tree_text_at(answer, "name"));
+    const struct value *possible = value_get_array(answer, "possible");
+    const struct value *state = value_get(answer, "state");
+
+    r->type_name = tree_text_at(answer, "type");
+    r->type = entry_type_find(a, answers, r->type_name);
+    r->needs = tree_text_at(answer, "expression");
+    r->state = wanted_in(answer, group->state);
+    r->runs = !value_is_str(state, "Offline") && !value_is_str(state, "Failed");
+    r->present_state = tree_text_at(answer, "state");
+    r->has_pending = r->runs && tree_find(answer, "pending_properties").len > 0;
+    r->is_unstarted = !r->runs && value_is_str(value_get(answer, "cause"), "created");
+    r->lacks_start = r->is_unstarted && r->state == WANTED_ONLINE;
+    if (possible != NULL) {
+        r->owners = TREE_ARRAY;
+        for (uint32_t i = 0; i < possible->len; i++)
+            tree_append(a, &r->owners, possible->items[i]);
+        tree_sort(&r->owners);
+    }
+    if (r->has_pending)
+        r->in_force = in_force_of(a, r, answer);
+    take_properties(a, r, value_get_map(answer, "properties"));
+}
+
+/* A resource that is created in an online group is wanted online, but nothing starts it. Count it
+ * as offline: then a plan still has its start if the steps were broken off before that. */
+static void count_unstarted_as_offline(struct entry *group)
+{
+    for (unsigned i = 0; i < group->resources.count; i++) {
+        struct entry *r = &group->resources.items[i];
+
+        if (r->is_unstarted && !r->is_blocked)
+            r->state = WANTED_OFFLINE;
+    }
+}
+
+/* Return whether the cluster may be about to start all that is wanted of the group. */
+static bool start_is_coming(const struct value *group)
+{
+    const struct value *operation = value_get_map(group, "operation");
+
+    return (operation != NULL && tree_text_at(operation, "resource")[0] == '\0') ||
+           value_is_true(group, "recovers");
+}
+
+static void add_group(struct arena *a, struct definition *d, const struct cluster_answers *answers,
+                      const struct value *answer)
+{
+    struct entry *g = add(a, d, ENTRY_GROUP, answer);
+    struct value resources = tree_array_at(answer, "resources");
+    struct value preferred = tree_array_at(answer, "preferred");
+    struct definition_fault fault;
+
+    g->state = wanted_in(answer, WANTED_OFFLINE);
+    g->owners = preferred.len > 0 ? preferred : TREE_NIL;
+    for (uint32_t i = 0; i < resources.len; i++)
+        add_resource(a, answers, g, &resources.items[i]);
+    entries_sort(&g->resources);
+    if (!needs_link(a, g, &fault)) /* No cluster has such dependencies: any order will do. */
+        for (unsigned i = 0; i < g->resources.count; i++)
+            g->in_order[i] = &g->resources.items[i];
+    g->start_is_coming = start_is_coming(answer);
+    if (!g->start_is_coming)
+        count_unstarted_as_offline(g);
+}
+
+struct definition definition_from_cluster(struct arena *a, const struct cluster_answers *answers)
+{
+    struct definition d = {0};
+
+    if (answers->cluster.type != VALUE_NIL)
+        add(a, &d, ENTRY_CLUSTER, &answers->cluster);
+    for (uint32_t i = 0; i < answers->nodes.len; i++)
+        add(a, &d, ENTRY_NODE, &answers->nodes.items[i]);
+    entries_sort(&d.of[ENTRY_NODE]);
+    add_fencing(a, &d, &answers->fencing);
+    for (uint32_t i = 0; i < answers->networks.len; i++) {
+        const struct value *n = &answers->networks.items[i];
+
+        add(a, &d, ENTRY_NETWORK, n)->subnet = arena_printf(
+            a, "%s/%" PRIu64, tree_text_at(n, "address"), value_number(n, "prefix_length"));
+    }
+    for (uint32_t i = 0; i < answers->groups.len; i++)
+        add_group(a, &d, answers, &answers->groups.items[i]);
+    for (enum entry_kind kind = ENTRY_CLUSTER; kind <= ENTRY_GROUP; kind++)
+        entries_sort(&d.of[kind]);
+    return d;
+}

@@ -1,0 +1,150 @@
+/* The dependencies between the resources of a group's entry. */
+#include "base/text.h"
+#include "clients/definition/entry.h"
+#include "groupmgr/state/expression.h"
+
+static const char *text_of(struct arena *a, const struct expression *e, const char *const names[])
+{
+    struct bytes text = BYTES_INIT;
+    const char *copy;
+
+    expression_text(e, names, &text);
+    copy = text.len > 0 ? arena_strndup(a, (const char *)text.data, text.len) : "";
+    bytes_release(&text);
+    return copy;
+}
+
+const char *needs_all(struct arena *a, const struct value *names)
+{
+    const char *texts[PROVIDERS_MAX];
+    struct expression e;
+
+    if (names->type != VALUE_ARRAY || names->len > PROVIDERS_MAX)
+        return NULL;
+    for (uint32_t i = 0; i < names->len; i++) {
+        if (names->items[i].type != VALUE_STR)
+            return NULL;
+        texts[i] = names->items[i].str;
+    }
+    expression_all(&e, names->len);
+    return text_of(a, &e, texts);
+}
+
+static bool find_providers(struct arena *a, const struct entry *group, struct entry *r,
+                           struct definition_fault *fault)
+{
+    const char *names[PROVIDERS_MAX];
+    struct expression_error error;
+    struct expression e;
+
+    if (!expression_parse(r->needs, a, &e, names, &error))
+        return definition_refuse(
+            fault, r->needs_key,
+            arena_printf(a, "needs: %s, at character %zu", error.what, error.position),
+            "write it as in \"[disk] and ([ip1] or [ip2])\", or as a list of names");
+    r->providers = arena_alloc(a, (e.count + 1) * sizeof(struct entry *));
+    r->provider_count = e.count;
+    for (unsigned i = 0; i < e.count; i++) {
+        r->providers[i] = entries_find(&group->resources, names[i]);
+        if (r->providers[i] == NULL)
+            return definition_refuse(
+                fault, r->needs_key,
+                arena_printf(a, "%s needs %s, which is no resource of group %s in this definition",
+                             r->name, names[i], group->name),
+                "correct the name, or add the resource to the group");
+        names[i] = r->providers[i]->name;
+    }
+    if (!expression_is_plain(&e)) {
+        size_t size = e.len * sizeof *e.tokens;
+
+        r->tokens = memcpy(arena_alloc(a, size), e.tokens, size);
+        r->token_count = e.len;
+    }
+    r->needs = text_of(a, &e, names);
+    return true;
+}
+
+static bool is_blocked(const struct entry *r)
+{
+    bool holds[PROVIDERS_MAX];
+
+    for (unsigned i = 0; i < r->provider_count; i++)
+        holds[i] = r->providers[i]->state != WANTED_OFFLINE && !r->providers[i]->is_blocked;
+    return !expression_holds(r->tokens, r->token_count, holds, r->provider_count);
+}
+
+struct ordering {
+    struct arena *arena;
+    struct entry **next; /* In the group's `in_order`. */
+    struct definition_fault *fault;
+};
+
+static bool order(struct ordering *o, struct entry *r, unsigned depth)
+{
+    if (r->visit == ORDERED)
+        return true;
+    if (r->visit == ON_THE_WAY)
+        return definition_refuse(
+            o->fault, r->needs_key,
+            arena_printf(o->arena, "%s needs itself, directly or through others", r->name),
+            "remove one dependency of the circle");
+    if (depth > DEPENDENCY_DEPTH_MAX)
+        return definition_refuse(o->fault, r->name,
+                                 arena_printf(o->arena, "more than %d resources need %s in a chain",
+                                              DEPENDENCY_DEPTH_MAX, r->name),
+                                 "shorten the chain");
+    r->visit = ON_THE_WAY;
+    for (unsigned i = 0; i < r->provider_count; i++)
+        if (!order(o, r->providers[i], depth + 1))
+            return false;
+    r->visit = ORDERED;
+    r->is_blocked = is_blocked(r);
+    *o->next++ = r;
+    return true;
+}
+
+bool needs_link(struct arena *a, struct entry *group, struct definition_fault *fault)
+{
+    const struct entries *all = &group->resources;
+
+    group->in_order = arena_alloc(a, (all->count + 1) * sizeof(struct entry *));
+    struct ordering o = {.arena = a, .next = group->in_order, .fault = fault};
+    for (unsigned i = 0; i < all->count; i++)
+        if (!find_providers(a, group, &all->items[i], fault))
+            return false;
+    for (unsigned i = 0; i < all->count; i++)
+        if (!order(&o, &all->items[i], 0))
+            return false;
+    return true;
+}
+
+static void want_new_providers(const struct entry *r, const struct entries *present)
+{
+    bool holds[PROVIDERS_MAX], is_new[PROVIDERS_MAX];
+
+    for (unsigned i = 0; i < r->provider_count; i++) {
+        const struct entry *want = r->providers[i], *have = entries_find(present, want->name);
+
+        is_new[i] = want->state == WANTED_AS_IS && (have == NULL || have->lacks_start);
+        holds[i] =
+            !want->is_blocked && (want->state == WANTED_ONLINE ||
+                                  (want->state == WANTED_AS_IS && have != NULL && have->runs));
+    }
+    if (expression_holds(r->tokens, r->token_count, holds, r->provider_count))
+        return;
+    for (unsigned i = 0; i < r->provider_count; i++)
+        if (is_new[i])
+            r->providers[i]->state = WANTED_ONLINE;
+}
+
+void needs_want_new_providers(const struct entry *group, const struct entry *present)
+{
+    for (unsigned i = 0; i < group->resources.count; i++) {
+        const struct entry *want = group->in_order[i];
+        const struct entry *have = entries_find(&present->resources, want->name);
+
+        if (have != NULL && have->runs && want->state != WANTED_OFFLINE && !want->is_blocked &&
+            !name_equal(have->needs, want->needs))
+            want_new_providers(want, &present->resources);
+    }
+}

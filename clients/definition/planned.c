@@ -1,0 +1,122 @@
+/* Makes the plan of a definition, and tells it as a tree. */
+#include <string.h>
+
+#include "base/error.h"
+#include "clients/definition/calls.h"
+
+const char *planned_place(struct arena *a, const struct planned *p, const char *key)
+{
+    unsigned line = toml_line(&p->toml, key);
+
+    return line != 0 ? arena_printf(a, "%s:%u", p->path, line) : p->path;
+}
+
+const char *planned_object(struct arena *a, const char *noun, const char *name)
+{
+    return name[0] != '\0' ? arena_printf(a, "%s %s", noun, name) : noun;
+}
+
+bool planned_read(struct remote *r, struct planned *p, const char *text, size_t len)
+{
+    struct toml_error error;
+
+    if (toml_read(text, len, r->arena, &p->toml, &error))
+        return true;
+    if (len > 0 && text[0] == '{') {
+        error.cause = "this is JSON, and TOML is expected";
+        error.remedy = "`holdfast export` without --json writes TOML";
+    }
+    r->refuse(r, arena_printf(r->arena, "%s:%u", p->path, error.line), ERROR_INVALID_DATA,
+              error.cause, error.remedy);
+    return false;
+}
+
+static bool may_run_twice(const struct step *step)
+{
+    static const char *const methods[] = {
+        "group.delete",    "group.online",    "group.set",    "resource.create",
+        "resource.delete", "resource.online", "resource.set",
+    };
+
+    for (size_t i = 0; i < sizeof methods / sizeof methods[0]; i++)
+        if (strcmp(step->method, methods[i]) == 0)
+            return true;
+    return false;
+}
+
+bool planned_make(struct remote *r, struct planned *p, bool deletes)
+{
+    struct cluster_answers answers;
+    struct definition_fault fault;
+
+    if (p->toml.root.type != VALUE_MAP || p->toml.root.len == 0) {
+        /* Most likely the command that was to write the text has failed. */
+        r->refuse(r, p->path, ERROR_INVALID_DATA, "it defines nothing",
+                  "`holdfast export` writes a definition to begin with");
+        return false;
+    }
+    if (!answers_for_plan(r, &p->toml.root, &answers))
+        return false;
+    if (!definition_plan(r->arena, &p->toml.root, &answers, deletes, &p->plan, &fault)) {
+        r->refuse(r, planned_place(r->arena, p, fault.key), ERROR_INVALID_DATA, fault.cause,
+                  fault.remedy);
+        return false;
+    }
+    for (unsigned i = 0; p->risk_running_twice && i < p->plan.step_count; i++)
+        if (may_run_twice(&p->plan.steps[i]))
+            tree_put(r->arena, &p->plan.steps[i].params, "risk_running_twice", tree_bool(true));
+    conditions_gather(r->arena, p, &answers);
+    if (!conditions_check(r, p, &answers) || !planned_rehearse(r, p, &answers))
+        return false;
+    shortfalls_settle(r->arena, p);
+    return true;
+}
+
+bool planned_defers(const struct planned *p, const struct difference *d)
+{
+    return d->group != NULL &&
+           tree_find_sorted(d->runs ? &p->deferred : &p->unstarted, d->name).type != VALUE_NIL;
+}
+
+/* The parameters of steps are left out: they may hold secrets. */
+struct value planned_document(struct arena *a, const struct planned *p, bool applied)
+{
+    static const char *const actions[] = {[DIFFERENCE_NEW] = "create",
+                                          [DIFFERENCE_CHANGED] = "change",
+                                          [DIFFERENCE_DELETED] = "delete",
+                                          [DIFFERENCE_KEPT] = "keep"};
+    struct value document = TREE_MAP, differences = TREE_ARRAY, steps = TREE_ARRAY;
+    struct value groups = TREE_ARRAY;
+
+    for (unsigned i = 0; i < p->plan.difference_count; i++) {
+        const struct difference *d = &p->plan.differences[i];
+        struct value map = TREE_MAP;
+
+        tree_put(a, &map, "action", tree_text(actions[d->kind]));
+        tree_put(a, &map, "object", tree_text(d->noun));
+        tree_put(a, &map, "name", tree_text(d->name));
+        tree_put(a, &map, "group", tree_text(d->group));
+        tree_put(a, &map, "settings", d->settings);
+        tree_put(a, &map, "at_next_start", tree_bool(planned_defers(p, d)));
+        tree_append(a, &differences, map);
+    }
+    for (unsigned i = 0; i < p->plan.step_count; i++) {
+        struct value map = TREE_MAP;
+
+        tree_put(a, &map, "method", tree_text(p->plan.steps[i].method));
+        tree_put(a, &map, "name", tree_text(p->plan.steps[i].name));
+        tree_append(a, &steps, map);
+    }
+    for (uint32_t i = 0; i < p->effects.len; i++)
+        tree_append(a, &groups, p->effects.pairs[i].value);
+    tree_put(a, &document, "index", p->index != 0 ? tree_number((int64_t)p->index) : TREE_NIL);
+    tree_put(a, &document, "differences", differences);
+    tree_put(a, &document, "steps", steps);
+    tree_put(a, &document, "groups", groups);
+    tree_put(a, &document, "resources", p->transitions);
+    tree_put(a, &document, "unmet", planned_unmet(a, p));
+    tree_put(a, &document, "warnings", p->warnings);
+    tree_put(a, &document, "rehearsed", tree_bool(p->is_rehearsed));
+    tree_put(a, &document, "applied", tree_bool(applied));
+    return document;
+}

@@ -1,0 +1,101 @@
+#include "clients/definition/planner.h"
+
+#include <stdlib.h>
+
+/* Until planner_finish(), a step's turn is its phase times this, and its turn in the phase. */
+enum { PHASE_TURNS = 4 * RESOURCES_MAX };
+
+struct value *planner_step(struct planner *p, enum phase phase, const char *method,
+                           const struct entry *e)
+{
+    struct plan *plan = &p->plan;
+
+    plan->steps = tree_grow(p->arena, plan->steps, plan->step_count, sizeof *plan->steps);
+    struct step *s = &plan->steps[plan->step_count++];
+    *s = (struct step){.method = method,
+                       .params = TREE_MAP,
+                       .noun = entry_nouns[e->kind],
+                       .name = e->name,
+                       .group = p->group,
+                       .type = e->type_name,
+                       .turn = phase * PHASE_TURNS + p->turns[phase]};
+    if (e->kind != ENTRY_CLUSTER)
+        tree_put(p->arena, &s->params, "name", tree_text(e->name));
+    return &s->params;
+}
+
+struct value *planner_operation(struct planner *p, enum phase phase, const char *method,
+                                const struct entry *e)
+{
+    struct value *params = planner_step(p, phase, method, e);
+
+    p->turns[phase]++;
+    return params;
+}
+
+/* Steps of one turn keep the order in which they were added. */
+static int step_compare(const void *a, const void *b)
+{
+    const struct step *left = *(const struct step *const *)a;
+    const struct step *right = *(const struct step *const *)b;
+
+    if (left->turn != right->turn)
+        return left->turn < right->turn ? -1 : 1;
+    return left < right ? -1 : left > right;
+}
+
+void planner_finish(struct planner *p)
+{
+    size_t count = p->plan.step_count;
+    const struct step **order = arena_alloc(p->arena, (count + 1) * sizeof(struct step *));
+    struct step *sorted = arena_alloc(p->arena, (count + 1) * sizeof *sorted);
+    unsigned turn = 0;
+
+    for (size_t i = 0; i < count; i++)
+        order[i] = &p->plan.steps[i];
+    qsort(order, count, sizeof(struct step *), step_compare);
+    for (size_t i = 0; i < count; i++) {
+        turn += order[i]->turn != (i > 0 ? order[i - 1]->turn : 0);
+        sorted[i] = *order[i];
+        sorted[i].turn = turn;
+    }
+    p->plan.steps = sorted;
+}
+
+bool planner_compare(struct planner *p, struct value *settings, const char *name, struct value from,
+                     struct value to)
+{
+    if (tree_equal(&from, &to))
+        return false;
+    planner_note(p, settings, name, from, to);
+    return true;
+}
+
+void planner_note(struct planner *p, struct value *settings, const char *name, struct value from,
+                  struct value to)
+{
+    struct value setting = TREE_MAP;
+
+    tree_put(p->arena, &setting, "name", tree_text(name));
+    tree_put(p->arena, &setting, "from", from);
+    tree_put(p->arena, &setting, "to", to);
+    tree_append(p->arena, settings, setting);
+}
+
+void planner_difference(struct planner *p, enum difference_kind kind, const struct entry *e,
+                        struct value settings, bool runs)
+{
+    struct plan *plan = &p->plan;
+
+    if (kind == DIFFERENCE_CHANGED && settings.len == 0)
+        return;
+    plan->differences =
+        tree_grow(p->arena, plan->differences, plan->difference_count, sizeof *plan->differences);
+    plan->differences[plan->difference_count++] =
+        (struct difference){.kind = kind,
+                            .noun = entry_nouns[e->kind],
+                            .name = e->name,
+                            .group = e->kind == ENTRY_RESOURCE ? p->group : NULL,
+                            .settings = settings,
+                            .runs = runs};
+}

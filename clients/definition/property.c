@@ -1,0 +1,105 @@
+#include "clients/definition/property.h"
+
+#include <string.h>
+
+#include "base/text.h"
+#include "groupmgr/properties.h"
+#include "resources/schema/types.h"
+
+static void from_type(const struct type_property *p, struct property_info *ret)
+{
+    static const enum setting_kind kinds[] = {
+        [TYPE_SZ] = SETTING_SZ, [TYPE_DWORD] = SETTING_DWORD, [TYPE_MULTI_SZ] = SETTING_MULTI_SZ};
+
+    *ret = (struct property_info){.name = p->name,
+                                  .kind = kinds[p->kind],
+                                  .own = true,
+                                  .required = p->required,
+                                  .secret = p->secret,
+                                  .assignments = p->assignments,
+                                  .min = p->min,
+                                  .max = p->max,
+                                  .preset = p->default_dword,
+                                  .preset_text = p->kind == TYPE_DWORD ? "" : p->default_text,
+                                  .measure = p->measure,
+                                  .description = p->description};
+}
+
+static void from_common(const struct common_property *p, const struct common_meaning *m,
+                        struct property_info *ret)
+{
+    static const enum setting_kind kinds[] = {[PROPERTY_SZ] = SETTING_SZ,
+                                              [PROPERTY_DWORD] = SETTING_DWORD,
+                                              [PROPERTY_MULTI_SZ] = SETTING_MULTI_SZ};
+
+    *ret = (struct property_info){.name = p->name,
+                                  .kind = kinds[p->type],
+                                  .min = p->min,
+                                  .max = p->max,
+                                  .is_signed = p->is_signed,
+                                  .preset = p->preset,
+                                  .preset_text = "",
+                                  .measure = m->measure,
+                                  .description = m->text};
+}
+
+static bool object_of(const char *noun, enum object_kind *ret)
+{
+    static const char *const nouns[] = {[OBJECT_CLUSTER] = "cluster",
+                                        [OBJECT_NODE] = "node",
+                                        [OBJECT_NETWORK] = "network",
+                                        [OBJECT_GROUP] = "group",
+                                        [OBJECT_RESOURCE] = "resource"};
+
+    for (enum object_kind kind = 0; kind < sizeof nouns / sizeof nouns[0]; kind++) {
+        *ret = kind;
+        if (nouns[kind] != NULL && strcmp(nouns[kind], noun) == 0)
+            return true;
+    }
+    return false;
+}
+
+bool property_at(const char *noun, const struct type *type, unsigned position,
+                 struct property_info *ret)
+{
+    unsigned own = type != NULL ? type->property_count : 0;
+    const struct common_property *p;
+    enum object_kind object;
+
+    if (strcmp(noun, "fence") == 0) {
+        p = fence_property(position);
+        if (p != NULL)
+            from_common(p, fence_meaning(p->name), ret);
+        /* `preset` is only the minimum: node/fencing/agents.h. */
+        if (p != NULL && name_equal(p->name, "FenceTimeout"))
+            ret->preset_text = "what its agent says, 20 s at least";
+        return p != NULL;
+    }
+    if (!object_of(noun, &object))
+        return false;
+    if (position < own) {
+        from_type(&type->properties[position], ret);
+        return true;
+    }
+    p = common_property(object, position - own);
+    if (p != NULL)
+        from_common(p, common_meaning(object, p->name), ret);
+    return p != NULL;
+}
+
+bool property_find(const char *noun, const struct type *type, const char *name,
+                   struct property_info *ret)
+{
+    for (unsigned i = 0; property_at(noun, type, i, ret); i++)
+        if (name_equal(ret->name, name))
+            return true;
+    return false;
+}
+
+void property_types(void (*take)(const char *name, void *data), void *data)
+{
+    for (unsigned i = 0; i < type_count(); i++) {
+        take(type_at(i)->name, data);
+        take(type_at(i)->alias, data);
+    }
+}

@@ -1,0 +1,43 @@
+/* Properties as a client knows them. The facts come from the tables that the state machine and the
+ * resource types use, and for the members of families from a node. Pure; any thread. */
+#ifndef HOLDFAST_CLIENTS_DEFINITION_PROPERTY_H
+#define HOLDFAST_CLIENTS_DEFINITION_PROPERTY_H
+
+#include "base/format/units.h"
+#include "base/value.h"
+
+enum setting_kind { SETTING_SZ, SETTING_DWORD, SETTING_MULTI_SZ };
+
+struct type;
+
+struct property_info {
+    const char *name;
+    enum setting_kind kind;
+    bool own; /* Belongs to one resource type: absent until it is set. */
+    bool required;
+    bool secret;
+    bool assignments;        /* MULTI_SZ: each item is NAME=VALUE, and may have several lines. */
+    uint32_t min, max;       /* DWORD; numbers outside may be allowed if they have words. */
+    bool is_signed;          /* DWORD: may be negative, down to -max. */
+    uint32_t preset;         /* DWORD. */
+    const char *preset_text; /* The default in words, unless it is a fixed number; "": none. */
+    struct measure measure;  /* DWORD. */
+    const char *description;
+};
+
+/* Get property `position` of `noun`: "cluster", "node", "group", "resource" or "fence"; other nouns
+ * have no properties. For a resource, the properties of `type` come first. If `type` is NULL, only
+ * the properties common to all resources count. Returns false if `position` is past the last
+ * property. */
+bool property_at(const char *noun, const struct type *type, unsigned position,
+                 struct property_info *ret);
+bool property_find(const char *noun, const struct type *type, const char *name,
+                   struct property_info *ret);
+
+/* Call `take` with the name and the short name of each type. */
+void property_types(void (*take)(const char *name, void *data), void *data);
+
+/* Get the type that an answer to type.get describes, in `a`. Its texts are clean. */
+const struct type *type_of_answer(struct arena *a, const struct value *answer);
+
+#endif

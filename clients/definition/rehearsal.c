@@ -1,0 +1,382 @@
+/* Rehearses a plan with whatif.run. A plan that is too long for one rehearsal is cut into parts:
+ * each has some whole groups, and all steps that are about no group. */
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/error.h"
+#include "clients/definition/calls.h"
+#include "net/client/exactly_once.h"
+#include "net/msgpack.h"
+#include "resources/schema/types.h"
+
+enum {
+    ITEMS_MAX = 1024, /* Of whatif.run: steps, and waits among them. */
+    WAITS_MAX = 64,
+    PART_STEPS = 512,       /* A part takes more groups while it has fewer steps than this. */
+    PART_BYTES = 512 << 10, /* A part's limit in bytes: a request has a greatest size. */
+    BUSY_PAUSE_MS = 100,    /* A node rehearses for few callers at once: the others try again. */
+    BUSY_TRIES = 100,
+};
+
+/* The steps of one rehearsal; NULL stands for a wait. */
+struct part {
+    const struct step *items[ITEMS_MAX];
+    unsigned count;
+    uint32_t refused; /* By run(). */
+};
+
+/* ------------------------------------------------------------ one rehearsal */
+
+/* Get a step, or a wait, as whatif.run takes it. */
+static struct value item_of(struct arena *a, const struct step *step)
+{
+    struct value item = TREE_MAP;
+
+    tree_put(a, &item, "method", tree_text(step != NULL ? step->method : "wait"));
+    for (uint32_t i = 0; step != NULL && i < step->params.len; i++)
+        tree_put(a, &item, step->params.pairs[i].key.str, step->params.pairs[i].value);
+    return item;
+}
+
+/* A node refuses a whole rehearsal if it cannot make a command of one step. */
+static bool is_about_a_step(uint32_t code)
+{
+    return code != 0 && !code_is_of_node_state(code) && code != ERROR_ACCESS_DENIED &&
+           code != RPC_S_SERVER_TOO_BUSY && code != ERROR_TIMEOUT && code != ERROR_RETRY &&
+           code != ERROR_OPERATION_ABORTED;
+}
+
+static bool is_busy(uint32_t code)
+{
+    return code == RPC_S_SERVER_TOO_BUSY;
+}
+
+static bool is_busy_or_about_a_step(uint32_t code)
+{
+    return is_busy(code) || is_about_a_step(code);
+}
+
+/* Rehearse the first `count` items. If `about` is NULL, the refusal of a step is no failure to
+ * tell: its code is then in `part->refused`. */
+static bool run(struct remote *r, struct part *part, unsigned count, const char *about,
+                struct arena *a, const struct value **ret)
+{
+    struct remote_call call = {.method = "whatif.run",
+                               .params = TREE_MAP,
+                               .about = about,
+                               .tolerates = about == NULL ? is_busy_or_about_a_step : is_busy};
+    struct value items = TREE_ARRAY;
+
+    for (unsigned i = 0; i < count; i++)
+        tree_append(a, &items, item_of(a, part->items[i]));
+    tree_put(a, &call.params, "steps", items);
+    for (unsigned tries = 0; tries < BUSY_TRIES; tries++) {
+        call.refused = 0;
+        bool ok = r->call(r, &call, a, ret);
+        part->refused = call.refused;
+        if (!is_busy(call.refused))
+            return ok;
+        nanosleep(&(struct timespec){.tv_nsec = BUSY_PAUSE_MS * 1000000L}, NULL);
+    }
+    part->refused = 0;
+    r->refuse(r, NULL, RPC_S_SERVER_TOO_BUSY, "the node is busy with other rehearsals",
+              "try again, or ask another node");
+    return false;
+}
+
+static const char *step_about(struct remote *r, const struct planned *p, const struct step *step)
+{
+    if (step == NULL)
+        return p->path;
+    return arena_printf(r->arena, "%s: %s", planned_place(r->arena, p, step->name),
+                        planned_object(r->arena, step->noun, step->name));
+}
+
+/* Report the step for which the whole rehearsal was refused: the last of the shortest beginning
+ * that is refused. */
+static bool report_culprit(struct remote *r, const struct planned *p, struct part *part,
+                           struct arena *a)
+{
+    unsigned accepted = 0, refused = part->count;
+    const struct value *answer;
+
+    assert(refused > 0);
+    while (refused - accepted > 1) {
+        unsigned middle = (accepted + refused) / 2;
+        bool ok = run(r, part, middle, NULL, a, &answer);
+
+        if (!ok && part->refused == 0)
+            return ok;
+        *(ok ? &accepted : &refused) = middle;
+    }
+    bool ok = run(r, part, refused, step_about(r, p, part->items[refused - 1]), a, &answer);
+    if (ok)
+        r->refuse(r, p->path, ERROR_RETRY, "the cluster has changed meanwhile", "try again");
+    return false;
+}
+
+/* Get how the definition gets round the refusal of `step`; NULL: the usual advice does. */
+static const char *way_round(const struct step *step, uint32_t code)
+{
+    if (code == ERROR_OBJECT_ALREADY_EXISTS && step_is_creation(step))
+        return CREATED_MEANWHILE_REMEDY;
+    if (code == ERROR_INVALID_STATE && (value_get(&step->params, "possible") != NULL ||
+                                        strcmp(step->method, "resource.remove_owner") == 0))
+        return "`possible` leaves out the node on which it runs: first `holdfast group move` its "
+               "group to one of those nodes, or take it offline";
+    if (code != ERROR_RESOURCE_ONLINE || strcmp(step->method, "resource.dependencies") != 0)
+        return NULL;
+    return "give what it needs `state = \"online\"`, or take the resource offline first";
+}
+
+static bool take_replies(struct remote *r, struct planned *p, const struct part *part,
+                         const struct value *answer)
+{
+    struct value replies = tree_array_at(answer, "replies");
+    struct arena *a = r->arena;
+
+    for (unsigned i = 0; i < part->count && i < replies.len; i++) {
+        const struct value *reply = &replies.items[i];
+        const char *detail = tree_text_at(reply, "detail");
+        const struct step *step = part->items[i];
+        uint32_t code = (uint32_t)value_number(reply, "code");
+
+        if (step != NULL && value_get(reply, "warning") != NULL)
+            warnings_foresee(a, p, step, tree_text_at(reply, "warning"));
+        if (step == NULL || code == 0 || code == ERROR_IO_PENDING ||
+            code == ERROR_CLUSTER_GROUP_QUEUED)
+            continue;
+        if (code == ERROR_RESOURCE_PROPERTIES_STORED) {
+            tree_put(a, &p->deferred, step->name, tree_bool(true));
+            continue;
+        }
+        r->refuse(r, step_about(r, p, step), code,
+                  arena_printf(a, "%s would be refused: %s%s%s", step->method,
+                               tree_text_at(reply, "message"), detail[0] != '\0' ? ": " : "",
+                               detail),
+                  way_round(step, code));
+        return false;
+    }
+    return true;
+}
+
+static bool is_affected(const struct value *group)
+{
+    if (value_is_true(group, "anyway"))
+        return false;
+    return strcmp(tree_text_at(group, "state_before"), tree_text_at(group, "state")) != 0 ||
+           strcmp(tree_text_at(group, "owner_before"), tree_text_at(group, "owner")) != 0 ||
+           tree_text_at(group, "wait")[0] != '\0';
+}
+
+/* Add the groups that the part deletes, as far as they run: the rehearsal's end does not know them.
+ * `had` is the sorted map of the groups before the plan. */
+static void take_deletions(struct remote *r, struct planned *p, const struct part *part,
+                           const struct value *had)
+{
+    for (unsigned i = 0; i < part->count; i++) {
+        const struct step *step = part->items[i];
+
+        if (step == NULL || strcmp(step->method, "group.delete") != 0)
+            continue;
+        struct value group = tree_find_sorted(had, step->name), effect = TREE_MAP;
+        if (group.type == VALUE_NIL || value_is_str(value_get(&group, "state"), "Offline"))
+            continue;
+        tree_put(r->arena, &effect, "name", tree_text(tree_text_at(&group, "name")));
+        tree_put(r->arena, &effect, "state_before", tree_text(tree_text_at(&group, "state")));
+        tree_put(r->arena, &effect, "owner_before", tree_text(tree_text_at(&group, "owner")));
+        tree_put(r->arena, &effect, "state", tree_text("Deleted"));
+        tree_put(r->arena, &effect, "owner", TREE_NIL);
+        tree_put(r->arena, &effect, "wait", TREE_NIL);
+        tree_put(r->arena, &p->effects, step->name, effect);
+    }
+    tree_sort(&p->effects);
+}
+
+static void take_effects(struct remote *r, struct planned *p, const struct value *answer)
+{
+    static const char *const fields[] = {"name",  "state_before", "owner_before",
+                                         "state", "owner",        "wait"};
+    struct value groups = tree_array_at(answer, "groups"), of_earlier_parts = p->effects;
+
+    for (uint32_t i = 0; i < groups.len; i++) {
+        const struct value *g = &groups.items[i];
+        struct value effect = TREE_MAP;
+
+        if (!is_affected(g) ||
+            tree_find_sorted(&of_earlier_parts, tree_text_at(g, "name")).type != VALUE_NIL)
+            continue;
+        for (size_t k = 0; k < sizeof fields / sizeof fields[0]; k++) {
+            const char *text = tree_text_at(g, fields[k]);
+
+            tree_put(r->arena, &effect, fields[k],
+                     tree_text(text[0] != '\0' ? arena_printf(r->arena, "%s", text) : NULL));
+        }
+        tree_put(r->arena, &p->effects, tree_text_at(&effect, "name"), effect);
+    }
+    tree_sort(&p->effects);
+}
+
+/* A node checks an address against the networks as they are, not as earlier steps leave them. */
+static bool is_misjudged(const struct part *part, uint32_t code)
+{
+    bool is_of_any =
+        code == ERROR_CLUSTER_NETWORK_NOT_FOUND || code == ERROR_CLUSTER_INVALID_NETWORK;
+
+    for (unsigned i = 0; i < part->count; i++) {
+        const struct step *step = part->items[i];
+
+        if (step == NULL || strcmp(step->noun, "network") != 0)
+            continue;
+        if (is_of_any || (code == ERROR_CLUSTER_NETWORK_NOT_FOUND_FOR_IP &&
+                          strcmp(step->method, "network.rename") == 0))
+            return true;
+    }
+    return false;
+}
+
+static bool rehearse_part(struct remote *r, struct planned *p, struct part *part)
+{
+    const struct value *answer;
+    struct arena a = {0}; /* An answer may have megabytes. */
+    bool ok = run(r, part, part->count, NULL, &a, &answer);
+
+    if (ok) {
+        uint32_t first_warning = p->warnings.len;
+
+        ok = take_replies(r, p, part, answer);
+        take_effects(r, p, answer);
+        transitions_take(r->arena, p, answer);
+        warnings_of_starts(r->arena, p, answer, first_warning);
+        warnings_note_stops(r->arena, p, answer);
+    } else if (is_misjudged(part, part->refused)) {
+        p->is_rehearsed = false;
+        ok = true;
+    } else if (part->refused != 0) {
+        ok = report_culprit(r, p, part, &a);
+    }
+    arena_release(&a);
+    return ok;
+}
+
+/* ------------------------------------------------------------------- parts */
+
+static int by_group(const void *a, const void *b)
+{
+    const char *left = (*(const struct step *const *)a)->group;
+    const char *right = (*(const struct step *const *)b)->group;
+
+    return strcmp(left != NULL ? left : "", right != NULL ? right : "");
+}
+
+static size_t step_bytes(const struct step *step)
+{
+    struct bytes encoded = BYTES_INIT;
+    struct arena a = {0};
+    struct value item = item_of(&a, step);
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &encoded);
+    sink_value(&m.sink, &item);
+    size_t len = encoded.len;
+    bytes_release(&encoded);
+    arena_release(&a);
+    return len;
+}
+
+/* Get the number of its part for each step; that of a step without a group means nothing. */
+static unsigned *number_parts(struct arena *a, const struct plan *plan, unsigned *ret_count)
+{
+    const struct step **order = arena_alloc(a, plan->step_count * sizeof(struct step *));
+    unsigned *numbers = arena_alloc(a, plan->step_count * sizeof *numbers);
+    unsigned number = 0, steps = 0;
+    size_t bytes = 0;
+
+    for (unsigned i = 0; i < plan->step_count; i++)
+        order[i] = &plan->steps[i];
+    qsort(order, plan->step_count, sizeof(struct step *), by_group);
+    for (unsigned i = 0; i < plan->step_count; i++) {
+        if (i > 0 && (steps >= PART_STEPS || bytes >= PART_BYTES) &&
+            order[i]->group != order[i - 1]->group) {
+            number++;
+            steps = 0;
+            bytes = 0;
+        }
+        numbers[order[i] - plan->steps] = number;
+        steps++;
+        bytes += step_bytes(order[i]);
+    }
+    *ret_count = number + 1;
+    return numbers;
+}
+
+/* Returns false if not all steps of the part fit. */
+static bool fill_part(struct part *part, const struct plan *plan, const unsigned numbers[],
+                      unsigned number)
+{
+    unsigned turn = 0, waits = 0;
+
+    part->count = 0;
+    for (unsigned i = 0; i < plan->step_count; i++) {
+        const struct step *step = &plan->steps[i];
+
+        if (step->group != NULL && numbers[i] != number)
+            continue;
+        if (part->count + 2 > ITEMS_MAX || (step->turn != turn && waits++ == WAITS_MAX))
+            return false;
+        if (step->turn != turn)
+            part->items[part->count++] = NULL;
+        turn = step->turn;
+        part->items[part->count++] = step;
+    }
+    return true;
+}
+
+/* Check the values in steps that the node has not seen, as it would. */
+static bool check_values(struct remote *r, const struct planned *p)
+{
+    for (const struct step *s = p->plan.steps; s < p->plan.steps + p->plan.step_count; s++) {
+        const struct type *t = s->type != NULL ? type_find(s->type) : NULL;
+        const char *fault =
+            t != NULL ? type_values_fault(t, value_get(&s->params, "properties"), r->arena) : NULL;
+
+        if (fault != NULL) {
+            r->refuse(r, step_about(r, p, s), ERROR_INVALID_PARAMETER, fault, NULL);
+            return false;
+        }
+    }
+    return true;
+}
+
+bool planned_rehearse(struct remote *r, struct planned *p, const struct cluster_answers *answers)
+{
+    struct value had = TREE_MAP;
+    bool ok = true;
+    struct part part;
+    unsigned count;
+
+    p->effects = p->deferred = p->foreseen = p->stopped = TREE_MAP;
+    p->warnings = p->plan.warnings;
+    p->transitions = TREE_ARRAY;
+    p->is_rehearsed = true;
+    if (p->plan.step_count == 0)
+        return true;
+    for (uint32_t i = 0; i < answers->groups.len; i++)
+        tree_put(r->arena, &had, tree_text_at(&answers->groups.items[i], "name"),
+                 answers->groups.items[i]);
+    tree_sort(&had);
+    const unsigned *numbers = number_parts(r->arena, &p->plan, &count);
+    for (unsigned i = 0; ok && i < count; i++) {
+        p->is_rehearsed &= fill_part(&part, &p->plan, numbers, i);
+        ok = rehearse_part(r, p, &part);
+        take_deletions(r, p, &part, &had);
+    }
+    warnings_of_rivals(r->arena, p, numbers);
+    tree_sort(&p->deferred);
+    tree_sort(&p->foreseen);
+    warnings_of_stops(r->arena, p);
+    transitions_finish(r->arena, p);
+    return ok && (p->is_rehearsed || check_values(r, p)) && warnings_of_agents(r, p);
+}

@@ -1,0 +1,90 @@
+/* Tells where the steps of a plan leave a resource short of the definition. A definition says what
+ * is wanted, so a plan has no step for a resource that is wanted online and has failed. */
+#include <string.h>
+
+#include "base/format/shell_quote.h"
+#include "clients/definition/calls.h"
+
+/* A node defers each change of what a handler reads, also one back to what it runs with. */
+static void forget_reverted(struct arena *a, struct planned *p)
+{
+    struct value reverted = TREE_MAP, deferred = TREE_MAP;
+
+    for (unsigned i = 0; i < p->plan.goal_count; i++)
+        if (p->plan.goals[i].is_reverted)
+            tree_put(a, &reverted, p->plan.goals[i].name, tree_bool(true));
+    tree_sort(&reverted);
+    for (uint32_t i = 0; i < p->deferred.len; i++)
+        if (tree_find_sorted(&reverted, p->deferred.pairs[i].key.str).type == VALUE_NIL)
+            tree_put(a, &deferred, p->deferred.pairs[i].key.str, tree_bool(true));
+    p->deferred = deferred;
+}
+
+void shortfalls_settle(struct arena *a, struct planned *p)
+{
+    forget_reverted(a, p);
+    p->unstarted = TREE_MAP;
+    for (unsigned i = 0; i < p->plan.goal_count; i++) {
+        struct goal *goal = &p->plan.goals[i];
+        struct value effect = tree_find_sorted(&p->effects, goal->group);
+
+        /* The start of another resource starts its providers, too. */
+        if (goal->shortfall == SHORTFALL_NOT_STARTED &&
+            value_is_str(value_get(&effect, "state"), "Online"))
+            goal->shortfall = SHORTFALL_NONE;
+        if (goal->shortfall == SHORTFALL_NOT_STARTED)
+            tree_put(a, &p->unstarted, goal->name, tree_bool(true));
+        else if (!goal->is_offline && goal->state != NULL && strcmp(goal->state, "Online") == 0 &&
+                 tree_find_sorted(&p->deferred, goal->name).type != VALUE_NIL)
+            goal->shortfall = SHORTFALL_NOT_RESTARTED;
+        if (tree_find_sorted(&p->stopped, goal->name).type != VALUE_NIL)
+            goal->shortfall = SHORTFALL_NONE;
+    }
+    tree_sort(&p->unstarted);
+}
+
+const char *shortfall_remedy(struct arena *a, const struct goal *goal)
+{
+    static const char *const verbs[] = {[SHORTFALL_NOT_STARTED] = "online",
+                                        [SHORTFALL_NOT_STOPPED] = "offline",
+                                        [SHORTFALL_NOT_RESTARTED] = "restart"};
+
+    if (goal->shortfall == SHORTFALL_NOT_STARTED && goal->is_of_whole_group)
+        return arena_printf(a, "holdfast group online %s", shell_operand(goal->group).text);
+    return arena_printf(a, "holdfast resource %s %s", verbs[goal->shortfall],
+                        shell_operand(goal->name).text);
+}
+
+static const char *sentence(struct arena *a, const struct goal *goal)
+{
+    const char *what =
+        goal->shortfall == SHORTFALL_NOT_RESTARTED
+            ? "runs with its former properties until it is next started"
+            : arena_printf(a, "is %s, and apply does not %s it", goal->state,
+                           goal->shortfall == SHORTFALL_NOT_STARTED ? "start" : "stop");
+
+    return arena_printf(a, "resource %s/%s %s: `%s`", goal->group, goal->name, what,
+                        shortfall_remedy(a, goal));
+}
+
+struct value planned_unmet(struct arena *a, const struct planned *p)
+{
+    static const char *const kinds[] = {[SHORTFALL_NOT_STARTED] = "not-started",
+                                        [SHORTFALL_NOT_STOPPED] = "not-stopped",
+                                        [SHORTFALL_NOT_RESTARTED] = "not-restarted"};
+    struct value unmet = TREE_ARRAY;
+
+    for (unsigned i = 0; i < p->plan.goal_count; i++) {
+        const struct goal *goal = &p->plan.goals[i];
+
+        if (goal->shortfall == SHORTFALL_NONE)
+            continue;
+        struct value item = tree_map_of(a, "kind", tree_text(kinds[goal->shortfall]));
+        tree_put(a, &item, "name", tree_text(goal->name));
+        tree_put(a, &item, "group", tree_text(goal->group));
+        tree_put(a, &item, "state", tree_text(goal->state));
+        tree_put(a, &item, "text", tree_text(sentence(a, goal)));
+        tree_append(a, &unmet, item);
+    }
+    return unmet;
+}

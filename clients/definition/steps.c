@@ -1,0 +1,207 @@
+/* Makes a plan: all but its groups. */
+#include <inttypes.h>
+
+#include "base/text.h"
+#include "clients/definition/planner.h"
+
+/* Plan the call `method`, if properties differ. */
+static bool plan_properties(struct planner *p, const char *method, const struct entry *want,
+                            const struct entry *have, struct value *settings)
+{
+    struct value properties;
+
+    if (!planner_properties(p, want, have, settings, &properties))
+        return false;
+    if (properties.len > 0 || have == NULL)
+        tree_put(p->arena, planner_step(p, PHASE_SETTINGS, method, want), "properties", properties);
+    return true;
+}
+
+static bool plan_cluster(struct planner *p, const struct entry *want)
+{
+    struct value settings = TREE_ARRAY;
+    const struct entry *have = entries_find(&p->present.of[ENTRY_CLUSTER], want->name);
+    bool ok = plan_properties(p, "cluster.set", want, have, &settings);
+
+    planner_difference(p, DIFFERENCE_CHANGED, want, settings, false);
+    return ok;
+}
+
+static bool plan_fence(struct planner *p, const struct entry *want)
+{
+    const struct entry *have = entries_find(&p->present.of[ENTRY_FENCE], want->name);
+    struct value settings = TREE_ARRAY;
+
+    if (want->state != WANTED_ABSENT) {
+        bool ok = plan_properties(p, "fence.create", want, have, &settings);
+
+        planner_difference(p, have != NULL ? DIFFERENCE_CHANGED : DIFFERENCE_NEW, want, settings,
+                           false);
+        return ok;
+    }
+    if (have != NULL)
+        planner_difference(p, p->deletes ? DIFFERENCE_DELETED : DIFFERENCE_KEPT, want, settings,
+                           false);
+    if (have != NULL && p->deletes)
+        planner_step(p, PHASE_DELETE, "fence.delete", want);
+    return true;
+}
+
+static void plan_levels(struct planner *p, const struct entry *want, const struct entry *have,
+                        struct value *settings)
+{
+    for (int level = 1; level <= FENCE_LEVELS_MAX; level++) {
+        const char key[] = {(char)('0' + level), '\0'};
+        struct value to = tree_find(&want->levels, key);
+
+        if (!planner_compare(p, settings, arena_printf(p->arena, "fence.%s", key),
+                             tree_find(&have->levels, key), to))
+            continue;
+        struct value *params = planner_step(p, PHASE_SETTINGS, "fence.level", want);
+        tree_put(p->arena, params, "level", tree_number(level));
+        tree_put(p->arena, params, "devices", to.type != VALUE_NIL ? to : TREE_ARRAY);
+    }
+}
+
+static bool plan_node(struct planner *p, const struct entry *want)
+{
+    const struct entry *have = entries_find(&p->present.of[ENTRY_NODE], want->name);
+    struct value settings = TREE_ARRAY;
+
+    if (have == NULL)
+        return want->properties.len + want->levels.len == 0 ||
+               definition_refuse(p->fault, want->name,
+                                 arena_printf(p->arena, "the cluster has no node %s", want->name),
+                                 "let the node join first, or take it out of the definition");
+    plan_levels(p, want, have, &settings);
+    bool ok = plan_properties(p, "node.set", want, have, &settings);
+    planner_difference(p, DIFFERENCE_CHANGED, want, settings, false);
+    return ok;
+}
+
+static const struct entry *network_find(const struct entries *present, const struct entry *want)
+{
+    if (want->subnet == NULL)
+        return entries_find(present, want->name);
+    for (unsigned i = 0; i < present->count; i++)
+        if (name_equal(present->items[i].subnet, want->subnet))
+            return &present->items[i];
+    return NULL;
+}
+
+/* Return whether the tree gives the name of `have` to another network. */
+static bool gives_way(const struct planner *p, const struct entry *have)
+{
+    const struct entry *heir = entries_find(p->networks, have->name);
+
+    return heir != NULL && heir->subnet != NULL && !name_equal(heir->subnet, have->subnet);
+}
+
+static void plan_rename(struct planner *p, const char *from, const char *to)
+{
+    const struct entry network = {.kind = ENTRY_NETWORK, .name = from};
+
+    tree_put(p->arena, planner_step(p, PHASE_SETTINGS, "network.rename", &network), "new_name",
+             tree_text(to));
+}
+
+/* Networks may exchange their names. One that gives way is called after its subnet meanwhile. */
+static void free_network_names(struct planner *p)
+{
+    for (unsigned i = 0; i < p->networks->count; i++) {
+        const struct entry *have =
+            network_find(&p->present.of[ENTRY_NETWORK], &p->networks->items[i]);
+
+        if (have != NULL && gives_way(p, have))
+            plan_rename(p, have->name, have->subnet);
+    }
+}
+
+static bool plan_network(struct planner *p, const struct entry *want)
+{
+    const struct entry *have = network_find(&p->present.of[ENTRY_NETWORK], want);
+    struct value settings = TREE_ARRAY;
+
+    if (have == NULL)
+        return definition_refuse(p->fault, want->name,
+                                 arena_printf(p->arena, "no node is in a network %s",
+                                              want->subnet != NULL ? want->subnet : want->name),
+                                 "give it a subnet that `holdfast network list` has, or take it "
+                                 "out of the definition");
+    if (!name_equal(have->name, want->name)) {
+        planner_note(p, &settings, "name", tree_text(have->name), tree_text(want->name));
+        plan_rename(p, gives_way(p, have) ? have->subnet : have->name, want->name);
+    }
+    bool ok = plan_properties(p, "network.set", want, have, &settings);
+    planner_difference(p, DIFFERENCE_CHANGED, want, settings, false);
+    return ok;
+}
+
+static struct value groups_of_resources(struct arena *a, const struct value *resources)
+{
+    struct value map = TREE_MAP;
+
+    for (uint32_t i = 0; i < resources->len; i++)
+        tree_put(a, &map, tree_text_at(&resources->items[i], "name"),
+                 tree_text(tree_text_at(&resources->items[i], "group")));
+    tree_sort(&map);
+    return map;
+}
+
+/* Refuse a plan that adds too many objects to the `count` that exist. A rehearsal in parts would
+ * not notice that. Deletions do not help, since they come after all creations. */
+static bool check_limit(const struct planner *p, const char *noun, uint64_t count, unsigned max)
+{
+    const char *first_beyond = NULL;
+
+    for (unsigned i = 0; i < p->plan.difference_count; i++) {
+        const struct difference *d = &p->plan.differences[i];
+
+        if (d->kind == DIFFERENCE_NEW && strcmp(d->noun, noun) == 0 && count++ == max)
+            first_beyond = d->name;
+    }
+    return first_beyond == NULL ||
+           definition_refuse(
+               p->fault, first_beyond,
+               arena_printf(p->arena, "the cluster would have %" PRIu64 " %ss, and its limit is %u",
+                            count, noun, max),
+               "define fewer, or first delete others in an apply of their own");
+}
+
+bool definition_plan(struct arena *a, const struct value *tree,
+                     const struct cluster_answers *answers, bool deletes, struct plan *ret,
+                     struct definition_fault *fault)
+{
+    /* Fence devices and levels are there before a property requires fencing. */
+    static const struct {
+        enum entry_kind kind;
+        bool (*plan)(struct planner *p, const struct entry *want);
+    } parts[] = {{ENTRY_FENCE, plan_fence},
+                 {ENTRY_NODE, plan_node},
+                 {ENTRY_CLUSTER, plan_cluster},
+                 {ENTRY_NETWORK, plan_network},
+                 {ENTRY_GROUP, planner_group}};
+    struct planner p = {.arena = a,
+                        .deletes = deletes,
+                        .fault = fault,
+                        .plan.warnings = TREE_ARRAY,
+                        .present = definition_from_cluster(a, answers),
+                        .groups_of_resources = groups_of_resources(a, &answers->resources)};
+    struct definition wanted;
+
+    if (!definition_from_tree(a, tree, answers, &p.present, &wanted, fault))
+        return false;
+    p.networks = &wanted.of[ENTRY_NETWORK];
+    p.groups = &wanted.of[ENTRY_GROUP];
+    free_network_names(&p);
+    for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++)
+        for (unsigned k = 0; k < wanted.of[parts[i].kind].count; k++)
+            if (!parts[i].plan(&p, &wanted.of[parts[i].kind].items[k]))
+                return false;
+    planner_finish(&p);
+    if (!check_limit(&p, "group", answers->group_count, GROUPS_MAX) ||
+        !check_limit(&p, "resource", answers->resources.len, RESOURCES_MAX))
+        return false;
+    *ret = p.plan;
+    return true;
+}

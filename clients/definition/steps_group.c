@@ -1,0 +1,389 @@
+/* Plans a group with its resources: settings, dependencies, wanted states, deletions. */
+#include "base/text.h"
+#include "clients/definition/planner.h"
+
+enum { FLAG_BEST_NODE = 8 }; /* CLUSAPI_RESOURCE_ONLINE_BEST_POSSIBLE_NODE */
+
+struct group_plan {
+    struct planner *p;
+    const struct entry *want;
+    const struct entry *have; /* For a new group: one as it is when it has been created. */
+    bool changes_state;
+    bool as_a_whole; /* One operation of the group changes the state of all resources. */
+    bool has_late_needs, has_starts;
+};
+
+static const struct entry *present_resource(const struct group_plan *g, const struct entry *want)
+{
+    return entries_find(&g->have->resources, want->name);
+}
+
+static bool must_stop(const struct entry *want, const struct entry *have)
+{
+    if (have == NULL || have->state != WANTED_ONLINE)
+        return false;
+    return want->state == WANTED_OFFLINE ||
+           (want->state == WANTED_ONLINE && want->is_blocked && !have->is_blocked);
+}
+
+/* The start of a blocked resource would start a provider that is wanted offline. */
+static bool must_start(const struct entry *want, const struct entry *have)
+{
+    return want->state == WANTED_ONLINE && !want->is_blocked &&
+           (have == NULL || have->state == WANTED_OFFLINE || (have->is_blocked && !have->runs));
+}
+
+/* --------------------------------------------------------------- settings */
+
+static bool check_resource(const struct group_plan *g, const struct entry *want,
+                           const struct entry *have)
+{
+    struct arena *a = g->p->arena;
+    struct value group = tree_find_sorted(&g->p->groups_of_resources, want->name);
+
+    if (have == NULL && group.type != VALUE_NIL)
+        return definition_refuse(
+            g->p->fault, want->name,
+            arena_printf(a, "resource %s is in group %s", want->name, group.str),
+            renames_remedy(g->p, g->want, want->name, group.str));
+    if (have != NULL && !name_equal(have->type_name, want->type_name))
+        return definition_refuse(g->p->fault, want->name,
+                                 arena_printf(a, "resource %s has the type %s, which cannot change",
+                                              want->name, have->type_name),
+                                 "give it another name: then it is a new resource");
+    return true;
+}
+
+static void plan_possible(const struct group_plan *g, const struct entry *want)
+{
+    struct planner *p = g->p;
+    struct value nodes = want->owners.type != VALUE_NIL ? want->owners : TREE_ARRAY;
+    /* For a call an empty list means all nodes. So allow one node, and then remove it. */
+    bool nowhere =
+        want->owners.type != VALUE_NIL && nodes.len == 0 && p->present.of[ENTRY_NODE].count > 0;
+
+    if (nowhere)
+        tree_append(p->arena, &nodes, tree_text(p->present.of[ENTRY_NODE].items[0].name));
+    tree_put(p->arena, planner_step(p, PHASE_SETTINGS, "resource.set", want), "possible", nodes);
+    if (nowhere)
+        tree_put(p->arena, planner_step(p, PHASE_SETTINGS, "resource.remove_owner", want), "node",
+                 nodes.items[0]);
+}
+
+static bool providers_run(const struct group_plan *g, const struct entry *want)
+{
+    for (unsigned i = 0; i < want->provider_count; i++) {
+        const struct entry *provider = present_resource(g, want->providers[i]);
+
+        if (provider == NULL || !provider->runs)
+            return false;
+    }
+    return true;
+}
+
+static struct value text_or_nil(const char *text)
+{
+    return text[0] != '\0' ? tree_text(text) : TREE_NIL;
+}
+
+/* A resource that waits for a provider starts as soon as its new dependency allows that. A group
+ * that is starting takes no further dependencies, and the resource may be meant to stop. So it is
+ * held back, if a later step sets its state. Returns false if it may start. */
+static bool keep_from_starting(const struct group_plan *g, const struct entry *want,
+                               const struct entry *have)
+{
+    if (have == NULL || have->runs || have->state != WANTED_ONLINE || !have->is_blocked)
+        return true;
+    if (!must_start(want, have) && !must_stop(want, have))
+        return false;
+    tree_put(g->p->arena, planner_step(g->p, PHASE_SETTINGS, "resource.set", want), "persistent",
+             tree_bool(false));
+    return true;
+}
+
+/* Providers are planned first, and after a late dependency those of all running resources are late.
+ * So no circle arises while dependencies are turned around. */
+static void plan_needs(struct group_plan *g, const struct entry *want, const struct entry *have,
+                       struct value *settings)
+{
+    const char *before = have != NULL ? have->needs : "";
+    enum phase phase = PHASE_SETTINGS;
+
+    if (name_equal(before, want->needs))
+        return;
+    if (have != NULL && have->runs && (g->has_late_needs || !providers_run(g, want))) {
+        phase = must_stop(want, have) ? PHASE_LATE_DELETE : PHASE_LATE_NEEDS;
+        g->has_late_needs = true;
+    }
+    planner_note(g->p, settings, "needs", text_or_nil(before), text_or_nil(want->needs));
+    struct value *params = keep_from_starting(g, want, have)
+                               ? planner_step(g->p, phase, "resource.dependencies", want)
+                               : planner_operation(g->p, phase, "resource.dependencies", want);
+    tree_put(g->p->arena, params, "expression", tree_text(want->needs));
+}
+
+/* ---------------------------------------------------------- wanted states */
+
+/* A resource that is new, or was never started, is wanted as its group is. The start of another one
+ * may move the group, and a group that arrives starts all that is wanted. */
+static bool must_hold_back(const struct group_plan *g, const struct entry *want,
+                           const struct entry *have)
+{
+    return want->state == WANTED_OFFLINE && g->have->state == WANTED_ONLINE &&
+           (have == NULL || (have->is_unstarted && g->has_starts));
+}
+
+/* Get the state that the cluster wants of a resource after the operations of plan_states(). */
+static enum wanted state_after_operations(const struct group_plan *g, const struct entry *want,
+                                          const struct entry *have)
+{
+    if (g->changes_state)
+        return g->want->state;
+    if (must_stop(want, have) || must_hold_back(g, want, have))
+        return WANTED_OFFLINE;
+    if (must_start(want, have))
+        return WANTED_ONLINE;
+    return have != NULL ? have->state : g->have->state;
+}
+
+/* An operation of the whole group would also start or stop the resources that are an exception,
+ * if only for a moment. So such a group is brought there resource by resource. */
+static void plan_states(const struct group_plan *g)
+{
+    struct planner *p = g->p;
+    bool online = g->want->state == WANTED_ONLINE;
+    unsigned count = g->want->resources.count;
+    enum phase stops = g->has_late_needs ? PHASE_LATE_STOP : PHASE_STOP;
+    enum phase last = g->has_late_needs ? PHASE_LATE_STOP : PHASE_START;
+
+    if (g->as_a_whole) {
+        planner_operation(p, online ? PHASE_START : PHASE_STOP,
+                          online ? "group.online" : "group.offline", g->want);
+        return;
+    }
+    for (unsigned i = 0; i < count; i++) {
+        const struct entry *early = g->want->in_order[i], *late = g->want->in_order[count - 1 - i];
+
+        if (must_stop(late, present_resource(g, late)))
+            planner_operation(p, stops, "resource.offline", late);
+        if (must_start(early, present_resource(g, early)))
+            tree_put(p->arena, planner_operation(p, PHASE_START, "resource.online", early), "flags",
+                     tree_number(FLAG_BEST_NODE));
+    }
+    if (g->changes_state)
+        tree_put(p->arena, planner_step(p, last, "group.set", g->want), "persistent",
+                 tree_bool(online));
+    for (unsigned i = 0; i < count; i++) {
+        const struct entry *r = g->want->in_order[i];
+
+        if (r->state != WANTED_AS_IS &&
+            r->state != state_after_operations(g, r, present_resource(g, r)))
+            tree_put(p->arena, planner_step(p, last, "resource.set", r), "persistent",
+                     tree_bool(r->state == WANTED_ONLINE));
+    }
+}
+
+/* Note the state of a resource, unless the difference of its group says it. */
+static void note_state(const struct group_plan *g, const struct entry *want,
+                       const struct entry *have, struct value *settings)
+{
+    struct value to = tree_text(wanted_words[want->state]);
+
+    if (want->state == WANTED_AS_IS ||
+        (want->state == g->want->state && (g->changes_state || have == NULL)))
+        return;
+    if (have == NULL)
+        planner_note(g->p, settings, "state", TREE_NIL, to);
+    else
+        planner_compare(
+            g->p, settings, "state",
+            tree_text(wanted_words[must_start(want, have) ? WANTED_OFFLINE : have->state]), to);
+}
+
+/* Return whether `want` sets the properties back to those that the resource runs with. */
+static bool is_reverted(const struct entry *want, const struct entry *have)
+{
+    const struct entry *running = have != NULL ? have->in_force : NULL;
+
+    if (running == NULL || running->properties.len != want->properties.len ||
+        running->budget_ms != want->budget_ms)
+        return false;
+    for (uint32_t i = 0; i < want->properties.len; i++) {
+        const struct value_pair *p = &want->properties.pairs[i];
+        const struct value in_force = tree_find(&running->properties, p->key.str);
+
+        if (!tree_equal(&in_force, &p->value))
+            return false;
+    }
+    return true;
+}
+
+static enum shortfall shortfall_of(const struct group_plan *g, const struct goal *goal,
+                                   const struct entry *want, const struct entry *have)
+{
+    if (have == NULL || must_start(want, have) || must_stop(want, have))
+        return SHORTFALL_NONE;
+    if (goal->is_online && !have->runs && !g->as_a_whole && !g->have->start_is_coming)
+        return SHORTFALL_NOT_STARTED;
+    if (goal->is_offline && name_equal(have->present_state, "Online") && !g->as_a_whole)
+        return SHORTFALL_NOT_STOPPED;
+    return have->has_pending && !goal->is_offline && !goal->is_reverted ? SHORTFALL_NOT_RESTARTED
+                                                                        : SHORTFALL_NONE;
+}
+
+static void plan_goals(const struct group_plan *g)
+{
+    struct plan *plan = &g->p->plan;
+    bool whole = g->want->state == WANTED_ONLINE;
+
+    for (unsigned i = 0; i < g->want->resources.count; i++)
+        whole &= g->want->resources.items[i].state == WANTED_ONLINE;
+    for (unsigned i = 0; i < g->want->resources.count; i++) {
+        const struct entry *want = g->want->in_order[i], *have = present_resource(g, want);
+        struct goal goal = {.name = want->name,
+                            .group = g->want->name,
+                            .is_online = want->state == WANTED_ONLINE && !want->is_blocked,
+                            .is_offline = want->state == WANTED_OFFLINE,
+                            .is_of_whole_group = whole,
+                            .is_reverted = is_reverted(want, have),
+                            .state = have != NULL ? have->present_state : NULL};
+
+        goal.shortfall = shortfall_of(g, &goal, want, have);
+        plan->goals = tree_grow(g->p->arena, plan->goals, plan->goal_count, sizeof goal);
+        plan->goals[plan->goal_count++] = goal;
+    }
+}
+
+/* -------------------------------------------------------------- resources */
+
+static bool plan_resource(struct group_plan *g, const struct entry *want)
+{
+    const struct entry *have = present_resource(g, want);
+    struct value settings = TREE_ARRAY, properties;
+    struct planner *p = g->p;
+
+    if (have == NULL)
+        planner_note(p, &settings, "type", TREE_NIL, tree_text(entry_type_word(want)));
+    note_state(g, want, have, &settings);
+    if (!check_resource(g, want, have) ||
+        !planner_properties(p, want, have, &settings, &properties))
+        return false;
+    if (have == NULL) {
+        struct value *params = planner_step(p, PHASE_SETTINGS, "resource.create", want);
+
+        tree_put(p->arena, params, "group", tree_text(g->want->name));
+        tree_put(p->arena, params, "type", tree_text(want->type_name));
+        tree_put(p->arena, params, "properties", properties);
+    } else if (properties.len > 0) {
+        tree_put(p->arena, planner_step(p, PHASE_SETTINGS, "resource.set", want), "properties",
+                 properties);
+    }
+    if (must_hold_back(g, want, have))
+        tree_put(p->arena, planner_step(p, PHASE_SETTINGS, "resource.set", want), "persistent",
+                 tree_bool(false));
+    if (planner_compare(p, &settings, "possible", have != NULL ? have->owners : TREE_NIL,
+                        want->owners))
+        plan_possible(g, want);
+    plan_needs(g, want, have, &settings);
+    planner_difference(p, have != NULL ? DIFFERENCE_CHANGED : DIFFERENCE_NEW, want, settings,
+                       have != NULL && have->runs);
+    return true;
+}
+
+/* Plan the end of the resources that the tree lacks: dependents before their providers. */
+static void plan_deletions(const struct group_plan *g)
+{
+    enum phase phase = g->has_late_needs ? PHASE_LATE_DELETE : PHASE_DELETE;
+    struct planner *p = g->p;
+
+    for (unsigned i = g->have->resources.count; i-- > 0;) {
+        const struct entry *r = g->have->in_order[i];
+
+        if (entries_find(&g->want->resources, r->name) != NULL)
+            continue;
+        planner_difference(p, p->deletes ? DIFFERENCE_DELETED : DIFFERENCE_KEPT, r, TREE_ARRAY,
+                           r->runs);
+        if (!p->deletes)
+            continue;
+        /* A late one may have been started with its group. */
+        if (g->want->state != WANTED_ABSENT && (r->runs || g->has_late_needs))
+            planner_operation(p, phase, "resource.offline", r);
+        planner_step(p, phase, "resource.delete", r);
+    }
+}
+
+/* ----------------------------------------------------------------- groups */
+
+static void plan_absent(const struct group_plan *g)
+{
+    struct planner *p = g->p;
+
+    planner_difference(p, p->deletes ? DIFFERENCE_DELETED : DIFFERENCE_KEPT, g->want, TREE_ARRAY,
+                       false);
+    if (p->deletes)
+        planner_operation(p, PHASE_STOP, "group.offline", g->want);
+    plan_deletions(g);
+    if (p->deletes)
+        planner_step(p, PHASE_DELETE, "group.delete", g->want);
+}
+
+static bool plan_settings(const struct group_plan *g, const struct entry *have)
+{
+    const struct entry *want = g->want;
+    struct value settings = TREE_ARRAY, properties;
+    struct planner *p = g->p;
+
+    if (g->changes_state)
+        planner_note(p, &settings, "state",
+                     have != NULL ? tree_text(wanted_words[have->state]) : TREE_NIL,
+                     tree_text(wanted_words[want->state]));
+    bool prefers_others = planner_compare(p, &settings, "preferred", g->have->owners, want->owners);
+    if (!planner_properties(p, want, have, &settings, &properties))
+        return false;
+    planner_difference(p, have != NULL ? DIFFERENCE_CHANGED : DIFFERENCE_NEW, want, settings,
+                       false);
+    if (have != NULL && !prefers_others && properties.len == 0)
+        return true;
+    struct value *params =
+        planner_step(p, PHASE_SETTINGS, have != NULL ? "group.set" : "group.create", want);
+    tree_put(p->arena, params, "properties", properties);
+    if (prefers_others)
+        tree_put(p->arena, params, "preferred",
+                 want->owners.type != VALUE_NIL ? want->owners : TREE_ARRAY);
+    return true;
+}
+
+bool planner_group(struct planner *p, const struct entry *want)
+{
+    static const struct entry new_group = {.kind = ENTRY_GROUP, .state = WANTED_OFFLINE};
+    const struct entry *have = entries_find(&p->present.of[ENTRY_GROUP], want->name);
+    struct group_plan g = {.p = p, .want = want, .have = have != NULL ? have : &new_group};
+
+    p->group = want->name;
+    memset(p->turns, 0, sizeof p->turns);
+    if (want->state == WANTED_ABSENT) {
+        if (have != NULL)
+            plan_absent(&g);
+        return true;
+    }
+    needs_want_new_providers(want, g.have);
+    g.changes_state = want->state != WANTED_AS_IS && want->state != g.have->state;
+    g.as_a_whole = g.changes_state;
+    for (unsigned i = 0; i < want->resources.count; i++) {
+        const struct entry *r = &want->resources.items[i];
+
+        g.as_a_whole &= r->state == want->state;
+        g.has_starts |= must_start(r, present_resource(&g, r));
+    }
+    if (!plan_settings(&g, have))
+        return false;
+    for (unsigned i = 0; i < want->resources.count; i++)
+        if (!plan_resource(&g, want->in_order[i]))
+            return false;
+    if (have != NULL)
+        renames_warn(p, want, have);
+    plan_deletions(&g);
+    plan_states(&g);
+    plan_goals(&g);
+    return true;
+}

@@ -1,0 +1,146 @@
+/* Compares the properties of two entries. A mask in the tree keeps the secret that is there. */
+#include <inttypes.h>
+
+#include "base/secret.h"
+#include "clients/definition/planner.h"
+
+struct comparison {
+    struct planner *planner;
+    const struct entry *want, *have;
+    struct value *settings;
+    struct value properties;
+};
+
+static struct value present_value(const struct comparison *c, const char *name)
+{
+    return c->have != NULL ? tree_find(&c->have->properties, name) : TREE_NIL;
+}
+
+/* ------------------------------------------------------------------ masks */
+
+static bool refuse_mask(const struct comparison *c, const char *name, size_t len)
+{
+    return definition_refuse(
+        c->planner->fault, c->want->name,
+        arena_printf(c->planner->arena,
+                     "%s %s: " SECRET_MASK " keeps the secret %.*s as it is, but there is none",
+                     entry_nouns[c->want->kind], c->want->name, (int)len, name),
+        "write file:/PATH or the secret itself in the place of the asterisks");
+}
+
+/* Get the item of `list` that begins with the `len` bytes "NAME=" of `name`; NULL: none. */
+static const struct value *item_named(const struct value *list, const char *name, size_t len)
+{
+    for (uint32_t i = 0; list->type == VALUE_ARRAY && i < list->len; i++)
+        if (strncmp(list->items[i].str, name, len) == 0)
+            return &list->items[i];
+    return NULL;
+}
+
+static bool unmask_items(const struct comparison *c, const struct value *present, struct value *v)
+{
+    struct value list = TREE_ARRAY;
+
+    for (uint32_t i = 0; i < v->len; i++) {
+        const struct value *item = &v->items[i];
+        const char *text = item->str;
+        size_t len = strcspn(text, "=");
+
+        if (strcmp(text + len, "=" SECRET_MASK) == 0)
+            item = item_named(present, text, len + 1);
+        if (item == NULL)
+            return refuse_mask(c, text, len);
+        tree_append(c->planner->arena, &list, *item);
+    }
+    *v = list;
+    return true;
+}
+
+/* Put what the cluster shows in the place of each mask in `v`. That is a mask again, or a path. */
+static bool unmask(const struct comparison *c, const struct property_info *info,
+                   const struct value *present, struct value *v)
+{
+    if (!entry_property_may_be_masked(c->want, info) || tree_equal(present, v))
+        return true;
+    if (v->type == VALUE_ARRAY && info->secret && info->assignments)
+        return unmask_items(c, present, v);
+    if (value_is_str(v, SECRET_MASK) && present->type != VALUE_NIL) {
+        *v = *present;
+        return true;
+    }
+    if (value_is_str(v, SECRET_MASK) || value_has_str(v, SECRET_MASK))
+        return refuse_mask(c, info->name, strlen(info->name));
+    return true;
+}
+
+/* ------------------------------------------------------------ differences */
+
+/* Get `v` as a call takes it. */
+static struct value sent(struct arena *a, const struct property_info *info, struct value v)
+{
+    if (v.type == VALUE_INT)
+        return tree_text(arena_printf(a, "%" PRId64, v.integer));
+    if (v.type != VALUE_NIL)
+        return v;
+    if (info->kind == SETTING_DWORD && !info->own)
+        return tree_number(info->preset);
+    return info->kind == SETTING_MULTI_SZ ? TREE_ARRAY : tree_text("");
+}
+
+static void note(struct comparison *c, const char *name, struct value from, struct value to)
+{
+    struct arena *a = c->planner->arena;
+
+    planner_note(c->planner, c->settings, name,
+                 c->have != NULL ? entry_property_shown(a, c->want, name, from) : TREE_NIL,
+                 entry_property_shown(a, c->want, name, to));
+}
+
+static bool compare(struct comparison *c, const char *name, struct value to)
+{
+    struct value from = present_value(c, name);
+    struct property_info info;
+
+    entry_property_info(c->want, name, &info);
+    if (!unmask(c, &info, &from, &to))
+        return false;
+    if (tree_equal(&from, &to))
+        return true;
+    note(c, name, from, to);
+    tree_put(c->planner->arena, &c->properties, name, sent(c->planner->arena, &info, to));
+    return true;
+}
+
+/* A node lets the budget follow other properties, unless the call names it. */
+static void compare_budget(struct comparison *c)
+{
+    const struct entry *want = c->want, *have = c->have;
+    bool differs = have != NULL ? want->budget_ms != have->budget_ms : want->has_budget;
+    bool may_follow =
+        have != NULL && c->properties.len > 0 && (want->has_budget || want->budget_ms > 0);
+
+    if (differs)
+        note(c, BUDGET_PROPERTY, tree_number(have != NULL ? have->budget_ms : 0),
+             tree_number(want->budget_ms));
+    if (differs || may_follow)
+        tree_put(c->planner->arena, &c->properties, BUDGET_PROPERTY, tree_number(want->budget_ms));
+}
+
+bool planner_properties(struct planner *p, const struct entry *want, const struct entry *have,
+                        struct value *settings, struct value *ret)
+{
+    struct comparison c = {p, want, have, settings, TREE_MAP};
+
+    for (uint32_t i = 0; i < want->properties.len; i++)
+        if (!compare(&c, want->properties.pairs[i].key.str, want->properties.pairs[i].value))
+            return false;
+    for (uint32_t i = 0; have != NULL && i < have->properties.len; i++) {
+        const char *name = have->properties.pairs[i].key.str;
+
+        if (tree_find(&want->properties, name).type == VALUE_NIL)
+            compare(&c, name, TREE_NIL);
+    }
+    compare_budget(&c);
+    *ret = c.properties;
+    return true;
+}

@@ -1,0 +1,41 @@
+/* TOML as trees of base/value.h. Pure; any thread.
+ *
+ * The reader takes TOML 1.0 without what a definition has no use for: floats, dates, octal and
+ * binary numbers, arrays of tables, and NUL in a string. It refuses these, and all that is not
+ * TOML. A byte order mark at the beginning is passed over. */
+#ifndef HOLDFAST_CLIENTS_DEFINITION_TOML_H
+#define HOLDFAST_CLIENTS_DEFINITION_TOML_H
+
+#include "base/bytes.h"
+#include "base/value.h"
+
+enum { TOML_DEPTH_MAX = 16 }; /* Tables and arrays within each other. */
+
+struct toml_node;
+
+struct toml {
+    struct value root;            /* A map; keys are in the order of the text. */
+    const struct toml_node *keys; /* For toml_line(). */
+};
+
+/* The first error in a text. It quotes no value, which may be a secret. */
+struct toml_error {
+    unsigned line; /* From 1. */
+    const char *cause, *remedy;
+};
+
+/* Read the `len` bytes of `text`. All results are in `a`. Returns false and fills `error` if the
+ * text is refused. */
+bool toml_read(const char *text, size_t len, struct arena *a, struct toml *ret,
+               struct toml_error *error);
+/* Get the line on which a key stands first. `key` is the very pointer that the tree has for it;
+ * for any other the result is 0. */
+unsigned toml_line(const struct toml *t, const char *key);
+
+/* Append the map `root` as a document. The tree has only maps with texts as keys, arrays, texts,
+ * integers and booleans. */
+void toml_write(const struct value *root, struct bytes *out);
+/* Append one value as it stands after the "=", in one line. */
+void toml_write_value(const struct value *v, struct bytes *out);
+
+#endif

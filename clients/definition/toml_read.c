@@ -1,0 +1,245 @@
+/* Reads the structure of TOML. A table may grow until the text ends, so the reader first links
+ * nodes, and then makes values of them. */
+#include <search.h>
+#include <stdlib.h>
+
+#include "clients/definition/toml_scan.h"
+
+/* How a node came to be, which decides what may be added to it. */
+enum origin {
+    ORIGIN_PASSED, /* A table on the way to a header's: it may still get a header of its own. */
+    ORIGIN_HEADER,
+    ORIGIN_DOTTED, /* A table on the way to a dotted key. */
+    ORIGIN_VALUE,  /* A value after a "=" or in an array: nothing can be added to it. */
+};
+
+struct toml_node {
+    const char *key; /* NULL: the root, or an item of an array. */
+    unsigned line, depth;
+    enum origin origin;
+    struct value value; /* Of a map or array only `type` and `len`. */
+    struct toml_node *parent, *first, *last, *next;
+    const struct toml_node *older; /* The node with a key that was made before this one. */
+};
+
+struct reader {
+    struct toml_scanner s;
+    void *index; /* tsearch(3): the nodes with keys, by parent and key. */
+    const struct toml_node *newest;
+};
+
+static int node_compare(const void *a, const void *b)
+{
+    const struct toml_node *left = a, *right = b;
+
+    if (left->parent != right->parent)
+        return (uintptr_t)left->parent < (uintptr_t)right->parent ? -1 : 1;
+    return strcmp(left->key, right->key);
+}
+
+static struct toml_node *node_find(struct reader *r, struct toml_node *parent, const char *key)
+{
+    struct toml_node **found =
+        tfind(&(struct toml_node){.parent = parent, .key = key}, &r->index, node_compare);
+
+    return found != NULL ? *found : NULL;
+}
+
+/* Add an empty table to `parent`. Returns NULL after a refusal, like all that return a node. */
+static struct toml_node *node_add(struct reader *r, struct toml_node *parent, const char *key,
+                                  enum origin origin)
+{
+    struct toml_node *n = arena_alloc(r->s.arena, sizeof *n);
+
+    if (parent->depth == TOML_DEPTH_MAX) {
+        toml_refuse(&r->s, "tables and lists are nested too deeply", "look for a missing ] or }");
+        return NULL;
+    }
+    *n = (struct toml_node){.key = key,
+                            .line = r->s.line,
+                            .depth = parent->depth + 1,
+                            .origin = origin,
+                            .value.type = VALUE_MAP,
+                            .parent = parent};
+    *(parent->last != NULL ? &parent->last->next : &parent->first) = n;
+    parent->last = n;
+    parent->value.len++;
+    if (key == NULL)
+        return n;
+    n->older = r->newest;
+    r->newest = n;
+    if (tsearch(n, &r->index, node_compare) == NULL)
+        abort(); /* Out of memory, as in base/memory.h. */
+    return n;
+}
+
+static bool may_reopen(const struct toml_node *n, enum origin as)
+{
+    if (as == ORIGIN_VALUE || n->origin == ORIGIN_VALUE)
+        return false;
+    return as == ORIGIN_PASSED || n->origin == ORIGIN_PASSED ||
+           (as == ORIGIN_DOTTED && n->origin == ORIGIN_DOTTED);
+}
+
+static struct toml_node *node_open(struct reader *r, struct toml_node *parent, const char *key,
+                                   enum origin as)
+{
+    struct toml_node *n = node_find(r, parent, key);
+
+    if (n == NULL)
+        return node_add(r, parent, key, as);
+    if (!may_reopen(n, as)) {
+        toml_refuse(&r->s,
+                    arena_printf(r->s.arena, "`%s` is given twice, first in line %u", key, n->line),
+                    "remove one of them, or join them");
+        return NULL;
+    }
+    if (as != ORIGIN_PASSED)
+        n->origin = as;
+    return n;
+}
+
+/* Read a key with its dots, and the sign `end` after it. Returns the node of its last part. */
+static struct toml_node *read_key(struct reader *r, struct toml_node *n, enum origin way,
+                                  enum origin last, const char *end)
+{
+    while (n != NULL) {
+        const char *key;
+
+        toml_skip_blanks(&r->s);
+        if (!toml_scan_key(&r->s, &key))
+            return NULL;
+        toml_skip_blanks(&r->s);
+        if (toml_take(&r->s, end))
+            return node_open(r, n, key, last);
+        if (!toml_take(&r->s, ".")) {
+            toml_refuse(&r->s, arena_printf(r->s.arena, "`%s` is expected after a name", end),
+                        "put a name in quotes if it has more than A-Z, a-z, 0-9, _ and -");
+            return NULL;
+        }
+        n = node_open(r, n, key, way);
+    }
+    return NULL;
+}
+
+static bool read_value(struct reader *r, struct toml_node *n);
+
+static bool read_pair(struct reader *r, struct toml_node *table)
+{
+    struct toml_node *n = read_key(r, table, ORIGIN_DOTTED, ORIGIN_VALUE, "=");
+
+    toml_skip_blanks(&r->s);
+    return n != NULL && read_value(r, n);
+}
+
+static bool read_array(struct reader *r, struct toml_node *array)
+{
+    array->value.type = VALUE_ARRAY;
+    for (toml_skip_lines(&r->s); !toml_take(&r->s, "]"); toml_skip_lines(&r->s)) {
+        struct toml_node *item = node_add(r, array, NULL, ORIGIN_VALUE);
+
+        if (item == NULL || !read_value(r, item))
+            return false;
+        toml_skip_lines(&r->s);
+        if (!toml_take(&r->s, ",") && *r->s.at != ']')
+            return toml_refuse(
+                &r->s, arena_printf(r->s.arena, "the list of line %u does not end", array->line),
+                "put a comma between its items, and ] after the last");
+    }
+    return true;
+}
+
+static bool read_inline_table(struct reader *r, struct toml_node *table)
+{
+    toml_skip_blanks(&r->s);
+    if (toml_take(&r->s, "}"))
+        return true;
+    do {
+        if (!read_pair(r, table))
+            return false;
+        toml_skip_blanks(&r->s);
+    } while (toml_take(&r->s, ","));
+    return toml_take(&r->s, "}") ||
+           toml_refuse(&r->s, "a table in braces does not end",
+                       "put a comma between its items, and } on the same line");
+}
+
+static bool read_value(struct reader *r, struct toml_node *n)
+{
+    if (toml_take(&r->s, "["))
+        return read_array(r, n);
+    if (toml_take(&r->s, "{"))
+        return read_inline_table(r, n);
+    return toml_scan_plain(&r->s, &n->value);
+}
+
+static bool read_lines(struct reader *r, struct toml_node *root)
+{
+    struct toml_node *table = root;
+
+    for (toml_skip_lines(&r->s); *r->s.at != '\0'; toml_skip_lines(&r->s)) {
+        if (toml_take(&r->s, "[["))
+            return toml_refuse(&r->s, "a definition has no [[lists of tables]]",
+                               "give each table a name, as in [group.NAME]");
+        if (toml_take(&r->s, "["))
+            table = read_key(r, root, ORIGIN_PASSED, ORIGIN_HEADER, "]");
+        else if (!read_pair(r, table))
+            return false;
+        if (table == NULL)
+            return false;
+        toml_skip_comment(&r->s);
+        if (*r->s.at != '\n' && *r->s.at != '\0')
+            return toml_refuse(&r->s, "the line goes on after its end",
+                               "write one setting a line, and \\\" for a quote within quotes");
+    }
+    return true;
+}
+
+static struct value value_of(const struct toml_node *n, struct arena *a)
+{
+    struct value v = n->value;
+
+    if (v.type == VALUE_ARRAY) {
+        struct value *item = arena_alloc(a, (v.len + (size_t)1) * sizeof *item);
+
+        v.items = item;
+        for (const struct toml_node *c = n->first; c != NULL; c = c->next)
+            *item++ = value_of(c, a);
+    } else if (v.type == VALUE_MAP) {
+        struct value_pair *pair = arena_alloc(a, (v.len + (size_t)1) * sizeof *pair);
+
+        v.pairs = pair;
+        for (const struct toml_node *c = n->first; c != NULL; c = c->next)
+            *pair++ = (struct value_pair){
+                {.type = VALUE_STR, .len = (uint32_t)strlen(c->key), .str = c->key},
+                value_of(c, a)};
+    }
+    return v;
+}
+
+static void leave_to_arena(void *node)
+{
+    (void)node;
+}
+
+bool toml_read(const char *text, size_t len, struct arena *a, struct toml *ret,
+               struct toml_error *error)
+{
+    struct toml_node *root = arena_alloc(a, sizeof *root);
+    struct reader r = {0};
+
+    root->value.type = VALUE_MAP;
+    bool ok = toml_scanner_init(&r.s, text, len, a, error) && read_lines(&r, root);
+    tdestroy(r.index, leave_to_arena);
+    if (ok)
+        *ret = (struct toml){.root = value_of(root, a), .keys = r.newest};
+    return ok;
+}
+
+unsigned toml_line(const struct toml *t, const char *key)
+{
+    for (const struct toml_node *n = t->keys; n != NULL; n = n->older)
+        if (n->key == key)
+            return n->line;
+    return 0;
+}

@@ -1,0 +1,36 @@
+/* The words of TOML: blanks, comments, strings, numbers. Private to the reader. */
+#ifndef HOLDFAST_CLIENTS_DEFINITION_TOML_SCAN_H
+#define HOLDFAST_CLIENTS_DEFINITION_TOML_SCAN_H
+
+#include "clients/definition/toml.h"
+
+struct toml_scanner {
+    const char *at; /* In a copy of the text that ends with its only NUL, and has no CR. */
+    unsigned line;
+    struct arena *arena;
+    struct toml_error *error;
+};
+
+/* Each function that returns false has filled `error`, except for toml_take(). */
+bool toml_scanner_init(struct toml_scanner *s, const char *text, size_t len, struct arena *a,
+                       struct toml_error *error);
+/* Fill `error` for the present line. Returns false. */
+bool toml_refuse(struct toml_scanner *s, const char *cause, const char *remedy);
+
+/* Pass `word` if it comes next, and return whether it did. */
+bool toml_take(struct toml_scanner *s, const char *word);
+void toml_skip_blanks(struct toml_scanner *s);
+/* Pass blanks and a comment, up to the end of the line. */
+void toml_skip_comment(struct toml_scanner *s);
+/* Pass blanks, comments and ends of lines. */
+void toml_skip_lines(struct toml_scanner *s);
+
+/* Read one part of a key, bare or in quotes. */
+bool toml_scan_key(struct toml_scanner *s, const char **ret);
+/* Read a string, an integer or a boolean. */
+bool toml_scan_plain(struct toml_scanner *s, struct value *ret);
+
+/* Get the length of the longest beginning of `text` that is a key without quotes. */
+size_t toml_bare_len(const char *text);
+
+#endif

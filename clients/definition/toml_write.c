@@ -1,0 +1,152 @@
+/* Writes trees as TOML. */
+#include <assert.h>
+#include <inttypes.h>
+
+#include "base/text.h"
+#include "clients/definition/toml_scan.h"
+
+enum { LINE_BYTES_MAX = 100 }; /* A longer list gets a line for each item. */
+
+/* The keys that lead to a table, from the last to the first. */
+struct path {
+    const struct value *key;
+    const struct path *parent;
+};
+
+static bool is_control(uint32_t code)
+{
+    return code < ' ' || (code >= 0x7f && code < 0xa0);
+}
+
+/* Return whether single quotes can hold the text, and spare it backslashes. */
+static bool reads_better_literally(const struct value *v)
+{
+    for (uint32_t i = 0; i < v->len; i++)
+        if (v->str[i] == '\'' || is_control((uint8_t)v->str[i]) || (uint8_t)v->str[i] == 0xc2)
+            return false;
+    return strpbrk(v->str, "\"\\") != NULL;
+}
+
+/* Bytes that are not UTF-8 are written as they are. Then the reader refuses the line, which is
+ * better than a text that has silently become another one. */
+static void write_string(const struct value *v, struct bytes *out)
+{
+    if (reads_better_literally(v)) {
+        bytes_printf(out, "'%s'", v->str);
+        return;
+    }
+    bytes_append(out, "\"", 1);
+    for (size_t at = 0, size; at < v->len; at += size) {
+        uint32_t code = 0;
+
+        size = utf8_decode(v->str + at, v->len - at, &code);
+        if (size == 0)
+            bytes_append(out, v->str + at, ++size);
+        else if (code == '"' || code == '\\')
+            bytes_printf(out, "\\%c", (char)code);
+        else if (code == '\n' || code == '\t')
+            bytes_printf(out, "\\%c", code == '\n' ? 'n' : 't');
+        else if (is_control(code))
+            bytes_printf(out, "\\u%04" PRIX32, code);
+        else
+            bytes_append(out, v->str + at, size);
+    }
+    bytes_append(out, "\"", 1);
+}
+
+static void write_key(const struct value *key, struct bytes *out)
+{
+    if (key->len > 0 && toml_bare_len(key->str) == key->len)
+        bytes_append(out, key->str, key->len);
+    else
+        write_string(key, out);
+}
+
+void toml_write_value(const struct value *v, struct bytes *out)
+{
+    if (v->type == VALUE_STR) {
+        write_string(v, out);
+    } else if (v->type == VALUE_UINT) {
+        bytes_printf(out, "%" PRIu64, v->uint);
+    } else if (v->type == VALUE_INT) {
+        bytes_printf(out, "%" PRId64, v->integer);
+    } else if (v->type == VALUE_BOOL) {
+        bytes_printf(out, "%s", v->boolean ? "true" : "false");
+    } else if (v->type == VALUE_ARRAY) {
+        bytes_printf(out, "[");
+        for (uint32_t i = 0; i < v->len; i++) {
+            bytes_printf(out, "%s", i > 0 ? ", " : "");
+            toml_write_value(&v->items[i], out);
+        }
+        bytes_printf(out, "]");
+    } else {
+        assert(v->type == VALUE_MAP);
+        bytes_printf(out, "{");
+        for (uint32_t i = 0; i < v->len; i++) {
+            bytes_printf(out, "%s", i > 0 ? ", " : "");
+            write_key(&v->pairs[i].key, out);
+            bytes_printf(out, " = ");
+            toml_write_value(&v->pairs[i].value, out);
+        }
+        bytes_printf(out, "}");
+    }
+}
+
+static void write_pair(const struct value_pair *pair, struct bytes *out)
+{
+    size_t line_at = out->len, value_at;
+
+    write_key(&pair->key, out);
+    bytes_printf(out, " = ");
+    value_at = out->len;
+    toml_write_value(&pair->value, out);
+    if (pair->value.type == VALUE_ARRAY && out->len - line_at > LINE_BYTES_MAX) {
+        out->len = value_at;
+        bytes_printf(out, "[\n");
+        for (uint32_t i = 0; i < pair->value.len; i++) {
+            bytes_printf(out, "    ");
+            toml_write_value(&pair->value.items[i], out);
+            bytes_printf(out, ",\n");
+        }
+        bytes_printf(out, "]");
+    }
+    bytes_printf(out, "\n");
+}
+
+static void write_path(const struct path *path, struct bytes *out)
+{
+    if (path->parent != NULL) {
+        write_path(path->parent, out);
+        bytes_printf(out, ".");
+    }
+    write_key(path->key, out);
+}
+
+/* A table that has only tables needs no header: theirs imply it. */
+static bool needs_header(const struct value *table)
+{
+    for (uint32_t i = 0; i < table->len; i++)
+        if (table->pairs[i].value.type != VALUE_MAP)
+            return true;
+    return table->len == 0;
+}
+
+static void write_table(const struct value *table, const struct path *path, struct bytes *out)
+{
+    if (path != NULL && needs_header(table)) {
+        bytes_printf(out, "%s[", out->len > 0 ? "\n" : "");
+        write_path(path, out);
+        bytes_printf(out, "]\n");
+    }
+    for (uint32_t i = 0; i < table->len; i++)
+        if (table->pairs[i].value.type != VALUE_MAP)
+            write_pair(&table->pairs[i], out);
+    for (uint32_t i = 0; i < table->len; i++)
+        if (table->pairs[i].value.type == VALUE_MAP)
+            write_table(&table->pairs[i].value, &(struct path){&table->pairs[i].key, path}, out);
+}
+
+void toml_write(const struct value *root, struct bytes *out)
+{
+    write_table(root, NULL, out);
+}

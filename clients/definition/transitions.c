@@ -1,0 +1,80 @@
+/* Lists the resources that a plan starts and stops, from the events of its rehearsal. */
+#include <string.h>
+
+#include "clients/definition/calls.h"
+
+/* Get "start" or "stop"; NULL if the event begins neither. */
+static const char *action_of(const struct value *event)
+{
+    const char *from = tree_text_at(event, "from"), *to = tree_text_at(event, "to");
+
+    if (!value_is_str(value_get(event, "object"), "resource") || strcmp(from, to) == 0)
+        return NULL;
+    if (strcmp(to, "OnlinePending") == 0)
+        return "start";
+    return strcmp(from, "Online") == 0 || strcmp(to, "OfflinePending") == 0 ? "stop" : NULL;
+}
+
+/* Get a sorted map of the groups that change in the same way without the plan. */
+static struct value changing_anyway(struct arena *a, const struct value *answer)
+{
+    struct value groups = tree_array_at(answer, "groups"), map = TREE_MAP;
+
+    for (uint32_t i = 0; i < groups.len; i++)
+        if (value_is_true(&groups.items[i], "anyway"))
+            tree_put(a, &map, tree_text_at(&groups.items[i], "name"), tree_bool(true));
+    tree_sort(&map);
+    return map;
+}
+
+void transitions_take(struct arena *a, struct planned *p, const struct value *answer)
+{
+    static const char *const fields[] = {"name", "group", "node"};
+    struct value changes = tree_array_at(answer, "changes"), anyway = changing_anyway(a, answer);
+
+    p->lacks_transitions |= value_number(answer, "dropped") > 0;
+    for (uint32_t i = 0; i < changes.len; i++) {
+        const struct value *e = &changes.items[i];
+        const char *action = action_of(e);
+
+        if (action == NULL || tree_find_sorted(&anyway, tree_text_at(e, "group")).type != VALUE_NIL)
+            continue;
+        struct value item = tree_map_of(a, "action", tree_text(action));
+        for (size_t k = 0; k < sizeof fields / sizeof fields[0]; k++)
+            tree_put(a, &item, fields[k],
+                     tree_text(arena_printf(a, "%s", tree_text_at(e, fields[k]))));
+        tree_append(a, &p->transitions, item);
+    }
+}
+
+static const char *key_of(struct arena *a, const struct value *item)
+{
+    return arena_printf(a, "%s\n%s\n%s", tree_text_at(item, "action"), tree_text_at(item, "name"),
+                        tree_text_at(item, "node"));
+}
+
+/* A start that fails is repeated, and each part of a long rehearsal has the effects of the steps
+ * that are about no group. */
+void transitions_finish(struct arena *a, struct planned *p)
+{
+    struct value all = p->transitions, positions = TREE_MAP;
+    struct arena scratch = {0};
+    bool *is_listed = arena_alloc(&scratch, all.len + (size_t)1);
+
+    for (uint32_t i = 0; i < all.len; i++)
+        tree_put(&scratch, &positions, key_of(&scratch, &all.items[i]), tree_number(i));
+    tree_sort(&positions);
+    p->transitions = TREE_ARRAY;
+    for (uint32_t i = 0; i < all.len; i++) {
+        /* Equal keys find the same position. */
+        uint64_t position = tree_find_sorted(&positions, key_of(&scratch, &all.items[i])).uint;
+
+        if (!is_listed[position])
+            tree_append(a, &p->transitions, all.items[i]);
+        is_listed[position] = true;
+    }
+    arena_release(&scratch);
+    if (p->lacks_transitions)
+        tree_append(a, &p->warnings,
+                    tree_text("more resources start or stop than a rehearsal can list"));
+}

@@ -1,0 +1,121 @@
+#include "clients/definition/tree.h"
+
+#include <stdlib.h>
+
+#include "base/text.h"
+
+struct value tree_text(const char *text)
+{
+    if (text == NULL)
+        return TREE_NIL;
+    return (struct value){.type = VALUE_STR, .len = (uint32_t)strlen(text), .str = text};
+}
+
+struct value tree_number(int64_t number)
+{
+    if (number < 0)
+        return (struct value){.type = VALUE_INT, .integer = number};
+    return (struct value){.type = VALUE_UINT, .uint = (uint64_t)number};
+}
+
+struct value tree_bool(bool b)
+{
+    return (struct value){.type = VALUE_BOOL, .boolean = b};
+}
+
+/* The room is always a power of two, so `count` tells when it is used up. */
+void *tree_grow(struct arena *a, const void *items, size_t count, size_t size)
+{
+    void *larger;
+
+    if ((count & (count - 1)) != 0)
+        return (void *)items;
+    larger = arena_alloc(a, count == 0 ? size : 2 * count * size);
+    return count == 0 ? larger : memcpy(larger, items, count * size);
+}
+
+void tree_put(struct arena *a, struct value *map, const char *key, struct value value)
+{
+    struct value_pair *pairs = tree_grow(a, map->pairs, map->len, sizeof *pairs);
+
+    pairs[map->len++] = (struct value_pair){tree_text(key), value};
+    map->pairs = pairs;
+}
+
+struct value tree_map_of(struct arena *a, const char *key, struct value value)
+{
+    struct value map = TREE_MAP;
+
+    tree_put(a, &map, key, value);
+    return map;
+}
+
+void tree_append(struct arena *a, struct value *array, struct value item)
+{
+    struct value *items = tree_grow(a, array->items, array->len, sizeof *items);
+
+    items[array->len++] = item;
+    array->items = items;
+}
+
+/* Also for pairs, which begin with their key. */
+static int text_compare(const void *a, const void *b)
+{
+    return name_compare(((const struct value *)a)->str, ((const struct value *)b)->str);
+}
+
+void tree_sort(struct value *v)
+{
+    if (v->len > 1 && v->type == VALUE_MAP)
+        qsort((void *)v->pairs, v->len, sizeof *v->pairs, text_compare);
+    else if (v->len > 1)
+        qsort((void *)v->items, v->len, sizeof *v->items, text_compare);
+}
+
+struct value tree_find(const struct value *map, const char *name)
+{
+    for (uint32_t i = 0; i < map->len; i++)
+        if (name_equal(map->pairs[i].key.str, name))
+            return map->pairs[i].value;
+    return TREE_NIL;
+}
+
+const char *tree_text_at(const struct value *map, const char *key)
+{
+    const char *text = "";
+
+    value_get_str(map, key, SIZE_MAX, &text);
+    return text;
+}
+
+struct value tree_array_at(const struct value *map, const char *key)
+{
+    const struct value *array = value_get_array(map, key);
+
+    return array != NULL ? *array : TREE_ARRAY;
+}
+
+bool tree_equal(const struct value *a, const struct value *b)
+{
+    if (a->type != b->type)
+        return false;
+    if (a->type == VALUE_UINT || a->type == VALUE_INT)
+        return a->uint == b->uint;
+    if (a->type == VALUE_STR)
+        return strcmp(a->str, b->str) == 0;
+    if (a->type != VALUE_ARRAY)
+        return a->type == VALUE_NIL;
+    for (uint32_t i = 0; a->len == b->len && i < a->len; i++)
+        if (!tree_equal(&a->items[i], &b->items[i]))
+            return false;
+    return a->len == b->len;
+}
+
+struct value tree_find_sorted(const struct value *map, const char *name)
+{
+    struct value key = tree_text(name);
+    const struct value_pair *found =
+        map->len > 0 ? bsearch(&key, map->pairs, map->len, sizeof *found, text_compare) : NULL;
+
+    return found != NULL ? found->value : TREE_NIL;
+}

@@ -1,0 +1,39 @@
+/* Builds trees of base/value.h in an arena. Texts and items are borrowed. */
+#ifndef HOLDFAST_CLIENTS_DEFINITION_TREE_H
+#define HOLDFAST_CLIENTS_DEFINITION_TREE_H
+
+#include "base/value.h"
+
+#define TREE_NIL ((struct value){.type = VALUE_NIL})
+#define TREE_MAP ((struct value){.type = VALUE_MAP})     /* Empty; for tree_put(). */
+#define TREE_ARRAY ((struct value){.type = VALUE_ARRAY}) /* Empty; for tree_append(). */
+
+struct value tree_text(const char *text); /* NULL gives nil. */
+struct value tree_number(int64_t number);
+struct value tree_bool(bool b);
+/* Get a map of one pair, for tree_put(). */
+struct value tree_map_of(struct arena *a, const char *key, struct value value);
+
+/* Add to a map or array that only these functions have filled. */
+void tree_put(struct arena *a, struct value *map, const char *key, struct value value);
+void tree_append(struct arena *a, struct value *array, struct value item);
+/* Get room for one more after the `count` items, of `size` bytes each, that only this function has
+ * made room for. Returns `items`, or a larger copy. */
+void *tree_grow(struct arena *a, const void *items, size_t count, size_t size);
+
+/* Sort what tree_put() or tree_append() has filled by name, without regard to case: a map by its
+ * keys, an array by its texts. */
+void tree_sort(struct value *v);
+
+/* Get the value under `name`, without regard to case; nil if there is none. */
+struct value tree_find(const struct value *map, const char *name);
+/* Do as tree_find() does, but fast, in a map that tree_sort() has sorted. */
+struct value tree_find_sorted(const struct value *map, const char *name);
+/* Get the text under `key`; "" if there is none. */
+const char *tree_text_at(const struct value *map, const char *key);
+/* Get the array under `key`; an empty one if there is none. */
+struct value tree_array_at(const struct value *map, const char *key);
+/* Compare nils, numbers, texts, and arrays of these. */
+bool tree_equal(const struct value *a, const struct value *b);
+
+#endif

@@ -1,0 +1,190 @@
+/* The warnings of a plan: those that its steps would be answered with, of starts that cannot
+ * succeed, and of stops that the definition does not ask for. Each is told once, before the first
+ * step if it can be foreseen. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/error.h"
+#include "base/text.h"
+#include "clients/definition/calls.h"
+#include "groupmgr/claim.h"
+
+static void add(struct arena *a, struct planned *p, const char *about, const char *text)
+{
+    tree_append(a, &p->warnings, tree_text(arena_printf(a, "%s: %s", about, text)));
+}
+
+void warnings_foresee(struct arena *a, struct planned *p, const struct step *step, const char *text)
+{
+    const char *about = planned_object(a, step->noun, step->name);
+    const char *line = arena_printf(a, "%s: %s", about, text);
+
+    /* Each part of a long rehearsal has the steps that are about no group. */
+    if (step->group == NULL && tree_find(&p->foreseen, line).type != VALUE_NIL)
+        return;
+    tree_put(a, &p->foreseen, line, tree_bool(true));
+    tree_append(a, &p->warnings, tree_text(line));
+}
+
+/* Return whether a warning from `first` on is about `about`, and has `text`. */
+static bool is_told(const struct planned *p, uint32_t first, const char *about, const char *text)
+{
+    size_t len = strlen(about);
+
+    for (const struct value *w = p->warnings.items; first < p->warnings.len; first++)
+        if (strncmp(w[first].str, about, len) == 0 && w[first].str[len] == ':' &&
+            strstr(w[first].str, text) != NULL)
+            return true;
+    return false;
+}
+
+void warnings_of_starts(struct arena *a, struct planned *p, const struct value *answer,
+                        uint32_t first)
+{
+    struct value changes = tree_array_at(answer, "changes");
+
+    for (uint32_t i = 0; i < changes.len; i++) {
+        const struct value *e = &changes.items[i];
+
+        if (!value_is_str(value_get(e, "object"), "resource") ||
+            value_number(e, "code") != ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR ||
+            tree_find_sorted(&p->effects, tree_text_at(e, "group")).type == VALUE_NIL)
+            continue;
+        const char *about = planned_object(a, "resource", tree_text_at(e, "name"));
+        if (!is_told(p, first, about, tree_text_at(e, "text")))
+            add(a, p, about, arena_printf(a, "it cannot come online: %s", tree_text_at(e, "text")));
+    }
+}
+
+void warnings_note_stops(struct arena *a, struct planned *p, const struct value *answer)
+{
+    struct value changes = tree_array_at(answer, "changes");
+
+    for (const struct value *e = changes.items; e < changes.items + changes.len; e++)
+        if (value_is_str(value_get(e, "object"), "resource") &&
+            value_is_str(value_get(e, "from"), "Online") &&
+            value_is_str(value_get(e, "cause"), "requested-offline"))
+            tree_put(a, &p->stopped, arena_printf(a, "%s", tree_text_at(e, "name")),
+                     tree_text(arena_printf(a, "%s", tree_text_at(e, "group"))));
+}
+
+/* Get a sorted map of the resources that are deleted, or that the definition wants offline. */
+static struct value meant_to_stop(struct arena *a, const struct plan *plan)
+{
+    struct value meant = TREE_MAP;
+
+    for (const struct goal *g = plan->goals; g < plan->goals + plan->goal_count; g++)
+        if (g->is_offline)
+            tree_put(a, &meant, g->name, tree_bool(true));
+    for (unsigned i = 0; i < plan->difference_count; i++)
+        if (plan->differences[i].kind == DIFFERENCE_DELETED && plan->differences[i].group != NULL)
+            tree_put(a, &meant, plan->differences[i].name, tree_bool(true));
+    tree_sort(&meant);
+    return meant;
+}
+
+void warnings_of_stops(struct arena *a, struct planned *p)
+{
+    struct value meant = meant_to_stop(a, &p->plan);
+
+    tree_sort(&p->stopped);
+    for (uint32_t i = 0; i < p->stopped.len; i++) {
+        const char *name = p->stopped.pairs[i].key.str;
+        struct value effect = tree_find_sorted(&p->effects, p->stopped.pairs[i].value.str);
+
+        if (tree_find_sorted(&meant, name).type == VALUE_NIL &&
+            !value_is_str(value_get(&effect, "state"), "Offline"))
+            add(a, p, planned_object(a, "resource", name),
+                "it runs, and is stopped: it needs one that is to be offline");
+    }
+}
+
+struct claimant {
+    struct claim claim;
+    const struct step *step;
+    unsigned part;
+};
+
+static int by_claim_and_step(const void *a, const void *b)
+{
+    const struct claimant *left = a, *right = b;
+    int order = claim_compare(&left->claim, &right->claim);
+
+    return order != 0 ? order : (left->step > right->step) - (left->step < right->step);
+}
+
+static struct claim claim_of_step(const struct step *step)
+{
+    const struct value *properties = value_get(&step->params, "properties");
+    const char *property = step->type != NULL ? claim_property(step->type) : NULL;
+    struct value given =
+        properties != NULL && property != NULL ? tree_find(properties, property) : TREE_NIL;
+
+    return given.type == VALUE_STR ? claim_of(step->type, given.str) : (struct claim){0};
+}
+
+void warnings_of_rivals(struct arena *a, struct planned *p, const unsigned parts[])
+{
+    struct claimant *all = arena_alloc(a, p->plan.step_count * sizeof *all), *end = all;
+
+    for (unsigned i = 0; i < p->plan.step_count; i++) {
+        *end = (struct claimant){claim_of_step(&p->plan.steps[i]), &p->plan.steps[i], parts[i]};
+        end += end->claim.len > 0;
+    }
+    qsort(all, (size_t)(end - all), sizeof *all, by_claim_and_step);
+    for (const struct claimant *c = all, *first = all; c < end; c++) {
+        if (claim_compare(&first->claim, &c->claim) != 0)
+            first = c;
+        /* A group lies in one part, and a rehearsal has warned of the rivals within a part. */
+        if (first->part != c->part)
+            warnings_foresee(a, p, c->step,
+                             claim_warning(a, &c->claim, first->step->name, first->step->group));
+    }
+}
+
+static bool is_listed(const struct value *agents, const char *agent)
+{
+    for (uint32_t i = 0; i < agents->len; i++)
+        if (value_is_str(&agents->items[i], agent))
+            return true;
+    return false;
+}
+
+/* A rehearsal does not run an agent, since a reader may ask for it. The list has no paths, and a
+ * node without any agent takes each name. */
+bool warnings_of_agents(struct remote *r, struct planned *p)
+{
+    const struct value *agents = NULL;
+
+    for (const struct step *s = p->plan.steps; s < p->plan.steps + p->plan.step_count; s++) {
+        struct remote_call call = {.method = "fence.agents", .params = TREE_MAP};
+        struct value agent = TREE_NIL;
+
+        if (strcmp(s->method, "fence.create") == 0 && value_get(&s->params, "properties") != NULL)
+            agent = tree_find(value_get(&s->params, "properties"), "agent");
+        if (agent.type != VALUE_STR || agent.str[0] == '/')
+            continue;
+        if (r->stale)
+            tree_put(r->arena, &call.params, "stale", tree_bool(true));
+        if (agents == NULL && !r->call(r, &call, r->arena, &agents))
+            return false;
+        if (agents->len > 0 && !is_listed(agents, agent.str))
+            add(r->arena, p, planned_object(r->arena, s->noun, s->name),
+                arena_printf(r->arena,
+                             "this node has no fence agent \"%s\": apply is refused unless "
+                             "another node has it",
+                             agent.str));
+    }
+    return true;
+}
+
+void warnings_take(struct remote *r, struct planned *p, const char *about, const char *text)
+{
+    const char *line = arena_printf(r->arena, "%s: %s", about, text);
+
+    if (tree_find_sorted(&p->foreseen, line).type != VALUE_NIL)
+        return;
+    tree_append(r->arena, &p->warnings, tree_text(line));
+    if (r->warn != NULL)
+        r->warn(r, line);
+}

@@ -1,0 +1,25 @@
+/* Alerts out (docs/reference/alerts.md): tells programs what begins and ends to need care. A thread of its
+ * own does all of it, so a program that hangs holds up neither a visitor nor the daemon.
+ *
+ *     cluster.attention --+--> schedule.h --> message.h --> notifiers.h
+ *     sent.h -----------+                       +--> sent.h */
+#ifndef HOLDFAST_CLIENTS_WEB_ALERTS_ALERTS_H
+#define HOLDFAST_CLIENTS_WEB_ALERTS_ALERTS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "clients/web/web.h"
+
+/* Start the thread. `web` is borrowed until alerts_free(), which ends a program that runs. */
+struct alerts *alerts_new(const struct web *web);
+void alerts_free(struct alerts *a);
+
+/* Get how often a program has taken an alert on this node, or has failed to. Any thread. */
+uint64_t alerts_runs(const struct alerts *a, bool delivered);
+
+/* Give a test message to each program, and log the outcomes. Returns whether there are programs,
+ * and all have taken it. */
+bool alerts_test(const struct web *web);
+
+#endif

@@ -1,0 +1,227 @@
+#include "clients/web/alerts/current.h"
+
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/memory.h"
+#include "base/os/stop_marker.h"
+#include "clients/definition/tree.h"
+#include "clients/web/config.h"
+#include "clients/web/daemon_client.h"
+#include "net/msgpack.h"
+
+#define DAEMON_GONE "daemon-gone"
+#define NO_QUORUM "no-quorum"
+
+void look_memory_release(struct look_memory *m)
+{
+    free(m->cluster);
+    m->cluster = NULL;
+}
+
+/* Read this node's own copy. `name` may be NULL. */
+static uint32_t ask(const struct web *web, const char *method, const char *name, struct arena *a,
+                    const struct value **ret, const char **ret_message)
+{
+    struct bytes params = BYTES_INIT;
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &params);
+    sink_map(&m.sink, name != NULL ? 2 : 1);
+    sink_kv_bool(&m.sink, "stale", true);
+    if (name != NULL)
+        sink_kv_str(&m.sink, "name", name);
+    uint32_t code = link_call(web->link, NULL, method, &params, LINK_READ_MS, a, ret, ret_message);
+    bytes_release(&params);
+    return code;
+}
+
+/* Get the page's address: `[web] url`, or by `hosts`, `listen` or the machine's name. */
+static const char *page_url(const struct web_config *config, struct arena *a)
+{
+    struct address at = config->listen;
+    char text[300];
+
+    if (config->url != NULL)
+        return arena_printf(a, "%s%s", config->url,
+                            config->url[strlen(config->url) - 1] == '/' ? "" : "/");
+    if (config->hosts != NULL)
+        snprintf(at.host, sizeof at.host, "%.*s", (int)strcspn(config->hosts, " \t,"),
+                 config->hosts);
+    else if (strcmp(at.host, "0.0.0.0") == 0 || strcmp(at.host, "::") == 0)
+        gethostname(at.host, sizeof at.host - 1);
+    return arena_printf(a, "https://%s/", address_format(&at, text, sizeof text));
+}
+
+static bool is_severe_enough(const struct value *item, const char *least)
+{
+    const char *severity = tree_text_at(item, "severity");
+
+    if (strcmp(least, "notice") == 0 || strcmp(severity, "critical") == 0)
+        return true;
+    return strcmp(severity, least) == 0;
+}
+
+static bool is_worth_an_alert(const struct value *item, const char *least)
+{
+    return is_severe_enough(item, least) && !value_is_str(value_get(item, "kind"), "alerts-fail");
+}
+
+static bool is_about_own_pause(const struct web *web, const struct value *item)
+{
+    const struct value *kind = value_get(item, "kind"), names = tree_array_at(item, "names");
+
+    return (value_is_str(kind, "node-paused") || value_is_str(kind, "node-draining") ||
+            value_is_str(kind, "node-off")) &&
+           value_has_str(&names, web->config->node);
+}
+
+/* Note whether this node is drained. `items` tells whether that is worth asking. */
+static void note_drain(const struct web *web, struct look_memory *m, const struct value *items,
+                       struct arena *a)
+{
+    const struct value *node;
+    const char *why;
+    bool may_be = false;
+
+    for (uint32_t i = 0; i < items->len; i++)
+        may_be |= is_about_own_pause(web, &items->items[i]);
+    if (!may_be)
+        m->is_drained = false;
+    else if (ask(web, "node.get", web->config->node, a, &node, &why) == 0)
+        m->is_drained = value_is_true(node, "paused") && value_number(node, "groups") == 0;
+}
+
+static void add_daemon_gone(const struct web_config *config, const char *why, struct arena *a,
+                            struct look *l)
+{
+    enum stop_mark mark = stop_mark_get(config->socket);
+    bool was_stopped = mark != STOP_MARK_NONE;
+    const char *title = arena_printf(a, "the daemon of %s %s", config->node,
+                                     was_stopped ? "was stopped" : "does not answer");
+    const struct value item = message_own_item(a, &l->teller, DAEMON_GONE,
+                                               was_stopped ? "warning" : "critical", title, why);
+
+    if (mark != STOP_MARK_PAUSED && is_severe_enough(&item, config->alert_severity))
+        tree_append(a, &l->items, item);
+}
+
+void look_take(const struct web *web, struct look_memory *m, struct arena *a, struct look *ret)
+{
+    const struct web_config *config = web->config;
+    const struct value *answer = NULL;
+    const char *why = "", *cluster;
+    struct look l = {.items = TREE_ARRAY};
+
+    bool has_daemon = ask(web, "cluster.attention", NULL, a, &answer, &why) == 0;
+    if (has_daemon && value_get_str(value_get(answer, "copy"), "cluster", SIZE_MAX, &cluster)) {
+        free(m->cluster);
+        m->cluster = xstrdup(cluster);
+    }
+    l.teller = (struct teller){m->cluster, config->node, page_url(config, a),
+                               has_daemon ? value_number(answer, "index") : 0, clock_wall_ms()};
+    if (!has_daemon) {
+        /* Nothing ran on a drained node. The other nodes tell whether it is off as planned. */
+        if (!m->is_drained)
+            add_daemon_gone(config, why, a, &l);
+        *ret = l;
+        return;
+    }
+    struct value all = tree_array_at(answer, "items");
+    for (uint32_t i = 0; i < all.len; i++)
+        if (is_worth_an_alert(&all.items[i], config->alert_severity))
+            tree_append(a, &l.items, all.items[i]);
+    l.is_whole = l.has_quorum = value_is_true(answer, "quorum");
+    if (l.has_quorum)
+        note_drain(web, m, &all, a);
+    else
+        look_narrow(&l, a);
+    *ret = l;
+}
+
+void look_narrow(struct look *l, struct arena *a)
+{
+    struct value own = TREE_ARRAY;
+
+    for (uint32_t i = 0; i < l->items.len; i++)
+        if (look_is_own(tree_text_at(&l->items.items[i], "key")))
+            tree_append(a, &own, l->items.items[i]);
+    l->items = own;
+    l->is_whole = false;
+}
+
+bool look_is_own(const char *key)
+{
+    return strcmp(key, DAEMON_GONE) == 0 || strcmp(key, NO_QUORUM) == 0 ||
+           strcmp(key, "read-only") == 0;
+}
+
+bool look_can_miss(const struct look *l, const char *key)
+{
+    if (strcmp(key, DAEMON_GONE) == 0)
+        return true;
+    return look_is_own(key) ? l->has_quorum : l->is_whole;
+}
+
+static bool share_an_object(const struct value *a, const struct value *b)
+{
+    const struct value names = tree_array_at(a, "names"), others = tree_array_at(b, "names");
+
+    for (uint32_t i = 0; i < names.len; i++)
+        if (names.items[i].type == VALUE_STR && value_has_str(&others, names.items[i].str))
+            return strcmp(tree_text_at(a, "object"), tree_text_at(b, "object")) == 0;
+    return false;
+}
+
+/* Return whether the end of another item about the same object would be misread. */
+static bool is_grave(const struct value *item)
+{
+    const struct value *kind = value_get(item, "kind");
+
+    return value_is_str(value_get(item, "severity"), "critical") ||
+           value_is_str(kind, "node-down") || value_is_str(kind, "maintenance-overdue");
+}
+
+bool look_has_worse(const struct look *l, const struct value *told)
+{
+    for (uint32_t i = 0; i < l->items.len; i++) {
+        const struct value *item = &l->items.items[i];
+
+        if (is_grave(item) && share_an_object(item, told))
+            return true;
+    }
+    return false;
+}
+
+bool look_is_common(const struct web *web, const struct value *item)
+{
+    /* The kinds that follow from the state alone, of which all nodes have equal copies. */
+    static const char *const kinds[] = {
+        "fencing-blocks",    "group-unfenced",   "group-obstacle",      "group-failed",
+        "group-offline",     "node-down",        "node-vacant",         "node-quarantined",
+        "drain-failed",      "fencing-failed",   "no-fence-device",     "node-draining",
+        "node-paused",       "node-unsteady",    "group-ending",        "group-queued",
+        "failovers-used-up", "maintenance",      "group-failing",       "group-incomplete",
+        "node-off",          "group-late",       "maintenance-overdue", "disk-unguarded",
+        "state-lost",        "resource-warning", "group-unstartable"};
+
+    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++)
+        if (value_is_str(value_get(item, "kind"), kinds[i]))
+            return is_severe_enough(item, web->config->alert_severity);
+    return false;
+}
+
+bool look_node_is_gone(const struct web *web, const char *name)
+{
+    struct arena a = {0};
+    const struct value *node;
+    const char *why;
+    uint32_t code = ask(web, "node.get", name, &a, &node, &why);
+    bool is_gone = code == 0 ? value_is_str(value_get(node, "state"), "Down")
+                             : code == ERROR_CLUSTER_NODE_NOT_FOUND;
+
+    arena_release(&a);
+    return is_gone;
+}

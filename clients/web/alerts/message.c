@@ -1,0 +1,78 @@
+#include "clients/web/alerts/message.h"
+
+#include "clients/definition/tree.h"
+#include "clients/web/http/http.h"
+
+/* Get the address of the dialog about the item's object, if it has just one. Without its daemon,
+ * the page can show no dialog. */
+static const char *url_of(struct arena *a, const struct teller *t, const struct value *item)
+{
+    const struct value names = tree_array_at(item, "names");
+
+    if (t->index == 0 || names.len != 1 || names.items[0].type != VALUE_STR)
+        return t->url;
+    return arena_printf(a, "%s#why=%s:%s", t->url, tree_text_at(item, "object"),
+                        http_encode(a, names.items[0].str));
+}
+
+/* Many programs pass on `text` alone, so it gets the cause from `detail`, unless that only repeats
+ * it. An earlier message has the cause already. */
+static struct value text_of(struct arena *a, const struct value *item)
+{
+    const char *text = tree_text_at(item, "text"), *detail = tree_text_at(item, "detail");
+    const char *cause = detail[0] == '\0' ? "" : arena_strndup(a, detail, strlen(detail) - 1);
+
+    if (strcasestr(text, cause) != NULL)
+        return tree_find(item, "text");
+    return tree_text(arena_printf(a, "%s. %s", text, cause));
+}
+
+struct value message_of(struct arena *a, const struct teller *t, const char *id, const char *state,
+                        const struct value *item)
+{
+    static const char *const of_item[] = {"severity", "kind",   "key",   "title", "detail",  "does",
+                                          "advice",   "object", "names", "count", "since_ms"};
+    struct value message = TREE_MAP;
+
+    tree_put(a, &message, "id", tree_text(id));
+    tree_put(a, &message, "state", tree_text(state));
+    for (size_t i = 0; i < sizeof of_item / sizeof *of_item; i++)
+        tree_put(a, &message, of_item[i], tree_find(item, of_item[i]));
+    tree_put(a, &message, "text", text_of(a, item));
+    tree_put(a, &message, "cluster", tree_text(t->cluster));
+    tree_put(a, &message, "node", tree_text(t->node));
+    tree_put(a, &message, "url", tree_text(url_of(a, t, item)));
+    tree_put(a, &message, "index", tree_number((int64_t)t->index));
+    tree_put(a, &message, "time_ms", tree_number((int64_t)t->time_ms));
+    return message;
+}
+
+struct value message_marked(struct arena *a, const struct value *message, const char *mark,
+                            bool value)
+{
+    struct value copy = TREE_MAP;
+
+    for (uint32_t i = 0; i < message->len; i++)
+        if (!value_is_str(&message->pairs[i].key, mark))
+            tree_put(a, &copy, message->pairs[i].key.str, message->pairs[i].value);
+    tree_put(a, &copy, mark, tree_bool(value));
+    return copy;
+}
+
+struct value message_own_item(struct arena *a, const struct teller *t, const char *kind,
+                              const char *severity, const char *title, const char *text)
+{
+    struct value item = TREE_MAP, names = TREE_ARRAY;
+
+    tree_append(a, &names, tree_text(t->node));
+    tree_put(a, &item, "severity", tree_text(severity));
+    tree_put(a, &item, "kind", tree_text(kind));
+    tree_put(a, &item, "key", tree_text(kind));
+    tree_put(a, &item, "title", tree_text(title));
+    tree_put(a, &item, "text", tree_text(text));
+    tree_put(a, &item, "object", tree_text("node"));
+    tree_put(a, &item, "names", names);
+    tree_put(a, &item, "count", tree_number(1));
+    tree_put(a, &item, "since_ms", tree_number(0));
+    return item;
+}

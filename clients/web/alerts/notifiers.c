@@ -1,0 +1,246 @@
+#include "clients/web/alerts/notifiers.h"
+
+#include <ctype.h>
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <spawn.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/format/duration.h"
+#include "base/format/escapes.h"
+#include "base/format/json.h"
+#include "base/log/log.h"
+#include "base/os/script_flaw.h"
+#include "clients/definition/tree.h"
+
+enum { LOOK_MS = 20, KILLED_MS = 1000, OUTPUT_BYTES = 400 };
+
+/* ---------------------------------------------------------------------- finding */
+
+static int is_meant(const struct dirent *e)
+{
+    const char *name = e->d_name;
+
+    return name[0] != '.' && name[strlen(name) - 1] != '~' && strstr(name, ".dpkg-") == NULL;
+}
+
+static void take_file(struct programs *p, const char *path, struct arena *a)
+{
+    struct stat st;
+    const char *fault = NULL;
+
+    if (stat(path, &st) != 0 || !S_ISREG(st.st_mode) || access(path, X_OK) != 0)
+        fault = "the user of holdfast-web cannot run it; see to its mode (chmod a+rx)";
+    else if ((st.st_mode & S_IWOTH) != 0)
+        fault = "every user may change it (chmod o-w)";
+    else if (p->count == PROGRAMS_MAX)
+        fault = arena_printf(a, "only the first %d programs are run", PROGRAMS_MAX);
+    else
+        p->paths[p->count++] = path;
+    if (fault != NULL && p->skipped == NULL)
+        p->skipped = arena_printf(a, "%s is left out: %s", path, fault);
+}
+
+void programs_find(struct programs *p, const char *folder, struct arena *a)
+{
+    struct dirent **entries;
+    int count = scandir(folder, &entries, is_meant, alphasort);
+
+    p->count = 0;
+    p->skipped = NULL;
+    if (count < 0) {
+        if (errno != ENOENT)
+            p->skipped = arena_printf(a, "%s cannot be read: %m", folder);
+        return;
+    }
+    for (int i = 0; i < count; i++) {
+        take_file(p, arena_printf(a, "%s/%s", folder, entries[i]->d_name), a);
+        free(entries[i]);
+    }
+    free(entries);
+}
+
+/* --------------------------------------------------------------------- starting */
+
+/* Get this process's environment, and HOLDFAST_STATE and its kin for each text of the message. */
+static char **environment_of(const struct value *message, struct arena *a)
+{
+    size_t own = 0, count = 0;
+
+    while (environ[own] != NULL)
+        own++;
+    char **all = arena_alloc(a, (own + message->len + 1) * sizeof *all);
+    for (size_t i = 0; i < own; i++)
+        if (strncmp(environ[i], "HOLDFAST_", strlen("HOLDFAST_")) != 0)
+            all[count++] = environ[i];
+    for (uint32_t i = 0; i < message->len; i++) {
+        const struct value_pair *pair = &message->pairs[i];
+
+        if (pair->key.type != VALUE_STR || pair->value.type != VALUE_STR)
+            continue;
+        all[count] = arena_printf(a, "HOLDFAST_%s=%s", pair->key.str, pair->value.str);
+        for (char *c = all[count++]; *c != '='; c++)
+            *c = (char)toupper((unsigned char)*c);
+    }
+    return all;
+}
+
+/* Get a file in memory with `text`: unlike a pipe, it cannot block. Returns -1 with errno. */
+static int input_open(const struct bytes *text)
+{
+    int fd = memfd_create("alert", MFD_CLOEXEC);
+
+    if (fd >= 0 && pwrite(fd, text->data, text->len, 0) != (ssize_t)text->len) {
+        close(fd);
+        errno = ENOMEM;
+        return -1;
+    }
+    return fd;
+}
+
+/* Start a process group with no signal blocked or ignored, and no other descriptors. Returns 0 or
+ * an errno. */
+static int spawn(const char *path, char **environment, int input, int output, pid_t *ret)
+{
+    posix_spawn_file_actions_t files;
+    posix_spawnattr_t attributes;
+    sigset_t none, all;
+
+    sigemptyset(&none);
+    sigfillset(&all);
+    posix_spawnattr_init(&attributes);
+    posix_spawnattr_setsigmask(&attributes, &none);
+    posix_spawnattr_setsigdefault(&attributes, &all);
+    posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK |
+                                              POSIX_SPAWN_SETSIGDEF);
+    posix_spawn_file_actions_init(&files);
+    posix_spawn_file_actions_adddup2(&files, input, STDIN_FILENO);
+    posix_spawn_file_actions_adddup2(&files, output, STDOUT_FILENO);
+    posix_spawn_file_actions_adddup2(&files, output, STDERR_FILENO);
+    posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
+    int error =
+        posix_spawn(ret, path, &files, &attributes, (char *[]){(char *)path, NULL}, environment);
+    posix_spawn_file_actions_destroy(&files);
+    posix_spawnattr_destroy(&attributes);
+    return error;
+}
+
+/* ---------------------------------------------------------------------- waiting */
+
+struct child {
+    pid_t pid;
+    int output;        /* The pipe's end; -1 once it is closed. */
+    struct bytes said; /* The last OUTPUT_BYTES of its output. */
+    int status;
+};
+
+static void child_listen(struct child *c, int wait_ms)
+{
+    char chunk[4096];
+
+    if (poll(&(struct pollfd){.fd = c->output, .events = POLLIN}, 1, wait_ms) <= 0)
+        return;
+    ssize_t got = read(c->output, chunk, sizeof chunk);
+    if (got <= 0) {
+        close(c->output);
+        c->output = -1;
+        return;
+    }
+    bytes_append(&c->said, chunk, (size_t)got);
+    if (c->said.len > OUTPUT_BYTES)
+        bytes_consume(&c->said, c->said.len - OUTPUT_BYTES);
+}
+
+/* Return whether the child has ended in time. What it has left running is not waited for. */
+static bool child_wait(struct child *c, uint64_t limit_ms, const atomic_bool *stop)
+{
+    uint64_t until_ms = clock_boot_ms() + limit_ms;
+
+    while (waitpid(c->pid, &c->status, WNOHANG) == 0) {
+        if (clock_boot_ms() >= until_ms || (stop != NULL && *stop))
+            return false;
+        child_listen(c, LOOK_MS);
+    }
+    child_listen(c, 0);
+    return true;
+}
+
+/* Wait for the child, or end it. Returns NULL if it exited with 0, otherwise what went wrong. */
+static const char *child_finish(struct child *c, const struct programs *p, struct arena *a)
+{
+    if (!child_wait(c, p->limit_ms, p->stop)) {
+        kill(-c->pid, SIGKILL);
+        child_wait(c, KILLED_MS, NULL);
+        return p->stop != NULL && *p->stop
+                   ? "was ended, since holdfast-web stops"
+                   : arena_printf(a, "did not end within %s", text_duration(a, p->limit_ms));
+    }
+    if (WIFSIGNALED(c->status))
+        return arena_printf(a, "was killed by signal %d", WTERMSIG(c->status));
+    if (WEXITSTATUS(c->status) != 0)
+        return arena_printf(a, "exited with status %d", WEXITSTATUS(c->status));
+    return NULL;
+}
+
+/* Returns as child_finish() does, with the end of the program's output. */
+static const char *run(const struct programs *p, const char *path, char **environment,
+                       const struct bytes *text, struct arena *a)
+{
+    struct child c = {0};
+    int input = input_open(text), ends[2] = {-1, -1};
+    int error = input < 0 || pipe2(ends, O_CLOEXEC) != 0
+                    ? errno
+                    : spawn(path, environment, input, ends[1], &c.pid);
+
+    if (input >= 0)
+        close(input);
+    if (ends[1] >= 0)
+        close(ends[1]);
+    c.output = ends[0];
+    const char *fault =
+        error != 0 || c.pid == 0
+            ? arena_printf(a, "cannot be run (is its line #! right?): %s", strerrordesc_np(error))
+            : child_finish(&c, p, a);
+    const char *flaw = fault != NULL ? script_flaw(path) : NULL;
+    if (flaw != NULL)
+        fault = arena_printf(a, "cannot be run: it %s", flaw);
+    c.said.len = escapes_strip((char *)c.said.data, c.said.len);
+    if (fault != NULL && c.said.len > 0)
+        fault = arena_printf(a, "%s: %.*s", fault, (int)c.said.len, (const char *)c.said.data);
+    if (c.output >= 0)
+        close(c.output);
+    bytes_release(&c.said);
+    return fault;
+}
+
+unsigned programs_tell(const struct programs *p, const struct value *message)
+{
+    const char *id = tree_text_at(message, "id"), *state = tree_text_at(message, "state");
+    struct arena a = {0};
+    struct bytes text = BYTES_INIT;
+    char **environment = environment_of(message, &a);
+    unsigned delivered = 0;
+
+    json_write(&text, message);
+    bytes_append(&text, "\n", 1);
+    for (unsigned i = 0; i < p->count && (p->stop == NULL || !*p->stop); i++) {
+        const char *fault = run(p, p->paths[i], environment, &text, &a);
+
+        if (fault == NULL)
+            log_info("alerts", "%s %s: told to %s", id, state, p->paths[i]);
+        else
+            log_warn("alerts", "%s %s: %s %s", id, state, p->paths[i], fault);
+        delivered += fault == NULL;
+    }
+    bytes_release(&text);
+    arena_release(&a);
+    return delivered;
+}

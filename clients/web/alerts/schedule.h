@@ -1,0 +1,47 @@
+/* Decides which alert is due, from what this node sees and what was told. There is no queue: an
+ * alert is a difference between the two that has lasted for the delay. So nothing piles up behind a
+ * slow program, and what has passed meanwhile is not told late.
+ *
+ * Pure: no I/O and no clock. One thread. */
+#ifndef HOLDFAST_CLIENTS_WEB_ALERTS_SCHEDULE_H
+#define HOLDFAST_CLIENTS_WEB_ALERTS_SCHEDULE_H
+
+#include "base/value.h"
+
+enum { RETRY_MS_MAX = 5 * 60 * 1000 };
+
+/* One look at the cluster. */
+struct sight {
+    uint64_t now_ms;
+    struct value items; /* An array of items of cluster.attention: those that are worth an alert. */
+    struct value told;  /* A map from key to its last message, which has `delivered`. */
+    /* Return whether the absence of `key` from `items` shows that it has ended. `has_seen`: this
+     * node has seen the item since its last end. Nodes differ in what they have heard, and without
+     * that condition one of them would end what another begins, for ever. */
+    bool (*may_end)(const char *key, bool has_seen, void *data);
+    void *data;
+};
+
+/* Borrows from the sight. */
+struct due {
+    const char *key;
+    const struct value *item; /* NULL: the item has ended. */
+    const struct value *told; /* NULL: nothing was told of it yet. */
+};
+
+struct schedule {
+    uint64_t delay_ms;
+    struct concern *concerns; /* Owned. At most one for each key of the last sight. */
+};
+
+void schedule_release(struct schedule *s);
+/* Take note of `sight`. Returns whether an alert is due, and then fills `ret`: beginnings in the
+ * order of the items, then ends. */
+bool schedule_next(struct schedule *s, const struct sight *sight, struct due *ret);
+/* Count no item as seen until a sight has it again. */
+void schedule_forget_sights(struct schedule *s);
+/* Let `key` wait after a failed delivery, twice as long each time up to RETRY_MS_MAX. Other alerts
+ * pass it meanwhile. */
+void schedule_put_off(struct schedule *s, const char *key, uint64_t now_ms);
+
+#endif

@@ -1,0 +1,156 @@
+#include "clients/web/alerts/sent.h"
+
+#include <endian.h>
+
+#include "base/error.h"
+#include "clients/definition/tree.h"
+#include "net/msgpack.h"
+
+#define ALERTS_KEY "Holdfast\\Alerts"
+#define TOLD_KEY ALERTS_KEY "\\Told"
+#define FAILED_KEY ALERTS_KEY "\\Failed"
+#define TURN_VALUE "Turn"
+
+enum {
+    REG_BINARY_TYPE = 3,
+    HOLD_MS_MAX = 48 * 3600 * 1000, /* More than any settings give. */
+};
+
+/* The value Turn: the fields of struct turn, little-endian. */
+struct stored_turn {
+    uint64_t words[2];
+};
+
+static struct stored_turn turn_store(struct turn t)
+{
+    return (struct stored_turn){{htole64(t.number), htole64(t.hold_ms)}};
+}
+
+/* Get the values of a registry key; none if it is absent. */
+static uint32_t read_values(struct link *link, const char *key, struct arena *a, struct value *ret)
+{
+    struct bytes params = BYTES_INIT;
+    struct msgpack_sink m;
+    const struct value *answer = NULL;
+    const char *message;
+
+    msgpack_sink_init(&m, &params);
+    sink_map(&m.sink, 1);
+    sink_kv_str(&m.sink, "key", key);
+    uint32_t code =
+        link_call(link, NULL, "registry.get", &params, LINK_READ_MS, a, &answer, &message);
+    bytes_release(&params);
+    *ret = code == 0 ? tree_array_at(answer, "values") : TREE_ARRAY;
+    return code == ERROR_FILE_NOT_FOUND ? 0 : code;
+}
+
+static uint32_t read_turn(struct link *link, struct arena *a, struct turn *ret)
+{
+    struct value values;
+    uint32_t code = read_values(link, ALERTS_KEY, a, &values);
+
+    *ret = (struct turn){0};
+    for (uint32_t i = 0; i < values.len; i++) {
+        struct stored_turn stored;
+        const uint8_t *data;
+        size_t len;
+
+        if (!value_is_str(value_get(&values.items[i], "name"), TURN_VALUE))
+            continue;
+        if (!value_get_bin(&values.items[i], "data", &data, &len) || len != sizeof stored)
+            return ERROR_INVALID_DATA;
+        memcpy(&stored, data, len);
+        *ret = (struct turn){le64toh(stored.words[0]), le64toh(stored.words[1])};
+    }
+    return ret->hold_ms > HOLD_MS_MAX ? ERROR_INVALID_DATA : code;
+}
+
+/* Check an entry: a user with full access can write anything into the registry. */
+static bool is_message(const struct value *v)
+{
+    for (uint32_t i = 0; v->type == VALUE_MAP && i < v->len; i++)
+        if (v->pairs[i].key.type != VALUE_STR)
+            return false;
+    return v->type == VALUE_MAP;
+}
+
+uint32_t ledger_read(struct link *link, struct arena *a, struct turn *ret_turn,
+                     struct value *ret_told)
+{
+    struct value values = TREE_ARRAY;
+    uint32_t code = read_turn(link, a, ret_turn);
+
+    if (code == 0)
+        code = read_values(link, TOLD_KEY, a, &values);
+    *ret_told = TREE_MAP;
+    for (uint32_t i = 0; i < values.len; i++) {
+        const struct value *message;
+        const uint8_t *data;
+        size_t len;
+
+        if (value_get_bin(&values.items[i], "data", &data, &len) &&
+            msgpack_read(data, len, a, &message) == 0 && is_message(message))
+            tree_put(a, ret_told, tree_text_at(&values.items[i], "name"), *message);
+    }
+    return code;
+}
+
+/* Write a step of registry.write; `data` is NULL for a verb that takes none. */
+static void write_step(struct sink *s, const char *verb, const char *key, const char *value,
+                       const void *data, size_t len)
+{
+    sink_map(s, data != NULL ? 5 : 3);
+    sink_kv_str(s, "do", verb);
+    sink_kv_str(s, "key", key);
+    sink_kv_str(s, "value", value);
+    if (data == NULL)
+        return;
+    sink_kv_uint(s, "type", REG_BINARY_TYPE);
+    sink_kv_bin(s, "data", data, len);
+}
+
+static void write_outcome(struct sink *s, const char *key, const struct value *message)
+{
+    if (message == NULL || !value_is_true(message, "failed")) {
+        write_step(s, "delete", FAILED_KEY, key, NULL, 0);
+        return;
+    }
+    const char *node = tree_text_at(message, "node");
+    write_step(s, "set", FAILED_KEY, key, node, strlen(node));
+}
+
+uint32_t ledger_write(struct link *link, struct turn *turn, uint64_t hold_ms, const char *key,
+                      const struct value *message)
+{
+    struct turn next = {turn->number + 1, hold_ms};
+    struct stored_turn from = turn_store(*turn), to = turn_store(next);
+    struct bytes params = BYTES_INIT, packed = BYTES_INIT;
+    struct arena a = {0};
+    struct msgpack_sink m;
+    const struct value *answer;
+    const char *why;
+
+    msgpack_sink_init(&m, &packed);
+    if (message != NULL)
+        sink_value(&m.sink, message);
+    msgpack_sink_init(&m, &params);
+    sink_map(&m.sink, 2);
+    sink_kv_uint(&m.sink, "timeout_ms", LINK_READ_MS / 2);
+    sink_kv_array(&m.sink, "steps", hold_ms == 0 ? 4 : 3);
+    if (turn->number == 0)
+        write_step(&m.sink, "absent", ALERTS_KEY, TURN_VALUE, NULL, 0);
+    else
+        write_step(&m.sink, "equal", ALERTS_KEY, TURN_VALUE, &from, sizeof from);
+    write_step(&m.sink, "set", ALERTS_KEY, TURN_VALUE, &to, sizeof to);
+    write_step(&m.sink, message != NULL ? "set" : "delete", TOLD_KEY, key, packed.data, packed.len);
+    if (hold_ms == 0) /* The outcome is known only when the turn is given back. */
+        write_outcome(&m.sink, key, message);
+    uint32_t code =
+        link_call(link, NULL, "registry.write", &params, LINK_READ_MS, &a, &answer, &why);
+    if (code == 0)
+        *turn = next;
+    arena_release(&a);
+    bytes_release(&packed);
+    bytes_release(&params);
+    return code;
+}

@@ -1,0 +1,22 @@
+/* The alerts that this node has told alone, because the cluster's ledger (sent.h) could not be
+ * written. A file keeps them over a restart: an outage often includes one. Blocks; one thread. */
+#ifndef HOLDFAST_CLIENTS_WEB_ALERTS_SENT_LOCAL_H
+#define HOLDFAST_CLIENTS_WEB_ALERTS_SENT_LOCAL_H
+
+#include "base/bytes.h"
+#include "base/value.h"
+
+struct own_ledger {
+    char *path;        /* Owned. */
+    struct bytes told; /* A map from key to message, in MessagePack. */
+};
+
+/* Take up what the file in `folder` has, if there is one. */
+void own_ledger_init(struct own_ledger *l, const char *folder);
+void own_ledger_release(struct own_ledger *l);
+/* Get a map from key to message, in `a`. It is empty if the file was damaged. */
+struct value own_ledger_read(const struct own_ledger *l, struct arena *a);
+/* Keep `message` under `key`, or forget the key if `message` is NULL. */
+void own_ledger_write(struct own_ledger *l, const char *key, const struct value *message);
+
+#endif

@@ -1,0 +1,18 @@
+/* The files of clients/web/page/, which are compiled into the program (scripts/embed). Any thread. */
+#ifndef HOLDFAST_CLIENTS_WEB_ASSETS_H
+#define HOLDFAST_CLIENTS_WEB_ASSETS_H
+
+#include "clients/web/http/http.h"
+
+struct asset {
+    const char *path; /* "/page.css" */
+    const char *etag;
+    const unsigned char *data;
+    size_t len;
+};
+extern const struct asset assets[]; /* Ends with a NULL path. */
+
+/* Answer with the file at the request's path, index.html for "/"; or with 404. */
+void assets_handle(struct exchange *x);
+
+#endif

@@ -1,0 +1,189 @@
+#include "clients/web/http/certificate.h"
+
+#include <errno.h>
+#include <gnutls/crypto.h>
+#include <gnutls/x509.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/log/log.h"
+#include "base/memory.h"
+
+/* The time in which all certificates of a chain are valid. */
+struct validity {
+    time_t from, until;
+};
+
+/* Sessions do not say when they are done with their credentials, so older ones are kept. */
+struct loaded {
+    struct loaded *older;
+    gnutls_certificate_credentials_t credentials;
+    struct validity validity;
+};
+
+struct certificate {
+    const struct web_config *config;
+    const struct names *names;
+    struct loaded *_Atomic newest;
+};
+
+/* Log the fingerprint as browsers and `openssl x509 -fingerprint -sha256` show it. */
+static void log_fingerprint(gnutls_certificate_credentials_t credentials, const char *path)
+{
+    uint8_t hash[32];
+    char text[3 * sizeof hash + 1];
+    gnutls_datum_t der;
+
+    if (gnutls_certificate_get_crt_raw(credentials, 0, 0, &der) < 0 ||
+        gnutls_hash_fast(GNUTLS_DIG_SHA256, der.data, der.size, hash) < 0)
+        return;
+    for (size_t i = 0; i < sizeof hash; i++)
+        snprintf(text + 3 * i, 4, ":%02X", hash[i]);
+    log_info("web", "the certificate %s has the SHA-256 fingerprint %s", path, text + 1);
+}
+
+static struct validity validity_of(gnutls_certificate_credentials_t credentials)
+{
+    struct validity v = {0};
+    gnutls_x509_crt_t *chain;
+    unsigned count;
+
+    if (gnutls_certificate_get_x509_crt(credentials, 0, &chain, &count) < 0)
+        return v;
+    for (unsigned i = 0; i < count; i++) {
+        time_t from = gnutls_x509_crt_get_activation_time(chain[i]);
+        time_t until = gnutls_x509_crt_get_expiration_time(chain[i]);
+
+        if (from > v.from)
+            v.from = from;
+        if (i == 0 || until < v.until)
+            v.until = until;
+        gnutls_x509_crt_deinit(chain[i]);
+    }
+    gnutls_free(chain);
+    return v;
+}
+
+static bool is_valid(struct validity v)
+{
+    time_t now = time(NULL);
+
+    return v.from <= now && now <= v.until;
+}
+
+static bool expires_soon(struct validity v)
+{
+    return v.until <= time(NULL) + CERTIFICATE_WARN_S;
+}
+
+static void log_validity(struct validity v, const char *path)
+{
+    bool is_early = v.from > time(NULL);
+    const char *verb = is_early ? "is not valid before" : is_valid(v) ? "expires on" : "expired on";
+    char date[64] = "";
+    struct tm utc;
+
+    if (gmtime_r(is_early ? &v.from : &v.until, &utc) != NULL)
+        strftime(date, sizeof date, "%F %T", &utc);
+    if (is_early || expires_soon(v))
+        log_warn("web", "a certificate in %s %s %s UTC", path, verb, date);
+}
+
+static bool may_replace(const struct loaded *old, struct validity v)
+{
+    return old == NULL || !is_valid(old->validity) ||
+           (is_valid(v) && (!expires_soon(v) || v.until >= old->validity.until));
+}
+
+static bool is_readable(const char *path)
+{
+    if (access(path, R_OK) == 0)
+        return true;
+    log_error("web", "%s cannot be read: %s", path, strerror(errno));
+    return false;
+}
+
+static bool load(struct certificate *c, const char *path, const char *key_path)
+{
+    gnutls_certificate_credentials_t credentials = NULL;
+
+    if (!is_readable(path) || !is_readable(key_path))
+        return false;
+    int rc = gnutls_certificate_allocate_credentials(&credentials);
+    if (rc >= 0)
+        rc = gnutls_certificate_set_x509_key_file(credentials, path, key_path, GNUTLS_X509_FMT_PEM);
+    if (rc < 0) {
+        log_error("web", "the certificate %s cannot be used with the key %s: %s", path, key_path,
+                  gnutls_strerror(rc));
+        if (credentials != NULL)
+            gnutls_certificate_free_credentials(credentials);
+        return false;
+    }
+    struct validity validity = validity_of(credentials);
+    log_validity(validity, path);
+    if (!may_replace(c->newest, validity)) {
+        log_error("web", "the previous certificate stays in use; a restart would load %s", path);
+        gnutls_certificate_free_credentials(credentials);
+        return false;
+    }
+    struct loaded *loaded = xmalloc(sizeof *loaded);
+    *loaded = (struct loaded){.older = c->newest, .credentials = credentials, .validity = validity};
+    c->newest = loaded;
+    log_fingerprint(credentials, path);
+    return true;
+}
+
+bool certificate_reload(struct certificate *c)
+{
+    if (c->config->certificate != NULL)
+        return load(c, c->config->certificate, c->config->key);
+    if (mkdir(c->config->data, 0700) != 0 && errno != EEXIST) {
+        log_error("web", "the folder %s cannot be made: %s", c->config->data, strerror(errno));
+        return false;
+    }
+    char *path = xasprintf("%s/https.pem", c->config->data);
+    bool loaded = certificate_own_provide(path, c->names) && load(c, path, path);
+    free(path);
+    return loaded;
+}
+
+struct certificate *certificate_new(const struct web_config *config, const struct names *names)
+{
+    struct certificate *c = xcalloc(1, sizeof *c);
+
+    c->config = config;
+    c->names = names;
+    if (certificate_reload(c))
+        return c;
+    free(c);
+    return NULL;
+}
+
+void certificate_free(struct certificate *c)
+{
+    for (struct loaded *loaded = c->newest, *older; loaded != NULL; loaded = older) {
+        older = loaded->older;
+        gnutls_certificate_free_credentials(loaded->credentials);
+        free(loaded);
+    }
+    free(c);
+}
+
+bool certificate_is_valid(struct certificate *c)
+{
+    return is_valid(atomic_load(&c->newest)->validity);
+}
+
+time_t certificate_near_expiry(struct certificate *c)
+{
+    struct validity v = atomic_load(&c->newest)->validity;
+
+    return expires_soon(v) ? v.until : 0;
+}
+
+void certificate_show(struct certificate *c, gnutls_session_t session)
+{
+    gnutls_credentials_set(session, GNUTLS_CRD_CERTIFICATE, atomic_load(&c->newest)->credentials);
+}

@@ -1,0 +1,243 @@
+#include "clients/web/http/connection_limits.h"
+
+#include <assert.h>
+#include <netinet/in.h>
+#include <poll.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <utlist.h>
+
+#include "base/clock.h"
+#include "base/memory.h"
+
+/* An IP address that has seats. */
+struct peer {
+    struct peer *prev, *next;
+    char address[INET6_ADDRSTRLEN];
+    unsigned count;
+    unsigned in_state[SEAT_STREAMING + 1];
+};
+
+struct seat {
+    struct seat *prev, *next;
+    struct seats *seats;
+    struct peer *peer;
+    int fd;
+    enum seat_state state;
+    uint64_t since_ms;
+    size_t held_bytes;
+    bool ended; /* The seat no longer counts, and its thread is about to leave it. */
+};
+
+struct seats {
+    pthread_mutex_t lock;
+    struct seat *list;
+    struct peer *peers;
+    unsigned count;
+    unsigned in_state[SEAT_STREAMING + 1];
+    size_t held_bytes;
+};
+
+struct seats *seats_new(void)
+{
+    struct seats *s = xcalloc(1, sizeof *s);
+
+    pthread_mutex_init(&s->lock, NULL);
+    return s;
+}
+
+void seats_free(struct seats *s)
+{
+    assert(s->list == NULL);
+    pthread_mutex_destroy(&s->lock);
+    free(s);
+}
+
+static void count_in(struct seat *seat)
+{
+    seat->seats->count++;
+    seat->seats->in_state[seat->state]++;
+    seat->peer->in_state[seat->state]++;
+    seat->seats->held_bytes += seat->held_bytes;
+}
+
+static void count_out(struct seat *seat)
+{
+    seat->seats->count--;
+    seat->seats->in_state[seat->state]--;
+    seat->peer->in_state[seat->state]--;
+    seat->seats->held_bytes -= seat->held_bytes;
+}
+
+static void seat_end(struct seat *seat)
+{
+    count_out(seat);
+    seat->ended = true;
+    shutdown(seat->fd, SHUT_RDWR);
+}
+
+static bool waits_for_caller(const struct seat *seat)
+{
+    return !seat->ended && (seat->state == SEAT_READING || seat->state == SEAT_SENDING);
+}
+
+static unsigned waiting_of(const struct peer *peer)
+{
+    return peer->in_state[SEAT_READING] + peer->in_state[SEAT_SENDING];
+}
+
+/* End the seat that has waited longest, of the address with the most seats that wait. With
+ * `holding`, choose among the seats that hold memory. Returns false if there is none but `spared`.
+ */
+static bool end_one(struct seats *s, const struct seat *spared, bool holding)
+{
+    struct seat *worst = NULL;
+
+    for (struct seat *seat = s->list; seat != NULL; seat = seat->next) {
+        if (seat == spared || !waits_for_caller(seat) || (holding && seat->held_bytes == 0))
+            continue;
+        if (worst == NULL || waiting_of(seat->peer) > waiting_of(worst->peer) ||
+            (waiting_of(seat->peer) == waiting_of(worst->peer) && seat->since_ms < worst->since_ms))
+            worst = seat;
+    }
+    if (worst != NULL)
+        seat_end(worst);
+    return worst != NULL;
+}
+
+void seats_sweep(struct seats *s)
+{
+    pthread_mutex_lock(&s->lock);
+    uint64_t now_ms = clock_boot_ms();
+    for (struct seat *seat = s->list; seat != NULL; seat = seat->next)
+        if (waits_for_caller(seat) &&
+            now_ms - seat->since_ms > (seat->state == SEAT_READING ? READING_MS : SENDING_MS))
+            seat_end(seat);
+    pthread_mutex_unlock(&s->lock);
+}
+
+bool seats_close(struct seats *s)
+{
+    pthread_mutex_lock(&s->lock);
+    for (struct seat *seat = s->list; seat != NULL; seat = seat->next)
+        if (!seat->ended && seat->state == SEAT_READING)
+            seat_end(seat);
+    bool closed = s->count == 0;
+    pthread_mutex_unlock(&s->lock);
+    return closed;
+}
+
+static struct peer *peer_of(struct seats *s, const char *address)
+{
+    struct peer *peer = s->peers;
+
+    while (peer != NULL && strcmp(peer->address, address) != 0)
+        peer = peer->next;
+    if (peer == NULL) {
+        peer = xcalloc(1, sizeof *peer);
+        snprintf(peer->address, sizeof peer->address, "%s", address);
+        DL_APPEND(s->peers, peer);
+    }
+    return peer;
+}
+
+struct seat *seat_take(struct seats *s, int fd, const char *peer)
+{
+    _Static_assert(WORKING_MAX + WAITERS_MAX + STREAMS_MAX < SEATS_MAX,
+                   "some seat always waits for its caller");
+    struct seat *seat = xcalloc(1, sizeof *seat);
+
+    pthread_mutex_lock(&s->lock);
+    if (s->count >= SEATS_MAX)
+        end_one(s, NULL, false);
+    *seat = (struct seat){.seats = s, .peer = peer_of(s, peer), .fd = fd};
+    seat->since_ms = clock_boot_ms();
+    seat->peer->count++;
+    DL_APPEND(s->list, seat);
+    count_in(seat);
+    pthread_mutex_unlock(&s->lock);
+    return seat;
+}
+
+static void peer_drop(struct seats *s, struct peer *peer)
+{
+    if (--peer->count > 0)
+        return;
+    DL_DELETE(s->peers, peer);
+    free(peer);
+}
+
+void seat_leave(struct seat *seat)
+{
+    struct seats *s = seat->seats;
+
+    pthread_mutex_lock(&s->lock);
+    if (!seat->ended)
+        count_out(seat);
+    DL_DELETE(s->list, seat);
+    peer_drop(s, seat->peer);
+    pthread_mutex_unlock(&s->lock);
+    free(seat);
+}
+
+const char *seat_peer(const struct seat *seat)
+{
+    return seat->peer->address;
+}
+
+/* A seat that works cannot be ended to make room, and may wait long for its turn (clients/web/http/memory_limit.h). */
+static bool has_room_for_body(const struct seat *seat)
+{
+    return seat->held_bytes <= SMALL_BODY_BYTES || seat->seats->held_bytes <= HELD_BYTES_MAX;
+}
+
+static bool has_room(const struct seat *seat, enum seat_state state)
+{
+    unsigned all = seat->seats->in_state[state], own = seat->peer->in_state[state];
+
+    if (state == SEAT_WORKING)
+        return all < WORKING_MAX && own < WORKING_PER_PEER_MAX && has_room_for_body(seat);
+    if (state == SEAT_AWAITING)
+        return seat->state == state || (all < WAITERS_MAX && own < WAITERS_PER_PEER_MAX &&
+                                        seat->held_bytes <= SMALL_BODY_BYTES);
+    return state != SEAT_STREAMING || (all < STREAMS_MAX && own < STREAMS_PER_PEER_MAX);
+}
+
+bool seat_enter(struct seat *seat, enum seat_state state)
+{
+    pthread_mutex_lock(&seat->seats->lock);
+    bool enters = !seat->ended && has_room(seat, state);
+    if (enters) {
+        count_out(seat);
+        seat->state = state;
+        seat->since_ms = clock_boot_ms();
+        count_in(seat);
+    }
+    pthread_mutex_unlock(&seat->seats->lock);
+    return enters;
+}
+
+void seat_hold(struct seat *seat, size_t bytes)
+{
+    struct seats *s = seat->seats;
+
+    pthread_mutex_lock(&s->lock);
+    if (!seat->ended) {
+        count_out(seat);
+        seat->held_bytes = bytes;
+        count_in(seat);
+    }
+    while (s->held_bytes > HELD_BYTES_MAX && end_one(s, seat, true))
+        continue;
+    pthread_mutex_unlock(&s->lock);
+}
+
+bool seat_is_gone(const struct seat *seat)
+{
+    struct pollfd p = {.fd = seat->fd, .events = POLLRDHUP};
+
+    return poll(&p, 1, 0) > 0;
+}

@@ -1,0 +1,77 @@
+#include "clients/web/http/host_names.h"
+
+#include <arpa/inet.h>
+#include <limits.h>
+#include <netdb.h>
+#include <unistd.h>
+
+#include "base/text.h"
+
+bool name_is_ip(const char *host)
+{
+    struct in6_addr ip;
+
+    return inet_pton(AF_INET, host, &ip) == 1 || inet_pton(AF_INET6, host, &ip) == 1;
+}
+
+bool names_have(const struct names *n, const char *host)
+{
+    for (unsigned i = 0; i < n->count; i++)
+        if (name_equal(n->items[i], host))
+            return true;
+    return false;
+}
+
+/* Add the first `len` bytes of `text`, unless they cannot be a host: a node may have any name. */
+static void add(struct names *n, const char *text, size_t len)
+{
+    char *name = arena_strndup(&n->arena, text, len);
+
+    for (size_t i = 0; i < len; i++)
+        name[i] = (char)ascii_lower(name[i]);
+    bool is_host = strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-_.") == len;
+    if (len > 0 && (is_host || name_is_ip(name)) && n->count < NAMES_MAX && !names_have(n, name))
+        n->items[n->count++] = name;
+}
+
+static void add_list(struct names *n, const char *list)
+{
+    for (size_t len; list != NULL && *list != '\0'; list += len + (list[len] != '\0')) {
+        len = strcspn(list, " \t,");
+        add(n, list, len);
+    }
+}
+
+static void add_machine(struct names *n)
+{
+    const struct addrinfo hints = {.ai_flags = AI_CANONNAME, .ai_socktype = SOCK_STREAM};
+    char host[HOST_NAME_MAX + 1] = "";
+    struct addrinfo *found;
+
+    if (gethostname(host, sizeof host - 1) != 0)
+        return;
+    add_list(n, host);
+    add(n, host, strcspn(host, "."));
+    if (getaddrinfo(host, NULL, &hints, &found) != 0)
+        return;
+    add_list(n, found->ai_canonname);
+    freeaddrinfo(found);
+}
+
+void names_init(struct names *n, const struct web_config *config)
+{
+    const char *listen = config->listen.host;
+
+    *n = (struct names){0};
+    add(n, config->node, strlen(config->node));
+    add_machine(n);
+    add_list(n, "localhost 127.0.0.1 ::1");
+    if (strcmp(listen, "0.0.0.0") != 0 && strcmp(listen, "::") != 0)
+        add_list(n, listen);
+    add_list(n, config->hosts);
+}
+
+void names_release(struct names *n)
+{
+    arena_release(&n->arena);
+}

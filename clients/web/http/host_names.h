@@ -1,0 +1,24 @@
+/* The names by which visitors may call this server, for its own certificate and the check of Host.
+ * Any thread. */
+#ifndef HOLDFAST_CLIENTS_WEB_HTTP_HOST_NAMES_H
+#define HOLDFAST_CLIENTS_WEB_HTTP_HOST_NAMES_H
+
+#include "base/value.h"
+#include "clients/web/config.h"
+
+enum { NAMES_MAX = 128 };
+
+struct names {
+    struct arena arena;
+    unsigned count;
+    const char *items[NAMES_MAX]; /* Host names in lower case, and IP addresses. */
+};
+
+/* Gather the machine's names, the node's name, `[web] hosts` and `listen`, and loopback. May wait
+ * for the resolver. */
+void names_init(struct names *n, const struct web_config *config);
+void names_release(struct names *n);
+bool names_have(const struct names *n, const char *host);
+bool name_is_ip(const char *host);
+
+#endif

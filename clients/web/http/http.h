@@ -1,0 +1,111 @@
+/* One HTTP request and its answer, as a handler sees them.
+ *
+ * A handler is `void handle(struct exchange *x)`, named in clients/web/routes.c. Each connection has a
+ * thread of its own (512 KiB of stack), so a handler may block. It must answer exactly once, with
+ * one of the http_answer functions, http_problem(), http_refusal() or http_stream(); the answer is
+ * sent when the handler has returned. Every text that these functions return lives in `x->arena`.
+ *
+ * Unless it is a health check, the request has passed clients/web/http/origin_check.h: its Host is this server, and if
+ * its method is not GET, it comes from the same origin and its body is declared as JSON or TOML. */
+#ifndef HOLDFAST_CLIENTS_WEB_HTTP_HTTP_H
+#define HOLDFAST_CLIENTS_WEB_HTTP_HTTP_H
+
+#include "base/bytes.h"
+#include "base/value.h"
+#include "clients/web/login/login.h"
+#include "clients/web/web.h"
+
+struct http_pair {
+    const char *name, *value;
+};
+
+/* A certificate in DER. The layout is that of gnutls_datum_t. */
+struct http_certificate {
+    unsigned char *data;
+    unsigned size;
+};
+
+struct exchange {
+    const struct web *web;
+    struct arena *arena; /* Released when the handler has returned. */
+    const char *method;  /* "GET" also for HEAD, whose answer loses its body on the way. */
+    const char *path;    /* As it was sent, without the query: see http_decode(). */
+    const struct http_pair *query; /* Decoded. A name without `=` has the value "". */
+    unsigned query_count;
+    const char *body; /* NUL-terminated; "" if there is none. */
+    size_t body_len;
+    const char *peer; /* The caller's IP address. */
+    unsigned peer_port;
+    bool tls; /* False on the port of `[web] plain`. */
+    /* The chain that the caller has shown, its own certificate first. The caller has proved that it
+     * has the key; nothing else was checked. Empty without `[web] client_certificates`. */
+    const struct http_certificate *certificates;
+    unsigned certificate_count;
+    struct visitor visitor;
+    unsigned status; /* Of the answer; 0 until there is one. */
+};
+
+/* ---------------------------------------------------------------- the request */
+
+/* Each of these returns NULL if the request has no such thing. */
+const char *http_header(const struct exchange *x, const char *name);
+const char *http_cookie(const struct exchange *x, const char *name);
+const char *http_query(const struct exchange *x, const char *name);
+/* Percent-decode `len` bytes, such as one segment of the path. Returns NULL if an escape is
+ * malformed or stands for NUL. */
+char *http_decode(struct arena *a, const char *text, size_t len);
+/* Percent-encode all but letters, digits and "-._~". */
+char *http_encode(struct arena *a, const char *text);
+/* Get the body as a value; an empty body is an empty map. If the body is not JSON within the limits
+ * of base/format/json.h, answer with 400 and return NULL. */
+const struct value *http_body_json(struct exchange *x);
+/* Return whether the body is declared as the media type `type`. */
+bool http_body_is(const struct exchange *x, const char *type);
+/* Get the reference by which the caller reaches `path` of this server, which begins with a slash.
+ * It holds behind a proxy that serves this server below a path of its own. */
+const char *http_link(struct exchange *x, const char *path);
+/* Return whether the method is GET. If not, answer with 405. */
+bool http_require_get(struct exchange *x);
+
+/* ----------------------------------------------------------------- the answer */
+
+/* Add a header to the answer, before or after the answer is given. Both texts are copied. An answer
+ * without Cache-Control gets "no-store". */
+void http_add_header(struct exchange *x, const char *name, const char *value);
+/* Answer with a copy of `data`. `type` is the Content-Type; NULL if `len` is 0. */
+void http_answer(struct exchange *x, unsigned status, const char *type, const void *data,
+                 size_t len);
+/* Answer with `body`, which is taken and left empty. */
+void http_answer_bytes(struct exchange *x, unsigned status, const char *type, struct bytes *body);
+void http_answer_json(struct exchange *x, unsigned status, const struct value *v);
+/* Add `etag`, with its quotation marks, to the answer. If the request has it in If-None-Match,
+ * answer with 304 and return true. */
+bool http_answer_unchanged(struct exchange *x, const char *etag);
+
+/* Answer with problem details (RFC 9457): {type, title, status, detail, code, advice}. `code` is
+ * from base/error.h, and the format makes `detail`. */
+void http_problem(struct exchange *x, unsigned status, uint32_t code, const char *format, ...)
+    __attribute__((format(printf, 4, 5)));
+/* Answer with the problem that a call to the daemon has ended in. `message` may be NULL or "". */
+void http_refusal(struct exchange *x, uint32_t code, const char *message);
+/* Get the status that http_refusal() gives to `code`. */
+unsigned http_status_of(uint32_t code);
+
+/* Call this before each wait whose length the caller has chosen, when the large answers of the
+ * daemon are released. The handler then no longer keeps others from working. Returns false after
+ * answering with 503, if too many wait or the caller has gone. */
+bool http_may_wait(struct exchange *x);
+
+/* The source of server-sent events. Its functions run in the connection's thread, after the
+ * exchange and its arena are gone. */
+struct http_source {
+    /* Wait about a second at most, and append the events that have come to `out`. Returns false to
+     * end the stream after them. */
+    bool (*next)(void *state, struct bytes *out);
+    void (*release)(void *state); /* Called once, whatever happens. */
+    void *state;
+};
+/* Answer with a stream of events; or with 503 if there are too many streams. */
+void http_stream(struct exchange *x, struct http_source source);
+
+#endif

@@ -1,0 +1,96 @@
+#include "clients/web/http/memory_limit.h"
+
+#include <errno.h>
+#include <malloc.h>
+#include <semaphore.h>
+#include <stdlib.h>
+
+#include "base/error.h"
+#include "base/memory.h"
+#include "clients/web/deadline.h"
+
+enum { WAIT_MS = 8000, CLAIM_BYTES_MAX = 8 << 20, MEMORY_PER_INPUT = 8 };
+
+/* A claim needs a turn of each size that it exceeds. All take them in this order, so no two
+ * handlers wait for each other. */
+static const struct size {
+    size_t bytes;
+    unsigned turns;
+} sizes[] = {{32 << 10, 3}, {1536 << 10, 1}};
+enum { SIZE_COUNT = sizeof sizes / sizeof sizes[0] };
+
+struct turns {
+    sem_t free[SIZE_COUNT];
+};
+
+/* The claim is the thread's, since it is made deep below a handler that does not pass it on. */
+static _Thread_local struct claim {
+    struct turns *turns;
+    unsigned held; /* Of how many sizes. */
+} claim;
+
+struct turns *turns_new(void)
+{
+    struct turns *t = xmalloc(sizeof *t);
+
+    for (unsigned i = 0; i < SIZE_COUNT; i++)
+        sem_init(&t->free[i], 0, sizes[i].turns);
+    return t;
+}
+
+void turns_free(struct turns *t)
+{
+    for (unsigned i = 0; i < SIZE_COUNT; i++)
+        sem_destroy(&t->free[i]);
+    free(t);
+}
+
+void turn_begin(struct turns *t)
+{
+    claim = (struct claim){.turns = t};
+}
+
+void turn_yield(void)
+{
+    if (claim.held == SIZE_COUNT)
+        malloc_trim(0);
+    while (claim.held > 0)
+        sem_post(&claim.turns->free[--claim.held]);
+}
+
+void turn_end(void)
+{
+    turn_yield();
+    claim.turns = NULL;
+}
+
+uint32_t turn_claim(size_t bytes, const char **ret_message)
+{
+    if (claim.turns == NULL)
+        return 0;
+    if (bytes > CLAIM_BYTES_MAX) {
+        *ret_message = "the answer has more than 8 MiB: ask for less, or for pages";
+        return ERROR_MORE_DATA;
+    }
+    struct timespec end = deadline_in(WAIT_MS);
+    while (claim.held < SIZE_COUNT && bytes > sizes[claim.held].bytes) {
+        if (sem_clockwait(&claim.turns->free[claim.held], CLOCK_MONOTONIC, &end) == 0) {
+            claim.held++;
+        } else if (errno != EINTR) {
+            *ret_message = "too many large requests are under way";
+            return RPC_S_SERVER_TOO_BUSY;
+        }
+    }
+    return 0;
+}
+
+uint32_t turn_claim_memory(size_t bytes, const char **ret_message)
+{
+    uint32_t code = turn_claim(bytes / MEMORY_PER_INPUT, ret_message);
+
+    if (code == ERROR_MORE_DATA)
+        *ret_message =
+            "this needs more memory than holdfast-web has: take fewer groups at once, or "
+            "use `holdfast export`, `plan` and `apply`";
+    return code;
+}

@@ -1,0 +1,41 @@
+/* Shared by the files that know libmicrohttpd: server.c receives requests, request.c
+ * reads them, response.c and stream.c make the answers. */
+#ifndef HOLDFAST_CLIENTS_WEB_HTTP_PRIVATE_H
+#define HOLDFAST_CLIENTS_WEB_HTTP_PRIVATE_H
+
+#include <microhttpd.h>
+
+#include "clients/web/http/http.h"
+
+struct answer_header {
+    struct answer_header *next;
+    struct http_pair pair;
+};
+
+struct request {
+    struct exchange x; /* First, so that a pointer to one is a pointer to the other. */
+    struct arena arena;
+    struct MHD_Connection *connection;
+    struct seat *seat; /* clients/web/http/connection_limits.h */
+    const struct route *route;
+    struct bytes body;
+    struct answer_header *headers; /* In the arena. */
+    struct bytes answer;
+    struct MHD_Response *stream; /* Instead of `answer`. */
+};
+
+static inline struct request *request_of(struct exchange *x)
+{
+    return (struct request *)x;
+}
+
+/* Decode the query into the exchange. If it is malformed, answer with 400. */
+void request_read_query(struct request *r);
+/* Compress a large answer, if the caller takes that. */
+void request_compress(struct request *r);
+/* Hand the answer to libmicrohttpd, and call request_release(). */
+enum MHD_Result request_send(struct request *r);
+/* Free all that the request holds but the struct itself. May be called again. */
+void request_release(struct request *r);
+
+#endif

@@ -1,0 +1,121 @@
+/* The problem details of clients/web/http/http.h. */
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/error.h"
+#include "base/format/json.h"
+#include "clients/web/http/http.h"
+
+enum { DETAIL_BYTES_MAX = 4096 };
+
+unsigned http_status_of(uint32_t code)
+{
+    switch (code) {
+    case ERROR_INVALID_DATA:
+    case ERROR_INVALID_PARAMETER:
+    case ERROR_INVALID_NAME:
+    case ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND:
+        return 400;
+    case ERROR_ACCESS_DENIED:
+        return 403;
+    case ERROR_NOT_FOUND:
+    case ERROR_GROUP_NOT_FOUND:
+    case ERROR_RESOURCE_NOT_FOUND:
+    case ERROR_CLUSTER_NODE_NOT_FOUND:
+        return 404;
+    case ERROR_INTERNAL_ERROR:
+        return 500;
+    case ERROR_NOT_READY:
+    case ERROR_CLUSTER_NO_QUORUM:
+    case RPC_S_SERVER_UNAVAILABLE:
+    case RPC_S_SERVER_TOO_BUSY:
+    case RPC_S_CALL_FAILED:
+        return 503;
+    case ERROR_SEM_TIMEOUT:
+    case ERROR_TIMEOUT:
+        return 504;
+    case ERROR_DISK_FULL:
+        return 507;
+    default:
+        return error_is_transient(code) ? 503 : 409;
+    }
+}
+
+/* The advice of base/error.h is for users of the command. These rows replace it. */
+static const struct advice {
+    uint32_t code;
+    const char *text;
+} advices[] = {
+    {ERROR_ACCESS_DENIED, "log in with an account whose role allows it, or send a token that does "
+                          "(`holdfast token create`)"},
+    {ERROR_CLUSTER_NO_QUORUM, "bring a majority of the nodes back; with ?stale=true a read is "
+                              "answered from this node's copy"},
+    {RPC_S_SERVER_UNAVAILABLE, "ask another node, and check that holdfastd runs on this one"},
+    {ERROR_TIMEOUT, "it may still be going on: read the state before you try again"},
+    {ERROR_INVALID_PARAMETER, "api/v1/openapi.json says what each request takes"},
+    {ERROR_INVALID_DATA, ""},
+    {ERROR_FILE_NOT_FOUND, "check the name; GET of an object lists its properties"},
+    {ERROR_CLUSTER_NODE_NOT_FOUND, "GET /api/v1/nodes lists the nodes"},
+    {ERROR_GROUP_NOT_FOUND, "GET /api/v1/groups lists the groups"},
+    {ERROR_RESOURCE_NOT_FOUND, "GET /api/v1/resources lists the resources"},
+    {ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND, "GET /api/v1/types lists the types"},
+    {ERROR_HOST_NODE_NOT_AVAILABLE,
+     "the node must be Up, and able to run all resources of the group"},
+    {ERROR_HOST_NODE_NOT_RESOURCE_OWNER, "choose a node that is in `possible` of each resource"},
+    {ERROR_CLUSTER_NODE_PAUSED, "resume it with POST /api/v1/nodes/NODE/resume"},
+    {ERROR_SHARING_PAUSED, "resume it with POST /api/v1/nodes/NODE/resume, or wait until it has "
+                           "joined a majority"},
+    {ERROR_CANT_EVICT_ACTIVE_NODE, "drain it first: POST /api/v1/nodes/NODE/pause with `drain`"},
+    {ERROR_CLUSTER_NODE_ISOLATED, "wait until the node is fenced or back; `risk_running_twice` "
+                                  "overrides this, and can destroy shared data"},
+    {ERROR_DIR_NOT_EMPTY, "delete its resources first"},
+    {ERROR_DEPENDENT_RESOURCE_EXISTS, "first remove their dependencies, or delete them"},
+    {ERROR_CLUSTER_GROUP_BUSY, "wait for the operation that GET /api/v1/operations lists"},
+    {ERROR_CLUSTER_GROUP_MOVING, "wait for the move that GET /api/v1/operations lists"},
+    {ERROR_CLUSTER_RESOURCE_LOCKED_STATUS, "wait until it unlocks, or send `ignore_locked`"},
+};
+
+/* Get the advice for a problem; "" if there is none that fits. */
+static const char *advice_of(unsigned status, uint32_t code)
+{
+    /* These are about HTTP itself, and only borrow a code. Their detail has the remedy. */
+    if (status == 405 || status == 413 || status == 415 || status == 421)
+        return "";
+    for (size_t i = 0; i < sizeof advices / sizeof advices[0]; i++)
+        if (advices[i].code == (status == 504 ? ERROR_TIMEOUT : code))
+            return advices[i].text;
+    const char *advice = error_advice(code);
+    return strstr(advice, "`holdfast ") == NULL && strstr(advice, "--") == NULL ? advice : "";
+}
+
+void http_problem(struct exchange *x, unsigned status, uint32_t code, const char *format, ...)
+{
+    char detail[DETAIL_BYTES_MAX];
+    struct bytes body = BYTES_INIT;
+    struct json_sink j;
+    va_list args;
+
+    va_start(args, format);
+    vsnprintf(detail, sizeof detail, format, args);
+    va_end(args);
+
+    json_sink_init(&j, &body);
+    sink_map(&j.sink, 6);
+    sink_kv_str(&j.sink, "type", arena_printf(x->arena, "urn:holdfast:error:%u", code));
+    sink_kv_str(&j.sink, "title", error_name(code));
+    sink_kv_uint(&j.sink, "status", status);
+    sink_kv_str(&j.sink, "detail", detail);
+    sink_kv_uint(&j.sink, "code", code);
+    sink_kv_str(&j.sink, "advice", advice_of(status, code));
+    bytes_append(&body, "\n", 1);
+    if (status == 503)
+        http_add_header(x, "Retry-After", "1");
+    http_answer_bytes(x, status, "application/problem+json", &body);
+}
+
+void http_refusal(struct exchange *x, uint32_t code, const char *message)
+{
+    http_problem(x, http_status_of(code), code, "%s",
+                 message != NULL && message[0] != '\0' ? message : error_text(code));
+}

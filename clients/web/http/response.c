@@ -1,0 +1,163 @@
+#include <assert.h>
+#include <stdlib.h>
+#include <zlib.h>
+
+#include "base/format/json.h"
+#include "clients/web/http/private.h"
+
+enum {
+    COMPRESS_FROM_BYTES = 4096,
+    GZIP_WINDOW_BITS = 15 + 16, /* The largest window; 16 asks for gzip's header. */
+    GZIP_MEMORY_LEVEL = 8,
+};
+
+static const struct http_pair default_headers[] = {
+    {"Cache-Control", "no-store"},
+    {"Content-Security-Policy", "default-src 'self'; img-src 'self' data:; base-uri 'none'; "
+                                "form-action 'self'; frame-ancestors 'none'"},
+    {"X-Content-Type-Options", "nosniff"},
+    {"X-Frame-Options", "DENY"},
+    {"Referrer-Policy", "same-origin"},
+    {"Cross-Origin-Opener-Policy", "same-origin"},
+    {"Cross-Origin-Resource-Policy", "same-origin"},
+};
+
+void http_add_header(struct exchange *x, const char *name, const char *value)
+{
+    struct request *r = request_of(x);
+    struct answer_header *h = arena_alloc(x->arena, sizeof *h);
+
+    h->pair.name = arena_strndup(x->arena, name, strlen(name));
+    h->pair.value = arena_strndup(x->arena, value, strlen(value));
+    h->next = r->headers;
+    r->headers = h;
+}
+
+void http_answer_bytes(struct exchange *x, unsigned status, const char *type, struct bytes *body)
+{
+    assert(x->status == 0);
+    x->status = status;
+    request_of(x)->answer = *body;
+    *body = (struct bytes)BYTES_INIT;
+    if (type != NULL)
+        http_add_header(x, "Content-Type", type);
+}
+
+void http_answer(struct exchange *x, unsigned status, const char *type, const void *data,
+                 size_t len)
+{
+    struct bytes body = BYTES_INIT;
+
+    bytes_append(&body, data, len);
+    http_answer_bytes(x, status, type, &body);
+}
+
+void http_answer_json(struct exchange *x, unsigned status, const struct value *v)
+{
+    struct bytes body = BYTES_INIT;
+
+    json_write(&body, v);
+    bytes_append(&body, "\n", 1);
+    http_answer_bytes(x, status, "application/json", &body);
+}
+
+bool http_answer_unchanged(struct exchange *x, const char *etag)
+{
+    const char *known = http_header(x, "If-None-Match");
+
+    http_add_header(x, "ETag", etag);
+    if (known == NULL || strstr(known, etag) == NULL)
+        return false;
+    http_answer(x, 304, NULL, NULL, 0);
+    return true;
+}
+
+static bool accepts_gzip(const struct exchange *x)
+{
+    const char *accepted = http_header(x, "Accept-Encoding");
+    const char *gzip = accepted != NULL ? strcasestr(accepted, "gzip") : NULL;
+
+    if (gzip == NULL)
+        return false;
+    const char *weight = gzip + 4 + strspn(gzip + 4, "; ");
+    return strncmp(weight, "q=", 2) != 0 || strtod(weight + 2, NULL) > 0;
+}
+
+void request_compress(struct request *r)
+{
+    struct bytes packed = BYTES_INIT;
+    z_stream z = {.next_in = r->answer.data, .avail_in = (uInt)r->answer.len};
+
+    if (r->answer.len < COMPRESS_FROM_BYTES)
+        return;
+    http_add_header(&r->x, "Vary", "Accept-Encoding");
+    if (!accepts_gzip(&r->x) || deflateInit2(&z, Z_BEST_SPEED, Z_DEFLATED, GZIP_WINDOW_BITS,
+                                             GZIP_MEMORY_LEVEL, Z_DEFAULT_STRATEGY) != Z_OK)
+        return;
+    /* With no more room than the answer has, data that would grow is left as it is. */
+    z.avail_out = z.avail_in;
+    z.next_out = bytes_reserve(&packed, z.avail_out);
+    if (deflate(&z, Z_FINISH) == Z_STREAM_END) {
+        bytes_release(&r->answer);
+        bytes_append(&r->answer, packed.data, z.total_out);
+        http_add_header(&r->x, "Content-Encoding", "gzip");
+    }
+    deflateEnd(&z);
+    bytes_release(&packed);
+}
+
+static struct MHD_Response *response_make(struct request *r)
+{
+    struct MHD_Response *response = r->stream;
+
+    if (response != NULL) {
+        r->stream = NULL;
+        return response;
+    }
+    response =
+        MHD_create_response_from_buffer(r->answer.len, r->answer.data, MHD_RESPMEM_MUST_FREE);
+    if (response != NULL)
+        r->answer = (struct bytes)BYTES_INIT;
+    return response;
+}
+
+/* A browser logs each status from 400 on as an error, also one that the page expects and shows. The
+ * problem details have the real status. */
+static unsigned status_to_send(const struct exchange *x)
+{
+    const char *prefer = http_header(x, "Prefer");
+
+    return x->status >= 400 && prefer != NULL && strcmp(prefer, "status=200") == 0 ? 200
+                                                                                   : x->status;
+}
+
+enum MHD_Result request_send(struct request *r)
+{
+    struct MHD_Response *response = response_make(r);
+    enum MHD_Result result = MHD_NO;
+
+    assert(r->x.status != 0);
+    if (response != NULL) {
+        for (const struct answer_header *h = r->headers; h != NULL; h = h->next)
+            MHD_add_response_header(response, h->pair.name, h->pair.value);
+        for (size_t i = 0; i < sizeof default_headers / sizeof default_headers[0]; i++)
+            if (MHD_get_response_header(response, default_headers[i].name) == NULL)
+                MHD_add_response_header(response, default_headers[i].name,
+                                        default_headers[i].value);
+        result = MHD_queue_response(r->connection, status_to_send(&r->x), response);
+        MHD_destroy_response(response);
+    }
+    request_release(r);
+    return result;
+}
+
+void request_release(struct request *r)
+{
+    if (r->stream != NULL)
+        MHD_destroy_response(r->stream);
+    r->stream = NULL;
+    r->headers = NULL;
+    bytes_release(&r->answer);
+    bytes_release(&r->body);
+    arena_release(&r->arena);
+}

@@ -1,0 +1,334 @@
+#include "clients/web/http/server.h"
+
+#include <gnutls/gnutls.h>
+#include <netdb.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/error.h"
+#include "base/memory.h"
+#include "clients/web/config.h"
+#include "clients/web/http/memory_limit.h"
+#include "clients/web/http/origin_check.h"
+#include "clients/web/http/private.h"
+#include "clients/web/http/tls_input_limit.h"
+#include "clients/web/routes.h"
+
+/* Finite-field groups are left out: a stranger could choose one that costs 100 ms a handshake. */
+#define PRIORITIES                                                                         \
+    "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2:-GROUP-ALL:+GROUP-X25519:+GROUP-SECP256R1" \
+    ":+GROUP-SECP384R1:-KX-ALL:+ECDHE-ECDSA:+ECDHE-RSA"                                    \
+    ":-CIPHER-ALL:+AES-128-GCM:+AES-256-GCM:+CHACHA20-POLY1305"
+
+enum {
+    BODY_BYTES_MAX = 1 << 20,
+    STRANGER_BODY_BYTES_MAX = 16 << 10, /* Enough to log in. */
+    CONNECTION_BYTES = 32 << 10,        /* Holds the headers of a request, and buffers. */
+    STACK_BYTES = 512 << 10,
+    STALLED_S = 60, /* Ends a stream whose caller reads nothing. */
+};
+
+/* A daemon of libmicrohttpd speaks either TLS or not, so each kind has its own. */
+struct speaker {
+    struct http_server *server;
+    enum http_kind kind;
+    struct MHD_Daemon *daemon;
+};
+
+struct http_server {
+    const struct web *web;
+    struct seats *seats;
+    struct certificate *certificate;
+    struct turns *turns;
+    struct speaker speakers[HTTP_KIND_COUNT];
+};
+
+/* -------------------------------------------------------------- connections */
+
+static const union MHD_ConnectionInfo *info(struct MHD_Connection *c,
+                                            enum MHD_ConnectionInfoType type)
+{
+    return MHD_get_connection_info(c, type);
+}
+
+static void on_connection(void *user, struct MHD_Connection *c, void **context,
+                          enum MHD_ConnectionNotificationCode code)
+{
+    const struct speaker *speaker = user;
+    const struct http_server *s = speaker->server;
+    char peer[INET6_ADDRSTRLEN] = "";
+
+    if (code == MHD_CONNECTION_NOTIFY_CLOSED) {
+        seat_leave(*context);
+        return;
+    }
+    getnameinfo(info(c, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr,
+                sizeof(struct sockaddr_storage), peer, sizeof peer, NULL, 0, NI_NUMERICHOST);
+    /* A socket for both families reports an IPv4 caller as ::ffff:10.0.0.1. */
+    *context = seat_take(s->seats, info(c, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd,
+                         peer + (strncmp(peer, "::ffff:", 7) == 0 ? 7 : 0));
+    if (speaker->kind != HTTP_TLS)
+        return;
+    gnutls_session_t session = info(c, MHD_CONNECTION_INFO_GNUTLS_SESSION)->tls_session;
+    certificate_show(s->certificate, session);
+    intake_limit(session);
+    if (s->web->config->client_certificates)
+        gnutls_certificate_server_set_request(session, GNUTLS_CERT_REQUEST);
+}
+
+/* libmicrohttpd demands a source of certificates. certificate_show() takes its place in each
+ * session. */
+static int no_certificate(void)
+{
+    return -1;
+}
+
+/* Leave the escapes in: a decoded path cannot tell a name's slash from its own. */
+static size_t keep_escapes(void *user, struct MHD_Connection *c, char *text)
+{
+    (void)user;
+    (void)c;
+    return strlen(text);
+}
+
+/* ----------------------------------------------------------------- requests */
+
+static unsigned port_of(struct MHD_Connection *c)
+{
+    char port[sizeof "65535"] = "0";
+
+    getnameinfo(info(c, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr,
+                sizeof(struct sockaddr_storage), NULL, 0, port, sizeof port, NI_NUMERICSERV);
+    return (unsigned)strtoul(port, NULL, 10);
+}
+
+static struct request *request_new(const struct speaker *speaker, struct MHD_Connection *c,
+                                   const char *path, const char *method)
+{
+    struct request *r = xcalloc(1, sizeof *r);
+
+    r->connection = c;
+    r->seat = info(c, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
+    r->x = (struct exchange){
+        .web = speaker->server->web,
+        .arena = &r->arena,
+        .method = strcmp(method, "HEAD") == 0 ? "GET" : method,
+        .path = path,
+        .body = "",
+        .peer = seat_peer(r->seat),
+        .peer_port = port_of(c),
+        .tls = speaker->kind == HTTP_TLS,
+    };
+    if (r->x.tls)
+        r->x.certificates = (const struct http_certificate *)gnutls_certificate_get_peers(
+            info(c, MHD_CONNECTION_INFO_GNUTLS_SESSION)->tls_session, &r->x.certificate_count);
+    return r;
+}
+
+/* A browser goes on to HTTPS by itself. A program is not led there: it would go on sending its
+ * token in the clear first, and nobody would notice. */
+static void tell_the_way(struct exchange *x)
+{
+    const char *host = http_header(x, "Host");
+    const char *accept = http_header(x, "Accept");
+    const char *url = arena_printf(x->arena, "https://%s/", host);
+
+    if (strcmp(x->method, "GET") == 0 && accept != NULL && strstr(accept, "text/html") != NULL) {
+        http_add_header(x, "Location", url);
+        http_answer(x, 307, NULL, NULL, 0);
+    } else {
+        http_problem(x, 400, ERROR_NOT_SUPPORTED, "this port speaks HTTPS: use %s", url);
+    }
+}
+
+static size_t body_bytes_max(const struct request *r)
+{
+    return r->x.visitor.role == ROLE_NONE ? STRANGER_BODY_BYTES_MAX : BODY_BYTES_MAX;
+}
+
+static void refuse_body(struct request *r)
+{
+    http_problem(&r->x, 413, ERROR_INVALID_PARAMETER, "the body has more than %zu KiB",
+                 body_bytes_max(r) >> 10);
+}
+
+static bool begin_work(struct request *r)
+{
+    if (seat_enter(r->seat, SEAT_WORKING))
+        return true;
+    http_problem(&r->x, 503, RPC_S_SERVER_TOO_BUSY, "too many requests are under way");
+    return false;
+}
+
+static void on_headers(struct request *r, enum http_kind kind)
+{
+    const char *length = http_header(&r->x, "Content-Length");
+
+    if (kind == HTTP_MISDIRECTED && !routes_is_health_check(&r->x)) {
+        if (guard_admit(&r->x))
+            tell_the_way(&r->x);
+        return;
+    }
+    request_read_query(r);
+    /* The daemon and PAM may take long to tell who asks. That time is not the caller's. */
+    if (r->x.status == 0 && begin_work(r)) {
+        r->route = routes_admit(&r->x);
+        seat_enter(r->seat, SEAT_READING);
+    }
+    if (r->x.status == 0 && length != NULL && strtoull(length, NULL, 10) > body_bytes_max(r))
+        refuse_body(r);
+}
+
+/* No answer can be sent in the middle of a body. So the rest of a refused one is dropped, until it
+ * ends or the seat's time is over. */
+static void on_body(struct request *r, const char *data, size_t len)
+{
+    if (r->x.status == 0 && r->body.len + len > body_bytes_max(r))
+        refuse_body(r);
+    if (r->x.status == 0)
+        bytes_append(&r->body, data, len);
+    else
+        bytes_release(&r->body);
+    seat_hold(r->seat, r->body.len);
+}
+
+static void run_handler(struct request *r)
+{
+    const char *message;
+
+    if (!begin_work(r))
+        return;
+    uint32_t code = turn_claim(r->body.len, &message);
+    if (code != 0) {
+        http_refusal(&r->x, code, message);
+        return;
+    }
+    if (r->body.len > 0) {
+        *bytes_reserve(&r->body, 1) = '\0';
+        r->x.body = (const char *)r->body.data;
+        r->x.body_len = r->body.len;
+    }
+    r->route->handle(&r->x);
+    request_compress(r);
+}
+
+static enum MHD_Result finish(struct request *r)
+{
+    if (r->stream == NULL)
+        seat_enter(r->seat, SEAT_SENDING);
+    seat_hold(r->seat, r->answer.len);
+    return request_send(r);
+}
+
+/* libmicrohttpd calls this when the headers have come, for each piece of the body, and at the end.
+ */
+static enum MHD_Result on_request(void *user, struct MHD_Connection *c, const char *path,
+                                  const char *method, const char *version, const char *data,
+                                  size_t *len, void **context)
+{
+    const struct speaker *speaker = user;
+    struct request *r = *context;
+
+    (void)version;
+    intake_renew();
+    if (r == NULL) {
+        *context = r = request_new(speaker, c, path, method);
+        on_headers(r, speaker->kind);
+        /* An answer before the body closes the connection, and a caller that is still sending may
+         * then miss it. A caller that has asked first is not sending. */
+        return r->x.status != 0 && http_header(&r->x, "Expect") != NULL ? finish(r) : MHD_YES;
+    }
+    if (*len > 0) {
+        on_body(r, data, *len);
+        *len = 0;
+        return MHD_YES;
+    }
+    turn_begin(speaker->server->turns);
+    if (r->x.status == 0)
+        run_handler(r);
+    enum MHD_Result result = finish(r);
+    turn_end();
+    return result;
+}
+
+static void on_completed(void *user, struct MHD_Connection *c, void **context,
+                         enum MHD_RequestTerminationCode code)
+{
+    struct request *r = *context;
+
+    (void)user;
+    (void)c;
+    (void)code;
+    if (r == NULL)
+        return;
+    request_release(r);
+    seat_hold(r->seat, 0);
+    seat_enter(r->seat, SEAT_READING);
+    free(r);
+    *context = NULL;
+}
+
+/* --------------------------------------------------------------- the server */
+
+static struct MHD_Daemon *daemon_start(struct speaker *speaker)
+{
+    bool tls = speaker->kind == HTTP_TLS;
+    unsigned flags = MHD_USE_THREAD_PER_CONNECTION | MHD_USE_POLL_INTERNAL_THREAD | MHD_USE_ITC |
+                     MHD_USE_NO_LISTEN_SOCKET | (tls ? MHD_USE_TLS : 0);
+    struct MHD_OptionItem options[] = {
+        {MHD_OPTION_NOTIFY_CONNECTION, (intptr_t)on_connection, speaker},
+        {MHD_OPTION_NOTIFY_COMPLETED, (intptr_t)on_completed, NULL},
+        {MHD_OPTION_UNESCAPE_CALLBACK, (intptr_t)keep_escapes, NULL},
+        /* Seats are the limit. This one leaves room for threads that are about to end. */
+        {MHD_OPTION_CONNECTION_LIMIT, (intptr_t)2 * SEATS_MAX, NULL},
+        {MHD_OPTION_CONNECTION_MEMORY_LIMIT, CONNECTION_BYTES, NULL},
+        {MHD_OPTION_CONNECTION_TIMEOUT, STALLED_S, NULL},
+        {MHD_OPTION_THREAD_STACK_SIZE, STACK_BYTES, NULL},
+        {tls ? MHD_OPTION_HTTPS_PRIORITIES : MHD_OPTION_END, 0, PRIORITIES},
+        {MHD_OPTION_END, 0, NULL},
+    };
+
+    return MHD_start_daemon(flags, 0, NULL, NULL, on_request, speaker, MHD_OPTION_ARRAY, options,
+                            tls ? MHD_OPTION_HTTPS_CERT_CALLBACK2 : MHD_OPTION_END, no_certificate,
+                            MHD_OPTION_END);
+}
+
+struct http_server *http_server_new(const struct web *web, struct seats *seats,
+                                    struct certificate *certificate)
+{
+    struct http_server *s = xmalloc(sizeof *s);
+
+    *s = (struct http_server){.web = web, .seats = seats, .certificate = certificate};
+    s->turns = turns_new();
+    for (enum http_kind kind = 0; kind < HTTP_KIND_COUNT; kind++) {
+        struct speaker *speaker = &s->speakers[kind];
+
+        *speaker = (struct speaker){.server = s, .kind = kind};
+        speaker->daemon = daemon_start(speaker);
+        if (speaker->daemon == NULL) {
+            http_server_free(s);
+            return NULL;
+        }
+    }
+    return s;
+}
+
+void http_server_free(struct http_server *s)
+{
+    for (enum http_kind kind = 0; kind < HTTP_KIND_COUNT; kind++)
+        if (s->speakers[kind].daemon != NULL)
+            MHD_stop_daemon(s->speakers[kind].daemon);
+    turns_free(s->turns);
+    free(s);
+}
+
+void http_server_add(struct http_server *s, int fd, enum http_kind kind)
+{
+    struct sockaddr_storage peer;
+    socklen_t len = sizeof peer;
+
+    if (getpeername(fd, (struct sockaddr *)&peer, &len) != 0)
+        close(fd);
+    else /* The size of the whole struct, so that on_connection() need not know the family. */
+        MHD_add_connection(s->speakers[kind].daemon, fd, (struct sockaddr *)&peer, sizeof peer);
+}

@@ -1,0 +1,87 @@
+/* The streams and waits of clients/web/http/http.h: requests that last. */
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/memory.h"
+#include "clients/web/http/connection_limits.h"
+#include "clients/web/http/memory_limit.h"
+#include "clients/web/http/private.h"
+
+enum {
+    BLOCK_BYTES = 4096,
+    /* A caller that has vanished is noticed only by writing, and proxies end a silent stream. */
+    SILENCE_MS = 15000,
+    /* A browser then connects again by itself, and its login is checked anew. */
+    LIFE_MS = 10 * 60 * 1000,
+};
+
+struct stream {
+    struct http_source source;
+    struct seat *seat;
+    struct bytes unsent;
+    uint64_t end_ms;
+    bool over;
+};
+
+static ssize_t stream_read(void *user, uint64_t position, char *buffer, size_t size)
+{
+    struct stream *s = user;
+    uint64_t speak_ms = clock_boot_ms() + SILENCE_MS;
+
+    (void)position;
+    while (s->unsent.len == 0) {
+        if (s->over || clock_boot_ms() > s->end_ms || seat_is_gone(s->seat))
+            return MHD_CONTENT_READER_END_OF_STREAM;
+        s->over = !s->source.next(s->source.state, &s->unsent);
+        if (s->unsent.len == 0 && clock_boot_ms() > speak_ms)
+            bytes_printf(&s->unsent, ":\n\n");
+    }
+    size_t len = s->unsent.len < size ? s->unsent.len : size;
+    memcpy(buffer, s->unsent.data, len);
+    bytes_consume(&s->unsent, len);
+    return (ssize_t)len;
+}
+
+static void stream_free(void *user)
+{
+    struct stream *s = user;
+
+    s->source.release(s->source.state);
+    bytes_release(&s->unsent);
+    free(s);
+}
+
+void http_stream(struct exchange *x, struct http_source source)
+{
+    struct request *r = request_of(x);
+    struct stream *s = xmalloc(sizeof *s);
+
+    *s = (struct stream){.source = source, .seat = r->seat, .end_ms = clock_boot_ms() + LIFE_MS};
+    if (seat_enter(r->seat, SEAT_STREAMING))
+        r->stream = MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, BLOCK_BYTES, stream_read, s,
+                                                      stream_free);
+    if (r->stream == NULL) {
+        stream_free(s);
+        http_add_header(x, "Connection", "close");
+        http_problem(x, 503, RPC_S_SERVER_TOO_BUSY,
+                     "too many streams are open: at most %d, and %d from one address", STREAMS_MAX,
+                     STREAMS_PER_PEER_MAX);
+        return;
+    }
+    http_add_header(x, "X-Accel-Buffering", "no"); /* Tells nginx to pass each event on at once. */
+    http_answer(x, 200, "text/event-stream", NULL, 0);
+}
+
+bool http_may_wait(struct exchange *x)
+{
+    struct seat *seat = request_of(x)->seat;
+
+    turn_yield();
+    if (!seat_is_gone(seat) && seat_enter(seat, SEAT_AWAITING))
+        return true;
+    http_problem(x, 503, RPC_S_SERVER_TOO_BUSY,
+                 "too many requests wait: at most %d, and %d from one address", WAITERS_MAX,
+                 WAITERS_PER_PEER_MAX);
+    return false;
+}

@@ -1,0 +1,29 @@
+#include "clients/web/http/tls_input_limit.h"
+
+#include <errno.h>
+#include <stdint.h>
+#include <sys/socket.h>
+
+static _Thread_local size_t taken_bytes;
+
+static ssize_t pull(gnutls_transport_ptr_t transport, void *buffer, size_t size)
+{
+    if (taken_bytes > INTAKE_BYTES_MAX) {
+        errno = ENOBUFS;
+        return -1;
+    }
+    ssize_t len = recv((int)(intptr_t)transport, buffer, size, 0);
+    if (len > 0)
+        taken_bytes += (size_t)len;
+    return len;
+}
+
+void intake_limit(gnutls_session_t session)
+{
+    gnutls_transport_set_pull_function(session, pull);
+}
+
+void intake_renew(void)
+{
+    taken_bytes = 0;
+}

@@ -1,0 +1,20 @@
+/* Limits what a caller may send by TLS without a request coming of it.
+ *
+ * GnuTLS gathers a message of the handshake, of up to 16 MiB, before it looks at its length.
+ * TLS 1.3 has such messages after the handshake, too. The count is kept by the connection's thread.
+ */
+#ifndef HOLDFAST_CLIENTS_WEB_HTTP_TLS_INPUT_LIMIT_H
+#define HOLDFAST_CLIENTS_WEB_HTTP_TLS_INPUT_LIMIT_H
+
+#include <gnutls/gnutls.h>
+
+/* Room for a handshake, the headers of a request, and one record more. */
+enum { INTAKE_BYTES_MAX = 64 << 10 };
+
+/* Make `session` fail once it has read INTAKE_BYTES_MAX since the last intake_renew(). Its
+ * transport must be a descriptor, which only one thread reads. */
+void intake_limit(gnutls_session_t session);
+/* Note that the headers of a request, or a piece of its body, have come in this thread. */
+void intake_renew(void);
+
+#endif

@@ -1,0 +1,152 @@
+/* Names a visitor to the daemon, and learns its role from that. */
+#include "base/clock.h"
+#include "base/error.h"
+#include "clients/web/daemon_client.h"
+#include "clients/web/login/private.h"
+#include "clients/web/login/role_cache.h"
+#include "net/msgpack.h"
+
+static void visitor_write(const struct visitor *v, struct arena *a, struct sink *s)
+{
+    const struct account *account = v->account;
+
+    sink_map(s, v->kind == VISITOR_PASSWORD ? 6 : v->kind == VISITOR_ANONYMOUS ? 3 : 4);
+    sink_kv_str(s, "kind", visitor_kind_name(v->kind));
+    sink_kv_str(s, "address", v->address);
+    if (v->kind == VISITOR_ANONYMOUS) {
+        sink_kv_str(s, "role", role_name(v->role));
+    } else if (v->kind == VISITOR_PASSWORD) {
+        sink_kv_str(s, "role", role_name(account->role));
+        sink_kv_str(s, "name", account->name);
+        sink_kv_uint(s, "uid", account->uid);
+        sink_kv_array(s, "gids", account->gid_count);
+        for (unsigned i = 0; i < account->gid_count; i++)
+            sink_str(s, arena_printf(a, "%u", account->gids[i]));
+    } else {
+        sink_kv_str(s, "key", key_id_text(&v->key).text);
+        sink_kv_str(s, "subject", v->subject);
+    }
+}
+
+/* Do as login_assume() does. *ret_you gets the answer: {name, kind, access}. */
+static uint32_t assume(struct client *c, const struct visitor *v, struct arena *a,
+                       const struct value **ret_you, const char **ret_message)
+{
+    struct bytes params = BYTES_INIT;
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &params);
+    visitor_write(v, a, &m.sink);
+    uint32_t code =
+        client_call(c, "identity.assume", &params, LINK_READ_MS, a, ret_you, ret_message);
+    bytes_release(&params);
+    if (code == 0 || code == ERROR_NOT_READY)
+        return code;
+    /* Any other error of the daemon is a fault of this node, and no refusal of the visitor. */
+    if (code == ERROR_INVALID_FUNCTION)
+        *ret_message = "holdfastd is older than holdfast-web: restart it";
+    else if (code == ERROR_ACCESS_DENIED)
+        *ret_message = "holdfastd does not trust holdfast-web: name its user as web_user in "
+                       "section [node] of holdfast.conf, and restart holdfastd";
+    else
+        *ret_message = arena_printf(a, "holdfastd does not serve this visitor: %s",
+                                    **ret_message != '\0' ? *ret_message : error_text(code));
+    return RPC_S_SERVER_UNAVAILABLE;
+}
+
+uint32_t login_assume(struct client *c, const struct visitor *v, struct arena *a,
+                      const char **ret_message)
+{
+    const struct value *you;
+
+    return assume(c, v, a, &you, ret_message);
+}
+
+static uint32_t read_stale(struct client *c, const char *method, struct arena *a,
+                           const struct value **ret, const char **ret_message)
+{
+    struct bytes params = BYTES_INIT;
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &params);
+    sink_map(&m.sink, 1);
+    sink_kv_bool(&m.sink, "stale", true);
+    uint32_t code = client_call(c, method, &params, LINK_READ_MS, a, ret, ret_message);
+    bytes_release(&params);
+    return code;
+}
+
+/* Take the visitor's role from `you`. Returns as ask(). */
+static uint32_t take_verdict(const struct value *you, struct visitor *v, const char **ret_message)
+{
+    const char *access;
+
+    if (!value_get_str(you, "access", SIZE_MAX, &access) || !role_parse(access, &v->role)) {
+        *ret_message = "this node has not caught up with a majority since its start, so it cannot "
+                       "tell who may do what: ask another node, or start the others. Root on this "
+                       "node can look with `holdfast watch`";
+        return ERROR_NOT_READY;
+    }
+    if (v->kind != VISITOR_PASSWORD)
+        value_get_str(you, "name", SIZE_MAX, &v->name);
+    *ret_message = "the cluster gives this visitor no access";
+    return v->role != ROLE_NONE ? 0 : ERROR_ACCESS_DENIED;
+}
+
+/* Returns 0 with the visitor's role, ERROR_ACCESS_DENIED, or why the daemon cannot tell. */
+static uint32_t ask(struct client *c, struct visitor *v, bool patient, struct arena *a,
+                    const char **ret_message)
+{
+    const struct value *answer;
+    uint32_t code = assume(c, v, a, &answer, ret_message);
+
+    if (code != 0)
+        return code;
+    code = take_verdict(answer, v, ret_message);
+    if (code == 0 || !patient)
+        return code;
+    /* A token may have been made on another node a moment ago. The daemon catches up before it
+     * refuses a read, and its refusal has the remedy. */
+    code = read_stale(c, "cluster.time", a, &answer, ret_message);
+    if (code == 0)
+        code = read_stale(c, "identity.get", a, &answer, ret_message);
+    return code != 0 ? code : take_verdict(value_get(answer, "you"), v, ret_message);
+}
+
+/* Find a role without the daemon. An account has that of its groups, unless the daemon has last
+ * refused it; only without one does it have what the daemon last said. */
+static void recall(struct exchange *x)
+{
+    struct visitor *v = &x->visitor;
+    struct verdict last;
+    bool is_known = verdicts_recall(x->web->login->verdicts, v, clock_wall_ms() / 1000, &last);
+
+    v->role = is_known ? last.role : ROLE_NONE;
+    if (v->kind != VISITOR_PASSWORD && is_known)
+        v->name = arena_printf(x->arena, "%s", last.name);
+    if (v->kind == VISITOR_PASSWORD && v->account->role != ROLE_NONE &&
+        (!is_known || last.role != ROLE_NONE))
+        v->role = v->account->role;
+}
+
+void visitor_judge(struct exchange *x, bool patient)
+{
+    struct visitor *v = &x->visitor;
+    const char *message = "";
+    struct client *c;
+    uint32_t code = link_open(x->web->link, NULL, x->arena, &c, &message);
+
+    if (code == 0) {
+        code = ask(c, v, patient, x->arena, &message);
+        link_close(x->web->link, c);
+    }
+    if (code == ERROR_ACCESS_DENIED)
+        visitor_refuse(v, v->kind == VISITOR_TOKEN ? 401 : 403, code, message);
+    if (code == 0 || code == ERROR_ACCESS_DENIED) {
+        verdicts_note(x->web->login->verdicts, v, clock_wall_ms() / 1000);
+        return;
+    }
+    recall(x);
+    if (v->role == ROLE_NONE)
+        visitor_refuse(v, 503, code, message[0] != '\0' ? message : error_text(code));
+}

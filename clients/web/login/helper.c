@@ -1,0 +1,162 @@
+#include "clients/web/login/helper.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <semaphore.h>
+#include <signal.h>
+#include <spawn.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/memory.h"
+#include "base/value.h"
+#include "clients/web/deadline.h"
+
+/* A check of a session waits so long for room. A login does not wait: it would hold a handler. */
+enum { ROOM_MS = 5000 };
+
+const char HELPER_BUSY[] = "too many logins are under way";
+
+struct helper {
+    const char *socket;
+    char *program; /* NULL: use the socket. */
+    sem_t logins, checks;
+};
+
+/* The helper is beside this program in the build folder, and below lib/ when it is installed. */
+static char *program_find(void)
+{
+    char self[PATH_MAX] = "";
+
+    if (readlink("/proc/self/exe", self, sizeof self - 1) > 0)
+        *strrchr(self, '/') = '\0';
+    char *path = xasprintf("%s/holdfast-web-login", self);
+    if (access(path, X_OK) == 0)
+        return path;
+    free(path);
+    return xasprintf("%s/../lib/holdfast/holdfast-web-login", self);
+}
+
+struct helper *helper_new(const char *socket)
+{
+    struct helper *h = xcalloc(1, sizeof *h);
+
+    h->socket = socket;
+    h->program = geteuid() == 0 ? program_find() : NULL;
+    sem_init(&h->logins, 0, HELPERS_MAX);
+    sem_init(&h->checks, 0, HELPERS_MAX);
+    return h;
+}
+
+void helper_free(struct helper *h)
+{
+    sem_destroy(&h->logins);
+    sem_destroy(&h->checks);
+    free(h->program);
+    free(h);
+}
+
+static void limit_time(int fd)
+{
+    const struct timeval limit = {.tv_sec = HELPER_SECONDS + 1};
+
+    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
+    setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
+}
+
+static bool talk(int fd, const struct helper_question *q, struct helper_answer *ret)
+{
+    if (!account_send(fd, q, sizeof *q) || !account_receive(fd, ret, sizeof *ret))
+        return false;
+    ret->refusal[sizeof ret->refusal - 1] = ret->account.name[ACCOUNT_NAME_BYTES_MAX] = '\0';
+    return ret->version == HELPER_VERSION && ret->account.role <= ROLE_FULL &&
+           ret->account.gid_count <= ACCOUNT_GIDS_MAX;
+}
+
+static const char SILENT[] = "holdfast-web-login has not answered: look at the system's log";
+
+static const char *ask_socket(const char *path, const struct helper_question *q, struct arena *a,
+                              struct helper_answer *ret)
+{
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    const char *why;
+
+    snprintf(address.sun_path, sizeof address.sun_path, "%s", path);
+    limit_time(fd);
+    if (fd < 0 || connect(fd, (struct sockaddr *)&address, sizeof address) != 0)
+        why = arena_printf(a, "%s: %m: is holdfast-web-login.socket started?", path);
+    else
+        why = talk(fd, q, ret) ? NULL : SILENT;
+    if (fd >= 0)
+        close(fd);
+    return why;
+}
+
+/* Start `program` with `fd` as its input, and nothing else of this process. Returns 0 or errno. */
+static int spawn(char *program, int fd, pid_t *ret)
+{
+    posix_spawn_file_actions_t files;
+    posix_spawnattr_t attributes;
+    sigset_t none, all;
+
+    sigemptyset(&none);
+    sigfillset(&all);
+    posix_spawnattr_init(&attributes);
+    posix_spawnattr_setsigmask(&attributes, &none);
+    posix_spawnattr_setsigdefault(&attributes, &all);
+    posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
+    posix_spawn_file_actions_init(&files);
+    posix_spawn_file_actions_adddup2(&files, fd, STDIN_FILENO);
+    posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
+    int error =
+        posix_spawn(ret, program, &files, &attributes, (char *[]){program, NULL}, (char *[]){NULL});
+    posix_spawn_file_actions_destroy(&files);
+    posix_spawnattr_destroy(&attributes);
+    return error;
+}
+
+static const char *ask_child(char *program, const struct helper_question *q, struct arena *a,
+                             struct helper_answer *ret)
+{
+    int fds[2];
+    pid_t pid;
+
+    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds) != 0)
+        return arena_printf(a, "no socket can be made: %m");
+    int error = spawn(program, fds[1], &pid);
+    close(fds[1]);
+    limit_time(fds[0]);
+    bool answered = error == 0 && talk(fds[0], q, ret);
+    close(fds[0]);
+    if (error != 0)
+        return arena_printf(a, "%s cannot be started: %s", program, strerror(error));
+    if (!answered)
+        kill(pid, SIGKILL);
+    waitpid(pid, NULL, 0);
+    return answered ? NULL : SILENT;
+}
+
+const char *helper_ask(struct helper *h, const char *name, const char *password, const char *host,
+                       struct arena *a, struct helper_answer *ret)
+{
+    struct helper_question q = {.version = HELPER_VERSION, .has_password = password != NULL};
+    struct timespec end = deadline_in(password != NULL ? 0 : ROOM_MS);
+    sem_t *room = password != NULL ? &h->logins : &h->checks;
+
+    if (sem_clockwait(room, CLOCK_MONOTONIC, &end) != 0)
+        return HELPER_BUSY;
+    snprintf(q.name, sizeof q.name, "%s", name);
+    snprintf(q.password, sizeof q.password, "%s", password != NULL ? password : "");
+    snprintf(q.host, sizeof q.host, "%s", host);
+    const char *why =
+        h->program != NULL ? ask_child(h->program, &q, a, ret) : ask_socket(h->socket, &q, a, ret);
+    explicit_bzero(&q, sizeof q);
+    sem_post(room);
+    return why;
+}

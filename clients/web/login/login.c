@@ -1,0 +1,238 @@
+#include "clients/web/login/login.h"
+
+#include <stdlib.h>
+#include <strings.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/log/log.h"
+#include "base/memory.h"
+#include "clients/web/config.h"
+#include "clients/web/login/helper.h"
+#include "clients/web/login/private.h"
+#include "clients/web/login/role_cache.h"
+#include "clients/web/login/throttle.h"
+#include "net/auth/api_token.h"
+#include "net/tls/check_client_certificate.h"
+
+static const char *const role_names[] = {"none", "read", "operate", "full"};
+
+const char *role_name(enum role role)
+{
+    return role_names[role];
+}
+
+bool role_parse(const char *name, enum role *ret)
+{
+    for (enum role role = ROLE_NONE; role <= ROLE_FULL; role++)
+        if (strcmp(name, role_names[role]) == 0) {
+            *ret = role;
+            return true;
+        }
+    return false;
+}
+
+const char *visitor_kind_name(enum visitor_kind kind)
+{
+    static const char *const names[] = {"anonymous", "password", "token", "certificate"};
+
+    return names[kind];
+}
+
+const char *login_result_name(enum login_result result)
+{
+    static const char *const names[] = {"accepted", "refused", "throttled", "error"};
+
+    return names[result];
+}
+
+uint64_t login_count(const struct web_login *l, enum login_result result)
+{
+    return l->counts[result];
+}
+
+struct web_login *web_login_new(const struct web_config *config)
+{
+    struct tls_authority *authority = NULL;
+
+    if (config->client_certificates && config->authority != NULL &&
+        (authority = tls_authority_load(config->authority)) == NULL) {
+        log_error("login", "%s cannot be read, or holds no certificate", config->authority);
+        return NULL;
+    }
+    struct web_login *l = xcalloc(1, sizeof *l);
+    l->config = config;
+    l->authority = authority;
+    l->helper = helper_new(config->login_socket);
+    l->sessions = sessions_new();
+    l->verdicts = verdicts_new(config->data);
+    l->passwords = throttle_new();
+    l->tokens = throttle_new();
+    l->certificates = throttle_new();
+    l->refusals = throttle_new();
+    return l;
+}
+
+void web_login_free(struct web_login *l)
+{
+    throttle_free(l->refusals);
+    throttle_free(l->certificates);
+    throttle_free(l->tokens);
+    throttle_free(l->passwords);
+    verdicts_free(l->verdicts);
+    sessions_free(l->sessions);
+    helper_free(l->helper);
+    tls_authority_free(l->authority);
+    free(l);
+}
+
+/* ----------------------------------------------------------------- visitors */
+
+struct visitor *visitor_begin(struct exchange *x, enum visitor_kind kind)
+{
+    const char *address = strchr(x->peer, ':') != NULL
+                              ? arena_printf(x->arena, "[%s]:%u", x->peer, x->peer_port)
+                              : arena_printf(x->arena, "%s:%u", x->peer, x->peer_port);
+
+    x->visitor = (struct visitor){.name = "anonymous", .kind = kind, .address = address};
+    return &x->visitor;
+}
+
+void visitor_refuse(struct visitor *v, unsigned status, uint32_t code, const char *why)
+{
+    v->role = ROLE_NONE;
+    v->refusal = (struct visitor_refusal){status, code, why};
+}
+
+/* Strangers decide how often this is called, so an address gets only a few lines a minute. */
+static void log_refusal(struct exchange *x, const char *why)
+{
+    if (throttle_take(x->web->login->refusals, x->peer, clock_boot_ms()) == 0)
+        log_warn("login", "refused: %s from %s: %s", x->visitor.name, x->peer, why);
+}
+
+void login_note_failure(struct exchange *x, const char *why)
+{
+    const struct visitor *v = &x->visitor;
+    enum login_result result = v->refusal.status == 429   ? LOGIN_THROTTLED
+                               : v->refusal.status == 503 ? LOGIN_ERROR
+                                                          : LOGIN_REFUSED;
+
+    x->web->login->counts[result]++;
+    if (result == LOGIN_REFUSED)
+        log_warn("login", "failed: %s from %s by %s: %s", v->name, x->peer,
+                 visitor_kind_name(v->kind), why);
+    else
+        log_refusal(x, why);
+}
+
+/* A token cannot be guessed. So a good one is accepted from a throttled address, too: the throttle
+ * only spares the daemon and the log. */
+void login_by_token(struct exchange *x, const char *text)
+{
+    struct throttle *tokens = x->web->login->tokens;
+    struct visitor *v = visitor_begin(x, VISITOR_TOKEN);
+    bool is_token = bearer_digest(text, &v->key);
+
+    if (is_token)
+        visitor_judge(x, false);
+    else
+        visitor_refuse(v, 401, ERROR_ACCESS_DENIED, "this is no token of `holdfast token create`");
+    if (v->role != ROLE_NONE)
+        return;
+    unsigned wait_s = throttle_take(tokens, x->peer, clock_boot_ms());
+    if (wait_s == 0 && is_token)
+        visitor_judge(x, true);
+    if (wait_s == 0 && (v->role != ROLE_NONE || v->refusal.status == 503))
+        throttle_return(tokens, x->peer);
+    if (wait_s != 0 && v->refusal.status != 503)
+        visitor_throttle(x, wait_s);
+    if (v->role == ROLE_NONE)
+        login_note_failure(x, v->refusal.why);
+}
+
+void visitor_throttle(struct exchange *x, unsigned wait_s)
+{
+    http_add_header(x, "Retry-After", arena_printf(x->arena, "%u", wait_s));
+    visitor_refuse(&x->visitor, 429, ERROR_ACCESS_DENIED,
+                   arena_printf(x->arena,
+                                "too many failed logins from this address: try again in "
+                                "%u s",
+                                wait_s));
+}
+
+/* Anybody can make a certificate, and a patient refusal takes seconds without a majority. */
+static void judge_certificate(struct exchange *x)
+{
+    visitor_judge(x, false);
+    if (x->visitor.role == ROLE_NONE &&
+        throttle_take(x->web->login->certificates, x->peer, clock_boot_ms()) == 0)
+        visitor_judge(x, true);
+}
+
+static void identify_by_certificate(struct exchange *x)
+{
+    struct visitor *v = visitor_begin(x, VISITOR_CERTIFICATE);
+    char *subject = NULL;
+    const char *wrong =
+        tls_shown_read((const gnutls_datum_t *)x->certificates, x->certificate_count,
+                       x->web->login->authority, &v->key, &subject);
+
+    if (subject != NULL)
+        v->subject = arena_printf(x->arena, "%s", subject);
+    free(subject);
+    if (wrong == NULL)
+        judge_certificate(x);
+    else
+        visitor_refuse(v, 401, ERROR_ACCESS_DENIED, wrong);
+    /* A browser may show a certificate that is meant for others. Its user can still log in. */
+    if (v->refusal.status == 403)
+        v->refusal.status = 401;
+}
+
+void login_identify(struct exchange *x)
+{
+    static const char BEARER[] = "Bearer ";
+    const char *header = http_header(x, "Authorization");
+    enum role anonymous = x->web->config->anonymous;
+
+    if (header != NULL && strncasecmp(header, BEARER, strlen(BEARER)) == 0) {
+        header += strlen(BEARER);
+        login_by_token(x, header + strspn(header, " "));
+        return;
+    }
+    if (session_identify(x))
+        return;
+    if (x->certificate_count > 0) {
+        identify_by_certificate(x);
+        if (x->visitor.role != ROLE_NONE || anonymous == ROLE_NONE)
+            return;
+    }
+    visitor_begin(x, VISITOR_ANONYMOUS)->role = anonymous;
+}
+
+bool login_require(struct exchange *x, enum role needed)
+{
+    const struct visitor *v = &x->visitor;
+    struct visitor_refusal r = v->refusal;
+
+    if (v->role >= needed)
+        return true;
+    if (v->role != ROLE_NONE)
+        r = (struct visitor_refusal){403, ERROR_ACCESS_DENIED,
+                                     arena_printf(x->arena, "this needs the role %s, and %s has %s",
+                                                  role_name(needed), v->name, role_name(v->role))};
+    else if (r.status == 0 && session_is_elsewhere(x))
+        r = (struct visitor_refusal){
+            401, ERROR_INVALID_HANDLE,
+            "this address now leads to another node, and a session is valid on one node only. Log "
+            "in again. A load balancer must keep each browser on one node (sticky sessions)"};
+    else if (r.status == 0)
+        r = (struct visitor_refusal){401, ERROR_ACCESS_DENIED, "log in first"};
+    if (v->role != ROLE_NONE) /* The daemon's journal has the refusals of all others. */
+        log_refusal(x, r.why);
+    if (r.status == 401)
+        http_add_header(x, "WWW-Authenticate", "Bearer realm=\"holdfast\"");
+    http_problem(x, r.status, r.code, "%s", r.why);
+    return false;
+}

@@ -1,0 +1,155 @@
+#include "clients/web/login/role_cache.h"
+
+#include <fcntl.h>
+#include <inttypes.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/log/log.h"
+#include "base/memory.h"
+#include "clients/web/login/account.h"
+
+enum { REFRESH_S = 600 }; /* A verdict that stays the same is written again after this time. */
+
+struct visitor_id {
+    char text[96]; /* "token/sha256:…", "password/1000" */
+};
+
+struct entry {
+    struct visitor_id id;
+    struct verdict verdict;
+    uint64_t given_s;
+};
+
+struct verdicts {
+    pthread_mutex_t lock;
+    char *path, *new_path;
+    struct entry all[VERDICTS_MAX];
+    unsigned count;
+};
+
+/* A line of the file is: id, role, time, name. */
+static bool entry_parse(char *line, struct entry *ret)
+{
+    const char *id = strsep(&line, " "), *role = strsep(&line, " "), *time = strsep(&line, " ");
+    const char *name = strsep(&line, "\n");
+
+    if (line == NULL || !role_parse(role, &ret->verdict.role))
+        return false;
+    snprintf(ret->id.text, sizeof ret->id.text, "%s", id);
+    snprintf(ret->verdict.name, sizeof ret->verdict.name, "%s", name);
+    ret->given_s = strtoull(time, NULL, 10);
+    return true;
+}
+
+struct verdicts *verdicts_new(const char *folder)
+{
+    struct verdicts *v = xcalloc(1, sizeof *v);
+    char line[512];
+
+    pthread_mutex_init(&v->lock, NULL);
+    (void)mkdir(folder, 0700); /* A failure is logged when the file is written. */
+    v->path = xasprintf("%s/visitors", folder);
+    v->new_path = xasprintf("%s.new", v->path);
+    FILE *file = fopen(v->path, "re");
+    if (file == NULL)
+        return v;
+    while (v->count < VERDICTS_MAX && fgets(line, sizeof line, file) != NULL)
+        v->count += entry_parse(line, &v->all[v->count]);
+    fclose(file);
+    return v;
+}
+
+void verdicts_free(struct verdicts *v)
+{
+    pthread_mutex_destroy(&v->lock);
+    free(v->path);
+    free(v->new_path);
+    free(v);
+}
+
+/* A file that cannot be replaced is removed: it may hold a token that was revoked. */
+static void store(const struct verdicts *v)
+{
+    int fd = open(v->new_path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
+    bool written = fd >= 0;
+
+    for (const struct entry *e = v->all; written && e < v->all + v->count; e++)
+        written = dprintf(fd, "%s %s %" PRIu64 " %s\n", e->id.text, role_name(e->verdict.role),
+                          e->given_s, e->verdict.name) > 0;
+    if (!written || rename(v->new_path, v->path) != 0) {
+        log_warn("login", "cannot write %s: %m", v->path);
+        unlink(v->path);
+    }
+    if (fd >= 0)
+        close(fd);
+}
+
+static struct visitor_id id_of(const struct visitor *visitor)
+{
+    const char *kind = visitor_kind_name(visitor->kind);
+    struct visitor_id id;
+
+    if (visitor->kind == VISITOR_PASSWORD)
+        snprintf(id.text, sizeof id.text, "%s/%u", kind, visitor->account->uid);
+    else
+        snprintf(id.text, sizeof id.text, "%s/%s", kind, key_id_text(&visitor->key).text);
+    return id;
+}
+
+static struct entry *find(struct verdicts *v, const struct visitor_id *id)
+{
+    for (struct entry *e = v->all; e < v->all + v->count; e++)
+        if (strcmp(e->id.text, id->text) == 0)
+            return e;
+    return NULL;
+}
+
+static struct entry *new_place(struct verdicts *v)
+{
+    struct entry *oldest = v->all;
+
+    if (v->count < VERDICTS_MAX)
+        return &v->all[v->count++];
+    for (struct entry *e = v->all; e < v->all + v->count; e++)
+        if (e->given_s < oldest->given_s)
+            oldest = e;
+    return oldest;
+}
+
+void verdicts_note(struct verdicts *v, const struct visitor *visitor, uint64_t now_s)
+{
+    struct entry now = {.id = id_of(visitor), .verdict.role = visitor->role, .given_s = now_s};
+
+    snprintf(now.verdict.name, sizeof now.verdict.name, "%s", visitor->name);
+    pthread_mutex_lock(&v->lock);
+    struct entry *e = find(v, &now.id);
+    if (visitor->role == ROLE_NONE && visitor->kind != VISITOR_PASSWORD) {
+        if (e != NULL) {
+            *e = v->all[--v->count];
+            store(v);
+        }
+    } else if (e == NULL || e->verdict.role != visitor->role || now_s >= e->given_s + REFRESH_S) {
+        *(e != NULL ? e : new_place(v)) = now;
+        store(v);
+    }
+    pthread_mutex_unlock(&v->lock);
+}
+
+bool verdicts_recall(struct verdicts *v, const struct visitor *visitor, uint64_t now_s,
+                     struct verdict *ret)
+{
+    struct visitor_id id = id_of(visitor);
+
+    pthread_mutex_lock(&v->lock);
+    const struct entry *e = find(v, &id);
+    bool counts = e != NULL && now_s < e->given_s + VERDICT_S;
+    if (counts)
+        *ret = e->verdict;
+    pthread_mutex_unlock(&v->lock);
+    return counts;
+}

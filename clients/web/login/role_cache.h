@@ -1,0 +1,32 @@
+/* Remembers what the daemon last said of each visitor, for the times when it cannot be asked or
+ * cannot tell: Prometheus must be able to learn that the daemon is down. The verdicts are also in a
+ * file, so that they outlast a boot of the machine. Any thread.
+ *
+ * A remembered role gives no call, since the daemon judges each call by itself. */
+#ifndef HOLDFAST_CLIENTS_WEB_LOGIN_ROLE_CACHE_H
+#define HOLDFAST_CLIENTS_WEB_LOGIN_ROLE_CACHE_H
+
+#include "clients/web/login/login.h"
+
+enum {
+    VERDICT_S = 86400,   /* A verdict counts so long after the daemon has last given it. */
+    VERDICTS_MAX = 1024, /* Beyond that, the oldest one is forgotten. */
+};
+
+struct verdict {
+    char name[256];
+    enum role role;
+};
+
+struct verdicts;
+
+struct verdicts *verdicts_new(const char *folder); /* Reads the file, if there is one. */
+void verdicts_free(struct verdicts *v);
+
+/* Remember the name and the role of `visitor`, at `now_s` since 1970. A token or a certificate
+ * without a role is forgotten instead, since strangers can make those without end. */
+void verdicts_note(struct verdicts *v, const struct visitor *visitor, uint64_t now_s);
+bool verdicts_recall(struct verdicts *v, const struct visitor *visitor, uint64_t now_s,
+                     struct verdict *ret);
+
+#endif

@@ -1,0 +1,253 @@
+/* holdfast-web: the console, the REST API and the metrics of one node (docs/reference/web.md). */
+#include <getopt.h>
+#include <malloc.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/signalfd.h>
+#include <sysexits.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/format/config_text.h"
+#include "base/log/log.h"
+#include "base/version.h"
+#include "clients/web/alerts/alerts.h"
+#include "clients/web/change_feed.h"
+#include "clients/web/daemon_client.h"
+#include "clients/web/http/listener.h"
+
+enum { EXIT_USAGE = 2, SWEEP_MS = 500, STOP_MS = 5000, STOP_LOOK_MS = 10 };
+enum { MAPPED_FROM_BYTES = 128 << 10 };
+
+static const char usage[] =
+    "Usage: holdfast-web [--config FILE] [--check | --test-alerts] [--log-format FORMAT]\n"
+    "\n"
+    "Serves the console, the REST API and the metrics of this node over HTTPS. The\n"
+    "settings are in the section [web] of the configuration file.\n"
+    "\n"
+    "  --config FILE  the configuration file; default " CONFIG_DEFAULT ";\n"
+    "                 - is standard input\n"
+    "  --check        check the settings and the certificate, and end\n"
+    "  --test-alerts  give a test alert to each program of the alerts' folder, and end\n"
+    "  --log-format FORMAT  text, json or journal, instead of log_format of the file\n"
+    "  --version      print the version\n"
+    "  --help         print this text\n"
+    "\n"
+    "SIGHUP reads the certificate again. SIGTERM and SIGINT end the program.\n";
+
+/* Block the signals, in this thread and all later ones. Returns a descriptor that tells them. */
+static int signals_open(void)
+{
+    sigset_t set;
+
+    signal(SIGPIPE, SIG_IGN);
+    sigemptyset(&set);
+    sigaddset(&set, SIGHUP);
+    sigaddset(&set, SIGINT);
+    sigaddset(&set, SIGTERM);
+    sigprocmask(SIG_BLOCK, &set, NULL);
+    return signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC);
+}
+
+/* Let the requests under way get their answers. A handler may wait for minutes and cannot be
+ * interrupted, so the process ends around one that takes too long. */
+static void finish_requests(struct seats *seats)
+{
+    uint64_t end_ms = clock_boot_ms() + STOP_MS;
+
+    while (!seats_close(seats)) {
+        if (clock_boot_ms() > end_ms) {
+            log_warn("web", "some requests get no answer");
+            _exit(EXIT_SUCCESS);
+        }
+        poll(NULL, 0, STOP_LOOK_MS);
+    }
+}
+
+/* Serve until a signal says to stop. */
+static int serve(const struct web *web, struct door *door, int signals)
+{
+    struct seats *seats = seats_new();
+    struct http_server *server = http_server_new(web, seats, web->certificate);
+    struct signalfd_siginfo got;
+
+    if (server == NULL) {
+        log_error("web", "the HTTP server cannot be started");
+        log_exit(EXIT_FAILURE);
+    }
+    for (;;) {
+        door_serve(door, server, signals, SWEEP_MS);
+        seats_sweep(seats);
+        if (read(signals, &got, sizeof got) != sizeof got)
+            continue;
+        if (got.ssi_signo != SIGHUP)
+            break;
+        certificate_reload(web->certificate);
+    }
+    log_info("web", "stopping");
+    changes_stop(web->changes);
+    finish_requests(seats);
+    http_server_free(server);
+    seats_free(seats);
+    return EXIT_SUCCESS;
+}
+
+/* Make the parts that handlers use, serve, and free them. */
+static int run_parts(struct web *web, struct door *door, int signals)
+{
+    web->login = web_login_new(web->config);
+    if (web->login == NULL)
+        return EXIT_FAILURE;
+    web->link = link_new(web->config->socket);
+    web->changes = changes_new(web->link);
+    web->alerts = alerts_new(web);
+
+    int status = serve(web, door, signals);
+
+    alerts_free(web->alerts);
+    changes_free(web->changes);
+    link_free(web->link);
+    web_login_free(web->login);
+    return status;
+}
+
+static int run(const struct web_config *config, const struct names *names)
+{
+    struct web web = {.config = config, .names = names};
+    int signals = signals_open();
+    int status = EXIT_FAILURE;
+
+    /* glibc would give each thread a heap of its own, and raise the size from which it maps memory:
+     * either keeps freed memory from being used again. */
+    mallopt(M_ARENA_MAX, 1);
+    mallopt(M_MMAP_THRESHOLD, MAPPED_FROM_BYTES);
+    web.certificate = certificate_new(config, names);
+    if (web.certificate == NULL)
+        goto close_signals;
+    struct door *door = door_new(config);
+    if (door == NULL)
+        goto free_certificate;
+    status = run_parts(&web, door, signals);
+    door_free(door);
+free_certificate:
+    certificate_free(web.certificate);
+close_signals:
+    close(signals);
+    return status;
+}
+
+/* Say so if a check is made with more rights than the service has. */
+static void warn_of_root(void)
+{
+    if (geteuid() == 0)
+        fputs("holdfast-web: root may read and run everything. To try the rights of the service:\n"
+              "  " WEB_AS_SERVICE "\n",
+              stderr);
+}
+
+/* The own certificate is not checked: that would make it, perhaps as the wrong user. */
+static int check(const struct web_config *config, const struct names *names)
+{
+    char listen[300];
+
+    if (config->certificate != NULL) {
+        struct certificate *certificate = certificate_new(config, names);
+
+        if (certificate == NULL)
+            return EXIT_FAILURE;
+        bool is_valid = certificate_is_valid(certificate);
+        certificate_free(certificate);
+        if (!is_valid)
+            return EXIT_FAILURE;
+        warn_of_root();
+    }
+    printf("https://%s/\n", address_format(&config->listen, listen, sizeof listen));
+    return EXIT_SUCCESS;
+}
+
+static int test_alerts(const struct web_config *config, const struct names *names)
+{
+    struct web web = {.config = config, .names = names, .link = link_new(config->socket)};
+    bool good = alerts_test(&web);
+
+    link_free(web.link);
+    if (good)
+        warn_of_root();
+    return good ? EXIT_SUCCESS : EXIT_FAILURE;
+}
+
+typedef int (*task)(const struct web_config *config, const struct names *names);
+
+/* `log_format` is that of the arguments, or NULL. */
+static int start(const char *path, task perform, const enum log_format *log_format)
+{
+    struct web_config config;
+    struct names names;
+
+    if (web_config_load(path, stderr, &config) != 0)
+        return EX_CONFIG;
+    log_set_format(log_format != NULL ? *log_format : config.log_format);
+    log_open(NULL, config.node, LOG_INFO_);
+    if (config.anonymous > ROLE_READ && !address_is_loopback(&config.listen))
+        log_warn("web", "anybody who reaches this port may change the cluster: see anonymous");
+    names_init(&names, &config);
+    int status = perform(&config, &names);
+    names_release(&names);
+    log_close();
+    web_config_release(&config);
+    return status;
+}
+
+int main(int argc, char **argv)
+{
+    static const struct option options[] = {
+        {"config", required_argument, NULL, 'c'},
+        {"check", no_argument, NULL, 'k'},
+        {"test-alerts", no_argument, NULL, 'a'},
+        {"log-format", required_argument, NULL, 'F'},
+        {"version", no_argument, NULL, 'V'},
+        {"help", no_argument, NULL, 'h'},
+        {0},
+    };
+    const char *path = CONFIG_DEFAULT;
+    char version[VERSION_BYTES_MAX + 1];
+    enum log_format log_format;
+    task perform = run;
+    bool format_given = false;
+
+    for (int option; (option = getopt_long(argc, argv, "c:h", options, NULL)) != -1;) {
+        switch (option) {
+        case 'c':
+            path = optarg;
+            break;
+        case 'k':
+            perform = check;
+            break;
+        case 'a':
+            perform = test_alerts;
+            break;
+        case 'F':
+            format_given = log_format_parse(optarg, &log_format);
+            if (format_given)
+                break;
+            fputs("holdfast-web: --log-format is " LOG_FORMAT_NAMES "\n", stderr);
+            return EXIT_USAGE;
+        case 'V':
+            program_version(version);
+            printf("holdfast-web %s\n", version);
+            return EXIT_SUCCESS;
+        case 'h':
+            fputs(usage, stdout);
+            return EXIT_SUCCESS;
+        default:
+            fputs(usage, stderr);
+            return EXIT_USAGE;
+        }
+    }
+    if (optind < argc) {
+        fprintf(stderr, "holdfast-web: unknown argument %s\n%s", argv[optind], usage);
+        return EXIT_USAGE;
+    }
+    return start(path, perform, format_given ? &log_format : NULL);
+}

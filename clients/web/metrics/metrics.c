@@ -1,0 +1,138 @@
+#include "clients/web/metrics/metrics.h"
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "clients/web/alerts/alerts.h"
+#include "clients/web/config.h"
+#include "clients/web/daemon_client.h"
+#include "clients/web/metrics/samples.h"
+#include "net/msgpack.h"
+
+/* Prometheus gives up after ten seconds unless it is told otherwise. */
+enum { PATIENCE_MS = 3000, SECOND_LOOK_MS = 1000 };
+
+struct scrape {
+    struct exchange *x;
+    struct exposition exposition;
+    struct client *client;
+    uint64_t end_ms;
+    const char *message; /* Of the last error; in the arena of `x`. */
+};
+
+static void write_params(struct bytes *params, uint64_t after)
+{
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, params);
+    sink_map(&m.sink, 1);
+    sink_kv_uint(&m.sink, "after", after);
+}
+
+/* Add the answer with the groups after `*after`, and set that to where the next one begins; to 0
+ * after the last one. Returns ERROR_RETRY if the majority was lost since the first answer. */
+static uint32_t add_page(struct scrape *s, uint64_t *after)
+{
+    uint64_t now_ms = clock_boot_ms();
+    struct arena arena = {0};
+    struct bytes params = BYTES_INIT;
+    const struct value *answer;
+    const char *message = "";
+
+    if (now_ms >= s->end_ms)
+        return ERROR_TIMEOUT;
+    write_params(&params, *after);
+    uint32_t code = client_call(s->client, "node.metrics", &params, (unsigned)(s->end_ms - now_ms),
+                                &arena, &answer, &message);
+    if (code != 0) {
+        s->message = arena_printf(s->x->arena, "%s", message);
+    } else if (*after != 0 && !value_is_true(answer, "current")) {
+        code = ERROR_RETRY;
+    } else {
+        if (*after == 0)
+            samples_of_node(&s->exposition, answer);
+        samples_of_groups(&s->exposition, answer);
+        *after = value_number(answer, "next");
+    }
+    bytes_release(&params);
+    arena_release(&arena);
+    return code;
+}
+
+/* Add all that the daemon says, or nothing: with a part of the groups, the others would seem to
+ * have been deleted. */
+static uint32_t add_daemon(struct scrape *s)
+{
+    uint64_t after = 0;
+    uint32_t code;
+
+    do
+        code = add_page(s, &after);
+    while (code == 0 && after != 0);
+    if (code != 0)
+        exposition_release(&s->exposition);
+    return code;
+}
+
+/* Return whether the daemon answers a small call. A scrape that has run out of time may have spent
+ * it waiting for its turn among large answers (clients/web/http/memory_limit.h), which is no fault of the daemon. */
+static bool daemon_answers(struct exchange *x)
+{
+    struct bytes params = BYTES_INIT;
+    const struct value *answer;
+    const char *message;
+
+    write_params(&params, UINT64_MAX);
+    uint32_t code = link_call(x->web->link, NULL, "node.metrics", &params, SECOND_LOOK_MS, x->arena,
+                              &answer, &message);
+    bytes_release(&params);
+    return code == 0;
+}
+
+static bool means_no_daemon(uint32_t code)
+{
+    return code == RPC_S_SERVER_UNAVAILABLE || code == RPC_S_CALL_FAILED || code == ERROR_TIMEOUT ||
+           code == ERROR_NOT_READY;
+}
+
+static void add_web(struct exposition *e, const struct web *web)
+{
+    exposition_add(e, METRIC_WEB_INFO, LABELS("node", web->config->node), 1);
+    for (enum login_result i = 0; i < LOGIN_RESULT_COUNT; i++)
+        exposition_add(e, METRIC_LOGINS, LABELS("result", login_result_name(i)),
+                       (double)login_count(web->login, i));
+    exposition_add(e, METRIC_ALERT_RUNS, LABELS("result", "delivered"),
+                   (double)alerts_runs(web->alerts, true));
+    exposition_add(e, METRIC_ALERT_RUNS, LABELS("result", "failed"),
+                   (double)alerts_runs(web->alerts, false));
+}
+
+void metrics_handle(struct exchange *x)
+{
+    struct scrape s = {.x = x, .end_ms = clock_boot_ms() + PATIENCE_MS};
+    struct bytes text = BYTES_INIT;
+
+    if (!(x->web->config->metrics_open || login_require(x, ROLE_READ)) || !http_require_get(x))
+        return;
+    uint32_t code = link_open(x->web->link, NULL, x->arena, &s.client, &s.message);
+    if (code == 0) {
+        do
+            code = add_daemon(&s);
+        while (code == ERROR_RETRY);
+        link_close(x->web->link, s.client);
+    }
+    if (code == ERROR_TIMEOUT && daemon_answers(x)) {
+        code = RPC_S_SERVER_TOO_BUSY;
+        s.message = "the metrics could not be gathered in time";
+    }
+    if (code != 0 && !means_no_daemon(code)) {
+        http_refusal(x, code, s.message);
+        return;
+    }
+    exposition_add(&s.exposition, METRIC_DAEMON_UP, NULL, code == 0);
+    if (code != 0)
+        exposition_add(&s.exposition, METRIC_QUORUM, NULL, 0);
+    add_web(&s.exposition, x->web);
+    samples_of_process(&s.exposition);
+    exposition_finish(&s.exposition, &text);
+    http_answer_bytes(x, 200, EXPOSITION_TYPE, &text);
+}

@@ -1,0 +1,11 @@
+/* GET /metrics: this node and the cluster as it sees it, for Prometheus (docs/reference/metrics.md). */
+#ifndef HOLDFAST_CLIENTS_WEB_METRICS_METRICS_H
+#define HOLDFAST_CLIENTS_WEB_METRICS_METRICS_H
+
+#include "clients/web/http/http.h"
+
+/* Needs the right to read, unless `[web] metrics` is open. A daemon that is gone or hangs is no
+ * error: the answer says so. */
+void metrics_handle(struct exchange *x);
+
+#endif

@@ -1,0 +1,178 @@
+/* Makes samples of the answers to node.metrics (docs/reference/metrics.md). A field that an answer lacks
+ * gives no sample. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "clients/web/metrics/samples.h"
+#include "groupmgr/objects.h"
+
+static const double MS_A_SECOND = 1000;
+
+/* ------------------------------------------------------------------ reading */
+
+static const char *text_of(const struct value *map, const char *key)
+{
+    const char *text;
+
+    return value_get_str(map, key, SIZE_MAX, &text) ? text : "";
+}
+
+/* Get the pair at `index` of `map`, which may be NULL. Returns NULL after the last one. */
+static const struct value_pair *pair_at(const struct value *map, uint32_t index)
+{
+    bool has = map != NULL && map->type == VALUE_MAP && index < map->len;
+
+    return has && map->pairs[index].key.type == VALUE_STR ? &map->pairs[index] : NULL;
+}
+
+/* Add the number or the truth under `key`, divided by `unit`. */
+static void add_field(struct exposition *e, enum metric m, const char *const *labels,
+                      const struct value *map, const char *key, double unit)
+{
+    const struct value *v = value_get(map, key);
+
+    if (v != NULL && v->type == VALUE_BOOL)
+        exposition_add(e, m, labels, v->boolean);
+    else if (v != NULL && v->type == VALUE_UINT)
+        exposition_add(e, m, labels, (double)v->uint / unit);
+}
+
+/* Add a sample for each pair of `counts`, with its key as the label `name`. `outer_name` and
+ * `outer` are a label before that one, or NULL. */
+static void add_counts(struct exposition *e, enum metric m, const char *outer_name,
+                       const char *outer, const char *name, const struct value *counts)
+{
+    const struct value_pair *p;
+
+    for (uint32_t i = 0; (p = pair_at(counts, i)) != NULL; i++) {
+        const char *const *labels = LABELS(outer_name, outer, name, p->key.str);
+
+        exposition_add(e, m, outer_name != NULL ? labels : labels + 2, (double)p->value.uint);
+    }
+}
+
+/* Add a sample for each pair of each map in `maps`. */
+static void add_nested_counts(struct exposition *e, enum metric m, const char *outer_name,
+                              const char *name, const struct value *maps)
+{
+    const struct value_pair *p;
+
+    for (uint32_t i = 0; (p = pair_at(maps, i)) != NULL; i++)
+        add_counts(e, m, outer_name, p->key.str, name, &p->value);
+}
+
+/* ---------------------------------------------------------------- this node */
+
+static void add_names(struct exposition *e, const struct value *answer)
+{
+    char level[24], epoch[24];
+
+    snprintf(level, sizeof level, "%" PRIu64, value_number(answer, "level"));
+    snprintf(epoch, sizeof epoch, "%" PRIu64, value_number(answer, "epoch"));
+    exposition_add(e, METRIC_BUILD_INFO,
+                   LABELS("version", text_of(answer, "version"), "level", level), 1);
+    exposition_add(e, METRIC_CLUSTER_INFO,
+                   LABELS("cluster", text_of(answer, "cluster"), "node", text_of(answer, "node"),
+                          "epoch", epoch),
+                   1);
+}
+
+static void add_raft(struct exposition *e, const struct value *raft)
+{
+    add_field(e, METRIC_LEADER, NULL, raft, "leads", 1);
+    add_field(e, METRIC_TERM, NULL, raft, "term", 1);
+    add_field(e, METRIC_COMMIT_INDEX, NULL, raft, "commit_index", 1);
+    add_field(e, METRIC_APPLIED_INDEX, NULL, raft, "applied_index", 1);
+    add_field(e, METRIC_SNAPSHOT_BYTES, NULL, raft, "snapshot_bytes", 1);
+    add_field(e, METRIC_FREE_BYTES, NULL, raft, "free_bytes", 1);
+    exposition_add_histogram(e, METRIC_FSYNC, NULL, value_get(raft, "write_time"));
+}
+
+static void add_own(struct exposition *e, const struct value *answer)
+{
+    add_names(e, answer);
+    add_field(e, METRIC_QUORUM, NULL, answer, "quorum", 1);
+    add_nested_counts(e, METRIC_ATTENTION, "kind", "severity", value_get(answer, "attention"));
+    add_field(e, METRIC_LEASE, NULL, answer, "lease_ms", MS_A_SECOND);
+    exposition_add_histogram(e, METRIC_MARGIN, NULL, value_get(answer, "lease_margin"));
+    exposition_add_histogram(e, METRIC_MARGIN_RATIO, NULL, value_get(answer, "lease_share"));
+    add_counts(e, METRIC_LAPSES, NULL, NULL, "cause", value_get(answer, "lapses"));
+    add_raft(e, value_get(answer, "raft"));
+    add_field(e, METRIC_LEADER_CHANGES, NULL, answer, "leader_changes", 1);
+    add_nested_counts(e, METRIC_REQUESTS, "method", "code", value_get(answer, "requests"));
+    add_field(e, METRIC_DAEMON_CPU, NULL, answer, "cpu_ms", MS_A_SECOND);
+    add_field(e, METRIC_DAEMON_START, NULL, answer, "started_ms", MS_A_SECOND);
+}
+
+/* -------------------------------------------------------------- the cluster */
+
+static void add_nodes(struct exposition *e, const struct value *answer)
+{
+    const struct value *nodes = value_get(answer, "nodes");
+    uint64_t voters = value_number(answer, "voters"), up = value_number(answer, "voters_up");
+    uint64_t needed = voters / 2 + 1;
+    const struct value_pair *p;
+    uint32_t count = 0;
+
+    for (; (p = pair_at(nodes, count)) != NULL; count++)
+        exposition_add(e, METRIC_NODE_UP, LABELS("node", p->key.str),
+                       p->value.uint == NODE_UP || p->value.uint == NODE_PAUSED);
+    add_counts(e, METRIC_NODE_STATE, NULL, NULL, "node", nodes);
+    add_counts(e, METRIC_NODE_OFF, NULL, NULL, "node", value_get(answer, "maintenance"));
+    /* One or two nodes never have a voter to spare, and an alert about that would never end. */
+    bool too_small = count <= 2 && voters <= 2;
+    double spare = up > needed ? (double)(up - needed) : 0;
+    exposition_add(e, METRIC_TOLERABLE, NULL, too_small ? -1 : spare);
+}
+
+static void add_resources(struct exposition *e, const struct value *answer)
+{
+    const struct value *resources = value_get_array(answer, "resources");
+    const struct value *restarts = value_get(answer, "restarts");
+
+    add_counts(e, METRIC_RESTARTS, NULL, NULL, "resource", restarts);
+    for (uint32_t i = 0; resources != NULL && i < resources->len; i++) {
+        const struct value *r = &resources->items[i];
+        const char *name = text_of(r, "name");
+
+        add_field(
+            e, METRIC_RESOURCE_STATE,
+            LABELS("group", text_of(r, "group"), "resource", name, "type", text_of(r, "type")), r,
+            "state_code", 1);
+        if (value_get(restarts, name) == NULL) /* A query sees a restart only as a rise. */
+            exposition_add(e, METRIC_RESTARTS, LABELS("resource", name), 0);
+    }
+}
+
+void samples_of_node(struct exposition *e, const struct value *answer)
+{
+    const struct value_pair *p;
+
+    add_own(e, answer);
+    if (!value_is_true(answer, "current"))
+        return;
+    add_field(e, METRIC_READ_ONLY, NULL, answer, "read_only", 1);
+    add_field(e, METRIC_WAITING, NULL, answer, "operations_waiting", 1);
+    add_field(e, METRIC_OLDEST, NULL, answer, "operation_oldest_ms", MS_A_SECOND);
+    add_nodes(e, answer);
+    add_resources(e, answer);
+    for (uint32_t i = 0; (p = pair_at(value_get(answer, "away"), i)) != NULL; i++)
+        exposition_add_histogram(e, METRIC_AWAY, LABELS("cause", p->key.str), &p->value);
+}
+
+void samples_of_groups(struct exposition *e, const struct value *answer)
+{
+    const struct value *groups = value_get_array(answer, "groups");
+
+    for (uint32_t i = 0; groups != NULL && i < groups->len; i++) {
+        const struct value *g = &groups->items[i];
+        const char *name = text_of(g, "name");
+
+        add_field(e, METRIC_AS_WANTED, LABELS("group", name), g, "as_wanted", 1);
+        add_field(e, METRIC_GROUP_STATE, LABELS("group", name), g, "state_code", 1);
+        exposition_add(e, METRIC_GROUP_OWNER, LABELS("group", name, "node", text_of(g, "owner")),
+                       1);
+        add_field(e, METRIC_FAILOVERS, LABELS("group", name), g, "failovers", 1);
+        add_counts(e, METRIC_MOVES, "group", name, "cause", value_get(g, "moves"));
+    }
+}

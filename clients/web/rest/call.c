@@ -1,0 +1,209 @@
+/* The calls that a request makes to the daemon, all on one connection. */
+#include <time.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "clients/web/daemon_client.h"
+#include "clients/web/http/memory_limit.h"
+#include "clients/web/rest/request.h"
+#include "net/client/exactly_once.h"
+#include "net/msgpack.h"
+
+enum {
+    SLOW_CALL_MS = 35000, /* The daemon gives a call up after 30 s. */
+    BUSY_PAUSE_MS = 50,
+    BUSY_TRIES = 100,
+    TURNS_MS = 60000, /* How long a plan waits for the operations that its next steps need. */
+};
+
+/* Reads that only look at the state are answered or refused within LINK_READ_MS. */
+static unsigned patience_ms(const struct method *m)
+{
+    static const char *const slow[] = {"whatif.run", "history.get", "fence.test", "type.get",
+                                       "resource.logs"};
+
+    for (size_t i = 0; i < sizeof slow / sizeof slow[0]; i++)
+        if (strcmp(m->name, slow[i]) == 0)
+            return SLOW_CALL_MS;
+    return m->does == READS ? LINK_READ_MS : SLOW_CALL_MS;
+}
+
+static void encode(const struct value *params, bool stale, struct bytes *out)
+{
+    uint32_t count = params != NULL ? params->len : 0;
+    struct msgpack_sink m;
+
+    stale &= value_get(params, "stale") == NULL;
+    msgpack_sink_init(&m, out);
+    sink_map(&m.sink, count + stale);
+    for (uint32_t i = 0; i < count; i++) {
+        sink_value(&m.sink, &params->pairs[i].key);
+        sink_value(&m.sink, &params->pairs[i].value);
+    }
+    if (stale)
+        sink_kv_bool(&m.sink, "stale", true);
+}
+
+/* Return whether `message` only names an object, as the state machine's refusals often do. */
+static bool is_a_name(const char *message, const struct value *params)
+{
+    for (uint32_t i = 0; params != NULL && i < params->len; i++)
+        if (value_is_str(&params->pairs[i].value, message))
+            return true;
+    return strchr(message, ' ') == NULL;
+}
+
+/* Get the `detail` of a problem from the daemon's message, which may be NULL. */
+static const char *detail_of(struct arena *a, uint32_t code, const char *message,
+                             const struct value *params)
+{
+    const char *meaning = error_text(code);
+
+    /* A read adds its object's name, which has no part in the lack of a majority. */
+    if (message == NULL || message[0] == '\0' ||
+        (error_is_transient(code) && strncmp(message, meaning, strlen(meaning)) == 0))
+        return meaning;
+    if (code == ERROR_HOST_NODE_NOT_RESOURCE_OWNER && is_a_name(message, params))
+        return arena_printf(a, "%s is no possible owner", message);
+    if (is_a_name(message, params))
+        return arena_printf(a, "%s: %s", meaning, message);
+    /* The node's own advice is for users of the command. */
+    if (error_is_transient(code) && strstr(message, "--stale") != NULL)
+        return arena_strndup(a, message, strcspn(message, ":"));
+    return arena_printf(a, "%s", message);
+}
+
+/* 503 would tell the caller to send again what may have been made. */
+static void note_failed_change(struct rest *r, uint32_t code)
+{
+    struct once once = {0};
+
+    once_note(&once, code);
+    r->is_uncertain = once.uncertain;
+    if (r->is_uncertain)
+        r->message = arena_printf(r->arena, "%s; the change may have been made", r->message);
+}
+
+uint32_t rest_try(struct rest *r, const char *method, const struct value *params, struct arena *a,
+                  const struct value **ret)
+{
+    const struct method *m = method_find(method, false);
+    struct bytes encoded = BYTES_INIT;
+    const char *message = "";
+    /* An export keeps thousands of small answers. A plan that is being applied is not broken off.
+     */
+    uint32_t code = r->has_ordered ? 0 : turn_claim_memory(r->arena->bytes, &r->message);
+
+    if (code != 0)
+        return code;
+    r->has_ordered |= m->does == CHANGES;
+    if (r->client == NULL)
+        code = link_open(r->x->web->link, &r->x->visitor, a, &r->client, &message);
+    encode(params, m->does == READS && value_is_true(&r->options, "stale"), &encoded);
+    /* A node rehearses for few callers at once, and a call that it is too busy for has no effect.
+     */
+    for (unsigned tries = 1; r->client != NULL; tries++) {
+        code = client_call(r->client, method, &encoded, patience_ms(m), a, ret, &message);
+        if (code != RPC_S_SERVER_TOO_BUSY || tries == BUSY_TRIES)
+            break;
+        nanosleep(&(struct timespec){.tv_nsec = BUSY_PAUSE_MS * 1000000L}, NULL);
+    }
+    bytes_release(&encoded);
+    if (code != 0)
+        r->message = detail_of(r->arena, code, message, params);
+    if (m->does == CHANGES && r->client != NULL)
+        note_failed_change(r, code);
+    return code;
+}
+
+static unsigned status_of(const struct rest *r, uint32_t code)
+{
+    if (r->is_uncertain)
+        return 504;
+    switch (code) {
+    case ERROR_FILE_NOT_FOUND: /* A key of the registry; in a change also a property. */
+    case ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND:
+        return r->method->does == READS && strcmp(r->endpoint->verb, "GET") == 0 ? 404 : 400;
+    case ERROR_CLUSTER_NETWORK_NOT_FOUND:
+    case ERROR_CLUSTER_NETINTERFACE_NOT_FOUND:
+        return 404;
+    case ERROR_OBJECT_ALREADY_EXISTS:
+        return r->must_be_new ? 412 : 409;
+    case ERROR_REVISION_MISMATCH:
+        return r->must_exist ? 412 : 409;
+    default:
+        return http_status_of(code);
+    }
+}
+
+void rest_refusal(struct rest *r, uint32_t code)
+{
+    http_problem(r->x, status_of(r, code), code, "%s", r->message);
+}
+
+const struct value *rest_call(struct rest *r, const char *method, const struct value *params)
+{
+    const struct value *answer;
+    uint32_t code = rest_try(r, method, params, r->arena, &answer);
+
+    if (code == 0)
+        return answer;
+    rest_refusal(r, code);
+    return NULL;
+}
+
+bool rest_claim(struct rest *r, size_t bytes)
+{
+    uint32_t code = turn_claim_memory(bytes, &r->message);
+
+    if (code != 0)
+        rest_refusal(r, code);
+    return code == 0;
+}
+
+struct value rest_named(struct arena *a, const char *name)
+{
+    return tree_map_of(a, "name", tree_text(name));
+}
+
+/* ------------------------------------------------------- clients/definition/remote.h */
+
+static void remote_refuse(struct remote *remote, const char *about, uint32_t code,
+                          const char *cause, const char *remedy)
+{
+    struct rest *r = remote->data;
+
+    r->message = about != NULL ? arena_printf(r->arena, "%s: %s", about, cause) : cause;
+    /* A remedy with an option is of no use without the command. */
+    if (remedy != NULL && strstr(remedy, "--") == NULL)
+        r->message = arena_printf(r->arena, "%s (try: %s)", r->message, remedy);
+    if (remote->outcome != NULL) /* The code is a resource's, and says nothing about the request. */
+        http_problem(r->x, 409, code, "%s", r->message);
+    else
+        rest_refusal(r, code);
+}
+
+static bool remote_call(struct remote *remote, struct remote_call *call, struct arena *a,
+                        const struct value **ret)
+{
+    struct rest *r = remote->data;
+    uint32_t code = rest_try(r, call->method, &call->params, call->changing ? r->arena : a, ret);
+
+    if (code == 0 && call->changing && rest_goes_on(*ret))
+        r->begun = *ret;
+    if (code != 0 && call->tolerates != NULL && call->tolerates(code))
+        call->refused = code;
+    else if (code != 0)
+        remote_refuse(remote, call->about, code, r->message, NULL);
+    return code == 0;
+}
+
+struct remote rest_remote(struct rest *r)
+{
+    return (struct remote){.call = remote_call,
+                           .refuse = remote_refuse,
+                           .data = r,
+                           .arena = r->arena,
+                           .deadline_ms = clock_boot_ms() + TURNS_MS,
+                           .stale = value_is_true(&r->options, "stale")};
+}

@@ -1,0 +1,213 @@
+/* The endpoints that make one changing call, or rehearse it. */
+#include <gnutls/crypto.h>
+#include <inttypes.h>
+
+#include "base/error.h"
+#include "base/format/json.h"
+#include "base/secret.h"
+#include "clients/web/rest/request.h"
+#include "clients/web/rest/rest.h"
+
+/* ------------------------------------------------------ whether it has changed */
+
+/* The daemon accepts a call that finds everything as it is to be, and does not say so. So the
+ * object is read before and after, and these of its fields are compared. */
+static const struct witness {
+    const char *calls; /* How their names begin. The first row that fits counts. */
+    const char *read;  /* NULL: nothing can be compared, and each accepted call is a change. */
+    bool named;
+    const char *fields[10];
+} witnesses[] = {
+    {"cluster.", "cluster.get", false, {"name", "level", "properties"}},
+    {"node.", "node.get", true, {"name", "paused", "status_code", "disk", "properties"}},
+    {"group.",
+     "group.get",
+     true,
+     {"name", "state", "owner", "persistent", "preferred", "properties", "operation", "resources",
+      "start_at_ms"}},
+    {"resource.fail", NULL, false, {0}},
+    {"resource.",
+     "resource.get",
+     true,
+     {"name", "group", "state", "persistent", "possible", "expression", "maintenance", "properties",
+      "restart_at_ms"}},
+    {"network.", "network.get", true, {"name", "properties"}},
+    {"fence.node", NULL, false, {0}},
+    {"fence.", "fence.list", false, {"devices", "nodes"}},
+    {"access.", "access.list", false, {"entries"}},
+    {"", NULL, false, {0}},
+};
+
+/* Write `v` as text, without the fields that change by themselves. */
+static void write_steady(const struct value *v, struct bytes *out)
+{
+    if (v == NULL || (v->type != VALUE_ARRAY && v->type != VALUE_MAP)) {
+        json_write(out, v);
+        bytes_append(out, ",", 1);
+        return;
+    }
+    bytes_printf(out, "%" PRIu32 ":", v->len);
+    for (uint32_t i = 0; i < v->len; i++) {
+        if (v->type == VALUE_ARRAY) {
+            write_steady(&v->items[i], out);
+        } else if (!value_is_str(&v->pairs[i].key, "changed_index") &&
+                   !value_is_str(&v->pairs[i].key, "last_seen")) {
+            write_steady(&v->pairs[i].key, out);
+            write_steady(&v->pairs[i].value, out);
+        }
+    }
+}
+
+/* Get what the call may change, as a text. Returns NULL if that cannot be read, with the code. */
+static const char *testimony(struct rest *r, uint32_t *ret_code)
+{
+    const struct witness *w = witnesses;
+    struct value named = rest_named(r->arena, tree_text_at(&r->params, "name"));
+    struct bytes text = BYTES_INIT;
+    const struct value *object;
+
+    while (strncmp(r->method->name, w->calls, strlen(w->calls)) != 0)
+        w++;
+    *ret_code = 0;
+    if (w->read == NULL)
+        return NULL;
+    *ret_code = rest_try(r, w->read, w->named ? &named : NULL, r->arena, &object);
+    if (*ret_code != 0)
+        return NULL;
+    for (const char *const *field = w->fields; *field != NULL; field++)
+        write_steady(value_get(object, *field), &text);
+    const char *copy = arena_strndup(r->arena, (const char *)text.data, text.len);
+    bytes_release(&text);
+    return copy;
+}
+
+/* Return whether the call may have changed a secret, which reads the same before and after: it sets
+ * a text that `after` does not show. */
+static bool may_set_secret(struct rest *r, const struct value *v, const char *after)
+{
+    if (v == NULL || strstr(after, SECRET_MASK) == NULL)
+        return false;
+    if (v->type == VALUE_STR) {
+        struct bytes text = BYTES_INIT;
+
+        json_write(&text, v);
+        bool shown = v->len == 0 || memmem(after, strlen(after), text.data, text.len) != NULL;
+        bytes_release(&text);
+        return !shown;
+    }
+    for (uint32_t i = 0; (v->type == VALUE_ARRAY || v->type == VALUE_MAP) && i < v->len; i++)
+        if (may_set_secret(r, v->type == VALUE_ARRAY ? &v->items[i] : &v->pairs[i].value, after))
+            return true;
+    return false;
+}
+
+static bool has_changed(struct rest *r, const char *before)
+{
+    uint32_t code;
+    const char *after = before != NULL ? testimony(r, &code) : NULL;
+
+    return after == NULL || strcmp(before, after) != 0 ||
+           may_set_secret(r, value_get(&r->params, "properties"), after);
+}
+
+/* -------------------------------------------------------------------- the call */
+
+static void rehearse(struct rest *r)
+{
+    struct value step = r->params, steps = TREE_ARRAY, params = TREE_MAP;
+
+    tree_put(r->arena, &step, "method", tree_text(r->method->name));
+    tree_append(r->arena, &steps, step);
+    tree_put(r->arena, &params, "steps", steps);
+    const struct value *answer = rest_tell_index(r) ? rest_call(r, "whatif.run", &params) : NULL;
+    if (answer != NULL)
+        http_answer_json(r->x, 200, answer);
+}
+
+/* Make the request the first call of a client of its own, which the cluster applies only once. The
+ * request is a part of the client's number: a key that is used again for another request must not
+ * be answered as if that one were done. */
+static void add_client(struct rest *r, const char *key)
+{
+    struct value client = tree_number(0);
+    struct bytes identity = BYTES_INIT;
+    uint8_t digest[32];
+
+    bytes_printf(&identity, "%s\n%s\n%s\n", r->x->visitor.name, key, r->method->name);
+    json_write(&identity, &r->params);
+    (void)gnutls_hash_fast(GNUTLS_DIG_SHA256, identity.data, identity.len, digest);
+    bytes_release(&identity);
+    for (size_t i = 0; i < sizeof client.uint; i++)
+        client.uint = client.uint << 8 | digest[i];
+    client.uint |= 1; /* 0 stands for no client. */
+    tree_put(r->arena, &r->params, "client", client);
+    tree_put(r->arena, &r->params, "seq", tree_number(1));
+}
+
+bool rest_goes_on(const struct value *reply)
+{
+    uint64_t code = value_number(reply, "code");
+
+    return code == ERROR_IO_PENDING || code == ERROR_CLUSTER_GROUP_QUEUED;
+}
+
+void rest_answer_begun(struct rest *r, const struct value *reply, const struct value *body)
+{
+    const char *path =
+        arena_printf(r->arena, REST_PREFIX "/operations/%" PRIu64, value_number(reply, "index"));
+
+    http_add_header(r->x, "Location", http_link(r->x, path));
+    http_answer_json(r->x, 202, body);
+}
+
+static void answer_created(struct rest *r, const struct value *body)
+{
+    const char *name = http_encode(r->arena, tree_text_at(&r->params, "name"));
+    const char *path = arena_printf(r->arena, REST_PREFIX "%s/%s", r->endpoint->path, name);
+
+    http_add_header(r->x, "Location", http_link(r->x, path));
+    http_answer_json(r->x, 201, body);
+}
+
+static void answer_change(struct rest *r, const struct value *reply, bool changed)
+{
+    struct value body = TREE_MAP;
+
+    tree_put(r->arena, &body, "changed", tree_bool(changed));
+    for (uint32_t i = 0; i < reply->len; i++)
+        tree_put(r->arena, &body, reply->pairs[i].key.str, reply->pairs[i].value);
+    http_add_header(r->x, "Holdfast-Index",
+                    arena_printf(r->arena, "%" PRIu64, value_number(reply, "index")));
+    if (rest_goes_on(reply))
+        rest_answer_begun(r, reply, &body);
+    else if ((r->endpoint->traits & ENDPOINT_CREATES) != 0)
+        answer_created(r, &body);
+    else if (strcmp(r->endpoint->verb, "DELETE") == 0)
+        http_answer(r->x, 204, NULL, NULL, 0);
+    else
+        http_answer_json(r->x, 200, &body);
+}
+
+void rest_change(struct rest *r)
+{
+    const char *key = http_header(r->x, "Idempotency-Key");
+    uint32_t code;
+
+    if (r->expect != 0)
+        tree_put(r->arena, &r->params, "expect",
+                 (struct value){.type = VALUE_UINT, .uint = r->expect});
+    if (value_is_true(&r->options, "dry_run")) {
+        rehearse(r);
+        return;
+    }
+    if (key != NULL && key[0] != '\0')
+        add_client(r, key);
+    const char *before = testimony(r, &code);
+    if (error_is_transient(code)) {
+        rest_refusal(r, code);
+        return;
+    }
+    const struct value *reply = rest_call(r, r->method->name, &r->params);
+    if (reply != NULL)
+        answer_change(r, reply, rest_goes_on(reply) || has_changed(r, before));
+}

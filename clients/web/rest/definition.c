@@ -1,0 +1,117 @@
+/* The cluster's definition as a whole: export, plan and apply of docs/reference/definition-files.md. */
+#include "base/error.h"
+#include "clients/web/rest/request.h"
+
+/* The memory that is needed, as measured and rounded up. */
+enum { BYTES_PER_TOML_VALUE = 256, BYTES_PER_OBJECT = 4096 };
+
+bool rest_body_is_toml(const struct rest *r)
+{
+    return (r->endpoint->traits & ENDPOINT_TOML) != 0 && http_body_is(r->x, REST_TOML);
+}
+
+void rest_read_definition(struct rest *r)
+{
+    const char *accept = http_header(r->x, "Accept");
+    struct remote remote = rest_remote(r);
+    struct bytes text = BYTES_INIT;
+    struct value tree;
+    uint64_t index;
+
+    if (!rest_tell_index(r) || !remote_export(&remote, NULL, 0, &tree, &index))
+        return;
+    rest_tell_tag(r, index);
+    http_add_header(r->x, "Vary", "Accept");
+    if (accept == NULL || strcasestr(accept, REST_TOML) == NULL) {
+        http_answer_json(r->x, 200, &tree);
+        return;
+    }
+    toml_write(&tree, &text);
+    http_answer_bytes(r->x, 200, REST_TOML, &text);
+}
+
+/* Return whether `v` has only what TOML can say. The planner would end a name at a NUL, and so
+ * mean another object. */
+static bool is_plain(const struct value *v)
+{
+    switch (v->type) {
+    case VALUE_STR:
+        return strlen(v->str) == v->len;
+    case VALUE_ARRAY:
+        for (uint32_t i = 0; i < v->len; i++)
+            if (!is_plain(&v->items[i]))
+                return false;
+        return true;
+    case VALUE_MAP:
+        for (uint32_t i = 0; i < v->len; i++)
+            if (!is_plain(&v->pairs[i].key) || !is_plain(&v->pairs[i].value))
+                return false;
+        return true;
+    default:
+        return v->type != VALUE_NIL;
+    }
+}
+
+/* Count the members of the tables in `map`, such as those of `group`, and theirs in turn. */
+static size_t count_objects(const struct value *map)
+{
+    size_t count = 0;
+
+    for (uint32_t i = 0; map->type == VALUE_MAP && i < map->len; i++) {
+        const struct value *table = &map->pairs[i].value;
+
+        for (uint32_t k = 0; table->type == VALUE_MAP && k < table->len; k++)
+            count += 1 + count_objects(&table->pairs[k].value);
+    }
+    return count;
+}
+
+bool rest_claim_plan(struct rest *r, const struct value *tree)
+{
+    return rest_claim(r, count_objects(tree) * BYTES_PER_OBJECT);
+}
+
+/* Each table and each value of TOML follows one of these signs. */
+static bool read_toml(struct rest *r, struct remote *remote, struct planned *ret)
+{
+    size_t signs = 0;
+
+    for (const char *at = r->x->body; (at = strpbrk(at, "[=.,")) != NULL; at++)
+        signs++;
+    return rest_claim(r, signs * BYTES_PER_TOML_VALUE) &&
+           planned_read(remote, ret, r->x->body, r->x->body_len);
+}
+
+static bool plan_body(struct rest *r, struct remote *remote, struct planned *ret)
+{
+    *ret = (struct planned){.path = "the body", .approved_index = r->expect, .toml.root = *r->body};
+    ret->risk_running_twice = value_is_true(&r->options, "risk_running_twice");
+    if (!is_plain(r->body))
+        return REST_REFUSE(r, "a definition has no null, and no NUL in a text");
+    return (!rest_body_is_toml(r) || read_toml(r, remote, ret)) &&
+           rest_claim_plan(r, &ret->toml.root) &&
+           planned_make(remote, ret, value_is_true(&r->options, "delete"));
+}
+
+void rest_answer_planned(struct rest *r, const struct planned *p, bool applied, unsigned status)
+{
+    struct value document = planned_document(r->arena, p, applied);
+
+    if (!rest_tell_index(r))
+        return;
+    tree_put(r->arena, &document, "changed", tree_bool(p->plan.step_count > 0));
+    if (r->begun != NULL)
+        rest_answer_begun(r, r->begun, &document);
+    else
+        http_answer_json(r->x, status, &document);
+}
+
+void rest_make_definition(struct rest *r)
+{
+    bool applies = r->method->does == CHANGES && !value_is_true(&r->options, "dry_run");
+    struct remote remote = rest_remote(r);
+    struct planned p;
+
+    if (plan_body(r, &remote, &p) && (!applies || planned_apply(&remote, &p)))
+        rest_answer_planned(r, &p, applies, 200);
+}

@@ -1,0 +1,186 @@
+/* The table of endpoint.h. A new call for clients gets a row here, or one in `unrouted_calls`. */
+#include "clients/web/rest/request.h"
+
+#define ROW(method, at, operation, name, text, ...)                                             \
+    {                                                                                           \
+        .verb = method, .path = at, .id = operation, .call = name, .summary = text, __VA_ARGS__ \
+    }
+#define GET(path, id, call, summary, ...) ROW("GET", path, id, call, summary, .answer = __VA_ARGS__)
+/* A read whose parameters need a body. */
+#define ASK(path, id, call, summary, ...) \
+    ROW("POST", path, id, call, summary, .answer = __VA_ARGS__)
+#define CHANGE(verb, path, id, call, summary, ...) \
+    ROW(verb, path, id, call, summary, .answer = "Change", __VA_ARGS__)
+#define POST(...) CHANGE("POST", __VA_ARGS__)
+#define PATCH(...) CHANGE("PATCH", __VA_ARGS__)
+#define PUT(...) CHANGE("PUT", __VA_ARGS__)
+#define DELETE(...) CHANGE("DELETE", __VA_ARGS__)
+/* Create an object or make it equal, by a plan. */
+#define MAKE(path, id, call, summary, ...)                \
+    ROW("PUT", path, id, call, summary, .answer = "Made", \
+        .traits = ENDPOINT_CREATES | ENDPOINT_OPERATES | ENDPOINT_TAGGED, __VA_ARGS__)
+
+#define TAGGED .traits = ENDPOINT_TAGGED
+#define CREATES .traits = ENDPOINT_CREATES
+#define OPERATES .traits = ENDPOINT_OPERATES
+#define OPTION(type, name) .options = {{name, PARAM_##type, OPTIONAL}}
+#define PLAN_OPTIONS \
+    .options = {{"delete", PARAM_BOOL, OPTIONAL}, {"risk_running_twice", PARAM_BOOL, OPTIONAL}}
+
+static const struct endpoint endpoints[] = {
+    GET("/status", "getStatus", "cluster.status", "The cluster, its nodes and groups", "Status"),
+    GET("/attention", "getAttention", "cluster.attention", "What needs care", "Attention"),
+    GET("/overview", "getOverview", "cluster.overview", "All that the console shows", "Overview",
+        .serve = rest_read_overview, OPTION(TEXT, "at")),
+    GET("/risk", "getRisk", "cluster.risk", "What the loss of each node would do", "Risk"),
+    GET("/stories", "listStories", "stories.list", "What has happened, newest first", "[Story]"),
+    GET("/stories/{id}", "getStory", "stories.get", "A story with all its effects", "Story"),
+    GET("/why/{kind}/{name}", "getWhy", "why.get", "Why a group, resource or node is as it is",
+        "Explanation"),
+    GET("/history", "getHistory", "history.get", "The state at an earlier time", "History",
+        .serve = rest_read_history, OPTION(TEXT, "at"), .hides = "detail"),
+    ASK("/whatif", "rehearse", "whatif.run", "What some calls would do", "Rehearsal"),
+    GET("/events", "listEvents", "events.list", "The last events, or all from now on", "[Event]",
+        .serve = rest_events, .traits = ENDPOINT_STREAMS),
+    GET("/operations", "listOperations", "operation.list", "What groups are doing", "[Operation]"),
+    GET("/operations/{id}", "getOperation", "operation.get", "An operation, or its end",
+        "Operation", .serve = rest_operation, OPTION(TEXT, "wait"), .hides = "ended"),
+
+    GET("/cluster", "getCluster", "cluster.get", "The settings of the cluster", "Cluster", TAGGED),
+    PATCH("/cluster", "setCluster", "cluster.set", "Set properties of the cluster"),
+    POST("/cluster/update-level", "updateLevel", "cluster.update_level",
+         "Raise the functional level"),
+
+    GET("/definition", "getDefinition", "cluster.get", "All that the cluster is to have",
+        "Definition", .serve = rest_read_definition, .traits = ENDPOINT_TAGGED | ENDPOINT_TOML),
+    ASK("/definition/plan", "planDefinition", "whatif.run", "What applying a definition would do",
+        "Made", .serve = rest_make_definition, .body = "Definition", PLAN_OPTIONS,
+        .traits = ENDPOINT_TOML),
+    ROW("PUT", "/definition", "applyDefinition", "cluster.set", "Apply a definition",
+        .answer = "Made", .serve = rest_make_definition, .body = "Definition", PLAN_OPTIONS,
+        .traits = ENDPOINT_OPERATES | ENDPOINT_TAGGED | ENDPOINT_TOML),
+
+    GET("/nodes", "listNodes", "node.list", "All nodes", "[Node]"),
+    GET("/nodes/{name}", "getNode", "node.get", "A node", "Node", TAGGED),
+    PATCH("/nodes/{name}", "setNode", "node.set", "Set properties of a node"),
+    POST("/nodes/{name}/pause", "pauseNode", "node.pause", "Pause or drain a node", OPERATES),
+    POST("/nodes/{name}/resume", "resumeNode", "node.resume", "End the pause of a node"),
+    /* The override would do what fence.confirm does, which has no path. */
+    POST("/nodes/{name}/evict", "evictNode", "node.evict", "Remove a node from the cluster",
+         .hides = "risk_running_twice"),
+    POST("/nodes/{name}/fence", "fenceNode", "fence.node", "Switch a node off, or reboot it"),
+    ASK("/nodes/{name}/fence-test", "testFencing", "fence.test", "Ask a node's fence devices",
+        "[map]"),
+    PUT("/nodes/{name}/fence-levels/{level}", "setFenceLevel", "fence.level",
+        "Set the devices of a fence level"),
+
+    GET("/groups", "listGroups", "group.list", "A page of groups", "GroupPage",
+        .serve = rest_read_page),
+    POST("/groups", "createGroup", "group.create", "Create a group", CREATES),
+    GET("/groups/{name}", "getGroup", "group.get", "A group with its resources", "Group", TAGGED),
+    GET("/groups/{name}/settings", "getGroupSettings", "group.get",
+        "What has been set of a group, without defaults", "GroupSettings",
+        .serve = rest_read_settings, TAGGED),
+    MAKE("/groups/{name}", "putGroup", "group.create", "Create a group, or make it equal",
+         .serve = rest_put_group, .body = "GroupSettings", PLAN_OPTIONS),
+    PATCH("/groups/{name}", "setGroup", "group.set", "Change some settings of a group"),
+    DELETE("/groups/{name}", "deleteGroup", "group.delete", "Delete an empty group"),
+    POST("/groups/{name}/online", "onlineGroup", "group.online", "Start a group", OPERATES),
+    POST("/groups/{name}/offline", "offlineGroup", "group.offline", "Stop a group", OPERATES),
+    POST("/groups/{name}/move", "moveGroup", "group.move", "Move a group", OPERATES),
+    POST("/groups/{name}/cancel", "cancelGroup", "group.cancel", "Cancel a group's operation",
+         OPERATES),
+    POST("/groups/{name}/rename", "renameGroup", "group.rename", "Rename a group"),
+
+    GET("/resources", "listResources", "resource.list", "A page of resources", "ResourcePage",
+        .serve = rest_read_page),
+    POST("/resources", "createResource", "resource.create", "Create a resource", CREATES),
+    GET("/resources/{name}", "getResource", "resource.get", "A resource", "Resource", TAGGED),
+    GET("/resources/{name}/settings", "getResourceSettings", "resource.get",
+        "What has been set of a resource, without defaults", "ResourceSettings",
+        .serve = rest_read_settings, TAGGED),
+    GET("/resources/{name}/logs", "getLogs", "resource.logs", "What a resource has written",
+        "Output"),
+    MAKE("/resources/{name}", "putResource", "resource.create",
+         "Create a resource, or make it equal", .serve = rest_put_resource,
+         .body = "ResourceSettings", OPTION(BOOL, "risk_running_twice")),
+    PATCH("/resources/{name}", "setResource", "resource.set", "Change some settings of a resource"),
+    DELETE("/resources/{name}", "deleteResource", "resource.delete", "Delete a resource"),
+    POST("/resources/{name}/online", "onlineResource", "resource.online", "Start a resource",
+         OPERATES),
+    POST("/resources/{name}/offline", "offlineResource", "resource.offline", "Stop a resource",
+         OPERATES),
+    POST("/resources/{name}/restart", "restartResource", "resource.restart", "Restart a resource",
+         OPERATES),
+    POST("/resources/{name}/fail", "failResource", "resource.fail", "Count a resource as failed"),
+    POST("/resources/{name}/maintenance", "maintainResource", "resource.maintenance",
+         "Begin or end the maintenance of a resource"),
+    POST("/resources/{name}/move", "moveResource", "resource.move",
+         "Put a resource into another group"),
+    POST("/resources/{name}/rename", "renameResource", "resource.rename", "Rename a resource"),
+    PUT("/resources/{name}/dependencies", "setDependencies", "resource.dependencies",
+        "Say all that a resource needs"),
+    POST("/resources/{name}/dependencies", "addDependency", "resource.depend",
+         "Let a resource need another"),
+    DELETE("/resources/{name}/dependencies/{on}", "removeDependency", "resource.undepend",
+           "Remove a dependency"),
+    POST("/resources/{name}/owners", "addOwner", "resource.add_owner",
+         "Let a resource run on a node"),
+    DELETE("/resources/{name}/owners/{node}", "removeOwner", "resource.remove_owner",
+           "Keep a resource from a node"),
+
+    GET("/types", "listTypes", "type.list", "The types of resources", "[Type]"),
+    GET("/types/{name}", "getType", "type.get", "A type and its properties", "Type"),
+
+    GET("/networks", "listNetworks", "network.list", "All networks", "[Network]"),
+    GET("/networks/{name}", "getNetwork", "network.get", "A network", "Network"),
+    PATCH("/networks/{name}", "setNetwork", "network.set", "Set properties of a network"),
+    POST("/networks/{name}/rename", "renameNetwork", "network.rename", "Rename a network"),
+    GET("/interfaces/{name}", "getInterface", "interface.get", "An interface", "Interface"),
+
+    GET("/fencing", "getFencing", "fence.list", "Fence devices, and the levels of nodes", "map"),
+    GET("/fencing/agents", "listFenceAgents", "fence.agents", "This node's fence agents", "[map]"),
+    PUT("/fencing/devices/{name}", "setFenceDevice", "fence.create",
+        "Create a fence device, or change it"),
+    DELETE("/fencing/devices/{name}", "deleteFenceDevice", "fence.delete", "Delete a fence device"),
+
+    GET("/registry", "getRegistryKey", "registry.get", "A key of the registry", "RegistryKey"),
+    ASK("/registry/read", "readRegistry", "registry.read", "Values as of one moment",
+        "[RegistryValue?]"),
+    POST("/registry/write", "writeRegistry", "registry.write", "Change the registry"),
+
+    GET("/identity", "getIdentity", "identity.get", "Who calls, and which cluster this is", "map"),
+    GET("/access", "listAccess", "access.list", "Who has which right", "map"),
+    PUT("/access/{name}", "grantAccess", "access.grant", "Grant a right"),
+    DELETE("/access/{name}", "removeAccess", "access.remove", "Remove an entry"),
+    POST("/access/{name}/deny", "denyAccess", "access.deny", "Lock a user out"),
+    POST("/access/{name}/undeny", "undenyAccess", "access.undeny", "Let a user in again"),
+    GET("/invitations", "listInvitations", "invitation.list", "All invitations", "[map]"),
+    DELETE("/invitations/{id}", "revokeInvitation", "invitation.revoke", "Revoke an invitation"),
+};
+
+const struct unrouted unrouted_calls[] = {
+    {"cluster.survey", "belongs to a recovery, for which one must be on the machine"},
+    {"cluster.recover", "gives up the other nodes: one must be on the machine"},
+    {"cluster.secure", "can lock callers out: `holdfast cluster secure` looks first"},
+    {"cluster.time", "serves the repeating of calls, for which there is Idempotency-Key"},
+    {"cluster.digest", "compares copies of the state, for tests"},
+    {"fence.confirm", "a wrong word lets a service run twice: one must be on a machine"},
+    {"fence.watchdog", "resets a machine, in a dialogue that `holdfast fence` leads"},
+    {"node.rekey", "changes the key by which a node is known, and cannot be rehearsed"},
+    {"node.down", "is only a step of POST /whatif"},
+    {"resource.control", "carries the binary control codes of the C API, and cannot be rehearsed"},
+    {"events.follow", "is GET /events with Accept: text/event-stream"},
+    {"invitation.create", "needs a token that the caller makes, as `holdfast node invite` does"},
+    {"token.create", "needs a token that the caller makes, as `holdfast token create` does"},
+    {"node.metrics", "is GET /metrics, outside of /api"},
+    {"identity.assume", "is how holdfast-web itself speaks for a visitor"},
+    {"identity.prove", "belongs to joining, and needs the caller's own TLS key"},
+    {"user.join", "belongs to joining, and needs the caller's own TLS key"},
+    {0},
+};
+
+const struct endpoint *endpoint_at(size_t index)
+{
+    return index < sizeof endpoints / sizeof endpoints[0] ? &endpoints[index] : NULL;
+}

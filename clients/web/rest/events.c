@@ -1,0 +1,154 @@
+/* GET /events: the last events, or a stream of them from a connection to the daemon of its own. */
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/format/json.h"
+#include "base/format/scan.h"
+#include "base/memory.h"
+#include "clients/web/change_feed.h"
+#include "clients/web/daemon_client.h"
+#include "clients/web/rest/request.h"
+
+enum {
+    WAIT_MS = 1000,
+    SILENCE_MS = 5000, /* After so long without an event, look whether the node has a majority. */
+    BATCH_BYTES = 64 << 10,
+};
+
+struct follower {
+    struct link *link;
+    struct changes *changes; /* Tells when this process is to end. */
+    struct client *client;
+    uint64_t epoch;
+    uint64_t last; /* The number of the last event that the visitor has, if `knows_last`. */
+    bool knows_last;
+    bool has_missed; /* Events were missed, and the visitor has not been told yet. */
+    bool has_begun;
+    uint64_t heard_ms;
+};
+
+static void write_event(struct follower *f, const struct value *event, struct bytes *out)
+{
+    uint64_t number = value_number(event, "number");
+
+    if (f->knows_last && number != f->last + 1)
+        bytes_printf(out, "event: missed\ndata: {}\n\n");
+    f->last = number;
+    f->knows_last = true;
+    bytes_printf(out, "id: %" PRIu64 ".%" PRIu64 "\ndata: ", f->epoch, number);
+    json_write(out, event);
+    bytes_printf(out, "\n\n");
+}
+
+/* An id without data is no event, but a client that connects again sends it back. */
+static void write_beginning(const struct follower *f, struct bytes *out)
+{
+    if (f->has_missed)
+        bytes_printf(out, "event: missed\ndata: {}\n\n");
+    if (f->knows_last)
+        bytes_printf(out, "id: %" PRIu64 ".%" PRIu64 "\n\n", f->epoch, f->last);
+    else
+        bytes_printf(out, ":\n\n");
+}
+
+/* A node that is cut off has no events, and does not say so; but it refuses a read. */
+static bool has_majority(struct follower *f, struct arena *a)
+{
+    const struct value *answer;
+    const char *message;
+
+    f->heard_ms = clock_boot_ms();
+    return client_call(f->client, "cluster.get", NULL, LINK_READ_MS, a, &answer, &message) == 0;
+}
+
+static bool follower_next(void *state, struct bytes *out)
+{
+    struct follower *f = state;
+    struct arena a = {0};
+    uint32_t code = 0;
+
+    if (!f->has_begun)
+        write_beginning(f, out);
+    f->has_begun = true;
+    while (code == 0 && out->len < BATCH_BYTES) {
+        const struct value *event;
+        const char *method;
+
+        code = client_wait_notification(f->client, out->len > 0 ? 0 : WAIT_MS, &a, &method, &event);
+        if (code == 0 && strcmp(method, "event") == 0)
+            write_event(f, event, out);
+    }
+    if (out->len > 0)
+        f->heard_ms = clock_boot_ms();
+    bool goes_on = (code == 0 || code == ERROR_TIMEOUT) &&
+                   changes_wait(f->changes, 0, &(struct change){0}) &&
+                   (clock_boot_ms() - f->heard_ms < SILENCE_MS || has_majority(f, &a));
+    arena_release(&a);
+    return goes_on;
+}
+
+static void follower_release(void *state)
+{
+    struct follower *f = state;
+
+    link_close(f->link, f->client);
+    free(f);
+}
+
+/* Read Last-Event-ID, and put where to begin into `params` and `f`. Numbers of another epoch, which
+ * comes with a recovery, mean nothing in this one. */
+static bool choose_beginning(struct rest *r, struct follower *f, struct value *params)
+{
+    const char *id = http_header(r->x, "Last-Event-ID");
+    const struct value *cluster;
+    uint64_t epoch;
+
+    if (id == NULL || id[0] == '\0') {
+        tree_put(r->arena, params, "since", tree_find(&r->params, "since"));
+        return rest_call(r, "cluster.get", NULL) != NULL;
+    }
+    if (!scan_u64(&id, &epoch) || !scan_text(&id, ".") || !scan_u64(&id, &f->last) ||
+        id[0] != '\0' || f->last > INT64_MAX)
+        return REST_REFUSE(r, "Last-Event-ID must be the id of an event, such as 1.42");
+    if ((cluster = rest_call(r, "cluster.get", NULL)) == NULL)
+        return false;
+    f->knows_last = epoch == value_number(cluster, "epoch");
+    f->has_missed = !f->knows_last;
+    if (f->knows_last)
+        tree_put(r->arena, params, "after", tree_number((int64_t)f->last));
+    return true;
+}
+
+static void follow(struct rest *r)
+{
+    struct follower f = {
+        .link = r->x->web->link, .changes = r->x->web->changes, .heard_ms = clock_boot_ms()};
+    struct value params = TREE_MAP;
+    const struct value *newest;
+
+    tree_put(r->arena, &params, "candidates", tree_find(&r->params, "candidates"));
+    if (!rest_tell_index(r) || !choose_beginning(r, &f, &params) ||
+        (newest = rest_call(r, "events.follow", &params)) == NULL)
+        return;
+    f.epoch = value_number(newest, "epoch");
+    if (!f.knows_last && !param_is_given(&params, "since")) {
+        f.last = value_number(newest, "number");
+        f.knows_last = true;
+    }
+    f.client = r->client;
+    r->client = NULL;
+    http_stream(r->x, (struct http_source){follower_next, follower_release,
+                                           memcpy(xmalloc(sizeof f), &f, sizeof f)});
+}
+
+void rest_events(struct rest *r)
+{
+    const char *accept = http_header(r->x, "Accept");
+
+    if (accept != NULL && strstr(accept, "text/event-stream") != NULL)
+        follow(r);
+    else
+        rest_read(r);
+}

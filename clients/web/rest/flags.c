@@ -1,0 +1,109 @@
+#include "clients/web/rest/flags.h"
+
+#include <string.h>
+
+static const struct measure_word failbacks[] = {{"none", 0}, {"now", 1}, {"policy", 2}, {0}};
+static const struct measure_word fence_actions[] = {{"off", 1}, {"reboot", 2}, {0}};
+
+#define SWITCH(call, name, bit, text) \
+    {                                 \
+        call, name, bit, NULL, text   \
+    }
+#define IGNORE_LOCKED(call) \
+    SWITCH(call, "ignore_locked", 0x1, "Go on although a resource is locked.")
+#define IGNORE_AFFINITY(call, bit) \
+    SWITCH(call, "ignore_affinity", bit, "Also on a node with a group that it keeps away from.")
+#define BEST_NODE(call, bit) SWITCH(call, "best_node", bit, "On the best node, not on its owner.")
+#define TEMPORARY(call, bit) SWITCH(call, "temporary", bit, "Do not keep this as the wanted state.")
+
+static const struct named_flag flags_of_calls[] = {
+    SWITCH("node.pause", "remain", 0x1, "With `drain`: groups that cannot move stay, and run on."),
+    SWITCH("node.pause", "avoid", 0x2, "Place groups there only if no other node can take them."),
+    SWITCH("node.pause", "retry", 0x4, "With `drain`: try again to move what could not move."),
+    {"node.resume", "failback", 0, failbacks,
+     "Which groups come back: none (the default), all that were drained, or by AutoFailbackType."},
+    SWITCH("node.evict", "force", 0x1, "Although it owns groups, unless it is up and runs one."),
+    {"fence.node", "action", 0, fence_actions, "Left out: as it is configured."},
+    IGNORE_LOCKED("group.online"),
+    BEST_NODE("group.online", 0x4),
+    IGNORE_AFFINITY("group.online", 0x8),
+    IGNORE_LOCKED("group.offline"),
+    IGNORE_LOCKED("group.move"),
+    SWITCH("group.move", "return_on_error", 0x2, "Move it back if it fails before it is Online."),
+    SWITCH("group.move", "queue", 0x4, "If it cannot move now, move it as soon as it can."),
+    SWITCH("group.move", "high_priority", 0x8, "Before all others in the queue."),
+    IGNORE_AFFINITY("group.move", 0x20),
+    IGNORE_LOCKED("resource.online"),
+    TEMPORARY("resource.online", 0x2),
+    BEST_NODE("resource.online", 0x8),
+    IGNORE_AFFINITY("resource.online", 0x20),
+    IGNORE_LOCKED("resource.offline"),
+    SWITCH("resource.offline", "force", 0x2, "Terminate it at once."),
+    TEMPORARY("resource.offline", 0x4),
+    IGNORE_LOCKED("resource.restart"),
+    {0},
+};
+
+const struct named_flag *flag_next(const char *call, const struct named_flag *after)
+{
+    const struct named_flag *f = after != NULL ? after + 1 : flags_of_calls;
+
+    while (f->call != NULL && strcmp(f->call, call) != 0)
+        f++;
+    return f->call != NULL ? f : NULL;
+}
+
+const struct named_flag *flag_find(const char *call, const char *name)
+{
+    const struct named_flag *f = flag_next(call, NULL);
+
+    while (f != NULL && strcmp(f->name, name) != 0)
+        f = flag_next(call, f);
+    return f;
+}
+
+const char *flag_words(struct arena *a, const struct named_flag *f, const char *between)
+{
+    return measure_words(a, &(struct measure){.words = f->words}, between);
+}
+
+bool flag_read(const struct named_flag *f, const struct value *given, uint64_t *flags)
+{
+    if (given->type == VALUE_BOOL && f->words == NULL) {
+        *flags |= given->boolean ? f->bit : 0;
+        return true;
+    }
+    for (const struct measure_word *w = f->words; w != NULL && w->word != NULL; w++) {
+        if (value_is_str(given, w->word)) {
+            *flags |= w->number;
+            return true;
+        }
+    }
+    return given->type == VALUE_NIL;
+}
+
+static bool is_set(const struct value *params, const char *name)
+{
+    const struct value *v = value_get(params, name);
+
+    return v != NULL && (v->type == VALUE_STR || value_is_true(params, name));
+}
+
+const char *flags_conflict(struct arena *a, const char *call, const struct value *params)
+{
+    static const struct rule {
+        const char *call, *name, *other;
+        bool needs; /* False: `name` excludes `other`. */
+    } rules[] = {{"node.pause", "remain", "drain", true},
+                 {"node.pause", "retry", "drain", true},
+                 {"node.pause", "avoid", "drain", false},
+                 {"group.online", "best_node", "node", false},
+                 {"group.move", "queue", "ignore_locked", false}};
+
+    for (const struct rule *r = rules; r < rules + sizeof rules / sizeof rules[0]; r++)
+        if (strcmp(r->call, call) == 0 && is_set(params, r->name) &&
+            is_set(params, r->other) != r->needs)
+            return arena_printf(a, "`%s` %s `%s`", r->name, r->needs ? "needs" : "excludes",
+                                r->other);
+    return NULL;
+}

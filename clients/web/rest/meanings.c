@@ -1,0 +1,64 @@
+/* The schemas of the parameters of calls, with their meanings. */
+#include "clients/web/rest/meanings.h"
+
+#include "clients/definition/tree.h"
+#include "clients/web/rest/schema.h"
+
+/* The meanings of parameters whose names do not say enough. `call` NULL: in all calls. */
+static const struct meaning {
+    const char *call, *name;
+    const char *type; /* Of schema.h, if it says more than the table of calls; otherwise NULL. */
+    const char *text;
+} meanings[] = {
+    {"whatif.run", "steps", "[Step]", "Changing calls, `node.down`, or `wait`."},
+    {"registry.write", "steps", "[RegistryStep]", "All are done, or none."},
+    {"registry.read", "reads", "[RegistryRead]", "The values to read."},
+    {"why.get", "kind", "group|resource|node", "What `name` names."},
+    {"resource.logs", "after", NULL, "`next` of the last answer: only what is new."},
+    {"events.list", "since", NULL, "Only events with a higher index."},
+    {"cluster.set", "delete", NULL, "Delete what is `absent`, and resources that a group lacks."},
+    {"whatif.run", "delete", NULL, "Plan as for a PUT with `delete`."},
+    {NULL, "flags", NULL, "The flags of the Windows call, instead of the fields that name them."},
+    {NULL, "instructions", "map", "How to do it, by type of resource: {\"process\": \"kill\"}."},
+    {NULL, "properties", NULL, "By name: see properties.md. A number may be a word or a time."},
+    {NULL, "expression", NULL, "What the resource needs: [a] and ([b] or [c])."},
+    {NULL, "after", NULL, "`next` of the page before."},
+    {NULL, "detail", "all|state|name", "How much to tell of each item."},
+    {NULL, "prefix", NULL, "Only names that begin with this."},
+    {NULL, "at", NULL,
+     "Milliseconds since 1970, an ISO time with its zone, or a time ago such as -5min."},
+    {NULL, "wait", NULL, "Answer at the operation's end, or after this time, such as 30s."},
+    {NULL, "delete", NULL, "Stop and delete the group's resources that `resources` lacks."},
+    {NULL, "risk_running_twice", NULL,
+     "Go on although a resource may still run on a lost node. It can then run on two nodes."},
+    {NULL, "stale", NULL, "Answer from this node's own copy, also without a majority."},
+    {NULL, "dry_run", NULL, "Change nothing, and answer with what would happen."},
+};
+
+struct value schema_of_param(struct arena *a, const struct endpoint *e, const struct param *p)
+{
+    static const char *const types[] = {
+        [PARAM_BOOL] = "bool",  [PARAM_INTEGER] = "int", [PARAM_TEXT] = "text",
+        [PARAM_NAME] = "text",  [PARAM_BYTES] = "bytes", [PARAM_TEXTS] = "[text]",
+        [PARAM_LIST] = "[any]", [PARAM_MAP] = "map"};
+    const char *type = p->type == PARAM_TEXTS && endpoint_is_patch(e) ? "[text]?" : types[p->type];
+
+    for (size_t i = 0; i < sizeof meanings / sizeof meanings[0]; i++) {
+        const struct meaning *m = &meanings[i];
+
+        if (strcmp(m->name, p->name) != 0 || (m->call != NULL && strcmp(m->call, e->call) != 0))
+            continue;
+        struct value schema = schema_of_type(a, m->type != NULL ? m->type : type);
+        tree_put(a, &schema, "description", tree_text(m->text));
+        return schema;
+    }
+    return schema_of_type(a, type);
+}
+
+struct value schema_of_flag(struct arena *a, const struct named_flag *f)
+{
+    struct value schema = schema_of_type(a, f->words != NULL ? flag_words(a, f, "|") : "bool");
+
+    tree_put(a, &schema, "description", tree_text(f->text));
+    return schema;
+}

@@ -1,0 +1,357 @@
+/* The OpenAPI 3.1 document, made from the tables of endpoints, of calls and of schemas. */
+#include "base/text.h"
+#include "clients/web/rest/meanings.h"
+#include "clients/web/rest/request.h"
+#include "clients/web/rest/rest.h"
+#include "clients/web/rest/schema.h"
+
+static void put_text(struct arena *a, struct value *map, const char *key, const char *text)
+{
+    tree_put(a, map, key, tree_text(text));
+}
+
+/* ------------------------------------------------------------------ requests */
+
+static struct value parameter(struct arena *a, const char *name, const char *in, bool required,
+                              struct value schema)
+{
+    struct value p = TREE_MAP;
+
+    put_text(a, &p, "name", name);
+    put_text(a, &p, "in", in);
+    tree_put(a, &p, "required", tree_bool(required));
+    if (value_get(&schema, "description") != NULL)
+        tree_put(a, &p, "description", *value_get(&schema, "description"));
+    tree_put(a, &p, "schema", schema);
+    return p;
+}
+
+static struct value described_text(struct arena *a, const char *description)
+{
+    struct value schema = schema_of_type(a, "text");
+
+    put_text(a, &schema, "description", description);
+    return schema;
+}
+
+static void add_header(struct arena *a, struct value *list, const char *name, const char *text)
+{
+    tree_append(a, list, parameter(a, name, "header", false, described_text(a, text)));
+}
+
+static struct value parameters(struct arena *a, const struct endpoint *e)
+{
+    const struct method *m = endpoint_method(e);
+    const struct param *const options[] = {e->options, endpoint_common_options(e)};
+    struct value list = TREE_ARRAY;
+
+    for (const struct param *p = m->params; p->type != PARAM_END; p++) {
+        enum param_place place = endpoint_place(e, p);
+
+        if (place == PLACE_PATH || place == PLACE_QUERY)
+            tree_append(a, &list,
+                        parameter(a, p->name, place == PLACE_PATH ? "path" : "query",
+                                  place == PLACE_PATH || p->need == REQUIRED,
+                                  schema_of_param(a, e, p)));
+    }
+    for (unsigned i = 0; i < 2; i++)
+        for (const struct param *p = options[i]; p->type != PARAM_END; p++)
+            tree_append(a, &list, parameter(a, p->name, "query", false, schema_of_param(a, e, p)));
+    if (endpoint_takes_if_match(e))
+        add_header(a, &list, "If-Match", "Only if the settings still have this ETag.");
+    if (e->body != NULL && (e->traits & ENDPOINT_CREATES) != 0)
+        add_header(a, &list, "If-None-Match", "`*`: only if there is no such object yet.");
+    if (e->body == NULL && m->does == CHANGES)
+        add_header(a, &list, "Idempotency-Key", "Repeated with this key, it is applied once.");
+    if ((e->traits & ENDPOINT_STREAMS) != 0)
+        add_header(a, &list, "Last-Event-ID", "Go on after this event of an earlier stream.");
+    return list;
+}
+
+static struct value content(struct arena *a, const char *type, struct value schema)
+{
+    return tree_map_of(a, type, tree_map_of(a, "schema", schema));
+}
+
+static void add_toml(struct arena *a, const struct endpoint *e, struct value *contents)
+{
+    if ((e->traits & ENDPOINT_TOML) != 0)
+        tree_put(a, contents, REST_TOML, tree_map_of(a, "schema", schema_of_type(a, "text")));
+}
+
+/* Get the Request Body Object; nil if the endpoint takes no body. */
+static struct value request_body(struct arena *a, const struct endpoint *e)
+{
+    struct value schema =
+        e->body != NULL ? schema_of_type(a, e->body) : tree_map_of(a, "type", tree_text("object"));
+    struct value properties = TREE_MAP, required = TREE_ARRAY;
+
+    for (const struct param *p = endpoint_method(e)->params; p->type != PARAM_END; p++) {
+        if (endpoint_place(e, p) != PLACE_BODY)
+            continue;
+        tree_put(a, &properties, p->name, schema_of_param(a, e, p));
+        if (p->need == REQUIRED)
+            tree_append(a, &required, tree_text(p->name));
+    }
+    for (const struct named_flag *f = NULL; (f = flag_next(e->call, f)) != NULL;)
+        tree_put(a, &properties, f->name, schema_of_flag(a, f));
+    if (e->body == NULL && properties.len == 0)
+        return TREE_NIL;
+    if (e->body == NULL) {
+        tree_put(a, &schema, "properties", properties);
+        tree_put(a, &schema, "additionalProperties", tree_bool(false));
+    }
+    if (required.len > 0)
+        tree_put(a, &schema, "required", required);
+    struct value contents = content(a, "application/json", schema);
+    add_toml(a, e, &contents);
+    if (endpoint_is_patch(e))
+        tree_put(a, &contents, REST_MERGE_PATCH, tree_map_of(a, "schema", schema));
+    struct value body = tree_map_of(a, "content", contents);
+    tree_put(a, &body, "required", tree_bool(endpoint_needs_body(e) || required.len > 0));
+    return body;
+}
+
+/* ------------------------------------------------------------------- answers */
+
+/* `header` is one more that the answer has, or NULL. */
+static struct value response(struct arena *a, const char *description, struct value contents,
+                             const char *header, const char *header_text)
+{
+    struct value r = tree_map_of(a, "description", tree_text(description));
+
+    if (header != NULL)
+        tree_put(a, &r, "headers",
+                 tree_map_of(a, header, tree_map_of(a, "schema", described_text(a, header_text))));
+    if (contents.type != VALUE_NIL)
+        tree_put(a, &r, "content", contents);
+    return r;
+}
+
+static struct value json_of(struct arena *a, const char *type)
+{
+    return content(a, "application/json", schema_of_type(a, type));
+}
+
+static struct value response_of_read(struct arena *a, const struct endpoint *e)
+{
+    struct value contents = json_of(a, e->answer);
+
+    if (e->body == NULL)
+        add_toml(a, e, &contents);
+    if ((e->traits & ENDPOINT_STREAMS) != 0)
+        tree_put(a, &contents, "text/event-stream",
+                 tree_map_of(a, "schema", schema_of_type(a, "text")));
+    return response(a, e->summary, contents, (e->traits & ENDPOINT_TAGGED) != 0 ? "ETag" : NULL,
+                    "The version of the settings, for If-Match.");
+}
+
+static struct value response_of_change(struct arena *a, const struct endpoint *e)
+{
+    struct value either = TREE_ARRAY;
+
+    if (e->body != NULL)
+        return response(a, "Done, or with `dry_run` planned.", json_of(a, e->answer), NULL, NULL);
+    if ((e->traits & ENDPOINT_CREATES) != 0 || strcmp(e->verb, "DELETE") == 0)
+        return response(a, "With `dry_run`: rehearsed.", json_of(a, "Rehearsal"), NULL, NULL);
+    tree_append(a, &either, schema_of_type(a, e->answer));
+    tree_append(a, &either, schema_of_type(a, "Rehearsal"));
+    return response(a, "Done, or with `dry_run` rehearsed.",
+                    content(a, "application/json", tree_map_of(a, "oneOf", either)), NULL, NULL);
+}
+
+static void add_problem(struct arena *a, struct value *responses)
+{
+    tree_put(a, responses, "default",
+             tree_map_of(a, "$ref", tree_text("#/components/responses/Problem")));
+}
+
+static struct value responses(struct arena *a, const struct endpoint *e)
+{
+    bool reads = endpoint_method(e)->does == READS;
+    struct value all =
+        tree_map_of(a, "200", reads ? response_of_read(a, e) : response_of_change(a, e));
+
+    if ((e->traits & ENDPOINT_CREATES) != 0)
+        tree_put(a, &all, "201",
+                 response(a, "Created.", json_of(a, e->answer), e->body == NULL ? "Location" : NULL,
+                          "The path of the new object."));
+    if ((e->traits & ENDPOINT_OPERATES) != 0)
+        tree_put(a, &all, "202",
+                 response(a, "Accepted, and going on.", json_of(a, e->answer), "Location",
+                          "The path of the operation."));
+    if (strcmp(e->verb, "DELETE") == 0)
+        tree_put(a, &all, "204", response(a, "Deleted.", TREE_NIL, NULL, NULL));
+    add_problem(a, &all);
+    return all;
+}
+
+/* --------------------------------------------------------------- the document */
+
+static struct value operation(struct arena *a, const struct endpoint *e)
+{
+    struct value op = TREE_MAP, tags = TREE_ARRAY, body = request_body(a, e);
+
+    tree_append(a, &tags, tree_text(arena_strndup(a, e->call, strcspn(e->call, "."))));
+    put_text(a, &op, "operationId", e->id);
+    put_text(a, &op, "summary", e->summary);
+    put_text(a, &op, "description",
+             arena_printf(a, "Needs the role `%s`.", role_name(endpoint_role(e))));
+    tree_put(a, &op, "tags", tags);
+    put_text(a, &op, "x-holdfast-call", e->call);
+    put_text(a, &op, "x-holdfast-role", role_name(endpoint_role(e)));
+    tree_put(a, &op, "parameters", parameters(a, e));
+    if (body.type != VALUE_NIL)
+        tree_put(a, &op, "requestBody", body);
+    tree_put(a, &op, "responses", responses(a, e));
+    return op;
+}
+
+/* A request that holdfast-web answers by itself, without a call: see clients/web/routes.c. */
+struct own_request {
+    const char *verb, *id, *summary;
+    enum role role;
+    const char *body;                    /* A type of schema.h, or NULL. */
+    const char *status, *media, *answer; /* `media` NULL: the answer has no body. */
+};
+
+static struct value own_operation(struct arena *a, const struct own_request *r)
+{
+    struct value op = TREE_MAP, tags = TREE_ARRAY;
+    struct value contents =
+        r->media != NULL ? content(a, r->media, schema_of_type(a, r->answer)) : TREE_NIL;
+    struct value all = tree_map_of(a, r->status, response(a, "Done.", contents, NULL, NULL));
+
+    add_problem(a, &all);
+    tree_append(a, &tags, tree_text("web"));
+    put_text(a, &op, "operationId", r->id);
+    put_text(a, &op, "summary", r->summary);
+    tree_put(a, &op, "tags", tags);
+    put_text(a, &op, "x-holdfast-role", role_name(r->role));
+    if (r->role == ROLE_NONE)
+        tree_put(a, &op, "security", TREE_ARRAY);
+    if (r->body != NULL) {
+        struct value body = tree_map_of(a, "content", json_of(a, r->body));
+
+        tree_put(a, &body, "required", tree_bool(true));
+        tree_put(a, &op, "requestBody", body);
+    }
+    tree_put(a, &op, "responses", all);
+    return op;
+}
+
+static struct value own_paths(struct arena *a)
+{
+    static const struct own_request of_session[] = {
+        {"get", "getSession", "Who calls, and in which role", ROLE_READ, NULL, "200",
+         "application/json", "Session"},
+        {"post", "logIn", "Log in, and get the cookie of a session", ROLE_NONE, "Login", "200",
+         "application/json", "Session"},
+        {"delete", "logOut", "End the session of the cookie", ROLE_NONE, .status = "204"},
+    };
+    static const struct own_request changes = {
+        "get",
+        "followChanges",
+        "An event {index, daemon, quorum} at once, and for each change",
+        ROLE_READ,
+        NULL,
+        "200",
+        "text/event-stream",
+        "text"};
+    struct value session = TREE_MAP;
+    struct value all =
+        tree_map_of(a, "/changes", tree_map_of(a, changes.verb, own_operation(a, &changes)));
+
+    for (size_t i = 0; i < sizeof of_session / sizeof of_session[0]; i++)
+        tree_put(a, &session, of_session[i].verb, own_operation(a, &of_session[i]));
+    tree_put(a, &all, "/session", session);
+    return all;
+}
+
+static struct value paths(struct arena *a)
+{
+    struct value all = own_paths(a);
+    const struct endpoint *first, *e;
+
+    for (size_t i = 0; (first = endpoint_at(i)) != NULL; i++) {
+        struct value item = TREE_MAP;
+
+        if (value_get(&all, first->path) != NULL)
+            continue;
+        for (size_t k = i; (e = endpoint_at(k)) != NULL; k++) {
+            if (strcmp(e->path, first->path) != 0)
+                continue;
+            char *verb = arena_printf(a, "%s", e->verb);
+            for (char *at = verb; *at != '\0'; at++)
+                *at = (char)ascii_lower(*at);
+            tree_put(a, &item, verb, operation(a, e));
+        }
+        tree_put(a, &all, first->path, item);
+    }
+    return all;
+}
+
+static struct value security_schemes(struct arena *a)
+{
+    struct value all = TREE_MAP, token = TREE_MAP, certificate = TREE_MAP;
+
+    put_text(a, &token, "type", "http");
+    put_text(a, &token, "scheme", "bearer");
+    tree_put(a, &all, "token", token);
+    put_text(a, &certificate, "type", "mutualTLS");
+    tree_put(a, &all, "certificate", certificate);
+    return all;
+}
+
+static struct value components(struct arena *a)
+{
+    struct value all = TREE_MAP, named = TREE_MAP;
+    struct value problem = content(a, "application/problem+json", schema_of_type(a, "Problem"));
+
+    for (const struct schema *s = schemas; s->name != NULL; s++) {
+        struct value schema = schema_of_fields(a, s->fields);
+
+        put_text(a, &schema, "description", s->description);
+        tree_put(a, &named, s->name, schema);
+    }
+    tree_put(a, &all, "schemas", named);
+    tree_put(a, &all, "responses",
+             tree_map_of(a, "Problem", response(a, "Refused.", problem, NULL, NULL)));
+    tree_put(a, &all, "securitySchemes", security_schemes(a));
+    return all;
+}
+
+static struct value document(struct arena *a, const char *server)
+{
+    struct value doc = TREE_MAP, info = TREE_MAP, servers = TREE_ARRAY, security = TREE_ARRAY;
+    struct value schemes = security_schemes(a), unrouted = TREE_MAP;
+
+    put_text(a, &info, "title", "Holdfast");
+    put_text(a, &info, "version", "1");
+    put_text(
+        a, &info, "description",
+        "The REST API of a Holdfast cluster. Any node serves it. In Holdfast's manual, rest.md "
+        "has the rules, and api.md the meaning of each field. Later versions may add fields. "
+        "/health, /ready and /metrics are outside of " REST_PREFIX ": see web.md.");
+    tree_append(a, &servers, tree_map_of(a, "url", tree_text(server)));
+    for (uint32_t i = 0; i < schemes.len; i++)
+        tree_append(a, &security, tree_map_of(a, schemes.pairs[i].key.str, TREE_ARRAY));
+    for (const struct unrouted *u = unrouted_calls; u->call != NULL; u++)
+        put_text(a, &unrouted, u->call, u->reason);
+    put_text(a, &doc, "openapi", "3.1.0");
+    tree_put(a, &doc, "info", info);
+    tree_put(a, &doc, "servers", servers);
+    tree_put(a, &doc, "security", security);
+    tree_put(a, &doc, "paths", paths(a));
+    tree_put(a, &doc, "components", components(a));
+    tree_put(a, &doc, "x-holdfast-calls-without-path", unrouted);
+    return doc;
+}
+
+void rest_handle_openapi(struct exchange *x)
+{
+    if (!http_require_get(x))
+        return;
+    struct value doc = document(x->arena, http_link(x, REST_PREFIX));
+    http_answer_json(x, 200, &doc);
+}

@@ -1,0 +1,236 @@
+/* GET /operations/{id}: an operation while it runs and after its end, and the wait for that end.
+ *
+ * A daemon that no longer has the outcome of a drain knows only its moves, of which only the first
+ * have the id of the call. The drain's state is then read from its node. */
+#include <time.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/format/units.h"
+#include "clients/common/outcome.h"
+#include "clients/web/change_feed.h"
+#include "clients/web/rest/request.h"
+
+enum {
+    WAIT_MS_MAX = 60000,
+    PAUSE_MS = 20,
+    /* An outcome may be decided without an event, so a waiter asks at least this often. */
+    LOOK_MS = 1000,
+    WATCHED_LOOK_MS = 100,
+    EVENTS_KEPT_MAX = 10000,
+};
+
+struct drain {
+    uint64_t id;
+    const char *node; /* NULL: the id is not that of a drain. */
+    uint64_t since_ms, ended_ms;
+    struct value by;
+    const char *outcome; /* NULL: the node is still being drained. */
+};
+
+/* Get how `event`, a later one of the node, ends a drain; NULL if it does not. */
+static const char *outcome_by(const struct value *event)
+{
+    const char *cause = tree_text_at(event, "cause");
+
+    if (strcmp(cause, "drain-completed") == 0)
+        return "done";
+    if (strcmp(cause, "drain-failed") == 0)
+        return "failed";
+    if (strcmp(cause, "resumed") == 0)
+        return "cancelled";
+    return strcmp(tree_text_at(event, "to"), "Paused") != 0 ? "aborted" : NULL;
+}
+
+static uint32_t drain_from_events(struct rest *r, struct arena *a, struct drain *d)
+{
+    struct value params = TREE_MAP;
+    const struct value *events;
+
+    tree_put(a, &params, "since", tree_number((int64_t)d->id - 1));
+    tree_put(a, &params, "limit", tree_number(EVENTS_KEPT_MAX));
+    uint32_t code = rest_try(r, "events.list", &params, a, &events);
+    for (uint32_t i = 0; code == 0 && d->outcome == NULL && i < events->len; i++) {
+        const struct value *e = &events->items[i];
+
+        if (!value_is_str(value_get(e, "object"), "node"))
+            continue;
+        if (d->node != NULL && value_is_str(value_get(e, "name"), d->node)) {
+            d->outcome = outcome_by(e);
+            d->ended_ms = value_number(e, "stamp_ms");
+        } else if (value_number(e, "index") == d->id &&
+                   value_is_str(value_get(e, "command"), "node-pause") &&
+                   value_is_str(value_get(e, "cause"), "drain")) {
+            d->node = tree_text_at(e, "name");
+            d->since_ms = value_number(e, "stamp_ms");
+            d->by = tree_find(e, "by");
+        }
+    }
+    return code;
+}
+
+/* A large drain pushes its own beginning out of the kept events. Its node still knows the call. */
+static uint32_t drain_from_nodes(struct rest *r, struct arena *a, struct drain *d)
+{
+    const struct value *nodes, *why;
+    uint32_t code = rest_try(r, "node.list", NULL, a, &nodes);
+
+    for (uint32_t i = 0; code == 0 && d->node == NULL && i < nodes->len; i++) {
+        struct value params = rest_named(a, tree_text_at(&nodes->items[i], "name"));
+
+        if (value_number(&nodes->items[i], "drain_code") == 0)
+            continue;
+        tree_put(a, &params, "kind", tree_text("node"));
+        code = rest_try(r, "why.get", &params, a, &why);
+        if (code != 0 || value_number(value_get(why, "asked"), "index") != d->id)
+            continue;
+        const char *drain = tree_text_at(value_get(why, "node"), "drain");
+        d->node = tree_text_at(&params, "name");
+        d->by = tree_find(why, "asked");
+        d->since_ms = value_number(&d->by, "stamp_ms");
+        if (strcmp(drain, "in-progress") != 0)
+            d->outcome = strcmp(drain, "completed") == 0 ? "done" : "failed";
+    }
+    return code;
+}
+
+/* The node counts as drained when the last group has left it, and is not running yet. */
+static uint32_t drain_await_arrivals(struct rest *r, struct arena *a, struct drain *d)
+{
+    const struct value *operations;
+    uint32_t code = rest_try(r, "operation.list", NULL, a, &operations);
+
+    for (uint32_t i = 0; code == 0 && i < operations->len; i++) {
+        const struct value *op = &operations->items[i];
+
+        if (value_is_str(value_get(op, "cause"), "drain") &&
+            value_is_str(value_get(op, "source"), d->node) &&
+            (d->ended_ms == 0 || value_number(op, "since_ms") <= d->ended_ms))
+            d->outcome = NULL;
+    }
+    return code;
+}
+
+static struct value drain_document(struct arena *a, const struct drain *d)
+{
+    struct value op = TREE_MAP;
+
+    tree_put(a, &op, "id", tree_number((int64_t)d->id));
+    tree_put(a, &op, "kind", tree_text("drain"));
+    tree_put(a, &op, "node", tree_text(d->node));
+    tree_put(a, &op, "since_ms", tree_number((int64_t)d->since_ms));
+    tree_put(a, &op, "by", d->by);
+    tree_put(a, &op, "ended", tree_bool(d->outcome != NULL));
+    if (d->outcome != NULL)
+        tree_put(a, &op, "outcome", tree_text(d->outcome));
+    return op;
+}
+
+/* Get the daemon's answer about a drain in the form that drains have here. */
+static struct value drain_from_outcome(struct arena *a, const struct value *outcome)
+{
+    static const char *const kept[] = {"watched",    "code",     "ended_ms", "decided_ms", "fault",
+                                       "fault_node", "resource", "text",     "message"};
+    struct drain d = {.id = value_number(outcome, "id"),
+                      .node = tree_text_at(outcome, "owner"),
+                      .since_ms = value_number(outcome, "since_ms"),
+                      .by = tree_find(outcome, "by")};
+
+    value_get_str(outcome, "outcome", SIZE_MAX, &d.outcome);
+    struct value op = drain_document(a, &d);
+    for (size_t i = 0; i < sizeof kept / sizeof kept[0]; i++)
+        if (value_get(outcome, kept[i]) != NULL)
+            tree_put(a, &op, kept[i], tree_find(outcome, kept[i]));
+    return op;
+}
+
+/* Return whether `op`, an answer to operation.get, is known to be no part of a drain. */
+static bool is_of_one_group(const struct value *op)
+{
+    const struct value *by = value_get_map(op, "by");
+
+    return by != NULL && !value_is_str(value_get(by, "command"), "node-pause");
+}
+
+static uint32_t operation_read(struct rest *r, struct arena *a, struct value *ret)
+{
+    struct drain d = {.id = value_number(&r->params, "id")};
+    const struct value *op = NULL;
+    uint32_t found = rest_try(r, "operation.get", &r->params, a, &op);
+    uint32_t code = found == ERROR_NOT_FOUND ? 0 : found;
+
+    if (found == 0 && outcome_is_of_drain(op)) {
+        *ret = drain_from_outcome(a, op);
+        return 0;
+    }
+    if (code == 0 && d.id != 0 && d.id <= INT64_MAX && (found != 0 || !is_of_one_group(op))) {
+        code = drain_from_events(r, a, &d);
+        if (code == 0 && d.node == NULL)
+            code = drain_from_nodes(r, a, &d);
+        if (code == 0 && d.outcome != NULL)
+            code = drain_await_arrivals(r, a, &d);
+    }
+    if (code != 0)
+        return code;
+    if (d.node == NULL && found != 0) {
+        r->message = "there is no such operation, or its end is no longer among the kept events: "
+                     "the group's state tells what has come of it";
+        return found;
+    }
+    *ret = d.node != NULL ? drain_document(a, &d) : *op;
+    return 0;
+}
+
+static bool read_wait(struct rest *r, int64_t *ret_ms)
+{
+    const char *text = tree_text_at(&r->options, "wait");
+
+    *ret_ms = 0;
+    if (param_is_given(&r->options, "wait") &&
+        (!measure_read(&(struct measure){.unit = UNIT_MS}, text, ret_ms) || *ret_ms < 0 ||
+         *ret_ms > WAIT_MS_MAX || (*ret_ms != 0 && strpbrk(text, "sn") == NULL)))
+        return REST_REFUSE(r, "`wait` must be a time such as 30s, and at most 60s");
+    return true;
+}
+
+/* Wait for a change after `seen`, at most for `ms` and until `until_ms`. Returns false if this
+ * process is to end, or the request has been answered. */
+static bool await_change(struct rest *r, struct change *seen, unsigned ms, uint64_t until_ms)
+{
+    uint64_t now_ms = clock_boot_ms();
+
+    if (now_ms >= until_ms)
+        return true;
+    if (!http_may_wait(r->x))
+        return false;
+    /* A large failover is thousands of changes in a second, and one look does for many. */
+    nanosleep(&(struct timespec){.tv_nsec = PAUSE_MS * 1000000L}, NULL);
+    return changes_wait(r->x->web->changes,
+                        until_ms - now_ms < ms ? (unsigned)(until_ms - now_ms) : ms, seen);
+}
+
+void rest_operation(struct rest *r)
+{
+    struct change seen = {0};
+    int64_t wait_ms;
+
+    if (!read_wait(r, &wait_ms) || !rest_tell_index(r))
+        return;
+    uint64_t until_ms = clock_boot_ms() + (uint64_t)wait_ms;
+    tree_put(r->arena, &r->params, "ended", tree_bool(true));
+    changes_wait(r->x->web->changes, 0, &seen);
+    while (r->x->status == 0) {
+        struct arena a = {0}; /* A wait may see hundreds of answers. */
+        struct value op = TREE_NIL;
+        uint32_t code = operation_read(r, &a, &op);
+        unsigned ms = value_is_true(&op, "watched") ? WATCHED_LOOK_MS : LOOK_MS;
+
+        if (code != 0)
+            rest_refusal(r, code);
+        else if (value_is_true(&op, "ended") || clock_boot_ms() >= until_ms)
+            http_answer_json(r->x, 200, &op);
+        arena_release(&a);
+        if (r->x->status == 0 && !await_change(r, &seen, ms, until_ms))
+            until_ms = 0;
+    }
+}

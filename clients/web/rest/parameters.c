@@ -1,0 +1,187 @@
+/* Reads the path, the query, the body and the conditions of a request. What an endpoint does not
+ * take is refused by name: ignored, a mistyped `dry_run` or condition would let a change happen. */
+#include "base/error.h"
+#include "base/format/scan.h"
+#include "clients/web/rest/flags.h"
+#include "clients/web/rest/request.h"
+
+static const struct param *param_in(const struct param *list, const char *name)
+{
+    for (; list->type != PARAM_END; list++)
+        if (strcmp(list->name, name) == 0)
+            return list;
+    return NULL;
+}
+
+static bool is_at(const struct rest *r, const struct param *p, enum param_place place)
+{
+    return p != NULL && endpoint_place(r->endpoint, p) == place;
+}
+
+static bool refuse_unknown(struct rest *r, const char *name, enum param_place place)
+{
+    const struct endpoint *e = r->endpoint;
+    const struct param *const lists[] = {r->method->params, e->options, endpoint_common_options(e)};
+    const char *taken = "";
+
+    for (unsigned i = 0; i < (place == PLACE_QUERY ? 3 : 1); i++)
+        for (const struct param *p = lists[i]; p->type != PARAM_END; p++)
+            if (i > 0 || is_at(r, p, place))
+                taken = arena_printf(r->arena, "%s %s", taken, p->name);
+    for (const struct named_flag *f = NULL; place == PLACE_BODY && (f = flag_next(e->call, f));)
+        taken = arena_printf(r->arena, "%s %s", taken, f->name);
+    return REST_REFUSE(r, "the %s of %s %s has no parameter `%.80s`; it takes%s%s",
+                       place == PLACE_QUERY ? "query" : "body", e->verb, e->path, name,
+                       taken[0] != '\0' ? ":" : " none", taken);
+}
+
+static bool put_once(struct rest *r, struct value *map, const char *name, struct value v)
+{
+    if (value_get(map, name) != NULL)
+        return REST_REFUSE(r, "the parameter `%s` is given twice", name);
+    tree_put(r->arena, map, name, v);
+    return true;
+}
+
+/* Add `text`, from the path or the query, to `map` as a value of the type of `p`. */
+static bool put_text(struct rest *r, struct value *map, const struct param *p, const char *text)
+{
+    struct value v = tree_text(text);
+
+    if (p->type == PARAM_BOOL) {
+        v = tree_bool(strcmp(text, "false") != 0);
+        if (v.boolean && text[0] != '\0' && strcmp(text, "true") != 0)
+            return REST_REFUSE(r, "the parameter `%s` must be true or false", p->name);
+    } else if (p->type == PARAM_INTEGER) {
+        v = tree_number(0);
+        if (!scan_u64(&text, &v.uint) || text[0] != '\0')
+            return REST_REFUSE(r, "the parameter `%s` must be a whole number from 0 on", p->name);
+    }
+    return put_once(r, map, p->name, v);
+}
+
+static bool read_path(struct rest *r, const struct value *in_path)
+{
+    for (uint32_t i = 0; i < in_path->len; i++) {
+        const struct value_pair *given = &in_path->pairs[i];
+
+        if (given->value.type == VALUE_NIL)
+            return REST_REFUSE(r,
+                               "the path has a wrong escape; a %% within a name is written %%25");
+        if (!put_text(r, &r->params, param_in(r->method->params, given->key.str), given->value.str))
+            return false;
+    }
+    return true;
+}
+
+static bool read_query(struct rest *r)
+{
+    for (unsigned i = 0; i < r->x->query_count; i++) {
+        const struct http_pair *given = &r->x->query[i];
+        const struct param *option = param_in(r->endpoint->options, given->name);
+        const struct param *p = param_in(r->method->params, given->name);
+
+        if (option == NULL)
+            option = param_in(endpoint_common_options(r->endpoint), given->name);
+        if (option == NULL && !is_at(r, p, PLACE_QUERY))
+            return refuse_unknown(r, given->name, PLACE_QUERY);
+        if (!put_text(r, option != NULL ? &r->options : &r->params, option != NULL ? option : p,
+                      given->value))
+            return false;
+    }
+    return true;
+}
+
+/* Replace `v`, the null of a PATCH for `p`, by the default (RFC 7396). Where there is no default,
+ * plain JSON may have null for a field that is left out, as generated clients send it. */
+static bool take_null(struct rest *r, const struct param *p, struct value *v)
+{
+    if (p->type == PARAM_TEXTS)
+        *v = TREE_ARRAY;
+    else if (http_body_is(r->x, REST_MERGE_PATCH))
+        return REST_REFUSE(r, "`%s` cannot be null: only a list or a single property can be reset",
+                           p->name);
+    return true;
+}
+
+static bool read_body(struct rest *r)
+{
+    static const struct value empty = {.type = VALUE_MAP};
+
+    r->body = rest_body_is_toml(r) ? &empty : http_body_json(r->x);
+    if (r->body == NULL)
+        return false;
+    if (r->body->type != VALUE_MAP)
+        return REST_REFUSE(r, "the body must be a JSON object");
+    for (uint32_t i = 0; r->endpoint->body == NULL && i < r->body->len; i++) {
+        const struct value_pair *given = &r->body->pairs[i];
+        const struct param *p = param_in(r->method->params, given->key.str);
+        struct value v = given->value;
+
+        if (!is_at(r, p, PLACE_BODY) && flag_find(r->method->name, given->key.str) == NULL)
+            return refuse_unknown(r, given->key.str, PLACE_BODY);
+        if (v.type == VALUE_NIL && p != NULL && endpoint_is_patch(r->endpoint) &&
+            !take_null(r, p, &v))
+            return false;
+        if (!put_once(r, &r->params, given->key.str, v))
+            return false;
+    }
+    return true;
+}
+
+/* Read one ETag. A shell easily drops its quotation marks, so they may be missing. */
+static bool read_tag(struct rest *r, const char *text)
+{
+    bool quoted = scan_text(&text, "\"");
+
+    if (!scan_u64(&text, &r->expect) || r->expect == 0)
+        return false;
+    r->expect_wanted = r->expect;
+    if (scan_text(&text, "-") && !scan_u64(&text, &r->expect_wanted))
+        return false;
+    return strcmp(text, quoted ? "\"" : "") == 0;
+}
+
+static bool read_conditions(struct rest *r)
+{
+    const struct endpoint *e = r->endpoint;
+    const char *match = http_header(r->x, "If-Match");
+    const char *none_match = http_header(r->x, "If-None-Match");
+
+    r->must_exist = match != NULL;
+    r->must_be_new = none_match != NULL;
+    if (match != NULL && !endpoint_takes_if_match(e))
+        return REST_REFUSE(r, "%s %s takes no If-Match", e->verb, e->path);
+    if (match != NULL && strcmp(match, "*") != 0 && !read_tag(r, match))
+        return REST_REFUSE(r, "If-Match must be * or one ETag, such as \"17\"");
+    if (none_match != NULL &&
+        (strcmp(none_match, "*") != 0 || e->body == NULL || (e->traits & ENDPOINT_CREATES) == 0))
+        return REST_REFUSE(r, "If-None-Match must be *, on a PUT of a group or resource");
+    /* The steps of a plan are many calls, and the cluster remembers no answer for all of them. With
+     * a condition, the repetition of a plan that has changed something is refused. */
+    if (e->body != NULL && http_header(r->x, "Idempotency-Key") != NULL && r->expect == 0 &&
+        !r->must_be_new && !value_is_true(&r->options, "dry_run"))
+        return REST_REFUSE(r,
+                           "PUT %s needs no Idempotency-Key: a repetition finds all equal. To keep "
+                           "it from undoing a later change, send If-Match with an ETag",
+                           e->path);
+    return true;
+}
+
+bool rest_read_request(struct rest *r, const struct value *in_path)
+{
+    char fault[PARAMS_FAULT_BYTES];
+
+    r->params = r->options = TREE_MAP;
+    if (!read_path(r, in_path) || !read_query(r) || !read_body(r) ||
+        (r->method->does == CHANGES && !read_conditions(r)))
+        return false;
+    if (r->endpoint->body != NULL)
+        return true;
+    if (!rest_decode(r, r->method, &r->params))
+        return false;
+    uint32_t code = method_check(r->method, &r->params, NULL, fault);
+    if (code != 0)
+        http_refusal(r->x, code, fault);
+    return code == 0;
+}

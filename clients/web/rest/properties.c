@@ -1,0 +1,118 @@
+/* Lets each call take properties as a definition does: words, times and switches for numbers. The
+ * daemon takes only the numbers. */
+#include <inttypes.h>
+
+#include "base/error.h"
+#include "base/format/spelling.h"
+#include "base/secret.h"
+#include "base/text.h"
+#include "clients/definition/property.h"
+#include "clients/web/rest/request.h"
+#include "resources/schema/types.h"
+
+/* Get the type of the resource that `params` create or name. Returns NULL if it cannot be had: the
+ * call itself is then refused, or gets the properties as they are. */
+static const struct type *type_of(struct rest *r, const struct value *params)
+{
+    struct value named = rest_named(r->arena, tree_text_at(params, "name"));
+    const char *name = tree_text_at(params, "type");
+    const struct value *answer;
+
+    if (name[0] == '\0') {
+        if (rest_try(r, "resource.get", &named, r->arena, &answer) != 0)
+            return NULL;
+        name = tree_text_at(answer, "type");
+    }
+    if (!type_is_member(name))
+        return type_find(name);
+    named = rest_named(r->arena, name);
+    return rest_try(r, "type.get", &named, r->arena, &answer) == 0
+               ? type_of_answer(r->arena, answer)
+               : NULL;
+}
+
+/* Get the value that resets a property. An empty text deletes a private one. */
+static struct value default_of(const struct property_info *info)
+{
+    /* The default budget depends on the resource's other properties: the node works it out. */
+    if (name_equal(info->name, "TerminateBudget"))
+        return tree_text("default");
+    if (info->kind == SETTING_DWORD && !info->own)
+        return tree_number(info->preset);
+    return info->kind == SETTING_MULTI_SZ ? TREE_ARRAY : tree_text("");
+}
+
+/* For a text, "default" is a value like any other. */
+static bool asks_for_default(const struct property_info *info, const struct value *v)
+{
+    if (info->kind != SETTING_DWORD)
+        return v->type == VALUE_NIL;
+    return info->preset_text[0] == '\0' && (v->type == VALUE_NIL || value_is_str(v, "default"));
+}
+
+static bool take_number(struct rest *r, const struct property_info *info, struct value *v)
+{
+    int64_t number;
+
+    if (v->type == VALUE_REAL)
+        return REST_REFUSE(r, "%s must be a whole number, written without a point or an exponent",
+                           info->name);
+    if (v->type == VALUE_BOOL && info->max == 1)
+        *v = tree_number(v->boolean);
+    if (v->type != VALUE_STR || v->len == 0 || value_is_str(v, SECRET_MASK))
+        return true;
+    if (!measure_read(&info->measure, v->str, &number))
+        return REST_REFUSE(r, "%s must be %s", info->name, measure_wants(r->arena, &info->measure));
+    /* The daemon takes a negative number as a text. */
+    *v = number < 0 ? tree_text(arena_printf(r->arena, "%" PRId64, number)) : tree_number(number);
+    return true;
+}
+
+/* Refuse `name`, which is no property, if one is spelled nearly so. The daemon refuses the others,
+ * or takes them: a fence device has any parameter, and an agent may have got new ones. */
+static bool check_unknown(struct rest *r, const char *noun, const struct type *type,
+                          const char *name)
+{
+    struct nearest n = {.word = name};
+    struct property_info info;
+
+    if (strcmp(noun, "fence") == 0 ||
+        (strcmp(noun, "resource") == 0 && (type == NULL || type_is_member(type->name))))
+        return true;
+    for (unsigned i = 0; property_at(noun, type, i, &info); i++)
+        nearest_take(info.name, &n);
+    return n.best == NULL || REST_REFUSE(r, "the %s has no property `%.80s`%s", noun, name,
+                                         nearest_text(r->arena, &n));
+}
+
+bool rest_decode_properties(struct rest *r, const struct method *m, const struct value *params,
+                            struct value *properties)
+{
+    const char *noun = arena_strndup(r->arena, m->name, strcspn(m->name, "."));
+    bool may_have_type = strcmp(noun, "resource") == 0;
+    struct value decoded = TREE_MAP;
+    const struct type *type = NULL;
+
+    for (uint32_t i = 0; i < properties->len; i++) {
+        struct value_pair p = properties->pairs[i];
+        struct property_info info;
+        bool is_known = property_find(noun, NULL, p.key.str, &info);
+
+        if (!is_known && may_have_type) {
+            type = type_of(r, params);
+            may_have_type = false;
+        }
+        is_known = is_known || (type != NULL && property_find(noun, type, p.key.str, &info));
+        if (!is_known && !check_unknown(r, noun, type, p.key.str))
+            return false;
+        if (!is_known && p.value.type == VALUE_NIL)
+            p.value = tree_text("");
+        else if (is_known && asks_for_default(&info, &p.value))
+            p.value = default_of(&info);
+        else if (is_known && info.kind == SETTING_DWORD && !take_number(r, &info, &p.value))
+            return false;
+        tree_put(r->arena, &decoded, p.key.str, p.value);
+    }
+    *properties = decoded;
+    return true;
+}

@@ -1,0 +1,207 @@
+/* PUT of a group or resource: creates it, or makes it equal to the body. The body becomes a
+ * definition of one group, and clients/definition/remote.h plans and applies that. */
+#include <inttypes.h>
+
+#include "base/error.h"
+#include "base/text.h"
+#include "clients/web/rest/settings.h"
+
+/* The object of a PUT. */
+struct target {
+    const char *noun, *name;
+    const struct value *have; /* The answer to NOUN.get; NULL: there is no such object. */
+};
+
+/* Read the object, and check the request's conditions against it. */
+static bool target_read(struct rest *r, const char *noun, uint32_t absent, struct target *ret)
+{
+    struct target t = {.noun = noun, .name = tree_text_at(&r->params, "name")};
+
+    if (!name_is_valid(t.name)) {
+        http_refusal(r->x, ERROR_INVALID_NAME, NULL);
+        return false;
+    }
+    uint32_t code =
+        rest_try(r, arena_printf(r->arena, "%s.get", noun), &r->params, r->arena, &t.have);
+    uint64_t changed_index = code == 0 ? value_number(t.have, "changed_index") : 0;
+    if (code != 0 && code != absent)
+        rest_refusal(r, code);
+    else if (code == 0 && r->must_be_new)
+        http_problem(r->x, 412, ERROR_OBJECT_ALREADY_EXISTS, "%s %s exists", noun, t.name);
+    else if (code != 0 && r->must_exist)
+        http_problem(r->x, 412, absent, "there is no %s %s", noun, t.name);
+    else if (r->expect != 0 && r->expect != changed_index)
+        http_problem(r->x, 412, ERROR_REVISION_MISMATCH,
+                     "%s has changed_index %" PRIu64 ", not %" PRIu64, t.name, changed_index,
+                     r->expect);
+    if (code == 0)
+        t.name = tree_text_at(t.have, "name"); /* The path may have its GUID. */
+    else
+        t.have = NULL;
+    *ret = t;
+    return r->x->status == 0;
+}
+
+static bool plan_group(struct remote *remote, const char *group, struct value table, bool deletes,
+                       struct planned *ret)
+{
+    struct rest *r = remote->data;
+
+    *ret = (struct planned){.path = "the body",
+                            .risk_running_twice = value_is_true(&r->options, "risk_running_twice")};
+    ret->toml.root = tree_map_of(remote->arena, "group", tree_map_of(remote->arena, group, table));
+    return rest_claim_plan(r, &ret->toml.root) && planned_make(remote, ret, deletes);
+}
+
+/* Let the cluster judge If-Match, by a call that sets nothing but counts as a change. Of two
+ * editors who have read the same, only one gets past it. */
+static bool claim(struct rest *r, struct planned *p, const struct target *t)
+{
+    struct value params = rest_named(r->arena, t->name);
+
+    tree_put(r->arena, &params, "expect", (struct value){.type = VALUE_UINT, .uint = r->expect});
+    const struct value *reply = rest_call(r, arena_printf(r->arena, "%s.set", t->noun), &params);
+    const struct step about = {.noun = t->noun, .name = t->name, .group = p->plan.steps->group};
+
+    if (reply != NULL)
+        planned_note_change(p, &about, value_number(reply, "index"));
+    return reply != NULL;
+}
+
+/* Refuse a plan that would undo a start or stop that has come after the ETag in If-Match. */
+static bool check_wanted(struct rest *r, const struct plan *plan, const struct target *t)
+{
+    unsigned i = 0;
+
+    while (i < plan->step_count && !step_is_about_state(&plan->steps[i]))
+        i++;
+    if (r->expect == 0 || i == plan->step_count)
+        return true;
+    /* The target was read before the plan was made, and may have been stopped in between. */
+    const struct value *now = rest_call(r, arena_printf(r->arena, "%s.get", t->noun), &r->params);
+    if (now != NULL && value_number(now, "wanted_index") > r->expect_wanted)
+        http_problem(r->x, 412, ERROR_REVISION_MISMATCH,
+                     "%s was started or stopped at index %" PRIu64 ", after the ETag was read",
+                     plan->steps[i].group, value_number(now, "wanted_index"));
+    return r->x->status == 0;
+}
+
+static bool creates(const struct plan *plan, const struct target *t)
+{
+    for (unsigned i = 0; i < plan->difference_count; i++)
+        if (strcmp(plan->differences[i].noun, t->noun) == 0)
+            return plan->differences[i].kind == DIFFERENCE_NEW;
+    return false;
+}
+
+static void apply(struct rest *r, struct remote *remote, struct planned *p, const struct target *t)
+{
+    bool applies = !value_is_true(&r->options, "dry_run"), changes = p->plan.step_count > 0;
+
+    if (r->must_be_new && !creates(&p->plan, t)) {
+        http_problem(r->x, 412, ERROR_OBJECT_ALREADY_EXISTS, "%s %s exists", t->noun, t->name);
+        return;
+    }
+    if (!check_wanted(r, &p->plan, t))
+        return;
+    if (applies && changes && ((r->expect != 0 && !claim(r, p, t)) || !planned_apply(remote, p)))
+        return;
+    rest_answer_planned(r, p, applies, applies && creates(&p->plan, t) ? 201 : 200);
+}
+
+void rest_put_group(struct rest *r)
+{
+    struct remote remote = rest_remote(r);
+    bool deletes = value_is_true(&r->options, "delete");
+    struct planned p;
+    struct target t;
+    struct value table;
+
+    if (deletes && !param_is_given(r->body, "resources")) {
+        (void)REST_REFUSE(r, "`delete` needs `resources` in the body: those that are to stay");
+        return;
+    }
+    if (target_read(r, "group", ERROR_GROUP_NOT_FOUND, &t) &&
+        settings_of_group(r, t.name, t.have, &table) &&
+        plan_group(&remote, t.name, table, deletes, &p))
+        apply(r, &remote, &p, &t);
+}
+
+/* ------------------------------------------------------------------- resources */
+
+static struct value without(struct arena *a, const struct value *map, const char *key)
+{
+    struct value rest = TREE_MAP;
+
+    for (uint32_t i = 0; i < map->len; i++)
+        if (!name_equal(map->pairs[i].key.str, key))
+            tree_put(a, &rest, map->pairs[i].key.str, map->pairs[i].value);
+    return rest;
+}
+
+/* Get the table of `group` as it is, but without wanted states, and with `table` for the resource
+ * `name`. The planner must know the other resources, since dependencies name them. */
+static bool group_around(struct remote *remote, const char *group, const char *name,
+                         struct value table, struct value *ret)
+{
+    struct arena *a = remote->arena;
+    struct value tree, tables = TREE_MAP;
+
+    if (!remote_export(remote, &group, 1, &tree, NULL))
+        return false;
+    struct value present = tree_find(value_get(&tree, "group"), group);
+    struct value others = tree_find(&present, "resource");
+    others = without(a, &others, name);
+    for (uint32_t i = 0; i < others.len; i++)
+        tree_put(a, &tables, others.pairs[i].key.str, without(a, &others.pairs[i].value, "state"));
+    tree_put(a, &tables, name, table);
+    present = without(a, &present, "state");
+    *ret = without(a, &present, "resource");
+    tree_put(a, ret, "resource", tables);
+    return true;
+}
+
+/* Drop what is about other objects: it would undo what somebody has changed since the export. */
+static void keep_only(struct plan *plan, const struct target *t)
+{
+    unsigned steps = 0, differences = 0, goals = 0;
+
+    for (unsigned i = 0; i < plan->step_count; i++)
+        if (strcmp(plan->steps[i].noun, t->noun) == 0 && name_equal(plan->steps[i].name, t->name))
+            plan->steps[steps++] = plan->steps[i];
+    for (unsigned i = 0; i < plan->difference_count; i++)
+        if (strcmp(plan->differences[i].noun, t->noun) == 0 &&
+            name_equal(plan->differences[i].name, t->name))
+            plan->differences[differences++] = plan->differences[i];
+    for (unsigned i = 0; i < plan->goal_count; i++)
+        if (name_equal(plan->goals[i].name, t->name))
+            plan->goals[goals++] = plan->goals[i];
+    plan->goal_count = goals;
+    plan->step_count = steps;
+    plan->difference_count = differences;
+}
+
+void rest_put_resource(struct rest *r)
+{
+    struct remote remote = rest_remote(r);
+    struct value table, around;
+    struct planned p;
+    struct target t;
+
+    if (!target_read(r, "resource", ERROR_RESOURCE_NOT_FOUND, &t))
+        return;
+    const char *name = tree_text_at(t.have != NULL ? t.have : r->body, "group");
+    if (name[0] == '\0') {
+        (void)REST_REFUSE(r, "a new resource needs `group`");
+        return;
+    }
+    struct value named = rest_named(r->arena, name);
+    const struct value *group = rest_call(r, "group.get", &named);
+    name = tree_text_at(group, "name");
+    if (group == NULL || !settings_of_resource(r, t.name, group, t.have, &table) ||
+        !group_around(&remote, name, t.name, table, &around) ||
+        !plan_group(&remote, name, around, false, &p))
+        return;
+    keep_only(&p.plan, &t);
+    apply(r, &remote, &p, &t);
+}

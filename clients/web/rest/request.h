@@ -1,0 +1,100 @@
+/* One request to an endpoint, as the files of clients/web/rest/ share it. All that it points to is in the
+ * exchange's arena. A function that returns false or NULL has answered the request. */
+#ifndef HOLDFAST_CLIENTS_WEB_REST_REQUEST_H
+#define HOLDFAST_CLIENTS_WEB_REST_REQUEST_H
+
+#include "clients/definition/remote.h"
+#include "clients/definition/tree.h"
+#include "clients/web/http/http.h"
+#include "clients/web/rest/endpoint.h"
+
+struct rest {
+    struct exchange *x;
+    struct arena *arena;
+    const struct endpoint *endpoint;
+    const struct method *method;
+    struct value params;      /* The checked parameters of the call: a map for tree_put(). */
+    struct value options;     /* Likewise, those of the endpoint itself, `stale` and `dry_run`. */
+    const struct value *body; /* A map. */
+    uint64_t expect;          /* The number in If-Match; 0: none. */
+    uint64_t expect_wanted;   /* Its second number, a `wanted_index`; without one, `expect`. */
+    bool must_exist;          /* If-Match was sent, be it `*`. */
+    bool must_be_new;         /* If-None-Match: * */
+    struct client *client;    /* To the daemon; NULL until the first call. */
+    const char *message;      /* Of the last refusal. */
+    bool has_ordered;         /* A changing call was sent. */
+    bool is_uncertain;        /* One has failed, and may yet have been made. */
+    /* Kept by rest_remote(): */
+    const struct value *begun; /* The last answer that began an operation; NULL: none did. */
+};
+
+/* ---------------------------------------------------------------- parameters.c */
+
+/* Fill in `params`, `options`, `body` and the conditions. `in_path` maps the names of the path's
+ * parameters to their decoded texts. */
+bool rest_read_request(struct rest *r, const struct value *in_path);
+/* Answer with 400. */
+#define REST_REFUSE(r, ...) (http_problem((r)->x, 400, ERROR_INVALID_PARAMETER, __VA_ARGS__), false)
+
+/* Return whether the body is TOML, which its endpoint reads by itself. (definition.c) */
+bool rest_body_is_toml(const struct rest *r);
+
+/* Replace what JSON cannot say in the map `params` of a call to `m`: hexadecimal texts and
+ * instructions become bytes, named flags become `flags`, and words in properties become numbers,
+ * also within steps. (decode.c) */
+bool rest_decode(struct rest *r, const struct method *m, struct value *params);
+/* Do that for the map `properties`, which is one of `params`. (properties.c) */
+bool rest_decode_properties(struct rest *r, const struct method *m, const struct value *params,
+                            struct value *properties);
+
+/* ---------------------------------------------------------------------- call.c */
+
+/* Call the daemon for the visitor; the answer is in `a`. `params` is a map, or NULL. A read gets
+ * the request's `stale`. Returns 0, or a code with its text in `r->message`; answers nothing. */
+uint32_t rest_try(struct rest *r, const char *method, const struct value *params, struct arena *a,
+                  const struct value **ret);
+/* Call as rest_try() does, and answer a refusal. */
+const struct value *rest_call(struct rest *r, const char *method, const struct value *params);
+/* Answer with the problem for `code`, which rest_try() has returned. */
+void rest_refusal(struct rest *r, uint32_t code);
+/* Get the parameters {name}. */
+struct value rest_named(struct arena *a, const char *name);
+/* Claim `bytes` of memory (clients/web/http/memory_limit.h), and answer a refusal. */
+bool rest_claim(struct rest *r, size_t bytes);
+/* Claim the memory for the plan of the definition `tree`. (definition.c) */
+bool rest_claim_plan(struct rest *r, const struct value *tree);
+/* Get the way to the cluster for clients/definition/remote.h. Its failures answer the request. */
+struct remote rest_remote(struct rest *r);
+
+/* ------------------------------------------------------------------- answering */
+
+/* Add Holdfast-Index, and Holdfast-Stale if the node has no majority. Call this before the read:
+ * its answer is then at least as new as the index. (read.c) */
+bool rest_tell_index(struct rest *r);
+/* Add `index` as the ETag, unless it is 0. (read.c) */
+void rest_tell_tag(struct rest *r, uint64_t index);
+/* Add the ETag of `object`, an answer of the daemon. (read.c) */
+void rest_tell_tag_of(struct rest *r, const struct value *object);
+/* Return whether `reply`, the answer to a change, says that an operation goes on. (change.c) */
+bool rest_goes_on(const struct value *reply);
+/* Answer with 202, `body`, and the place of the operation that `reply` has begun. (change.c) */
+void rest_answer_begun(struct rest *r, const struct value *reply, const struct value *body);
+/* Answer with the plan `p`: with 202 if a step has begun an operation. (definition.c) */
+void rest_answer_planned(struct rest *r, const struct planned *p, bool applied, unsigned status);
+
+/* -------------------------------------------------------------------- handlers */
+
+void rest_read(struct rest *r);
+void rest_read_page(struct rest *r);
+void rest_read_overview(struct rest *r);
+void rest_read_history(struct rest *r);
+void rest_change(struct rest *r);
+void rest_operation(struct rest *r);
+void rest_events(struct rest *r);
+void rest_put_group(struct rest *r);
+void rest_put_resource(struct rest *r);
+void rest_read_settings(struct rest *r);
+void rest_read_definition(struct rest *r);
+void rest_make_definition(struct rest *r);
+
+#endif

@@ -1,0 +1,128 @@
+#include "clients/web/rest/schema.h"
+
+#include <assert.h>
+
+#include "clients/definition/tree.h"
+
+static struct value words_of(struct arena *a, const char *text, const char *separator)
+{
+    struct value words = TREE_ARRAY;
+    char *rest = arena_printf(a, "%s", text);
+
+    for (const char *word; (word = strsep(&rest, separator)) != NULL;)
+        tree_append(a, &words, tree_text(word));
+    return words;
+}
+
+static struct value typed(struct arena *a, const char *type, bool nullable)
+{
+    struct value schema = TREE_MAP;
+
+    tree_put(a, &schema, "type",
+             nullable ? words_of(a, arena_printf(a, "%s null", type), " ") : tree_text(type));
+    return schema;
+}
+
+static const struct schema *schema_find(const char *name)
+{
+    const struct schema *s = schemas;
+
+    while (s->name != NULL && strcmp(s->name, name) != 0)
+        s++;
+    assert(s->name != NULL);
+    return s;
+}
+
+static struct value reference(struct arena *a, const char *name, bool nullable)
+{
+    struct value schema = TREE_MAP, either = TREE_ARRAY, or_null = TREE_MAP;
+
+    tree_put(a, &schema, "$ref",
+             tree_text(arena_printf(a, "#/components/schemas/%s", schema_find(name)->name)));
+    if (!nullable)
+        return schema;
+    tree_append(a, &either, schema);
+    tree_append(a, &either, typed(a, "null", false));
+    tree_put(a, &or_null, "anyOf", either);
+    return or_null;
+}
+
+static struct value container(struct arena *a, const char *type, bool nullable)
+{
+    bool is_list = type[0] == '[';
+    struct value schema = typed(a, is_list ? "array" : "object", nullable);
+
+    tree_put(a, &schema, is_list ? "items" : "additionalProperties",
+             schema_of_type(a, arena_strndup(a, type + 1, strlen(type) - 2)));
+    return schema;
+}
+
+static struct value choice(struct arena *a, const char *type, bool nullable)
+{
+    struct value schema = typed(a, "string", nullable), words = words_of(a, type, "|");
+
+    if (nullable)
+        tree_append(a, &words, TREE_NIL);
+    tree_put(a, &schema, "enum", words);
+    return schema;
+}
+
+struct value schema_of_type(struct arena *a, const char *type)
+{
+    static const struct {
+        const char *name, *type, *key, *value;
+    } plain[] = {{"int", "integer", "format", "int64"},
+                 {"text", "string", NULL, NULL},
+                 {"bool", "boolean", NULL, NULL},
+                 {"bytes", "string", "contentEncoding", "base16"},
+                 {"map", "object", NULL, NULL}};
+    size_t len = strlen(type);
+    bool nullable = type[len - 1] == '?';
+
+    type = arena_strndup(a, type, len - nullable);
+    if (strcmp(type, "any") == 0)
+        return TREE_MAP;
+    if (type[0] == '[' || type[0] == '{')
+        return container(a, type, nullable);
+    if (strchr(type, '|') != NULL)
+        return choice(a, type, nullable);
+    for (size_t i = 0; i < sizeof plain / sizeof plain[0]; i++) {
+        if (strcmp(type, plain[i].name) != 0)
+            continue;
+        struct value schema = typed(a, plain[i].type, nullable);
+        if (plain[i].key != NULL)
+            tree_put(a, &schema, plain[i].key, tree_text(plain[i].value));
+        /* Without this, generators of clients take an object for one that has no fields. */
+        if (strcmp(type, "map") == 0)
+            tree_put(a, &schema, "additionalProperties", tree_bool(true));
+        return schema;
+    }
+    return reference(a, type, nullable);
+}
+
+struct value schema_of_fields(struct arena *a, const char *fields)
+{
+    struct value schema = typed(a, "object", false), properties = TREE_MAP, required = TREE_ARRAY;
+    struct value items = words_of(a, fields, " ");
+
+    for (uint32_t i = 0; i < items.len; i++) {
+        if (value_is_str(&items.items[i], "...")) {
+            tree_put(a, &schema, "additionalProperties", tree_bool(true));
+            continue;
+        }
+        bool optional = items.items[i].str[0] == '~';
+        struct value halves = words_of(a, items.items[i].str + optional, ":");
+        struct value names = words_of(a, halves.items[0].str, ",");
+
+        assert(halves.len == 2);
+        for (uint32_t k = 0; k < names.len; k++) {
+            tree_put(a, &properties, names.items[k].str, schema_of_type(a, halves.items[1].str));
+            if (!optional)
+                tree_append(a, &required, names.items[k]);
+        }
+    }
+    tree_put(a, &schema, "properties", properties);
+    if (required.len > 0)
+        tree_put(a, &schema, "required", required);
+    return schema;
+}

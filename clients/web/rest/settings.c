@@ -1,0 +1,243 @@
+/* The settings of groups and resources: from the body of a PUT, and as an answer. */
+#include "clients/web/rest/settings.h"
+
+#include "base/error.h"
+#include "base/text.h"
+#include "clients/definition/entry.h"
+
+static const char *const group_fields[] = {"name",       "persistent", "preferred",
+                                           "properties", "resources",  NULL};
+static const char *const resource_fields[] = {"name",     "group",      "type",       "persistent",
+                                              "possible", "expression", "properties", NULL};
+
+/* An answer to GET has `id`, and may be sent back with all that cannot be set. */
+static bool is_answer(const struct value *body)
+{
+    return value_get(body, "id") != NULL;
+}
+
+static bool check_fields(struct rest *r, const struct value *body, const char *const fields[])
+{
+    const char *all = "";
+
+    if (body->type != VALUE_MAP)
+        return REST_REFUSE(r, "each of `resources` must be an object");
+    for (const char *const *f = fields; *f != NULL; f++)
+        all = arena_printf(r->arena, "%s %s", all, *f);
+    for (uint32_t i = 0; !is_answer(body) && i < body->len; i++) {
+        const char *const *f = fields;
+
+        while (*f != NULL && !value_is_str(&body->pairs[i].key, *f))
+            f++;
+        if (*f == NULL)
+            return REST_REFUSE(r, "`%.80s` is no setting; these are:%s", body->pairs[i].key.str,
+                               all);
+    }
+    return true;
+}
+
+/* Check that `field`, if it is given, is `name`. */
+static bool check_name(struct rest *r, const struct value *body, const char *field,
+                       const char *name)
+{
+    if (!param_is_given(body, field) || name_equal(tree_text_at(body, field), name))
+        return true;
+    return REST_REFUSE(r, "`%s` in the body must be %s: a PUT renames and moves nothing", field,
+                       name);
+}
+
+static void copy_field(struct rest *r, const struct value *body, const char *field,
+                       struct value *table, const char *key)
+{
+    if (param_is_given(body, field))
+        tree_put(r->arena, table, key, *value_get(body, field));
+}
+
+static bool copy_properties(struct rest *r, const struct value *body, enum entry_kind kind,
+                            struct value *table)
+{
+    const struct value *map = value_get_map(body, "properties");
+
+    if (map == NULL && param_is_given(body, "properties"))
+        return REST_REFUSE(r, "`properties` must be an object");
+    for (uint32_t i = 0; map != NULL && i < map->len; i++) {
+        const struct value_pair *p = &map->pairs[i];
+
+        if (kind == ENTRY_GROUP && entry_key_is_reserved(kind, p->key.str))
+            return REST_REFUSE(r, "a group has no property `%s`", p->key.str);
+        if (p->value.type == VALUE_REAL)
+            return REST_REFUSE(
+                r, "%.80s must be a text, or a number without a point or an exponent", p->key.str);
+        /* The cluster itself changes DefaultOwner. */
+        if (p->value.type != VALUE_NIL &&
+            !(kind == ENTRY_GROUP && is_answer(body) && name_equal(p->key.str, "DefaultOwner")))
+            tree_put(r->arena, table, p->key.str, p->value);
+    }
+    return true;
+}
+
+/* Put `persistent` into the table as `state`. `inherited` is what that word stands for: NULL for a
+ * group, which has no such word; "" if the table is to say nothing then. */
+static bool copy_state(struct rest *r, const struct value *body, const char *inherited,
+                       struct value *table)
+{
+    const char *word = tree_text_at(body, "persistent");
+
+    if (inherited != NULL && name_equal(word, "inherited"))
+        word = inherited;
+    else if (param_is_given(body, "persistent") && !name_equal(word, "Online") &&
+             !name_equal(word, "Offline"))
+        return REST_REFUSE(r, "`persistent` must be \"Online\" or \"Offline\"%s",
+                           inherited != NULL ? ", or \"inherited\"" : "");
+    if (word[0] != '\0')
+        tree_put(r->arena, table, "state", tree_text(word));
+    return true;
+}
+
+/* Return whether `body` is an answer to GET whose `persistent` is still that of `have`. Sending it
+ * back must start nothing, not even a resource that is wanted online and has never been started. */
+static bool keeps_state(const struct value *body, const struct value *have)
+{
+    return is_answer(body) && have != NULL &&
+           name_equal(tree_text_at(body, "persistent"), tree_text_at(have, "persistent"));
+}
+
+static bool resource_table(struct rest *r, const struct value *body, const char *group,
+                           const struct value *have, struct value *ret)
+{
+    struct value parameters = TREE_MAP;
+
+    *ret = TREE_MAP;
+    if (!check_fields(r, body, resource_fields) || !check_name(r, body, "group", group) ||
+        !copy_properties(r, body, ENTRY_RESOURCE, &parameters))
+        return false;
+    if (!param_is_given(body, "type") && have == NULL)
+        return REST_REFUSE(r, "a new resource needs `type`, such as \"process\"");
+    copy_field(r, param_is_given(body, "type") ? body : have, "type", ret, "type");
+    copy_field(r, body, "expression", ret, "needs");
+    copy_field(r, body, "possible", ret, "possible");
+    tree_put(r->arena, ret, "parameters", parameters);
+    return true;
+}
+
+bool settings_of_resource(struct rest *r, const char *name, const struct value *group,
+                          const struct value *have, struct value *ret)
+{
+    return check_name(r, r->body, "name", name) &&
+           resource_table(r, r->body, tree_text_at(group, "name"), have, ret) &&
+           (keeps_state(r->body, have) ||
+            copy_state(r, r->body, tree_text_at(group, "persistent"), ret));
+}
+
+static const struct value *resource_in(const struct value *group, const char *name)
+{
+    struct value resources = tree_array_at(group, "resources");
+
+    for (uint32_t i = 0; i < resources.len; i++)
+        if (name_equal(tree_text_at(&resources.items[i], "name"), name))
+            return &resources.items[i];
+    return NULL;
+}
+
+static bool keeps_states(const struct value *body, const struct value *have)
+{
+    struct value resources = tree_array_at(body, "resources");
+    bool keeps = keeps_state(body, have);
+
+    for (uint32_t i = 0; keeps && i < resources.len; i++)
+        keeps = keeps_state(&resources.items[i],
+                            resource_in(have, tree_text_at(&resources.items[i], "name")));
+    return keeps;
+}
+
+bool settings_of_group(struct rest *r, const char *name, const struct value *have,
+                       struct value *ret)
+{
+    const struct value *body = r->body;
+    struct value resources = tree_array_at(body, "resources"), tables = TREE_MAP;
+    const char *inherited =
+        tree_text_at(param_is_given(body, "persistent") ? NULL : have, "persistent");
+    bool keeps = keeps_states(body, have);
+
+    *ret = TREE_MAP;
+    if (!check_fields(r, body, group_fields) || !check_name(r, body, "name", name) ||
+        !copy_properties(r, body, ENTRY_GROUP, ret) || (!keeps && !copy_state(r, body, NULL, ret)))
+        return false;
+    if (param_is_given(body, "resources") && value_get_array(body, "resources") == NULL)
+        return REST_REFUSE(r, "`resources` must be a list");
+    copy_field(r, body, "preferred", ret, "preferred");
+    for (uint32_t i = 0; i < resources.len; i++) {
+        const struct value *item = &resources.items[i];
+        const char *resource = tree_text_at(item, "name");
+        struct value table;
+
+        if (resource[0] == '\0')
+            return REST_REFUSE(r, "each of `resources` must be an object with `name`");
+        if (!resource_table(r, item, name, resource_in(have, resource), &table) ||
+            (!keeps && !copy_state(r, item, inherited, &table)))
+            return false;
+        tree_put(r->arena, &tables, resource, table);
+    }
+    tree_put(r->arena, ret, "resource", tables);
+    return true;
+}
+
+/* ---------------------------------------------------------------- as an answer */
+
+/* Get the settings in `object`, an answer of the daemon, with those properties only that `table`,
+ * its export, has. */
+static struct value without_defaults(struct arena *a, const struct value *object,
+                                     const char *const fields[], const struct value *table)
+{
+    const struct value *all = value_get_map(object, "properties");
+    const struct value *parameters = value_get_map(table, "parameters");
+    enum entry_kind kind = fields == group_fields ? ENTRY_GROUP : ENTRY_RESOURCE;
+    struct value settings = TREE_MAP, properties = TREE_MAP;
+
+    for (const char *const *f = fields; *f != NULL; f++)
+        if (strcmp(*f, "properties") != 0 && strcmp(*f, "resources") != 0)
+            tree_put(a, &settings, *f, tree_find(object, *f));
+    for (uint32_t i = 0; i < all->len; i++) {
+        const char *name = all->pairs[i].key.str;
+        const struct value *place = entry_key_is_reserved(kind, name) ? parameters : table;
+
+        if (place != NULL && tree_find(place, name).type != VALUE_NIL)
+            tree_put(a, &properties, name, all->pairs[i].value);
+    }
+    tree_put(a, &settings, "properties", properties);
+    return settings;
+}
+
+static struct value resource_settings(struct arena *a, const struct value *resource,
+                                      const struct value *group_table)
+{
+    struct value tables = tree_find(group_table, "resource");
+    struct value table = tree_find(&tables, tree_text_at(resource, "name"));
+
+    return without_defaults(a, resource, resource_fields, &table);
+}
+
+void rest_read_settings(struct rest *r)
+{
+    struct remote remote = rest_remote(r);
+    const struct value *object =
+        rest_tell_index(r) ? rest_call(r, r->method->name, &r->params) : NULL;
+    bool is_group = strcmp(r->method->name, "group.get") == 0;
+    const char *group = tree_text_at(object, is_group ? "name" : "group");
+    struct value tree, settings, list = TREE_ARRAY;
+
+    if (object == NULL || !remote_export(&remote, &group, 1, &tree, NULL))
+        return;
+    struct value table = tree_find(value_get(&tree, "group"), group);
+    struct value resources = tree_array_at(object, "resources");
+    if (is_group) {
+        settings = without_defaults(r->arena, object, group_fields, &table);
+        for (uint32_t i = 0; i < resources.len; i++)
+            tree_append(r->arena, &list, resource_settings(r->arena, &resources.items[i], &table));
+        tree_put(r->arena, &settings, "resources", list);
+    } else {
+        settings = resource_settings(r->arena, object, &table);
+    }
+    rest_tell_tag_of(r, object);
+    http_answer_json(r->x, 200, &settings);
+}

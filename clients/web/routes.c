@@ -1,0 +1,48 @@
+#include "clients/web/routes.h"
+
+#include "base/error.h"
+#include "clients/web/assets.h"
+#include "clients/web/change_feed.h"
+#include "clients/web/http/origin_check.h"
+#include "clients/web/metrics/metrics.h"
+#include "clients/web/rest/rest.h"
+
+/* The first route that fits counts. */
+static const struct route routes[] = {
+    {"/health", ROLE_NONE, changes_handle_health, true},
+    {"/metrics", ROLE_NONE, metrics_handle, false},
+    {"/ready", ROLE_NONE, changes_handle_ready, true},
+    {"/api/v1/session", ROLE_NONE, login_handle_session, false},
+    {"/api/v1/changes", ROLE_READ, changes_handle_stream, false},
+    {REST_PREFIX "/openapi.json", ROLE_NONE, rest_handle_openapi, true},
+    {REST_PREFIX "/", ROLE_READ, rest_handle, false},
+    {"/", ROLE_NONE, assets_handle, true},
+};
+
+static bool route_fits(const struct route *route, const char *path)
+{
+    size_t len = strlen(route->path);
+
+    return strncmp(path, route->path, len) == 0 && (route->path[len - 1] == '/' || !path[len]);
+}
+
+bool routes_is_health_check(const struct exchange *x)
+{
+    return (strcmp(x->path, "/health") == 0 || strcmp(x->path, "/ready") == 0) &&
+           (strcmp(x->method, "GET") == 0 || strcmp(x->method, "OPTIONS") == 0);
+}
+
+const struct route *routes_admit(struct exchange *x)
+{
+    if (!routes_is_health_check(x) && !guard_admit(x))
+        return NULL;
+    for (size_t i = 0; i < sizeof routes / sizeof routes[0]; i++) {
+        if (!route_fits(&routes[i], x->path))
+            continue;
+        if (!routes[i].is_public)
+            login_identify(x);
+        return login_require(x, routes[i].needed) ? &routes[i] : NULL;
+    }
+    http_problem(x, 400, ERROR_INVALID_PARAMETER, "the path must begin with a slash");
+    return NULL;
+}

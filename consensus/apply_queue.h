@@ -1,0 +1,44 @@
+/* Holds committed entries that are applied in later turns of the loop.
+ *
+ * libraft applies in one go all entries that become committed. commit.c reports commits to
+ * libraft in small steps, with one exception. A new leader may have entries of former terms in its
+ * log; these are all committed together with the leader's own first entry, and not before. After a
+ * power cut of all nodes these may be 80,000 commands. Applying them takes a second in which the
+ * loop handles no messages. The other nodes then elect another leader, which has the same problem.
+ * So once a turn has applied enough, the other entries wait here for the next turns.
+ *
+ * Invariants:
+ * - Entries are applied in the order of the log: while one waits, each that follows waits, too.
+ * - Nobody is told that a proposal was applied before it is.
+ * - No leader answers a read from a copy that is behind what others may have read: a leader is not
+ *   settled while anything waits, see consensus_is_settled().
+ * - Entries that wait are borrowed from raft's own log, which drops entries only when raft takes a
+ *   snapshot. So no snapshot is taken while an entry waits. When a snapshot comes from the leader,
+ *   all waiting entries become void at once: raft empties its log immediately, before that snapshot
+ *   is written and restored. */
+#ifndef HOLDFAST_CONSENSUS_APPLY_QUEUE_H
+#define HOLDFAST_CONSENSUS_APPLY_QUEUE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+struct late_entry {
+    const void *data; /* Borrowed from raft's log. */
+    size_t len;
+    uint64_t arrived_ms;
+};
+
+struct backlog {
+    struct late_entry *entries; /* From `first` on. Owned. */
+    size_t first, count, size;
+};
+
+bool backlog_is_empty(const struct backlog *b);
+void backlog_add(struct backlog *b, const struct late_entry *e);
+/* Take the entry that has waited longest; there must be one. */
+struct late_entry backlog_take(struct backlog *b);
+/* Forget all. */
+void backlog_clear(struct backlog *b);
+
+#endif

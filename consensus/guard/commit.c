@@ -1,0 +1,152 @@
+/* Tells raft little by little what is committed.
+ *
+ * libraft applies all entries up to the commit index in one go. After the process got no processor
+ * time for a moment, or after a restart, that can be thousands of commands. The loop that applies
+ * them must also renew leases. So once a turn of the loop has applied enough, the messages that
+ * follow wait for the next turn; and a message lets a server commit only what one turn may apply.
+ * Raft is told the rest in the turns that follow. A follower gets an empty AppendEntries with a
+ * higher commit index. A leader gets its follower's answer again, with a higher last index.
+ *
+ * Invariant: raft is given only messages that their sender could have sent in that term. A follower
+ * may be given a lower commit index than the leader has sent, and heartbeats after an entry that
+ * the leader has sent. A leader may be given an answer that acknowledges a part of the entries that
+ * the follower has. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/memory.h"
+#include "consensus/guard/guard_private.h"
+
+#ifndef TURN_BYTES           /* The simulation defines less: its logs are short. */
+#define TURN_BYTES (4 << 10) /* As BATCH_WORK_MAX in propose.c. */
+#endif
+
+void guard_note_sizes(struct guard *g, raft_index first, const struct raft_entry *entries, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        g->sizes[(first + i) % SIZES_KEPT] = (uint32_t)entries[i].buf.len;
+}
+
+static raft_index commit_index(const struct guard *g)
+{
+    return raft_commit_index(g->io->data);
+}
+
+bool guard_has_applied_enough(const struct guard *g)
+{
+    return g->turn_bytes >= TURN_BYTES;
+}
+
+void guard_count_applied(struct guard *g)
+{
+    raft_index commit = commit_index(g);
+
+    /* Installing a snapshot does not count as applying. */
+    for (raft_index i = g->counted; i < commit && !guard_has_applied_enough(g); i++)
+        g->turn_bytes += g->sizes[(i + 1) % SIZES_KEPT];
+    g->counted = commit;
+}
+
+/* Get the last entry that raft may commit in this turn, if it has committed `index`. */
+static raft_index portion(const struct guard *g, raft_index index, raft_index target)
+{
+    size_t bytes = g->turn_bytes;
+
+    while (index < target && bytes < TURN_BYTES)
+        bytes += g->sizes[++index % SIZES_KEPT];
+    return index;
+}
+
+static void forget(struct later *l)
+{
+    free(l->address);
+    *l = (struct later){0};
+}
+
+/* Lower `target` to the last entry on the disk while the disk hangs. If a message brings entries
+ * for the second time, libraft applies them even if they are not written yet. But the log of a node
+ * whose disk hangs must lag, because the cluster gives a node that lags nothing new to do
+ * (consistency.md). A disk that is only slow finishes writes, and does not make its node wait. */
+static raft_index writable(const struct guard *g, raft_index target)
+{
+    enum { HANGS_MS = 1000 };
+    const struct raft *r = g->io->data;
+
+    return guard_stalled_ms(g) >= HANGS_MS && r->last_stored < target ? r->last_stored : target;
+}
+
+uint64_t guard_told_commit_ms(const struct guard *g)
+{
+    return g->told_commit_ms;
+}
+
+void guard_limit_commit(struct guard *g, struct raft_message *message)
+{
+    struct raft_append_entries *a = &message->append_entries;
+    struct later *l = &g->commit;
+
+    if (a->leader_commit > g->told_commit) {
+        g->told_commit = a->leader_commit;
+        g->told_commit_ms = clock_boot_ms();
+    }
+    a->leader_commit = writable(g, a->leader_commit);
+    raft_index last = a->prev_log_index + a->n_entries;
+    raft_index target = a->leader_commit < last ? a->leader_commit : last;
+    guard_note_sizes(g, a->prev_log_index + 1, a->entries, a->n_entries);
+    if (target <= commit_index(g))
+        return;
+    raft_index now = portion(g, commit_index(g), target);
+    if (now == target)
+        return;
+    a->leader_commit = now;
+    if (l->target >= target && l->message.append_entries.term == a->term)
+        return;
+    forget(l);
+    *l = (struct later){
+        .target = target, .message = *message, .address = xstrdup(message->server_address)};
+    l->message.server_address = l->address;
+    if (a->n_entries > 0)
+        l->message.append_entries.prev_log_term = a->entries[a->n_entries - 1].term;
+    l->message.append_entries.prev_log_index = last;
+    l->message.append_entries.entries = NULL;
+    l->message.append_entries.n_entries = 0;
+}
+
+bool guard_limit_result(const struct guard *g, struct raft_append_entries_result *r)
+{
+    if (raft_state(g->io->data) != RAFT_LEADER || r->rejected != 0 ||
+        r->last_log_index <= commit_index(g))
+        return false;
+    raft_index now = portion(g, commit_index(g), r->last_log_index);
+    bool limited = now < r->last_log_index;
+
+    r->last_log_index = now;
+    return limited;
+}
+
+void guard_go_on_committing(struct guard *g)
+{
+    struct later *l = &g->commit;
+    struct raft *r = g->io->data;
+
+    if (l->target == 0)
+        return;
+    if (raft_state(r) != RAFT_FOLLOWER || r->current_term != l->message.append_entries.term ||
+        commit_index(g) >= l->target) {
+        forget(l);
+        return;
+    }
+    struct raft_message message = l->message; /* raft may change it. */
+    raft_index before = commit_index(g);
+    message.append_entries.leader_commit = portion(g, before, writable(g, l->target));
+    g->recv(g->io, &message);
+    guard_count_applied(g);
+    if (commit_index(g) == before)
+        forget(l); /* raft refused those entries: the leader sends them again. */
+}
+
+void guard_forget_commit(struct guard *g)
+{
+    forget(&g->commit);
+}

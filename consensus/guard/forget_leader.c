@@ -1,0 +1,51 @@
+#include "consensus/guard/forget_leader.h"
+
+#include <stddef.h>
+
+void forget_leader_hear(struct forget_leader *s, const struct raft_message *message,
+                        uint64_t now_ms)
+{
+    if (message->type == RAFT_APPEND_ENTRIES || message->type == RAFT_INSTALL_SNAPSHOT)
+        s->heard_ms = now_ms;
+}
+
+static bool votes(const struct raft *raft)
+{
+    for (unsigned i = 0; i < raft->configuration.n; i++)
+        if (raft->configuration.servers[i].id == raft->id)
+            return raft->configuration.servers[i].role == RAFT_VOTER;
+    return false;
+}
+
+/* Forget the leader as convertClearFollower() does. */
+static void forget(struct raft *raft)
+{
+    raft_free(raft->follower_state.current_leader.address);
+    raft->follower_state.current_leader.address = NULL;
+    raft->follower_state.current_leader.id = 0;
+}
+
+void forget_leader_on_turn(const struct forget_leader *s, struct raft *raft, bool waits,
+                           uint64_t now_ms)
+{
+    if (raft->state != RAFT_FOLLOWER || raft->follower_state.current_leader.id == 0 ||
+        now_ms - s->heard_ms < raft->election_timeout || raft->snapshot.installing ||
+        (votes(raft) && !waits))
+        return;
+    forget(raft);
+}
+
+bool forget_leader_is_overdue(const struct forget_leader *s, const struct raft *raft,
+                              uint64_t now_ms)
+{
+    return raft->state == RAFT_FOLLOWER &&
+           now_ms - s->heard_ms >= 2 * (uint64_t)raft->election_timeout;
+}
+
+void forget_leader_if_candidate(struct raft *raft, const struct raft_message *request)
+{
+    if (raft->state == RAFT_FOLLOWER &&
+        raft->follower_state.current_leader.id == request->server_id &&
+        request->request_vote.term > raft->current_term)
+        forget(raft);
+}

@@ -1,0 +1,175 @@
+/* The guard's part for files that vanish: guard.h, 34. It decides when kept_files.h may check.
+ *
+ * Invariant: while a check runs on its thread, raft_uv removes no file that is held. raft_uv
+ * removes files only for a snapshot or a cut. These begin only right after a check (cut.h), and the
+ * checks during them do not look at files. So the loop has the kept files to itself whenever a
+ * snapshot or a cut begins or ends. */
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/log/log.h"
+#include "base/memory.h"
+#include "consensus/guard/guard_private.h"
+#include "consensus/storage/kept_files.h"
+
+enum { CHECK_MS = 250 };
+
+struct keeper {
+    uv_work_t work;
+    uv_loop_t *loop;
+    struct guard *guard;
+    struct kept_files *files;
+    bool working;
+    uint64_t next_ms;        /* When the next check is due. */
+    unsigned metadata_files; /* That raft_uv had written when the last check began. */
+    /* The thread has the rest while `working`. */
+    bool looks; /* This check looks at the files. Otherwise it only sees to the directory. */
+    struct kept_log log;
+    struct kept_result result;
+};
+
+void guard_keep_files(struct guard *g, uv_loop_t *loop, size_t segment_bytes)
+{
+    struct keeper *k = xcalloc(1, sizeof *k);
+
+    *k = (struct keeper){
+        .loop = loop, .guard = g, .files = kept_files_new(g->cut.dir, segment_bytes)};
+    k->work.data = k;
+    g->keeper = k;
+    g->cut.needs_check = true;
+}
+
+static bool is_removing(const struct guard *g)
+{
+    return g->cut.index != 0 || g->cut.taking > 0;
+}
+
+static void prepare(struct keeper *k, bool is_idle)
+{
+    const struct guard *g = k->guard;
+
+    k->looks = !is_removing(g);
+    k->metadata_files = g->metadata_writes < 2 ? (unsigned)g->metadata_writes : 2;
+    k->log = (struct kept_log){
+        .snapshot = g->stored_snapshot, .is_idle = is_idle, .last = g->stored_last};
+}
+
+/* The mark of acknowledged entries comes first: with it, the next start refuses a directory that
+ * was restored only in part. */
+static void check(uv_work_t *work)
+{
+    struct keeper *k = work->data;
+    const struct guard *g = k->guard;
+
+    kept_files_make_dir(g->cut.dir);
+    acked_restore(g->acked, g->cut.dir);
+    if (k->looks)
+        k->result = kept_files_check(k->files, k->log);
+}
+
+/* raft_uv writes term and vote to two files in turn. A failure is left to the next check. */
+static void restore_metadata(struct guard *g)
+{
+    for (unsigned i = 0; i < 2; i++)
+        if (g->original.set_vote(g->io, g->stored_vote) != 0)
+            return;
+    log_warn("raft",
+             "%s/metadata1 or metadata2 has vanished: wrote both again. Do not delete the files of "
+             "a running node",
+             g->cut.dir);
+}
+
+static void act_on_result(struct keeper *k)
+{
+    struct guard *g = k->guard;
+    const struct kept_result *r = &k->result;
+
+    kept_files_redirect(k->files);
+    if (!r->unreadable && r->metadata_files < k->metadata_files)
+        restore_metadata(g);
+    if (r->metadata_files > g->metadata_writes) /* By a former process. */
+        g->metadata_writes = r->metadata_files;
+    if (r->needs_snapshot)
+        g->snapshot_fault = RAFT_NOTFOUND;
+    g->cut.paused = r->needs_idle;
+    if (g->closed != NULL || r->needs_idle)
+        return;
+    if (r->restored && !r->failed)
+        k->next_ms = 0; /* Copying takes time, in which more may have vanished. */
+    else
+        cut_go_on_checked(&g->cut, !r->failed);
+}
+
+static void checked(uv_work_t *work, int status)
+{
+    struct keeper *k = work->data;
+
+    (void)status;
+    k->working = false;
+    k->next_ms = clock_boot_ms() + CHECK_MS;
+    if (k->looks)
+        act_on_result(k);
+    guard_go_on_closing(k->guard);
+}
+
+void guard_go_on_keeping(struct guard *g)
+{
+    struct keeper *k = g->keeper;
+
+    if (k == NULL || k->working || g->closed != NULL)
+        return;
+    bool is_idle = g->cut.paused && g->cut.flying == 0;
+    /* Do not wait for the time if raft_uv has just written new files, or if writes are held. */
+    bool is_urgent =
+        !is_removing(g) && (!k->looks || is_idle || cut_awaits_check(&g->cut, !k->result.failed));
+    if (!is_urgent && clock_boot_ms() < k->next_ms)
+        return;
+    prepare(k, is_idle);
+    k->working = true;
+    if (uv_queue_work(k->loop, &k->work, check, checked) != 0)
+        abort(); /* uv_queue_work() fails only without a function to call. */
+}
+
+bool guard_is_checking_files(const struct guard *g)
+{
+    return g->keeper != NULL && g->keeper->working;
+}
+
+void guard_release_files(struct guard *g, uint64_t before, uint64_t from)
+{
+    struct keeper *k = g->keeper;
+
+    if (k == NULL)
+        return;
+    if (before != 0)
+        kept_files_release_before(k->files, before);
+    if (from != 0)
+        kept_files_release_from(k->files, from);
+    k->looks = false;
+}
+
+bool guard_has_lost_files(const struct guard *g)
+{
+    return g->keeper != NULL &&
+           (kept_files_make_dir(g->cut.dir) || kept_files_any_deleted(g->keeper->files));
+}
+
+bool guard_remake_folder(const struct guard *g)
+{
+    return g->keeper != NULL && kept_files_make_dir(g->cut.dir);
+}
+
+void guard_end_keeping(struct guard *g)
+{
+    struct keeper *k = g->keeper;
+
+    if (k == NULL)
+        return;
+    prepare(k, true);
+    check(&k->work);
+    if (k->looks)
+        act_on_result(k);
+    kept_files_free(k->files);
+    free(k);
+    g->keeper = NULL;
+}

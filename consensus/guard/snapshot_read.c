@@ -1,0 +1,175 @@
+/* The guard's part for reading snapshots that followers are to be sent: guard.h, 15, 29 and 32. */
+#include <assert.h>
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/memory.h"
+#include "consensus/guard/guard_private.h"
+#include "consensus/storage/heap.h"
+#include "consensus/storage/image.h"
+
+struct guarded_get {
+    struct raft_io_snapshot_get req;
+    struct raft_io_snapshot_get *user;
+    raft_io_snapshot_get_cb cb;
+    struct guard *guard;
+    struct raft_snapshot *read; /* Owned until raft is answered; NULL: none. */
+    uint64_t began_ms;
+    struct guarded_get *next;
+};
+
+/* Answer raft's request with an empty snapshot, which guard_io_send() does not send: libraft must
+ * not be told of an error (guard.h, 29). */
+static void answer_in_vain(const struct guarded_get *get)
+{
+    struct raft_snapshot *empty = raft_calloc(1, sizeof *empty);
+    struct raft_buffer *buffer = raft_calloc(1, sizeof *buffer);
+    struct guard *g = get->guard;
+
+    if (empty == NULL || buffer == NULL)
+        guard_die(g, "reading a snapshot for a follower", RAFT_NOMEM);
+    guard_free_snapshot(get->read);
+    *empty = (struct raft_snapshot){.index = UINT64_MAX, .bufs = buffer, .n_bufs = 1};
+    g->withholding = true;
+    get->cb(get->user, empty, 0);
+    g->withholding = false;
+}
+
+/* Answer raft, and free `get`. `fault` is 0 if the snapshot may be sent. */
+static void get_end(struct guarded_get *get, int fault)
+{
+    enum { IDLE_SHARE = 10, PAUSE_MS_MAX = 5000 };
+    struct guard *g = get->guard;
+    uint64_t now = clock_boot_ms(), pause_ms = (now - get->began_ms) * IDLE_SHARE;
+
+    g->getting = false;
+    g->get_next_ms = now + (pause_ms < PAUSE_MS_MAX ? pause_ms : PAUSE_MS_MAX);
+    if (fault == 0) {
+        get->cb(get->user, get->read, 0);
+    } else {
+        g->snapshot_fault = fault;
+        answer_in_vain(get);
+    }
+    free(get);
+}
+
+static void get_done(struct raft_io_snapshot_get *req, struct raft_snapshot *snapshot, int status)
+{
+    struct guarded_get *get = req->data;
+    struct guard *g = get->guard;
+
+    if (status == 0 && snapshot->n_bufs == 0)
+        status = RAFT_NOTFOUND;
+    if (status != 0) {
+        raft_free(snapshot); /* A failed read leaves the fields unset. */
+        get_end(get, status);
+        return;
+    }
+    get->read = snapshot;
+    if (g->closed != NULL) { /* A closing guard sends nothing: skip the check. */
+        get_end(get, 0);
+        return;
+    }
+    assert(g->checked == NULL);
+    if (g->checking != NULL && g->checking(&snapshot->bufs[0], g->check_data))
+        g->checked = get;
+    else
+        get_end(get,
+                image_is_intact(snapshot->bufs[0].base, snapshot->bufs[0].len) ? 0 : RAFT_CORRUPT);
+}
+
+void guard_on_get(struct guard *g, bool (*checking)(const struct raft_buffer *image, void *data),
+                  void *data)
+{
+    g->checking = checking;
+    g->check_data = data;
+}
+
+void guard_has_checked(struct guard *g, bool intact)
+{
+    struct guarded_get *get = g->checked;
+
+    g->checked = NULL;
+    get_end(get, intact ? 0 : RAFT_CORRUPT);
+    guard_go_on_closing(g);
+}
+
+int guard_take_snapshot_fault(struct guard *g)
+{
+    int fault = g->snapshot_fault;
+
+    g->snapshot_fault = 0;
+    return fault;
+}
+
+/* Keep one of the requests that wait, and answer the others with nothing: see guard.h, 15. A
+ * request does not say which follower it is for. So `draw` chooses the request, which gives each
+ * follower a chance. */
+static void keep_one_get(struct guard *g, uint64_t draw)
+{
+    struct guarded_get *get = g->gets, *next;
+    unsigned count = 1;
+
+    for (next = get->next; next != NULL; next = next->next)
+        count++;
+    for (unsigned i = 0; get != NULL; i++, get = next) {
+        next = get->next;
+        if (i == draw % count) {
+            get->next = NULL;
+            g->gets = get;
+            continue;
+        }
+        answer_in_vain(get);
+        free(get);
+    }
+}
+
+void guard_go_on_getting(struct guard *g, bool all)
+{
+    uint64_t now = clock_boot_ms();
+
+    while (g->gets != NULL && (all || (!g->getting && now >= g->get_next_ms))) {
+        if (!all)
+            keep_one_get(g, now);
+        struct guarded_get *get = g->gets;
+        g->gets = get->next;
+        if (g->gets == NULL)
+            g->gets_tail = &g->gets;
+        g->getting = true;
+        get->began_ms = now;
+        heap_zero(true);
+        int rv = g->original.snapshot_get(g->io, &get->req, get_done);
+        heap_zero(false);
+        if (rv != 0)
+            guard_die(g, "reading a snapshot for a follower", rv);
+    }
+}
+
+void guard_hurry_snapshot(struct guard *g, const struct raft_append_entries_result *result)
+{
+    struct raft *r = g->io->data;
+
+    if (result->rejected == 0 || result->last_log_index >= r->trail.snapshot.index ||
+        result->last_log_index > r->trail.offset || g->install_ms != 0)
+        return;
+    g->install_ms = r->install_snapshot_timeout;
+    raft_set_install_snapshot_timeout(r, r->heartbeat_timeout);
+}
+
+int guard_snapshot_get(struct raft_io *io, struct raft_io_snapshot_get *req,
+                       raft_io_snapshot_get_cb cb)
+{
+    struct guard *g = guard_of(io);
+    struct guarded_get *get = xcalloc(1, sizeof *get);
+
+    if (g->install_ms != 0)
+        raft_set_install_snapshot_timeout(io->data, g->install_ms);
+    g->install_ms = 0;
+    guard_note_get(g);
+    *get = (struct guarded_get){.user = req, .cb = cb, .guard = g};
+    get->req.data = get;
+    *g->gets_tail = get;
+    g->gets_tail = &get->next;
+    guard_go_on_getting(g, false);
+    return 0;
+}

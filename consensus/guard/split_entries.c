@@ -1,0 +1,91 @@
+#include "consensus/guard/split_entries.h"
+
+#include <stdlib.h>
+
+#include "base/memory.h"
+
+struct part {
+    struct raft_io_send req;
+    struct parts *all;
+};
+
+struct parts {
+    struct raft_io_send *user;
+    raft_io_send_cb cb;
+    unsigned waiting; /* Callbacks that are still to come, plus 1 while parts_send() runs. */
+    int status;       /* The first error; 0: none. */
+};
+
+/* Count the entries from `first` on that fit into one message. */
+static unsigned part_of(const struct raft_append_entries *a, unsigned first)
+{
+    size_t bytes = a->entries[first].buf.len;
+    unsigned end = first + 1;
+
+    while (end < a->n_entries && bytes + a->entries[end].buf.len <= PART_BYTES)
+        bytes += a->entries[end++].buf.len;
+    return end - first;
+}
+
+static void one_less(struct parts *p, int status)
+{
+    if (p->status == 0)
+        p->status = status;
+    if (--p->waiting > 0)
+        return;
+    p->cb(p->user, p->status);
+    free(p);
+}
+
+static void part_sent(struct raft_io_send *req, int status)
+{
+    struct part *part = req->data;
+    struct parts *all = part->all;
+
+    free(part);
+    one_less(all, status);
+}
+
+static int part_send(parts_method send, struct raft_io *io, struct parts *all,
+                     const struct raft_message *m)
+{
+    struct part *part = xcalloc(1, sizeof *part);
+
+    part->all = all;
+    part->req.data = part;
+    all->waiting++;
+    int rv = send(io, &part->req, m, part_sent);
+    if (rv != 0) {
+        all->waiting--;
+        free(part);
+    }
+    return rv;
+}
+
+int parts_send(parts_method send, struct raft_io *io, struct raft_io_send *req,
+               const struct raft_message *message, raft_io_send_cb cb)
+{
+    const struct raft_append_entries *a = &message->append_entries;
+    unsigned sent = a->n_entries > 0 ? part_of(a, 0) : 0;
+    struct raft_message part = *message;
+
+    if (sent == a->n_entries)
+        return send(io, req, message, cb);
+    struct parts *all = xcalloc(1, sizeof *all);
+    *all = (struct parts){.user = req, .cb = cb, .waiting = 1};
+    part.append_entries.n_entries = sent;
+    int rv = part_send(send, io, all, &part);
+    if (rv != 0) { /* Fail as if it had been one message. */
+        free(all);
+        return rv;
+    }
+    for (; rv == 0 && sent < a->n_entries; sent += part.append_entries.n_entries) {
+        part.append_entries.prev_log_index = a->prev_log_index + sent;
+        part.append_entries.prev_log_term = a->entries[sent - 1].term;
+        part.append_entries.entries = &a->entries[sent];
+        part.append_entries.n_entries = part_of(a, sent);
+        rv = part_send(send, io, all, &part);
+    }
+    one_less(all, rv);
+    return 0;
+}

@@ -1,0 +1,28 @@
+/* Splits a message with many entries into messages of a bounded size.
+ *
+ * If a follower lags, libraft sends it all missing entries in one message: up to 1024 entries, many
+ * of them of 64 KB. The follower reads, copies and writes the message in one turn of its loop: for
+ * 30 MB that takes 0.1 to 0.2 s, during which the follower renews no lease.
+ *
+ * Invariant: each part is a message that libraft could have sent: its entries are consecutive, it
+ * names the entry before them, and it goes after the part before it on the same connection. If the
+ * connection breaks in between, the follower finds a gap and reports it, as for any message that is
+ * lost. Loop thread only. */
+#ifndef HOLDFAST_CONSENSUS_GUARD_SPLIT_ENTRIES_H
+#define HOLDFAST_CONSENSUS_GUARD_SPLIT_ENTRIES_H
+
+#include <raft.h>
+
+#ifndef PART_BYTES             /* The simulation defines less: its entries are short. */
+#define PART_BYTES (256 << 10) /* Bytes of entries in a message; at least one entry. */
+#endif
+
+/* The type of raft_io's send(). */
+typedef int (*parts_method)(struct raft_io *io, struct raft_io_send *req,
+                            const struct raft_message *message, raft_io_send_cb cb);
+
+/* Calls `send` for an AppendEntries, once or for each part; `cb` is called when all are sent. */
+int parts_send(parts_method send, struct raft_io *io, struct raft_io_send *req,
+               const struct raft_message *message, raft_io_send_cb cb);
+
+#endif

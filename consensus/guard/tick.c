@@ -1,0 +1,78 @@
+/* The guard's part for raft's ticks: guard.h, 30 and 33.
+ *
+ * Invariant: each tick of a leader sends a heartbeat or entries to every voter and stand-by. */
+#include <stdlib.h>
+
+#include "base/memory.h"
+#include "consensus/guard/guard_private.h"
+
+/* Notes on what raft does in one tick. */
+struct tick {
+    bool wants_snapshot;
+    unsigned served_count;
+    raft_id served[RESEND_SERVERS_MAX]; /* Servers that were sent a heartbeat or entries. */
+};
+
+void guard_note_heartbeat(struct guard *g, raft_id id)
+{
+    struct tick *t = g->ticking;
+
+    if (t != NULL && t->served_count < RESEND_SERVERS_MAX)
+        t->served[t->served_count++] = id;
+}
+
+void guard_note_get(struct guard *g)
+{
+    if (g->ticking != NULL)
+        g->ticking->wants_snapshot = true;
+}
+
+static bool was_served(const struct tick *t, raft_id id)
+{
+    for (unsigned i = 0; i < t->served_count; i++)
+        if (t->served[i] == id)
+            return true;
+    return false;
+}
+
+static void on_sent(struct raft_io_send *req, int status)
+{
+    (void)status;
+    free(req);
+}
+
+/* A heartbeat at index 0 is always accepted, and proves nothing but that both nodes live. */
+static void send_heartbeat(struct guard *g, const struct raft_server *to)
+{
+    struct raft_io_send *req = xcalloc(1, sizeof *req);
+    struct raft_message heartbeat = {.type = RAFT_APPEND_ENTRIES,
+                                     .server_id = to->id,
+                                     .server_address = to->address,
+                                     .append_entries.term = raft_current_term(g->io->data)};
+
+    if (guard_send(g, req, &heartbeat, on_sent) != 0)
+        free(req);
+}
+
+void guard_tick(struct raft_io *io)
+{
+    struct guard *g = guard_of(io);
+    struct raft *r = io->data;
+    unsigned heartbeat_ms = r->heartbeat_timeout;
+    struct tick tick = {0};
+
+    if (g->held || precedence_waits(&g->longest, r))
+        return;
+    g->ticking = &tick;
+    raft_set_heartbeat_timeout(r, 0); /* Make all heartbeats due: see guard.h, 30. */
+    g->tick(io);
+    raft_set_heartbeat_timeout(r, heartbeat_ms);
+    g->ticking = NULL;
+    if (!tick.wants_snapshot || raft_state(r) != RAFT_LEADER)
+        return;
+    for (unsigned i = 0; i < r->configuration.n; i++) {
+        const struct raft_server *s = &r->configuration.servers[i];
+        if (s->id != r->id && s->role != RAFT_SPARE && !was_served(&tick, s->id))
+            send_heartbeat(g, s);
+    }
+}

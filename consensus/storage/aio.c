@@ -1,0 +1,189 @@
+#include "consensus/storage/aio.h"
+
+#include <assert.h>
+#include <dlfcn.h>
+#include <errno.h>
+#include <linux/aio_abi.h>
+#include <pthread.h>
+#include <stdarg.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <sys/eventfd.h>
+#include <sys/syscall.h>
+#include <sys/uio.h>
+
+typedef long (*syscall_function)(long number, ...);
+
+/* Writes that libraft has submitted and the kernel has not taken yet. libraft normally writes to
+ * one segment at a time, and to a few while it switches segments. */
+enum { WAITING_MAX = 64 };
+
+struct waiting {
+    long context;
+    struct iocb write; /* A copy: the caller's may be gone when the write has ended. */
+};
+
+/* A write that the kernel did not take. libraft is told that it has failed. */
+struct refused {
+    long context;
+    struct io_event event;
+};
+
+static struct {
+    pthread_mutex_t lock;
+    pthread_cond_t more;
+    struct waiting writes[WAITING_MAX]; /* Ring. */
+    unsigned first, count;
+    struct refused refused[WAITING_MAX];
+    unsigned refused_count;
+    bool runs;
+} submitter = {.lock = PTHREAD_MUTEX_INITIALIZER, .more = PTHREAD_COND_INITIALIZER};
+
+static syscall_function real_syscall(void)
+{
+    static syscall_function found;
+
+    if (found == NULL)
+        found = (syscall_function)(uintptr_t)dlsym(RTLD_NEXT, "syscall");
+    return found;
+}
+
+static void *end_context(void *context)
+{
+    real_syscall()(SYS_io_destroy, (long)(intptr_t)context);
+    return NULL;
+}
+
+static bool end_in_thread(long context)
+{
+    pthread_t thread;
+
+    if (pthread_create(&thread, NULL, end_context, (void *)(intptr_t)context) != 0)
+        return false;
+    pthread_detach(thread);
+    return true;
+}
+
+/* Note the refusal for take_refused(), and wake the loop as the end of the write would have done.
+ * There is room for each write that waits. */
+static void refuse(const struct waiting *w, int error)
+{
+    pthread_mutex_lock(&submitter.lock);
+    assert(submitter.refused_count < WAITING_MAX);
+    submitter.refused[submitter.refused_count++] =
+        (struct refused){w->context, {.data = w->write.aio_data, .res = -error}};
+    pthread_mutex_unlock(&submitter.lock);
+    eventfd_write((int)w->write.aio_resfd, 1);
+}
+
+static void submit(struct waiting *w)
+{
+    struct iocb *write = &w->write;
+
+    if (real_syscall()(SYS_io_submit, w->context, 1L, &write) != 1)
+        refuse(w, errno);
+}
+
+/* Return whether a write of the context was refused. If so, report it in *ret as the kernel reports
+ * the end of a write. */
+static bool take_refused(long context, struct io_event *ret)
+{
+    bool found = false;
+
+    pthread_mutex_lock(&submitter.lock);
+    for (unsigned i = 0; i < submitter.refused_count && !found; i++) {
+        if (submitter.refused[i].context != context)
+            continue;
+        *ret = submitter.refused[i].event;
+        submitter.refused[i] = submitter.refused[--submitter.refused_count];
+        found = true;
+    }
+    pthread_mutex_unlock(&submitter.lock);
+    return found;
+}
+
+static void *submit_all(void *data)
+{
+    (void)data;
+    pthread_mutex_lock(&submitter.lock);
+    for (;;) {
+        while (submitter.count == 0)
+            pthread_cond_wait(&submitter.more, &submitter.lock);
+        struct waiting next = submitter.writes[submitter.first];
+        submitter.first = (submitter.first + 1) % WAITING_MAX;
+        submitter.count--;
+        pthread_mutex_unlock(&submitter.lock);
+        submit(&next);
+        pthread_mutex_lock(&submitter.lock);
+    }
+    return NULL;
+}
+
+/* Have the thread submit a write. Returns false if too many writes wait for it. */
+static bool submit_in_thread(long context, const struct iocb *write)
+{
+    bool room;
+
+    pthread_mutex_lock(&submitter.lock);
+    /* Leave room for the write that the thread is submitting now. */
+    room = submitter.count + submitter.refused_count < WAITING_MAX - 1;
+    if (room) {
+        struct waiting *w = &submitter.writes[(submitter.first + submitter.count++) % WAITING_MAX];
+
+        *w = (struct waiting){.context = context, .write = *write};
+        w->write.aio_rw_flags &= ~RWF_NOWAIT;
+        pthread_cond_signal(&submitter.more);
+    }
+    pthread_mutex_unlock(&submitter.lock);
+    return room;
+}
+
+/* Return whether libraft submits these writes on the loop. On the loop, libraft submits one write
+ * at a time, and the loop is notified when the write has ended. (When libraft probes what the file
+ * system can do, it waits for the write itself.) */
+static bool is_from_loop(const long a[6])
+{
+    const struct iocb *const *writes = (const struct iocb *const *)(intptr_t)a[2];
+
+    return a[1] == 1 && (writes[0]->aio_rw_flags & RWF_NOWAIT) != 0 &&
+           (writes[0]->aio_flags & IOCB_FLAG_RESFD) != 0;
+}
+
+/* Replaces syscall() of the C library. Only three system calls behave differently. */
+long syscall(long number, ...) __attribute__((visibility("default")));
+long syscall(long number, ...)
+{
+    long a[6];
+    va_list args;
+
+    va_start(args, number);
+    for (int i = 0; i < 6; i++)
+        a[i] = va_arg(args, long);
+    va_end(args);
+    if (number == SYS_io_submit && submitter.runs && is_from_loop(a)) {
+        const struct iocb *const *writes = (const struct iocb *const *)(intptr_t)a[2];
+
+        if (submit_in_thread(a[0], writes[0]))
+            return 1;
+        errno = EAGAIN; /* Then libraft submits the write in a thread of its own. */
+        return -1;
+    }
+    if (number == SYS_io_getevents && submitter.runs && a[2] > 0 &&
+        take_refused(a[0], (struct io_event *)(intptr_t)a[3]))
+        return 1;
+    if (number == SYS_io_destroy && submitter.runs && end_in_thread(a[0]))
+        return 0;
+    return real_syscall()(number, a[0], a[1], a[2], a[3], a[4], a[5]);
+}
+
+void aio_leave_loop(void)
+{
+    pthread_t thread;
+
+    real_syscall(); /* Look the function up now, so that threads find it. */
+    if (submitter.runs || pthread_create(&thread, NULL, submit_all, NULL) != 0)
+        return;
+    pthread_detach(thread);
+    submitter.runs = true;
+}

@@ -1,0 +1,651 @@
+#include "consensus/storage/kept_files.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/error.h"
+#include "base/log/log.h"
+#include "base/memory.h"
+#include "consensus/storage/raft_files.h"
+#include "consensus/storage/segments.h"
+
+enum { NAME_BYTES = 96, COPY_BYTES = 1 << 20 };
+
+struct kept {
+    char name[NAME_BYTES];
+    enum raft_file_kind kind;
+    uint64_t first, last; /* See raft_file_kind(). */
+    uint64_t number;      /* N of the name open-N that it has or had; 0: not known. */
+    int fd;               /* For reading; -1: released. */
+    ino_t inode;
+    bool seen;          /* The last listing has it. */
+    int writer;         /* raft_uv's descriptor, as of the last find_writers(); -1: none. */
+    int heir;           /* Descriptor of the copy, which is to replace `writer`; -1: none. */
+    ino_t former_inode; /* Of `writer`, while there is an heir. */
+};
+
+struct kept_files {
+    const char *dir;
+    size_t segment_bytes;
+    struct kept *files;
+    size_t count;
+    uint64_t highest;    /* Highest number of an open segment so far. */
+    uint64_t lowest;     /* raft_uv has closed or removed all open segments below this number. */
+    ino_t metadata[2];   /* Inodes of the files with term and vote; 0: not known. */
+    bool incomplete;     /* This check could not open a file. */
+    uint64_t whole_from; /* Every open segment from this number on has been held. */
+    uint64_t lost;       /* Entries up to this one may be missing in the segments. */
+    bool failing;        /* The last check has failed, and the log says why. */
+    struct kept_result result;
+};
+
+struct kept_files *kept_files_new(const char *dir, size_t segment_bytes)
+{
+    struct kept_files *k = xcalloc(1, sizeof *k);
+
+    *k = (struct kept_files){.dir = dir, .segment_bytes = segment_bytes};
+    return k;
+}
+
+/* -------------------------------------------------------------------- releasing */
+
+static void release(struct kept *f)
+{
+    close(f->fd);
+    f->fd = -1;
+}
+
+static void drop_released(struct kept_files *k)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < k->count; i++)
+        if (k->files[i].fd >= 0)
+            k->files[count++] = k->files[i];
+    k->count = count;
+}
+
+static bool is_snapshot(const struct kept *f)
+{
+    return f->kind == RAFT_FILE_SNAPSHOT || f->kind == RAFT_FILE_SNAPSHOT_META;
+}
+
+void kept_files_release_before(struct kept_files *k, uint64_t keep)
+{
+    for (struct kept *f = k->files; f < k->files + k->count; f++)
+        if (is_snapshot(f) || (f->kind == RAFT_FILE_CLOSED && f->last < keep))
+            release(f);
+    drop_released(k);
+}
+
+void kept_files_release_from(struct kept_files *k, uint64_t index)
+{
+    for (struct kept *f = k->files; f < k->files + k->count; f++)
+        if (f->kind == RAFT_FILE_OPEN || (f->kind == RAFT_FILE_CLOSED && f->last >= index))
+            release(f);
+    drop_released(k);
+}
+
+void kept_files_free(struct kept_files *k)
+{
+    if (k == NULL)
+        return;
+    for (size_t i = 0; i < k->count; i++)
+        release(&k->files[i]);
+    free(k->files);
+    free(k);
+}
+
+bool kept_files_any_deleted(const struct kept_files *k)
+{
+    struct stat st;
+
+    for (size_t i = 0; i < k->count; i++)
+        if (fstat(k->files[i].fd, &st) == 0 && st.st_nlink == 0)
+            return true;
+    return false;
+}
+
+/* ---------------------------------------------------------------------- holding */
+
+static struct kept *by_inode(const struct kept_files *k, ino_t inode)
+{
+    for (size_t i = 0; i < k->count; i++)
+        if (k->files[i].inode == inode)
+            return &k->files[i];
+    return NULL;
+}
+
+static bool has_name(const struct kept_files *k, const char *name)
+{
+    for (size_t i = 0; i < k->count; i++)
+        if (strcmp(k->files[i].name, name) == 0)
+            return true;
+    return false;
+}
+
+static void set_name(struct kept *f, const char *name)
+{
+    snprintf(f->name, sizeof f->name, "%s", name);
+    f->kind = raft_file_kind(name, &f->first, &f->last);
+    if (f->kind == RAFT_FILE_OPEN)
+        f->number = f->first;
+}
+
+/* A segment that was only prepared begins with zeros. */
+static bool is_written(int fd)
+{
+    uint8_t word[RAFT_WORD] = {0};
+
+    return pread(fd, word, sizeof word, 0) < 0 || raft_file_u64(word) != 0;
+}
+
+/* Hold the file at `path` as `name`. Returns NULL if the file is not the one with `inode` any more,
+ * or is a segment that is still being prepared: raft_uv removes that itself if the disk is full. */
+static struct kept *hold(struct kept_files *k, const char *path, const char *name, ino_t inode)
+{
+    struct kept f = {
+        .fd = open(path, O_RDONLY | O_CLOEXEC), .inode = inode, .writer = -1, .heir = -1};
+    struct stat st;
+
+    if (f.fd < 0) {
+        k->incomplete = true;
+        return NULL;
+    }
+    set_name(&f, name);
+    if (fstat(f.fd, &st) != 0 || st.st_ino != inode ||
+        (f.kind == RAFT_FILE_OPEN && (size_t)st.st_size < k->segment_bytes && !is_written(f.fd))) {
+        close(f.fd);
+        return NULL;
+    }
+    k->files = xrealloc(k->files, (k->count + 1) * sizeof *k->files);
+    k->files[k->count] = f;
+    return &k->files[k->count++];
+}
+
+/* Return whether a segment that is not held repeats entries of the log. It was then put back from
+ * an old copy. The next start would append the entries of an open segment once more. */
+static bool is_stale(const struct kept_files *k, const char *name)
+{
+    uint64_t first = 0, last = 0;
+    enum raft_file_kind kind = raft_file_kind(name, &first, &last);
+
+    for (const struct kept *f = k->files; f < k->files + k->count; f++)
+        if (f->kind == RAFT_FILE_CLOSED &&
+            ((kind == RAFT_FILE_OPEN && first == f->number) ||
+             (kind == RAFT_FILE_CLOSED && first <= f->last && last >= f->first)))
+            return true;
+    return kind == RAFT_FILE_OPEN && first < k->lowest;
+}
+
+static void set_aside(const struct kept_files *k, const char *path, const char *name)
+{
+    char *aside = xasprintf("%s/stale-%s", k->dir, name);
+
+    if (rename(path, aside) == 0) {
+        segments_sync(k->dir);
+        log_warn("raft",
+                 "%s is from an old copy of the log: renamed it to %s, which can be deleted", path,
+                 aside);
+    }
+    free(aside);
+}
+
+/* Return whether metadata1 or metadata2 is there, and was not replaced: an old copy would take back
+ * a vote. raft_uv writes these files in place. */
+static bool has_metadata(struct kept_files *k, unsigned i)
+{
+    char *path = xasprintf("%s/metadata%u", k->dir, i + 1);
+    ino_t former = k->metadata[i];
+    struct stat st;
+
+    k->metadata[i] = stat(path, &st) == 0 ? st.st_ino : 0;
+    free(path);
+    return k->metadata[i] != 0 && (former == 0 || former == k->metadata[i]);
+}
+
+static void see(struct kept_files *k, const char *name)
+{
+    uint64_t first, last;
+    struct stat st;
+
+    if (raft_file_kind(name, &first, &last) == RAFT_FILE_OTHER || strlen(name) >= NAME_BYTES)
+        return;
+    char *path = xasprintf("%s/%s", k->dir, name);
+    if (stat(path, &st) != 0) {
+        k->incomplete = true;
+    } else if (S_ISREG(st.st_mode)) {
+        struct kept *f = by_inode(k, st.st_ino);
+        bool is_new = f == NULL && !has_name(k, name);
+        if (is_new && is_stale(k, name))
+            set_aside(k, path, name);
+        else if (is_new)
+            f = hold(k, path, name, st.st_ino);
+        if (f != NULL && f->kind == RAFT_FILE_OPEN)
+            set_name(f, name); /* raft_uv may have closed it. */
+        if (f != NULL && strcmp(f->name, name) == 0)
+            f->seen = true;
+    }
+    free(path);
+}
+
+/* Mark the files that the directory has as seen. Returns false if it cannot be read. */
+static bool list(struct kept_files *k)
+{
+    struct dirent **names;
+    int count = scandir(k->dir, &names, NULL, NULL);
+
+    for (int i = 0; i < count; i++) {
+        see(k, names[i]->d_name);
+        free(names[i]);
+    }
+    if (count >= 0)
+        free(names);
+    return count >= 0;
+}
+
+/* Hold the deleted file of descriptor `fd` if it is an open segment in `dir`; otherwise NULL. */
+static struct kept *hold_deleted(struct kept_files *k, const char *dir, int fd, ino_t inode)
+{
+    char link[32], target[PATH_MAX + NAME_BYTES];
+
+    snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
+    ssize_t len = readlink(link, target, sizeof target - 1);
+    target[len > 0 ? len : 0] = '\0';
+    char *name = strrchr(target, '/');
+    if (name == NULL || strncmp(name, "/open-", strlen("/open-")) != 0)
+        return NULL;
+    *name++ = '\0';
+    name[strcspn(name, " ")] = '\0'; /* The kernel appends " (deleted)". */
+    return strcmp(target, dir) == 0 && !has_name(k, name) ? hold(k, link, name, inode) : NULL;
+}
+
+/* Note descriptor `fd` if raft_uv writes an open segment with it, whatever name that has now. `dir`
+ * has no symbolic links. */
+static void note_writer(struct kept_files *k, const char *dir, int fd)
+{
+    struct stat st, held;
+
+    if ((fcntl(fd, F_GETFL) & O_ACCMODE) != O_WRONLY || fstat(fd, &st) != 0)
+        return;
+    struct kept *f = by_inode(k, st.st_ino);
+    if (f == NULL && st.st_nlink == 0)
+        f = hold_deleted(k, dir, fd, st.st_ino);
+    if (f != NULL && fstat(f->fd, &held) == 0 && held.st_dev == st.st_dev)
+        f->writer = fd;
+}
+
+/* Find raft_uv's descriptors of the open segments: it has no call that tells them. Returns false
+ * if they cannot be listed. */
+static bool find_writers(struct kept_files *k)
+{
+    char *dir = realpath(k->dir, NULL);
+    struct dirent **names;
+    int count = scandir("/proc/self/fd", &names, NULL, NULL);
+
+    for (size_t i = 0; i < k->count; i++)
+        k->files[i].writer = -1;
+    for (int i = 0; i < count; i++) {
+        if (names[i]->d_name[0] != '.')
+            note_writer(k, dir != NULL ? dir : k->dir, (int)strtol(names[i]->d_name, NULL, 10));
+        free(names[i]);
+    }
+    if (count >= 0)
+        free(names);
+    free(dir);
+    return count >= 0;
+}
+
+static void note_lowest(struct kept_files *k)
+{
+    uint64_t lowest = UINT64_MAX;
+
+    for (size_t i = 0; i < k->count; i++)
+        if (k->files[i].kind == RAFT_FILE_OPEN && k->files[i].number < lowest)
+            lowest = k->files[i].number;
+    if (lowest != UINT64_MAX && !k->incomplete)
+        k->lowest = lowest;
+}
+
+/* raft_uv numbers its open segments without gaps. */
+static void note_numbers(struct kept_files *k)
+{
+    uint64_t highest = k->highest;
+
+    for (size_t i = 0; i < k->count; i++)
+        if (k->files[i].number > highest)
+            highest = k->files[i].number;
+    for (uint64_t number = k->highest + 1; number < highest; number++) {
+        size_t i = 0;
+        while (i < k->count && k->files[i].number != number)
+            i++;
+        if (i == k->count)
+            k->whole_from = number + 1;
+    }
+    k->highest = highest;
+}
+
+/* ---------------------------------------------------------------------- copying */
+
+static bool is_missing(const char *path)
+{
+    return access(path, F_OK) != 0 && errno == ENOENT;
+}
+
+/* Make the first directory that is missing on the way to `dir`, also behind symbolic links. */
+static bool make_first_missing(const char *dir)
+{
+    enum { STEPS_MAX = 256 };
+    char *path = xstrdup(dir);
+    bool made = false;
+
+    for (unsigned i = 0; path != NULL && i < STEPS_MAX; i++) {
+        char target[PATH_MAX] = "", *copy = xstrdup(path), *next = NULL;
+        const char *parent = dirname(copy);
+
+        if (is_missing(parent))
+            next = xstrdup(parent);
+        else if (readlink(path, target, sizeof target - 1) > 0)
+            next = target[0] == '/' ? xstrdup(target) : xasprintf("%s/%s", parent, target);
+        else
+            made = mkdir(path, 0700) == 0;
+        if (made)
+            segments_sync(parent);
+        free(copy);
+        free(path);
+        path = next;
+    }
+    free(path);
+    return made;
+}
+
+bool kept_files_make_dir(const char *dir)
+{
+    if (!is_missing(dir))
+        return false;
+    /* Another thread may make some of the directories meanwhile. */
+    for (unsigned failures = 0; failures < 3 && is_missing(dir);)
+        failures += !make_first_missing(dir);
+    if (is_missing(dir))
+        return false;
+    log_warn("raft", "the directory %s has vanished: made it again", dir);
+    return true;
+}
+
+static bool copy_bytes(int from, int to, off_t len)
+{
+    uint8_t *buffer = xmalloc(COPY_BYTES);
+    bool good = true;
+
+    for (off_t at = 0; good && at < len; at += COPY_BYTES) {
+        size_t n = len - at < COPY_BYTES ? (size_t)(len - at) : COPY_BYTES;
+        errno = EIO; /* For a short read or write. */
+        good = pread(from, buffer, n, at) == (ssize_t)n && pwrite(to, buffer, n, at) == (ssize_t)n;
+    }
+    free(buffer);
+    return good;
+}
+
+static void fail(struct kept_files *k, const char *name, uint32_t code)
+{
+    if (!k->failing && !k->result.failed)
+        log_error("raft",
+                  "%s/%s has vanished, and cannot be written again (%s): trying again. Do not stop "
+                  "this node until it has succeeded, or its data is lost",
+                  k->dir, name, error_text(code));
+    k->result.failed = true;
+}
+
+/* Write the first `used` bytes of `f` to a new file `name` of `size` bytes, and hold that in the
+ * place of `f`. */
+static void restore_as(struct kept_files *k, struct kept *f, const char *name, off_t used,
+                       off_t size)
+{
+    /* raft_uv removes files that begin with tmp- at its start. */
+    char *tmp = xasprintf("%s/tmp-restore", k->dir), *path = xasprintf("%s/%s", k->dir, name);
+    int to = open(tmp, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+    int fd = to >= 0 ? open(tmp, O_RDONLY | O_CLOEXEC) : -1;
+    struct stat st;
+
+    if (fd < 0 || fstat(fd, &st) != 0 ||
+        (size > 0 && (errno = posix_fallocate(to, 0, size)) != 0) || !copy_bytes(f->fd, to, used) ||
+        fsync(to) != 0 || rename(tmp, path) != 0) {
+        fail(k, name, error_from_errno(errno));
+        unlink(tmp);
+        goto close_files;
+    }
+    segments_sync(k->dir);
+    log_warn("raft", "%s has vanished: wrote it again. Do not delete the files of a running node",
+             path);
+    k->result.restored = true;
+    release(f);
+    if (name != f->name)
+        set_name(f, name);
+    f->former_inode = f->inode;
+    f->inode = st.st_ino;
+    f->seen = true;
+    f->fd = fd;
+    fd = -1;
+    if (f->kind == RAFT_FILE_OPEN) {
+        f->heir = to;
+        to = -1;
+    }
+
+close_files:
+    if (fd >= 0)
+        close(fd);
+    if (to >= 0)
+        close(to);
+    free(path);
+    free(tmp);
+}
+
+static void restore(struct kept_files *k, struct kept *f)
+{
+    struct stat st;
+
+    if (fstat(f->fd, &st) != 0)
+        fail(k, f->name, error_from_errno(errno));
+    else
+        restore_as(k, f, f->name, f->kind != RAFT_FILE_OPEN || is_written(f->fd) ? st.st_size : 0,
+                   st.st_size);
+}
+
+void kept_files_redirect(struct kept_files *k)
+{
+    for (struct kept *f = k->files; f < k->files + k->count; f++) {
+        struct stat st;
+
+        if (f->heir < 0)
+            continue;
+        /* raft_uv may have closed its descriptor meanwhile, if the log is being closed. */
+        if (fstat(f->writer, &st) == 0 && st.st_ino == f->former_inode) {
+            (void)fcntl(f->heir, F_SETFL, fcntl(f->writer, F_GETFL)); /* For O_DIRECT. */
+            if (dup3(f->heir, f->writer, O_CLOEXEC) < 0)
+                abort(); /* Both descriptors are open. */
+        }
+        close(f->heir);
+        f->heir = -1;
+    }
+}
+
+/* ---------------------------------------------------------------- open segments */
+
+static const struct kept *closed_ending_at(const struct kept_files *k, uint64_t index)
+{
+    for (size_t i = 0; i < k->count; i++)
+        if (k->files[i].kind == RAFT_FILE_CLOSED && k->files[i].last == index)
+            return &k->files[i];
+    return NULL;
+}
+
+/* Get the newest open segment with entries whose number is below `number`; NULL: none. */
+static struct kept *written_before(const struct kept_files *k, uint64_t number)
+{
+    struct kept *found = NULL;
+
+    for (struct kept *f = k->files; f < k->files + k->count; f++)
+        if (f->kind == RAFT_FILE_OPEN && f->number < number &&
+            (found == NULL || f->number > found->number) && is_written(f->fd))
+            found = f;
+    return found;
+}
+
+/* Restore open segment `f`, which ends with entry `last`, if it has vanished. `is_newest`: the log
+ * ends there. Returns the number of its entries; 0 if they are not known. */
+static uint64_t restore_written(struct kept_files *k, struct kept *f, uint64_t last, bool is_newest)
+{
+    char link[32], name[NAME_BYTES];
+    uint64_t entries;
+    size_t len;
+
+    snprintf(link, sizeof link, "/proc/self/fd/%d", f->fd);
+    if (raft_segment_measure(link, &entries, &len) != 0 || entries == 0 || entries > last)
+        return 0;
+    snprintf(name, sizeof name, "%016" PRIu64 "-%016" PRIu64, last - entries + 1, last);
+    if (!f->seen && is_newest && f->writer >= 0)
+        restore(k, f);
+    else if (!f->seen)
+        restore_as(k, f, name, (off_t)len, (off_t)len);
+    return entries;
+}
+
+/* Restore the open segments. Their names do not tell their entries, so count back from the end of
+ * the log. Stop before the snapshot, where raft_uv may have removed segments, and before a segment
+ * that was never held: the count could be wrong there. */
+static void restore_open(struct kept_files *k, struct kept_log log)
+{
+    uint64_t last = log.last, number = UINT64_MAX;
+
+    while (last != 0 && last >= log.snapshot) {
+        const struct kept *closed = closed_ending_at(k, last);
+        struct kept *f = closed == NULL ? written_before(k, number) : NULL;
+        uint64_t entries = closed != NULL ? last - closed->first + 1 : 0;
+
+        if (f != NULL && f->number >= k->whole_from) {
+            number = f->number;
+            entries = restore_written(k, f, last, last == log.last);
+        }
+        if (entries == 0 || entries > last)
+            break;
+        last -= entries;
+    }
+    if (last > log.snapshot && last > k->lost)
+        k->lost = last;
+    for (struct kept *f = k->files; f < k->files + k->count; f++) {
+        if (f->kind != RAFT_FILE_OPEN || f->seen)
+            continue;
+        if (f->writer >= 0)
+            restore(k, f);
+        else if (!k->result.failed)
+            release(f);
+    }
+}
+
+/* --------------------------------------------------------------------- checking */
+
+static bool has_snapshot(const struct kept_files *k, uint64_t index)
+{
+    unsigned kinds = 0;
+
+    for (size_t i = 0; i < k->count; i++)
+        if (is_snapshot(&k->files[i]) && k->files[i].last == index)
+            kinds |= k->files[i].kind == RAFT_FILE_SNAPSHOT ? 1 : 2;
+    return index == 0 || kinds == 3;
+}
+
+/* Get the last entry after the snapshot that is missing before a closed segment; 0: none. */
+static uint64_t last_missing(const struct kept_files *k, uint64_t snapshot)
+{
+    uint64_t missing = 0;
+
+    for (const struct kept *f = k->files; f < k->files + k->count; f++)
+        if (f->kind == RAFT_FILE_CLOSED && f->first > snapshot + 1 && f->first - 1 > missing &&
+            closed_ending_at(k, f->first - 1) == NULL)
+            missing = f->first - 1;
+    return missing;
+}
+
+/* raft_uv writes to one open segment and has two more prepared. If fewer are held, one may have
+ * been deleted before it was seen. */
+static bool lacks_open_segments(const struct kept_files *k)
+{
+    unsigned count = 0;
+
+    for (size_t i = 0; i < k->count; i++)
+        count += k->files[i].kind == RAFT_FILE_OPEN;
+    return count < 3;
+}
+
+static bool all_are_seen(const struct kept_files *k)
+{
+    for (size_t i = 0; i < k->count; i++)
+        if (!k->files[i].seen)
+            return false;
+    return true;
+}
+
+/* Find out which files have vanished. Returns false if the directory cannot be read. */
+static bool look(struct kept_files *k, uint64_t snapshot)
+{
+    k->incomplete = false;
+    for (size_t i = 0; i < k->count; i++)
+        k->files[i].seen = false;
+    if (!list(k))
+        return false;
+    /* A listing may miss a segment that raft_uv closes at that moment. It is renamed only once. */
+    if ((!all_are_seen(k) || last_missing(k, snapshot) != 0) && !list(k))
+        return false;
+    /* Without its writer, an open segment would be taken for a closed one. */
+    if ((lacks_open_segments(k) || !all_are_seen(k)) && !find_writers(k))
+        return false;
+    note_lowest(k);
+    note_numbers(k);
+    k->result.metadata_files = (unsigned)has_metadata(k, 0) + has_metadata(k, 1);
+    return true;
+}
+
+struct kept_result kept_files_check(struct kept_files *k, struct kept_log log)
+{
+    bool opens_vanished = false;
+
+    k->result = (struct kept_result){0};
+    if (!look(k, log.snapshot)) {
+        if (!k->failing)
+            log_error("raft", "the files in %s cannot be checked (%s): trying again", k->dir,
+                      error_text(error_from_errno(errno)));
+        k->failing = true;
+        return (struct kept_result){.unreadable = true};
+    }
+    for (struct kept *f = k->files; f < k->files + k->count; f++) {
+        if (f->seen)
+            continue;
+        if (f->kind != RAFT_FILE_OPEN)
+            restore(k, f);
+        else if (f->writer < 0 && !is_written(f->fd))
+            release(f); /* raft_uv removes a segment that it has not used. */
+        else
+            opens_vanished = true;
+    }
+    drop_released(k);
+    if (opens_vanished && log.is_idle)
+        restore_open(k, log);
+    drop_released(k);
+    k->result.needs_idle = opens_vanished && !log.is_idle;
+    /* If several open segments have entries, one of them may fill the gap: guard.h, 12. */
+    k->result.needs_snapshot =
+        !has_snapshot(k, log.snapshot) || (k->lost != 0 && k->lost >= log.snapshot) ||
+        (!opens_vanished && last_missing(k, log.snapshot) != 0 && segments_are_closed(k->dir));
+    if (!k->result.needs_idle || k->result.failed)
+        k->failing = k->result.failed;
+    return k->result;
+}

@@ -1,0 +1,129 @@
+/* A connection that this node dials for raft. */
+#include <stdlib.h>
+
+#include "base/error.h"
+#include "base/memory.h"
+#include "consensus/transport/handshake.h"
+#include "consensus/transport/private.h"
+#include "consensus/transport/wire1_socket.h"
+#include "net/rpc/rpc.h"
+
+struct channel {
+    struct transport *transport; /* NULL: given up. */
+    uint32_t id;
+    const struct channel_events *events;
+    void *data;
+    struct rpc_dial *dial; /* At first, */
+    struct rpc_conn *conn; /* then this. */
+    bool is_detaching;
+};
+
+static void on_detached(uv_stream_t *stream, void *data)
+{
+    struct channel *c = data;
+
+    if (c->transport != NULL)
+        c->events->gone(c, stream, c->data);
+    else if (stream != NULL)
+        lent_socket_discard(stream);
+    free(c);
+}
+
+static void on_closed(struct rpc_conn *conn, uint32_t code, void *data)
+{
+    (void)conn;
+    (void)code;
+    on_detached(NULL, data);
+}
+
+static void refused(const struct channel *c, uint32_t code, const char *message)
+{
+    const struct transport_config *config = &c->transport->config;
+
+    if (code == ERROR_ACCESS_DENIED || code == ERROR_CLUSTER_NODE_NOT_MEMBER)
+        transport_log_refusal(c->transport, c->id, "to", "by that node", message);
+    /* This refusal ends the node, so only a known node is believed. */
+    if (code == ERROR_CLUSTER_NODE_NOT_MEMBER && config->outlived != NULL &&
+        handshake_key_fault(config, c->id, rpc_conn_tls(c->conn), NULL) == NULL)
+        config->outlived(message, config->data);
+}
+
+static void on_answer(uint32_t code, const char *message, const struct value *result, void *data)
+{
+    struct channel *c = data;
+
+    if (c->transport == NULL)
+        return;
+    if (code != 0) {
+        refused(c, code, message);
+        rpc_close(c->conn); /* No effect if the connection has ended. */
+        return;
+    }
+    const char *fault =
+        handshake_answer_fault(&c->transport->config, c->id, rpc_conn_tls(c->conn), result);
+    if (fault != NULL) {
+        transport_log_refusal(c->transport, c->id, "to", "by this node", fault);
+        rpc_close(c->conn);
+    } else if (handshake_keeps_rpc(result)) {
+        c->events->ready(c->conn, c->data);
+    } else {
+        c->is_detaching = true;
+        rpc_detach(c->conn, on_detached, c);
+    }
+}
+
+static void on_dialed(struct rpc_conn *conn, uint32_t code, void *data)
+{
+    struct channel *c = data;
+    const struct transport_config *config = &c->transport->config;
+    struct bytes params = BYTES_INIT;
+
+    c->dial = NULL;
+    if (code != 0) {
+        on_detached(NULL, c);
+        return;
+    }
+    c->conn = conn;
+    handshake_write_call(config, c->id, &params);
+    rpc_call(conn, "raft.connect", &params, config->connect_timeout_ms, on_answer, c);
+    bytes_release(&params);
+}
+
+struct channel *channel_open(struct transport *t, uint32_t id, const char *known_address,
+                             const struct channel_events *events, void *data)
+{
+    static const struct rpc_handlers handlers = {.closed = on_closed};
+    const struct transport_config *config = &t->config;
+    const char *address = config->address_of != NULL
+                              ? config->address_of(id, known_address, config->data)
+                              : known_address;
+    struct address to;
+
+    if (address == NULL || address_parse(address, 0, &to) != 0)
+        return NULL;
+    struct channel *c = xcalloc(1, sizeof *c);
+    *c = (struct channel){.transport = t, .id = id, .events = events, .data = data};
+    struct rpc_dial_options options = {
+        .handlers = &handlers,
+        .data = c,
+        .connect_timeout_ms = config->connect_timeout_ms,
+        .lookup_timeout_ms = RPC_LOOKUP_PATIENT_MS,
+        .user_timeout_ms = config->user_timeout_ms,
+        .key = config->key_for != NULL ? config->key_for(id, config->data) : NULL,
+    };
+    c->dial = rpc_dial(config->loop, &to, &options, on_dialed);
+    return c;
+}
+
+void channel_close(struct channel *c, bool gently)
+{
+    c->transport = NULL;
+    if (c->dial != NULL) {
+        rpc_dial_cancel(c->dial);
+        free(c);
+    } else if (gently) {
+        rpc_close_after_writes(c->conn);
+    } else if (!c->is_detaching) {
+        rpc_close(c->conn);
+    }
+}

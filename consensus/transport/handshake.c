@@ -1,0 +1,165 @@
+#include "consensus/transport/handshake.h"
+
+#include <string.h>
+
+#include "base/error.h"
+#include "base/format/config_text.h"
+#include "consensus/storage/bootstrap_id.h"
+#include "consensus/storage/epoch.h"
+#include "net/msgpack.h"
+
+enum { TEXT_BYTES_MAX = 300, WIRE_RPC = 2 };
+
+static uint64_t own_origin(const struct transport_config *c)
+{
+    return c->origin != NULL ? c->origin(c->data) : 0;
+}
+
+/* Begin the map with what both sides say of themselves. The caller adds `more` pairs. */
+static void write_self(const struct transport_config *c, uint32_t more, struct sink *s)
+{
+    const char *mark = c->mark != NULL ? c->mark(c->data) : NULL;
+    const struct bytes *vouchers = c->vouchers != NULL ? c->vouchers(c->data) : NULL;
+    bool has_vouchers = vouchers != NULL && vouchers->len > 0;
+
+    sink_map(s, 3 + more + (mark != NULL) + has_vouchers);
+    sink_kv_uint(s, "id", c->id);
+    sink_kv_str(s, "disk", c->disk);
+    sink_kv_uint(s, "origin", own_origin(c));
+    if (mark != NULL)
+        sink_kv_str(s, "mark", mark);
+    if (has_vouchers)
+        sink_kv_bin(s, "vouchers", vouchers->data, vouchers->len);
+}
+
+void handshake_write_call(const struct transport_config *c, uint32_t to, struct bytes *out)
+{
+    const char *to_disk = c->disk_of != NULL ? c->disk_of(to, c->data) : NULL;
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, out);
+    write_self(c, to_disk != NULL ? 7 : 6, &m.sink);
+    if (to_disk != NULL)
+        sink_kv_str(&m.sink, "to_disk", to_disk);
+    sink_kv_uint(&m.sink, "wire", WIRE_RPC);
+    sink_kv_str(&m.sink, "cluster", c->cluster);
+    sink_kv_uint(&m.sink, "epoch", c->epoch);
+    sink_kv_str(&m.sink, "address", c->address);
+    sink_kv_uint(&m.sink, "to", to);
+    sink_kv_uint(&m.sink, "founders", c->founders);
+}
+
+void handshake_write_answer(const struct transport_config *c, const struct value *call,
+                            struct bytes *out)
+{
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, out);
+    write_self(c, 1, &m.sink);
+    sink_kv_uint(&m.sink, "wire", handshake_keeps_rpc(call) ? WIRE_RPC : 1);
+}
+
+bool handshake_keeps_rpc(const struct value *said)
+{
+    return value_number(said, "wire") >= WIRE_RPC;
+}
+
+static const char *mark_fault(const struct transport_config *c, uint32_t id,
+                              const struct value *said)
+{
+    const char *mark;
+
+    if (c->refuse_mark == NULL || !value_get_str(said, "mark", TEXT_BYTES_MAX, &mark))
+        return NULL;
+    return c->refuse_mark(id, mark, c->data);
+}
+
+static const char *origin_fault(const struct transport_config *c, const struct value *said)
+{
+    return origin_refusal(value_number(said, "origin"), own_origin(c));
+}
+
+const char *handshake_key_fault(const struct transport_config *c, uint32_t id,
+                                const struct tls_peer *peer, const struct value *said)
+{
+    if (peer != NULL && said != NULL && !handshake_keeps_rpc(said))
+        return "over TLS, raft.connect needs `wire: 2`";
+    if (c->refuse_key == NULL)
+        return NULL;
+    return c->refuse_key(id, peer, value_get(said, "vouchers"), c->data);
+}
+
+const char *handshake_answer_fault(const struct transport_config *c, uint32_t to,
+                                   const struct tls_peer *peer, const struct value *result)
+{
+    uint32_t id = 0;
+    const char *disk = NULL;
+
+    if (!value_get_u32(result, "id", &id) || !value_get_str(result, "disk", TEXT_BYTES_MAX, &disk))
+        return "the answer to raft.connect is malformed";
+    if (id != to)
+        return "another node answers at this address";
+    const char *fault = handshake_key_fault(c, id, peer, result);
+    if (fault == NULL)
+        fault = c->refuse_peer(id, disk, c->data);
+    if (fault == NULL)
+        fault = mark_fault(c, id, result);
+    return fault != NULL ? fault : origin_fault(c, result);
+}
+
+static bool knows_own_disk(const struct transport_config *c, const struct value *params)
+{
+    const char *to_disk;
+
+    return value_get_str(params, "to_disk", TEXT_BYTES_MAX, &to_disk) &&
+           strcmp(to_disk, c->disk) == 0;
+}
+
+/* Judge a caller that belongs to this cluster and epoch, if what it says is true. The key comes
+ * first: the other callbacks may note what they are told. */
+static uint32_t judge_member(const struct transport_config *c, uint32_t id, const char *disk,
+                             const struct tls_peer *peer, const struct value *params,
+                             const char **ret_fault)
+{
+    *ret_fault = handshake_key_fault(c, id, peer, params);
+    if (*ret_fault != NULL)
+        return ERROR_ACCESS_DENIED;
+    *ret_fault = mark_fault(c, id, params);
+    if (*ret_fault != NULL)
+        return ERROR_CLUSTER_NODE_NOT_MEMBER; /* With this code, the other node ends. */
+    if (c->known_by != NULL && knows_own_disk(c, params))
+        c->known_by(id, disk, c->data);
+    *ret_fault = c->refuse_peer(id, disk, c->data);
+    if (*ret_fault == NULL)
+        *ret_fault = origin_fault(c, params);
+    return *ret_fault != NULL ? ERROR_ACCESS_DENIED : 0;
+}
+
+uint32_t handshake_judge_call(const struct transport_config *c, const struct tls_peer *peer,
+                              const struct value *params, struct handshake_caller *caller,
+                              const char **ret_fault)
+{
+    const char *cluster = NULL, *disk = NULL;
+    const char *founders = founders_refusal(value_number(params, "founders"), c->founders);
+    uint32_t to = 0, epoch = EPOCH_FIRST;
+
+    value_get_u32(params, "epoch", &epoch);
+    if (!value_get_str(params, "cluster", TEXT_BYTES_MAX, &cluster) ||
+        !value_get_u32(params, "id", &caller->id) || !value_get_u32(params, "to", &to) ||
+        !value_get_str(params, "address", TEXT_BYTES_MAX, &caller->address) ||
+        !value_get_str(params, "disk", TEXT_BYTES_MAX, &disk))
+        *ret_fault = "the call of raft.connect is malformed";
+    else if (!config_text_equal(cluster, c->cluster))
+        *ret_fault = "the two nodes belong to different clusters";
+    else if (founders != NULL) /* Checked before the ids, which may mean other nodes. */
+        *ret_fault = founders;
+    else if (to != c->id)
+        *ret_fault = "the node that is called is not at this address";
+    else if (caller->id == c->id || caller->id == 0)
+        *ret_fault = "the calling node has id 0, or that of the node it calls";
+    else if (epoch != c->epoch)
+        return epoch_refusal(epoch, c->epoch, ret_fault);
+    else
+        return judge_member(c, caller->id, disk, peer, params, ret_fault);
+    return ERROR_ACCESS_DENIED;
+}

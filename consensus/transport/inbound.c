@@ -1,0 +1,187 @@
+/* A connection that another node has dialled for raft. Whatever comes on it is from that node. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/error.h"
+#include "base/memory.h"
+#include "consensus/transport/handshake.h"
+#include "consensus/transport/private.h"
+#include "consensus/transport/wire1_socket.h"
+#include "net/rpc/rpc.h"
+
+/* A peer's connection, and the one that it replaces. Older ones are left from breaks that this node
+ * has not noticed. */
+enum { INLETS_A_PEER_MAX = 2 };
+
+struct inlet {
+    struct transport *transport; /* NULL: given up. */
+    struct wire_sender sender;
+    struct rpc_conn *conn;   /* Wire 2. */
+    struct lent_socket lent; /* Wire 1, */
+    bool is_lent;            /* once it is detached. */
+    struct inlet *next;
+    char address[];
+};
+
+static void unlist(struct inlet *in)
+{
+    struct inlet **at = &in->transport->inlets;
+
+    while (*at != in)
+        at = &(*at)->next;
+    *at = in->next;
+    assembly_forget(&in->transport->assembly, &in->sender);
+    in->transport = NULL;
+}
+
+static void inlet_close(struct inlet *in)
+{
+    unlist(in);
+    if (in->conn != NULL) {
+        rpc_close(in->conn);
+    } else if (in->is_lent) {
+        lent_socket_end(&in->lent);
+        free(in);
+    }
+}
+
+static void inlet_free(struct inlet *in)
+{
+    if (in->transport != NULL)
+        unlist(in);
+    free(in);
+}
+
+/* --------------------------------------------------------------------- wire 2 */
+
+static void hang_up(struct inlet *in, const char *why)
+{
+    transport_log_refusal(in->transport, (uint32_t)in->sender.id, "from", "by this node", why);
+    inlet_close(in);
+}
+
+static void on_notification(struct rpc_conn *conn, const char *method, const struct value *params,
+                            void *data)
+{
+    struct inlet *in = data;
+    const struct transport_config *c = &in->transport->config;
+    struct raft_message m;
+
+    (void)conn;
+    if (strcmp(method, "raft.message") != 0)
+        return;
+    if (wire_read(params, &in->sender, &m))
+        c->receive(&m, c->data);
+    else
+        hang_up(in, "it has sent a malformed message");
+}
+
+static void on_request(struct rpc_conn *conn, struct rpc_request *r, const char *method,
+                       const struct value *params, void *data)
+{
+    struct inlet *in = data;
+    struct transport *t = in->transport;
+    struct raft_message m;
+
+    (void)conn;
+    if (strcmp(method, "raft.snapshot") != 0) {
+        rpc_reply_error(r, ERROR_INVALID_FUNCTION, "this connection is for raft only");
+        return;
+    }
+    switch (assembly_add(&t->assembly, &in->sender, params, &m)) {
+    case ASSEMBLY_MORE:
+        rpc_reply(r, NULL);
+        break;
+    case ASSEMBLY_WHOLE:
+        rpc_reply(r, NULL);
+        t->config.receive(&m, t->config.data);
+        break;
+    case ASSEMBLY_UNWANTED:
+        rpc_reply_error(r, ERROR_BUSY, "this node does not take the snapshot now");
+        break;
+    case ASSEMBLY_MALFORMED:
+        rpc_reply_error(r, ERROR_INVALID_DATA, NULL);
+        hang_up(in, "it has sent a malformed piece of a snapshot");
+        break;
+    }
+}
+
+static void on_closed(struct rpc_conn *conn, uint32_t code, void *data)
+{
+    (void)conn;
+    (void)code;
+    inlet_free(data);
+}
+
+/* --------------------------------------------------------------------- wire 1 */
+
+static void on_detached(uv_stream_t *stream, void *data)
+{
+    struct inlet *in = data;
+    struct transport *t = in->transport;
+
+    if (stream == NULL || t == NULL) {
+        if (stream != NULL)
+            lent_socket_discard(stream);
+        inlet_free(in);
+        return;
+    }
+    in->lent = lent_socket_of(stream);
+    in->is_lent = true;
+    t->accept(&t->raft, in->sender.id, in->address, (struct uv_stream_s *)stream);
+}
+
+/* ------------------------------------------------------------------ the calls */
+
+static void close_oldest(struct transport *t, uint32_t id)
+{
+    unsigned count = 0;
+
+    for (struct inlet *in = t->inlets, *next; in != NULL; in = next) {
+        next = in->next;
+        if ((in->sender.id == id && ++count > INLETS_A_PEER_MAX) ||
+            (in->is_lent && !lent_socket_is_open(&in->lent)))
+            inlet_close(in);
+    }
+}
+
+void inlet_open(struct transport *t, struct rpc_conn *conn, uint32_t id, const char *address,
+                bool is_detached)
+{
+    static const struct rpc_handlers handlers = {
+        .request = on_request, .notification = on_notification, .closed = on_closed};
+    size_t size = strlen(address) + 1;
+    struct inlet *in = xcalloc(1, sizeof *in + size);
+
+    memcpy(in->address, address, size);
+    in->transport = t;
+    in->sender = (struct wire_sender){.id = id, .address = in->address};
+    in->next = t->inlets;
+    t->inlets = in;
+    if (is_detached) {
+        rpc_detach(conn, on_detached, in);
+    } else {
+        in->conn = conn;
+        rpc_conn_hand_over(conn, &handlers, in);
+    }
+    close_oldest(t, id);
+}
+
+void inlets_judge(struct transport *t)
+{
+    for (struct inlet *in = t->inlets, *next; in != NULL; in = next) {
+        const struct tls_peer *peer = in->conn != NULL ? rpc_conn_tls(in->conn) : NULL;
+
+        next = in->next;
+        if (handshake_key_fault(&t->config, (uint32_t)in->sender.id, peer, NULL) != NULL)
+            inlet_close(in);
+    }
+}
+
+void inlets_close(struct transport *t)
+{
+    for (struct inlet *in = t->inlets, *next; in != NULL; in = next) {
+        next = in->next;
+        inlet_close(in);
+    }
+}

@@ -1,0 +1,84 @@
+#include "consensus/transport/send_queue.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+#include "base/memory.h"
+
+struct receipt {
+    struct raft_io_send *req;
+};
+
+void receipts_add(struct receipts *r, struct raft_io_send *req)
+{
+    struct receipt receipt = {req};
+
+    if (req != NULL)
+        bytes_append(&r->due, &receipt, sizeof receipt);
+}
+
+void receipts_give(struct receipts *r)
+{
+    struct receipt receipt;
+
+    for (size_t at = 0; at < r->due.len; at += sizeof receipt) {
+        memcpy(&receipt, r->due.data + at, sizeof receipt);
+        receipt.req->cb(receipt.req, 0);
+    }
+    bytes_clear(&r->due);
+}
+
+void receipts_release(struct receipts *r)
+{
+    assert(r->due.len == 0);
+    bytes_release(&r->due);
+}
+
+void outbox_put(struct outbox *o, const struct raft_message *m, struct raft_io_send *req,
+                uint64_t now_ms)
+{
+    bool is_snapshot = m->type == RAFT_INSTALL_SNAPSHOT;
+    bool is_lost = o->count == OUTBOX_LETTERS_MAX || (is_snapshot && o->has_snapshot);
+    bool has_entries = m->type == RAFT_APPEND_ENTRIES && m->append_entries.n_entries > 0;
+
+    if (is_lost || (!is_snapshot && !has_entries)) {
+        receipts_add(o->receipts, req);
+        req = NULL;
+    }
+    if (is_lost)
+        return;
+    struct letter *l = xmalloc(sizeof *l);
+    *l = (struct letter){.message = *m, .req = req, .put_ms = now_ms};
+    l->message.server_address = NULL;
+    *(o->first == NULL ? &o->first : &o->last->next) = l;
+    o->last = l;
+    o->count++;
+    o->has_snapshot |= is_snapshot;
+}
+
+bool outbox_take(struct outbox *o, struct letter *ret)
+{
+    struct letter *l = o->first;
+
+    if (l == NULL)
+        return false;
+    o->first = l->next;
+    o->count--;
+    if (l->message.type == RAFT_INSTALL_SNAPSHOT)
+        o->has_snapshot = false;
+    *ret = *l;
+    free(l);
+    return true;
+}
+
+void outbox_thin(struct outbox *o, uint64_t since_ms)
+{
+    struct letter l;
+
+    for (unsigned left = o->count; left > 0 && outbox_take(o, &l); left--) {
+        if (l.req == NULL && left <= OUTBOX_KEPT_MAX && l.put_ms > since_ms)
+            outbox_put(o, &l.message, NULL, l.put_ms);
+        else
+            receipts_add(o->receipts, l.req);
+    }
+}

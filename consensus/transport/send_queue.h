@@ -1,0 +1,56 @@
+/* The messages that wait for one peer, and the callbacks that libraft waits for.
+ *
+ * The entries and the snapshot of a message are not copied: libraft keeps them until its callback.
+ * A message without either needs nothing of libraft's, and is answered at once.
+ *
+ * Invariant: each request is answered exactly once, and never from inside libraft's send(). A
+ * message that cannot be kept is lost, which raft allows for. Pure; loop thread only. */
+#ifndef HOLDFAST_CONSENSUS_TRANSPORT_SEND_QUEUE_H
+#define HOLDFAST_CONSENSUS_TRANSPORT_SEND_QUEUE_H
+
+#include <raft.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+
+/* Requests whose callbacks are due. A zeroed struct is ready. */
+struct receipts {
+    struct bytes due;
+};
+
+void receipts_add(struct receipts *r, struct raft_io_send *req); /* NULL is fine. */
+/* Call the callbacks. libraft ignores their status. */
+void receipts_give(struct receipts *r);
+void receipts_release(struct receipts *r);
+
+enum {
+    OUTBOX_LETTERS_MAX = 4096, /* Four times the entries that may be in flight. */
+    OUTBOX_KEPT_MAX = 3,       /* See outbox_thin(). */
+};
+
+struct letter {
+    struct raft_message message; /* The message's address is not valid. */
+    struct raft_io_send *req;    /* NULL: answered already. */
+    uint64_t put_ms;
+    struct letter *next;
+};
+
+/* A zeroed struct with `receipts` is ready. */
+struct outbox {
+    struct receipts *receipts;
+    struct letter *first, *last;
+    unsigned count;
+    bool has_snapshot; /* An outbox keeps at most one snapshot. */
+};
+
+void outbox_put(struct outbox *o, const struct raft_message *m, struct raft_io_send *req,
+                uint64_t now_ms);
+/* Take out the oldest message; false if there is none. The caller answers for `ret->req`. */
+bool outbox_take(struct outbox *o, struct letter *ret);
+/* Drop what should not wait for a peer that cannot be reached. Entries would stay in use for ever
+ * (guard.h, 26). The newest OUTBOX_KEPT_MAX other messages are kept, if they were put after
+ * `since_ms`: so a node that starts is asked for its vote at once. */
+void outbox_thin(struct outbox *o, uint64_t since_ms);
+
+#endif

@@ -1,0 +1,37 @@
+/* Puts the pieces of a snapshot together (wire.h, snapshot_send.h).
+ *
+ * Whether the node wants a snapshot is asked at its first piece, so one that is refused costs 64
+ * KiB of the network and no memory.
+ *
+ * Invariant: a node assembles one snapshot at a time, from one connection, and each byte in its
+ * turn. So all peers together make it hold at most CONSENSUS_STATE_BYTES_MAX here. A first piece
+ * that is wanted replaces what was begun. Pure, but for raft_malloc(). */
+#ifndef HOLDFAST_CONSENSUS_TRANSPORT_SNAPSHOT_RECEIVE_H
+#define HOLDFAST_CONSENSUS_TRANSPORT_SNAPSHOT_RECEIVE_H
+
+#include "consensus/transport/wire.h"
+
+/* A zeroed struct with `wants` is ready. */
+struct assembly {
+    bool (*wants)(const struct raft_install_snapshot *head, void *data);
+    void *data;
+    const struct wire_sender *from; /* Stands for its connection; NULL: nothing is begun. */
+    struct raft_message message;
+    size_t filled;
+};
+
+enum assembly_result {
+    ASSEMBLY_MORE,
+    ASSEMBLY_WHOLE,
+    ASSEMBLY_UNWANTED, /* Not now, or no longer: the sender is to stop. */
+    ASSEMBLY_MALFORMED,
+};
+
+/* Take the parameters of a raft.snapshot, which may be anything. With ASSEMBLY_WHOLE, *ret is the
+ * caller's. `from` is borrowed until then, or until assembly_forget(). */
+enum assembly_result assembly_add(struct assembly *a, const struct wire_sender *from,
+                                  const struct value *params, struct raft_message *ret);
+/* Free what `from` has begun, if anything. */
+void assembly_forget(struct assembly *a, const struct wire_sender *from);
+
+#endif

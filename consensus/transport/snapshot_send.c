@@ -1,0 +1,69 @@
+#include "consensus/transport/snapshot_send.h"
+
+#include <stdlib.h>
+
+#include "base/memory.h"
+#include "consensus/transport/wire.h"
+#include "net/rpc/rpc.h"
+
+/* Freed with the last answer, which may come after the end. */
+struct pieces {
+    struct rpc_conn *conn;
+    struct raft_message snapshot;
+    size_t sent;
+    unsigned unanswered;
+    void (*done)(uint32_t code, void *data); /* NULL: ended. */
+    void *data;
+};
+
+static void on_answer(uint32_t code, const char *message, const struct value *result, void *data);
+
+static size_t left_of(const struct pieces *p)
+{
+    return p->snapshot.install_snapshot.data.len - p->sent;
+}
+
+static void send_next(struct pieces *p)
+{
+    size_t len = left_of(p) < PIECE_BYTES ? left_of(p) : PIECE_BYTES;
+    struct bytes params = BYTES_INIT;
+
+    wire_write_piece(&p->snapshot, p->sent, len, &params);
+    rpc_call(p->conn, "raft.snapshot", &params, PIECE_TIMEOUT_MS, on_answer, p);
+    bytes_release(&params);
+    p->sent += len;
+    p->unanswered++;
+}
+
+static void on_answer(uint32_t code, const char *message, const struct value *result, void *data)
+{
+    struct pieces *p = data;
+    void (*done)(uint32_t, void *) = p->done;
+
+    (void)message;
+    (void)result;
+    p->unanswered--;
+    while (done != NULL && code == 0 && left_of(p) > 0 && p->unanswered < PIECES_UNANSWERED_MAX)
+        send_next(p);
+    if (done != NULL && (code != 0 || p->unanswered == 0)) {
+        p->done = NULL;
+        done(code, p->data);
+    }
+    if (p->unanswered == 0)
+        free(p);
+}
+
+struct pieces *pieces_send(struct rpc_conn *conn, const struct raft_message *snapshot,
+                           void (*done)(uint32_t code, void *data), void *data)
+{
+    struct pieces *p = xcalloc(1, sizeof *p);
+
+    *p = (struct pieces){.conn = conn, .snapshot = *snapshot, .done = done, .data = data};
+    send_next(p);
+    return p;
+}
+
+void pieces_cancel(struct pieces *p)
+{
+    p->done = NULL;
+}

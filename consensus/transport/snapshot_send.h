@@ -1,0 +1,34 @@
+/* Sends a snapshot in pieces, each a call of raft.snapshot (wire.h, snapshot_receive.h).
+ *
+ * A snapshot that is written whole fills every queue on its way, and whatever else goes to that
+ * node waits for seconds. Here the answers are the flow control.
+ *
+ * Invariant: at most PIECES_UNANSWERED_MAX pieces are on their way, and only the first until the
+ * follower has said that it wants the snapshot. Loop thread only. */
+#ifndef HOLDFAST_CONSENSUS_TRANSPORT_SNAPSHOT_SEND_H
+#define HOLDFAST_CONSENSUS_TRANSPORT_SNAPSHOT_SEND_H
+
+#include <raft.h>
+#include <stdint.h>
+
+#ifndef PIECE_BYTES /* The simulation defines less: its snapshots are small. */
+#define PIECE_BYTES ((size_t)64 << 10)
+#endif
+
+enum {
+    PIECES_UNANSWERED_MAX = 4, /* 21 ms of a link with 100 Mbit/s. */
+    PIECE_TIMEOUT_MS = 10000,
+};
+
+struct pieces;
+struct rpc_conn;
+
+/* Begin to send `snapshot`, whose data and configuration are borrowed until the end. `done` is
+ * called once, later: with 0 when the follower has all, else with the code of the call that failed.
+ * The result must not be used from then on. */
+struct pieces *pieces_send(struct rpc_conn *conn, const struct raft_message *snapshot,
+                           void (*done)(uint32_t code, void *data), void *data);
+/* End before `done` was called; it will not be. */
+void pieces_cancel(struct pieces *p);
+
+#endif

@@ -1,0 +1,163 @@
+#include "consensus/transport/transport.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+#include "base/error.h"
+#include "base/log/log.h"
+#include "base/memory.h"
+#include "consensus/transport/handshake.h"
+#include "consensus/transport/private.h"
+#include "net/rpc/rpc.h"
+
+enum { REFUSALS_LOGGED_EVERY_MS = 10000 };
+
+void transport_log_refusal(struct transport *t, uint32_t id, const char *direction,
+                           const char *where, const char *why)
+{
+    uint64_t now = uv_now(t->config.loop);
+
+    /* A node tries again several times a second. */
+    if (t->refusal_logged_ms != 0 && now - t->refusal_logged_ms < REFUSALS_LOGGED_EVERY_MS)
+        return;
+    t->refusal_logged_ms = now;
+    log_warn("raft", "connection %s node %u refused %s: %s", direction, id, where, why);
+}
+
+/* --------------------------------------------------------- what raft_uv calls */
+
+static struct transport *transport_of(struct raft_uv_transport *t)
+{
+    return t->impl;
+}
+
+static int transport_init(struct raft_uv_transport *t, raft_id id, const char *address)
+{
+    (void)t;
+    (void)id;
+    (void)address;
+    return 0;
+}
+
+static int transport_listen(struct raft_uv_transport *t, raft_uv_accept_cb cb)
+{
+    transport_of(t)->accept = cb;
+    return 0;
+}
+
+static int transport_connect(struct raft_uv_transport *t, struct raft_uv_connect *req, raft_id id,
+                             const char *address, raft_uv_connect_cb cb)
+{
+    (void)address;
+    req->cb = cb;
+    outlet_ask(outlet_of(transport_of(t), (uint32_t)id), req);
+    return 0;
+}
+
+static void on_timer_closed(uv_handle_t *handle)
+{
+    struct transport *t = handle->data;
+
+    if (--t->handles_open > 0)
+        return;
+    receipts_give(&t->receipts); /* The callbacks use the log, which is freed after the end. */
+    t->close_cb(&t->raft);
+}
+
+void transport_close_timer(struct transport *t, uv_timer_t *timer)
+{
+    t->handles_open++;
+    timer->data = t;
+    uv_close((uv_handle_t *)timer, on_timer_closed);
+}
+
+static void transport_close(struct raft_uv_transport *raft, raft_uv_transport_close_cb cb)
+{
+    struct transport *t = transport_of(raft);
+
+    assert(!t->closing);
+    t->closing = true;
+    t->close_cb = cb;
+    inlets_close(t);
+    outlets_close(t);
+    uv_timer_init(t->config.loop, &t->closer);
+    transport_close_timer(t, &t->closer);
+}
+
+/* ----------------------------------------------------- what consensus.c calls */
+
+struct transport *transport_open(const struct transport_config *config)
+{
+    struct transport *t = xcalloc(1, sizeof *t);
+
+    t->config = *config;
+    t->assembly = (struct assembly){.wants = config->wants_snapshot, .data = config->data};
+    t->raft.version = 1;
+    t->raft.impl = t;
+    t->raft.init = transport_init;
+    t->raft.listen = transport_listen;
+    t->raft.connect = transport_connect;
+    t->raft.close = transport_close;
+    return t;
+}
+
+struct raft_uv_transport *transport_raft(struct transport *t)
+{
+    return &t->raft;
+}
+
+void transport_free(struct transport *t)
+{
+    if (t == NULL)
+        return;
+    outlets_free(t);
+    receipts_release(&t->receipts);
+    bytes_release(&t->encoded);
+    free(t);
+}
+
+void transport_send(struct transport *t, struct raft_io_send *req,
+                    const struct raft_message *message, raft_io_send_cb cb)
+{
+    assert(!t->closing);
+    req->cb = cb;
+    outlet_send(outlet_of(t, (uint32_t)message->server_id), message, req);
+}
+
+void transport_on_turn(struct transport *t)
+{
+    receipts_give(&t->receipts);
+}
+
+const char *transport_accept(struct transport *t, struct rpc_conn *conn,
+                             struct rpc_request *request, const struct value *params)
+{
+    struct handshake_caller caller = {0};
+    struct bytes result = BYTES_INIT;
+    const char *fault = NULL;
+    uint32_t code = ERROR_NOT_READY;
+
+    if (!t->closing && t->accept != NULL)
+        code = handshake_judge_call(&t->config, rpc_conn_tls(conn), params, &caller, &fault);
+    if (code != 0) {
+        if (fault != NULL)
+            transport_log_refusal(t, caller.id, "from", "by this node", fault);
+        rpc_reply_error(request, code, fault);
+        rpc_close_after_writes(conn);
+        return fault;
+    }
+    handshake_write_answer(&t->config, params, &result);
+    rpc_reply(request, &result);
+    bytes_release(&result);
+    inlet_open(t, conn, caller.id, caller.address, !handshake_keeps_rpc(params));
+    outlets_hurry(t, caller.id);
+    return NULL;
+}
+
+void transport_judge(struct transport *t)
+{
+    if (t->closing)
+        return;
+    inlets_judge(t);
+    outlets_judge(t);
+}

@@ -1,0 +1,95 @@
+#include "consensus/transport/wire1_outbound.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+#include "base/memory.h"
+
+enum { PENDING_MAX = 3 }; /* UV__CLIENT_MAX_PENDING of uv_send.c. */
+
+static void free_request(struct raft_io_send *req, int status)
+{
+    (void)status;
+    free(req);
+}
+
+static void answer(struct loan *l, uv_stream_t *stream, int status)
+{
+    struct raft_uv_connect *req = l->asked;
+
+    l->asked = NULL;
+    req->cb(req, (struct uv_stream_s *)stream, status);
+}
+
+void loan_open(struct loan *l, uv_stream_t *stream)
+{
+    loan_end(l);
+    l->is_open = true;
+    l->socket = lent_socket_of(stream);
+    l->spare = stream;
+}
+
+bool loan_send(struct loan *l, const struct raft_message *m, struct raft_io_send *req)
+{
+    struct raft_io_send *own = req == NULL ? xcalloc(1, sizeof *own) : NULL;
+    struct raft_message message = *m;
+
+    message.server_address = "-"; /* With another address, raft_uv would drop its stream. */
+    l->may_hold = true;
+    if (l->config->send_detached(req != NULL ? req : own, &message,
+                                 req != NULL ? req->cb : free_request, l->config->data) == 0)
+        return true;
+    free(own);
+    return false;
+}
+
+void loan_ask(struct loan *l, struct raft_uv_connect *req)
+{
+    assert(l->asked == NULL);
+    l->asked = req;
+    if (l->spare == NULL)
+        loan_end(l);
+}
+
+void loan_answer(struct loan *l)
+{
+    uv_stream_t *stream = l->spare;
+
+    if (l->asked == NULL || stream == NULL)
+        return;
+    l->spare = NULL;
+    answer(l, stream, 0);
+}
+
+bool loan_is_awaited(const struct loan *l)
+{
+    return l->asked != NULL && l->may_hold && !l->is_open;
+}
+
+/* When its question fails, raft_uv keeps only its newest messages. So it is given as many answers
+ * of term 0, which each server ignores. */
+void loan_disappoint(struct loan *l)
+{
+    struct raft_message nothing = {.type = RAFT_APPEND_ENTRIES_RESULT, .server_id = l->id};
+
+    for (unsigned i = 0; i < PENDING_MAX; i++)
+        loan_send(l, &nothing, NULL);
+    l->may_hold = false;
+    answer(l, NULL, RAFT_NOCONNECTION);
+}
+
+void loan_end(struct loan *l)
+{
+    lent_socket_end(&l->socket);
+    if (l->spare != NULL)
+        lent_socket_discard(l->spare);
+    l->spare = NULL;
+    l->is_open = false;
+}
+
+void loan_close(struct loan *l)
+{
+    loan_end(l);
+    if (l->asked != NULL)
+        answer(l, NULL, RAFT_CANCELED);
+}

@@ -1,0 +1,27 @@
+/* A socket that was handed to raft_uv, and a way to end it all the same.
+ *
+ * raft_uv closes and frees its streams without a word, and the descriptor may then be used for
+ * something else. So the socket's inode is noted beside the descriptor. Only the loop's thread
+ * closes raft_uv's streams: if the inode is the same, the socket is. Loop thread only. */
+#ifndef HOLDFAST_CONSENSUS_TRANSPORT_WIRE1_SOCKET_H
+#define HOLDFAST_CONSENSUS_TRANSPORT_WIRE1_SOCKET_H
+
+#include <stdbool.h>
+#include <sys/types.h>
+#include <uv.h>
+
+struct lent_socket {
+    int fd;
+    dev_t device;
+    ino_t inode; /* 0: no socket. */
+};
+
+struct lent_socket lent_socket_of(uv_stream_t *stream);
+/* Return whether raft_uv has not closed the socket yet. */
+bool lent_socket_is_open(const struct lent_socket *s);
+/* Shut the socket down, if it is still open. raft_uv closes it at its next read or write. */
+void lent_socket_end(struct lent_socket *s);
+/* Close and free a detached stream that raft_uv does not get. */
+void lent_socket_discard(uv_stream_t *stream);
+
+#endif

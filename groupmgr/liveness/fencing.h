@@ -1,0 +1,42 @@
+/* Fencing: a lost node is switched off before its groups go on elsewhere.
+ *
+ *     NONE -> UNDER_WAY -> CONFIRMED
+ *                 |  `---> FAILED -> UNDER_WAY (again)
+ *                 `-> NONE (it stopped by itself)        all -> NONE: NODE_UP
+ *
+ * The leader reads the next step from the state (node/fencing/fence.h) and keeps no other record, so a new
+ * leader can continue the fencing.
+ *
+ * Invariant: fencing switches off only the incarnation for which it began. It begins for the
+ * present incarnation only, and while it is under way no other incarnation can begin (NODE_UP is
+ * refused). Each attempt is a command of its own: a deposed leader can begin none, and the result
+ * of an attempt that another node has taken over is refused.
+ *
+ * Invariant: a node's groups get no new owner between its death and the end of its fencing:
+ * placement.c excludes all nodes, group_give() asserts it.
+ *
+ * While fencing is under way the lease is not renewed. So if fencing fails, the lease runs out and
+ * the node is declared down, as it would be without any fencing. If fencing succeeds, nothing waits
+ * for the end of the lease. */
+#ifndef HOLDFAST_GROUPMGR_LIVENESS_FENCING_H
+#define HOLDFAST_GROUPMGR_LIVENESS_FENCING_H
+
+#include "groupmgr/state/record.h"
+
+const char *fencing_fault(const struct cluster *c, const struct node_record *n);
+/* Begin to fence `n` if it has fence devices. Call this just before `n` is marked as down. If `n`
+ * says that it has stopped, it needs no fencing. */
+void fencing_on_death(struct cluster *c, struct node_record *n, enum cause cause);
+/* Forget the fencing of the last life of `n`, because its next life begins. */
+void fencing_forget(struct node_record *n);
+/* Begin to fence `n`. If `power_on` is true, `n` is switched on again afterwards. */
+void fencing_begin(struct cluster *c, struct node_record *n, bool power_on);
+/* Record that `n` is off, and let its groups go on elsewhere, even if its lease has not ended.
+ * `text` may be NULL. */
+void fencing_confirm(struct cluster *c, struct node_record *n, enum cause cause, const char *text);
+/* Record that no device could switch `n` off; `text` says why. */
+void fencing_fail(struct cluster *c, struct node_record *n, const char *text);
+/* Return whether a node other than `n` is up. */
+bool somebody_else_is_up(const struct cluster *c, const struct node_record *n);
+
+#endif

@@ -1,0 +1,86 @@
+#include "groupmgr/liveness/hosting.h"
+
+#include <stdlib.h>
+
+#include "groupmgr/liveness/quarantine.h"
+#include "groupmgr/rules/cold_start.h"
+#include "groupmgr/rules/drain.h"
+#include "groupmgr/rules/failback.h"
+#include "groupmgr/rules/failure.h"
+#include "groupmgr/rules/rescue.h"
+#include "groupmgr/rules/retry.h"
+#include "groupmgr/state/decision.h"
+#include "groupmgr/state/predicates.h"
+#include "groupmgr/state/transition.h"
+#include "groupmgr/state/waiting.h"
+
+void node_for_groups(struct cluster *c, struct node_record *n,
+                     void (*act)(struct cluster *, struct group_record *, enum cause),
+                     enum cause cause)
+{
+    unsigned count;
+    struct group_record **groups = node_groups_by_priority(n, &count);
+
+    for (unsigned i = 0; i < count; i++)
+        act(c, groups[i], cause);
+    free(groups);
+}
+
+void node_leave(struct cluster *c, struct node_record *n, enum cause cause)
+{
+    assert(node_is_up(n));
+    n->node.leaving = false;
+    /* If the node is paused and drained, keep its drain state: its groups come back when it is
+     * resumed, even if it restarts several times first. */
+    if (!n->node.paused || n->node.drain != DRAIN_COMPLETED)
+        drain_end(c, n);
+    if (!n->node.paused)
+        drained_forget(c, n);
+    node_enter(c, n, NODE_DOWN, cause);
+}
+
+/* If `g` was parked, start it, because its owner can host groups again. Leave other groups as they
+ * are. */
+static void group_unpark(struct cluster *c, struct group_record *g, enum cause cause)
+{
+    /* Groups that failed on this node need this too: see group_park(). */
+    placement_nowhere_forget(c, g);
+    if (g->group.placement.why.cause != CAUSE_WAITS_FOR_NODE)
+        return;
+    placement_settle(c, g, cause);
+    group_touch(c, g, cause);
+    if (group_is_idle(g) && group_rests(g))
+        group_restore(c, g);
+}
+
+void node_hosts(struct cluster *c, struct node_record *n, enum cause cause)
+{
+    if (!node_can_host(n))
+        return;
+    node_for_groups(c, n, group_unpark, cause);
+    if (c->forming_until_ms == 0)
+        rescue_stranded(c);
+    drains_retry(c);
+    queue_wake(c);
+    failures_look_elsewhere(c);
+    retries_on_host(c, n, cause);
+    if (cause != CAUSE_RESUMED) /* At a resume the operator says which groups come back. */
+        failback_consider(c, n);
+}
+
+void node_die(struct cluster *c, struct node_record *n, enum cause cause)
+{
+    node_leave(c, n, cause);
+    forming_update(c, false);
+    groups_lose_owner(c, n, cause);
+    quarantine_review(c);
+    queue_wake(c); /* Operations may have waited for this node, or for groups on it. */
+}
+
+void node_stops_hosting(struct cluster *c, struct node_record *n)
+{
+    assert(!node_can_host(n));
+    if (!n->node.paused)
+        drained_forget(c, n);
+    quarantine_review(c);
+}

@@ -1,0 +1,24 @@
+/* Consequences for groups when a node becomes able or unable to host them. */
+#ifndef HOLDFAST_GROUPMGR_LIVENESS_HOSTING_H
+#define HOLDFAST_GROUPMGR_LIVENESS_HOSTING_H
+
+#include "groupmgr/state/record.h"
+
+/* Mark `n`, which is up, as down and take its groups from it. */
+void node_die(struct cluster *c, struct node_record *n, enum cause cause);
+/* Call `act` for each group that `n` owns, the highest priority first. `act` may take
+ * groups away from `n`. */
+void node_for_groups(struct cluster *c, struct node_record *n,
+                     void (*act)(struct cluster *, struct group_record *, enum cause),
+                     enum cause cause);
+/* Call this when `n`, which is up, can host no more groups for now. Groups that a drain took from
+ * `n` no longer come back by themselves, unless `n` is paused: then they come back when it is
+ * resumed. */
+void node_stops_hosting(struct cluster *c, struct node_record *n);
+/* If `n` can host groups now, continue everything that was waiting for a node. `cause` says what
+ * has changed about `n`. */
+void node_hosts(struct cluster *c, struct node_record *n, enum cause cause);
+/* Mark `n` as down, and end its orderly stop or drain if one was under way. */
+void node_leave(struct cluster *c, struct node_record *n, enum cause cause);
+
+#endif

@@ -1,0 +1,16 @@
+/* Records why a node lost its lease. No decision depends on it.
+ *
+ * The leader and the node each know a part of the reason. The leader knows how long it heard
+ * nothing from the node. The node itself can tell a cut network from a frozen machine, and reports
+ * the reason when it joins again. */
+#ifndef HOLDFAST_GROUPMGR_LIVENESS_LOST_LEASE_CAUSE_H
+#define HOLDFAST_GROUPMGR_LIVENESS_LOST_LEASE_CAUSE_H
+
+#include "groupmgr/state/record.h"
+
+/* Record the NODE_DOWN `cmd` that declared `n` down. */
+void lapse_begin(struct cluster *c, struct node_record *n, const struct command *cmd);
+/* Record the reason that `n` reports in the NODE_UP `cmd`, if it reports one. */
+void lapse_tell(struct cluster *c, struct node_record *n, const struct command *cmd);
+
+#endif

@@ -1,0 +1,35 @@
+/* The token of an invitation, as people pass it on: `hf1-SECRET@HOST:PORT,HOST:PORT`.
+ *
+ * SECRET is 128 random bits and 32 bits of their digest, in Crockford's base 32. The digest tells a
+ * mistyped token from one that the cluster does not know. It does not cover the addresses, so they
+ * may be changed for a guest that reaches the nodes another way. Any thread. */
+#ifndef HOLDFAST_NET_AUTH_JOIN_TOKEN_H
+#define HOLDFAST_NET_AUTH_JOIN_TOKEN_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "net/address.h"
+
+#define TOKEN_FILE                                                                \
+    "invitation" /* In a data folder: the token with which its daemon is to join. \
+                  */
+
+enum { TOKEN_SECRET_BYTES = 16, TOKEN_TEXT_BYTES_MAX = 8192 };
+
+struct token {
+    uint8_t secret[TOKEN_SECRET_BYTES];
+    struct address_list members; /* On TCP. */
+};
+
+/* Make the secret of a new token, without members. Returns 0 or a code. */
+uint32_t token_make(struct token *ret);
+/* Get the text of `t`; the caller frees it. */
+char *token_format(const struct token *t);
+/* Return whether `text` is meant as a token, and not as an address. It may still be damaged. */
+bool token_is_meant(const char *text);
+/* Read a token. Blanks, line breaks, quotation marks and the case of the secret make no difference.
+ * Returns NULL, or what is wrong; the sentence quotes nothing of `text`. */
+const char *token_parse(const char *text, struct token *ret);
+
+#endif

@@ -1,0 +1,102 @@
+/* How a guest and a member prove to each other that they know a secret: a token (net/auth/join_token.h), or
+ * the founders' secret. docs/internals/identity.md has the argument.
+ *
+ *     id         = HMAC(secret, "holdfast id"), its first 16 bytes
+ *     member key = HMAC(secret, "holdfast member")
+ *     guest key  = the Ed25519 key with the seed HMAC(secret, "holdfast guest")
+ *     link       = the connection's binding, the guest's TLS key, the member's TLS key
+ *
+ * 1. The guest names the id.
+ * 2. The member answers HMAC(member key, link).
+ * 3. The guest checks that. Only then it says who it is, and sends the public guest key with its
+ *    signature of the link.
+ *
+ * Invariant: a proof is accepted only on the connection that it was made for, and in its own
+ * direction. A member needs only the member key and the digest of the public guest key, and no
+ * guest's proof can be made from these. Any thread. */
+#ifndef HOLDFAST_NET_AUTH_PROOF_H
+#define HOLDFAST_NET_AUTH_PROOF_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/value.h"
+#include "net/tls/tls.h"
+
+enum {
+    PROOF_ID_BYTES = 16,
+    PROOF_KEY_BYTES = 32,
+    PROOF_MEMBER_BYTES = 32,
+    PROOF_GUEST_BYTES = 96,
+    PROOF_SECRET_CHARS_MIN = 32, /* Of the founders' secret: whoever learns the id can guess. */
+};
+
+/* The keys derived from a token or from the founders' secret. */
+struct proof_keys {
+    uint8_t id[PROOF_ID_BYTES];
+    uint8_t member_key[PROOF_KEY_BYTES];
+    uint8_t guest_digest[PROOF_KEY_BYTES];
+    uint8_t guest_seed[PROOF_KEY_BYTES]; /* Never sent or stored. */
+};
+
+/* Returns 0, or ERROR_NOT_SUPPORTED if this machine's GnuTLS forbids an algorithm. */
+uint32_t proof_derive(const void *secret, size_t len, struct proof_keys *ret);
+/* Read the founders' secret from a file; blocks. Blanks and line breaks at its ends do not count.
+ * Returns 0, or a code with *ret_why (to free), which names the file. With 0, *ret_why is NULL, or
+ * a warning (to free) that other users may read the file. */
+uint32_t proof_read_secret(const char *path, struct proof_keys *ret, char **ret_why);
+/* Compare in a time that does not depend on the contents. */
+bool proof_equal(const void *a, const void *b, size_t len);
+
+/* The member's side; `guest` is the other end of its connection. `proof` may be anything. */
+void proof_of_member(const uint8_t member_key[PROOF_KEY_BYTES], const struct tls_peer *guest,
+                     uint8_t ret[PROOF_MEMBER_BYTES]);
+bool proof_is_of_guest(const uint8_t guest_digest[PROOF_KEY_BYTES], const struct tls_peer *guest,
+                       const void *proof, size_t len);
+
+/* The guest's side; `member` is the other end of its connection. `proof` may be anything. */
+bool proof_is_of_member(const struct proof_keys *keys, const struct tls_peer *member,
+                        const void *proof, size_t len);
+void proof_of_guest(const struct proof_keys *keys, const struct tls_peer *member,
+                    uint8_t ret[PROOF_GUEST_BYTES]);
+
+/* ------------------------------------------------------- as parameters of calls */
+
+enum proof_kind {
+    PROOF_NONE,
+    PROOF_TOKEN,     /* {invitation: id} */
+    PROOF_SECRET,    /* {secret: id} */
+    PROOF_AUTHORITY, /* {authority: true}: the handshake is the proof (tls_peer.subject). */
+};
+
+/* The token, secret or certificate that a guest has. */
+struct credential {
+    enum proof_kind kind;
+    struct proof_keys keys; /* Of PROOF_TOKEN and PROOF_SECRET. */
+};
+
+enum { PROOF_PAIRS = 2 };
+
+/* Write the parameters of the guest's first call, identity.prove. */
+void proof_sink_question(const struct credential *c, struct sink *s);
+/* Get why `answer` to that call does not prove that `member` is one; NULL: it does. */
+const char *proof_refuse_member(const struct credential *c, const struct tls_peer *member,
+                                const struct value *answer);
+/* Write the PROOF_PAIRS pairs that each later call of the guest has among its parameters. */
+void proof_sink_pairs(const struct credential *c, const struct tls_peer *member, struct sink *s);
+
+/* A caller's claim, not yet checked. */
+struct proof_claim {
+    enum proof_kind kind;
+    uint8_t id[PROOF_ID_BYTES];
+    bool has_proof;
+    uint8_t proof[PROOF_GUEST_BYTES];
+};
+
+/* Read the claim in `params`, which may be anything. Returns false if it is malformed. */
+bool proof_read_claim(const struct value *params, struct proof_claim *ret);
+/* Return whether the authority vouches for `peer`, and its common name is `name`, in any case. */
+bool proof_is_vouched_as(const struct tls_peer *peer, const char *name);
+
+#endif

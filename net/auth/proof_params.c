@@ -1,0 +1,116 @@
+/* The proofs of net/auth/proof.h as parameters of calls. */
+#include <string.h>
+
+#include "base/text.h"
+#include "net/auth/proof.h"
+
+static void sink_kind(const struct credential *c, struct sink *s)
+{
+    if (c->kind == PROOF_AUTHORITY)
+        sink_kv_bool(s, "authority", true);
+    else
+        sink_kv_bin(s, c->kind == PROOF_TOKEN ? "invitation" : "secret", c->keys.id,
+                    sizeof c->keys.id);
+}
+
+void proof_sink_question(const struct credential *c, struct sink *s)
+{
+    sink_map(s, 1);
+    sink_kind(c, s);
+}
+
+const char *proof_refuse_member(const struct credential *c, const struct tls_peer *member,
+                                const struct value *answer)
+{
+    const uint8_t *proof;
+    size_t len;
+
+    if (c->kind == PROOF_AUTHORITY) {
+        if (member->subject != NULL)
+            return NULL;
+        return member->distrust != NULL ? member->distrust : "no authority vouches for it";
+    }
+    if (value_get_bin(answer, "proof", &proof, &len) &&
+        proof_is_of_member(&c->keys, member, proof, len))
+        return NULL;
+    return "it cannot prove that it is a member, and was told nothing: it is an impostor, or "
+           "something on the way opens TLS connections";
+}
+
+void proof_sink_pairs(const struct credential *c, const struct tls_peer *member, struct sink *s)
+{
+    uint8_t proof[PROOF_GUEST_BYTES] = {0};
+
+    sink_kind(c, s);
+    if (c->kind != PROOF_AUTHORITY)
+        proof_of_guest(&c->keys, member, proof);
+    sink_kv_bin(s, "proof", proof, sizeof proof);
+}
+
+/* Copy the bytes under `key` to `ret`. Returns 1; 0 if there is no such key; -1 if it holds
+ * anything but `size` bytes. */
+static int read_exactly(const struct value *params, const char *key, uint8_t *ret, size_t size)
+{
+    const struct value *v = value_get(params, key);
+
+    if (v == NULL || v->type == VALUE_NIL)
+        return 0;
+    if (v->type != VALUE_BIN || v->len != size)
+        return -1;
+    memcpy(ret, v->bin, size);
+    return 1;
+}
+
+bool proof_read_claim(const struct value *params, struct proof_claim *ret)
+{
+    struct proof_claim c = {0};
+    int token = read_exactly(params, "invitation", c.id, sizeof c.id);
+    int secret = read_exactly(params, "secret", c.id, sizeof c.id);
+    int proof = read_exactly(params, "proof", c.proof, sizeof c.proof);
+    int authority = value_is_true(params, "authority");
+
+    if (token < 0 || secret < 0 || proof < 0 || token + secret + authority > 1)
+        return false;
+    if (token == 1)
+        c.kind = PROOF_TOKEN;
+    else if (secret == 1)
+        c.kind = PROOF_SECRET;
+    else if (authority == 1)
+        c.kind = PROOF_AUTHORITY;
+    c.has_proof = proof == 1;
+    *ret = c;
+    return true;
+}
+
+/* Get the end of the attribute at `at`. RFC 4514 puts a backslash before a separator in a value. */
+static const char *attribute_end(const char *at)
+{
+    while (*at != '\0' && *at != ',' && *at != '+')
+        at += at[0] == '\\' && at[1] != '\0' ? 2 : 1;
+    return at;
+}
+
+static bool value_is_name(const char *at, const char *end, const char *name)
+{
+    for (; at < end; at++, name++) {
+        at += at[0] == '\\' && at + 1 < end;
+        if (ascii_lower((unsigned char)*at) != ascii_lower((unsigned char)*name))
+            return false;
+    }
+    return *name == '\0';
+}
+
+bool proof_is_vouched_as(const struct tls_peer *peer, const char *name)
+{
+    unsigned names = 0;
+    bool equal = false;
+
+    for (const char *at = peer->subject; at != NULL && *at != '\0';) {
+        const char *end = attribute_end(at);
+
+        if (strncmp(at, "CN=", 3) == 0 && names++ == 0)
+            equal = value_is_name(at + 3, end, name);
+        at = end + (*end != '\0');
+    }
+    return equal && names == 1;
+}

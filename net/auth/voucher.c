@@ -1,0 +1,136 @@
+/* A chain is its vouchers one after another. Each is its length (2 bytes, without these two), its
+ * statement, and the statement's signature. A statement is a format byte, the key, the node
+ * (4 bytes) and the index (8 bytes). Numbers are big-endian. */
+#include "net/auth/voucher.h"
+
+#include "base/error.h"
+
+enum {
+    FORMAT = 'V', /* Tells a statement from anything else that a key signs. */
+    LENGTH_BYTES = 2,
+    AT_KEY = 1,
+    AT_NODE = AT_KEY + KEY_ID_BYTES,
+    AT_INDEX = AT_NODE + 4,
+    STATEMENT_BYTES = AT_INDEX + 8,
+};
+
+/* One voucher of a chain, without its length. */
+struct link {
+    const uint8_t *data;
+    size_t len;
+};
+
+static void number_put(uint8_t *at, size_t len, uint64_t number)
+{
+    for (size_t i = len; i-- > 0; number >>= 8)
+        at[i] = (uint8_t)number;
+}
+
+static uint64_t number_get(const uint8_t *at, size_t len)
+{
+    uint64_t number = 0;
+
+    for (size_t i = 0; i < len; i++)
+        number = number << 8 | at[i];
+    return number;
+}
+
+/* Split a chain into its vouchers. Returns how many there are, or -1 if it is malformed. */
+static int chain_split(const uint8_t *chain, size_t len, struct link links[VOUCHERS_MAX])
+{
+    int count = 0;
+
+    for (size_t at = 0; at < len; at += links[count++].len) {
+        if (count == VOUCHERS_MAX || len - at < LENGTH_BYTES)
+            return -1;
+        links[count].len = number_get(chain + at, LENGTH_BYTES);
+        at += LENGTH_BYTES;
+        links[count].data = chain + at;
+        if (links[count].len <= STATEMENT_BYTES || links[count].len > len - at ||
+            chain[at] != FORMAT)
+            return -1;
+    }
+    return count;
+}
+
+uint32_t voucher_append(struct bytes *chain, const struct voucher *v, const struct tls_key *signer)
+{
+    uint8_t statement[STATEMENT_BYTES] = {FORMAT}, length[LENGTH_BYTES];
+    struct bytes signature = BYTES_INIT;
+    struct link links[VOUCHERS_MAX];
+    int count = chain_split(chain->data, chain->len, links);
+    uint32_t code;
+
+    if (count < 0)
+        return ERROR_INVALID_DATA;
+    memcpy(statement + AT_KEY, v->key.bytes, KEY_ID_BYTES);
+    number_put(statement + AT_NODE, AT_INDEX - AT_NODE, v->node);
+    number_put(statement + AT_INDEX, STATEMENT_BYTES - AT_INDEX, v->index);
+    code = tls_sign(signer, statement, sizeof statement, &signature);
+    if (code != ERROR_SUCCESS)
+        return code;
+    if (count == VOUCHERS_MAX)
+        bytes_consume(chain, LENGTH_BYTES + links[0].len);
+    number_put(length, sizeof length, sizeof statement + signature.len);
+    bytes_append(chain, length, sizeof length);
+    bytes_append(chain, statement, sizeof statement);
+    bytes_append(chain, signature.data, signature.len);
+    bytes_release(&signature);
+    return ERROR_SUCCESS;
+}
+
+static struct voucher link_voucher(const struct link *link)
+{
+    struct voucher v = {
+        .node = (uint32_t)number_get(link->data + AT_NODE, AT_INDEX - AT_NODE),
+        .index = number_get(link->data + AT_INDEX, STATEMENT_BYTES - AT_INDEX),
+    };
+
+    memcpy(v.key.bytes, link->data + AT_KEY, KEY_ID_BYTES);
+    return v;
+}
+
+static bool link_signer(const struct link *link, struct key_id *ret)
+{
+    return tls_verify(link->data, STATEMENT_BYTES, link->data + STATEMENT_BYTES,
+                      link->len - STATEMENT_BYTES, ret);
+}
+
+bool voucher_has_signer(const struct bytes *chain, const struct key_id *key)
+{
+    struct link links[VOUCHERS_MAX];
+    struct key_id signer;
+
+    for (int i = chain_split(chain->data, chain->len, links) - 1; i >= 0; i--)
+        if (link_signer(&links[i], &signer) && key_id_equal(&signer, key))
+            return true;
+    return false;
+}
+
+/* Follow the chain from `key` backwards, from each voucher to the one for its signer. So only the
+ * signatures that matter are checked, and the first false one ends the search. */
+bool voucher_leads_to(const void *chain, size_t len, const struct voucher_reader *reader,
+                      const struct key_id *key, struct voucher *ret)
+{
+    struct link links[VOUCHERS_MAX];
+    struct key_id wanted = *key;
+    const struct link *last = NULL;
+
+    if (key_id_is_none(key))
+        return false;
+    for (int i = chain_split(chain, len, links) - 1; i >= 0; i--) {
+        struct voucher v = link_voucher(&links[i]);
+
+        if (!key_id_equal(&v.key, &wanted) || v.index <= reader->index)
+            continue;
+        if (!link_signer(&links[i], &wanted))
+            return false;
+        if (last == NULL)
+            last = &links[i];
+        if (reader->knows(&wanted, reader->data)) {
+            *ret = link_voucher(last);
+            return true;
+        }
+    }
+    return false;
+}

@@ -1,0 +1,42 @@
+/* How client.c gets its socket (client_connect.c), and moves bytes over it (stream.c). */
+#ifndef HOLDFAST_NET_CLIENT_CLIENT_PRIVATE_H
+#define HOLDFAST_NET_CLIENT_CLIENT_PRIVATE_H
+
+#include <stdint.h>
+
+#include "net/address.h"
+#include "net/tls/session.h"
+
+/* Get the time-out for poll(2): the milliseconds from now to `deadline_ms` (clock_boot_ms()), 0 if
+ * it is past. */
+int client_time_left(uint64_t deadline_ms);
+
+/* Wait until `fd` has one of `events` or the deadline is past. Returns 0,
+ * ETIMEDOUT or another errno. */
+int client_poll(int fd, short events, uint64_t deadline_ms);
+
+/* Get a connected, non-blocking socket to `address`. Returns 0 or an error code. With an error,
+ * *ret_why (to free) lists the addresses that were tried, and why each one failed. */
+uint32_t client_connect(const struct address *address, uint64_t deadline_ms, int *ret_fd,
+                        char **ret_why);
+
+/* A connected socket, with or without TLS. */
+struct client_stream {
+    int fd; /* -1: none. */
+    const struct tls_engine *engine;
+    struct tls_session *session; /* NULL: plain. */
+    struct bytes wire;           /* Encrypted, not yet sent. */
+    bool peer_finished;
+};
+
+/* Shake hands with `peer`. Returns 0, or an error code with *ret_why (to free). */
+uint32_t client_stream_shake(struct client_stream *s, struct tls_key *key, const char *peer,
+                             uint64_t deadline_ms, char **ret_why);
+/* Send all of `data`. Returns 0 or an errno. */
+int client_stream_send(struct client_stream *s, const struct bytes *data, uint64_t deadline_ms);
+/* Append to `in` the bytes that are there, or wait for some. Returns 0 or an errno; ECONNRESET at
+ * the end of the stream. */
+int client_stream_receive(struct client_stream *s, struct bytes *in, uint64_t deadline_ms);
+void client_stream_close(struct client_stream *s);
+
+#endif

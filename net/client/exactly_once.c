@@ -1,0 +1,75 @@
+#include "net/client/exactly_once.h"
+
+#include <assert.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "net/msgpack.h"
+
+/* How long a call may be repeated if the node does not say it. */
+enum { FOR_MS = 30000 };
+
+uint32_t once_ask(struct once *o, struct client *c, unsigned timeout_ms, struct arena *a,
+                  const char **ret_message)
+{
+    uint64_t now_ms = clock_boot_ms(), until_ms = 0, for_ms = FOR_MS;
+    struct bytes params = BYTES_INIT;
+    const struct value *result;
+    struct msgpack_sink m;
+
+    if (o->uncertain)
+        return 0;
+    msgpack_sink_init(&m, &params);
+    sink_map(&m.sink, 0);
+    uint32_t code = client_call(c, "cluster.time", &params, timeout_ms, a, &result, ret_message);
+    if (code == 0) {
+        value_get_uint(result, "until_ms", &until_ms);
+        value_get_uint(result, "for_ms", &for_ms);
+    } else if (code == ERROR_INVALID_FUNCTION) { /* An older node without this method. */
+        code = 0;
+    }
+    o->until_ms = until_ms;
+    o->give_up_ms = now_ms + for_ms;
+    bytes_release(&params);
+    return code;
+}
+
+/* True if `code` does not tell whether the call was applied. */
+static bool is_open(const struct once *o, uint32_t code)
+{
+    switch (code) {
+    case ERROR_TIMEOUT:
+    case ERROR_CONNECTION_ABORTED:
+    case RPC_S_CALL_FAILED:
+    case ERROR_CLUSTER_NODE_SHUTTING_DOWN:
+        return true;
+    case ERROR_CLUSTER_NO_QUORUM:
+        return o->until_ms == 0; /* Older nodes also return this for a call that may be in a log. */
+    default:
+        return false;
+    }
+}
+
+void once_note(struct once *o, uint32_t code)
+{
+    o->uncertain |= is_open(o, code);
+}
+
+bool once_is_over(const struct once *o, uint32_t code)
+{
+    /* RPC_S_CALL_FAILED_DNE says only that this copy of the call came too late. An earlier one may
+     * have been applied. */
+    return o->uncertain && (code == RPC_S_CALL_FAILED_DNE || clock_boot_ms() >= o->give_up_ms);
+}
+
+uint32_t once_give_up(const struct once *o, uint32_t code)
+{
+    assert(code != 0);
+    return o->uncertain ? ERROR_TIMEOUT : code;
+}
+
+bool code_is_of_node_state(uint32_t code)
+{
+    return code == ERROR_NOT_READY || code == ERROR_CLUSTER_NO_QUORUM ||
+           code == ERROR_CLUSTER_NODE_NOT_READY || code == ERROR_CLUSTER_NODE_SHUTTING_DOWN;
+}

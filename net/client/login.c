@@ -1,0 +1,330 @@
+/* Connecting with the login of whichever cluster answers.
+ *
+ * A client must show its key before it learns the node's. So the first handshake uses the most
+ * likely login, and a second one follows if the node turns out to be of another. */
+#include "net/client/login.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/memory.h"
+#include "base/text.h"
+#include "net/auth/voucher.h"
+#include "net/client/client_private.h"
+#include "net/client/login_file.h"
+
+enum {
+    LIST_FRESH_S = 60,  /* A login asks for the list of nodes at most this often. */
+    ASK_OTHER_MS = 500, /* For each other node that is asked about an unknown key. */
+    /* Result of a step: no error, but the node is not known to be of a login's cluster. */
+    STRANGER = ERROR_NOT_FOUND,
+};
+
+struct visit {
+    struct arena arena;
+    const struct address *address;
+    char where[300]; /* `address` as text. */
+    uint64_t deadline_ms;
+    struct login *logins;
+    struct login *claimant; /* The first login that knows the address; NULL: none does. */
+
+    struct client *client;
+    struct login *shown;        /* The login whose key `client` has shown. */
+    const struct value *answer; /* Of identity.get on `client`; NULL: not asked. */
+
+    struct key_id seen;   /* The key of whoever answered last. */
+    const char *distrust; /* Why the claimant's authority does not vouch for that key. */
+    char *why;            /* Owned. */
+};
+
+static unsigned left_ms(const struct visit *v)
+{
+    return (unsigned)client_time_left(v->deadline_ms);
+}
+
+static uint32_t open_as(const struct login *l, const struct address *address, unsigned timeout_ms,
+                        struct client **ret, char **ret_why)
+{
+    struct tls_files files = login_key_files(l);
+    struct tls_key *key = NULL;
+    char *why = NULL;
+    uint32_t code = tls_key_load(&files, &key, &why);
+
+    if (code != 0) {
+        *ret_why = xasprintf("the login in %s cannot be used: %s", l->folder, why);
+        free(why);
+        return ERROR_ACCESS_DENIED;
+    }
+    code = client_open_tls(address, key, timeout_ms, ret, ret_why);
+    tls_key_drop(key);
+    return code;
+}
+
+static void hang_up(struct visit *v)
+{
+    client_close(v->client);
+    free(v->why);
+    v->client = NULL;
+    v->shown = NULL;
+    v->answer = NULL;
+    v->why = NULL;
+}
+
+/* Be connected with the key of `l`. */
+static uint32_t show(struct visit *v, struct login *l)
+{
+    uint32_t code;
+
+    if (v->shown == l)
+        return 0;
+    hang_up(v);
+    code = open_as(l, v->address, left_ms(v), &v->client, &v->why);
+    if (code != 0)
+        return code;
+    v->shown = l;
+    v->seen = client_tls(v->client)->key;
+    if (l == v->claimant && client_tls(v->client)->distrust != NULL)
+        v->distrust = arena_printf(&v->arena, "%s", client_tls(v->client)->distrust);
+    return 0;
+}
+
+/* Call identity.get, once for each connection. The call tells nothing of the user. A refusal counts
+ * as an empty answer. */
+static uint32_t ask(struct visit *v)
+{
+    static const struct value nothing = {.type = VALUE_NIL};
+    const char *message = "";
+    uint32_t code;
+
+    if (v->answer != NULL)
+        return 0;
+    v->answer = &nothing;
+    code =
+        client_call(v->client, "identity.get", NULL, left_ms(v), &v->arena, &v->answer, &message);
+    if (code != ERROR_TIMEOUT && code != RPC_S_CALL_FAILED)
+        return 0;
+    v->why = xasprintf("cannot connect to %s", message);
+    return RPC_S_SERVER_UNAVAILABLE;
+}
+
+/* ------------------------------------------------------------------ judging */
+
+static bool knows(const struct key_id *key, void *data)
+{
+    return login_has_key(data, key);
+}
+
+static bool has_voucher(const struct visit *v, struct login *l)
+{
+    struct voucher_reader reader = {.index = l->index, .knows = knows, .data = l};
+    struct voucher voucher;
+    const uint8_t *chain;
+    size_t len;
+
+    return value_get_bin(v->answer, "vouchers", &chain, &len) &&
+           voucher_leads_to(chain, len, &reader, &v->seen, &voucher);
+}
+
+/* Returns whether `subject` (RFC 4514) has the name of one of the login's nodes as its CN. */
+static bool names_node(const struct login *l, const char *subject)
+{
+    for (const char *part = subject; *part != '\0';) {
+        size_t len = 0;
+
+        while (part[len] != '\0' && part[len] != ',')
+            len += part[len] == '\\' && part[len + 1] != '\0' ? 2 : 1;
+        if (strncmp(part, "CN=", 3) == 0)
+            return login_has(l, LOGIN_NODE, arena_strndup(l->arena, part + 3, len - 3));
+        part += len + (part[len] != '\0');
+    }
+    return false;
+}
+
+/* Returns whether the login's authority alone makes the peer a node. An authority also vouches for
+ * users and other clusters. So it suffices only while the login knows no node, and for a known node
+ * with a new certificate. */
+static bool authority_suffices(const struct visit *v, const struct login *l, const char *subject)
+{
+    if (l->facts[LOGIN_KEY].count == 0 && l->facts[LOGIN_NODE].count == 0)
+        return true;
+    return (l == v->claimant || l->facts[LOGIN_KEY].count == 0) && names_node(l, subject);
+}
+
+/* Connect with `l`, and judge the peer of that very connection. Returns 0, STRANGER or an error. */
+static uint32_t try_login(struct visit *v, struct login *l)
+{
+    uint32_t code = show(v, l);
+    const char *subject = code == 0 ? client_tls(v->client)->subject : NULL;
+
+    if (code != 0)
+        return code;
+    if (l->has_authority && subject == NULL)
+        return STRANGER;
+    if (login_has_key(l, &v->seen) || (subject != NULL && authority_suffices(v, l, subject)))
+        return 0;
+    code = ask(v);
+    return code != 0 ? code : has_voucher(v, l) ? 0 : STRANGER;
+}
+
+/* Bring the list of `l` up to date at another of its nodes. Returns whether the list then has the
+ * key that was seen. This finds nodes without a voucher that the login can follow: a founder that
+ * came late, or one admitted by a node that joined and left since. */
+static bool others_list_seen(struct visit *v, struct login *l)
+{
+    struct address_list others;
+    char text[300];
+
+    login_addresses(l, &others);
+    for (unsigned i = 0; i < others.count && left_ms(v) > 0; i++) {
+        unsigned each_ms = left_ms(v) / 3 < ASK_OTHER_MS ? left_ms(v) / 3 : ASK_OTHER_MS;
+        const struct value *answer = NULL;
+        struct client *c = NULL;
+        char *why = NULL;
+
+        if (strcmp(address_format(&others.items[i], text, sizeof text), v->where) != 0 &&
+            open_as(l, &others.items[i], each_ms, &c, &why) == 0 &&
+            login_has_key(l, &client_tls(c)->key) &&
+            client_call(c, "identity.get", NULL, each_ms, &v->arena, &answer, NULL) == 0) {
+            login_update(l, text, answer);
+            login_take_list(l, answer);
+        }
+        client_close(c);
+        free(why);
+        if (login_has_key(l, &v->seen))
+            return true;
+    }
+    return false;
+}
+
+/* Make the first handshake. If no login knows the address, one whose key cannot be read is no
+ * reason to give up. */
+static uint32_t greet(struct visit *v)
+{
+    uint32_t code = ERROR_ACCESS_DENIED;
+
+    if (v->claimant != NULL)
+        return show(v, v->claimant);
+    for (struct login *l = v->logins; l != NULL && code == ERROR_ACCESS_DENIED; l = l->next)
+        code = show(v, l);
+    return code == ERROR_ACCESS_DENIED ? STRANGER : code;
+}
+
+/* Connect with the login whose cluster answers, trying the cheap ways first. Returns 0, STRANGER,
+ * ERROR_NOT_SUPPORTED or another error. */
+static uint32_t find_login(struct visit *v)
+{
+    uint32_t code = greet(v);
+    struct login *l;
+
+    if (code != 0)
+        return code;
+    code = STRANGER;
+    for (l = v->logins; l != NULL && code == STRANGER; l = l->next) {
+        if (login_has_key(l, &v->seen))
+            code = try_login(v, l);
+    }
+    for (l = v->logins; l != NULL && code == STRANGER; l = l->next) {
+        bool may_vouch = l->has_authority && access(login_key_files(l).key, R_OK) == 0;
+
+        code = ask(v);
+        if (code == 0)
+            code = may_vouch || has_voucher(v, l) ? try_login(v, l) : STRANGER;
+    }
+    for (l = v->logins; l != NULL && code == STRANGER; l = l->next) {
+        if ((l == v->claimant || login_has_address(l, v->where)) && !login_has_key(l, &v->seen) &&
+            others_list_seen(v, l))
+            code = try_login(v, l);
+    }
+    return code;
+}
+
+/* Note what the connection has taught, if the login is old or the node or its address are new. */
+static uint32_t keep_up(struct visit *v)
+{
+    const struct login *l = v->shown;
+    uint32_t code;
+
+    if ((l->age_s < LIST_FRESH_S && login_has_key(l, &v->seen) &&
+         login_has(l, LOGIN_REACHED, v->where)) ||
+        access(l->folder, W_OK) != 0)
+        return 0;
+    code = ask(v);
+    if (code == 0)
+        login_update(l, v->where, v->answer);
+    return code;
+}
+
+static char *refusal(const struct visit *v, uint32_t code)
+{
+    const char *folder = v->claimant->folder;
+
+    if (code == ERROR_NOT_SUPPORTED)
+        return xasprintf("%s does not speak TLS, but the login in %s knows it as a node; if that "
+                         "cluster is gone, remove the folder",
+                         v->where, folder);
+    if (v->distrust != NULL)
+        return xasprintf("the authority of the login in %s does not vouch for %s: %s", folder,
+                         v->where, v->distrust);
+    return xasprintf("%s shows the key %s, which is of no node that the login in %s knows; if the "
+                     "cluster was made anew, remove that folder and log in again",
+                     v->where, key_id_brief(&v->seen).text, folder);
+}
+
+static uint32_t visit(struct visit *v)
+{
+    uint32_t code = v->logins != NULL ? find_login(v) : STRANGER;
+
+    if (code == 0)
+        return keep_up(v);
+    if (code != STRANGER && code != ERROR_NOT_SUPPORTED)
+        return code;
+    hang_up(v);
+    if (v->claimant == NULL)
+        return client_open(v->address, left_ms(v), &v->client, &v->why);
+    v->why = refusal(v, code);
+    return ERROR_ACCESS_DENIED;
+}
+
+uint32_t login_connect_with(struct login_choice *choice, const struct address *address,
+                            unsigned timeout_ms, struct client **ret, char **ret_why)
+{
+    struct visit v = {.address = address, .deadline_ms = clock_boot_ms() + timeout_ms};
+    bool is_chosen = choice->folder[0] != '\0';
+    uint32_t code = ERROR_ACCESS_DENIED;
+
+    if (address->is_unix)
+        return client_open(address, timeout_ms, ret, ret_why);
+    address_format(address, v.where, sizeof v.where);
+    v.claimant = v.logins =
+        is_chosen ? login_read(&v.arena, choice->folder) : logins_find(&v.arena);
+    while (!is_chosen && v.claimant != NULL && !login_has_address(v.claimant, v.where))
+        v.claimant = v.claimant->next;
+    if (is_chosen && v.logins == NULL)
+        v.why = xasprintf("the login in %s is gone", choice->folder);
+    else
+        code = visit(&v);
+    if (code == 0) {
+        if (v.shown != NULL)
+            snprintf(choice->folder, sizeof choice->folder, "%s", v.shown->folder);
+        *ret = v.client;
+        v.client = NULL;
+    } else if (ret_why != NULL) {
+        *ret_why = v.why;
+        v.why = NULL;
+    }
+    hang_up(&v);
+    arena_release(&v.arena);
+    return code;
+}
+
+uint32_t login_connect(const struct address *address, unsigned timeout_ms, struct client **ret,
+                       char **ret_why)
+{
+    struct login_choice any = {""};
+
+    return login_connect_with(&any, address, timeout_ms, ret, ret_why);
+}

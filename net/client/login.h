@@ -1,0 +1,61 @@
+/* A user's logins, and connecting with the right one. For the `holdfast` command and libclusapi.
+ *
+ * A login is a folder with the user's key for one cluster (key.pem, cert.pem), and the keys and
+ * addresses of that cluster's nodes (nodes). With a company's certificate it also has the
+ * authority's (authority.pem). Logins are looked for in $HOLDFAST_LOGINS if that is set; else in
+ * $XDG_CONFIG_HOME/holdfast or ~/.config/holdfast, then in /etc/holdfast/clusters.
+ *
+ * Invariant: an address that a login knows is never called plain, and is sent no call of the user
+ * before it has shown the key of a node of a cluster that the user is logged in to.
+ *
+ * All functions block. Any thread. */
+#ifndef HOLDFAST_NET_CLIENT_LOGIN_H
+#define HOLDFAST_NET_CLIENT_LOGIN_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/value.h"
+#include "net/address.h"
+#include "net/client/client.h"
+
+struct key_id;
+
+#define LOGIN_PREFIX "login:" /* `login:NAME` stands for the addresses of that login's nodes. */
+
+/* Connect as client_open() does. On TCP, use TLS with the login of the cluster that answers there,
+ * if the user has one. ERROR_ACCESS_DENIED: somebody else answers at an address of a login. */
+uint32_t login_connect(const struct address *address, unsigned timeout_ms, struct client **ret,
+                       char **ret_why);
+
+/* The login that a series of connections to one cluster uses. */
+struct login_choice {
+    char folder[1024]; /* "": none is chosen yet. */
+};
+
+/* Connect as login_connect() does, and note the login in `choice`. Once a login is chosen, each
+ * address counts as one of that login's. So a caller that goes on with another node neither falls
+ * back to plain TCP nor ends up in another cluster. */
+uint32_t login_connect_with(struct login_choice *choice, const struct address *address,
+                            unsigned timeout_ms, struct client **ret, char **ret_why);
+
+/* Get NAME if `where` is `login:NAME`, and not a host of that name with its port; else NULL. */
+const char *login_named_in(const char *where);
+/* Choose the login `name`, which is a folder's name or path, and get the addresses of its nodes.
+ * NULL chooses the user's only login. Returns 0, or a code with *ret_why (to free):
+ * ERROR_FILE_NOT_FOUND if there is no such login, ERROR_INVALID_PARAMETER if there are several,
+ * ERROR_ACCESS_DENIED if the user has none but may not read the machine's. */
+uint32_t login_choose(const char *name, struct login_choice *ret_choice,
+                      struct address_list *ret_addresses, char **ret_why);
+/* Returns whether a caller that names no cluster means the user's login: this machine has neither
+ * a node's default `socket` nor its configuration. A node whose daemon is down is still a node. */
+bool login_is_default(const char *socket);
+
+/* Keep `key` as a login, in `folder` or (NULL) in the user's usual place. There it replaces a login
+ * of the same user to the same cluster, and no other. `answer` is that of identity.get, from a node
+ * that has proved itself, has shown the key `shown`, and was reached at `address`. Returns 0, or a
+ * code. *ret_text (to free) is the login's folder, or else why it cannot be written. */
+uint32_t login_save(const char *folder, const struct tls_key *key, const struct address *address,
+                    const struct key_id *shown, const struct value *answer, char **ret_text);
+
+#endif

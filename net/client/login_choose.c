@@ -1,0 +1,304 @@
+/* Choosing a login by its name, and the folder for a new one. */
+#include <ctype.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/error.h"
+#include "base/format/config_text.h"
+#include "base/memory.h"
+#include "base/text.h"
+#include "net/auth/voucher.h"
+#include "net/client/login.h"
+#include "net/client/login_file.h"
+
+enum { FOLDER_NAME_MAX = 64, NAMESAKES_MAX = 1000 };
+
+const char *login_named_in(const char *where)
+{
+    size_t len = strlen(LOGIN_PREFIX);
+    struct address_list hosts;
+
+    if (strncmp(where, LOGIN_PREFIX, len) != 0 || address_list_parse(where, 1, &hosts) == 0)
+        return NULL;
+    return where + len;
+}
+
+static const char *name_of(const struct login *l)
+{
+    return strrchr(l->folder, '/') + 1;
+}
+
+static const char *names_of(struct arena *a, const struct login *first)
+{
+    const char *text = "";
+
+    for (const struct login *l = first; l != NULL; l = l->next)
+        text = arena_printf(a, "%s%s%s", text, l == first ? "" : ", ", name_of(l));
+    return text;
+}
+
+/* Returns whether all logins are one cluster's under one name: the user's own and the machine's. */
+static bool first_stands_for_all(const struct login *first)
+{
+    for (const struct login *l = first->next; l != NULL; l = l->next) {
+        if (strcmp(name_of(l), name_of(first)) != 0 || !login_shares_key(l, first))
+            return false;
+    }
+    return true;
+}
+
+static uint32_t find(struct arena *a, const char *name, const struct login **ret, char **ret_why)
+{
+    const struct login *first, *l;
+
+    if (name != NULL && strchr(name, '/') != NULL) {
+        *ret = login_read(a, name);
+        if (*ret != NULL)
+            return 0;
+        *ret_why = xasprintf("the folder %s has no login that this user may read", name);
+        return ERROR_FILE_NOT_FOUND;
+    }
+    l = first = logins_find(a);
+    const char *closed = first == NULL ? logins_find_closed(a) : NULL;
+    if (closed != NULL) {
+        *ret_why =
+            xasprintf("a login in %s cannot be used: this user may not read the folder", closed);
+        return ERROR_ACCESS_DENIED;
+    }
+    if (first == NULL) {
+        *ret_why = xstrdup("this user has no login: `holdfast login TOKEN` makes one");
+        return ERROR_FILE_NOT_FOUND;
+    }
+    if (name == NULL && !first_stands_for_all(first)) {
+        *ret_why = xasprintf("this user has several logins (%s): name one with --connect "
+                             "login:NAME, or in HOLDFAST_SOCKET",
+                             names_of(a, first));
+        return ERROR_INVALID_PARAMETER;
+    }
+    while (name != NULL && l != NULL && strcmp(name_of(l), name) != 0)
+        l = l->next;
+    if (l == NULL) {
+        *ret_why = xasprintf("this user has no login of that name, only: %s", names_of(a, first));
+        return ERROR_FILE_NOT_FOUND;
+    }
+    *ret = l;
+    return 0;
+}
+
+bool login_is_default(const char *socket)
+{
+    return access(socket, F_OK) != 0 && errno == ENOENT && access(CONFIG_DEFAULT, F_OK) != 0;
+}
+
+static void list_append(struct address_list *list, const char *text)
+{
+    struct address next;
+
+    if (list->count == ADDRESS_LIST_MAX || address_parse(text, 0, &next) != 0)
+        return;
+    for (unsigned i = 0; i < list->count; i++) {
+        if (list->items[i].port == next.port && strcmp(list->items[i].host, next.host) == 0)
+            return;
+    }
+    list->items[list->count++] = next;
+}
+
+void login_addresses(const struct login *l, struct address_list *ret)
+{
+    const struct login_words *reached = &l->facts[LOGIN_REACHED];
+    const struct login_words *clients = &l->facts[LOGIN_CLIENT_ADDRESS];
+    const struct login_words *nodes = &l->facts[LOGIN_ADDRESS];
+
+    ret->count = 0;
+    for (unsigned i = 0; i < reached->count; i++) {
+        if (login_has(l, LOGIN_CLIENT_ADDRESS, reached->items[i]) ||
+            login_has(l, LOGIN_ADDRESS, reached->items[i]))
+            list_append(ret, reached->items[i]);
+    }
+    /* An address that is not listed may be a tunnel, and the only way in; or a node that left. */
+    if (ret->count == 0 && reached->count > 0)
+        list_append(ret, reached->items[reached->count - 1]);
+    for (unsigned i = 0; i < clients->count; i++)
+        list_append(ret, clients->items[i]);
+    for (unsigned i = 0; i < nodes->count && clients->count < nodes->count; i++)
+        list_append(ret, nodes->items[i]);
+    for (unsigned i = reached->count; i > 0; i--)
+        list_append(ret, reached->items[i - 1]);
+}
+
+uint32_t login_choose(const char *name, struct login_choice *ret_choice,
+                      struct address_list *ret_addresses, char **ret_why)
+{
+    struct address_list addresses;
+    const struct login *l = NULL;
+    struct arena a = {0};
+    uint32_t code = find(&a, name, &l, ret_why);
+
+    if (code == 0) {
+        login_addresses(l, &addresses);
+        if (addresses.count == 0) {
+            *ret_why = xasprintf("the login in %s knows no node yet: name one with --connect HOST",
+                                 l->folder);
+            code = ERROR_INVALID_DATA;
+        } else {
+            snprintf(ret_choice->folder, sizeof ret_choice->folder, "%s", l->folder);
+            *ret_addresses = addresses;
+        }
+    }
+    arena_release(&a);
+    return code;
+}
+
+/* ------------------------------------------------------------------- saving */
+
+/* Make `folder` for this user alone, and the missing folders above it with the mode `above`,
+ * whatever the umask. Returns 0 or an errno. */
+static int make_folders(struct arena *a, const char *folder, mode_t above)
+{
+    char *path = arena_printf(a, "%s/", folder);
+
+    for (char *slash = strchr(path + 1, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
+        *slash = '\0';
+        if (access(path, F_OK) != 0) {
+            mode_t mode = slash[1 + strspn(slash + 1, "/")] == '\0' ? 0700 : above;
+
+            if (mkdir(path, mode) == 0 ? chmod(path, mode) != 0 : errno != EEXIST)
+                return errno;
+        }
+        *slash = '/';
+    }
+    return 0;
+}
+
+/* A cluster's name comes from the network, and may be "../x". */
+static const char *folder_name(struct arena *a, const char *cluster)
+{
+    char *name = arena_printf(a, "%.*s", FOLDER_NAME_MAX, cluster[0] != '\0' ? cluster : "cluster");
+
+    for (char *c = name; *c != '\0'; c++) {
+        if (!isascii(*c) || !(isalnum(*c) || (c != name && strchr("-.", *c) != NULL)))
+            *c = '_';
+    }
+    return name;
+}
+
+/* The node that has given a new login. */
+struct giver {
+    const struct key_id *key; /* Proved by the handshake. */
+    const struct value *answer;
+};
+
+static bool knows(const struct key_id *key, void *data)
+{
+    return login_has_key(data, key);
+}
+
+static bool trusts(struct login *l, const struct giver *giver)
+{
+    struct voucher_reader reader = {.index = l->index, .knows = knows, .data = l};
+    struct voucher voucher;
+    const uint8_t *chain;
+    size_t len;
+
+    return login_has_key(l, giver->key) ||
+           (value_get_bin(giver->answer, "vouchers", &chain, &len) &&
+            voucher_leads_to(chain, len, &reader, giver->key, &voucher));
+}
+
+static bool shares_address(const struct login *a, const struct login *b)
+{
+    for (unsigned i = 0; i < a->facts[LOGIN_ADDRESS].count; i++) {
+        if (login_has(b, LOGIN_ADDRESS, a->facts[LOGIN_ADDRESS].items[i]))
+            return true;
+    }
+    return false;
+}
+
+/* Returns whether the new login `l` has made the key of `old` void: a cluster lists one key for a
+ * user. Any cluster can list the keys of another's nodes, so only the giver's own key counts. Two
+ * clusters on the same machines may even share that key of [tls], but not their addresses. */
+static bool supersedes(const struct login *l, struct login *old, const struct giver *giver)
+{
+    return !old->has_authority && l->user[0] != '\0' && name_equal(l->user, old->user) &&
+           shares_address(l, old) && trusts(old, giver);
+}
+
+/* Set l->folder to that of a login that `l` supersedes, or else to a new folder below `home`.
+ * Returns 0 or an errno. */
+static int take_folder(struct login *l, const char *home, const struct giver *giver)
+{
+    const char *name = folder_name(l->arena, l->cluster);
+    int rc = make_folders(l->arena, home, 0700);
+
+    for (unsigned n = 1; rc == 0 && n <= NAMESAKES_MAX; n++) {
+        struct login *there;
+
+        l->folder = n == 1 ? arena_printf(l->arena, "%s/%s", home, name)
+                           : arena_printf(l->arena, "%s/%s-%u", home, name, n);
+        if (mkdir(l->folder, 0700) == 0)
+            return 0;
+        if (errno != EEXIST)
+            return errno;
+        there = login_read(l->arena, l->folder);
+        if (there != NULL && supersedes(l, there, giver))
+            return 0;
+    }
+    return rc != 0 ? rc : EEXIST;
+}
+
+static uint32_t save(struct login *l, const struct tls_key *key, const struct giver *giver,
+                     char **ret_text)
+{
+    const char *home = logins_home(l->arena);
+    struct tls_files files;
+    uint32_t code;
+    int rc;
+
+    if (l->folder[0] == '\0' && home == NULL) {
+        *ret_text = xstrdup("there is no place for the login: set HOME or HOLDFAST_LOGINS");
+        return ERROR_PATH_NOT_FOUND;
+    }
+    /* A folder that the user names may be meant for a service, which must be able to reach it. */
+    rc = l->folder[0] != '\0' ? make_folders(l->arena, l->folder, 0755)
+                              : take_folder(l, home, giver);
+    if (rc == 0) {
+        files = login_key_files(l);
+        code = tls_key_save(key, &files, ret_text);
+        if (code != 0)
+            return code;
+        rc = login_write(l); /* Last: with this file, the folder is a login. */
+    }
+    if (rc != 0) {
+        *ret_text = xasprintf("cannot keep the login in %s: %s",
+                              l->folder[0] != '\0' ? l->folder : home, strerror(rc));
+        return rc == ENOSPC ? ERROR_DISK_FULL : ERROR_ACCESS_DENIED;
+    }
+    *ret_text = xstrdup(l->folder);
+    return 0;
+}
+
+uint32_t login_save(const char *folder, const struct tls_key *key, const struct address *address,
+                    const struct key_id *shown, const struct value *answer, char **ret_text)
+{
+    struct arena a = {0};
+    struct login *l = login_new(&a, folder != NULL ? folder : "");
+    uint32_t code = ERROR_INVALID_DATA;
+    const char *user;
+    char text[300];
+
+    if (value_get_str(value_get_map(answer, "you"), "name", NAME_BYTES_MAX, &user) &&
+        name_is_valid(user))
+        l->user = user;
+    if (login_take_list(l, answer)) {
+        login_add(l, LOGIN_REACHED, address_format(address, text, sizeof text));
+        code = save(l, key, &(struct giver){shown, answer}, ret_text);
+    } else {
+        *ret_text = xstrdup("the node has not told the keys of the cluster's nodes");
+    }
+    arena_release(&a);
+    return code;
+}

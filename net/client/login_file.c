@@ -1,0 +1,353 @@
+#include "net/client/login_file.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/bytes.h"
+#include "base/clock.h"
+#include "base/text.h"
+
+#define LOGINS_OF_MACHINE "/etc/holdfast/clusters"
+
+enum {
+    PORT_DEFAULT = 7400,
+    LINE_BYTES_MAX = 512,
+    LOCK_WAIT_MS = 1000, /* A stopped process may hold the lock for ever. */
+};
+
+static const char *const FACT_WORDS[LOGIN_FACTS] = {
+    [LOGIN_NODE] = "node",
+    [LOGIN_KEY] = "key",
+    [LOGIN_CLIENT_ADDRESS] = "client_address",
+    [LOGIN_ADDRESS] = "address",
+    [LOGIN_REACHED] = "reached",
+};
+
+static const char *path_of(const struct login *l, const char *name)
+{
+    return arena_printf(l->arena, "%s/%s", l->folder, name);
+}
+
+struct login *login_new(struct arena *a, const char *folder)
+{
+    struct login *l = arena_alloc(a, sizeof *l);
+
+    *l = (struct login){
+        .arena = a, .folder = arena_printf(a, "%s", folder), .cluster = "", .user = ""};
+    return l;
+}
+
+struct tls_files login_key_files(const struct login *l)
+{
+    return (struct tls_files){.key = path_of(l, "key.pem"),
+                              .certificate = path_of(l, "cert.pem"),
+                              .authority = l->has_authority ? path_of(l, "authority.pem") : NULL};
+}
+
+/* -------------------------------------------------------------------- facts */
+
+bool login_has(const struct login *l, enum login_fact fact, const char *word)
+{
+    for (unsigned i = 0; i < l->facts[fact].count; i++) {
+        if (name_equal(l->facts[fact].items[i], word))
+            return true;
+    }
+    return false;
+}
+
+bool login_has_key(const struct login *l, const struct key_id *key)
+{
+    return !key_id_is_none(key) && login_has(l, LOGIN_KEY, key_id_text(key).text);
+}
+
+bool login_has_address(const struct login *l, const char *address)
+{
+    return login_has(l, LOGIN_REACHED, address) || login_has(l, LOGIN_CLIENT_ADDRESS, address) ||
+           login_has(l, LOGIN_ADDRESS, address);
+}
+
+bool login_shares_key(const struct login *a, const struct login *b)
+{
+    for (unsigned i = 0; i < a->facts[LOGIN_KEY].count; i++) {
+        if (login_has(b, LOGIN_KEY, a->facts[LOGIN_KEY].items[i]))
+            return true;
+    }
+    return false;
+}
+
+/* Get `word` as the file has it; NULL if it is no such fact. */
+static const char *canonical(struct arena *a, enum login_fact fact, const char *word)
+{
+    struct address address;
+    struct key_id key;
+    char text[300];
+
+    if (fact == LOGIN_NODE)
+        return name_is_valid(word) ? arena_printf(a, "%s", word) : NULL;
+    if (fact == LOGIN_KEY)
+        return key_id_parse(word, &key) ? arena_printf(a, "%s", word) : NULL;
+    if (strchr(word, '\n') != NULL || address_parse(word, PORT_DEFAULT, &address) != 0 ||
+        address.is_unix)
+        return NULL;
+    return arena_printf(a, "%s", address_format(&address, text, sizeof text));
+}
+
+void login_add(struct login *l, enum login_fact fact, const char *word)
+{
+    struct login_words *w = &l->facts[fact];
+
+    word = canonical(l->arena, fact, word);
+    if (word == NULL || login_has(l, fact, word))
+        return;
+    if (w->items == NULL)
+        w->items = arena_alloc(l->arena, LOGIN_WORDS_MAX * sizeof *w->items);
+    if (w->count == LOGIN_WORDS_MAX)
+        memmove(w->items, w->items + 1, --w->count * sizeof *w->items);
+    w->items[w->count++] = word;
+}
+
+static void add_field(struct login *l, enum login_fact fact, const struct value *node,
+                      const char *field)
+{
+    const char *word;
+
+    if (value_get_str(node, field, LINE_BYTES_MAX, &word))
+        login_add(l, fact, word);
+}
+
+bool login_take_list(struct login *l, const struct value *answer)
+{
+    const struct value *nodes = value_get_array(answer, "nodes");
+    struct login taken = *l;
+    const char *cluster;
+
+    if (nodes == NULL || !value_get_uint(answer, "index", &taken.index) || taken.index < l->index)
+        return false;
+    memset(taken.facts, 0, sizeof taken.facts);
+    taken.facts[LOGIN_REACHED] = l->facts[LOGIN_REACHED];
+    for (uint32_t i = 0; i < nodes->len; i++) {
+        const struct value *node = &nodes->items[i], *keys = value_get_array(node, "keys");
+
+        add_field(&taken, LOGIN_NODE, node, "name");
+        add_field(&taken, LOGIN_CLIENT_ADDRESS, node, "client_address");
+        add_field(&taken, LOGIN_ADDRESS, node, "address");
+        for (uint32_t k = 0; keys != NULL && k < keys->len; k++) {
+            if (keys->items[k].type == VALUE_STR)
+                login_add(&taken, LOGIN_KEY, keys->items[k].str);
+        }
+    }
+    if (taken.facts[LOGIN_KEY].count == 0)
+        return false;
+    if (value_get_str(answer, "cluster", NAME_BYTES_MAX, &cluster) && name_is_valid(cluster))
+        taken.cluster = arena_printf(l->arena, "%s", cluster);
+    *l = taken;
+    return true;
+}
+
+/* ------------------------------------------------------------------ reading */
+
+/* Lines of other kinds are skipped: a later version may write more. */
+static void take_line(struct login *l, char *line)
+{
+    char *value = line + strcspn(line, " \r\n");
+
+    if (*value != ' ')
+        return;
+    *value++ = '\0';
+    value[strcspn(value, "\r\n")] = '\0';
+    if (strcmp(line, "cluster") == 0 && name_is_valid(value))
+        l->cluster = arena_printf(l->arena, "%s", value);
+    if (strcmp(line, "user") == 0 && name_is_valid(value))
+        l->user = arena_printf(l->arena, "%s", value);
+    if (strcmp(line, "index") == 0)
+        l->index = strtoull(value, NULL, 10);
+    for (enum login_fact fact = 0; fact < LOGIN_FACTS; fact++) {
+        if (strcmp(line, FACT_WORDS[fact]) == 0)
+            login_add(l, fact, value);
+    }
+}
+
+struct login *login_read(struct arena *a, const char *folder)
+{
+    struct login *l = login_new(a, folder);
+    FILE *file = fopen(path_of(l, "nodes"), "re");
+    char line[LINE_BYTES_MAX];
+    time_t now = time(NULL);
+    struct stat status;
+
+    l->has_authority = access(path_of(l, "authority.pem"), F_OK) == 0;
+    l->age_s = UINT64_MAX;
+    if (file == NULL)
+        return l->has_authority ? l : NULL;
+    if (fstat(fileno(file), &status) == 0)
+        l->age_s = (uint64_t)llabs((long long)(now - status.st_mtime));
+    while (fgets(line, sizeof line, file) != NULL)
+        take_line(l, line);
+    fclose(file);
+    return l;
+}
+
+static const char *variable(const char *name)
+{
+    const char *value = secure_getenv(name);
+
+    return value != NULL && value[0] != '\0' ? value : NULL;
+}
+
+const char *logins_home(struct arena *a)
+{
+    const char *config = variable("XDG_CONFIG_HOME"), *home = variable("HOME");
+
+    if (variable("HOLDFAST_LOGINS") != NULL)
+        return variable("HOLDFAST_LOGINS");
+    if (config != NULL)
+        return arena_printf(a, "%s/holdfast", config);
+    return home != NULL ? arena_printf(a, "%s/.config/holdfast", home) : NULL;
+}
+
+/* Append the logins below `place` at *end. Returns the new end of the list. */
+static struct login **find_below(struct arena *a, const char *place, struct login **end)
+{
+    struct dirent **names = NULL;
+    int count = place != NULL ? scandir(place, &names, NULL, alphasort) : 0;
+
+    for (int i = 0; i < count; i++) {
+        if (names[i]->d_name[0] != '.')
+            *end = login_read(a, arena_printf(a, "%s/%s", place, names[i]->d_name));
+        if (*end != NULL)
+            end = &(*end)->next;
+        free(names[i]);
+    }
+    free(names);
+    return end;
+}
+
+struct login *logins_find(struct arena *a)
+{
+    struct login *first = NULL, **end = find_below(a, logins_home(a), &first);
+
+    if (variable("HOLDFAST_LOGINS") == NULL)
+        find_below(a, LOGINS_OF_MACHINE, end);
+    return first;
+}
+
+const char *logins_find_closed(struct arena *a)
+{
+    const char *place = variable("HOLDFAST_LOGINS"), *closed = NULL;
+    DIR *dir = opendir(place != NULL ? place : (place = LOGINS_OF_MACHINE));
+
+    if (dir == NULL)
+        return errno == EACCES ? place : NULL;
+    for (const struct dirent *e; closed == NULL && (e = readdir(dir)) != NULL;) {
+        const char *folder = arena_printf(a, "%s/%s", place, e->d_name);
+
+        if (e->d_name[0] != '.' && access(arena_printf(a, "%s/nodes", folder), R_OK) != 0 &&
+            errno == EACCES)
+            closed = folder;
+    }
+    closedir(dir);
+    return closed;
+}
+
+/* ------------------------------------------------------------------ writing */
+
+static void encode(const struct login *l, struct bytes *text)
+{
+    bytes_printf(text, "# The nodes that this login trusts. Holdfast keeps the file up to date.\n");
+    bytes_printf(text, "cluster %s\nindex %" PRIu64 "\n", l->cluster, l->index);
+    if (l->user[0] != '\0')
+        bytes_printf(text, "user %s\n", l->user);
+    for (enum login_fact fact = 0; fact < LOGIN_FACTS; fact++) {
+        for (unsigned i = 0; i < l->facts[fact].count; i++)
+            bytes_printf(text, "%s %s\n", FACT_WORDS[fact], l->facts[fact].items[i]);
+    }
+}
+
+/* Replace the file durably: an empty one would let known addresses be called plain. All may read
+ * it, whatever the umask, since a group may share the login. Returns 0 or an errno. */
+static int replace_file(const struct login *l, const struct bytes *text)
+{
+    char *next = arena_printf(l->arena, "%s/.nodes-XXXXXX", l->folder);
+    int fd = mkostemp(next, O_CLOEXEC), rc = 0;
+
+    if (fd < 0)
+        return errno;
+    errno = ENOSPC; /* A short write sets none. */
+    if (write(fd, text->data, text->len) != (ssize_t)text->len || fchmod(fd, 0644) != 0 ||
+        fsync(fd) != 0 || rename(next, path_of(l, "nodes")) != 0) {
+        rc = errno;
+        unlink(next);
+    }
+    close(fd);
+    return rc;
+}
+
+/* Returns a descriptor for unlock(), or -1 with errno. */
+static int lock(const char *folder)
+{
+    uint64_t deadline_ms = clock_boot_ms() + LOCK_WAIT_MS;
+    int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+    /* Some network file systems cannot lock a folder. There the last writer wins. */
+    while (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
+        if (clock_boot_ms() >= deadline_ms) {
+            close(fd);
+            errno = EBUSY;
+            return -1;
+        }
+        nanosleep(&(struct timespec){.tv_nsec = 2000000}, NULL);
+    }
+    return fd;
+}
+
+static void unlock(int fd)
+{
+    flock(fd, LOCK_UN); /* A child that another thread has forked may share the descriptor. */
+    close(fd);
+}
+
+int login_write(const struct login *l)
+{
+    struct bytes text = BYTES_INIT;
+    int fd = lock(l->folder), rc;
+
+    if (fd < 0)
+        return errno;
+    encode(l, &text);
+    rc = replace_file(l, &text);
+    bytes_release(&text);
+    unlock(fd);
+    return rc;
+}
+
+void login_update(const struct login *l, const char *address, const struct value *answer)
+{
+    struct bytes before = BYTES_INIT, after = BYTES_INIT;
+    int fd = access(l->folder, W_OK) == 0 ? lock(l->folder) : -1;
+    struct login *now = fd >= 0 ? login_read(l->arena, l->folder) : NULL;
+
+    /* The folder may hold a login to another cluster by now. */
+    if (now != NULL && (now->facts[LOGIN_KEY].count == 0 || login_shares_key(l, now))) {
+        encode(now, &before);
+        login_take_list(now, answer);
+        login_add(now, LOGIN_REACHED, address);
+        encode(now, &after);
+        /* The file's time tells when the list was last compared. Only its owner may set that. */
+        if (before.len != after.len || memcmp(before.data, after.data, after.len) != 0 ||
+            utimensat(AT_FDCWD, path_of(l, "nodes"), NULL, 0) != 0)
+            replace_file(now, &after);
+    }
+    bytes_release(&before);
+    bytes_release(&after);
+    if (fd >= 0)
+        unlock(fd);
+}

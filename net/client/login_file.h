@@ -1,0 +1,80 @@
+/* A login's list of the cluster's nodes, and the file `nodes` that holds it. For net/login*.c.
+ *
+ * The file has one fact a line, a word and its value; docs/reference/security.md shows one. Readers take no
+ * lock, because the file is replaced whole. Writers lock the folder and read the file again.
+ *
+ * Invariant: whatever processes write at once, the file's index never goes back, and no address
+ * that one of them has noted as reached is lost, up to LOGIN_WORDS_MAX.
+ *
+ * All functions block. Any thread. */
+#ifndef HOLDFAST_NET_CLIENT_LOGIN_FILE_H
+#define HOLDFAST_NET_CLIENT_LOGIN_FILE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/key_id.h"
+#include "base/value.h"
+#include "net/address.h"
+#include "net/tls/tls.h"
+
+enum { LOGIN_WORDS_MAX = 256 }; /* Of one kind; a longer list loses its first. */
+
+enum login_fact {
+    LOGIN_NODE,           /* The name of a node. */
+    LOGIN_KEY,            /* A key of a node, as key_id_text() writes it. */
+    LOGIN_CLIENT_ADDRESS, /* Where clients reach a node. */
+    LOGIN_ADDRESS,        /* Where the other nodes reach a node. */
+    LOGIN_REACHED,        /* Where a node has answered. Stays when the node leaves. */
+    LOGIN_FACTS
+};
+
+struct login_words {
+    const char **items;
+    unsigned count;
+};
+
+/* All of a login lives in `arena`. */
+struct login {
+    struct arena *arena;
+    struct login *next; /* Of logins_find(). */
+    const char *folder;
+    const char *cluster; /* "": not known. */
+    const char *user;    /* Under which the cluster lists the key; "": not known. */
+    uint64_t index;      /* Of the command as of which the nodes are listed. */
+    struct login_words facts[LOGIN_FACTS];
+    bool has_authority;
+    uint64_t age_s; /* Since the list was last compared with a node's. */
+};
+
+struct login *login_new(struct arena *a, const char *folder);
+/* Read the login in `folder`; NULL: the folder has none that this user may read. */
+struct login *login_read(struct arena *a, const char *folder);
+/* Read the user's logins: the user's own by name, then the machine's by name. NULL: none. */
+struct login *logins_find(struct arena *a);
+/* Find a folder of the machine's logins that this user may not read; NULL: there is none. */
+const char *logins_find_closed(struct arena *a);
+/* Get the folder in which the user's new logins are made; NULL: the user has no home. */
+const char *logins_home(struct arena *a);
+/* Get the paths of the login's key. */
+struct tls_files login_key_files(const struct login *l);
+
+bool login_has(const struct login *l, enum login_fact fact, const char *word);
+bool login_has_key(const struct login *l, const struct key_id *key);
+bool login_has_address(const struct login *l, const char *address);
+/* Return whether a key of a node is in both logins: then they are of the same cluster. */
+bool login_shares_key(const struct login *a, const struct login *b);
+/* Get the addresses at which to try the login's nodes, the most promising first; may be none. */
+void login_addresses(const struct login *l, struct address_list *ret);
+void login_add(struct login *l, enum login_fact fact, const char *word);
+/* Take the nodes that `answer` of identity.get lists, which may be anything. Returns false, and
+ * changes nothing, if it lists no key or is older than the login's list. */
+bool login_take_list(struct login *l, const struct value *answer);
+
+/* Write the file anew, with nothing of what it held. Returns 0 or an errno. */
+int login_write(const struct login *l);
+/* Add to the file that `address` was reached, and take the list of `answer` (may be NULL) unless
+ * the file has a newer one by now. A folder that cannot be written stays as it is. */
+void login_update(const struct login *l, const char *address, const struct value *answer);
+
+#endif

@@ -1,0 +1,155 @@
+#include <errno.h>
+#include <poll.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "base/error.h"
+#include "base/memory.h"
+#include "net/client/client_private.h"
+
+#define READ_SIZE ((size_t)16 << 10)
+
+/* Returns 0 or an errno. */
+static int socket_send(int fd, const struct bytes *data, uint64_t deadline_ms)
+{
+    size_t sent = 0;
+
+    while (sent < data->len) {
+        ssize_t n = send(fd, data->data + sent, data->len - sent, MSG_NOSIGNAL);
+        int rc = 0;
+
+        if (n >= 0) {
+            sent += (size_t)n;
+            continue;
+        }
+        if (errno == EAGAIN || errno == EWOULDBLOCK)
+            rc = client_poll(fd, POLLOUT, deadline_ms);
+        else if (errno != EINTR)
+            rc = errno;
+        if (rc != 0)
+            return rc;
+    }
+    return 0;
+}
+
+/* Returns 0 with at least one byte, or an errno; ECONNRESET at the end of the stream. */
+static int socket_receive(int fd, void *room, size_t size, uint64_t deadline_ms, size_t *ret_len)
+{
+    for (;;) {
+        ssize_t n = recv(fd, room, size, 0);
+        int rc = 0;
+
+        if (n > 0) {
+            *ret_len = (size_t)n;
+            return 0;
+        }
+        if (n == 0)
+            return ECONNRESET;
+        if (errno == EAGAIN || errno == EWOULDBLOCK)
+            rc = client_poll(fd, POLLIN, deadline_ms);
+        else if (errno != EINTR)
+            rc = errno;
+        if (rc != 0)
+            return rc;
+    }
+}
+
+static int wire_send(struct client_stream *s, uint64_t deadline_ms)
+{
+    int rc = socket_send(s->fd, &s->wire, deadline_ms);
+
+    bytes_release(&s->wire);
+    return rc;
+}
+
+static int wire_receive(struct client_stream *s, uint64_t deadline_ms)
+{
+    uint8_t buffer[READ_SIZE];
+    size_t len = 0;
+    int rc = socket_receive(s->fd, buffer, sizeof buffer, deadline_ms, &len);
+
+    if (rc == 0)
+        s->engine->feed(s->session, buffer, len);
+    return rc;
+}
+
+uint32_t client_stream_shake(struct client_stream *s, struct tls_key *key, const char *peer,
+                             uint64_t deadline_ms, char **ret_why)
+{
+    enum tls_result result;
+    const char *why;
+    int rc;
+
+    s->engine = tls_engine_of(key);
+    s->session = s->engine->open(key, TLS_CLIENT);
+    do {
+        result = s->engine->shake(s->session, &s->wire);
+        rc = wire_send(s, deadline_ms);
+        if (rc == 0 && result == TLS_MORE)
+            rc = wire_receive(s, deadline_ms);
+    } while (rc == 0 && result == TLS_MORE);
+    if (rc == 0 && result == TLS_OK)
+        return ERROR_SUCCESS;
+    /* A server without TLS takes a handshake for garbage, and closes the connection. */
+    if (result == TLS_FOREIGN || (rc == ECONNRESET && !s->engine->has_heard(s->session))) {
+        *ret_why = xasprintf("cannot connect to %s: it does not speak TLS", peer);
+        return ERROR_NOT_SUPPORTED;
+    }
+    why = result == TLS_FAILED ? s->engine->why(s->session) : strerror(rc);
+    *ret_why = xasprintf("cannot connect to %s: the TLS handshake failed: %s", peer, why);
+    return RPC_S_SERVER_UNAVAILABLE;
+}
+
+int client_stream_send(struct client_stream *s, const struct bytes *data, uint64_t deadline_ms)
+{
+    if (s->session == NULL)
+        return socket_send(s->fd, data, deadline_ms);
+    if (s->engine->write(s->session, data->data, data->len, &s->wire) != TLS_OK)
+        return EPROTO;
+    return wire_send(s, deadline_ms);
+}
+
+static int secure_receive(struct client_stream *s, struct bytes *in, uint64_t deadline_ms)
+{
+    size_t before = in->len;
+    int rc = 0;
+
+    while (rc == 0 && !s->peer_finished) {
+        enum tls_result result = s->engine->read(s->session, in, &s->wire);
+
+        if (result == TLS_FAILED)
+            return EBADMSG;
+        s->peer_finished = result == TLS_CLOSED;
+        if (in->len > before)
+            return 0;
+        if (!s->peer_finished)
+            rc = wire_receive(s, deadline_ms);
+    }
+    return rc != 0 ? rc : ECONNRESET;
+}
+
+int client_stream_receive(struct client_stream *s, struct bytes *in, uint64_t deadline_ms)
+{
+    uint8_t *room;
+    size_t len = 0;
+    int rc;
+
+    if (s->session != NULL)
+        return secure_receive(s, in, deadline_ms);
+    room = bytes_reserve(in, READ_SIZE);
+    rc = socket_receive(s->fd, room, in->size - in->len, deadline_ms, &len);
+    in->len += len;
+    return rc;
+}
+
+void client_stream_close(struct client_stream *s)
+{
+    /* No close_notify is sent: frames show their own end, and a forked child that closes its copy
+     * of the client must not end its parent's connection. */
+    if (s->session != NULL)
+        s->engine->close(s->session);
+    if (s->fd >= 0)
+        close(s->fd);
+    bytes_release(&s->wire);
+}

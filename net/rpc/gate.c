@@ -1,0 +1,321 @@
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+
+#include "net/rpc/gate_private.h"
+#include "net/socket.h"
+
+enum {
+    GREETING_BYTES = 512,
+    /* A peer opens a few connections at once. They are not closed to make room. */
+    EXPECTED_CONNECTIONS = 8,
+    PEER_REQUESTS_MAX = 8192,
+    /* Without this limit, the kernel keeps megabytes for each client that does not read. */
+    UNSENT_BYTES_MAX = 128 << 10,
+    UNACKNOWLEDGED_MS_MAX = 60000,
+};
+
+/* ------------------------------------------------------------------ shares */
+
+static struct rpc_share *share_find(struct lane *lane, const char *name)
+{
+    struct rpc_share *s;
+
+    HASH_FIND_STR(lane->shares, name, s);
+    return s;
+}
+
+void share_tidy(struct rpc_share *s)
+{
+    if (s->conns != NULL || s->orphans != NULL || s == s->gate->serving)
+        return;
+    assert(s->ready == NULL && s->requests == 0 && s->held_bytes == 0);
+    HASH_DEL(s->lane->shares, s);
+    free(s->name);
+    free(s);
+}
+
+static void share_leave(struct rpc_conn *c)
+{
+    struct rpc_seat *seat = &c->seat;
+    struct rpc_share *s = seat->share;
+
+    if (s == NULL)
+        return;
+    gate_unqueue(c);
+    DL_DELETE2(s->conns, c, seat.prev, seat.next);
+    s->conn_count--;
+    s->kept_count -= seat->kept;
+    s->requests -= seat->requests;
+    s->request_bytes -= seat->request_bytes;
+    s->held_bytes -= seat->held_bytes;
+    s->lane->conn_count--;
+    s->lane->held_bytes -= seat->held_bytes;
+    seat->requests = 0;
+    seat->request_bytes = seat->held_bytes = 0;
+    seat->share = NULL;
+    share_unpark(s);
+    share_tidy(s);
+}
+
+/* Move `c` to a share. Its requests and buffers count there from its next rpc_gate_account(). */
+static void share_enter(struct rpc_conn *c, enum lane_kind kind, const char *name)
+{
+    struct lane *lane = &c->seat.gate->lanes[kind];
+    struct rpc_share *s = share_find(lane, name);
+
+    if (s != NULL && s == c->seat.share)
+        return;
+    share_leave(c);
+    if (s == NULL) {
+        s = xcalloc(1, sizeof *s);
+        s->name = xstrdup(name);
+        s->gate = c->seat.gate;
+        s->lane = lane;
+        HASH_ADD_KEYPTR(hh, lane->shares, s->name, strlen(s->name), s);
+    }
+    DL_APPEND2(s->conns, c, seat.prev, seat.next);
+    s->conn_count++;
+    s->kept_count += c->seat.kept;
+    lane->conn_count++;
+    c->seat.share = s;
+}
+
+/* --------------------------------------------------------------- strangers */
+
+/* Get the peer's address without its port, or its user on a Unix socket. */
+static void host_of(const struct rpc_conn *c, char host[HOST_BYTES_MAX])
+{
+    const char *colon = strrchr(c->peer, ':');
+
+    if (c->local)
+        snprintf(host, HOST_BYTES_MAX, "uid %ld", c->uid);
+    else
+        snprintf(host, HOST_BYTES_MAX, "%.*s", colon != NULL ? (int)(colon - c->peer) : 0, c->peer);
+}
+
+static bool is_from_peer_host(const struct rpc_conn *c)
+{
+    char host[HOST_BYTES_MAX];
+
+    host_of(c, host);
+    for (unsigned i = 0; i < PEER_HOSTS_MAX && host[0] != '\0'; i++)
+        if (strcmp(c->seat.gate->peer_hosts[i], host) == 0)
+            return true;
+    return false;
+}
+
+/* A host has up to three shares of strangers. So a flood of one kind neither delays nor displaces
+ * the connections of another kind. */
+static void stranger_enter(struct rpc_conn *c, enum lane_kind lane, const char *kind)
+{
+    char host[HOST_BYTES_MAX], name[2 * HOST_BYTES_MAX];
+
+    host_of(c, host);
+    snprintf(name, sizeof name, "%s %s", kind, host);
+    share_enter(c, lane, name);
+}
+
+static bool claims_to_be_peer(const struct rpc_conn *c)
+{
+    const char *const *method = c->seat.gate->config.peer_methods;
+    char first[GREETING_BYTES];
+    uv_os_fd_t fd = -1;
+    ssize_t len;
+
+    uv_fileno((uv_handle_t *)c->stream, &fd);
+    len = c->local ? 0 : recv(fd, first, sizeof first, MSG_PEEK | MSG_DONTWAIT);
+    if (len <= 0)
+        return false;
+    if (first[0] == TLS_FIRST_BYTE)
+        return memmem(first, (size_t)len, TLS_PEER_PROTOCOL, strlen(TLS_PEER_PROTOCOL)) != NULL;
+    for (; method != NULL && *method != NULL; method++)
+        if (memmem(first, (size_t)len, *method, strlen(*method)) != NULL)
+            return true;
+    return false;
+}
+
+void gate_greet(struct rpc_conn *c)
+{
+    if (c->seat.greeted || c->seat.rank != RPC_RANK_STRANGER)
+        return;
+    c->seat.greeted = true;
+    if (claims_to_be_peer(c))
+        stranger_enter(c, is_from_peer_host(c) ? LANE_EXPECTED : LANE_STRANGERS, "peer");
+    else
+        stranger_enter(c, LANE_STRANGERS, "caller");
+}
+
+/* -------------------------------------------------------------------- room */
+
+unsigned gate_conn_count(const struct rpc_gate *g)
+{
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < LANE_COUNT; i++)
+        count += g->lanes[i].conn_count;
+    return count;
+}
+
+/* Close the oldest connection of the strangers' share that has most. */
+static void room_make(struct rpc_gate *g)
+{
+    struct rpc_share *most = g->lanes[LANE_STRANGERS].shares;
+
+    assert(most != NULL); /* The newcomer is in this lane. */
+    for (struct rpc_share *s = most; s != NULL; s = s->hh.next)
+        if (s->conn_count > most->conn_count)
+            most = s;
+    for (struct rpc_share *s = g->lanes[LANE_EXPECTED].shares; s != NULL; s = s->hh.next)
+        if (s->conn_count > most->conn_count && s->conn_count > EXPECTED_CONNECTIONS)
+            most = s;
+    rpc_drop(most->conns, "no room", "has shown no rights, and all %u connections are in use",
+             g->config.limits.connections_max);
+}
+
+static bool room_for_client(struct rpc_gate *g, enum rpc_rank rank, const char *name)
+{
+    unsigned max = g->config.limits.connections_max;
+    struct lane *lane = &g->lanes[LANE_CLIENTS];
+    const struct rpc_share *s = share_find(lane, name);
+
+    if (rank == RPC_RANK_LOCAL)
+        return lane->conn_count < max - max / 8;
+    return lane->conn_count < max - max / 4 && (s == NULL || s->conn_count < max / 2);
+}
+
+void rpc_gate_enter(struct rpc_conn *c, struct rpc_gate *g)
+{
+    uv_os_fd_t fd = -1;
+
+    c->seat.gate = g;
+    stranger_enter(c, LANE_STRANGERS, "silent");
+    if (!c->local && uv_fileno((uv_handle_t *)c->stream, &fd) == 0)
+        socket_limit_unsent(fd, UNSENT_BYTES_MAX, UNACKNOWLEDGED_MS_MAX);
+    gate_sweep_start(g);
+}
+
+void rpc_gate_entered(struct rpc_conn *c)
+{
+    struct rpc_gate *g = c->seat.gate;
+
+    if (c->seat.share == NULL)
+        return;
+    if (gate_conn_count(g) > g->config.limits.connections_max)
+        room_make(g);
+    if (c->local)
+        rpc_gate_judge(c);
+}
+
+void rpc_gate_leave(struct rpc_conn *c)
+{
+    if (c->seat.gate != NULL)
+        c->seat.gate->ended_lately++;
+    share_leave(c);
+    c->seat.gate = NULL;
+}
+
+/* ------------------------------------------------------------------- ranks */
+
+void rpc_gate_judge(struct rpc_conn *c)
+{
+    if (c->seat.share != NULL && c->state == RPC_OPEN &&
+        (c->tls.phase == RPC_PLAIN || c->tls.phase == RPC_SECURE))
+        c->seat.gate->config.judge(c, c->seat.gate->config.data);
+}
+
+static void peer_pass(struct rpc_conn *c)
+{
+    struct rpc_gate *g = c->seat.gate;
+    uv_os_fd_t fd = -1;
+
+    if (!is_from_peer_host(c))
+        host_of(c, g->peer_hosts[g->peer_host_next++ % PEER_HOSTS_MAX]);
+    if (!c->local && uv_fileno((uv_handle_t *)c->stream, &fd) == 0)
+        socket_limit_unsent(fd, 0, UNACKNOWLEDGED_MS_MAX);
+    share_leave(c);
+    /* A peer forwards the calls of its clients. They must not stop the reading of its own. */
+    c->limits.in_flight_max = PEER_REQUESTS_MAX;
+}
+
+bool rpc_gate_rank(struct rpc_conn *c, enum rpc_rank rank, const char *share)
+{
+    struct rpc_seat *seat = &c->seat;
+    bool is_client = rank == RPC_RANK_CLIENT || rank == RPC_RANK_LOCAL;
+
+    if (seat->share == NULL ||
+        (rank == seat->rank && (!is_client || strcmp(share, seat->share->name) == 0)))
+        return true;
+    if (is_client && seat->rank == RPC_RANK_STRANGER && !room_for_client(seat->gate, rank, share))
+        return false;
+    seat->rank = rank;
+    seat->greeted = true;
+    seat->stranger_ms = 0;
+    if (is_client)
+        share_enter(c, LANE_CLIENTS, share);
+    else if (rank == RPC_RANK_STRANGER)
+        stranger_enter(c, LANE_STRANGERS, "caller");
+    else
+        peer_pass(c);
+    rpc_turn_schedule(c); /* `c` may have been in the queue of its former share. */
+    return true;
+}
+
+bool rpc_gate_keep(struct rpc_conn *c, unsigned share_max)
+{
+    struct rpc_share *s = c->seat.share;
+
+    if (s == NULL || c->seat.kept)
+        return true;
+    if (s->kept_count >= share_max)
+        return false;
+    s->kept_count++;
+    c->seat.kept = true;
+    return true;
+}
+
+void rpc_gate_tell_dropped(struct rpc_conn *c, const char *topic, const char *reason)
+{
+    c->seat.gate->config.dropped(c, topic, reason, c->seat.gate->config.data);
+}
+
+/* -------------------------------------------------------------------- life */
+
+struct rpc_gate *rpc_gate_open(const struct rpc_gate_config *config)
+{
+    struct rpc_gate *g = xcalloc(1, sizeof *g);
+
+    g->config = *config;
+    gate_turn_init(g);
+    loop_timer_init(&g->sweep, config->loop, g);
+    uv_unref((uv_handle_t *)&g->sweep.handle);
+    g->handles_open = 4;
+    return g;
+}
+
+static void on_handle_closed(uv_handle_t *handle)
+{
+    struct rpc_gate *g = handle->data;
+
+    if (--g->handles_open == 0)
+        free(g);
+}
+
+void rpc_gate_close(struct rpc_gate *g)
+{
+    assert(gate_conn_count(g) == 0);
+    g->closing = true;
+    for (struct rpc_share *s = g->lanes[LANE_CLIENTS].shares, *next; s != NULL; s = next) {
+        struct rpc_request *r, *after;
+
+        next = s->hh.next;
+        DL_FOREACH_SAFE(s->orphans, r, after)
+        rpc_gate_release(r); /* The last one frees `s`. */
+    }
+    uv_close((uv_handle_t *)&g->idle, on_handle_closed);
+    uv_close((uv_handle_t *)&g->check, on_handle_closed);
+    uv_close((uv_handle_t *)&g->pause, on_handle_closed);
+    uv_close((uv_handle_t *)&g->sweep.handle, on_handle_closed);
+}

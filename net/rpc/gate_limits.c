@@ -1,0 +1,276 @@
+#include <assert.h>
+
+#include "net/rpc/gate_private.h"
+
+enum {
+    SMALL_REQUEST_BYTES = 4 << 10,
+    STRANGER_REQUESTS_MAX = 4,
+    /* The memory of a connection and of a TLS session, beside their buffers. */
+    CONNECTION_BYTES = 1500,
+    SESSION_BYTES = 32 << 10,
+    RELIEF_BYTES = 2 << 20,
+    /* Many short connections leave pages resident without ever holding much at once. Give memory
+     * back after RELIEF_ENDED have ended, in the first sweep that finds few more ended. */
+    RELIEF_ENDED = 256,
+    CALM_ENDED_MAX = 8,
+    SWEEP_MS_MAX = 1000,
+};
+
+/* ---------------------------------------------------------------- requests */
+
+bool gate_is_backed_up(const struct rpc_conn *c)
+{
+    const struct rpc_share *s = c->seat.share;
+
+    return s != NULL && c->writing.len > 0 &&
+           (c->seat.rank == RPC_RANK_STRANGER ||
+            s->held_bytes >= c->seat.gate->config.limits.share_unread_bytes_max);
+}
+
+/* Each reason to stall has an event that queues `c` again: the end of its write, its own next
+ * reply, or share_unpark(). */
+bool rpc_gate_stalls(const struct rpc_conn *c)
+{
+    const struct rpc_gate_limits *limits = &c->seat.gate->config.limits;
+    struct rpc_share *s = c->seat.share;
+
+    if (gate_is_backed_up(c))
+        return true;
+    if (c->seat.rank == RPC_RANK_STRANGER)
+        return c->in_flight >= STRANGER_REQUESTS_MAX;
+    if (c->in_flight > 0 && s->requests >= limits->share_requests_max)
+        return true;
+    if (s->request_bytes < limits->share_request_bytes_max ||
+        (c->in_flight == 0 && c->in.len <= SMALL_REQUEST_BYTES))
+        return false;
+    s->has_parked = true;
+    return true;
+}
+
+void share_unpark(struct rpc_share *s)
+{
+    if (!s->has_parked || s->request_bytes >= s->gate->config.limits.share_request_bytes_max)
+        return;
+    s->has_parked = false;
+    for (struct rpc_conn *c = s->conns; c != NULL; c = c->seat.next)
+        if (c->in.len > 0 || c->in_flight > 0)
+            rpc_gate_queue(c);
+}
+
+void rpc_gate_adopt(struct rpc_conn *c, struct rpc_request *r)
+{
+    struct rpc_share *s = c->seat.share;
+
+    if (s == NULL || !share_is_of_clients(s))
+        return;
+    r->share = s;
+    DL_APPEND(s->orphans, r);
+    s->requests++;
+    s->request_bytes += r->frame_len;
+}
+
+void rpc_gate_release(struct rpc_request *r)
+{
+    struct rpc_share *s = r->share;
+
+    if (s == NULL)
+        return;
+    r->share = NULL;
+    DL_DELETE(s->orphans, r);
+    s->requests--;
+    s->request_bytes -= r->frame_len;
+    share_unpark(s);
+    share_tidy(s);
+}
+
+size_t rpc_frame_bytes_max(const struct rpc_conn *c)
+{
+    if (c->seat.share != NULL && c->seat.rank == RPC_RANK_STRANGER)
+        return c->seat.gate->config.limits.stranger_frame_bytes_max;
+    return c->limits.frame_bytes_max;
+}
+
+/* ----------------------------------------------------------------- buffers */
+
+static size_t conn_held_bytes(const struct rpc_conn *c)
+{
+    bool has_session = c->seat.rank == RPC_RANK_STRANGER && c->tls.session != NULL;
+
+    return c->in.size + rpc_conn_waiting(c) + (has_session ? SESSION_BYTES : 0);
+}
+
+static void share_drop_largest(struct rpc_share *s, size_t limit_bytes)
+{
+    struct rpc_conn *largest = s->conns;
+
+    assert(largest != NULL); /* Only connections hold bytes. */
+    for (struct rpc_conn *c = s->conns; c != NULL; c = c->seat.next)
+        if (c->seat.held_bytes > largest->seat.held_bytes)
+            largest = c;
+    rpc_drop(largest, "memory",
+             "holds %zu bytes, of which it has not read %zu, and callers like it hold more than "
+             "%zu together",
+             largest->seat.held_bytes, rpc_conn_waiting(largest), limit_bytes);
+}
+
+static struct rpc_share *lane_largest(const struct lane *lane)
+{
+    struct rpc_share *largest = lane->shares;
+
+    assert(largest != NULL);
+    for (struct rpc_share *s = lane->shares; s != NULL; s = s->hh.next)
+        if (s->held_bytes > largest->held_bytes)
+            largest = s;
+    return largest;
+}
+
+void rpc_gate_account(struct rpc_conn *c)
+{
+    struct rpc_seat *seat = &c->seat;
+    struct rpc_gate *g = seat->gate;
+    struct rpc_share *s = seat->share;
+    size_t held_bytes = conn_held_bytes(c), lane_max;
+    struct lane *lane;
+
+    if (s == NULL)
+        return;
+    lane = s->lane;
+    /* The differences may be negative: unsigned sums wrap around to the right value. */
+    s->requests += c->in_flight - seat->requests;
+    s->request_bytes += c->request_bytes - seat->request_bytes;
+    s->held_bytes += held_bytes - seat->held_bytes;
+    lane->held_bytes += held_bytes - seat->held_bytes;
+    seat->requests = c->in_flight;
+    seat->request_bytes = c->request_bytes;
+    seat->held_bytes = held_bytes;
+    if (lane->held_bytes > g->peak_bytes) /* A peak may fall between two sweeps. */
+        g->peak_bytes = lane->held_bytes;
+    share_unpark(s);
+
+    lane_max = share_is_of_clients(s) ? g->config.limits.clients_bytes_max
+                                      : g->config.limits.strangers_bytes_max;
+    while (seat->share != NULL && s->held_bytes > g->config.limits.share_bytes_max)
+        share_drop_largest(s, g->config.limits.share_bytes_max);
+    while (lane->held_bytes > lane_max)
+        share_drop_largest(lane_largest(lane), lane_max);
+}
+
+/* ------------------------------------------------------------------- times */
+
+enum overdue { IN_TIME, NO_MESSAGE, NO_RIGHTS, NOT_READING, IDLE };
+
+static enum overdue conn_overdue(const struct rpc_conn *c)
+{
+    const struct rpc_seat *seat = &c->seat;
+    const struct rpc_gate_limits *limits = &seat->gate->config.limits;
+
+    if (c->state != RPC_OPEN)
+        return IN_TIME; /* Draining has a deadline of its own. */
+    if (seat->unread_ms > limits->unread_ms)
+        return NOT_READING;
+    if (seat->message_ms > limits->message_ms)
+        return NO_MESSAGE;
+    /* A stranger's call that is under way may be the one that gives it rights. */
+    if (seat->stranger_ms > limits->stranger_ms + (c->in_flight > 0 ? limits->message_ms : 0))
+        return NO_RIGHTS;
+    return seat->idle_ms > limits->idle_ms ? IDLE : IN_TIME;
+}
+
+void gate_check_times(struct rpc_conn *c)
+{
+    const struct rpc_gate_limits *limits = &c->seat.gate->config.limits;
+
+    if (conn_overdue(c) == NO_RIGHTS)
+        rpc_gate_judge(c); /* The caller may have got rights since its last message. */
+    if (c->seat.share == NULL)
+        return;
+    switch (conn_overdue(c)) {
+    case IN_TIME:
+        break;
+    case NO_MESSAGE:
+        rpc_drop(c, "silence", "sent no whole message in %u ms", limits->message_ms);
+        break;
+    case NO_RIGHTS:
+        rpc_drop(c, "no rights", "has shown no rights in %u ms", limits->stranger_ms);
+        break;
+    case NOT_READING:
+        rpc_drop(c, "slow reader", "has read nothing for %u ms, and %zu bytes wait for it",
+                 limits->unread_ms, rpc_conn_waiting(c));
+        break;
+    case IDLE:
+        rpc_drop(c, "idle", "has made no call for %u ms", limits->idle_ms);
+        break;
+    }
+}
+
+static unsigned aged(unsigned age_ms, bool goes_on, unsigned passed_ms)
+{
+    return goes_on ? age_ms + passed_ms : 0;
+}
+
+/* Ages count sweeps, not the clock: time in which this process stood still is nobody's fault. */
+static void conn_age(struct rpc_conn *c, unsigned ms)
+{
+    struct rpc_seat *seat = &c->seat;
+    size_t unwritten = uv_stream_get_write_queue_size(c->stream);
+    bool owes_rest = c->in.len > 0 && !c->has_backlog && !rpc_is_stalled(c);
+
+    seat->unread_ms = aged(seat->unread_ms, unwritten > 0 && unwritten == seat->unwritten, ms);
+    seat->unwritten = unwritten;
+    seat->message_ms = aged(seat->message_ms, !seat->spoke || owes_rest, ms);
+    seat->stranger_ms = aged(seat->stranger_ms, seat->spoke && seat->rank == RPC_RANK_STRANGER, ms);
+    seat->idle_ms = aged(seat->idle_ms, c->in_flight == 0 && !seat->kept, ms);
+    /* Closing takes time, too, and thousands may be due at once. */
+    if (conn_overdue(c) != IN_TIME)
+        rpc_gate_queue(c);
+}
+
+static void gate_note_relief(struct rpc_gate *g)
+{
+    size_t bytes = (size_t)gate_conn_count(g) * CONNECTION_BYTES;
+    bool has_shrunk, has_calmed;
+
+    for (unsigned i = 0; i < LANE_COUNT; i++)
+        bytes += g->lanes[i].held_bytes;
+    if (bytes > g->peak_bytes)
+        g->peak_bytes = bytes;
+    g->ended += g->ended_lately;
+    has_shrunk = g->peak_bytes >= RELIEF_BYTES && bytes <= g->peak_bytes / 8;
+    has_calmed = g->ended >= RELIEF_ENDED && g->ended_lately <= CALM_ENDED_MAX;
+    g->ended_lately = 0;
+    if (!has_shrunk && !has_calmed)
+        return;
+    g->peak_bytes = bytes;
+    if (has_calmed)
+        g->ended = 0;
+    if (g->config.relieved != NULL)
+        g->config.relieved(g->config.data);
+}
+
+static void on_sweep(void *data)
+{
+    struct rpc_gate *g = data;
+    unsigned ms = (unsigned)uv_timer_get_repeat(&g->sweep.handle);
+
+    for (unsigned i = 0; i < LANE_COUNT; i++)
+        for (struct rpc_share *s = g->lanes[i].shares; s != NULL; s = s->hh.next)
+            for (struct rpc_conn *c = s->conns; c != NULL; c = c->seat.next)
+                conn_age(c, ms);
+    if (gate_conn_count(g) == 0 && g->ended_lately == 0)
+        loop_timer_stop(&g->sweep);
+    gate_note_relief(g);
+}
+
+void gate_sweep_start(struct rpc_gate *g)
+{
+    const struct rpc_gate_limits *l = &g->config.limits;
+    const unsigned limits_ms[] = {l->message_ms, l->stranger_ms, l->unread_ms, l->idle_ms};
+    unsigned ms = SWEEP_MS_MAX;
+
+    if (loop_timer_is_pending(&g->sweep))
+        return;
+    for (size_t i = 0; i < sizeof limits_ms / sizeof limits_ms[0]; i++)
+        if (limits_ms[i] / 4 < ms)
+            ms = limits_ms[i] / 4 + 1;
+    loop_timer_start(&g->sweep, on_sweep, ms, ms);
+}

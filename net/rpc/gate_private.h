@@ -1,0 +1,106 @@
+/* The inside of net/rpc/gate.h:
+ *
+ *   gate.c        shares, and which connection belongs to which; room
+ *   gate_schedule.c   who is served when
+ *   gate_limits.c requests, buffers and times */
+#ifndef HOLDFAST_NET_RPC_GATE_PRIVATE_H
+#define HOLDFAST_NET_RPC_GATE_PRIVATE_H
+
+#include "base/memory.h"
+#include "net/rpc/rpc_private.h"
+
+#define uthash_malloc(size) xmalloc(size)
+#include <uthash.h>
+#include <utlist.h>
+
+#include "net/loop_timer.h"
+
+enum { PEER_HOSTS_MAX = 128, HOST_BYTES_MAX = 64 };
+
+/* The queues of a gate, in the order in which a turn serves them. */
+enum lane_kind {
+    LANE_EXPECTED, /* Strangers that claim to be peers, from the hosts of peers. */
+    LANE_CLIENTS,
+    LANE_STRANGERS,
+    LANE_COUNT,
+};
+
+struct lane {
+    struct rpc_share *shares; /* By name; the oldest first. */
+    struct rpc_share *ready;  /* Shares that have a connection to serve. */
+    unsigned conn_count;
+    size_t held_bytes;
+    int64_t credit_ns; /* Time that strangers may still use. */
+};
+
+/* A share lives while it has connections or requests, or is being served. */
+struct rpc_share {
+    char *name;
+    struct rpc_gate *gate;
+    struct lane *lane;
+    struct rpc_request *orphans; /* Unanswered requests of connections that have ended. */
+    struct rpc_conn *conns;      /* The oldest first. */
+    struct rpc_conn *ready;
+    unsigned conn_count, ready_count, kept_count, requests;
+    size_t request_bytes, held_bytes;
+    bool has_parked;               /* A connection may wait for `request_bytes` to fall. */
+    int64_t debt_ns;               /* Time used beyond the share's portions so far. */
+    struct rpc_share *prev, *next; /* In `lane->ready`. */
+    UT_hash_handle hh;
+};
+
+struct rpc_gate {
+    struct rpc_gate_config config;
+    struct lane lanes[LANE_COUNT];
+    uv_idle_t idle; /* Idle and check run only while a connection can be served. */
+    uv_check_t check;
+    uv_timer_t pause;        /* Runs while strangers wait for credit, or a crowd rests. */
+    struct loop_timer sweep; /* Runs while there are connections, and once more. */
+    unsigned handles_open;
+    bool closing;
+
+    struct rpc_share *serving;
+    uint64_t slice_end_ns; /* When the connection that is being served must give way. */
+    uint64_t credited_ns;  /* When strangers last got credit. */
+    const struct rpc_share *last_client; /* Only compared: it may have been freed. */
+    uint64_t contended_until_ns;
+    const struct rpc_share *modest; /* The last modest share that was served. Only compared. */
+    uint64_t modest_until_ns;
+
+    size_t peak_bytes; /* The most that connections have held since relieved() was last called. */
+    unsigned ended;    /* Connections that have ended since then, */
+    unsigned ended_lately;                           /* and since the last sweep. */
+    char peer_hosts[PEER_HOSTS_MAX][HOST_BYTES_MAX]; /* A ring. */
+    unsigned peer_host_next;
+};
+
+static inline bool share_is_of_clients(const struct rpc_share *s)
+{
+    return s->lane == &s->gate->lanes[LANE_CLIENTS];
+}
+
+/* ------------------------------------------------------------- gate.c */
+
+unsigned gate_conn_count(const struct rpc_gate *g);
+/* Free `s` if nothing keeps it alive. */
+void share_tidy(struct rpc_share *s);
+/* Move a stranger that has sent its first bytes to the share that they ask for. */
+void gate_greet(struct rpc_conn *c);
+
+/* -------------------------------------------------------- gate_schedule.c */
+
+void gate_turn_init(struct rpc_gate *g);
+/* Take `c` out of its share's queue. */
+void gate_unqueue(struct rpc_conn *c);
+
+/* ------------------------------------------------------ gate_limits.c */
+
+void gate_sweep_start(struct rpc_gate *g);
+/* Close `c` if it has passed a limit of time. */
+void gate_check_times(struct rpc_conn *c);
+/* Return whether more output must wait until the peer has read. */
+bool gate_is_backed_up(const struct rpc_conn *c);
+/* Let the connections of `s` go on that wait to send a large request, if there is room now. */
+void share_unpark(struct rpc_share *s);
+
+#endif

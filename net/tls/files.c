@@ -1,0 +1,235 @@
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/error.h"
+#include "base/memory.h"
+#include "net/tls/private.h"
+
+enum { FILE_BYTES_MAX = 1 << 20 };
+
+/* ----------------------------------------------------------------- reading */
+
+/* Overwrite and free a block of malloc(), which may hold a private key. */
+static void contents_free(gnutls_datum_t *contents)
+{
+    if (contents->data != NULL)
+        explicit_bzero(contents->data, contents->size);
+    free(contents->data);
+}
+
+/* Returns 0 or an errno. */
+static int contents_read(int fd, gnutls_datum_t *ret)
+{
+    gnutls_datum_t contents = {0};
+    struct stat status;
+    ssize_t n = 1;
+
+    if (fstat(fd, &status) != 0)
+        return errno;
+    if (!S_ISREG(status.st_mode))
+        return S_ISDIR(status.st_mode) ? EISDIR : EINVAL;
+    if (status.st_size > FILE_BYTES_MAX)
+        return EFBIG;
+    contents.data = xcalloc(1, (size_t)status.st_size + 1);
+    while (n != 0 && contents.size < status.st_size) {
+        n = read(fd, contents.data + contents.size, (size_t)status.st_size - contents.size);
+        if (n > 0) {
+            contents.size += (unsigned)n;
+        } else if (n < 0 && errno != EINTR) {
+            int errnum = errno;
+
+            contents_free(&contents);
+            return errnum;
+        }
+    }
+    *ret = contents;
+    return 0;
+}
+
+/* Each of the three functions decodes one file into `k`. Returns 0 or GnuTLS's error. */
+
+static int secret_decode(struct tls_key *k, const gnutls_datum_t *pem)
+{
+    int rc = gnutls_x509_privkey_init(&k->secret);
+
+    return rc < 0 ? rc : gnutls_x509_privkey_import2(k->secret, pem, GNUTLS_X509_FMT_PEM, NULL, 0);
+}
+
+static int chain_decode(struct tls_key *k, const gnutls_datum_t *pem)
+{
+    unsigned len = TLS_CHAIN_MAX;
+    int rc;
+
+    k->chain = xcalloc(TLS_CHAIN_MAX, sizeof(gnutls_x509_crt_t));
+    rc = gnutls_x509_crt_list_import(k->chain, &len, pem, GNUTLS_X509_FMT_PEM,
+                                     GNUTLS_X509_CRT_LIST_IMPORT_FAIL_IF_EXCEED);
+    if (rc <= 0)
+        return rc < 0 ? rc : GNUTLS_E_NO_CERTIFICATE_FOUND;
+    k->chain_len = len;
+    return 0;
+}
+
+static int authority_decode(struct tls_key *k, const gnutls_datum_t *pem)
+{
+    int rc = gnutls_x509_trust_list_init(&k->authority, 0);
+
+    if (rc >= 0)
+        rc = gnutls_x509_trust_list_add_trust_mem(k->authority, pem, NULL, GNUTLS_X509_FMT_PEM, 0,
+                                                  0);
+    return rc == 0 ? GNUTLS_E_NO_CERTIFICATE_FOUND : rc;
+}
+
+static uint32_t file_load(struct tls_key *k, const char *what, const char *path,
+                          int (*decode)(struct tls_key *k, const gnutls_datum_t *pem),
+                          char **ret_why)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    gnutls_datum_t pem = {0};
+    int rc = fd < 0 ? errno : contents_read(fd, &pem);
+
+    if (fd >= 0)
+        close(fd);
+    if (rc != 0) {
+        *ret_why = xasprintf("cannot read the %s %s: %s", what, path, strerror(rc));
+        return rc == ENOENT ? (uint32_t)ERROR_FILE_NOT_FOUND : error_from_errno(rc);
+    }
+    rc = decode(k, &pem);
+    contents_free(&pem);
+    if (rc >= 0)
+        return ERROR_SUCCESS;
+    *ret_why = xasprintf("%s holds no %s in PEM format: %s", path, what, gnutls_strerror(rc));
+    return ERROR_INVALID_DATA;
+}
+
+static uint32_t files_load(struct tls_key *k, const struct tls_files *files, char **ret_why)
+{
+    uint32_t code = file_load(k, "key", files->key, secret_decode, ret_why);
+    int rc;
+
+    if (code != ERROR_SUCCESS)
+        return code;
+    code = file_load(k, "certificate", files->certificate, chain_decode, ret_why);
+    if (code == ERROR_SUCCESS && files->authority != NULL)
+        code = file_load(k, "authority's certificate", files->authority, authority_decode, ret_why);
+    /* A caller makes a new key after ERROR_FILE_NOT_FOUND, which would replace the one here. */
+    if (code != ERROR_SUCCESS)
+        return code == ERROR_FILE_NOT_FOUND ? (uint32_t)ERROR_INVALID_DATA : code;
+    rc = tls_key_complete(k);
+    if (rc < 0) {
+        *ret_why = xasprintf("the key %s cannot be used with the certificate %s: %s", files->key,
+                             files->certificate, gnutls_strerror(rc));
+        return ERROR_INVALID_DATA;
+    }
+    if (!tls_public_key_is_cheap(k->public_key)) {
+        *ret_why =
+            xasprintf("the key %s is not ECDSA, EdDSA or RSA of at most 8192 bits", files->key);
+        return ERROR_INVALID_DATA;
+    }
+    return ERROR_SUCCESS;
+}
+
+uint32_t tls_key_load(const struct tls_files *files, struct tls_key **ret, char **ret_why)
+{
+    struct tls_key *k = tls_key_new();
+    uint32_t code = files_load(k, files, ret_why);
+
+    if (code == ERROR_SUCCESS)
+        *ret = k;
+    else
+        tls_key_drop(k);
+    return code;
+}
+
+/* ----------------------------------------------------------------- writing */
+
+/* Each of the three functions returns 0 or an errno. */
+
+static int contents_write(int fd, mode_t mode, const uint8_t *data, size_t len)
+{
+    if (fchmod(fd, mode) != 0)
+        return errno;
+    while (len > 0) {
+        ssize_t n = write(fd, data, len);
+
+        if (n < 0 && errno != EINTR)
+            return errno;
+        if (n > 0) {
+            data += n;
+            len -= (size_t)n;
+        }
+    }
+    return fsync(fd) == 0 ? 0 : errno;
+}
+
+static int folder_sync(const char *path)
+{
+    char *copy = xstrdup(path);
+    int fd = open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int rc = fd >= 0 && fsync(fd) == 0 ? 0 : errno;
+
+    if (fd >= 0)
+        close(fd);
+    free(copy);
+    return rc;
+}
+
+static int file_replace(const char *path, mode_t mode, const uint8_t *data, size_t len)
+{
+    char *draft = xasprintf("%s.XXXXXX", path);
+    int fd = mkostemp(draft, O_CLOEXEC);
+    int rc = fd < 0 ? errno : contents_write(fd, mode, data, len);
+
+    if (rc == 0 && rename(draft, path) != 0)
+        rc = errno;
+    if (fd >= 0) {
+        close(fd);
+        if (rc != 0)
+            unlink(draft);
+    }
+    free(draft);
+    return rc != 0 ? rc : folder_sync(path);
+}
+
+static uint32_t file_save(const char *path, mode_t mode, const uint8_t *data, size_t len,
+                          char **ret_why)
+{
+    int rc = file_replace(path, mode, data, len);
+
+    if (rc != 0)
+        *ret_why = xasprintf("cannot write %s: %s", path, strerror(rc));
+    return error_from_errno(rc);
+}
+
+uint32_t tls_key_save(const struct tls_key *k, const struct tls_files *files, char **ret_why)
+{
+    struct bytes chain = BYTES_INIT;
+    gnutls_datum_t secret = {0}, pem;
+    uint32_t code = ERROR_INTERNAL_ERROR;
+    int rc = gnutls_x509_privkey_export2_pkcs8(k->secret, GNUTLS_X509_FMT_PEM, NULL,
+                                               GNUTLS_PKCS_PLAIN, &secret);
+
+    for (unsigned i = 0; rc >= 0 && i < k->chain_len; i++) {
+        rc = gnutls_x509_crt_export2(k->chain[i], GNUTLS_X509_FMT_PEM, &pem);
+        if (rc >= 0) {
+            bytes_append(&chain, pem.data, pem.size);
+            gnutls_free(pem.data);
+        }
+    }
+    if (rc < 0)
+        *ret_why = xasprintf("cannot encode the key for %s: %s", files->key, gnutls_strerror(rc));
+    else
+        code = file_save(files->certificate, 0644, chain.data, chain.len, ret_why);
+    if (code == ERROR_SUCCESS)
+        code = file_save(files->key, 0600, secret.data, secret.size, ret_why);
+    if (secret.data != NULL)
+        explicit_bzero(secret.data, secret.size);
+    gnutls_free(secret.data);
+    bytes_release(&chain);
+    return code;
+}

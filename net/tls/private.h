@@ -1,0 +1,66 @@
+/* The inside of net/tls/tls.h, and all that knows GnuTLS:
+ *
+ *   key.c      making a key; signatures
+ *   files.c    reading and writing a key
+ *   peer.c     what the peer's certificates say
+ *   check_client_certificate.c    the same, for a session that is not ours
+ *   session.c  the handshake and the records */
+#ifndef HOLDFAST_NET_TLS_PRIVATE_H
+#define HOLDFAST_NET_TLS_PRIVATE_H
+
+#include <gnutls/abstract.h>
+#include <gnutls/gnutls.h>
+#include <gnutls/x509.h>
+#include <stdatomic.h>
+
+#include "net/tls/session.h"
+
+enum { TLS_CHAIN_MAX = 8 }; /* Certificates that one side may show. */
+
+struct tls_key {
+    const struct tls_engine *engine; /* Stays first: see tls_engine_of(). */
+    atomic_uint holders;
+    struct key_id id;
+    gnutls_x509_privkey_t secret;
+    gnutls_x509_crt_t *chain; /* The key's own certificate first. */
+    unsigned chain_len;
+    gnutls_x509_trust_list_t authority; /* NULL: none. */
+
+    /* Derived by tls_key_complete(). */
+    gnutls_privkey_t signer;
+    gnutls_pubkey_t public_key;
+    gnutls_certificate_credentials_t credentials;
+    gnutls_priority_t priority;
+};
+
+extern const struct tls_engine tls_gnutls_engine;
+
+/* Make an empty key. The caller fills `secret` and `chain`, then calls tls_key_complete(). */
+struct tls_key *tls_key_new(void);
+/* Returns 0 or GnuTLS's error, such as for a certificate of another key. */
+int tls_key_complete(struct tls_key *k);
+
+/* Returns 0 or GnuTLS's error. */
+int tls_public_key_id(gnutls_pubkey_t key, struct key_id *ret);
+/* Return whether a signature of `key` is checked within a few milliseconds. A stranger chooses the
+ * key, and RSA with a huge exponent would hold up the loop for a second. */
+bool tls_public_key_is_cheap(gnutls_pubkey_t key);
+
+/* The certificates that a peer has shown. */
+struct tls_chain {
+    gnutls_x509_crt_t certificates[TLS_CHAIN_MAX];
+    unsigned len;
+    struct key_id key; /* Of the first certificate. */
+};
+
+/* Read the certificates of the session's peer into the empty `chain`, before any signature is
+ * checked. Returns NULL, or what is wrong with them. Release `chain` in both cases. */
+const char *tls_chain_read(struct tls_chain *chain, gnutls_session_t session);
+/* Do as tls_chain_read() does, with certificates in DER. */
+const char *tls_chain_fill(struct tls_chain *chain, const gnutls_datum_t *ders, unsigned count);
+void tls_chain_release(struct tls_chain *chain);
+/* Ask `authority` about the chain of the peer of `side`. Sets one of the two texts, to free. */
+void tls_chain_judge(struct tls_chain *chain, gnutls_x509_trust_list_t authority,
+                     enum tls_side side, char **ret_subject, char **ret_distrust);
+
+#endif

@@ -1,0 +1,265 @@
+#include <assert.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/memory.h"
+#include "net/tls/private.h"
+
+enum {
+    FIRST_BYTE_OF_ALERT = 0x15,
+    HANDSHAKE_BYTES_MAX = 32 << 10,
+    PLAIN_ROOM_MIN = 4 << 10,
+};
+
+static const char binding_label[] = "EXPORTER-Channel-Binding"; /* RFC 9266. */
+
+struct tls_session {
+    gnutls_session_t gnutls;
+    struct tls_key *key;
+    enum tls_side side;
+    struct bytes fed; /* From the peer; GnuTLS has taken the first `fed_start` bytes. */
+    size_t fed_start;
+    size_t gathered_bytes; /* Taken by GnuTLS since the handshake ended, or it last gave data. */
+    struct bytes *wire; /* Borrowed for the present call. */
+    bool heard, foreign, shaken;
+    const char *why; /* Static; NULL until the session fails. */
+    struct tls_chain chain;
+    struct tls_peer peer;
+    char *subject, *distrust;
+};
+
+/* GnuTLS gathers a message of the handshake, of up to 16 MiB, before it looks at its length. Such a
+ * message may come after the handshake, too. */
+static ssize_t on_pull(gnutls_transport_ptr_t data, void *buffer, size_t size)
+{
+    struct tls_session *s = data;
+    size_t len = s->fed.len - s->fed_start;
+
+    if (s->gathered_bytes > HANDSHAKE_BYTES_MAX) {
+        s->why = "a message of the handshake has more than 32 KiB";
+        gnutls_transport_set_errno(s->gnutls, ENOBUFS);
+        return -1;
+    }
+    if (len == 0) {
+        gnutls_transport_set_errno(s->gnutls, EAGAIN);
+        return -1;
+    }
+    if (len > size)
+        len = size;
+    memcpy(buffer, s->fed.data + s->fed_start, len);
+    s->fed_start += len;
+    s->gathered_bytes += len;
+    if (s->fed_start == s->fed.len) {
+        bytes_release(&s->fed); /* An idle connection costs no buffer. */
+        s->fed_start = 0;
+    }
+    return (ssize_t)len;
+}
+
+static int on_pull_timeout(gnutls_transport_ptr_t data, unsigned ms)
+{
+    const struct tls_session *s = data;
+
+    (void)ms;
+    return s->fed.len > 0;
+}
+
+static ssize_t on_push(gnutls_transport_ptr_t data, const void *buffer, size_t len)
+{
+    struct tls_session *s = data;
+
+    bytes_append(s->wire, buffer, len);
+    return (ssize_t)len;
+}
+
+/* Read the peer's certificates just before GnuTLS checks the peer's signature. The handshake ends
+ * well only if that signature is valid, so `chain` never names a key that was not proved. */
+static int on_certificate_verify(gnutls_session_t gnutls, unsigned type, unsigned when,
+                                 unsigned incoming, const gnutls_datum_t *message)
+{
+    struct tls_session *s = gnutls_session_get_ptr(gnutls);
+
+    (void)type;
+    (void)when;
+    (void)message;
+    if (!incoming)
+        return 0;
+    tls_chain_release(&s->chain);
+    s->why = tls_chain_read(&s->chain, gnutls);
+    return s->why == NULL ? 0 : GNUTLS_E_CERTIFICATE_ERROR;
+}
+
+static struct tls_session *session_open(struct tls_key *k, enum tls_side side)
+{
+    struct tls_session *s = xcalloc(1, sizeof *s);
+    gnutls_datum_t protocol = {(unsigned char *)TLS_PEER_PROTOCOL, sizeof TLS_PEER_PROTOCOL - 1};
+    unsigned flags = side == TLS_SERVER
+                         ? GNUTLS_SERVER
+                         : GNUTLS_CLIENT | GNUTLS_FORCE_CLIENT_CERT | GNUTLS_KEY_SHARE_TOP;
+
+    s->key = tls_key_hold(k);
+    s->side = side;
+    /* GnuTLS fails here only without memory, which ends the process everywhere (base/memory.h). */
+    if (gnutls_init(&s->gnutls, flags | GNUTLS_NONBLOCK | GNUTLS_NO_TICKETS) < 0 ||
+        gnutls_priority_set(s->gnutls, k->priority) < 0 ||
+        gnutls_credentials_set(s->gnutls, GNUTLS_CRD_CERTIFICATE, k->credentials) < 0)
+        abort();
+    if (side == TLS_SERVER)
+        gnutls_certificate_server_set_request(s->gnutls, GNUTLS_CERT_REQUEST);
+    if (side == TLS_PEER)
+        gnutls_alpn_set_protocols(s->gnutls, &protocol, 1, 0);
+    gnutls_session_set_ptr(s->gnutls, s);
+    gnutls_handshake_set_timeout(s->gnutls, 0); /* The owner of the socket keeps the time. */
+    gnutls_handshake_set_max_packet_length(s->gnutls, HANDSHAKE_BYTES_MAX);
+    gnutls_handshake_set_hook_function(s->gnutls, GNUTLS_HANDSHAKE_CERTIFICATE_VERIFY,
+                                       GNUTLS_HOOK_PRE, on_certificate_verify);
+    gnutls_transport_set_ptr(s->gnutls, s);
+    gnutls_transport_set_pull_function(s->gnutls, on_pull);
+    gnutls_transport_set_pull_timeout_function(s->gnutls, on_pull_timeout);
+    gnutls_transport_set_push_function(s->gnutls, on_push);
+    return s;
+}
+
+static void session_close(struct tls_session *s)
+{
+    gnutls_deinit(s->gnutls);
+    tls_key_drop(s->key);
+    tls_chain_release(&s->chain);
+    bytes_release(&s->fed);
+    free(s->subject);
+    free(s->distrust);
+    free(s);
+}
+
+static void session_feed(struct tls_session *s, const void *data, size_t len)
+{
+    uint8_t first = len > 0 ? *(const uint8_t *)data : 0;
+
+    if (!s->heard && len > 0) {
+        s->heard = true;
+        s->foreign = first != TLS_FIRST_BYTE && first != FIRST_BYTE_OF_ALERT;
+    }
+    bytes_append(&s->fed, data, len);
+}
+
+static enum tls_result session_fail(struct tls_session *s, int rc)
+{
+    if (s->why == NULL && rc == GNUTLS_E_FATAL_ALERT_RECEIVED)
+        s->why = gnutls_alert_get_name(gnutls_alert_get(s->gnutls));
+    if (s->why == NULL)
+        s->why = gnutls_strerror(rc);
+    return TLS_FAILED;
+}
+
+/* Fill `s->peer` at the end of the handshake. */
+static enum tls_result session_prove(struct tls_session *s)
+{
+    int rc = gnutls_prf_rfc5705(s->gnutls, sizeof binding_label - 1, binding_label, 0, "",
+                                sizeof s->peer.binding, (char *)s->peer.binding);
+
+    if (rc < 0)
+        return session_fail(s, rc);
+    s->peer.key = s->chain.key;
+    s->peer.own = s->key->id;
+    if (s->key->authority != NULL)
+        tls_chain_judge(&s->chain, s->key->authority, s->side, &s->subject, &s->distrust);
+    s->peer.subject = s->subject;
+    s->peer.distrust = s->distrust;
+    tls_chain_release(&s->chain);
+    s->shaken = true;
+    s->gathered_bytes = 0;
+    return TLS_OK;
+}
+
+static enum tls_result session_shake(struct tls_session *s, struct bytes *wire)
+{
+    int rc;
+
+    assert(!s->shaken && s->why == NULL);
+    if (s->foreign) {
+        s->why = "it does not speak TLS";
+        return TLS_FOREIGN;
+    }
+    s->wire = wire;
+    /* GnuTLS also asks to be called again after a record that it skips. */
+    do
+        rc = gnutls_handshake(s->gnutls);
+    while (rc == GNUTLS_E_AGAIN && s->fed.len > 0);
+    if (rc == GNUTLS_E_AGAIN)
+        return TLS_MORE;
+    if (rc == 0)
+        return session_prove(s);
+    session_fail(s, rc);
+    gnutls_alert_send_appropriate(s->gnutls, rc);
+    return TLS_FAILED;
+}
+
+static enum tls_result session_read(struct tls_session *s, struct bytes *plain, struct bytes *wire)
+{
+    assert(s->shaken);
+    s->wire = wire;
+    while (s->fed.len > 0 || gnutls_record_check_pending(s->gnutls) > 0) {
+        uint8_t *room = bytes_reserve(plain, PLAIN_ROOM_MIN);
+        ssize_t n = gnutls_record_recv(s->gnutls, room, plain->size - plain->len);
+
+        if (n > 0) {
+            plain->len += (size_t)n;
+            s->gathered_bytes = 0;
+        } else if (n != GNUTLS_E_AGAIN) {
+            return n == 0 ? TLS_CLOSED : session_fail(s, (int)n);
+        }
+    }
+    return TLS_OK;
+}
+
+static enum tls_result session_write(struct tls_session *s, const void *data, size_t len,
+                                     struct bytes *wire)
+{
+    assert(s->shaken);
+    s->wire = wire;
+    for (size_t done = 0; done < len;) {
+        ssize_t n = gnutls_record_send(s->gnutls, (const uint8_t *)data + done, len - done);
+
+        if (n <= 0)
+            return session_fail(s, (int)n);
+        done += (size_t)n;
+    }
+    return TLS_OK;
+}
+
+static void session_finish(struct tls_session *s, struct bytes *wire)
+{
+    s->wire = wire;
+    gnutls_bye(s->gnutls, GNUTLS_SHUT_WR);
+}
+
+static bool session_has_heard(const struct tls_session *s)
+{
+    return s->heard;
+}
+
+static const struct tls_peer *session_peer(const struct tls_session *s)
+{
+    return s->shaken ? &s->peer : NULL;
+}
+
+static const char *session_why(const struct tls_session *s)
+{
+    return s->why;
+}
+
+const struct tls_engine tls_gnutls_engine = {
+    .key_hold = tls_key_hold,
+    .key_drop = tls_key_drop,
+    .open = session_open,
+    .close = session_close,
+    .feed = session_feed,
+    .shake = session_shake,
+    .read = session_read,
+    .write = session_write,
+    .finish = session_finish,
+    .has_heard = session_has_heard,
+    .peer = session_peer,
+    .why = session_why,
+};

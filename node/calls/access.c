@@ -1,0 +1,232 @@
+/* The calls about the list of access: access.list, access.grant, access.deny, access.undeny,
+ * access.remove and token.create.
+ *
+ *   peer.seen  -> [{name, address, ago_ms}…]: each name of an entry that fits one of that node's
+ *                 sightings (recent_callers.h) */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/memory.h"
+#include "net/msgpack.h"
+#include "node/calls/handlers.h"
+#include "node/commands/build.h"
+#include "node/replica/replica.h"
+#include "node/server/ask_all_nodes.h"
+#include "node/server/private.h"
+
+const char *api_access_name(enum access access)
+{
+    static const char *const names[] = {[ACCESS_NONE] = "none",
+                                        [ACCESS_READ] = "read",
+                                        [ACCESS_OPERATE] = "operate",
+                                        [ACCESS_FULL] = "full"};
+
+    return names[access];
+}
+
+bool api_access_parse(const struct value *name, enum access *ret)
+{
+    for (enum access level = ACCESS_NONE; level <= ACCESS_FULL; level++) {
+        if (value_is_str(name, api_access_name(level))) {
+            *ret = level;
+            return true;
+        }
+    }
+    return false;
+}
+
+/* --------------------------------------------------------------------- changes */
+
+uint32_t build_access_grant(struct building *b)
+{
+    const char *access = "read";
+
+    if (param_is_given(b->params, "access") && !value_get_str(b->params, "access", 8, &access))
+        access = "";
+    if (strcmp(access, "read") != 0 && strcmp(access, "full") != 0) {
+        snprintf(b->fault, sizeof b->fault, "`access` is read or full");
+        return ERROR_INVALID_PARAMETER;
+    }
+    b->cmd.access.change = strcmp(access, "full") == 0 ? ACCESS_GRANT_FULL : ACCESS_GRANT_READ;
+    return build_named(b);
+}
+
+uint32_t build_access_deny(struct building *b)
+{
+    b->cmd.access.change = ACCESS_DENY;
+    return build_named(b);
+}
+
+uint32_t build_access_undeny(struct building *b)
+{
+    b->cmd.access.change = ACCESS_UNDENY;
+    return build_named(b);
+}
+
+uint32_t build_access_remove(struct building *b)
+{
+    b->cmd.access.change = ACCESS_REMOVE;
+    return build_named(b);
+}
+
+uint32_t build_token_create(struct building *b)
+{
+    enum access role = ACCESS_READ;
+    const char *digest = "";
+    uint32_t code = build_named(b);
+
+    if (code != 0)
+        return code;
+    if (param_is_given(b->params, "access") &&
+        (!api_access_parse(value_get(b->params, "access"), &role) || role == ACCESS_NONE)) {
+        snprintf(b->fault, sizeof b->fault, "`access` is read, operate or full");
+        return ERROR_INVALID_PARAMETER;
+    }
+    value_get_str(b->params, "digest", SIZE_MAX, &digest);
+    if (!key_id_parse(digest, &b->cmd.access.digest)) {
+        snprintf(b->fault, sizeof b->fault, "`digest` is sha256: and 64 hexadecimal digits");
+        return ERROR_INVALID_PARAMETER;
+    }
+    b->cmd.name = arena_printf(&b->arena, "token:%s", b->cmd.name);
+    b->cmd.access.change = ACCESS_CREATE_TOKEN;
+    b->cmd.access.role = role;
+    return 0;
+}
+
+/* ------------------------------------------------------- whom this node has seen */
+
+/* The latest sighting of each entry, by the entry's place in the list. */
+struct latest {
+    const struct access_entry *first;
+    const struct sighting *sighting, *of[ACCESS_ENTRIES_MAX];
+    uint32_t count;
+};
+
+static void note_entry(const struct access_entry *e, void *data)
+{
+    struct latest *l = data;
+    const struct sighting **place = &l->of[e - l->first];
+
+    l->count += *place == NULL;
+    if (*place == NULL || (*place)->last_ms < l->sighting->last_ms)
+        *place = l->sighting;
+}
+
+static void write_seen(const struct api *a, struct sink *s)
+{
+    const struct cluster *c = replica_cluster(a->config.replica);
+    struct latest l = {.first = cluster_next_access(c, NULL)};
+    uint64_t now_ms = clock_boot_ms();
+
+    for (unsigned i = 0; i < a->seen.count; i++) {
+        l.sighting = a->seen.all[i];
+        cluster_each_entry_of(c, &l.sighting->who, note_entry, &l);
+    }
+    sink_array(s, l.count);
+    for (const struct access_entry *e = l.first; e != NULL; e = cluster_next_access(c, e)) {
+        const struct sighting *last = l.of[e - l.first];
+
+        if (last == NULL)
+            continue;
+        sink_map(s, 3);
+        sink_kv_str(s, "name", e->name);
+        sink_kv_str(s, "address", last->who.address);
+        sink_kv_uint(s, "ago_ms", now_ms - last->last_ms);
+    }
+}
+
+void serve_seen(const struct request *r)
+{
+    struct bytes result = BYTES_INIT;
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &result);
+    write_seen(r->api, &m.sink);
+    rpc_reply(r->rpc, &result);
+    bytes_release(&result);
+}
+
+/* ----------------------------------------------------------------- access.list */
+
+struct last_seen {
+    const char *node, *address; /* `node` NULL: never. */
+    uint64_t ago_ms;
+};
+
+/* Enter what one node has answered into `ret`, by the entries' places in the list. */
+static void merge(const struct cluster *c, const struct canvass_answer *answer,
+                  struct last_seen *ret)
+{
+    const struct value *list = answer->result;
+
+    for (uint32_t i = 0; list != NULL && list->type == VALUE_ARRAY && i < list->len; i++) {
+        struct last_seen seen = {.node = answer->node};
+        const struct access_entry *e;
+        const char *name;
+
+        if (!value_get_str(&list->items[i], "name", NAME_BYTES_MAX, &name) ||
+            !value_get_uint(&list->items[i], "ago_ms", &seen.ago_ms) ||
+            (e = cluster_access_entry(c, name)) == NULL)
+            continue;
+        value_get_str(&list->items[i], "address", NAME_BYTES_MAX, &seen.address);
+        struct last_seen *place = &ret[e - cluster_next_access(c, NULL)];
+        if (place->node == NULL || seen.ago_ms < place->ago_ms)
+            *place = seen;
+    }
+}
+
+static void write_entry(const struct access_entry *e, const struct last_seen *seen, struct sink *s)
+{
+    bool has_key = !key_id_is_none(&e->key);
+    char kind[sizeof "subject"] = "key";
+
+    if (strchr(e->name, ':') != NULL)
+        snprintf(kind, sizeof kind, "%.*s", (int)strcspn(e->name, ":"), e->name);
+    sink_map(s, 7);
+    sink_kv_str(s, "name", e->name);
+    sink_kv_str(s, "kind", kind);
+    sink_kv_str(s, "access", api_access_name(e->granted));
+    sink_kv_bool(s, "denied", e->denied);
+    sink_kv_str(s, "by", e->by);
+    sink_kv_str(s, "key", has_key ? key_id_text(&e->key).text : NULL);
+    if (seen->node == NULL) {
+        sink_kv_str(s, "last_seen", NULL);
+        return;
+    }
+    sink_kv_map(s, "last_seen", 3);
+    sink_kv_uint(s, "ago_ms", seen->ago_ms);
+    sink_kv_str(s, "address", seen->address);
+    sink_kv_str(s, "node", seen->node);
+}
+
+static void write_list(const struct api *a, const struct canvass_answer *answers, unsigned count,
+                       struct sink *s)
+{
+    const struct cluster *c = replica_cluster(a->config.replica);
+    struct last_seen *seen = xcalloc(ACCESS_ENTRIES_MAX, sizeof *seen);
+    const struct access_entry *first = cluster_next_access(c, NULL), *e;
+    uint32_t entries = 0;
+
+    for (unsigned i = 0; i < count; i++)
+        merge(c, &answers[i], seen);
+    for (e = first; e != NULL; e = cluster_next_access(c, e))
+        entries++;
+    sink_map(s, 4);
+    sink_kv_bool(s, "secured", cluster_is_secured(c));
+    sink_kv_uint(s, "index", cluster_access_index(c));
+    sink_kv_array(s, "entries", entries);
+    for (e = first; e != NULL; e = cluster_next_access(c, e))
+        write_entry(e, &seen[e - first], s);
+    canvass_write_unanswered(answers, count, s);
+    free(seen);
+}
+
+void serve_access_list(const struct request *r)
+{
+    static const struct canvass_plan plan = {"peer.seen", write_seen, write_list};
+
+    canvass(r, &plan);
+}

@@ -1,0 +1,215 @@
+/* Hands the commands of changing calls on to the cluster, and answers with the replies. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/random.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/log/log.h"
+#include "base/memory.h"
+#include "groupmgr/double_run.h"
+#include "groupmgr/early_check.h"
+#include "net/msgpack.h"
+#include "node/calls/handlers.h"
+#include "node/calls/retry.h"
+#include "node/commands/build.h"
+#include "node/commands/startable.h"
+#include "node/relay/relay.h"
+#include "node/replica/replica.h"
+#include "node/server/connection.h"
+#include "node/server/private.h"
+#include "node/server/rights.h"
+#include "node/views/move_blockers.h"
+
+/* --------------------------------------------------------------- lent clients */
+
+/* Get a client id for a change that came without one; see struct lent_client. */
+static struct lent_client lend_client(struct api *a)
+{
+    struct lent_client c = {0};
+
+    if (a->to_lend_count > 0)
+        return a->to_lend[--a->to_lend_count];
+    while (c.id == 0)
+        if (getrandom(&c.id, sizeof c.id, 0) < 0)
+            c.id = clock_boot_ns();
+    return c;
+}
+
+/* Take a lent client id back. Call this only after a definite answer: a call that may still be on
+ * its way must not be overtaken by one with a higher sequence. */
+static void take_back(struct api *a, struct lent_client c)
+{
+    if (a->to_lend_count < LENT_CLIENTS_MAX)
+        a->to_lend[a->to_lend_count++] = c;
+}
+
+/* --------------------------------------------------------------------- calling */
+
+struct submitted {
+    struct api *api;
+    struct rpc_request *request;
+    const struct method *method;
+    struct lent_client lent; /* Id 0: the call came with a client id. */
+    char *warning;           /* Owned; NULL: none. */
+    struct retry *retry;     /* Owned; NULL: the call is not tried again. */
+};
+
+bool change_succeeds(uint32_t code)
+{
+    return code == 0 || code == ERROR_IO_PENDING || code == ERROR_CLUSTER_GROUP_QUEUED ||
+           code == ERROR_RESOURCE_PROPERTIES_STORED;
+}
+
+/* Write to the journal that the state machine has refused the call, unless the caller is gone. */
+static void journal_refusal(const struct submitted *p, const char *why)
+{
+    const struct rpc_conn *conn = rpc_request_conn(p->request);
+    const struct connection *c = conn != NULL ? rpc_conn_user(conn) : NULL;
+
+    if (c != NULL)
+        caller_journal(p->api, &c->caller.author, JOURNAL_REFUSAL, p->method->name, why);
+}
+
+/* Clients find the group at the end of the message, so a reason goes before the detail. */
+static void answer_refusal(const struct submitted *p, const struct reply *reply)
+{
+    struct arena a = {0};
+    const char *message = reply->detail[0] != '\0' ? reply->detail : NULL;
+    const char *reason = staying_behind_refusal(replica_cluster(p->api->config.replica), reply, &a);
+
+    /* A step of registry.write has this code for a key that cannot be deleted. */
+    if (reply->code == ERROR_ACCESS_DENIED && strncmp(reply->detail, "step ", 5) != 0)
+        journal_refusal(p, reply->detail);
+    if (reason != NULL)
+        message = arena_printf(&a, "%s: %s", reason, reply->detail);
+    rpc_reply_error(p->request, reply->code, message);
+    arena_release(&a);
+}
+
+static void change_answer(uint32_t code, const struct reply *reply, void *data)
+{
+    struct submitted *p = data;
+    struct bytes result = BYTES_INIT;
+    struct msgpack_sink m;
+    char refusal[READ_FAILURE_BYTES];
+
+    if (p->lent.id != 0 && code == 0)
+        take_back(p->api, p->lent);
+    if (code == 0 && reply->code == ERROR_REVISION_MISMATCH && p->retry != NULL) {
+        retry_after_refusal(p->retry);
+        p->retry = NULL;
+    } else if (code == ERROR_CLUSTER_NO_QUORUM &&
+               api_tell_refusal(p->api, refusal, sizeof refusal)) {
+        rpc_reply_error(p->request, code, refusal);
+    } else if (code != 0) {
+        rpc_reply_error(p->request, code,
+                        reply != NULL && reply->detail[0] != '\0' ? reply->detail : NULL);
+    } else if (!change_succeeds(reply->code)) {
+        answer_refusal(p, reply);
+    } else {
+        msgpack_sink_init(&m, &result);
+        sink_map(&m.sink, p->warning != NULL ? 4 : 3);
+        sink_kv_uint(&m.sink, "code", reply->code);
+        sink_kv_uint(&m.sink, "index", reply->index);
+        sink_kv_str(&m.sink, "detail", reply->detail);
+        if (p->warning != NULL)
+            sink_kv_str(&m.sink, "warning", p->warning);
+        rpc_reply(p->request, &result);
+        bytes_release(&result);
+    }
+    retry_free(p->retry);
+    free(p->warning);
+    free(p);
+}
+
+static void submit(struct building *b, const struct request *r, struct retry *t)
+{
+    struct submitted *p = xcalloc(1, sizeof *p);
+    unsigned timeout_ms = api_timeout(b->params);
+
+    if (t != NULL && t->refusals > 0) {
+        b->cmd.client = retry_client(t, b->cmd.client);
+        timeout_ms = retry_left_ms(t);
+    }
+    p->retry = t;
+    p->api = b->api;
+    p->request = r->rpc;
+    p->method = r->method;
+    p->warning = b->warning != NULL ? xstrdup(b->warning) : NULL;
+    if (b->cmd.client == 0) {
+        p->lent = lend_client(b->api);
+        b->cmd.client = p->lent.id;
+        b->cmd.seq = ++p->lent.seq;
+        b->cmd.until_ms = 0;
+    } else if (b->cmd.until_ms == 0) {
+        b->cmd.again = true;
+    }
+    /* Below ACCESS_LEVEL no event names an author, so this line is the only record. */
+    if (author_is_visitor(&r->caller->author) && b->cmd.by.kind == AUTHOR_CLUSTER)
+        log_info("access", "asked: %s from %s: %s %s",
+                 author_name(replica_cluster(b->api->config.replica), &r->caller->author).text,
+                 r->caller->author.address, r->method->name,
+                 b->cmd.name != NULL ? b->cmd.name : "");
+    if (!relay_change(b->api->config.relay, &b->cmd, timeout_ms, change_answer, p)) {
+        rpc_reply_error(r->rpc, ERROR_INVALID_PARAMETER, "the call is too large");
+        retry_free(t);
+        free(p->warning);
+        free(p);
+    }
+}
+
+/* Refuse what the state machine lets pass, and warn of a risk that the caller has accepted. */
+static uint32_t check_safety(struct building *b)
+{
+    struct cluster *c = replica_cluster(b->api->config.replica);
+    struct reply why = {0};
+
+    if (startable_check(c, &b->cmd, &why) != 0 || cluster_early_check(c, &b->cmd, &why) != 0) {
+        snprintf(b->fault, sizeof b->fault, "%s", why.detail);
+        return why.code;
+    }
+    if (b->cmd.risk_running_twice && double_run_check(c, &b->cmd, &why) != 0)
+        build_warn(b, "a lost node may still run what this call is about: it can now run twice, "
+                      "and destroy shared data");
+    if (cluster_level(c) < DOUBLE_RUN_LEVEL)
+        b->cmd.risk_running_twice = false;
+    return 0;
+}
+
+void serve_change(const struct request *r)
+{
+    change_try(r, NULL, NULL);
+}
+
+void change_try(const struct request *r, const struct type_found *found, struct retry *t)
+{
+    const struct cluster *c = replica_cluster(r->api->config.replica);
+    struct building b = {.api = r->api, .params = r->params, .found = found};
+    uint32_t code = build_command(&b, r->method);
+    b.cmd.by = rights_author(r);
+    value_get_uint(r->params, "client", &b.cmd.client);
+    value_get_uint(r->params, "seq", &b.cmd.seq);
+    value_get_uint(r->params, "until_ms", &b.cmd.until_ms);
+    if (code == 0 && b.cmd.client != 0 && b.cmd.seq == 0) {
+        code = ERROR_INVALID_PARAMETER;
+        snprintf(b.fault, sizeof b.fault, "a client counts its calls in `seq`, from 1");
+    }
+    struct reply why = {0};
+    if (code == 0) {
+        code = cluster_level_check(c, &b.cmd, &why);
+        snprintf(b.fault, sizeof b.fault, "%s", why.detail);
+    }
+    if (code == 0)
+        code = build_check_instructions(&b);
+    if (code == 0)
+        code = check_safety(&b);
+    if (code == 0) {
+        submit(&b, r, t);
+    } else {
+        rpc_reply_error(r->rpc, code, b.fault[0] != '\0' ? b.fault : NULL);
+        retry_free(t);
+    }
+    arena_release(&b.arena);
+}

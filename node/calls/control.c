@@ -1,0 +1,261 @@
+/* resource.control: takes a program's control to the handler of a resource. A client may ask any
+ * node.
+ *
+ *   resource.control  {name, code, data, client, seq, until_ms}  -> {node, data}
+ *   peer.control      {id, code, data, limit_ms, client, seq, until_ms}
+ *                                                                -> control_answer_write()
+ *
+ * The node that is asked first brings its copy of the state up to date: the client may just have
+ * moved the resource through another node. It then passes the control on to the owner. The owner
+ * answers peer.control with a result also if the control has failed, so an error of that call
+ * always comes from the way there. Whether the resource is online, only the owner's monitor
+ * decides. Loop thread. */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/memory.h"
+#include "net/msgpack.h"
+#include "node/calls/handlers.h"
+#include "node/config/config.h"
+#include "node/executor/executor.h"
+#include "node/peers/peers.h"
+#include "node/relay/relay.h"
+#include "node/replica/replica.h"
+#include "node/server/deferred.h"
+#include "node/server/private.h"
+#include "resources/link/monitor_protocol.h"
+
+enum {
+    /* Clients give up on a node after 5 s. Every call is answered within CALL_MS. */
+    CALL_MS = 4000,
+    READ_MS = 2000,
+    HANDLER_MS = 3000,
+    WAY_MS = 2 * MONITOR_CONTROL_GRACE_MS, /* For the answer's way back from the handler. */
+    CALLS_MAX = 64,                        /* Of resource.control, under way on this node. */
+    /* Renewals take the connection to the owner, too, and would wait behind the data. */
+    BACKLOG_BYTES_MAX = 512 * 1024,
+};
+
+/* Read code and data. Returns 0, or a code with *ret_why. */
+static uint32_t read_control(const struct value *params, struct control *ret, const char **ret_why)
+{
+    *ret = (struct control){0};
+    value_get_bin(params, "data", &ret->input, &ret->len);
+    *ret_why = "`code` has 32 bits";
+    if (!value_get_u32(params, "code", &ret->code))
+        return ERROR_INVALID_PARAMETER;
+    *ret_why = "only control codes with bit 21, the user's own, go to a resource";
+    if ((ret->code & CONTROL_USER) == 0)
+        return ERROR_INVALID_FUNCTION;
+    *ret_why = "`data` has at most 64 KiB";
+    if (ret->len > CONTROL_BYTES_MAX)
+        return ERROR_INVALID_PARAMETER;
+    *ret_why = "a client counts its calls in `seq`, from 1";
+    if (value_number(params, "client") != 0 && value_number(params, "seq") == 0)
+        return ERROR_INVALID_PARAMETER;
+    return 0;
+}
+
+static struct control_caller caller_of(const struct value *params, control_done done, void *data)
+{
+    return (struct control_caller){value_number(params, "client"), value_number(params, "seq"),
+                                   done, data};
+}
+
+/* ---------------------------------------------------------------- on the owner */
+
+static void run_here(const struct request *r, uint64_t id, uint64_t limit_ms, control_done done,
+                     void *data)
+{
+    const struct control_caller caller = caller_of(r->params, done, data);
+    struct control_answer refusal = {.refused = true};
+    struct control control;
+
+    refusal.code = read_control(r->params, &control, &refusal.text);
+    if (refusal.code != 0) {
+        done(&refusal, data);
+        return;
+    }
+    control.until_ms = clock_boot_ms() + (limit_ms < HANDLER_MS ? limit_ms : HANDLER_MS);
+    executor_control(r->api->config.executor, id, &control, value_number(r->params, "until_ms"),
+                     &caller);
+}
+
+static void answer_peer(const struct control_answer *answer, void *data)
+{
+    struct bytes result = BYTES_INIT;
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &result);
+    control_answer_write(answer, &m.sink);
+    rpc_reply(data, &result);
+    bytes_release(&result);
+}
+
+void serve_peer_control(const struct request *r)
+{
+    run_here(r, value_number(r->params, "id"), value_number(r->params, "limit_ms"), answer_peer,
+             r->rpc);
+}
+
+/* ------------------------------------------------- on the node that is asked */
+
+struct call {
+    struct held *held;
+    struct control control; /* Borrows from `held`. */
+    uint64_t began_ms;
+    char node[NAME_BYTES_MAX + 1]; /* The node that the answer comes from. */
+};
+
+static void answer_client(const struct control_answer *answer, void *data)
+{
+    struct call *c = data;
+    const struct request *r = &c->held->request;
+    struct bytes result = BYTES_INIT;
+    struct msgpack_sink m;
+
+    if (answer->code != 0) {
+        rpc_reply_error(r->rpc, answer->code,
+                        answer->text != NULL && answer->text[0] != '\0' ? answer->text : NULL);
+    } else {
+        msgpack_sink_init(&m, &result);
+        sink_map(&m.sink, 2);
+        sink_kv_str(&m.sink, "node", c->node);
+        sink_kv_bin(&m.sink, "data", answer->output, answer->len);
+        rpc_reply(r->rpc, &result);
+        bytes_release(&result);
+    }
+    r->api->controls--;
+    held_free(c->held);
+    free(c);
+}
+
+static void fail(struct call *c, uint32_t code, const char *text)
+{
+    answer_client(&(struct control_answer){.code = code, .text = text}, c);
+}
+
+static void fail_for_owner(struct call *c, uint32_t code, const char *what)
+{
+    fail(c, code, arena_printf(&c->held->arena, "its owner, %s, %s", c->node, what));
+}
+
+static void on_told(uint32_t code, const char *message, const struct value *result, void *data)
+{
+    struct control_answer answer;
+
+    if (code == ERROR_INVALID_FUNCTION)
+        fail_for_owner(data, ERROR_CLUSTER_INCOMPATIBLE_VERSIONS,
+                       "has an older version of Holdfast, which takes no controls");
+    else if (code == ERROR_TIMEOUT)
+        fail_for_owner(data, ERROR_RESOURCE_CALL_TIMED_OUT,
+                       "does not answer: the control may have run");
+    else if (code != 0)
+        fail(data, code, message);
+    else if (control_answer_read(result, &answer) != 0)
+        fail_for_owner(data, ERROR_INVALID_DATA, "has sent an answer that cannot be read");
+    else
+        answer_client(&answer, data);
+}
+
+static void ask_there(struct call *c, const struct node *owner, uint64_t id, unsigned limit_ms)
+{
+    const struct request *r = &c->held->request;
+    struct rpc_conn *conn = peers_get(r->api->config.peers, owner->id);
+    struct bytes params = BYTES_INIT;
+    struct msgpack_sink m;
+
+    if (conn == NULL) {
+        fail_for_owner(c, ERROR_CLUSTER_NODE_NOT_READY, "is not connected at the moment");
+        return;
+    }
+    if (rpc_conn_waiting(conn) > BACKLOG_BYTES_MAX) {
+        fail_for_owner(c, RPC_S_SERVER_TOO_BUSY, "has yet to read what was sent before");
+        return;
+    }
+    msgpack_sink_init(&m, &params);
+    sink_map(&m.sink, 7);
+    sink_kv_uint(&m.sink, "id", id);
+    sink_kv_uint(&m.sink, "code", c->control.code);
+    sink_kv_bin(&m.sink, "data", c->control.input, c->control.len);
+    sink_kv_uint(&m.sink, "limit_ms", limit_ms);
+    sink_kv_uint(&m.sink, "client", value_number(r->params, "client"));
+    sink_kv_uint(&m.sink, "seq", value_number(r->params, "seq"));
+    sink_kv_uint(&m.sink, "until_ms", value_number(r->params, "until_ms"));
+    rpc_call(conn, "peer.control", &params, limit_ms + WAY_MS, on_told, c);
+    bytes_release(&params);
+}
+
+static void pass_on(struct call *c)
+{
+    const struct request *r = &c->held->request;
+    struct cluster *cluster = replica_cluster(r->api->config.replica);
+    uint64_t used_ms = clock_boot_ms() - c->began_ms;
+    unsigned limit_ms = CALL_MS - WAY_MS - (used_ms < READ_MS ? (unsigned)used_ms : READ_MS);
+    const struct resource *resource;
+    const struct node *owner;
+    const char *name = "";
+
+    value_get_str(r->params, "name", NAME_BYTES_MAX, &name);
+    resource = cluster_resource_by_name(cluster, name);
+    if (resource == NULL) {
+        fail(c, ERROR_RESOURCE_NOT_FOUND, name);
+        return;
+    }
+    owner = cluster_node(cluster, resource->group->owner);
+    if (owner == NULL) {
+        fail(c, ERROR_RESOURCE_NOT_ONLINE, "its group has no owner");
+        return;
+    }
+    snprintf(c->node, sizeof c->node, "%s", owner->name);
+    if (owner->state == NODE_DOWN)
+        fail_for_owner(c, ERROR_HOST_NODE_NOT_AVAILABLE, "is down");
+    else if (owner->id == r->api->config.self)
+        run_here(r, resource->id, limit_ms, answer_client, c);
+    else
+        ask_there(c, owner, resource->id, limit_ms);
+}
+
+static void on_read(uint32_t code, void *data)
+{
+    struct call *c = data;
+    const struct api *a = c->held->request.api;
+    char message[READ_FAILURE_BYTES];
+
+    if (a->closing)
+        fail(c, ERROR_CLUSTER_NODE_SHUTTING_DOWN, NULL);
+    else if (code != 0)
+        fail(c, api_read_failure(a, code, message, sizeof message), message);
+    else
+        pass_on(c);
+}
+
+void serve_control(const struct request *r)
+{
+    struct api *a = r->api;
+    struct control_caller caller;
+    struct control control;
+    const char *why;
+    uint32_t code = read_control(r->params, &control, &why);
+    struct call *c;
+
+    if (code == 0 && a->controls >= CALLS_MAX) {
+        code = RPC_S_SERVER_TOO_BUSY;
+        why = "too many controls are under way on this node";
+    }
+    if (code != 0) {
+        rpc_reply_error(r->rpc, code, why);
+        return;
+    }
+    a->controls++;
+    c = xcalloc(1, sizeof *c);
+    *c = (struct call){.held = held_new(r), .began_ms = clock_boot_ms()};
+    read_control(c->held->request.params, &c->control, &why);
+    snprintf(c->node, sizeof c->node, "%s", a->config.file->node);
+    /* This node may have run the first copy, and the group may have left since. */
+    caller = caller_of(r->params, answer_client, c);
+    if (!executor_repeat_control(a->config.executor, &caller))
+        relay_read(a->config.relay, READ_MS, on_read, c);
+}

@@ -1,0 +1,216 @@
+/* cluster.digest: a digest of this node's own copy of the state, for comparing copies.
+ *
+ * Digesting all bytes takes a second at 200 MB of state. A forked copy of this process does it
+ * while a thread waits. The digest describes the moment of the fork.
+ *
+ * Only one digest is made at a time, since each fork takes memory and holds up the loop. Calls that
+ * arrive meanwhile share the next digest. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <utlist.h>
+
+#include "base/digest.h"
+#include "base/error.h"
+#include "base/memory.h"
+#include "base/os/fork_snapshot.h"
+#include "consensus/consensus.h"
+#include "net/msgpack.h"
+#include "node/calls/handlers.h"
+#include "node/replica/replica.h"
+#include "node/server/deferred.h"
+#include "node/server/private.h"
+#include "node/server/rights.h"
+#include "node/views/redact.h"
+
+enum { STATE_BYTES_MAX = 1 << 30 };
+
+struct digest_query {
+    uv_work_t work;
+    struct api *api;
+    struct held *calls; /* All are answered with this digest. */
+    struct forked *forked;
+    char node[NAME_BYTES_MAX + 1]; /* "": this node has no name yet. */
+    uint64_t position, index, digest, objects;
+    uint64_t bytes;
+    bool complete;
+};
+
+static void write_digest(struct bytes *out, void *data)
+{
+    uint64_t digest;
+
+    replica_snapshot(data, out);
+    digest = digest_bytes(out->data, out->len);
+    bytes_clear(out);
+    bytes_append(out, &digest, sizeof digest);
+}
+
+static void digest_wait(uv_work_t *work)
+{
+    struct digest_query *q = work->data;
+    const uint8_t *written;
+    size_t len;
+
+    q->complete = forked_wait(q->forked, &written, &len) && len == sizeof q->bytes;
+    if (q->complete)
+        memcpy(&q->bytes, written, sizeof q->bytes);
+    forked_free(q->forked);
+}
+
+static void digest_prepare(uv_work_t *work);
+static void digest_begin(uv_work_t *work, int status);
+
+static void digest_start(struct api *a)
+{
+    struct digest_query *q = a->digest_next;
+
+    a->digest_next = NULL;
+    a->digesting = q != NULL;
+    if (q != NULL && uv_queue_work(a->config.loop, &q->work, digest_prepare, digest_begin) != 0)
+        abort(); /* uv_queue_work() fails only without a function to call. */
+}
+
+static void digest_end(struct digest_query *q)
+{
+    struct api *a = q->api;
+
+    for (struct held *h = q->calls, *next; h != NULL; h = next) {
+        next = h->next;
+        held_free(h);
+    }
+    free(q);
+    digest_start(a);
+}
+
+static void digest_refuse(struct digest_query *q, uint32_t code, const char *why)
+{
+    for (const struct held *h = q->calls; h != NULL; h = h->next)
+        rpc_reply_error(h->request.rpc, code, why);
+    digest_end(q);
+}
+
+static void digest_reply(struct digest_query *q)
+{
+    struct bytes result = BYTES_INIT;
+    struct msgpack_sink m;
+    char digest[17], bytes[17];
+
+    snprintf(digest, sizeof digest, "%016" PRIx64, q->digest);
+    snprintf(bytes, sizeof bytes, "%016" PRIx64, q->bytes);
+    msgpack_sink_init(&m, &result);
+    sink_map(&m.sink, 6);
+    sink_kv_str(&m.sink, "node", q->node[0] != '\0' ? q->node : NULL);
+    sink_kv_uint(&m.sink, "position", q->position);
+    sink_kv_uint(&m.sink, "index", q->index);
+    sink_kv_str(&m.sink, "digest", digest);
+    sink_kv_str(&m.sink, "bytes", bytes);
+    sink_kv_uint(&m.sink, "objects", q->objects);
+    for (const struct held *h = q->calls; h != NULL; h = h->next)
+        rpc_reply(h->request.rpc, &result);
+    bytes_release(&result);
+    digest_end(q);
+}
+
+static void digest_done(uv_work_t *work, int status)
+{
+    struct digest_query *q = work->data;
+
+    if (status != 0 || !q->complete)
+        digest_refuse(q, ERROR_NOT_ENOUGH_MEMORY,
+                      "the process that was to read the state ended early");
+    else
+        digest_reply(q);
+}
+
+/* Digest the state in this process, since there is no memory to fork another process. */
+static void digest_make(struct digest_query *q, struct replica *replica)
+{
+    struct bytes out = BYTES_INIT;
+
+    write_digest(&out, replica);
+    memcpy(&q->bytes, out.data, sizeof q->bytes);
+    bytes_release(&out);
+    forked_free(q->forked);
+    digest_reply(q);
+}
+
+/* Refuse the callers that may not have a digest of the state as it is now. A reader knows all that
+ * is digested but the secrets, and could try guesses of these at home. */
+static void digest_judge(struct digest_query *q, const struct cluster *c)
+{
+    bool has_secrets = secrets_are_in(c);
+    struct held *h = q->calls;
+
+    q->calls = NULL;
+    for (struct held *next; h != NULL; h = next) {
+        const struct request *r = &h->request;
+
+        next = h->next;
+        if (has_secrets && cluster_access(c, &r->caller->author) != ACCESS_FULL) {
+            api_refuse(r, ERROR_ACCESS_DENIED,
+                       "the state has secrets, and its digest could give them away: ask with "
+                       "full access");
+        } else if (!rights_refuse_now(q->api, r->rpc, r->method)) {
+            LL_PREPEND(q->calls, h);
+            continue;
+        }
+        held_free(h);
+    }
+}
+
+static void digest_prepare(uv_work_t *work)
+{
+    struct digest_query *q = work->data;
+
+    q->forked = forked_prepare(STATE_BYTES_MAX);
+}
+
+static void digest_begin(uv_work_t *work, int status)
+{
+    struct digest_query *q = work->data;
+    const struct api *a = q->api;
+    struct replica *replica = a->config.replica;
+    struct cluster *c = replica_cluster(replica);
+
+    if (status != 0 || a->closing) {
+        forked_free(q->forked);
+        digest_refuse(q, ERROR_NOT_READY, "this node is stopping");
+        return;
+    }
+    digest_judge(q, c);
+    if (q->calls == NULL) {
+        forked_free(q->forked);
+        digest_end(q);
+        return;
+    }
+    struct view v = api_view(a, c);
+    const struct node *self = cluster_node(c, v.self);
+    loop_gap_note(a->config.gap, "copying this process for its digest");
+    snprintf(q->node, sizeof q->node, "%s", self != NULL ? self->name : "");
+    q->position = consensus_position(v.consensus);
+    q->index = cluster_index(c);
+    q->digest = cluster_digest(c);
+    q->objects = cluster_objects_digest(c);
+    if (!forked_begin(q->forked, write_digest, replica))
+        digest_make(q, replica);
+    else if (uv_queue_work(a->config.loop, work, digest_wait, digest_done) != 0)
+        abort(); /* uv_queue_work() fails only without a function to call. */
+}
+
+void serve_digest(const struct request *r)
+{
+    struct api *a = r->api;
+    struct digest_query *q = a->digest_next;
+    struct held *h = held_new(r);
+
+    if (q == NULL) {
+        q = xcalloc(1, sizeof *q);
+        *q = (struct digest_query){.work = {.data = q}, .api = a};
+        a->digest_next = q;
+    }
+    LL_PREPEND(q->calls, h);
+    if (!a->digesting)
+        digest_start(a);
+}

@@ -1,0 +1,329 @@
+#include "node/calls/enroll.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "api/calls.h"
+#include "base/error.h"
+#include "base/format/shell_quote.h"
+#include "base/memory.h"
+#include "base/text.h"
+#include "net/msgpack.h"
+#include "node/calls/handlers.h"
+#include "node/config/config.h"
+#include "node/identity/keyring.h"
+#include "node/relay/relay.h"
+#include "node/replica/replica.h"
+#include "node/server/private.h"
+
+enum { READ_MS = 4000 };
+
+_Static_assert(sizeof(struct invitation_id) == PROOF_ID_BYTES, "an invitation has a proof's id");
+
+static const struct cluster *cluster_of(const struct guest *g)
+{
+    return replica_cluster(g->api->config.replica);
+}
+
+static const char *copy_text(struct guest *g, const struct value *params, const char *key)
+{
+    const char *text;
+
+    if (!value_get_str(params, key, GUEST_TEXT_BYTES_MAX, &text))
+        return NULL;
+    return arena_strndup(&g->arena, text, strlen(text));
+}
+
+/* ------------------------------------------------------------------------ life */
+
+static void guest_end(struct guest *g, enum journal_kind kind, const char *outcome)
+{
+    struct key_id_text key = key_id_brief(&g->tls.key);
+    const char *who = key_id_is_none(&g->tls.key) ? "anonymous" : key.text;
+
+    journal_note(g->api->journal,
+                 &(struct journal_entry){kind, who, g->address, g->method, outcome});
+    arena_release(&g->arena);
+    free(g);
+}
+
+void guest_refuse(struct guest *g, uint32_t code, const char *message)
+{
+    bool has_message = message != NULL && message[0] != '\0';
+
+    rpc_reply_error(g->rpc, code, has_message ? message : NULL);
+    guest_end(g, JOURNAL_REFUSAL, has_message ? message : error_text(code));
+}
+
+void guest_answer(struct guest *g, const struct bytes *result, const char *outcome)
+{
+    rpc_reply(g->rpc, result);
+    guest_end(g, JOURNAL_TOKEN, outcome);
+}
+
+struct guest *guest_new(const struct request *r)
+{
+    const struct tls_peer *tls = r->caller->tls;
+    const char *address = r->caller->author.address;
+    struct guest *g = xcalloc(1, sizeof *g);
+
+    *g = (struct guest){.api = r->api, .rpc = r->rpc, .method = r->method->name};
+    g->address = address != NULL ? arena_printf(&g->arena, "%s", address) : NULL;
+    g->name = copy_text(g, r->params, "name");
+    g->disk = copy_text(g, r->params, "disk");
+    g->unfit = copy_text(g, r->params, "unfit");
+    if (tls != NULL) {
+        g->tls = *tls;
+        g->tls.subject = tls->subject != NULL ? arena_printf(&g->arena, "%s", tls->subject) : NULL;
+        g->tls.distrust =
+            tls->distrust != NULL ? arena_printf(&g->arena, "%s", tls->distrust) : NULL;
+    }
+    if (!proof_read_claim(r->params, &g->claim))
+        guest_refuse(g, ERROR_INVALID_PARAMETER,
+                     "a guest names one of `invitation` and `secret`, with 16 bytes, or "
+                     "`authority`; a `proof` has 96 bytes");
+    else if (g->claim.kind != PROOF_NONE && key_id_is_none(&g->tls.key))
+        guest_refuse(g, ERROR_ACCESS_DENIED,
+                     "a proof counts only on TLS, from a caller that shows a key: use `holdfast "
+                     "login` or `holdfast node join`");
+    else
+        return g;
+    return NULL;
+}
+
+const struct invitation *guest_invitation(const struct guest *g)
+{
+    struct invitation_id id;
+
+    memcpy(id.bytes, g->claim.id, sizeof id.bytes);
+    return g->claim.kind == PROOF_TOKEN ? cluster_invitation(cluster_of(g), &id) : NULL;
+}
+
+struct author guest_author(const struct guest *g)
+{
+    return (struct author){.kind = AUTHOR_GUEST,
+                           .node = g->api->config.self,
+                           .address = g->address,
+                           .key = g->tls.key};
+}
+
+/* ------------------------------------------------------------------- sentences */
+
+static const char NO_CLAIM[] = "this call needs the proof of a token: use `holdfast login TOKEN` "
+                               "or `holdfast node join TOKEN`";
+static const char UNKNOWN[] =
+    "this cluster has no such invitation: it was revoked, ended long ago, or is of another "
+    "cluster. Ask for a new token: `holdfast node invite NAME` or `holdfast user invite NAME`";
+static const char WRONG_PROOF[] = "the proof is wrong, or was made for another connection";
+
+/* Get why this node does not share the secret or the authority that the guest names, or NULL. */
+static const char *founder_fault(struct guest *g)
+{
+    const struct credential *own = g->api->config.credential;
+    const char *node = g->api->config.file->node;
+
+    if (g->claim.kind == PROOF_AUTHORITY && own->kind == PROOF_AUTHORITY)
+        return g->tls.subject != NULL ? NULL : g->tls.distrust;
+    if (own->kind == PROOF_NONE)
+        return arena_printf(&g->arena,
+                            "the file of %s has no %s, and the caller's has: give all founders the "
+                            "same, before their first start",
+                            node, g->claim.kind == PROOF_SECRET ? "`[cluster] secret`" : "[tls]");
+    if (g->claim.kind != own->kind)
+        return arena_printf(&g->arena,
+                            "only one of %s and the caller has a `[cluster] secret`: give all "
+                            "founders the same file",
+                            node);
+    if (!proof_equal(g->claim.id, own->keys.id, sizeof g->claim.id))
+        return arena_printf(&g->arena,
+                            "%s and the caller have different secrets: copy one file of `[cluster] "
+                            "secret` to all founders, and restart those that got a new one",
+                            node);
+    return NULL;
+}
+
+static bool has_listed_key(const struct guest *g)
+{
+    const struct author who = {.kind = AUTHOR_KEY, .key = g->tls.key};
+
+    return cluster_access_if_secured(cluster_of(g), &who) != ACCESS_NONE;
+}
+
+/* Get why the invitation lets this guest in no more, or NULL. */
+static const char *spent_fault(struct guest *g, const struct invitation *i)
+{
+    const struct node *n = cluster_node_by_name(cluster_of(g), i->name);
+    const char *noun = i->role == INVITE_NODE ? "node" : "user";
+    bool is_used = !key_id_is_none(&i->used_by);
+    /* `node join` may be repeated on the machine that has joined. It proposes nothing, and shows a
+     * key of its own. A guest that was removed since gets no command into the log. */
+    bool is_repeated =
+        g->cmd.kind != 0
+            ? key_id_equal(&i->used_by, &g->tls.key) && has_listed_key(g)
+            : n != NULL && g->disk != NULL && g->disk[0] != '\0' && strcmp(n->disk, g->disk) == 0;
+
+    if (is_used ? is_repeated : relay_now_ms(g->api->config.relay) <= i->until_ms)
+        return NULL;
+    if (is_used) /* A new token for the same name would replace the guest that has come. */
+        return arena_printf(&g->arena,
+                            "the invitation of %s was used already. Another machine needs a name "
+                            "of its own: `holdfast %s invite NAME`",
+                            i->name, noun);
+    return arena_printf(
+        &g->arena, "the invitation of %s has expired. Ask for a new token: `holdfast %s invite %s`",
+        i->name, noun,
+        shell_operand_with(i->name, i->role == INVITE_ADMINISTRATOR ? "--full" : NULL, NULL).text);
+}
+
+static const char *token_fault(struct guest *g)
+{
+    const struct invitation *i = guest_invitation(g);
+    struct arena *a = &g->arena;
+
+    if (i == NULL)
+        return UNKNOWN;
+    if (!proof_is_of_guest(i->secrets.guest_digest, &g->tls, g->claim.proof, sizeof g->claim.proof))
+        return WRONG_PROOF;
+    if (g->role == INVITE_NODE && i->role != INVITE_NODE)
+        return arena_printf(a, "this token invites the user %s, not a node: use `holdfast login`",
+                            i->name);
+    if (g->role != INVITE_NODE && i->role == INVITE_NODE)
+        return arena_printf(
+            a, "this token invites the node %s, not a user: use `holdfast node join`", i->name);
+    if (g->name != NULL && !name_equal(g->name, i->name))
+        return arena_printf(a,
+                            "this token invites %s, not %s: take that name, or ask for another "
+                            "token",
+                            i->name, g->name);
+    if (g->name == NULL)
+        g->name = arena_printf(a, "%s", i->name);
+    return spent_fault(g, i);
+}
+
+/* Get why the founders' secret or the authority does not add this node, or NULL. */
+static const char *adding_fault(struct guest *g)
+{
+    const char *name = g->name != NULL ? g->name : "NAME";
+    bool by_secret = g->claim.kind == PROOF_SECRET;
+
+    /* An authority vouches for users and evicted nodes, too, so JoinSecret does not apply to it.
+     * The keyring of a founder is secured before the state is. */
+    if (keyring_is_secured(g->api->config.keyring) &&
+        (!by_secret || cluster_settings(cluster_of(g))->join_secret != JOIN_SECRET_ALWAYS))
+        return arena_printf(&g->arena,
+                            "%s admits only founders. Run `holdfast node invite %s` on a member, "
+                            "and give its token to `holdfast node join`%s",
+                            by_secret ? "the founders' secret" : "the authority",
+                            shell_operand(name).text,
+                            by_secret ? "; or `holdfast cluster set JoinSecret=always`" : "");
+    if (g->name == NULL)
+        return "a node must tell its `name`";
+    if (g->claim.kind == PROOF_AUTHORITY && !proof_is_vouched_as(&g->tls, g->name))
+        return arena_printf(&g->arena, "the certificate of node %s must have CN=%s, and has %s",
+                            name, name, g->tls.subject);
+    return NULL;
+}
+
+/* -------------------------------------------------------------------- admitting */
+
+bool guest_check_founder(struct guest *g)
+{
+    bool is_founder = g->claim.kind == PROOF_SECRET || g->claim.kind == PROOF_AUTHORITY;
+    const char *fault = is_founder ? founder_fault(g) : NO_CLAIM;
+
+    if (fault == NULL && g->claim.kind == PROOF_SECRET &&
+        !proof_is_of_guest(g->api->config.credential->keys.guest_digest, &g->tls, g->claim.proof,
+                           sizeof g->claim.proof))
+        fault = WRONG_PROOF;
+    if (fault != NULL)
+        guest_refuse(g, ERROR_ACCESS_DENIED, fault);
+    return fault == NULL;
+}
+
+/* Refuse the guest if the state could not be read, or does not admit it. Returns true then. */
+static bool refuse_by_state(struct guest *g, uint32_t code)
+{
+    const char *fault = NULL;
+
+    if (code == 0)
+        fault = g->claim.kind == PROOF_TOKEN ? token_fault(g) : adding_fault(g);
+    if (code == 0 && fault == NULL)
+        return false;
+    guest_refuse(g, code != 0 ? code : ERROR_ACCESS_DENIED, fault);
+    return true;
+}
+
+static void on_admit_read(uint32_t code, void *data)
+{
+    struct guest *g = data;
+
+    if (!refuse_by_state(g, code))
+        g->then(g);
+}
+
+/* A barrier is an entry of the log, so only a guest with a good claim gets one. */
+static void on_admit_glanced(uint32_t code, void *data)
+{
+    struct guest *g = data;
+
+    if (!refuse_by_state(g, code))
+        relay_read(g->api->config.relay, READ_MS, on_admit_read, g);
+}
+
+void guest_admit(struct guest *g, enum invitation_role role, void (*then)(struct guest *g))
+{
+    g->role = role;
+    g->then = then;
+    if (g->claim.kind != PROOF_TOKEN && role != INVITE_NODE)
+        guest_refuse(g, ERROR_ACCESS_DENIED, NO_CLAIM);
+    else if (g->claim.kind == PROOF_TOKEN || guest_check_founder(g))
+        relay_glance(g->api->config.relay, READ_MS, on_admit_glanced, g);
+}
+
+/* --------------------------------------------------------------- identity.prove */
+
+static void prove(struct guest *g, const uint8_t member_key[PROOF_KEY_BYTES])
+{
+    struct bytes result = BYTES_INIT;
+    uint8_t proof[PROOF_MEMBER_BYTES];
+    struct msgpack_sink m;
+
+    proof_of_member(member_key, &g->tls, proof);
+    msgpack_sink_init(&m, &result);
+    sink_map(&m.sink, g->claim.kind != PROOF_AUTHORITY);
+    if (g->claim.kind != PROOF_AUTHORITY)
+        sink_kv_bin(&m.sink, "proof", proof, sizeof proof);
+    guest_answer(g, &result, "this node has proved itself to a guest");
+    bytes_release(&result);
+}
+
+static void on_prove_read(uint32_t code, void *data)
+{
+    struct guest *g = data;
+    const struct invitation *i = code == 0 ? guest_invitation(g) : NULL;
+
+    if (i != NULL)
+        prove(g, i->secrets.member_key);
+    else if (code == 0)
+        guest_refuse(g, ERROR_ACCESS_DENIED, UNKNOWN);
+    else
+        guest_refuse(g, code, NULL);
+}
+
+void serve_prove(const struct request *r)
+{
+    struct guest *g = guest_new(r);
+
+    if (g == NULL)
+        return;
+    if (g->claim.kind == PROOF_TOKEN) {
+        /* The invitation may be newer than this copy of the state. */
+        relay_glance(r->api->config.relay, READ_MS, on_prove_read, g);
+        return;
+    }
+    const char *fault = g->claim.kind != PROOF_NONE ? founder_fault(g) : NO_CLAIM;
+    if (fault != NULL)
+        guest_refuse(g, ERROR_ACCESS_DENIED, fault);
+    else
+        prove(g, r->api->config.credential->keys.member_key);
+}

@@ -1,0 +1,50 @@
+/* Calls of guests: callers whose keys are not listed, and which prove a token or the founders'
+ * secret instead (net/auth/proof.h). Each call carries its proof, so a connection has no state.
+ *
+ * Invariant: each guest ends in exactly one guest_refuse() or guest_answer(), and that writes it to
+ * the journal. */
+#ifndef HOLDFAST_NODE_CALLS_ENROLL_H
+#define HOLDFAST_NODE_CALLS_ENROLL_H
+
+#include "base/bytes.h"
+#include "groupmgr/groupmgr.h"
+#include "net/auth/proof.h"
+#include "node/server/request.h"
+
+enum { GUEST_TEXT_BYTES_MAX = 300, GUEST_CHANGE_MS = 12000 };
+
+struct guest {
+    struct api *api;
+    struct rpc_request *rpc;
+    const char *method;
+    struct arena arena; /* Holds all texts, also those of `cmd`. */
+    const char *address;
+    struct tls_peer tls;       /* Zeroed for a plain connection. */
+    struct proof_claim claim;  /* PROOF_NONE: a node that joins an open cluster. */
+    const char *name;          /* The name that the guest wants, or that it was invited under. */
+    const char *disk;          /* The data folder of a node; NULL: not told. */
+    const char *unfit;         /* Why a node finds that its [tls] does not fit; NULL: not told. */
+    struct command cmd;        /* The command to propose; kind 0: none. */
+    enum invitation_role role; /* These two are the arguments of guest_admit(). */
+    void (*then)(struct guest *g);
+};
+
+/* Begin to serve `r`. Returns NULL after a refusal: the claim is malformed, or is not on TLS. */
+struct guest *guest_new(const struct request *r);
+/* Check the proof of the founders' secret, or the authority's word. Returns false after a
+ * refusal. */
+bool guest_check_founder(struct guest *g);
+/* Refuse the guest, or call `then`: the guest has proved a claim that lets it in now, as far as a
+ * copy of the state that is as new as the call can tell. `role` is what the invitation must be for:
+ * INVITE_NODE, or INVITE_READER for any user. */
+void guest_admit(struct guest *g, enum invitation_role role, void (*then)(struct guest *g));
+/* Get the invitation that the guest names; NULL: there is none. */
+const struct invitation *guest_invitation(const struct guest *g);
+/* Get the author of the guest's commands. It borrows from `g`. */
+struct author guest_author(const struct guest *g);
+
+/* Answer, and free `g`. `message` NULL: the text of the code. `outcome` is for the journal. */
+void guest_refuse(struct guest *g, uint32_t code, const char *message);
+void guest_answer(struct guest *g, const struct bytes *result, const char *outcome);
+
+#endif

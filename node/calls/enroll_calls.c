@@ -1,0 +1,135 @@
+/* The calls of guests once a member has proved itself (guest.h), except peer.join (join.c). */
+#include "base/error.h"
+#include "consensus/storage/bootstrap_id.h"
+#include "net/msgpack.h"
+#include "node/calls/enroll.h"
+#include "node/calls/handlers.h"
+#include "node/config/config.h"
+#include "node/identity/keyring.h"
+#include "node/peers/bootstrap_keys.h"
+#include "node/relay/relay.h"
+#include "node/replica/replica.h"
+#include "node/server/private.h"
+
+/* After `cluster secure --off` no key is refused, so none is noted. The founder opens when it has
+ * the state, and then announces its key. */
+static bool is_open_on_purpose(const struct api *a)
+{
+    return !keyring_is_secured(a->config.keyring) &&
+           cluster_was_opened(replica_cluster(a->config.replica));
+}
+
+/* peer.found: a founder tells its key; see node/peers/bootstrap_keys.h. */
+void serve_found(const struct request *r)
+{
+    struct api *a = r->api;
+    struct guest *g = guest_new(r);
+    uint32_t id = 0, to = 0, code = ERROR_ACCESS_DENIED;
+    const char *cluster = "";
+
+    if (g == NULL || !guest_check_founder(g))
+        return;
+    value_get_str(r->params, "cluster", GUEST_TEXT_BYTES_MAX, &cluster);
+    value_get_u32(r->params, "id", &id);
+    value_get_u32(r->params, "to", &to);
+    const char *fault = api_other_cluster(a, cluster);
+    if (fault == NULL)
+        fault = founders_refusal(value_number(r->params, "founders"), a->config.founders);
+    if (fault == NULL && g->claim.kind != PROOF_SECRET)
+        fault = "peer.found needs the founders' secret";
+    if (fault == NULL && to != a->config.self)
+        fault = "the node that is called is not at this address";
+    if (fault == NULL && is_open_on_purpose(a))
+        code = 0;
+    else if (fault == NULL)
+        code = founding_accept(a->config.founding, id, &g->tls, &fault);
+    if (code != 0)
+        guest_refuse(g, code, fault);
+    else
+        guest_answer(g, NULL,
+                     arena_printf(&g->arena, "has proved that it is founder %s",
+                                  replica_label(a->config.replica, id).text));
+}
+
+/* ------------------------------------------------------------------ peer.preview */
+
+static void preview(struct guest *g)
+{
+    struct view v = api_view(g->api, replica_cluster(g->api->config.replica));
+    struct bytes result = BYTES_INIT;
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &result);
+    sink_map(&m.sink, 4);
+    sink_kv_bool(&m.sink, "needs_tls",
+                 g->api->config.file->tls.authority != NULL &&
+                     keyring_is_secured(g->api->config.keyring));
+    sink_kv_str(&m.sink, "name", g->name);
+    sink_str(&m.sink, "settings");
+    view_settings(&v, &m.sink);
+    sink_str(&m.sink, "nodes");
+    view_nodes(&v, &m.sink);
+    guest_answer(g, &result, arena_printf(&g->arena, "prepares to join as node %s", g->name));
+    bytes_release(&result);
+}
+
+/* peer.preview: `holdfast node join` asks what it must check and write before the daemon joins. */
+void serve_preview(const struct request *r)
+{
+    struct guest *g = guest_new(r);
+
+    if (g != NULL)
+        guest_admit(g, INVITE_NODE, preview);
+}
+
+/* -------------------------------------------------------------------- user.join */
+
+/* Answer once this copy has the user, since the guest's next call is judged by it. */
+static void on_user_known(uint32_t code, void *data)
+{
+    struct guest *g = data;
+    struct bytes result = BYTES_INIT;
+    struct msgpack_sink m;
+
+    if (code != 0) {
+        guest_refuse(g, code, NULL);
+        return;
+    }
+    msgpack_sink_init(&m, &result);
+    sink_map(&m.sink, 1);
+    sink_kv_str(&m.sink, "name", g->name);
+    guest_answer(g, &result,
+                 arena_printf(&g->arena, "has used its token, and is user %s", g->name));
+    bytes_release(&result);
+}
+
+static void on_user_joined(uint32_t code, const struct reply *reply, void *data)
+{
+    struct guest *g = data;
+
+    if (code != 0)
+        guest_refuse(g, code, NULL);
+    else if (reply->code != 0)
+        guest_refuse(g, reply->code, reply->detail);
+    else
+        relay_read(g->api->config.relay, GUEST_CHANGE_MS, on_user_known, g);
+}
+
+static void user_join(struct guest *g)
+{
+    g->cmd.by = guest_author(g);
+    g->cmd.user_join.invitation = guest_invitation(g)->id;
+    g->cmd.user_join.key = g->tls.key;
+    relay_change(g->api->config.relay, &g->cmd, GUEST_CHANGE_MS, on_user_joined, g);
+}
+
+/* user.join: the key of this connection becomes the user that the invitation names. */
+void serve_user_join(const struct request *r)
+{
+    struct guest *g = guest_new(r);
+
+    if (g == NULL)
+        return;
+    g->cmd.kind = COMMAND_USER_JOIN;
+    guest_admit(g, INVITE_READER, user_join);
+}

@@ -1,0 +1,219 @@
+/* events.follow: clients get events on their connection as they happen.
+ *
+ * Invariant: a follower gets events in the order of their numbers, and each at most once. It misses
+ * only events that this node no longer keeps, or that are more than EVENTS_AT_ONCE_MAX back, and
+ * then sees a gap in the numbers. Numbers are part of the replicated state, so a follower can go on
+ * at any node.
+ *
+ * Changes of the registry have numbers of their own, and are not kept. A follower that asks for
+ * them gets each one as it is applied, or is told that it has missed some. */
+#include <utlist.h>
+
+#include "api/calls.h"
+#include "base/log/log.h"
+#include "net/msgpack.h"
+#include "node/calls/handlers.h"
+#include "node/calls/registry.h"
+#include "node/replica/replica.h"
+#include "node/server/connection.h"
+#include "node/server/limits.h"
+#include "node/server/private.h"
+#include "node/server/rights.h"
+
+enum {
+    EVENTS_WAITING_MAX = 16 << 20, /* Bytes of events that a follower may leave unread. */
+    /* All followers together get at most so many bytes of registry changes in so much time. Copying
+     * a large write for hundreds of them would hold the loop for as long as a lease lasts. */
+    CHANGES_BYTES_MAX = 16 << 20,
+    CHANGES_PERIOD_MS = 100,
+};
+
+/* Send `e`, unless `c` has had it. `params` holds its encoding with or without candidates, as `c`
+ * wants it, or is empty. */
+static void send_event(struct connection *c, const struct event *e, uint64_t number,
+                       struct bytes *params)
+{
+    if (number <= c->last_event)
+        return;
+    c->last_event = number;
+    if (params->len == 0) {
+        struct view v = api_view(c->api, replica_cluster(c->api->config.replica));
+        struct msgpack_sink m;
+
+        msgpack_sink_init(&m, params);
+        view_event(&v, e, number, c->with_candidates, &m.sink);
+    }
+    rpc_notify(c->rpc, "event", params);
+}
+
+void follow_end(struct connection *c)
+{
+    if (!c->follows)
+        return;
+    c->follows = false;
+    c->api->follower_count--;
+    /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): a head is alone, or has a next. */
+    DL_DELETE2(c->api->followers, c, prev_follower, next_follower);
+}
+
+/* Send the kept events that `c` has not had, if their index is above `since`; but only the newest,
+ * if they are many. */
+static void send_kept(struct connection *c, uint64_t since)
+{
+    const struct view v = api_view(c->api, replica_cluster(c->api->config.replica));
+    uint64_t total = cluster_event_total(v.cluster);
+    uint64_t first = total > EVENTS_AT_ONCE_MAX ? total - EVENTS_AT_ONCE_MAX + 1 : 1;
+    struct bytes params = BYTES_INIT;
+
+    for (uint64_t number = first; number <= total; number++) {
+        const struct event *e = view_kept_event(&v, number);
+
+        bytes_clear(&params);
+        if (e != NULL && e->index > since)
+            send_event(c, e, number, &params);
+    }
+    bytes_release(&params);
+}
+
+/* Send the events that `since` or `after` asks for at once, all later ones when they happen. */
+void serve_follow(const struct request *r)
+{
+    struct connection *c = connection_of(r);
+    const struct cluster *cluster = replica_cluster(r->api->config.replica);
+    uint64_t newest = cluster_event_total(cluster), since = cluster_index(cluster), after = 0;
+    struct bytes result = BYTES_INIT;
+    struct msgpack_sink m;
+
+    if (limits_refuse_follower(r))
+        return;
+    loop_gap_note(r->api->config.gap, r->method->name);
+    if (value_get_uint(r->params, "after", &after))
+        since = 0;
+    value_get_uint(r->params, "since", &since);
+    c->with_candidates = value_is_true(r->params, "candidates");
+    c->with_registry = value_is_true(r->params, "registry");
+    c->last_change = cluster_registry_number(cluster);
+    msgpack_sink_init(&m, &result);
+    sink_map(&m.sink, 3);
+    sink_kv_uint(&m.sink, "number", newest);
+    sink_kv_uint(&m.sink, "epoch", cluster_epoch(cluster));
+    sink_kv_uint(&m.sink, "registry_number", c->last_change);
+    rpc_reply(r->rpc, &result);
+    bytes_release(&result);
+    c->last_event = after;
+    send_kept(c, since);
+    c->last_event = after > newest ? after : newest;
+    if (c->follows)
+        return;
+    c->follows = true;
+    r->api->follower_count++;
+    DL_APPEND2(r->api->followers, c, prev_follower, next_follower);
+}
+
+/* Disconnect a client that leaves too many events unread, and return true. Disconnecting limits the
+ * memory that a slow client takes. The client can connect again, and ask with `since` for what it
+ * has missed. */
+static bool drop_if_behind(struct connection *c)
+{
+    size_t waiting = rpc_conn_waiting(c->rpc);
+
+    if (waiting <= EVENTS_WAITING_MAX)
+        return false;
+    log_warn("api", "%s follows events and does not read them: %zu bytes wait; disconnected",
+             c->caller.address, waiting);
+    follow_end(c);
+    rpc_close(c->rpc);
+    return true;
+}
+
+/* Return whether `len` more bytes of changes may be sent now, and count them if so. */
+static bool changes_fit(struct api *a, size_t len)
+{
+    uint64_t now_ms = uv_now(a->config.loop);
+
+    if (now_ms - a->changes_since_ms >= CHANGES_PERIOD_MS) {
+        a->changes_since_ms = now_ms;
+        a->changes_bytes = 0;
+    }
+    if (a->changes_bytes + len > CHANGES_BYTES_MAX)
+        return false;
+    a->changes_bytes += len;
+    return true;
+}
+
+static const struct bytes *changes_encoded(uint64_t number, const struct registry_steps *changes,
+                                           struct bytes *params)
+{
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, params);
+    if (params->len == 0)
+        view_registry_changes(number, changes, &m.sink);
+    return params;
+}
+
+/* Tell the followers of the registry that it has reached its present number by `changes`. */
+static void send_changes(struct api *a, const struct registry_steps *changes)
+{
+    uint64_t number = cluster_registry_number(replica_cluster(a->config.replica));
+    struct bytes whole = BYTES_INIT, missed = BYTES_INIT; /* Encoded once for all followers. */
+
+    for (struct connection *c = a->followers, *next; c != NULL; c = next) {
+        next = c->next_follower;
+        if (!c->with_registry || c->last_change == number || drop_if_behind(c))
+            continue;
+        const struct bytes *params = changes_encoded(number, changes, &whole);
+        if (!changes_fit(a, params->len))
+            params = changes_encoded(number, &(struct registry_steps){0}, &missed);
+        c->last_change = number;
+        rpc_notify(c->rpc, "registry", params);
+    }
+    bytes_release(&whole);
+    bytes_release(&missed);
+}
+
+static void send_to_all(struct api *a, const struct event *e, uint64_t number)
+{
+    struct bytes params[2] = {BYTES_INIT, BYTES_INIT}; /* Encoded once for all followers. */
+
+    for (struct connection *c = a->followers, *next; c != NULL; c = next) {
+        next = c->next_follower;
+        if (!drop_if_behind(c))
+            send_event(c, e, number, &params[c->with_candidates]);
+    }
+    bytes_release(&params[0]);
+    bytes_release(&params[1]);
+}
+
+void api_on_command(struct api *a)
+{
+    const struct cluster *cluster = replica_cluster(a->config.replica);
+    unsigned count = cluster_change_count(cluster);
+    uint64_t first_number = cluster_event_total(cluster) - count + 1;
+    struct registry_steps changes;
+
+    if (a->closing || a->consensus == NULL)
+        return;
+    rights_review(a); /* Before the events: a caller does not get those of its own removal. */
+    if (a->follower_count == 0)
+        return;
+    for (unsigned i = 0; i < count; i++)
+        send_to_all(a, cluster_change(cluster, i), first_number + i);
+    if (cluster_registry_changes(cluster, &changes))
+        send_changes(a, &changes);
+}
+
+/* A snapshot has taken the place of commands, whose events the followers have not had. */
+void api_on_restored(struct api *a)
+{
+    const struct cluster *cluster = replica_cluster(a->config.replica);
+    unsigned count = cluster_event_count(cluster);
+    uint64_t first_number = cluster_event_total(cluster) - count + 1;
+
+    if (a->closing || a->consensus == NULL)
+        return;
+    rights_review(a);
+    for (unsigned i = 0; i < count; i++)
+        send_to_all(a, cluster_event(cluster, i), first_number + i);
+    send_changes(a, &(struct registry_steps){0});
+}

@@ -1,0 +1,296 @@
+/* Checks whether the agent of a fence device that is created or set can be used at all.
+ *
+ * Each node has its own agents, which are programs, so the replicated state has no rule about them.
+ * The node that is called looks for the program and reads its metadata. If the program is missing
+ * or unusable, the node asks all other nodes that it can reach. One node that can use the agent is
+ * enough. If no node has the agent, the call is refused unless it has `force`, which allows
+ * installing the agent later. If some nodes have the agent but none can use it, the call is refused
+ * even with `force`. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/memory.h"
+#include "base/text.h"
+#include "net/msgpack.h"
+#include "node/calls/handlers.h"
+#include "node/fencing/agents.h"
+#include "node/fencing/fence.h"
+#include "node/peers/peers.h"
+#include "node/relay/relay.h"
+#include "node/replica/replica.h"
+#include "node/server/deferred.h"
+#include "node/server/private.h"
+#include "node/server/rights.h"
+
+enum { PEER_MS = 16000, DIAL_MS = 2000, DIAL_LOOK_MS = 20, NAMES_BYTES = 200 };
+
+struct agent_search {
+    struct api *api;
+    struct held *call; /* For the change after the search. */
+    char *agent;
+    bool force;
+    uint64_t dial_until_ms;
+    uint32_t asked[NODES_MAX];
+    unsigned asked_count, waiting;
+    bool found;              /* A node can use the agent. */
+    char unfit[300];         /* Why a node that has the agent cannot use it; "": there is none. */
+    char names[NAMES_BYTES]; /* Nodes that do not have the agent. */
+    uv_timer_t timer;        /* Runs while connections are made. */
+};
+
+/* Get the property `agent`. Returns NULL if it is missing or cannot name a program: the rules of
+ * the replicated state decide about such a call. */
+static const char *agent_of(const struct value *params)
+{
+    const struct value *map = value_get_map(params, "properties");
+    const char *agent = NULL;
+
+    for (uint32_t i = 0; map != NULL && i < map->len; i++)
+        if (map->pairs[i].key.type == VALUE_STR && name_equal(map->pairs[i].key.str, "agent") &&
+            map->pairs[i].value.type == VALUE_STR)
+            agent = map->pairs[i].value.str;
+    if (agent == NULL || agent[0] == '\0' || strpbrk(agent, " \t") != NULL ||
+        strlen(agent) > FENCE_VALUE_BYTES_MAX || (agent[0] != '/' && strchr(agent, '/') != NULL))
+        return NULL;
+    return agent;
+}
+
+/* ----------------------------------------------------------------- the answer */
+
+static void agent_search_free(struct agent_search *s)
+{
+    held_free(s->call);
+    free(s->agent);
+    free(s);
+}
+
+static void make_change(struct agent_search *s)
+{
+    if (s->api->closing)
+        rpc_reply_error(s->call->request.rpc, ERROR_CLUSTER_NODE_SHUTTING_DOWN, NULL);
+    else
+        serve_change(&s->call->request);
+    agent_search_free(s);
+}
+
+static void refuse(struct agent_search *s, uint32_t code, const char *why)
+{
+    rpc_reply_error(s->call->request.rpc, code, why);
+    agent_search_free(s);
+}
+
+static void add_name(struct agent_search *s, uint32_t id)
+{
+    const struct node *n = cluster_node(replica_cluster(s->api->config.replica), id);
+    size_t len = strlen(s->names);
+
+    if (n != NULL)
+        snprintf(s->names + len, sizeof s->names - len, "%s%s", len > 0 ? ", " : "", n->name);
+}
+
+/* Note what node `id` says of the agent: see fence_agents_check(). */
+static void note(struct agent_search *s, uint32_t id, uint32_t code, const char *why)
+{
+    s->found |= code == 0;
+    if (code == ERROR_NOT_SUPPORTED)
+        snprintf(s->unfit, sizeof s->unfit, "%s", why);
+    if (code == ERROR_FILE_NOT_FOUND)
+        add_name(s, id);
+}
+
+static void decide(struct agent_search *s)
+{
+    char why[600];
+
+    if (s->found || (s->force && s->unfit[0] == '\0')) {
+        make_change(s);
+    } else if (s->unfit[0] != '\0') {
+        refuse(s, ERROR_NOT_SUPPORTED, s->unfit);
+    } else {
+        snprintf(why, sizeof why,
+                 "no fence agent \"%.200s\" on %s: install it first, or set it all the same with "
+                 "--force",
+                 s->agent, s->names);
+        refuse(s, ERROR_NOT_FOUND, why);
+    }
+}
+
+/* ----------------------------------------------------------------- other nodes */
+
+struct question {
+    struct agent_search *search;
+    uint32_t node;
+};
+
+static void on_told(uint32_t code, const char *message, const struct value *result, void *data)
+{
+    struct question *q = data;
+    struct agent_search *s = q->search;
+
+    (void)result;
+    note(s, q->node, code, message);
+    free(q);
+    if (--s->waiting == 0)
+        decide(s);
+}
+
+static bool was_asked(const struct agent_search *s, uint32_t id)
+{
+    for (unsigned i = 0; i < s->asked_count; i++)
+        if (s->asked[i] == id)
+            return true;
+    return false;
+}
+
+static void ask(struct agent_search *s, struct rpc_conn *conn, uint32_t id)
+{
+    struct question *q = xcalloc(1, sizeof *q);
+    struct bytes params = BYTES_INIT;
+    struct msgpack_sink m;
+
+    *q = (struct question){s, id};
+    s->asked[s->asked_count++] = id;
+    s->waiting++;
+    msgpack_sink_init(&m, &params);
+    sink_map(&m.sink, 1);
+    sink_kv_str(&m.sink, "agent", s->agent);
+    rpc_call(conn, "peer.agent", &params, PEER_MS, on_told, q);
+    bytes_release(&params);
+}
+
+/* Ask all other nodes that are connected. Returns whether a connection to another node is still
+ * being made. */
+static bool ask_others(struct agent_search *s)
+{
+    const struct cluster *c = replica_cluster(s->api->config.replica);
+    struct peers *peers = s->api->config.peers;
+    bool dialling = false;
+
+    for (const struct node *n = cluster_next_node(c, NULL); n != NULL;
+         n = cluster_next_node(c, n)) {
+        struct rpc_conn *conn;
+
+        if (n->id == s->api->config.self || n->state == NODE_DOWN || was_asked(s, n->id))
+            continue;
+        conn = peers_get(peers, n->id);
+        if (conn != NULL)
+            ask(s, conn, n->id);
+        else
+            dialling |= peers_is_dialling(peers, n->id);
+    }
+    return dialling;
+}
+
+static void on_timer_closed(uv_handle_t *handle)
+{
+    struct agent_search *s = handle->data;
+
+    if (--s->waiting == 0)
+        decide(s);
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    struct agent_search *s = timer->data;
+
+    if (!s->api->closing && clock_boot_ms() < s->dial_until_ms && ask_others(s))
+        return;
+    uv_close((uv_handle_t *)timer, on_timer_closed);
+}
+
+static void on_checked_here(uint32_t code, const char *why, void *data)
+{
+    struct agent_search *s = data;
+
+    /* If this node has no agents at all, accept the name: this node cannot tell whether it is
+     * mistyped. */
+    if (code == 0 ||
+        (code == ERROR_FILE_NOT_FOUND && s->agent[0] != '/' && !fence_agents_are_installed())) {
+        make_change(s);
+    } else if (code != ERROR_FILE_NOT_FOUND && code != ERROR_NOT_SUPPORTED) {
+        refuse(s, code, why);
+    } else {
+        note(s, s->api->config.self, code, why);
+        s->waiting = 1; /* The timer counts as an answer. */
+        s->dial_until_ms = clock_boot_ms() + DIAL_MS;
+        uv_timer_init(s->api->config.loop, &s->timer);
+        s->timer.data = s;
+        uv_timer_start(&s->timer, on_timer, 0, DIAL_LOOK_MS);
+    }
+}
+
+void serve_fence_create(const struct request *r)
+{
+    const char *agent = agent_of(r->params);
+    struct agent_search *s;
+
+    if (agent == NULL) {
+        serve_change(r);
+        return;
+    }
+    s = xcalloc(1, sizeof *s);
+    s->api = r->api;
+    s->call = held_new(r);
+    s->agent = xstrdup(agent);
+    value_get_bool(r->params, "force", &s->force);
+    fence_agents_check(fence_agents_of(s->api->config.fence), s->agent, on_checked_here, s);
+}
+
+struct device_test {
+    struct api *api;
+    const struct method *method;
+    struct rpc_request *rpc;
+    char node[NAME_BYTES_MAX + 1];
+};
+
+/* Test the devices even if the read has failed: the devices matter most when there is no quorum. */
+static void test_devices(uint32_t code, void *data)
+{
+    struct device_test *t = data;
+
+    if (code == ERROR_CLUSTER_NODE_SHUTTING_DOWN)
+        rpc_reply_error(t->rpc, code, NULL);
+    else if (!rights_refuse_now(t->api, t->rpc, t->method))
+        fence_test(t->api->config.fence, t->rpc, t->node);
+    free(t);
+}
+
+/* Bring this node's copy of the state up to date first: the devices may just have been set through
+ * another node. */
+void serve_fence_test(const struct request *r)
+{
+    enum { READ_MS = 2000 };
+    struct device_test *t = xcalloc(1, sizeof *t);
+    const char *name = "";
+
+    t->api = r->api;
+    t->method = r->method;
+    t->rpc = r->rpc;
+    value_get_str(r->params, "name", NAME_BYTES_MAX, &name);
+    snprintf(t->node, sizeof t->node, "%s", name);
+    relay_read(r->api->config.relay, READ_MS, test_devices, t);
+}
+
+/* ------------------------------------------------------- asked by another node */
+
+static void on_checked_for_peer(uint32_t code, const char *why, void *data)
+{
+    if (code == 0)
+        rpc_reply(data, NULL);
+    else
+        rpc_reply_error(data, code, why);
+}
+
+void serve_agent(const struct request *r)
+{
+    const char *agent;
+
+    if (value_get_str(r->params, "agent", FENCE_VALUE_BYTES_MAX, &agent))
+        fence_agents_check(fence_agents_of(r->api->config.fence), agent, on_checked_for_peer,
+                           r->rpc);
+    else
+        rpc_reply_error(r->rpc, ERROR_INVALID_PARAMETER, "the parameter `agent` is too long");
+}

@@ -1,0 +1,320 @@
+/* Tests whether a node's watchdog resets the machine, by letting it run out.
+ *
+ *   fence.watchdog  {name, begin, force}  -> {boot, timeout_ms, lasts_ms}
+ *   peer.watchdog   {begin, force}        -> the same, of that node
+ *
+ * With `begin` the node's monitor feeds its watchdog for the last time. Without `begin` the node
+ * only answers {boot, resets}: the id of the machine's present boot, and whether the test is under
+ * way. By repeating that call a client sees when the node falls silent, and when it is back after
+ * the reset. The node that the client calls passes the call on, and keeps nothing.
+ *
+ * While several nodes are tested at the same time, a majority of the voters must go on running. So
+ * a voter first notes that it is about to be reset; its answers show this note as `resets`. After
+ * that it asks the other voters. It begins the test only if the voters without such a note are a
+ * majority.
+ *
+ * Invariant: of all voters under test, the last one to make its note has counted none of the other
+ * voters under test. The check needs neither a leader nor an entry in the log. The note lasts for
+ * as long as the test; a daemon that is restarted in that time has lost it. Loop thread. */
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/memory.h"
+#include "base/os/reset_mark.h"
+#include "consensus/consensus.h"
+#include "net/msgpack.h"
+#include "node/calls/handlers.h"
+#include "node/executor/executor.h"
+#include "node/fencing/fence.h"
+#include "node/peers/peers.h"
+#include "node/replica/replica.h"
+#include "node/server/private.h"
+
+enum {
+    BEGIN_MS = 10000,
+    SIGN_MS = 1000,
+    DIAL_MS = 2000, /* Time to connect to the other voters. */
+    DIAL_LOOK_MS = 50,
+};
+
+static bool flag(const struct value *params, const char *key)
+{
+    bool is_set = false;
+
+    value_get_bool(params, key, &is_set);
+    return is_set;
+}
+
+/* --------------------------------------------------------------- of this node */
+
+/* A test that was asked for, and has neither been refused nor begun. */
+struct asked {
+    struct api *api;
+    struct rpc_request *request;
+    uv_timer_t timer; /* Runs while not all voters are connected. */
+    uint64_t dial_until_ms;
+    uint32_t voters[NODES_MAX]; /* Voters that were asked. */
+    unsigned voter_count;       /* Number of them. */
+    unsigned stay;              /* Voters that said that they are not about to be reset. */
+    unsigned waiting;           /* Answers still to come, and 1 for the timer. */
+};
+
+static bool is_about_to_reset(const struct api *a)
+{
+    return a->resets_until_ms > clock_boot_ms();
+}
+
+static void reply_sign(const struct api *a, struct rpc_request *r)
+{
+    struct bytes result = BYTES_INIT;
+    char boot[BOOT_ID_BYTES];
+    struct msgpack_sink m;
+
+    boot_id(boot);
+    msgpack_sink_init(&m, &result);
+    sink_map(&m.sink, 2);
+    sink_kv_str(&m.sink, "boot", boot);
+    sink_kv_bool(&m.sink, "resets", is_about_to_reset(a));
+    rpc_reply(r, &result);
+    bytes_release(&result);
+}
+
+static void reply_begun(struct rpc_request *r, const struct monitor_trial *trial)
+{
+    struct bytes result = BYTES_INIT;
+    char boot[BOOT_ID_BYTES];
+    struct msgpack_sink m;
+
+    boot_id(boot);
+    msgpack_sink_init(&m, &result);
+    sink_map(&m.sink, 3);
+    sink_kv_str(&m.sink, "boot", boot);
+    sink_kv_uint(&m.sink, "timeout_ms", trial->timeout_ms);
+    sink_kv_uint(&m.sink, "lasts_ms", trial->lasts_ms);
+    rpc_reply(r, &result);
+    bytes_release(&result);
+}
+
+/* Refuse the test, and free `asked`. */
+static void refuse(struct asked *asked, uint32_t code, const char *message)
+{
+    asked->api->resets_until_ms = 0;
+    rpc_reply_error(asked->request, code, message);
+    free(asked);
+}
+
+static void on_begun(uint32_t code, const char *message, const struct monitor_trial *trial,
+                     void *data)
+{
+    struct asked *asked = data;
+
+    if (code != 0) {
+        refuse(asked, code, message);
+        return;
+    }
+    asked->api->resets_until_ms = clock_boot_ms() + trial->lasts_ms;
+    reply_begun(asked->request, trial);
+    free(asked);
+}
+
+/* Search the state for a resource that runs on this node or is about to start here. NULL: there is
+ * none. */
+static const char *running_here(const struct api *a)
+{
+    const struct cluster *c = replica_cluster(a->config.replica);
+
+    for (const struct group *g = cluster_next_group(c, NULL); g != NULL;
+         g = cluster_next_group(c, g))
+        for (unsigned i = 0; g->owner == a->config.self && i < g->resource_count; i++)
+            if (g->resources[i]->state != RESOURCE_OFFLINE &&
+                g->resources[i]->state != RESOURCE_FAILED)
+                return g->resources[i]->name;
+    return NULL;
+}
+
+static void go_on(struct asked *asked)
+{
+    const struct api *a = asked->api;
+    struct consensus_server server;
+    unsigned voters = 0;
+
+    for (unsigned i = 0; consensus_server_at(a->consensus, i, &server); i++)
+        voters += server.role == CONSENSUS_VOTER;
+    if (asked->stay > voters / 2)
+        executor_try_watchdog(a->config.executor, on_begun, asked);
+    else
+        refuse(asked, ERROR_CLUSTER_NO_QUORUM,
+               "too few other voters would go on running: some do not answer, or are about to be "
+               "reset as well. Wait for them, or reset this node all the same with --force");
+}
+
+static void on_sign(uint32_t code, const char *message, const struct value *result, void *data)
+{
+    struct asked *asked = data;
+
+    (void)message;
+    /* A node whose version does not know the call cannot be under test. */
+    asked->stay += code == ERROR_INVALID_FUNCTION || (code == 0 && !flag(result, "resets"));
+    if (--asked->waiting == 0)
+        go_on(asked);
+}
+
+static bool was_asked(const struct asked *asked, uint32_t id)
+{
+    for (unsigned i = 0; i < asked->voter_count; i++)
+        if (asked->voters[i] == id)
+            return true;
+    return false;
+}
+
+/* Ask all voters that are connected. Returns whether one is not connected yet. */
+static bool ask_voters(struct asked *asked)
+{
+    const struct api *a = asked->api;
+    struct consensus_server server;
+    struct bytes none = BYTES_INIT;
+    bool missing = false;
+
+    assert(a->resets_until_ms == UINT64_MAX); /* The note is made before any voter is asked. */
+    for (unsigned i = 0; consensus_server_at(a->consensus, i, &server); i++) {
+        struct rpc_conn *conn;
+
+        if (server.role != CONSENSUS_VOTER || server.id == a->config.self ||
+            was_asked(asked, server.id))
+            continue;
+        conn = peers_get(a->config.peers, server.id);
+        missing |= conn == NULL;
+        if (conn == NULL || asked->voter_count == NODES_MAX)
+            continue;
+        asked->voters[asked->voter_count++] = server.id;
+        asked->waiting++;
+        rpc_call(conn, "peer.watchdog", &none, SIGN_MS, on_sign, asked);
+    }
+    return missing;
+}
+
+static void on_timer_closed(uv_handle_t *handle)
+{
+    struct asked *asked = handle->data;
+
+    if (--asked->waiting == 0)
+        go_on(asked);
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    struct asked *asked = timer->data;
+
+    if (!asked->api->closing && ask_voters(asked) && clock_boot_ms() < asked->dial_until_ms)
+        return;
+    uv_close((uv_handle_t *)timer, on_timer_closed);
+}
+
+static void begin(struct api *a, struct rpc_request *r, bool force)
+{
+    const char *running = force ? NULL : running_here(a);
+    char text[NAME_BYTES_MAX + 100];
+    struct asked *asked;
+
+    if (running != NULL) {
+        snprintf(text, sizeof text,
+                 "%s runs there: drain the node first, or reset it all the same with --force",
+                 running);
+        rpc_reply_error(r, ERROR_RESOURCE_ONLINE, text);
+        return;
+    }
+    if (is_about_to_reset(a)) {
+        rpc_reply_error(r, ERROR_INVALID_STATE, "it is about to be reset already");
+        return;
+    }
+    if (!force && !fence_can_spare_self(a->config.fence)) {
+        rpc_reply_error(r, ERROR_CLUSTER_NO_QUORUM,
+                        "the other voters that are up are no majority without it, so everything "
+                        "would end: start more nodes first, or reset it all the same with --force");
+        return;
+    }
+    asked = xcalloc(1, sizeof *asked);
+    asked->api = a;
+    asked->request = r;
+    a->resets_until_ms = UINT64_MAX; /* The note stays until the test is refused or has begun. */
+    if (force || consensus_role(a->consensus) != CONSENSUS_VOTER) {
+        executor_try_watchdog(a->config.executor, on_begun, asked);
+        return;
+    }
+    asked->waiting = 1; /* The timer counts as an answer. */
+    asked->dial_until_ms = clock_boot_ms() + DIAL_MS;
+    uv_timer_init(a->config.loop, &asked->timer);
+    asked->timer.data = asked;
+    uv_timer_start(&asked->timer, on_timer, 0, DIAL_LOOK_MS);
+}
+
+void serve_watchdog(const struct request *r)
+{
+    if (flag(r->params, "begin"))
+        begin(r->api, r->rpc, flag(r->params, "force"));
+    else
+        reply_sign(r->api, r->rpc);
+}
+
+/* ------------------------------------------------------------ of another node */
+
+static void on_told(uint32_t code, const char *message, const struct value *result, void *data)
+{
+    struct bytes answer = BYTES_INIT;
+    struct msgpack_sink m;
+
+    if (code == ERROR_INVALID_FUNCTION) {
+        code = ERROR_NOT_SUPPORTED;
+        message = "its programs are too old for this: upgrade them";
+    }
+    if (code != 0) {
+        rpc_reply_error(data, code, message);
+        return;
+    }
+    msgpack_sink_init(&m, &answer);
+    sink_value(&m.sink, result);
+    rpc_reply(data, &answer);
+    bytes_release(&answer);
+}
+
+static void ask_there(const struct api *a, struct rpc_request *r, const struct node *n,
+                      const struct value *params)
+{
+    bool begin = flag(params, "begin"), down = n->state == NODE_DOWN;
+    struct rpc_conn *conn = peers_get(a->config.peers, n->id);
+    struct bytes asked = BYTES_INIT;
+    struct msgpack_sink m;
+
+    if (conn == NULL || (begin && down)) {
+        rpc_reply_error(r, down ? ERROR_HOST_NODE_NOT_AVAILABLE : ERROR_RETRY,
+                        down ? "it is down" : "it is not connected at the moment");
+        return;
+    }
+    msgpack_sink_init(&m, &asked);
+    sink_map(&m.sink, 2);
+    sink_kv_bool(&m.sink, "begin", begin);
+    sink_kv_bool(&m.sink, "force", flag(params, "force"));
+    rpc_call(conn, "peer.watchdog", &asked, begin ? BEGIN_MS : SIGN_MS, on_told, r);
+    bytes_release(&asked);
+}
+
+void serve_fence_watchdog(const struct request *r)
+{
+    const struct api *a = r->api;
+    const struct node *n;
+    const char *name = "";
+
+    value_get_str(r->params, "name", NAME_BYTES_MAX, &name);
+    n = cluster_node_by_name(replica_cluster(a->config.replica), name);
+    if (n == NULL)
+        rpc_reply_error(r->rpc, ERROR_CLUSTER_NODE_NOT_FOUND, name);
+    else if (n->id == a->config.self)
+        rpc_reply_error(r->rpc, ERROR_CLUSTER_INVALID_REQUEST,
+                        "this node would be reset before it could answer: call another node");
+    else
+        ask_there(a, r->rpc, n, r->params);
+}

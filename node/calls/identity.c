@@ -1,0 +1,101 @@
+/* identity.get: which cluster this is, and who the caller is to it. A client calls this first, to
+ * learn whether the node that has answered belongs to the cluster of its login. */
+#include "base/error.h"
+#include "net/msgpack.h"
+#include "node/calls/handlers.h"
+#include "node/config/config.h"
+#include "node/identity/keyring.h"
+#include "node/replica/replica.h"
+#include "node/server/private.h"
+#include "node/server/rights.h"
+
+static void write_node(const struct cluster *c, const struct node *n, struct sink *s)
+{
+    const struct node_keys *keys = cluster_node_keys(c, n->id);
+    unsigned count = 0;
+
+    while (keys != NULL && count < NODE_KEYS_MAX && !key_id_is_none(&keys->keys[count]))
+        count++;
+    sink_map(s, 5);
+    sink_kv_uint(s, "id", n->id);
+    sink_kv_str(s, "name", n->name);
+    sink_kv_str(s, "address", n->address);
+    sink_kv_str(s, "client_address", n->client_address[0] != '\0' ? n->client_address : NULL);
+    sink_kv_array(s, "keys", count);
+    for (unsigned i = 0; i < count; i++)
+        sink_str(s, key_id_text(&keys->keys[i]).text);
+}
+
+/* Write a founder that has a key and has never been up. A login needs that key: no voucher leads
+ * to it. */
+static void write_founder(const struct node_keys *keys, struct sink *s)
+{
+    sink_map(s, 5);
+    sink_kv_uint(s, "id", keys->node);
+    sink_kv_str(s, "name", NULL);
+    sink_kv_str(s, "address", NULL);
+    sink_kv_str(s, "client_address", NULL);
+    sink_kv_array(s, "keys", 1);
+    sink_str(s, key_id_text(&keys->keys[0]).text);
+}
+
+static void write_nodes(const struct cluster *c, struct sink *s)
+{
+    const struct node_keys *k;
+    const struct node *n;
+    uint32_t count = 0;
+
+    for (n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))
+        count++;
+    for (k = cluster_next_node_keys(c, NULL); k != NULL; k = cluster_next_node_keys(c, k))
+        count += cluster_node(c, k->node) == NULL;
+    sink_kv_array(s, "nodes", count);
+    for (n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))
+        write_node(c, n, s);
+    for (k = cluster_next_node_keys(c, NULL); k != NULL; k = cluster_next_node_keys(c, k))
+        if (cluster_node(c, k->node) == NULL)
+            write_founder(k, s);
+}
+
+void api_write_caller(const struct api *a, const struct author *who, struct sink *s)
+{
+    const struct cluster *c = replica_cluster(a->config.replica);
+    char fault[PARAMS_FAULT_BYTES];
+    uint32_t code = rights_judge_access(a, who, ACCESS_READ, fault);
+    enum access access = code == 0 ? cluster_access(c, who) : ACCESS_NONE;
+
+    sink_map(s, 3);
+    sink_kv_str(s, "name", author_name(c, who).text);
+    sink_kv_str(s, "kind", author_kind_name(who->kind));
+    sink_kv_str(s, "access", code == ERROR_NOT_READY ? NULL : api_access_name(access));
+}
+
+void serve_identity(const struct request *r)
+{
+    const struct api *a = r->api;
+    const struct cluster *c = replica_cluster(a->config.replica);
+    const struct bytes *vouchers = keyring_vouchers(a->config.keyring);
+    const struct author *who = &r->caller->author;
+    char fault[PARAMS_FAULT_BYTES];
+    uint32_t code = rights_judge_access(a, who, ACCESS_READ, fault);
+    struct bytes result = BYTES_INIT;
+    struct msgpack_sink m;
+    struct sink *s = &m.sink;
+
+    msgpack_sink_init(&m, &result);
+    sink_map(s, code == 0 ? 7 : 4);
+    sink_kv_str(s, "cluster",
+                cluster_name(c)[0] != '\0' ? cluster_name(c) : a->config.file->cluster);
+    sink_kv_bool(s, "secured", rights_are_secured(a));
+    sink_kv_bin(s, "vouchers", vouchers->len > 0 ? vouchers->data : (const void *)"",
+                vouchers->len);
+    sink_str(s, "you");
+    api_write_caller(a, who, s);
+    if (code == 0) {
+        sink_kv_str(s, "address", config_self(a->config.file)->address);
+        sink_kv_uint(s, "index", cluster_access_index(c));
+        write_nodes(c, s);
+    }
+    rpc_reply(r->rpc, &result);
+    bytes_release(&result);
+}

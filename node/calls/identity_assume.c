@@ -1,0 +1,106 @@
+/* identity.assume: holdfast-web says for which visitor a connection speaks.
+ *
+ * Invariant: a connection on which this call has succeeded has served no other call, and each later
+ * call is judged as the visitor's alone. The call must be the first of its connection, so nothing
+ * that was begun with the rights of holdfast-web goes on; and rights_judge() refuses it to a
+ * visitor, so there is no way back. docs/internals/identity.md has the whole argument. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "api/calls.h"
+#include "base/error.h"
+#include "net/msgpack.h"
+#include "node/calls/handlers.h"
+#include "node/server/connection.h"
+#include "node/server/limits.h"
+#include "node/server/private.h"
+
+/* Copy the parameter `key` into `a`; NULL if it is missing, or longer than `max`. */
+static const char *take_text(const struct value *params, const char *key, size_t max,
+                             struct arena *a)
+{
+    const char *text;
+
+    return value_get_str(params, key, max, &text) ? arena_strndup(a, text, strlen(text)) : NULL;
+}
+
+static const char *take_account(const struct value *params, struct arena *a, struct author *who)
+{
+    const struct value *list = value_get_array(params, "gids");
+    uint32_t *gids;
+
+    who->account = take_text(params, "name", USER_NAME_BYTES_MAX, a);
+    if (who->account == NULL || !value_get_u32(params, "uid", &who->uid))
+        return "a login by password needs `uid`, and a `name` of at most 64 bytes";
+    if (list == NULL || list->len == 0)
+        return NULL;
+    if (list->len > AUTHOR_GIDS_MAX)
+        return "`gids` has at most 1024 groups";
+    who->gids = gids = arena_alloc(a, list->len * sizeof *gids);
+    for (; who->gid_count < list->len; who->gid_count++) {
+        const struct value *text = &list->items[who->gid_count];
+        unsigned long long gid = strtoull(text->str, NULL, 10);
+
+        if (text->len == 0 || strspn(text->str, "0123456789") != text->len || gid > UINT32_MAX)
+            return "`gids` has the numbers of groups, each as a text of digits";
+        gids[who->gid_count] = (uint32_t)gid;
+    }
+    return NULL;
+}
+
+static const char *take_key(const struct value *params, struct arena *a, struct author *who)
+{
+    const char *key = "";
+
+    value_get_str(params, "key", SIZE_MAX, &key);
+    if (!key_id_parse(key, &who->key) || key_id_is_none(&who->key))
+        return "a token or a certificate needs `key`: sha256: and 64 hexadecimal digits";
+    if (who->role != ACCESS_NONE)
+        return "a token or a certificate has no `role` but that in the list of access";
+    if (who->kind == AUTHOR_TOKEN || !param_is_given(params, "subject"))
+        return NULL;
+    who->subject = take_text(params, "subject", AUTHOR_SUBJECT_BYTES_MAX, a);
+    return who->subject == NULL ? "`subject` has at most 1024 bytes" : NULL;
+}
+
+/* Fill `who` with texts in `a`. Returns NULL, or what is wrong. */
+static const char *take_visitor(const struct value *params, struct arena *a, struct author *who)
+{
+    for (enum author_kind kind = AUTHOR_ACCOUNT; kind < AUTHOR_KIND_END; kind++)
+        if (value_is_str(value_get(params, "kind"), author_kind_name(kind)))
+            who->kind = kind;
+    if (!author_is_visitor(who))
+        return "`kind` is password, token, certificate or anonymous";
+    if (param_is_given(params, "role") && !api_access_parse(value_get(params, "role"), &who->role))
+        return "`role` is none, read, operate or full";
+    who->address = take_text(params, "address", NAME_BYTES_MAX, a);
+    if (who->kind == AUTHOR_ACCOUNT)
+        return take_account(params, a, who);
+    return who->kind == AUTHOR_ANONYMOUS ? NULL : take_key(params, a, who);
+}
+
+void serve_assume(const struct request *r)
+{
+    struct connection *c = connection_of(r);
+    struct author who = {.node = r->api->config.self};
+    struct bytes result = BYTES_INIT;
+    struct msgpack_sink m;
+
+    if (c->calls > 1) {
+        api_refuse(r, ERROR_ACCESS_DENIED,
+                   "identity.assume must be the first call of a connection");
+        return;
+    }
+    const char *fault = take_visitor(r->params, &c->visitor, &who);
+    if (fault != NULL) {
+        rpc_reply_error(r->rpc, ERROR_INVALID_PARAMETER, fault);
+        return;
+    }
+    c->caller.author = who;
+    c->caller.address = who.address;
+    limits_rank(c);
+    msgpack_sink_init(&m, &result);
+    api_write_caller(r->api, &who, &m.sink);
+    rpc_reply(r->rpc, &result);
+    bytes_release(&result);
+}

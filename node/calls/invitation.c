@@ -1,0 +1,108 @@
+/* invitation.create, invitation.list and invitation.revoke. The inviter makes the token, and sends
+ * only what a member needs to check it (net/auth/proof.h). */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/error.h"
+#include "node/calls/query.h"
+#include "node/commands/build.h"
+#include "node/server/private.h"
+
+enum { ID_DIGITS = 2 * sizeof(struct invitation_id) };
+
+static const char DIGITS[] = "0123456789abcdef";
+static const char *const role_names[] = {
+    [INVITE_NODE] = "node", [INVITE_READER] = "read", [INVITE_ADMINISTRATOR] = "full"};
+
+static uint32_t take_bytes(struct building *b, const char *key, uint8_t *ret, size_t size)
+{
+    const uint8_t *given;
+    size_t len;
+
+    if (value_get_bin(b->params, key, &given, &len) && len == size) {
+        memcpy(ret, given, size);
+        return 0;
+    }
+    snprintf(b->fault, sizeof b->fault, "`%s` has %zu bytes", key, size);
+    return ERROR_INVALID_PARAMETER;
+}
+
+static uint32_t take_id(struct building *b)
+{
+    const char *text = "";
+
+    value_get_str(b->params, "id", ID_DIGITS, &text);
+    if (strspn(text, DIGITS) != ID_DIGITS) {
+        snprintf(b->fault, sizeof b->fault,
+                 "the id of an invitation has %d digits: `holdfast access list --invitations`",
+                 ID_DIGITS);
+        return ERROR_INVALID_PARAMETER;
+    }
+    for (unsigned i = 0; i < ID_DIGITS; i++)
+        b->cmd.invite.id.bytes[i / 2] |=
+            (uint8_t)((strchr(DIGITS, text[i]) - DIGITS) << (i % 2 == 0 ? 4 : 0));
+    return 0;
+}
+
+uint32_t build_invitation_revoke(struct building *b)
+{
+    return take_id(b);
+}
+
+uint32_t build_invitation_create(struct building *b)
+{
+    struct invitation_secrets *secrets = &b->cmd.invite.secrets;
+    uint32_t code = take_id(b);
+
+    if (code == 0)
+        code = take_bytes(b, "guest_digest", secrets->guest_digest, sizeof secrets->guest_digest);
+    if (code == 0)
+        code = take_bytes(b, "member_key", secrets->member_key, sizeof secrets->member_key);
+    if (code != 0)
+        return code;
+    value_get_str(b->params, "name", NAME_BYTES_MAX, &b->cmd.name);
+    for (uint32_t role = INVITE_NODE; role <= INVITE_ADMINISTRATOR; role++)
+        if (value_is_str(value_get(b->params, "role"), role_names[role]))
+            b->cmd.invite.role = role;
+    b->cmd.invite.valid_s = INVITATION_VALID_S;
+    if (b->cmd.invite.role == 0)
+        snprintf(b->fault, sizeof b->fault, "`role` is node, read or full");
+    else if (param_is_given(b->params, "valid_s") &&
+             !value_get_u32(b->params, "valid_s", &b->cmd.invite.valid_s))
+        snprintf(b->fault, sizeof b->fault, "`valid_s` is a 32-bit number of seconds");
+    else
+        return 0;
+    return ERROR_INVALID_PARAMETER;
+}
+
+static void view_invitation(const struct cluster *c, const struct invitation *i, struct sink *s)
+{
+    uint64_t now_ms = cluster_call_ms(c);
+    char id[ID_DIGITS + 1] = "";
+    bool is_used = !key_id_is_none(&i->used_by), is_open = !is_used && now_ms <= i->until_ms;
+
+    for (unsigned at = 0; at < ID_DIGITS; at++)
+        id[at] = DIGITS[i->id.bytes[at / 2] >> (at % 2 == 0 ? 4 : 0) & 0xf];
+    sink_map(s, 7);
+    sink_kv_str(s, "id", id);
+    sink_kv_str(s, "by", i->by_name);
+    sink_kv_str(s, "name", i->name);
+    sink_kv_str(s, "role", role_names[i->role]);
+    sink_kv_str(s, "state", is_open ? "open" : is_used ? "used" : "expired");
+    sink_kv_uint(s, "left_ms", is_open ? i->until_ms - now_ms : 0);
+    sink_kv_str(s, "used_by", is_used ? key_id_text(&i->used_by).text : NULL);
+}
+
+uint32_t answer_invitations(const struct query *q, const struct view *v, struct sink *s)
+{
+    const struct cluster *c = v->cluster;
+    uint32_t count = 0;
+
+    (void)q;
+    for (const struct invitation *i = NULL; (i = cluster_next_invitation(c, i)) != NULL;)
+        count++;
+    sink_array(s, count);
+    for (const struct invitation *i = NULL; (i = cluster_next_invitation(c, i)) != NULL;)
+        view_invitation(c, i, s);
+    return 0;
+}

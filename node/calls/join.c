@@ -1,0 +1,217 @@
+/* peer.join: a machine with an empty folder asks to be a member; see node/identity/own_id.h. */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/error.h"
+#include "base/log/log.h"
+#include "consensus/consensus.h"
+#include "net/msgpack.h"
+#include "node/calls/enroll.h"
+#include "node/calls/handlers.h"
+#include "node/identity/keyring.h"
+#include "node/identity/own_id.h"
+#include "node/membership/absent_founder.h"
+#include "node/peers/self_report.h"
+#include "node/relay/relay.h"
+#include "node/replica/replica.h"
+#include "node/server/private.h"
+
+static void sink_member(struct sink *s, uint32_t id, const char *disk)
+{
+    sink_map(s, 2);
+    sink_kv_uint(s, "id", id);
+    sink_kv_str(s, "disk", disk);
+}
+
+static uint32_t sink_founders(const struct api *a, struct sink *s)
+{
+    const struct cluster *c = replica_cluster(a->config.replica);
+    struct consensus_server server;
+    uint32_t count = 0;
+
+    for (unsigned i = 0; consensus_server_at(a->consensus, i, &server); i++) {
+        if (server.id == a->config.self || !founder_is_absent(c, server.id))
+            continue;
+        count++;
+        if (s != NULL)
+            sink_member(s, server.id, JOIN_ANY_DISK);
+    }
+    return count;
+}
+
+/* Write the members from which `self`, the new node, may accept messages. Leave out a node that
+ * waits to be replaced: it has no folder. List the answering node even if it was evicted or waits
+ * to be replaced: as long as it votes, it may be the last node that has the data. */
+static void sink_members(const struct api *a, const struct node *self, struct sink *s)
+{
+    const struct cluster *c = replica_cluster(a->config.replica);
+    const struct node *own = cluster_node(c, a->config.self);
+    bool evicted = own == NULL || own->disk[0] == '\0';
+    uint32_t count = evicted + sink_founders(a, NULL);
+
+    for (const struct node *n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))
+        count += n != self && n->disk[0] != '\0';
+    sink_kv_array(s, "members", count);
+    if (evicted)
+        sink_member(s, a->config.self, a->config.disk);
+    sink_founders(a, s);
+    for (const struct node *n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))
+        if (n != self && n->disk[0] != '\0')
+            sink_member(s, n->id, n->disk);
+}
+
+/* Send the new node its id and the members from which it may accept messages. This copy of the
+ * state now contains the new node. */
+static void joining_known(uint32_t code, void *data)
+{
+    struct guest *g = data;
+    const struct cluster *c = replica_cluster(g->api->config.replica);
+    const struct node *self = cluster_node_by_name(c, g->name);
+    bool has_key = g->claim.kind != PROOF_NONE;
+    struct bytes result = BYTES_INIT;
+    struct msgpack_sink m;
+
+    if (code == 0 && (self == NULL || strcmp(self->disk, g->disk) != 0))
+        code = ERROR_CLUSTER_NODE_NOT_MEMBER; /* The node was evicted again meanwhile. */
+    if (code != 0) {
+        guest_refuse(g, code, NULL);
+        return;
+    }
+    msgpack_sink_init(&m, &result);
+    sink_map(&m.sink, has_key ? 4 : 3);
+    sink_kv_uint(&m.sink, "id", self->id);
+    sink_kv_uint(&m.sink, "epoch", cluster_epoch(c));
+    sink_members(g->api, self, &m.sink);
+    if (has_key) {
+        sink_str(&m.sink, "welcome");
+        keyring_write_welcome(g->api->config.keyring, self->id, &g->tls.key, &m.sink);
+    }
+    guest_answer(g, &result, arena_printf(&g->arena, "has joined as node %s", self->name));
+    bytes_release(&result);
+}
+
+/* Refuse a machine that has a member's name and another data folder. Usually the machine is that
+ * member, and has lost its folder. */
+static void refuse_namesake(struct guest *g)
+{
+    const struct node *n = cluster_node_by_name(replica_cluster(g->api->config.replica), g->name);
+    char text[400];
+
+    if (n != NULL && n->state == NODE_DOWN)
+        exposure_on_last_word(g->api->config.exposure, n->id,
+                              "its data folder is empty: `holdfast node join --replace` there "
+                              "brings it back");
+    snprintf(text, sizeof text,
+             "%.100s is a member with another data folder. If this machine is that member, and has "
+             "lost the folder, run `holdfast node join --replace` here; if not, give this machine "
+             "another name",
+             g->name);
+    guest_refuse(g, ERROR_CLUSTER_NODE_EXISTS, text);
+}
+
+static void joining_done(uint32_t code, const struct reply *reply, void *data)
+{
+    struct guest *g = data;
+
+    if (code != 0)
+        guest_refuse(g, code, NULL);
+    else if (reply->code == ERROR_CLUSTER_NODE_EXISTS)
+        refuse_namesake(g);
+    else if (reply->code != 0)
+        guest_refuse(g, reply->code, reply->detail);
+    else
+        relay_read(g->api->config.relay, GUEST_CHANGE_MS, joining_known, g);
+}
+
+static void propose(struct guest *g)
+{
+    struct api *a = g->api;
+
+    /* Below ACCESS_LEVEL a member may be unable to read an author or a key, and would end. The
+     * cluster is open then, and the new node announces its key later. */
+    if (g->claim.kind != PROOF_NONE &&
+        cluster_level(replica_cluster(a->config.replica)) >= ACCESS_LEVEL) {
+        g->cmd.by = guest_author(g);
+        g->cmd.join.key = g->tls.key;
+    } else {
+        g->cmd.join.flags &= ~(uint32_t)NODE_JOIN_REPLACE;
+    }
+    if (g->claim.kind == PROOF_TOKEN)
+        g->cmd.join.invitation = guest_invitation(g)->id;
+    g->cmd.join.highest_id = consensus_highest_id(a->consensus);
+    if (strncmp(a->joining, g->disk, sizeof a->joining - 1) != 0)
+        log_info("api", "%s at %s asks to join", g->name, g->cmd.join.address);
+    snprintf(a->joining, sizeof a->joining, "%s", g->disk);
+    relay_change(a->config.relay, &g->cmd, GUEST_CHANGE_MS, joining_done, g);
+}
+
+/* Refuse a node that would be a member and get no connection. Its invitation stays unused. */
+static void propose_if_fit(struct guest *g)
+{
+    const char *fault = g->unfit;
+
+    if (fault == NULL && g->tls.distrust != NULL)
+        fault = arena_printf(&g->arena, "the cluster's authority does not vouch for this node: %s",
+                             g->tls.distrust);
+    if (fault == NULL || !keyring_is_secured(g->api->config.keyring))
+        propose(g);
+    else
+        guest_refuse(g, ERROR_ACCESS_DENIED,
+                     arena_printf(&g->arena,
+                                  "%s. All nodes need [tls] of one authority, or none: mend this "
+                                  "node's file, and restart holdfastd",
+                                  fault));
+}
+
+/* Get why the caller's file does not fit this cluster, or NULL. */
+static const char *file_fault(struct api *a, const char *cluster, uint32_t lease_ms)
+{
+    const char *fault = api_other_cluster(a, cluster);
+
+    if (fault == NULL && lease_ms != a->config.lease_ms &&
+        cluster_level(replica_cluster(a->config.replica)) < LIFE_FACTS_LEVEL)
+        return "lease_ms in its file differs from this cluster's: use the same [timing] there";
+    return fault;
+}
+
+void serve_join(const struct request *r)
+{
+    const struct value *params = r->params;
+    struct guest *g = guest_new(r);
+    const char *cluster, *address;
+    uint32_t lease_ms;
+    bool witness;
+
+    if (g == NULL)
+        return;
+    if (g->name == NULL || g->disk == NULL ||
+        !value_get_str(params, "cluster", GUEST_TEXT_BYTES_MAX, &cluster) ||
+        !value_get_str(params, "address", GUEST_TEXT_BYTES_MAX, &address) ||
+        !value_get_bool(params, "witness", &witness) ||
+        !value_get_u32(params, "lease_ms", &lease_ms)) {
+        guest_refuse(g, ERROR_INVALID_PARAMETER, "malformed peer.join");
+        return;
+    }
+    const char *fault = file_fault(r->api, cluster, lease_ms);
+    if (g->claim.kind == PROOF_NONE && keyring_is_secured(r->api->config.keyring))
+        fault = JOIN_NEEDS_TOKEN;
+    if (fault != NULL) {
+        guest_refuse(g, ERROR_ACCESS_DENIED, fault);
+        return;
+    }
+    /* The state refuses a caller without a proof if the cluster is secured meanwhile. */
+    g->cmd = (struct command){.kind = COMMAND_NODE_JOIN, .name = g->name};
+    g->cmd.join.disk = g->disk;
+    g->cmd.join.address = arena_printf(&g->arena, "%s", address);
+    g->cmd.join.flags = witness ? NODE_UP_WITNESS : 0;
+    /* Builds that do not know functional levels send neither `level` nor `level_min`. */
+    value_get_u32(params, "level", &g->cmd.join.levels.max);
+    value_get_u32(params, "level_min", &g->cmd.join.levels.min);
+    if (g->claim.kind == PROOF_NONE) {
+        propose(g);
+        return;
+    }
+    if (value_is_true(params, "replace"))
+        g->cmd.join.flags |= NODE_JOIN_REPLACE;
+    guest_admit(g, INVITE_NODE, propose_if_fit);
+}

@@ -1,0 +1,273 @@
+#include "node/calls/list.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "api/calls.h"
+#include "base/error.h"
+#include "base/format/scan.h"
+#include "base/memory.h"
+#include "base/text.h"
+#include "net/msgpack.h"
+#include "node/replica/replica.h"
+#include "node/server/private.h"
+#include "node/server/rights.h"
+
+/* Maximum size of a list. It leaves room for the rest of the answer in a frame to a client. */
+enum { LIST_BYTES_MAX = 60 << 20, PIECE_PAUSE_MS = 1 };
+
+struct listing {
+    struct list_wish wish;
+    struct rpc_request *request;
+    struct bytes items; /* Encoded one after the other. */
+    uint32_t count;
+    struct listing *next;
+};
+
+/* ------------------------------------------------------------------ parameters */
+
+static bool cursor_read(struct list_wish *w, const char *text)
+{
+    return scan_u64(&text, &w->group) && scan_text(&text, ".") && scan_u64(&text, &w->resource) &&
+           *text == '\0';
+}
+
+const char *list_wish_read(struct list_wish *w, const struct value *params)
+{
+    const char *text;
+    uint32_t limit;
+
+    if (param_is_given(params, "detail")) {
+        if (!value_get_str(params, "detail", 16, &text) || !view_detail_read(text, &w->detail))
+            return "`detail` is all, state or name";
+    }
+    if (param_is_given(params, "prefix")) {
+        if (!value_get_str(params, "prefix", NAME_BYTES_MAX, &text))
+            return "`prefix` is not the beginning of a name";
+        memcpy(w->prefix, text, strlen(text) + 1); /* Bounded by value_get_str(). */
+    }
+    if (param_is_given(params, "limit")) {
+        if (!value_get_u32(params, "limit", &limit) || limit == 0)
+            return "`limit` is a number from 1 on";
+        w->limit = limit < PAGE_OBJECTS_MAX ? limit : PAGE_OBJECTS_MAX;
+    }
+    if (param_is_given(params, "after")) {
+        if (w->limit == 0)
+            return "`after` goes with `limit`";
+        if (!value_get_str(params, "after", 64, &text) || !cursor_read(w, text))
+            return "`after` is what the last page has as `next`";
+    }
+    return NULL;
+}
+
+/* ----------------------------------------------------------------------- items */
+
+/* Get the group to go on with; NULL: the list is complete. Ids rise in the order of the list, so
+ * the cursor still works if its group was deleted. */
+static const struct group *list_group(struct list_wish *w, const struct cluster *c)
+{
+    const struct group *g = cluster_group(c, w->only != 0 ? w->only : w->group);
+
+    if (w->only != 0)
+        return w->group == 0 || w->resource > 0 ? g : NULL;
+    if (g != NULL)
+        return w->resource > 0 ? g : cluster_next_group(c, g);
+    w->resource = 0;
+    for (g = cluster_next_group(c, NULL); g != NULL && g->id <= w->group;)
+        g = cluster_next_group(c, g);
+    return g;
+}
+
+static bool is_wanted(const struct list_wish *w, const char *name)
+{
+    size_t len = strlen(w->prefix);
+
+    for (size_t i = 0; i < len; i++)
+        if (ascii_lower((unsigned char)name[i]) != ascii_lower((unsigned char)w->prefix[i]))
+            return false;
+    return true;
+}
+
+static bool is_full(const struct listing *l, unsigned looked, size_t before)
+{
+    return looked >= PIECE_OBJECTS || l->items.len - before >= PIECE_BYTES ||
+           (l->wish.limit != 0 && l->count >= l->wish.limit);
+}
+
+/* Index of the first resource of `g` whose id is above `resource`. Ids rise in the order of the
+ * list. */
+static unsigned first_after(const struct group *g, uint64_t resource)
+{
+    unsigned from = 0, to = g->resource_count;
+
+    while (from < to) {
+        unsigned middle = from + (to - from) / 2;
+        if (g->resources[middle]->id > resource)
+            to = middle;
+        else
+            from = middle + 1;
+    }
+    return from;
+}
+
+/* Write one group, or as many of its resources as there is room for. Look at one resource at least,
+ * so that every piece moves the cursor on. Returns true if the group is complete. */
+static bool write_group(struct listing *l, const struct view *v, const struct group *g,
+                        unsigned *looked, size_t before)
+{
+    struct msgpack_sink m;
+    struct list_wish *w = &l->wish;
+    unsigned first = w->resources ? first_after(g, w->resource) : 0;
+
+    msgpack_sink_init(&m, &l->items);
+    ++*looked;
+    if (!w->resources) {
+        if (is_wanted(w, g->name)) {
+            view_group_brief(v, g, w->detail, &m.sink);
+            l->count++;
+        }
+        return true;
+    }
+    for (unsigned at = first; at < g->resource_count; at++) {
+        const struct resource *r = g->resources[at];
+        if (at > first && is_full(l, *looked, before))
+            return false;
+        ++*looked;
+        w->resource = r->id;
+        if (!is_wanted(w, r->name))
+            continue;
+        view_resource_brief(v, r, w->detail, &m.sink);
+        l->count++;
+    }
+    return true;
+}
+
+/* Write the next piece of the list. Returns true if the list is complete. */
+static bool write_piece(struct listing *l, const struct view *v)
+{
+    size_t before = l->items.len;
+    unsigned looked = 0;
+    const struct group *g;
+
+    while ((g = list_group(&l->wish, v->cluster)) != NULL) {
+        bool done;
+
+        if (is_full(l, looked, before))
+            return false;
+        done = write_group(l, v, g, &looked, before);
+        l->wish.group = g->id;
+        if (!done)
+            return false;
+        l->wish.resource = 0;
+    }
+    return true;
+}
+
+/* ---------------------------------------------------------------------- answers */
+
+static void listing_free(struct listing *l)
+{
+    bytes_release(&l->items);
+    free(l);
+}
+
+static void listing_refuse(struct listing *l, uint32_t code, const char *message)
+{
+    rpc_reply_error(l->request, code, message);
+    listing_free(l);
+}
+
+static void listing_reply(struct listing *l, bool whole)
+{
+    struct bytes result = BYTES_INIT;
+    struct msgpack_sink m;
+    char next[64];
+
+    msgpack_sink_init(&m, &result);
+    if (l->wish.limit != 0)
+        sink_map(&m.sink, 2);
+    if (l->wish.limit != 0)
+        sink_str(&m.sink, "items");
+    sink_array(&m.sink, l->count);
+    bytes_append(&result, l->items.data, l->items.len);
+    bytes_release(&l->items);
+    if (l->wish.limit != 0) {
+        snprintf(next, sizeof next, "%" PRIu64 ".%" PRIu64, l->wish.group, l->wish.resource);
+        sink_kv_str(&m.sink, "next", whole ? NULL : next);
+    }
+    rpc_reply(l->request, &result);
+    bytes_release(&result);
+    listing_free(l);
+}
+
+static void lists_on_timer(uv_timer_t *timer)
+{
+    struct api *a = timer->data;
+    struct lists *lists = &a->lists;
+    struct listing *l = lists->first;
+    struct listing *next = l->next;
+    struct view v = api_view(a, replica_cluster(a->config.replica));
+    bool ends = true;
+
+    loop_gap_note(a->config.gap, "a piece of a list");
+    if (rights_refuse_now(a, l->request, l->wish.method))
+        listing_free(l);
+    else if (write_piece(l, &v))
+        listing_reply(l, true);
+    else if (l->items.len > LIST_BYTES_MAX)
+        listing_refuse(l, ERROR_MORE_DATA,
+                       "the list is larger than an answer may be: ask for it page by page with "
+                       "`limit`, or for less of each with `detail`");
+    else
+        ends = false;
+    if (ends)
+        lists->first = next;
+    if (lists->first == NULL)
+        lists->last = NULL;
+    if (lists->first != NULL)
+        uv_timer_start(timer, lists_on_timer, PIECE_PAUSE_MS, 0);
+}
+
+void list_answer(struct api *a, struct rpc_request *r, const struct list_wish *w)
+{
+    struct view v = api_view(a, replica_cluster(a->config.replica));
+    struct listing *l = xcalloc(1, sizeof *l);
+    bool whole;
+
+    l->wish = *w;
+    l->request = r;
+    whole = write_piece(l, &v);
+    if (whole || w->limit != 0) {
+        listing_reply(l, whole);
+        return;
+    }
+    if (a->lists.last != NULL)
+        a->lists.last->next = l;
+    else
+        a->lists.first = l;
+    a->lists.last = l;
+    if (a->lists.first == l)
+        uv_timer_start(&a->lists.timer, lists_on_timer, PIECE_PAUSE_MS, 0);
+}
+
+/* ------------------------------------------------------------------------- life */
+
+void lists_open(struct api *a)
+{
+    uv_timer_init(a->config.loop, &a->lists.timer);
+    a->lists.timer.data = a;
+}
+
+void lists_close(struct api *a)
+{
+    struct listing *l;
+
+    while ((l = a->lists.first) != NULL) {
+        a->lists.first = l->next;
+        listing_refuse(l, ERROR_CLUSTER_NODE_SHUTTING_DOWN, NULL);
+    }
+    a->lists.last = NULL;
+    uv_close((uv_handle_t *)&a->lists.timer, NULL);
+}

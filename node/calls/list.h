@@ -1,0 +1,48 @@
+/* Lists of groups and resources: page by page, or as a whole made in pieces. Part of the API.
+ *
+ * Invariant: one turn of the loop writes at most PIECE_OBJECTS objects and about PIECE_BYTES, and
+ * only one whole list is being made at a time. So neither the loop's turn nor the memory grows with
+ * the size of the cluster or the number of clients. A list that takes more than one turn is not a
+ * consistent snapshot: an object that changes meanwhile is listed in its old or its new state. Only
+ * a resource that changes its group may be listed twice, or not at all. */
+#ifndef HOLDFAST_NODE_CALLS_LIST_H
+#define HOLDFAST_NODE_CALLS_LIST_H
+
+#include <uv.h>
+
+#include "groupmgr/groupmgr.h"
+#include "node/views/views.h"
+
+struct api;
+struct rpc_request;
+
+enum { PAGE_OBJECTS_MAX = 1000, PIECE_OBJECTS = 4000, PIECE_BYTES = 512 << 10 };
+
+/* The options that a client has given for a list. */
+struct list_wish {
+    const struct method *method;     /* The method's right is checked again before each piece. */
+    bool resources;                  /* List resources; false: groups. */
+    uint64_t only;                   /* List only the resources of this group; 0: of all. */
+    enum view_detail detail;         /* How much to tell of each object. */
+    char prefix[NAME_BYTES_MAX + 1]; /* List only names that begin with it; case does not matter. */
+    unsigned limit;                  /* Objects in a page; 0: the whole list. */
+    uint64_t group;                  /* Cursor: go on after this group, */
+    uint64_t resource;               /* or, if not 0, in this group after this resource. */
+};
+
+/* Read the parameters `detail`, `prefix`, `limit` and `after`. Returns NULL, or what is wrong with
+ * them. */
+const char *list_wish_read(struct list_wish *w, const struct value *params);
+/* Answer the request, now or later. */
+void list_answer(struct api *a, struct rpc_request *r, const struct list_wish *w);
+
+struct listing;
+struct lists {
+    struct listing *first, *last; /* A queue; the first one is being made. */
+    uv_timer_t timer;             /* Starts the next piece of the first list. */
+};
+void lists_open(struct api *a);
+/* Refuse all lists that are not complete. */
+void lists_close(struct api *a);
+
+#endif

@@ -1,0 +1,247 @@
+/* The answer to node.metrics: what this daemon has counted (node/replica/metrics.h), and what its copy of
+ * the state shows, in the few fields that monitoring needs. The call never waits for other nodes.
+ * Groups come in pages, so that no answer takes long to make. */
+#include "node/replica/metrics.h"
+#include "base/clock.h"
+#include "base/histogram.h"
+#include "base/version.h"
+#include "consensus/consensus.h"
+#include "net/msgpack.h"
+#include "node/explain/attention.h"
+#include "node/calls/handlers.h"
+#include "node/views/quorum.h"
+#include "node/server/private.h"
+#include "node/views/badge.h"
+#include "node/views/private.h"
+#include "node/config/config.h"
+#include "node/replica/replica.h"
+#include "node/peers/space.h"
+
+/* With more resources than this, their states are left out: each would be a series on each node. */
+enum { RESOURCES_SHOWN_MAX = 1000 };
+
+/* ---------------------------------------------------------------- this node */
+
+static void write_raft(struct consensus *c, struct sink *s)
+{
+    struct consensus_end end;
+    uint64_t free_bytes = consensus_free_bytes(c);
+
+    consensus_log_end(c, &end);
+    sink_kv_map(s, "raft", 7);
+    sink_kv_bool(s, "leads", consensus_is_leader(c));
+    sink_kv_uint(s, "term", consensus_term(c));
+    sink_kv_uint(s, "commit_index", end.committed);
+    sink_kv_uint(s, "applied_index", consensus_applied_index(c));
+    sink_kv_uint(s, "snapshot_bytes", consensus_snapshot_bytes(c));
+    sink_str(s, "free_bytes");
+    if (free_bytes != UINT64_MAX)
+        sink_uint(s, free_bytes);
+    else
+        sink_nil(s);
+    sink_str(s, "write_time");
+    histogram_write(consensus_write_times(c), s);
+}
+
+/* Return whether items of `kind` rest on what this node sees itself, and not on its copy. */
+static bool is_first_hand(enum attention_kind kind)
+{
+    return kind == ATTENTION_NO_QUORUM || kind == ATTENTION_REFUSED_BY ||
+           kind == ATTENTION_NODE_AIO;
+}
+
+/* Write the number of items for each kind, also where it is 0. A copy that is not `current` counts
+ * for nothing: a node that is cut off would keep up an alert about what has long been mended. */
+static void write_attention(const struct view *v, bool current, struct sink *s)
+{
+    unsigned counts[ATTENTION_KIND_COUNT][SEVERITY_NOTICE + 1] = {{0}};
+    struct arena arena = {0};
+    struct attention_facts facts;
+    struct attention found;
+
+    view_attention_facts(v, clock_wall_ms(), &arena, &facts);
+    attention_find(&facts, &found);
+    for (unsigned i = 0; i < found.count; i++)
+        if (current || is_first_hand(found.items[i].kind))
+            counts[found.items[i].kind][found.items[i].severity]++;
+    attention_release(&found);
+    arena_release(&arena);
+    sink_kv_map(s, "attention", ATTENTION_KIND_COUNT);
+    for (enum attention_kind kind = 0; kind < ATTENTION_KIND_COUNT; kind++) {
+        const struct attention_kind_info *info = attention_kind_info(kind);
+        uint32_t severities = 0;
+
+        for (enum severity i = 0; i <= SEVERITY_NOTICE; i++)
+            severities += i == info->severity || counts[kind][i] != 0;
+        sink_kv_map(s, info->name, severities);
+        for (enum severity i = 0; i <= SEVERITY_NOTICE; i++)
+            if (i == info->severity || counts[kind][i] != 0)
+                sink_kv_uint(s, severity_name(i), counts[kind][i]);
+    }
+}
+
+enum { OWN_PAIRS = 8 + METRICS_NODE_PAIRS };
+
+static void write_own(const struct api *a, const struct view *v, bool current, struct sink *s)
+{
+    const struct node *self = cluster_node(v->cluster, v->self);
+    uint32_t lease_ms = self != NULL ? self->life.lease_ms : 0;
+    char version[VERSION_BYTES_MAX + 1];
+
+    program_version(version);
+    sink_kv_str(s, "version", version);
+    sink_kv_uint(s, "level", cluster_level(v->cluster));
+    sink_kv_str(s, "cluster", v->config->cluster);
+    sink_kv_str(s, "node", v->config->node);
+    sink_kv_uint(s, "epoch", a->config.epoch);
+    sink_kv_uint(s, "lease_ms", lease_ms != 0 ? lease_ms : a->config.lease_ms);
+    write_raft(v->consensus, s);
+    write_attention(v, current, s);
+    metrics_write_node(a->config.metrics, s);
+}
+
+/* ---------------------------------------------------------------- the state */
+
+static void write_nodes(const struct view *v, struct sink *s)
+{
+    const struct node *n = NULL;
+    uint32_t count = 0;
+
+    while ((n = cluster_next_node(v->cluster, n)) != NULL)
+        count++;
+    sink_kv_map(s, "nodes", count);
+    while ((n = cluster_next_node(v->cluster, n)) != NULL)
+        sink_kv_uint(s, n->name, n->state);
+    sink_kv_map(s, "maintenance", count);
+    while ((n = cluster_next_node(v->cluster, n)) != NULL)
+        sink_kv_uint(s, n->name, standing_is_off_as_planned(n));
+}
+
+static void write_operations(const struct view *v, struct sink *s)
+{
+    uint64_t now_ms = cluster_now_ms(v->cluster), oldest_ms = now_ms, waiting = 0;
+
+    for (const struct group *g = NULL; (g = cluster_next_group(v->cluster, g)) != NULL;) {
+        const struct operation *op = &g->operation;
+
+        if (op->kind == OPERATION_NONE)
+            continue;
+        waiting += (unsigned)op->queued + (g->next.kind != OPERATION_NONE);
+        if (op->since_ms < oldest_ms)
+            oldest_ms = op->since_ms;
+    }
+    for (const struct node *n = NULL; (n = cluster_next_node(v->cluster, n)) != NULL;)
+        if (n->drain == DRAIN_IN_PROGRESS && n->drain_why.stamp_ms < oldest_ms)
+            oldest_ms = n->drain_why.stamp_ms;
+    sink_kv_uint(s, "operations_waiting", waiting);
+    sink_kv_uint(s, "operation_oldest_ms", now_ms - oldest_ms);
+}
+
+static void write_resources(const struct view *v, struct sink *s)
+{
+    const struct group *g = NULL;
+    uint32_t count = 0;
+
+    while ((g = cluster_next_group(v->cluster, g)) != NULL)
+        count += g->resource_count;
+    if (count > RESOURCES_SHOWN_MAX)
+        count = 0;
+    sink_kv_array(s, "resources", count);
+    while (count > 0 && (g = cluster_next_group(v->cluster, g)) != NULL)
+        for (unsigned i = 0; i < g->resource_count; i++) {
+            sink_map(s, 4);
+            sink_kv_str(s, "name", g->resources[i]->name);
+            sink_kv_str(s, "group", g->name);
+            sink_kv_str(s, "type", g->resources[i]->type);
+            sink_kv_uint(s, "state_code", resource_visible_state(g->resources[i]));
+        }
+}
+
+enum { CLUSTER_PAIRS = 9 };
+
+static void write_cluster(const struct api *a, const struct view *v, struct sink *s)
+{
+    unsigned voters, voters_up;
+    char text[256];
+
+    majority_count_voters(v, &voters, &voters_up);
+    sink_kv_bool(s, "read_only", space_is_lacking(v->cluster, v->consensus, text, sizeof text));
+    sink_kv_uint(s, "voters", voters);
+    sink_kv_uint(s, "voters_up", voters_up);
+    write_nodes(v, s);
+    write_operations(v, s);
+    write_resources(v, s);
+    sink_str(s, "restarts");
+    metrics_write_restarts(a->config.metrics, v->cluster, s);
+}
+
+/* Return whether `g` is as wanted, or on its way there and not late. A group that runs while its
+ * move waits for its turn is no reason for an alert. */
+static bool is_as_wanted(const struct view *v, const struct group *g)
+{
+    struct arena arena = {0};
+    enum sign sign = standing_of_group(v, g, true, &arena).sign;
+
+    arena_release(&arena);
+    if (sign == SIGN_BUSY)
+        return !standing_is_late(g, clock_wall_ms());
+    return sign_is_as_wanted(sign) || g->state == GROUP_ONLINE;
+}
+
+static void write_group(const struct api *a, const struct view *v, const struct group *g,
+                        struct sink *s)
+{
+    sink_map(s, 4 + METRICS_GROUP_PAIRS);
+    sink_kv_str(s, "name", g->name);
+    sink_kv_uint(s, "state_code", g->state);
+    sink_kv_bool(s, "as_wanted", is_as_wanted(v, g));
+    sink_kv_str(s, "owner", view_node_name(v, g->owner));
+    metrics_write_group(a->config.metrics, g->id, s);
+}
+
+enum { PAGE_PAIRS = 2 };
+
+/* Write the groups whose ids follow `after`. Ids rise in the order of cluster_next_group(). */
+static void write_page(const struct api *a, const struct view *v, uint64_t after, struct sink *s)
+{
+    const struct group *g = cluster_next_group(v->cluster, NULL), *rest;
+    uint32_t count = 0;
+
+    while (g != NULL && g->id <= after)
+        g = cluster_next_group(v->cluster, g);
+    for (rest = g; rest != NULL && count < PAGE_OBJECTS_MAX; count++)
+        rest = cluster_next_group(v->cluster, rest);
+    sink_kv_array(s, "groups", count);
+    for (; g != rest; g = cluster_next_group(v->cluster, g)) {
+        write_group(a, v, g, s);
+        after = g->id;
+    }
+    sink_kv_uint(s, "next", rest != NULL ? after : 0);
+}
+
+void serve_metrics(const struct request *r)
+{
+    const struct api *a = r->api;
+    const struct view v = api_view(a, replica_cluster(a->config.replica));
+    uint64_t after = value_number(r->params, "after");
+    bool quorum = majority_stands(&v), first = after == 0;
+    /* A daemon that still reads its log would show the past as the present. */
+    bool current = quorum && replica_is_live(v.replica);
+    struct bytes result = BYTES_INIT;
+    struct msgpack_sink m;
+
+    loop_gap_note(a->config.gap, "node.metrics");
+    msgpack_sink_init(&m, &result);
+    sink_map(&m.sink, 2u + (first ? OWN_PAIRS : 0) + (first && current ? CLUSTER_PAIRS : 0) +
+                          (current ? PAGE_PAIRS : 0));
+    sink_kv_bool(&m.sink, "quorum", quorum);
+    sink_kv_bool(&m.sink, "current", current);
+    if (first)
+        write_own(a, &v, current, &m.sink);
+    if (first && current)
+        write_cluster(a, &v, &m.sink);
+    if (current)
+        write_page(a, &v, after, &m.sink);
+    rpc_reply(r->rpc, &result);
+    bytes_release(&result);
+}

@@ -1,0 +1,57 @@
+/* The keys of the nodes that call this one: node/identity/keyring.h. */
+#include "base/error.h"
+#include "consensus/consensus.h"
+#include "net/msgpack.h"
+#include "node/calls/handlers.h"
+#include "node/identity/keyring.h"
+#include "node/server/connection.h"
+#include "node/server/private.h"
+
+/* peer.keys: a node that does not know this node's key asks what leads to it. */
+void serve_keys(const struct request *r)
+{
+    struct bytes result = BYTES_INIT;
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &result);
+    sink_map(&m.sink, KEYRING_CLAIM_PAIRS);
+    keyring_write_claim(r->api->config.keyring, &m.sink);
+    rpc_reply(r->rpc, &result);
+    bytes_release(&result);
+}
+
+void hear_listed(const struct request *r)
+{
+    keyring_hear_leader(r->api->config.keyring, r->caller->tls, value_get(r->params, "keys"));
+}
+
+uint32_t key_fault(const struct request *r, uint32_t id, const char **ret_fault)
+{
+    struct keyring *k = r->api->config.keyring;
+
+    *ret_fault = keyring_refuse(k, id, r->caller->tls, value_get(r->params, "vouchers"));
+    if (*ret_fault == NULL)
+        return 0;
+    if (!keyring_is_superseded(k, id, r->caller->tls, r->params))
+        return ERROR_ACCESS_DENIED;
+    *ret_fault = "the cluster knows this node by another key: its data folder was emptied, or is "
+                 "older than `holdfast node rekey`";
+    return ERROR_CLUSTER_NODE_NOT_MEMBER;
+}
+
+void api_on_keys(struct api *a)
+{
+    struct keyring *k = a->config.keyring;
+
+    if (a->closing)
+        return;
+    rpc_server_set_key(a->tcp_server, keyring_own(k));
+    if (a->reached_server != NULL)
+        rpc_server_set_key(a->reached_server, keyring_own(k));
+    for (struct connection *c = a->connections; c != NULL; c = c->next) {
+        if (!c->caller.is_node || keyring_refuse(k, c->caller.node_id, c->caller.tls, NULL) == NULL)
+            continue;
+        c->caller.is_node = false;
+        rpc_close(c->rpc);
+    }
+}

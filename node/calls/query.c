@@ -1,0 +1,463 @@
+/* Answers calls that read the state, as soon as this node's copy of the state is new enough. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "api/calls.h"
+#include "base/clock.h"
+#include "base/digest.h"
+#include "base/error.h"
+#include "base/memory.h"
+#include "consensus/consensus.h"
+#include "net/msgpack.h"
+#include "node/calls/handlers.h"
+#include "node/calls/query.h"
+#include "node/fencing/agents.h"
+#include "node/fencing/fence.h"
+#include "node/relay/relay.h"
+#include "node/replica/replica.h"
+#include "node/server/limits.h"
+#include "node/server/private.h"
+#include "node/server/rights.h"
+#include "node/views/quorum.h"
+
+enum { EVENTS_LIMIT = 100 };
+
+/* A query's parameters, kept while it waits for its barrier. */
+struct query {
+    const struct method *method;
+    struct api *api;
+    struct rpc_request *request;
+    char name[NAME_BYTES_MAX + 1]; /* "" if none was given. */
+    uint64_t since;
+    uint64_t before; /* Id of a story, or number of an event. */
+    uint32_t limit;
+    uint64_t id;     /* Id of an operation or story. */
+    bool ended;      /* The operation may have ended. */
+    bool candidates; /* Placement events come with their candidates. */
+    char kind[16];   /* Kind of object that `name` names; "": any. */
+    char known[NODES_MAX * 17]; /* Digests of cards, of 16 digits each, with separators. */
+    struct list_wish list;
+    uint32_t read_code; /* How its barrier has ended. */
+};
+
+uint32_t answer_status(const struct query *q, const struct view *v, struct sink *s)
+{
+    (void)q;
+    view_status(v, s);
+    return 0;
+}
+
+uint32_t answer_attention(const struct query *q, const struct view *v, struct sink *s)
+{
+    (void)q;
+    view_attention(v, s);
+    return 0;
+}
+
+uint32_t answer_overview(const struct query *q, const struct view *v, struct sink *s)
+{
+    view_overview(v, clock_wall_ms(), q->known, s);
+    return 0;
+}
+
+/* Answer cluster.time, which a client calls before a change that it may have to repeat. This copy
+ * of the state must be new enough to show whether the cluster has CALL_UNTIL_LEVEL: see
+ * serve_time(). */
+uint32_t answer_time(const struct query *q, const struct view *v, struct sink *s)
+{
+    uint64_t now_ms = relay_now_ms(q->api->config.relay);
+    uint64_t turned_ms = cluster_call_ms(v->cluster) - cluster_now_ms(v->cluster);
+    bool known = cluster_level(v->cluster) >= CALL_UNTIL_LEVEL;
+
+    sink_map(s, known ? 3 : 1);
+    sink_kv_uint(s, "now_ms", now_ms - turned_ms);
+    if (known) {
+        sink_kv_uint(s, "until_ms", now_ms + CALL_MS_MAX);
+        sink_kv_uint(s, "for_ms", CALL_MS_MAX);
+    }
+    return 0;
+}
+
+uint32_t answer_nodes(const struct query *q, const struct view *v, struct sink *s)
+{
+    (void)q;
+    view_nodes(v, s);
+    return 0;
+}
+
+uint32_t answer_node(const struct query *q, const struct view *v, struct sink *s)
+{
+    const struct node *n = cluster_node_by_name(v->cluster, q->name);
+
+    if (n == NULL)
+        return ERROR_CLUSTER_NODE_NOT_FOUND;
+    view_node(v, n, s);
+    return 0;
+}
+
+uint32_t answer_networks(const struct query *q, const struct view *v, struct sink *s)
+{
+    (void)q;
+    if (cluster_level(v->cluster) < NETWORKS_LEVEL)
+        return ERROR_CLUSTER_INCOMPATIBLE_VERSIONS;
+    view_networks(v, s);
+    return 0;
+}
+
+uint32_t answer_network(const struct query *q, const struct view *v, struct sink *s)
+{
+    const struct network *n = cluster_network_by_name(v->cluster, q->name);
+
+    if (cluster_level(v->cluster) < NETWORKS_LEVEL)
+        return ERROR_CLUSTER_INCOMPATIBLE_VERSIONS;
+    if (n == NULL)
+        return ERROR_CLUSTER_NETWORK_NOT_FOUND;
+    view_network(v, n, s);
+    return 0;
+}
+
+uint32_t answer_interface(const struct query *q, const struct view *v, struct sink *s)
+{
+    const struct net_interface *i = cluster_interface_by_name(v->cluster, q->name);
+
+    if (cluster_level(v->cluster) < NETWORKS_LEVEL)
+        return ERROR_CLUSTER_INCOMPATIBLE_VERSIONS;
+    if (i == NULL)
+        return ERROR_CLUSTER_NETINTERFACE_NOT_FOUND;
+    view_interface(v, i, s);
+    return 0;
+}
+
+uint32_t answer_group(const struct query *q, const struct view *v, struct sink *s)
+{
+    const struct group *g = cluster_group_by_name(v->cluster, q->name);
+
+    if (g == NULL)
+        return ERROR_GROUP_NOT_FOUND;
+    view_group(v, g, true, s);
+    return 0;
+}
+
+uint32_t answer_resource(const struct query *q, const struct view *v, struct sink *s)
+{
+    const struct resource *r = cluster_resource_by_name(v->cluster, q->name);
+
+    if (r == NULL)
+        return ERROR_RESOURCE_NOT_FOUND;
+    view_resource(v, r, s);
+    return 0;
+}
+
+uint32_t answer_events(const struct query *q, const struct view *v, struct sink *s)
+{
+    view_events(v, q->since, q->before, q->limit, q->candidates, s);
+    return 0;
+}
+
+uint32_t answer_stories(const struct query *q, const struct view *v, struct sink *s)
+{
+    view_stories(v, majority_stands(v), q->before, q->limit, s);
+    return 0;
+}
+
+uint32_t answer_story(const struct query *q, const struct view *v, struct sink *s)
+{
+    return view_story(v, majority_stands(v), q->id, s) ? 0 : ERROR_NOT_FOUND;
+}
+
+uint32_t answer_settings(const struct query *q, const struct view *v, struct sink *s)
+{
+    (void)q;
+    view_settings(v, s);
+    return 0;
+}
+
+uint32_t answer_operations(const struct query *q, const struct view *v, struct sink *s)
+{
+    (void)q;
+    view_operations(v, s);
+    return 0;
+}
+
+uint32_t answer_operation(const struct query *q, const struct view *v, struct sink *s)
+{
+    const struct outcome *outcome = q->ended ? cluster_outcome(v->cluster, q->id) : NULL;
+
+    if (outcome != NULL) {
+        view_outcome(v, outcome, s);
+        return 0;
+    }
+    for (const struct group *g = cluster_next_group(v->cluster, NULL); g != NULL;
+         g = cluster_next_group(v->cluster, g)) {
+        const struct operation *op = g->next.id == q->id ? &g->next : &g->operation;
+        if (op->kind == OPERATION_NONE || op->id != q->id)
+            continue;
+        view_operation(v, g, op, s);
+        return 0;
+    }
+    return q->ended && view_ended_operation(v, q->id, s) ? 0 : ERROR_NOT_FOUND;
+}
+
+uint32_t answer_agents(const struct query *q, const struct view *v, struct sink *s)
+{
+    (void)q;
+    (void)v;
+    fence_agents_list(s);
+    return 0;
+}
+
+uint32_t answer_fences(const struct query *q, const struct view *v, struct sink *s)
+{
+    (void)q;
+    view_fencing(v, s);
+    return 0;
+}
+
+static bool asks_for(const struct query *q, const char *kind)
+{
+    return q->kind[0] == '\0' || strcmp(q->kind, kind) == 0;
+}
+
+/* If a group has the same name as a node or a resource, explain the group: most questions are about
+ * groups. */
+uint32_t answer_why(const struct query *q, const struct view *v, struct sink *s)
+{
+    const struct group *g = cluster_group_by_name(v->cluster, q->name);
+    const struct node *n = cluster_node_by_name(v->cluster, q->name);
+    const struct resource *r = cluster_resource_by_name(v->cluster, q->name);
+
+    if (g != NULL && asks_for(q, "group"))
+        view_why_group(v, g, NULL, s);
+    else if (n != NULL && asks_for(q, "node"))
+        view_why_node(v, n, s);
+    else if (r != NULL && asks_for(q, "resource"))
+        view_why_group(v, r->group, r, s);
+    else if (q->kind[0] == '\0')
+        return ERROR_NOT_FOUND;
+    else
+        return asks_for(q, "group")  ? ERROR_GROUP_NOT_FOUND
+               : asks_for(q, "node") ? ERROR_CLUSTER_NODE_NOT_FOUND
+                                     : ERROR_RESOURCE_NOT_FOUND;
+    return 0;
+}
+
+uint32_t answer_types(const struct query *q, const struct view *v, struct sink *s)
+{
+    (void)q;
+    view_types(v, s);
+    return 0;
+}
+
+/* Returns 0 if the request is answered, now or later. */
+static uint32_t query_list(struct query *q, const struct cluster *c)
+{
+    const struct group *g = NULL;
+
+    if (q->name[0] != '\0') {
+        g = cluster_group_by_name(c, q->name);
+        if (g == NULL)
+            return ERROR_GROUP_NOT_FOUND;
+        q->list.only = g->id;
+    }
+    list_answer(q->api, q->request, &q->list);
+    return 0;
+}
+
+/* Return whether `code` means "not found" and this node has just started, and has not read its data
+ * yet: the object may exist. */
+static bool is_not_read_yet(const struct api *a, uint32_t code)
+{
+    return (code == ERROR_NOT_FOUND || code == ERROR_GROUP_NOT_FOUND ||
+            code == ERROR_RESOURCE_NOT_FOUND || code == ERROR_CLUSTER_NODE_NOT_FOUND) &&
+           a->consensus != NULL && consensus_arrived_ms(a->consensus) == 0;
+}
+
+/* All consoles ask at once after a change, and with thousands of groups an overview takes
+ * milliseconds. So callers share one that is of the same state, and too young for the times and the
+ * local facts in it to differ much. */
+static void reply_overview(const struct query *q, const struct view *v)
+{
+    enum { SHARED_MS = 100 };
+    struct last_overview *last = &q->api->overview;
+    uint64_t now_ms = clock_boot_ms(), index = cluster_index(v->cluster);
+    uint64_t known = digest_bytes(q->known, strlen(q->known));
+    uint32_t leader = consensus_leader(v->consensus);
+    struct msgpack_sink m;
+
+    if (last->answer.len == 0 || last->index != index || last->leader != leader ||
+        last->known != known || now_ms - last->at_ms >= SHARED_MS) {
+        *last = (struct last_overview){last->answer, index, now_ms, known, leader};
+        bytes_clear(&last->answer);
+        msgpack_sink_init(&m, &last->answer);
+        answer_overview(q, v, &m.sink);
+    }
+    rpc_reply(q->request, &last->answer);
+}
+
+static void query_finish(uint32_t code, void *data)
+{
+    struct query *q = data;
+    struct view v = api_view(q->api, replica_cluster(q->api->config.replica));
+    struct bytes result = BYTES_INIT;
+    struct msgpack_sink m;
+    char message[READ_FAILURE_BYTES];
+
+    loop_gap_note(q->api->config.gap, q->method->name);
+    code = api_read_failure(q->api, code, message, sizeof message);
+    if (code == 0 && q->method->answer == NULL) { /* list.h answers. */
+        code = query_list(q, v.cluster);
+        if (code == 0) {
+            free(q);
+            return;
+        }
+    }
+    if (code == 0 && q->method->answer == answer_overview) {
+        reply_overview(q, &v);
+        free(q);
+        return;
+    }
+    msgpack_sink_init(&m, &result);
+    if (code == 0)
+        code = q->method->answer(q, &v, &m.sink);
+    if (is_not_read_yet(q->api, code)) {
+        code = ERROR_CLUSTER_NODE_NOT_READY;
+        snprintf(message, sizeof message,
+                 "this node was started, and reads its data when enough of the others are up: see "
+                 "`holdfast cluster status --stale`");
+    }
+    if (code == ERROR_CLUSTER_INCOMPATIBLE_VERSIONS && message[0] == '\0')
+        snprintf(message, sizeof message,
+                 "%s needs a later functional level: `holdfast cluster update-level` once all "
+                 "nodes are upgraded",
+                 q->method->name);
+    if (code == 0) {
+        rpc_reply(q->request, &result);
+    } else {
+        if (message[0] == '\0' && q->method->answer == answer_story)
+            snprintf(message, sizeof message, "this node keeps no story %" PRIu64, q->id);
+        else if (message[0] == '\0' && code == ERROR_NOT_FOUND && q->name[0] == '\0')
+            snprintf(message, sizeof message, "the operation has ended%s, or never existed",
+                     q->ended ? " too long ago" : "");
+        else if (message[0] == '\0')
+            snprintf(message, sizeof message, "%s%s%s", error_text(code),
+                     q->name[0] != '\0' ? ": " : "", q->name);
+        rpc_reply_error(q->request, code, message);
+    }
+    bytes_release(&result);
+    free(q);
+}
+
+static void query_resume(void *data)
+{
+    struct query *q = data;
+
+    if (rights_refuse_now(q->api, q->request, q->method))
+        free(q);
+    else
+        query_finish(q->read_code, q);
+}
+
+/* One barrier may end for thousands of queries. Each is answered in the time of its caller; the
+ * state can only be newer by then. */
+static void query_caught_up(uint32_t code, void *data)
+{
+    struct query *q = data;
+
+    q->read_code = code;
+    limits_defer(q->request, query_resume, q);
+}
+
+/* Make a query from the call's parameters. */
+static struct query *query_new(const struct request *r)
+{
+    const struct value *params = r->params;
+    struct query *q = xcalloc(1, sizeof *q);
+    const char *text;
+
+    q->method = r->method;
+    q->api = r->api;
+    q->request = r->rpc;
+    q->limit = EVENTS_LIMIT;
+    value_get_uint(params, "id", &q->id);
+    value_get_bool(params, "ended", &q->ended);
+    value_get_bool(params, "candidates", &q->candidates);
+    if (value_get_str(params, "kind", sizeof q->kind - 1, &text))
+        snprintf(q->kind, sizeof q->kind, "%s", text);
+    value_get_uint(params, "since", &q->since);
+    q->before = UINT64_MAX;
+    value_get_uint(params, "before", &q->before);
+    value_get_u32(params, "limit", &q->limit);
+    if (value_get_str(params, "known", sizeof q->known - 1, &text))
+        snprintf(q->known, sizeof q->known, "%s", text);
+    for (const struct param *p = r->method->params; p->type != PARAM_END; p++)
+        if (p->type == PARAM_NAME && value_get_str(params, p->name, NAME_BYTES_MAX, &text))
+            snprintf(q->name, sizeof q->name, "%s", text);
+    return q;
+}
+
+/* Answer as soon as this copy has caught up with the cluster's present state. If `stale` is set,
+ * answer at once. */
+static void query_start(struct query *q, const struct value *params)
+{
+    bool stale = false;
+
+    value_get_bool(params, "stale", &stale);
+    if (stale)
+        query_finish(0, q);
+    else
+        relay_read(q->api->config.relay, api_timeout(params), query_caught_up, q);
+}
+
+void serve_query(const struct request *r)
+{
+    query_start(query_new(r), r->params);
+}
+
+void serve_query_here(const struct request *r)
+{
+    query_finish(0, query_new(r));
+}
+
+/* Answer cluster.time. If this copy shows CALL_UNTIL_LEVEL and this node knows a leader, answer at
+ * once. Otherwise wait until the copy is current, as for any other read.
+ *
+ * A node that has just started does not know the level yet. If it answered at once, the client's
+ * call would carry no time, and could be applied twice when the cluster's clock jumps between two
+ * copies of the call. On a node that is cut off, the cluster's time stands still. If that node
+ * answered at once, the call would carry a time that has already passed on the nodes that the
+ * client asks next. */
+void serve_time(const struct request *r)
+{
+    if (consensus_leader(r->api->consensus) != 0 &&
+        cluster_level(replica_cluster(r->api->config.replica)) >= CALL_UNTIL_LEVEL)
+        serve_query_here(r);
+    else
+        serve_query(r);
+}
+
+static void serve_list(const struct request *r, bool resources)
+{
+    struct query *q = query_new(r);
+    const char *fault = list_wish_read(&q->list, r->params);
+
+    q->list.resources = resources;
+    q->list.method = r->method;
+    if (fault == NULL) {
+        query_start(q, r->params);
+        return;
+    }
+    rpc_reply_error(r->rpc, ERROR_INVALID_PARAMETER, fault);
+    free(q);
+}
+
+void serve_groups(const struct request *r)
+{
+    serve_list(r, false);
+}
+
+void serve_resources(const struct request *r)
+{
+    serve_list(r, true);
+}

@@ -1,0 +1,158 @@
+/* cluster.survey and cluster.recover, for an operator on the local machine. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/error.h"
+#include "base/log/log.h"
+#include "base/memory.h"
+#include "consensus/consensus.h"
+#include "net/msgpack.h"
+#include "node/calls/handlers.h"
+#include "node/config/config.h"
+#include "node/membership/rollback.h"
+#include "node/membership/survey.h"
+#include "node/replica/replica.h"
+#include "node/server/private.h"
+
+/* A call that waits for its survey. */
+struct recovering {
+    struct api *api;
+    struct rpc_request *request;
+    bool act;                  /* Recover, if the survey allows it; false: only show the survey. */
+    bool force;                /* Recover even if another node has the newer log. */
+    uint32_t epoch;            /* The epoch that is to begin. */
+    struct consensus_end seen; /* End of the log that the operator was shown. */
+};
+
+static void answer_map(struct rpc_request *r, uint32_t epoch)
+{
+    struct bytes result = BYTES_INIT;
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &result);
+    sink_map(&m.sink, 1);
+    sink_kv_uint(&m.sink, "epoch", epoch);
+    rpc_reply(r, &result);
+    bytes_release(&result);
+}
+
+/* Returns 0 if the cluster may be recovered, or a code with the reason. */
+static uint32_t refusal_of(const struct recovering *c, struct survey *s, const char **ret_why)
+{
+    struct consensus_end end = survey_end(s);
+    bool forcible;
+    uint32_t code = survey_refusal(s, ret_why, &forcible);
+
+    if (code != 0 && !(forcible && c->force))
+        return code;
+    if (end.term == c->seen.term && end.index == c->seen.index)
+        return 0;
+    *ret_why = "this node's log has changed since it was shown: look at it again";
+    return ERROR_RETRY;
+}
+
+static void recover(struct recovering *c, struct survey *s)
+{
+    struct api *a = c->api;
+    const char *why = NULL;
+    uint32_t code = refusal_of(c, s, &why);
+
+    if (code == 0) {
+        code = a->config.recover(c->epoch, survey_longest_lease_ms(s), a->config.data);
+        why = NULL;
+    }
+    if (code != 0)
+        rpc_reply_error(c->request, code, why);
+    else
+        answer_map(c->request, c->epoch);
+}
+
+static void show(struct recovering *c, struct survey *s)
+{
+    struct bytes result = BYTES_INIT;
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &result);
+    survey_write(s, &m.sink);
+    rpc_reply(c->request, &result);
+    bytes_release(&result);
+}
+
+static void surveyed(struct survey *s, uint32_t code, const char *why, void *data)
+{
+    struct recovering *c = data;
+
+    if (code != 0)
+        rpc_reply_error(c->request, code, why);
+    else if (c->act)
+        recover(c, s);
+    else
+        show(c, s);
+    survey_free(s);
+    free(c);
+}
+
+static uint32_t read_params(struct recovering *c, const struct value *params, const char **ret_why)
+{
+    const char *name;
+
+    value_get_bool(params, "force", &c->force);
+    *ret_why = "`name`, `last_term` and `last_index` must be as in the answer of cluster.survey, "
+               "`epoch` one more than there";
+    if (!value_get_str(params, "name", NAME_BYTES_MAX, &name) ||
+        !value_get_u32(params, "epoch", &c->epoch) ||
+        !value_get_uint(params, "last_term", &c->seen.term) ||
+        !value_get_uint(params, "last_index", &c->seen.index))
+        return ERROR_INVALID_PARAMETER;
+    *ret_why = "that is not the name of this cluster";
+    /* Accept the name that the survey showed, and the one that is now in the configuration file. */
+    if (!name_equal(name, cluster_name(replica_cluster(c->api->config.replica))) &&
+        !name_equal(name, c->api->config.file->cluster))
+        return ERROR_INVALID_PARAMETER;
+    *ret_why = "a new epoch is one more than the present one";
+    return c->epoch <= c->api->config.epoch + 1 ? 0 : ERROR_INVALID_PARAMETER;
+}
+
+/* Survey the nodes for `c`, and go on in surveyed(). */
+static void survey(struct recovering *c)
+{
+    const struct api *a = c->api;
+    struct survey_config config = {.loop = a->config.loop,
+                                   .raft_dir = a->config.raft_dir,
+                                   .consensus = a->consensus,
+                                   .peers = a->config.peers,
+                                   .state = replica_cluster(a->config.replica),
+                                   .self = a->config.self,
+                                   .epoch = a->config.epoch,
+                                   .self_witness = a->config.witness,
+                                   .self_waiting = marks_is_waiting(a->config.marks),
+                                   .closing = &a->closing};
+
+    survey_begin(&config, surveyed, c);
+}
+
+void serve_survey(const struct request *r)
+{
+    struct recovering *c = xcalloc(1, sizeof *c);
+
+    *c = (struct recovering){.api = r->api, .request = r->rpc};
+    survey(c);
+}
+
+void serve_recover(const struct request *r)
+{
+    struct recovering *c = xcalloc(1, sizeof *c);
+    const char *why;
+
+    *c = (struct recovering){.api = r->api, .request = r->rpc, .act = true};
+    uint32_t code = read_params(c, r->params, &why);
+    if (code == 0 && c->epoch > r->api->config.epoch) {
+        survey(c);
+        return;
+    }
+    if (code != 0)
+        rpc_reply_error(r->rpc, code, why);
+    else
+        answer_map(r->rpc, c->epoch); /* A repeated call: recovery is done, or will be soon. */
+    free(c);
+}

@@ -1,0 +1,267 @@
+/* The calls of the cluster registry: docs/api/registry.md. */
+#include "node/calls/registry.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/error.h"
+#include "net/msgpack.h"
+#include "node/calls/handlers.h"
+#include "node/commands/build.h"
+#include "node/relay/relay.h"
+#include "node/replica/replica.h"
+#include "node/server/deferred.h"
+#include "node/server/limits.h"
+#include "node/server/private.h"
+#include "node/server/rights.h"
+
+enum { READ_BYTES_MAX = 4 << 20 }; /* Data in the answer to one registry.read. */
+
+#define fault_with(fault, code, ...) (snprintf(fault, PARAMS_FAULT_BYTES, __VA_ARGS__), code)
+
+/* ------------------------------------------------------------------ steps */
+
+static bool has_only_keys(const struct value *map, const char *const *keys)
+{
+    for (uint32_t i = 0; i < map->len; i++) {
+        const char *const *key = keys;
+
+        while (*key != NULL && !value_is_str(&map->pairs[i].key, *key))
+            key++;
+        if (*key == NULL)
+            return false;
+    }
+    return true;
+}
+
+/* Read `key` and `value` of a step or a read. Returns what is wrong, or NULL. */
+static const char *names_read(const struct value *item, struct registry_step *ret)
+{
+    if (!value_get_str(item, "key", SIZE_MAX, &ret->key))
+        return "`key` must be a text";
+    if (param_is_given(item, "value") && !value_get_str(item, "value", SIZE_MAX, &ret->value))
+        return "`value` must be a text";
+    return NULL;
+}
+
+static const char *step_read(const struct value *item, struct registry_step *ret)
+{
+    static const char *const keys[] = {"do", "key", "value", "type", "data", NULL};
+
+    if (item->type != VALUE_MAP || !has_only_keys(item, keys))
+        return "a step is a map of `do`, `key`, `value`, `type` and `data`";
+    for (unsigned verb = REGISTRY_CREATE_KEY; verb < REGISTRY_VERB_END; verb++)
+        if (value_is_str(value_get(item, "do"), registry_verb_name((enum registry_verb)verb)))
+            ret->verb = (enum registry_verb)verb;
+    if (ret->verb == 0)
+        return "`do` must be create-key, delete-key, delete-empty-key, set, delete, exists, "
+               "absent, key-exists, key-absent, equal, unequal, greater or less";
+    if (param_is_given(item, "type") && !value_get_u32(item, "type", &ret->type))
+        return "`type` must be a 32-bit number";
+    if (param_is_given(item, "data") && !value_get_bin(item, "data", &ret->data, &ret->len))
+        return "`data` must be bytes";
+    return names_read(item, ret);
+}
+
+/* Check the form of the steps. The state machine checks names and sizes. */
+uint32_t build_registry_write(struct building *b)
+{
+    const struct value *list = value_get(b->params, "steps");
+
+    if (list->len > REGISTRY_STEPS_MAX)
+        return fault_with(b->fault, ERROR_INVALID_PARAMETER, "one call has at most %d steps",
+                          REGISTRY_STEPS_MAX);
+    struct registry_step *steps = arena_alloc(&b->arena, (list->len + 1) * sizeof *steps);
+    for (uint32_t i = 0; i < list->len; i++) {
+        const char *fault = step_read(&list->items[i], &steps[i]);
+
+        if (fault != NULL)
+            return fault_with(b->fault, ERROR_INVALID_PARAMETER, "step %u: %s", i, fault);
+    }
+    b->cmd.registry.steps = (struct registry_steps){steps, list->len};
+    return 0;
+}
+
+void view_registry_changes(uint64_t number, const struct registry_steps *changes, struct sink *s)
+{
+    sink_map(s, 2);
+    sink_kv_uint(s, "number", number);
+    if (changes->count == 0) {
+        sink_kv_str(s, "changes", NULL);
+        return;
+    }
+    sink_kv_array(s, "changes", changes->count);
+    for (unsigned i = 0; i < changes->count; i++) {
+        const struct registry_step *change = &changes->items[i];
+
+        sink_map(s, 5);
+        sink_kv_str(s, "do", registry_verb_name(change->verb));
+        sink_kv_str(s, "key", change->key);
+        sink_kv_str(s, "value", change->value);
+        sink_kv_uint(s, "type", change->type);
+        if (change->verb == REGISTRY_SET)
+            sink_kv_bin(s, "data", change->data, change->len);
+        else
+            sink_kv_str(s, "data", NULL);
+    }
+}
+
+/* ---------------------------------------------------------------- answers */
+
+static void view_key(const struct registry_key *key, bool with_data, struct sink *s)
+{
+    char *path = registry_key_path(key);
+
+    sink_map(s, 4);
+    sink_kv_str(s, "key", path);
+    free(path);
+    sink_kv_uint(s, "written_ms", key->written_ms);
+    sink_kv_array(s, "subkeys", key->subkey_count);
+    for (unsigned i = 0; i < key->subkey_count; i++) {
+        sink_map(s, 2);
+        sink_kv_str(s, "name", key->subkeys[i]->name);
+        sink_kv_uint(s, "written_ms", key->subkeys[i]->written_ms);
+    }
+    sink_kv_array(s, "values", key->value_count);
+    for (unsigned i = 0; i < key->value_count; i++) {
+        const struct registry_value *v = key->values[i];
+
+        sink_map(s, 4);
+        sink_kv_str(s, "name", v->name);
+        sink_kv_uint(s, "type", v->type);
+        sink_kv_uint(s, "size", v->len);
+        if (with_data)
+            sink_kv_bin(s, "data", v->data, v->len);
+        else
+            sink_kv_str(s, "data", NULL);
+    }
+}
+
+static uint32_t answer_get(const struct cluster *c, const struct value *params, struct sink *s,
+                           char *fault)
+{
+    const char *path = value_get(params, "key")->str;
+    const struct registry_key *key = cluster_registry_key(c, path);
+    bool with_data = true;
+
+    if (registry_path_fault(path) != NULL)
+        return fault_with(fault, ERROR_INVALID_NAME, "%s", registry_path_fault(path));
+    if (key == NULL)
+        return fault_with(fault, ERROR_FILE_NOT_FOUND, "the registry has no such key");
+    value_get_bool(params, "data", &with_data);
+    view_key(key, with_data, s);
+    return 0;
+}
+
+static uint32_t answer_read(const struct cluster *c, const struct value *params, struct sink *s,
+                            char *fault)
+{
+    static const char *const keys[] = {"key", "value", NULL};
+    const struct value *list = value_get(params, "reads");
+    size_t bytes = 0;
+
+    if (list->len > REGISTRY_STEPS_MAX)
+        return fault_with(fault, ERROR_INVALID_PARAMETER, "one call has at most %d reads",
+                          REGISTRY_STEPS_MAX);
+    sink_array(s, list->len);
+    for (uint32_t i = 0; i < list->len; i++) {
+        const struct value *item = &list->items[i];
+        struct registry_step read = {.value = ""};
+
+        if (item->type != VALUE_MAP || !has_only_keys(item, keys) ||
+            names_read(item, &read) != NULL)
+            return fault_with(fault, ERROR_INVALID_PARAMETER,
+                              "step %u: a read is a map of the texts `key` and `value`", i);
+        const struct registry_value *v =
+            registry_key_value(cluster_registry_key(c, read.key), read.value);
+        if (v == NULL) {
+            sink_nil(s);
+            continue;
+        }
+        bytes += v->len;
+        if (bytes > READ_BYTES_MAX)
+            return fault_with(fault, ERROR_MORE_DATA, "step %u: one call reads at most %d MiB", i,
+                              READ_BYTES_MAX >> 20);
+        sink_map(s, 2);
+        sink_kv_uint(s, "type", v->type);
+        sink_kv_bin(s, "data", v->data, v->len);
+    }
+    return 0;
+}
+
+/* ---------------------------------------------------------------- serving */
+
+typedef uint32_t answer_fn(const struct cluster *c, const struct value *params, struct sink *s,
+                           char *fault);
+
+/* A read that waits for its barrier. Its parameters do not fit into a struct query. */
+struct reading {
+    struct held *held; /* Its arena holds this struct. */
+    answer_fn *answer;
+    uint32_t code; /* How its barrier has ended. */
+};
+
+static void reply(const struct request *r, answer_fn *answer, uint32_t code)
+{
+    const struct cluster *c = replica_cluster(r->api->config.replica);
+    struct bytes result = BYTES_INIT;
+    struct msgpack_sink m;
+    struct reply why = {0};
+    char message[READ_FAILURE_BYTES];
+
+    loop_gap_note(r->api->config.gap, r->method->name);
+    msgpack_sink_init(&m, &result);
+    code = api_read_failure(r->api, code, message, sizeof message);
+    if (code == 0) {
+        code = cluster_level_check(c, &(struct command){.kind = COMMAND_REGISTRY_WRITE}, &why);
+        snprintf(message, sizeof message, "%s", why.detail);
+    }
+    if (code == 0)
+        code = answer(c, r->params, &m.sink, message);
+    if (code == 0)
+        rpc_reply(r->rpc, &result);
+    else
+        rpc_reply_error(r->rpc, code, message[0] != '\0' ? message : NULL);
+    bytes_release(&result);
+}
+
+static void reading_resume(void *data)
+{
+    struct reading *reading = data;
+    const struct request *r = &reading->held->request;
+
+    if (!rights_refuse_now(r->api, r->rpc, r->method))
+        reply(r, reading->answer, reading->code);
+    held_free(reading->held);
+}
+
+static void reading_caught_up(uint32_t code, void *data)
+{
+    struct reading *reading = data;
+
+    reading->code = code;
+    limits_defer(reading->held->request.rpc, reading_resume, reading);
+}
+
+static void serve_reading(const struct request *r, answer_fn *answer)
+{
+    if (value_is_true(r->params, "stale")) {
+        reply(r, answer, 0);
+        return;
+    }
+    struct held *held = held_new(r);
+    struct reading *reading = arena_alloc(&held->arena, sizeof *reading);
+
+    *reading = (struct reading){.held = held, .answer = answer};
+    relay_read(r->api->config.relay, api_timeout(r->params), reading_caught_up, reading);
+}
+
+void serve_registry_get(const struct request *r)
+{
+    serve_reading(r, answer_get);
+}
+
+void serve_registry_read(const struct request *r)
+{
+    serve_reading(r, answer_read);
+}

@@ -1,0 +1,128 @@
+/* Gives a node a new key (node/identity/keyring.h).
+ *
+ *   node.rekey  {name, replaces}  -> {key}
+ *   peer.rekey  {replaces}        -> the same, of that node
+ *
+ * The answer comes when the node shows the new key. The state lists it a moment later, and drops
+ * the old one after a lease. A node whose key is not `replaces` any more only answers, so a call
+ * that is repeated makes no second key. */
+#include <stdlib.h>
+
+#include "base/error.h"
+#include "base/memory.h"
+#include "net/msgpack.h"
+#include "node/calls/handlers.h"
+#include "node/identity/keyring.h"
+#include "node/peers/peers.h"
+#include "node/replica/replica.h"
+#include "node/server/private.h"
+
+enum { REKEY_MS = 20000, TEXT_BYTES_MAX = sizeof(struct key_id_text) };
+
+struct rekeying {
+    const struct keyring *keyring;
+    struct rpc_request *request;
+};
+
+static void reply_key(struct rpc_request *request, const char *key)
+{
+    struct bytes result = BYTES_INIT;
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &result);
+    sink_map(&m.sink, 1);
+    sink_kv_str(&m.sink, "key", key);
+    rpc_reply(request, &result);
+    bytes_release(&result);
+}
+
+static void on_rekeyed(uint32_t code, const char *why, void *data)
+{
+    struct rekeying *r = data;
+
+    if (code == 0)
+        reply_key(r->request, key_id_text(tls_key_id(keyring_own(r->keyring))).text);
+    else
+        rpc_reply_error(r->request, code, why);
+    free(r);
+}
+
+void serve_own_rekey(const struct request *r)
+{
+    struct keyring *k = r->api->config.keyring;
+    const struct key_id *own = tls_key_id(keyring_own(k));
+    struct key_id replaces = *own;
+    const char *text;
+
+    if (value_get(r->params, "replaces") != NULL &&
+        value_get(r->params, "replaces")->type != VALUE_NIL &&
+        (!value_get_str(r->params, "replaces", TEXT_BYTES_MAX, &text) ||
+         !key_id_parse(text, &replaces))) {
+        rpc_reply_error(r->rpc, ERROR_INVALID_PARAMETER,
+                        "`replaces` is not a key: sha256: and 64 hexadecimal digits");
+        return;
+    }
+    if (!key_id_equal(&replaces, own)) {
+        reply_key(r->rpc, key_id_text(own).text);
+        return;
+    }
+    struct rekeying *rekeying = xcalloc(1, sizeof *rekeying);
+    *rekeying = (struct rekeying){k, r->rpc};
+    if (keyring_rekey(k, on_rekeyed, rekeying))
+        return;
+    free(rekeying);
+    rpc_reply_error(r->rpc, ERROR_BUSY, "the node is writing a new key: wait for its disk");
+}
+
+static void on_answer(uint32_t code, const char *message, const struct value *result, void *data)
+{
+    const char *key = NULL;
+
+    if (code == 0 && value_get_str(result, "key", TEXT_BYTES_MAX, &key))
+        reply_key(data, key);
+    else
+        rpc_reply_error(data, code != 0 ? code : ERROR_INVALID_DATA, message);
+}
+
+static void pass_on(const struct request *r, struct rpc_conn *conn)
+{
+    struct bytes params = BYTES_INIT;
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &params);
+    sink_value(&m.sink, r->params);
+    rpc_call(conn, "peer.rekey", &params, REKEY_MS, on_answer, r->rpc);
+    bytes_release(&params);
+}
+
+void serve_rekey(const struct request *r)
+{
+    const struct api *a = r->api;
+    const struct cluster *c = replica_cluster(a->config.replica);
+    struct rpc_conn *conn = NULL;
+    struct reply refusal = {0};
+    const char *name = "";
+
+    value_get_str(r->params, "name", NAME_BYTES_MAX, &name);
+    const struct node *n = cluster_node_by_name(c, name);
+    if (n == NULL) {
+        rpc_reply_error(r->rpc, ERROR_CLUSTER_NODE_NOT_FOUND, name);
+        return;
+    }
+    uint32_t code = cluster_level_check(c, &(struct command){.kind = COMMAND_NODE_KEYS}, &refusal);
+    if (code != 0) {
+        rpc_reply_error(r->rpc, code, refusal.detail);
+    } else if (n->id == a->config.self) {
+        serve_own_rekey(r);
+    } else if ((conn = peers_get(a->config.peers, n->id)) != NULL) {
+        pass_on(r, conn);
+    } else if (n->state != NODE_DOWN) {
+        rpc_reply_error(r->rpc, ERROR_HOST_NODE_NOT_AVAILABLE,
+                        "a node makes its new key itself, and this node has no connection to it "
+                        "now: repeat the command in a moment, or give it on that node");
+    } else {
+        rpc_reply_error(r->rpc, ERROR_HOST_NODE_NOT_AVAILABLE,
+                        "a node makes its new key itself, and that node does not answer: start it. "
+                        "If it is stolen or lost, `holdfast node evict` ends its key");
+    }
+}

@@ -1,0 +1,395 @@
+/* resource.logs: shows the output of a service. A client may ask any node.
+ *
+ *   resource.logs  {name, node, lines, after, after_node}  -> {node, text, next, failed_on}
+ *   peer.output    {name, lines, after}                    -> the same, from that node's own files;
+ *                                                             failed_on is nil
+ *
+ * A service's log is on the node where it runs or ran last, so the node that is asked passes the
+ * question on. Files are read on a thread of the pool, which also masks the resource's secrets
+ * (resources/logs/masked.h). Loop thread. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <utlist.h>
+
+#include "base/error.h"
+#include "base/memory.h"
+#include "consensus/consensus.h"
+#include "net/msgpack.h"
+#include "node/calls/handlers.h"
+#include "node/config/config.h"
+#include "node/peers/peers.h"
+#include "node/replica/replica.h"
+#include "node/server/private.h"
+#include "node/views/redact.h"
+#include "resources/logs/read.h"
+#include "resources/os/secret_files.h"
+
+enum { LINES_PRESET = 20, PEER_TIMEOUT_MS = 5000, KEPT_INDEXES_MAX = 64 };
+
+/* A question for a service's log. */
+struct wish {
+    char name[NAME_BYTES_MAX + 1];
+    uint32_t lines;
+    bool follows; /* Read only what comes after offset `after`. */
+    uint64_t after;
+};
+
+/* The last failure of the resource, if it was on another node than the one whose log is shown. */
+struct elsewhere {
+    char node[NAME_BYTES_MAX + 1]; /* "": no such failure within the last day. */
+    uint64_t stamp_ms;
+};
+
+static void write_elsewhere(const struct elsewhere *e, struct sink *s)
+{
+    if (e->node[0] == '\0') {
+        sink_str(s, "failed_on");
+        sink_nil(s);
+        return;
+    }
+    sink_kv_map(s, "failed_on", 2);
+    sink_kv_str(s, "node", e->node);
+    sink_kv_uint(s, "stamp_ms", e->stamp_ms);
+}
+
+static struct wish wish_read(const struct value *params)
+{
+    struct wish w = {.lines = LINES_PRESET};
+    const char *name;
+
+    if (value_get_str(params, "name", NAME_BYTES_MAX, &name))
+        snprintf(w.name, sizeof w.name, "%s", name);
+    value_get_u32(params, "lines", &w.lines);
+    w.follows = value_get_uint(params, "after", &w.after);
+    return w;
+}
+
+/* --------------------------------------------------------------- kept indexes */
+
+/* The indexes of a log that was read lately, so that following it costs only what is new. A reading
+ * takes them out of the list while its thread works, so no two threads share them. */
+struct kept_indexes {
+    char service[NAME_BYTES_MAX + 1];
+    struct log_index index, rotated_index;
+    struct kept_indexes *next, *prev;
+};
+
+static void kept_free(struct api *a, struct kept_indexes *k)
+{
+    DL_DELETE(a->kept_indexes, k);
+    log_index_release(&k->index);
+    log_index_release(&k->rotated_index);
+    free(k);
+}
+
+static void indexes_take(struct api *a, struct log_source *s)
+{
+    struct kept_indexes *k = a->kept_indexes;
+
+    while (k != NULL && strcmp(k->service, s->service) != 0)
+        k = k->next;
+    if (k == NULL)
+        return;
+    s->index = k->index;
+    s->rotated_index = k->rotated_index;
+    DL_DELETE(a->kept_indexes, k);
+    free(k);
+}
+
+static void indexes_keep(struct api *a, const struct log_source *s)
+{
+    struct kept_indexes *k = xcalloc(1, sizeof *k);
+    unsigned count;
+
+    *k = (struct kept_indexes){.index = s->index, .rotated_index = s->rotated_index};
+    snprintf(k->service, sizeof k->service, "%s", s->service);
+    DL_APPEND(a->kept_indexes, k);
+    DL_COUNT(a->kept_indexes, k, count);
+    if (count > KEPT_INDEXES_MAX)
+        kept_free(a, a->kept_indexes);
+}
+
+void logs_free(struct api *a)
+{
+    while (a->kept_indexes != NULL)
+        kept_free(a, a->kept_indexes);
+}
+
+/* --------------------------------------------------------------- of this node */
+
+struct reading {
+    uv_work_t work; /* Must be first: its pointer is cast to the reading. */
+    struct api *api;
+    struct rpc_request *request;
+    char *folder;
+    struct log_source source;
+    const char *node; /* Borrowed from the configuration, which outlives the loop. */
+    struct wish wish;
+    struct elsewhere elsewhere;
+    const char *dir;    /* The data folder; borrowed, as `node` is. */
+    struct secrets set; /* The resource's secrets as they are set: files have not been read. */
+    struct bytes text;
+    uint64_t next;
+    uint32_t code;
+};
+
+static bool note_secret(const struct secret_place *place, void *data)
+{
+    const struct secret set = {
+        .name = place->name, .bytes = place->value, .len = strlen(place->value)};
+
+    secrets_add(data, &set);
+    return true;
+}
+
+static void reading_free(struct reading *r)
+{
+    indexes_keep(r->api, &r->source);
+    secrets_release(&r->set);
+    bytes_release(&r->text);
+    free(r->folder);
+    free(r);
+}
+
+static void on_work(uv_work_t *work)
+{
+    struct reading *r = (struct reading *)work;
+    struct log_source *source = &r->source;
+    char *dir = realpath(r->dir, NULL);
+
+    for (const struct secret *s = r->set.first; s != NULL; s = s->next)
+        secrets_read(&source->present, s->name, s->bytes);
+    if (dir != NULL)
+        source->credentials = credentials_folder(dir, source->id, &source->present.arena);
+    r->code = r->wish.follows ? log_text_after(source, r->wish.after, &r->text, &r->next)
+                              : log_text_tail(source, r->wish.lines, &r->text, &r->next);
+    log_text_clean(&r->text);
+    secrets_release(&source->present);
+    free(dir);
+}
+
+static void on_work_done(uv_work_t *work, int status)
+{
+    struct reading *r = (struct reading *)work;
+    struct bytes result = BYTES_INIT;
+    struct msgpack_sink m;
+
+    if (status != 0 || r->code != 0) {
+        rpc_reply_error(r->request, status != 0 ? ERROR_CLUSTER_NODE_SHUTTING_DOWN : r->code,
+                        "the log of the service cannot be read");
+    } else {
+        msgpack_sink_init(&m, &result);
+        sink_map(&m.sink, 4);
+        sink_kv_str(&m.sink, "node", r->node);
+        sink_str(&m.sink, "text");
+        m.sink.ops->str(&m.sink, r->text.len == 0 ? "" : (const char *)r->text.data, r->text.len);
+        sink_kv_uint(&m.sink, "next", r->next);
+        write_elsewhere(&r->elsewhere, &m.sink);
+        rpc_reply(r->request, &result);
+    }
+    bytes_release(&result);
+    reading_free(r);
+}
+
+static void read_here(struct api *a, struct rpc_request *request, const struct wish *w,
+                      const struct elsewhere *elsewhere)
+{
+    const struct resource *of =
+        cluster_resource_by_name(replica_cluster(a->config.replica), w->name);
+    struct reading *r = xcalloc(1, sizeof *r);
+
+    r->api = a;
+    r->request = request;
+    r->folder = xasprintf("%s/resources", a->config.file->data_dir);
+    r->node = a->config.file->node;
+    r->wish = *w;
+    r->elsewhere = *elsewhere;
+    r->source = (struct log_source){
+        .folder = r->folder, .service = r->wish.name, .id = of != NULL ? of->id : 0};
+    indexes_take(a, &r->source);
+    r->dir = a->config.file->data_dir;
+    if (of != NULL)
+        secrets_visit_resource(replica_cluster(a->config.replica), of, note_secret, &r->set);
+    work_queue_add(&a->outputs, a->config.loop, request, &r->work, on_work, on_work_done);
+}
+
+void serve_output(const struct request *r)
+{
+    struct wish w = wish_read(r->params);
+
+    read_here(r->api, r->rpc, &w, &(struct elsewhere){.node = ""});
+}
+
+/* ------------------------------------------------------------ of another node */
+
+struct asked {
+    struct rpc_request *request;
+    struct elsewhere elsewhere;
+};
+
+/* Write the other node's answer, with what this node knows of failures elsewhere. */
+static void write_told(const struct asked *asked, const struct value *result, struct sink *s)
+{
+    static const char *const keys[] = {"node", "text", "next"};
+
+    sink_map(s, 4);
+    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
+        const struct value *v = value_get(result, keys[i]);
+
+        sink_str(s, keys[i]);
+        if (v != NULL)
+            sink_value(s, v);
+        else
+            sink_nil(s);
+    }
+    write_elsewhere(&asked->elsewhere, s);
+}
+
+static void on_told(uint32_t code, const char *message, const struct value *result, void *data)
+{
+    struct asked *asked = data;
+    struct bytes answer = BYTES_INIT;
+    struct msgpack_sink m;
+
+    if (code == ERROR_INVALID_FUNCTION)
+        message = "the node where it runs has an older version of Holdfast, which cannot send logs";
+    if (code != 0) {
+        rpc_reply_error(asked->request, code, message);
+    } else {
+        msgpack_sink_init(&m, &answer);
+        write_told(asked, result, &m.sink);
+        rpc_reply(asked->request, &answer);
+        bytes_release(&answer);
+    }
+    free(asked);
+}
+
+static void ask_there(const struct api *a, struct rpc_request *request, const struct node *n,
+                      const struct wish *w, const struct elsewhere *elsewhere)
+{
+    struct rpc_conn *conn = peers_get(a->config.peers, n->id);
+    struct asked *asked;
+    struct bytes params = BYTES_INIT;
+    struct msgpack_sink m;
+    char text[NAME_BYTES_MAX + 80];
+
+    if (conn == NULL) {
+        snprintf(text, sizeof text, "its log is on %s, which %s", n->name,
+                 n->state == NODE_DOWN ? "is down" : "is not connected at the moment");
+        rpc_reply_error(request,
+                        n->state == NODE_DOWN ? ERROR_HOST_NODE_NOT_AVAILABLE : ERROR_RETRY, text);
+        return;
+    }
+    msgpack_sink_init(&m, &params);
+    sink_map(&m.sink, w->follows ? 3 : 2);
+    sink_kv_str(&m.sink, "name", w->name);
+    sink_kv_uint(&m.sink, "lines", w->lines);
+    if (w->follows)
+        sink_kv_uint(&m.sink, "after", w->after);
+    asked = xcalloc(1, sizeof *asked);
+    *asked = (struct asked){.request = request, .elsewhere = *elsewhere};
+    rpc_call(conn, "peer.output", &params, PEER_TIMEOUT_MS, on_told, asked);
+    bytes_release(&params);
+}
+
+/* Get the node where the resource runs. If the resource is Offline, search the events for the node
+ * where it ran last. */
+static const struct node *host_of(struct cluster *c, const struct resource *r)
+{
+    const struct node *n = NULL;
+
+    for (unsigned i = cluster_event_count(c); r->state == RESOURCE_OFFLINE && n == NULL && i > 0;) {
+        const struct event *e = cluster_event(c, --i);
+
+        if (e->object == OBJECT_RESOURCE && e->id == r->id && e->to != RESOURCE_OFFLINE)
+            n = cluster_node(c, e->node);
+    }
+    return n != NULL ? n : cluster_node(c, r->group->owner);
+}
+
+/* Find the last failure of the resource in the events of the last day; NULL: there is none. */
+static const struct event *last_failure(struct cluster *c, const struct resource *r)
+{
+    const uint64_t day_ms = UINT64_C(24) * 3600 * 1000;
+
+    for (unsigned i = cluster_event_count(c); i > 0;) {
+        const struct event *e = cluster_event(c, --i);
+
+        if (e->stamp_ms + day_ms < cluster_now_ms(c))
+            return NULL;
+        if (e->object == OBJECT_RESOURCE && e->id == r->id && e->to == RESOURCE_FAILED &&
+            e->from != e->to)
+            return e;
+    }
+    return NULL;
+}
+
+/* Tell whether the resource's last failure was on a node other than `shown`. If so, the output of
+ * that failure is in the log of that other node. The log of an evicted node cannot be read. */
+static struct elsewhere find_elsewhere(struct cluster *c, const struct resource *r,
+                                       const struct node *shown)
+{
+    const struct event *e = last_failure(c, r);
+    const struct node *n = e != NULL ? cluster_node(c, e->node) : NULL;
+    struct elsewhere found = {.node = ""};
+
+    if (n != NULL && n != shown) {
+        snprintf(found.node, sizeof found.node, "%s", n->name);
+        found.stamp_ms = e->stamp_ms;
+    }
+    return found;
+}
+
+/* Answer on a node that was started without a quorum. Its copy of the state does not have the
+ * resource yet, but the node can find its own logs by the resource's name. */
+static void serve_unread(const struct request *request, const struct wish *w)
+{
+    struct api *a = request->api;
+    const char *node = a->config.file->node;
+
+    value_get_str(request->params, "node", NAME_BYTES_MAX, &node);
+    if (name_equal(node, a->config.file->node))
+        read_here(a, request->rpc, w, &(struct elsewhere){.node = ""});
+    else
+        rpc_reply_error(request->rpc, ERROR_CLUSTER_NODE_NOT_READY,
+                        "until it has a quorum it shows only its own logs: ask the other node");
+}
+
+/* Answer from this node's copy of the state without waiting for a newer one: the caller has just
+ * looked at the resource. */
+void serve_logs(const struct request *request)
+{
+    struct api *a = request->api;
+    const struct value *params = request->params;
+    struct cluster *c = replica_cluster(a->config.replica);
+    struct wish w = wish_read(params);
+    const struct resource *r = cluster_resource_by_name(c, w.name);
+    struct elsewhere elsewhere;
+    const struct node *n;
+    const char *name = "";
+
+    if (r == NULL && !consensus_has_applied(a->consensus)) {
+        serve_unread(request, &w);
+        return;
+    }
+    if (r == NULL) {
+        rpc_reply_error(request->rpc, ERROR_RESOURCE_NOT_FOUND, w.name);
+        return;
+    }
+    snprintf(w.name, sizeof w.name, "%s", r->name); /* As the state has it; case may differ. */
+    n = value_get_str(params, "node", NAME_BYTES_MAX, &name) ? cluster_node_by_name(c, name)
+                                                             : host_of(c, r);
+    if (n == NULL) {
+        rpc_reply_error(request->rpc, ERROR_CLUSTER_NODE_NOT_FOUND, name);
+        return;
+    }
+    /* If the resource has moved since the last call, `after` belongs to the log of another node. */
+    if (value_get_str(params, "after_node", NAME_BYTES_MAX, &name) && !name_equal(name, n->name))
+        w.follows = false;
+    elsewhere = find_elsewhere(c, r, n);
+    if (n->id == a->config.self)
+        read_here(a, request->rpc, &w, &elsewhere);
+    else
+        ask_there(a, request->rpc, n, &w, &elsewhere);
+}

@@ -1,0 +1,121 @@
+#include "node/calls/retry.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <utlist.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/memory.h"
+#include "node/relay/relay.h"
+#include "node/server/private.h"
+
+static const struct type_found *found_copy(const struct type_found *found, struct arena *a)
+{
+    struct type_found *copy = arena_alloc(a, sizeof *copy);
+    size_t len = found->description.len;
+
+    copy->name = found->name != NULL ? arena_printf(a, "%s", found->name) : NULL;
+    copy->why = found->why != NULL ? arena_printf(a, "%s", found->why) : NULL;
+    if (len > 0)
+        copy->description =
+            (struct blob){memcpy(arena_alloc(a, len), found->description.data, len), len};
+    return copy;
+}
+
+struct retry *retry_new(const struct request *r, const struct type_found *found)
+{
+    struct retry *t = xcalloc(1, sizeof *t);
+
+    t->call = held_new(r);
+    t->found = found != NULL ? found_copy(found, &t->call->arena) : NULL;
+    t->deadline_ms = clock_boot_ms() + api_timeout(r->params);
+    return t;
+}
+
+uint64_t retry_client(const struct retry *t, uint64_t client)
+{
+    /* Far from the caller's id, since some programs number their clients. Never change it. */
+    uint64_t id = client + t->refusals * UINT64_C(0x9e3779b97f4a7c15);
+
+    if (client == 0) /* This node lends each try an id. */
+        return 0;
+    return id != 0 ? id : client + 1;
+}
+
+unsigned retry_left_ms(const struct retry *t)
+{
+    uint64_t now_ms = clock_boot_ms();
+
+    return now_ms < t->deadline_ms ? (unsigned)(t->deadline_ms - now_ms) : 0;
+}
+
+static void forget(struct retry *t)
+{
+    held_free(t->call);
+    free(t);
+}
+
+static void on_caught_up(uint32_t code, void *data)
+{
+    struct retry *t = data;
+    const struct request *r = &t->call->request;
+    char why[READ_FAILURE_BYTES];
+
+    if (code == 0) {
+        change_try(r, t->found, t);
+        return;
+    }
+    code = api_read_failure(r->api, code, why, sizeof why);
+    rpc_reply_error(r->rpc, code, why[0] != '\0' ? why : NULL);
+    retry_free(t);
+}
+
+/* Give the turn to the first call that has time left. */
+static void begin_turn(struct api *a)
+{
+    while (a->retries != NULL) {
+        struct retry *t = a->retries;
+
+        if (a->closing) {
+            rpc_reply_error(t->call->request.rpc, ERROR_CLUSTER_NODE_SHUTTING_DOWN, NULL);
+        } else if (retry_left_ms(t) == 0) {
+            rpc_reply_error(t->call->request.rpc, ERROR_TIMEOUT,
+                            "other calls changed the resource for as long as this one had time: "
+                            "repeat it");
+        } else {
+            relay_read(a->config.relay, retry_left_ms(t), on_caught_up, t);
+            return;
+        }
+        LL_DELETE(a->retries, t);
+        forget(t);
+    }
+}
+
+void retry_after_refusal(struct retry *t)
+{
+    struct api *a = t->call->request.api;
+    uint64_t latest_ms = clock_boot_ms() + CALL_MS_MAX;
+
+    if (t->refusals++ == 0) {
+        /* The cluster keeps the sessions of the tries only so long: groupmgr/state/session.h. */
+        t->deadline_ms = t->deadline_ms < latest_ms ? t->deadline_ms : latest_ms;
+        LL_APPEND(a->retries, t);
+    }
+    if (a->retries == t)
+        begin_turn(a);
+}
+
+void retry_free(struct retry *t)
+{
+    if (t == NULL)
+        return;
+    struct api *a = t->call->request.api;
+    bool had_turn = a->retries == t; /* The others in the list are not answered. */
+
+    if (had_turn)
+        LL_DELETE(a->retries, t);
+    forget(t);
+    if (had_turn)
+        begin_turn(a);
+}

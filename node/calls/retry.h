@@ -1,0 +1,44 @@
+/* Builds a resource.set again when the resource has changed between the building of its command and
+ * the command's place in the log.
+ *
+ * Such a command may hold what this node has read of the resource: the secrets that masks stand
+ * for, or a TerminateBudget. It then expects the `changed_index` that was read (build_type.c), so
+ * the cluster refuses it rather than undo another change. This node catches up and tries again.
+ *
+ * Invariant: at most one try of a call is applied, through however many nodes its client repeats
+ * it. The cluster remembers the refusal of a try as it does any reply, so each try needs a session
+ * of its own. Its client id follows from the caller's and from the number of the try, and a try
+ * begins only after the one before was refused. So every node makes the same tries and gets the
+ * same replies, up to the first one that is no such refusal.
+ *
+ * A node repeats one call at a time: n calls for one resource then cost 2n commands, not n * n.
+ * Loop thread. */
+#ifndef HOLDFAST_NODE_CALLS_RETRY_H
+#define HOLDFAST_NODE_CALLS_RETRY_H
+
+#include "node/calls/type_search.h"
+#include "node/server/deferred.h"
+
+struct retry {
+    struct held *call;
+    const struct type_found *found; /* In the arena of `call`; NULL: there was no search. */
+    unsigned refusals;              /* Of the tries so far. */
+    uint64_t deadline_ms;           /* By clock_boot_ms(). */
+    struct retry *next;             /* In api->retries, from the first refusal on. */
+};
+
+/* Keep a copy of the call. `found` may be NULL. */
+struct retry *retry_new(const struct request *r, const struct type_found *found);
+/* Note that a try was refused. Takes `t`: the call is answered, or given to change_try(). */
+void retry_after_refusal(struct retry *t);
+/* Call it when the call has been answered. NULL is fine. */
+void retry_free(struct retry *t);
+/* Get the client id of the present try, for a call that came with `client`. */
+uint64_t retry_client(const struct retry *t, uint64_t client);
+unsigned retry_left_ms(const struct retry *t);
+
+/* change.c: build the call's command, and hand it on to the cluster. Takes `t`, which is NULL for a
+ * call that is not tried again. */
+void change_try(const struct request *r, const struct type_found *found, struct retry *t);
+
+#endif

@@ -1,0 +1,352 @@
+#include "node/calls/risk.h"
+
+#include <stdlib.h>
+#include <time.h>
+#include <utlist.h>
+
+#include "base/error.h"
+#include "base/log/log.h"
+#include "base/memory.h"
+#include "consensus/consensus.h"
+#include "net/msgpack.h"
+#include "node/calls/handlers.h"
+#include "node/explain/risk_view.h"
+#include "node/inventory/standby.h"
+#include "node/relay/relay.h"
+#include "node/replica/replica.h"
+#include "node/server/private.h"
+#include "node/server/rights.h"
+#include "node/server/state_copy.h"
+
+enum {
+    REST_FACTOR = 9, /* A rest, in multiples of the processor time of the round before it. */
+    REST_MS_MIN = 100,
+    WORTH_WAITING_MS = 1000, /* A caller waits for a round that is expected to end so soon, */
+    PATIENCE_MS = 3000,      /* and for no longer than this. */
+};
+
+struct waiter {
+    struct risk *risk;
+    struct rpc_request *rpc;
+    const struct method *method;
+    uint64_t index; /* Forecasts of this state, or of a later one, are current for the caller. */
+    uint64_t until_ms;
+    struct waiter *prev, *next;
+};
+
+struct round {
+    uv_work_t work;
+    struct risk *risk;
+    bool taken;      /* The state has been copied, */
+    uint64_t digest; /* and had this fingerprint(). */
+    struct forecasts made;
+    /* Only the worker thread uses the fields below, `made.of` and `made.arena` while it works. */
+    struct state_copy state;
+    struct lacks lacks;
+    struct arena tree_arena;
+    const struct value *tree;
+    uint64_t needed; /* Bits of the forecasts in `made.of` that still need a rehearsal. */
+    uint64_t spent_ms;
+    bool failed;
+};
+
+struct risk {
+    struct api *api;
+    struct forecasts last;
+    uint64_t digest;  /* fingerprint() of the state of `last`. */
+    uint64_t cost_ms; /* Processor time of the last round. */
+    uint64_t rested_ms;
+    struct round *round; /* NULL: none is under way. */
+    bool wanted;         /* A caller has found no forecasts, made or begun, of the state it saw. */
+    struct waiter *waiters; /* The oldest first. */
+    uv_timer_t timer;
+};
+
+static void risk_go_on(struct risk *r);
+
+/* Get a number that changes with all that a forecast rests on, and not with renewals of leases.
+ * 0: so much has just changed that the number would hold up the loop. */
+static uint64_t fingerprint(const struct api *a, struct cluster *c)
+{
+    return cluster_digest_is_near(c)
+               ? cluster_objects_digest(c) + standby_lacks(a->config.standby)->digest
+               : 0;
+}
+
+/* ---------------------------------------------------------------- callers */
+
+static void waiter_answer(struct waiter *w, bool current)
+{
+    struct api *a = w->risk->api;
+    struct view v = api_view(a, replica_cluster(a->config.replica));
+    struct bytes answer = BYTES_INIT;
+    struct msgpack_sink m;
+
+    if (!rights_refuse_now(a, w->rpc, w->method)) {
+        msgpack_sink_init(&m, &answer);
+        view_risk(&v, &w->risk->last, current, &m.sink);
+        rpc_reply(w->rpc, &answer);
+    }
+    bytes_release(&answer);
+    free(w);
+}
+
+static void waiter_refuse(struct waiter *w, uint32_t code, const char *why)
+{
+    rpc_reply_error(w->rpc, code, why[0] != '\0' ? why : NULL);
+    free(w);
+}
+
+static void waiters_refuse(struct risk *r, uint32_t code, const char *why)
+{
+    struct waiter *w = r->waiters;
+
+    r->waiters = NULL;
+    for (struct waiter *next; w != NULL; w = next) {
+        next = w->next;
+        waiter_refuse(w, code, why);
+    }
+}
+
+/* Answer the callers for which the forecasts are new enough, or whose patience has ended. */
+static void waiters_answer(struct risk *r)
+{
+    uint64_t now_ms = uv_now(r->api->config.loop);
+    struct waiter *w = r->waiters;
+
+    r->waiters = NULL;
+    for (struct waiter *next; w != NULL; w = next) {
+        next = w->next;
+        if (w->index <= r->last.index || w->until_ms <= now_ms)
+            waiter_answer(w, w->index <= r->last.index);
+        else
+            DL_APPEND(r->waiters, w);
+    }
+}
+
+/* ------------------------------------------------------ in another thread */
+
+static uint64_t thread_time_ms(void)
+{
+    struct timespec t;
+
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
+    return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
+}
+
+static void round_prepare(uv_work_t *work)
+{
+    state_copy_prepare(&((struct round *)work->data)->state);
+}
+
+static void round_list_nodes(struct round *round, const struct cluster *c)
+{
+    struct forecasts *f = &round->made;
+
+    f->of = arena_alloc(&f->arena, NODES_MAX * sizeof *f->of);
+    for (const struct node *n = cluster_next_node(c, NULL); n != NULL;
+         n = cluster_next_node(c, n)) {
+        if (n->state == NODE_DOWN)
+            continue;
+        round->needed |= (uint64_t)forecast_is_needed(c, n) << f->count;
+        f->of[f->count++].node = n->id;
+    }
+}
+
+/* Make the next forecast. Each needs a copy of its own, since a rehearsal cannot be undone. */
+static void round_step(uv_work_t *work)
+{
+    struct round *round = work->data;
+    uint64_t began_ms = thread_time_ms();
+    struct cluster *copy = NULL;
+
+    if (round->tree == NULL)
+        round->tree = state_copy_decode(&round->state, &round->tree_arena);
+    round->failed = round->tree == NULL || cluster_read(round->tree, &copy) != 0;
+    if (!round->failed && round->made.of == NULL)
+        round_list_nodes(round, copy);
+    if (!round->failed && round->needed != 0) {
+        struct forecast *f = &round->made.of[__builtin_ctzll(round->needed)];
+
+        round->needed &= round->needed - 1;
+        forecast_make(copy, &round->lacks, f->node, &round->made.arena, f);
+    }
+    cluster_free(copy);
+    round->spent_ms += thread_time_ms() - began_ms;
+}
+
+static void round_clear(uv_work_t *work)
+{
+    struct round *round = work->data;
+
+    arena_release(&round->tree_arena);
+    lacks_release(&round->lacks);
+    state_copy_release(&round->state);
+}
+
+/* ------------------------------------------------------------ on the loop */
+
+static void round_queue(struct round *round, uv_work_cb run, uv_after_work_cb done)
+{
+    if (uv_queue_work(round->risk->api->config.loop, &round->work, run, done) != 0)
+        abort(); /* Fails only if it is given no function. */
+}
+
+static void round_end(uv_work_t *work, int status)
+{
+    struct round *round = work->data;
+    struct risk *r = round->risk;
+
+    (void)status;
+    r->round = NULL;
+    r->cost_ms = round->spent_ms;
+    r->rested_ms = uv_now(r->api->config.loop) + REST_MS_MIN + REST_FACTOR * r->cost_ms;
+    if (round->failed || r->api->closing) {
+        arena_release(&round->made.arena);
+        waiters_refuse(r, ERROR_NOT_ENOUGH_MEMORY,
+                       "the process that was to read the state ended early");
+    } else {
+        log_debug("api", "forecasts for %u nodes took %llu ms of processor time", round->made.count,
+                  (unsigned long long)r->cost_ms);
+        arena_release(&r->last.arena);
+        r->last = round->made;
+        r->digest = round->digest;
+    }
+    free(round);
+    risk_go_on(r);
+}
+
+static void round_stepped(uv_work_t *work, int status)
+{
+    struct round *round = work->data;
+
+    (void)status;
+    if (round->needed == 0 || round->failed || round->risk->api->closing)
+        round_queue(round, round_clear, round_end);
+    else
+        round_queue(round, round_step, round_stepped);
+}
+
+static void round_take(uv_work_t *work, int status)
+{
+    struct round *round = work->data;
+    struct api *a = round->risk->api;
+    struct cluster *c = replica_cluster(a->config.replica);
+
+    (void)status;
+    if (a->closing) {
+        round_queue(round, round_clear, round_end);
+        return;
+    }
+    loop_gap_note(a->config.gap, "copying this process for forecasts");
+    round->risk->wanted = false;
+    round->taken = true;
+    round->digest = fingerprint(a, c);
+    lacks_add_all(&round->lacks, standby_lacks(a->config.standby));
+    round->made.index = cluster_index(c);
+    round->made.stamp_ms = cluster_now_ms(c);
+    state_copy_take(&round->state, a->config.replica);
+    round_queue(round, round_step, round_stepped);
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    risk_go_on(timer->data);
+}
+
+/* Do what is due, and set the timer for what is due next. */
+static void risk_go_on(struct risk *r)
+{
+    uint64_t now_ms = uv_now(r->api->config.loop), next_ms = UINT64_MAX;
+
+    if (r->api->closing)
+        return;
+    waiters_answer(r);
+    if (r->wanted && r->round == NULL && now_ms >= r->rested_ms) {
+        r->round = xcalloc(1, sizeof *r->round);
+        *r->round = (struct round){.work = {.data = r->round}, .risk = r};
+        round_queue(r->round, round_prepare, round_take);
+    }
+    if (r->wanted && r->round == NULL)
+        next_ms = r->rested_ms;
+    if (r->waiters != NULL && r->waiters->until_ms < next_ms)
+        next_ms = r->waiters->until_ms;
+    if (next_ms != UINT64_MAX)
+        uv_timer_start(&r->timer, on_timer, next_ms - now_ms, 0);
+}
+
+/* Let `w` wait for forecasts of the state `c`, if they are expected soon. */
+static void waiter_join(struct waiter *w, const struct cluster *c, uint64_t digest)
+{
+    struct risk *r = w->risk;
+    uint64_t now_ms = uv_now(r->api->config.loop);
+    uint64_t rest_ms = r->rested_ms > now_ms ? r->rested_ms - now_ms : 0;
+
+    w->index = cluster_index(c);
+    if (r->round != NULL && r->round->taken && digest != 0 && digest == r->round->digest) {
+        w->index = r->round->made.index;
+    } else {
+        r->wanted = true;
+        if (r->round != NULL && r->round->taken)
+            rest_ms = (1 + REST_FACTOR) * r->cost_ms;
+    }
+    w->until_ms = now_ms + PATIENCE_MS;
+    if (rest_ms + r->cost_ms > WORTH_WAITING_MS)
+        waiter_answer(w, false);
+    else
+        DL_APPEND(r->waiters, w);
+    risk_go_on(r);
+}
+
+/* Serve a call, now that this node's copy of the state is new enough. */
+static void waiter_read(uint32_t code, void *data)
+{
+    struct waiter *w = data;
+    struct api *a = w->risk->api;
+    struct cluster *c = replica_cluster(a->config.replica);
+    char fault[READ_FAILURE_BYTES];
+
+    code = api_read_failure(a, a->closing ? ERROR_OPERATION_ABORTED : code, fault, sizeof fault);
+    if (code != 0) {
+        waiter_refuse(w, code, fault);
+        return;
+    }
+    uint64_t digest = fingerprint(a, c);
+    if (consensus_leader(a->consensus) == 0 || (digest != 0 && digest == w->risk->digest))
+        waiter_answer(w, true);
+    else
+        waiter_join(w, c, digest);
+}
+
+void serve_risk(const struct request *r)
+{
+    struct waiter *w = xcalloc(1, sizeof *w);
+
+    *w = (struct waiter){.risk = r->api->risk, .rpc = r->rpc, .method = r->method};
+    if (value_is_true(r->params, "stale"))
+        waiter_read(0, w);
+    else
+        relay_read(r->api->config.relay, api_timeout(r->params), waiter_read, w);
+}
+
+struct risk *risk_open(struct api *a)
+{
+    struct risk *r = xcalloc(1, sizeof *r);
+
+    r->api = a;
+    uv_timer_init(a->config.loop, &r->timer);
+    r->timer.data = r;
+    return r;
+}
+
+void risk_close(struct risk *r)
+{
+    waiters_refuse(r, ERROR_NOT_READY, "this node is stopping");
+    uv_close((uv_handle_t *)&r->timer, NULL);
+}
+
+void risk_free(struct risk *r)
+{
+    arena_release(&r->last.arena);
+    free(r);
+}

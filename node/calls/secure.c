@@ -1,0 +1,223 @@
+/* cluster.secure: secures the cluster, opens it again, or tells who would be refused.
+ *
+ *   peer.unlisted  -> {watched_ms, callers: [{name, kind, address, uid, calls, ago_ms}…], discord}:
+ *                     that node's callers of the last day that have no access once it is secured,
+ *                     and nil or a sentence about a member that it would refuse */
+#include <stdio.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "net/msgpack.h"
+#include "net/tls/tls.h"
+#include "node/calls/handlers.h"
+#include "node/commands/build.h"
+#include "node/config/config.h"
+#include "node/membership/absent_founder.h"
+#include "node/peers/peers.h"
+#include "node/replica/replica.h"
+#include "node/server/ask_all_nodes.h"
+#include "node/server/private.h"
+
+enum { DAY_MS = 24 * 3600 * 1000, CALLERS_MAX = 1000, DISCORD_BYTES_MAX = 600 };
+
+/* Find a node whose data is lost and whose vote still counts. The state lists no key for it, and
+ * does not know whether it has left raft's configuration. */
+static const struct node *vacant_voter(const struct api *a)
+{
+    const struct cluster *c = replica_cluster(a->config.replica);
+
+    for (const struct node *n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))
+        if (!cluster_is_secured(c) && cluster_is_vacant(c, n->id) &&
+            consensus_address(a->consensus, n->id) != NULL)
+            return n;
+    return NULL;
+}
+
+uint32_t build_secure(struct building *b)
+{
+    const struct node *vacant = vacant_voter(b->api);
+
+    if (value_is_true(b->params, "check")) {
+        snprintf(b->fault, sizeof b->fault, "`check` changes nothing, and does not go with `off`");
+        return ERROR_INVALID_PARAMETER;
+    }
+    b->cmd.secure.on = !value_is_true(b->params, "off");
+    if (b->cmd.secure.on && vacant != NULL) {
+        snprintf(b->fault, sizeof b->fault,
+                 "%.60s is being replaced, and the others may still need its vote: try again when "
+                 "it has left",
+                 vacant->name);
+        return ERROR_INVALID_STATE;
+    }
+    return 0;
+}
+
+/* ---------------------------------------------------------- this node's callers */
+
+static bool would_be_refused(const struct cluster *c, const struct sighting *seen, uint64_t now_ms)
+{
+    return now_ms - seen->last_ms < DAY_MS &&
+           cluster_access_if_secured(c, &seen->who) == ACCESS_NONE;
+}
+
+/* An open cluster refuses no certificate. So its nodes may have different authorities, or only some
+ * have one; secured, they would lose their leases, and perhaps the majority to open it again. */
+static void write_own_discord(const struct api *a, const struct cluster *c, struct sink *s)
+{
+    char text[DISCORD_BYTES_MAX] = "";
+
+    for (const struct node *n = cluster_next_node(c, NULL); n != NULL && text[0] == '\0';
+         n = cluster_next_node(c, n)) {
+        struct rpc_conn *conn = n->id != a->config.self ? peers_get(a->config.peers, n->id) : NULL;
+        const struct tls_peer *peer = conn != NULL ? rpc_conn_tls(conn) : NULL;
+
+        if (peer != NULL && peer->distrust != NULL)
+            snprintf(text, sizeof text,
+                     "%s would refuse %s, whose certificate its authority does not vouch for",
+                     a->config.file->node, n->name);
+    }
+    sink_kv_str(s, "discord", text[0] != '\0' ? text : NULL);
+}
+
+static void write_unlisted(const struct api *a, struct sink *s)
+{
+    const struct cluster *c = replica_cluster(a->config.replica);
+    uint64_t now_ms = clock_boot_ms();
+    uint32_t count = 0;
+
+    for (unsigned i = 0; i < a->seen.count; i++)
+        count += would_be_refused(c, a->seen.all[i], now_ms);
+    sink_map(s, 3);
+    write_own_discord(a, c, s);
+    sink_kv_uint(s, "watched_ms", now_ms - a->seen.complete_ms);
+    sink_kv_array(s, "callers", count);
+    for (unsigned i = 0; i < a->seen.count; i++) {
+        const struct sighting *seen = a->seen.all[i];
+
+        if (!would_be_refused(c, seen, now_ms))
+            continue;
+        sink_map(s, seen->who.kind == AUTHOR_UNIX ? 6 : 5);
+        sink_kv_str(s, "name", author_name(c, &seen->who).text);
+        sink_kv_str(s, "kind", author_kind_name(seen->who.kind));
+        sink_kv_str(s, "address", seen->who.address);
+        if (seen->who.kind == AUTHOR_UNIX)
+            sink_kv_uint(s, "uid", seen->who.uid);
+        sink_kv_uint(s, "calls", seen->calls);
+        sink_kv_uint(s, "ago_ms", now_ms - seen->last_ms);
+    }
+}
+
+void serve_unlisted(const struct request *r)
+{
+    struct bytes result = BYTES_INIT;
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &result);
+    write_unlisted(r->api, &m.sink);
+    rpc_reply(r->rpc, &result);
+    bytes_release(&result);
+}
+
+/* ------------------------------------------------------------------- the check */
+
+static void write_caller(const struct value *caller, const char *node, struct sink *s)
+{
+    static const char *const keys[] = {"name", "kind", "address", "uid", "calls", "ago_ms"};
+    enum { KEYS = sizeof keys / sizeof keys[0] };
+
+    sink_map(s, KEYS + 1);
+    sink_kv_str(s, "node", node);
+    for (unsigned i = 0; i < KEYS; i++) {
+        const struct value *v = value_get(caller, keys[i]);
+
+        sink_str(s, keys[i]);
+        if (v != NULL)
+            sink_value(s, v);
+        else
+            sink_nil(s);
+    }
+}
+
+static const struct value *callers_in(const struct canvass_answer *answer)
+{
+    static const struct value none = {.type = VALUE_ARRAY};
+    const struct value *list =
+        answer->result != NULL ? value_get_array(answer->result, "callers") : NULL;
+
+    return list != NULL ? list : &none;
+}
+
+static void write_callers(const struct canvass_answer *answers, unsigned count, struct sink *s)
+{
+    uint32_t total = 0, left;
+
+    for (unsigned i = 0; i < count; i++)
+        total += callers_in(&answers[i])->len;
+    left = total < CALLERS_MAX ? total : CALLERS_MAX;
+    sink_kv_uint(s, "more", total - left);
+    sink_kv_array(s, "callers", left);
+    for (unsigned i = 0; i < count; i++) {
+        const struct value *list = callers_in(&answers[i]);
+
+        for (uint32_t k = 0; k < list->len && left > 0; k++, left--)
+            write_caller(&list->items[k], answers[i].node, s);
+    }
+}
+
+static bool lacks_key(const struct cluster *c, const struct node *n)
+{
+    return cluster_node_keys(c, n->id) == NULL && !cluster_is_vacant(c, n->id);
+}
+
+static void write_never_up(const struct api *a, const struct cluster *c, struct sink *s)
+{
+    struct consensus_server server;
+    uint32_t count = 0;
+
+    for (unsigned i = 0; consensus_server_at(a->consensus, i, &server); i++)
+        count += founder_is_absent(c, server.id);
+    sink_kv_array(s, "never_up", count);
+    for (unsigned i = 0; consensus_server_at(a->consensus, i, &server); i++)
+        if (founder_is_absent(c, server.id))
+            sink_str(s, server.address);
+}
+
+static void write_check(const struct api *a, const struct canvass_answer *answers, unsigned count,
+                        struct sink *s)
+{
+    const struct cluster *c = replica_cluster(a->config.replica);
+    uint64_t watched_ms = DAY_MS, ms;
+    uint32_t without_key = 0;
+    const char *discord = NULL;
+    const struct node *n;
+
+    for (unsigned i = 0; i < count && discord == NULL; i++)
+        value_get_str(answers[i].result, "discord", DISCORD_BYTES_MAX, &discord);
+    for (unsigned i = 0; i < count; i++)
+        if (answers[i].result != NULL && value_get_uint(answers[i].result, "watched_ms", &ms) &&
+            ms < watched_ms)
+            watched_ms = ms;
+    for (n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))
+        without_key += lacks_key(c, n);
+    sink_map(s, 8);
+    sink_kv_str(s, "discord", discord);
+    sink_kv_bool(s, "secured", cluster_is_secured(c));
+    write_callers(answers, count, s);
+    sink_kv_array(s, "without_key", without_key);
+    for (n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))
+        if (lacks_key(c, n))
+            sink_str(s, n->name);
+    write_never_up(a, c, s);
+    sink_kv_uint(s, "watched_ms", watched_ms);
+    canvass_write_unanswered(answers, count, s);
+}
+
+void serve_secure(const struct request *r)
+{
+    static const struct canvass_plan plan = {"peer.unlisted", write_unlisted, write_check};
+
+    if (value_is_true(r->params, "check") && !value_is_true(r->params, "off"))
+        canvass(r, &plan);
+    else
+        serve_change(r);
+}

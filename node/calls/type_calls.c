@@ -1,0 +1,178 @@
+/* Serves the calls that may need the description of a type first: type.get, resource.create and
+ * resource.set. For the built-in types they wait for nothing. */
+#include <stdio.h>
+
+#include "base/error.h"
+#include "net/msgpack.h"
+#include "node/calls/handlers.h"
+#include "node/calls/retry.h"
+#include "node/calls/type_search.h"
+#include "node/commands/build.h"
+#include "node/relay/relay.h"
+#include "node/replica/replica.h"
+#include "node/server/deferred.h"
+#include "node/server/private.h"
+#include "node/views/redact.h"
+#include "resources/schema/types.h"
+
+enum { CATCH_UP_MS = 2000 };
+
+static const char *text_in(const struct request *r, const char *key)
+{
+    return value_get(r->params, key)->str; /* The table requires it. */
+}
+
+static const struct cluster *state_of(const struct request *r)
+{
+    return replica_cluster(r->api->config.replica);
+}
+
+/* A call has time left for its change, however long the search takes. */
+static unsigned search_ms(const struct request *r)
+{
+    return api_timeout(r->params) / 2;
+}
+
+/* ---------------------------------------------------------------------- type.get */
+
+static void reply_type(const struct request *r, const struct type *t)
+{
+    struct view v = api_view(r->api, replica_cluster(r->api->config.replica));
+    struct bytes result = BYTES_INIT;
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &result);
+    view_type(&v, t, &m.sink);
+    rpc_reply(r->rpc, &result);
+    bytes_release(&result);
+}
+
+static void reply_no_type(const struct request *r)
+{
+    char text[NAME_BYTES_MAX + 100];
+
+    snprintf(text, sizeof text, "%s: %s", error_text(ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND),
+             text_in(r, "name"));
+    rpc_reply_error(r->rpc, ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND, text);
+}
+
+static void on_found_to_show(const struct type_found *found, void *data)
+{
+    struct held *h = data;
+    const struct type *t =
+        found->name != NULL ? member_read(found->name, found->description, &h->arena) : NULL;
+
+    if (t != NULL)
+        reply_type(&h->request, t);
+    else if (found->name == NULL)
+        reply_no_type(&h->request);
+    else
+        rpc_reply_error(
+            h->request.rpc, ERROR_CLUSTER_RESTYPE_NOT_SUPPORTED,
+            arena_printf(&h->arena, "%s cannot be described: %s", found->name, found->why));
+    held_free(h);
+}
+
+/* With `stale`, run no driver: a member that is not in use is then shown as its family. */
+void serve_type(const struct request *r)
+{
+    const char *name = text_in(r, "name"), *spelling = type_spelling(state_of(r), name);
+    const struct type *t = type_find(name);
+    struct arena a = {0};
+    const struct type *kept = spelling != NULL ? member_kept(state_of(r), spelling, &a) : NULL;
+
+    if (t == NULL)
+        reply_no_type(r);
+    else if (kept != NULL)
+        reply_type(r, kept);
+    else if (!type_is_member(name) || value_is_true(r->params, "stale"))
+        reply_type(r, t);
+    else if (r->api->type_searches >= TYPE_SEARCHES_MAX)
+        rpc_reply_error(r->rpc, RPC_S_SERVER_TOO_BUSY,
+                        "this node waits for the descriptions of too many types: try again later");
+    else
+        type_search(r->api, name, search_ms(r), on_found_to_show, held_new(r));
+    arena_release(&a);
+}
+
+/* ------------------------------------------------ resource.create, resource.set */
+
+/* A caller that gives `expect` wants to hear of a conflict. */
+static void change(const struct request *r, const struct type_found *found)
+{
+    bool retries =
+        r->method->command == COMMAND_RESOURCE_SET && !param_is_given(r->params, "expect");
+
+    change_try(r, found, retries ? retry_new(r, found) : NULL);
+}
+
+static void on_found_to_change(const struct type_found *found, void *data)
+{
+    struct held *h = data;
+
+    if (h->request.api->closing)
+        rpc_reply_error(h->request.rpc, ERROR_CLUSTER_NODE_SHUTTING_DOWN, NULL);
+    else
+        change(&h->request, found);
+    held_free(h);
+}
+
+/* Fetch the description each time: the agent may have been upgraded since the last resource. */
+void serve_resource_create(const struct request *r)
+{
+    if (type_is_member(text_in(r, "type")) && cluster_level(state_of(r)) >= TYPES_LEVEL)
+        type_search(r->api, text_in(r, "type"), search_ms(r), on_found_to_change, held_new(r));
+    else
+        serve_change(r);
+}
+
+/* Return whether the kept description of `type` knows all properties that the call sets. */
+static bool is_described_enough(struct held *h, const char *type)
+{
+    const struct type *t = member_kept(state_of(&h->request), type, &h->arena);
+    const struct value *map = value_get_map(h->request.params, "properties");
+
+    for (uint32_t i = 0; map != NULL && i < map->len; i++) {
+        const struct value *key = &map->pairs[i].key;
+
+        if (key->type == VALUE_STR && !property_is_common(key->str) &&
+            (t == NULL || type_find_property(t, key->str) == NULL))
+            return false;
+    }
+    return true;
+}
+
+/* Go on even if this copy could not catch up, as long as the command can expect what is read of the
+ * resource: the change itself tells the caller what is wrong. But an old copy may lack the secret
+ * that a mask stands for. */
+static void on_caught_up(uint32_t code, void *data)
+{
+    struct held *h = data;
+    const struct request *r = &h->request;
+    const struct resource *of = cluster_resource_by_name(state_of(r), text_in(r, "name"));
+    bool can_expect =
+        cluster_level(state_of(r)) >= CHANGED_LEVEL && !param_is_given(r->params, "expect");
+
+    if (code != 0 && (!can_expect || secrets_mask_is_in(r->params))) {
+        rpc_reply_error(r->rpc, code, NULL);
+        held_free(h);
+    } else if (code == 0 && !r->api->closing && of != NULL && type_is_member(of->type) &&
+               !is_described_enough(h, of->type)) {
+        type_search(r->api, of->type, search_ms(r), on_found_to_change, h);
+    } else {
+        on_found_to_change(NULL, h);
+    }
+}
+
+/* A command that depends on the present settings is built from a copy that has the changes which
+ * were made through other nodes. */
+void serve_resource_set(const struct request *r)
+{
+    const struct resource *of = cluster_resource_by_name(state_of(r), text_in(r, "name"));
+
+    if (build_reads_resource(r->params, of))
+        relay_read(r->api->config.relay, search_ms(r) < CATCH_UP_MS ? search_ms(r) : CATCH_UP_MS,
+                   on_caught_up, held_new(r));
+    else
+        change(r, NULL);
+}

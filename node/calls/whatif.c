@@ -1,0 +1,320 @@
+/* whatif.run: what would happen if some calls were made. The calls are rehearsed
+ * (groupmgr/rehearse.h) on a copy of the state. The copy has all changes that the cluster made
+ * before the request came.
+ *
+ *   request -> barrier -> types -> commands -> fork -> the bytes -> another thread: play -> answer
+ *
+ * A forked copy of this process writes the bytes (state_copy.h). The thread (whatif_play.c) uses
+ * only those bytes and its own struct whatif. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/log/log.h"
+#include "base/memory.h"
+#include "base/text.h"
+#include "consensus/consensus.h"
+#include "groupmgr/rehearse.h"
+#include "net/msgpack.h"
+#include "node/calls/handlers.h"
+#include "node/calls/whatif_private.h"
+#include "node/calls/whatif_types.h"
+#include "node/commands/build.h"
+#include "node/explain/forecast.h"
+#include "node/relay/relay.h"
+#include "node/replica/replica.h"
+#include "node/server/deferred.h"
+#include "node/server/private.h"
+#include "node/server/rights.h"
+#include "node/server/state_copy.h"
+#include "node/views/quorum.h"
+
+enum {
+    STEPS_MAX = 1024,   /* Steps of one rehearsal. */
+    WAITS_MAX = 64,     /* Waits among them: each looks at all resources. */
+    REHEARSALS_MAX = 2, /* At once: each takes a thread, and the memory of a copy. */
+    TURN_MS = 10,       /* For building commands in one turn of the loop. */
+};
+static const uint64_t horizon_ms_max = UINT64_C(366) * 86400000;
+
+static void whatif_free(struct whatif *w)
+{
+    held_free(w->held);
+    for (uint32_t i = 0; i < w->built_count; i++) {
+        bytes_release(&w->built[i].command);
+        free(w->built[i].warning);
+    }
+    free(w->built);
+    arena_release(&w->types.arena);
+    arena_release(&w->fault_arena);
+    state_copy_release(&w->state);
+    bytes_release(&w->commands);
+    bytes_release(&w->changes);
+    bytes_release(&w->answer);
+    group_traces_release(&w->traces);
+    free(w);
+}
+
+static void whatif_refuse(struct whatif *w)
+{
+    rpc_reply_error(w->request, w->code, w->fault[0] != '\0' ? w->fault : NULL);
+    whatif_free(w);
+}
+
+static void played(uv_work_t *work, int status)
+{
+    struct whatif *w = work->data;
+
+    w->api->rehearsals--;
+    if (status != 0)
+        w->code = ERROR_OPERATION_ABORTED;
+    if (w->code != 0) {
+        whatif_refuse(w);
+        return;
+    }
+    if (!rights_refuse_now(w->api, w->request, w->method))
+        rpc_reply(w->request, &w->answer);
+    whatif_free(w);
+}
+
+/* Build `node.down`, which only rehearsals know: the node's lease ends now. */
+uint32_t build_node_down(struct building *b)
+{
+    const struct node *n;
+    const char *name = "";
+
+    value_get_str(b->params, "name", NAME_BYTES_MAX, &name);
+    n = cluster_node_by_name(replica_cluster(b->api->config.replica), name);
+    if (n == NULL) {
+        snprintf(b->fault, sizeof b->fault, "there is no such node");
+        return ERROR_CLUSTER_NODE_NOT_FOUND;
+    }
+    b->cmd = forecast_node_down(n);
+    return 0;
+}
+
+static void note_down(struct whatif *w, uint32_t id)
+{
+    const struct cluster *c = replica_cluster(w->api->config.replica);
+    const struct node *n = cluster_next_node(c, NULL);
+    unsigned position = 0;
+
+    while (n != NULL && n->id != id) {
+        n = cluster_next_node(c, n);
+        position++;
+    }
+    w->down |= UINT64_C(1) << position; /* `position` is below NODES_MAX. */
+}
+
+/* Get the row of a step's method, or NULL if it cannot be rehearsed. */
+static const struct method *step_method(const struct value *step, char fault[PARAMS_FAULT_BYTES])
+{
+    const struct method *m;
+    const char *name;
+
+    if (!value_get_str(step, "method", NAME_BYTES_MAX, &name)) {
+        snprintf(fault, PARAMS_FAULT_BYTES, "each step is a map with `method` and its parameters");
+        return NULL;
+    }
+    m = method_find(name, false);
+    if (m != NULL && m->build != NULL)
+        return m;
+    snprintf(fault, PARAMS_FAULT_BYTES, "`%.100s` is not a call that can be rehearsed", name);
+    return NULL;
+}
+
+/* A step has no author: a reader may see what the call of an administrator would do. */
+static uint32_t build_step(struct whatif *w, const struct value *step, char **ret_warning,
+                           struct sink *s)
+{
+    struct building b = {.api = w->api,
+                         .params = step,
+                         .found = step_types_found(&w->types, step),
+                         .rehearses = true};
+    const struct method *m = step_method(step, b.fault);
+    uint32_t code = m == NULL ? ERROR_INVALID_PARAMETER : method_check(m, step, "method", b.fault);
+
+    if (code == 0)
+        code = build_command(&b, m);
+    if (code == 0 && b.warning != NULL)
+        *ret_warning = xstrdup(b.warning);
+    if (code == 0 && b.cmd.kind == COMMAND_NODE_DOWN)
+        note_down(w, b.cmd.node_down.node);
+    if (code == 0)
+        command_write(&b.cmd, s);
+    else
+        snprintf(w->fault, sizeof w->fault, "%s", b.fault[0] != '\0' ? b.fault : error_text(code));
+    arena_release(&b.arena);
+    return code;
+}
+
+static bool is_wait(const struct value *step)
+{
+    return value_is_str(value_get(step, "method"), "wait") && step->len == 1;
+}
+
+static uint32_t build_at(struct whatif *w, uint32_t i)
+{
+    struct msgpack_sink m;
+
+    bytes_clear(&w->built[i].command);
+    msgpack_sink_init(&m, &w->built[i].command);
+    if (!is_wait(&w->steps->items[i]))
+        return build_step(w, &w->steps->items[i], &w->built[i].warning, &m.sink);
+    sink_nil(&m.sink);
+    return 0;
+}
+
+/* Build some more steps. Each looks at its resource, which may be large: all of them at once could
+ * hold the loop for longer than a lease lasts. */
+static uint32_t build_some(struct whatif *w)
+{
+    uint64_t until_ms = clock_boot_ms() + TURN_MS;
+    uint32_t code;
+
+    do {
+        code = build_at(w, w->built_count++);
+    } while (code == 0 && w->built_count < w->steps->len && clock_boot_ms() < until_ms);
+    return code;
+}
+
+/* Join the commands. `node.down` is built again: it must name the last renewal in the very state
+ * that is copied. */
+static uint32_t join_commands(struct whatif *w)
+{
+    struct msgpack_sink m;
+    uint32_t code = 0;
+
+    w->down = 0;
+    msgpack_sink_init(&m, &w->commands);
+    sink_array(&m.sink, w->steps->len);
+    for (uint32_t i = 0; code == 0 && i < w->steps->len; i++) {
+        if (value_is_str(value_get(&w->steps->items[i], "method"), "node.down"))
+            code = build_at(w, i);
+        bytes_append(&w->commands, w->built[i].command.data, w->built[i].command.len);
+    }
+    return code;
+}
+
+static void whatif_prepare(uv_work_t *work)
+{
+    struct whatif *w = work->data;
+
+    state_copy_prepare(&w->state);
+}
+
+/* Do nothing, so that the loop has a turn for others. */
+static void whatif_pause(uv_work_t *work)
+{
+    (void)work;
+}
+
+static void whatif_begin(uv_work_t *work, int status)
+{
+    struct whatif *w = work->data;
+    struct api *a = w->api;
+
+    w->code = status != 0 || a->closing ? ERROR_OPERATION_ABORTED : build_some(w);
+    if (w->code == 0 && w->built_count < w->steps->len) {
+        if (uv_queue_work(a->config.loop, work, whatif_pause, whatif_begin) != 0)
+            abort(); /* Fails only if it is given no function. */
+        return;
+    }
+    if (w->code == 0)
+        w->code = join_commands(w);
+    if (w->code != 0) {
+        a->rehearsals--;
+        whatif_refuse(w);
+        return;
+    }
+    loop_gap_note(a->config.gap, "copying this process for a rehearsal");
+    const struct view v = api_view(a, replica_cluster(a->config.replica));
+    /* The state machine knows nothing of majorities. With no node taken down, the majority that has
+     * just answered counts, even if the state does not have all its nodes as up yet. */
+    w->quorum = (w->down == 0 && majority_stands(&v)) || majority_outlives(&v, w->down);
+    w->outdated = !majority_stands(&v);
+    state_copy_take(&w->state, a->config.replica);
+    if (uv_queue_work(a->config.loop, work, whatif_play, played) != 0)
+        abort(); /* Fails only if it is given no function. */
+}
+
+/* Prepare the rehearsal, now that this node's copy of the state is new enough. */
+static void whatif_read(void *data)
+{
+    struct whatif *w = data;
+    struct api *a = w->api;
+
+    if (rights_refuse_now(a, w->request, w->method)) {
+        whatif_free(w);
+        return;
+    }
+    w->code = api_read_failure(a, w->read_code, w->fault, sizeof w->fault);
+    if (w->code == 0 && a->rehearsals >= REHEARSALS_MAX)
+        w->code = RPC_S_SERVER_TOO_BUSY;
+    if (w->code != 0) {
+        whatif_refuse(w);
+        return;
+    }
+    a->rehearsals++;
+    w->work.data = w;
+    if (uv_queue_work(a->config.loop, &w->work, whatif_prepare, whatif_begin) != 0)
+        abort(); /* Fails only if it is given no function. */
+}
+
+static void on_barrier(uint32_t code, void *data)
+{
+    struct whatif *w = data;
+
+    w->read_code = code;
+    if (code == 0)
+        step_types_search(&w->types);
+    else
+        whatif_read(w);
+}
+
+static bool steps_fit(const struct value *steps)
+{
+    unsigned waits = 0;
+
+    if (steps == NULL || steps->len == 0 || steps->len > STEPS_MAX)
+        return false;
+    for (uint32_t i = 0; i < steps->len; i++)
+        waits += is_wait(&steps->items[i]);
+    return waits <= WAITS_MAX;
+}
+
+void serve_whatif(const struct request *r)
+{
+    const struct value *steps = value_get_array(r->params, "steps");
+    bool stale = false;
+
+    if (!steps_fit(steps)) {
+        rpc_reply_error(r->rpc, ERROR_INVALID_PARAMETER,
+                        "`steps` are a list of 1 to 1024 calls, with up to 64 waits");
+        return;
+    }
+    struct whatif *w = xcalloc(1, sizeof *w);
+    w->api = r->api;
+    w->method = r->method;
+    w->request = r->rpc;
+    w->horizon_ms = REHEARSAL_HORIZON_MS;
+    value_get_uint(r->params, "horizon_ms", &w->horizon_ms);
+    if (w->horizon_ms > horizon_ms_max)
+        w->horizon_ms = horizon_ms_max;
+    w->held = held_new(r);
+    w->steps = value_get_array(w->held->request.params, "steps");
+    w->built = xcalloc(steps->len, sizeof *w->built);
+    w->types = (struct step_types){.api = r->api,
+                                   .steps = w->steps,
+                                   .until_ms = clock_boot_ms() + api_timeout(r->params) / 2,
+                                   .done = whatif_read,
+                                   .data = w};
+    value_get_bool(r->params, "stale", &stale);
+    if (stale)
+        whatif_read(w);
+    else
+        relay_read(r->api->config.relay, api_timeout(r->params), on_barrier, w);
+}

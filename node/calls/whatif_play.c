@@ -1,0 +1,298 @@
+/* The part of whatif.run that another thread does: it plays the steps, and writes the answer. */
+#include <stdlib.h>
+
+#include "base/error.h"
+#include "base/memory.h"
+#include "groupmgr/early_check.h"
+#include "groupmgr/rehearse.h"
+#include "node/calls/whatif_private.h"
+#include "node/commands/build.h"
+#include "node/commands/startable.h"
+#include "node/explain/settings_warnings.h"
+#include "node/views/move_blockers.h"
+
+enum {
+    CHANGES_MAX = 4000, /* Changes in an answer of at most 4 MiB; more are only counted. */
+    CHANGES_BYTES_MAX = 2 << 20,
+};
+
+/* ------------------------------------------------------------- what is played */
+
+static void on_change(const struct event *e, uint64_t after_ms, void *data)
+{
+    struct whatif *w = data;
+
+    /* The nodes' ends stay: callers take an answer without changes for harmless. */
+    if (!w->quorum && e->object != OBJECT_NODE)
+        return;
+    group_traces_note(&w->traces, w->view.cluster, e);
+    if (w->change_count >= CHANGES_MAX || w->changes.len > CHANGES_BYTES_MAX) {
+        w->dropped++;
+        return;
+    }
+    w->change_count++;
+    view_whatif_event(&w->view, e, after_ms, &w->to.sink);
+}
+
+static void on_change_alone(const struct event *e, uint64_t after_ms, void *data)
+{
+    struct whatif *w = data;
+
+    (void)after_ms;
+    group_traces_note(&w->traces, w->view.cluster, e);
+}
+
+static uint32_t check_as_called(struct cluster *c, const struct command *cmd, struct reply *ret)
+{
+    uint32_t code = startable_check(c, cmd, ret);
+
+    return code != 0 ? code : cluster_early_check(c, cmd, ret);
+}
+
+/* Complete the warning of a step, as the call itself would have it after the earlier steps. */
+static void on_applied(const struct command *cmd, const struct reply *reply, void *data)
+{
+    struct whatif *w = data;
+    char **warning = &w->built[cmd - w->first_command].warning;
+    struct building b = {.warning = *warning};
+    const char *misgiving = NULL;
+    bool succeeds = change_succeeds(reply->code);
+
+    if (succeeds && (cmd->kind == COMMAND_RESOURCE_CREATE || cmd->kind == COMMAND_RESOURCE_SET))
+        misgiving = misgiving_of_settings(w->view.cluster, cmd, &b.arena);
+    if (misgiving != NULL)
+        build_warn(&b, misgiving);
+    char *whole = succeeds && b.warning != NULL ? xstrdup(b.warning) : NULL;
+    free(*warning);
+    *warning = whole;
+    arena_release(&b.arena);
+}
+
+static const char *on_start(const struct resource *r, void *data)
+{
+    struct whatif *w = data;
+
+    arena_release(&w->fault_arena);
+    return misgiving_of_start(r, &w->fault_arena);
+}
+
+/* ------------------------------------------------------------------ the answer */
+
+static void write_replies(const struct whatif *w, const struct reply *replies, unsigned count,
+                          struct sink *s)
+{
+    const struct cluster *c = w->view.cluster;
+    struct arena a = {0};
+
+    sink_kv_array(s, "replies", count);
+    for (unsigned i = 0; i < count; i++) {
+        const char *reason = staying_behind_refusal(c, &replies[i], &a);
+
+        sink_map(s, 4u + (w->built[i].warning != NULL));
+        if (w->built[i].warning != NULL)
+            sink_kv_str(s, "warning", w->built[i].warning);
+        sink_kv_uint(s, "code", replies[i].code);
+        sink_kv_str(s, "name", error_name(replies[i].code));
+        sink_kv_str(s, "message", reason != NULL ? reason : error_text(replies[i].code));
+        sink_kv_str(s, "detail", replies[i].detail);
+    }
+    arena_release(&a);
+}
+
+/* `b` NULL: a step has created the group. */
+static void write_group(const struct whatif *w, const struct group *g, const struct group_trace *b,
+                        struct sink *s)
+{
+    const struct cluster *c = w->view.cluster;
+    const struct node *was = b != NULL ? cluster_node(c, b->owner) : NULL;
+    const struct node *is = w->quorum ? cluster_node(c, g->owner) : NULL;
+    struct arena a = {0};
+
+    sink_map(s, 12);
+    sink_kv_str(s, "name", g->name);
+    sink_kv_str(s, "owner_before", was != NULL ? was->name : NULL);
+    sink_kv_str(s, "state_before", b != NULL ? group_state_name(b->state) : NULL);
+    sink_kv_str(s, "owner", is != NULL ? is->name : NULL);
+    sink_kv_str(s, "state", group_state_name(w->quorum ? g->state : GROUP_OFFLINE));
+    sink_kv_bool(s, "may_still_run", view_group_may_still_run(&w->view, g));
+    sink_kv_str(s, "persistent", g->persistent_online ? "Online" : "Offline");
+    sink_kv_str(s, "cause", w->quorum ? cause_name(g->why.cause) : "no-quorum");
+    sink_kv_str(s, "wait", w->quorum && g->operation.queued ? cause_name(g->operation.wait) : NULL);
+    sink_kv_str(s, "stays", w->quorum ? staying_after_drain(c, g, &a) : NULL);
+    sink_kv_bool(s, "anyway", w->quorum && b != NULL && b->changes == b->changes_alone);
+    sink_kv_bool(s, "ends_maintenance", b != NULL && b->ends_maintenance);
+    arena_release(&a);
+}
+
+/* Without a majority, all groups end that run or would have been started. */
+static bool is_concerned(const struct whatif *w, const struct group *g)
+{
+    const struct group_trace *b = group_traces_find(&w->traces, g->id);
+
+    return b == NULL || b->changes != 0 ||
+           (!w->quorum && (b->state != GROUP_OFFLINE || g->state != GROUP_OFFLINE));
+}
+
+static void write_groups(const struct whatif *w, struct sink *s)
+{
+    const struct cluster *c = w->view.cluster;
+    const struct group *g;
+    uint32_t count = 0;
+
+    for (g = cluster_next_group(c, NULL); g != NULL; g = cluster_next_group(c, g))
+        count += is_concerned(w, g);
+    sink_kv_array(s, "groups", count);
+    for (g = cluster_next_group(c, NULL); g != NULL; g = cluster_next_group(c, g))
+        if (is_concerned(w, g))
+            write_group(w, g, group_traces_find(&w->traces, g->id), s);
+}
+
+static void write_answer(struct whatif *w, const struct rehearsal_result *result,
+                         const struct reply *replies, unsigned count, uint64_t index,
+                         uint64_t began_ms)
+{
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &w->answer);
+    sink_map(&m.sink, 12);
+    sink_kv_uint(&m.sink, "index", index);
+    sink_kv_uint(&m.sink, "began_ms", began_ms);
+    sink_kv_uint(&m.sink, "horizon_ms", w->horizon_ms);
+    sink_kv_str(&m.sink, "end", w->quorum ? rehearsal_end_name(result->end) : "no-quorum");
+    sink_kv_uint(&m.sink, "after_ms", w->quorum ? result->after_ms : 0);
+    sink_str(&m.sink, "next_ms");
+    if (result->next_ms == UINT64_MAX || !w->quorum)
+        sink_nil(&m.sink);
+    else
+        sink_uint(&m.sink, result->next_ms);
+    sink_kv_bool(&m.sink, "quorum", w->quorum);
+    sink_kv_bool(&m.sink, "outdated", w->outdated);
+    write_replies(w, replies, count, &m.sink);
+    write_groups(w, &m.sink);
+    sink_kv_uint(&m.sink, "dropped", w->dropped);
+    sink_kv_array(&m.sink, "changes", w->change_count);
+    bytes_append(&w->answer, w->changes.data, w->changes.len);
+}
+
+/* -------------------------------------------------------------------- the steps */
+
+/* The steps of a rehearsal, and the replies to them. */
+struct script {
+    const struct value *list;
+    struct command *commands; /* Not filled in for a wait. */
+    struct reply *replies;
+};
+
+static bool script_waits(const struct script *s, unsigned i)
+{
+    return s->list->items[i].type == VALUE_NIL;
+}
+
+static uint32_t script_read(const struct whatif *w, struct arena *a, struct script *s)
+{
+    uint32_t code = msgpack_read(w->commands.data, w->commands.len, a, &s->list);
+
+    if (code != 0)
+        return code;
+    s->commands = arena_alloc(a, (s->list->len + 1) * sizeof *s->commands);
+    s->replies = arena_alloc(a, (s->list->len + 1) * sizeof *s->replies);
+    for (unsigned i = 0; code == 0 && i < s->list->len; i++)
+        code = script_waits(s, i) ? 0 : command_read(&s->list->items[i], a, &s->commands[i]);
+    return code;
+}
+
+/* At each wait, all that is starting or stopping does so. Time passes only after the last step. */
+static struct rehearsal_result script_play(struct whatif *w, struct cluster *copy,
+                                           const struct script *s)
+{
+    struct rehearsal how = {.commands_max = REHEARSAL_COMMANDS_MAX,
+                            .changed = on_change,
+                            .check = check_as_called,
+                            .applied = on_applied,
+                            .fault = on_start,
+                            .data = w};
+    unsigned first = 0;
+
+    w->first_command = s->commands;
+    for (unsigned i = 0; i < s->list->len; i++) {
+        if (!script_waits(s, i))
+            continue;
+        unsigned used =
+            rehearse(copy, &how, s->commands + first, i - first, s->replies + first).commands;
+        how.commands_max -= used < how.commands_max ? used : how.commands_max;
+        first = i + 1;
+    }
+    how.horizon_ms = w->horizon_ms;
+    return rehearse(copy, &how, s->commands + first, s->list->len - first, s->replies + first);
+}
+
+static bool is_restless(const struct cluster *c, uint64_t horizon_ms)
+{
+    const struct group *g = NULL;
+
+    while ((g = cluster_next_group(c, g)) != NULL)
+        if (g->state == GROUP_PENDING || g->state == GROUP_FAILED || g->ending_ms != 0)
+            return true;
+    return cluster_next_deadline(c) <= cluster_now_ms(c) + horizon_ms;
+}
+
+/* Find what happens to the groups without any step: a restart that is due, for example. */
+static void play_alone(struct whatif *w, struct cluster *copy)
+{
+    const struct rehearsal how = {.horizon_ms = w->horizon_ms,
+                                  .commands_max = REHEARSAL_COMMANDS_MAX,
+                                  .changed = on_change_alone,
+                                  .fault = on_start,
+                                  .data = w};
+
+    w->view.cluster = copy;
+    rehearse(copy, &how, NULL, 0, NULL);
+    for (struct group_trace *t = w->traces.all; t < w->traces.all + w->traces.count; t++) {
+        t->changes_alone = t->changes;
+        t->changes = 0;
+        t->ends_maintenance = false;
+    }
+}
+
+/* Get the copy for the steps, and begin the traces. */
+static struct cluster *read_state(struct whatif *w)
+{
+    struct arena a = {0};
+    struct cluster *copy = NULL;
+    const struct value *v = state_copy_decode(&w->state, &a);
+
+    if (v == NULL || cluster_read(v, &copy) != 0)
+        copy = NULL;
+    else
+        group_traces_init(&w->traces, copy);
+    if (copy != NULL && is_restless(copy, w->horizon_ms)) {
+        play_alone(w, copy);
+        cluster_free(copy);
+        if (cluster_read(v, &copy) != 0)
+            copy = NULL;
+    }
+    arena_release(&a);
+    state_copy_release(&w->state);
+    return copy;
+}
+
+void whatif_play(uv_work_t *work)
+{
+    struct whatif *w = work->data;
+    struct arena a = {0};
+    struct script script;
+    struct cluster *copy = read_state(w);
+
+    if (copy == NULL || script_read(w, &a, &script) != 0) {
+        w->code = ERROR_INVALID_DATA;
+    } else {
+        uint64_t index = cluster_index(copy), began_ms = cluster_now_ms(copy);
+
+        w->view.cluster = copy;
+        msgpack_sink_init(&w->to, &w->changes);
+        struct rehearsal_result result = script_play(w, copy, &script);
+        write_answer(w, &result, script.replies, script.list->len, index, began_ms);
+    }
+    arena_release(&a);
+    cluster_free(copy);
+}

@@ -1,0 +1,54 @@
+/* A rehearsal on its way: shared by whatif.c, on the loop, and whatif_play.c, in another thread. */
+#ifndef HOLDFAST_NODE_CALLS_WHATIF_PRIVATE_H
+#define HOLDFAST_NODE_CALLS_WHATIF_PRIVATE_H
+
+#include <uv.h>
+
+#include "net/msgpack.h"
+#include "node/calls/whatif_types.h"
+#include "node/explain/group_traces.h"
+#include "node/server/private.h"
+#include "node/server/state_copy.h"
+#include "node/views/views.h"
+
+/* A step, as the loop has built it. */
+struct built {
+    struct bytes command; /* Encoded; nil for a wait. */
+    char *warning;        /* Owned; NULL: none. */
+};
+
+struct whatif {
+    uv_work_t work;
+    struct api *api;
+    const struct method *method;
+    struct rpc_request *request;
+    uint64_t horizon_ms;
+    struct held *held;
+    const struct value *steps; /* The calls, as they came. Borrows from `held`. */
+    struct step_types types;
+    struct built *built; /* One for each step. */
+    uint32_t built_count;
+    struct state_copy state;
+    struct bytes commands; /* The calls as commands: an encoded array, with nil for a wait. */
+    uint64_t down;         /* Nodes taken down by the steps: bits in the order of
+                            * cluster_next_node(). */
+    bool quorum;           /* A majority of the voters would be left. */
+    bool outdated;         /* This node reaches no majority now. */
+    struct bytes changes, answer;
+    uint32_t change_count, dropped;
+    uint32_t read_code; /* Of the barrier. */
+    uint32_t code;      /* Reason for giving no answer; 0: none. */
+    char fault[READ_FAILURE_BYTES];
+    /* Used only in the other thread. */
+    struct view view;
+    struct group_traces traces;
+    const struct command *first_command;
+    struct arena fault_arena; /* Has the latest answer of on_start(). */
+    struct msgpack_sink to;
+};
+
+/* Play the commands of `work->data`, a struct whatif, on its state. Sets its `answer`, or its
+ * `code`. */
+void whatif_play(uv_work_t *work);
+
+#endif

@@ -1,0 +1,101 @@
+/* Commands from the parameters of changing calls. */
+#ifndef HOLDFAST_NODE_COMMANDS_BUILD_H
+#define HOLDFAST_NODE_COMMANDS_BUILD_H
+
+#include "api/calls.h"
+#include "base/value.h"
+#include "groupmgr/groupmgr.h"
+
+struct api;
+struct request;
+struct type;
+struct type_found;
+
+/* A command that is built from a call's parameters. It borrows from `arena` and `params`. The
+ * caller sets the first four members, and zeroes the others. */
+struct building {
+    struct api *api;
+    const struct value *params; /* Checked by method_check(). */
+    const struct type_found *found; /* Result of the search for the type; NULL: no search. */
+    bool rehearses;                 /* The command is for a what-if. */
+    struct arena arena;         /* The caller releases it. */
+    struct command cmd;
+    enum object_kind object; /* Kind of object whose common properties the call sets; 0: none. */
+    char fault[PARAMS_FAULT_BYTES]; /* Why the call is refused; "": the text of the code. */
+    const char *warning;            /* Told to the caller if the call succeeds; NULL: nothing. */
+};
+
+/* Fill b->cmd for a call that has `m->build`. Returns 0, or a code with the reason in b->fault. */
+uint32_t build_command(struct building *b, const struct method *m);
+
+/* Get a float such as 3000.0 as an integer, and any other value as it is. */
+struct value build_whole(struct value v);
+
+/* Add a sentence to b->warning. */
+void build_warn(struct building *b, const char *text);
+/* change.c: return whether a command that is answered with `code` has been accepted. */
+bool change_succeeds(uint32_t code);
+
+/* For the table: m->build of changing calls. */
+uint32_t build_cluster_set(struct building *b);
+uint32_t build_level(struct building *b);
+uint32_t build_named(struct building *b);
+uint32_t build_resume(struct building *b);
+uint32_t build_evict(struct building *b);
+uint32_t build_fence_node(struct building *b);
+uint32_t build_operation(struct building *b);
+uint32_t build_placed(struct building *b);
+uint32_t build_rename(struct building *b);
+uint32_t build_pause(struct building *b);
+uint32_t build_node_set(struct building *b);
+uint32_t build_network_set(struct building *b);
+uint32_t build_node_down(struct building *b); /* whatif.c */
+uint32_t build_fence_create(struct building *b);
+uint32_t build_fence_level(struct building *b);
+uint32_t build_group(struct building *b);
+uint32_t build_resource_create(struct building *b);
+uint32_t build_resource_delete(struct building *b);
+uint32_t build_resource_set(struct building *b);
+uint32_t build_resource_move(struct building *b);
+uint32_t build_depend(struct building *b);
+uint32_t build_dependencies(struct building *b);
+uint32_t build_maintenance(struct building *b);
+uint32_t build_owner(struct building *b);
+uint32_t build_access_grant(struct building *b); /* access.c */
+uint32_t build_access_deny(struct building *b);
+uint32_t build_access_undeny(struct building *b);
+uint32_t build_access_remove(struct building *b);
+uint32_t build_token_create(struct building *b);
+uint32_t build_secure(struct building *b); /* secure.c */
+
+uint32_t build_invitation_create(struct building *b); /* invitation.c */
+uint32_t build_invitation_revoke(struct building *b);
+uint32_t build_registry_write(struct building *b); /* registry.c */
+
+/* build_type.c: check and complete the properties in b->cmd by the resource's type. The first is
+ * for a new resource of type `name`, the second for a resource that exists. */
+uint32_t build_by_new_type(struct building *b, const char *name);
+uint32_t build_by_present_type(struct building *b);
+/* Return whether the command of a resource.set with `params` depends on the present settings of
+ * `r`. `r` is NULL if this copy of the state lacks the resource. */
+bool build_reads_resource(const struct value *params, const struct resource *r);
+/* Get the property `name` of b->cmd, or of `cmd`; NULL if the command does not set it. */
+const struct property *build_given(const struct building *b, const char *name);
+const struct property *build_given_in(const struct command *cmd, const char *name);
+/* Add a property to b->cmd. The command borrows from `p`. */
+void build_add(struct building *b, const struct property *p);
+
+/* build_budget.c: add the TerminateBudget that follows from the properties in b->cmd, if any. For
+ * a new resource, `r` is NULL. `former` is the type as it was described before this command. */
+void build_budget(struct building *b, const struct type *former, const struct type *type,
+                  const struct resource *r);
+
+/* build_address.c: check the address of an address resource against the cluster's networks. For a
+ * new resource, `r` is NULL. */
+uint32_t build_check_address(struct building *b, const struct resource *r);
+
+/* build_instructions.c: refuse instructions in b->cmd that a resource cannot read, and warn of those that
+ * no resource takes. */
+uint32_t build_check_instructions(struct building *b);
+
+#endif

@@ -1,0 +1,69 @@
+/* Checks the Address and Network of an address resource against the networks of the cluster.
+ *
+ * Only a call that sets one of them, or Interface, is checked. So a network that is renamed, goes
+ * away or gets another Role disturbs no resource that exists. */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/error.h"
+#include "node/commands/build.h"
+#include "node/replica/replica.h"
+#include "node/server/private.h"
+
+/* Get the text that property `name` has once the command is applied. */
+static const char *text_after(const struct building *b, const struct resource *r, const char *name)
+{
+    const struct property *p = build_given(b, name);
+
+    if (p != NULL)
+        return p->type == PROPERTY_SZ ? p->text : "";
+    return r != NULL ? resource_private_text(r, name) : "";
+}
+
+static uint32_t network_check(struct building *b, const struct network *n,
+                              const struct ip_address *a)
+{
+    if (!ip_contains(&n->subnet, a)) {
+        snprintf(b->fault, sizeof b->fault,
+                 "%s is not in the network %.200s (%s): correct Address or Network",
+                 ip_format(a).text, n->name, ip_format_subnet(&n->subnet).text);
+        return ERROR_CLUSTER_NETWORK_NOT_FOUND_FOR_IP;
+    }
+    if (n->role == NETWORK_ROLE_ALL)
+        return 0;
+    snprintf(b->fault, sizeof b->fault,
+             "the Role of the network %.200s allows no addresses for clients: `holdfast network "
+             "set` changes it",
+             n->name);
+    return ERROR_CLUSTER_INVALID_NETWORK;
+}
+
+uint32_t build_check_address(struct building *b, const struct resource *r)
+{
+    const struct cluster *c = replica_cluster(b->api->config.replica);
+    bool sets_network = build_given(b, "Network") != NULL;
+    struct ip_address a;
+
+    if (strcmp(r != NULL ? r->type : b->cmd.settings.type, ADDRESS_TYPE) != 0 ||
+        cluster_network_count(c) == 0 ||
+        (!sets_network && build_given(b, "Address") == NULL && build_given(b, "Interface") == NULL))
+        return 0;
+    const char *name = text_after(b, r, "Network");
+    const struct network *n = cluster_network_by_name(c, name);
+    if (n == NULL && sets_network && name[0] != '\0') {
+        snprintf(b->fault, sizeof b->fault, "%.200s: `holdfast network list` has the names", name);
+        return ERROR_CLUSTER_NETWORK_NOT_FOUND;
+    }
+    if (!ip_parse(text_after(b, r, "Address"), &a)) /* The driver says what is wrong with it. */
+        return 0;
+    if (n == NULL)
+        n = cluster_network_of(c, &a);
+    if (n != NULL)
+        return network_check(b, n, &a);
+    if (text_after(b, r, "Interface")[0] == '\0')
+        build_warn(b, arena_printf(&b->arena,
+                                   "%s is in no network of the cluster (`holdfast network list`): "
+                                   "it comes online only with Interface and a prefix length",
+                                   ip_format(&a).text));
+    return 0;
+}

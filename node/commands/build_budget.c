@@ -1,0 +1,148 @@
+/* Adds a TerminateBudget to a command that sets none, if the resource needs one: what it has in the
+ * machine must be gone before its group starts on another node, even if the lease of the old node
+ * has ended.
+ *
+ * A new resource gets the ending time of its type. As long as its budget equals that time, the
+ * budget follows the properties that the time comes from. Any other budget is the administrator's
+ * choice and stays; the caller is warned if it is set below the ending time, or the ending time
+ * grows beyond it. The text "default" sets it back to the ending time.
+ *
+ * A process has no ending time. It gets a budget with its first StopCommand. */
+#include <inttypes.h>
+
+#include "base/format/shell_quote.h"
+#include "base/text.h"
+#include "node/commands/build.h"
+#include "node/executor/stop_timeouts.h"
+#include "node/replica/replica.h"
+#include "node/server/private.h"
+#include "resources/schema/types.h"
+
+/* The creator of a resource is told of a default budget that is at least this long. */
+enum { LONG_BUDGET_MS = 10000 };
+
+static const struct measure in_ms = {.unit = UNIT_MS};
+
+static const struct common_property *budget_property(void)
+{
+    return common_named(OBJECT_RESOURCE, "TerminateBudget");
+}
+
+static uint32_t capped(uint32_t ms)
+{
+    return ms < budget_property()->max ? ms : budget_property()->max;
+}
+
+static void add_budget(struct building *b, uint32_t ms)
+{
+    build_add(b, &(struct property){.name = arena_printf(&b->arena, "%s", budget_property()->name),
+                                    .type = PROPERTY_DWORD,
+                                    .dword = capped(ms)});
+}
+
+static bool has_stop_command(struct building *b, const struct type *type, const struct value *map)
+{
+    return type_find_property(type, "StopCommand") != NULL &&
+           type_get_text(type, map, "StopCommand", &b->arena)[0] != '\0';
+}
+
+static void warn_too_short(struct building *b, const struct type *type, uint32_t ending_ms,
+                           uint32_t budget_ms)
+{
+    struct arena *a = &b->arena;
+
+    const char *text = arena_printf(
+        a,
+        "%s may take %s to end, but its TerminateBudget is %s: if its node loses the lease, %s; %s",
+        b->cmd.name, measure_text(a, &in_ms, ending_ms), measure_text(a, &in_ms, budget_ms),
+        type_is_member(type->name) ? "it may still run there when its group starts elsewhere"
+                                   : "it is killed sooner",
+        ending_ms > budget_property()->max
+            ? "no budget can be that long, so give the nodes a fence device"
+            : arena_printf(a,
+                           "`holdfast resource set %s TerminateBudget=%" PRIu32 "` gives it "
+                           "that time",
+                           shell_operand(b->cmd.name).text, ending_ms));
+    build_warn(b, text);
+}
+
+/* Get the ending time of a resource of `type` that sets nothing but its StopTimeout. */
+static uint32_t ending_with(struct arena *a, const struct type *type, uint32_t stop_ms)
+{
+    struct property p = {
+        .name = arena_printf(a, "StopTimeout"), .type = PROPERTY_DWORD, .dword = stop_ms};
+    struct value map = properties_map(&(struct property_list){&p, 1}, NULL, a);
+
+    return type_ending_ms(type, &map);
+}
+
+static void warn_long(struct building *b, const struct type *type, uint32_t budget_ms)
+{
+    struct arena *a = &b->arena;
+    const char *shorter = "the page of its type says which properties shorten the wait; ";
+
+    if (ending_with(a, type, 1) < ending_with(a, type, budget_ms))
+        shorter = arena_printf(a,
+                               "if it needs less to stop, `holdfast resource set %s "
+                               "StopTimeout=TIME` shortens the wait; ",
+                               shell_operand(b->cmd.name).text);
+    build_warn(b, arena_printf(a,
+                               "after the loss of its node, the group waits %s for %s to end (its "
+                               "TerminateBudget); %sa fence device ends the wait sooner",
+                               measure_text(a, &in_ms, budget_ms), b->cmd.name, shorter));
+}
+
+/* Warn of a type whose work only its agent or script can undo. */
+static void warn_unfenced(struct building *b, const struct type *type)
+{
+    if (!type_is_member(type->name) && type != type_find("script"))
+        return;
+    build_warn(b,
+               arena_printf(&b->arena,
+                            "if the stop of %s fails on a node that is cut off, its group starts "
+                            "elsewhere all the same: only fencing (FencingRequired, SelfFencing) "
+                            "covers that in every case%s",
+                            b->cmd.name,
+                            name_equal(type->name, "ocf:heartbeat:VirtualDomain")
+                                ? "; for a guest of QEMU the type `vm` is safer"
+                                : ""));
+}
+
+void build_budget(struct building *b, const struct type *former, const struct type *type,
+                  const struct resource *r)
+{
+    struct value before = properties_map(NULL, r, &b->arena);
+    struct value after = properties_map(&b->cmd.settings.properties, r, &b->arena);
+    uint32_t before_ms = r != NULL ? type_ending_ms(former, &before) : 0;
+    uint32_t after_ms = type_ending_ms(type, &after);
+    uint32_t budget_ms = r != NULL ? r->terminate_budget_ms : 0;
+    const struct property *given = build_given(b, budget_property()->name);
+
+    if (cluster_level(replica_cluster(b->api->config.replica)) <
+        property_level(OBJECT_RESOURCE, budget_property()->name))
+        return;
+    if (r == NULL)
+        warn_unfenced(b, type);
+    if (given != NULL && given->type == PROPERTY_SZ && name_equal(given->text, "default")) {
+        if (after_ms == 0 && has_stop_command(b, type, &after))
+            after_ms = type_get_dword(type, &after, "StopTimeout");
+        *(struct property *)given = (struct property){
+            .name = given->name, .type = PROPERTY_DWORD, .dword = capped(after_ms)};
+    }
+    if (given != NULL) {
+        if (given->type == PROPERTY_DWORD && given->dword < after_ms)
+            warn_too_short(b, type, after_ms, given->dword);
+        return;
+    }
+    if (after_ms != before_ms && budget_ms == capped(before_ms)) {
+        add_budget(b, after_ms);
+        budget_ms = capped(after_ms);
+    } else if (budget_ms == 0 && has_stop_command(b, type, &after) &&
+               !has_stop_command(b, type, &before)) {
+        add_budget(b, type_get_dword(type, &after, "StopTimeout"));
+    }
+    if (after_ms > before_ms && after_ms > budget_ms)
+        warn_too_short(b, type, after_ms, budget_ms);
+    if (r == NULL && budget_ms >= LONG_BUDGET_MS)
+        warn_long(b, type, budget_ms);
+}

@@ -1,0 +1,230 @@
+/* Fills in masks that a call writes back, and warns of secrets at an eviction: see secrets.h. */
+#include <stdio.h>
+
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/secret.h"
+#include "base/text.h"
+#include "node/commands/build.h"
+#include "node/replica/replica.h"
+#include "node/server/private.h"
+#include "node/views/redact.h"
+#include "resources/schema/types.h"
+
+enum { LISTED_BYTES_MAX = 16 << 10 };
+
+static const struct cluster *state_of(const struct building *b)
+{
+    return replica_cluster(b->api->config.replica);
+}
+
+static bool ends_in_mask(const struct value *v)
+{
+    const size_t len = strlen(SECRET_MASK);
+
+    return v->type == VALUE_STR && v->len >= len && strcmp(v->str + v->len - len, SECRET_MASK) == 0;
+}
+
+bool secrets_mask_is_in(const struct value *params)
+{
+    const struct value *map = value_get_map(params, "properties");
+
+    for (uint32_t i = 0; map != NULL && i < map->len; i++) {
+        const struct value *v = &map->pairs[i].value;
+
+        for (uint32_t k = 0; v->type == VALUE_ARRAY && k < v->len; k++)
+            if (ends_in_mask(&v->items[k]))
+                return true;
+        if (ends_in_mask(v))
+            return true;
+    }
+    return false;
+}
+
+static bool is_mask(const struct property *p)
+{
+    return p->type == PROPERTY_SZ && strcmp(p->text, SECRET_MASK) == 0;
+}
+
+static uint32_t refuse_mask(struct building *b, const char *name, size_t len)
+{
+    snprintf(b->fault, sizeof b->fault,
+             "%.*s is given as " SECRET_MASK ", which keeps a secret as it is, but it has none "
+             "yet: give the value itself",
+             (int)(len < SECRET_NAME_BYTES_MAX ? len : SECRET_NAME_BYTES_MAX), name);
+    return ERROR_INVALID_PARAMETER;
+}
+
+/* ----------------------------------------------------------------- resources */
+
+static const struct property *property_of(const struct resource *r, const char *name)
+{
+    for (unsigned i = 0; r != NULL && i < r->property_count; i++)
+        if (name_equal(r->properties[i].name, name))
+            return &r->properties[i];
+    return NULL;
+}
+
+/* Get the value of the item of `p` that begins with the `len` bytes "NAME="; NULL: it has none. */
+static const char *item_value(const struct property *p, const char *name, size_t len)
+{
+    for (size_t at = 0; p != NULL && at < p->text_len; at += strlen(p->text + at) + 1)
+        if (strncmp(p->text + at, name, len) == 0)
+            return p->text + at + len;
+    return NULL;
+}
+
+/* Put the values of `present` in the place of masks in the list `p`, which has been checked. */
+static uint32_t fill_items(struct building *b, struct property *p, const struct property *present)
+{
+    struct bytes text = BYTES_INIT;
+    uint32_t code = 0;
+
+    for (size_t at = 0; code == 0 && at < p->text_len; at += strlen(p->text + at) + 1) {
+        const char *item = p->text + at;
+        size_t len = strcspn(item, "=") + 1;
+        const char *value = item + len;
+
+        if (strcmp(value, SECRET_MASK) == 0)
+            value = item_value(present, item, len);
+        if (value == NULL) {
+            code = refuse_mask(b, item, len - 1);
+            break;
+        }
+        if (b->rehearses) /* A reader must not measure a secret against the limit of a value. */
+            value = item + len;
+        bytes_append(&text, item, len);
+        bytes_append(&text, value, strlen(value) + 1);
+    }
+    if (code == 0 && text.len > 0) {
+        p->text = arena_strndup(&b->arena, (const char *)text.data, text.len);
+        p->text_len = text.len - (p->type == PROPERTY_SZ);
+    }
+    bytes_release(&text);
+    if (code != 0 || p->text_len <= PROPERTY_BYTES_MAX)
+        return code;
+    snprintf(b->fault, sizeof b->fault, "property %.100s would have more than %d bytes", p->name,
+             PROPERTY_BYTES_MAX);
+    return ERROR_INVALID_PARAMETER;
+}
+
+/* Name the items of `present` that the list `p` lacks: nobody can read their values back. */
+static void warn_of_removed(struct building *b, const struct property *p,
+                            const struct property *present)
+{
+    const char *names = NULL;
+
+    for (size_t at = 0; present != NULL && at < present->text_len;
+         at += strlen(present->text + at) + 1) {
+        const char *item = present->text + at;
+        size_t len = strcspn(item, "=");
+
+        if (item[len] == '=' && item_value(p, item, len + 1) == NULL)
+            names = arena_printf(&b->arena, "%s%s%.*s", names != NULL ? names : "",
+                                 names != NULL ? ", " : "", (int)len, item);
+    }
+    if (names != NULL)
+        build_warn(b, arena_printf(&b->arena, "removed from %s: %s", present->name, names));
+}
+
+static uint32_t take_list(struct building *b, struct property *p, const struct resource *r)
+{
+    warn_of_removed(b, p, property_of(r, p->name));
+    return fill_items(b, p, property_of(r, p->name));
+}
+
+uint32_t build_resource_secrets(struct building *b, const struct type *t, const struct resource *r)
+{
+    struct property_list *list = &b->cmd.settings.properties;
+    struct property *items = (struct property *)list->items;
+    unsigned kept = 0;
+    uint32_t code = 0;
+
+    for (unsigned i = 0; code == 0 && i < list->count; i++) {
+        struct property *p = &items[i];
+        const struct type_property *known = type_find_property(t, p->name);
+        bool secret = property_is_secret(t, p->name);
+        /* Each parameter of a member was masked while the member had no description. */
+        bool may_be_masked = secret || (type_is_member(t->name) && !property_is_common(p->name));
+
+        if (may_be_masked && is_mask(p) && property_of(r, p->name) != NULL)
+            continue;
+        if (secret && is_mask(p))
+            code = refuse_mask(b, p->name, strlen(p->name));
+        else if (secret && known != NULL && known->assignments)
+            code = take_list(b, p, r);
+        items[kept++] = *p;
+    }
+    list->count = kept;
+    return code;
+}
+
+/* ------------------------------------------------------------- fence devices */
+
+static bool device_has(const struct fence_device *d, const char *name)
+{
+    for (unsigned i = 0; d != NULL && i < d->value_count; i++)
+        if (name_equal(d->values[i].name, name))
+            return true;
+    return false;
+}
+
+uint32_t build_device_secrets(struct building *b)
+{
+    const struct fence_device *d = cluster_fence_device(state_of(b), b->cmd.name);
+    struct property_list *list = &b->cmd.settings.properties;
+    struct property *items = (struct property *)list->items;
+    unsigned kept = 0;
+
+    for (unsigned i = 0; i < list->count; i++) {
+        if (!is_mask(&items[i]) || !fence_value_is_secret(items[i].name))
+            items[kept++] = items[i];
+        else if (!device_has(d, items[i].name))
+            return refuse_mask(b, items[i].name, strlen(items[i].name));
+    }
+    list->count = kept;
+    return 0;
+}
+
+/* ------------------------------------------------------------------ eviction */
+
+struct listing {
+    struct bytes text;
+    unsigned more;
+};
+
+static bool list_secret(const struct secret_place *place, void *data)
+{
+    struct listing *l = data;
+    const char *path = secret_path(place->value);
+
+    if (l->text.len > LISTED_BYTES_MAX) {
+        l->more++;
+        return true;
+    }
+    bytes_printf(&l->text, "%s", l->text.len > 0 ? ", " : "");
+    if (place->resource != NULL)
+        bytes_printf(&l->text, "%s/%s ", place->resource->group->name, place->resource->name);
+    else
+        bytes_printf(&l->text, "fence device %s ", place->device->name);
+    bytes_printf(&l->text, "%s%s", place->name, place->is_former ? " (as it still runs)" : "");
+    if (path != NULL)
+        bytes_printf(&l->text, " (if it had %s)", path);
+    return true;
+}
+
+void build_warn_of_secrets(struct building *b)
+{
+    struct listing l = {.text = BYTES_INIT};
+
+    secrets_visit(state_of(b), list_secret, &l);
+    if (l.more > 0)
+        bytes_printf(&l.text, ", and %u more that `holdfast resource list --json` shows as masked",
+                     l.more);
+    if (l.text.len > 0)
+        build_warn(b, arena_printf(&b->arena,
+                                   "if the disk of %s may get into other hands, change the "
+                                   "secrets that it knew: %.*s",
+                                   b->cmd.name, (int)l.text.len, (const char *)l.text.data));
+    bytes_release(&l.text);
+}

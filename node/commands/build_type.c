@@ -1,0 +1,310 @@
+/* Checks and completes the commands that create and configure a resource, by its type. */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/error.h"
+#include "base/text.h"
+#include "node/calls/type_search.h"
+#include "node/commands/build.h"
+#include "node/explain/settings_warnings.h"
+#include "node/replica/replica.h"
+#include "node/server/private.h"
+#include "node/views/redact.h"
+#include "resources/schema/types.h"
+
+const struct property *build_given_in(const struct command *cmd, const char *name)
+{
+    for (unsigned i = 0; i < cmd->settings.properties.count; i++)
+        if (name_equal(cmd->settings.properties.items[i].name, name))
+            return &cmd->settings.properties.items[i];
+    return NULL;
+}
+
+const struct property *build_given(const struct building *b, const char *name)
+{
+    return build_given_in(&b->cmd, name);
+}
+
+void build_add(struct building *b, const struct property *p)
+{
+    unsigned count = b->cmd.settings.properties.count;
+    struct property *list = arena_alloc(&b->arena, (count + 1) * sizeof *list);
+
+    for (unsigned i = 0; i < count; i++)
+        list[i] = b->cmd.settings.properties.items[i];
+    list[count] = *p;
+    b->cmd.settings.properties = (struct property_list){list, count + 1};
+}
+
+static const struct cluster *state_of(const struct building *b)
+{
+    return replica_cluster(b->api->config.replica);
+}
+
+/* Check the name of a property of a family's member. Names compare without case here, but the
+ * member's own do not: so take its spelling, and refuse a name that would set another property. */
+static uint32_t spell_for_member(struct building *b, const struct type *type, struct property *p)
+{
+    const struct common_property *common = common_named(OBJECT_RESOURCE, p->name);
+    const struct type_property *first = type_find_property(type, p->name);
+    const char *taken = common != NULL ? common->name : first != NULL ? first->name : p->name;
+
+    for (unsigned i = 0; strcmp(taken, p->name) != 0 && i < type->property_count; i++) {
+        if (strcmp(type->properties[i].name, p->name) != 0)
+            continue;
+        snprintf(b->fault, sizeof b->fault,
+                 "the parameter %.60s cannot be told from the property %.60s: set it with "
+                 "Environment=OCF_RESKEY_%.60s=VALUE",
+                 p->name, taken, p->name);
+        return ERROR_INVALID_PARAMETER;
+    }
+    p->name = arena_printf(&b->arena, "%s", taken);
+    return 0;
+}
+
+/* Return whether `p` only removes a property of `r`, which a former description may have had. */
+static bool is_removal(const struct property *p, const struct resource *r)
+{
+    for (unsigned i = 0; r != NULL && i < r->property_count; i++)
+        if (name_equal(r->properties[i].name, p->name))
+            return p->type != PROPERTY_DWORD && p->text_len == 0;
+    return false;
+}
+
+/* Refuse `what`, a type or a property, unless all nodes know it. The level never goes down, so an
+ * old copy of the state errs on the safe side. */
+static uint32_t need_level(struct building *b, const char *what, uint32_t level)
+{
+    if (cluster_level(state_of(b)) >= level)
+        return 0;
+    snprintf(b->fault, sizeof b->fault,
+             "%.100s needs functional level %u: `holdfast cluster update-level` once all nodes are "
+             "upgraded",
+             what, (unsigned)level);
+    return ERROR_CLUSTER_INCOMPATIBLE_VERSIONS;
+}
+
+/* An empty value needs no level: the state does not keep it. */
+static uint32_t check_level(struct building *b, const struct type *type, const struct property *p)
+{
+    const struct type_property *known = type_find_property(type, p->name);
+
+    if (known == NULL || (p->type != PROPERTY_DWORD && p->text_len == 0))
+        return 0;
+    return need_level(b, known->name, known->level);
+}
+
+/* A list of one item may be stored as a text, and is shown as a list. A caller that writes that
+ * list back changes nothing, so the resource must not need a restart for it. */
+static void keep_form(struct building *b, const struct type *type, const struct property *stored)
+{
+    struct property *p = (struct property *)build_given(b, stored->name);
+
+    /* A reader may rehearse, and must not learn whether a guess of a secret is right. */
+    if (p == NULL || (b->rehearses && property_is_secret(type, p->name)))
+        return;
+    if (p->type == PROPERTY_MULTI_SZ && stored->type == PROPERTY_SZ &&
+        p->text_len == stored->text_len + 1 && strcmp(p->text, stored->text) == 0) {
+        p->type = PROPERTY_SZ;
+        p->text_len--;
+    }
+}
+
+/* Check private properties by the type's table; groupmgr checks the common ones. */
+static uint32_t check_private(struct building *b, const struct type *type, const struct resource *r)
+{
+    const struct value *map = value_get_map(b->params, "properties");
+    uint32_t code = 0;
+
+    for (uint32_t i = 0; code == 0 && map != NULL && i < map->len; i++) {
+        struct property *p = (struct property *)&b->cmd.settings.properties.items[i];
+        const struct type_property *known = type_find_property(type, p->name);
+        struct value given = map->pairs[i].value;
+
+        if (known != NULL && known->kind == TYPE_DWORD)
+            given = build_whole(given);
+        if (type_is_member(type->name))
+            code = spell_for_member(b, type, p);
+        if (code == 0 && !property_is_common(p->name) && !is_removal(p, r))
+            code = type_check_property(type, p->name, &given, b->fault, sizeof b->fault);
+        if (code == 0)
+            code = check_level(b, type, p);
+    }
+    if (code == 0)
+        code = build_resource_secrets(b, type, r);
+    for (unsigned i = 0; code == 0 && r != NULL && i < r->property_count; i++)
+        keep_form(b, type, &r->properties[i]);
+    return code;
+}
+
+/* Get the type `name` as the state describes it. A member without a description is its family. */
+static const struct type *kept_type(struct building *b, const char *name)
+{
+    const struct type *kept = member_kept(state_of(b), name, &b->arena);
+
+    return kept != NULL ? kept : type_find(name);
+}
+
+/* Get the newest description of type `name`, and have the state keep it if it is news. */
+static const struct type *newest_type(struct building *b, const char *name, const struct type *kept)
+{
+    const struct type *found =
+        b->found != NULL ? member_read(name, b->found->description, &b->arena) : NULL;
+    size_t len;
+    const uint8_t *data = cluster_type_description(state_of(b), name, &len);
+
+    if (found == NULL && b->found != NULL && kept->family != NULL)
+        build_warn(b, arena_printf(&b->arena,
+                                   "%s cannot be described (%s): its parameters are not checked, "
+                                   "and its own time to stop is not known",
+                                   name, b->found->why));
+    if (found == NULL)
+        return kept;
+    if (len != b->found->description.len || memcmp(data, b->found->description.data, len) != 0)
+        b->cmd.settings.described = b->found->description;
+    return found;
+}
+
+/* Set the property that a shorthand such as "systemd:nginx" stands for. */
+static uint32_t take_shorthand(struct building *b, const struct type *type, const char *name)
+{
+    const char *value = type_name_after(type->shorthand, name);
+    const struct property *given;
+
+    if (value == NULL || name_equal(name, type->name) || name_equal(name, type->alias))
+        return 0;
+    given = build_given(b, type->shorthand_property);
+    if (value[0] == '\0') {
+        snprintf(b->fault, sizeof b->fault, "the value of %s must follow \"%s\"",
+                 type->shorthand_property, type->shorthand);
+        return ERROR_INVALID_PARAMETER;
+    }
+    if (given != NULL && (given->type != PROPERTY_SZ || strcmp(given->text, value) != 0)) {
+        snprintf(b->fault, sizeof b->fault, "type %.100s sets %s already: give only one of them",
+                 name, type->shorthand_property);
+        return ERROR_INVALID_PARAMETER;
+    }
+    if (given == NULL)
+        build_add(
+            b, &(struct property){.name = arena_printf(&b->arena, "%s", type->shorthand_property),
+                                  .type = PROPERTY_SZ,
+                                  .text = arena_printf(&b->arena, "%s", value),
+                                  .text_len = strlen(value)});
+    return 0;
+}
+
+/* Put the type's canonical name into the command. A member of a family keeps its own. */
+static uint32_t take_name(struct building *b, const struct type *type, const char *name)
+{
+    if (type->family == NULL)
+        b->cmd.settings.type = type->name;
+    else if (type_is_member(name))
+        b->cmd.settings.type = b->found != NULL ? b->found->name : type_spelling(state_of(b), name);
+    else
+        b->cmd.settings.type = NULL;
+    if (b->cmd.settings.type != NULL)
+        return 0;
+    if (type_is_member(name))
+        snprintf(b->fault, sizeof b->fault, "no node has the resource type \"%.200s\"", name);
+    else
+        snprintf(b->fault, sizeof b->fault,
+                 "%s is a family of types: name one of its members, which begin with \"%s\"",
+                 type->name, type->family);
+    return ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND;
+}
+
+/* Add the budget. The call's own properties may have left no room for what was added. */
+static uint32_t finish(struct building *b, const struct type *former, const struct type *type,
+                       const struct resource *r)
+{
+    uint32_t code = build_check_address(b, r);
+
+    if (code != 0)
+        return code;
+    build_budget(b, former, type, r);
+    /* A rehearsal asks its copy of the state, which has the earlier steps. */
+    const char *misgiving =
+        b->rehearses ? NULL : misgiving_of_settings(state_of(b), &b->cmd, &b->arena);
+    if (misgiving != NULL)
+        build_warn(b, misgiving);
+    if (b->cmd.settings.properties.count <= PROPERTIES_PER_RESOURCE_MAX)
+        return 0;
+    snprintf(b->fault, sizeof b->fault, "more than %d properties with those that the type adds",
+             PROPERTIES_PER_RESOURCE_MAX);
+    return ERROR_INVALID_PARAMETER;
+}
+
+uint32_t build_by_new_type(struct building *b, const char *name)
+{
+    const struct type *type = type_find(name);
+    uint32_t code;
+
+    if (type == NULL) {
+        snprintf(b->fault, sizeof b->fault, "there is no resource type \"%.100s\"", name);
+        return ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND;
+    }
+    code = need_level(b, arena_printf(&b->arena, "type %s", type->name), type->level);
+    if (code == 0)
+        code = take_name(b, type, name);
+    if (code != 0)
+        return code;
+    type = newest_type(b, b->cmd.settings.type, kept_type(b, b->cmd.settings.type));
+    code = check_private(b, type, NULL);
+    if (code == 0)
+        code = take_shorthand(b, type, name);
+    return code != 0 ? code : finish(b, type, type, NULL);
+}
+
+bool build_reads_resource(const struct value *params, const struct resource *r)
+{
+    const struct value *map = value_get_map(params, "properties");
+    const struct type *t = r != NULL ? type_find(r->type) : NULL;
+
+    for (uint32_t i = 0; map != NULL && i < map->len; i++) {
+        const char *name = map->pairs[i].key.type == VALUE_STR ? map->pairs[i].key.str : "";
+        const struct type_property *known = t != NULL ? type_find_property(t, name) : NULL;
+
+        /* Only the resource's state tells whether it may lose the property: startable.h. */
+        if (known != NULL && known->required && map->pairs[i].value.len == 0)
+            return true;
+        /* With these, a budget follows from other properties: build_budget.c. */
+        if (name_equal(name, "StopCommand") ||
+            (name_equal(name, "TerminateBudget") && map->pairs[i].value.type == VALUE_STR) ||
+            (!property_is_common(name) && (t == NULL || t->driver != NULL)))
+            return true;
+    }
+    return secrets_mask_is_in(params);
+}
+
+/* Have the cluster refuse the command unless the resource is still as this copy has it; retry.h
+ * then builds it again. If this copy lacks the resource, nothing can be checked, so the command
+ * must not find one either. */
+static uint32_t expect_as_read(struct building *b, const struct resource *r)
+{
+    if (b->rehearses ? !secrets_mask_is_in(b->params) : !build_reads_resource(b->params, r))
+        return 0;
+    if (!b->rehearses && b->cmd.expect == 0 && cluster_level(state_of(b)) >= CHANGED_LEVEL) {
+        b->cmd.expect = r != NULL ? r->changed_index : UINT64_MAX;
+        return 0;
+    }
+    if (r != NULL)
+        return 0;
+    snprintf(b->fault, sizeof b->fault, "%.200s", b->cmd.name);
+    return ERROR_RESOURCE_NOT_FOUND;
+}
+
+/* However old this copy of the state is, the type is right, since it never changes. */
+uint32_t build_by_present_type(struct building *b)
+{
+    const struct resource *r = cluster_resource_by_name(state_of(b), b->cmd.name);
+    const struct type *former = r != NULL ? kept_type(b, r->type) : NULL, *type;
+    uint32_t code = expect_as_read(b, r);
+
+    if (code != 0)
+        return code;
+    if (former == NULL)
+        return 0;
+    type = newest_type(b, r->type, former);
+    code = check_private(b, type, r);
+    return code != 0 ? code : finish(b, former, type, r);
+}

@@ -1,0 +1,152 @@
+#include "node/commands/startable.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/error.h"
+#include "base/text.h"
+#include "node/calls/type_search.h"
+#include "node/executor/stop_timeouts.h"
+#include "resources/monitor/self_fencing.h"
+#include "resources/schema/types.h"
+
+static const struct property *find(const struct property *list, unsigned count, const char *name)
+{
+    for (unsigned i = 0; i < count; i++)
+        if (name_equal(list[i].name, name))
+            return &list[i];
+    return NULL;
+}
+
+/* Get the common number `name` after the changes. The state machine refuses a text that is none. */
+static uint32_t number_after(const struct property_list *changes, const char *name, uint32_t before)
+{
+    const struct property *p = changes != NULL ? find(changes->items, changes->count, name) : NULL;
+
+    if (p == NULL)
+        return before;
+    return p->text_len > 0 ? (uint32_t)strtoul(p->text, NULL, 10) : p->dword;
+}
+
+static const char *budget_fault(const struct resource *r, const struct property_list *changes,
+                                struct arena *a)
+{
+    if (number_after(changes, "SelfFencing", r != NULL ? r->self_fencing : 0) != 1 ||
+        number_after(changes, "TerminateBudget", r != NULL ? r->terminate_budget_ms : 0) >=
+            SELF_FENCING_BUDGET_MS_MIN)
+        return NULL;
+    return arena_printf(a, "SelfFencing needs a TerminateBudget of %d ms at least",
+                        SELF_FENCING_BUDGET_MS_MIN);
+}
+
+const char *startable_fault(const struct type *t, const struct resource *r, struct arena *a)
+{
+    const struct value properties = properties_map(NULL, r, a);
+    const char *fault = type_start_fault(t, &properties, a);
+
+    return fault != NULL ? fault : budget_fault(r, NULL, a);
+}
+
+/* ---------------------------------------------------------------- new faults */
+
+static bool needs_to_start(const struct resource *r)
+{
+    return (r->state != RESOURCE_OFFLINE && r->state != RESOURCE_FAILED) ||
+           (r->persistent < 0 ? r->group->persistent_online : r->persistent > 0);
+}
+
+static const char *value_fault(const struct type *t, const struct property *p, struct arena *a)
+{
+    const struct value alone = properties_map(&(struct property_list){p, 1}, NULL, a);
+
+    return type_values_fault(t, &alone, a);
+}
+
+static const char *new_value_fault(const struct type *t, const struct resource *r,
+                                   const struct property *p, struct arena *a)
+{
+    const struct type_property *known = type_find_property(t, p->name);
+    const struct property *old = r != NULL ? find(r->properties, r->property_count, p->name) : NULL;
+    bool removes = old != NULL && p->type != PROPERTY_DWORD && p->text_len == 0;
+
+    if (removes && known != NULL && known->required && needs_to_start(r))
+        return arena_printf(a,
+                            "property %s is required: without it the resource cannot start again "
+                            "after a failover. Keep it, or take the resource offline first",
+                            known->name);
+    const char *fault = value_fault(t, p, a);
+    const char *former = fault != NULL && old != NULL ? value_fault(t, old, a) : NULL;
+    return former != NULL && strcmp(fault, former) == 0 ? NULL : fault;
+}
+
+/* Get why the values do not fit together. */
+static const char *joint_fault(const struct type *t, const struct resource *r,
+                               const struct property_list *changes, struct arena *a)
+{
+    char lack[NAME_BYTES_MAX];
+
+    if (t->fault == NULL)
+        return NULL;
+    const struct value all = properties_map(changes, r, a);
+    return type_check_required(t, &all, lack, sizeof lack) == 0 ? t->fault(t, &all, a) : NULL;
+}
+
+static const char *new_fault(const struct type *t, const struct resource *r,
+                             const struct property_list *changes, struct arena *a)
+{
+    const char *fault = NULL;
+
+    for (unsigned i = 0; fault == NULL && i < changes->count; i++)
+        fault = new_value_fault(t, r, &changes->items[i], a);
+    if (fault == NULL && (r == NULL || joint_fault(t, r, NULL, a) == NULL))
+        fault = joint_fault(t, r, changes, a);
+    if (fault == NULL && budget_fault(r, NULL, a) == NULL)
+        fault = budget_fault(r, changes, a);
+    return fault;
+}
+
+/* A cluster on loopback is for trying programs out. They may define addresses in its network,
+ * although none can start there; the call only warns. */
+static bool is_trial_address(const struct cluster *c, const struct command *cmd, const char *type)
+{
+    const struct property_list *changes = &cmd->settings.properties;
+    const struct property *p = find(changes->items, changes->count, "Address");
+    struct ip_address address;
+
+    return strcmp(type, ADDRESS_TYPE) == 0 && p != NULL && p->text_len > 0 &&
+           strncmp(p->text, "127.", 4) == 0 && ip_parse(p->text, &address) &&
+           cluster_network_of(c, &address) != NULL;
+}
+
+static uint32_t refuse(struct reply *reply, const char *fault)
+{
+    snprintf(reply->detail, sizeof reply->detail, "%s", fault);
+    for (size_t len = strlen(reply->detail); !utf8_is_valid(reply->detail, len);)
+        reply->detail[--len] = '\0';
+    reply->code = ERROR_INVALID_PARAMETER;
+    return reply->code;
+}
+
+uint32_t startable_check(const struct cluster *c, const struct command *cmd, struct reply *ret)
+{
+    const struct resource *r =
+        cmd->kind == COMMAND_RESOURCE_SET ? cluster_resource_by_name(c, cmd->name) : NULL;
+    struct arena a = {0};
+
+    if (r == NULL && cmd->kind != COMMAND_RESOURCE_CREATE)
+        return 0;
+    /* The repeat of a call gets the first reply, whatever has happened since. */
+    if (cmd->client != 0 && cluster_knows_call(c, cmd->client, cmd->seq))
+        return 0;
+    const char *name = r != NULL ? r->type : cmd->settings.type;
+    if (is_trial_address(c, cmd, name))
+        return 0;
+    const struct type *member = member_kept(c, name, &a);
+    const struct type *t = member != NULL ? member : type_find(name);
+    const char *fault = t != NULL ? new_fault(t, r, &cmd->settings.properties, &a) : NULL;
+    uint32_t code = fault != NULL ? refuse(ret, fault) : 0;
+
+    arena_release(&a);
+    return code;
+}

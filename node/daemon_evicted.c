@@ -1,0 +1,43 @@
+/* Ends this node for good when the others refuse it: it was evicted, or its data folder has
+ * forgotten what it had acknowledged. */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/log/log.h"
+#include "node/daemon_private.h"
+#include "node/membership/rejoin_advice.h"
+
+/* End this node for good: nothing may run here any more. The other nodes need not be told. */
+static void end_for_good(struct daemon *d, const char *message)
+{
+    char *text = remedy_for_lost_data(message, d->config);
+
+    log_error("daemon", "nothing is served here any more, and the data in %s must not be used: %s",
+              d->config->data_dir, text);
+    fprintf(stderr, "holdfastd: %s must not be used: %s\n", d->config->data_dir, text);
+    free(text);
+    data_dir_condemn(d->folder, message);
+    d->exit_status = EXIT_UNUSABLE;
+    pulse_stop(d->pulse);
+    d->incarnation = 0;
+    executor_set_incarnation(d->executor, 0);
+    executor_terminate_all(d->executor);
+    d->stop = stop_begin(d);
+}
+
+void daemon_on_expelled(const char *message, void *data)
+{
+    struct daemon *d = data;
+
+    if (d->stop != NULL || d->opening)
+        return;
+    end_for_good(d, message);
+}
+
+void daemon_on_forgotten(const char *message, void *data)
+{
+    struct daemon *d = data;
+
+    if (d->stop == NULL)
+        end_for_good(d, message);
+}

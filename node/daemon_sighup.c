@@ -1,0 +1,49 @@
+#include "node/daemon_sighup.h"
+
+#include <signal.h>
+
+#include "base/error.h"
+#include "base/log/log.h"
+#include "node/daemon.h"
+#include "node/daemon_supervisor.h"
+#include "resources/link/log_reopen.h"
+
+static void on_files_read(uint32_t code, const char *why, void *data)
+{
+    (void)data;
+    if (code != 0)
+        log_error("keys", "the certificate of [tls] stays as it was: %s", why);
+}
+
+static void on_hangup(uv_signal_t *handle, int signum)
+{
+    const struct daemon *d = handle->data;
+    unsigned code = log_reopen();
+
+    (void)signum;
+    if (code != 0)
+        log_error("daemon", "the log cannot be opened anew, the old file stays in use: %s",
+                  error_text(code));
+    else
+        log_info("daemon", "SIGHUP: the logs are opened anew");
+    supervisor_reopen_log();
+    if (d->monitor != NULL)
+        monitor_reopen_log(d->monitor);
+    if (d->config->tls.key != NULL && d->stop == NULL)
+        (void)keyring_rekey(d->keyring, on_files_read, NULL);
+}
+
+void hangup_open(struct daemon *d)
+{
+    sigaction(SIGHUP, NULL, &d->before_sighup);
+    uv_signal_init(&d->loop, &d->sighup);
+    d->sighup.data = d;
+    uv_signal_start(&d->sighup, on_hangup, SIGHUP);
+}
+
+void hangup_close(struct daemon *d)
+{
+    uv_close((uv_handle_t *)&d->sighup, NULL);
+    /* uv_close() has set the default action, by which SIGHUP ends the process. */
+    sigaction(SIGHUP, &d->before_sighup, NULL);
+}

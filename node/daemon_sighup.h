@@ -1,0 +1,13 @@
+/* Handles SIGHUP, which says that the logs were renamed. The daemon opens its own log anew, and has
+ * its parent and the monitor do the same with theirs. */
+#ifndef HOLDFAST_NODE_DAEMON_SIGHUP_H
+#define HOLDFAST_NODE_DAEMON_SIGHUP_H
+
+struct daemon;
+
+/* hangup_open() begins handling SIGHUP, and hangup_close() ends it. Outside that time main.c
+ * handles the signal, and the log is reopened when its next line is written. */
+void hangup_open(struct daemon *d);
+void hangup_close(struct daemon *d);
+
+#endif

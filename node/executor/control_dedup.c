@@ -1,0 +1,151 @@
+#include "node/executor/control_dedup.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+#include <uthash.h>
+#include <utlist.h>
+
+#include "base/error.h"
+#include "base/memory.h"
+
+struct control_record {
+    uint64_t client, seq;
+    struct control_caller waiters[CONTROL_MEMORY_WAITERS_MAX];
+    unsigned waiter_count; /* 0: the call is answered. */
+    uint64_t answered_ms;
+    bool refused; /* No handler has seen the call. */
+    uint32_t code;
+    char *text;
+    uint8_t *output; /* Not NULL: the record is in `with_output`. */
+    size_t len;      /* Stays when the output is dropped. */
+    struct control_record *prev, *next, *output_prev, *output_next;
+    UT_hash_handle hh;
+};
+
+static void drop_output(struct control_memory *m, struct control_record *r)
+{
+    DL_DELETE2(m->with_output, r, output_prev, output_next);
+    m->output_bytes -= r->len;
+    free(r->output);
+    r->output = NULL;
+}
+
+static void forget(struct control_memory *m, struct control_record *r)
+{
+    assert(r->waiter_count == 0 && m->by_client != NULL);
+    if (r->output != NULL)
+        drop_output(m, r);
+    DL_DELETE(m->answered, r);
+    HASH_DEL(m->by_client, r);
+    free(r->text);
+    free(r);
+}
+
+static struct control_record *find(const struct control_memory *m, uint64_t client)
+{
+    struct control_record *r;
+
+    HASH_FIND(hh, m->by_client, &client, sizeof client, r);
+    return r;
+}
+
+static void refuse(const struct control_caller *caller, uint32_t code, const char *text)
+{
+    const struct control_answer refusal = control_refusal(code, text);
+
+    caller->done(&refusal, caller->data);
+}
+
+static struct control_answer first_answer(const struct control_record *r)
+{
+    if (r->output == NULL && r->len > 0)
+        return (struct control_answer){
+            .code = ERROR_OPERATION_ABORTED,
+            .text = "the control has succeeded before, but its answer is no longer kept"};
+    return (struct control_answer){
+        .code = r->code, .text = r->text, .output = r->output, .len = r->len};
+}
+
+bool control_memory_repeat(struct control_memory *m, const struct control_caller *caller,
+                           uint64_t now_ms)
+{
+    struct control_record *r;
+
+    while (m->answered != NULL && m->answered->answered_ms + CONTROL_MEMORY_MS <= now_ms)
+        forget(m, m->answered);
+    r = find(m, caller->client);
+    if (r == NULL || r->seq < caller->seq || (r->seq == caller->seq && r->refused))
+        return false;
+    if (r->seq > caller->seq) {
+        refuse(caller, ERROR_INVALID_PARAMETER, "this client has sent a later `seq` since");
+    } else if (r->waiter_count == CONTROL_MEMORY_WAITERS_MAX) {
+        refuse(caller, RPC_S_SERVER_TOO_BUSY, "the first copy of this call has not ended");
+    } else if (r->waiter_count > 0) {
+        r->waiters[r->waiter_count++] = *caller;
+    } else {
+        const struct control_answer answer = first_answer(r);
+
+        caller->done(&answer, caller->data);
+    }
+    return true;
+}
+
+struct control_record *control_memory_begin(struct control_memory *m,
+                                            const struct control_caller *caller)
+{
+    struct control_record *r = find(m, caller->client);
+
+    if (r != NULL && r->waiter_count > 0) {
+        refuse(caller, RPC_S_SERVER_TOO_BUSY, "this client's last control has not ended");
+        return NULL;
+    }
+    if (r == NULL && HASH_COUNT(m->by_client) >= CONTROL_MEMORY_CLIENTS_MAX) {
+        refuse(caller, RPC_S_SERVER_TOO_BUSY, "too many clients have sent controls lately");
+        return NULL;
+    }
+    if (r != NULL)
+        forget(m, r);
+    r = xcalloc(1, sizeof *r);
+    r->client = caller->client;
+    r->seq = caller->seq;
+    r->waiters[r->waiter_count++] = *caller;
+    HASH_ADD(hh, m->by_client, client, sizeof r->client, r);
+    return r;
+}
+
+static void keep(struct control_memory *m, struct control_record *r,
+                 const struct control_answer *answer)
+{
+    r->code = answer->code;
+    r->text = xstrdup(answer->text);
+    r->len = answer->len;
+    if (r->len == 0)
+        return;
+    while (m->with_output != NULL && m->output_bytes + r->len > CONTROL_MEMORY_BYTES_MAX)
+        drop_output(m, m->with_output);
+    r->output = memcpy(xcalloc(1, r->len), answer->output, r->len);
+    m->output_bytes += r->len;
+    DL_APPEND2(m->with_output, r, output_prev, output_next);
+}
+
+void control_memory_end(struct control_memory *m, struct control_record *r,
+                        const struct control_answer *answer, uint64_t now_ms)
+{
+    for (unsigned i = 0; i < r->waiter_count; i++)
+        r->waiters[i].done(answer, r->waiters[i].data);
+    r->waiter_count = 0;
+    r->answered_ms = now_ms;
+    DL_APPEND(m->answered, r);
+    if (answer->refused) /* Keep the `seq`, so that a late copy of an older call does not run. */
+        r->refused = true;
+    else
+        keep(m, r, answer);
+}
+
+void control_memory_release(struct control_memory *m)
+{
+    while (m->answered != NULL)
+        forget(m, m->answered);
+    assert(m->by_client == NULL);
+}

@@ -1,0 +1,63 @@
+/* Gives programs' controls to this node's monitor, each at most once. */
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/memory.h"
+#include "node/executor/executor_private.h"
+
+struct running {
+    struct executor *executor;
+    struct control_caller caller;
+    struct control_record *record; /* NULL: the caller has named no client. */
+};
+
+static void on_answer(const struct control_answer *answer, void *data)
+{
+    struct running *r = data;
+
+    r->executor->controls_running--;
+    if (r->record != NULL)
+        control_memory_end(&r->executor->controls, r->record, answer, clock_boot_ms());
+    else
+        r->caller.done(answer, r->caller.data);
+    free(r);
+}
+
+/* The answer's code is 0 if a new control may go to the monitor. */
+static struct control_answer judge(const struct executor *x, uint64_t until_ms)
+{
+    if (until_ms != 0 && cluster_now_ms(executor_state(x)) > until_ms)
+        return control_refusal(RPC_S_CALL_FAILED_DNE, "this copy of the call came too late");
+    if (x->monitor == NULL)
+        return control_refusal(ERROR_NOT_READY, "the owner's monitor is not ready");
+    if (x->controls_running >= EXECUTOR_CONTROLS_MAX)
+        return control_refusal(RPC_S_SERVER_TOO_BUSY, "too many controls run on the owner");
+    return (struct control_answer){0};
+}
+
+bool executor_repeat_control(struct executor *x, const struct control_caller *caller)
+{
+    return caller->client != 0 && control_memory_repeat(&x->controls, caller, clock_boot_ms());
+}
+
+void executor_control(struct executor *x, uint64_t resource, const struct control *control,
+                      uint64_t until_ms, const struct control_caller *caller)
+{
+    const struct control_answer refusal = judge(x, until_ms);
+    struct control_record *record = NULL;
+    struct running *r;
+
+    if (executor_repeat_control(x, caller))
+        return;
+    if (refusal.code != 0) {
+        caller->done(&refusal, caller->data);
+        return;
+    }
+    if (caller->client != 0 && (record = control_memory_begin(&x->controls, caller)) == NULL)
+        return;
+    r = xcalloc(1, sizeof *r);
+    *r = (struct running){x, *caller, record};
+    x->controls_running++;
+    monitor_control(x->monitor, resource, control, on_answer, r);
+}

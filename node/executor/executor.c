@@ -1,0 +1,832 @@
+#include "node/executor/executor.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/log/log.h"
+#include "base/memory.h"
+#include "groupmgr/next_stop.h"
+#include "node/executor/executor_private.h"
+#include "node/inventory/readiness.h"
+#include "node/relay/relay.h"
+
+/* --------------------------------------------------------------------- locals */
+
+struct local *executor_local(const struct executor *x, uint64_t id)
+{
+    struct local *l;
+
+    /* Check the slot's counter first, which is faster. Most often there is no such local: a lost
+     * node may have had 65,536 resources that were never here. */
+    if (x->in_slot[id % LOCAL_SLOTS] == 0)
+        return NULL;
+    HASH_FIND(hh, x->locals, &id, sizeof id, l);
+    return l;
+}
+
+static struct local *local_get(struct executor *x, uint64_t id)
+{
+    struct local *l = executor_local(x, id);
+
+    if (l != NULL)
+        return l;
+    l = xcalloc(1, sizeof *l);
+    l->id = id;
+    l->state = MONITOR_OFFLINE;
+    l->idle = x->lost_by_former == 0; /* Otherwise it may have run under the monitor that died. */
+    HASH_ADD(hh, x->locals, id, sizeof l->id, l);
+    x->in_slot[id % LOCAL_SLOTS]++;
+    return l;
+}
+
+static void local_set_obstacle(struct executor *x, struct local *l, const char *obstacle)
+{
+    x->obstacles += obstacle != NULL;
+    x->obstacles -= l->obstacle != NULL;
+    free(l->obstacle);
+    l->obstacle = xstrdup(obstacle);
+}
+
+static void local_free(struct executor *x, struct local *l)
+{
+    x->ailing -= l->ailing;
+    x->held -= l->held;
+    HASH_DEL(x->locals, l);
+    x->in_slot[l->id % LOCAL_SLOTS]--;
+    local_set_obstacle(x, l, NULL);
+    free(l->notice);
+    free(l->text);
+    free(l);
+}
+
+static void local_set(struct executor *x, const struct monitor_resource *m)
+{
+    bool is_new = executor_local(x, m->id) == NULL;
+    struct local *l = local_get(x, m->id);
+
+    if (is_new) /* A former daemon has started it. */
+        l->idle = false;
+    if (local_runs(l)) /* The last such report is that of its end. */
+        x->last_end_ms = clock_boot_ms();
+    if (l->operation != m->operation)
+        l->embedded_told = TOLD_NOTHING;
+    l->operation = m->operation;
+    if (m->operation == 0) /* The monitor has forgotten the resource, and its orders. */
+        l->ordered = 0;
+    l->state = m->state;
+    l->locked = m->locked;
+    l->code = m->code;
+    if (m->state_lost)
+        l->state_lost = m->operation;
+    l->refusal = m->refusal;
+    l->embedded_failure = m->embedded_failure;
+    l->unwatched = m->unwatched;
+    x->ailing += m->ailing;
+    x->ailing -= l->ailing;
+    l->ailing = m->ailing;
+    l->ended = m->ended;
+    l->pid = m->pid;
+    local_set_obstacle(x, l, m->obstacle);
+    free(l->text);
+    l->text = xstrdup(m->text);
+    free(l->notice);
+    l->notice = xstrdup(m->notice);
+    l->notice_warns = m->notice_warns;
+}
+
+/* Return whether the resource runs, or an order to start it is on its way. */
+static bool local_may_run(const struct local *l)
+{
+    return local_runs(l) || (l->ordered_online && l->ordered > l->operation);
+}
+
+/* -------------------------------------------------------------------- reports */
+
+struct sent_reports {
+    struct executor *executor;
+    uint64_t index; /* Index in the log at which the reports were applied. */
+    struct sent_reports *next;
+    uint64_t ids[REPORTS_PER_COMMAND_MAX];
+    unsigned count;
+};
+
+static void hold(struct executor *x, struct local *l, bool held)
+{
+    x->held += held;
+    x->held -= l->held;
+    l->held = held;
+}
+
+/* Look again at the resources in the group of `ended` whose start waits for a provider to end. The
+ * state may give no other reason to look at them. */
+static void look_at_held(struct executor *x, const struct resource *ended)
+{
+    for (unsigned i = 0; x->held > 0 && ended != NULL && i < ended->group->resource_count; i++) {
+        struct local *l = executor_local(x, ended->group->resources[i]->id);
+
+        if (l == NULL || !l->held)
+            continue;
+        hold(x, l, false);
+        executor_look_at(x, l->id);
+    }
+}
+
+static void reports_look(struct executor *x, const struct sent_reports *s)
+{
+    for (unsigned i = 0; i < s->count; i++) {
+        executor_look_at(x, s->ids[i]);
+        look_at_held(x, cluster_resource(executor_state(x), s->ids[i]));
+    }
+    executor_act_later(x);
+}
+
+/* The reports were applied, refused or lost: look at what the state wants now. A forwarded report
+ * is answered before this copy has applied it. Delay the look until the report is applied here: an
+ * earlier look would only send the same report again. */
+static void reports_done(uint32_t code, const struct reply *reply, void *data)
+{
+    struct sent_reports *s = data;
+    struct executor *x = s->executor;
+    bool applied = code == 0 && cluster_index(executor_state(x)) >= reply->index;
+
+    for (unsigned i = 0; i < s->count; i++) {
+        struct local *l = executor_local(x, s->ids[i]);
+        if (l == NULL)
+            continue;
+        if (l->reporting > 0)
+            l->reporting--;
+        l->reported = code == 0 ? reply->index : 0;
+        if (code != 0)
+            l->embedded_told = TOLD_NOTHING;
+    }
+    if (code == 0 && !applied) {
+        s->index = reply->index;
+        LL_APPEND2(x->unapplied, s, next);
+        return;
+    }
+    if (code != ERROR_CLUSTER_NODE_SHUTTING_DOWN)
+        reports_look(x, s);
+    free(s);
+}
+
+/* Look at the resources whose reports this copy has applied by now. Do not look at all resources:
+ * this runs after each command, and thousands may be starting. */
+void executor_on_reports_applied(struct executor *x)
+{
+    struct sent_reports *s;
+
+    while ((s = x->unapplied) != NULL && cluster_index(executor_state(x)) >= s->index) {
+        LL_DELETE2(x->unapplied, s, next);
+        reports_look(x, s);
+        free(s);
+    }
+}
+
+static void send_reports(struct executor *x)
+{
+    struct report reports[REPORTS_PER_COMMAND_MAX];
+
+    if (x->queued == 0)
+        return;
+    struct sent_reports *sent = xcalloc(1, sizeof *sent);
+    sent->executor = x;
+    sent->count = x->queued;
+    for (unsigned i = 0; i < x->queued; i++) {
+        reports[i] = x->queue[i].report;
+        reports[i].text = x->queue[i].text;
+        sent->ids[i] = reports[i].resource;
+    }
+    struct command cmd = {.kind = COMMAND_REPORT,
+                          .report = {.node = x->self,
+                                     .incarnation = x->incarnation,
+                                     .reports = {reports, x->queued}}};
+    relay_change(x->relay, &cmd, REPORT_TIMEOUT_MS, reports_done, sent);
+    for (unsigned i = 0; i < x->queued; i++)
+        free(x->queue[i].text);
+    x->queued = 0;
+}
+
+static void on_later(void *data)
+{
+    struct executor *x = data;
+
+    if (executor_has_looks(x))
+        executor_go_on_looking(x);
+    send_reports(x);
+}
+
+/* A timer of 1 ms runs in the next turn of the loop. A timer of 0 ms would not do: if another timer
+ * starts it, libuv before 1.48 runs it in the same turn. */
+enum { NEXT_TURN_MS = 1 };
+
+/* Send reports and go on with looks at the end of this turn of the loop. The monitor reports each
+ * resource separately, but reports all resources of a group within one turn. One command with all
+ * these reports costs the nodes little more than a command with a single report. */
+void executor_act_later(struct executor *x)
+{
+    if (x->closing || loop_timer_is_pending(&x->later))
+        return;
+    if (executor_has_looks(x)) {
+        /* After a long command the timer would be due already. */
+        uv_update_time(x->later.handle.loop);
+        loop_timer_start(&x->later, on_later, NEXT_TURN_MS, 0);
+    } else if (x->queued > 0) {
+        loop_timer_start(&x->later, on_later, 0, 0);
+    }
+}
+
+/* Queue a report. Returns false if it must wait for an earlier report; the resource is looked at
+ * again after that. */
+static bool report(struct executor *x, struct local *l, enum report_event event, uint32_t code,
+                   const char *text, uint64_t operation)
+{
+    if (l->reporting > 0 || x->incarnation == 0 || l->reported > cluster_index(executor_state(x)))
+        return false;
+    if (x->queued == REPORTS_PER_COMMAND_MAX)
+        send_reports(x);
+    l->reporting++;
+    struct queued_report *q = &x->queue[x->queued++];
+    q->text = text != NULL && text[0] != '\0' ? xstrdup(text) : NULL;
+    q->report =
+        (struct report){.resource = l->id, .operation = operation, .event = event, .code = code};
+    return true;
+}
+
+/* ------------------------------------------------- wanted against real, by state */
+
+static bool knows_outcomes(const struct executor *x)
+{
+    return cluster_level(executor_state(x)) >= OUTCOMES_LEVEL;
+}
+
+/* Get the report for a life that has ended without an order to stop. */
+static enum report_event end_event(const struct executor *x, const struct local *l)
+{
+    if (l->ended && knows_outcomes(x))
+        return REPORT_ENDED;
+    switch (l->refusal) {
+    case MONITOR_REFUSES_NODE:
+        return REPORT_CANNOT_ONLINE_HERE;
+    case MONITOR_REFUSES_NODES:
+        return REPORT_CANNOT_ONLINE_ANYWHERE;
+    case MONITOR_REFUSES_NOTHING:
+        break;
+    }
+    return REPORT_FAILED;
+}
+
+/* Return whether `r` needs a provider that is ending, or has ended without the state knowing it
+ * yet. When a lease has ended, the monitor ends all that runs here, and each resource takes its own
+ * time. A resource that ends fast may be told to start again while a slow provider is still ending,
+ * or while the report of the provider's end is on its way. That start would fail, and the failure
+ * would count. */
+static bool provider_is_ending(const struct executor *x, const struct resource *r)
+{
+    bool there[PROVIDERS_MAX], any = false;
+
+    for (unsigned i = 0; i < r->provider_count; i++) {
+        const struct resource *p = r->providers[i];
+        const struct local *l = executor_local(x, p->id);
+        bool ends = p->state == RESOURCE_ONLINE && l != NULL &&
+                    (l->state == MONITOR_TERMINATING || !local_runs(l));
+
+        any |= ends;
+        there[i] = p->state == RESOURCE_ONLINE && !ends;
+    }
+    return any && !resource_has_what_it_needs(r, there);
+}
+
+/* A wait would block the group for as long as the maintenance lasts, and a failover would take the
+ * provider away from the administrator. */
+static void refuse_for_provider(struct executor *x, struct local *l, const struct resource *r,
+                                const struct resource *provider)
+{
+    char *text = xasprintf("it needs %s, which has failed in maintenance: repair that first",
+                           provider != NULL ? provider->name : "a resource");
+
+    l->startable_told = false;
+    if (report(x, l, REPORT_CANNOT_ONLINE_ANYWHERE, ERROR_CLUSTER_RESOURCE_PROVIDER_FAILED, text,
+               r->operation))
+        l->refused = r->operation;
+    free(text);
+}
+
+/* Have a start that was refused for its provider retried, once the provider is repaired. */
+static void report_repair(struct executor *x, const struct resource *r)
+{
+    if (r->state != RESOURCE_FAILED || r->status_code != ERROR_CLUSTER_RESOURCE_PROVIDER_FAILED ||
+        cluster_level(executor_state(x)) < EARLY_RETRY_LEVEL)
+        return;
+    struct local *l = local_get(x, r->id);
+
+    if (!l->startable_told && executor_ailing_provider(x, r) == NULL)
+        l->startable_told = report(x, l, REPORT_STARTABLE, 0, NULL, r->operation);
+}
+
+static void order_or_hold(struct executor *x, struct local *l, const struct resource *r)
+{
+    const struct resource *ailing = executor_ailing_provider(x, r);
+
+    /* A refusal may be on its way, and tells the cluster that nothing of this life runs. */
+    if (l->refused == r->operation || (ailing != NULL && ailing->maintenance)) {
+        refuse_for_provider(x, l, r, ailing);
+        return;
+    }
+    /* After its maintenance the provider is soon either found or Failed. */
+    hold(x, l, ailing != NULL || provider_is_ending(x, r));
+    if (l->held)
+        l->idle = !local_may_run(l);
+    else
+        executor_order_online(x, l, r);
+}
+
+static uint32_t online_code(const struct local *l, const struct resource *r)
+{
+    return l->code == 0 && !resource_tells_ready(r) ? REPORT_CODE_UNPROVED : l->code;
+}
+
+static void report_notice(struct executor *x, struct local *l, const struct resource *r)
+{
+    if (cluster_level(executor_state(x)) < NOTICE_LEVEL || l->operation != r->operation ||
+        !local_runs(l) || l->state == MONITOR_TERMINATING)
+        return;
+    if (l->notice_warns != r->notice_warns ||
+        strcmp(l->notice != NULL ? l->notice : "", r->notice != NULL ? r->notice : "") != 0)
+        report(x, l, REPORT_NOTICE, l->notice_warns, l->notice, r->operation);
+}
+
+static void while_online_pending(struct executor *x, struct local *l, const struct resource *r)
+{
+    /* The cluster must hear of a lost state, also if the resource has ended since: a restart would
+     * hide the loss. This is like a report that was delayed; that of the end follows it. */
+    if (l->state_lost == r->operation &&
+        (l->operation != r->operation || l->state != MONITOR_ONLINE)) {
+        report(x, l, REPORT_ONLINE, ERROR_RESOURCE_FAILED,
+               "it has started without the state that it was to resume", r->operation);
+        return;
+    }
+    /* Do not start a life again that ended with its monitor. A report that the life has failed may
+     * be on its way. That report tells the cluster that nothing of the resource runs. */
+    if (l->lost >= r->operation ||
+        (x->lost_by_former >= r->operation && l->operation != r->operation)) {
+        report(x, l, REPORT_FAILED, ERROR_RESOURCE_NOT_ONLINE, "its monitor ended", r->operation);
+        return;
+    }
+    if (l->operation != r->operation) {
+        if (r->fenced_by_self && !monitor_feeds_watchdog(x->monitor))
+            report(x, l, REPORT_CANNOT_ONLINE_HERE, ERROR_CLUSTER_INCOMPATIBLE_VERSIONS,
+                   "this node's monitor is older than its daemon and knows no SelfFencing: drain "
+                   "the node and restart it",
+                   r->operation);
+        else if (l->ordered != r->operation || !l->ordered_online)
+            order_or_hold(x, l, r);
+        return;
+    }
+    report_notice(x, l, r); /* First, so that a caller that waits for the start sees it. */
+    if (l->state == MONITOR_ONLINE)
+        report(x, l, REPORT_ONLINE, online_code(l, r), l->text, r->operation);
+    else if (!local_runs(l))
+        report(x, l, end_event(x, l), l->code, l->text, r->operation);
+    else if (r->fail_requested)
+        monitor_fail(x->monitor, r->id, r->operation);
+}
+
+/* Report the end of a stop, with a code unless the resource has ended as the call has asked. */
+static void report_stopped(struct executor *x, struct local *l, const struct resource *r)
+{
+    if (l->idle || resource_is_forced_offline(r))
+        report(x, l, REPORT_OFFLINE, 0, l->text, r->operation);
+    else if (r->terminate)
+        report(x, l, REPORT_OFFLINE, ERROR_PROCESS_ABORTED,
+               "it was terminated before it had stopped in order", r->operation);
+    else
+        report(x, l, REPORT_OFFLINE, l->code, l->text, r->operation);
+}
+
+/* Return whether the resource has ended with its monitor, and the state does not know that yet. */
+static bool has_ended_with_monitor(const struct executor *x, const struct local *l)
+{
+    return !l->idle && l->operation == 0 && l->ordered == 0 &&
+           (l->lost != 0 || x->lost_by_former != 0);
+}
+
+/* The resource could not stop, and runs on. If it must stop by now, for example because this node
+ * is stopping, a report would get it terminated. Its handler may know a gentler way. */
+static void after_stay(struct executor *x, struct local *l, const struct resource *r)
+{
+    if (!resource_may_stay(r) && monitor_takes_insistence(x->monitor))
+        executor_order_offline(x, l, r);
+    else
+        report(x, l, REPORT_STAYS_ONLINE, l->code, l->text, r->operation);
+}
+
+static void while_offline_pending(struct executor *x, struct local *l, const struct resource *r)
+{
+    if (r->terminate && local_runs(l) && l->state != MONITOR_TERMINATING) {
+        /* End the resource, whatever life it is in. The order to take it offline then finds nothing
+         * to do. That order is still needed: the monitor reports the end under the number of that
+         * order. */
+        monitor_terminate(x->monitor, r->id);
+        return;
+    }
+    if (has_ended_with_monitor(x, l) && !r->terminate) {
+        report(x, l, REPORT_OFFLINE, ERROR_PROCESS_ABORTED,
+               "it was killed before it had stopped in order, because its monitor ended",
+               r->operation);
+        return;
+    }
+    if (l->operation != r->operation) {
+        if (l->ordered != r->operation || l->ordered_online)
+            executor_order_offline(x, l, r);
+        return;
+    }
+    if (l->state == MONITOR_OFFLINE)
+        report_stopped(x, l, r);
+    else if (l->state == MONITOR_FAILED)
+        report(x, l, REPORT_FAILED, l->code, l->text, r->operation);
+    else if (l->state == MONITOR_ONLINE && knows_outcomes(x))
+        after_stay(x, l, r);
+    else if (r->fail_requested)
+        monitor_fail(x->monitor, r->id, r->operation);
+    else
+        executor_withdraw_stop(x, l, r);
+}
+
+/* Report an embedded failure (something within the running resource failed), or its end. Report it
+ * only once: the policy may do nothing about it, and then the state continues to differ from what
+ * the monitor says. */
+static void report_embedded(struct executor *x, struct local *l, const struct resource *r)
+{
+    bool failed = l->embedded_failure;
+
+    if (l->state != MONITOR_ONLINE || failed == r->embedded_failure ||
+        l->embedded_told == (failed ? TOLD_FAILED : TOLD_WELL))
+        return;
+    if (report(x, l, failed ? REPORT_EMBEDDED_FAILURE : REPORT_EMBEDDED_RECOVERED,
+               failed ? ERROR_RESOURCE_FAILED : 0, l->text, r->operation))
+        l->embedded_told = failed ? TOLD_FAILED : TOLD_WELL;
+}
+
+static void while_online(struct executor *x, struct local *l, const struct resource *r)
+{
+    if (l->operation != r->operation && local_runs(l)) {
+        /* Another life of the resource runs. Its failure is reported only when nothing of it
+         * runs. */
+        if (l->state != MONITOR_TERMINATING)
+            monitor_terminate(x->monitor, r->id);
+        return;
+    }
+    if (l->ended && l->operation == r->operation) {
+        report(x, l, end_event(x, l), 0, l->text, r->operation);
+        return;
+    }
+    if (!local_runs(l)) {
+        bool ours = l->operation == r->operation;
+        report(x, l, REPORT_FAILED, ours ? l->code : ERROR_RESOURCE_NOT_ONLINE,
+               ours ? l->text : "its monitor ended", r->operation);
+        return;
+    }
+    if (l->state == MONITOR_ONLINE && l->unwatched != r->maintenance)
+        monitor_watch(x->monitor, r->id, r->operation, !r->maintenance);
+    if (r->fail_requested)
+        monitor_fail(x->monitor, r->id, r->operation);
+    else if (l->locked != r->locked)
+        report(x, l, l->locked ? REPORT_LOCKED : REPORT_UNLOCKED, 0, NULL, r->operation);
+    else
+        report_embedded(x, l, r);
+    report_notice(x, l, r);
+}
+
+/* Report a change of the resource's lock: a resource may lock itself even while it is pending. */
+static void report_lock(struct executor *x, struct local *l, const struct resource *r)
+{
+    if (l->operation == r->operation && local_runs(l) && l->locked != r->locked)
+        report(x, l, l->locked ? REPORT_LOCKED : REPORT_UNLOCKED, 0, NULL, r->operation);
+}
+
+/* Report what the end of `r` waits for. That may be the end of a former life of `r`. */
+static void report_obstacle(struct executor *x, const struct resource *r)
+{
+    struct local *l = executor_local(x, r->id);
+
+    if (l == NULL || !knows_outcomes(x) || r->state == RESOURCE_OFFLINE ||
+        r->state == RESOURCE_FAILED)
+        return;
+    if (strcmp(l->obstacle != NULL ? l->obstacle : "", r->obstacle != NULL ? r->obstacle : "") != 0)
+        report(x, l, REPORT_OBSTACLE, 0, l->obstacle, r->operation);
+}
+
+/* End resource `id` if a former daemon died while it took the resource offline without the cluster
+ * (executor_wind_down()). The life of that stop has a higher number than any order of the cluster,
+ * so the monitor refuses such orders until that life has ended and is forgotten. A stop in good
+ * order may finish, unless `hurry` is set. Returns true as long as the monitor has that life. */
+static bool end_wind_down_life(struct executor *x, uint64_t id, bool hurry)
+{
+    const struct local *l = executor_local(x, id);
+
+    if (l == NULL || (l->operation & WIND_DOWN_LIFE) == 0)
+        return false;
+    if (!local_runs(l) || (hurry && l->state != MONITOR_TERMINATING))
+        monitor_terminate(x->monitor, id);
+    return true;
+}
+
+/* Keep the monitor's StopTimeout of `r` current: the stop after a failure begins without an
+ * order. */
+static void keep_stop_timeout(struct executor *x, const struct resource *r)
+{
+    struct local *l = executor_local(x, r->id);
+
+    if (l != NULL && local_may_run(l))
+        executor_tell_stop_timeout(x, l, r);
+}
+
+static void keep_instructions(struct executor *x, const struct resource *r)
+{
+    struct local *l = executor_local(x, r->id);
+
+    if (l != NULL && local_may_run(l) &&
+        (r->state == RESOURCE_ONLINE || r->state == RESOURCE_ONLINE_PENDING))
+        executor_tell_instructions(x, l, r);
+}
+
+/* End the resource if it runs: nothing of it may run here. `r` is NULL if it was deleted. */
+static void while_unwanted(struct executor *x, struct local *l, const struct resource *r)
+{
+    l->idle = !local_may_run(l);
+    if (local_runs(l) && l->state != MONITOR_TERMINATING)
+        monitor_terminate(x->monitor, l->id);
+    else if (r == NULL && !local_runs(l) && l->reporting == 0)
+        local_free(x, l);
+}
+
+void executor_look_at(struct executor *x, uint64_t id)
+{
+    const struct resource *r = cluster_resource(executor_state(x), id);
+    bool mine = r != NULL && r->group->owner == x->self;
+
+    if (x->monitor == NULL || x->incarnation == 0 || x->winding_down)
+        return;
+    if (end_wind_down_life(x, id, !mine || r->terminate || r->fail_requested))
+        return;
+    if (mine)
+        keep_stop_timeout(x, r);
+    if (mine && r->state == RESOURCE_ONLINE_PENDING) {
+        while_online_pending(x, local_get(x, id), r);
+        report_lock(x, local_get(x, id), r);
+    } else if (mine && r->state == RESOURCE_OFFLINE_PENDING) {
+        while_offline_pending(x, local_get(x, id), r);
+        report_notice(x, local_get(x, id), r);
+    } else if (mine && r->state == RESOURCE_ONLINE) {
+        while_online(x, local_get(x, id), r);
+    } else if (executor_local(x, id) != NULL) {
+        while_unwanted(x, executor_local(x, id), r);
+    }
+    if (mine) {
+        keep_instructions(x, r);
+        report_obstacle(x, r);
+        report_repair(x, r);
+    }
+}
+
+/* ---------------------------------------------------- what the monitor reports */
+
+static void forget_all(struct executor *x)
+{
+    struct local *l, *next;
+
+    HASH_ITER(hh, x->locals, l, next)
+    local_free(x, l);
+}
+
+static bool is_wind_down(uint64_t life)
+{
+    return (life & WIND_DOWN_LIFE) != 0;
+}
+
+/* Forget what the monitor had, but remember which lives ended because their monitor died. */
+static void forget_states(struct executor *x, bool lost)
+{
+    struct local *l, *next;
+
+    HASH_ITER(hh, x->locals, l, next)
+    {
+        if (lost && !is_wind_down(l->operation) && l->operation > l->lost)
+            l->lost = l->operation;
+        if (lost && l->ordered_online && !is_wind_down(l->ordered) && l->ordered > l->lost)
+            l->lost = l->ordered;
+        if (l->lost > x->lost)
+            x->lost = l->lost;
+        if (l->lost == 0) {
+            local_free(x, l);
+            continue;
+        }
+        x->ailing -= l->ailing;
+        hold(x, l, false);
+        local_set_obstacle(x, l, NULL);
+        free(l->notice);
+        free(l->text);
+        *l = (struct local){
+            .id = l->id, .state = MONITOR_OFFLINE, .lost = l->lost, .idle = l->idle, .hh = l->hh};
+    }
+}
+
+void executor_on_ready(struct executor *x, struct monitor *m,
+                       const struct monitor_resource *resources, unsigned count)
+{
+    x->monitor = m;
+    x->last_end_ms = clock_boot_ms(); /* A monitor is ready once it has ended all leftovers. */
+    forget_states(x, false);
+    for (unsigned i = 0; i < count; i++)
+        local_set(x, &resources[i]);
+    if (x->winding_down)
+        executor_wind_down_step(x);
+    else
+        executor_look_at_all(x);
+}
+
+static void look_at_group_of(struct executor *x, uint64_t id)
+{
+    const struct resource *r = cluster_resource(executor_state(x), id);
+
+    for (unsigned i = 0; r != NULL && i < r->group->resource_count; i++)
+        executor_look_at(x, r->group->resources[i]->id);
+}
+
+void executor_on_changed(struct executor *x, const struct monitor_resource *resource)
+{
+    unsigned ailing_before = x->ailing;
+
+    local_set(x, resource);
+    if (x->winding_down) {
+        executor_wind_down_after(x, resource->id);
+        return;
+    }
+    executor_look_at(x, resource->id);
+    if (x->ailing < ailing_before)
+        look_at_group_of(x, resource->id);
+    executor_act_later(x);
+}
+
+/* The monitor is gone, and so is everything that it ran. A resource without a local does not run.
+ * executor_look_at() reports that once there is a monitor again. */
+void executor_on_gone(struct executor *x)
+{
+    x->monitor = NULL;
+    forget_states(x, true);
+}
+
+/* The monitor is gone, but what it ran may run on: nothing is reported any more, and the executor
+ * does not become idle. */
+void executor_on_stranded(struct executor *x)
+{
+    x->monitor = NULL;
+}
+
+bool executor_give_up_starts(struct executor *x)
+{
+    uint64_t before = x->lost;
+
+    for (const struct local *l = x->locals; l != NULL; l = l->hh.next) {
+        const struct resource *r = cluster_resource(executor_state(x), l->id);
+        uint64_t life = l->ordered_online && l->ordered > l->operation ? l->ordered : l->operation;
+        /* This copy may be too old to know the life, as after a start of the daemon. */
+        bool may_be_starting =
+            r == NULL || r->operation < life || r->state == RESOURCE_ONLINE_PENDING;
+
+        if (may_be_starting && !is_wind_down(life) && life > x->lost)
+            x->lost = life;
+    }
+    return x->lost != before;
+}
+
+uint64_t executor_lost(const struct executor *x)
+{
+    return x->lost > x->lost_by_former ? x->lost : x->lost_by_former;
+}
+
+void executor_set_lost(struct executor *x, uint64_t life)
+{
+    x->lost = x->lost_by_former = life;
+}
+
+void executor_set_incarnation(struct executor *x, uint64_t incarnation)
+{
+    send_reports(x); /* The queued reports belong to the former incarnation. */
+    x->incarnation = incarnation;
+    if (incarnation != 0)
+        executor_look_at_all(x);
+}
+
+void executor_terminate_all(struct executor *x)
+{
+    struct local *l, *next;
+
+    if (x->monitor == NULL)
+        return;
+    HASH_ITER(hh, x->locals, l, next)
+    if (local_may_run(l))
+        monitor_terminate(x->monitor, l->id);
+}
+
+/* The daemon calls this function after each change, even while thousands of resources end. So begin
+ * the search with the resource that ran at the last call: resources that have ended are then
+ * skipped only once. */
+bool executor_is_idle(struct executor *x)
+{
+    const struct local *last = executor_local(x, x->running), *l;
+
+    for (l = last; l != NULL && !local_may_run(l); l = l->hh.next)
+        ;
+    if (l == NULL)
+        for (l = x->locals; l != NULL && !local_may_run(l); l = l->hh.next)
+            ;
+    x->running = l != NULL ? l->id : 0;
+    return l == NULL;
+}
+
+/* --------------------------------------------------------- opening and closing */
+
+void executor_try_watchdog(const struct executor *x, monitor_trial_done done, void *data)
+{
+    if (x->monitor != NULL)
+        monitor_try_watchdog(x->monitor, done, data);
+    else
+        done(ERROR_NOT_READY, "its monitor does not answer", NULL, data);
+}
+
+const char *executor_obstacle(const struct executor *x, uint64_t *ret_resource)
+{
+    for (const struct local *l = x->locals; x->obstacles > 0 && l != NULL; l = l->hh.next) {
+        if (l->obstacle == NULL)
+            continue;
+        *ret_resource = l->id;
+        return l->obstacle;
+    }
+    return NULL;
+}
+
+const struct resource *executor_doubled(const struct executor *x, unsigned *ret_count)
+{
+    const struct resource *found = NULL;
+
+    *ret_count = 0;
+    for (const struct local *l = x->locals; x->obstacles > 0 && l != NULL; l = l->hh.next) {
+        const struct resource *r =
+            l->obstacle != NULL ? cluster_resource(executor_state(x), l->id) : NULL;
+
+        if (r == NULL || r->group->owner == x->self || r->state == RESOURCE_OFFLINE ||
+            r->state == RESOURCE_FAILED)
+            continue;
+        found = found != NULL ? found : r;
+        ++*ret_count;
+    }
+    return found;
+}
+
+uint64_t executor_last_end_ms(const struct executor *x)
+{
+    return x->monitor != NULL ? x->last_end_ms : 0;
+}
+
+long executor_pid(const struct executor *x, uint64_t resource)
+{
+    const struct local *l = executor_local(x, resource);
+
+    return l != NULL ? l->pid : 0;
+}
+
+struct executor *executor_new(uv_loop_t *loop, struct replica *replica, struct relay *relay,
+                              uint32_t self)
+{
+    struct executor *x = xcalloc(1, sizeof *x);
+
+    loop_timer_init(&x->later, loop, x);
+    x->replica = replica;
+    x->relay = relay;
+    x->self = self;
+    return x;
+}
+
+void executor_close(struct executor *x)
+{
+    x->closing = true;
+    uv_close((uv_handle_t *)&x->later.handle, NULL);
+}
+
+void executor_free(struct executor *x)
+{
+    struct sent_reports *s, *next;
+
+    forget_all(x);
+    LL_FOREACH_SAFE(x->unapplied, s, next)
+    free(s);
+    for (unsigned i = 0; i < x->queued; i++)
+        free(x->queue[i].text);
+    free(x->looks.items);
+    control_memory_release(&x->controls);
+    free(x);
+}

@@ -1,0 +1,99 @@
+/* Carries out on this node what the state says, and reports the results.
+ *
+ * Level-triggered: for each resource, compares what is wanted (the replicated state) with what is
+ * (the monitor's state), and turns the difference into an order to the monitor or a report to the
+ * cluster. So a missed change does no harm: after a restart of the daemon or the monitor, or after
+ * a snapshot, all resources are compared again.
+ *
+ * Each time a resource is to start or stop, it begins a new *life*, whose number is the index of
+ * the command. A node starts a resource only while it is a member, and only in a life that its copy
+ * of the state has. Its reports carry its incarnation and the resource's life, so that an old
+ * report never counts. Loop thread. */
+#ifndef HOLDFAST_NODE_EXECUTOR_EXECUTOR_H
+#define HOLDFAST_NODE_EXECUTOR_EXECUTOR_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <uv.h>
+
+#include "groupmgr/groupmgr.h"
+#include "node/executor/control_dedup.h"
+#include "resources/link/monitor.h"
+
+struct executor;
+struct relay;
+struct replica;
+
+struct executor *executor_new(uv_loop_t *loop, struct replica *replica, struct relay *relay,
+                              uint32_t self);
+/* Stop reporting. Free the executor when the loop has ended. */
+void executor_close(struct executor *x);
+void executor_free(struct executor *x);
+
+/* Handle what the monitor says, which the daemon passes on: see struct monitor_callbacks. */
+void executor_on_ready(struct executor *x, struct monitor *m,
+                       const struct monitor_resource *resources, unsigned count);
+void executor_on_changed(struct executor *x, const struct monitor_resource *resource);
+void executor_on_gone(struct executor *x);
+void executor_on_stranded(struct executor *x);
+
+/* Set the incarnation with which this node is a member. 0 means that it is not a member: the
+ * executor then starts and reports nothing, and running resources keep running. */
+void executor_set_incarnation(struct executor *x, uint64_t incarnation);
+/* Get the newest life that ended because its monitor died; 0: none did.
+ *
+ * Invariant: a life begins at most once, also when monitor and daemon die one after the other. The
+ * dead daemon's report that a life failed may still be on its way, and tells the cluster that
+ * nothing of the resource runs. That report must stay true, so the daemon writes this number to a
+ * file before it starts another monitor. Its successor starts no life up to that number. It reports
+ * such a life as failed, unless the new monitor has the life. */
+uint64_t executor_lost(const struct executor *x);
+/* Set the number that a former daemon has written to the file. */
+void executor_set_lost(struct executor *x, uint64_t life);
+/* Count the lives that may still be starting as lost, because this daemon is about to end them
+ * without the cluster. Returns whether executor_lost() has risen. */
+bool executor_give_up_starts(struct executor *x);
+/* A command was applied: look at what it has changed. */
+void executor_on_command(struct executor *x);
+/* Look at all resources, for example after the whole state was replaced. */
+void executor_look_at_all(struct executor *x);
+
+/* End everything that the monitor runs; executor_is_idle() tells when that is done. */
+void executor_terminate_all(struct executor *x);
+bool executor_is_idle(struct executor *x);
+/* Get a time, by clock_boot_ms(), since which no resource has ended here; 0: not known. */
+uint64_t executor_last_end_ms(const struct executor *x);
+
+/* Stop in order without the cluster: take all resources that run here offline, dependents first,
+ * each with the instructions of an accepted call that was going to stop it. From now on the
+ * executor starts and reports nothing, until executor_end_wind_down(). */
+void executor_wind_down(struct executor *x);
+/* Follow the state again. Call it only while the node is not a member. */
+void executor_end_wind_down(struct executor *x);
+/* Return whether an operation stops a resource of this node, and the executor still follows it.
+ * Such an operation can end only while the executor does not wind down. */
+bool executor_serves_a_stop(struct executor *x);
+
+/* See monitor_try_watchdog(). */
+void executor_try_watchdog(const struct executor *x, monitor_trial_done done, void *data);
+
+enum { EXECUTOR_CONTROLS_MAX = 32 }; /* Controls that the monitor has not answered. */
+/* Send a control to a resource of this node, unless the caller has sent it before; a caller whose
+ * `client` is 0 is not remembered. The control is refused after `until_ms` of the cluster's time,
+ * unless that is 0. The caller's `done` is called once, perhaps from inside this call. */
+void executor_control(struct executor *x, uint64_t resource, const struct control *control,
+                      uint64_t until_ms, const struct control_caller *caller);
+/* Answer a control as executor_control() does, and return true, only if it was sent here before. */
+bool executor_repeat_control(struct executor *x, const struct control_caller *caller);
+
+/* Get what the end of some resource here waits for, and that resource's id; NULL: no end waits.
+ * Borrowed until the monitor next reports. */
+const char *executor_obstacle(const struct executor *x, uint64_t *ret_resource);
+/* Get a resource whose end waits here although the state has it running on another node, and the
+ * number of such resources; NULL if there is none. */
+const struct resource *executor_doubled(const struct executor *x, unsigned *ret_count);
+
+/* Process id of a resource's main process here; 0 if there is none. */
+long executor_pid(const struct executor *x, uint64_t resource);
+
+#endif

@@ -1,0 +1,154 @@
+/* Shared by the files of the executor only: executor.c (compares what is wanted with what is, and
+ * reports), queue.c (which resources are looked at, and when), controls.c and
+ * monitor_commands.c (orders to the monitor, winding down). */
+#ifndef HOLDFAST_NODE_EXECUTOR_EXECUTOR_PRIVATE_H
+#define HOLDFAST_NODE_EXECUTOR_EXECUTOR_PRIVATE_H
+
+#include <uthash.h>
+#include <utlist.h>
+
+#include "net/loop_timer.h"
+#include "node/executor/executor.h"
+#include "node/replica/replica.h"
+
+enum { REPORT_TIMEOUT_MS = 10000, REPORTS_PER_COMMAND_MAX = 64 };
+
+/* Set in the number of each life with which executor_wind_down() takes a resource offline: the
+ * state knows no such life. */
+#define WIND_DOWN_LIFE (1ull << 63)
+
+/* State of one resource in the monitor, and orders and reports for it. */
+struct local {
+    uint64_t id;
+    uint64_t operation;
+    enum monitor_resource_state state;
+    bool locked;
+    uint32_t code;
+    enum monitor_refusal refusal;
+    bool embedded_failure;
+    enum { TOLD_NOTHING, TOLD_FAILED, TOLD_WELL } embedded_told; /* Last report of this life. */
+    bool unwatched;
+    bool ailing;                    /* As in struct monitor_resource. */
+    uint64_t refused;               /* The last life that was refused for an ailing provider. */
+    bool startable_told;            /* The repair of its provider was reported. */
+    uint64_t walk, ailing_provider; /* The last result of executor_ailing_provider(). */
+    bool ended;     /* The resource has stopped by itself. */
+    char *obstacle; /* Reason why the resource cannot end yet; NULL: none. */
+    char *notice;   /* As in struct monitor_resource. */
+    bool notice_warns;
+    char *text;
+    long pid;
+    uint64_t ordered;    /* Life of the last order to the monitor; 0: none. */
+    bool ordered_online; /* That order was to start the resource. */
+    uint64_t lost;       /* Newest life that ended because its monitor died; 0: none. */
+    unsigned reporting;  /* Number of reports under way for this resource. */
+    uint64_t reported;   /* Index in the log of the last report; this copy may not have it yet. */
+    bool held;           /* The start waits for the end of a provider. */
+    /* Nothing of the resource runs, the state knows that, and no start was ordered since. So a stop
+     * has nothing to do, and cannot be cut short. */
+    bool idle;
+    bool instructions_told;   /* This daemon has given the monitor the next stop's instructions, */
+    uint64_t instructions_of; /* and they were of this operation; 0: there were none. */
+    bool stop_timeout_told;   /* This daemon has given the monitor the StopTimeout, */
+    uint32_t stop_timeout_ms; /* and this was its value. */
+    uint64_t configured;      /* The `changed_index` of the resource at that time. */
+    uint64_t withdrawn;       /* The last stop that this daemon has withdrawn; 0: none. */
+    UT_hash_handle hh;
+    /* The last operation for which the monitor has reported `state_lost`; 0: none. */
+    uint64_t state_lost;
+};
+
+struct queued_report {
+    struct report report;
+    char *text; /* Owned copy behind report.text. */
+};
+
+/* A resource to look at, or a group with all its resources. */
+struct look {
+    uint64_t id;
+    enum look_kind {
+        LOOK_RESOURCE,
+        LOOK_FOREIGN, /* A resource of another node: it needs a look only if it was here. */
+        LOOK_GROUP,
+    } kind;
+};
+
+struct looks {
+    struct look *items;
+    size_t next, count, room;
+};
+
+enum { LOCAL_SLOTS = 65536 };
+
+struct executor {
+    struct replica *replica;
+    struct relay *relay;
+    uint32_t self;
+    uint64_t incarnation;
+    struct monitor *monitor; /* NULL unless it is ready. */
+    bool winding_down;
+    uint64_t lost;                  /* Newest life that ended because its monitor died, */
+    uint64_t lost_by_former;        /* and the newest of those under a former daemon. */
+    struct sent_reports *unapplied; /* Answered, but not applied by this copy yet. */
+    struct local *locals;           /* By id. */
+    uint16_t in_slot[LOCAL_SLOTS];  /* Number of locals for each value of id % LOCAL_SLOTS. */
+    unsigned held;                  /* Number of locals whose start waits for a provider. */
+    unsigned ailing;                /* Number of locals that have failed in maintenance. */
+    uint64_t walk;                  /* Counts the calls of executor_ailing_provider(). */
+    unsigned obstacles;             /* Number of locals whose end waits for something. */
+    uint64_t running;               /* A resource that ran at the last executor_is_idle(); 0:
+                                     * none. */
+    uint64_t stopping; /* The group that executor_serves_a_stop() found last; 0: none. */
+    uint64_t last_end_ms;           /* See executor_last_end_ms(). */
+    struct queued_report queue[REPORTS_PER_COMMAND_MAX];
+    unsigned queued;
+    struct looks looks; /* Looks that are not made yet. */
+    struct loop_timer later; /* Sends the queue and goes on looking at the end of the turn. */
+    struct control_memory controls;
+    unsigned controls_running;
+    bool closing;
+};
+
+static inline struct cluster *executor_state(const struct executor *x)
+{
+    return replica_cluster(x->replica);
+}
+
+static inline bool local_runs(const struct local *l)
+{
+    return l->state != MONITOR_OFFLINE && l->state != MONITOR_FAILED;
+}
+
+struct local *executor_local(const struct executor *x, uint64_t id); /* NULL if there is none. */
+
+/* Get a resource that `r` needs, directly or not, and that has failed in maintenance; else NULL. */
+const struct resource *executor_ailing_provider(struct executor *x, const struct resource *r);
+
+/* Compare resource `id` with what the state wants, and do or report what is missing. */
+void executor_look_at(struct executor *x, uint64_t id);
+/* This copy has applied a command: look at resources whose reports waited for that. */
+void executor_on_reports_applied(struct executor *x);
+/* Send what is queued, and go on looking, at the end of this turn of the loop. */
+void executor_act_later(struct executor *x);
+
+bool executor_has_looks(const struct executor *x);
+void executor_go_on_looking(struct executor *x);
+
+/* Order the monitor to start `r`, or to take it offline, in the life that the state gives it. */
+void executor_order_online(struct executor *x, struct local *l, const struct resource *r);
+void executor_order_offline(struct executor *x, struct local *l, const struct resource *r);
+/* If the move for which `r` is stopping was cancelled or undone, tell the monitor, once. */
+void executor_withdraw_stop(struct executor *x, struct local *l, const struct resource *r);
+/* If the monitor does not have the present StopTimeout of `r`, give it the properties of `r`. Call
+ * this for a resource that may be running. */
+void executor_tell_stop_timeout(struct executor *x, struct local *l, const struct resource *r);
+/* If the monitor does not have the instructions for the next stop of `r`, give it them: it needs
+ * them if the lease ends first. Call this for a resource that may be running. */
+void executor_tell_instructions(struct executor *x, struct local *l, const struct resource *r);
+/* While winding down, take offline every resource that no running one depends on. */
+void executor_wind_down_step(struct executor *x);
+/* Like executor_wind_down_step(), but look only at the group of `id`, the only resource that has
+ * changed. `id` may have been the last resource that depended on another one in that group. */
+void executor_wind_down_after(struct executor *x, uint64_t id);
+
+#endif

@@ -1,0 +1,31 @@
+/* A resource that fails in maintenance stays Online, so the state lets its dependents start. Only
+ * the owner knows better. A database must not start on the mount point of an unmounted disk. */
+#include "node/executor/executor_private.h"
+
+/* Each resource is searched once in a walk. DEPENDENCY_DEPTH_MAX limits the recursion. */
+static uint64_t search(struct executor *x, const struct resource *r)
+{
+    bool there[PROVIDERS_MAX];
+    uint64_t found = 0;
+
+    for (unsigned i = 0; i < r->provider_count; i++) {
+        const struct resource *p = r->providers[i];
+        struct local *l = executor_local(x, p->id);
+
+        there[i] = p->state == RESOURCE_ONLINE;
+        if (l == NULL || !there[i])
+            continue;
+        if (l->walk != x->walk)
+            l->ailing_provider = l->ailing ? l->id : search(x, p);
+        l->walk = x->walk;
+        there[i] = l->ailing_provider == 0;
+        found = there[i] ? found : l->ailing_provider;
+    }
+    return found != 0 && !resource_has_what_it_needs(r, there) ? found : 0;
+}
+
+const struct resource *executor_ailing_provider(struct executor *x, const struct resource *r)
+{
+    x->walk++;
+    return x->ailing > 0 ? cluster_resource(executor_state(x), search(x, r)) : NULL;
+}

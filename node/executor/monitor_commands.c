@@ -1,0 +1,290 @@
+/* Orders of the executor to the monitor. */
+#include <string.h>
+
+#include "base/bytes.h"
+#include "groupmgr/next_stop.h"
+#include "groupmgr/state_paths.h"
+#include "net/address.h"
+#include "net/msgpack.h"
+#include "node/executor/executor_private.h"
+#include "node/executor/stop_timeouts.h"
+
+static void write_properties(const struct resource *r, struct bytes *out)
+{
+    struct msgpack_sink m;
+    struct sink *s = &m.sink;
+
+    msgpack_sink_init(&m, out);
+    sink_map(s, r->property_count);
+    for (unsigned i = 0; i < r->property_count; i++) {
+        const struct property *p = &r->properties[i];
+        if (p->type == PROPERTY_DWORD) {
+            sink_kv_uint(s, p->name, p->dword);
+        } else if (p->type == PROPERTY_SZ) {
+            sink_kv_str(s, p->name, p->text);
+        } else {
+            uint32_t count = 0;
+            for (size_t at = 0; at < p->text_len; at += strlen(p->text + at) + 1)
+                count++;
+            sink_kv_array(s, p->name, count);
+            for (size_t at = 0; at < p->text_len; at += strlen(p->text + at) + 1)
+                sink_str(s, p->text + at);
+        }
+    }
+}
+
+/* Note that the monitor gets the present StopTimeout of `r`, and the other properties for its stop.
+ * Returns whether the monitor may have had different values until now. Returns false if the type
+ * has no StopTimeout. */
+static bool note_stop_timeout(struct local *l, const struct resource *r)
+{
+    const struct type *t = type_find(r->type);
+    uint32_t ms;
+    bool known;
+
+    if (t == NULL || type_find_property(t, "StopTimeout") == NULL)
+        return false;
+    ms = stop_timeout_of(t, r);
+    known = l->stop_timeout_told && l->stop_timeout_ms == ms && l->configured == r->changed_index;
+    l->configured = r->changed_index;
+    l->stop_timeout_told = true;
+    l->stop_timeout_ms = ms;
+    return !known;
+}
+
+void executor_tell_stop_timeout(struct executor *x, struct local *l, const struct resource *r)
+{
+    struct bytes properties = BYTES_INIT;
+
+    if (!note_stop_timeout(l, r))
+        return;
+    write_properties(r, &properties);
+    monitor_configure(x->monitor, r->id, &properties);
+    bytes_release(&properties);
+}
+
+void executor_tell_instructions(struct executor *x, struct local *l, const struct resource *r)
+{
+    const struct operation *op = r->budget_ms != 0 ? resource_next_stop(r) : NULL;
+    uint64_t id = op != NULL && op->instructions_len > 0 ? op->id : 0;
+
+    if (r->budget_ms == 0 || (l->instructions_told && l->instructions_of == id))
+        return;
+    l->instructions_told = true;
+    l->instructions_of = id;
+    monitor_instruct(x->monitor, r->id, id != 0 ? op->instructions : NULL,
+                     id != 0 ? op->instructions_len : 0);
+}
+
+/* Get the list of groupmgr/state_paths.h as an array, which borrows `items`. */
+static struct value state_paths_of(const struct resource *r, struct value items[STATE_PATHS_MAX])
+{
+    struct value list = {.type = VALUE_ARRAY, .items = items};
+
+    for (const char *path; (path = resource_state_path(r, list.len)) != NULL; list.len++)
+        items[list.len] =
+            (struct value){.type = VALUE_STR, .str = path, .len = (uint32_t)strlen(path)};
+    return list;
+}
+
+void executor_order_online(struct executor *x, struct local *l, const struct resource *r)
+{
+    const struct operation *op = &r->group->operation;
+    /* A queued operation's instructions do not apply yet, and a failover has them only for stops.
+     */
+    bool runs = operation_runs(op) && op->kind != OPERATION_FAILOVER;
+    struct value paths[STATE_PATHS_MAX];
+    const struct value state_paths = state_paths_of(r, paths);
+    struct bytes properties = BYTES_INIT;
+
+    write_properties(r, &properties);
+    struct monitor_order order = {
+        .id = r->id,
+        .operation = r->operation,
+        .token = r->group->token,
+        .name = r->name,
+        .group = r->group->name,
+        .type = r->type,
+        .pending_timeout_ms = r->pending_timeout_ms,
+        .looks_alive_ms = r->looks_alive_ms,
+        .is_alive_ms = r->is_alive_ms,
+        .budget_ms = r->budget_ms,
+        .self_fencing = r->fenced_by_self,
+        .properties = &properties,
+        .state_paths = state_paths.len > 0 ? &state_paths : NULL,
+        .last_run = resource_last_run(r),
+        .instructions = runs ? op->instructions : NULL,
+        .instructions_len = runs ? op->instructions_len : 0,
+    };
+    l->ordered = r->operation;
+    l->ordered_online = true;
+    l->idle = false;
+    l->instructions_told = true;
+    l->instructions_of = 0;
+    (void)note_stop_timeout(l, r);
+    monitor_online(x->monitor, &order);
+    bytes_release(&properties);
+}
+
+/* Order the monitor to take `r` offline. `stop` has what the resource itself does not tell. */
+static void order_stop(struct executor *x, struct local *l, const struct resource *r,
+                       struct monitor_stop stop)
+{
+    struct bytes properties = BYTES_INIT;
+
+    write_properties(r, &properties);
+    stop.id = r->id;
+    stop.pending_timeout_ms = r->pending_timeout_ms;
+    stop.properties = &properties;
+    l->ordered = stop.next;
+    monitor_offline(x->monitor, &stop);
+    bytes_release(&properties);
+}
+
+/* Get the node that `g` is moving to; NULL: it does not move, or that node is gone. */
+static const struct node *destination_of(const struct executor *x, const struct group *g)
+{
+    const struct operation *op = &g->operation;
+    const struct node *n = cluster_node(executor_state(x), op->target);
+
+    if (!operation_runs(op) || op->kind != OPERATION_MOVE || op->target == g->owner)
+        return NULL;
+    return n != NULL && n->state != NODE_DOWN ? n : NULL;
+}
+
+void executor_order_offline(struct executor *x, struct local *l, const struct resource *r)
+{
+    const struct operation *op = &r->group->operation;
+    const struct node *to = destination_of(x, r->group);
+    struct monitor_stop stop = {.next = r->operation, .may_stay = resource_may_stay(r)};
+    struct address address;
+
+    if (resource_stop_is_instructed(r)) {
+        stop.instructions = op->instructions;
+        stop.instructions_len = op->instructions_len;
+    }
+    if (to != NULL) {
+        bool has_host = address_parse(to->address, 1, &address) == 0 && !address.is_unix;
+
+        stop.destination = to->name;
+        stop.destination_host = has_host ? address.host : to->name;
+    }
+    stop.insists = l->operation == r->operation;
+    l->ordered_online = false;
+    executor_tell_instructions(x, l, r);
+    l->instructions_told = false; /* They must be taken back if the resource stays online. */
+    order_stop(x, l, r, stop);
+}
+
+void executor_withdraw_stop(struct executor *x, struct local *l, const struct resource *r)
+{
+    const struct operation *op = &r->group->operation;
+
+    if (op->kind != OPERATION_MOVE || !(op->cancelled || op->stayed) ||
+        l->withdrawn == r->operation)
+        return;
+    l->withdrawn = r->operation;
+    monitor_withdraw(x->monitor, r->id, r->operation);
+}
+
+/* ---------------------------------------------------------------- winding down */
+
+static bool has_running_dependent(const struct executor *x, const struct resource *r)
+{
+    for (unsigned i = 0; i < r->group->resource_count; i++) {
+        const struct resource *other = r->group->resources[i];
+        const struct local *l = executor_local(x, other->id);
+        for (unsigned p = 0; l != NULL && local_runs(l) && p < other->provider_count; p++)
+            if (other->providers[p] == r)
+                return true;
+    }
+    return false;
+}
+
+/* The order names no destination: without the cluster no move is completed, so nothing may be
+ * handed to another node. */
+static void order_last_stop(struct executor *x, struct local *l, const struct resource *r)
+{
+    const struct operation *op = resource_next_stop(r);
+    struct monitor_stop stop = {.next = l->operation | WIND_DOWN_LIFE};
+
+    if (op != NULL) {
+        stop.instructions = op->instructions;
+        stop.instructions_len = op->instructions_len;
+    }
+    order_stop(x, l, r, stop);
+}
+
+static void wind_down_local(struct executor *x, struct local *l)
+{
+    const struct resource *r = cluster_resource(executor_state(x), l->id);
+
+    if (!local_runs(l) || l->ordered == (l->operation | WIND_DOWN_LIFE) ||
+        (l->operation & WIND_DOWN_LIFE) != 0)
+        return;
+    if (r == NULL) {
+        monitor_terminate(x->monitor, l->id);
+    } else if (!has_running_dependent(x, r)) {
+        order_last_stop(x, l, r);
+    }
+}
+
+void executor_wind_down_step(struct executor *x)
+{
+    struct local *l, *next;
+
+    HASH_ITER(hh, x->locals, l, next)
+    wind_down_local(x, l);
+}
+
+void executor_wind_down_after(struct executor *x, uint64_t id)
+{
+    const struct resource *r = cluster_resource(executor_state(x), id);
+    struct local *l = executor_local(x, id);
+
+    if (r == NULL && l != NULL)
+        wind_down_local(x, l);
+    for (unsigned i = 0; r != NULL && i < r->group->resource_count; i++) {
+        l = executor_local(x, r->group->resources[i]->id);
+        if (l != NULL)
+            wind_down_local(x, l);
+    }
+}
+
+void executor_wind_down(struct executor *x)
+{
+    x->winding_down = true;
+    if (x->monitor != NULL)
+        executor_wind_down_step(x);
+}
+
+void executor_end_wind_down(struct executor *x)
+{
+    x->winding_down = false;
+}
+
+static bool stops_here(const struct executor *x, const struct group *g)
+{
+    for (unsigned i = 0; g->owner == x->self && i < g->resource_count; i++)
+        if (resource_stops_for_operation(g->resources[i]))
+            return true;
+    return false;
+}
+
+/* This is asked after each entry, perhaps while thousands of groups stop. To save time, the search
+ * begins with the group that it found last time. */
+bool executor_serves_a_stop(struct executor *x)
+{
+    const struct cluster *c = executor_state(x);
+    const struct group *g = cluster_group(c, x->stopping);
+
+    if (x->winding_down)
+        return false;
+    while (g != NULL && !stops_here(x, g))
+        g = cluster_next_group(c, g);
+    if (g == NULL)
+        for (g = cluster_next_group(c, NULL); g != NULL && !stops_here(x, g);)
+            g = cluster_next_group(c, g);
+    x->stopping = g != NULL ? g->id : 0;
+    return g != NULL;
+}

@@ -1,0 +1,136 @@
+/* Chooses which resources the executor looks at, and in which turn of the loop. A *look* compares
+ * one resource with the state, and orders or reports what is missing (executor_look_at()).
+ *
+ * One command may concern all 65,536 resources of a node, for example the one with which the node
+ * joins after a power cut. Looking at all of them takes 0.1 s, and the loop has leases to renew. So
+ * each turn of the loop makes a limited number of looks, in the order in which the resources
+ * changed.
+ *
+ * Invariant: a late or repeated look does no harm, since it compares the wanted and the actual
+ * state at the time of the look. Resources that change meanwhile go to the end of the queue. */
+#include <stdlib.h>
+
+#include "base/memory.h"
+#include "node/executor/executor_private.h"
+
+#ifndef LOOKS_A_TURN /* The simulation sets fewer, since its groups have fewer resources. */
+enum { LOOKS_A_TURN = 1024 };
+#endif
+enum { CHANGES_A_TURN = 8 * LOOKS_A_TURN }; /* Applying so many takes as long as the looks. */
+
+static enum look_kind kind_of_resource(const struct executor *x, uint32_t owner)
+{
+    return owner == x->self ? LOOK_RESOURCE : LOOK_FOREIGN;
+}
+
+static void look_at_resource(struct executor *x, uint64_t id, enum look_kind kind)
+{
+    if (kind == LOOK_RESOURCE || executor_local(x, id) != NULL)
+        executor_look_at(x, id);
+}
+
+static void look_at_group(struct executor *x, const struct group *g)
+{
+    for (unsigned i = 0; i < g->resource_count; i++)
+        look_at_resource(x, g->resources[i]->id, kind_of_resource(x, g->owner));
+}
+
+static void look_later(struct executor *x, uint64_t id, enum look_kind kind)
+{
+    struct looks *l = &x->looks;
+
+    if (l->count == l->room) {
+        l->room = l->room == 0 ? 16 : 2 * l->room;
+        l->items = xrealloc(l->items, l->room * sizeof *l->items);
+    }
+    l->items[l->count++] = (struct look){id, kind};
+}
+
+bool executor_has_looks(const struct executor *x)
+{
+    return x->looks.next < x->looks.count;
+}
+
+void executor_go_on_looking(struct executor *x)
+{
+    struct looks *l = &x->looks;
+
+    for (unsigned made = 0; made < LOOKS_A_TURN && executor_has_looks(x); made++) {
+        struct look k = l->items[l->next++];
+        const struct group *g =
+            k.kind == LOOK_GROUP ? cluster_group(executor_state(x), k.id) : NULL;
+
+        if (k.kind != LOOK_GROUP) {
+            look_at_resource(x, k.id, k.kind);
+        } else if (g != NULL) { /* Resources of a deleted group have their own events. */
+            look_at_group(x, g);
+            made += g->resource_count;
+        }
+    }
+    if (!executor_has_looks(x))
+        l->next = l->count = 0;
+    executor_act_later(x);
+}
+
+void executor_look_at_all(struct executor *x)
+{
+    struct local *l, *next;
+
+    x->looks.next = x->looks.count = 0; /* A look at everything replaces those that still wait. */
+    for (const struct group *g = cluster_next_group(executor_state(x), NULL); g != NULL;
+         g = cluster_next_group(executor_state(x), g))
+        if (g->owner == x->self)
+            look_later(x, g->id, LOOK_GROUP);
+    HASH_ITER(hh, x->locals, l, next)
+    look_later(x, l->id, LOOK_RESOURCE);
+    executor_go_on_looking(x);
+}
+
+static int compare_ids(const void *a, const void *b)
+{
+    uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
+
+    return (x > y) - (x < y);
+}
+
+/* Queue each group once, however much of it has changed. */
+static void look_at_groups_later(struct executor *x, uint64_t ids[], unsigned count)
+{
+    if (count > 1)
+        qsort(ids, count, sizeof *ids, compare_ids);
+    for (unsigned i = 0; i < count; i++)
+        if (i == 0 || ids[i] != ids[i - 1])
+            look_later(x, ids[i], LOOK_GROUP);
+}
+
+void executor_on_command(struct executor *x)
+{
+    const struct cluster *c = executor_state(x);
+    /* If looks still wait, this turn of the loop has already made its share of looks: one entry of
+     * the log may have hundreds of commands. A command with many changes has used up its turn. */
+    bool behind = executor_has_looks(x) || cluster_change_count(c) > CHANGES_A_TURN;
+    unsigned group_count = 0, room = 0;
+    uint64_t *groups = NULL;
+
+    /* Each event names what changed: a resource, or a group (its owner, its operation). Keep the
+     * order of the resources' events, in which the groups of the highest priority come first. */
+    for (unsigned i = 0; i < cluster_change_count(c); i++) {
+        const struct event *e = cluster_change(c, i);
+        if (e->object == OBJECT_RESOURCE)
+            look_later(x, e->id, kind_of_resource(x, e->node));
+        if (e->object != OBJECT_GROUP || (group_count > 0 && groups[group_count - 1] == e->id))
+            continue;
+        if (group_count == room) {
+            room = room == 0 ? 16 : 2 * room;
+            groups = xrealloc(groups, room * sizeof *groups);
+        }
+        groups[group_count++] = e->id;
+    }
+    look_at_groups_later(x, groups, group_count);
+    free(groups);
+    executor_on_reports_applied(x);
+    if (behind)
+        executor_act_later(x);
+    else
+        executor_go_on_looking(x);
+}

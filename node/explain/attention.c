@@ -1,0 +1,194 @@
+#include "node/explain/attention.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/format/duration.h"
+#include "base/memory.h"
+#include "node/explain/attention_private.h"
+
+/* ------------------------------------------------------------------ kinds */
+
+#define KIND(kind, name, severity, object) \
+    [ATTENTION_##kind] = {name, SEVERITY_##severity, OBJECT_##object}
+
+static const struct attention_kind_info kinds[ATTENTION_KIND_COUNT] = {
+    KIND(NO_QUORUM, "no-quorum", CRITICAL, CLUSTER),
+    KIND(READ_ONLY, "read-only", CRITICAL, CLUSTER),
+    KIND(COPIES_DIFFER, "copies-differ", CRITICAL, CLUSTER),
+    KIND(FENCING_BLOCKS, "fencing-blocks", CRITICAL, NODE),
+    KIND(GROUP_UNFENCED, "group-unfenced", CRITICAL, GROUP),
+    KIND(GROUP_OBSTACLE, "group-obstacle", CRITICAL, GROUP),
+    KIND(GROUP_FAILED, "group-failed", CRITICAL, GROUP),
+    KIND(GROUP_OFFLINE, "group-offline", CRITICAL, GROUP),
+    KIND(GROUP_LATE, "group-late", CRITICAL, GROUP),
+    KIND(GROUP_FAILING, "group-failing", WARNING, GROUP),
+    KIND(GROUP_INCOMPLETE, "group-incomplete", WARNING, GROUP),
+    KIND(STATE_LOST, "state-lost", WARNING, GROUP),
+    KIND(RESOURCE_WARNING, "resource-warning", WARNING, GROUP),
+    KIND(GROUP_UNSTARTABLE, "group-unstartable", WARNING, GROUP),
+    KIND(STANDBY_UNFIT, "standby-unfit", WARNING, NODE),
+    KIND(MAINTENANCE_OVERDUE, "maintenance-overdue", WARNING, GROUP),
+    KIND(REFUSED_BY, "refused-by", WARNING, NODE),
+    KIND(NODE_DOWN, "node-down", WARNING, NODE),
+    KIND(NODE_VACANT, "node-vacant", WARNING, NODE),
+    KIND(NODE_DEVIANT, "node-deviant", WARNING, NODE),
+    KIND(NODE_REFUSED, "node-refused", WARNING, NODE),
+    KIND(NODE_TROUBLE, "node-trouble", WARNING, NODE),
+    KIND(NODES_APART, "nodes-apart", WARNING, NODE),
+    KIND(NODE_DISK, "node-disk", WARNING, NODE),
+    KIND(NODE_AIO, "node-aio", WARNING, NODE),
+    KIND(NODE_QUARANTINED, "node-quarantined", WARNING, NODE),
+    KIND(DRAIN_FAILED, "drain-failed", WARNING, NODE),
+    KIND(FENCING_FAILED, "fencing-failed", WARNING, NODE),
+    KIND(NO_FENCE_DEVICE, "no-fence-device", WARNING, NODE),
+    KIND(DISK_UNGUARDED, "disk-unguarded", WARNING, RESOURCE),
+    KIND(CERTIFICATE, "certificate", WARNING, NODE),
+    KIND(ALERTS_FAIL, "alerts-fail", WARNING, CLUSTER),
+    KIND(NODE_OFF, "node-off", NOTICE, NODE),
+    KIND(NO_RESERVE, "no-reserve", NOTICE, CLUSTER),
+    KIND(NODE_DRAINING, "node-draining", NOTICE, NODE),
+    KIND(NODE_PAUSED, "node-paused", NOTICE, NODE),
+    KIND(NODE_UNSTEADY, "node-unsteady", NOTICE, NODE),
+    KIND(GROUP_ENDING, "group-ending", NOTICE, GROUP),
+    KIND(GROUP_QUEUED, "group-queued", NOTICE, GROUP),
+    KIND(FAILOVERS_USED_UP, "failovers-used-up", NOTICE, GROUP),
+    KIND(MAINTENANCE, "maintenance", NOTICE, RESOURCE),
+    KIND(EXPOSED, "exposed", NOTICE, NODE),
+    KIND(OPEN, "open", NOTICE, CLUSTER),
+    KIND(LEVEL, "level", NOTICE, CLUSTER),
+};
+
+const struct attention_kind_info *attention_kind_info(enum attention_kind kind)
+{
+    assert(kind < ATTENTION_KIND_COUNT && kinds[kind].name != NULL);
+    return &kinds[kind];
+}
+
+const char *severity_name(enum severity s)
+{
+    static const char *const names[] = {
+        [SEVERITY_CRITICAL] = "critical",
+        [SEVERITY_WARNING] = "warning",
+        [SEVERITY_NOTICE] = "notice",
+    };
+
+    return names[s];
+}
+
+/* ------------------------------------------------------------------ items */
+
+struct attention_item *attention_add(const struct finder *f, enum attention_kind kind,
+                                     const char *subject)
+{
+    const struct attention_kind_info *info = attention_kind_info(kind);
+    struct attention *list = f->found;
+
+    if (list->count == list->size) {
+        list->size = 2 * list->size + 16;
+        list->items = xrealloc(list->items, list->size * sizeof *list->items);
+    }
+    list->items[list->count] = (struct attention_item){
+        .kind = kind,
+        .key = subject == NULL ? info->name : arena_printf(f->a, "%s:%s", info->name, subject),
+        .severity = info->severity};
+    return &list->items[list->count++];
+}
+
+struct attention_item *attention_add_for(const struct finder *f, enum attention_kind kind,
+                                         uint64_t id, const char *name)
+{
+    struct attention_item *item = attention_add(f, kind, arena_printf(f->a, "%" PRIu64, id));
+
+    attention_names_add(&item->names, name);
+    return item;
+}
+
+void attention_names_add(struct attention_names *names, const char *name)
+{
+    if (names->count < ATTENTION_NAMES_MAX)
+        names->first[names->count] = name;
+    names->count++;
+}
+
+const char *attention_names_text(const struct finder *f, const struct attention_names *names)
+{
+    const char *text = "";
+
+    for (unsigned i = 0; i < names->count && i < ATTENTION_NAMES_MAX; i++)
+        text = arena_printf(f->a, "%s%s%s", text, i == 0 ? "" : ", ", names->first[i]);
+    if (names->count > ATTENTION_NAMES_MAX)
+        text = arena_printf(f->a, "%s and %u more", text, names->count - ATTENTION_NAMES_MAX);
+    return text;
+}
+
+const char *attention_time_since(const struct finder *f, uint64_t since_ms)
+{
+    uint64_t now_ms = f->facts->now_ms;
+
+    return text_duration(f->a, now_ms > since_ms ? now_ms - since_ms : 0);
+}
+
+const char *attention_time_until(const struct finder *f, uint64_t until_ms)
+{
+    uint64_t now_ms = f->facts->now_ms;
+
+    return text_duration(f->a, until_ms > now_ms ? until_ms - now_ms : 0);
+}
+
+/* -------------------------------------------------------------- the whole */
+
+static int compare_items(const void *first, const void *second)
+{
+    const struct attention_item *a = first, *b = second;
+
+    if (a->severity != b->severity)
+        return a->severity < b->severity ? -1 : 1;
+    if (a->kind != b->kind)
+        return a->kind < b->kind ? -1 : 1;
+    if (a->since_ms != b->since_ms)
+        return a->since_ms < b->since_ms ? -1 : 1;
+    return strcmp(a->key, b->key);
+}
+
+/* Return whether the advice for `kind` can be followed without a quorum. */
+static bool advises_without_quorum(enum attention_kind kind)
+{
+    return kind == ATTENTION_NO_QUORUM || kind == ATTENTION_REFUSED_BY ||
+           kind == ATTENTION_NODE_DOWN || kind == ATTENTION_NODE_OFF ||
+           kind == ATTENTION_NODE_DISK || kind == ATTENTION_GROUP_OBSTACLE ||
+           kind == ATTENTION_CERTIFICATE;
+}
+
+void attention_find(const struct attention_facts *facts, struct attention *ret)
+{
+    struct finder f = {.facts = facts, .found = ret, .a = &ret->arena};
+
+    *ret = (struct attention){0};
+    f.streaks = streaks_find(facts->cluster, f.a);
+    attention_of_cluster(&f);
+    attention_of_nodes(&f);
+    attention_of_groups(&f);
+    attention_of_disks(&f);
+    attention_of_standbys(&f);
+    /* Without a quorum the other items stay, or an alert would take them for mended. But the
+     * cluster does nothing about them. */
+    for (unsigned i = 0; !facts->quorum && i < ret->count; i++) {
+        if (ret->items[i].kind != ATTENTION_NO_QUORUM)
+            ret->items[i].does = NULL;
+        if (!advises_without_quorum(ret->items[i].kind))
+            ret->items[i].advice = NULL;
+    }
+    for (unsigned i = 0; i < ret->count; i++)
+        attention_complete(&f, &ret->items[i]);
+    if (ret->count > 1)
+        qsort(ret->items, ret->count, sizeof *ret->items, compare_items);
+}
+
+void attention_release(struct attention *a)
+{
+    free(a->items);
+    arena_release(&a->arena);
+}

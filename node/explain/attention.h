@@ -1,0 +1,157 @@
+/* What needs care in the cluster: the one place that judges it, for the command, consoles and
+ * alerts. docs/reference/attention.md lists the kinds of item. attention_facts.c gathers the facts, and writes
+ * the answer to cluster.attention.
+ *
+ * Pure: no I/O and no clock. The number of items does not grow with the number of groups. */
+#ifndef HOLDFAST_NODE_EXPLAIN_ATTENTION_H
+#define HOLDFAST_NODE_EXPLAIN_ATTENTION_H
+
+#include "base/value.h"
+#include "groupmgr/groupmgr.h"
+
+/* ------------------------------------------------------------------ kinds */
+
+enum severity { SEVERITY_CRITICAL, SEVERITY_WARNING, SEVERITY_NOTICE };
+const char *severity_name(enum severity s); /* "critical" */
+
+/* Items of equal severity are listed in this order: causes before their effects. */
+enum attention_kind {
+    ATTENTION_NO_QUORUM,
+    ATTENTION_READ_ONLY,
+    ATTENTION_COPIES_DIFFER,
+    ATTENTION_FENCING_BLOCKS,
+    ATTENTION_GROUP_UNFENCED,
+    ATTENTION_GROUP_OBSTACLE,
+    ATTENTION_GROUP_FAILED,
+    ATTENTION_GROUP_OFFLINE,
+    ATTENTION_GROUP_LATE,
+    ATTENTION_GROUP_FAILING,
+    ATTENTION_GROUP_INCOMPLETE,
+    ATTENTION_STATE_LOST,
+    ATTENTION_RESOURCE_WARNING,
+    ATTENTION_GROUP_UNSTARTABLE,
+    ATTENTION_STANDBY_UNFIT,
+    ATTENTION_MAINTENANCE_OVERDUE,
+    ATTENTION_REFUSED_BY,
+    ATTENTION_NODE_DOWN,
+    ATTENTION_NODE_VACANT,
+    ATTENTION_NODE_DEVIANT,
+    ATTENTION_NODE_REFUSED,
+    ATTENTION_NODE_TROUBLE,
+    ATTENTION_NODES_APART,
+    ATTENTION_NODE_DISK,
+    ATTENTION_NODE_AIO,
+    ATTENTION_NODE_QUARANTINED,
+    ATTENTION_DRAIN_FAILED,
+    ATTENTION_FENCING_FAILED,
+    ATTENTION_NO_FENCE_DEVICE,
+    ATTENTION_DISK_UNGUARDED,
+    ATTENTION_CERTIFICATE,
+    ATTENTION_ALERTS_FAIL,
+    ATTENTION_NODE_OFF,
+    ATTENTION_NO_RESERVE,
+    ATTENTION_NODE_DRAINING,
+    ATTENTION_NODE_PAUSED,
+    ATTENTION_NODE_UNSTEADY,
+    ATTENTION_GROUP_ENDING,
+    ATTENTION_GROUP_QUEUED,
+    ATTENTION_FAILOVERS_USED_UP,
+    ATTENTION_MAINTENANCE,
+    ATTENTION_EXPOSED,
+    ATTENTION_OPEN,
+    ATTENTION_LEVEL,
+    ATTENTION_KIND_COUNT
+};
+
+struct attention_kind_info {
+    const char *name; /* "node-down"; stable, for programs. */
+    enum severity severity;
+    enum object_kind object;
+};
+const struct attention_kind_info *attention_kind_info(enum attention_kind kind);
+
+/* ------------------------------------------------------------------ facts */
+
+/* What the answering node knows of a member besides the state. A text is NULL if there is no such
+ * fact. */
+struct member_facts {
+    uint32_t id;
+    const char *name;
+    bool votes;
+    bool deviant;                  /* Its copy of the state differed. */
+    const char *refuses;           /* Why it refuses the answering node. */
+    const char *refused;           /* Why a start on its data folder was refused. */
+    const char *trouble, *exposed; /* Its remarks: self_report.h. */
+    const char *misses;            /* The first node that is up, and that it does not reach. */
+    const char *aio;               /* aio_room_warning(). */
+    uint64_t certificate_until_ms; /* 0: none, or not known. */
+};
+
+/* All that the judgement rests on. Pointers are borrowed. */
+struct attention_facts {
+    struct cluster *cluster; /* Only read. */
+    uint64_t now_ms;         /* Wall-clock time. */
+    bool quorum;
+    bool stalled;      /* The reason for no quorum is majority_is_stalled(). */
+    uint64_t as_of_ms; /* When the last entry came; 0: none since this node was started. */
+    bool has_data;     /* This node's log is not empty. */
+    const char *read_only, *copies_differ, *open_at; /* As in cluster.status. */
+    /* The nodes of the state, and the members that it does not know: they have never been up, or
+     * this node has not read its data yet. */
+    const struct member_facts *members;
+    unsigned member_count;
+    const struct lacks *lacks; /* The results of the standby checks; NULL: none. */
+};
+
+/* ------------------------------------------------------------------ items */
+
+enum {
+    ATTENTION_NAMES_MAX = 5, /* Objects that an item names. */
+    /* Groups that get an item of their own, of each kind that has such items. */
+    ATTENTION_OWN_MAX = 10,
+};
+
+struct attention_names {
+    const char *first[ATTENTION_NAMES_MAX];
+    unsigned count; /* All objects, named or not. */
+};
+
+/* A call that helps. */
+struct attention_action {
+    const char *label; /* "Start it again" */
+    const char *method;
+    const char *name;   /* The parameter `name`. */
+    const char *option; /* One more parameter, which has `option_value`; NULL: none. */
+    bool option_value;
+    uint32_t flags;   /* The parameter `flags`; 0: none. */
+    bool destructive; /* The call cannot be undone. */
+};
+
+struct attention_item {
+    enum attention_kind kind;
+    const char *key; /* Equal on all nodes, and for as long as the item lasts. */
+    enum severity severity;
+    struct attention_names names;
+    uint64_t since_ms; /* 0: not known. */
+    uint64_t until_ms; /* When it ends by itself, or a certificate does; 0: no such time. */
+    const char *title; /* "web has failed" */
+    const char *text;
+    const char *detail; /* A sentence to stand below the title, in the place of `text`. */
+    const char *does;   /* What Holdfast does about it; NULL: nothing. */
+    const char *advice; /* What the operator can do; NULL: `text` has it, or nothing is needed. */
+    const char *resource; /* The resource whose log tells the cause; NULL: none, or several. */
+    struct attention_action actions[ATTENTION_NAMES_MAX]; /* The first one is the main one. */
+    unsigned action_count;
+};
+
+/* Texts are in `arena`, or borrowed from the facts and the state. */
+struct attention {
+    struct attention_item *items; /* Owned. The worst come first. */
+    unsigned count, size;
+    struct arena arena;
+};
+
+void attention_find(const struct attention_facts *facts, struct attention *ret);
+void attention_release(struct attention *a);
+
+#endif

@@ -1,0 +1,170 @@
+/* The answer to cluster.attention: gathers what this node knows, and shows what attention.h makes
+ * of it. */
+#include "base/clock.h"
+#include "consensus/consensus.h"
+#include "node/explain/attention.h"
+#include "node/host/aio_limit.h"
+#include "node/inventory/standby.h"
+#include "node/peers/peers.h"
+#include "node/peers/self_report.h"
+#include "node/peers/space.h"
+#include "node/replica/replica.h"
+#include "node/stories/renewal_gaps.h"
+#include "node/views/private.h"
+#include "node/views/quorum.h"
+
+/* ------------------------------------------------------------------ facts */
+
+static struct member_facts facts_of_member(const struct view *v, uint32_t id, struct arena *a)
+{
+    const struct node *n = cluster_node(v->cluster, id);
+    enum consensus_role role;
+    struct member_facts m = {
+        .id = id,
+        .name = n != NULL ? n->name : arena_printf(a, "%s", replica_label(v->replica, id).text),
+        .votes = consensus_role_of(v->consensus, id, &role) && role == CONSENSUS_VOTER};
+
+    if (v->peers != NULL) {
+        m.refuses = peers_refusal(v->peers, id);
+        m.certificate_until_ms = peers_expiry(v->peers, id);
+    }
+    if (id == v->self && v->aio_room != NULL)
+        m.aio = aio_room_warning(v->aio_room);
+    if (n != NULL) {
+        m.deviant = replica_is_deviant(v->replica, id);
+        m.refused = view_node_refused(v, n);
+        m.trouble = exposure_trouble_of(v->exposure, n);
+        m.exposed = exposure_of(v->exposure, n);
+        for (const struct node *o = NULL; (o = cluster_next_node(v->cluster, o)) != NULL;)
+            if (m.misses == NULL && exposure_misses(v->exposure, n, o))
+                m.misses = o->name;
+    }
+    return m;
+}
+
+/* Add the nodes of the state, then the other servers of raft. A node that joins is neither yet. */
+static void gather_members(const struct view *v, struct attention_facts *facts, struct arena *a)
+{
+    struct consensus_server server;
+    const struct node *n = NULL;
+    unsigned servers = 0, count = 0;
+
+    while (consensus_server_at(v->consensus, servers, &server))
+        servers++;
+    struct member_facts *members = arena_alloc(a, (NODES_MAX + servers + 1) * sizeof *members);
+    while ((n = cluster_next_node(v->cluster, n)) != NULL)
+        members[count++] = facts_of_member(v, n->id, a);
+    for (unsigned i = 0; consensus_server_at(v->consensus, i, &server); i++)
+        if (server.id != v->self && cluster_node(v->cluster, server.id) == NULL)
+            members[count++] = facts_of_member(v, server.id, a);
+    if (cluster_node(v->cluster, v->self) == NULL)
+        members[count++] = facts_of_member(v, v->self, a);
+    facts->members = members;
+    facts->member_count = count;
+}
+
+/* Of the past only the state is known: not who voted, nor what the nodes said of themselves. */
+static struct attention_facts gather_past(const struct view *v, uint64_t now_ms, struct arena *a)
+{
+    struct member_facts *members = arena_alloc(a, NODES_MAX * sizeof *members);
+    struct attention_facts facts = {
+        .cluster = v->cluster,
+        .now_ms = now_ms,
+        .quorum = !silence_outlasts_leases(v->cluster, cluster_now_ms(v->cluster), now_ms),
+        .as_of_ms = cluster_now_ms(v->cluster),
+        .has_data = true,
+        .members = members};
+    const struct node *n = NULL;
+
+    while ((n = cluster_next_node(v->cluster, n)) != NULL)
+        members[facts.member_count++] = (struct member_facts){.id = n->id, .name = n->name};
+    return facts;
+}
+
+static struct attention_facts gather(const struct view *v, uint64_t now_ms, struct arena *a)
+{
+    enum { TEXT_BYTES = 300 };
+    char *lack = arena_alloc(a, TEXT_BYTES);
+    struct attention_facts facts = {
+        .cluster = v->cluster,
+        .now_ms = now_ms,
+        .quorum = majority_stands(v),
+        .stalled = majority_is_stalled(v),
+        .as_of_ms = view_copy_as_of_ms(v),
+        .has_data = view_copy_has_data(v),
+        .read_only = space_is_lacking(v->cluster, v->consensus, lack, TEXT_BYTES) ? lack : NULL,
+        .lacks = standby_lacks(v->standby),
+        .copies_differ = replica_split(v->replica),
+        .open_at = view_open_at(v, arena_alloc(a, TEXT_BYTES), TEXT_BYTES)};
+
+    gather_members(v, &facts, a);
+    return facts;
+}
+
+void view_attention_facts(const struct view *v, uint64_t now_ms, struct arena *a,
+                          struct attention_facts *ret)
+{
+    *ret = v->consensus != NULL ? gather(v, now_ms, a) : gather_past(v, now_ms, a);
+}
+
+/* ----------------------------------------------------------------- answer */
+
+static void view_action(const struct attention_action *action, struct sink *s)
+{
+    sink_map(s, 4);
+    sink_kv_str(s, "label", action->label);
+    sink_kv_str(s, "method", action->method);
+    sink_kv_map(s, "params", 1u + (action->option != NULL) + (action->flags != 0));
+    sink_kv_str(s, "name", action->name);
+    if (action->option != NULL)
+        sink_kv_bool(s, action->option, action->option_value);
+    if (action->flags != 0)
+        sink_kv_uint(s, "flags", action->flags);
+    sink_kv_bool(s, "destructive", action->destructive);
+}
+
+void view_attention_item(const struct attention_item *item, struct sink *s)
+{
+    const struct attention_kind_info *kind = attention_kind_info(item->kind);
+    unsigned count = item->names.count;
+    unsigned named = count < ATTENTION_NAMES_MAX ? count : ATTENTION_NAMES_MAX;
+
+    sink_map(s, 15);
+    sink_kv_str(s, "key", item->key);
+    sink_kv_str(s, "kind", kind->name);
+    sink_kv_str(s, "severity", severity_name(item->severity));
+    sink_kv_str(s, "object", object_kind_name(kind->object));
+    sink_kv_array(s, "names", named);
+    for (unsigned i = 0; i < named; i++)
+        sink_str(s, item->names.first[i]);
+    sink_kv_uint(s, "count", count);
+    sink_kv_uint(s, "since_ms", item->since_ms);
+    sink_kv_uint(s, "until_ms", item->until_ms);
+    sink_kv_str(s, "title", item->title);
+    sink_kv_str(s, "text", item->text);
+    sink_kv_str(s, "detail", item->detail);
+    sink_kv_str(s, "does", item->does);
+    sink_kv_str(s, "advice", item->advice);
+    sink_kv_str(s, "resource", item->resource);
+    sink_kv_array(s, "actions", item->action_count);
+    for (unsigned i = 0; i < item->action_count; i++)
+        view_action(&item->actions[i], s);
+}
+
+void view_attention(const struct view *v, struct sink *s)
+{
+    struct arena a = {0};
+    const struct attention_facts facts = gather(v, clock_wall_ms(), &a);
+    struct attention found;
+
+    attention_find(&facts, &found);
+    sink_map(s, 4);
+    sink_kv_uint(s, "index", cluster_index(v->cluster));
+    sink_kv_bool(s, "quorum", facts.quorum);
+    view_copy(v, s);
+    sink_kv_array(s, "items", found.count);
+    for (unsigned i = 0; i < found.count; i++)
+        view_attention_item(&found.items[i], s);
+    attention_release(&found);
+    arena_release(&a);
+}

@@ -1,0 +1,202 @@
+/* The rules for groups whose resources fail. attention_fold.c makes items by them. */
+#include "base/error.h"
+#include "base/format/duration.h"
+#include "base/format/shell_quote.h"
+#include "node/explain/attention_private.h"
+#include "node/views/badge.h"
+#include "node/views/private.h"
+
+/* Get "job failed on n2: exited with status 1 (error 5038)". `text` may be NULL. */
+static const char *failure_text(const struct finder *f, const struct resource *r, uint32_t node,
+                                uint32_t code, const char *text)
+{
+    const char *name = cluster_node_name(f->facts->cluster, node);
+
+    return arena_printf(f->a, "%s failed on %s: %s (error %u)", r->name,
+                        name != NULL ? name : "a former node",
+                        text != NULL && text[0] != '\0' ? text : error_text(code), code);
+}
+
+static bool is_failed(const struct finder *f, struct finding *found)
+{
+    const struct group *g = found->group;
+    const struct resource *r = g->state == GROUP_FAILED ? view_failed_resource(g) : NULL;
+
+    if (r == NULL || standing_is_overdue(g, f->facts->now_ms))
+        return false;
+    found->cause = r->maintenance ? CAUSE_FAILED : r->verdict.cause;
+    if (standing_has_failed_as_planned(g))
+        found->cause = CAUSE_IN_MAINTENANCE;
+    found->since_ms = g->since_ms;
+    return true;
+}
+
+/* Get what is planned for the Failed group `g`; NULL: nothing. */
+static const char *plan_after_failure(const struct finder *f, const struct group *g)
+{
+    const struct resource *r = view_failed_resource(g);
+    uint64_t at_ms = r->restart_at_ms != 0 ? r->restart_at_ms : r->retry_at_ms;
+
+    if (at_ms == 0)
+        return NULL;
+    return arena_printf(f->a, "starts resource %s again in %s", r->name,
+                        attention_time_until(f, at_ms));
+}
+
+/* Tell how the first Failed resource of `g` has failed, and what was decided about that. */
+static const char *failure_in_words(const struct finder *f, const struct group *g)
+{
+    const struct resource *r = view_failed_resource(g);
+    const char *owner = cluster_node_name(f->facts->cluster, g->owner);
+    struct phrase phrase;
+
+    return arena_printf(f->a, "%s; %s",
+                        failure_text(f, r, g->owner, r->status_code, r->status_text),
+                        cause_text(r->verdict.cause, owner, &phrase));
+}
+
+static void describe_failed(const struct finder *f, const struct fold *fold,
+                            struct attention_item *item)
+{
+    const struct group *g = fold->oldest.group;
+    const char *time = attention_time_since(f, item->since_ms);
+
+    item->text =
+        fold_is_one(fold)
+            ? arena_printf(f->a, "group %s has been Failed for %s%s", g->name, time,
+                           g->persistent_online ? " and should be Online" : "")
+            : arena_printf(f->a, "%s have been Failed for up to %s", fold_subject(f, fold), time);
+    item->detail = fold_with_names(f, fold, failure_in_words(f, g));
+    item->does = plan_after_failure(f, g);
+    item->resource = fold_is_one(fold) ? view_failed_resource(g)->name : NULL;
+    if (standing_has_failed_as_planned(g)) {
+        item->severity = SEVERITY_NOTICE;
+        item->text =
+            arena_printf(f->a, "%s: Failed in maintenance, for %s", fold_subject(f, fold), time);
+        item->title = fold_is_one(fold) ? arena_printf(f->a, "%s is down in maintenance", g->name)
+                                        : arena_printf(f->a, "%u groups are down in maintenance",
+                                                       fold->names.count);
+        item->does =
+            arena_printf(f->a,
+                         "recovers it when the maintenance ends, and warns once it has been "
+                         "down for %s",
+                         text_duration(f->a, STANDING_OVERDUE_MS));
+    }
+    item->advice = fold_ask_why(f, fold);
+}
+
+const struct group_rule attention_failed_rule = {ATTENTION_GROUP_FAILED, BY_CAUSE, true, is_failed,
+                                                 describe_failed};
+
+/* This is a kind of its own, since an alert is told only when its key appears. */
+static bool is_overdue(const struct finder *f, struct finding *found)
+{
+    found->cause = CAUSE_IN_MAINTENANCE;
+    found->since_ms = found->group->since_ms;
+    return standing_is_overdue(found->group, f->facts->now_ms);
+}
+
+static void describe_overdue(const struct finder *f, const struct fold *fold,
+                             struct attention_item *item)
+{
+    const struct group *g = fold->oldest.group;
+    const struct resource *r = view_failed_resource(g);
+    const char *time = attention_time_since(f, item->since_ms);
+
+    item->text =
+        arena_printf(f->a, "%s %s been down in maintenance for %s%s", fold_subject(f, fold),
+                     fold_is_one(fold) ? "has" : "have", fold_is_one(fold) ? "" : "up to ", time);
+    item->does = "starts nothing before the maintenance ends";
+    item->advice = arena_printf(f->a,
+                                "if the work is done, `holdfast resource maintenance %s off`; if "
+                                "it goes on, `holdfast group offline %s` ends this warning",
+                                shell_operand(r->name).text, shell_operand(g->name).text);
+    item->resource = fold_is_one(fold) ? r->name : NULL;
+}
+
+const struct group_rule attention_overdue_rule = {ATTENTION_MAINTENANCE_OVERDUE, BY_CAUSE, true,
+                                                  is_overdue, describe_overdue};
+
+/* Return whether `g` is Failed, and nothing starts it before `until_ms`. */
+static bool is_given_up(const struct finder *f, const struct group *g, uint64_t until_ms)
+{
+    const struct resource *r = view_failed_resource(g);
+
+    return g->state == GROUP_FAILED && (r->retry_at_ms == 0 || r->retry_at_ms >= until_ms) &&
+           !view_group_recovers(&(struct view){.cluster = f->facts->cluster}, g);
+}
+
+/* The item lasts through each failure and restart, or no alert would ever be due. */
+static bool keeps_failing(const struct finder *f, struct finding *found)
+{
+    struct streak streak;
+
+    if (!streak_of_group(&f->streaks, found->group, f->facts->now_ms, &streak))
+        return false;
+    found->cause = CAUSE_FAILED;
+    found->since_ms = streak.first_ms;
+    found->until_ms = streak.last_ms + STREAK_QUIET_MS;
+    return !is_given_up(f, found->group, found->until_ms);
+}
+
+static void describe_failing(const struct finder *f, const struct fold *fold,
+                             struct attention_item *item)
+{
+    struct streak s = {0};
+
+    streak_of_group(&f->streaks, fold->oldest.group, f->facts->now_ms, &s);
+    const struct resource *r = cluster_resource(f->facts->cluster, s.resource);
+    const char *how = s.last != NULL ? failure_text(f, r, s.last->node, s.last->code, s.last->text)
+                                     : arena_printf(f->a, "%s failed", r->name);
+    const char *failures = arena_printf(f->a, "%u failures within %s; the last one %s ago: %s",
+                                        s.count, text_duration(f->a, s.last_ms - s.first_ms),
+                                        attention_time_since(f, s.last_ms), how);
+
+    item->detail = fold_with_names(f, fold, failures);
+    item->text = fold_is_one(fold)
+                     ? arena_printf(f->a, "%s keeps failing: %s", fold_subject(f, fold), failures)
+                     : arena_printf(f->a, "%s keep failing", fold_subject(f, fold));
+    item->does = arena_printf(f->a,
+                              "starts it again as its limits allow, and ends this warning "
+                              "after %s without a failure",
+                              text_duration(f->a, STREAK_QUIET_MS));
+    item->advice =
+        arena_printf(f->a, "read `holdfast resource logs %s`", shell_operand(r->name).text);
+    item->resource = fold_is_one(fold) ? r->name : NULL;
+}
+
+const struct group_rule attention_failing_rule = {ATTENTION_GROUP_FAILING, BY_CAUSE, true,
+                                                  keeps_failing, describe_failing};
+
+static bool has_no_failover(const struct finder *f, struct finding *found)
+{
+    found->since_ms = found->group->failovers_since_ms;
+    return group_failovers_used_up(f->facts->cluster, found->group, &found->until_ms);
+}
+
+static void describe_no_failover(const struct finder *f, const struct fold *fold,
+                                 struct attention_item *item)
+{
+    const struct group *g = fold->oldest.group;
+
+    if (fold_is_one(fold))
+        item->text = arena_printf(f->a,
+                                  "group %s has had %u failover%s within %s, as many as "
+                                  "FailoverThreshold allows: if it fails again within %s and "
+                                  "restarts do not help, it stays Failed",
+                                  g->name, g->failovers, plural_s(g->failovers),
+                                  attention_time_since(f, item->since_ms),
+                                  attention_time_until(f, item->until_ms));
+    else
+        item->text = arena_printf(f->a,
+                                  "%s have had as many failovers as FailoverThreshold allows: if "
+                                  "one fails again and restarts do not help, it stays Failed",
+                                  fold_subject(f, fold));
+    item->advice = arena_printf(f->a,
+                                "%s; once the cause is mended, `holdfast group online %s` gives it "
+                                "all failovers again",
+                                fold_ask_why(f, fold), shell_operand(fold->names.first[0]).text);
+}
+
+const struct group_rule attention_no_failover_rule = {ATTENTION_FAILOVERS_USED_UP, BY_OWNER, true,
+                                                      has_no_failover, describe_no_failover};

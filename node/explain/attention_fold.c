@@ -1,0 +1,205 @@
+/* Makes few items of many groups. Groups with the same cause are folded into one item, and no text
+ * is made for a group that gets none.
+ *
+ * Failures of two groups are usually two matters, however alike. Of such kinds the oldest few
+ * groups get an item each, and only the rest is folded. A newer group never displaces an older one,
+ * so a group's item does not end because others fail. */
+#include <stdlib.h>
+
+#include "base/format/shell_quote.h"
+#include "base/memory.h"
+#include "base/text.h"
+#include "node/explain/attention_private.h"
+
+static const struct group_rule *const rules[] = {
+    &attention_obstacle_rule, &attention_ending_rule,      &attention_unfenced_rule,
+    &attention_failed_rule,   &attention_offline_rule,     &attention_late_rule,
+    &attention_failing_rule,  &attention_incomplete_rule,  &attention_no_failover_rule,
+    &attention_queued_rule,   &attention_overdue_rule,     &attention_state_lost_rule,
+    &attention_warning_rule,  &attention_unstartable_rule,
+};
+enum { RULE_COUNT = sizeof rules / sizeof rules[0] };
+
+/* ------------------------------------------------------------------ words */
+
+bool fold_is_one(const struct fold *fold)
+{
+    return fold->names.count == 1;
+}
+
+const char *fold_subject(const struct finder *f, const struct fold *fold)
+{
+    return arena_printf(f->a, "group%s %s", plural_s(fold->names.count),
+                        attention_names_text(f, &fold->names));
+}
+
+const char *fold_ask_why(const struct finder *f, const struct fold *fold)
+{
+    return arena_printf(f->a, "`holdfast why %s`", shell_operand(fold->names.first[0]).text);
+}
+
+const char *fold_with_names(const struct finder *f, const struct fold *fold, const char *text)
+{
+    return fold_is_one(fold) ? text
+                             : arena_printf(f->a, "%s. The first: %s",
+                                            attention_names_text(f, &fold->names), text);
+}
+
+/* ---------------------------------------------------------------- folding */
+
+/* All that one rule has found. */
+struct tally {
+    struct finding own[ATTENTION_OWN_MAX]; /* The oldest first. */
+    unsigned own_count;
+    struct fold *folds; /* Owned; one for each cause. */
+    unsigned fold_count;
+};
+
+static bool is_older(const struct finding *a, const struct finding *b)
+{
+    return a->since_ms != b->since_ms ? a->since_ms < b->since_ms : a->group->id < b->group->id;
+}
+
+static void fold_add(struct fold *fold, const struct finding *found)
+{
+    if (fold->names.count == 0 || is_older(found, &fold->oldest))
+        fold->oldest = *found;
+    if (found->until_ms > fold->until_ms)
+        fold->until_ms = found->until_ms;
+    attention_names_add(&fold->names, found->group->name);
+}
+
+static void tally_fold(struct tally *t, const struct finding *found)
+{
+    unsigned i = 0;
+
+    while (i < t->fold_count && t->folds[i].oldest.cause != found->cause)
+        i++;
+    if (i == t->fold_count) {
+        t->folds = xrealloc(t->folds, ++t->fold_count * sizeof *t->folds);
+        t->folds[i] = (struct fold){0};
+    }
+    fold_add(&t->folds[i], found);
+}
+
+/* Put `found` among the oldest. If there is no room, the newest is folded. */
+static void tally_rank(struct tally *t, struct finding found)
+{
+    for (unsigned i = 0; i < t->own_count; i++) {
+        if (is_older(&found, &t->own[i])) {
+            struct finding newer = t->own[i];
+
+            t->own[i] = found;
+            found = newer;
+        }
+    }
+    if (t->own_count < ATTENTION_OWN_MAX)
+        t->own[t->own_count++] = found;
+    else
+        tally_fold(t, &found);
+}
+
+static void fill_item(const struct finder *f, const struct group_rule *rule,
+                      const struct fold *fold, struct attention_item *item)
+{
+    item->names = fold->names;
+    item->since_ms = fold->oldest.since_ms;
+    item->until_ms = fold->until_ms;
+    rule->describe(f, fold, item);
+}
+
+static void add_items(const struct finder *f, const struct group_rule *rule, const struct tally *t)
+{
+    for (unsigned i = 0; i < t->own_count; i++) {
+        const struct group *g = t->own[i].group;
+        struct fold alone = {0};
+
+        fold_add(&alone, &t->own[i]);
+        fill_item(f, rule, &alone, attention_add_for(f, rule->kind, g->id, g->name));
+    }
+    for (unsigned i = 0; i < t->fold_count; i++) {
+        uint32_t cause = t->folds[i].oldest.cause;
+        const char *subject = rule->folds == BY_OWNER ? arena_printf(f->a, "node-%u", cause)
+                                                      : cause_name((enum cause)cause);
+
+        fill_item(f, rule, &t->folds[i], attention_add(f, rule->kind, subject));
+    }
+}
+
+/* The resources that are in maintenance. */
+struct tended {
+    struct attention_names names;
+    uint64_t since_ms; /* The earliest beginning; 0: one of them is not known. */
+};
+
+/* Get when the maintenance of `r` began; 0: that event is not kept any more. */
+static uint64_t maintenance_since_ms(const struct cluster *c, const struct resource *r)
+{
+    for (unsigned i = cluster_event_count(c); i-- > 0;) {
+        const struct event *e = cluster_event(c, i);
+
+        if (e->cause == CAUSE_MAINTENANCE_BEGUN && e->id == r->id)
+            return e->stamp_ms;
+    }
+    return 0;
+}
+
+static void tended_add(struct tended *t, const struct cluster *c, const struct resource *r)
+{
+    bool is_first = t->names.count == 0;
+    uint64_t since_ms = is_first || t->since_ms != 0 ? maintenance_since_ms(c, r) : 0;
+
+    if (is_first || since_ms < t->since_ms)
+        t->since_ms = since_ms;
+    attention_names_add(&t->names, r->name);
+}
+
+static void add_maintenance(const struct finder *f, const struct tended *tended)
+{
+    const struct attention_names *names = &tended->names;
+    struct attention_item *item = attention_add(f, ATTENTION_MAINTENANCE, NULL);
+
+    item->names = *names;
+    item->since_ms = tended->since_ms;
+    item->text = arena_printf(f->a, "in maintenance, failures are not acted upon: %s",
+                              attention_names_text(f, names));
+    item->detail =
+        arena_printf(f->a, "Failures of %s are not acted upon", attention_names_text(f, names));
+    item->advice = arena_printf(f->a, "`holdfast resource maintenance %s off`",
+                                names->count == 1 ? shell_operand(names->first[0]).text : "NAME");
+}
+
+static void tally_group(const struct finder *f, const struct group *g, struct tally *tallies)
+{
+    for (unsigned i = 0; i < RULE_COUNT; i++) {
+        const struct group_rule *rule = rules[i];
+        struct finding found = {.group = g, .cause = g->owner};
+
+        if (!rule->applies(f, &found))
+            continue;
+        if (rule->own_items)
+            tally_rank(&tallies[i], found);
+        else
+            tally_fold(&tallies[i], &found);
+    }
+}
+
+void attention_of_groups(const struct finder *f)
+{
+    struct tally *tallies = arena_alloc(f->a, RULE_COUNT * sizeof *tallies);
+    struct tended in_maintenance = {0};
+    const struct group *g = NULL;
+
+    while ((g = cluster_next_group(f->facts->cluster, g)) != NULL) {
+        tally_group(f, g, tallies);
+        for (unsigned i = 0; i < g->resource_count; i++)
+            if (g->resources[i]->maintenance)
+                tended_add(&in_maintenance, f->facts->cluster, g->resources[i]);
+    }
+    for (unsigned i = 0; i < RULE_COUNT; i++) {
+        add_items(f, rules[i], &tallies[i]);
+        free(tallies[i].folds);
+    }
+    if (in_maintenance.names.count > 0)
+        add_maintenance(f, &in_maintenance);
+}

@@ -1,0 +1,267 @@
+/* The rules for groups that wait, or do not run as wanted, without a failure of their own.
+ * attention_fold.c makes items by them. */
+#include "base/format/shell_quote.h"
+#include "node/explain/attention_private.h"
+#include "node/views/badge.h"
+#include "node/views/private.h"
+
+static const char *owner_name(const struct finder *f, const struct fold *fold)
+{
+    return cluster_node_name(f->facts->cluster, fold->oldest.group->owner);
+}
+
+static bool may_still_run(const struct finder *f, const struct group *g)
+{
+    return view_group_may_still_run(&(struct view){.cluster = f->facts->cluster}, g);
+}
+
+static bool has_obstacle(const struct finder *f, struct finding *found)
+{
+    const struct resource *r = view_obstructed_resource(found->group);
+
+    (void)f;
+    if (r == NULL)
+        return false;
+    found->since_ms = r->since_ms;
+    return true;
+}
+
+static void describe_obstacle(const struct finder *f, const struct fold *fold,
+                              struct attention_item *item)
+{
+    const struct resource *r = view_obstructed_resource(fold->oldest.group);
+    const char *owner = owner_name(f, fold);
+
+    item->text = fold_is_one(fold)
+                     ? arena_printf(f->a, "resource %s of group %s is being ended on %s, and %s",
+                                    r->name, r->group->name, owner, r->obstacle)
+                     : arena_printf(f->a, "resources of %s are being ended on %s, and cannot end",
+                                    fold_subject(f, fold), owner);
+    item->advice = arena_printf(f->a,
+                                "read `holdfast resource logs %s` and mend the cause on %s, which "
+                                "keeps trying; if nothing helps, reboot %s",
+                                shell_operand(r->name).text, owner, owner);
+    item->resource = fold_is_one(fold) ? r->name : NULL;
+}
+
+const struct group_rule attention_obstacle_rule = {ATTENTION_GROUP_OBSTACLE, BY_OWNER, true,
+                                                   has_obstacle, describe_obstacle};
+
+static bool is_ending(const struct finder *f, struct finding *found)
+{
+    const struct group *g = found->group;
+
+    (void)f;
+    found->since_ms = g->ending_since_ms;
+    found->until_ms = g->ending_since_ms + g->ending_ms;
+    return g->ending_ms != 0;
+}
+
+static void describe_ending(const struct finder *f, const struct fold *fold,
+                            struct attention_item *item)
+{
+    item->text = arena_printf(
+        f->a,
+        "%s may still run on %s, which is down, and %s nowhere else before "
+        "%s TerminateBudget is over, in %s",
+        fold_subject(f, fold), owner_name(f, fold), fold_is_one(fold) ? "starts" : "start",
+        fold_is_one(fold) ? "its" : "their", attention_time_until(f, item->until_ms));
+    item->does = "goes on with the failover then";
+    item->advice = fold_ask_why(f, fold);
+}
+
+const struct group_rule attention_ending_rule = {ATTENTION_GROUP_ENDING, BY_OWNER, false, is_ending,
+                                                 describe_ending};
+
+static bool is_unfenced(const struct finder *f, struct finding *found)
+{
+    const struct group *g = found->group;
+
+    if (g->ending_ms != 0 || !may_still_run(f, g))
+        return false;
+    found->since_ms = cluster_node(f->facts->cluster, g->owner)->since_ms;
+    return true;
+}
+
+static void describe_unfenced(const struct finder *f, const struct fold *fold,
+                              struct attention_item *item)
+{
+    const struct node *owner = cluster_node(f->facts->cluster, fold->oldest.group->owner);
+
+    item->text = arena_printf(f->a,
+                              "%s may still run on %s, which is down, and %s nowhere else before "
+                              "that node is known to be off",
+                              fold_subject(f, fold), owner_name(f, fold),
+                              fold_is_one(fold) ? "starts" : "start");
+    if (owner->fencing.state == FENCING_UNDER_WAY)
+        item->does = arena_printf(f->a, "fences node %s", owner->name);
+    item->advice = fold_ask_why(f, fold);
+}
+
+const struct group_rule attention_unfenced_rule = {ATTENTION_GROUP_UNFENCED, BY_OWNER, false,
+                                                   is_unfenced, describe_unfenced};
+
+static bool is_offline(const struct finder *f, struct finding *found)
+{
+    const struct group *g = found->group;
+
+    found->cause = g->why.cause;
+    found->since_ms = g->since_ms;
+    return g->state == GROUP_OFFLINE && g->persistent_online && !may_still_run(f, g);
+}
+
+/* Get a node that was passed over for `g` because it is paused, and still is; NULL: none. */
+static const struct node *paused_candidate(const struct finder *f, const struct group *g)
+{
+    for (unsigned i = 0; i < g->nowhere.candidate_count; i++) {
+        const struct node *n = cluster_node(f->facts->cluster, g->nowhere.candidates[i].node);
+
+        if (g->nowhere.candidates[i].rule == PLACEMENT_PAUSED && n != NULL &&
+            n->state == NODE_PAUSED)
+            return n;
+    }
+    return NULL;
+}
+
+static void describe_offline(const struct finder *f, const struct fold *fold,
+                             struct attention_item *item)
+{
+    const struct view v = {.cluster = f->facts->cluster};
+    const struct group *g = fold->oldest.group;
+    const struct why *why = g->nowhere.why.index != 0 ? &g->nowhere.why : &g->why;
+    struct phrase phrase;
+
+    item->detail =
+        fold_with_names(f, fold,
+                        arena_printf(f->a, "%s is Offline on %s: %s", g->name, owner_name(f, fold),
+                                     view_group_cause(&v, g, why, "Offline", &phrase)));
+    item->text =
+        arena_printf(f->a, "%s %s %s and should be Online", fold_subject(f, fold),
+                     fold_is_one(fold) ? "has been Offline for" : "have been Offline for up to",
+                     attention_time_since(f, item->since_ms));
+    if (view_group_recovers(&v, g))
+        item->does = arena_printf(f->a, "starts group %s when its wait is over", g->name);
+    item->advice = fold_ask_why(f, fold);
+
+    const struct node *paused = paused_candidate(f, g);
+    if (paused != NULL)
+        item->advice = arena_printf(f->a, "%s is paused, so `holdfast node resume %s` may help; %s",
+                                    paused->name, shell_operand(paused->name).text, item->advice);
+}
+
+const struct group_rule attention_offline_rule = {ATTENTION_GROUP_OFFLINE, BY_CAUSE, false,
+                                                  is_offline, describe_offline};
+
+static bool is_incomplete(const struct finder *f, struct finding *found)
+{
+    const struct group *g = found->group;
+    const struct resource *r = g->state == GROUP_PARTIAL_ONLINE ? standing_culprit(g) : NULL;
+
+    (void)f;
+    if (r == NULL)
+        return false;
+    found->cause = r->why.cause;
+    found->since_ms = r->since_ms;
+    return true;
+}
+
+/* Tell why `r`, of a group that runs in part, is not as wanted. */
+static const char *lack_in_words(const struct finder *f, const struct resource *r)
+{
+    const struct said said = {.object = OBJECT_RESOURCE,
+                              .state = resource_state_name(r->state),
+                              .cause = r->why.cause,
+                              .command = r->why.command,
+                              .node = cluster_node_name(f->facts->cluster, r->group->owner),
+                              .resource = r->name};
+    struct phrase phrase;
+    const char *what = "was never started";
+
+    if (r->state == RESOURCE_ONLINE)
+        what = r->embedded_failure ? "runs, but something within it has failed" : "waits to stop";
+    else if (resource_will_start(r))
+        what = "waits for a resource that it depends on";
+    else if (r->why.cause != CAUSE_CREATED)
+        what = arena_printf(f->a, "does not run: %s", view_cause_text(&said, &phrase));
+    return arena_printf(f->a, "%s of %s %s", r->name, r->group->name, what);
+}
+
+static void describe_incomplete(const struct finder *f, const struct fold *fold,
+                                struct attention_item *item)
+{
+    const struct resource *r = standing_culprit(fold->oldest.group);
+    const char *lack = lack_in_words(f, r);
+
+    item->detail = fold_with_names(f, fold, lack);
+    item->text = fold_is_one(fold)
+                     ? arena_printf(f->a, "resource %s", lack)
+                     : arena_printf(f->a, "%s run only in part", fold_subject(f, fold));
+    item->advice = r->state != RESOURCE_OFFLINE
+                       ? fold_ask_why(f, fold)
+                       : arena_printf(f->a,
+                                      "`holdfast resource online %s`; if it is not to run, "
+                                      "`holdfast resource offline %s`",
+                                      shell_operand(r->name).text, shell_operand(r->name).text);
+}
+
+const struct group_rule attention_incomplete_rule = {ATTENTION_GROUP_INCOMPLETE, BY_CAUSE, true,
+                                                     is_incomplete, describe_incomplete};
+
+static bool has_lost_state(const struct finder *f, struct finding *found)
+{
+    const struct resource *r = standing_lost_state(found->group);
+
+    (void)f;
+    if (r == NULL)
+        return false;
+    found->since_ms = r->since_ms;
+    return true;
+}
+
+static void describe_lost_state(const struct finder *f, const struct fold *fold,
+                                struct attention_item *item)
+{
+    const struct resource *r = standing_lost_state(fold->oldest.group);
+    const char *loss = arena_printf(f->a, "%s of %s was not resumed on %s: %s", r->name,
+                                    r->group->name, owner_name(f, fold),
+                                    r->status_text != NULL ? r->status_text : "its state is lost");
+
+    item->detail = fold_with_names(f, fold, loss);
+    item->text = fold_is_one(fold)
+                     ? arena_printf(f->a, "resource %s", loss)
+                     : arena_printf(f->a, "%s run without the state that they were to resume",
+                                    fold_subject(f, fold));
+    item->advice = arena_printf(f->a,
+                                "check its data as after a power failure, then acknowledge the "
+                                "loss with `holdfast resource online %s`",
+                                shell_operand(r->name).text);
+    item->resource = fold_is_one(fold) ? r->name : NULL;
+}
+
+const struct group_rule attention_state_lost_rule = {ATTENTION_STATE_LOST, BY_OWNER, true,
+                                                     has_lost_state, describe_lost_state};
+
+static bool is_queued(const struct finder *f, struct finding *found)
+{
+    const struct operation *op = &found->group->operation;
+
+    (void)f;
+    found->cause = op->wait;
+    found->since_ms = op->since_ms;
+    return op->queued;
+}
+
+static void describe_queued(const struct finder *f, const struct fold *fold,
+                            struct attention_item *item)
+{
+    struct phrase phrase;
+
+    item->text = arena_printf(f->a, "%s: %s operation is queued: %s", fold_subject(f, fold),
+                              fold_is_one(fold) ? "its" : "each one's",
+                              cause_text(fold->oldest.group->operation.wait, NULL, &phrase));
+    item->does = "begins the operation as soon as it can";
+    item->advice = fold_ask_why(f, fold);
+}
+
+const struct group_rule attention_queued_rule = {ATTENTION_GROUP_QUEUED, BY_CAUSE, false, is_queued,
+                                                 describe_queued};

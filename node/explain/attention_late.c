@@ -1,0 +1,61 @@
+/* The rule for a group that has been Pending for long. PendingTimeout may be an hour, as a database
+ * needs it for its recovery: nobody must have to wait that long to hear that a service is away. */
+#include "base/format/shell_quote.h"
+#include "node/explain/attention_private.h"
+#include "node/views/badge.h"
+
+static bool is_late(const struct finder *f, struct finding *found)
+{
+    found->since_ms = found->group->since_ms;
+    return standing_is_late(found->group, f->facts->now_ms);
+}
+
+/* Get the resource of `g` that has been starting or stopping for longest; NULL: none is. */
+static const struct resource *slowest_resource(const struct group *g)
+{
+    const struct resource *slowest = NULL;
+
+    for (unsigned i = 0; i < g->resource_count; i++) {
+        const struct resource *r = g->resources[i];
+
+        if ((r->state == RESOURCE_ONLINE_PENDING || r->state == RESOURCE_OFFLINE_PENDING) &&
+            (slowest == NULL || r->since_ms < slowest->since_ms))
+            slowest = r;
+    }
+    return slowest;
+}
+
+static void describe_late(const struct finder *f, const struct fold *fold,
+                          struct attention_item *item)
+{
+    const struct group *g = fold->oldest.group;
+    const struct resource *r = slowest_resource(g);
+    const char *time = attention_time_since(f, item->since_ms);
+
+    if (standing_sign_when_late(g) != SIGN_CRITICAL)
+        item->severity = SEVERITY_WARNING;
+    item->advice = arena_printf(f->a, "`holdfast why %s`", shell_operand(g->name).text);
+    if (fold->names.count > 1) {
+        item->text = arena_printf(f->a, "groups %s have been Pending for up to %s",
+                                  attention_names_text(f, &fold->names), time);
+        return;
+    }
+    item->text = arena_printf(f->a, "group %s has been Pending for %s", g->name, time);
+    if (r == NULL)
+        return;
+    const char *doing = r->state == RESOURCE_ONLINE_PENDING ? "starting" : "stopping";
+    item->title = arena_printf(f->a, "%s is still %s", g->name, doing);
+    item->detail = arena_printf(f->a, "%s has been %s on %s for %s", r->name, doing,
+                                cluster_node_name(f->facts->cluster, g->owner),
+                                attention_time_since(f, r->since_ms));
+    item->text = arena_printf(f->a, "%s: %s", item->text, item->detail);
+    item->does = arena_printf(f->a, "waits for %s as long as its PendingTimeout allows", r->name);
+    item->advice = arena_printf(f->a,
+                                "read `holdfast resource logs %s`; if it gets nowhere, "
+                                "`holdfast resource offline --force %s` ends it at once",
+                                shell_operand(r->name).text, shell_word(r->name).text);
+    item->resource = r->name;
+}
+
+const struct group_rule attention_late_rule = {ATTENTION_GROUP_LATE, BY_OWNER, true, is_late,
+                                               describe_late};

@@ -1,0 +1,395 @@
+/* What needs care on the nodes. */
+#include "base/format/duration.h"
+#include "base/format/shell_quote.h"
+#include "node/explain/attention_private.h"
+#include "node/views/badge.h"
+#include "node/views/move_blockers.h"
+
+/* Add an item whose text is "node NAME" and then `rest`. */
+static struct attention_item *add(const struct finder *f, enum attention_kind kind,
+                                  const struct member_facts *m, const char *rest)
+{
+    struct attention_item *item = attention_add_for(f, kind, m->id, m->name);
+
+    item->text = arena_printf(f->a, "node %s%s", m->name, rest);
+    return item;
+}
+
+/* ---------------------------------------------------- what is known besides the state */
+
+/* With a quorum, a node that refuses this one is at fault, and is told of as Down. That leaves the
+ * nodes that have never been up. */
+static void find_refusal(const struct finder *f, const struct member_facts *m, const struct node *n)
+{
+    if (m->refuses == NULL || (f->facts->quorum && n != NULL))
+        return;
+    const char *rest = arena_printf(f->a, " refuses this node, saying \"%s\"", m->refuses);
+    add(f, ATTENTION_REFUSED_BY, m, rest)->advice =
+        "correct that on the node where it is wrong, and restart holdfastd there";
+}
+
+static void find_expiry(const struct finder *f, const struct member_facts *m)
+{
+    const uint64_t day_ms = 86400 * UINT64_C(1000), now_ms = f->facts->now_ms;
+    const uint64_t until_ms = m->certificate_until_ms;
+
+    if (until_ms == 0 || until_ms > now_ms + 30 * day_ms)
+        return;
+    struct attention_item *item = attention_add_for(f, ATTENTION_CERTIFICATE, m->id, m->name);
+    if (until_ms > now_ms + 7 * day_ms)
+        item->severity = SEVERITY_NOTICE;
+    item->until_ms = until_ms;
+    item->text = until_ms > now_ms
+                     ? arena_printf(f->a, "the certificate of %s expires in %s", m->name,
+                                    attention_time_until(f, until_ms))
+                     : arena_printf(f->a, "the certificate of %s has expired", m->name);
+    item->advice =
+        "renew its files, then `holdfast node rekey NAME`; if it is down, restart its holdfastd";
+}
+
+static void find_data(const struct finder *f, const struct member_facts *m)
+{
+    if (m->deviant)
+        add(f, ATTENTION_NODE_DEVIANT, m,
+            " had another copy of the state than the majority, and ended")
+            ->advice =
+            "if it does not come back by itself, run `holdfast node join --replace` there";
+    if (m->refused != NULL)
+        add(f, ATTENTION_NODE_REFUSED, m,
+            arena_printf(f->a, ": a start on its data folder was refused: %s", m->refused));
+}
+
+/* One item names all nodes on which services would go on if all of Holdfast were killed: usually
+ * all nodes are concerned, for the same reason. */
+static void find_exposed(const struct finder *f)
+{
+    struct attention_names names = {0};
+    const char *reason = NULL; /* Of the first node. */
+
+    for (unsigned i = 0; i < f->facts->member_count; i++) {
+        const struct member_facts *m = &f->facts->members[i];
+        const struct node *n = cluster_node(f->facts->cluster, m->id);
+
+        if (m->exposed == NULL || (n != NULL && n->witness))
+            continue;
+        reason = reason != NULL ? reason : m->exposed;
+        attention_names_add(&names, m->name);
+    }
+    if (names.count == 0)
+        return;
+    struct attention_item *item = attention_add(f, ATTENTION_EXPOSED, NULL);
+    item->names = names;
+    item->text = arena_printf(f->a,
+                              "services on %s could run twice, since they would survive if all "
+                              "Holdfast processes there were killed",
+                              attention_names_text(f, &names));
+    item->advice = arena_printf(f->a, "fix this on %s: %s", names.first[0], reason);
+}
+
+/* One item names all nodes that miss another one, since one broken link concerns both its ends. */
+static void find_apart(const struct finder *f)
+{
+    const struct member_facts *first = NULL;
+    struct attention_names names = {0};
+
+    for (unsigned i = 0; i < f->facts->member_count; i++) {
+        const struct member_facts *m = &f->facts->members[i];
+
+        if (m->misses == NULL)
+            continue;
+        first = first != NULL ? first : m;
+        attention_names_add(&names, m->name);
+    }
+    if (first == NULL || !f->facts->quorum)
+        return;
+    struct attention_item *item = attention_add(f, ATTENTION_NODES_APART, NULL);
+    item->names = names;
+    item->text = arena_printf(f->a,
+                              "node %s does not reach %s, although both are up: they can neither "
+                              "elect nor follow each other",
+                              first->name, first->misses);
+    item->advice = "mend the routes and firewalls between them: each node must reach each other";
+}
+
+/* ----------------------------------------------------------------- by the state */
+
+/* The node has to join anew, because its data is lost or from a former epoch. */
+static void find_vacant(const struct finder *f, const struct member_facts *m, const struct node *n)
+{
+    struct attention_item *item =
+        add(f, ATTENTION_NODE_VACANT, m, " is to come back with an empty folder");
+
+    item->since_ms = n->since_ms;
+    item->advice = arena_printf(f->a,
+                                "`holdfast node join --replace --wait` there; if it is gone for "
+                                "good, `holdfast node evict %s`",
+                                shell_operand(n->name).text);
+}
+
+static const char *why_down(const struct finder *f, const struct member_facts *m,
+                            const struct node *n)
+{
+    const char *how = "It was lost";
+
+    if (n->why.cause == CAUSE_NODE_STOPPED)
+        how = "It was stopped in order";
+    else if (n->why.cause == CAUSE_JOINED)
+        how = "It was added, and has not come up yet";
+    else if (n->fencing.state == FENCING_CONFIRMED)
+        how = "It is known to be off";
+    else if (n->lapse.unheard_ms != 0)
+        how = arena_printf(f->a, "It was declared down after %s of silence",
+                           text_duration(f->a, n->lapse.unheard_ms));
+    return m->trouble != NULL ? arena_printf(f->a, "%s: %s", how, m->trouble) : how;
+}
+
+/* Nodes may differ in what they have heard of the reason, but each has this item. */
+static void find_down(const struct finder *f, const struct member_facts *m, const struct node *n)
+{
+    const char *rest =
+        arena_printf(f->a, " has been Down for %s", attention_time_since(f, n->since_ms));
+    struct attention_item *item = add(f, ATTENTION_NODE_DOWN, m, rest);
+
+    item->since_ms = n->since_ms;
+    item->detail = why_down(f, m, n);
+    if (n->fencing.state == FENCING_UNDER_WAY)
+        item->does = "fences the node";
+    /* A known reason comes with its own remedy, which the general advice would contradict. */
+    if (m->trouble != NULL)
+        item->text = arena_printf(f->a, "%s: %s", item->text, m->trouble);
+    else if (!m->deviant && m->refused == NULL)
+        item->advice = "start holdfastd there, and read its log if it ends again; if it runs, mend "
+                       "the network to it";
+    if (item->advice != NULL && f->facts->quorum)
+        item->advice = arena_printf(f->a, "%s; if it is gone for good, `holdfast node evict %s`",
+                                    item->advice, shell_operand(n->name).text);
+}
+
+/* Return whether `n` was only paused, and not drained. Its state cannot tell: the stop has drained
+ * it since. A drain is the usual case, and is assumed if the events are not kept any more. */
+static bool was_only_paused(const struct cluster *c, const struct node *n)
+{
+    for (unsigned i = cluster_event_count(c); i > 0; i--) {
+        const struct event *e = cluster_event(c, i - 1);
+
+        if (e->object == OBJECT_NODE && e->id == n->id && e->command == COMMAND_NODE_PAUSE)
+            return e->cause == CAUSE_PAUSED;
+    }
+    return n->drain != DRAIN_COMPLETED;
+}
+
+static void find_off(const struct finder *f, const struct member_facts *m, const struct node *n)
+{
+    const char *how = was_only_paused(f->facts->cluster, n) ? "paused" : "drained";
+
+    if (n->asked != NULL && n->asked->command == COMMAND_NODE_PAUSE)
+        how = arena_printf(f->a, "%s by %s", how, n->asked->name);
+    struct attention_item *item =
+        add(f, ATTENTION_NODE_OFF, m, arena_printf(f->a, " is off for maintenance (%s)", how));
+    item->since_ms = n->since_ms;
+    item->detail = arena_printf(f->a, "It was %s, and then stopped in order", how);
+    item->advice = "start holdfastd there";
+    if (f->facts->quorum)
+        item->advice = arena_printf(
+            f->a, "when the work is done, start holdfastd there, then `holdfast node resume %s`",
+            shell_operand(n->name).text);
+    if (attention_has_reserve(f))
+        return;
+    item->severity = SEVERITY_WARNING;
+    if (f->facts->quorum)
+        item->detail =
+            arena_printf(f->a, "%s. Until it is back, no other voter may fail", item->detail);
+}
+
+static void find_disk(const struct finder *f, const struct member_facts *m, const struct node *n)
+{
+    if (n->log == LOG_CURRENT && !n->disk_low)
+        return;
+    const char *rest = n->log != LOG_CURRENT
+                           ? ": its log waits for its disk, which is full or too slow: it keeps "
+                             "what it runs and is given nothing new"
+                           : ": its disk has no room for more of the log";
+    add(f, ATTENTION_NODE_DISK, m, rest)->advice = "free some space in its data folder";
+}
+
+static void find_health(const struct finder *f, const struct member_facts *m, const struct node *n)
+{
+    bool is_down = n->state == NODE_DOWN;
+    bool is_vacant = is_down && n->disk[0] == '\0';
+    /* The state alone chooses among these three kinds. Not every node hears of a failed start, and
+     * each would end the alerts of the others for ever. */
+    bool is_planned = standing_is_off_as_planned(n);
+
+    if (is_vacant)
+        find_vacant(f, m, n);
+    else if (is_planned)
+        find_off(f, m, n);
+    else if (is_down)
+        find_down(f, m, n);
+    if (m->trouble == NULL)
+        find_disk(f, m, n);
+    else if (!is_down || is_vacant || is_planned)
+        add(f, ATTENTION_NODE_TROUBLE, m, arena_printf(f->a, ": %s", m->trouble));
+    if (m->aio != NULL)
+        add(f, ATTENTION_NODE_AIO, m, arena_printf(f->a, ": %s", m->aio));
+}
+
+/* Name the groups that a failed drain has left on `n`, each with its reason. */
+static const char *groups_left(const struct finder *f, const struct node *n)
+{
+    const struct cluster *c = f->facts->cluster;
+    const char *text = "";
+    unsigned count = 0;
+
+    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
+        if (g->owner == n->id && count++ < ATTENTION_NAMES_MAX)
+            text = arena_printf(f->a, "%s%s%s stays: %s", text, count == 1 ? "" : ". ", g->name,
+                                staying_after_drain(c, g, f->a));
+    if (count > ATTENTION_NAMES_MAX)
+        return arena_printf(f->a, "%s. So do %u more", text, count - ATTENTION_NAMES_MAX);
+    return count > 0 ? text : "The groups that could not move away have left since";
+}
+
+static void find_pause(const struct finder *f, const struct member_facts *m, const struct node *n)
+{
+    struct attention_item *item;
+
+    if (n->drain == DRAIN_IN_PROGRESS) {
+        item = add(f, ATTENTION_NODE_DRAINING, m,
+                   n->leaving ? " is stopping, and hands its groups over" : " is being drained");
+        item->since_ms = n->drain_why.stamp_ms;
+        item->does = "moves the node's groups to other nodes";
+        if (!n->leaving)
+            item->advice = arena_printf(f->a, "`holdfast node resume %s` ends that",
+                                        shell_operand(n->name).text);
+    } else if (n->state == NODE_PAUSED) {
+        bool is_idle = standing_runs_nothing(f->facts->cluster, n);
+
+        item = add(f, ATTENTION_NODE_PAUSED, m, " is paused, and takes no groups");
+        item->detail = is_idle ? "It runs nothing, and is given no groups"
+                               : "It keeps what it runs, and is given no groups";
+        if (n->drain == DRAIN_COMPLETED && is_idle)
+            item->title = arena_printf(f->a, "%s is drained", n->name);
+        item->since_ms = standing_node_since_ms(n);
+        item->advice = arena_printf(f->a, "`holdfast node resume %s`", shell_operand(n->name).text);
+    }
+    if (n->drain == DRAIN_FAILED) {
+        item = add(f, ATTENTION_DRAIN_FAILED, m, " could not be drained");
+        item->detail = groups_left(f, n);
+        item->since_ms = n->drain_why.stamp_ms;
+        item->advice = arena_printf(f->a, "`holdfast why %s`", shell_operand(n->name).text);
+    }
+}
+
+static void find_quarantine(const struct finder *f, const struct member_facts *m,
+                            const struct node *n)
+{
+    uint32_t left = node_departures_left(f->facts->cluster, n);
+    struct attention_item *item;
+
+    if (n->quarantined_until_ms != 0) {
+        item = add(f, ATTENTION_NODE_QUARANTINED, m,
+                   arena_printf(f->a, " is in quarantine, which ends in %s",
+                                attention_time_until(f, n->quarantined_until_ms)));
+        item->detail = arena_printf(f->a, "It was lost too often; the quarantine ends in %s",
+                                    attention_time_until(f, n->quarantined_until_ms));
+        item->until_ms = n->quarantined_until_ms;
+        item->does = "gives the node no groups until then";
+        item->advice = arena_printf(f->a, "`holdfast node resume %s` ends it now",
+                                    shell_operand(n->name).text);
+    } else if (n->departures > 0 && left <= 1) {
+        item = add(f, ATTENTION_NODE_UNSTEADY, m,
+                   arena_printf(f->a,
+                                " was lost without notice %u time%s within an hour: %s it is in "
+                                "quarantine, and takes no groups for a while",
+                                n->departures, plural_s(n->departures),
+                                left == 0 ? "when it comes up again" : "after the next time"));
+        item->since_ms = n->departures_since_ms;
+        item->advice =
+            "find out why; if that is on purpose, `holdfast cluster set QuarantineThreshold=0`";
+    }
+}
+
+/* Append to `text` why the last fencing of `n` failed, as far as its events are kept: what the last
+ * level of devices said, or else why none was used. */
+static const char *with_words_of_devices(const struct finder *f, const struct node *n,
+                                         const char *text)
+{
+    const char *words = NULL;
+
+    for (unsigned i = cluster_event_count(f->facts->cluster); i-- > 0;) {
+        const struct event *e = cluster_event(f->facts->cluster, i);
+
+        if (e->object != OBJECT_NODE || e->id != n->id)
+            continue;
+        if (e->cause == CAUSE_FENCING_LEVEL_FAILED ||
+            (e->cause == CAUSE_FENCING_FAILED && words == NULL))
+            words = e->text;
+        if (e->cause == CAUSE_FENCING_LEVEL_FAILED || e->cause == CAUSE_FENCING_BEGUN)
+            break;
+    }
+    return words != NULL ? arena_printf(f->a, "%s. The cause: %s", text, words) : text;
+}
+
+static void find_fencing(const struct finder *f, const struct member_facts *m, const struct node *n)
+{
+    const struct cluster *c = f->facts->cluster;
+    bool failed = n->fencing.state == FENCING_FAILED, is_down = n->state == NODE_DOWN;
+    bool required = n->fencing_required != 0 || cluster_settings(c)->fencing_required != 0;
+    bool fenceable = n->fence_levels.len > 0;
+    struct attention_item *item;
+
+    if (failed && node_awaits_fencing(c, n) && standing_owns_groups(c, n)) {
+        item = add(f, ATTENTION_FENCING_BLOCKS, m,
+                   " could not be fenced, and its groups wait for that");
+        item->detail = with_words_of_devices(
+            f, n, "Its groups start nowhere else before it is known to be off");
+        item->since_ms = n->since_ms;
+        item->advice = arena_printf(f->a, "see that it is off, then `holdfast fence confirm %s`",
+                                    shell_operand(n->name).text);
+        if (fenceable)
+            item->advice =
+                arena_printf(f->a, "mend its devices, then `holdfast fence node %s`; or %s",
+                             shell_operand(n->name).text, item->advice);
+    } else if (required && !fenceable && !n->witness) {
+        item = add(f, ATTENTION_NO_FENCE_DEVICE, m,
+                   " has no fence device, and must be fenced before its groups go on");
+        item->advice =
+            arena_printf(f->a, "`holdfast fence level %s 1 DEVICE`", shell_operand(n->name).text);
+    } else if (failed && fenceable) {
+        item = add(f, ATTENTION_FENCING_FAILED, m,
+                   is_down ? " could not be fenced, and its groups do not wait for that"
+                           : " could not be fenced");
+        item->detail = with_words_of_devices(
+            f, n,
+            is_down ? "Its fence devices have failed; its groups do not wait for them"
+                    : "Its fence devices failed when they were last used");
+        /* The failure stays on record even after the device is repaired. */
+        if (!is_down)
+            item->severity = SEVERITY_NOTICE;
+        item->since_ms = n->fencing.why.stamp_ms;
+        item->advice =
+            arena_printf(f->a, "`holdfast why %s`; `holdfast fence test %s` asks its devices",
+                         shell_operand(n->name).text, shell_operand(n->name).text);
+    }
+}
+
+void attention_of_nodes(const struct finder *f)
+{
+    for (unsigned i = 0; i < f->facts->member_count; i++) {
+        const struct member_facts *m = &f->facts->members[i];
+        const struct node *n = cluster_node(f->facts->cluster, m->id);
+
+        find_refusal(f, m, n);
+        find_expiry(f, m);
+        if (n == NULL)
+            continue;
+        find_data(f, m);
+        find_health(f, m, n);
+        find_pause(f, m, n);
+        find_quarantine(f, m, n);
+        find_fencing(f, m, n);
+    }
+    find_apart(f);
+    find_exposed(f);
+}

@@ -1,0 +1,89 @@
+/* Shared by the files that find what needs care: attention.c has the list, attention_cluster.c,
+ * attention_node.c and attention_fold.c add to it. */
+#ifndef HOLDFAST_NODE_EXPLAIN_ATTENTION_PRIVATE_H
+#define HOLDFAST_NODE_EXPLAIN_ATTENTION_PRIVATE_H
+
+#include "node/explain/attention.h"
+#include "node/views/crash_loops.h"
+
+struct finder {
+    const struct attention_facts *facts;
+    struct attention *found;
+    struct arena *a; /* That of `found`. */
+    struct streaks streaks;
+};
+
+/* Add an item with the severity of its kind, for the caller to fill in. It is valid until the next
+ * one is added. `subject` tells the items of a kind apart; NULL: there is only one. */
+struct attention_item *attention_add(const struct finder *f, enum attention_kind kind,
+                                     const char *subject);
+/* Like attention_add(), for an item about one node or group. */
+struct attention_item *attention_add_for(const struct finder *f, enum attention_kind kind,
+                                         uint64_t id, const char *name);
+
+void attention_names_add(struct attention_names *names, const char *name);
+/* Get "a, b, c, d, e and 7 more". */
+const char *attention_names_text(const struct finder *f, const struct attention_names *names);
+/* Get the time since `since_ms`, or until `until_ms`: "12 s". Texts have no time of day, since the
+ * reader's time zone may be another than the node's. */
+const char *attention_time_since(const struct finder *f, uint64_t since_ms);
+const char *attention_time_until(const struct finder *f, uint64_t until_ms);
+
+/* Give a finished item its actions, and its title unless it has one, and make a sentence of its
+ * `detail`. A rule sets `detail`, without the full stop, only if `text` would repeat the title. */
+void attention_complete(const struct finder *f, struct attention_item *item);
+
+/* Return whether the cluster would go on after the loss of one more voter. */
+bool attention_has_reserve(const struct finder *f);
+
+void attention_of_cluster(const struct finder *f);
+void attention_of_nodes(const struct finder *f);
+void attention_of_groups(const struct finder *f);
+void attention_of_standbys(const struct finder *f);
+void attention_of_disks(const struct finder *f);
+
+/* ----------------------------------------------------------------- groups */
+
+/* What is wrong with one group. */
+struct finding {
+    const struct group *group;
+    uint32_t cause; /* An enum cause if the rule folds BY_CAUSE; else the group's owner. */
+    uint64_t since_ms, until_ms;
+};
+
+/* The groups of one item. */
+struct fold {
+    struct finding oldest;
+    uint64_t until_ms; /* The latest of all. */
+    struct attention_names names;
+};
+
+bool fold_is_one(const struct fold *fold);
+/* Get "group web", or "groups a, b, c, d, e and 7 more". */
+const char *fold_subject(const struct finder *f, const struct fold *fold);
+/* Get the command that explains the first group. */
+const char *fold_ask_why(const struct finder *f, const struct fold *fold);
+/* Put the names of several groups before `text`, which speaks of the oldest. */
+const char *fold_with_names(const struct finder *f, const struct fold *fold, const char *text);
+
+struct group_rule {
+    enum attention_kind kind;
+    enum { BY_OWNER, BY_CAUSE } folds;
+    bool own_items; /* The oldest groups get an item each. */
+    /* Return whether the rule applies to `found->group`; if so, fill in the rest of `found`. */
+    bool (*applies)(const struct finder *f, struct finding *found);
+    void (*describe)(const struct finder *f, const struct fold *fold, struct attention_item *item);
+};
+
+/* attention_group.c */
+extern const struct group_rule attention_obstacle_rule, attention_ending_rule,
+    attention_unfenced_rule, attention_offline_rule, attention_incomplete_rule,
+    attention_state_lost_rule, attention_queued_rule;
+/* attention_running.c */
+extern const struct group_rule attention_warning_rule, attention_unstartable_rule;
+/* attention_failure.c */
+extern const struct group_rule attention_failed_rule, attention_overdue_rule,
+    attention_failing_rule, attention_no_failover_rule;
+extern const struct group_rule attention_late_rule; /* attention_late.c */
+
+#endif

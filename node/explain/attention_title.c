@@ -1,0 +1,228 @@
+/* An item's words for a console, besides its text: a title, the text without what the title says,
+ * and the calls that help. */
+#include <ctype.h>
+#include <string.h>
+
+#include "node/explain/attention_private.h"
+#include "node/views/badge.h"
+#include "node/views/private.h"
+
+/* ----------------------------------------------------------------- titles */
+
+/* '@' is the name of the only object, or "3 groups". `many` is NULL if `one` always fits. */
+static const struct {
+    const char *one, *many;
+} titles[ATTENTION_KIND_COUNT] = {
+    [ATTENTION_NO_QUORUM] = {"No majority of the nodes can be reached", NULL},
+    [ATTENTION_READ_ONLY] = {"Disks are full", NULL},
+    [ATTENTION_COPIES_DIFFER] = {"The copies of the state differ", NULL},
+    [ATTENTION_FENCING_BLOCKS] = {"@ could not be fenced", NULL},
+    [ATTENTION_GROUP_UNFENCED] = {"@ waits for fencing", "@ wait for fencing"},
+    [ATTENTION_GROUP_OBSTACLE] = {"@ cannot be stopped", NULL},
+    [ATTENTION_GROUP_FAILED] = {"@ has failed", "@ have failed"},
+    [ATTENTION_GROUP_OFFLINE] = {"@ should run, and does not", "@ should run, and do not"},
+    [ATTENTION_GROUP_LATE] = {"@ is still changing", "@ are still changing"},
+    [ATTENTION_GROUP_FAILING] = {"@ keeps failing", "@ keep failing"},
+    [ATTENTION_GROUP_INCOMPLETE] = {"@ runs only in part", "@ run only in part"},
+    [ATTENTION_STATE_LOST] = {"@ has lost its state", "@ have lost their state"},
+    [ATTENTION_RESOURCE_WARNING] = {"@ runs with a warning", "@ run with warnings"},
+    [ATTENTION_GROUP_UNSTARTABLE] = {"@ could not start again", NULL},
+    [ATTENTION_STANDBY_UNFIT] = {"@ could not take over", NULL},
+    [ATTENTION_MAINTENANCE_OVERDUE] = {"@ is still down in maintenance",
+                                       "@ are still down in maintenance"},
+    [ATTENTION_REFUSED_BY] = {"@ does not accept this node", NULL},
+    [ATTENTION_NODE_DOWN] = {"@ is down", NULL},
+    [ATTENTION_NODE_VACANT] = {"@ has to join anew", NULL},
+    [ATTENTION_NODE_DEVIANT] = {"@ had a wrong copy of the state", NULL},
+    [ATTENTION_NODE_REFUSED] = {"@ was not let in", NULL},
+    [ATTENTION_NODE_TROUBLE] = {"@ cannot do its work", NULL},
+    [ATTENTION_NODES_APART] = {"@ does not reach all others", "@ do not reach all others"},
+    [ATTENTION_NODE_DISK] = {"The disk of @ is full or slow", NULL},
+    [ATTENTION_NODE_AIO] = {"@ is short of asynchronous I/O", NULL},
+    [ATTENTION_NODE_QUARANTINED] = {"@ is in quarantine", NULL},
+    [ATTENTION_DRAIN_FAILED] = {"@ could not be drained", NULL},
+    [ATTENTION_FENCING_FAILED] = {"@ could not be fenced", NULL},
+    [ATTENTION_NO_FENCE_DEVICE] = {"@ cannot be fenced", NULL},
+    [ATTENTION_DISK_UNGUARDED] = {"@ could be mounted on two nodes", NULL},
+    [ATTENTION_CERTIFICATE] = {"@ needs a new certificate", NULL},
+    [ATTENTION_ALERTS_FAIL] = {"Alerts cannot be delivered", NULL},
+    [ATTENTION_NODE_OFF] = {"@ is off for maintenance", NULL},
+    [ATTENTION_NO_RESERVE] = {"There is no vote to spare", NULL},
+    [ATTENTION_NODE_DRAINING] = {"@ gives its groups away", NULL},
+    [ATTENTION_NODE_PAUSED] = {"@ is paused", NULL},
+    [ATTENTION_NODE_UNSTEADY] = {"@ is lost often", NULL},
+    [ATTENTION_GROUP_ENDING] = {"@ waits for a lost node", "@ wait for a lost node"},
+    [ATTENTION_GROUP_QUEUED] = {"@ waits", "@ wait"},
+    [ATTENTION_FAILOVERS_USED_UP] = {"@ has no failover left", "@ have no failover left"},
+    [ATTENTION_MAINTENANCE] = {"@ is in maintenance", "@ are in maintenance"},
+    [ATTENTION_EXPOSED] = {"Services on @ could run twice", NULL},
+    [ATTENTION_OPEN] = {"The cluster asks nobody for a key", NULL},
+    [ATTENTION_LEVEL] = {"The upgrade lacks its last step", NULL},
+};
+
+static const char *title_of(const struct finder *f, const struct attention_item *item)
+{
+    const char *text = titles[item->kind].one, *subject = item->names.first[0];
+    struct phrase phrase;
+
+    if (item->names.count > 1) {
+        subject = arena_printf(f->a, "%u %ss", item->names.count,
+                               object_kind_name(attention_kind_info(item->kind)->object));
+        if (titles[item->kind].many != NULL)
+            text = titles[item->kind].many;
+    }
+    return arena_printf(f->a, "%s", phrase_fill(text, subject, NULL, &phrase));
+}
+
+/* Make a sentence of the item's detail, or else of its text. A detail may begin with a name, whose
+ * case must stay. */
+static const char *sentence_of(const struct finder *f, const struct attention_item *item)
+{
+    char *text = arena_printf(f->a, "%s.", item->detail != NULL ? item->detail : item->text);
+
+    if (item->detail == NULL && item->kind != ATTENTION_NO_RESERVE)
+        text[0] = (char)toupper((unsigned char)text[0]);
+    return text;
+}
+
+/* ---------------------------------------------------------------- actions */
+
+static struct attention_action *offer(struct attention_item *item, const char *label,
+                                      const char *method, const char *name)
+{
+    struct attention_action *action = &item->actions[item->action_count++];
+
+    *action = (struct attention_action){.label = label, .method = method, .name = name};
+    return action;
+}
+
+static void offer_for_node(const struct finder *f, struct attention_item *item,
+                           const struct node *n)
+{
+    bool is_down = n->state == NODE_DOWN;
+
+    switch (item->kind) {
+    case ATTENTION_NODE_DOWN:
+    case ATTENTION_NODE_VACANT:
+        if (n->fencing.state != FENCING_UNDER_WAY && !standing_owns_groups(f->facts->cluster, n))
+            offer(item, "Gone for good", "node.evict", n->name)->destructive = true;
+        break;
+    case ATTENTION_FENCING_BLOCKS:
+    case ATTENTION_FENCING_FAILED:
+        if (is_down && n->fence_levels.len > 0)
+            offer(item, "Fence it again", "fence.node", n->name)->destructive = true;
+        break;
+    case ATTENTION_DRAIN_FAILED:
+        if (!is_down) {
+            struct attention_action *again = offer(item, "Drain it again", "node.pause", n->name);
+
+            again->option = "drain";
+            again->option_value = true;
+        }
+        break;
+    case ATTENTION_NODE_QUARANTINED:
+        if (!is_down)
+            offer(item, "End the quarantine", "node.resume", n->name);
+        break;
+    case ATTENTION_NODE_DRAINING:
+    case ATTENTION_NODE_PAUSED:
+        if (!is_down && !n->leaving)
+            offer(item, "Resume it", "node.resume", n->name);
+        break;
+    default:
+        break;
+    }
+}
+
+/* Return whether a start of `g` could change anything: its node is up, nobody works on it, and
+ * nothing else is planned for it. */
+static bool start_helps(const struct finder *f, const struct group *g)
+{
+    const struct view v = {.cluster = f->facts->cluster};
+
+    return g->operation.kind == OPERATION_NONE && g->resource_count > 0 &&
+           !standing_has_failed_as_planned(g) &&
+           cluster_node(v.cluster, g->owner)->state != NODE_DOWN && !view_group_recovers(&v, g);
+}
+
+static void offer_for_lack(const struct finder *f, struct attention_item *item,
+                           const struct resource *r)
+{
+    if (r->state == RESOURCE_OFFLINE)
+        offer(item, arena_printf(f->a, "Start %s", r->name), "resource.online", r->name);
+}
+
+/* A start or stop is never interrupted by a cancel, but by a termination. */
+static void offer_termination(const struct finder *f, struct attention_item *item)
+{
+    struct attention_action *action =
+        offer(item, arena_printf(f->a, "Terminate %s", item->resource), "resource.offline",
+              item->resource);
+
+    action->flags = RESOURCE_OFFLINE_FORCE_WITH_TERMINATION;
+    action->destructive = true;
+}
+
+static void offer_end_of_maintenance(const struct finder *f, struct attention_item *item,
+                                     const char *resource)
+{
+    const char *label = item->names.count == 1
+                            ? "End the maintenance"
+                            : arena_printf(f->a, "End the maintenance of %s", resource);
+
+    offer(item, label, "resource.maintenance", resource)->option = "on";
+}
+
+static void offer_for_group(const struct finder *f, struct attention_item *item,
+                            const struct group *g)
+{
+    bool alone = item->names.count == 1;
+    const char *it = alone ? "it" : g->name;
+
+    if (item->kind == ATTENTION_GROUP_QUEUED)
+        offer(item, alone ? "Cancel" : arena_printf(f->a, "Cancel for %s", it), "group.cancel",
+              g->name);
+    else if (item->kind == ATTENTION_GROUP_LATE && item->resource != NULL)
+        offer_termination(f, item);
+    else if (item->kind == ATTENTION_MAINTENANCE_OVERDUE)
+        offer_end_of_maintenance(f, item, view_failed_resource(g)->name);
+    else if (!start_helps(f, g))
+        return;
+    else if (item->kind == ATTENTION_GROUP_FAILED)
+        offer(item, arena_printf(f->a, "Start %s again", it), "group.online", g->name);
+    else if (item->kind == ATTENTION_GROUP_OFFLINE)
+        offer(item, arena_printf(f->a, "Start %s", it), "group.online", g->name);
+    else if (item->kind == ATTENTION_GROUP_INCOMPLETE)
+        offer_for_lack(f, item, standing_culprit(g));
+    else if (item->kind == ATTENTION_STATE_LOST)
+        offer(item, alone ? "Acknowledge" : arena_printf(f->a, "Acknowledge for %s", it),
+              "resource.online", standing_lost_state(g)->name);
+    else if (item->kind == ATTENTION_FAILOVERS_USED_UP)
+        offer(item, arena_printf(f->a, "Give %s all failovers again", it), "group.online", g->name);
+}
+
+static void offer_for(const struct finder *f, struct attention_item *item, const char *name)
+{
+    const struct cluster *c = f->facts->cluster;
+    enum object_kind object = attention_kind_info(item->kind)->object;
+
+    if (object == OBJECT_GROUP) {
+        offer_for_group(f, item, cluster_group_by_name(c, name));
+    } else if (object == OBJECT_NODE && cluster_node_by_name(c, name) != NULL) {
+        offer_for_node(f, item, cluster_node_by_name(c, name));
+    } else if (item->kind == ATTENTION_MAINTENANCE) {
+        offer_end_of_maintenance(f, item, name);
+    }
+}
+
+void attention_complete(const struct finder *f, struct attention_item *item)
+{
+    if (item->title == NULL)
+        item->title = title_of(f, item);
+    item->detail = sentence_of(f, item);
+    /* Buttons for a few of many objects would look like a remedy for all. */
+    if (!f->facts->quorum || f->facts->read_only != NULL || item->names.count > ATTENTION_NAMES_MAX)
+        return;
+    for (unsigned i = 0; i < item->names.count; i++)
+        offer_for(f, item, item->names.first[i]);
+}

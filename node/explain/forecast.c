@@ -1,0 +1,215 @@
+#include "node/explain/forecast.h"
+
+#include <stdlib.h>
+
+#include "base/memory.h"
+#include "groupmgr/rehearse.h"
+#include "node/explain/settings_warnings.h"
+#include "node/views/private.h"
+
+/* A group that ran, was starting or had failed before the loss. */
+struct suspect {
+    uint64_t id;
+    bool on_node; /* The lost node owned it. */
+    bool failed;
+    bool given_up; /* The group has failed, and no restart or failover is under way. */
+    bool preempted;
+    enum cause wait;
+    uint64_t wait_ms;
+};
+
+struct suspects {
+    struct suspect *all; /* By id. */
+    size_t count;
+    struct arena fault_arena; /* Has the latest answer of on_start(). */
+    struct lacks lacks;
+};
+
+struct command forecast_node_down(const struct node *n)
+{
+    struct command cmd = {.kind = COMMAND_NODE_DOWN,
+                          .node_down = {.node = n->id,
+                                        .incarnation = n->incarnation,
+                                        .renewed_seq = n->renewed_seq,
+                                        .cause = CAUSE_NODE_LEASE_EXPIRED}};
+
+    if (n->life.lease_ms != 0) /* The silence that a leader would wait for. */
+        cmd.node_down.silent_ms = (uint32_t)lease_patience_ms(n->life.lease_ms) + 1;
+    return cmd;
+}
+
+static bool is_online(const struct group *g)
+{
+    return g->state == GROUP_ONLINE || g->state == GROUP_PARTIAL_ONLINE;
+}
+
+static bool is_suspect(const struct group *g)
+{
+    return is_online(g) || (g->persistent_online && g->state != GROUP_OFFLINE);
+}
+
+bool forecast_is_needed(const struct cluster *c, const struct node *n)
+{
+    if (n->state == NODE_DOWN)
+        return false;
+    for (const struct group *g = cluster_next_group(c, NULL); g != NULL;
+         g = cluster_next_group(c, g))
+        if (g->owner == n->id && is_suspect(g))
+            return true;
+    return false;
+}
+
+static struct suspects suspects_list(struct cluster *c, uint32_t node)
+{
+    struct suspects s = {0};
+    const struct group *g;
+    size_t count = 0;
+
+    for (g = cluster_next_group(c, NULL); g != NULL; g = cluster_next_group(c, g))
+        count++;
+    s.all = xcalloc(count + 1, sizeof *s.all);
+    for (g = cluster_next_group(c, NULL); g != NULL; g = cluster_next_group(c, g))
+        if (is_suspect(g))
+            s.all[s.count++] =
+                (struct suspect){.id = g->id,
+                                 .on_node = g->owner == node,
+                                 .failed = g->state == GROUP_FAILED,
+                                 .given_up = g->state == GROUP_FAILED &&
+                                             !view_group_recovers(&(struct view){.cluster = c}, g)};
+    return s;
+}
+
+static int compare_id(const void *key, const void *item)
+{
+    uint64_t id = *(const uint64_t *)key, other = ((const struct suspect *)item)->id;
+
+    return (id > other) - (id < other);
+}
+
+/* A preempted group may find room elsewhere, and then its state no longer tells of the stop. */
+static void on_change(const struct event *e, uint64_t after_ms, void *data)
+{
+    const struct suspects *s = data;
+
+    (void)after_ms;
+    if (e->object != OBJECT_GROUP || e->cause != CAUSE_PREEMPTED)
+        return;
+    struct suspect *victim = bsearch(&e->id, s->all, s->count, sizeof *s->all, compare_id);
+    if (victim != NULL)
+        victim->preempted = true;
+}
+
+static const char *on_start(const struct resource *r, void *data)
+{
+    struct suspects *s = data;
+
+    arena_release(&s->fault_arena);
+    return misgiving_of_start(r, &s->fault_arena);
+}
+
+static const char *lack_of_owner(const struct resource *r, void *data)
+{
+    const struct suspects *s = data;
+
+    return lacks_find(&s->lacks, r->group->owner, r->id);
+}
+
+/* Note the waits that the loss has just begun. A turn among thousands of groups is no such wait. */
+static void note_waits(const struct cluster *c, const struct suspects *all)
+{
+    for (struct suspect *s = all->all; s < all->all + all->count; s++) {
+        const struct group *g = s->on_node ? cluster_group(c, s->id) : NULL;
+
+        if (g == NULL)
+            continue;
+        if (group_awaits_owner(c, g)) {
+            s->wait = CAUSE_ISOLATED;
+            s->wait_ms = g->rescue_at_ms - g->turn_ms - cluster_now_ms(c);
+        }
+        if (g->ending_ms > s->wait_ms) {
+            s->wait = CAUSE_ENDING;
+            s->wait_ms = g->ending_ms;
+        }
+    }
+}
+
+static void add_fate(struct fated *f, struct arena *a, struct fated_group g)
+{
+    if (f->count < FORECAST_NAMES_MAX) {
+        g.name = arena_printf(a, "%s", g.name);
+        g.to = g.to != NULL ? arena_printf(a, "%s", g.to) : NULL;
+        f->first[f->count] = g;
+    }
+    f->count++;
+}
+
+/* Get the fate of a group that does not run in the end. */
+static enum fate fate_of_stopped(const struct group *g, const struct node *owner)
+{
+    if (g->state == GROUP_FAILED && owner->state != NODE_DOWN)
+        return FATE_FAILS;
+    if (!g->persistent_online)
+        return FATE_UNWANTED;
+    return g->priority == 0 ? FATE_UNSTARTED : FATE_STRANDED;
+}
+
+static void judge(const struct cluster *c, const struct suspect *s, struct arena *a,
+                  struct forecast *f)
+{
+    const struct group *g = cluster_group(c, s->id);
+    const struct node *owner = cluster_node(c, g->owner);
+    struct fated_group fated = {.name = g->name, .wait = s->wait, .wait_ms = s->wait_ms};
+    bool moves = owner->state != NODE_DOWN && is_online(g);
+
+    if (!s->on_node) {
+        if (s->preempted)
+            add_fate(&f->fates[FATE_PREEMPTED], a, fated);
+        return;
+    }
+    if (s->failed && !moves)
+        return;
+    if (s->given_up) {
+        add_fate(&f->fates[FATE_RETRIED], a, fated);
+        return;
+    }
+    if (s->wait_ms > 0)
+        add_fate(&f->fates[FATE_WAITS], a, fated);
+    if (moves) {
+        fated.to = owner->name;
+        add_fate(&f->fates[FATE_MOVES], a, fated);
+    } else if (g->rescue_at_ms == 0 && g->ending_ms == 0) {
+        /* A group with one of these times only waits beyond the horizon. */
+        add_fate(&f->fates[fate_of_stopped(g, owner)], a, fated);
+    }
+}
+
+void forecast_make(struct cluster *copy, const struct lacks *lacks, uint32_t id, struct arena *a,
+                   struct forecast *ret)
+{
+    const struct node *n = cluster_node(copy, id);
+    struct suspects suspects = suspects_list(copy, id);
+    struct rehearsal how = {.commands_max = REHEARSAL_COMMANDS_MAX,
+                            .changed = on_change,
+                            .fault = on_start,
+                            .lack = lack_of_owner,
+                            .data = &suspects};
+    struct command cmd = forecast_node_down(n);
+    struct reply reply;
+
+    *ret = (struct forecast){.node = id};
+    suspects.lacks = lacks_with_refusals(lacks, copy);
+    rehearse(copy, &how, &cmd, 1, &reply);
+    if (node_awaits_fencing(copy, n)) {
+        ret->fencing = n->fencing.state == FENCING_FAILED ? FORECAST_BY_HAND : FORECAST_BY_DEVICE;
+        cmd = (struct command){.kind = COMMAND_FENCE_CONFIRM, .name = n->name};
+        rehearse(copy, &how, &cmd, 1, &reply);
+    }
+    note_waits(copy, &suspects);
+    how.horizon_ms = REHEARSAL_HORIZON_MS;
+    rehearse(copy, &how, NULL, 0, NULL);
+    for (size_t i = 0; i < suspects.count; i++)
+        judge(copy, &suspects.all[i], a, ret);
+    arena_release(&suspects.fault_arena);
+    lacks_release(&suspects.lacks);
+    free(suspects.all);
+}

@@ -1,0 +1,60 @@
+/* The fate of the groups if one node were lost now, by a rehearsal (groupmgr/rehearse.h).
+ * Pure; any thread. */
+#ifndef HOLDFAST_NODE_EXPLAIN_FORECAST_H
+#define HOLDFAST_NODE_EXPLAIN_FORECAST_H
+
+#include "base/value.h"
+#include "groupmgr/groupmgr.h"
+#include "node/inventory/lacks.h"
+
+enum { FORECAST_NAMES_MAX = 8 };
+
+/* Only a group that runs or is starting has a fate. A failed group has one if it would be
+ * started again. */
+enum fate {
+    FATE_STRANDED,  /* No node can take the group. */
+    FATE_FAILS,     /* Bad properties, or what the other nodes lack, rule out a start. */
+    FATE_UNWANTED,  /* The group runs and is wanted Offline, so nothing starts it again. */
+    FATE_UNSTARTED, /* A node takes the group and does not start it: Priority 0. */
+    FATE_PREEMPTED, /* A group of another node is taken offline to make room. */
+    FATE_WAITS,     /* The group waits for a ResiliencyPeriod or a TerminateBudget. */
+    FATE_MOVES,     /* The group goes on elsewhere, after its wait if it has one. */
+    FATE_RETRIED,   /* The group has failed for good, and the next owner tries it again. */
+    FATE_COUNT
+};
+
+struct fated_group {
+    const char *name;
+    const char *to;   /* FATE_MOVES: the next owner. */
+    enum cause wait;  /* FATE_WAITS: CAUSE_ISOLATED or CAUSE_ENDING, whichever lasts longer, */
+    uint64_t wait_ms; /* and for how long. */
+};
+
+struct fated {
+    struct fated_group first[FORECAST_NAMES_MAX]; /* In order of creation. */
+    unsigned count;                               /* All groups, named or not. */
+};
+
+/* The step needed before any group of the node goes on. The fates are those after it. */
+enum forecast_fencing {
+    FORECAST_UNFENCED,
+    FORECAST_BY_DEVICE, /* Fence devices switch the node off. */
+    FORECAST_BY_HAND,   /* FencingRequired without a device: an operator confirms that it is off. */
+};
+
+struct forecast {
+    uint32_t node;
+    enum forecast_fencing fencing;
+    struct fated fates[FATE_COUNT];
+};
+
+/* Get the command by which a leader would declare `n` down if `n` fell silent now. */
+struct command forecast_node_down(const struct node *n);
+/* Return whether the loss of `n` would stop a group. If not, its forecast has no fates. */
+bool forecast_is_needed(const struct cluster *c, const struct node *n);
+/* Rehearse the loss of node `id`, which is up. `copy` is changed. Names are copied to `a`.
+ * A start fails where `lacks`, which may be NULL, or a recorded refusal says so. */
+void forecast_make(struct cluster *copy, const struct lacks *lacks, uint32_t id, struct arena *a,
+                   struct forecast *ret);
+
+#endif

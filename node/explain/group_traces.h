@@ -1,0 +1,31 @@
+/* The trace of each group through a rehearsal: where the group was, and a digest of its changes.
+ * Pure; any thread. */
+#ifndef HOLDFAST_NODE_EXPLAIN_GROUP_TRACES_H
+#define HOLDFAST_NODE_EXPLAIN_GROUP_TRACES_H
+
+#include "groupmgr/groupmgr.h"
+
+struct group_trace {
+    uint64_t id;
+    uint32_t owner;         /* Before the rehearsal. */
+    enum group_state state; /* Before the rehearsal. */
+    uint64_t changes;       /* Of the group and its resources; 0: none. */
+    uint64_t changes_alone; /* The changes that come without any step. */
+    bool ends_maintenance;  /* A resource leaves its maintenance, and was not told to. */
+};
+
+struct group_traces {
+    struct group_trace *all; /* By id; owned. */
+    size_t count;
+};
+
+/* Note the groups of `c`, with no changes yet. */
+void group_traces_init(struct group_traces *t, const struct cluster *c);
+void group_traces_release(struct group_traces *t);
+/* Get the trace of group `id`; NULL: the rehearsal has created it. */
+struct group_trace *group_traces_find(const struct group_traces *t, uint64_t id);
+/* Add the change `e`, which has just been made in `c`, to its trace. */
+void group_traces_note(const struct group_traces *t, const struct cluster *c,
+                       const struct event *e);
+
+#endif

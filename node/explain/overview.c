@@ -1,0 +1,381 @@
+/* The answer to cluster.overview: all that a console shows at one look. docs/api/overview.md. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/digest.h"
+#include "base/memory.h"
+#include "consensus/consensus.h"
+#include "net/msgpack.h"
+#include "node/config/config.h"
+#include "node/explain/attention.h"
+#include "node/peers/peers.h"
+#include "node/views/badge.h"
+#include "node/views/crash_loops.h"
+#include "node/views/private.h"
+
+/* With more groups, only those that are not as wanted are shown with their resources. */
+enum { DETAILED_GROUPS_MAX = 60 };
+/* In a large failover thousands of groups are not as wanted; their resources would be most of the
+ * answer. Groups that are merely busy get theirs last. */
+enum { RESOURCES_SHOWN_MAX = 2000 };
+
+enum { STORIES_SHOWN = 10 };
+
+struct tile {
+    const struct group *group;
+    struct standing standing;
+    unsigned card; /* Position of its owner among the cards; card_count: none. */
+    bool detailed;
+};
+
+struct card {
+    const char *name;
+    uint32_t id;
+    const struct node *node; /* NULL: a member that has never been up. */
+    struct standing standing;
+};
+
+struct overview {
+    const struct view *view;
+    const char *known; /* Digests of the cards whose groups the caller has. */
+    struct attention_facts facts;
+    struct attention attention;
+    struct card *cards;
+    unsigned card_count, nodes_up;
+    struct tile *tiles;   /* Owned; by card, then by name. */
+    unsigned *first_tile; /* For each card and for the unplaced; then the number of tiles. */
+    unsigned tile_count, signs[SIGN_COUNT], failed, failing, unconfirmed;
+    struct arena arena;
+};
+
+/* -------------------------------------------------------------- gathering */
+
+static struct standing standing_of_member(const struct overview *o, const struct card *card)
+{
+    const struct view *v = o->view;
+    bool tls;
+
+    if (o->facts.quorum)
+        return card->node != NULL ? standing_of_node(v->cluster, card->node)
+                                  : (struct standing){SIGN_WARNING, "has never been up"};
+    if (v->peers == NULL)
+        return (struct standing){SIGN_WARNING, "not known"};
+    /* Without a leader a node dials all others, so a connection tells who is there. */
+    if (card->id == v->self)
+        return (struct standing){SIGN_WARNING, "has no majority"};
+    if (peers_speak_tls(v->peers, card->id, &tls))
+        return (struct standing){SIGN_WARNING, "is connected"};
+    return (struct standing){SIGN_CRITICAL, "does not answer"};
+}
+
+static void gather_cards(struct overview *o)
+{
+    o->card_count = o->facts.member_count;
+    o->cards = arena_alloc(&o->arena, (o->card_count + 1) * sizeof *o->cards);
+    for (unsigned i = 0; i < o->card_count; i++) {
+        const struct member_facts *m = &o->facts.members[i];
+        struct card *card = &o->cards[i];
+
+        *card = (struct card){m->name, m->id, cluster_node(o->view->cluster, m->id), {0}};
+        card->standing = standing_of_member(o, card);
+        if (o->facts.quorum)
+            o->nodes_up += card->node != NULL && card->node->state != NODE_DOWN;
+        else
+            o->nodes_up += o->view->peers != NULL && card->standing.sign != SIGN_CRITICAL;
+    }
+}
+
+/* A node that is down runs nothing, but its groups stay on its card while they wait for it or for
+ * their turn. Only a group that should run, and that no node can take, is unplaced. */
+static unsigned card_of(const struct overview *o, const struct group *g)
+{
+    unsigned i = 0;
+
+    while (i < o->card_count && o->cards[i].id != g->owner)
+        i++;
+    if (i < o->card_count && o->facts.quorum && o->cards[i].node->state == NODE_DOWN &&
+        g->persistent_online && g->nowhere.why.index != 0 && g->ending_ms == 0 &&
+        !view_group_may_still_run(o->view, g))
+        return o->card_count;
+    return i;
+}
+
+static int compare_tiles(const void *first, const void *second)
+{
+    const struct tile *a = first, *b = second;
+
+    return strcmp(a->group->name, b->group->name);
+}
+
+/* Put the tiles in order: first by card, in one pass, then the few of each card by name. */
+static void sort_tiles(struct overview *o, const struct tile *found)
+{
+    unsigned places = o->card_count + 1;
+    unsigned *next = arena_alloc(&o->arena, places * sizeof *next);
+
+    o->first_tile = arena_alloc(&o->arena, (places + 1) * sizeof *o->first_tile);
+    o->tiles = xmalloc((o->tile_count + 1) * sizeof *o->tiles);
+    for (unsigned i = 0; i < o->tile_count; i++)
+        o->first_tile[found[i].card + 1]++;
+    for (unsigned i = 0; i < places; i++) {
+        next[i] = o->first_tile[i];
+        o->first_tile[i + 1] += o->first_tile[i];
+    }
+    for (unsigned i = 0; i < o->tile_count; i++)
+        o->tiles[next[found[i].card]++] = found[i];
+    for (unsigned i = 0; i < places; i++)
+        qsort(o->tiles + o->first_tile[i], o->first_tile[i + 1] - o->first_tile[i],
+              sizeof *o->tiles, compare_tiles);
+}
+
+static void choose_details(struct overview *o)
+{
+    enum sign end = o->tile_count <= DETAILED_GROUPS_MAX ? SIGN_COUNT : SIGN_OK;
+    unsigned left = RESOURCES_SHOWN_MAX;
+
+    for (enum sign sign = 0; sign < end; sign++)
+        for (unsigned i = 0; o->signs[sign] > 0 && i < o->tile_count; i++) {
+            struct tile *t = &o->tiles[i];
+
+            if (t->standing.sign == sign && t->group->resource_count <= left) {
+                t->detailed = true;
+                left -= t->group->resource_count;
+            }
+        }
+}
+
+static void gather_tiles(struct overview *o)
+{
+    struct tile *found = xmalloc(GROUPS_MAX * sizeof *found);
+    const struct streaks streaks = streaks_find(o->view->cluster, &o->arena);
+    const struct group *g = NULL;
+
+    while ((g = cluster_next_group(o->view->cluster, g)) != NULL) {
+        struct standing standing = standing_of_group(o->view, g, o->facts.quorum, &o->arena);
+        struct streak streak;
+
+        if (standing.sign == SIGN_BUSY && standing_is_late(g, o->facts.now_ms))
+            standing.sign = standing_sign_when_late(g);
+        if (standing.sign == SIGN_OFF && standing_is_overdue(g, o->facts.now_ms))
+            standing.sign = SIGN_WARNING;
+        if (standing.sign == SIGN_OK && streak_of_group(&streaks, g, o->facts.now_ms, &streak)) {
+            standing = (struct standing){SIGN_WARNING, "keeps failing"};
+            o->failing++;
+        }
+        if (standing.sign == SIGN_OK && standing_lost_state(g) != NULL)
+            standing = (struct standing){SIGN_WARNING, "has lost its state"};
+        found[o->tile_count++] = (struct tile){g, standing, card_of(o, g), false};
+        o->signs[standing.sign]++;
+        o->unconfirmed += standing.sign == SIGN_CRITICAL && g->state == GROUP_OFFLINE &&
+                          view_group_may_still_run(o->view, g);
+        o->failed += standing.sign == SIGN_CRITICAL && g->state == GROUP_FAILED;
+    }
+    sort_tiles(o, found);
+    free(found);
+    choose_details(o);
+}
+
+/* ---------------------------------------------------------------- verdict */
+
+static struct standing of_groups(struct overview *o, enum sign sign, unsigned count,
+                                 const char *one, const char *many)
+{
+    return (struct standing){sign, arena_printf(&o->arena, "%u group%s %s", count, plural_s(count),
+                                                count == 1 ? one : many)};
+}
+
+/* The marks of groups tell more than their items: a group that is being restarted has an item, too.
+ * But the mark of a group that keeps failing changes with each restart, and the verdict must not.
+ */
+static bool is_told_by_marks(enum attention_kind kind)
+{
+    return attention_kind_info(kind)->object == OBJECT_GROUP && kind != ATTENTION_GROUP_FAILING;
+}
+
+/* Get the worst item that no mark of a group tells, if it is at least as bad as `severity`. */
+static const struct attention_item *worst_item(const struct overview *o, enum severity severity)
+{
+    for (unsigned i = 0; i < o->attention.count; i++) {
+        const struct attention_item *item = &o->attention.items[i];
+
+        if (item->severity <= severity && !is_told_by_marks(item->kind) &&
+            item->kind != ATTENTION_NODE_DOWN)
+            return item;
+    }
+    return NULL;
+}
+
+/* Judge all but the nodes that are down. */
+static struct standing worst_matter(struct overview *o)
+{
+    const unsigned *signs = o->signs;
+    const struct attention_item *item;
+
+    if (o->unconfirmed > 0)
+        return of_groups(o, SIGN_CRITICAL, o->unconfirmed, "waits for fencing", "wait for fencing");
+    if (signs[SIGN_CRITICAL] > o->failed)
+        return of_groups(o, SIGN_CRITICAL, signs[SIGN_CRITICAL], "does not run", "do not run");
+    if (o->failed > 0)
+        return of_groups(o, SIGN_CRITICAL, o->failed, "has failed", "have failed");
+    if ((item = worst_item(o, SEVERITY_CRITICAL)) != NULL)
+        return (struct standing){SIGN_CRITICAL, item->title};
+    if (signs[SIGN_WARNING] > o->failing)
+        return of_groups(o, SIGN_WARNING, signs[SIGN_WARNING], "is not as wanted",
+                         "are not as wanted");
+    if ((item = worst_item(o, SEVERITY_WARNING)) != NULL)
+        return (struct standing){SIGN_WARNING, item->title};
+    if (signs[SIGN_BUSY] > 0)
+        return of_groups(o, SIGN_BUSY, signs[SIGN_BUSY], "is changing", "are changing");
+    return (struct standing){SIGN_OK, "All is well"};
+}
+
+/* Get "n1 is down" or "2 nodes are down"; NULL: none is, unless for maintenance. */
+static const char *nodes_down(struct overview *o)
+{
+    const char *title = NULL;
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < o->attention.count; i++)
+        if (o->attention.items[i].kind == ATTENTION_NODE_DOWN && count++ == 0)
+            title = o->attention.items[i].title;
+    return count > 1 ? arena_printf(&o->arena, "%u nodes are down", count) : title;
+}
+
+static struct standing verdict_of(struct overview *o)
+{
+    if (!o->facts.quorum)
+        return (struct standing){SIGN_CRITICAL,
+                                 "This node reaches no majority: nothing may run on it"};
+    const struct standing worst = worst_matter(o);
+    const char *down = nodes_down(o);
+    if (down == NULL)
+        return worst;
+    if (worst.sign != SIGN_CRITICAL && worst.sign != SIGN_WARNING)
+        return (struct standing){SIGN_WARNING, down};
+    return (struct standing){worst.sign, arena_printf(&o->arena, "%s, and %s", worst.word, down)};
+}
+
+/* ---------------------------------------------------------------- writing */
+
+static void write_tile(const struct overview *o, const struct tile *t, struct sink *s)
+{
+    const struct group *g = t->group;
+
+    sink_map(s, 4u + t->detailed);
+    sink_kv_str(s, "name", g->name);
+    sink_kv_str(s, "mark", sign_name(t->standing.sign));
+    sink_kv_str(s, "word", t->standing.word);
+    sink_kv_uint(s, "since_ms", g->since_ms);
+    if (!t->detailed)
+        return;
+    sink_kv_array(s, "resources", g->resource_count);
+    for (unsigned i = 0; i < g->resource_count; i++) {
+        sink_map(s, 2u + g->resources[i]->maintenance);
+        if (g->resources[i]->maintenance)
+            sink_kv_bool(s, "maintenance", true);
+        sink_kv_str(s, "name", g->resources[i]->name);
+        sink_kv_str(s, "mark", sign_name(standing_of_resource(g->resources[i], o->facts.quorum)));
+    }
+}
+
+static void write_tiles(const struct overview *o, const char *key, unsigned card, struct sink *s)
+{
+    sink_kv_array(s, key, o->first_tile[card + 1] - o->first_tile[card]);
+    for (unsigned i = o->first_tile[card]; i < o->first_tile[card + 1]; i++)
+        write_tile(o, &o->tiles[i], s);
+}
+
+/* Write the digest of a card's groups, and the groups unless the caller has them. Most changes
+ * concern one card, and all others would have to be converted, sent and parsed for nothing. */
+static void write_holdings(const struct overview *o, unsigned card, struct sink *s)
+{
+    struct bytes encoded = BYTES_INIT;
+    struct msgpack_sink m;
+    char digest[17];
+
+    msgpack_sink_init(&m, &encoded);
+    write_tiles(o, "groups", card, &m.sink);
+    snprintf(digest, sizeof digest, "%016" PRIx64, digest_bytes(encoded.data, encoded.len));
+    bytes_release(&encoded);
+    sink_kv_str(s, "digest", digest);
+    if (strstr(o->known, digest) == NULL)
+        write_tiles(o, "groups", card, s);
+    else
+        sink_kv_str(s, "groups", NULL);
+}
+
+static void write_cards(const struct overview *o, uint32_t leader, struct sink *s)
+{
+    sink_kv_array(s, "nodes", o->card_count);
+    for (unsigned i = 0; i < o->card_count; i++) {
+        const struct card *card = &o->cards[i];
+        const struct node *n = card->node;
+
+        sink_map(s, 10);
+        sink_kv_str(s, "name", card->name);
+        sink_kv_str(s, "mark", sign_name(card->standing.sign));
+        sink_kv_str(s, "word", card->standing.word);
+        sink_kv_uint(s, "since_ms", n != NULL && o->facts.quorum ? standing_node_since_ms(n) : 0);
+        sink_kv_bool(s, "leader", card->id == leader);
+        sink_kv_bool(s, "witness", n != NULL && n->witness);
+        sink_kv_bool(s, "paused", n != NULL && n->paused);
+        sink_kv_bool(s, "down", n != NULL && o->facts.quorum && n->state == NODE_DOWN);
+        write_holdings(o, i, s);
+    }
+}
+
+static void write_head(struct overview *o, uint32_t leader, struct sink *s)
+{
+    const struct view *v = o->view;
+    const char *name = cluster_name(v->cluster), *node = view_node_name(v, v->self);
+    const struct standing verdict = verdict_of(o);
+
+    /* A node that was started without a majority has not read its state yet. */
+    sink_kv_str(s, "name", name[0] == '\0' && v->config != NULL ? v->config->cluster : name);
+    sink_kv_str(s, "node", node == NULL && v->config != NULL ? v->config->node : node);
+    sink_kv_str(s, "leader", view_node_name(v, leader));
+    sink_kv_uint(s, "index", cluster_index(v->cluster));
+    sink_kv_uint(s, "now_ms", o->facts.now_ms);
+    sink_kv_bool(s, "quorum", o->facts.quorum);
+    sink_kv_bool(s, "past", v->consensus == NULL);
+    view_copy(v, s);
+    sink_kv_map(s, "verdict", 2);
+    sink_kv_str(s, "mark", sign_name(verdict.sign));
+    sink_kv_str(s, "text", verdict.word);
+    sink_kv_map(s, "counts", 4);
+    sink_kv_uint(s, "groups", o->tile_count);
+    sink_kv_uint(s, "groups_as_wanted", o->signs[SIGN_OK] + o->signs[SIGN_OFF]);
+    sink_kv_uint(s, "nodes", o->card_count);
+    sink_kv_uint(s, "nodes_up", o->nodes_up);
+}
+
+void view_overview(const struct view *v, uint64_t now_ms, const char *known, struct sink *s)
+{
+    struct overview o = {.view = v, .known = known};
+    uint32_t leader = v->consensus != NULL ? consensus_leader(v->consensus) : 0;
+
+    view_attention_facts(v, now_ms, &o.arena, &o.facts);
+    attention_find(&o.facts, &o.attention);
+    gather_cards(&o);
+    gather_tiles(&o);
+    sink_map(s, 14);
+    write_head(&o, leader, s);
+    sink_kv_array(s, "attention", o.attention.count);
+    for (unsigned i = 0; i < o.attention.count; i++) {
+        struct attention_item item = o.attention.items[i];
+
+        item.text = item.detail;
+        if (v->consensus == NULL)
+            item.action_count = 0;
+        view_attention_item(&item, s);
+    }
+    write_cards(&o, leader, s);
+    write_tiles(&o, "unplaced", o.card_count, s);
+    sink_str(s, "stories");
+    view_stories(v, o.facts.quorum, UINT64_MAX, STORIES_SHOWN, s);
+    free(o.tiles);
+    attention_release(&o.attention);
+    arena_release(&o.arena);
+}

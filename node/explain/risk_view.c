@@ -1,0 +1,296 @@
+#include "node/explain/risk_view.h"
+
+#include "base/bytes.h"
+#include "base/format/duration.h"
+#include "consensus/consensus.h"
+#include "node/views/quorum.h"
+
+enum { NAMED_MAX = 3 }; /* Names in one clause of a text. */
+
+/* The result of a node's loss. The worst comes last. */
+enum danger {
+    DANGER_NONE,
+    DANGER_UNKNOWN, /* There is no forecast yet. */
+    DANGER_PREEMPTS,
+    DANGER_BY_HAND,
+    DANGER_STRANDS,
+    DANGER_FAILS,
+    DANGER_STOPS_ALL,
+};
+
+struct node_risk {
+    const struct node *node;
+    bool stands;                     /* The node is up, and the cluster has a majority. */
+    enum danger danger;              /* DANGER_NONE unless it stands. */
+    const struct forecast *forecast; /* Never NULL; empty if there is nothing to tell. */
+};
+
+struct risks {
+    struct node_risk of[NODES_MAX];
+    unsigned count;
+    bool quorum;
+    struct arena arena;
+};
+
+static const struct forecast no_forecast;
+
+static enum danger danger_of(const struct forecast *f)
+{
+    if (f->fates[FATE_FAILS].count > 0)
+        return DANGER_FAILS;
+    if (f->fates[FATE_STRANDED].count > 0)
+        return DANGER_STRANDS;
+    if (f->fencing == FORECAST_BY_HAND)
+        return DANGER_BY_HAND;
+    return f->fates[FATE_PREEMPTED].count > 0 ? DANGER_PREEMPTS : DANGER_NONE;
+}
+
+static void gather(const struct view *v, const struct forecasts *f, struct risks *ret)
+{
+    ret->quorum = majority_stands(v);
+    for (const struct node *n = cluster_next_node(v->cluster, NULL); n != NULL;
+         n = cluster_next_node(v->cluster, n)) {
+        struct node_risk *r = &ret->of[ret->count++];
+        enum consensus_role role;
+
+        *r = (struct node_risk){n, ret->quorum && n->state != NODE_DOWN, DANGER_NONE, &no_forecast};
+        if (!r->stands)
+            continue;
+        if (consensus_role_of(v->consensus, n->id, &role) && role == CONSENSUS_VOTER &&
+            !majority_outlives(v, UINT64_C(1) << (r - ret->of))) {
+            r->danger = DANGER_STOPS_ALL;
+            continue;
+        }
+        for (unsigned i = 0; i < f->count; i++)
+            r->forecast = f->of[i].node == n->id ? &f->of[i] : r->forecast;
+        r->danger = r->forecast == &no_forecast ? DANGER_UNKNOWN : danger_of(r->forecast);
+    }
+}
+
+static const char *danger_mark(enum danger danger)
+{
+    return danger == DANGER_NONE ? "ok" : danger == DANGER_UNKNOWN ? "busy" : "warning";
+}
+
+/* ------------------------------------------------------------------ texts */
+
+/* Get "a", "a and b", "a, b and c", "a, b, c and 4 more". `names` has NAMED_MAX, or `count`. */
+static const char *listed(struct arena *a, const char *const names[], unsigned count,
+                          const char *conjunction)
+{
+    const char *text = names[0];
+
+    for (unsigned i = 1; i < count && i < NAMED_MAX; i++)
+        text = i + 1 < count ? arena_printf(a, "%s, %s", text, names[i])
+                             : arena_printf(a, "%s %s %s", text, conjunction, names[i]);
+    if (count <= NAMED_MAX)
+        return text;
+    return arena_printf(a, "%s %s %u more", text, conjunction, count - NAMED_MAX);
+}
+
+/* Get the groups of `f`, of which there is at least one, followed by the verb that fits. */
+static const char *clause(struct arena *a, const struct fated *f, const char *one, const char *many)
+{
+    const char *names[NAMED_MAX];
+
+    for (unsigned i = 0; i < NAMED_MAX; i++)
+        names[i] = f->first[i].name;
+    return arena_printf(a, "%s %s", listed(a, names, f->count, "and"), f->count == 1 ? one : many);
+}
+
+static const char *stranded_clause(struct arena *a, const struct forecast *f)
+{
+    return clause(a, &f->fates[FATE_STRANDED], "has nowhere to go", "have nowhere to go");
+}
+
+static const char *fails_clause(struct arena *a, const struct forecast *f)
+{
+    return clause(a, &f->fates[FATE_FAILS], "cannot start again", "cannot start again");
+}
+
+static const char *preempted_clause(struct arena *a, const struct forecast *f)
+{
+    return clause(a, &f->fates[FATE_PREEMPTED], "is stopped to make room",
+                  "are stopped to make room");
+}
+
+static const char *wait_name(const struct fated_group *g)
+{
+    return g->wait == CAUSE_ENDING ? "TerminateBudget" : "ResiliencyPeriod";
+}
+
+static const char *waits_clause(struct arena *a, const struct fated *f)
+{
+    const struct fated_group *g = &f->first[0];
+
+    if (f->count > 1)
+        return clause(a, f, "", "wait first");
+    return arena_printf(a, "%s waits %s first (%s)", g->name, text_duration(a, g->wait_ms),
+                        wait_name(g));
+}
+
+static const char *moves_clause(struct arena *a, const struct fated *f)
+{
+    const char *text = "";
+
+    if (f->count > NAMED_MAX)
+        return arena_printf(a, "%u groups go on elsewhere", f->count);
+    for (unsigned i = 0; i < f->count; i++)
+        text = arena_printf(a, "%s%s%s → %s", text, i > 0 ? ", " : "", f->first[i].name,
+                            f->first[i].to);
+    return text;
+}
+
+/* Get what follows "If it fails now:", the worst first. */
+static const char *forecast_text(struct arena *a, const struct forecast *f)
+{
+    static const char *const before[] = {
+        [FORECAST_UNFENCED] = "",
+        [FORECAST_BY_DEVICE] = "once it is fenced, ",
+        [FORECAST_BY_HAND] = "nothing moves until you confirm that it is off; then ",
+    };
+    const struct fated *fates = f->fates;
+    const char *clauses[FATE_COUNT], *text = before[f->fencing];
+    unsigned count = 0;
+
+    if (fates[FATE_FAILS].count > 0)
+        clauses[count++] = fails_clause(a, f);
+    if (fates[FATE_STRANDED].count > 0)
+        clauses[count++] = stranded_clause(a, f);
+    if (fates[FATE_MOVES].count > 0)
+        clauses[count++] = moves_clause(a, &fates[FATE_MOVES]);
+    if (fates[FATE_PREEMPTED].count > 0)
+        clauses[count++] = preempted_clause(a, f);
+    if (fates[FATE_WAITS].count > 0)
+        clauses[count++] = waits_clause(a, &fates[FATE_WAITS]);
+    if (fates[FATE_UNSTARTED].count > 0)
+        clauses[count++] = clause(a, &fates[FATE_UNSTARTED], "stays offline (Priority 0)",
+                                  "stay offline (Priority 0)");
+    if (fates[FATE_UNWANTED].count > 0)
+        clauses[count++] = clause(a, &fates[FATE_UNWANTED], "is not started again (wanted Offline)",
+                                  "are not started again (wanted Offline)");
+    if (fates[FATE_RETRIED].count > 0)
+        clauses[count++] = clause(a, &fates[FATE_RETRIED], "(Failed) is tried elsewhere",
+                                  "(Failed) are tried elsewhere");
+    for (unsigned i = 0; i < count; i++)
+        text = arena_printf(a, "%s%s%s", text, i > 0 ? "; " : "", clauses[i]);
+    return count > 0 ? text : "no group is affected";
+}
+
+static const char *node_text(struct risks *all, const struct node_risk *r)
+{
+    if (!r->stands)
+        return all->quorum ? "it is down already" : "there is no majority";
+    if (r->danger == DANGER_STOPS_ALL)
+        return "everything stops";
+    if (r->danger == DANGER_UNKNOWN)
+        return "not worked out yet";
+    return forecast_text(&all->arena, r->forecast);
+}
+
+/* Get the sentence, without its full stop, about the nodes whose loss means `worst`. */
+static const char *summary(struct risks *all, enum danger worst)
+{
+    struct arena *a = &all->arena;
+    const struct forecast *f = &no_forecast;
+    const char *names[NODES_MAX] = {0};
+    unsigned count = 0;
+
+    if (worst == DANGER_NONE)
+        return "Any one node may fail";
+    if (worst == DANGER_UNKNOWN)
+        return "What a failure would do is being worked out";
+    for (unsigned i = 0; i < all->count; i++) {
+        if (all->of[i].danger != worst)
+            continue;
+        names[count++] = all->of[i].node->name;
+        f = all->of[i].forecast;
+    }
+    const char *effect = "everything stops";
+    if (worst == DANGER_FAILS)
+        effect = count == 1 ? fails_clause(a, f) : "some groups cannot start again";
+    else if (worst == DANGER_STRANDS)
+        effect = count == 1 ? stranded_clause(a, f) : "some groups have nowhere to go";
+    else if (worst == DANGER_BY_HAND)
+        effect = "its groups wait until you confirm that it is off";
+    else if (worst == DANGER_PREEMPTS)
+        effect = count == 1 ? preempted_clause(a, f) : "some groups are stopped to make room";
+    return arena_printf(a, "If %s fails now, %s", listed(a, names, count, "or"), effect);
+}
+
+/* ----------------------------------------------------------------- answer */
+
+static void write_fated(enum fate fate, const struct fated *f, struct sink *s)
+{
+    static const char *const keys[FATE_COUNT][2] = {
+        [FATE_STRANDED] = {"stranded", "stranded_count"},
+        [FATE_FAILS] = {"failing", "failing_count"},
+        [FATE_UNWANTED] = {"unwanted", "unwanted_count"},
+        [FATE_UNSTARTED] = {"unstarted", "unstarted_count"},
+        [FATE_PREEMPTED] = {"preempted", "preempted_count"},
+        [FATE_WAITS] = {"waits", "wait_count"},
+        [FATE_MOVES] = {"moves", "move_count"},
+        [FATE_RETRIED] = {"retried", "retried_count"},
+    };
+    unsigned named = f->count < FORECAST_NAMES_MAX ? f->count : FORECAST_NAMES_MAX;
+
+    sink_kv_array(s, keys[fate][0], named);
+    for (const struct fated_group *g = f->first; g < f->first + named; g++) {
+        if (fate == FATE_MOVES) {
+            sink_map(s, 2);
+            sink_kv_str(s, "group", g->name);
+            sink_kv_str(s, "to", g->to);
+        } else if (fate == FATE_WAITS) {
+            sink_map(s, 3);
+            sink_kv_str(s, "group", g->name);
+            sink_kv_str(s, "for", wait_name(g));
+            sink_kv_uint(s, "ms", g->wait_ms);
+        } else {
+            sink_str(s, g->name);
+        }
+    }
+    sink_kv_uint(s, keys[fate][1], f->count);
+}
+
+static void write_node(struct risks *all, const struct node_risk *r, struct sink *s)
+{
+    static const char *const fencing[] = {
+        [FORECAST_BY_DEVICE] = "device", [FORECAST_BY_HAND] = "by-hand"};
+
+    sink_map(s, 5 + 2 * FATE_COUNT);
+    sink_kv_str(s, "name", r->node->name);
+    sink_kv_str(s, "mark", r->stands ? danger_mark(r->danger) : "off");
+    sink_kv_str(s, "text", node_text(all, r));
+    sink_kv_bool(s, "stops_all", r->danger == DANGER_STOPS_ALL);
+    sink_kv_str(s, "fencing", fencing[r->forecast->fencing]);
+    for (enum fate fate = 0; fate < FATE_COUNT; fate++)
+        write_fated(fate, &r->forecast->fates[fate], s);
+}
+
+void view_risk(const struct view *v, const struct forecasts *f, bool current, struct sink *s)
+{
+    struct risks all = {0};
+    enum danger worst = DANGER_NONE;
+    uint64_t now_ms = cluster_now_ms(v->cluster);
+    const char *text = "Without a majority this node cannot tell what a failure would do.",
+               *age = "";
+
+    gather(v, f, &all);
+    for (unsigned i = 0; i < all.count; i++)
+        worst = all.of[i].danger > worst ? all.of[i].danger : worst;
+    if (!current && worst != DANGER_STOPS_ALL && worst != DANGER_UNKNOWN && now_ms > f->stamp_ms)
+        age = arena_printf(&all.arena, " (as of %s ago)",
+                           text_duration(&all.arena, now_ms - f->stamp_ms));
+    if (all.quorum)
+        text = arena_printf(&all.arena, "%s%s.", summary(&all, worst), age);
+    sink_map(s, 6);
+    sink_kv_uint(s, "index", all.quorum ? f->index : cluster_index(v->cluster));
+    sink_kv_bool(s, "current", current);
+    sink_kv_bool(s, "quorum", all.quorum);
+    sink_kv_str(s, "mark", all.quorum ? danger_mark(worst) : "critical");
+    sink_kv_str(s, "text", text);
+    sink_kv_array(s, "nodes", all.count);
+    for (unsigned i = 0; i < all.count; i++)
+        write_node(&all, &all.of[i], s);
+    arena_release(&all.arena);
+}

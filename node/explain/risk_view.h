@@ -1,0 +1,20 @@
+/* The answer to cluster.risk, made of forecasts and of the present state. Only the forecasts may be
+ * old: which nodes are up, and which of them the majority needs, is always told as of now. */
+#ifndef HOLDFAST_NODE_EXPLAIN_RISK_VIEW_H
+#define HOLDFAST_NODE_EXPLAIN_RISK_VIEW_H
+
+#include "node/explain/forecast.h"
+#include "node/views/views.h"
+
+/* The forecasts for the nodes that were up in one state. A zeroed struct has none. */
+struct forecasts {
+    uint64_t index, stamp_ms; /* Of that state. */
+    struct forecast *of;      /* In `arena`. */
+    unsigned count;
+    struct arena arena;
+};
+
+/* `current`: nothing that matters has changed between the forecasts and the call. */
+void view_risk(const struct view *v, const struct forecasts *f, bool current, struct sink *s);
+
+#endif

@@ -1,0 +1,145 @@
+#include "node/explain/settings_warnings.h"
+
+#include <string.h>
+
+#include "base/format/shell_quote.h"
+#include "base/text.h"
+#include "groupmgr/claim.h"
+#include "groupmgr/double_run.h"
+#include "node/commands/build.h"
+#include "node/commands/startable.h"
+#include "node/executor/stop_timeouts.h"
+#include "resources/schema/types.h"
+#include "resources/types/systemd/given.h"
+
+/* ------------------------------------------------------------------- rivals */
+
+/* Get the claim of a resource of `type` that has `p`, which may be NULL, as its claim_property().
+ */
+static struct claim claim_by(const char *type, const struct property *p)
+{
+    return claim_of(type, p != NULL && p->type == PROPERTY_SZ && p->text_len > 0 ? p->text : "");
+}
+
+static bool claims_too(const struct resource *r, const struct claim *claim)
+{
+    const char *property = claim_property(r->type);
+
+    for (unsigned i = 0; property != NULL && i < r->property_count; i++) {
+        if (name_equal(r->properties[i].name, property)) {
+            const struct claim own = claim_by(r->type, &r->properties[i]);
+
+            return claim_compare(&own, claim) == 0;
+        }
+    }
+    return false;
+}
+
+/* Return whether the claim is a link-local address that `other` has on another interface. */
+static bool is_on_other_link(const struct cluster *c, const struct command *cmd,
+                             const struct claim *claim, const struct resource *other)
+{
+    const struct resource *r = cluster_resource_by_name(c, cmd->name);
+    const struct property *given = build_given_in(cmd, "Interface");
+    const char *own = r != NULL ? resource_private_text(r, "Interface") : "";
+    const char *theirs = resource_private_text(other, "Interface");
+
+    if (given != NULL)
+        own = given->text_len > 0 ? given->text : "";
+    return (strncmp(claim->name, "169.254.", 8) == 0 ||
+            (claim->ipv6[0] == 0xfe && (claim->ipv6[1] & 0xc0) == 0x80)) &&
+           own[0] != '\0' && theirs[0] != '\0' && strcmp(own, theirs) != 0;
+}
+
+/* Tell of a resource of another group than `own` that names the same disk, address, guest or unit.
+ * The two groups may be on two nodes, and a node finds only what runs on itself. This is no
+ * refusal: each group may be bound to a node with a disk or a unit of its own. */
+static const char *rival(const struct cluster *c, const struct command *cmd, const char *type,
+                         const struct group *own, struct arena *a)
+{
+    const char *property = claim_property(type);
+    const struct claim claim =
+        claim_by(type, property != NULL ? build_given_in(cmd, property) : NULL);
+    const struct group *g = NULL;
+
+    while (claim.len > 0 && (g = cluster_next_group(c, g)) != NULL)
+        for (unsigned i = 0; g != own && i < g->resource_count; i++)
+            if (claims_too(g->resources[i], &claim) &&
+                !is_on_other_link(c, cmd, &claim, g->resources[i]))
+                return claim_warning(a, &claim, g->resources[i]->name, g->name);
+    return NULL;
+}
+
+/* ------------------------------------------------------------------- faults */
+
+/* Report a fault that the resource was stored with; startable.h refuses new ones. A resource may
+ * get its required properties one by one, so their lack counts only if the resource runs. */
+static const char *wrong_value(const struct command *cmd, const struct type *t,
+                               const struct resource *r, struct arena *a)
+{
+    char lack[NAME_BYTES_MAX];
+
+    if (t == NULL || cmd->settings.properties.count == 0)
+        return NULL;
+    const struct value after = properties_map(&cmd->settings.properties, r, a);
+    bool lacks = type_check_required(t, &after, lack, sizeof lack) != 0;
+    if (lacks && r != NULL && r->state == RESOURCE_ONLINE)
+        return arena_printf(a, "it runs, and cannot come online again after a stop or failover: %s",
+                            lack);
+    const char *fault = lacks ? NULL : type_start_fault(t, &after, a);
+    return fault != NULL ? arena_printf(a, "it cannot come online: %s", fault) : NULL;
+}
+
+const char *misgiving_of_settings(const struct cluster *c, const struct command *cmd,
+                                  struct arena *a)
+{
+    bool is_new = cmd->kind == COMMAND_RESOURCE_CREATE;
+    const struct resource *r = is_new ? NULL : cluster_resource_by_name(c, cmd->name);
+
+    if (!is_new && r == NULL)
+        return NULL;
+    const struct resource *lost = double_run_suspect(c, cmd);
+    if (lost != NULL)
+        return arena_printf(
+            a,
+            "resource %s may still run on %s: if %s is the same service or uses the "
+            "same data, do not start it until that node is off",
+            lost->name, cluster_node(c, lost->group->owner)->name, cmd->name);
+    const char *type = is_new ? cmd->settings.type : r->type;
+    const char *wrong = wrong_value(cmd, type_find(type), r, a);
+    if (wrong != NULL)
+        return wrong;
+    return rival(c, cmd, type, is_new ? cluster_group_by_name(c, cmd->settings.group) : r->group,
+                 a);
+}
+
+const char *misgiving_of_start(const struct resource *r, struct arena *a)
+{
+    const struct type *t = type_find(r->type);
+
+    return t != NULL ? startable_fault(t, r, a) : NULL;
+}
+
+/* ---------------------------------------------------------------- deletions */
+
+/* A unit keeps the drop-in of resources/types/systemd/gate.h. */
+const char *misgiving_of_deletion(const struct resource *r, struct arena *a)
+{
+    if (type_find(r->type) != type_find("systemd"))
+        return NULL;
+    for (unsigned i = 0; i < r->property_count; i++) {
+        const struct property *p = &r->properties[i];
+
+        if (!name_equal(p->name, "ServiceName") || p->type != PROPERTY_SZ || p->text_len == 0 ||
+            given_unit_fault(p->text, a) != NULL)
+            continue;
+        const char *unit = given_unit_name(p->text, a);
+        const char *path = arena_printf(a, "/run/systemd/system/%s.d/zz-holdfast.conf", unit);
+        return arena_printf(
+            a,
+            "a node that has run %s refuses to start it until its next boot: to use "
+            "it without the cluster, run `rm -f %s && systemctl daemon-reload` there",
+            unit, shell_path(path).text);
+    }
+    return NULL;
+}

@@ -1,0 +1,142 @@
+/* Stories, as the API shows them: docs/api/overview.md. */
+#include <stdlib.h>
+
+#include "base/memory.h"
+#include "node/stories/stories.h"
+#include "node/stories/text.h"
+#include "node/views/badge.h"
+#include "node/views/private.h"
+
+enum { BRIEF_EFFECTS = 8 };
+
+/* An effect, and how its group stands. */
+struct line {
+    const struct effect *effect;
+    struct standing standing; /* Has a word only if the effect is open. */
+};
+
+/* An open effect has the mark that its group has now, so nothing stays red after it was mended. */
+static struct line line_of(const struct view *v, const struct effect *effect, bool quorum,
+                           struct arena *a)
+{
+    const struct group *g = effect->open ? cluster_group(v->cluster, effect->group) : NULL;
+
+    if (g != NULL)
+        return (struct line){effect, standing_of_group(v, g, quorum, a)};
+    return (struct line){effect, {telling_sign_of_effect(effect), "deleted"}};
+}
+
+/* The worst comes first, then the longest absence. */
+static int compare_lines(const void *first, const void *second)
+{
+    const struct line *a = first, *b = second;
+
+    if (a->standing.sign != b->standing.sign)
+        return a->standing.sign < b->standing.sign ? -1 : 1;
+    if (a->effect->away_ms != b->effect->away_ms)
+        return a->effect->away_ms > b->effect->away_ms ? -1 : 1;
+    if (a->effect->group != b->effect->group)
+        return a->effect->group < b->effect->group ? -1 : 1;
+    return a->effect->index < b->effect->index ? -1 : a->effect->index > b->effect->index;
+}
+
+/* Put the worst `room` effects into `lines`, in order. */
+static void rank(const struct view *v, const struct story *story, bool quorum, struct line *lines,
+                 unsigned room, struct arena *a)
+{
+    for (unsigned i = 0; i < room; i++)
+        lines[i] = line_of(v, story->effects[i], quorum, a);
+    qsort(lines, room, sizeof *lines, compare_lines);
+    for (unsigned i = room; i < story->effect_count; i++) {
+        const struct line line = line_of(v, story->effects[i], quorum, a);
+        unsigned at = room;
+
+        for (; at > 0 && compare_lines(&line, &lines[at - 1]) < 0; at--)
+            if (at < room)
+                lines[at] = lines[at - 1];
+        if (at < room)
+            lines[at] = line;
+    }
+}
+
+static void write_line(const struct line *line, struct arena *a, struct sink *s)
+{
+    const struct effect *effect = line->effect;
+
+    sink_map(s, 6);
+    sink_kv_str(s, "group", effect->name);
+    sink_kv_str(s, "mark", sign_name(line->standing.sign));
+    sink_kv_str(s, "from", effect->from);
+    sink_kv_str(s, "to", effect->to);
+    sink_kv_str(s, "text", telling_of_effect(effect, line->standing.word, a));
+    sink_str(s, "away_ms");
+    if (effect->open || effect->unknown)
+        sink_nil(s);
+    else
+        sink_uint(s, effect->away_ms);
+}
+
+static void write_story(const struct view *v, const struct story *story, bool quorum, bool whole,
+                        struct sink *s)
+{
+    unsigned count = story->effect_count;
+    unsigned shown = whole || count < BRIEF_EFFECTS ? count : BRIEF_EFFECTS;
+    struct line *lines = xmalloc((shown + 1) * sizeof *lines);
+    struct arena a = {0};
+    struct telling t = telling_of_story(story, &a);
+
+    rank(v, story, quorum, lines, shown, &a);
+    if (shown > 0 && lines[0].standing.sign < t.sign && !sign_is_as_wanted(lines[0].standing.sign))
+        t.sign = lines[0].standing.sign;
+    sink_map(s, whole ? 17 : 15);
+    sink_kv_uint(s, "id", story->id);
+    sink_kv_uint(s, "index", story->index);
+    sink_kv_uint(s, "stamp_ms", story->stamp_ms);
+    sink_kv_uint(s, "position", story->position);
+    sink_kv_uint(s, "latest_ms", story->position_ms);
+    sink_kv_str(s, "kind", t.kind);
+    sink_kv_str(s, "mark", sign_name(t.sign));
+    sink_kv_str(s, "title", t.title);
+    sink_kv_str(s, "text", t.text);
+    sink_kv_str(s, "object", object_kind_name(story->object));
+    sink_kv_str(s, "name", story->name);
+    view_authorship(v, "by", story->by, s);
+    sink_kv_bool(s, "incomplete", story->incomplete);
+    sink_kv_uint(s, "count", count);
+    sink_kv_array(s, "effects", shown);
+    for (unsigned i = 0; i < shown; i++)
+        write_line(&lines[i], &a, s);
+    if (whole) {
+        sink_kv_bool(s, "more_events", story->has_more_events);
+        sink_kv_array(s, "events", story->event_count);
+        for (unsigned i = 0; i < story->event_count; i++)
+            view_event(v, &story->events[i]->event, story->events[i]->number, true, s);
+    }
+    arena_release(&a);
+    free(lines);
+}
+
+void view_stories(const struct view *v, bool quorum, uint64_t before, uint32_t limit,
+                  struct sink *s)
+{
+    const struct story *stories[STORIES_MAX];
+    uint32_t count = v->chronicle != NULL ? chronicle_list(v->chronicle, before, stories) : 0;
+
+    if (count > limit)
+        count = limit;
+    sink_array(s, count);
+    for (uint32_t i = 0; i < count; i++)
+        write_story(v, stories[i], quorum, false, s);
+}
+
+bool view_story(const struct view *v, bool quorum, uint64_t id, struct sink *s)
+{
+    const struct story *story = v->chronicle != NULL ? chronicle_newest(v->chronicle) : NULL;
+
+    while (story != NULL && story->id != id)
+        story = story->older;
+    if (story == NULL)
+        return false;
+    write_story(v, story, quorum, true, s);
+    return true;
+}

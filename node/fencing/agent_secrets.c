@@ -1,0 +1,149 @@
+#include "node/fencing/agent_secrets.h"
+
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/memory.h"
+#include "base/secret.h"
+#include "resources/os/secret_values.h"
+
+struct fence_files {
+    uv_async_t wake;
+    uv_timer_t timer;
+    fence_files_done done;
+    void *data;
+
+    /* The thread's alone until it has sent `wake`. */
+    struct secrets secrets;
+    struct fence_call call; /* In the arena of `secrets`. */
+    struct fence_parameter *parameters;
+
+    pthread_mutex_t lock;
+    unsigned holders; /* The two handles, and the thread. The last one frees. */
+    bool closing;     /* `wake` must not be sent any more. */
+};
+
+static bool names_file(const struct fence_parameter *p)
+{
+    return !secret_may_show(p->name) && secret_path(p->value) != NULL;
+}
+
+bool fence_call_has_files(const struct fence_call *call)
+{
+    for (unsigned i = 0; i < call->parameter_count; i++)
+        if (names_file(&call->parameters[i]))
+            return true;
+    return false;
+}
+
+static void let_go(struct fence_files *f)
+{
+    pthread_mutex_lock(&f->lock);
+    bool is_last = --f->holders == 0;
+    pthread_mutex_unlock(&f->lock);
+    if (!is_last)
+        return;
+    pthread_mutex_destroy(&f->lock);
+    secrets_release(&f->secrets);
+    free(f);
+}
+
+static void wake_loop(struct fence_files *f)
+{
+    pthread_mutex_lock(&f->lock);
+    if (!f->closing)
+        uv_async_send(&f->wake);
+    pthread_mutex_unlock(&f->lock);
+}
+
+static void *read_all(void *data)
+{
+    struct fence_files *f = data;
+
+    for (unsigned i = 0; i < f->call.parameter_count; i++) {
+        struct fence_parameter *p = &f->parameters[i];
+
+        if (!names_file(p))
+            continue;
+        if (!secrets_read(&f->secrets, p->name, p->value))
+            break;
+        p->value = secrets_text(&f->secrets, p->name, &f->secrets.arena);
+    }
+    wake_loop(f);
+    let_go(f);
+    return NULL;
+}
+
+static void on_closed(uv_handle_t *handle)
+{
+    let_go(handle->data);
+}
+
+void fence_files_cancel(struct fence_files *f)
+{
+    pthread_mutex_lock(&f->lock);
+    f->closing = true;
+    pthread_mutex_unlock(&f->lock);
+    uv_close((uv_handle_t *)&f->wake, on_closed);
+    uv_close((uv_handle_t *)&f->timer, on_closed);
+}
+
+static void on_read(uv_async_t *wake)
+{
+    struct fence_files *f = wake->data;
+    uint64_t left_ms = uv_timer_get_due_in(&f->timer);
+
+    fence_files_cancel(f);
+    f->call.timeout_ms = left_ms > 0 ? (unsigned)left_ms : 1;
+    f->done(f->secrets.why[0] == '\0' ? &f->call : NULL, FENCE_FAILED, f->secrets.why, f->data);
+}
+
+static void on_timeout(uv_timer_t *timer)
+{
+    struct fence_files *f = timer->data;
+
+    fence_files_cancel(f);
+    f->done(NULL, FENCE_TIMEOUT, "the file of a secret was not read in time", f->data);
+}
+
+static void copy_call(struct fence_files *f, const struct fence_call *call)
+{
+    struct arena *a = &f->secrets.arena;
+
+    f->parameters = arena_alloc(a, call->parameter_count * sizeof *f->parameters);
+    for (unsigned i = 0; i < call->parameter_count; i++) {
+        f->parameters[i].name = arena_printf(a, "%s", call->parameters[i].name);
+        f->parameters[i].value = arena_printf(a, "%s", call->parameters[i].value);
+    }
+    f->call = *call;
+    f->call.agent = arena_printf(a, "%s", call->agent);
+    f->call.action = arena_printf(a, "%s", call->action);
+    f->call.node = call->node != NULL ? arena_printf(a, "%s", call->node) : NULL;
+    f->call.parameters = f->parameters;
+}
+
+struct fence_files *fence_files_read(uv_loop_t *loop, const struct fence_call *call,
+                                     fence_files_done done, void *data)
+{
+    struct fence_files *f = xcalloc(1, sizeof *f);
+    pthread_t thread;
+
+    f->done = done;
+    f->data = data;
+    f->holders = 3;
+    copy_call(f, call);
+    pthread_mutex_init(&f->lock, NULL);
+    uv_async_init(loop, &f->wake, on_read);
+    uv_timer_init(loop, &f->timer);
+    f->wake.data = f->timer.data = f;
+    uv_timer_start(&f->timer, on_timeout, call->timeout_ms, 0);
+    if (pthread_create(&thread, NULL, read_all, f) == 0) {
+        pthread_detach(thread);
+        return f;
+    }
+    snprintf(f->secrets.why, sizeof f->secrets.why, "no thread is left to read a secret's file");
+    f->holders--;
+    wake_loop(f);
+    return f;
+}

@@ -1,0 +1,26 @@
+/* Reads the secret parameters of a fence agent's call that are given as "file:/path".
+ *
+ * Each reading has a thread of its own. It does not use libuv's pool: a file on a hanging disk
+ * would take one more thread of the pool with each attempt to fence, until the log could not be
+ * written any more. Loop thread only. */
+#ifndef HOLDFAST_NODE_FENCING_AGENT_SECRETS_H
+#define HOLDFAST_NODE_FENCING_AGENT_SECRETS_H
+
+#include "node/fencing/fence_agent.h"
+
+struct fence_files;
+
+bool fence_call_has_files(const struct fence_call *call);
+
+/* `call` has the files' contents in place of their paths, and what is left of its time. If it is
+ * NULL, `outcome` and `why` tell the failure. All is borrowed during the callback. */
+typedef void (*fence_files_done)(const struct fence_call *call, enum fence_outcome outcome,
+                                 const char *why, void *data);
+
+/* Read the files of `call`, which is copied. `done` is called once, later, within the call's
+ * time. */
+struct fence_files *fence_files_read(uv_loop_t *loop, const struct fence_call *call,
+                                     fence_files_done done, void *data);
+void fence_files_cancel(struct fence_files *f); /* `done` is not called. */
+
+#endif

@@ -1,0 +1,259 @@
+#include "node/fencing/agents.h"
+
+#include <assert.h>
+#include <dirent.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/memory.h"
+#include "base/text.h"
+#include "base/value.h"
+#include "node/fencing/agent_metadata.h"
+
+enum { ANSWER_MS = 15000, AGAIN_MS = 60000 };
+
+struct agent {
+    char *name;
+    bool has_answered;
+    uint64_t asked_ms; /* When the last question ended. */
+    struct fence_metadata metadata;
+    struct agent *next;
+};
+
+struct question {
+    struct fence_agents *agents;
+    char *name;
+    struct fence_agent *run;
+    fence_agents_checked done; /* NULL: no caller waits. */
+    void *data;
+    struct question *next, **at;
+};
+
+struct fence_agents {
+    uv_loop_t *loop;
+    struct agent *known;
+    struct question *questions;
+    bool closing;
+};
+
+static struct agent *agent_find(const struct fence_agents *a, const char *name)
+{
+    struct agent *g = a->known;
+
+    while (g != NULL && strcmp(g->name, name) != 0)
+        g = g->next;
+    return g;
+}
+
+static bool is_being_asked(const struct fence_agents *a, const char *name)
+{
+    const struct question *q = a->questions;
+
+    while (q != NULL && strcmp(q->name, name) != 0)
+        q = q->next;
+    return q != NULL;
+}
+
+/* Note the answer of an agent. If `text` is NULL, the agent gave no answer, and its last answer
+ * stays in force. */
+static const struct agent *agent_note(struct fence_agents *a, const char *name, const char *text)
+{
+    struct agent *g = agent_find(a, name);
+
+    if (g == NULL) {
+        g = xcalloc(1, sizeof *g);
+        g->name = xstrdup(name);
+        g->next = a->known;
+        a->known = g;
+    }
+    g->asked_ms = clock_boot_ms();
+    if (text == NULL)
+        return g;
+    g->has_answered = true;
+    fence_metadata_read(text, &g->metadata);
+    return g;
+}
+
+/* -------------------------------------------------------------------- asking */
+
+static void tell(const struct agent *g, fence_agents_checked done, void *data)
+{
+    char why[300];
+
+    if (!g->metadata.on_target) {
+        done(0, NULL, data);
+        return;
+    }
+    snprintf(why, sizeof why,
+             "%.100s cannot be used: its metadata says that it must run on the node that is fenced "
+             "(on_target), which a lost node cannot do. Use an agent that switches the power",
+             g->name);
+    done(ERROR_NOT_SUPPORTED, why, data);
+}
+
+static void question_free(struct question *q)
+{
+    *q->at = q->next;
+    if (q->next != NULL)
+        q->next->at = q->at;
+    free(q->name);
+    free(q);
+}
+
+static void on_answer(enum fence_outcome outcome, const char *text, void *data)
+{
+    struct question *q = data;
+    const struct agent *g = agent_note(q->agents, q->name, outcome == FENCE_DONE ? text : NULL);
+    fence_agents_checked done = q->done;
+    void *waiting = q->data;
+
+    question_free(q);
+    if (done != NULL)
+        tell(g, done, waiting);
+}
+
+static void ask(struct fence_agents *a, const char *name, fence_agents_checked done, void *data)
+{
+    struct fence_call call = {
+        .agent = name, .action = "metadata", .timeout_ms = ANSWER_MS, .whole = true};
+    struct question *q = xcalloc(1, sizeof *q);
+
+    *q = (struct question){.agents = a, .name = xstrdup(name), .done = done, .data = data};
+    q->next = a->questions;
+    q->at = &a->questions;
+    if (q->next != NULL)
+        q->next->at = &q->next;
+    a->questions = q;
+    if (fence_agent_start(a->loop, &call, on_answer, q, &q->run) != 0)
+        on_answer(FENCE_FAILED, "", q);
+}
+
+void fence_agents_check(struct fence_agents *a, const char *agent, fence_agents_checked done,
+                        void *data)
+{
+    if (a->closing)
+        done(ERROR_CLUSTER_NODE_SHUTTING_DOWN, NULL, data);
+    else if (!fence_agent_exists(agent))
+        done(ERROR_FILE_NOT_FOUND, NULL, data);
+    else
+        ask(a, agent, done, data);
+}
+
+static int is_agent(const struct dirent *entry)
+{
+    return strncmp(entry->d_name, "fence_", 6) == 0;
+}
+
+/* List the installed agents. Returns their number, or a value below 1 if there are none. */
+static int agents_scan(struct dirent ***ret)
+{
+    *ret = NULL;
+    return scandir("/usr/sbin", ret, is_agent, alphasort);
+}
+
+bool fence_agents_are_installed(void)
+{
+    struct dirent **entries;
+    int count = agents_scan(&entries);
+
+    for (int i = 0; i < count; i++)
+        free(entries[i]);
+    free(entries);
+    return count > 0;
+}
+
+void fence_agents_list(struct sink *s)
+{
+    struct dirent **entries;
+    int count = agents_scan(&entries);
+
+    sink_array(s, count > 0 ? (uint32_t)count : 0);
+    for (int i = 0; i < count; i++) {
+        sink_map(s, 1);
+        sink_kv_str(s, "name", entries[i]->d_name);
+        free(entries[i]);
+    }
+    free(entries);
+}
+
+/* --------------------------------------------------------------------- using */
+
+static bool is_due(const struct agent *g)
+{
+    return g == NULL || (!g->has_answered && clock_boot_ms() > g->asked_ms + AGAIN_MS);
+}
+
+static bool has_own_time(const struct fence_device *d)
+{
+    for (unsigned i = 0; i < d->value_count; i++)
+        if (name_equal(d->values[i].name, "FenceTimeout"))
+            return true;
+    return false;
+}
+
+void fence_agents_learn(struct fence_agents *a, const struct fence_device *d)
+{
+    const char *name = fence_device_agent(d);
+
+    if (a->questions == NULL && !a->closing && !has_own_time(d) && is_due(agent_find(a, name)))
+        ask(a, name, NULL, NULL);
+}
+
+unsigned fence_agents_call_ms(struct fence_agents *a, const struct fence_device *d,
+                              const char *action, const struct fence_parameter *parameters,
+                              unsigned count)
+{
+    const char *name = fence_device_agent(d);
+    unsigned preset_ms = fence_device_number(d, "FenceTimeout");
+    const struct agent *g;
+
+    if (has_own_time(d))
+        return preset_ms;
+    if (agent_find(a, name) == NULL && !is_being_asked(a, name) && !a->closing)
+        ask(a, name, NULL, NULL);
+    g = agent_find(a, name);
+    if (g == NULL)
+        return a->closing ? preset_ms : 0;
+    return fence_call_ms(&g->metadata.times, action, parameters, count, preset_ms);
+}
+
+/* ------------------------------------------------------- opening and closing */
+
+struct fence_agents *fence_agents_open(uv_loop_t *loop)
+{
+    struct fence_agents *a = xcalloc(1, sizeof *a);
+
+    a->loop = loop;
+    return a;
+}
+
+void fence_agents_close(struct fence_agents *a)
+{
+    a->closing = true;
+    while (a->questions != NULL) {
+        struct question *q = a->questions;
+
+        a->questions = q->next;
+        fence_agent_cancel(q->run);
+        if (q->done != NULL)
+            q->done(ERROR_CLUSTER_NODE_SHUTTING_DOWN, NULL, q->data);
+        free(q->name);
+        free(q);
+    }
+}
+
+void fence_agents_free(struct fence_agents *a)
+{
+    assert(a->questions == NULL);
+    while (a->known != NULL) {
+        struct agent *g = a->known;
+
+        a->known = g->next;
+        free(g->name);
+        free(g);
+    }
+    free(a);
+}

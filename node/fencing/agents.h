@@ -1,0 +1,46 @@
+/* Metadata of this node's fence agents, as their action `metadata` tells it: how long a call may
+ * take, and whether they can be used here at all (node/fencing/agent_metadata.h).
+ *
+ * Starting an agent takes from a tenth of a second to seconds. So the daemon asks the agents in
+ * advance, one after the other, and keeps their answers: only fencing just after the daemon's start
+ * has to wait for them. An agent that does not answer is asked again a minute later. Loop
+ * thread. */
+#ifndef HOLDFAST_NODE_FENCING_AGENTS_H
+#define HOLDFAST_NODE_FENCING_AGENTS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <uv.h>
+
+#include "groupmgr/groupmgr.h"
+#include "node/fencing/fence_agent.h"
+
+struct fence_agents;
+struct sink;
+
+struct fence_agents *fence_agents_open(uv_loop_t *loop);
+/* Checks under way end with ERROR_CLUSTER_NODE_SHUTTING_DOWN. */
+void fence_agents_close(struct fence_agents *a);
+void fence_agents_free(struct fence_agents *a); /* Call it once the loop has run. */
+
+/* Ask the agent of `d`, unless its answer is known or another agent is being asked. */
+void fence_agents_learn(struct fence_agents *a, const struct fence_device *d);
+
+/* Get how long one call of the agent of `d` for `action` may take, in ms. The time is the
+ * FenceTimeout of `d` if that is set, or else what the agent says for these `parameters`. Returns 0
+ * while the agent is being asked: call again soon. */
+unsigned fence_agents_call_ms(struct fence_agents *a, const struct fence_device *d,
+                              const char *action, const struct fence_parameter *parameters,
+                              unsigned count);
+
+/* Find out whether `agent` can be used from this node. `done` is called exactly once, maybe before
+ * this returns: with 0, ERROR_FILE_NOT_FOUND, or ERROR_NOT_SUPPORTED and the reason. An agent
+ * without metadata can be used. */
+typedef void (*fence_agents_checked)(uint32_t code, const char *why, void *data);
+void fence_agents_check(struct fence_agents *a, const char *agent, fence_agents_checked done,
+                        void *data);
+/* Write the installed agents of ClusterLabs: an array of maps with `name`. */
+void fence_agents_list(struct sink *s);
+bool fence_agents_are_installed(void); /* Whether this node has such agents. */
+
+#endif

@@ -1,0 +1,507 @@
+#include "node/fencing/fence.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/log/log.h"
+#include "base/memory.h"
+#include "consensus/consensus.h"
+#include "net/msgpack.h"
+#include "net/rpc/rpc.h"
+#include "node/fencing/agents.h"
+#include "node/fencing/fence_devices.h"
+#include "node/lease/pulse.h"
+#include "node/membership/members.h"
+#include "node/relay/relay.h"
+#include "node/replica/replica.h"
+
+enum {
+    LOOK_MS = 100, /* Period of fence_look(): silence and retries depend on time alone. */
+    PROPOSE_MS = 5000,
+    AGAIN_MS = 30000,     /* Between failed fencings of a node whose groups wait for it. */
+    GAP_MS = 3 * LOOK_MS, /* A longer time between two looks means that this daemon stood still. */
+    TESTS_MAX = 8,
+};
+
+/* The fencing of one node. */
+struct job {
+    struct fence *fence;
+    uint32_t node; /* 0: this job is free. */
+    uint64_t incarnation, attempt;
+    struct fence_devices *work; /* Agents that run for this job; NULL: none. */
+    enum fence_devices_kind kind;
+    bool proposing;
+    uint64_t waits_since_ms; /* Since when it waits for other voters; 0: it does not. */
+};
+
+struct test {
+    struct fence *fence; /* NULL: this test is free. */
+    struct rpc_request *request;
+    struct fence_devices *work;
+    struct bytes rows;
+    unsigned row_count;
+};
+
+struct fence {
+    uv_loop_t *loop;
+    struct replica *replica;
+    struct relay *relay;
+    struct pulse *pulse;
+    struct members *members;
+    struct consensus *consensus;
+    struct fence_agents *agents;
+    uint32_t self;
+    uv_timer_t timer;
+    uint64_t handed_on_ms;
+    uint64_t looked_ms;    /* When fence_look() last ran. */
+    uint64_t listening_ms; /* Since when this node has led without a gap; 0: it does not lead. */
+    bool closing;
+    struct job jobs[NODES_MAX + 1]; /* In no order. */
+    struct test tests[TESTS_MAX];
+};
+
+/* --------------------------------------------------------------- proposing */
+
+static void on_proposed(uint32_t code, const struct reply *reply, void *data)
+{
+    struct job *j = data;
+
+    (void)code;
+    (void)reply;
+    j->proposing = false;
+    if (!j->fence->closing)
+        fence_look(j->fence);
+}
+
+static void propose(struct job *j, const struct command *cmd, change_done done)
+{
+    assert(!j->proposing);
+    j->proposing = true;
+    relay_change(j->fence->relay, cmd, PROPOSE_MS, done, j);
+}
+
+static void propose_result(struct job *j, const struct node *n, enum fence_result result,
+                           const char *words)
+{
+    propose(j,
+            &(struct command){.kind = COMMAND_FENCE_RESULT,
+                              .fence_result = {.node = n->id,
+                                               .incarnation = j->incarnation,
+                                               .attempt = j->attempt,
+                                               .result = result,
+                                               .text = words[0] != '\0' ? words : NULL}},
+            on_proposed);
+}
+
+static void propose_fencing(struct job *j, const struct node *n, const char *why)
+{
+    log_warn("fence", "node %s: proposing to fence it, incarnation %" PRIu64 ": %s", n->name,
+             n->incarnation, why);
+    propose(j,
+            &(struct command){.kind = COMMAND_FENCE_NODE,
+                              .fence_node = {.node = n->id,
+                                             .incarnation = n->incarnation,
+                                             .renewed_seq = n->renewed_seq}},
+            on_proposed);
+}
+
+/* ------------------------------------------------------------------- doing */
+
+static bool leads(const struct fence *f)
+{
+    return !f->closing && f->consensus != NULL && consensus_is_leader(f->consensus) &&
+           consensus_is_settled(f->consensus);
+}
+
+static const struct node *node_of(const struct job *j)
+{
+    return cluster_node(replica_cluster(j->fence->replica), j->node);
+}
+
+/* Get the job of node `id`. A new job takes a free entry, or the entry of a former member for which
+ * no callback is pending. Returns NULL if there is no such entry. */
+static struct job *job_of(struct fence *f, uint32_t id)
+{
+    struct job *place = NULL;
+
+    for (unsigned i = 0; i <= NODES_MAX; i++)
+        if (f->jobs[i].node == id)
+            return &f->jobs[i];
+    for (unsigned i = 0; i <= NODES_MAX && place == NULL; i++)
+        if (f->jobs[i].work == NULL && !f->jobs[i].proposing && node_of(&f->jobs[i]) == NULL)
+            place = &f->jobs[i];
+    if (place != NULL)
+        *place = (struct job){.fence = f, .node = id};
+    return place;
+}
+
+static void on_worked(bool ok, const char *words, void *data)
+{
+    struct job *j = data;
+    const struct node *n = node_of(j);
+
+    j->work = NULL;
+    if (n == NULL || !leads(j->fence))
+        return;
+    if (j->kind == FENCE_DEVICES_OFF)
+        propose_result(j, n, ok ? FENCE_RESULT_OFF : FENCE_RESULT_LEVEL_FAILED, words);
+    else
+        propose_result(j, n, ok ? FENCE_RESULT_ON : FENCE_RESULT_NOT_ON, words);
+}
+
+static void work(struct job *j, const struct node *n, enum fence_devices_kind kind,
+                 unsigned delay_ms)
+{
+    struct fence_devices_plan plan = {.loop = j->fence->loop,
+                                      .replica = j->fence->replica,
+                                      .agents = j->fence->agents,
+                                      .kind = kind,
+                                      .level = n->fencing.level,
+                                      .delay_ms = delay_ms,
+                                      .done = on_worked,
+                                      .data = j};
+
+    assert(j->work == NULL);
+    j->kind = kind;
+    j->incarnation = n->incarnation;
+    j->attempt = n->fencing.attempt;
+    log_info("fence", "node %s: level %u, switching it %s", n->name, n->fencing.level,
+             kind == FENCE_DEVICES_OFF ? "off" : "on");
+    j->work = fence_devices_start(&plan, n);
+}
+
+static void on_attempt(uint32_t code, const struct reply *reply, void *data)
+{
+    struct job *j = data;
+    const struct node *n = node_of(j);
+
+    j->proposing = false;
+    if (j->fence->closing)
+        return;
+    /* Begin only if the attempt is applied here and is still the last one, and this node still
+     * leads. */
+    if (code == 0 && reply->code == 0 && leads(j->fence) && n != NULL &&
+        n->fencing.state == FENCING_UNDER_WAY && n->fencing.attempt == reply->index &&
+        j->work == NULL)
+        work(j, n, FENCE_DEVICES_OFF, n->fencing_delay_ms);
+    fence_look(j->fence);
+}
+
+/* Begin the level after the one that failed, or repeat the level that another leader has left
+ * unfinished. */
+static void begin_attempt(struct job *j, const struct node *n)
+{
+    const struct fencing *now = &n->fencing;
+    unsigned after = now->attempt != 0 ? now->level - 1 : now->level;
+    unsigned level = fence_level_next(n, after);
+
+    j->incarnation = n->incarnation;
+    j->attempt = now->attempt;
+    if (level == 0) {
+        propose_result(j, n, FENCE_RESULT_FAILED, "no level of its fence devices is left");
+        return;
+    }
+    propose(j,
+            &(struct command){.kind = COMMAND_FENCE_ATTEMPT,
+                              .fence_attempt = {.node = n->id,
+                                                .incarnation = n->incarnation,
+                                                .level = level,
+                                                .by = j->fence->self}},
+            on_attempt);
+}
+
+/* ----------------------------------------------------------------- looking */
+
+/* Return whether the state still wants this node to do the work that runs for `j`. */
+static bool is_wanted(const struct job *j, const struct node *n)
+{
+    if (n == NULL || !leads(j->fence) || n->incarnation != j->incarnation)
+        return false;
+    if (j->kind == FENCE_DEVICES_ON)
+        return n->fencing.state == FENCING_CONFIRMED && n->fencing.power_on;
+    return n->fencing.state == FENCING_UNDER_WAY && n->fencing.attempt == j->attempt;
+}
+
+/* Note since when this node has been able to hear the others. Only silence since then counts. While
+ * there was no leader, or this daemon stood still, no node could be heard. If that time counted,
+ * all nodes would be switched off. */
+static void keep_listening(struct fence *f)
+{
+    uint64_t now = clock_boot_ms();
+
+    if (!leads(f))
+        f->listening_ms = 0;
+    else if (f->listening_ms == 0 || now - f->looked_ms > GAP_MS ||
+             consensus_is_handing_over(f->consensus))
+        f->listening_ms = now;
+    f->looked_ms = now;
+}
+
+static uint64_t silence_ms(const struct fence *f, const struct node *n)
+{
+    uint64_t ms = pulse_silence_ms(f->pulse, n->id);
+    uint64_t listened_ms = clock_boot_ms() - f->listening_ms;
+
+    assert(f->listening_ms != 0);
+    return ms < listened_ms ? ms : listened_ms;
+}
+
+/* Return whether `n` was silent for longer than its FencingAfter. */
+static bool is_silent(const struct fence *f, const struct node *n)
+{
+    return n->state != NODE_DOWN && n->fencing_after_ms > 0 && n->fence_levels.len > 0 &&
+           n->fencing.state == FENCING_NONE && silence_ms(f, n) > n->fencing_after_ms;
+}
+
+static bool fencing_is_due_again(const struct fence *f, const struct node *n)
+{
+    const struct cluster *c = replica_cluster(f->replica);
+
+    return n->fencing.state == FENCING_FAILED && n->fence_levels.len > 0 &&
+           node_awaits_fencing(c, n) && cluster_now_ms(c) > n->fencing.why.stamp_ms + AGAIN_MS;
+}
+
+/* Hand leadership on, so that another node fences `n`. If no other node can lead, the fencing has
+ * failed. */
+static void hand_on(struct fence *f, struct job *j, const struct node *n)
+{
+    enum { HAND_ON_MS = 1000 };
+
+    if (!members_has_heir(f->members, n->id)) {
+        j->incarnation = n->incarnation;
+        j->attempt = n->fencing.attempt;
+        propose_result(j, n, FENCE_RESULT_FAILED, "no other node is there to do it");
+        return;
+    }
+    if (clock_boot_ms() < f->handed_on_ms + HAND_ON_MS)
+        return;
+    f->handed_on_ms = clock_boot_ms();
+    log_warn("fence", "node %s is to be fenced, which this node cannot do: handing leadership on",
+             n->name);
+    consensus_transfer(f->consensus);
+}
+
+/* Return whether the attempt must wait, because the majority might be lost if `n` were switched off
+ * now. It waits while the vote of `n` is moved to a standby, and until enough other voters have
+ * answered: only answers from now on show which of them are up. */
+static bool waits_for_votes(struct job *j, const struct node *n)
+{
+    enum {
+        GIVING_MS_MAX = 3000, /* Time for a standby to get its vote. */
+        /* Shorter than a lease, so that `n` keeps its services if the fencing fails. */
+        ANSWER_MS_MAX = 600,
+    };
+    const struct members *m = j->fence->members;
+    uint64_t now = clock_boot_ms();
+
+    if (j->waits_since_ms == 0)
+        j->waits_since_ms = now;
+    if (members_moves_vote(m))
+        return now - j->waits_since_ms < GIVING_MS_MAX;
+    return members_cannot_lose(m, n->id, j->waits_since_ms) &&
+           now - j->waits_since_ms < ANSWER_MS_MAX;
+}
+
+/* Begin the next attempt, unless the other voters would have no majority without `n`. Without a
+ * majority they could neither record that it is off nor switch it on again. */
+static void attempt_or_give_up(struct job *j, const struct node *n)
+{
+    bool needed = members_cannot_lose(j->fence->members, n->id, j->waits_since_ms);
+
+    j->waits_since_ms = 0; /* The next attempt waits anew. */
+    if (!needed) {
+        begin_attempt(j, n);
+        return;
+    }
+    j->incarnation = n->incarnation;
+    j->attempt = n->fencing.attempt;
+    propose_result(j, n, FENCE_RESULT_FAILED, "without its vote the others would be no majority");
+}
+
+/* Return whether this node may fence `n`. No node fences itself. An evicted node does not fence any
+ * node, though it may have to go on leading. */
+static bool may_fence(const struct fence *f, const struct node *n)
+{
+    return n->id != f->self && cluster_node(replica_cluster(f->replica), f->self) != NULL;
+}
+
+static void look_at(struct fence *f, const struct node *n)
+{
+    struct job *j = job_of(f, n->id);
+
+    if (j == NULL || j->work != NULL || j->proposing)
+        return;
+    if (n->fencing.state != FENCING_UNDER_WAY)
+        j->waits_since_ms = 0;
+    if (n->fencing.state == FENCING_UNDER_WAY && !may_fence(f, n))
+        hand_on(f, j, n);
+    else if (n->fencing.state == FENCING_UNDER_WAY && !waits_for_votes(j, n))
+        attempt_or_give_up(j, n);
+    else if (n->fencing.state == FENCING_CONFIRMED && n->fencing.power_on && n->id != f->self)
+        work(j, n, FENCE_DEVICES_ON, 0);
+    else if (n->id != f->self && is_silent(f, n))
+        propose_fencing(j, n, "it was not heard of for its FencingAfter");
+    else if (n->id != f->self && fencing_is_due_again(f, n))
+        propose_fencing(j, n, "fencing it failed the last time, and its groups wait");
+}
+
+void fence_look(struct fence *f)
+{
+    const struct cluster *c = replica_cluster(f->replica);
+
+    if (f->closing || f->consensus == NULL)
+        return;
+    keep_listening(f);
+    for (const struct fence_device *d = cluster_next_fence_device(c, NULL); d != NULL;
+         d = cluster_next_fence_device(c, d))
+        fence_agents_learn(f->agents, d); /* Followers learn, too: any of them may lead soon. */
+    for (unsigned i = 0; i <= NODES_MAX; i++) {
+        struct job *j = &f->jobs[i];
+
+        if (j->work == NULL || is_wanted(j, node_of(j)))
+            continue;
+        log_info("fence", "node %s: switching its power is no longer this node's task: cancelled",
+                 replica_label(f->replica, j->node).text);
+        fence_devices_cancel(j->work);
+        j->work = NULL;
+    }
+    if (!leads(f)) {
+        for (unsigned i = 0; i <= NODES_MAX; i++)
+            f->jobs[i].waits_since_ms = 0;
+        return;
+    }
+    for (const struct node *n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))
+        look_at(f, n);
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    fence_look(timer->data);
+}
+
+/* ------------------------------------------------------------------- tests */
+
+static void on_told(unsigned level, const struct fence_item *item, enum fence_outcome outcome,
+                    const char *text, void *data)
+{
+    struct test *t = data;
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &t->rows);
+    sink_map(&m.sink, 5);
+    sink_kv_uint(&m.sink, "level", level);
+    sink_kv_str(&m.sink, "device", item->device);
+    sink_kv_str(&m.sink, "plug", item->plug);
+    sink_kv_str(&m.sink, "result", outcome == FENCE_DONE ? "on" : fence_outcome_name(outcome));
+    sink_kv_str(&m.sink, "text", text);
+    t->row_count++;
+}
+
+static void on_tested(bool ok, const char *words, void *data)
+{
+    struct test *t = data;
+    struct bytes result = BYTES_INIT;
+    struct msgpack_sink m;
+
+    (void)ok;
+    (void)words;
+    msgpack_sink_init(&m, &result);
+    sink_array(&m.sink, t->row_count);
+    bytes_append(&result, t->rows.data, t->rows.len);
+    rpc_reply(t->request, &result);
+    bytes_release(&result);
+    bytes_release(&t->rows);
+    *t = (struct test){0};
+}
+
+void fence_test(struct fence *f, struct rpc_request *r, const char *name)
+{
+    const struct node *n = cluster_node_by_name(replica_cluster(f->replica), name);
+    struct test *t = NULL;
+
+    for (unsigned i = 0; i < TESTS_MAX; i++)
+        if (f->tests[i].fence == NULL)
+            t = &f->tests[i];
+    if (n == NULL || t == NULL || f->closing) {
+        rpc_reply_error(r, n == NULL ? ERROR_CLUSTER_NODE_NOT_FOUND : RPC_S_SERVER_TOO_BUSY,
+                        n == NULL ? name : "other tests of fence devices are under way");
+        return;
+    }
+    *t = (struct test){.fence = f, .request = r};
+    t->work = fence_devices_start(&(struct fence_devices_plan){.loop = f->loop,
+                                                               .replica = f->replica,
+                                                               .agents = f->agents,
+                                                               .kind = FENCE_DEVICES_TEST,
+                                                               .told = on_told,
+                                                               .done = on_tested,
+                                                               .data = t},
+                                  n);
+}
+
+bool fence_can_spare_self(const struct fence *f)
+{
+    return members_can_spare(f->members);
+}
+
+struct fence_agents *fence_agents_of(const struct fence *f)
+{
+    return f->agents;
+}
+
+/* ----------------------------------------------------- opening and closing */
+
+struct fence *fence_open(uv_loop_t *loop, struct replica *replica, struct relay *relay,
+                         struct pulse *pulse, struct members *members, uint32_t self)
+{
+    struct fence *f = xcalloc(1, sizeof *f);
+
+    f->loop = loop;
+    f->replica = replica;
+    f->relay = relay;
+    f->pulse = pulse;
+    f->members = members;
+    f->agents = fence_agents_open(loop);
+    f->self = self;
+    for (unsigned i = 0; i <= NODES_MAX; i++)
+        f->jobs[i].fence = f;
+    uv_timer_init(loop, &f->timer);
+    f->timer.data = f;
+    return f;
+}
+
+void fence_start(struct fence *f, struct consensus *consensus)
+{
+    f->consensus = consensus;
+    uv_timer_start(&f->timer, on_timer, LOOK_MS, LOOK_MS);
+}
+
+void fence_close(struct fence *f)
+{
+    f->closing = true;
+    uv_close((uv_handle_t *)&f->timer, NULL);
+    fence_agents_close(f->agents);
+    for (unsigned i = 0; i <= NODES_MAX; i++) {
+        if (f->jobs[i].work != NULL)
+            fence_devices_cancel(f->jobs[i].work);
+        f->jobs[i].work = NULL;
+    }
+    for (unsigned i = 0; i < TESTS_MAX; i++) {
+        if (f->tests[i].fence == NULL)
+            continue;
+        fence_devices_cancel(f->tests[i].work);
+        rpc_reply_error(f->tests[i].request, ERROR_CLUSTER_NODE_SHUTTING_DOWN, NULL);
+        bytes_release(&f->tests[i].rows);
+        f->tests[i] = (struct test){0};
+    }
+}
+
+void fence_free(struct fence *f)
+{
+    fence_agents_free(f->agents);
+    free(f);
+}

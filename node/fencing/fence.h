@@ -1,0 +1,53 @@
+/* Switches off lost nodes, by their fence devices, while this node leads.
+ *
+ * The state says what is to be done (groupmgr/liveness/fencing.c), so a new leader goes on where the
+ * former one stopped. Each attempt begins with a committed FENCE_ATTEMPT; a deposed leader cannot
+ * commit one. After that command NODE_UP is refused, so the node cannot come back before the agent
+ * starts. A deposed leader kills the agents that it runs.
+ *
+ * This node never switches itself off. If it must be fenced, it hands leadership on. A leader that
+ * was evicted also hands leadership on. If no other node can lead, the fencing has failed, and
+ * groups wait for the lease to end. If the majority needs the vote of the node to be fenced, a
+ * standby gets that vote first (voters.h, 2). If that is impossible, the fencing has failed, too.
+ *
+ * Invariant: no attempt begins that would cost the majority, since only a majority can record that
+ * the node is off, let its groups go, and have it switched on again.
+ *
+ * Agents are child processes. The daemon starts them and reads their output without blocking
+ * (node/fencing/fence_agent.h); nothing here blocks. Loop thread. */
+#ifndef HOLDFAST_NODE_FENCING_FENCE_H
+#define HOLDFAST_NODE_FENCING_FENCE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <uv.h>
+
+struct relay;
+struct consensus;
+struct fence;
+struct fence_agents;
+struct members;
+struct pulse;
+struct replica;
+struct rpc_request;
+
+struct fence *fence_open(uv_loop_t *loop, struct replica *replica, struct relay *relay,
+                         struct pulse *pulse, struct members *members, uint32_t self);
+void fence_start(struct fence *f, struct consensus *consensus);
+void fence_close(struct fence *f);
+void fence_free(struct fence *f); /* Call it once the loop has run. */
+
+/* Look at the state again: a command was applied, or leadership changed. */
+void fence_look(struct fence *f);
+
+/* Ask all devices of node `name` for their status, from this node, and answer `r`
+ * with an array of maps (level, device, plug, result, text). Takes the request. */
+void fence_test(struct fence *f, struct rpc_request *r, const char *name);
+
+/* Return whether the voters that are up are a majority without this node. */
+bool fence_can_spare_self(const struct fence *f);
+
+/* Metadata of this node's fence agents. Borrowed. */
+struct fence_agents *fence_agents_of(const struct fence *f);
+
+#endif

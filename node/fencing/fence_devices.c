@@ -1,0 +1,248 @@
+#include "node/fencing/fence_devices.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/error.h"
+#include "base/log/log.h"
+#include "base/memory.h"
+#include "node/fencing/agents.h"
+#include "node/replica/replica.h"
+
+enum { STEPS_MAX = FENCE_LEVELS_MAX * FENCE_ITEMS_MAX, PAUSE_MS = 1000, LEARN_MS = 20 };
+
+struct fence_devices {
+    struct fence_devices_plan plan;
+    uint32_t node;
+    uv_timer_t timer;
+    struct fence_agent *agent; /* The agent that runs; NULL: none. */
+    struct {
+        unsigned level;
+        struct fence_item item;
+    } steps[STEPS_MAX];
+    unsigned count, at;
+    unsigned tries;  /* Failed tries with the present device. */
+    bool checking;   /* The device was switched, and is now asked for its status. */
+    bool over;       /* The work has ended, and its timer is being closed. */
+    char words[400]; /* The last failure. */
+};
+
+static void step_begin(struct fence_devices *w);
+
+static void on_closed(uv_handle_t *handle)
+{
+    free(handle->data);
+}
+
+static void work_end(struct fence_devices *w, bool ok)
+{
+    assert(!w->over && w->agent == NULL);
+    w->over = true;
+    uv_close((uv_handle_t *)&w->timer, on_closed);
+    w->plan.done(ok, w->words, w->plan.data);
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    step_begin(timer->data);
+}
+
+/* Begin the next step after `ms`. The step uses the next device, or the same one again. */
+static void step_later(struct fence_devices *w, unsigned ms)
+{
+    uv_timer_start(&w->timer, on_timer, ms, 0);
+}
+
+static const struct fence_device *device_of(const struct fence_devices *w)
+{
+    return cluster_fence_device(replica_cluster(w->plan.replica), w->steps[w->at].item.device);
+}
+
+static unsigned device_delay_ms(const struct fence_devices *w)
+{
+    const struct fence_device *d = w->at < w->count ? device_of(w) : NULL;
+
+    return d != NULL && w->plan.kind == FENCE_DEVICES_OFF ? fence_device_number(d, "FenceDelay")
+                                                          : 0;
+}
+
+static void next_device(struct fence_devices *w)
+{
+    w->at++;
+    w->tries = 0;
+    w->checking = false;
+    if (w->at < w->count) {
+        step_later(w, device_delay_ms(w));
+        return;
+    }
+    if (w->plan.kind != FENCE_DEVICES_TEST)
+        w->words[0] = '\0';
+    work_end(w, w->words[0] == '\0');
+}
+
+static const char *action_of(const struct fence_devices *w)
+{
+    if (w->checking || w->plan.kind == FENCE_DEVICES_TEST)
+        return "status";
+    return w->plan.kind == FENCE_DEVICES_OFF ? "off" : "on";
+}
+
+static void step_failed(struct fence_devices *w, const char *how, const char *text)
+{
+    const struct fence_device *d = device_of(w);
+    unsigned retries = d != NULL ? fence_device_number(d, "FenceRetries") : 0;
+
+    snprintf(w->words, sizeof w->words, "%s: %s: %s%s%s", w->steps[w->at].item.device, action_of(w),
+             how, text[0] != '\0' ? ": " : "", text);
+    log_warn("fence", "node %s: %s", replica_label(w->plan.replica, w->node).text, w->words);
+    w->checking = false;
+    if (w->tries++ < retries)
+        step_later(w, PAUSE_MS);
+    else
+        work_end(w, false);
+}
+
+static void on_agent_done(enum fence_outcome outcome, const char *text, void *data)
+{
+    struct fence_devices *w = data;
+    enum fence_outcome wanted = w->plan.kind == FENCE_DEVICES_OFF ? FENCE_OFF : FENCE_DONE;
+
+    w->agent = NULL;
+    if (w->plan.kind == FENCE_DEVICES_TEST) {
+        if (w->plan.told != NULL)
+            w->plan.told(w->steps[w->at].level, &w->steps[w->at].item, outcome, text, w->plan.data);
+        next_device(w);
+    } else if (!w->checking && outcome == FENCE_DONE) {
+        w->checking = true;
+        step_begin(w);
+    } else if (w->checking && outcome == wanted) {
+        log_info("fence", "node %s: %s is %s", replica_label(w->plan.replica, w->node).text,
+                 w->steps[w->at].item.device, w->plan.kind == FENCE_DEVICES_OFF ? "off" : "on");
+        next_device(w);
+    } else {
+        /* The step also fails if the agent said "done", but the device's status has not changed. */
+        step_failed(w,
+                    outcome == FENCE_DONE  ? "it is still on"
+                    : outcome == FENCE_OFF ? "it is off"
+                                           : fence_outcome_name(outcome),
+                    text);
+    }
+}
+
+static unsigned parameters_of(const struct fence_device *d, const struct fence_item *item,
+                              struct fence_parameter ret[FENCE_VALUES_MAX + 2])
+{
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < d->value_count; i++)
+        if (!fence_value_is_ours(d->values[i].name))
+            ret[count++] = (struct fence_parameter){d->values[i].name, d->values[i].value};
+    if (item->plug[0] != '\0') {
+        /* Older agents call the outlet `port`, newer ones `plug`: pass both. They come last, so
+         * that they override an outlet among the device's own parameters. */
+        ret[count++] = (struct fence_parameter){"port", item->plug};
+        ret[count++] = (struct fence_parameter){"plug", item->plug};
+    }
+    return count;
+}
+
+/* Get why the agent of `d` cannot be started, in words. */
+static const char *start_refusal(const struct fence_device *d, uint32_t code, char *text,
+                                 size_t size)
+{
+    const char *agent = d != NULL ? fence_device_agent(d) : "";
+
+    if (d == NULL || code != ERROR_FILE_NOT_FOUND)
+        return error_text(code);
+    snprintf(text, size, "the node that was to run %.100s does not have it: install %s there",
+             agent, agent[0] == '/' ? "it" : "the package fence-agents");
+    return text;
+}
+
+static void step_begin(struct fence_devices *w)
+{
+    const struct fence_device *d = device_of(w);
+    const struct node *n = cluster_node(replica_cluster(w->plan.replica), w->node);
+    struct fence_parameter parameters[FENCE_VALUES_MAX + 2];
+    uint32_t code = ERROR_NOT_FOUND;
+    char text[300];
+
+    if (d != NULL && n != NULL) {
+        struct fence_call call = {.agent = fence_device_agent(d),
+                                  .action = action_of(w),
+                                  .node = n->name,
+                                  .parameters = parameters};
+        call.parameter_count = parameters_of(d, &w->steps[w->at].item, parameters);
+        call.timeout_ms =
+            fence_agents_call_ms(w->plan.agents, d, call.action, parameters, call.parameter_count);
+        if (call.timeout_ms == 0) {
+            step_later(w, LEARN_MS);
+            return;
+        }
+        code = fence_agent_start(w->plan.loop, &call, on_agent_done, w, &w->agent);
+    }
+    if (code == 0)
+        return;
+    if (w->plan.kind != FENCE_DEVICES_TEST) {
+        step_failed(w, "cannot be run", start_refusal(d, code, text, sizeof text));
+        return;
+    }
+    if (w->plan.told != NULL)
+        w->plan.told(w->steps[w->at].level, &w->steps[w->at].item, FENCE_FAILED,
+                     start_refusal(d, code, text, sizeof text), w->plan.data);
+    next_device(w);
+}
+
+static void steps_of_level(struct fence_devices *w, const struct node *n, unsigned level)
+{
+    struct fence_item items[FENCE_ITEMS_MAX];
+    unsigned count = 0;
+
+    if (!fence_level_items(n, level, items, &count))
+        return;
+    for (unsigned i = 0; i < count && w->count < STEPS_MAX; i++) {
+        w->steps[w->count].level = level;
+        w->steps[w->count++].item = items[i];
+    }
+}
+
+static void on_nothing(uv_timer_t *timer)
+{
+    struct fence_devices *w = timer->data;
+
+    snprintf(w->words, sizeof w->words, "no devices");
+    work_end(w, w->plan.kind == FENCE_DEVICES_TEST);
+}
+
+struct fence_devices *fence_devices_start(const struct fence_devices_plan *plan,
+                                          const struct node *n)
+{
+    struct fence_devices *w = xcalloc(1, sizeof *w);
+
+    w->plan = *plan;
+    w->node = n->id;
+    if (plan->kind != FENCE_DEVICES_TEST)
+        steps_of_level(w, n, plan->level);
+    else
+        for (unsigned level = fence_level_next(n, 0); level != 0;
+             level = fence_level_next(n, level))
+            steps_of_level(w, n, level);
+    uv_timer_init(plan->loop, &w->timer);
+    w->timer.data = w;
+    if (w->count == 0)
+        uv_timer_start(&w->timer, on_nothing, 0, 0);
+    else
+        step_later(w, plan->delay_ms + device_delay_ms(w));
+    return w;
+}
+
+void fence_devices_cancel(struct fence_devices *w)
+{
+    assert(!w->over);
+    w->over = true;
+    if (w->agent != NULL)
+        fence_agent_cancel(w->agent);
+    uv_close((uv_handle_t *)&w->timer, on_closed);
+}

@@ -1,0 +1,66 @@
+#include "node/host/aio_limit.h"
+
+#include <inttypes.h>
+#include <stdbool.h>
+#include <stdio.h>
+
+#include "base/log/log.h"
+
+enum { LOOK_MS = 600000, WARN_PERCENT = 90 };
+
+static bool read_number(const char *folder, const char *name, uint64_t *ret)
+{
+    char path[200];
+
+    snprintf(path, sizeof path, "%s/%s", folder, name);
+    FILE *f = fopen(path, "re");
+    bool good = f != NULL && fscanf(f, "%" SCNu64, ret) == 1;
+    if (f != NULL)
+        fclose(f);
+    return good;
+}
+
+void aio_room_look(struct aio_room *r, const char *folder)
+{
+    bool had_warned = r->text[0] != '\0';
+    uint64_t used, most;
+
+    if (!read_number(folder, "aio-nr", &used) || !read_number(folder, "aio-max-nr", &most))
+        return;
+    r->text[0] = '\0';
+    if (used >= most / 100 * WARN_PERCENT)
+        snprintf(
+            r->text, sizeof r->text,
+            "programs use %" PRIu64 " of the %" PRIu64
+            " asynchronous I/O requests that this machine allows, and holdfastd needs some for its "
+            "log: allow more with `sysctl -w fs.aio-max-nr=%" PRIu64 "`",
+            used, most, 2 * most);
+    if (r->text[0] != '\0' && !had_warned)
+        log_warn("disk", "%s", r->text);
+    if (r->text[0] == '\0' && had_warned)
+        log_info("disk", "this machine has enough asynchronous I/O requests again");
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    aio_room_look(timer->data, "/proc/sys/fs");
+}
+
+void aio_room_open(struct aio_room *r, uv_loop_t *loop)
+{
+    *r = (struct aio_room){0};
+    uv_timer_init(loop, &r->timer);
+    r->timer.data = r;
+    uv_timer_start(&r->timer, on_timer, LOOK_MS, LOOK_MS);
+    on_timer(&r->timer);
+}
+
+void aio_room_close(struct aio_room *r)
+{
+    uv_close((uv_handle_t *)&r->timer, NULL);
+}
+
+const char *aio_room_warning(const struct aio_room *r)
+{
+    return r->text[0] != '\0' ? r->text : NULL;
+}

@@ -1,0 +1,25 @@
+/* Warns when this machine runs out of asynchronous I/O requests. Raft needs them to write its log.
+ *
+ * All programs share what fs.aio-max-nr allows; databases can take all of it. If none are left, a
+ * daemon cannot start (EXIT_TEMPORARY), and a running daemon ends when it begins the next segment
+ * of its log. Therefore the daemon checks at its start and every ten minutes, and warns in time.
+ * Loop thread. */
+#ifndef HOLDFAST_NODE_HOST_AIO_LIMIT_H
+#define HOLDFAST_NODE_HOST_AIO_LIMIT_H
+
+#include <uv.h>
+
+struct aio_room {
+    uv_timer_t timer;
+    char text[300]; /* The warning; "": none. */
+};
+
+void aio_room_open(struct aio_room *r, uv_loop_t *loop);
+void aio_room_close(struct aio_room *r);
+/* Return the warning, with the remedy; NULL: there are enough requests. */
+const char *aio_room_warning(const struct aio_room *r);
+
+/* Read `aio-nr` and `aio-max-nr` in `folder`. Log when the warning begins, and when it ends. */
+void aio_room_look(struct aio_room *r, const char *folder);
+
+#endif

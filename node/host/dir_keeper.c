@@ -1,0 +1,223 @@
+#include "node/host/dir_keeper.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/error.h"
+#include "base/log/log.h"
+#include "base/memory.h"
+#include "consensus/storage/epoch.h"
+#include "consensus/storage/kept_files.h"
+#include "node/host/data_dir.h"
+#include "node/host/small_file.h"
+#include "node/identity/keyring.h"
+#include "node/membership/generation_file.h"
+
+enum { LOOK_MS = 250, TEXT_BYTES = 1 << 16 };
+
+/* The files that are written back as they were last read. The daemon never removes them. */
+enum { IDENTITY, MEMBER, EPOCH, PEERS, PID, COPIED_COUNT };
+static const char *const copied_names[COPIED_COUNT] = {"identity", "member", "epoch", "peers",
+                                                       "pid"};
+/* The keyring writes these itself, since they must fit each other. So it does with `secured`. */
+static const char *const key_names[] = {"keys/list", "keys/key.pem", "keys/cert.pem"};
+
+struct copied {
+    char *text;     /* NULL: the file has never been there. */
+    struct stat st; /* Of the file that `text` was read from. */
+};
+
+struct dir_keeper {
+    uv_timer_t timer;
+    uv_work_t work;
+    bool working;
+    const char *dir;
+    struct data_dir *folder;
+    struct mark_store *marks;
+    struct keyring *keyring;
+    /* The thread has the rest while `working`. */
+    struct stat dir_st, lock_st;
+    struct copied copied[COPIED_COUNT];
+    unsigned keys_seen; /* Bits for those of key_names that were ever there. */
+    bool lacks_keys, lacks_secured;
+    bool failed, was_failing; /* In this look, and in the one before. */
+};
+
+static void tell(struct dir_keeper *k, const char *name, uint32_t code)
+{
+    if (code == 0)
+        log_warn("daemon",
+                 "%s/%s has vanished: wrote it again. Do not delete the files of a running node",
+                 k->dir, name);
+    else if (!k->was_failing)
+        log_error("daemon",
+                  "%s/%s has vanished, and cannot be written again (%s): trying again. Do not stop "
+                  "this node until it has succeeded",
+                  k->dir, name, error_text(code));
+    k->failed |= code != 0;
+}
+
+/* Get the file's status; false if it is missing. Other errors leave *ret unchanged. */
+static bool is_there(const struct dir_keeper *k, const char *name, struct stat *ret)
+{
+    char *path = xasprintf("%s/%s", k->dir, name);
+    bool there = stat(path, ret) == 0 || errno != ENOENT;
+
+    free(path);
+    return there;
+}
+
+static void read_copy(const struct dir_keeper *k, const char *name, struct copied *c)
+{
+    char *path = xasprintf("%s/%s", k->dir, name), *text = xmalloc(TEXT_BYTES);
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    ssize_t len = fd >= 0 ? read(fd, text, TEXT_BYTES - 1) : -1;
+
+    if (len > 0 && fstat(fd, &c->st) == 0) {
+        text[len] = '\0';
+        free(c->text);
+        c->text = xstrdup(text);
+    }
+    if (fd >= 0)
+        close(fd);
+    free(text);
+    free(path);
+}
+
+static void keep_copied(struct dir_keeper *k, const char *name, struct copied *c)
+{
+    struct stat st = c->st;
+
+    if (!is_there(k, name, &st)) {
+        if (c->text != NULL)
+            tell(k, name, small_file_put_back(k->dir, name, c->text));
+    } else if (st.st_ino != c->st.st_ino || st.st_mtim.tv_nsec != c->st.st_mtim.tv_nsec) {
+        read_copy(k, name, c);
+    }
+}
+
+/* Make the directories. The keeper of raft/ may have been first, and does not know the mode. */
+static void keep_dirs(struct dir_keeper *k)
+{
+    struct stat st;
+
+    kept_files_make_dir(k->dir);
+    if (stat(k->dir, &st) == 0 && st.st_ino != k->dir_st.st_ino) {
+        if (chown(k->dir, k->dir_st.st_uid, k->dir_st.st_gid) != 0 ||
+            chmod(k->dir, k->dir_st.st_mode & ALLPERMS) != 0)
+            log_warn("daemon", "cannot give %s its former owner and mode: %s", k->dir,
+                     strerror(errno));
+        k->dir_st.st_ino = st.st_ino;
+    }
+    if (!is_there(k, "resources", &st)) {
+        char *path = xasprintf("%s/resources", k->dir);
+
+        tell(k, "resources", mkdir(path, 0700) == 0 ? 0 : error_from_errno(errno));
+        free(path);
+    }
+}
+
+/* Returns whether the lock file was missing or replaced. An old copy of the whole directory may
+ * then have been put back, to whose marks the daemon does not write. */
+static bool keep_lock(struct dir_keeper *k)
+{
+    struct stat st = k->lock_st;
+
+    if (is_there(k, "lock", &st) && st.st_ino == k->lock_st.st_ino)
+        return false;
+    uint32_t code = data_dir_lock_again(k->folder);
+    tell(k, "lock", code);
+    return code == 0 && is_there(k, "lock", &k->lock_st);
+}
+
+static void look(uv_work_t *work)
+{
+    struct dir_keeper *k = work->data;
+    unsigned keys_seen = 0;
+    struct stat st;
+
+    k->was_failing = k->failed;
+    k->failed = false;
+    keep_dirs(k);
+    bool may_be_old = keep_lock(k);
+    for (unsigned i = 0; i < COPIED_COUNT; i++)
+        keep_copied(k, copied_names[i], &k->copied[i]);
+    if (may_be_old || !is_there(k, "marks", &st))
+        tell(k, "marks", mark_store_restore(k->marks));
+    for (unsigned i = 0; i < sizeof key_names / sizeof key_names[0]; i++)
+        keys_seen |= is_there(k, key_names[i], &st) ? 1U << i : 0;
+    k->lacks_keys = (k->keys_seen & ~keys_seen) != 0;
+    k->keys_seen |= keys_seen;
+    k->lacks_secured = !is_there(k, "secured", &st);
+}
+
+/* Take the epoch from memory: a file of the former epoch must never come back. */
+static void note_epoch(struct dir_keeper *k)
+{
+    uint32_t epoch = data_dir_epoch(k->folder);
+
+    if (epoch == EPOCH_FIRST)
+        return;
+    free(k->copied[EPOCH].text);
+    k->copied[EPOCH].text = xasprintf("%" PRIu32 "\n", epoch);
+}
+
+static void looked(uv_work_t *work, int status)
+{
+    struct dir_keeper *k = work->data;
+
+    (void)status;
+    k->working = false;
+    if (k->lacks_keys || (k->lacks_secured && keyring_is_secured(k->keyring)))
+        keyring_restore(k->keyring);
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    struct dir_keeper *k = timer->data;
+
+    if (k->working)
+        return;
+    note_epoch(k);
+    k->working = true;
+    if (uv_queue_work(timer->loop, &k->work, look, looked) != 0)
+        abort(); /* uv_queue_work() fails only without a function to call. */
+}
+
+struct dir_keeper *dir_keeper_open(uv_loop_t *loop, const char *dir, struct data_dir *folder,
+                                   struct mark_store *marks, struct keyring *keyring)
+{
+    struct dir_keeper *k = xcalloc(1, sizeof *k);
+
+    *k = (struct dir_keeper){.dir = dir, .folder = folder, .marks = marks, .keyring = keyring};
+    k->dir_st = (struct stat){.st_mode = 0700, .st_uid = getuid(), .st_gid = getgid()};
+    (void)stat(dir, &k->dir_st);
+    (void)is_there(k, "lock", &k->lock_st);
+    k->work.data = k;
+    look(&k->work);
+    uv_timer_init(loop, &k->timer);
+    k->timer.data = k;
+    uv_timer_start(&k->timer, on_timer, LOOK_MS, LOOK_MS);
+    return k;
+}
+
+void dir_keeper_close(struct dir_keeper *k)
+{
+    uv_close((uv_handle_t *)&k->timer, NULL);
+}
+
+void dir_keeper_free(struct dir_keeper *k)
+{
+    note_epoch(k);
+    look(&k->work);
+    keyring_stop(k->keyring);
+    looked(&k->work, 0);
+    for (unsigned i = 0; i < COPIED_COUNT; i++)
+        free(k->copied[i].text);
+    free(k);
+}

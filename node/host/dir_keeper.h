@@ -1,0 +1,24 @@
+/* Writes the small files of the data directory again if they vanish under the running daemon: the
+ * directory itself, its lock, identity, member, epoch, peers, pid, marks and keys. raft/ has a
+ * keeper of its own: consensus/storage/kept_files.h.
+ *
+ * A thread looks four times a second, since the disk may hang. A file that is there is not
+ * overwritten, so the thread cannot undo what a file's owner writes meanwhile. Loop thread. */
+#ifndef HOLDFAST_NODE_HOST_DIR_KEEPER_H
+#define HOLDFAST_NODE_HOST_DIR_KEEPER_H
+
+#include <uv.h>
+
+struct data_dir;
+struct dir_keeper;
+struct keyring;
+struct mark_store;
+
+/* All borrowed until dir_keeper_free(). Reads the files, and blocks for that. */
+struct dir_keeper *dir_keeper_open(uv_loop_t *loop, const char *dir, struct data_dir *folder,
+                                   struct mark_store *marks, struct keyring *keyring);
+void dir_keeper_close(struct dir_keeper *k);
+/* Look for the last time, and free `k`. Call it once the loop has run. Blocks. */
+void dir_keeper_free(struct dir_keeper *k);
+
+#endif

@@ -1,0 +1,42 @@
+#include "node/host/divergence_retry.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/format/scan.h"
+#include "base/log/log.h"
+#include "node/host/small_file.h"
+
+void doubt_open(struct doubt *d, const char *dir)
+{
+    char *text = small_file_read(dir, "doubted");
+    const char *at = text;
+
+    *d = (struct doubt){.dir = dir};
+    /* A damaged file means a doubt at an unknown position: let any later confirmation settle it. */
+    if (text != NULL && (!scan_u64(&at, &d->position) || d->position == 0))
+        d->position = 1;
+    free(text);
+}
+
+bool doubt_raise(struct doubt *d, uint64_t position)
+{
+    char text[32];
+
+    if (d->position != 0)
+        return false;
+    d->position = position;
+    snprintf(text, sizeof text, "%" PRIu64 "\n", position);
+    return small_file_write(d->dir, "doubted", text) == 0;
+}
+
+void doubt_settle(struct doubt *d, uint64_t position)
+{
+    if (d->position == 0 || position < d->position)
+        return;
+    if (small_file_remove(d->dir, "doubted") != 0)
+        return; /* The next confirmation tries again. */
+    d->position = 0;
+    log_info("replica", "a majority confirms this copy of the state: only memory was wrong");
+}

@@ -1,0 +1,139 @@
+#include "node/host/loop_latency.h"
+
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+static const uint64_t slot_ns = (uint64_t)GAP_SLOT_MS * 1000000;
+
+/* Shorter stretches are not shown, so they need not be measured. */
+enum { MEASURED_NS = 1000000 };
+
+static uint64_t min_u64(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+static struct thread_use read_use(const struct loop_gap *g)
+{
+    struct thread_use use = {0};
+    struct timespec t;
+    char text[96];
+    ssize_t len = g->schedstat >= 0 ? pread(g->schedstat, text, sizeof text - 1, 0) : 0;
+
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
+    use.cpu_ns = (uint64_t)t.tv_sec * 1000000000 + (uint64_t)t.tv_nsec;
+    text[len > 0 ? len : 0] = '\0';
+    if (sscanf(text, "%*u %" SCNu64, &use.queued_ns) != 1)
+        use.queued_ns = g->use.queued_ns;
+    return use;
+}
+
+static void end_work(struct loop_gap *g, uint64_t now)
+{
+    if (g->work != NULL && now - g->noted_ns > g->longest_work.ns)
+        g->longest_work = (struct gap){.ns = now - g->noted_ns, .work = g->work};
+    g->work = NULL;
+}
+
+void loop_gap_note(struct loop_gap *g, const char *work)
+{
+    uint64_t now = uv_hrtime();
+
+    end_work(g, now);
+    g->noted_ns = now;
+    g->work = work;
+}
+
+/* Go on to `slot`, and empty the slots in which no turn of the loop ended. */
+static void turn_to(struct loop_gap *g, uint64_t slot)
+{
+    if (slot - g->slot >= GAP_SLOTS)
+        memset(g->slots, 0, sizeof g->slots);
+    else
+        while (g->slot != slot)
+            g->slots[++g->slot % GAP_SLOTS] = (struct gap){0};
+    g->slot = slot;
+}
+
+/* Measure the stretch of `ns` that ends now. */
+static struct gap measure(struct loop_gap *g, uint64_t ns)
+{
+    struct thread_use use = read_use(g);
+    struct gap gap = {.ns = ns, .work = g->longest_work.work};
+
+    gap.cpu_ns = min_u64(use.cpu_ns - g->use.cpu_ns, ns);
+    gap.queued_ns = min_u64(use.queued_ns - g->use.queued_ns, ns - gap.cpu_ns);
+    g->use = use;
+    g->busy_ns = 0;
+    return gap;
+}
+
+static void keep_longer(struct gap *longest, struct gap gap)
+{
+    if (gap.ns > longest->ns)
+        *longest = gap;
+}
+
+/* Runs just before the loop polls again. The loop was busy since the previous call, except for the
+ * time that it waited in the poll. */
+static void on_turn(uv_prepare_t *turn)
+{
+    struct loop_gap *g = turn->data;
+    uint64_t now = uv_hrtime(), idle = uv_metrics_idle_time(turn->loop);
+    uint64_t passed = now - g->polled_ns, slept = idle - g->idle_ns;
+    uint64_t stretch = passed > slept ? passed - slept : 0;
+
+    end_work(g, now);
+    turn_to(g, now / slot_ns);
+    g->busy_ns += stretch;
+    if (g->busy_ns >= MEASURED_NS) {
+        struct gap gap = measure(g, stretch);
+
+        if (g->polled_ns != 0) { /* Skip the stretch before the first poll: no call was waiting. */
+            keep_longer(&g->longest, gap);
+            keep_longer(&g->slots[g->slot % GAP_SLOTS], gap);
+        }
+    }
+    g->longest_work = (struct gap){0};
+    g->polled_ns = now;
+    g->idle_ns = idle;
+}
+
+void loop_gap_open(struct loop_gap *g, uv_loop_t *loop)
+{
+    *g = (struct loop_gap){0};
+    g->schedstat = open("/proc/thread-self/schedstat", O_RDONLY | O_CLOEXEC);
+    uv_loop_configure(loop, UV_METRICS_IDLE_TIME);
+    uv_prepare_init(loop, &g->turn);
+    g->turn.data = g;
+    uv_prepare_start(&g->turn, on_turn);
+    uv_unref((uv_handle_t *)&g->turn);
+}
+
+void loop_gap_close(struct loop_gap *g)
+{
+    uv_close((uv_handle_t *)&g->turn, NULL);
+    if (g->schedstat >= 0)
+        close(g->schedstat);
+    g->schedstat = -1;
+}
+
+struct gap loop_gap_longest(const struct loop_gap *g)
+{
+    return g->longest;
+}
+
+struct gap loop_gap_recent(const struct loop_gap *g)
+{
+    uint64_t now = uv_hrtime() / slot_ns;
+    struct gap longest = {0};
+
+    for (unsigned i = 0; i < GAP_SLOTS; i++)
+        if (g->slot >= i && now - (g->slot - i) < GAP_SLOTS)
+            keep_longer(&longest, g->slots[(g->slot - i) % GAP_SLOTS]);
+    return longest;
+}

@@ -1,0 +1,149 @@
+/* Reads the ids by which the cluster tells whether a node was started again on the same machine and
+ * in the same folder.
+ *
+ * machine: no single id will do. Copies of a virtual machine often have the same machine-id. The
+ * firmware's id is the same on all boards of some makers, and only root can read it. A container
+ * has its host's firmware and its image's machine-id. So the digest covers all of these and the
+ * hardware addresses of the network cards: any difference counts as another machine. The machine-id
+ * alone proves nothing: if there is no other id, `machine` is 0.
+ *
+ * boot: the kernel's boot_id, which containers share with their host.
+ *
+ * folder: the file that the monitor and its guardians lock (resources/link/monitor.h). If a process
+ * finds the same file of the same kernel unlocked, no service of the node runs. A copy of the file,
+ * or the same name on another file system, proves nothing. */
+#include "node/host/machine_id.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/random.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/digest.h"
+#include "base/memory.h"
+
+enum { TEXT_BYTES = 128 };
+
+/* Read the first line of a file below `root`; false if there is none. */
+static bool read_line(const char *root, const char *path, char ret[TEXT_BYTES])
+{
+    char *whole = xasprintf("%s%s", root, path);
+    FILE *f = fopen(whole, "re");
+
+    free(whole);
+    if (f == NULL)
+        return false;
+    if (fgets(ret, TEXT_BYTES, f) == NULL)
+        ret[0] = '\0';
+    fclose(f);
+    ret[strcspn(ret, "\n")] = '\0';
+    return ret[0] != '\0';
+}
+
+static uint64_t digest_text(const char *text)
+{
+    return digest_bytes(text, strlen(text));
+}
+
+/* Get a random number, which equals no other id. */
+static uint64_t unknown(void)
+{
+    uint64_t id = 0;
+
+    if (getrandom(&id, sizeof id, 0) != (ssize_t)sizeof id)
+        abort();
+    return id | 1;
+}
+
+/* The kernel's NET_ADDR_RANDOM, as in addr_assign_type. */
+#define RANDOM_ADDRESS "1"
+
+/* Read the hardware address of a network card. Returns false if `card` is not hardware, or has a
+ * random address. A random address changes with each boot; virtual functions often have one. A card
+ * in a bond has the address of the bond, so try its permanent address first. */
+static bool card_address(const char *root, const char *card, char ret[TEXT_BYTES])
+{
+    static const char *const files[] = {"bonding_slave/perm_hwaddr", "address"};
+    char *device = xasprintf("%s/sys/class/net/%s/device", root, card);
+    char *type = xasprintf("/sys/class/net/%s/addr_assign_type", card);
+    bool found = access(device, F_OK) == 0 &&
+                 !(read_line(root, type, ret) && strcmp(ret, RANDOM_ADDRESS) == 0);
+
+    free(type);
+    free(device);
+    for (unsigned i = 0; found && i < sizeof files / sizeof files[0]; i++) {
+        char *path = xasprintf("/sys/class/net/%s/%s", card, files[i]);
+        bool read = read_line(root, path, ret);
+
+        free(path);
+        if (read)
+            return true;
+    }
+    return false;
+}
+
+/* Sum of the cards' digests, since cards come in any order. 0: there are no cards. */
+static uint64_t cards_digest(const char *root)
+{
+    char *path = xasprintf("%s/sys/class/net", root), text[TEXT_BYTES];
+    DIR *dir = opendir(path);
+    uint64_t sum = 0;
+
+    free(path);
+    if (dir == NULL)
+        return 0;
+    for (const struct dirent *e = readdir(dir); e != NULL; e = readdir(dir))
+        if (e->d_name[0] != '.' && card_address(root, e->d_name, text))
+            sum += digest_text(text);
+    closedir(dir);
+    return sum;
+}
+
+static uint64_t machine_digest(const char *root)
+{
+    char firmware[TEXT_BYTES] = "", system[TEXT_BYTES] = "";
+    uint64_t parts[3] = {0, 0, cards_digest(root)};
+
+    if (read_line(root, "/sys/class/dmi/id/product_uuid", firmware))
+        parts[0] = digest_text(firmware);
+    if (read_line(root, "/etc/machine-id", system))
+        parts[1] = digest_text(system);
+    return parts[0] == 0 && parts[2] == 0 ? 0 : digest_bytes(parts, sizeof parts);
+}
+
+static uint64_t folder_digest(const char *data_dir)
+{
+    char *path = xasprintf("%s/monitor.lock", data_dir);
+    int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    struct stat s;
+    uint64_t digest = 0;
+
+    free(path);
+    if (fd >= 0 && fstat(fd, &s) == 0) {
+        uint64_t parts[2] = {(uint64_t)s.st_dev, (uint64_t)s.st_ino};
+        digest = digest_bytes(parts, sizeof parts);
+    }
+    if (fd >= 0)
+        close(fd);
+    return digest != 0 ? digest : unknown();
+}
+
+void machine_id_read_below(const char *root, const char *data_dir, struct life_facts *ret)
+{
+    char boot[TEXT_BYTES];
+
+    *ret = (struct life_facts){.machine = machine_digest(root), .folder = folder_digest(data_dir)};
+    if (read_line(root, "/proc/sys/kernel/random/boot_id", boot))
+        ret->boot = digest_text(boot);
+    if (ret->boot == 0)
+        ret->boot = unknown();
+}
+
+void machine_id_read(const char *data_dir, struct life_facts *ret)
+{
+    machine_id_read_below("", data_dir, ret);
+}

@@ -1,0 +1,104 @@
+#include "node/identity/advertise_address.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/error.h"
+#include "base/log/log.h"
+#include "base/memory.h"
+#include "net/source_address.h"
+#include "node/host/peers_file.h"
+
+enum { LOOK_UP_MS = 2000 };
+
+struct search {
+    struct config *config;
+    bool all_here; /* Another node is on this machine, and is reached through the loopback. */
+    bool unknown;  /* A node could not be looked up, or there is no way to it. */
+};
+
+/* Find the address from which this machine sends to the node at `other`. Returns true if it was
+ * found. */
+static bool look_at(struct search *s, const char *other)
+{
+    struct address to, own;
+
+    if (address_parse(other, 0, &to) != 0)
+        return false;
+    if (!facing_find(&to, LOOK_UP_MS, &own)) {
+        s->unknown = true;
+        return false;
+    }
+    if (address_is_loopback(&own)) {
+        s->all_here = true;
+        return false;
+    }
+    own.port = s->config->listen.port;
+    s->config->reached = own;
+    return true;
+}
+
+static bool look_at_peers(struct search *s)
+{
+    const struct config *c = s->config;
+    const struct config_peer *self = config_self(c);
+    bool found = false;
+
+    for (unsigned i = 0; !found && i < c->peer_count; i++)
+        found = &c->peers[i] != self && look_at(s, c->peers[i].address);
+    return found;
+}
+
+/* Look at the members that the data folder lists. A node that joined has that list once it is a
+ * member, and the addresses in its configuration file may be out of date. */
+static bool look_at_members(struct search *s)
+{
+    struct peers_file_entry *members = xcalloc(NODES_MAX, sizeof *members);
+    unsigned count = peers_file_read(s->config->data_dir, members);
+    bool found = false;
+
+    for (unsigned i = 0; !found && i < count; i++)
+        found = look_at(s, members[i].address);
+    free(members);
+    return found;
+}
+
+static bool look_at_seeds(struct search *s)
+{
+    char *copy = xstrdup(s->config->join != NULL ? s->config->join : "");
+    char *rest = copy, *word;
+    bool found = false;
+
+    while (!found && (word = strsep(&rest, " \t,")) != NULL)
+        found = word[0] != '\0' && look_at(s, word);
+    free(copy);
+    return found;
+}
+
+uint32_t own_name_look(struct config *c, char **ret_why)
+{
+    struct search s = {.config = c};
+
+    c->reached = (struct address){.is_unix = false};
+    if (!facing_is_own_name(&c->listen, LOOK_UP_MS))
+        return 0;
+    if (look_at_peers(&s) || look_at_members(&s) || look_at_seeds(&s)) {
+        log_info("api",
+                 "%s is this machine's name for itself (/etc/hosts): the others reach it at %s",
+                 c->listen.host, c->reached.host);
+        return 0;
+    }
+    if (s.unknown && !s.all_here) {
+        *ret_why = xasprintf("%s is this machine's name for itself (/etc/hosts). The address at "
+                             "which other nodes reach it is not known before one of them can be "
+                             "reached",
+                             c->listen.host);
+        return ERROR_HOST_UNREACHABLE;
+    }
+    if (!s.all_here)
+        log_warn("api",
+                 "%s is this machine's name for itself (/etc/hosts): other machines cannot reach "
+                 "this node. Set \"listen\" in section [node]",
+                 c->listen.host);
+    return 0;
+}

@@ -1,0 +1,18 @@
+/* Finds an address at which other nodes reach this one, if its own name is a loopback address on
+ * this machine.
+ *
+ * Debian's installer writes into /etc/hosts that a machine's own name is 127.0.1.1. A node that has
+ * that name among the peers would listen on that address, where no other node reaches it. So it
+ * also listens on the address from which its machine sends to another node. Call this before the
+ * loop runs. */
+#ifndef HOLDFAST_NODE_IDENTITY_ADVERTISE_ADDRESS_H
+#define HOLDFAST_NODE_IDENTITY_ADVERTISE_ADDRESS_H
+
+#include "node/config/config.h"
+
+/* Fill c->reached; its host is "" if c->listen is enough. Returns 0, or ERROR_HOST_UNREACHABLE with
+ * *ret_why (to free) while there is no way to any other node. May block for two seconds for each
+ * node that cannot be looked up. */
+uint32_t own_name_look(struct config *c, char **ret_why);
+
+#endif

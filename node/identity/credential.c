@@ -1,0 +1,55 @@
+#include "node/identity/credential.h"
+
+#include <stdlib.h>
+
+#include "base/log/log.h"
+#include "net/auth/join_token.h"
+#include "node/host/small_file.h"
+#include "node/identity/own_id.h"
+
+uint32_t credential_of_file(const struct config *config, struct credential *ret, char **ret_why)
+{
+    struct joined member;
+    char *why = NULL;
+
+    *ret =
+        (struct credential){.kind = config->tls.authority != NULL ? PROOF_AUTHORITY : PROOF_NONE};
+    if (config->secret == NULL)
+        return 0;
+    uint32_t code = proof_read_secret(config->secret, &ret->keys, &why);
+    if (code != 0 && !own_id_recall(config->data_dir, &member)) {
+        *ret_why = why;
+        return code;
+    }
+    ret->kind = code == 0 ? PROOF_SECRET : PROOF_NONE;
+    if (why != NULL)
+        log_warn("daemon", "%s", why);
+    free(why);
+    return 0;
+}
+
+struct credential credential_to_join(const struct config *config, const struct credential *of_file)
+{
+    char *text = small_file_read(config->data_dir, TOKEN_FILE);
+    struct credential c = {.kind = PROOF_TOKEN};
+    struct token token;
+
+    if (text == NULL)
+        return *of_file;
+    /* A damaged token stays a token, which no member knows. Without one, this node would ask on a
+     * plain connection, and believe whoever answers. */
+    if (token_parse(text, &token) != NULL)
+        (void)token_make(&token);
+    (void)proof_derive(token.secret, sizeof token.secret, &c.keys);
+    free(text);
+    return c;
+}
+
+void credential_forget_token(const struct config *config)
+{
+    char *text = small_file_read(config->data_dir, TOKEN_FILE);
+
+    if (text != NULL && small_file_remove(config->data_dir, TOKEN_FILE) != 0)
+        log_warn("join", "cannot remove the used token %s/%s", config->data_dir, TOKEN_FILE);
+    free(text);
+}

@@ -1,0 +1,205 @@
+#include "node/identity/join_client.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/error.h"
+#include "base/log/log.h"
+#include "base/memory.h"
+#include "net/client/enroll.h"
+#include "net/msgpack.h"
+#include "net/tls/check_own_certificate.h"
+#include "node/host/notify.h"
+#include "node/host/small_file.h"
+#include "node/identity/credential.h"
+#include "node/identity/keyring.h"
+
+enum {
+    CONNECT_MS = 2000,
+    CALL_MS = 15000,
+    PAUSE_MS = 300,
+    PAUSE_DENIED_MS = 1000,
+    PAUSE_EXISTS_MS = 5000, /* While the name is taken: only an operator can help. */
+};
+
+struct asking {
+    const struct config *config;
+    const char *disk;
+    struct keyring *keyring;
+    struct credential credential;
+    char why[400]; /* The last words of a member, or of the network. */
+};
+
+/* Get what only this node can find wrong with its [tls] (to free), or NULL. The member decides
+ * whether that matters: an open cluster refuses no certificate. */
+static char *tls_misfit(const struct asking *k, const struct tls_peer *member)
+{
+    char *own = tls_own_fault(keyring_own(k->keyring)), *text = NULL;
+
+    if (own != NULL)
+        text = xasprintf("this node's authority does not vouch for this node: %s", own);
+    else if (member->distrust != NULL)
+        text =
+            xasprintf("this node's authority does not vouch for the member: %s", member->distrust);
+    free(own);
+    return text;
+}
+
+/* `member` is the other end of a guest's connection; NULL on a plain one. */
+static void write_request(const struct asking *k, const struct tls_peer *member, struct bytes *out)
+{
+    const struct config *c = k->config;
+    const struct config_peer *self = config_self(c);
+    char *unfit = member != NULL ? tls_misfit(k, member) : NULL;
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, out);
+    sink_map(&m.sink, (member != NULL ? 9U + PROOF_PAIRS : 8U) + (unfit != NULL));
+    if (unfit != NULL)
+        sink_kv_str(&m.sink, "unfit", unfit);
+    free(unfit);
+    if (member != NULL) {
+        char *mark = small_file_read(c->data_dir, "rejoin");
+
+        proof_sink_pairs(&k->credential, member, &m.sink);
+        sink_kv_bool(&m.sink, "replace", mark != NULL);
+        free(mark);
+    }
+    sink_kv_str(&m.sink, "cluster", c->cluster_given);
+    sink_kv_str(&m.sink, "name", c->node);
+    sink_kv_str(&m.sink, "address", self->address);
+    sink_kv_str(&m.sink, "disk", k->disk);
+    sink_kv_bool(&m.sink, "witness", self->witness);
+    sink_kv_uint(&m.sink, "lease_ms", c->timing.lease_ms);
+    sink_kv_uint(&m.sink, "level", c->functional_level);
+    sink_kv_uint(&m.sink, "level_min", LEVEL_MIN);
+}
+
+static bool read_answer(const struct value *v, struct joined *ret)
+{
+    const struct value *members = value_get_array(v, "members");
+    struct joined j = {0};
+    const char *disk;
+
+    if (!value_get_u32(v, "id", &j.id) || j.id == 0 || members == NULL || members->len == 0 ||
+        members->len > NODES_MAX)
+        return false;
+    value_get_u32(v, "epoch", &j.epoch);
+    for (; j.count < members->len; j.count++) {
+        if (!value_get_u32(&members->items[j.count], "id", &j.members[j.count].id) ||
+            !value_get_str(&members->items[j.count], "disk", DISK_BYTES_MAX - 1, &disk))
+            return false;
+        memcpy(j.members[j.count].disk, disk, strlen(disk) + 1);
+    }
+    *ret = j;
+    return true;
+}
+
+/* Returns 0, or a code with the reason in `why`. */
+static uint32_t take_answer(struct asking *k, const char *seed, const struct value *answer,
+                            struct joined *ret)
+{
+    uint32_t code = read_answer(answer, ret) ? 0 : ERROR_INVALID_DATA;
+    char *text = NULL;
+
+    if (code == 0 && k->credential.kind != PROOF_NONE)
+        code = keyring_take_welcome(k->keyring, value_get(answer, "welcome"), &text);
+    if (code != 0)
+        snprintf(k->why, sizeof k->why, "%s: %s", seed,
+                 text != NULL ? text : "its answer is malformed");
+    free(text);
+    return code;
+}
+
+/* Ask one member. Returns 0, or a code with the reason in `why`. */
+static uint32_t ask(struct asking *k, const char *seed, struct joined *ret)
+{
+    bool is_guest = k->credential.kind != PROOF_NONE;
+    struct bytes request = BYTES_INIT;
+    struct arena a = {0};
+    struct address address;
+    struct client *client = NULL;
+    const struct value *result;
+    const char *message = "";
+    char *text = NULL;
+
+    if (address_parse(seed, 0, &address) != 0)
+        return ERROR_INVALID_PARAMETER;
+    uint32_t code =
+        is_guest ? guest_connect(&address, keyring_own(k->keyring), &k->credential, &client, &text)
+                 : client_open(&address, CONNECT_MS, &client, &text);
+    if (code == 0) {
+        write_request(k, is_guest ? client_tls(client) : NULL, &request);
+        code = client_call(client, "peer.join", &request, CALL_MS, &a, &result, &message);
+    }
+    if (code == 0)
+        code = take_answer(k, seed, result, ret);
+    else if (is_guest && text != NULL)
+        snprintf(k->why, sizeof k->why, "%s", text);
+    else
+        snprintf(k->why, sizeof k->why, "%s: %s%s%s", seed, error_text(code),
+                 message != NULL && message[0] != '\0' ? ": " : "", message != NULL ? message : "");
+    client_close(client);
+    free(text);
+    bytes_release(&request);
+    arena_release(&a);
+    return code;
+}
+
+/* If no member admits this node, keep the reason of one that has refused it: a member that is down
+ * explains nothing. */
+static uint32_t ask_all(struct asking *k, struct joined *ret)
+{
+    char *copy = xstrdup(k->config->join);
+    char *rest = copy;
+    char *word;
+    uint32_t code = ERROR_INVALID_PARAMETER, refusal = 0;
+    char refused[sizeof k->why];
+
+    while (code != 0 && (word = strsep(&rest, " \t,")) != NULL) {
+        if (word[0] != '\0')
+            code = ask(k, word, ret);
+        if (code == ERROR_ACCESS_DENIED || code == ERROR_CLUSTER_NODE_EXISTS) {
+            refusal = code;
+            memcpy(refused, k->why, sizeof refused);
+        }
+    }
+    free(copy);
+    if (code == 0 || refusal == 0)
+        return code;
+    memcpy(k->why, refused, sizeof refused);
+    return refusal;
+}
+
+void own_join(const struct config *config, const char *disk, const struct own_keys *keys,
+              struct joined *ret)
+{
+    struct asking k = {.config = config, .disk = disk, .keyring = keys->keyring};
+    char told[sizeof k.why] = "";
+
+    log_info("join", "asking %s to let this node join cluster %s", config->join, config->cluster);
+    for (;;) {
+        /* `holdfast node join` may bring a token, or a new one, while this daemon asks. */
+        k.credential = credential_to_join(config, keys->credential);
+        uint32_t code = ask_all(&k, ret);
+        if (code == 0)
+            break;
+        unsigned ms = code == ERROR_CLUSTER_NODE_EXISTS ? PAUSE_EXISTS_MS
+                      : code == ERROR_ACCESS_DENIED     ? PAUSE_DENIED_MS
+                                                        : PAUSE_MS;
+        struct timespec pause = {.tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000L};
+        if (strcmp(k.why, told) != 0) {
+            char status[sizeof k.why + 32];
+            snprintf(status, sizeof status, "STATUS=not a member yet: %s", k.why);
+            log_warn("join", "not yet: %s; asking again", k.why);
+            notify_state("READY=1"); /* The boot of this machine must not wait for the others. */
+            notify_state(status);
+        }
+        memcpy(told, k.why, sizeof told);
+        nanosleep(&pause, NULL);
+    }
+    log_info("join", "this node is number %" PRIu32 " of cluster %s", ret->id, config->cluster);
+}

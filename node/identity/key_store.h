@@ -1,0 +1,58 @@
+/* The files of the keyring (node/identity/keyring.h).
+ *
+ *   DATA/keys/key.pem, cert.pem            the node's key
+ *   DATA/keys/next-key.pem, next-cert.pem  its successor, while that is copied over the two above
+ *   DATA/keys/list                         a checksum, which key is the node's, the vouchers that
+ *                                          lead to it, and the keys of all nodes (key_list.h)
+ *   DATA/secured                           an empty file, there while the cluster is secured
+ *
+ * Invariant: the key that `list` names is whole in one of the two pairs of files. A new key is
+ * written as next-*.pem, then named in `list`, and only then written over key.pem.
+ *
+ * Invariant: a folder with DATA/secured never reads as open. That file is outside DATA/keys, so
+ * that it outlasts the loss of that folder.
+ *
+ * All functions block. Any thread, one at a time. */
+#ifndef HOLDFAST_NODE_IDENTITY_KEY_STORE_H
+#define HOLDFAST_NODE_IDENTITY_KEY_STORE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+#include "net/tls/tls.h"
+#include "node/identity/key_list.h"
+
+/* Everything that the files hold. */
+struct key_record {
+    struct tls_key *own; /* Held; NULL: the folder has none. */
+    struct bytes vouchers;
+    struct key_list list;
+};
+
+void key_record_copy(struct key_record *to, const struct key_record *from);
+void key_record_release(struct key_record *r);
+
+/* The known contents of the files, so that only changes are written. */
+struct key_store {
+    const char *data_dir; /* Borrowed. */
+    struct key_id saved;  /* The key in key.pem; none: that file is missing or of no use. */
+    struct key_id named;  /* The key that `list` names. */
+    unsigned listed;      /* Entries in `list`. */
+    bool marked;          /* DATA/secured is there. */
+};
+
+/* Read the files, and change none. In an open cluster, what is lost or damaged is left out of *ret,
+ * since the node can make a new key. In a secured one it gives ERROR_FILE_CORRUPT, with *ret_why
+ * (to free). `s->marked` may be true although `ret->list` is of an open cluster: the disk was full
+ * when the cluster was secured. */
+uint32_t key_store_read(struct key_store *s, const char *data_dir, struct key_record *ret,
+                        char **ret_why);
+/* Notice which files have vanished, so that the next key_store_write() writes them, and log that.
+ */
+void key_store_notice_losses(struct key_store *s);
+/* Make `r` durable. Returns 0, or a code with *ret_why (to free); the files then hold `r` or what
+ * they held before. */
+uint32_t key_store_write(struct key_store *s, const struct key_record *r, char **ret_why);
+
+#endif

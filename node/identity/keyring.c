@@ -1,0 +1,384 @@
+/* The keyring's copy of the list: where it comes from, and its way to the disk. */
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/error.h"
+#include "base/log/log.h"
+#include "base/memory.h"
+#include "node/config/config.h"
+#include "node/identity/keyring_private.h"
+
+/* -------------------------------------------------------------------- writing */
+
+struct writing {
+    uv_work_t work; /* First: it is cast to the writing. */
+    struct keyring *keyring;
+    struct key_record record;
+    bool rekeys;
+    bool has_losses;
+    uint32_t code;
+    char *why;
+};
+
+static void note_result(struct keyring *k, uint32_t code, const char *why)
+{
+    if (code != 0 && !k->write_failed)
+        log_warn("keys", "%s; trying again", why);
+    k->write_failed = code != 0;
+    k->dirty |= code != 0;
+    k->own_is_durable |= code == 0;
+}
+
+static uint32_t write_now(struct keyring *k, char **ret_why)
+{
+    assert(k->loop == NULL);
+    uint32_t code = key_store_write(&k->store, &k->now, ret_why);
+
+    k->dirty = code != 0;
+    k->own_is_durable |= code == 0;
+    return code;
+}
+
+static void write_aside(uv_work_t *work)
+{
+    struct writing *w = (struct writing *)work;
+
+    if (w->has_losses)
+        key_store_notice_losses(&w->keyring->store);
+    w->code = key_store_write(&w->keyring->store, &w->record, &w->why);
+}
+
+static void written(uv_work_t *work, int status)
+{
+    struct writing *w = (struct writing *)work;
+    struct keyring *k = w->keyring;
+    /* The new key counts once the list names it, even if it could not be copied to key.pem. */
+    bool named = key_id_equal(&k->store.named, tls_key_id(w->record.own));
+
+    (void)status;
+    k->writing = false;
+    note_result(k, w->code, w->why);
+    if (w->rekeys)
+        rekey_end(k, named ? 0 : w->code, w->why);
+    if (w->code == 0 || k->rekey != NULL)
+        keyring_flush(k);
+    key_record_release(&w->record);
+    free(w->why);
+    free(w);
+}
+
+void keyring_flush(struct keyring *k)
+{
+    if (!k->dirty || k->writing)
+        return;
+    if (k->loop == NULL) {
+        char *why = NULL;
+        uint32_t code = write_now(k, &why);
+
+        note_result(k, code, why);
+        free(why);
+        return;
+    }
+    struct writing *w = xcalloc(1, sizeof *w);
+    w->keyring = k;
+    key_record_copy(&w->record, &k->now);
+    w->rekeys = rekey_prepare(k, &w->record);
+    w->has_losses = k->has_losses;
+    k->has_losses = false;
+    k->dirty = false;
+    k->writing = true;
+    if (uv_queue_work(k->loop, &w->work, write_aside, written) != 0)
+        abort(); /* uv_queue_work() fails only without a function to call. */
+}
+
+void keyring_stop(struct keyring *k)
+{
+    k->loop = NULL;
+}
+
+void keyring_restore(struct keyring *k)
+{
+    if (k->loop == NULL)
+        key_store_notice_losses(&k->store);
+    else
+        k->has_losses = true;
+    k->dirty = true;
+    keyring_flush(k);
+}
+
+void keyring_changed(struct keyring *k)
+{
+    k->dirty = true;
+    k->changes++;
+    keyring_review_vouched(k);
+    keyring_flush(k);
+    if (k->changed != NULL)
+        k->changed(k->data);
+}
+
+/* ------------------------------------------------------------------- the copy */
+
+static void replace(struct keyring *k, const struct key_list *list)
+{
+    if (list->secured && !k->now.list.secured)
+        log_info("keys", "the cluster is secured: only callers with a listed key are served");
+    if (!list->secured && k->now.list.secured)
+        log_warn("keys", "the cluster is open: whoever reaches a node's port can control it");
+    k->now.list = *list;
+    k->only_marked = false;
+    keyring_changed(k);
+}
+
+/* A recovery may lose the command that secured the cluster. So a list of a later epoch does not
+ * open this node: key_announcer.c secures the cluster again. */
+static bool may_take(const struct keyring *k, struct key_version version, bool secured)
+{
+    const struct key_list *l = &k->now.list;
+
+    if (!key_version_is_newer(version, l->version))
+        return false;
+    return secured || !l->secured || l->version.index == 0 ||
+           (version.epoch == l->version.epoch && !k->only_marked);
+}
+
+void keyring_yield(struct keyring *k, const struct cluster *c)
+{
+    struct key_list *next = xmalloc(sizeof *next);
+
+    key_list_from_state(&k->now.list, c, next);
+    replace(k, next);
+    free(next);
+}
+
+void keyring_follow(struct keyring *k, const struct cluster *c)
+{
+    if (may_take(k, key_version_of(c), cluster_is_secured(c)))
+        keyring_yield(k, c);
+}
+
+void keyring_dismiss(struct keyring *k, uint32_t id)
+{
+    key_list_retire(&k->now.list, id);
+    keyring_changed(k);
+}
+
+static void sink_list(const struct keyring *k, struct sink *s)
+{
+    struct bytes text = BYTES_INIT;
+
+    key_list_write(&k->now.list, &text);
+    bytes_append(&text, "", 1);
+    sink_str(s, (const char *)text.data);
+    bytes_release(&text);
+}
+
+/* Read a list that another node has sent. Returns NULL if it is none; else the caller frees it. */
+static struct key_list *list_of(const struct value *text)
+{
+    if (text == NULL || text->type != VALUE_STR || text->len > KEY_LIST_BYTES_MAX)
+        return NULL;
+    struct key_list *list = xmalloc(sizeof *list);
+    if (key_list_read(text->str, list))
+        return list;
+    free(list);
+    return NULL;
+}
+
+void keyring_write_list(const struct keyring *k, const struct tls_peer *peer, struct sink *s)
+{
+    if (peer != NULL && keyring_node_of(k, &peer->key) != 0)
+        sink_list(k, s);
+    else
+        sink_nil(s);
+}
+
+void keyring_take_list(struct keyring *k, const struct tls_peer *peer, const struct value *list)
+{
+    struct key_list *told =
+        peer != NULL && keyring_node_of(k, &peer->key) != 0 ? list_of(list) : NULL;
+
+    if (told != NULL && may_take(k, told->version, told->secured)) {
+        key_list_keep_founders(told, &k->now.list);
+        replace(k, told);
+    }
+    free(told);
+}
+
+void keyring_hear_leader(struct keyring *k, const struct tls_peer *peer, const struct value *list)
+{
+    const struct key_list *l = &k->now.list;
+
+    keyring_take_list(k, peer, list);
+    struct key_list *told =
+        peer != NULL && keyring_node_of(k, &peer->key) != 0 ? list_of(list) : NULL;
+    if (told == NULL || key_version_is_newer(l->version, told->version)) {
+        free(told);
+        return;
+    }
+    for (unsigned i = l->count; i-- > 0;)
+        if (l->entries[i].standing == KEY_DEPARTING &&
+            key_list_find(told, l->entries[i].node) == NULL)
+            keyring_dismiss(k, l->entries[i].node);
+    free(told);
+}
+
+bool keyring_is_secured(const struct keyring *k)
+{
+    return k->now.list.secured;
+}
+
+bool keyring_is_ahead(const struct keyring *k, const struct cluster *c)
+{
+    return key_version_is_newer(k->now.list.version, key_version_of(c)) ||
+           (k->now.list.secured && !cluster_is_secured(c));
+}
+
+/* ---------------------------------------------------------- becoming a member */
+
+uint32_t keyring_found_secured(struct keyring *k)
+{
+    char *why = NULL;
+
+    k->now.list.secured = true;
+    uint32_t code = write_now(k, &why);
+    if (code != 0)
+        log_error("keys", "%s", why);
+    free(why);
+    return code;
+}
+
+bool keyring_awaits_founder(const struct keyring *k, uint32_t id)
+{
+    return k->now.list.secured && key_list_is_unclaimed(&k->now.list, id);
+}
+
+const char *keyring_add_founder(struct keyring *k, uint32_t id, const struct key_id *key)
+{
+    const struct key_entry *e = key_list_find(&k->now.list, id);
+    uint32_t holder = keyring_node_of(k, key);
+
+    if (holder == id && id != 0)
+        return NULL;
+    if (holder != 0 || key_id_is_none(key) || key_id_equal(key, tls_key_id(k->now.own)))
+        return "it shows no key of its own: each node needs a data folder of its own";
+    if (e != NULL && e->standing != KEY_DEPARTING)
+        return "this founder is known by another key. If it has lost its data folder, bring it "
+               "back with `holdfast node join --replace`";
+    if (!key_list_is_unclaimed(&k->now.list, id) ||
+        !key_list_add(&k->now.list, &(struct key_entry){id, KEY_FOUNDER, {*key}}))
+        return "this founder was evicted or replaced: only `holdfast node invite` lets it in again";
+    keyring_changed(k);
+    return NULL;
+}
+
+void keyring_write_welcome(const struct keyring *k, uint32_t id, const struct key_id *key,
+                           struct sink *s)
+{
+    struct voucher v = {.key = *key, .node = id, .index = k->now.list.version.index};
+    struct bytes chain = BYTES_INIT;
+
+    bytes_append(&chain, k->now.vouchers.data, k->now.vouchers.len);
+    if (keyring_node_of(k, key) != id || voucher_append(&chain, &v, k->now.own) != 0)
+        bytes_clear(&chain);
+    sink_map(s, 2);
+    sink_str(s, "list");
+    sink_list(k, s);
+    sink_kv_bin(s, "vouchers", chain.len > 0 ? (const void *)chain.data : "", chain.len);
+    bytes_release(&chain);
+}
+
+uint32_t keyring_take_welcome(struct keyring *k, const struct value *welcome, char **ret_why)
+{
+    struct key_list *list = list_of(value_get(welcome, "list"));
+    const uint8_t *chain;
+    size_t len;
+
+    if (list == NULL || !value_get_bin(welcome, "vouchers", &chain, &len) ||
+        len > KEY_LIST_BYTES_MAX) {
+        free(list);
+        *ret_why = xstrdup("the member that admitted this node sent a malformed list of keys");
+        return ERROR_INVALID_DATA;
+    }
+    k->now.list = *list;
+    free(list);
+    bytes_clear(&k->now.vouchers);
+    bytes_append(&k->now.vouchers, chain, len);
+    return write_now(k, ret_why);
+}
+
+/* ----------------------------------------------------------------------- life */
+
+static uint32_t keyring_read(const struct config *config, struct keyring **ret, char **ret_why)
+{
+    struct keyring *k = xcalloc(1, sizeof *k);
+    uint32_t code = key_store_read(&k->store, config->data_dir, &k->now, ret_why);
+
+    if (code != 0) {
+        free(k);
+        return code;
+    }
+    k->config = config;
+    k->only_marked = k->store.marked && !k->now.list.secured;
+    k->now.list.secured |= k->store.marked;
+    *ret = k;
+    return 0;
+}
+
+uint32_t keyring_open(const struct config *config, struct keyring **ret, char **ret_why)
+{
+    struct keyring *k;
+    uint32_t code = keyring_read(config, &k, ret_why);
+
+    if (code != 0)
+        return code;
+    code = keyring_find_own(k, ret_why);
+    if (code != 0) {
+        keyring_free(k);
+        return code;
+    }
+    keyring_warn_of_own(k);
+    const struct key_id *own = tls_key_id(k->now.own);
+    k->own_is_durable = key_id_equal(own, &k->store.named);
+    k->dirty = !k->own_is_durable || !key_id_equal(own, &k->store.saved) ||
+               k->now.list.secured != k->store.marked;
+    keyring_flush(k); /* Go on if this fails: a full disk must not keep the node away. */
+    *ret = k;
+    return 0;
+}
+
+struct keyring *keyring_peek(const struct config *config)
+{
+    struct keyring *k = NULL;
+    char *why = NULL;
+
+    if (keyring_read(config, &k, &why) == 0 && k->now.own != NULL && config->tls.key != NULL &&
+        keyring_find_own(k, &why) != 0) {
+        keyring_free(k);
+        k = NULL;
+    }
+    free(why);
+    return k;
+}
+
+void keyring_start(struct keyring *k, uv_loop_t *loop)
+{
+    k->loop = loop;
+}
+
+void keyring_watch(struct keyring *k, void (*changed)(void *data), void *data)
+{
+    k->changed = changed;
+    k->data = data;
+}
+
+void keyring_free(struct keyring *k)
+{
+    if (k == NULL)
+        return;
+    assert(!k->writing && k->rekey == NULL);
+    for (unsigned i = 0; i < NODES_MAX; i++)
+        bytes_release(&k->vouched[i].chain);
+    key_record_release(&k->now);
+    free(k);
+}

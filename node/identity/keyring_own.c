@@ -1,0 +1,215 @@
+/* The node's own key: where it comes from, and how another one takes its place.
+ *
+ * Invariant: a key is shown only with vouchers that lead to it from the key that the state lists,
+ * and is announced only when it is durable. So the others accept the node after a crash at any
+ * step of a change. */
+#include <stdlib.h>
+
+#include "base/error.h"
+#include "base/log/log.h"
+#include "base/memory.h"
+#include "net/tls/check_own_certificate.h"
+#include "node/config/config.h"
+#include "node/identity/keyring_private.h"
+#include "node/identity/own_id.h"
+
+struct rekey {
+    uv_work_t work; /* First: it is cast to the rekey. */
+    struct keyring *keyring;
+    struct tls_key *key;
+    struct bytes vouchers;
+    bool ready; /* `key` and `vouchers` wait to be written. */
+    uint32_t code;
+    char *why;
+    keyring_rekeyed done;
+    void *data;
+};
+
+struct tls_key *keyring_own(const struct keyring *k)
+{
+    return k->now.own;
+}
+
+const struct bytes *keyring_vouchers(const struct keyring *k)
+{
+    return &k->now.vouchers;
+}
+
+/* Read the key of [tls], or make one. Blocks. */
+static uint32_t obtain(const struct config *c, struct tls_key **ret, char **ret_why)
+{
+    struct tls_files files = {c->tls.key, c->tls.certificate, c->tls.authority};
+
+    if (c->tls.key != NULL)
+        return tls_key_load(&files, ret, ret_why);
+    uint32_t code = tls_key_make(c->node, c->cluster, ret);
+    if (code != 0)
+        *ret_why = xasprintf("cannot make a key: %s", error_text(code));
+    return code;
+}
+
+static void warn_of_exposure(const struct config *c)
+{
+    char *exposure = c->tls.key != NULL ? tls_own_exposure(c->tls.key) : NULL;
+
+    if (exposure != NULL)
+        log_warn("keys", "%s", exposure);
+    free(exposure);
+}
+
+/* The node starts in spite of a fault: its clock may be wrong for a while, and a daemon that runs
+ * can be asked why it is alone. */
+void keyring_warn_of_own(const struct keyring *k)
+{
+    char *fault = tls_own_fault(k->now.own);
+
+    if (fault != NULL)
+        log_error("keys",
+                  "the nodes of a secured cluster will refuse this node, because of %s: %s. Mend "
+                  "the files of [tls], try them with `holdfastd --check`, and restart holdfastd",
+                  k->config->tls.certificate, fault);
+    free(fault);
+    warn_of_exposure(k->config);
+}
+
+/* Let the present key vouch for `next`. No command has listed `next` yet, so the voucher has the
+ * highest index: it holds for as long as its reader lists the present key. */
+static uint32_t vouch(const struct keyring *k, const struct tls_key *next, uint32_t self,
+                      struct bytes *chain, char **ret_why)
+{
+    struct voucher v = {.key = *tls_key_id(next), .node = self, .index = UINT64_MAX};
+    uint32_t code = voucher_append(chain, &v, k->now.own);
+
+    if (code != 0)
+        *ret_why = xasprintf("the old key cannot vouch for the new one: %s", error_text(code));
+    return code;
+}
+
+/* A node that returns to a key revives that key's voucher, and with it the key that it gives up. */
+#define FORMER_KEY "has a former key of this node, so the key that replaced it would stay good"
+
+/* The folder keeps a copy of the key of [tls]. If the files have another key at the next start, the
+ * copy vouches for that one. */
+uint32_t keyring_find_own(struct keyring *k, char **ret_why)
+{
+    struct tls_key *key = NULL;
+    struct joined member;
+
+    if (k->now.own != NULL && k->config->tls.key == NULL)
+        return 0;
+    uint32_t code = obtain(k->config, &key, ret_why);
+    if (code == 0 && k->now.own != NULL && !key_id_equal(tls_key_id(key), tls_key_id(k->now.own)) &&
+        own_id_recall(k->config->data_dir, &member) && member.id != 0) {
+        if (voucher_has_signer(&k->now.vouchers, tls_key_id(key)))
+            log_error("keys", "%s " FORMER_KEY ": renew the certificate with a new key",
+                      k->config->tls.key);
+        code = vouch(k, key, member.id, &k->now.vouchers, ret_why);
+    }
+    if (code != 0) {
+        tls_key_drop(key);
+        return code == ERROR_FILE_CORRUPT ? ERROR_INVALID_DATA : code; /* The folder is good. */
+    }
+    tls_key_drop(k->now.own);
+    k->now.own = key;
+    return 0;
+}
+
+/* ------------------------------------------------------------------- rekeying */
+
+void rekey_end(struct keyring *k, uint32_t code, const char *why)
+{
+    struct rekey *r = k->rekey;
+
+    k->rekey = NULL;
+    if (code == 0) {
+        log_info("keys", "this node shows the key %s from now on",
+                 key_id_brief(tls_key_id(r->key)).text);
+        tls_key_drop(k->now.own);
+        k->now.own = tls_key_hold(r->key);
+        bytes_clear(&k->now.vouchers);
+        bytes_append(&k->now.vouchers, r->vouchers.data, r->vouchers.len);
+        keyring_changed(k);
+    }
+    r->done(code, why, r->data);
+    tls_key_drop(r->key);
+    bytes_release(&r->vouchers);
+    free(r->why);
+    free(r);
+}
+
+bool rekey_prepare(const struct keyring *k, struct key_record *record)
+{
+    const struct rekey *r = k->rekey;
+
+    if (r == NULL || !r->ready)
+        return false;
+    tls_key_drop(record->own);
+    record->own = tls_key_hold(r->key);
+    bytes_clear(&record->vouchers);
+    bytes_append(&record->vouchers, r->vouchers.data, r->vouchers.len);
+    return true;
+}
+
+static void obtain_aside(uv_work_t *work)
+{
+    struct rekey *r = (struct rekey *)work;
+
+    r->code = obtain(r->keyring->config, &r->key, &r->why);
+    /* With a certificate that the others refuse, the node would lose its lease. */
+    char *fault = r->code == 0 ? tls_own_fault(r->key) : NULL;
+    if (fault != NULL) {
+        r->code = ERROR_INVALID_DATA;
+        r->why = xasprintf("the other nodes would refuse %s: %s. The node keeps the one it has",
+                           r->keyring->config->tls.certificate, fault);
+    }
+    free(fault);
+    warn_of_exposure(r->keyring->config);
+}
+
+/* Let the present key vouch for that of `r`. A chain has room for few vouchers: changes that the
+ * state has not listed would push out the one that the other nodes can follow. */
+static uint32_t rekey_vouch(const struct keyring *k, struct rekey *r)
+{
+    uint32_t self = config_self(k->config)->id;
+    const struct key_entry *e = key_list_find(&k->now.list, self);
+
+    if (voucher_has_signer(&r->vouchers, tls_key_id(r->key))) {
+        r->why =
+            xasprintf("%s " FORMER_KEY ": get a certificate for a new key", k->config->tls.key);
+        return ERROR_INVALID_DATA;
+    }
+    if (e == NULL || key_id_equal(&e->keys[0], tls_key_id(k->now.own)))
+        return vouch(k, r->key, self, &r->vouchers, &r->why);
+    r->why = xstrdup("the cluster has not listed this node's last change of key yet: try again "
+                     "when the node has a quorum");
+    return ERROR_BUSY;
+}
+
+static void obtained(uv_work_t *work, int status)
+{
+    struct rekey *r = (struct rekey *)work;
+    struct keyring *k = r->keyring;
+
+    (void)status;
+    bytes_append(&r->vouchers, k->now.vouchers.data, k->now.vouchers.len);
+    if (r->code == 0 && !key_id_equal(tls_key_id(r->key), tls_key_id(k->now.own)))
+        r->code = rekey_vouch(k, r);
+    if (r->code != 0) {
+        rekey_end(k, r->code, r->why);
+        return;
+    }
+    r->ready = true;
+    k->dirty = true;
+    keyring_flush(k);
+}
+
+bool keyring_rekey(struct keyring *k, keyring_rekeyed done, void *data)
+{
+    if (k->rekey != NULL)
+        return false;
+    k->rekey = xcalloc(1, sizeof *k->rekey);
+    *k->rekey = (struct rekey){.keyring = k, .done = done, .data = data};
+    if (uv_queue_work(k->loop, &k->rekey->work, obtain_aside, obtained) != 0)
+        abort(); /* uv_queue_work() fails only without a function to call. */
+    return true;
+}

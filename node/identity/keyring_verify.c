@@ -1,0 +1,224 @@
+/* How the keyring dials other nodes, and which connections it takes as theirs. */
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "net/auth/proof.h"
+#include "node/config/config.h"
+#include "node/identity/keyring_private.h"
+#include "node/identity/peer_ids.h"
+
+/* ------------------------------------------------------------------- vouchers */
+
+static bool is_listed(const struct key_id *key, void *data)
+{
+    return key_list_node_of(data, key) != 0;
+}
+
+static bool is_of_entry(const struct key_id *key, void *data)
+{
+    return key_entry_has(data, key);
+}
+
+/* A departing node vouches for nobody but itself. It may have changed its key around its eviction,
+ * and the state lists no new key for it any more; yet the others may need its vote. */
+static bool chain_leads_to(struct keyring *k, const void *chain, size_t len, uint32_t id,
+                           const struct key_id *key, struct voucher *ret)
+{
+    const struct key_entry *e = key_list_find(&k->now.list, id);
+    struct voucher_reader reader = {k->now.list.version.index, is_listed, &k->now.list};
+
+    if (e != NULL && e->standing == KEY_DEPARTING) {
+        reader.knows = is_of_entry;
+        reader.data = (void *)e;
+    }
+    return voucher_leads_to(chain, len, &reader, key, ret) && ret->node == id;
+}
+
+/* Get the node for which vouchers have led to `key`, even a departing one; 0: none. */
+static uint32_t vouched_node_of(const struct keyring *k, const struct key_id *key)
+{
+    uint32_t id = 0;
+
+    for (unsigned i = 0; id == 0 && i < NODES_MAX; i++)
+        if (key_id_equal(&k->vouched[i].voucher.key, key))
+            id = k->vouched[i].voucher.node;
+    return id;
+}
+
+void keyring_review_vouched(struct keyring *k)
+{
+    for (struct vouched *v = k->vouched; v < k->vouched + NODES_MAX; v++) {
+        struct voucher again;
+
+        if (v->voucher.node != 0 &&
+            (key_list_node_of(&k->now.list, &v->voucher.key) == v->voucher.node ||
+             !chain_leads_to(k, v->chain.data, v->chain.len, v->voucher.node, &v->voucher.key,
+                             &again)))
+            v->voucher.node = 0;
+    }
+}
+
+/* Remember `key` as that of node `id`, if `vouchers` lead to it. */
+static bool take_vouchers(struct keyring *k, uint32_t id, const struct key_id *key,
+                          const struct value *vouchers)
+{
+    struct vouched *place = k->vouched;
+    struct voucher v;
+
+    if (vouchers == NULL || vouchers->type != VALUE_BIN ||
+        !chain_leads_to(k, vouchers->bin, vouchers->len, id, key, &v))
+        return false;
+    for (struct vouched *old = k->vouched; old < k->vouched + NODES_MAX; old++)
+        if (key_id_equal(&old->voucher.key, key) ||
+            (old->voucher.node == id && keyring_is_departing(k, id))) /* One place is enough. */
+            old->voucher.node = 0;
+    while (place < k->vouched + NODES_MAX - 1 && place->voucher.node != 0)
+        place++;
+    place->voucher = v;
+    bytes_clear(&place->chain);
+    bytes_append(&place->chain, vouchers->bin, vouchers->len);
+    return true;
+}
+
+/* A voucher counts before the list, since it is newer: a node that is replaced gets a new id, and
+ * may keep the key of [tls]. */
+uint32_t keyring_node_of(const struct keyring *k, const struct key_id *key)
+{
+    uint32_t id = vouched_node_of(k, key);
+
+    return id != 0 && !keyring_is_departing(k, id) ? id : key_list_node_of(&k->now.list, key);
+}
+
+void keyring_write_claim(const struct keyring *k, struct sink *s)
+{
+    const struct bytes *chain = &k->now.vouchers;
+
+    sink_kv_bin(s, "vouchers", chain->len > 0 ? (const void *)chain->data : "", chain->len);
+    sink_kv_uint(s, "keys_epoch", k->now.list.version.epoch);
+    sink_kv_uint(s, "keys_index", k->now.list.version.index);
+}
+
+/* A node's own key is in each list that the node has, or its vouchers lead from that list to the
+ * key. So if a newer list has other keys for the node, the node has changed its key since. */
+bool keyring_is_superseded(const struct keyring *k, uint32_t id, const struct tls_peer *peer,
+                           const struct value *claim)
+{
+    const struct key_entry *e = key_list_find(&k->now.list, id);
+    struct key_version theirs = {0};
+
+    return e != NULL && e->standing == KEY_MEMBER && peer != NULL && peer->distrust == NULL &&
+           !key_entry_has(e, &peer->key) && value_get_u32(claim, "keys_epoch", &theirs.epoch) &&
+           value_get_uint(claim, "keys_index", &theirs.index) &&
+           key_version_is_newer(k->now.list.version, theirs);
+}
+
+/* ------------------------------------------------------------------- dialling */
+
+void keyring_try_tls(struct keyring *k, uint32_t id, bool on)
+{
+    for (unsigned i = 0; i < NODES_MAX; i++)
+        if (k->tls_tried[i] == id)
+            k->tls_tried[i] = 0;
+    for (unsigned i = 0; on && i < NODES_MAX; i++)
+        if (k->tls_tried[i] == 0) {
+            k->tls_tried[i] = id;
+            return;
+        }
+}
+
+struct tls_key *keyring_key_for(const struct keyring *k, uint32_t id)
+{
+    const struct key_list *l = &k->now.list;
+    bool tls = l->secured || (k->now.own != NULL && key_list_find(l, id) != NULL &&
+                              key_list_node_of(l, tls_key_id(k->now.own)) != 0);
+
+    for (unsigned i = 0; !tls && i < NODES_MAX; i++)
+        tls = k->tls_tried[i] == id;
+    return tls ? k->now.own : NULL;
+}
+
+bool keyring_is_fresh(const struct keyring *k, uint32_t id, const struct tls_peer *peer)
+{
+    const struct key_entry *e = key_list_find(&k->now.list, id);
+
+    if (peer == NULL)
+        return keyring_key_for(k, id) == NULL;
+    return key_id_equal(&peer->own, tls_key_id(k->now.own)) &&
+           (e == NULL || key_id_is_none(&peer->key) || !key_id_equal(&peer->key, &e->keys[1]));
+}
+
+/* -------------------------------------------------------------------- judging */
+
+bool keyring_is_departing(const struct keyring *k, uint32_t id)
+{
+    const struct key_entry *e = key_list_find(&k->now.list, id);
+
+    return k->now.list.secured && e != NULL && e->standing == KEY_DEPARTING;
+}
+
+/* Take a founder without a listed key on the word of the company's authority. */
+static bool admit_founder(struct keyring *k, uint32_t id, const struct tls_peer *peer)
+{
+    const struct config *c = k->config;
+
+    for (unsigned i = 0; peer->subject != NULL && i < c->peer_count; i++) {
+        if (peer_ids_claimable(&c->peers[i]) != id ||
+            !proof_is_vouched_as(peer, c->peers[i].name) ||
+            !key_list_is_unclaimed(&k->now.list, id))
+            continue;
+        k->dirty = key_list_add(&k->now.list, &(struct key_entry){id, KEY_FOUNDER, {peer->key}}) ||
+                   k->dirty;
+        return key_list_find(&k->now.list, id) != NULL; /* key_announcer.c has it written. */
+    }
+    return false;
+}
+
+static const char *say(struct keyring *k, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+static const char *say(struct keyring *k, const char *format, ...)
+{
+    va_list args;
+
+    va_start(args, format);
+    vsnprintf(k->refusal, sizeof k->refusal, format, args);
+    va_end(args);
+    return k->refusal;
+}
+
+const char *keyring_refuse(struct keyring *k, uint32_t id, const struct tls_peer *peer,
+                           const struct value *vouchers)
+{
+    const struct key_entry *e = key_list_find(&k->now.list, id);
+
+    if (!k->now.list.secured)
+        return NULL; /* A caller whose key was refused could come back without TLS. */
+    if (peer == NULL || key_id_is_none(&peer->key))
+        return "this cluster is secured, and the other node shows no key. A founder needs "
+               "`[cluster] secret` or [tls] in its file; any other node needs a token from "
+               "`holdfast node invite`";
+    if (peer->distrust != NULL)
+        return say(k,
+                   "the authority in [tls] does not vouch for the certificate of node %u: %.300s. "
+                   "Mend the files of [tls] there, and restart its holdfastd",
+                   id, peer->distrust);
+    uint32_t holder = keyring_node_of(k, &peer->key);
+    if ((e != NULL && key_entry_has(e, &peer->key)) ||
+        (id != 0 && vouched_node_of(k, &peer->key) == id) ||
+        take_vouchers(k, id, &peer->key, vouchers))
+        return NULL;
+    if (holder != 0)
+        return say(k, "the key %s is that of node %u, not of node %u: look at the addresses",
+                   key_id_brief(&peer->key).text, holder, id);
+    if (admit_founder(k, id, peer))
+        return NULL;
+    if (k->config->secret != NULL && keyring_awaits_founder(k, id))
+        return say(k,
+                   "this cluster is secured, and node %u has not proved the founders' secret: a "
+                   "founder needs the same `[cluster] secret` as the others, from its first start",
+                   id);
+    return say(k,
+               "the key %s is not listed for node %u. If that node was evicted or has lost its "
+               "data folder, it needs a token from `holdfast node invite`",
+               key_id_brief(&peer->key).text, id);
+}

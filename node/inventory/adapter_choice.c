@@ -1,0 +1,138 @@
+#include "node/inventory/adapter_choice.h"
+
+#include <fnmatch.h>
+#include <string.h>
+
+/* Return whether the adapter is one that container engines and hypervisors make for their own
+ * guests. Each machine has the same private subnet there, which joins it to no other. The kernel
+ * cannot tell these bridges from an administrator's, so go by the names that their makers use. */
+static bool is_plumbing(const struct adapter *adapter)
+{
+    static const char *const patterns[] = {
+        "docker[0-9_]*",   "br-????????????", "podman[0-9]*",  "cni[0-9-]*",
+        "virbr[0-9]*",     "lx[cd]br[0-9]*",  "incusbr[0-9]*", "flannel*",
+        "cali???????????", "cilium_*",        "kube-*",
+    };
+
+    for (size_t i = 0; i < sizeof patterns / sizeof patterns[0]; i++)
+        if (fnmatch(patterns[i], adapter->name, 0) == 0)
+            return true;
+    return false;
+}
+
+static bool is_link_local(const struct ip_address *a)
+{
+    return a->len == 4 ? a->bytes[0] == 169 && a->bytes[1] == 254
+                       : a->bytes[0] == 0xfe && (a->bytes[1] & 0xc0) == 0x80;
+}
+
+/* A secondary IPv4 address counts: the primary one may be that of a resource. If it is not, it is
+ * listed earlier, and is the one that is chosen. */
+static bool leads_to_a_subnet(const struct adapter_address *a)
+{
+    bool is_temporary = a->is_secondary && a->address.len == 16;
+
+    return !a->is_brief && !is_temporary && !is_link_local(&a->address) &&
+           a->address.prefix_length > 0 && a->address.prefix_length < 8 * a->address.len;
+}
+
+static const struct adapter *adapter_of(const struct adapter_survey *s,
+                                        const struct adapter_address *a)
+{
+    for (size_t i = 0; i < s->adapter_count; i++)
+        if (s->adapters[i].index == a->adapter)
+            return &s->adapters[i];
+    return NULL;
+}
+
+static void choice_add(struct interface_choice *choice, const struct interface_facts *f)
+{
+    if (!interface_facts_are_valid(f) ||
+        interface_list_find(&(struct interface_list){choice->items, choice->count}, f) != NULL)
+        return;
+    if (choice->count < NODE_INTERFACES_MAX)
+        choice->items[choice->count++] = *f;
+    else
+        choice->is_cut = true;
+}
+
+static struct interface_facts facts_of(const struct adapter *adapter, const struct ip_address *a)
+{
+    struct interface_facts f = {.address = *a, .has_link = adapter->has_link};
+
+    memcpy(f.adapter, adapter->name, sizeof f.adapter);
+    memcpy(f.hardware, adapter->hardware, sizeof f.hardware);
+    return f;
+}
+
+/* Add the interface that has the cluster address `own`. The loopback adapter has all addresses of
+ * its subnet, such as 127.0.0.2. */
+static void choose_own(const struct adapter_survey *s, const struct ip_address *own,
+                       struct interface_choice *choice)
+{
+    for (size_t i = 0; i < s->address_count; i++) {
+        const struct adapter_address *a = &s->addresses[i];
+        const struct adapter *adapter = ip_contains(&a->address, own) ? adapter_of(s, a) : NULL;
+
+        if (adapter == NULL || (!adapter->is_loopback && !ip_contains(own, &a->address)))
+            continue;
+        struct interface_facts f = facts_of(adapter, own);
+        f.address.prefix_length = a->address.prefix_length;
+        f.carries_cluster = true;
+        choice_add(choice, &f);
+    }
+}
+
+static void choose_family(const struct adapter_survey *s, uint8_t len,
+                          struct interface_choice *choice)
+{
+    for (size_t i = 0; i < s->address_count && !choice->is_cut; i++) {
+        const struct adapter_address *a = &s->addresses[i];
+        const struct adapter *adapter =
+            a->address.len == len && leads_to_a_subnet(a) ? adapter_of(s, a) : NULL;
+
+        if (adapter == NULL || adapter->is_loopback || is_plumbing(adapter))
+            continue;
+        struct interface_facts f = facts_of(adapter, &a->address);
+        choice_add(choice, &f);
+    }
+}
+
+void adapters_choose(const struct adapter_survey *survey, struct interface_choice *ret)
+{
+    memset(ret, 0, sizeof *ret);
+    for (size_t i = 0; i < survey->own_count; i++)
+        choose_own(survey, &survey->own[i], ret);
+    choose_family(survey, 4, ret);
+    choose_family(survey, 16, ret);
+}
+
+void adapters_keep_failed(const struct adapter_survey *survey, const struct node *n,
+                          struct interface_choice *choice)
+{
+    const struct interface_list found = {choice->items, choice->count};
+
+    for (unsigned k = 0; k < n->interface_count; k++) {
+        struct interface_facts f = n->interfaces[k]->facts;
+
+        if (interface_list_find(&found, &f) != NULL)
+            continue;
+        f.has_link = false;
+        for (size_t i = 0; i < survey->adapter_count; i++)
+            if (!survey->adapters[i].has_link && strcmp(survey->adapters[i].name, f.adapter) == 0)
+                choice_add(choice, &f);
+    }
+}
+
+bool interface_choice_is_known(const struct interface_choice *choice, const struct node *n)
+{
+    const struct interface_list list = {choice->items, choice->count};
+
+    for (unsigned k = 0; k < n->interface_count; k++) {
+        const struct interface_facts *f = interface_list_find(&list, &n->interfaces[k]->facts);
+
+        if (f == NULL || !interface_facts_equal(f, &n->interfaces[k]->facts))
+            return false;
+    }
+    return choice->count == n->interface_count;
+}

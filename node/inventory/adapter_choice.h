@@ -1,0 +1,50 @@
+/* Chooses which addresses of this machine are interfaces of the cluster (docs/reference/networks.md). Pure;
+ * any thread. */
+#ifndef HOLDFAST_NODE_INVENTORY_ADAPTER_CHOICE_H
+#define HOLDFAST_NODE_INVENTORY_ADAPTER_CHOICE_H
+
+#include "groupmgr/groupmgr.h"
+
+/* A network adapter, as the kernel lists it. */
+struct adapter {
+    uint32_t index;
+    char name[ADAPTER_BYTES_MAX + 1];
+    char hardware[HARDWARE_BYTES_MAX + 1];
+    bool has_link, is_loopback;
+};
+
+struct adapter_address {
+    uint32_t adapter; /* Its index. */
+    struct ip_address address;
+    bool is_brief;     /* Its lifetime is so short that a resource may have added it. */
+    bool is_secondary; /* IPv4: not the first of its subnet. IPv6: temporary. */
+};
+
+/* What one look at the machine has found. */
+struct adapter_survey {
+    const struct adapter *adapters;
+    size_t adapter_count;
+    const struct adapter_address *addresses;
+    size_t address_count;
+    const struct ip_address *own; /* What the node's cluster address resolves to. */
+    size_t own_count;
+};
+
+struct interface_choice {
+    struct interface_facts items[NODE_INTERFACES_MAX];
+    unsigned count;
+    bool is_cut; /* There were more. */
+};
+
+/* Choose one address for each adapter and subnet: those that carry the cluster first, then IPv4,
+ * then IPv6. */
+void adapters_choose(const struct adapter_survey *survey, struct interface_choice *ret);
+/* Add the interfaces that the state has for `n`, and whose adapter has lost both its link and its
+ * address. Network managers remove addresses when the carrier goes, and such an interface has
+ * failed: it is not gone. */
+void adapters_keep_failed(const struct adapter_survey *survey, const struct node *n,
+                          struct interface_choice *choice);
+/* Return whether the state has exactly these interfaces for `n`. */
+bool interface_choice_is_known(const struct interface_choice *choice, const struct node *n);
+
+#endif

@@ -1,0 +1,308 @@
+#include "node/inventory/adapters.h"
+
+#include <errno.h>
+#include <net/if.h>
+#include <netdb.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/bytes.h"
+#include "base/log/log.h"
+#include "base/memory.h"
+#include "net/address.h"
+#include "resources/os/netlink.h"
+#include "resources/types/address/lifetime.h"
+
+enum {
+    SETTLE_MS = 200,  /* Changes come in bunches: wait for the rest. */
+    APART_MS = 1000,  /* Between the starts of two looks. */
+    AGAIN_MS = 30000, /* After a look that failed, or if the kernel does not tell of changes. */
+    NOTICES_MAX = 64, /* Read in one turn of the loop. */
+    OWN_MAX = 8,
+    FLAG_LOWER_UP = 0x10000, /* IFF_LOWER_UP, whose header conflicts with <net/if.h>. */
+};
+
+/* One look. The worker thread has it until on_looked(). */
+struct look {
+    uv_work_t work;
+    struct address host;
+    struct ip_address own[OWN_MAX];
+    size_t own_count;
+    struct bytes adapters, addresses;
+    struct adapter_news news;
+    int error;
+};
+
+struct adapters {
+    uv_loop_t *loop;
+    struct address host;
+    int fd; /* Readable when something has changed; -1: there is none. */
+    uv_poll_t poll;
+    uv_timer_t timer;
+    struct look *last;
+    uint64_t looked_ms; /* When the last look began. */
+    bool looking, changed, closing, warned;
+    void (*looked)(void *data);
+    void *data;
+};
+
+/* ---------------------------------------------------------------- looking */
+
+static void take_link(const struct nlmsghdr *m, void *data)
+{
+    const struct ifinfomsg *link = NLMSG_DATA(m);
+    const unsigned linked = IFF_UP | FLAG_LOWER_UP;
+    struct adapter one = {.index = (uint32_t)link->ifi_index,
+                          .has_link = (link->ifi_flags & linked) == linked,
+                          .is_loopback = (link->ifi_flags & IFF_LOOPBACK) != 0};
+
+    for (size_t len = 2; len <= sizeof one.name && one.name[0] == '\0'; len++) {
+        const char *name = netlink_find(m, sizeof *link, IFLA_IFNAME, len);
+
+        if (name != NULL)
+            memcpy(one.name, name, len - 1);
+    }
+    for (size_t len = 6; len <= 20 && !one.is_loopback; len += 14) { /* Ethernet, InfiniBand. */
+        const uint8_t *bytes = netlink_find(m, sizeof *link, IFLA_ADDRESS, len);
+
+        for (size_t i = 0, at = 0; bytes != NULL && i < len; i++)
+            at += (size_t)snprintf(one.hardware + at, sizeof one.hardware - at, "%s%02x",
+                                   i > 0 ? ":" : "", bytes[i]);
+    }
+    bytes_append(data, &one, sizeof one);
+}
+
+static bool address_is_brief(const struct nlmsghdr *m)
+{
+    const struct ifa_cacheinfo *times =
+        netlink_find(m, sizeof(struct ifaddrmsg), IFA_CACHEINFO, sizeof *times);
+
+    return times != NULL && times->ifa_valid <= LIFETIME_S_MAX;
+}
+
+static void take_address(const struct nlmsghdr *m, void *data)
+{
+    const struct ifaddrmsg *fixed = NLMSG_DATA(m);
+    struct adapter_address one = {.adapter = fixed->ifa_index,
+                                  .address.len = fixed->ifa_family == AF_INET ? 4 : 16,
+                                  .address.prefix_length = fixed->ifa_prefixlen,
+                                  .is_brief = address_is_brief(m),
+                                  .is_secondary = (fixed->ifa_flags & IFA_F_SECONDARY) != 0};
+    /* Where both are there, IFA_ADDRESS is the peer of a point-to-point link. */
+    const uint8_t *bytes = netlink_find(m, sizeof *fixed, IFA_LOCAL, one.address.len);
+
+    if (bytes == NULL)
+        bytes = netlink_find(m, sizeof *fixed, IFA_ADDRESS, one.address.len);
+    if (bytes == NULL || (fixed->ifa_family != AF_INET && fixed->ifa_family != AF_INET6) ||
+        (fixed->ifa_flags & IFA_F_DADFAILED) != 0)
+        return;
+    memcpy(one.address.bytes, bytes, one.address.len);
+    bytes_append(data, &one, sizeof one);
+}
+
+static int dump(uint16_t type, size_t fixed_len, void (*take)(const struct nlmsghdr *, void *),
+                struct bytes *out)
+{
+    const struct ifinfomsg zeros = {0}; /* As long as any fixed part. */
+    struct netlink_request request;
+
+    netlink_init(&request, type, NLM_F_DUMP, &zeros, fixed_len);
+    return netlink_ask(&request, take, out);
+}
+
+/* Find the addresses of the node's own host. Debian gives the name of a machine the address
+ * 127.0.1.1 on that machine alone, which is not where the others reach it. */
+static void resolve_own(struct look *l)
+{
+    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
+    struct addrinfo *found;
+
+    if (getaddrinfo(l->host.host, NULL, &hints, &found) != 0)
+        return;
+    for (const struct addrinfo *i = found; i != NULL && l->own_count < OWN_MAX; i = i->ai_next) {
+        struct address one = {0};
+
+        if (getnameinfo(i->ai_addr, i->ai_addrlen, one.host, sizeof one.host, NULL, 0,
+                        NI_NUMERICHOST) != 0 ||
+            (address_is_loopback(&one) && !address_is_loopback(&l->host)))
+            continue;
+        one.host[strcspn(one.host, "%")] = '\0';
+        l->own_count += ip_parse(one.host, &l->own[l->own_count]);
+    }
+    freeaddrinfo(found);
+}
+
+static void look(uv_work_t *work)
+{
+    struct look *l = (struct look *)work;
+
+    if (l->own_count == 0)
+        resolve_own(l);
+    l->error = dump(RTM_GETLINK, sizeof(struct ifinfomsg), take_link, &l->adapters);
+    if (l->error == 0)
+        l->error = dump(RTM_GETADDR, sizeof(struct ifaddrmsg), take_address, &l->addresses);
+    l->news.survey =
+        (struct adapter_survey){.adapters = (const void *)l->adapters.data,
+                                .adapter_count = l->adapters.len / sizeof(struct adapter),
+                                .addresses = (const void *)l->addresses.data,
+                                .address_count = l->addresses.len / sizeof(struct adapter_address),
+                                .own = l->own,
+                                .own_count = l->own_count};
+    adapters_choose(&l->news.survey, &l->news.choice);
+}
+
+static void look_free(struct look *l)
+{
+    if (l == NULL)
+        return;
+    bytes_release(&l->adapters);
+    bytes_release(&l->addresses);
+    free(l);
+}
+
+/* --------------------------------------------------------------- planning */
+
+static void on_timer(uv_timer_t *timer);
+
+static void plan_soon(struct adapters *a)
+{
+    uint64_t since_ms = uv_now(a->loop) - a->looked_ms;
+
+    uv_timer_start(&a->timer, on_timer,
+                   since_ms + SETTLE_MS < APART_MS ? APART_MS - since_ms : SETTLE_MS, 0);
+}
+
+static void on_looked(uv_work_t *work, int status)
+{
+    struct look *l = (struct look *)work;
+    struct adapters *a = work->data;
+
+    a->looking = false;
+    if (a->closing || status != 0) {
+        look_free(l);
+        return;
+    }
+    if (a->changed || l->error == EINTR) /* EINTR: something changed during the dump. */
+        plan_soon(a);
+    else if (l->error != 0 || l->own_count == 0 || a->fd < 0)
+        uv_timer_start(&a->timer, on_timer, AGAIN_MS, 0);
+    if (l->error != 0) {
+        if (l->error != EINTR && !a->warned)
+            log_warn("networks", "cannot list the network adapters: %s", strerror(l->error));
+        a->warned |= l->error != EINTR;
+        look_free(l);
+        return;
+    }
+    look_free(a->last);
+    a->last = l;
+    a->looked(a->data);
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    struct adapters *a = timer->data;
+    struct look *l = xcalloc(1, sizeof *l);
+
+    l->work.data = a;
+    l->host = a->host;
+    if (a->last != NULL) { /* Resolve the name only once. */
+        memcpy(l->own, a->last->own, sizeof l->own);
+        l->own_count = a->last->own_count;
+    }
+    a->changed = false;
+    a->looked_ms = uv_now(a->loop);
+    a->looking = uv_queue_work(a->loop, &l->work, look, on_looked) == 0;
+    if (!a->looking)
+        look_free(l);
+}
+
+/* Read some notices. Returns whether one calls for a look. Each address resource renews its address
+ * every second, which changes no interface. */
+static bool notices_matter(int fd)
+{
+    union {
+        struct nlmsghdr header;
+        uint8_t bytes[512];
+    } m;
+    bool matter = false;
+
+    for (unsigned i = 0; i < NOTICES_MAX; i++) {
+        ssize_t len = recv(fd, &m, sizeof m, 0);
+
+        if (len < 0) /* ENOBUFS: notices were lost. */
+            return matter || errno == ENOBUFS;
+        matter |= len < (ssize_t)sizeof m.header || m.header.nlmsg_len != (size_t)len ||
+                  m.header.nlmsg_type != RTM_NEWADDR || !address_is_brief(&m.header);
+    }
+    return matter;
+}
+
+static void on_notice(uv_poll_t *poll, int status, int events)
+{
+    struct adapters *a = poll->data;
+    bool matter = notices_matter(a->fd);
+
+    (void)events;
+    if (status != 0) /* libuv stops polling at an overflow, which is an error of the socket. */
+        uv_poll_start(poll, UV_READABLE, on_notice);
+    if (!matter || a->changed)
+        return;
+    a->changed = true;
+    if (!a->looking)
+        plan_soon(a);
+}
+
+static int notices_open(void)
+{
+    const struct sockaddr_nl groups = {.nl_family = AF_NETLINK,
+                                       .nl_groups =
+                                           RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR};
+    int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE);
+
+    if (fd < 0 || bind(fd, (const struct sockaddr *)&groups, sizeof groups) == 0)
+        return fd;
+    close(fd);
+    return -1;
+}
+
+struct adapters *adapters_open(uv_loop_t *loop, const char *own_address, void (*looked)(void *data),
+                               void *data)
+{
+    struct adapters *a = xcalloc(1, sizeof *a);
+
+    *a = (struct adapters){.loop = loop, .fd = notices_open(), .looked = looked, .data = data};
+    address_parse(own_address, 0, &a->host); /* The configuration has checked it. */
+    if (a->fd >= 0 && uv_poll_init(loop, &a->poll, a->fd) != 0) {
+        close(a->fd);
+        a->fd = -1;
+    }
+    a->poll.data = a;
+    if (a->fd >= 0)
+        uv_poll_start(&a->poll, UV_READABLE, on_notice);
+    uv_timer_init(loop, &a->timer);
+    a->timer.data = a;
+    uv_timer_start(&a->timer, on_timer, 0, 0);
+    return a;
+}
+
+void adapters_close(struct adapters *a)
+{
+    a->closing = true;
+    uv_close((uv_handle_t *)&a->timer, NULL);
+    if (a->fd >= 0)
+        uv_close((uv_handle_t *)&a->poll, NULL);
+}
+
+void adapters_free(struct adapters *a)
+{
+    if (a->fd >= 0)
+        close(a->fd);
+    look_free(a->last);
+    free(a);
+}
+
+const struct adapter_news *adapters_news(const struct adapters *a)
+{
+    return a->last != NULL ? &a->last->news : NULL;
+}

@@ -1,0 +1,444 @@
+#include "node/inventory/installed_types.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/param.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include <utlist.h>
+
+#include "base/clock.h"
+#include "base/digest.h"
+#include "base/log/log.h"
+#include "base/memory.h"
+#include "resources/handler/driver_program.h"
+#include "resources/schema/types.h"
+
+enum {
+    LOOK_EVERY_MS = 3000,
+    LIST_MS = 10000,
+    LIST_AGAIN_MS = 30000, /* After a list that failed, although no file has changed. */
+    PROBE_MS = 10000,
+    /* A probe that failed is repeated although no file has changed, after pauses that double. */
+    PROBE_AGAIN_MS = 3000,
+    PROBE_AGAIN_MS_MAX = 3600000,
+    DESCRIBE_MS = 25000,
+    DESCRIBING_MAX = 4, /* Drivers that describe at the same time. */
+    FOLDER_DEPTH = 3,
+};
+
+/* Exit statuses of the dynamic loader: a library or symbol is missing; a version is missing. */
+enum { LOADER_FAILED = 127, LOADER_LACKS_VERSION = 1 };
+
+/* Whether the driver of a type can load its shared libraries. */
+struct probe {
+    uint64_t stamp; /* The driver's stamp when it was last probed. */
+    bool cannot_load;
+    uint64_t pause_ms, again_ms; /* 0 after a success. */
+};
+
+/* Results of one look. */
+struct findings {
+    struct arena arena;
+    const char **programs; /* The driver of each type; NULL: it has none, or that is missing. */
+    uint64_t *stamps;      /* Of each driver: changes with its file and the installed libraries. */
+    uint64_t stamp;        /* Changes with the files that decide which types there are. */
+    const char **names;    /* Room for NODE_TYPES_MAX. */
+    struct type_set set;
+};
+
+struct wish {
+    struct installed *installed;
+    char *name;
+    struct driver_query *query; /* NULL: it waits for its turn, or for an equal wish. */
+    driver_answer done;
+    void *data;
+    struct wish *prev, *next;
+};
+
+struct installed {
+    uv_loop_t *loop;
+    uv_timer_t timer;
+    uv_work_t work;
+    struct findings known, next;
+    struct probe *probes;       /* One for each type. */
+    unsigned position;          /* Of the type that the look has come to. */
+    struct driver_query *query; /* The probe or list under way, or NULL. */
+    uint64_t looks, looks_wanted;
+    uint64_t failed_stamp, failed_ms;
+    bool looking, closing;
+    struct wish *wishes;
+    void (*looked)(void *data);
+    void *data;
+};
+
+/* ------------------------------------------------------- in a thread of the pool */
+
+/* Get a number that changes with any file in folder `name` of `parent`, down to `depth`. */
+static uint64_t folder_stamp(int parent, const char *name, unsigned depth)
+{
+    int fd = openat(parent, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
+    uint64_t stamp = 0;
+    struct stat s;
+
+    if (dir == NULL) {
+        if (fd >= 0)
+            close(fd);
+        return 0;
+    }
+    for (const struct dirent *e; (e = readdir(dir)) != NULL;) {
+        if (e->d_name[0] == '.' || fstatat(fd, e->d_name, &s, 0) != 0)
+            continue;
+        uint64_t facts[] = {
+            digest_bytes(e->d_name, strlen(e->d_name)), s.st_mode, s.st_uid, s.st_gid,
+            S_ISDIR(s.st_mode) && depth > 1 ? folder_stamp(fd, e->d_name, depth - 1) : 0};
+        stamp += digest_bytes(facts, sizeof facts);
+    }
+    closedir(dir);
+    return stamp;
+}
+
+/* Get a number that changes when the file at `path` is replaced or written to. */
+static uint64_t file_stamp(const char *path)
+{
+    struct stat s;
+
+    if (stat(path, &s) != 0)
+        return 0;
+    uint64_t facts[] = {s.st_ino, (uint64_t)s.st_ctim.tv_sec, (uint64_t)s.st_ctim.tv_nsec};
+    return digest_bytes(facts, sizeof facts);
+}
+
+static void find_files(uv_work_t *work)
+{
+    struct findings *f = &((struct installed *)work->data)->next;
+    /* Package managers run ldconfig whenever they install or remove a library. */
+    uint64_t libraries = file_stamp("/etc/ld.so.cache");
+
+    f->stamps = arena_alloc(&f->arena, type_count() * sizeof *f->stamps);
+    f->programs = arena_alloc(&f->arena, type_count() * sizeof *f->programs);
+    f->stamp = 1;
+    for (unsigned k = 0; k < type_count(); k++) {
+        const struct type *t = type_at(k);
+
+        f->programs[k] = t->driver != NULL ? driver_program(t->driver, &f->arena) : NULL;
+        f->stamps[k] = f->programs[k] != NULL ? file_stamp(f->programs[k]) + libraries : 0;
+        if (f->programs[k] != NULL && t->members_folder != NULL)
+            f->stamp += folder_stamp(AT_FDCWD, t->members_folder(), FOLDER_DEPTH);
+    }
+}
+
+/* ---------------------------------------------------------------------- looking */
+
+static void look_begin(struct installed *i);
+static void probe_next(struct installed *i);
+static void list_next(struct installed *i);
+
+static void findings_release(struct findings *f)
+{
+    arena_release(&f->arena);
+    *f = (struct findings){0};
+}
+
+static void look_end(struct installed *i)
+{
+    findings_release(&i->next);
+    i->looking = false;
+    i->looks++;
+    if (i->closing)
+        return;
+    if (i->looks < i->looks_wanted)
+        look_begin(i);
+    i->looked(i->data);
+}
+
+static void add_name(struct findings *f, const char *name)
+{
+    if (f->set.count < NODE_TYPES_MAX && name_is_valid(name))
+        f->names[f->set.count++] = name;
+}
+
+static int by_name(const void *a, const void *b)
+{
+    return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+static void take_findings(struct installed *i)
+{
+    struct findings *f = &i->next;
+    unsigned count = 0;
+
+    qsort(f->names, f->set.count, sizeof *f->names, by_name);
+    for (unsigned k = 0; k < f->set.count; k++)
+        if (count == 0 || strcmp(f->names[count - 1], f->names[k]) != 0)
+            f->names[count++] = f->names[k];
+    f->set = (struct type_set){.digest = type_names_digest(&(struct name_list){f->names, count}),
+                               .names = f->names,
+                               .count = count};
+    findings_release(&i->known);
+    i->known = *f;
+    *f = (struct findings){0};
+}
+
+/* If a list fails, keep what was known: a node that forgot its agents would start none of them. */
+static void on_listed(const struct bytes *output, const char *why, void *data)
+{
+    struct installed *i = data;
+    const struct type *t = type_at(i->position++);
+    char *rest = NULL;
+
+    i->query = NULL;
+    if (why != NULL || i->closing) {
+        if (!i->closing && i->failed_stamp != i->next.stamp)
+            log_warn("types", "the members of %s cannot be listed: %s", t->name, why);
+        i->failed_stamp = i->next.stamp;
+        i->failed_ms = clock_boot_ms();
+        look_end(i);
+        return;
+    }
+    char *text = arena_strndup(&i->next.arena, output->len > 0 ? (const char *)output->data : "",
+                               output->len);
+    for (char *line = strtok_r(text, "\n", &rest); line != NULL; line = strtok_r(NULL, "\n", &rest))
+        if (type_name_after(t->family, line) != NULL)
+            add_name(&i->next, line);
+    list_next(i);
+}
+
+static void list_next(struct installed *i)
+{
+    for (; i->position < type_count(); i->position++) {
+        const struct type *t = type_at(i->position);
+        const char *program = i->next.programs[i->position];
+
+        if (t->driver != NULL && program == NULL)
+            continue;
+        add_name(&i->next, t->name);
+        if (t->family != NULL) {
+            i->query = driver_query_start(i->loop, program, "list", NULL, LIST_MS, on_listed, i);
+            return;
+        }
+    }
+    take_findings(i);
+    look_end(i);
+}
+
+static void list_if_changed(struct installed *i)
+{
+    for (unsigned k = 0; k < type_count(); k++) {
+        if (i->probes[k].cannot_load)
+            i->next.programs[k] = NULL;
+        i->next.stamp = 3 * i->next.stamp + (i->next.programs[k] != NULL);
+    }
+    if (i->next.stamp == i->known.stamp ||
+        (i->next.stamp == i->failed_stamp && clock_boot_ms() < i->failed_ms + LIST_AGAIN_MS)) {
+        look_end(i);
+        return;
+    }
+    i->next.names = arena_alloc(&i->next.arena, NODE_TYPES_MAX * sizeof *i->next.names);
+    i->position = 0;
+    list_next(i);
+}
+
+/* A probe that timed out or could not be started changes nothing: load must not cost a node its
+ * types. */
+static void on_probed(const struct bytes *output, const char *why, void *data)
+{
+    struct installed *i = data;
+    const struct type *t = type_at(i->position);
+    struct probe *p = &i->probes[i->position++];
+    int status = driver_query_status(i->query);
+
+    (void)output;
+    i->query = NULL;
+    if (i->closing) {
+        look_end(i);
+        return;
+    }
+    if (status == 0) {
+        if (p->cannot_load)
+            log_info("types", "the type %s is available: its driver starts now", t->name);
+        *p = (struct probe){.stamp = p->stamp};
+    } else {
+        if (!p->cannot_load && (status == LOADER_FAILED || status == LOADER_LACKS_VERSION)) {
+            p->cannot_load = true;
+            log_warn("types",
+                     "the type %s is missing on this node, because its driver cannot start: %s. "
+                     "To use the type, install that library",
+                     t->name, why);
+        }
+        p->pause_ms = MIN(MAX(2 * p->pause_ms, PROBE_AGAIN_MS), PROBE_AGAIN_MS_MAX);
+        p->again_ms = clock_boot_ms() + p->pause_ms;
+    }
+    probe_next(i);
+}
+
+static void probe_next(struct installed *i)
+{
+    for (; i->position < type_count(); i->position++) {
+        const char *program = i->next.programs[i->position];
+        uint64_t stamp = i->next.stamps[i->position];
+        struct probe *p = &i->probes[i->position];
+        bool is_due = p->again_ms != 0 && clock_boot_ms() >= p->again_ms;
+
+        if (program == NULL || (p->stamp == stamp && !is_due))
+            continue;
+        p->stamp = stamp;
+        i->query = driver_query_start(i->loop, program, "probe", NULL, PROBE_MS, on_probed, i);
+        return;
+    }
+    list_if_changed(i);
+}
+
+static void on_files_found(uv_work_t *work, int status)
+{
+    struct installed *i = work->data;
+
+    if (status != 0 || i->closing) {
+        look_end(i);
+        return;
+    }
+    i->position = 0;
+    probe_next(i);
+}
+
+static void look_begin(struct installed *i)
+{
+    if (!i->looking && !i->closing)
+        i->looking = uv_queue_work(i->loop, &i->work, find_files, on_files_found) == 0;
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    look_begin(timer->data);
+}
+
+uint64_t installed_look(struct installed *i)
+{
+    i->looks_wanted = i->looks + (i->looking ? 2 : 1);
+    look_begin(i);
+    return i->looks_wanted;
+}
+
+uint64_t installed_looks(const struct installed *i)
+{
+    return i->looks;
+}
+
+const struct type_set *installed_types(const struct installed *i)
+{
+    return i->known.set.count > 0 ? &i->known.set : NULL;
+}
+
+/* ------------------------------------------------------------------- describing */
+
+static void describe_next(struct installed *i);
+
+/* Answer `w`, and all wishes for the same name. */
+static void on_described(const struct bytes *output, const char *why, void *data)
+{
+    struct wish *w = data, *each, *next, *answered = NULL;
+    struct installed *i = w->installed;
+
+    DL_FOREACH_SAFE(i->wishes, each, next)
+    {
+        if (strcmp(each->name, w->name) != 0)
+            continue;
+        DL_DELETE(i->wishes, each);
+        DL_APPEND(answered, each);
+    }
+    DL_FOREACH_SAFE(answered, each, next)
+    {
+        each->done(output, why, each->data);
+        free(each->name);
+        free(each);
+    }
+    describe_next(i);
+}
+
+/* Get the first wish whose driver may be started now; NULL: there is none. */
+static struct wish *next_wish(const struct installed *i)
+{
+    const char *running[DESCRIBING_MAX];
+    unsigned count = 0;
+
+    for (const struct wish *w = i->wishes; w != NULL; w = w->next)
+        if (w->query != NULL)
+            running[count++] = w->name;
+    for (struct wish *w = i->wishes; w != NULL && count < DESCRIBING_MAX; w = w->next) {
+        unsigned k = 0;
+
+        while (k < count && strcmp(running[k], w->name) != 0)
+            k++;
+        if (k == count)
+            return w;
+    }
+    return NULL;
+}
+
+static const char *program_of(const struct installed *i, const char *name)
+{
+    for (unsigned k = 0; i->known.programs != NULL && k < type_count(); k++)
+        if (type_name_after(type_at(k)->family, name) != NULL)
+            return i->known.programs[k];
+    return NULL;
+}
+
+static void describe_next(struct installed *i)
+{
+    struct wish *w = next_wish(i);
+    const char *program = w != NULL ? program_of(i, w->name) : NULL;
+
+    if (w == NULL)
+        return;
+    if (i->closing || program == NULL)
+        on_described(NULL, i->closing ? "the node stops" : "its driver is not installed", w);
+    else
+        w->query =
+            driver_query_start(i->loop, program, "describe", w->name, DESCRIBE_MS, on_described, w);
+}
+
+void installed_describe(struct installed *i, const char *name, driver_answer done, void *data)
+{
+    struct wish *w = xcalloc(1, sizeof *w);
+
+    *w = (struct wish){.installed = i, .name = xstrdup(name), .done = done, .data = data};
+    DL_APPEND(i->wishes, w);
+    describe_next(i);
+}
+
+/* ---------------------------------------------------------- opening and closing */
+
+struct installed *installed_open(uv_loop_t *loop, void (*looked)(void *data), void *data)
+{
+    struct installed *i = xcalloc(1, sizeof *i);
+
+    i->loop = loop;
+    i->probes = xcalloc(type_count(), sizeof *i->probes);
+    i->looked = looked;
+    i->data = data;
+    i->work.data = i;
+    uv_timer_init(loop, &i->timer);
+    i->timer.data = i;
+    uv_timer_start(&i->timer, on_timer, 0, LOOK_EVERY_MS);
+    return i;
+}
+
+void installed_close(struct installed *i)
+{
+    i->closing = true;
+    uv_close((uv_handle_t *)&i->timer, NULL);
+    if (i->query != NULL)
+        driver_query_abort(i->query);
+    for (const struct wish *w = i->wishes; w != NULL; w = w->next)
+        if (w->query != NULL)
+            driver_query_abort(w->query);
+}
+
+void installed_free(struct installed *i)
+{
+    findings_release(&i->known);
+    free(i->probes);
+    free(i);
+}

@@ -1,0 +1,34 @@
+/* Finds the resource types that are installed on this machine: the types of the monitor, those
+ * whose driver is there and can load its shared libraries, and the members of each family, as its
+ * driver lists them.
+ *
+ * Every few seconds a thread of the pool looks whether any of the files have changed. Only then is
+ * a driver run, since starting a program from a large daemon holds up its loop. No agent is run
+ * for a list. Loop thread. */
+#ifndef HOLDFAST_NODE_INVENTORY_INSTALLED_TYPES_H
+#define HOLDFAST_NODE_INVENTORY_INSTALLED_TYPES_H
+
+#include <uv.h>
+
+#include "groupmgr/groupmgr.h"
+#include "node/inventory/driver_query.h"
+
+struct installed;
+
+/* Begin to look. `looked` is called after each look, never from inside these functions. */
+struct installed *installed_open(uv_loop_t *loop, void (*looked)(void *data), void *data);
+void installed_close(struct installed *i);
+void installed_free(struct installed *i); /* Once the loop has run. */
+
+/* Get the types, borrowed until the next look ends; NULL: they are not known. */
+const struct type_set *installed_types(const struct installed *i);
+/* Look as soon as possible. Returns the number that installed_looks() has once a look has ended
+ * that began after this call. */
+uint64_t installed_look(struct installed *i);
+uint64_t installed_looks(const struct installed *i);
+
+/* Have the member `name` of a family described by its driver (type_write()). `done` is called
+ * exactly once, maybe before this returns. */
+void installed_describe(struct installed *i, const char *name, driver_answer done, void *data);
+
+#endif

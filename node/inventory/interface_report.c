@@ -1,0 +1,122 @@
+#include "node/inventory/interface_report.h"
+
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/log/log.h"
+#include "base/memory.h"
+#include "node/inventory/adapters.h"
+#include "node/relay/relay.h"
+#include "node/replica/replica.h"
+
+enum {
+    TELL_MS = 2000,
+    AGAIN_MS = 1000, /* Pause after a command that was not applied, or was refused. */
+    BURST = 10,      /* Reports without a pause, */
+    PACE_MS = 30000, /* of which one is earned back in this time. */
+};
+
+struct interface_report {
+    struct replica *replica;
+    struct relay *relay;
+    struct adapters *adapters;
+    uint32_t self;
+    uint64_t incarnation;
+    bool telling, closing;
+    bool was_cut, was_held; /* What the log has said, so that it says it once. */
+    uint64_t told_index;    /* Index of the last command; this copy may not have it yet. */
+    uint64_t again_ms;      /* Earliest time for the next command. */
+    uint64_t earned_ms;     /* When all reports so far are earned back. */
+};
+
+static void on_told(uint32_t code, const struct reply *reply, void *data)
+{
+    struct interface_report *r = data;
+    uint64_t now_ms = clock_boot_ms();
+
+    r->telling = false;
+    if (code == 0)
+        r->told_index = reply->index;
+    if (code != 0 || reply->code != 0)
+        r->again_ms = now_ms + AGAIN_MS;
+    else
+        r->earned_ms = (r->earned_ms > now_ms ? r->earned_ms : now_ms) + PACE_MS;
+}
+
+static bool must_wait(struct interface_report *r)
+{
+    uint64_t now_ms = clock_boot_ms();
+    bool held = r->earned_ms > now_ms + (uint64_t)(BURST - 1) * PACE_MS;
+
+    if (held && !r->was_held)
+        log_warn("networks",
+                 "the interfaces of this node keep changing: the cluster is told only every %d s",
+                 PACE_MS / 1000);
+    r->was_held = held || (r->was_held && r->earned_ms > now_ms);
+    return held || now_ms < r->again_ms;
+}
+
+/* Tell the cluster if that is due. Pulses are applied all the time, so no wait needs a timer. */
+static void keep_up(struct interface_report *r)
+{
+    const struct cluster *state = replica_cluster(r->replica);
+    const struct node *self = cluster_node(state, r->self);
+    const struct adapter_news *news = adapters_news(r->adapters);
+
+    if (r->closing || r->telling || news == NULL || cluster_level(state) < NETWORKS_LEVEL ||
+        self == NULL || self->state == NODE_DOWN || self->incarnation != r->incarnation ||
+        cluster_index(state) < r->told_index || interface_choice_is_known(&news->choice, self))
+        return;
+    struct interface_choice choice = news->choice;
+    adapters_keep_failed(&news->survey, self, &choice);
+    if (interface_choice_is_known(&choice, self) || must_wait(r))
+        return;
+    struct command cmd = {.kind = COMMAND_NODE_INTERFACES,
+                          .node_interfaces = {.node = r->self,
+                                              .incarnation = r->incarnation,
+                                              .list = {choice.items, choice.count}}};
+    r->telling = relay_change(r->relay, &cmd, TELL_MS, on_told, r);
+}
+
+static void on_looked(void *data)
+{
+    struct interface_report *r = data;
+    bool is_cut = adapters_news(r->adapters)->choice.is_cut;
+
+    if (is_cut && !r->was_cut)
+        log_warn("networks", "this node has more than %d interfaces: the others are not shown",
+                 NODE_INTERFACES_MAX);
+    r->was_cut |= is_cut;
+    keep_up(r);
+}
+
+void interface_report_on_state(struct interface_report *r, uint64_t incarnation)
+{
+    if (incarnation != r->incarnation) /* A recovery may have set the index back. */
+        r->told_index = 0;
+    r->incarnation = incarnation;
+    keep_up(r);
+}
+
+struct interface_report *interface_report_open(uv_loop_t *loop, struct replica *replica,
+                                               struct relay *relay, uint32_t self,
+                                               const char *own_address)
+{
+    struct interface_report *r = xcalloc(1, sizeof *r);
+
+    *r = (struct interface_report){.replica = replica, .relay = relay, .self = self};
+    r->adapters = adapters_open(loop, own_address, on_looked, r);
+    return r;
+}
+
+void interface_report_close(struct interface_report *r)
+{
+    r->closing = true;
+    adapters_close(r->adapters);
+}
+
+void interface_report_free(struct interface_report *r)
+{
+    adapters_free(r->adapters);
+    free(r);
+}

@@ -1,0 +1,26 @@
+/* Tells the cluster which interfaces this node has (COMMAND_NODE_INTERFACES), whenever the state
+ * says otherwise than node/inventory/adapters.h. So a restart adds nothing to the log, and a command that was
+ * lost or overtaken is made good.
+ *
+ * A link that flaps must fill neither the log nor the kept events: after ten reports in a row, the
+ * node makes one every 30 s. Loop thread. */
+#ifndef HOLDFAST_NODE_INVENTORY_INTERFACE_REPORT_H
+#define HOLDFAST_NODE_INVENTORY_INTERFACE_REPORT_H
+
+#include <stdint.h>
+#include <uv.h>
+
+struct interface_report;
+struct relay;
+struct replica;
+
+/* `own_address` is the node's cluster address, HOST:PORT. */
+struct interface_report *interface_report_open(uv_loop_t *loop, struct replica *replica,
+                                               struct relay *relay, uint32_t self,
+                                               const char *own_address);
+void interface_report_close(struct interface_report *r);
+void interface_report_free(struct interface_report *r); /* Once the loop has run. */
+/* Call this when commands were applied. `incarnation` is 0 while the node has none. */
+void interface_report_on_state(struct interface_report *r, uint64_t incarnation);
+
+#endif

@@ -1,0 +1,292 @@
+/* Decides which resource is checked when. The cost does not grow with the cluster: each tick visits
+ * a bounded number of resources, and starts at most one check for each lane. With many resources,
+ * each is checked less often. */
+#include "node/inventory/standby.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <uthash.h>
+
+#include "base/log/log.h"
+#include "base/memory.h"
+#include "node/inventory/standby_private.h"
+#include "node/relay/relay.h"
+#include "node/replica/replica.h"
+
+enum {
+    TICK_MS = 1000,
+    VISITS_PER_TICK = 2000,
+    RUNNING_MAX = 8,
+    /* The pause after a check, by its lane. */
+    ROUTINE_MS = 30000,
+    LACKING_MS = 5000,
+    FAILED_MS = 1000,
+    STARTABLE_TIMEOUT_MS = 10000,
+    RECALLS_MAX = 2,
+};
+
+/* Many resources in one lane do not hold up those of another. */
+enum lane { LANE_ROUTINE, LANE_LACKING, LANE_FAILED, LANE_COUNT };
+
+/* A resource that this node may have to start. */
+struct subject {
+    uint64_t id;
+    struct standby *standby;
+    uint64_t pass;       /* The last one that has visited it. */
+    uint64_t settings;   /* The group's `changed_index` at the last visit. */
+    uint64_t failure;    /* The last operation that has failed, or has followed a refusal. */
+    uint64_t checked_ms; /* When its last check began; 0: one is due. */
+    unsigned recalls;    /* Reports that may move the group, since it was last Online. */
+    char *lack;          /* NULL: none. */
+    struct standby_check *check; /* NULL: none runs. */
+    UT_hash_handle hh;
+};
+
+static bool runs_here(const struct standby *s, const struct resource *r)
+{
+    return r->group->owner == s->config.self && r->state != RESOURCE_FAILED &&
+           r->state != RESOURCE_OFFLINE;
+}
+
+static bool is_refused_here(const struct standby *s, const struct resource *r)
+{
+    for (unsigned i = 0; i < r->refused_count; i++)
+        if (r->refused[i] == s->config.self)
+            return true;
+    return false;
+}
+
+/* -------------------------------------------------------------------- results */
+
+/* If the report is lost, a timed retry follows. */
+static void on_reported(uint32_t code, const struct reply *reply, void *data)
+{
+    (void)code;
+    (void)reply;
+    (void)data;
+}
+
+static void report_startable(const struct standby *s, const struct resource *r)
+{
+    const struct node *self = cluster_node(replica_cluster(s->config.replica), s->config.self);
+    const struct report report = {.resource = r->id, .event = REPORT_STARTABLE};
+
+    if (self == NULL || (r->state == RESOURCE_ONLINE && !is_refused_here(s, r)))
+        return;
+    const struct command cmd = {
+        .kind = COMMAND_REPORT,
+        .report = {.node = self->id, .incarnation = self->incarnation, .reports = {&report, 1}}};
+    relay_change(s->config.relay, &cmd, STARTABLE_TIMEOUT_MS, on_reported, NULL);
+}
+
+/* A lack may be caused by another resource of the group, and pass whenever the group leaves. If
+ * each node then called the group back, its healthy resources would be moved without end. */
+static bool may_report(struct subject *j, const struct resource *r)
+{
+    const struct group *g = r->group;
+    bool stays_here = g->owner == j->standby->config.self && g->operation.kind == OPERATION_NONE;
+
+    return stays_here || g->resource_count == 1 || j->recalls++ < RECALLS_MAX;
+}
+
+/* `lack` is "" if there is none. */
+static void note_result(struct subject *j, const struct resource *r, const char *lack)
+{
+    if (strcmp(lack, j->lack != NULL ? j->lack : "") == 0)
+        return;
+    free(j->lack);
+    j->lack = lack[0] != '\0' ? xstrdup(lack) : NULL;
+    j->standby->changed = true;
+    if (j->lack != NULL) {
+        log_info("standby", "%s could not start on this node: %s", r->name, lack);
+        return;
+    }
+    log_info("standby", "%s could start on this node again", r->name);
+    if (may_report(j, r))
+        report_startable(j->standby, r);
+    else
+        log_info("standby", "%s is not retried sooner: that has not helped before", r->name);
+}
+
+static void on_checked(const char *lack, void *data)
+{
+    struct subject *j = data;
+    struct standby *s = j->standby;
+
+    j->check = NULL;
+    s->running--;
+    if (s->closing || lack == NULL)
+        return;
+    const struct resource *r = cluster_resource(replica_cluster(s->config.replica), j->id);
+    if (r != NULL && !runs_here(s, r))
+        note_result(j, r, lack);
+}
+
+static void publish(struct standby *s)
+{
+    unsigned count = 0;
+
+    lacks_drop_node(&s->lacks, s->config.self);
+    for (const struct subject *j = s->subjects; j != NULL; j = j->hh.next)
+        if (j->lack != NULL && count++ < LACKS_PER_NODE_MAX)
+            lacks_add(&s->lacks, s->config.self, j->id, j->lack);
+    lacks_sort(&s->lacks);
+}
+
+/* ------------------------------------------------------------------- subjects */
+
+static struct subject *subject_get(struct standby *s, uint64_t id)
+{
+    struct subject *j;
+
+    HASH_FIND(hh, s->subjects, &id, sizeof id, j);
+    if (j == NULL) {
+        j = xcalloc(1, sizeof *j);
+        j->id = id;
+        j->standby = s;
+        HASH_ADD(hh, s->subjects, id, sizeof j->id, j);
+    }
+    return j;
+}
+
+/* Forget the subjects that the pass has not visited, and begin the next pass. */
+static void end_pass(struct standby *s)
+{
+    struct subject *j, *next;
+
+    HASH_ITER(hh, s->subjects, j, next)
+    {
+        if (j->pass == s->pass || j->check != NULL)
+            continue;
+        s->changed |= j->lack != NULL;
+        /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): it does not follow uthash's links. */
+        HASH_DEL(s->subjects, j);
+        free(j->lack);
+        free(j);
+    }
+    s->pass++;
+}
+
+static bool may_have_to_start(const struct standby *s, const struct resource *r)
+{
+    bool is_wanted = r->persistent < 0 ? r->group->persistent_online : r->persistent > 0;
+
+    return is_wanted && standby_check_applies(r) &&
+           !(r->state == RESOURCE_ONLINE && runs_here(s, r));
+}
+
+/* Put `r` into its lane of `chosen`, if it is due and has waited longest. */
+static void visit(struct standby *s, const struct resource *r, struct subject *chosen[LANE_COUNT])
+{
+    struct subject *j = subject_get(s, r->id);
+    bool has_failed = r->state == RESOURCE_FAILED || is_refused_here(s, r);
+    enum lane lane = has_failed ? LANE_FAILED : j->lack != NULL ? LANE_LACKING : LANE_ROUTINE;
+    uint64_t pause_ms = j->lack == NULL ? ROUTINE_MS : has_failed ? FAILED_MS : LACKING_MS;
+
+    j->pass = s->pass;
+    if (r->state == RESOURCE_ONLINE)
+        j->recalls = 0;
+    if (j->settings != r->group->changed_index || (has_failed && j->failure != r->operation))
+        j->checked_ms = 0;
+    j->settings = r->group->changed_index;
+    if (has_failed)
+        j->failure = r->operation;
+    if (j->check != NULL || runs_here(s, r) ||
+        (j->checked_ms != 0 && uv_now(s->config.loop) < j->checked_ms + pause_ms))
+        return;
+    if (chosen[lane] == NULL || j->checked_ms < chosen[lane]->checked_ms)
+        chosen[lane] = j;
+}
+
+static void visit_group(struct standby *s, const struct group *g,
+                        struct subject *chosen[LANE_COUNT])
+{
+    for (unsigned i = 0; i < g->resource_count; i++)
+        if (!resource_possible_on(g->resources[i], s->config.self))
+            return;
+    for (unsigned i = 0; i < g->resource_count; i++)
+        if (may_have_to_start(s, g->resources[i]))
+            visit(s, g->resources[i], chosen);
+}
+
+static void check(struct subject *j, const struct cluster *c)
+{
+    struct standby *s = j->standby;
+    const struct resource *r = cluster_resource(c, j->id);
+
+    j->checked_ms = uv_now(s->config.loop);
+    if (!node_has_type_of(cluster_node(c, s->config.self), r)) {
+        char *lack = xasprintf("its type %s is not installed", r->type);
+
+        note_result(j, r, lack);
+        free(lack);
+        return;
+    }
+    s->running++;
+    j->check = standby_check_start(&s->config, r, on_checked, j);
+}
+
+/* Go on with the pass over the groups. If its next group was deleted, begin at the first. */
+static void go_on(struct standby *s, const struct cluster *c)
+{
+    const struct group *g = cluster_group(c, s->next_group);
+    struct subject *chosen[LANE_COUNT] = {0};
+
+    g = g != NULL ? g : cluster_next_group(c, NULL);
+    for (unsigned visits = 0; g != NULL && visits < VISITS_PER_TICK; g = cluster_next_group(c, g)) {
+        visit_group(s, g, chosen);
+        visits += 1 + g->resource_count;
+    }
+    s->next_group = g != NULL ? g->id : 0;
+    for (unsigned lane = LANE_COUNT; lane-- > 0;)
+        if (chosen[lane] != NULL && s->running < RUNNING_MAX)
+            check(chosen[lane], c);
+    if (g == NULL)
+        end_pass(s);
+}
+
+static void on_tick(uv_timer_t *timer)
+{
+    struct standby *s = timer->data;
+    const struct cluster *c = replica_cluster(s->config.replica);
+    const struct node *self = cluster_node(c, s->config.self);
+
+    if (self == NULL || cluster_level(c) < EARLY_RETRY_LEVEL)
+        return;
+    if (self->state != NODE_DOWN && !self->witness && !self->leaving)
+        go_on(s, c);
+    if (s->changed)
+        publish(s);
+    standby_exchange(s, s->changed);
+    s->changed = false;
+}
+
+/* -------------------------------------------------------- opening and closing */
+
+struct standby *standby_open(const struct standby_config *config)
+{
+    struct standby *s = xcalloc(1, sizeof *s);
+
+    s->config = *config;
+    uv_timer_init(config->loop, &s->timer);
+    s->timer.data = s;
+    uv_timer_start(&s->timer, on_tick, TICK_MS, TICK_MS);
+    return s;
+}
+
+void standby_close(struct standby *s)
+{
+    s->closing = true;
+    uv_close((uv_handle_t *)&s->timer, NULL);
+    for (const struct subject *j = s->subjects; j != NULL; j = j->hh.next)
+        if (j->check != NULL)
+            standby_check_kill(j->check);
+}
+
+void standby_free(struct standby *s)
+{
+    s->pass++;
+    end_pass(s);
+    lacks_release(&s->lacks);
+    free(s);
+}

@@ -1,0 +1,194 @@
+/* One standby check: writes the question (resources/driver/standby_question.h), and runs the program
+ * that answers it. That is the type's driver, or the monitor's program for a process.
+ *
+ * The question depends only on settings, not on what runs where. Otherwise a failover could look
+ * like the end of a lack, and bring about the next one. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/memory.h"
+#include "base/secret.h"
+#include "base/text.h"
+#include "net/msgpack.h"
+#include "node/config/config.h"
+#include "node/executor/stop_timeouts.h"
+#include "node/inventory/standby_private.h"
+#include "node/replica/replica.h"
+#include "node/views/redact.h"
+#include "resources/handler/driven.h"
+#include "resources/handler/driver_program.h"
+#include "resources/os/foreign_text.h"
+#include "resources/os/subprocess.h"
+#include "resources/schema/types.h"
+
+enum { PROVIDERS_SEEN_MAX = 200, SECRET_FILES_MAX = 64 };
+
+struct standby_check {
+    struct errand *errand;
+    struct bytes question;
+    char lack[LACK_BYTES_MAX + 1];
+    size_t len;
+    standby_check_done done;
+    void *data;
+};
+
+/* --------------------------------------------------------------- the question */
+
+/* Get the directory at which `r` mounts a file system; NULL if it mounts none. */
+static const char *mount_point(const struct resource *r)
+{
+    if (!name_equal(r->type, "File System") && !name_equal(r->type, "ocf:heartbeat:Filesystem"))
+        return NULL;
+    for (unsigned i = 0; i < r->property_count; i++)
+        if (name_equal(r->properties[i].name, "Directory") && r->properties[i].type == PROPERTY_SZ)
+            return r->properties[i].text;
+    return NULL;
+}
+
+static void write_mounts(const struct resource *r, struct sink *s)
+{
+    const struct group *g = r->group;
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < g->resource_count; i++)
+        count += g->resources[i] != r && mount_point(g->resources[i]) != NULL;
+    sink_kv_array(s, "mounts", count);
+    for (unsigned i = 0; i < g->resource_count; i++)
+        if (g->resources[i] != r && mount_point(g->resources[i]) != NULL)
+            sink_str(s, mount_point(g->resources[i]));
+}
+
+static bool is_maker(const struct resource *r)
+{
+    return mount_point(r) == NULL && !name_equal(r->type, "IP Address") &&
+           !name_equal(r->type, "ocf:heartbeat:IPaddr2") && !name_equal(r->type, "Dummy");
+}
+
+/* Return whether `r` depends on a maker, directly or not. Too many providers count as one. */
+static bool has_maker(const struct resource *r)
+{
+    const struct resource *seen[PROVIDERS_SEEN_MAX] = {r};
+
+    for (unsigned next = 0, count = 1; next < count; next++) {
+        for (unsigned i = 0; i < seen[next]->provider_count; i++) {
+            if (count == PROVIDERS_SEEN_MAX || is_maker(seen[next]->providers[i]))
+                return true;
+            seen[count++] = seen[next]->providers[i];
+        }
+    }
+    return false;
+}
+
+struct secret_files {
+    const char *paths[SECRET_FILES_MAX];
+    unsigned count;
+    struct arena *a;
+};
+
+static bool note_secret_file(const struct secret_place *place, void *data)
+{
+    struct secret_files *files = data;
+
+    if (!place->is_former && secret_path(place->value) != NULL)
+        files->paths[files->count++] = arena_printf(files->a, "%s", secret_path(place->value));
+    return files->count < SECRET_FILES_MAX;
+}
+
+/* The answer is shown to every reader, so the question has no secrets, only their files. */
+static void write_properties(const struct cluster *c, const struct resource *r, struct arena *a,
+                             struct sink *s)
+{
+    const struct type *t = secrets_type_of(c, r, a);
+    const struct value all = properties_map(NULL, r, a);
+    struct secret_files files = {.a = a};
+    unsigned count = 0;
+
+    for (uint32_t i = 0; i < all.len; i++)
+        count += !property_is_secret(t, all.pairs[i].key.str);
+    sink_kv_map(s, "properties", count);
+    for (uint32_t i = 0; i < all.len; i++) {
+        if (property_is_secret(t, all.pairs[i].key.str))
+            continue;
+        sink_value(s, &all.pairs[i].key);
+        sink_value(s, &all.pairs[i].value);
+    }
+    secrets_visit_resource(c, r, note_secret_file, &files);
+    sink_kv_array(s, "secret_files", files.count);
+    for (unsigned i = 0; i < files.count; i++)
+        sink_str(s, files.paths[i]);
+}
+
+static void write_question(const struct standby_config *config, const struct resource *r,
+                           struct arena *a, struct sink *s)
+{
+    sink_map(s, 10);
+    sink_kv_str(s, "type", r->type);
+    sink_kv_str(s, "node", config->file->node);
+    sink_kv_str(s, "group", r->group->name);
+    sink_kv_str(s, "resource", r->name);
+    sink_kv_str(s, "dir", config->file->data_dir);
+    sink_kv_uint(s, "id", r->id);
+    sink_kv_bool(s, "has_maker", has_maker(r));
+    write_mounts(r, s);
+    write_properties(replica_cluster(config->replica), r, a, s);
+}
+
+/* ---------------------------------------------------------------- the program */
+
+static void on_printed(bool is_error, const char *text, size_t len, void *data)
+{
+    struct standby_check *k = data;
+    size_t taken = len < LACK_BYTES_MAX - k->len ? len : LACK_BYTES_MAX - k->len;
+
+    if (is_error)
+        return;
+    memcpy(k->lack + k->len, text, taken);
+    k->len += taken;
+}
+
+static void on_done(int end, void *data)
+{
+    struct standby_check *k = data;
+
+    k->lack[strcspn(k->lack, "\n")] = '\0';
+    foreign_text_mend(k->lack, sizeof k->lack);
+    k->done(end == 0 ? k->lack : NULL, k->data);
+    bytes_release(&k->question);
+    free(k);
+}
+
+bool standby_check_applies(const struct resource *r)
+{
+    return strcmp(r->type, "Dummy") != 0;
+}
+
+struct standby_check *standby_check_start(const struct standby_config *config,
+                                          const struct resource *r, standby_check_done done,
+                                          void *data)
+{
+    const struct type *t = type_find(r->type);
+    struct standby_check *k = xcalloc(1, sizeof *k);
+    struct arena a = {0};
+    struct msgpack_sink m;
+    const char *driver = t != NULL && t->driver != NULL ? driver_program(t->driver, &a) : NULL;
+    char *program = arena_printf(&a, "%s", driver != NULL ? driver : config->file->monitor);
+    const struct errand_plan plan = {.args = (char *[]){program, (char[]){"could-start"}, NULL},
+                                     .input = &k->question,
+                                     .timeout_ms = DRIVER_PATIENCE_MS,
+                                     .printed = on_printed,
+                                     .done = on_done,
+                                     .data = k};
+
+    k->done = done;
+    k->data = data;
+    msgpack_sink_init(&m, &k->question);
+    write_question(config, r, &a, &m.sink);
+    errand_start(config->loop, &plan, &k->errand);
+    arena_release(&a);
+    return k;
+}
+
+void standby_check_kill(struct standby_check *k)
+{
+    errand_kill(k->errand);
+}

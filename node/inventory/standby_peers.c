@@ -1,0 +1,95 @@
+/* The exchange of lacks. A node repeats its list while that is not empty, and the others forget a
+ * list that is not repeated. So lost messages and restarts need no handling. */
+#include "net/msgpack.h"
+#include "net/rpc/rpc.h"
+#include "node/inventory/standby_private.h"
+#include "node/peers/peers.h"
+#include "node/replica/replica.h"
+
+enum { REPEAT_MS = 5000, FORGET_MS = 30000 };
+
+const struct lacks *standby_lacks(const struct standby *s)
+{
+    static const struct lacks none;
+
+    return s != NULL ? &s->lacks : &none;
+}
+
+/* Returns the number of this node's lacks. */
+static unsigned write_own(const struct standby *s, struct sink *out)
+{
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < s->lacks.count; i++)
+        count += s->lacks.items[i].node == s->config.self;
+    sink_map(out, 1);
+    sink_kv_array(out, "lacks", count);
+    for (unsigned i = 0; i < s->lacks.count; i++) {
+        if (s->lacks.items[i].node != s->config.self)
+            continue;
+        sink_map(out, 2);
+        sink_kv_uint(out, "resource", s->lacks.items[i].resource);
+        sink_kv_str(out, "text", s->lacks.items[i].text);
+    }
+    return count;
+}
+
+static void tell_all(struct standby *s, uint64_t now_ms)
+{
+    const struct cluster *c = replica_cluster(s->config.replica);
+    struct bytes params = BYTES_INIT;
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &params);
+    s->tell_at_ms = write_own(s, &m.sink) > 0 ? now_ms + REPEAT_MS : 0;
+    for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;) {
+        struct rpc_conn *conn = n->id != s->config.self ? peers_get(s->config.peers, n->id) : NULL;
+
+        if (conn != NULL)
+            rpc_notify(conn, "peer.lacks", &params);
+    }
+    bytes_release(&params);
+}
+
+void standby_exchange(struct standby *s, bool changed)
+{
+    uint64_t now_ms = uv_now(s->config.loop);
+
+    if (changed || (s->tell_at_ms != 0 && now_ms >= s->tell_at_ms))
+        tell_all(s, now_ms);
+    for (struct heard *h = s->heard; h < s->heard + NODES_MAX; h++) {
+        if (h->node == 0 || now_ms < h->at_ms + FORGET_MS)
+            continue;
+        lacks_drop_node(&s->lacks, h->node);
+        *h = (struct heard){0};
+    }
+}
+
+/* Get the entry of node `id`; else a free one, or the oldest. */
+static struct heard *entry_for(struct standby *s, uint32_t id)
+{
+    struct heard *oldest = s->heard;
+
+    for (struct heard *h = s->heard; h < s->heard + NODES_MAX; h++) {
+        if (h->node == id)
+            return h;
+        oldest = h->at_ms < oldest->at_ms ? h : oldest;
+    }
+    return oldest;
+}
+
+void standby_on_lacks(struct standby *s, uint32_t id, const struct value *params)
+{
+    const struct value *list = value_get_array(params, "lacks");
+    const char *text;
+
+    if (s == NULL || list == NULL || id == 0 || id == s->config.self)
+        return;
+    struct heard *h = entry_for(s, id);
+    lacks_drop_node(&s->lacks, h->node);
+    *h = (struct heard){id, uv_now(s->config.loop)};
+    for (uint32_t i = 0; i < list->len && i < LACKS_PER_NODE_MAX; i++)
+        if (value_get_str(&list->items[i], "text", LACK_BYTES_MAX, &text))
+            lacks_add(&s->lacks, id, value_number(&list->items[i], "resource"), text);
+    lacks_sort(&s->lacks);
+}

@@ -1,0 +1,269 @@
+/* Decides how long leases last: this node's own leases, and the leases of other nodes, whose end it
+ * waits for as the leader.
+ *
+ * At functional level 3 or above, the replicated state holds the lease length of each life, which
+ * is one incarnation of a node (groupmgr/commands/former_life.c). For a life that began below that
+ * level, the node reports the length once, by NODE_LIFE. Invariant: no lease that this life has at
+ * the time of the report, or gets later, is longer than the reported length. So a node reports the
+ * longest lease that it was given, and from then on takes none that is longer. A daemon that
+ * continues the life of a former daemon does not know that daemon's leases, which may be based on
+ * another lease_ms. So it reports the length only after any such lease has run out.
+ *
+ * Below level 3 the state has no place for a length, and each node goes by its own file. Nodes
+ * whose files differ refuse each other, but still vote and lead. So each node heeds the lengths
+ * that it hears in peer.hello, even from nodes that it refuses. As the leader, it waits for the
+ * longest lease that the silent node has ever reported. As a member, it asks for a lease that is no
+ * longer than that of any other member: a leader with an older program waits only for the length in
+ * its own file. A node that has just started has heard nothing, and knows only its own file. So
+ * below level 3 change lease_ms only while the whole cluster is stopped. */
+#include <inttypes.h>
+
+#include "base/clock.h"
+#include "base/log/log.h"
+#include "node/lease/pulse_private.h"
+#include "node/peers/peers.h"
+
+/* Get the place of `node` among those that have told their length; NODES_MAX: it has none. */
+static unsigned place_of(const struct pulse *p, uint32_t node)
+{
+    unsigned i = 0;
+
+    while (i < NODES_MAX && p->told_leases[i].node != node)
+        i++;
+    return i;
+}
+
+/* Get the place of `node`, or a place that it may take. Prefer a free place; otherwise take the
+ * place of the former member that was heard least recently. Former members pile up here because
+ * every node that joins has a new id. Returns NODES_MAX if members have all places and `node` is
+ * not a member. */
+static unsigned place_for(const struct pulse *p, uint32_t node)
+{
+    unsigned place = place_of(p, node);
+
+    if (place < NODES_MAX)
+        return place;
+    for (unsigned i = 0; i < NODES_MAX; i++) {
+        const struct told_lease *t = &p->told_leases[i];
+
+        if ((t->node == 0 || cluster_node(pulse_state(p), t->node) == NULL) &&
+            (place == NODES_MAX || t->heard < p->told_leases[place].heard))
+            place = i;
+    }
+    return place;
+}
+
+void pulse_on_hello(struct pulse *p, uint32_t node, uint32_t lease_ms)
+{
+    unsigned place = place_for(p, node);
+
+    if (node == 0 || node == p->self || lease_ms == 0 || place == NODES_MAX)
+        return;
+    struct told_lease *t = &p->told_leases[place];
+    bool differs = lease_ms != p->config.config->timing.lease_ms &&
+                   cluster_level(pulse_state(p)) < LIFE_FACTS_LEVEL;
+    /* Connect to the node, so that it gets a peer.hello with the lease length of this one. The
+     * other node may later have to wait for a lease of this node, and must know the length by then.
+     * This matters if this node leads: a leader does not otherwise call other nodes, and a lease
+     * that it already has cannot be made shorter. */
+    if (differs && p->peers != NULL)
+        (void)peers_get(p->peers, node);
+    if (t->node != node)
+        *t = (struct told_lease){.node = node};
+    t->heard = ++p->hellos;
+    t->last_ms = lease_ms;
+    if (lease_ms > t->most_ms)
+        t->most_ms = lease_ms;
+}
+
+void pulse_on_election_ms(struct pulse *p, uint32_t node, uint32_t election_ms)
+{
+    unsigned place = place_of(p, node), lease_ms = p->config.config->timing.lease_ms;
+
+    if (node == 0 || place == NODES_MAX || p->told_leases[place].election_ms == election_ms)
+        return;
+    p->told_leases[place].election_ms = election_ms;
+    if (election_ms <= TIMING_MS_MAX &&
+        config_lease_needed_ms(&p->config.config->timing, election_ms) > lease_ms)
+        log_warn("pulse",
+                 "node %s has election_ms = %" PRIu32 ": an election may then take longer "
+                 "than the leases of this node last (%u ms), which would end its services. Shorten "
+                 "election_ms on all nodes before lease_ms on any",
+                 replica_label(p->config.replica, node).text, election_ms, lease_ms);
+}
+
+/* Get the lease length for a life for which the state has none: the shortest of this node's file,
+ * the length that this node has reported, and the lengths of the other members. */
+static uint32_t careful_lease_ms(const struct pulse *p)
+{
+    uint32_t least_ms = p->config.config->timing.lease_ms;
+
+    if (p->said_ms != 0 && p->said_ms < least_ms)
+        least_ms = p->said_ms;
+    for (unsigned i = 0; i < NODES_MAX; i++) {
+        const struct told_lease *t = &p->told_leases[i];
+
+        if (t->node != 0 && t->last_ms < least_ms && cluster_node(pulse_state(p), t->node) != NULL)
+            least_ms = t->last_ms;
+    }
+    return least_ms;
+}
+
+uint32_t pulse_lease_ms(const struct pulse *p)
+{
+    const struct node *self = cluster_node(pulse_state(p), p->self);
+    uint64_t life = pulse_life(p);
+
+    if (self != NULL && life != 0 && self->incarnation == life && self->life.lease_ms != 0)
+        return self->life.lease_ms;
+    return careful_lease_ms(p);
+}
+
+/* Get how long the leases of `n` last at most. */
+static uint32_t lease_ms_of(const struct pulse *p, const struct node *n)
+{
+    unsigned place = place_of(p, n->id);
+    uint32_t file_ms = p->config.config->timing.lease_ms;
+
+    if (n->life.lease_ms != 0)
+        return n->life.lease_ms;
+    return place < NODES_MAX && p->told_leases[place].most_ms > file_ms
+               ? p->told_leases[place].most_ms
+               : file_ms;
+}
+
+uint64_t pulse_patience_ms(const struct pulse *p, const struct node *n)
+{
+    return lease_patience_ms(lease_ms_of(p, n));
+}
+
+uint32_t pulse_longest_lease_ms(const struct pulse *p)
+{
+    uint32_t most_ms = 0;
+
+    for (const struct node *n = cluster_next_node(pulse_state(p), NULL); n != NULL;
+         n = cluster_next_node(pulse_state(p), n))
+        if (lease_ms_of(p, n) > most_ms)
+            most_ms = lease_ms_of(p, n);
+    /* Also count nodes that the state does not have yet. */
+    for (unsigned i = 0; i < NODES_MAX; i++)
+        if (p->told_leases[i].most_ms > most_ms)
+            most_ms = p->told_leases[i].most_ms;
+    return most_ms;
+}
+
+/* ------------------------------------------------------------ telling the state */
+
+struct life_facts pulse_life_facts(const struct pulse *p, uint32_t lease_ms)
+{
+    struct life_facts life = p->config.place;
+
+    life.lease_ms = lease_ms;
+    /* Programs that know only earlier levels could not read these facts. */
+    return cluster_level(pulse_state(p)) >= LIFE_FACTS_LEVEL ? life : (struct life_facts){0};
+}
+
+const char *pulse_client_address(const struct pulse *p)
+{
+    return cluster_level(pulse_state(p)) >= LIFE_FACTS_LEVEL ? p->config.config->client_address
+                                                             : NULL;
+}
+
+static void life_said(uint32_t code, const struct reply *reply, void *data)
+{
+    struct pulse *p = data;
+
+    (void)code;
+    (void)reply; /* If the command was lost or refused, the state still has no length, and the next
+                    step repeats it. */
+    p->life_under_way = false;
+}
+
+/* Log which nodes have another lease length in their file. At LIFE_FACTS_LEVEL or above each node
+ * may have its own length. So log nothing until this node has the state, which tells the functional
+ * level. */
+static void warn_of_lengths(struct pulse *p)
+{
+    uint32_t file_ms = p->config.config->timing.lease_ms;
+
+    if (cluster_name(pulse_state(p))[0] == '\0' ||
+        cluster_level(pulse_state(p)) >= LIFE_FACTS_LEVEL)
+        return;
+    for (unsigned i = 0; i < NODES_MAX; i++) {
+        struct told_lease *t = &p->told_leases[i];
+
+        if (t->node == 0 || t->last_ms == t->warned_ms)
+            continue;
+        t->warned_ms = t->last_ms;
+        if (t->last_ms != file_ms)
+            log_warn("pulse",
+                     "node %s has lease_ms = %" PRIu32 ", this node %" PRIu32 ": until "
+                     "all have the same, this node takes the shorter lease for itself, and waits "
+                     "for the longer one of the other node",
+                     replica_label(p->config.replica, t->node).text, t->last_ms, file_ms);
+    }
+}
+
+/* Return whether this node has a life that began below LIFE_FACTS_LEVEL and has not told its
+ * length yet. */
+static bool owes_length(const struct pulse *p)
+{
+    const struct node *self = cluster_node(pulse_state(p), p->self);
+
+    if (cluster_level(pulse_state(p)) < LIFE_FACTS_LEVEL || self == NULL)
+        return false;
+    return p->incarnation != 0 && self->incarnation == p->incarnation && self->state != NODE_DOWN &&
+           self->life.lease_ms == 0;
+}
+
+void lease_length_step(struct pulse *p)
+{
+    warn_of_lengths(p);
+    if (!owes_length(p) || p->stopped || p->life_under_way)
+        return;
+    if (clock_boot_ms() < p->unknown_ms) /* A former daemon's lease, of unknown length, may run. */
+        return;
+    if (p->said_ms == 0)
+        p->said_ms = pulse_lease_ms(p) > p->most_ms ? pulse_lease_ms(p) : p->most_ms;
+    struct command cmd = {.kind = COMMAND_NODE_LIFE,
+                          .node_life = {.node = p->self,
+                                        .incarnation = p->incarnation,
+                                        .life = pulse_life_facts(p, p->said_ms),
+                                        .client_address = pulse_client_address(p)}};
+
+    p->life_under_way = true;
+    pulse_propose(p, &cmd, DOWN_TIMEOUT_MS, life_said);
+}
+
+void lease_length_log(const struct pulse *p)
+{
+    uint32_t lease_ms = pulse_lease_ms(p), file_ms = p->config.config->timing.lease_ms;
+
+    if (lease_ms != file_ms)
+        log_warn("pulse",
+                 "the leases of this node still last %" PRIu32 " ms; lease_ms = %" PRIu32
+                 " in its file comes into force with the next life, which begins when the node is "
+                 "stopped in good order and started again",
+                 lease_ms, file_ms);
+}
+
+unsigned lease_length_pulse_ms(const struct pulse *p)
+{
+    enum { RENEWALS = 8 }; /* Renewals in the time of a lease, as in the profiles. */
+    const struct config_timing *t = &p->config.config->timing;
+    uint32_t lease_ms = pulse_lease_ms(p);
+
+    /* The leader may have told the length while this copy does not have the life yet. */
+    if (p->most_ms != 0 && p->most_ms < lease_ms)
+        lease_ms = p->most_ms;
+    if (lease_ms >= t->lease_ms || lease_ms / RENEWALS >= t->pulse_ms)
+        return t->pulse_ms;
+    return lease_ms > RENEWALS ? lease_ms / RENEWALS : 1;
+}
+
+unsigned lease_length_guard_ms(const struct pulse *p, uint32_t lease_ms)
+{
+    unsigned guard_ms = p->config.config->timing.guard_ms;
+
+    return guard_ms < lease_ms / 2 ? guard_ms : lease_ms / 2;
+}

@@ -1,0 +1,193 @@
+/* Shared only by pulse.c (this node's own lease and membership), length.c, lease_told.c, and
+ * lead_leases.c (the leader's work). A *life* of a node is one incarnation: from its NODE_UP to its
+ * NODE_DOWN. */
+#ifndef HOLDFAST_NODE_LEASE_PULSE_PRIVATE_H
+#define HOLDFAST_NODE_LEASE_PULSE_PRIVATE_H
+
+#include "base/os/vm_pause.h"
+#include "consensus/consensus.h"
+#include "node/lease/lapse.h"
+#include "node/lease/pulse.h"
+#include "node/relay/relay.h"
+#include "node/replica/replica.h"
+
+enum {
+    SENT_MAX = 64, /* Renewals whose sending time is remembered. */
+    JOIN_TIMEOUT_MS = 10000,
+    DOWN_TIMEOUT_MS = 2000,
+};
+
+/* A member's life, as this node knows it. */
+struct member {
+    uint32_t id; /* 0: this entry is free. */
+    uint64_t incarnation;
+    uint64_t heard_ms;    /* Boot time at which its last renewal came to the log here, */
+    uint64_t asked_ms;    /* at which it last asked this leader to renew its lease, */
+    uint64_t answered_ms; /* and at which it last answered this leader. */
+    bool down_proposed;
+    uint64_t down_ms; /* Boot time at which NODE_DOWN of that life was applied here; 0: not yet. */
+    bool ended_proposed;
+};
+
+/* Another node's settings, as told in its peer.hello calls since this process began. */
+struct told_lease {
+    uint32_t node; /* 0: this entry is free. */
+    uint32_t last_ms, most_ms;
+    uint32_t warned_ms; /* The length that the log has warned of. */
+    uint32_t election_ms;
+    uint64_t heard; /* Number of its last hello; 0: none. */
+};
+
+struct pulse {
+    struct pulse_config config;
+    struct consensus *consensus;
+    struct peers *peers;
+    uv_timer_t timer;
+    uv_timer_t due;   /* As leader: runs until the state machine's next deadline. */
+    uv_timer_t death; /* As leader: runs until the end of a silent node's lease. */
+    bool closing;
+    uint32_t self;
+
+    /* This node as a member. */
+    uint64_t incarnation;  /* 0: none. */
+    uint64_t wanted;       /* Incarnation to take over, while joining. */
+    uint64_t lease_end_ms; /* End of the lease last renewed; 0: none in this life. */
+    uint64_t started_ms;   /* When this process began. */
+    uint32_t most_ms;      /* The longest lease of this life that this process knows of, */
+    uint64_t unknown_ms;   /* and until when one that it does not know of may last. */
+    uint32_t said_ms;      /* The length that this node told the state; 0: none. */
+    struct lapse_meter lapse;
+    struct pause_meter pause;
+    uint64_t missed_ms;     /* Sum of this machine's pauses, which the clock leaves out, */
+    uint64_t noticed_ms;    /* boot time at which the last one was noticed; 0: none, */
+    uint64_t allowed_ms;    /* and the part of missed_ms that the lease already allows for. */
+    enum cause lapse_cause; /* Why the lease was lost, to be told; or CAUSE_NONE. */
+    uint32_t lapse_ms;
+    uint64_t seen_ms; /* Sending time of the last renewal whose pulse was applied here. */
+    /* `told_position` is the first position that the leader of `told_term` has told and this node
+     * has not applied. `told_since_ms` is when it was told; 0 if there is no such position. */
+    uint64_t told_position, told_term, told_since_ms;
+    uint64_t join_sent_ms;
+    uint64_t join_client, join_seq; /* Identify the NODE_UP that was sent then. */
+    bool joining, join_under_way, stopped;
+    bool crashed;        /* pulse_on_crash() was called, and this node has not come up since. */
+    uint64_t crashed_ms; /* When that call ended an incarnation of this daemon; 0: it did not. */
+    bool monitor_hangs;  /* See look_at_monitor(). */
+    unsigned period_ms;  /* Period of `timer`. */
+    uint64_t refusal;    /* Digest of the last logged reason why this node could not join. */
+    bool life_under_way; /* A COMMAND_NODE_LIFE is under way. */
+    uint64_t seq;        /* Number of the last renewal sent, */
+    uint64_t renewed_ms; /* and when it was sent. */
+    struct {
+        uint64_t seq, sent_ms;
+    } sent[SENT_MAX]; /* Ring of the last ones. */
+    unsigned sent_count;
+
+    /* Used only as leader. */
+    struct renewal gathered[NODES_MAX];
+    unsigned gathered_count;
+    bool tick_under_way;
+    uint64_t looked_ms;    /* When this leader last looked for silent nodes, */
+    uint64_t listening_ms; /* and since when without a gap; 0: it does not lead. */
+
+    struct member members[NODES_MAX + 1]; /* In no order. */
+    struct told_lease told_leases[NODES_MAX];
+    uint64_t hellos;
+};
+
+static inline struct cluster *pulse_state(const struct pulse *p)
+{
+    return replica_cluster(p->config.replica);
+}
+
+/* Get the entry of node `id`. A new node takes the place of one that is no longer a member. */
+static inline struct member *pulse_member(struct pulse *p, uint32_t id)
+{
+    struct member *place = NULL;
+
+    for (unsigned i = 0; i <= NODES_MAX; i++)
+        if (p->members[i].id == id)
+            return &p->members[i];
+    for (unsigned i = 0; i <= NODES_MAX && place == NULL; i++)
+        if (p->members[i].id == 0 || cluster_node(pulse_state(p), p->members[i].id) == NULL)
+            place = &p->members[i];
+    if (place != NULL && id != 0)
+        *place = (struct member){.id = id};
+    return place;
+}
+
+/* Get the number (`seq`) of a NODE_UP, when this node's copy has applied `index` and its clock says
+ * `boot_ms`.
+ *
+ * The number rises from join to join, across daemons too: a NODE_UP that a former daemon left under
+ * way must not end the life of its successor. Each attempt also has a number of its own, since the
+ * lease of a life is counted from the sending of the very attempt that began it. The index alone is
+ * not enough, because it does not change between two pulses. An abandoned attempt that is committed
+ * after all would be taken for the last attempt. Its lease would then end after the other nodes had
+ * stopped waiting for it. */
+static inline uint64_t pulse_join_number(uint64_t index, uint64_t boot_ms)
+{
+    return (index + 1) << 24 | (boot_ms & 0xffffff); /* The clock's part repeats after 4.6 h. */
+}
+
+static inline void pulse_propose(struct pulse *p, const struct command *cmd, unsigned timeout_ms,
+                                 change_done done)
+{
+    relay_change(p->config.relay, cmd, timeout_ms, done, p);
+}
+
+/* ------------------------------------------------------------------- pulse.c */
+
+/* Get the life whose lease this node asks to renew; 0: none. */
+uint64_t pulse_life(const struct pulse *p);
+/* Get when renewal `seq` was sent. Returns false if this process did not send it, or sent it too
+ * long ago. */
+bool pulse_sent_time(const struct pulse *p, uint64_t seq, uint64_t *ret_ms);
+/* The renewal that was sent at `sent_ms` was accepted; the leases of its life last `lease_ms`. */
+void pulse_extend_lease(struct pulse *p, uint64_t sent_ms, uint32_t lease_ms);
+
+/* ------------------------------------------------------------ length.c */
+
+/* Get how long each lease lasts, in this node's present life or in one that it would begin now. */
+uint32_t pulse_lease_ms(const struct pulse *p);
+/* Get for how long this node, as leader, must hear nothing of `n` before it declares `n` down. */
+uint64_t pulse_patience_ms(const struct pulse *p, const struct node *n);
+/* Get the facts with which this node begins a life; all 0 below LIFE_FACTS_LEVEL. */
+struct life_facts pulse_life_facts(const struct pulse *p, uint32_t lease_ms);
+/* Get the address of this node for clients; NULL: none, or the level is below LIFE_FACTS_LEVEL. */
+const char *pulse_client_address(const struct pulse *p);
+/* Tell the state how long this life's leases last, if it does not know. */
+void lease_length_step(struct pulse *p);
+/* Log if the file gives another length than the one in force. */
+void lease_length_log(const struct pulse *p);
+/* lease_length_pulse_ms() gets how often the lease of the present life is renewed.
+ * lease_length_guard_ms() gets how long before the end of the lease the monitor ends everything.
+ * Each returns the value in the file, or less if the lease is too short for that value. */
+unsigned lease_length_pulse_ms(const struct pulse *p);
+unsigned lease_length_guard_ms(const struct pulse *p, uint32_t lease_ms);
+
+/* -------------------------------------------------------------------- lease_told.c */
+
+/* Get the flags (enum renewal_flags) of a renewal that is sent now. */
+uint32_t renewal_flags_now(struct pulse *p, uint64_t now);
+
+/* -------------------------------------------------------------------- lead_leases.c */
+
+/* Take a renewal for the next pulse. If the renewal is late, propose a pulse at once, since its
+ * node's lease may be running out.
+ *
+ * Invariant: if the last accepted renewal of a node is older than a pulse and a half, and a new one
+ * has reached the leader, then a pulse with the new renewal is under way, or is proposed as soon as
+ * the present pulse is applied. If the leader must first apply a long log, it proposes the pulse at
+ * once. So each leader that commits anything after it has heard of a node has renewed that node's
+ * lease, no matter how quickly elections follow one another. */
+void lead_gather(struct pulse *p, const struct renewal *r);
+/* Tell a node that its renewal `r` was accepted: `r` is applied here, and the node has asked to be
+ * told. */
+void lead_tell(const struct pulse *p, const struct renewal *r);
+/* This node leads from now on. */
+void lead_begin(struct pulse *p);
+/* Commit the gathered renewals, and declare silent nodes down. */
+void lead_tick(struct pulse *p, uint64_t now);
+
+#endif

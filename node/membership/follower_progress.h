@@ -1,0 +1,32 @@
+/* A leader's table of the servers of the raft configuration: when each one answered last,
+ * and how far its log reached then. Pure; all times are boot times. */
+#ifndef HOLDFAST_NODE_MEMBERSHIP_FOLLOWER_PROGRESS_H
+#define HOLDFAST_NODE_MEMBERSHIP_FOLLOWER_PROGRESS_H
+
+#include <stdint.h>
+
+#include "groupmgr/groupmgr.h"
+
+enum { SERVERS_MAX = 2 * NODES_MAX };
+
+struct follower {
+    uint32_t id; /* 0: this entry is free. */
+    uint64_t heard_ms;
+    /* A node whose disk hangs answers, too, but does not help a majority. So `wrote_ms` is set only
+     * for nodes that write, or have all that is committed. */
+    uint64_t wrote_ms;
+    uint64_t index;
+};
+
+struct followers {
+    struct follower all[SERVERS_MAX]; /* All zero at first. */
+};
+
+/* Note that server `id` has the log up to `index`, of which the leader has `committed` entries. If
+ * there is no room, forget the server that has been silent longest. */
+void followers_note(struct followers *f, uint32_t id, uint64_t index, uint64_t committed,
+                    uint64_t now_ms);
+/* Get the last answer of server `id`; all zero if it never answered. */
+struct follower followers_get(const struct followers *f, uint32_t id);
+
+#endif

@@ -1,0 +1,418 @@
+#include "node/membership/generation_file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/digest.h"
+#include "base/error.h"
+#include "base/memory.h"
+#include "base/os/background_task.h"
+#include "node/host/small_file.h"
+
+#define FILE_NAME "marks"
+static const char magic[8] = {'H', 'F', 'M', 'A', 'R', 'K', 'S', '1'};
+
+/* One of the two slots of a record, which are written in turn. A power cut, or the kernel writing
+ * the page back in the middle of a change, can damage only the new slot, and its digest shows
+ * that. */
+struct slot {
+    uint64_t seq; /* The slot with the higher one counts. */
+    uint64_t disk;
+    struct mark mark;
+    uint64_t check; /* Digest of all members above, and the record's id. */
+};
+
+struct record {
+    uint64_t id; /* 0: this record is free. */
+    struct slot slots[2];
+    struct reach reach;
+    uint64_t rest[3];
+};
+_Static_assert(sizeof(struct record) == 128, "records lie within a sector");
+
+struct page {
+    char magic[8];
+    uint64_t born_ns; /* When the file was made, by the file system; 0: not noted yet. */
+    uint64_t origin;
+    uint64_t rest[13];
+    struct record records[MARK_RECORDS_MAX];
+};
+
+enum { FILE_BYTES = 20480 };
+_Static_assert(sizeof(struct page) <= FILE_BYTES, "room for all records");
+_Static_assert(sizeof(struct page) % sizeof(struct record) == 0, "the head is as long as one");
+
+struct mark_store {
+    char *dir;
+    struct page *page;           /* Content, except `born_ns`. Loop thread writes, with `lock`. */
+    bool is_copy;                /* Written like `page`. */
+    pthread_mutex_t lock;        /* Never held while waiting for the disk. */
+    int fd;                      /* Fields `fd` to `written`: use only with `writing` locked. */
+    uint64_t born_ns;            /* When this file was made; 0: the file system does not say. */
+    uint64_t renewed_ms;         /* When this process last made the file anew; 0: never. */
+    bool is_unnamed;             /* The name of the new file may not be durable yet. */
+    struct page *copy, *written; /* `copy`: content to write. `written`: what the file has. */
+    pthread_mutex_t writing;
+    struct aside *writer;
+    uint64_t seq; /* Highest so far. */
+    uint32_t self;
+    /* For each record: the value of `hearings` when its node was last heard of; 0: never. */
+    uint64_t heard[MARK_RECORDS_MAX], hearings;
+};
+
+/* ------------------------------------------------------------------ records */
+
+static uint64_t slot_check(uint64_t id, const struct slot *s)
+{
+    uint64_t words[] = {id, s->seq, s->disk, s->mark.count, s->mark.token};
+
+    return digest_bytes(words, sizeof words);
+}
+
+/* Get the slot that counts; NULL: neither is valid. */
+static const struct slot *newest(const struct record *r)
+{
+    const struct slot *found = NULL;
+
+    for (unsigned i = 0; r->id != 0 && i < 2; i++)
+        if (r->slots[i].seq != 0 && r->slots[i].check == slot_check(r->id, &r->slots[i]) &&
+            (found == NULL || r->slots[i].seq > found->seq))
+            found = &r->slots[i];
+    return found;
+}
+
+static struct record *find(const struct mark_store *s, uint32_t id)
+{
+    for (unsigned i = 0; i < MARK_RECORDS_MAX; i++)
+        if (s->page->records[i].id == id)
+            return &s->page->records[i];
+    return NULL;
+}
+
+static void note_hearing(struct mark_store *s, const struct record *r)
+{
+    s->heard[r - s->page->records] = ++s->hearings;
+}
+
+/* Make a free record for node `id`. Reuse the record of a node that this process has never heard
+ * of, or else of the node that it heard of least recently. Never reuse this node's own record:
+ * without its mark the other nodes would take its folder for an old one. */
+static struct record *make_room(const struct mark_store *s, uint32_t id)
+{
+    struct record *oldest = NULL;
+    uint64_t oldest_seq = UINT64_MAX, oldest_heard = UINT64_MAX;
+
+    for (unsigned i = 0; i < MARK_RECORDS_MAX; i++) {
+        struct record *r = &s->page->records[i];
+        const struct slot *slot = newest(r);
+        uint64_t seq = slot != NULL ? slot->seq : 0, heard = slot != NULL ? s->heard[i] : 0;
+
+        if ((slot != NULL && r->id == s->self) || heard > oldest_heard ||
+            (heard == oldest_heard && seq >= oldest_seq))
+            continue;
+        oldest_heard = heard;
+        oldest_seq = seq;
+        oldest = r;
+    }
+    memset(oldest, 0, sizeof *oldest);
+    oldest->id = id;
+    return oldest;
+}
+
+bool mark_store_get(const struct mark_store *s, uint32_t id, struct mark_record *ret)
+{
+    const struct record *r = find(s, id);
+    const struct slot *slot = r != NULL ? newest(r) : NULL;
+
+    if (slot == NULL)
+        return false;
+    *ret = (struct mark_record){.disk = slot->disk, .mark = slot->mark, .reach = r->reach};
+    return true;
+}
+
+void mark_store_put(struct mark_store *s, uint32_t id, uint64_t disk, const struct mark *mark)
+{
+    struct record *r = find(s, id);
+
+    pthread_mutex_lock(&s->lock);
+    if (r == NULL)
+        r = make_room(s, id);
+    const struct slot *old = newest(r);
+    struct slot *slot = old == &r->slots[0] ? &r->slots[1] : &r->slots[0];
+    *slot = (struct slot){.seq = ++s->seq, .disk = disk, .mark = *mark};
+    slot->check = slot_check(id, slot);
+    pthread_mutex_unlock(&s->lock);
+    note_hearing(s, r);
+    aside_ask(s->writer);
+}
+
+void mark_store_reach(struct mark_store *s, uint32_t id, const struct reach *reach)
+{
+    struct record *r = find(s, id);
+
+    if (r != NULL)
+        note_hearing(s, r);
+    if (r == NULL || reach->term < r->reach.term ||
+        (reach->term == r->reach.term && reach->index <= r->reach.index))
+        return;
+    pthread_mutex_lock(&s->lock);
+    r->reach = *reach;
+    pthread_mutex_unlock(&s->lock);
+    aside_ask(s->writer);
+}
+
+uint64_t mark_store_origin(const struct mark_store *s)
+{
+    return s->page->origin;
+}
+
+void mark_store_set_origin(struct mark_store *s, uint64_t origin)
+{
+    pthread_mutex_lock(&s->lock);
+    s->page->origin = origin;
+    pthread_mutex_unlock(&s->lock);
+    aside_ask(s->writer);
+}
+
+/* -------------------------------------------------------------- to the file */
+
+/* Get when the file was made. No program can set this time, so a copy of the file has another
+ * one. */
+static uint64_t birth_ns(int fd)
+{
+    struct statx st;
+
+    if (statx(fd, "", AT_EMPTY_PATH, STATX_BTIME, &st) != 0 || (st.stx_mask & STATX_BTIME) == 0)
+        return 0;
+    return (uint64_t)st.stx_btime.tv_sec * 1000000000 + st.stx_btime.tv_nsec;
+}
+
+static void take_page(struct mark_store *s, uint64_t born_ns)
+{
+    pthread_mutex_lock(&s->lock);
+    memcpy(s->copy, s->page, sizeof *s->copy);
+    if (!s->is_copy)
+        s->copy->born_ns = born_ns;
+    pthread_mutex_unlock(&s->lock);
+}
+
+/* Write each record that has changed, with a call of its own. Each record lies within one sector,
+ * so neither the end of this process nor a power cut leaves a record half written. Returns 0, or
+ * the code of the first call that failed; its record is written again next time. */
+static uint32_t write_changes(struct mark_store *s)
+{
+    enum { STEP = sizeof(struct record) };
+    const uint8_t *now = (const uint8_t *)s->copy;
+    uint8_t *there = (uint8_t *)s->written;
+    uint32_t code = 0;
+
+    for (size_t at = 0; at < sizeof(struct page); at += STEP) {
+        if (memcmp(there + at, now + at, STEP) == 0)
+            continue;
+        if (pwrite(s->fd, now + at, STEP, (off_t)at) == STEP)
+            memcpy(there + at, now + at, STEP);
+        else if (code == 0)
+            code = errno != 0 ? error_from_errno(errno) : ERROR_DISK_FULL;
+    }
+    return code;
+}
+
+/* Replace the file by a new one. Returns its descriptor, or -1: the former file is unchanged. */
+static int make_anew(struct mark_store *s)
+{
+    char *path = xasprintf("%s/" FILE_NAME, s->dir),
+         *tmp = xasprintf("%s/" FILE_NAME ".new", s->dir);
+
+    unlink(tmp);
+    int fd = open(tmp, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    uint64_t born_ns = fd >= 0 ? birth_ns(fd) : 0;
+    take_page(s, born_ns);
+    if (fd < 0 || (born_ns == 0 && s->born_ns != 0) || posix_fallocate(fd, 0, FILE_BYTES) != 0 ||
+        pwrite(fd, s->copy, sizeof *s->copy, 0) != sizeof *s->copy || fsync(fd) != 0 ||
+        rename(tmp, path) != 0) {
+        if (fd >= 0)
+            close(fd);
+        unlink(tmp);
+        fd = -1;
+    }
+    free(tmp);
+    free(path);
+    return fd;
+}
+
+/* Go on with a new file. Returns false if it could not be made. */
+static bool switch_file(struct mark_store *s)
+{
+    int fd = make_anew(s);
+
+    if (fd < 0)
+        return false;
+    close(s->fd);
+    s->fd = fd;
+    s->is_unnamed = true;
+    s->born_ns = birth_ns(fd);
+    memcpy(s->written, s->copy, sizeof *s->written);
+    return true;
+}
+
+/* Replace the file from time to time, so that its time of birth soon differs from that in any
+ * backup. If old content is then copied into this very file, the time of birth noted in the content
+ * differs from that of the file. */
+static void renew(struct mark_store *s)
+{
+    uint64_t now = clock_boot_ms();
+
+    if (s->born_ns == 0 || (s->renewed_ms != 0 && now - s->renewed_ms < MARK_RENEW_MS))
+        return;
+    s->renewed_ms = now;
+    (void)switch_file(s);
+}
+
+/* Write the file. If `ret_fd` is not NULL, it gets a descriptor of the file, which the caller syncs
+ * and closes. */
+static uint32_t write_file(struct mark_store *s, int *ret_fd)
+{
+    pthread_mutex_lock(&s->writing);
+    renew(s);
+    take_page(s, s->born_ns);
+    uint32_t code = write_changes(s);
+    if (code == 0 && s->is_unnamed)
+        code = small_file_sync(s->dir);
+    s->is_unnamed = s->is_unnamed && code != 0;
+    if (ret_fd != NULL)
+        *ret_fd = fcntl(s->fd, F_DUPFD_CLOEXEC, 0);
+    pthread_mutex_unlock(&s->writing);
+    return code;
+}
+
+static void write_aside(void *store)
+{
+    write_file(store, NULL);
+}
+
+uint32_t mark_store_restore(struct mark_store *s)
+{
+    pthread_mutex_lock(&s->writing);
+    bool made = switch_file(s);
+    pthread_mutex_unlock(&s->writing);
+    return made ? mark_store_sync(s) : ERROR_IO_DEVICE;
+}
+
+uint32_t mark_store_sync(struct mark_store *s)
+{
+    int fd;
+    uint32_t code = write_file(s, &fd);
+
+    if (code == 0 && (fd < 0 || fdatasync(fd) != 0))
+        code = error_from_errno(errno);
+    if (fd >= 0)
+        close(fd);
+    return code;
+}
+
+/* --------------------------------------------------------------------- file */
+
+bool mark_store_is_copy(const struct mark_store *s)
+{
+    return s->is_copy;
+}
+
+void mark_store_clear_copy(struct mark_store *s)
+{
+    pthread_mutex_lock(&s->lock);
+    s->is_copy = false;
+    pthread_mutex_unlock(&s->lock);
+    aside_ask(s->writer);
+}
+
+static uint32_t read_file(int fd, struct page *ret)
+{
+    static const char zeros[sizeof magic];
+    struct stat st;
+
+    if (fstat(fd, &st) != 0)
+        return error_from_errno(errno);
+    if (st.st_size != 0 && st.st_size != FILE_BYTES)
+        return ERROR_FILE_CORRUPT;
+    int rc = posix_fallocate(fd, 0, FILE_BYTES);
+    if (rc != 0) {
+        if (st.st_size == 0 && ftruncate(fd, 0) != 0)
+            return ERROR_FILE_CORRUPT; /* The file may have grown half-way. */
+        return error_from_errno(rc);
+    }
+    if (pread(fd, ret, sizeof *ret, 0) != sizeof *ret)
+        return ERROR_FILE_CORRUPT;
+    return memcmp(ret->magic, magic, sizeof magic) == 0 ||
+                   memcmp(ret->magic, zeros, sizeof magic) == 0
+               ? 0
+               : ERROR_FILE_CORRUPT;
+}
+
+static void mark_store_release(struct mark_store *s)
+{
+    if (s->fd >= 0)
+        close(s->fd);
+    free(s->page);
+    free(s->copy);
+    free(s->written);
+    free(s->dir);
+    free(s);
+}
+
+uint32_t mark_store_open(const char *data_dir, uint32_t self, struct mark_store **ret,
+                         char **ret_why)
+{
+    char *path = xasprintf("%s/%s", data_dir, FILE_NAME);
+    struct mark_store *s = xcalloc(1, sizeof *s);
+
+    s->self = self;
+    s->dir = xstrdup(data_dir);
+    s->page = xcalloc(1, sizeof *s->page);
+    s->copy = xcalloc(1, sizeof *s->copy);
+    s->written = xcalloc(1, sizeof *s->written);
+    s->fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    uint32_t code = s->fd >= 0 ? read_file(s->fd, s->written) : error_from_errno(errno);
+
+    if (code == 0) {
+        s->born_ns = birth_ns(s->fd);
+        s->is_copy =
+            s->written->born_ns != 0 && s->born_ns != 0 && s->written->born_ns != s->born_ns;
+        code = small_file_sync(data_dir); /* Makes the file's name durable: the file may be new. */
+    }
+    if (code != 0) {
+        *ret_why = xasprintf("%s: %s", path, error_text(code));
+        mark_store_release(s);
+        free(path);
+        return code;
+    }
+    free(path);
+    memcpy(s->page, s->written, sizeof *s->page);
+    memcpy(s->page->magic, magic, sizeof magic);
+    for (unsigned i = 0; i < MARK_RECORDS_MAX; i++) {
+        const struct slot *slot = newest(&s->page->records[i]);
+        if (slot != NULL && slot->seq > s->seq)
+            s->seq = slot->seq;
+    }
+    pthread_mutex_init(&s->lock, NULL);
+    pthread_mutex_init(&s->writing, NULL);
+    s->writer = aside_open(write_aside, s);
+    if (s->writer == NULL)
+        abort(); /* No memory: see base/memory.h. */
+    *ret = s;
+    return 0;
+}
+
+void mark_store_close(struct mark_store *s)
+{
+    if (s == NULL)
+        return;
+    aside_close(s->writer);
+    mark_store_release(s);
+}

@@ -1,0 +1,251 @@
+#include "node/membership/key_announcer.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/log/log.h"
+#include "base/memory.h"
+#include "node/config/config.h"
+#include "node/identity/keyring_private.h"
+#include "node/peers/peers.h"
+#include "node/relay/relay.h"
+#include "node/replica/replica.h"
+
+enum {
+    LOOK_MS = 250,
+    CALL_MS = 5000,
+    REFUSED_MS = 1000, /* Pause after a refusal. */
+    AHEAD_MS = 1000,   /* A keyring that is ahead for this long is compared with a current state. */
+};
+
+struct key_announcer {
+    struct keyring *keyring;
+    struct replica *replica;
+    struct relay *relay;
+    struct consensus *consensus;
+    struct peers *peers;
+    uv_timer_t timer;
+    uint32_t self;
+    unsigned proposed;        /* Commands under way. */
+    uint64_t paused_until_ms; /* All times are boot times. */
+    uint64_t two_keys_ms;     /* Since when the state lists the old key second; 0: it does not. */
+    uint64_t ahead_ms;        /* Since when the keyring is ahead; 0: it is not. */
+    struct key_version read_version;     /* Of the keyring, when the read under way began. */
+    uint64_t seen_changes, told_changes; /* The keyring's count at the last look, and last told. */
+    bool reading;
+    bool refusal_logged, loss_logged;
+    bool closing;
+};
+
+/* ------------------------------------------------------------------ proposing */
+
+static void answered(uint32_t code, const struct reply *reply, void *data)
+{
+    struct key_announcer *a = data;
+
+    a->proposed--;
+    if (code != 0 || reply->code == 0)
+        return;
+    a->paused_until_ms = clock_boot_ms() + REFUSED_MS;
+    if (!a->refusal_logged && reply->code != ERROR_INVALID_STATE)
+        log_warn("keys", "the cluster refuses a key: %s", reply->detail);
+    a->refusal_logged |= reply->code != ERROR_INVALID_STATE;
+}
+
+static void propose(struct key_announcer *a, const struct command *cmd)
+{
+    a->proposed++;
+    relay_change(a->relay, cmd, CALL_MS, answered, a);
+}
+
+static void propose_keys(struct key_announcer *a, uint32_t node, const struct key_id *first,
+                         const struct key_id *second)
+{
+    const struct node_keys *listed = cluster_node_keys(replica_cluster(a->replica), node);
+    struct command cmd = {.kind = COMMAND_NODE_KEYS,
+                          .node_keys = {.node = node, .keys = {*first}, .only_if = true}};
+
+    if (second != NULL)
+        cmd.node_keys.keys[1] = *second;
+    if (listed != NULL)
+        memcpy(cmd.node_keys.were, listed->keys, sizeof listed->keys);
+    propose(a, &cmd);
+}
+
+static void announce_own(struct key_announcer *a, const struct cluster *c, uint64_t now)
+{
+    const struct node_keys *listed = cluster_node_keys(c, a->self);
+    const struct key_id *own = tls_key_id(keyring_own(a->keyring));
+    bool is_first = listed != NULL && key_id_equal(&listed->keys[0], own);
+
+    if (!is_first || key_id_is_none(&listed->keys[1]))
+        a->two_keys_ms = 0;
+    else if (a->two_keys_ms == 0)
+        a->two_keys_ms = now;
+    if (!a->keyring->own_is_durable || key_holder_has_left(c, a->self))
+        return;
+    if (!is_first)
+        propose_keys(a, a->self, own, listed != NULL ? &listed->keys[0] : NULL);
+    else if (a->two_keys_ms != 0 && now - a->two_keys_ms >= a->keyring->config->timing.lease_ms)
+        propose_keys(a, a->self, own, NULL);
+}
+
+static void announce_founders(struct key_announcer *a, const struct cluster *c)
+{
+    const struct key_list *l = &a->keyring->now.list;
+
+    for (const struct key_entry *e = l->entries; e < l->entries + l->count; e++)
+        if (e->standing == KEY_FOUNDER && e->node != a->self &&
+            cluster_node_keys(c, e->node) == NULL && !key_holder_has_left(c, e->node))
+            propose_keys(a, e->node, &e->keys[0], NULL);
+}
+
+/* ------------------------------------------------------------- evicted nodes */
+
+/* Until its removal is committed, the others may need the vote of an evicted node. */
+static bool is_removed(const struct key_announcer *a, const struct cluster *c, uint32_t id)
+{
+    enum consensus_role role;
+    bool removed = false;
+
+    cluster_departed(c, id, &removed);
+    return removed || (key_holder_has_left(c, id) && !consensus_is_changing(a->consensus) &&
+                       !consensus_role_of(a->consensus, id, &role));
+}
+
+static void dismiss_removed(struct key_announcer *a, const struct cluster *c)
+{
+    const struct key_list *l = &a->keyring->now.list;
+
+    for (unsigned i = l->count; i-- > 0;)
+        if (l->entries[i].standing != KEY_MEMBER && is_removed(a, c, l->entries[i].node))
+            keyring_dismiss(a->keyring, l->entries[i].node);
+}
+
+/* --------------------------------------------------- a keyring that is ahead */
+
+static void secure_again(struct key_announcer *a, const struct cluster *c)
+{
+    bool possible = cluster_level(c) >= ACCESS_LEVEL && !cluster_was_opened(c);
+
+    for (const struct node *n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))
+        possible &= cluster_node_keys(c, n->id) != NULL || key_holder_has_left(c, n->id);
+    if (possible)
+        propose(a, &(struct command){.kind = COMMAND_CLUSTER_SECURE, .secure.on = 1});
+    if (!a->loss_logged)
+        log_warn("keys", "the log has lost the command that secured the cluster: %s",
+                 possible ? "securing it again"
+                          : "this node stays secured; run `holdfast cluster secure` here");
+    a->loss_logged = true;
+}
+
+/* The state now has all that was committed when the keyring had `read_version`. */
+static void state_is_current(uint32_t code, void *data)
+{
+    struct key_announcer *a = data;
+    const struct key_list *l = &a->keyring->now.list;
+
+    a->reading = false;
+    a->ahead_ms = 0;
+    if (code != 0 || a->closing)
+        return;
+    const struct cluster *c = replica_cluster(a->replica);
+    if (!keyring_is_ahead(a->keyring, c) || key_version_is_newer(l->version, a->read_version) ||
+        cluster_name(c)[0] == '\0')
+        return;
+    if (l->secured && l->version.index != 0 && !cluster_is_secured(c) &&
+        (l->version.epoch != cluster_epoch(c) || !cluster_was_opened(c))) {
+        secure_again(a, c);
+        return;
+    }
+    log_warn("keys", "this node's list of keys is not from the cluster's log: taking the log's");
+    keyring_yield(a->keyring, c);
+}
+
+static void look_whether_ahead(struct key_announcer *a, const struct cluster *c, uint64_t now)
+{
+    if (!keyring_is_ahead(a->keyring, c))
+        a->ahead_ms = 0;
+    else if (a->ahead_ms == 0)
+        a->ahead_ms = now;
+    if (a->ahead_ms == 0 || now - a->ahead_ms < AHEAD_MS || a->reading)
+        return;
+    a->reading = true;
+    a->read_version = a->keyring->now.list.version;
+    relay_read(a->relay, CALL_MS, state_is_current, a);
+}
+
+/* ----------------------------------------------------------------------- life */
+
+void key_announcer_on_applied(struct key_announcer *a)
+{
+    const struct cluster *c = replica_cluster(a->replica);
+
+    if (a->consensus == NULL || a->closing)
+        return;
+    dismiss_removed(a, c);
+    if (cluster_level(c) < ACCESS_LEVEL || a->proposed > 0 || consensus_leader(a->consensus) == 0 ||
+        consensus_is_catching_up(a->consensus))
+        return;
+    uint64_t now = clock_boot_ms();
+    if (now < a->paused_until_ms)
+        return;
+    announce_own(a, c, now);
+    announce_founders(a, c);
+}
+
+/* A node whose log waits for its disk must refuse an evicted node, too. So the leader tells its
+ * list, one look after it has changed: by then the other nodes have it from their logs. */
+static void tell_laggards(struct key_announcer *a)
+{
+    if (a->seen_changes != a->told_changes && consensus_is_leader(a->consensus)) {
+        peers_tell_keys(a->peers);
+        a->told_changes = a->seen_changes;
+    }
+    a->seen_changes = a->keyring->changes;
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    struct key_announcer *a = timer->data;
+
+    keyring_flush(a->keyring);
+    key_announcer_on_applied(a);
+    tell_laggards(a);
+    if (consensus_leader(a->consensus) != 0)
+        look_whether_ahead(a, replica_cluster(a->replica), clock_boot_ms());
+}
+
+struct key_announcer *key_announcer_open(uv_loop_t *loop, struct keyring *keyring,
+                                         struct replica *replica, struct relay *relay)
+{
+    struct key_announcer *a = xcalloc(1, sizeof *a);
+
+    a->keyring = keyring;
+    a->replica = replica;
+    a->relay = relay;
+    a->self = config_self(keyring->config)->id;
+    uv_timer_init(loop, &a->timer);
+    a->timer.data = a;
+    return a;
+}
+
+void key_announcer_start(struct key_announcer *a, struct consensus *consensus, struct peers *peers)
+{
+    a->consensus = consensus;
+    a->peers = peers;
+    uv_timer_start(&a->timer, on_timer, LOOK_MS, LOOK_MS);
+}
+
+void key_announcer_close(struct key_announcer *a)
+{
+    a->closing = true;
+    uv_close((uv_handle_t *)&a->timer, NULL);
+}
+
+void key_announcer_free(struct key_announcer *a)
+{
+    free(a);
+}

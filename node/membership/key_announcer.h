@@ -1,0 +1,35 @@
+/* Brings the state and the keyring into agreement, in the direction that keyring_follow() does not.
+ *
+ * - The state is to list this node's key. After a change of key it lists the new key first and the
+ *   old one second, so that the other nodes replace their connections; a lease later the old one
+ *   goes.
+ * - The state is to list the founders that have proved themselves here.
+ * - The keyring is to forget an evicted node once raft's configuration has dropped it.
+ * - A keyring that is ahead of a current state has its list from a log that was lost. It takes the
+ *   list of the state; but if that would open the cluster, the cluster is secured again.
+ *
+ * Everything is read off the state and the keyring, so a restart in between does no harm.
+ * Invariant: each command names the keys that it replaces, and is refused if the node has others.
+ * So a late copy of a command never brings an old key back. Loop thread. */
+#ifndef HOLDFAST_NODE_MEMBERSHIP_KEY_ANNOUNCER_H
+#define HOLDFAST_NODE_MEMBERSHIP_KEY_ANNOUNCER_H
+
+#include <stdint.h>
+#include <uv.h>
+
+struct consensus;
+struct key_announcer;
+struct keyring;
+struct peers;
+struct relay;
+struct replica;
+
+struct key_announcer *key_announcer_open(uv_loop_t *loop, struct keyring *keyring,
+                                         struct replica *replica, struct relay *relay);
+void key_announcer_start(struct key_announcer *a, struct consensus *consensus, struct peers *peers);
+/* An entry of the log was applied. */
+void key_announcer_on_applied(struct key_announcer *a);
+void key_announcer_close(struct key_announcer *a);
+void key_announcer_free(struct key_announcer *a); /* Once the loop has run. */
+
+#endif

@@ -1,0 +1,71 @@
+#include "node/membership/rejoin_advice.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/bytes.h"
+#include "base/format/config_text.h"
+#include "base/format/shell_quote.h"
+#include "base/memory.h"
+
+#define JOIN "`holdfast node join"
+#define REPLACE JOIN " --replace"
+#define CREATE "`holdfast cluster create"
+
+/* Configuration file that the container image's entrypoint writes. If the node runs from that
+ * image, a command that a message recommends must be run in a separate container. */
+static const char container_path[] = "/run/holdfast/holdfast.conf";
+
+/* Find the next command in `text` that takes --config. Returns NULL if there is none, else sets
+ * *ret_len to the length of the command without its arguments. */
+static const char *find_command(const char *text, size_t *ret_len)
+{
+    static const char *const commands[] = {REPLACE, CREATE};
+
+    for (const char *at = strchr(text, '`'); at != NULL; at = strchr(at + 1, '`'))
+        for (unsigned i = 0; i < sizeof commands / sizeof commands[0]; i++) {
+            size_t len = strlen(commands[i]);
+            if (strncmp(at, commands[i], len) == 0 && (at[len] == '`' || at[len] == ' ')) {
+                *ret_len = len;
+                return at;
+            }
+        }
+    return NULL;
+}
+
+char *remedy_here(const char *message, const struct config *config)
+{
+    bool in_container = config->path != NULL && strcmp(config->path, container_path) == 0;
+    struct bytes text = BYTES_INIT;
+    const char *at = message;
+    const char *found;
+    size_t len;
+
+    while ((found = find_command(at, &len)) != NULL) {
+        bytes_append(&text, at, (size_t)(found - at));
+        at = found + len;
+        if (in_container) {
+            bytes_printf(&text, "`scripts/compose run --rm --no-deps %s ",
+                         shell_word(config->node).text);
+            bytes_append(&text, &found[1], len - 1);
+            continue;
+        }
+        bytes_append(&text, found, len);
+        if (config->path != NULL && strcmp(config->path, CONFIG_DEFAULT) != 0)
+            bytes_printf(&text, " --config %s", shell_path(config->path).text);
+    }
+    bytes_append(&text, at, strlen(at) + 1);
+    return (char *)text.data;
+}
+
+char *remedy_for_lost_data(const char *message, const struct config *config)
+{
+    if (strstr(message, JOIN) != NULL)
+        return remedy_here(message, config);
+    char *with_remedy = xasprintf("%s. The other nodes have the data: bring this node back empty "
+                                  "with " REPLACE "`",
+                                  message);
+    char *text = remedy_here(with_remedy, config);
+    free(with_remedy);
+    return text;
+}

@@ -1,0 +1,16 @@
+/* Instructions for an operator about a node whose data must not be used. */
+#ifndef HOLDFAST_NODE_MEMBERSHIP_REJOIN_ADVICE_H
+#define HOLDFAST_NODE_MEMBERSHIP_REJOIN_ADVICE_H
+
+#include "node/config/config.h"
+
+/* Get a copy of `message` in which the recommended command is written as it must be typed on this
+ * machine. Another node may have written the message, and does not know where this node's
+ * configuration file is. The caller frees the result. */
+char *remedy_here(const char *message, const struct config *config);
+
+/* As remedy_here(). If the message has no remedy, add the remedy for lost data: rejoin with an
+ * empty folder. */
+char *remedy_for_lost_data(const char *message, const struct config *config);
+
+#endif

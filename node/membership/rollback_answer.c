@@ -1,0 +1,346 @@
+/* Judges, answers and keeps what other nodes say of their folders. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/digest.h"
+#include "base/error.h"
+#include "base/format/scan.h"
+#include "base/log/log.h"
+#include "base/memory.h"
+#include "consensus/consensus.h"
+#include "net/msgpack.h"
+#include "net/rpc/rpc.h"
+#include "node/membership/rollback_private.h"
+#include "node/peers/peers.h"
+#include "node/peers/raft_address.h"
+
+enum {
+    MEET_CALL_MS = 2000,
+    REFUSAL_MS = 600000, /* `cluster status` shows a refusal for at least this long. */
+};
+
+/* An "ask" or "keep" of another node that is not answered yet. */
+struct question {
+    struct marks *marks;
+    struct rpc_request *request;
+    uint32_t id;
+    uint64_t process;   /* Process that asks. */
+    bool wants_servers; /* The question tells a configuration, so the answer does, too. */
+    char *fault;        /* Why its folder is refused, or NULL. Owned. */
+    uv_work_t work;
+    uint32_t code;
+};
+
+static struct refusal *refusal_of(const struct marks *m, uint32_t id)
+{
+    for (unsigned i = 0; i < OTHERS_MAX; i++)
+        if (m->refusals[i].id == id)
+            return (struct refusal *)&m->refusals[i];
+    return NULL;
+}
+
+const char *marks_refusal(const struct marks *m, uint32_t id, uint64_t down_ms)
+{
+    const struct refusal *r = refusal_of(m, id);
+    uint64_t most_ms = down_ms > REFUSAL_MS ? down_ms : REFUSAL_MS;
+
+    return r != NULL && clock_boot_ms() - r->at_ms < most_ms ? r->text : NULL;
+}
+
+static void forget_refusal(struct refusal *r)
+{
+    if (r == NULL)
+        return;
+    free(r->text);
+    *r = (struct refusal){0};
+}
+
+static void remember_refusal(struct marks *m, uint32_t id, const char *text)
+{
+    struct refusal *r = refusal_of(m, id);
+
+    if (r == NULL) {
+        r = &m->refusals[0];
+        for (unsigned i = 1; i < OTHERS_MAX; i++) /* Take a free place, or that of the oldest. */
+            if (m->refusals[i].at_ms < r->at_ms)
+                r = &m->refusals[i];
+    }
+    forget_refusal(r);
+    *r = (struct refusal){id, xstrdup(text), clock_boot_ms()};
+}
+
+static void sink_servers(const struct marks *m, struct sink *s)
+{
+    struct consensus_server server;
+    uint32_t count = 0;
+
+    while (consensus_server_at(m->consensus, count, &server))
+        count++;
+    sink_kv_uint(s, "conf", consensus_configuration(m->consensus));
+    sink_kv_array(s, "servers", count);
+    for (uint32_t i = 0; i < count; i++) {
+        (void)consensus_server_at(m->consensus, i, &server);
+        sink_map(s, 3);
+        sink_kv_uint(s, "id", server.id);
+        sink_kv_str(s, "address", server_address_plain(server.address));
+        sink_kv_bool(s, "voter", server.role == CONSENSUS_VOTER);
+    }
+}
+
+/* Answer "ask" or "keep". `refused` is the reason for refusing the other node's folder, or NULL if
+ * that folder is the newest that is known here. `known` is what was kept of that node. `known` is
+ * NULL in an answer to "ask", because for "ask" this node has already judged how far the other
+ * node's log reaches. */
+static void answer(const struct marks *m, struct rpc_request *r, bool with_servers,
+                   const struct mark_record *known, const char *refused)
+{
+    bool has_log = refused == NULL && m->consensus != NULL;
+    struct consensus_end end;
+    struct bytes result = BYTES_INIT;
+    struct msgpack_sink s;
+
+    msgpack_sink_init(&s, &result);
+    sink_map(&s.sink, refused != NULL
+                          ? 1
+                          : has_log * 4U + (has_log && with_servers) * 2U + (known != NULL) * 2U);
+    if (refused != NULL)
+        sink_kv_str(&s.sink, "refused", refused);
+    if (has_log) {
+        consensus_log_end(m->consensus, &end);
+        sink_kv_uint(&s.sink, "log_term", end.term);
+        sink_kv_uint(&s.sink, "log_index", end.index);
+        sink_kv_uint(&s.sink, "committed_term", end.committed_term);
+        sink_kv_uint(&s.sink, "committed_index", end.committed);
+    }
+    if (known != NULL) {
+        sink_kv_uint(&s.sink, "your_term", known->reach.term);
+        sink_kv_uint(&s.sink, "your_index", known->reach.index);
+    }
+    if (has_log && with_servers)
+        sink_servers(m, &s.sink);
+    rpc_reply(r, &result);
+    bytes_release(&result);
+}
+
+static void refuse(struct marks *m, struct rpc_request *r, uint32_t id, const char *why)
+{
+    log_warn("marks", "node %s is refused: %s", m->config.label_of(id, m->config.data), why);
+    remember_refusal(m, id, why);
+    answer(m, r, false, NULL, why);
+}
+
+static void question_end(struct question *q)
+{
+    struct marks *m = q->marks;
+
+    if (q->fault != NULL)
+        refuse(m, q->request, q->id, q->fault);
+    else
+        answer(m, q->request, q->wants_servers, NULL, NULL);
+    free(q->fault);
+    free(q);
+}
+
+/* Take the answer to "who" from the other end of the connection that this node already had under
+ * the asking node's id. If another process runs there, the asking node is a copy. Give this as the
+ * reason even if its folder also has another fault: the advice for that fault is to replace the
+ * node, which would be wrong here. */
+static void met(uint32_t code, const char *message, const struct value *result, void *data)
+{
+    struct question *q = data;
+    struct marks *m = q->marks;
+    uint64_t process = 0;
+
+    (void)message;
+    /* A node whose version has no marks answers, too. */
+    bool lives = code == ERROR_INVALID_FUNCTION ||
+                 (code == 0 && value_get_uint(result, "process", &process));
+    if (code == ERROR_TIMEOUT && q->fault == NULL) { /* Maybe frozen: that node may go on later. */
+        rpc_reply_error(q->request, ERROR_NOT_READY, "another node of this name does not answer");
+        free(q);
+        return;
+    }
+    if (lives && process != q->process) {
+        const char *address = peers_address(m->config.peers, q->id);
+        char *why = xasprintf("this is a copy of the data folder of a node that is running%s%s. "
+                              "For another node, begin with an empty folder and a name of its "
+                              "own: `holdfast node join`",
+                              address != NULL ? ", at " : "", address != NULL ? address : "");
+        free(q->fault);
+        q->fault = why;
+    }
+    question_end(q);
+}
+
+static void meet(struct question *q, struct rpc_conn *conn)
+{
+    struct bytes params = BYTES_INIT;
+    struct msgpack_sink s;
+
+    msgpack_sink_init(&s, &params);
+    sink_map(&s.sink, 1);
+    sink_kv_str(&s.sink, "stage", "who");
+    rpc_call(conn, "peer.mark", &params, MEET_CALL_MS, met, q);
+    bytes_release(&params);
+}
+
+/* Answer "ask". Takes `fault`. */
+static void serve_ask(struct marks *m, struct rpc_request *r, uint32_t id, char *fault,
+                      const struct value *params)
+{
+    struct rpc_conn *conn = peers_get(m->config.peers, id);
+    struct question *q = xcalloc(1, sizeof *q);
+
+    *q = (struct question){.marks = m, .request = r, .id = id, .fault = fault};
+    value_get_uint(params, "process", &q->process);
+    q->wants_servers = value_get(params, "conf") != NULL;
+    if (conn != NULL)
+        meet(q, conn);
+    else
+        question_end(q);
+}
+
+static void write_kept(uv_work_t *work)
+{
+    struct question *q = work->data;
+
+    q->code = mark_store_sync(q->marks->config.store);
+}
+
+static void kept(uv_work_t *work, int status)
+{
+    struct question *q = work->data;
+    struct mark_record known;
+
+    (void)status;
+    if (q->code == 0)
+        answer(q->marks, q->request, q->wants_servers,
+               mark_store_get(q->marks->config.store, q->id, &known) ? &known : NULL, NULL);
+    else
+        rpc_reply_error(q->request, q->code, "the mark cannot be written here");
+    free(q);
+}
+
+/* Compare this node's own mark with what the other node knows of it. */
+static void hear_of_own(struct marks *m, const struct value *params)
+{
+    struct mark_claim claim = {m->disk, m->mark, {UINT64_MAX, UINT64_MAX}};
+    struct mark_record known = {0};
+
+    if (!value_get_uint(params, "your_disk", &known.disk) ||
+        !value_get_uint(params, "your_count", &known.mark.count) ||
+        !value_get_uint(params, "your_token", &known.mark.token))
+        return;
+    char *why = mark_fault(&known, &claim);
+    if (why != NULL)
+        marks_forget(m, why);
+    free(why);
+}
+
+static void serve_keep(struct marks *m, struct rpc_request *r, uint32_t id,
+                       const struct mark_claim *claim, const struct value *params)
+{
+    struct mark_record known;
+    const char *address;
+
+    forget_refusal(refusal_of(m, id));
+    if (value_get_str(params, "address", TEXT_BYTES_MAX, &address))
+        peers_learn_address(m->config.peers, id, address);
+    if (!mark_store_get(m->config.store, id, &known) || known.mark.count != claim->mark.count)
+        mark_store_put(m->config.store, id, claim->disk, &claim->mark);
+    struct question *q = xcalloc(1, sizeof *q);
+    *q = (struct question){.marks = m, .request = r, .id = id};
+    q->wants_servers = value_get(params, "conf") != NULL;
+    q->work.data = q;
+    if (uv_queue_work(m->config.loop, &q->work, write_kept, kept) != 0)
+        abort(); /* uv_queue_work() fails only without a function to call. */
+}
+
+static void serve_who(const struct marks *m, struct rpc_request *r)
+{
+    struct bytes result = BYTES_INIT;
+    struct msgpack_sink s;
+
+    msgpack_sink_init(&s, &result);
+    sink_map(&s.sink, 1);
+    sink_kv_uint(&s.sink, "process", m->process);
+    rpc_reply(r, &result);
+    bytes_release(&result);
+}
+
+void marks_serve(struct marks *m, struct rpc_request *r, uint32_t id, const struct value *params)
+{
+    const struct value *stage = value_get(params, "stage");
+    bool asks = value_is_str(stage, "ask");
+    struct mark_claim claim = {.reach = {UINT64_MAX, UINT64_MAX}}; /* "keep" tells no reach. */
+    struct mark_record known;
+
+    if (value_is_str(stage, "who")) {
+        serve_who(m, r);
+        return;
+    }
+    if ((!asks && !value_is_str(stage, "keep")) || !value_get_uint(params, "disk", &claim.disk) ||
+        !value_get_uint(params, "count", &claim.mark.count) ||
+        !value_get_uint(params, "token", &claim.mark.token) ||
+        (asks && (!value_get_uint(params, "term", &claim.reach.term) ||
+                  !value_get_uint(params, "index", &claim.reach.index)))) {
+        rpc_reply_error(r, ERROR_INVALID_PARAMETER, "malformed peer.mark");
+        return;
+    }
+    hear_of_own(m, params);
+    char *why = mark_store_get(m->config.store, id, &known) ? mark_fault(&known, &claim) : NULL;
+    if (asks) {
+        serve_ask(m, r, id, why, params);
+        return;
+    }
+    if (why != NULL)
+        refuse(m, r, id, why);
+    else
+        serve_keep(m, r, id, &claim, params);
+    free(why);
+}
+
+/* ----------------------------------------------------------------- connections */
+
+const char *marks_refuse(struct marks *m, uint32_t id, const char *mark)
+{
+    static const char old_copy[] =
+        "its data folder is an old copy: another one of this node has been started since";
+    struct mark_record known;
+    struct mark said;
+
+    if (!mark_store_get(m->config.store, id, &known))
+        return NULL;
+    if (!scan_u64(&mark, &said.count) || !scan_text(&mark, "-") || !scan_hex(&mark, &said.token))
+        return "its mark is malformed";
+    if (said.count > known.mark.count ||
+        (said.count == known.mark.count && said.token == known.mark.token))
+        return NULL;
+    if (marks_refusal(m, id, 0) == NULL) /* The answer to its question says more. */
+        remember_refusal(m, id, old_copy);
+    return old_copy;
+}
+
+const char *marks_refuse_disk(struct marks *m, uint32_t id, const char *disk)
+{
+    struct mark_claim claim = {.disk = digest_bytes(disk, strlen(disk))};
+    struct mark_record known;
+
+    if (!mark_store_get(m->config.store, id, &known) || known.disk == claim.disk)
+        return NULL;
+    char *why = mark_fault(&known, &claim);
+    remember_refusal(m, id, why);
+    free(why);
+    return marks_refusal(m, id, 0);
+}
+
+bool marks_know_disk(const struct marks *m, uint32_t id, const char *disk)
+{
+    struct mark_record known;
+
+    return mark_store_get(m->config.store, id, &known) &&
+           known.disk == digest_bytes(disk, strlen(disk));
+}

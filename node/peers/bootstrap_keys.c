@@ -1,0 +1,287 @@
+#include "node/peers/bootstrap_keys.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/error.h"
+#include "base/log/log.h"
+#include "base/memory.h"
+#include "net/msgpack.h"
+#include "net/rpc/rpc.h"
+#include "node/config/config.h"
+#include "node/identity/keyring.h"
+#include "node/identity/peer_ids.h"
+#include "node/peers/peers.h"
+
+enum { RETRY_MS = 100, RETRY_MS_MAX = 1000, CALL_MS = 2000, REFUSAL_BYTES_MAX = 400 };
+
+struct founder {
+    struct founding *founding;
+    const struct config_peer *peer;
+    uint32_t id;
+    struct rpc_dial *dial;
+    struct rpc_conn *conn;
+    char *refusal; /* Why the last try failed although the founder answered; NULL: it did not. */
+};
+
+struct founding {
+    struct founding_config config;
+    struct founder others[CONFIG_PEERS_MAX];
+    unsigned count;
+    uv_timer_t timer;
+    unsigned retry_ms;
+    char *fault; /* Last result of founding_accept(). */
+    bool closing;
+};
+
+static bool is_awaited(const struct founder *o)
+{
+    return keyring_awaits_founder(o->founding->config.keyring, o->id);
+}
+
+static const struct founder *founder_of(const struct founding *f, uint32_t id)
+{
+    for (unsigned i = 0; i < f->count; i++)
+        if (f->others[i].id == id)
+            return &f->others[i];
+    return NULL;
+}
+
+bool founding_awaits(const struct founding *f, uint32_t id, const char **ret_refusal)
+{
+    const struct founder *o = founder_of(f, id);
+
+    if (o == NULL || !is_awaited(o))
+        return false;
+    *ret_refusal = o->refusal;
+    return true;
+}
+
+/* Returns NULL, or why `key` cannot be the founder's. */
+static const char *take_key(const struct founder *o, const struct key_id *key)
+{
+    const struct founding_config *c = &o->founding->config;
+    bool is_new = keyring_node_of(c->keyring, key) != o->id;
+    const char *fault = keyring_add_founder(c->keyring, o->id, key);
+
+    if (fault != NULL || !is_new)
+        return fault;
+    log_info("founding", "founder %s has proved itself; its key is %s", o->peer->name,
+             key_id_brief(key).text);
+    peers_hurry(c->peers, o->id);
+    (void)peers_get(c->peers, o->id);
+    return NULL;
+}
+
+/* ------------------------------------------------------------------ answering */
+
+uint32_t founding_accept(struct founding *f, uint32_t id, const struct tls_peer *peer,
+                         const char **ret_fault)
+{
+    const struct founder *o = founder_of(f, id);
+    const struct founding_config *c = &f->config;
+    uint32_t code = ERROR_ACCESS_DENIED;
+
+    free(f->fault);
+    f->fault = NULL;
+    if (!keyring_is_secured(c->keyring)) {
+        f->fault = xasprintf("%s began open, before its file had the secret. To secure a cluster "
+                             "that runs, use `holdfast cluster secure`; for a new cluster, empty "
+                             "the data folder of %s",
+                             c->config->node, c->config->node);
+    } else if (o == NULL) {
+        f->fault =
+            xasprintf("%s knows no other founder with the id %u: a node that comes later "
+                      "needs `join` instead of `peers`, and a token of `holdfast node invite`",
+                      c->config->node, id);
+    } else if (keyring_node_of(c->keyring, &peer->key) == id) {
+        return 0; /* The answer was lost, or both ends have dialled. */
+    } else if (!is_awaited(o)) {
+        code = ERROR_CLUSTER_NODE_NOT_MEMBER;
+        f->fault = xasprintf("founder %s was evicted, or has been here with another key and data "
+                             "folder, and the founders' secret admits each name once",
+                             o->peer->name);
+    } else {
+        f->fault = xstrdup(take_key(o, &peer->key));
+    }
+    *ret_fault = f->fault;
+    return f->fault != NULL ? code : 0;
+}
+
+/* ------------------------------------------------------------------- dialling */
+
+/* End this try. `refusal` is NULL if the founder has not answered, or all went well. */
+static void end_try(struct founder *o, const char *refusal)
+{
+    char *text = refusal != NULL ? xstrndup(refusal, strnlen(refusal, REFUSAL_BYTES_MAX)) : NULL;
+
+    if (text != NULL && (o->refusal == NULL || strcmp(o->refusal, text) != 0))
+        log_warn("founding", "no cluster with founder %s at %s: %s", o->peer->name,
+                 o->peer->address, text);
+    free(o->refusal);
+    o->refusal = text;
+    if (o->conn != NULL)
+        rpc_close(o->conn);
+}
+
+static void on_closed(struct rpc_conn *conn, uint32_t code, void *data)
+{
+    struct founder *o = data;
+
+    (void)conn;
+    (void)code;
+    o->conn = NULL;
+}
+
+static const struct rpc_handlers handlers = {.closed = on_closed};
+
+static bool is_alone(const struct founding *f)
+{
+    for (unsigned i = 0; i < f->count; i++)
+        if (!is_awaited(&f->others[i]))
+            return false;
+    return true;
+}
+
+static void on_found(uint32_t code, const char *message, const struct value *result, void *data)
+{
+    struct founder *o = data;
+    const struct founding_config *c = &o->founding->config;
+
+    (void)result;
+    if (o->conn == NULL || o->founding->closing)
+        return;
+    if (code == 0)
+        end_try(o, take_key(o, &rpc_conn_tls(o->conn)->key));
+    else if (code == ERROR_ACCESS_DENIED || code == ERROR_CLUSTER_NODE_NOT_MEMBER)
+        end_try(o, message);
+    else
+        end_try(o, NULL);
+    /* Once this node knows other nodes, only these may send it away. Otherwise whoever has the
+     * secret and the address of a founder that never came could end all the others. */
+    if (code == ERROR_CLUSTER_NODE_NOT_MEMBER && is_alone(o->founding))
+        c->expelled(message, c->data);
+}
+
+static void on_proved(uint32_t code, const char *message, const struct value *result, void *data)
+{
+    struct founder *o = data;
+    const struct founding_config *c = &o->founding->config;
+    struct bytes params = BYTES_INIT;
+    struct msgpack_sink m;
+
+    if (o->conn == NULL || o->founding->closing)
+        return;
+    if (code != 0) {
+        end_try(o, code == ERROR_ACCESS_DENIED ? message : NULL);
+        return;
+    }
+    const struct tls_peer *member = rpc_conn_tls(o->conn);
+    const char *fault = proof_refuse_member(c->credential, member, result);
+    if (fault != NULL) {
+        end_try(o, fault);
+        return;
+    }
+    msgpack_sink_init(&m, &params);
+    sink_map(&m.sink, PROOF_PAIRS + 4);
+    proof_sink_pairs(c->credential, member, &m.sink);
+    sink_kv_str(&m.sink, "cluster", c->config->cluster_given);
+    sink_kv_uint(&m.sink, "founders", c->founders);
+    sink_kv_uint(&m.sink, "id", c->self);
+    sink_kv_uint(&m.sink, "to", o->id);
+    rpc_call(o->conn, "peer.found", &params, CALL_MS, on_found, o);
+    bytes_release(&params);
+}
+
+static void on_dialed(struct rpc_conn *conn, uint32_t code, void *data)
+{
+    struct founder *o = data;
+    struct bytes params = BYTES_INIT;
+    struct msgpack_sink m;
+
+    o->dial = NULL;
+    if (code != 0) {
+        end_try(o, code == ERROR_NOT_SUPPORTED
+                       ? "it does not speak TLS: upgrade it, and give it the founders' secret"
+                       : NULL);
+        return;
+    }
+    o->conn = conn;
+    msgpack_sink_init(&m, &params);
+    proof_sink_question(o->founding->config.credential, &m.sink);
+    rpc_call(conn, "identity.prove", &params, CALL_MS, on_proved, o);
+    bytes_release(&params);
+}
+
+static void dial(struct founder *o)
+{
+    const struct founding_config *c = &o->founding->config;
+    struct rpc_dial_options options = {.handlers = &handlers,
+                                       .data = o,
+                                       .lookup_timeout_ms = RPC_LOOKUP_PATIENT_MS,
+                                       .key = keyring_own(c->keyring)};
+    struct address address;
+
+    if (o->dial == NULL && o->conn == NULL && address_parse(o->peer->address, 0, &address) == 0)
+        o->dial = rpc_dial(c->loop, &address, &options, on_dialed);
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    struct founding *f = timer->data;
+    bool awaits = false;
+
+    for (unsigned i = 0; i < f->count; i++) {
+        if (!is_awaited(&f->others[i]))
+            continue;
+        awaits = true;
+        dial(&f->others[i]);
+    }
+    if (awaits)
+        uv_timer_start(&f->timer, on_timer, f->retry_ms, 0);
+    if (f->retry_ms < RETRY_MS_MAX)
+        f->retry_ms += RETRY_MS;
+}
+
+/* ----------------------------------------------------------------------- life */
+
+struct founding *founding_open(const struct founding_config *config)
+{
+    struct founding *f = xcalloc(1, sizeof *f);
+    bool founds = config->founders != 0 && config->credential->kind == PROOF_SECRET;
+
+    f->config = *config;
+    f->retry_ms = RETRY_MS;
+    for (unsigned i = 0; founds && i < config->config->peer_count; i++) {
+        const struct config_peer *p = &config->config->peers[i];
+        uint32_t id = peer_ids_claimable(p);
+
+        if (id != 0 && id != config->self)
+            f->others[f->count++] = (struct founder){.founding = f, .peer = p, .id = id};
+    }
+    uv_timer_init(config->loop, &f->timer);
+    f->timer.data = f;
+    if (f->count > 0)
+        uv_timer_start(&f->timer, on_timer, 0, 0);
+    return f;
+}
+
+void founding_close(struct founding *f)
+{
+    f->closing = true;
+    uv_close((uv_handle_t *)&f->timer, NULL);
+    for (struct founder *o = f->others; o < f->others + f->count; o++) {
+        if (o->dial != NULL)
+            rpc_dial_cancel(o->dial);
+        if (o->conn != NULL)
+            rpc_close(o->conn);
+    }
+}
+
+void founding_free(struct founding *f)
+{
+    for (unsigned i = 0; i < f->count; i++)
+        free(f->others[i].refusal);
+    free(f->fault);
+    free(f);
+}

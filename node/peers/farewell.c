@@ -1,0 +1,286 @@
+#include "node/peers/farewell.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/log/log.h"
+#include "base/memory.h"
+#include "base/os/init_marker.h"
+#include "base/os/reset_mark.h"
+#include "consensus/storage/epoch.h"
+#include "net/client/client.h"
+#include "net/msgpack.h"
+#include "node/host/peers_file.h"
+#include "node/host/small_file.h"
+#include "node/identity/keyring.h"
+#include "node/identity/own_id.h"
+#include "resources/link/monitor_protocol.h"
+
+enum {
+    CALL_MS = 2000,
+    MONITOR_MS_MAX = 15000, /* By then the lease has run out, which ends everything. */
+    POLL_US = 5000,
+};
+
+/* Take the lock file `name`. Returns a descriptor to close. Returns -1 if another process has the
+ * lock, or if the file was never made (errno is then ENOENT). */
+static int take_lock(const struct config *config, const char *name)
+{
+    char *path = xasprintf("%s/%s", config->data_dir, name);
+    int fd = open(path, O_RDWR | O_CLOEXEC);
+
+    free(path); /* free() keeps errno. */
+    if (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) == 0)
+        return fd;
+    if (fd >= 0)
+        close(fd);
+    return -1;
+}
+
+static bool is_free(const struct config *config, const char *name)
+{
+    int fd = take_lock(config, name);
+
+    if (fd < 0)
+        return errno == ENOENT;
+    close(fd);
+    return true;
+}
+
+/* ---------------------------------------------------------------- the monitor */
+
+/* Tell the monitor to end. Returns the incarnation that it held a lease for; 0: it does not
+ * answer. */
+static uint64_t shut_monitor(const struct config *config)
+{
+    struct address address = {.is_unix = true};
+    struct arena arena = {0};
+    struct bytes params = BYTES_INIT;
+    struct msgpack_sink m;
+    const struct value *result;
+    const char *message;
+    struct client *c = NULL;
+    uint64_t incarnation = 0;
+
+    snprintf(address.host, sizeof address.host, "%s/monitor.sock", config->data_dir);
+    msgpack_sink_init(&m, &params);
+    sink_map(&m.sink, 1);
+    sink_kv_uint(&m.sink, "version", MONITOR_PROTOCOL_VERSION);
+    if (client_open(&address, CALL_MS, &c, NULL) != 0 ||
+        client_call(c, "attach", &params, CALL_MS, &arena, &result, &message) != 0 ||
+        !value_get_uint(result, "incarnation", &incarnation))
+        goto release;
+    bytes_clear(&params);
+    msgpack_sink_init(&m, &params);
+    sink_map(&m.sink, 0);
+    if (client_call(c, "shutdown", &params, CALL_MS, &arena, &result, &message) != 0)
+        log_warn("farewell", "the monitor gave no answer when it was told to end");
+
+release:
+    client_close(c);
+    bytes_release(&params);
+    arena_release(&arena);
+    return incarnation;
+}
+
+/* A monitor that has ended everything removes its pid file. One that was killed may have left
+ * guests, addresses and mounts, and has run no StopCommand to its end. */
+static bool has_ended_in_order(const struct config *config)
+{
+    char *pid = small_file_read(config->data_dir, "monitor.pid");
+    bool in_order = pid == NULL;
+
+    free(pid);
+    if (!in_order)
+        log_warn("farewell", "the monitor was killed and may have left something: the other nodes "
+                             "wait until the lease has run out");
+    return in_order;
+}
+
+static bool wait_until_nothing_runs(const struct config *config)
+{
+    uint64_t until_ms = clock_boot_ms() + MONITOR_MS_MAX;
+
+    while (!is_free(config, "monitor.lock") || dying_mark_holds(config->data_dir)) {
+        if (clock_boot_ms() >= until_ms)
+            return false;
+        usleep(POLL_US);
+    }
+    return !reset_mark_is_set(config->data_dir) && has_ended_in_order(config);
+}
+
+/* ------------------------------------------------------------------ the others */
+
+/* This node as the daemon would describe it in peer.hello. */
+struct speaker {
+    const struct config *config;
+    uint32_t id;
+    char *disk;
+    struct keyring *keyring; /* NULL: the keys are lost, and nobody can be told. */
+};
+
+/* Connect to `peer` as the daemon would. Returns NULL if that fails, or if its key is refused. */
+static struct client *connect_to(const struct speaker *self, const struct peers_file_entry *peer)
+{
+    unsigned timeout_ms = self->config->timing.election_ms;
+    struct client *c = NULL;
+    struct address address;
+
+    if (self->keyring == NULL || address_parse(peer->address, 0, &address) != 0)
+        return NULL;
+    struct tls_key *key = keyring_key_for(self->keyring, peer->id);
+    uint32_t code = key != NULL ? client_open_tls(&address, key, timeout_ms, &c, NULL)
+                                : client_open(&address, timeout_ms, &c, NULL);
+    if (code != 0)
+        return NULL;
+    if (keyring_refuse(self->keyring, peer->id, client_tls(c), NULL) == NULL)
+        return c;
+    client_close(c);
+    return NULL;
+}
+
+static void write_hello(const struct speaker *self, uint32_t to, struct bytes *out)
+{
+    char *epoch = small_file_read(self->config->data_dir, "epoch");
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, out);
+    sink_map(&m.sink, 6 + KEYRING_CLAIM_PAIRS);
+    keyring_write_claim(self->keyring, &m.sink);
+    sink_kv_uint(&m.sink, "epoch", epoch != NULL ? strtoul(epoch, NULL, 10) : EPOCH_FIRST);
+    free(epoch);
+    sink_kv_str(&m.sink, "cluster", self->config->cluster_given);
+    sink_kv_uint(&m.sink, "id", self->id);
+    sink_kv_uint(&m.sink, "to", to);
+    sink_kv_str(&m.sink, "disk", self->disk);
+    sink_kv_uint(&m.sink, "lease_ms", self->config->timing.lease_ms);
+}
+
+/* Call `method` of one other node with the map `say`. Returns whether it has answered without an
+ * error. */
+static bool tell(const struct speaker *self, const struct peers_file_entry *peer,
+                 const char *method, struct bytes *say)
+{
+    struct arena arena = {0};
+    struct bytes params = BYTES_INIT;
+    const struct value *result;
+    const char *message;
+    struct client *c = connect_to(self, peer);
+    bool told = false;
+
+    if (c == NULL)
+        return false;
+    write_hello(self, peer->id, &params);
+    if (client_call(c, "peer.hello", &params, CALL_MS, &arena, &result, &message) == 0)
+        told = client_call(c, method, say, CALL_MS, &arena, &result, &message) == 0;
+    client_close(c);
+    bytes_release(&params);
+    arena_release(&arena);
+    return told;
+}
+
+static void tell_anybody(const struct speaker *self, uint64_t incarnation)
+{
+    struct peers_file_entry peers[NODES_MAX];
+    unsigned count = peers_file_read(self->config->data_dir, peers), i = 0;
+    struct bytes say = BYTES_INIT;
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &say);
+    sink_map(&m.sink, 1);
+    sink_kv_uint(&m.sink, "incarnation", incarnation);
+    while (i < count && !tell(self, &peers[i], "peer.ended", &say))
+        i++;
+    bytes_release(&say);
+    if (i < count)
+        log_info("farewell", "nothing of incarnation %" PRIu64 " runs any more, and %s knows it",
+                 incarnation, peers[i].name);
+    else
+        log_warn("farewell", "no other node could be told: they wait until the lease has run out");
+}
+
+/* Write "WHAT: WHY", cut to the length that the others accept, but not within a character. */
+static void sink_trouble(struct sink *s, const char *what, const char *why)
+{
+    enum { TROUBLE_BYTES_MAX = 400 };
+    char *text = xasprintf("%s: %s", what, why);
+    size_t len = strlen(text);
+
+    if (len > TROUBLE_BYTES_MAX)
+        len = TROUBLE_BYTES_MAX;
+    while (len > 0 && ((unsigned char)text[len] & 0xc0) == 0x80)
+        len--;
+    text[len] = '\0';
+    sink_kv_str(s, "text", text);
+    free(text);
+}
+
+bool farewell_daemon_runs(const struct config *config)
+{
+    int fd = take_lock(config, "lock");
+
+    if (fd >= 0)
+        close(fd);
+    return fd < 0 && errno == EWOULDBLOCK;
+}
+
+void farewell_tell_trouble(const struct config *config, const char *what, const char *why)
+{
+    enum { ENOUGH_MS = 1000 };
+    struct speaker self = {.config = config, .disk = small_file_read(config->data_dir, "identity")};
+    uint64_t until_ms = clock_boot_ms() + ENOUGH_MS;
+    struct peers_file_entry peers[NODES_MAX];
+    unsigned count = peers_file_read(config->data_dir, peers);
+    struct bytes say = BYTES_INIT;
+    struct msgpack_sink m;
+    struct joined member;
+
+    if (self.disk != NULL && own_id_recall(config->data_dir, &member)) {
+        /* If the file `member` is damaged, take this node's id from the configuration; founding
+         * nodes have it there. The others check that id against the folder's `identity`. */
+        self.id = member.id != 0 ? member.id : config_self(config)->id;
+        self.keyring = keyring_peek(config);
+        msgpack_sink_init(&m, &say);
+        sink_map(&m.sink, 1);
+        sink_trouble(&m.sink, what, why);
+        for (unsigned i = 0; self.id != 0 && i < count && clock_boot_ms() < until_ms; i++)
+            if (peers[i].id != self.id)
+                tell(&self, &peers[i], "peer.trouble", &say);
+    }
+    bytes_release(&say);
+    keyring_free(self.keyring);
+    free(self.disk);
+}
+
+void farewell(const struct config *config)
+{
+    /* Keep the lock to the end: no daemon may take over the incarnation that is given up here. */
+    int daemon_lock = take_lock(config, "lock");
+    struct speaker self = {.config = config, .disk = small_file_read(config->data_dir, "identity")};
+    struct joined member;
+    uint64_t incarnation;
+
+    if (daemon_lock < 0 || self.disk == NULL || is_free(config, "monitor.lock") ||
+        !own_id_recall(config->data_dir, &member) || member.id == 0)
+        goto release;
+    self.id = member.id;
+    self.keyring = keyring_peek(config);
+    log_warn("farewell", "the daemon is not started again: ending the monitor with all services");
+    incarnation = shut_monitor(config);
+    if (incarnation != 0 && wait_until_nothing_runs(config))
+        tell_anybody(&self, incarnation);
+
+release:
+    keyring_free(self.keyring);
+    free(self.disk);
+    if (daemon_lock >= 0)
+        close(daemon_lock);
+}

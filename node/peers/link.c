@@ -1,0 +1,318 @@
+/* The life of a connection to another node: dialled, judged by its key, greeted, replaced. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/error.h"
+#include "base/log/log.h"
+#include "base/memory.h"
+#include "consensus/storage/epoch.h"
+#include "groupmgr/groupmgr.h"
+#include "net/msgpack.h"
+#include "node/identity/keyring.h"
+#include "node/peers/private.h"
+
+enum {
+    RETRY_MS = 100,
+    HELLO_TIMEOUT_MS = 2000,
+    RETIRED_MS = 10000, /* For the answers on a connection that was replaced. */
+    TEXT_BYTES_MAX = 300,
+};
+
+/* --------------------------------------------------------------------- ending */
+
+static void link_leave(struct link *l)
+{
+    struct peer *p = l->peer;
+
+    if (l == p->current || l == p->coming)
+        p->retry_at_ms = uv_now(p->peers->config.loop) + RETRY_MS;
+    if (l == p->current)
+        p->current = NULL;
+    if (l == p->coming)
+        p->coming = NULL;
+}
+
+void link_close(struct link *l)
+{
+    if (l->dial == NULL && l->conn == NULL)
+        return;
+    link_leave(l);
+    l->taken = false;
+    if (l->dial != NULL)
+        rpc_dial_cancel(l->dial);
+    l->dial = NULL;
+    if (l->conn != NULL)
+        rpc_close(l->conn); /* on_closed() frees the place. */
+}
+
+static void on_closed(struct rpc_conn *c, uint32_t code, void *data)
+{
+    struct link *l = data;
+
+    (void)c;
+    (void)code;
+    link_leave(l);
+    l->conn = NULL;
+    l->taken = false;
+}
+
+static const struct rpc_handlers handlers = {.closed = on_closed};
+
+static bool is_in_use(const struct link *l)
+{
+    return l == l->peer->current || l == l->peer->coming;
+}
+
+static void close_retired(struct peer *p)
+{
+    for (struct link *l = p->links; l < p->links + LINKS_MAX; l++)
+        if (l->conn != NULL && !is_in_use(l))
+            link_close(l);
+}
+
+static void on_retiring(uv_timer_t *timer)
+{
+    const struct peers *ps = timer->data;
+
+    for (struct peer *p = ps->list; p != NULL; p = p->next)
+        close_retired(p);
+}
+
+static void link_refuse(struct link *l, const char *fault)
+{
+    struct peer *p = l->peer;
+    const struct peers_config *c = &p->peers->config;
+
+    if (!p->refusal_logged)
+        log_warn("peers", "no connection to node %s: %s", c->label_of(p->id, c->data), fault);
+    p->refusal_logged = true;
+    link_close(l);
+}
+
+/* A plain connection tells nothing: its other end may be an older program. */
+static uint64_t expiry_to_tell(const struct link *l)
+{
+    const struct peers *ps = l->peer->peers;
+
+    return rpc_conn_tls(l->conn) != NULL ? peers_expiry(ps, ps->config.id) : 0;
+}
+
+void peer_judge(struct peer *p)
+{
+    struct keyring *k = p->peers->config.keyring;
+
+    for (struct link *l = p->links; l < p->links + LINKS_MAX; l++)
+        if (l->taken && keyring_refuse(k, p->id, rpc_conn_tls(l->conn), NULL) != NULL) {
+            link_close(l);
+            p->retry_at_ms = 0;
+        } else if (l->taken && is_in_use(l) && l->told_until_ms != expiry_to_tell(l)) {
+            link_say_hello(l);
+        }
+    p->outdated = p->current != NULL && !keyring_is_fresh(k, p->id, rpc_conn_tls(p->current->conn));
+}
+
+/* ------------------------------------------------------------------- greeting */
+
+static void peer_set_refusal(struct peer *p, const char *text)
+{
+    free(p->refusal);
+    p->refusal = xstrdup(text);
+}
+
+/* Make the coming link the current one. `refusal` is why the node takes only marks, or NULL. */
+static void link_take_over(struct link *l, const char *refusal)
+{
+    struct peer *p = l->peer;
+    const struct peers_config *c = &p->peers->config;
+
+    if (refusal == NULL)
+        p->refusal_logged = false;
+    else if (!p->refusal_logged) {
+        log_warn("peers", "node %s refuses calls from this node: %s", c->label_of(p->id, c->data),
+                 refusal);
+        p->refusal_logged = true;
+    }
+    if (p->current != NULL) {
+        close_retired(p);
+        uv_timer_start(&p->peers->retiring, on_retiring, RETIRED_MS, 0);
+    }
+    p->current = l;
+    p->coming = NULL;
+    p->outdated = !keyring_is_fresh(c->keyring, p->id, rpc_conn_tls(l->conn));
+    if (p->outdated)
+        p->retry_at_ms = uv_now(c->loop) + RETRY_MS;
+    c->connected(p->id, c->data);
+}
+
+static const char *answer_fault(const struct peer *p, const struct value *result)
+{
+    const struct peers_config *c = &p->peers->config;
+    const char *disk, *fault = NULL;
+    uint32_t id, epoch = EPOCH_FIRST;
+
+    value_get_u32(result, "epoch", &epoch);
+    if (!value_get_u32(result, "id", &id) ||
+        !value_get_str(result, "disk", TEXT_BYTES_MAX, &disk) || id != p->id)
+        return "another node answers at its address";
+    if (epoch == c->epoch)
+        return c->refuse_peer(id, disk, c->data);
+    (void)epoch_refusal(epoch, c->epoch, &fault);
+    return fault;
+}
+
+/* Return whether this node has changed its key since it dialled `l`. The other node may have
+ * dropped the former key by now, and then takes this node for an old copy of its folder. Such a
+ * refusal must not end this node: if it is no member, the next connection is refused, too. */
+static bool shows_former_key(const struct link *l)
+{
+    const struct tls_peer *tls = rpc_conn_tls(l->conn);
+
+    return tls != NULL &&
+           !key_id_equal(&tls->own, tls_key_id(keyring_own(l->peer->peers->config.keyring)));
+}
+
+static void hello_answered(uint32_t code, const char *message, const struct value *result,
+                           void *data)
+{
+    struct link *l = data;
+    struct peer *p = l->peer;
+    const struct peers_config *c = &p->peers->config;
+    const char *version = NULL, *refusal = NULL;
+
+    if (!l->taken)
+        return;
+    if (code == ERROR_CONNECTION_ABORTED) {
+        link_close(l); /* The code may come from the peer's answer while `conn` is open. */
+        return;
+    }
+    const struct tls_peer *tls = rpc_conn_tls(l->conn);
+    value_get_str(result, "only_marks", TEXT_BYTES_MAX, &refusal);
+    peer_set_refusal(p, code == ERROR_ACCESS_DENIED ? message : refusal);
+    /* This node may have been away while the others announced their keys. */
+    if (code == ERROR_ACCESS_DENIED && tls == NULL && strstr(message, "secured") != NULL)
+        keyring_try_tls(c->keyring, p->id, true);
+    const char *fault = code != 0 ? message : answer_fault(p, result);
+    if (code == ERROR_CLUSTER_NODE_NOT_MEMBER && !keyring_is_departing(c->keyring, p->id) &&
+        !shows_former_key(l))
+        c->expelled(message, c->data);
+    if (fault != NULL) {
+        link_refuse(l, fault);
+        return;
+    }
+    value_get_str(result, "version", VERSION_BYTES_MAX, &version);
+    peers_learn_version(p->peers, p->id, version);
+    peers_learn_expiry(p->peers, p->id, result);
+    if (l == p->coming) /* Otherwise the hello was a repeated one. */
+        link_take_over(l, refusal);
+    keyring_take_list(c->keyring, tls, value_get(result, "keys"));
+}
+
+void link_say_hello(struct link *l)
+{
+    const struct peer *p = l->peer;
+    const struct peers_config *c = &p->peers->config;
+    bool claims = rpc_conn_tls(l->conn) != NULL;
+    struct bytes params = BYTES_INIT;
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &params);
+    l->told_until_ms = expiry_to_tell(l);
+    sink_map(&m.sink, (p->peers->hides_address ? 12U : 13U) + (claims ? KEYRING_CLAIM_PAIRS : 0U) +
+                          (l->told_until_ms != 0));
+    if (l->told_until_ms != 0)
+        sink_kv_uint(&m.sink, "certificate_until_ms", l->told_until_ms);
+    sink_kv_str(&m.sink, "cluster", c->cluster);
+    sink_kv_uint(&m.sink, "id", c->id);
+    sink_kv_uint(&m.sink, "to", p->id);
+    sink_kv_str(&m.sink, "disk", c->disk);
+    if (!p->peers->hides_address)
+        sink_kv_str(&m.sink, "address", c->address);
+    sink_kv_uint(&m.sink, "lease_ms", c->lease_ms);
+    sink_kv_uint(&m.sink, "election_ms", c->election_ms);
+    sink_kv_uint(&m.sink, "level", c->level_max);
+    sink_kv_uint(&m.sink, "level_min", LEVEL_MIN);
+    sink_kv_uint(&m.sink, "epoch", c->epoch);
+    sink_kv_uint(&m.sink, "founders", c->founders);
+    sink_kv_uint(&m.sink, "origin", c->origin != NULL ? c->origin(c->data) : 0);
+    sink_kv_str(&m.sink, "version", p->peers->version);
+    if (claims)
+        keyring_write_claim(c->keyring, &m.sink);
+    rpc_call(l->conn, "peer.hello", &params, HELLO_TIMEOUT_MS, hello_answered, l);
+    bytes_release(&params);
+}
+
+/* ------------------------------------------------------------------- dialling */
+
+/* Greet the node if the keyring takes it. Otherwise return why it does not. */
+static const char *link_judge(struct link *l, const struct value *vouchers)
+{
+    const char *fault = keyring_refuse(l->peer->peers->config.keyring, l->peer->id,
+                                       rpc_conn_tls(l->conn), vouchers);
+
+    l->taken = fault == NULL;
+    if (l->taken)
+        link_say_hello(l);
+    return fault;
+}
+
+static void keys_answered(uint32_t code, const char *message, const struct value *result,
+                          void *data)
+{
+    struct link *l = data;
+
+    (void)message;
+    if (l != l->peer->coming || l->conn == NULL)
+        return;
+    if (code == ERROR_CONNECTION_ABORTED) {
+        link_close(l);
+        return;
+    }
+    const char *fault = link_judge(l, value_get(result, "vouchers"));
+    if (fault != NULL)
+        link_refuse(l, fault);
+}
+
+static void on_dialed(struct rpc_conn *conn, uint32_t code, void *data)
+{
+    struct link *l = data;
+    struct peer *p = l->peer;
+
+    l->dial = NULL;
+    if (code != 0) {
+        keyring_try_tls(p->peers->config.keyring, p->id, false);
+        peer_set_refusal(p, NULL);
+        link_leave(l);
+        return;
+    }
+    l->conn = conn;
+    if (link_judge(l, NULL) == NULL)
+        return;
+    if (rpc_conn_tls(conn) != NULL)
+        rpc_call(conn, "peer.keys", &(struct bytes)BYTES_INIT, HELLO_TIMEOUT_MS, keys_answered, l);
+    else
+        link_close(l); /* The cluster was secured meanwhile. */
+}
+
+void peer_dial(struct peer *p)
+{
+    const struct peers_config *c = &p->peers->config;
+    const char *text = c->address_of(p->id, c->data);
+    struct link *l = p->links;
+    struct address address;
+
+    while (l < p->links + LINKS_MAX && (l->dial != NULL || l->conn != NULL))
+        l++;
+    if (l == p->links + LINKS_MAX || text == NULL || address_parse(text, 0, &address) != 0)
+        return;
+    struct rpc_dial_options options = {
+        .handlers = &handlers,
+        .data = l,
+        .connect_timeout_ms = c->connect_timeout_ms,
+        .lookup_timeout_ms = RPC_LOOKUP_PATIENT_MS,
+        .user_timeout_ms = c->user_timeout_ms,
+        .key = keyring_key_for(c->keyring, p->id),
+    };
+    *l = (struct link){.peer = p};
+    p->coming = l;
+    l->dial = rpc_dial(c->loop, &address, &options, on_dialed);
+}

@@ -1,0 +1,212 @@
+#include "node/peers/peers.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/memory.h"
+#include "net/msgpack.h"
+#include "net/tls/check_own_certificate.h"
+#include "node/identity/keyring.h"
+#include "node/peers/private.h"
+
+static struct peer *peer_of(struct peers *ps, uint32_t id)
+{
+    struct peer *p = ps->list;
+
+    while (p != NULL && p->id != id)
+        p = p->next;
+    if (p != NULL)
+        return p;
+    p = xcalloc(1, sizeof *p);
+    p->peers = ps;
+    p->id = id;
+    p->next = ps->list;
+    ps->list = p;
+    return p;
+}
+
+static bool is_withheld(const struct peers *ps, uint32_t id, const char **ret_refusal)
+{
+    return ps->config.withholds != NULL && ps->config.withholds(id, ret_refusal, ps->config.data);
+}
+
+struct rpc_conn *peers_get(struct peers *ps, uint32_t id)
+{
+    const char *refusal;
+
+    assert(id != 0 && id != ps->config.id);
+    if (ps->closing)
+        return NULL;
+    struct peer *p = peer_of(ps, id);
+    if ((p->current == NULL || p->outdated) && p->coming == NULL &&
+        uv_now(ps->config.loop) >= p->retry_at_ms && !is_withheld(ps, id, &refusal))
+        peer_dial(p);
+    return p->current != NULL ? p->current->conn : NULL;
+}
+
+bool peers_is_dialling(const struct peers *ps, uint32_t id)
+{
+    for (const struct peer *p = ps->list; p != NULL; p = p->next)
+        if (p->id == id)
+            return p->current == NULL && p->coming != NULL;
+    return false;
+}
+
+void peers_hurry(struct peers *ps, uint32_t id)
+{
+    if (!ps->closing && id != 0 && id != ps->config.id)
+        peer_of(ps, id)->retry_at_ms = 0;
+}
+
+void peers_tell_address(struct peers *ps, bool tell)
+{
+    ps->hides_address = !tell;
+}
+
+void peers_learn_address(struct peers *ps, uint32_t id, const char *address)
+{
+    struct address parsed;
+
+    if (ps->closing || id == 0 || id == ps->config.id || address_parse(address, 0, &parsed) != 0 ||
+        parsed.is_unix)
+        return;
+    struct peer *p = peer_of(ps, id);
+    free(p->address);
+    p->address = xstrdup(address);
+}
+
+const char *peers_address(const struct peers *ps, uint32_t id)
+{
+    for (const struct peer *p = ps->list; p != NULL; p = p->next)
+        if (p->id == id)
+            return p->address;
+    return NULL;
+}
+
+void peers_learn_version(struct peers *ps, uint32_t id, const char *version)
+{
+    if (ps->closing || id == 0 || id == ps->config.id)
+        return;
+    struct peer *p = peer_of(ps, id);
+    snprintf(p->version, sizeof p->version, "%s", version != NULL ? version : "");
+}
+
+const char *peers_version(const struct peers *ps, uint32_t id)
+{
+    if (id == ps->config.id)
+        return ps->version;
+    for (const struct peer *p = ps->list; p != NULL; p = p->next)
+        if (p->id == id && p->version[0] != '\0')
+            return p->version;
+    return NULL;
+}
+
+void peers_learn_expiry(struct peers *ps, uint32_t id, const struct value *said)
+{
+    if (!ps->closing && id != 0 && id != ps->config.id)
+        peer_of(ps, id)->certificate_until_ms = value_number(said, "certificate_until_ms");
+}
+
+uint64_t peers_expiry(const struct peers *ps, uint32_t id)
+{
+    if (id == ps->config.id)
+        return tls_own_until_ms(keyring_own(ps->config.keyring));
+    for (const struct peer *p = ps->list; p != NULL; p = p->next)
+        if (p->id == id)
+            return p->certificate_until_ms;
+    return 0;
+}
+
+const char *peers_refusal(const struct peers *ps, uint32_t id)
+{
+    const char *refusal;
+
+    if (is_withheld(ps, id, &refusal))
+        return refusal;
+    for (const struct peer *p = ps->list; p != NULL; p = p->next)
+        if (p->id == id)
+            return p->refusal;
+    return NULL;
+}
+
+bool peers_speak_tls(const struct peers *ps, uint32_t id, bool *ret_tls)
+{
+    unsigned links = 0, plain = 0;
+
+    for (const struct peer *p = ps->list; p != NULL; p = p->next) {
+        if (p->current == NULL || (id != p->id && id != ps->config.id))
+            continue;
+        links++;
+        plain += rpc_conn_tls(p->current->conn) == NULL;
+    }
+    if (links > 0)
+        *ret_tls = plain == 0;
+    return links > 0;
+}
+
+void peers_probe(struct peers *ps, uint32_t id)
+{
+    if (peers_get(ps, id) != NULL)
+        link_say_hello(peer_of(ps, id)->current);
+}
+
+void peers_judge(struct peers *ps)
+{
+    for (struct peer *p = ps->list; p != NULL && !ps->closing; p = p->next) {
+        bool was_connected = p->current != NULL;
+
+        peer_judge(p);
+        if (was_connected)
+            peers_get(ps, p->id);
+    }
+}
+
+void peers_tell_keys(struct peers *ps)
+{
+    for (const struct peer *p = ps->list; p != NULL; p = p->next) {
+        struct bytes params = BYTES_INIT;
+        struct msgpack_sink m;
+
+        if (p->current == NULL || rpc_conn_tls(p->current->conn) == NULL)
+            continue;
+        msgpack_sink_init(&m, &params);
+        sink_map(&m.sink, 1);
+        sink_str(&m.sink, "keys");
+        keyring_write_list(ps->config.keyring, rpc_conn_tls(p->current->conn), &m.sink);
+        rpc_notify(p->current->conn, "peer.listed", &params);
+        bytes_release(&params);
+    }
+}
+
+struct peers *peers_open(const struct peers_config *config)
+{
+    struct peers *ps = xcalloc(1, sizeof *ps);
+
+    ps->config = *config;
+    program_version(ps->version);
+    uv_timer_init(config->loop, &ps->retiring);
+    ps->retiring.data = ps;
+    return ps;
+}
+
+void peers_close(struct peers *ps)
+{
+    ps->closing = true;
+    uv_close((uv_handle_t *)&ps->retiring, NULL);
+    for (struct peer *p = ps->list; p != NULL; p = p->next)
+        for (unsigned i = 0; i < LINKS_MAX; i++)
+            link_close(&p->links[i]);
+}
+
+void peers_free(struct peers *ps)
+{
+    while (ps->list != NULL) {
+        struct peer *p = ps->list;
+        ps->list = p->next;
+        free(p->address);
+        free(p->refusal);
+        free(p);
+    }
+    free(ps);
+}

@@ -1,0 +1,53 @@
+/* Shared by peers.c, which keeps what is known of each node, and link.c, which makes the
+ * connections. */
+#ifndef HOLDFAST_NODE_PEERS_PRIVATE_H
+#define HOLDFAST_NODE_PEERS_PRIVATE_H
+
+#include "base/version.h"
+#include "net/rpc/rpc.h"
+#include "node/peers/peers.h"
+
+enum { LINKS_MAX = 3 }; /* The current one, the coming one, and a retired one. */
+
+/* One connection to a node. The place is free if it has neither `dial` nor `conn`. */
+struct link {
+    struct peer *peer;
+    struct rpc_dial *dial;
+    struct rpc_conn *conn;
+    bool taken; /* The keyring has accepted the other end. */
+    uint64_t told_until_ms; /* The end of this node's certificate, as the last hello told it. */
+};
+
+struct peer {
+    struct peers *peers;
+    uint32_t id;
+    struct link links[LINKS_MAX];
+    struct link *current; /* The link whose hello was answered; or NULL. */
+    struct link *coming;  /* Being made; or NULL. */
+    bool outdated;        /* `current` is to be replaced: keyring_is_fresh(). */
+    char *address;        /* As the node told it; NULL: not told. */
+    char version[VERSION_BYTES_MAX + 1];
+    uint64_t certificate_until_ms; /* As the node told it; 0: none, or not told. */
+    uint64_t retry_at_ms; /* On the loop's clock. */
+    bool refusal_logged;
+    char *refusal; /* Why the node refused this one at the last attempt; NULL: it did not. */
+    struct peer *next;
+};
+
+struct peers {
+    struct peers_config config;
+    struct peer *list;
+    uv_timer_t retiring;                 /* Closes the connections that were replaced. */
+    char version[VERSION_BYTES_MAX + 1]; /* This node's own. */
+    bool hides_address;
+    bool closing;
+};
+
+/* Begin the coming link of `p`, unless its address is not known. */
+void peer_dial(struct peer *p);
+/* Close the links of `p` that the keyring refuses, and note whether the current one is outdated. */
+void peer_judge(struct peer *p);
+void link_say_hello(struct link *l);
+void link_close(struct link *l); /* A free place is fine. */
+
+#endif

@@ -1,0 +1,18 @@
+#include "node/peers/raft_address.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/memory.h"
+
+char *server_address_unique(uint32_t id, const char *address)
+{
+    return xasprintf("%" PRIu32 "=%s", id, address);
+}
+
+const char *server_address_plain(const char *entered)
+{
+    size_t digits = entered != NULL ? strspn(entered, "0123456789") : 0;
+
+    return digits > 0 && entered[digits] == '=' ? entered + digits + 1 : entered;
+}

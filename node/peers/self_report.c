@@ -1,0 +1,339 @@
+#include "node/peers/self_report.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/memory.h"
+#include "base/text.h"
+#include "net/msgpack.h"
+#include "net/rpc/rpc.h"
+#include "node/peers/peers.h"
+#include "node/replica/replica.h"
+
+enum {
+    TELL_MS = 1000,
+    MISSED_AFTER_MS = 10000, /* Besides its lease, within which a dead node is declared down. */
+    TEXT_BYTES_MAX = EXPOSURE_TEXT_BYTES_MAX,
+};
+
+struct said {
+    uint32_t id; /* 0: this entry is free. */
+    uint64_t incarnation;
+    char text[TEXT_BYTES_MAX + 1];
+    char trouble[TEXT_BYTES_MAX + 1];
+    char last_word[TEXT_BYTES_MAX + 1];
+    bool old_monitor;
+    uint32_t misses[NODES_MAX]; /* Ids. */
+    unsigned miss_count;
+    uint64_t told; /* The version that node `id` was told over its connection; 0: none. */
+    unsigned vain_looks; /* Looks in a row at which node `id` was up, and not connected. */
+    bool is_missed;
+};
+
+struct exposure {
+    struct replica *replica;
+    struct peers *peers;
+    uint32_t self;
+    char *own;        /* NULL: this node has never had anything to say. */
+    bool old_monitor; /* This node's monitor is from before an upgrade. */
+    char *troubles[TROUBLE_KINDS]; /* NULL: none. */
+    uint64_t version;              /* Changes with any of this node's remarks. */
+    uint64_t looked_ms;            /* The cluster's time at the last look for missed nodes. */
+    uv_timer_t timer;
+    struct said said[NODES_MAX + 1]; /* In no order. */
+};
+
+/* Get the entry of node `id`. A new node takes a free entry. If none is free, it takes the entry of
+ * the non-member with the lowest id: ids rise, so that node has been gone the longest. */
+static struct said *find(struct exposure *e, uint32_t id)
+{
+    const struct cluster *c = replica_cluster(e->replica);
+    struct said *place = NULL;
+
+    for (unsigned i = 0; i <= NODES_MAX; i++) {
+        struct said *s = &e->said[i];
+
+        if (s->id == id)
+            return s;
+        if ((place == NULL || s->id < place->id) && cluster_node(c, s->id) == NULL)
+            place = s;
+    }
+    assert(place != NULL); /* There are more entries than members. */
+    *place = (struct said){.id = id};
+    return place;
+}
+
+static const char *own_trouble(const struct exposure *e)
+{
+    for (unsigned kind = 0; kind < TROUBLE_KINDS; kind++)
+        if (e->troubles[kind] != NULL)
+            return e->troubles[kind];
+    return NULL;
+}
+
+static void write_misses(struct exposure *e, struct sink *s)
+{
+    const struct cluster *c = replica_cluster(e->replica);
+    const char *names[NODES_MAX];
+    unsigned count = 0;
+
+    for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;)
+        if (n->id != e->self && find(e, n->id)->is_missed)
+            names[count++] = n->name;
+    sink_kv_array(s, "misses", count);
+    for (unsigned i = 0; i < count; i++)
+        sink_str(s, names[i]);
+}
+
+static void tell(struct exposure *e, struct said *s, uint64_t incarnation)
+{
+    struct rpc_conn *conn = peers_get(e->peers, s->id);
+    struct bytes params = BYTES_INIT;
+    struct msgpack_sink m;
+
+    if (conn == NULL || s->told == e->version + incarnation)
+        return;
+    msgpack_sink_init(&m, &params);
+    sink_map(&m.sink, 5);
+    sink_kv_uint(&m.sink, "incarnation", incarnation);
+    sink_kv_str(&m.sink, "text", e->own);
+    sink_kv_bool(&m.sink, "old_monitor", e->old_monitor);
+    sink_kv_str(&m.sink, "trouble", own_trouble(e) != NULL ? own_trouble(e) : "");
+    write_misses(e, &m.sink);
+    rpc_notify(conn, "peer.exposed", &params);
+    bytes_release(&params);
+    s->told = e->version + incarnation;
+}
+
+static void note_change(struct exposure *e)
+{
+    if (e->own == NULL)
+        e->own = xstrdup("");
+    e->version += UINT64_C(1) << 32;
+}
+
+/* A look counts only if the state has moved on since the last one: a node that is cut off takes all
+ * others for up. */
+static void look_for_missed(struct exposure *e)
+{
+    const struct cluster *c = replica_cluster(e->replica);
+    bool counts = cluster_now_ms(c) != e->looked_ms;
+
+    e->looked_ms = cluster_now_ms(c);
+    for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;) {
+        if (n->id == e->self)
+            continue;
+        struct said *s = find(e, n->id);
+        bool was_missed = s->is_missed;
+
+        if (n->state == NODE_DOWN || peers_get(e->peers, n->id) != NULL)
+            s->vain_looks = 0;
+        else if (counts && !was_missed)
+            s->vain_looks++;
+        s->is_missed = s->vain_looks >= (MISSED_AFTER_MS + n->life.lease_ms) / TELL_MS;
+        if (s->is_missed != was_missed)
+            note_change(e);
+    }
+}
+
+/* Tell all other nodes what they have not been told. */
+static void tell_all(struct exposure *e)
+{
+    const struct cluster *c = replica_cluster(e->replica);
+    const struct node *self = cluster_node(c, e->self), *n = NULL;
+
+    while (self != NULL && e->own != NULL && (n = cluster_next_node(c, n)) != NULL)
+        if (n->id != e->self)
+            tell(e, find(e, n->id), self->incarnation);
+}
+
+static void exposure_on_timer(uv_timer_t *timer)
+{
+    look_for_missed(timer->data);
+    tell_all(timer->data);
+}
+
+struct exposure *exposure_open(uv_loop_t *loop, struct replica *replica, struct peers *peers,
+                               uint32_t self)
+{
+    struct exposure *e = xcalloc(1, sizeof *e);
+
+    e->replica = replica;
+    e->peers = peers;
+    e->self = self;
+    uv_timer_init(loop, &e->timer);
+    e->timer.data = e;
+    uv_timer_start(&e->timer, exposure_on_timer, TELL_MS, TELL_MS);
+    return e;
+}
+
+static void tell_all_soon(struct exposure *e)
+{
+    note_change(e);
+    uv_timer_start(&e->timer, exposure_on_timer, 0, TELL_MS);
+}
+
+void exposure_set(struct exposure *e, const char *text, bool old_monitor)
+{
+    if (text == NULL && !old_monitor && e->own == NULL)
+        return;
+    if (text == NULL)
+        text = "";
+    if (e->own != NULL && strcmp(e->own, text) == 0 && e->old_monitor == old_monitor)
+        return;
+    free(e->own);
+    e->own = xstrdup(text);
+    e->old_monitor = old_monitor;
+    tell_all_soon(e);
+}
+
+void exposure_set_trouble(struct exposure *e, enum trouble_kind kind, const char *text)
+{
+    char **trouble = &e->troubles[kind];
+
+    if (text == *trouble || (text != NULL && *trouble != NULL && strcmp(text, *trouble) == 0))
+        return;
+    free(*trouble);
+    *trouble = xstrdup(text);
+    tell_all_soon(e);
+}
+
+void exposure_on_connected(struct exposure *e, uint32_t id)
+{
+    for (unsigned i = 0; i <= NODES_MAX; i++)
+        if (e->said[i].id == id)
+            e->said[i].told = 0;
+}
+
+static void read_misses(const struct cluster *c, const struct value *names, struct said *s)
+{
+    s->miss_count = 0;
+    for (uint32_t i = 0; names != NULL && i < names->len && i < NODES_MAX; i++) {
+        const struct value *name = &names->items[i];
+        const struct node *n = name->type == VALUE_STR ? cluster_node_by_name(c, name->str) : NULL;
+
+        if (n != NULL)
+            s->misses[s->miss_count++] = n->id;
+    }
+}
+
+void exposure_on_remarks(struct exposure *e, uint32_t id, const struct value *params)
+{
+    uint64_t incarnation;
+    const char *text, *trouble = "";
+    struct said *s;
+
+    if (id == 0 || !value_get_uint(params, "incarnation", &incarnation) ||
+        !value_get_str(params, "text", TEXT_BYTES_MAX, &text))
+        return;
+    s = find(e, id);
+    s->incarnation = incarnation;
+    snprintf(s->text, sizeof s->text, "%s", text);
+    s->old_monitor = false;
+    value_get_bool(params, "old_monitor", &s->old_monitor);
+    value_get_str(params, "trouble", TEXT_BYTES_MAX, &trouble);
+    snprintf(s->trouble, sizeof s->trouble, "%s", trouble);
+    read_misses(replica_cluster(e->replica), value_get_array(params, "misses"), s);
+}
+
+void exposure_on_last_word(struct exposure *e, uint32_t id, const char *text)
+{
+    const struct node *n = cluster_node(replica_cluster(e->replica), id);
+    struct said *s;
+
+    if (n == NULL || id == e->self)
+        return;
+    s = find(e, id);
+    if (s->incarnation != n->incarnation) {
+        s->incarnation = n->incarnation;
+        s->text[0] = s->trouble[0] = '\0';
+        s->old_monitor = false;
+        s->miss_count = 0;
+    }
+    snprintf(s->last_word, sizeof s->last_word, "%s", text);
+    /* A long text may have been cut inside a character. */
+    for (size_t len = strlen(s->last_word); !utf8_is_valid(s->last_word, len);)
+        s->last_word[--len] = '\0';
+}
+
+void exposure_on_hello(struct exposure *e, uint32_t id)
+{
+    for (unsigned i = 0; i <= NODES_MAX; i++)
+        if (e->said[i].id == id)
+            e->said[i].last_word[0] = '\0';
+}
+
+void exposure_on_first_hello(struct exposure *e, uint32_t id)
+{
+    for (unsigned i = 0; i <= NODES_MAX; i++)
+        if (e->said[i].id == id)
+            e->said[i].miss_count = 0;
+}
+
+/* Return the entry of `n` if it is of the node's present incarnation; else NULL. */
+static const struct said *said_by(const struct exposure *e, const struct node *n)
+{
+    for (unsigned i = 0; i <= NODES_MAX; i++)
+        if (e->said[i].id == n->id && e->said[i].incarnation == n->incarnation)
+            return &e->said[i];
+    return NULL;
+}
+
+const char *exposure_of(const struct exposure *e, const struct node *n)
+{
+    const struct said *said = e != NULL && n->id != e->self ? said_by(e, n) : NULL;
+    const char *text = said != NULL ? said->text : NULL;
+
+    if (e != NULL && n->id == e->self)
+        text = e->own;
+    return text != NULL && text[0] != '\0' ? text : NULL;
+}
+
+bool exposure_has_old_monitor(const struct exposure *e, const struct node *n)
+{
+    const struct said *said = e != NULL && n->id != e->self ? said_by(e, n) : NULL;
+
+    if (e != NULL && n->id == e->self)
+        return e->old_monitor;
+    return said != NULL && said->old_monitor;
+}
+
+const char *exposure_trouble_of(const struct exposure *e, const struct node *n)
+{
+    const struct said *said = e != NULL && n->id != e->self ? said_by(e, n) : NULL;
+
+    if (e != NULL && n->id == e->self)
+        return own_trouble(e);
+    if (said != NULL && said->last_word[0] != '\0' && n->state == NODE_DOWN)
+        return said->last_word;
+    return said != NULL && said->trouble[0] != '\0' ? said->trouble : NULL;
+}
+
+bool exposure_misses(const struct exposure *e, const struct node *n, const struct node *other)
+{
+    if (e == NULL || n->state == NODE_DOWN || other->state == NODE_DOWN)
+        return false;
+    for (const struct said *s = e->said; n->id == e->self && s <= &e->said[NODES_MAX]; s++)
+        if (s->id == other->id)
+            return s->is_missed;
+    const struct said *said = n->id != e->self ? said_by(e, n) : NULL;
+    for (unsigned i = 0; said != NULL && i < said->miss_count; i++)
+        if (said->misses[i] == other->id)
+            return true;
+    return false;
+}
+
+void exposure_close(struct exposure *e)
+{
+    uv_close((uv_handle_t *)&e->timer, NULL);
+}
+
+void exposure_free(struct exposure *e)
+{
+    free(e->own);
+    for (unsigned kind = 0; kind < TROUBLE_KINDS; kind++)
+        free(e->troubles[kind]);
+    free(e);
+}

@@ -1,0 +1,133 @@
+#include "node/replica/digest_vote.h"
+
+#include <assert.h>
+
+static struct ballot *ballot_of(struct copies *c, uint64_t position)
+{
+    for (unsigned i = 0; i < BALLOTS_KEPT; i++)
+        if (c->ballots[i].position == position && position != 0)
+            return &c->ballots[i];
+    return NULL;
+}
+
+static bool ballot_add(struct ballot *b, uint32_t node, uint64_t digest)
+{
+    for (unsigned i = 0; i < b->count; i++)
+        if (b->votes[i].node == node)
+            return false;
+    if (b->count == NODES_MAX)
+        return false;
+    b->votes[b->count++] = (struct vote){node, digest};
+    return true;
+}
+
+void copies_begin(struct copies *c, uint64_t position, uint32_t self, uint64_t digest)
+{
+    struct ballot *b = &c->ballots[c->next++ % BALLOTS_KEPT];
+
+    assert(position != 0 && ballot_of(c, position) == NULL);
+    b->position = position;
+    b->count = 0;
+    ballot_add(b, self, digest);
+}
+
+void copies_hear(struct copies *c, uint32_t node, uint64_t position, uint64_t digest)
+{
+    struct ballot *b = ballot_of(c, position);
+
+    if (b != NULL)
+        ballot_add(b, node, digest);
+}
+
+const struct ballot *copies_next(struct copies *c)
+{
+    const struct ballot *best = NULL;
+
+    for (unsigned i = 0; i < BALLOTS_KEPT; i++) {
+        const struct ballot *b = &c->ballots[i];
+        if (b->position > c->written && (best == NULL || b->count > best->count ||
+                                         (b->count == best->count && b->position > best->position)))
+            best = b;
+    }
+    if (best != NULL)
+        c->written = best->position;
+    return best;
+}
+
+/* ------------------------------------------------------------------ in the log */
+
+/* Write the ballot as a `check` without a digest: builds that do not know ballots skip such an
+ * entry. */
+void ballot_write(const struct ballot *b, struct sink *s)
+{
+    sink_map(s, 3);
+    sink_kv_uint(s, "check", 2);
+    sink_kv_uint(s, "position", b->position);
+    sink_kv_array(s, "votes", b->count * 2);
+    for (unsigned i = 0; i < b->count; i++) {
+        sink_uint(s, b->votes[i].node);
+        sink_uint(s, b->votes[i].digest);
+    }
+}
+
+bool ballot_read(const struct value *v, struct ballot *ret)
+{
+    const struct value *votes = value_get_array(v, "votes");
+
+    *ret = (struct ballot){0};
+    if (votes == NULL || votes->len % 2 != 0 || !value_get_uint(v, "position", &ret->position))
+        return false;
+    for (uint32_t i = 0; i < votes->len; i += 2) {
+        const struct value *node = &votes->items[i], *digest = &votes->items[i + 1];
+        if (node->type != VALUE_UINT || node->uint > UINT32_MAX || digest->type != VALUE_UINT ||
+            !ballot_add(ret, (uint32_t)node->uint, digest->uint))
+            return false;
+    }
+    return true;
+}
+
+/* ---------------------------------------------------------------------- verdict */
+
+static const struct vote *vote_of(const struct ballot *b, uint32_t node)
+{
+    for (unsigned i = 0; i < b->count; i++)
+        if (b->votes[i].node == node)
+            return &b->votes[i];
+    return NULL;
+}
+
+static bool has_majority(const struct ballot *b, const struct copy_holder *holders, unsigned count,
+                         uint64_t digest)
+{
+    unsigned have = 0, voters = 0, voters_have = 0;
+
+    for (unsigned i = 0; i < count; i++) {
+        const struct vote *v = vote_of(b, holders[i].node);
+        bool has = v != NULL && v->digest == digest;
+        have += has;
+        voters += holders[i].votes;
+        voters_have += has && holders[i].votes;
+    }
+    return have > count / 2 && voters_have > voters / 2;
+}
+
+enum copies_verdict ballot_judge(const struct ballot *b, const struct copy_holder *holders,
+                                 unsigned count, uint64_t *ret_digest)
+{
+    const struct vote *first = NULL;
+    bool differ = false;
+
+    for (unsigned i = 0; i < count; i++) {
+        const struct vote *v = vote_of(b, holders[i].node);
+        if (v == NULL || (first != NULL && v->digest == first->digest))
+            continue;
+        differ |= first != NULL;
+        if (first == NULL)
+            first = v;
+        if (!has_majority(b, holders, count, v->digest))
+            continue;
+        *ret_digest = v->digest;
+        return COPIES_DECIDED;
+    }
+    return differ ? COPIES_SPLIT : COPIES_OPEN;
+}

@@ -1,0 +1,356 @@
+#include "node/replica/metrics.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <uthash.h>
+
+#include "base/clock.h"
+#include "base/counters.h"
+#include "base/histogram.h"
+#include "base/memory.h"
+#include "net/rpc/rpc.h"
+
+#define MS(ms) ((uint64_t)(ms)*1000)
+#define PERCENT(percent) ((uint64_t)(percent)*10000)
+
+/* Margins of the profiles `fast` and `default` lie in the narrow steps. [timing] allows leases of
+ * up to ten minutes. */
+static const struct histogram_scale margin_scale = {
+    {MS(25), MS(50), MS(100), MS(250), MS(400), MS(500), MS(600), MS(750), MS(1000), MS(1250),
+     MS(1500), MS(1750), MS(2500), MS(5000), MS(10000), MS(20000), MS(60000), MS(180000),
+     MS(600000)}};
+/* The margin as a share of the lease lets one alert rule serve leases of every length. */
+static const struct histogram_scale share_scale = {
+    {PERCENT(5), PERCENT(10), PERCENT(25), PERCENT(50), PERCENT(75), PERCENT(90)}};
+
+/* From the move of an address to a database that recovers. */
+static const struct histogram_scale away_scale = {{MS(100), MS(500), MS(1000), MS(2500), MS(5000),
+                                                   MS(10000), MS(30000), MS(60000), MS(300000),
+                                                   MS(1800000)}};
+
+/* The causes are few, so that each has a histogram from the start: a query sees only its rise. */
+enum away { AWAY_OTHER, AWAY_NODE, AWAY_FAILURE, AWAY_MOVE, AWAY_RESTART, AWAY_COUNT };
+static const char *const away_names[AWAY_COUNT] = {"other", "node", "failure", "move", "restart"};
+
+/* ------------------------------------------------------------------- counts */
+
+struct group_counts {
+    uint64_t id;
+    uint32_t owner; /* As of the group's last event; 0: there was none. */
+    uint64_t failovers;
+    struct tally moves; /* By cause. */
+    UT_hash_handle hh;
+};
+
+struct resource_counts {
+    uint64_t id;
+    uint64_t restarts;
+    UT_hash_handle hh;
+};
+
+struct method_counts {
+    const char *name;
+    struct tally answers; /* By code. */
+    UT_hash_handle hh;
+};
+
+struct metrics {
+    uint32_t self;
+    uint64_t started_ms; /* Wall-clock time. */
+    struct histogram margin, share, away[AWAY_COUNT];
+    uint64_t lapses[CAUSE_COUNT];
+    uint32_t leader; /* The last one known, */
+    uint64_t term;   /* and its term. */
+    uint64_t leader_changes;
+    struct group_counts *groups;
+    struct resource_counts *resources;
+    struct method_counts *methods;
+};
+
+struct metrics *metrics_new(uint32_t self)
+{
+    struct metrics *m = xcalloc(1, sizeof *m);
+
+    m->self = self;
+    m->started_ms = clock_wall_ms();
+    m->margin.scale = &margin_scale;
+    m->share.scale = &share_scale;
+    for (unsigned i = 0; i < AWAY_COUNT; i++)
+        m->away[i].scale = &away_scale;
+    return m;
+}
+
+/* Free `item` and all that follow it in their table. `handle` is the offset of their `hh`. */
+static void free_items(void *item, size_t handle)
+{
+    while (item != NULL) {
+        void *next = ((UT_hash_handle *)((char *)item + handle))->next;
+
+        free(item);
+        item = next;
+    }
+}
+
+void metrics_free(struct metrics *m)
+{
+    if (m == NULL)
+        return;
+    struct metrics was = *m;
+    HASH_CLEAR(hh, m->groups);
+    HASH_CLEAR(hh, m->resources);
+    HASH_CLEAR(hh, m->methods);
+    free_items(was.groups, offsetof(struct group_counts, hh));
+    free_items(was.resources, offsetof(struct resource_counts, hh));
+    free_items(was.methods, offsetof(struct method_counts, hh));
+    free(m);
+}
+
+/* ---------------------------------------------------------------- this node */
+
+void metrics_on_renewal(struct metrics *m, uint64_t left_ms, uint32_t lease_ms)
+{
+    histogram_add(&m->margin, MS(left_ms));
+    histogram_add(&m->share, PERCENT(100) * left_ms / lease_ms);
+}
+
+void metrics_on_lapse(struct metrics *m, enum cause cause)
+{
+    assert(cause_is_lapse(cause));
+    m->lapses[cause]++;
+}
+
+void metrics_on_leadership(struct metrics *m, uint32_t leader, uint64_t term)
+{
+    if (leader == 0)
+        return;
+    m->leader_changes += m->leader != 0 && (leader != m->leader || term != m->term);
+    m->leader = leader;
+    m->term = term;
+}
+
+static void on_answer(uint32_t code, void *data)
+{
+    tally_add(data, code);
+}
+
+void metrics_on_request(struct metrics *m, const char *method, struct rpc_request *request)
+{
+    struct method_counts *counts;
+
+    HASH_FIND_PTR(m->methods, &method, counts);
+    if (counts == NULL) {
+        counts = xcalloc(1, sizeof *counts);
+        counts->name = method;
+        HASH_ADD_PTR(m->methods, name, counts);
+    }
+    rpc_request_watch(request, on_answer, &counts->answers);
+}
+
+/* ----------------------------------------------------- groups and resources */
+
+static struct group_counts *group_find(const struct metrics *m, uint64_t id)
+{
+    struct group_counts *g;
+
+    HASH_FIND(hh, m->groups, &id, sizeof id, g);
+    return g;
+}
+
+static struct group_counts *group_find_or_add(struct metrics *m, uint64_t id)
+{
+    struct group_counts *g = group_find(m, id);
+
+    if (g == NULL) {
+        g = xcalloc(1, sizeof *g);
+        g->id = id;
+        HASH_ADD(hh, m->groups, id, sizeof id, g);
+    }
+    return g;
+}
+
+static void group_forget(struct metrics *m, struct group_counts *g)
+{
+    /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): it does not follow uthash's links. */
+    HASH_DEL(m->groups, g);
+    free(g);
+}
+
+static void resource_forget(struct metrics *m, struct resource_counts *r)
+{
+    /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): it does not follow uthash's links. */
+    HASH_DEL(m->resources, r);
+    free(r);
+}
+
+/* Return whether a move for `cause` follows a failure of the group or the loss of its node. */
+static bool is_failover(enum cause cause)
+{
+    switch (cause) {
+    case CAUSE_FAILOVER:
+    case CAUSE_CANNOT_ONLINE_HERE:
+    case CAUSE_NODE_LEASE_EXPIRED:
+    case CAUSE_NODE_RESTARTED:
+    case CAUSE_QUARANTINED:
+    case CAUSE_RESILIENCY_ENDED:
+    case CAUSE_FENCED:
+    case CAUSE_FENCING_CONFIRMED:
+    case CAUSE_ENDED:
+        return true;
+    default:
+        return false;
+    }
+}
+
+static void on_group_event(struct metrics *m, const struct cluster *c, const struct event *e,
+                           bool live)
+{
+    struct group_counts *g = group_find_or_add(m, e->id);
+    const struct group *now = cluster_group(c, e->id);
+
+    if (now == NULL) {
+        group_forget(m, g);
+        return;
+    }
+    if (live && g->owner != 0 && g->owner != e->node) {
+        tally_add(&g->moves, e->cause);
+        g->failovers += is_failover(e->cause) && now->persistent_online;
+    }
+    g->owner = e->node;
+}
+
+static void on_resource_event(struct metrics *m, const struct event *e, bool live)
+{
+    bool restarts =
+        live && e->to == RESOURCE_ONLINE_PENDING && e->from != e->to &&
+        (e->cause == CAUSE_RESTART || e->cause == CAUSE_RETRY || e->cause == CAUSE_EARLY_RETRY);
+    struct resource_counts *r;
+
+    if (!restarts && e->cause != CAUSE_DELETED)
+        return;
+    HASH_FIND(hh, m->resources, &e->id, sizeof e->id, r);
+    if (r == NULL && restarts && HASH_COUNT(m->resources) < METRICS_RESTARTED_MAX) {
+        r = xcalloc(1, sizeof *r);
+        r->id = e->id;
+        HASH_ADD(hh, m->resources, id, sizeof r->id, r);
+    }
+    if (r != NULL && restarts)
+        r->restarts++;
+    else if (r != NULL)
+        resource_forget(m, r);
+}
+
+void metrics_on_return(struct metrics *m, enum story_kind kind, uint64_t away_ms)
+{
+    static const enum away causes[] = {
+        [STORY_DEPARTURE] = AWAY_NODE,  [STORY_LAPSE] = AWAY_NODE,
+        [STORY_RECOVERY] = AWAY_NODE,   [STORY_FAILURE] = AWAY_FAILURE,
+        [STORY_MOVE] = AWAY_MOVE,       [STORY_PAUSE] = AWAY_MOVE,
+        [STORY_RESUME] = AWAY_MOVE,     [STORY_FAILBACK] = AWAY_MOVE,
+        [STORY_RESTART] = AWAY_RESTART, [STORY_OUTAGE] = AWAY_NODE};
+
+    histogram_add(&m->away[kind < sizeof causes / sizeof causes[0] ? causes[kind] : AWAY_OTHER],
+                  MS(away_ms));
+}
+
+void metrics_on_command(struct metrics *m, const struct cluster *c, bool live)
+{
+    unsigned count = cluster_change_count(c);
+
+    for (unsigned i = 0; i < count; i++) {
+        const struct event *e = cluster_change(c, i);
+
+        if (e->object == OBJECT_GROUP)
+            on_group_event(m, c, e, live);
+        else if (e->object == OBJECT_RESOURCE)
+            on_resource_event(m, e, live);
+        else if (e->object == OBJECT_NODE && e->id == m->self && live && cause_is_lapse(e->cause))
+            metrics_on_lapse(m, e->cause);
+    }
+}
+
+void metrics_on_restored(struct metrics *m, const struct cluster *c)
+{
+    struct group_counts *g, *next_group;
+    struct resource_counts *r, *next_resource;
+
+    HASH_ITER(hh, m->groups, g, next_group)
+    {
+        if (cluster_group(c, g->id) == NULL)
+            group_forget(m, g);
+    }
+    HASH_ITER(hh, m->resources, r, next_resource)
+    {
+        if (cluster_resource(c, r->id) == NULL)
+            resource_forget(m, r);
+    }
+    for (const struct group *now = NULL; (now = cluster_next_group(c, now)) != NULL;)
+        group_find_or_add(m, now->id)->owner = now->owner;
+}
+
+/* ------------------------------------------------------------------ writing */
+
+static void write_cause(uint32_t cause, struct sink *s)
+{
+    sink_str(s, cause_name((enum cause)cause));
+}
+
+static void write_code(uint32_t code, struct sink *s)
+{
+    char text[16];
+
+    snprintf(text, sizeof text, "%u", (unsigned)code);
+    sink_str(s, text);
+}
+
+/* Write every cause, also with 0: a query sees the first lapse only as a rise from 0. */
+static void write_lapses(const struct metrics *m, struct sink *s)
+{
+    uint32_t count = 0;
+
+    for (enum cause cause = 0; cause < CAUSE_COUNT; cause++)
+        count += cause_is_lapse(cause);
+    sink_kv_map(s, "lapses", count);
+    for (enum cause cause = 0; cause < CAUSE_COUNT; cause++)
+        if (cause_is_lapse(cause))
+            sink_kv_uint(s, cause_name(cause), m->lapses[cause]);
+}
+
+void metrics_write_node(const struct metrics *m, struct sink *s)
+{
+    sink_kv_uint(s, "started_ms", m->started_ms);
+    sink_kv_uint(s, "cpu_ms", clock_cpu_ms());
+    sink_str(s, "lease_margin");
+    histogram_write(&m->margin, s);
+    sink_str(s, "lease_share");
+    histogram_write(&m->share, s);
+    write_lapses(m, s);
+    sink_kv_map(s, "away", AWAY_COUNT);
+    for (unsigned i = 0; i < AWAY_COUNT; i++) {
+        sink_str(s, away_names[i]);
+        histogram_write(&m->away[i], s);
+    }
+    sink_kv_uint(s, "leader_changes", m->leader_changes);
+    sink_kv_map(s, "requests", HASH_COUNT(m->methods));
+    for (const struct method_counts *c = m->methods; c != NULL; c = c->hh.next) {
+        sink_str(s, c->name);
+        tally_write(&c->answers, write_code, s);
+    }
+}
+
+void metrics_write_group(const struct metrics *m, uint64_t id, struct sink *s)
+{
+    const struct group_counts *g = group_find(m, id);
+
+    assert(g != NULL); /* Each group has had an event, or came with a snapshot. */
+    sink_kv_uint(s, "failovers", g->failovers);
+    sink_str(s, "moves");
+    tally_write(&g->moves, write_cause, s);
+}
+
+void metrics_write_restarts(const struct metrics *m, const struct cluster *c, struct sink *s)
+{
+    sink_map(s, HASH_COUNT(m->resources));
+    for (const struct resource_counts *r = m->resources; r != NULL; r = r->hh.next)
+        sink_kv_uint(s, cluster_resource(c, r->id)->name, r->restarts);
+}

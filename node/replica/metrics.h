@@ -1,0 +1,51 @@
+/* Counts what only a running daemon sees, for the call node.metrics (docs/reference/metrics.md).
+ *
+ * The counts belong to this process: they begin at 0, are not stored, and decide nothing. What
+ * follows from commands is counted only once the replica is live, so a daemon that reads its log
+ * again does not count the past anew. Memory is bounded by the numbers of groups, calls and causes,
+ * and by METRICS_RESTARTED_MAX. Loop thread. */
+#ifndef HOLDFAST_NODE_REPLICA_METRICS_H
+#define HOLDFAST_NODE_REPLICA_METRICS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/value.h"
+#include "groupmgr/groupmgr.h"
+#include "node/stories/story.h"
+
+struct metrics;
+struct rpc_request;
+
+/* Resources whose restarts are counted. A further one is counted once another has been deleted. */
+enum { METRICS_RESTARTED_MAX = 2000 };
+
+struct metrics *metrics_new(uint32_t self);
+/* Call it once all requests have been answered. */
+void metrics_free(struct metrics *m);
+
+/* A lease of `lease_ms` was renewed when `left_ms` of it were left. */
+void metrics_on_renewal(struct metrics *m, uint64_t left_ms, uint32_t lease_ms);
+/* This node's lease has run out, for a cause of which cause_is_lapse() is true. */
+void metrics_on_lapse(struct metrics *m, enum cause cause);
+/* `leader` leads in `term`; 0: no leader is known. */
+void metrics_on_leadership(struct metrics *m, uint32_t leader, uint64_t term);
+/* Count `request` when it is answered. `method` is static. */
+void metrics_on_request(struct metrics *m, const char *method, struct rpc_request *request);
+/* A group that had left by a story of `kind` runs again. */
+void metrics_on_return(struct metrics *m, enum story_kind kind, uint64_t away_ms);
+/* A command was applied to `c`. Unless `live`, the log is only being read again. */
+void metrics_on_command(struct metrics *m, const struct cluster *c, bool live);
+/* The state was replaced by `c`. */
+void metrics_on_restored(struct metrics *m, const struct cluster *c);
+
+/* Write METRICS_NODE_PAIRS pairs of a map: the counts that are not those of one object. */
+enum { METRICS_NODE_PAIRS = 8 };
+void metrics_write_node(const struct metrics *m, struct sink *s);
+/* Write METRICS_GROUP_PAIRS pairs of a map: the counts of group `id`. */
+enum { METRICS_GROUP_PAIRS = 2 };
+void metrics_write_group(const struct metrics *m, uint64_t id, struct sink *s);
+/* Write a map from the names of the resources that were restarted to how often. */
+void metrics_write_restarts(const struct metrics *m, const struct cluster *c, struct sink *s);
+
+#endif

@@ -1,0 +1,114 @@
+/* Keeps this node's copy of the cluster's state, and applies the log to it.
+ *
+ * Commands come from the log (consensus calls back) and go through groupmgr. A proposer on this
+ * node is told the reply. Other parts of the daemon read the state, and hear of every entry that
+ * was applied.
+ *
+ * Replicas are compared. After every COMMAND_PULSE each node digests its state and tells the
+ * leader, which puts the digests into the log. A node exits if its own digest differs from that of
+ * the majority (node/replica/digest_vote.h). Below functional level 3 the leader puts its own digest into the
+ * log, and every node with a different digest exits. Loop thread. */
+#ifndef HOLDFAST_NODE_REPLICA_REPLICA_H
+#define HOLDFAST_NODE_REPLICA_REPLICA_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+#include "consensus/consensus.h"
+#include "groupmgr/groupmgr.h"
+#include "node/replica/digest_vote.h"
+#include "node/stories/story.h"
+
+struct chronicle;
+struct replica;
+
+/* A command on its way through this node's log. Its owner embeds the struct, and keeps it until
+ * `done`. */
+struct proposal {
+    struct reply reply; /* Valid in `done` with code 0. */
+    /* `code` as in consensus_callbacks.finished. */
+    void (*done)(struct proposal *p, uint32_t code);
+};
+
+struct replica_listener {
+    /* A command was applied. `cmd` is valid during the call. */
+    void (*command)(const struct command *cmd, const struct reply *reply, void *data);
+    /* All commands of an entry were applied. */
+    void (*applied)(void *data);
+    /* The whole state was replaced by a snapshot. */
+    void (*restored)(void *data);
+    /* The copy must not be used any more. Must not return. */
+    void (*diverged)(const char *message, void *data);
+    /* This callback and the next three are optional; without holders() no copy is judged by a
+     * majority.
+     *
+     * This copy's digest after a pulse, to be told to the leader (replica_hear_digest()). */
+    void (*digested)(uint64_t position, uint64_t digest, void *data);
+    /* Write the nodes that get the log now; returns their number. */
+    unsigned (*holders)(struct copy_holder ret[NODES_MAX], void *data);
+    /* At `position` this copy's digest differed from that of the majority. Must not return. */
+    void (*outvoted)(uint64_t position, const char *message, void *data);
+    /* At `position` this copy had the digest of the majority. */
+    void (*confirmed)(uint64_t position, void *data);
+    /* A group runs again: chronicle_return. Called only once the replica is live; may be NULL. */
+    void (*returned)(enum story_kind kind, uint64_t away_ms, void *data);
+    void *data;
+};
+
+struct replica *replica_new(const char *node_name, uint32_t self,
+                            const struct replica_listener *listener);
+void replica_free(struct replica *r);
+
+struct cluster *replica_cluster(const struct replica *r);
+/* Get the stories and older events that this copy has gone through. */
+const struct chronicle *replica_chronicle(const struct replica *r);
+/* A node's label in log lines, usually its name. For an evicted node the number follows the name,
+ * since another node may have that name by now. If the name is not known, the label has only the
+ * number. */
+struct node_label {
+    char text[NAME_BYTES_MAX + 16];
+};
+struct node_label replica_label(const struct replica *r, uint32_t id);
+/* Note the name that this node's files have for node `id`. The noted name is used as long as the
+ * state has no name for that node: after a start the state is empty until there is a leader. If
+ * several names are noted for one node, the first one is used. At most 2 x NODES_MAX nodes are
+ * noted. */
+void replica_recall_name(struct replica *r, uint32_t id, const char *name);
+/* Get a digest of the first command ever, the same on all nodes; 0: this process has not applied
+ * it. */
+uint64_t replica_origin(const struct replica *r);
+/* Log transitions from now on. Before this call the log is only being read again. */
+void replica_set_live(struct replica *r);
+bool replica_is_live(const struct replica *r);
+
+/* Append to `out` the command by which every node judges its copy. Returns false if there is
+ * nothing to compare yet. */
+bool replica_write_check(struct replica *r, struct bytes *out);
+/* As leader: note that the copy of `node` had this digest at `position`. */
+void replica_hear_digest(struct replica *r, uint32_t node, uint64_t position, uint64_t digest);
+
+/* Return whether the copy of `node` differed from the majority's in the last ballot in which it had
+ * a vote. */
+bool replica_is_deviant(const struct replica *r, uint32_t node);
+/* Get a text that says why the right copies cannot be told from the wrong ones, and what to do.
+ * Returns NULL if there is no such problem. */
+const char *replica_split(const struct replica *r);
+
+/* replica_snapshot() writes the state as bytes. replica_restore() replaces the state by such bytes,
+ * and returns 0 or a code. */
+void replica_snapshot(const struct replica *r, struct bytes *out);
+uint32_t replica_restore(struct replica *r, const uint8_t *state, size_t len);
+/* First half of replica_restore(), on any thread: read the bytes as a state and make its digests.
+ * For a large state this takes seconds. Returns 0 or a code. */
+uint32_t replica_read(const uint8_t *state, size_t len, struct cluster **ret);
+/* Second half of replica_restore(): take `c` over. Returns the former state, which the caller frees
+ * on any thread. */
+struct cluster *replica_replace(struct replica *r, struct cluster *c);
+
+/* Called by consensus. `request` is a struct proposal or NULL. */
+void replica_apply(struct replica *r, uint64_t position, uint64_t stamp_ms, const uint8_t *command,
+                   size_t len, void *request);
+void replica_applied(struct replica *r, uint64_t position);
+
+#endif

@@ -1,0 +1,91 @@
+/* The API server: answers every method of docs/api/calls.md, on the Unix socket and on TCP. The same TCP
+ * port takes the calls and raft connections of other nodes. api/calls.c lists all methods.
+ *
+ * The caller's right is checked first (node/server/rights.h). Then the input is checked as a whole,
+ * before anything else happens: names, flags, property lists, types. In an open cluster every
+ * client that can reach the TCP port may make changes. Therefore TCP listens on loopback unless
+ * configured otherwise. Loop thread. */
+#ifndef HOLDFAST_NODE_SERVER_API_H
+#define HOLDFAST_NODE_SERVER_API_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <uv.h>
+
+#include "groupmgr/groupmgr.h"
+#include "net/address.h"
+
+struct aio_room;
+struct api;
+struct relay;
+struct catalog;
+struct consensus;
+struct fence;
+struct keyring;
+struct credential;
+struct founding;
+struct marks;
+struct metrics;
+struct peers;
+struct pulse;
+struct loop_gap;
+struct replica;
+
+struct api_config {
+    uv_loop_t *loop;
+    const char *socket; /* Borrowed, like all texts here. */
+    const struct address *listen;
+    const struct address *reached; /* A second address to listen on, unless its host is "". */
+    const char *cluster; /* The cluster's name as typed in the file: base/format/config_text.h. */
+    const char *disk;
+    const char *raft_dir;
+    uint32_t self;
+    uint32_t epoch;    /* See consensus/storage/epoch.h. */
+    uint64_t founders; /* See consensus/storage/bootstrap_id.h. */
+    unsigned lease_ms;
+    const struct config *file; /* Configuration that this node was started with. */
+    struct keyring *keyring;
+    const struct credential *credential; /* Of the configuration file: credential.h. */
+    struct founding *founding;
+    struct replica *replica;
+    struct loop_gap *gap;
+    struct metrics *metrics;
+    const struct aio_room *aio_room;
+    struct relay *relay;
+    struct pulse *pulse;
+    struct executor *executor;
+    struct fence *fence;
+    struct exposure *exposure;
+    struct standby *standby;
+    struct catalog *catalog;
+    struct peers *peers;
+    struct marks *marks;
+    bool witness; /* This node's file makes it a witness. */
+    const char *(*refuse_peer)(uint32_t id, const char *disk, void *data);
+    /* Continue the cluster with this node alone, as `epoch`. `lease_ms` is the longest lease in the
+     * state at the end of the log. Returns 0 once the decision is on the disk: the process then
+     * ends and is started again. If it returns an error code, nothing happens. */
+    uint32_t (*recover)(uint32_t epoch, uint32_t lease_ms, void *data);
+    /* Called when a node was accepted, with the address at which it can be dialled. */
+    void (*learn)(uint32_t id, const char *address, void *data);
+    void (*majority_ends)(uint32_t id, void *data); /* See daemon_on_majority_ends(). */
+    void *data;
+};
+
+/* Open all servers. Returns 0, or a code with *ret_why (to free). */
+uint32_t api_open(const struct api_config *config, struct api **ret, char **ret_why);
+/* Begin to answer calls; until then they get ERROR_NOT_READY. */
+void api_start(struct api *a, struct consensus *consensus);
+void api_close(struct api *a);
+void api_free(struct api *a); /* Call it once the loop has run. */
+
+/* A command was applied: end the connections of callers that have lost all access by it, and notify
+ * the clients that follow events (events.follow). */
+void api_on_command(struct api *a);
+/* The keyring has changed: show its key to new callers, and close the connections of the nodes that
+ * it refuses. */
+void api_on_keys(struct api *a);
+/* The state was replaced by a snapshot: callers may have lost their rights. */
+void api_on_restored(struct api *a);
+
+#endif

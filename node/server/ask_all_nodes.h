@@ -1,0 +1,33 @@
+/* Serves a read whose answer needs a word from every node.
+ *
+ * Invariant: at most one canvass of a plan is under way, and the calls that come meanwhile share
+ * the next one. A node answers its peers before all else, so callers must not decide how many
+ * questions it gets. Loop thread. */
+#ifndef HOLDFAST_NODE_SERVER_ASK_ALL_NODES_H
+#define HOLDFAST_NODE_SERVER_ASK_ALL_NODES_H
+
+#include "base/value.h"
+
+struct api;
+struct request;
+
+struct canvass_answer {
+    const char *node;           /* Its name. */
+    const struct value *result; /* NULL: the node is down, or has not answered in time. */
+};
+
+struct canvass_plan {
+    const char *method; /* Called on each other node, without parameters. */
+    void (*write_own)(const struct api *a, struct sink *s); /* This node's answer to it. */
+    /* Write the answer to the client. The results may be anything. */
+    void (*write_answer)(const struct api *a, const struct canvass_answer *answers, unsigned count,
+                         struct sink *s);
+};
+
+/* Wait for a barrier as any read does, and for the canvass under way. Then ask the nodes for at
+ * most two seconds, and answer `r`. `plan` is borrowed for good. */
+void canvass(const struct request *r, const struct canvass_plan *plan);
+/* Write the pair `unanswered`, with the names of the nodes that have no result. */
+void canvass_write_unanswered(const struct canvass_answer *answers, unsigned count, struct sink *s);
+
+#endif

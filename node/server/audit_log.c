@@ -1,0 +1,237 @@
+#include "node/server/audit_log.h"
+
+#include <inttypes.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/digest.h"
+#include "base/log/log.h"
+#include "base/memory.h"
+#include "net/loop_timer.h"
+
+enum {
+    TOPICS_MAX = 256, /* Of one kind. */
+    TOPIC_BYTES = 240,
+    TOPIC_KEPT_MS = 60000, /* After its last entry, at least. */
+    WHO_BYTES = 100,
+    FROM_BYTES = 64,
+    WHAT_BYTES = 64,
+    OUTCOME_BYTES = 400,
+    LINE_EVERY_MS = 1000,
+};
+
+/* Entries that are counted together. */
+struct topic {
+    char text[TOPIC_BYTES]; /* "ops from 10.0.0.7: group.move". */
+    uint64_t count;         /* Entries that no line has told of yet. */
+    uint64_t last_ms;       /* Of the last entry. */
+    uint64_t due_ms;        /* The count is not written before this time. */
+    unsigned interval_ms;
+};
+
+/* The entries of one kind. */
+struct section {
+    uint64_t digests[TOPICS_MAX]; /* Of the topics' texts; 0: never used. */
+    struct topic topics[TOPICS_MAX];
+    struct topic others; /* Entries for which there was no line or no topic left. */
+    unsigned lines_left;
+    uint64_t refilled_ms;
+};
+
+struct journal {
+    struct loop_timer timer; /* Runs while a count waits. */
+    bool closed;
+    struct section sections[JOURNAL_KIND_END];
+};
+
+static const struct {
+    const char *word;
+    enum log_level level;
+} KINDS[JOURNAL_KIND_END] = {
+    [JOURNAL_LOGIN] = {"logged in", LOG_INFO_},
+    [JOURNAL_REFUSAL] = {"refused", LOG_WARN_},
+    [JOURNAL_TOKEN] = {"token shown", LOG_INFO_},
+};
+
+static void clean(char *out, size_t size, const char *text)
+{
+    size_t len = strnlen(text, size - 1);
+
+    for (size_t i = 0; i < len; i++)
+        out[i] = (char)(text[i] >= ' ' && text[i] <= '~' ? text[i] : '?');
+    out[len] = '\0';
+}
+
+/* Return whether one more line may be written now, and count it if so. */
+static bool take_line(struct section *s, uint64_t now_ms)
+{
+    uint64_t earned = (now_ms - s->refilled_ms) / LINE_EVERY_MS;
+
+    s->refilled_ms += earned * LINE_EVERY_MS;
+    s->lines_left = earned < JOURNAL_LINES_AT_ONCE - s->lines_left
+                        ? s->lines_left + (unsigned)earned
+                        : JOURNAL_LINES_AT_ONCE;
+    if (s->lines_left == 0)
+        return false;
+    s->lines_left--;
+    return true;
+}
+
+/* ---------------------------------------------------------------------- counts */
+
+static void write_count(enum journal_kind kind, struct topic *t, uint64_t now_ms)
+{
+    log_write(KINDS[kind].level, "access", "%s %" PRIu64 " more time%s: %s", KINDS[kind].word,
+              t->count, t->count == 1 ? "" : "s", t->text);
+    t->count = 0;
+    t->interval_ms =
+        t->interval_ms < JOURNAL_COUNT_MS_MAX / 2 ? 2 * t->interval_ms : JOURNAL_COUNT_MS_MAX;
+    t->due_ms = now_ms + t->interval_ms;
+}
+
+/* Write the counts that are due, or all of them. Returns whether a count still waits. */
+static bool write_counts(struct journal *j, enum journal_kind kind, bool all)
+{
+    struct section *s = &j->sections[kind];
+    uint64_t now_ms = uv_now(j->timer.handle.loop);
+    bool waits = false;
+
+    for (struct topic *t = s->topics; t < s->topics + TOPICS_MAX; t++) {
+        if (t->count > 0 && (all || (now_ms >= t->due_ms && take_line(s, now_ms))))
+            write_count(kind, t, now_ms);
+        waits = waits || t->count > 0;
+    }
+    if (s->others.count > 0 && (all || now_ms >= s->others.due_ms))
+        write_count(kind, &s->others, now_ms);
+    return waits || s->others.count > 0;
+}
+
+static void on_timer(void *data)
+{
+    struct journal *j = data;
+    bool waits = false;
+
+    for (enum journal_kind kind = 0; kind < JOURNAL_KIND_END; kind++)
+        waits = write_counts(j, kind, false) || waits;
+    if (!waits)
+        loop_timer_stop(&j->timer);
+}
+
+/* ---------------------------------------------------------------------- topics */
+
+/* Return whether the topic has been quiet for so long that its next entry gets a line again. */
+static bool is_over(const struct topic *t, uint64_t now_ms)
+{
+    return t->count == 0 && now_ms >= t->last_ms + TOPIC_KEPT_MS;
+}
+
+static void begin(struct topic *t, uint64_t now_ms)
+{
+    t->last_ms = now_ms;
+    t->interval_ms = JOURNAL_COUNT_FIRST_MS;
+    t->due_ms = now_ms + JOURNAL_COUNT_FIRST_MS;
+}
+
+static struct topic *find(struct section *s, uint64_t digest, const char *text)
+{
+    for (unsigned i = 0; i < TOPICS_MAX; i++)
+        if (s->digests[i] == digest && strcmp(s->topics[i].text, text) == 0)
+            return &s->topics[i];
+    return NULL;
+}
+
+/* Get an unused topic, or else the one that has been quiet longest. NULL: each has a count. */
+static struct topic *find_spare(struct section *s)
+{
+    struct topic *spare = NULL;
+
+    for (unsigned i = 0; i < TOPICS_MAX; i++) {
+        struct topic *t = &s->topics[i];
+
+        if (s->digests[i] == 0)
+            return t;
+        if (t->count == 0 && (spare == NULL || t->last_ms < spare->last_ms))
+            spare = t;
+    }
+    return spare;
+}
+
+/* Get the topic that counts an entry with this `text`; NULL: the entry gets a line. */
+static struct topic *file_under(struct section *s, const char *text, uint64_t now_ms)
+{
+    uint64_t digest = digest_bytes(text, strlen(text)) | 1;
+    struct topic *t = find(s, digest, text);
+
+    if (t != NULL && !is_over(t, now_ms))
+        return t;
+    if (take_line(s, now_ms)) {
+        t = t != NULL ? t : find_spare(s);
+        if (t != NULL) {
+            s->digests[t - s->topics] = digest;
+            snprintf(t->text, sizeof t->text, "%s", text);
+            begin(t, now_ms);
+        }
+        return NULL;
+    }
+    if (s->others.interval_ms == 0 || is_over(&s->others, now_ms))
+        begin(&s->others, now_ms);
+    return &s->others;
+}
+
+void journal_note(struct journal *j, const struct journal_entry *e)
+{
+    char who[WHO_BYTES], from[FROM_BYTES], what[WHAT_BYTES], outcome[OUTCOME_BYTES];
+    char text[TOPIC_BYTES];
+    uint64_t now_ms = uv_now(j->timer.handle.loop);
+
+    if (j->closed)
+        return;
+    clean(who, sizeof who, e->who);
+    clean(from, sizeof from, e->from != NULL ? e->from : "the Unix socket");
+    clean(what, sizeof what, e->what);
+    const char *port = strrchr(from, ':'); /* The port differs with each connection. */
+    int host_len = (int)(port != NULL ? (size_t)(port - from) : strlen(from));
+    snprintf(text, sizeof text, "%s from %.*s: %s", who, host_len, from, what);
+
+    struct topic *t = file_under(&j->sections[e->kind], text, now_ms);
+    if (t == NULL) {
+        clean(outcome, sizeof outcome, e->outcome);
+        log_write(KINDS[e->kind].level, "access", "%s: %s from %s: %s: %s", KINDS[e->kind].word,
+                  who, from, what, outcome);
+        return;
+    }
+    t->count++;
+    t->last_ms = now_ms;
+    if (!loop_timer_is_pending(&j->timer))
+        loop_timer_start(&j->timer, on_timer, JOURNAL_COUNT_FIRST_MS, JOURNAL_COUNT_FIRST_MS);
+}
+
+/* ------------------------------------------------------------------------ life */
+
+struct journal *journal_open(uv_loop_t *loop)
+{
+    struct journal *j = xcalloc(1, sizeof *j);
+
+    loop_timer_init(&j->timer, loop, j);
+    for (struct section *s = j->sections; s < j->sections + JOURNAL_KIND_END; s++) {
+        s->lines_left = JOURNAL_LINES_AT_ONCE;
+        s->refilled_ms = uv_now(loop);
+        snprintf(s->others.text, sizeof s->others.text, "too many different ones to list");
+    }
+    return j;
+}
+
+void journal_close(struct journal *j)
+{
+    for (enum journal_kind kind = 0; kind < JOURNAL_KIND_END; kind++)
+        (void)write_counts(j, kind, true);
+    j->closed = true;
+    uv_close((uv_handle_t *)&j->timer.handle, NULL);
+}
+
+void journal_free(struct journal *j)
+{
+    free(j);
+}

@@ -1,0 +1,139 @@
+/* Identifies the caller on a connection, writes its tries to the journal, and dismisses it. */
+#include <unistd.h>
+
+#include "api/calls.h"
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/memory.h"
+#include "net/msgpack.h"
+#include "net/tls/tls.h"
+#include "node/config/config.h"
+#include "node/replica/replica.h"
+#include "node/server/connection.h"
+#include "node/server/private.h"
+#include "node/server/rights.h"
+
+enum { DISMISS_MS = 1000, DISMISS_LOOK_MS = 10 };
+
+void connection_identify(struct connection *c)
+{
+    struct author *who = &c->caller.author;
+    const struct tls_peer *tls = c->caller.tls = rpc_conn_tls(c->rpc);
+
+    who->node = c->api->config.self;
+    if (rpc_conn_is_local(c->rpc)) {
+        who->uid = (uint32_t)rpc_conn_uid(c->rpc);
+        who->kind = who->uid == 0 || who->uid == geteuid() ? AUTHOR_ROOT : AUTHOR_UNIX;
+        if (who->kind == AUTHOR_UNIX && who->uid == c->api->config.file->web_uid)
+            who->kind = AUTHOR_WEB;
+        if (who->kind == AUTHOR_UNIX)
+            who->gid_count = rpc_conn_gids(c->rpc, &who->gids);
+        return;
+    }
+    who->kind = tls != NULL ? AUTHOR_KEY : AUTHOR_PLAIN;
+    who->address = c->caller.address;
+    if (tls != NULL) {
+        who->key = tls->key;
+        who->subject = tls->subject;
+    }
+}
+
+/* --------------------------------------------------------------------- journal */
+
+void caller_journal(struct api *a, const struct author *who, enum journal_kind kind,
+                    const char *what, const char *outcome)
+{
+    struct author_text name = author_name(replica_cluster(a->config.replica), who);
+
+    journal_note(a->journal, &(struct journal_entry){kind, name.text, who->address, what, outcome});
+}
+
+void api_journal(const struct request *r, enum journal_kind kind, const char *outcome)
+{
+    caller_journal(r->api, &r->caller->author, kind, r->method->name, outcome);
+}
+
+void api_refuse(const struct request *r, uint32_t code, const char *why)
+{
+    if (code == ERROR_ACCESS_DENIED)
+        api_journal(r, JOURNAL_REFUSAL, why);
+    if (r->rpc != NULL)
+        rpc_reply_error(r->rpc, code, why);
+}
+
+static void journal_login(struct api *a, const struct author *who)
+{
+    static const char *const levels[] = {[ACCESS_NONE] = "no access",
+                                         [ACCESS_READ] = "read access",
+                                         [ACCESS_OPERATE] = "access to operate",
+                                         [ACCESS_FULL] = "full access"};
+    const char *level = levels[cluster_access(replica_cluster(a->config.replica), who)];
+
+    if (author_is_visitor(who))
+        caller_journal(a, who, JOURNAL_LOGIN, level, "through holdfast-web");
+    else if (!key_id_is_none(&who->key))
+        caller_journal(a, who, JOURNAL_LOGIN, level, key_id_brief(&who->key).text);
+    else if (rights_are_secured(a))
+        caller_journal(a, who, JOURNAL_LOGIN, level, "by uid and groups");
+}
+
+void connection_admit(struct connection *c)
+{
+    struct api *a = c->api;
+    const struct author *who = &c->caller.author;
+
+    if (who->kind == AUTHOR_ROOT || who->kind == AUTHOR_WEB)
+        return;
+    seen_note(&a->seen, who, &c->sighting, clock_boot_ms());
+    if (!c->admitted)
+        journal_login(a, who);
+    c->admitted = true;
+}
+
+/* ------------------------------------------------------------------- dismissal */
+
+/* Close the connection if its calls are answered, or their time is over. Returns whether it is
+ * still open. A change that is under way may have been applied before the caller lost its right:
+ * the caller is to learn that, and must not take the dismissal for its answer. */
+static bool close_if_quiet(struct connection *c)
+{
+    struct bytes params = BYTES_INIT;
+    struct msgpack_sink m;
+
+    if (rpc_conn_unanswered(c->rpc) > 0 && clock_boot_ms() < c->dismissal.until_ms)
+        return true;
+    msgpack_sink_init(&m, &params);
+    sink_map(&m.sink, 3);
+    sink_kv_uint(&m.sink, "code", c->dismissal.code);
+    sink_kv_str(&m.sink, "name", error_name(c->dismissal.code));
+    sink_kv_str(&m.sink, "message", c->dismissal.why);
+    rpc_notify(c->rpc, "closing", &params);
+    bytes_release(&params);
+    rpc_close_after_writes(c->rpc);
+    c->dismissal.until_ms = 0;
+    return false;
+}
+
+static void on_dismiss_timer(void *data)
+{
+    struct api *a = data;
+    bool waits = false;
+
+    for (struct connection *c = a->connections; c != NULL; c = c->next)
+        waits = (c->dismissal.until_ms != 0 && close_if_quiet(c)) || waits;
+    if (!waits)
+        loop_timer_stop(&a->dismiss_timer);
+}
+
+void connection_dismiss(struct connection *c, uint32_t code, const char *why)
+{
+    struct api *a = c->api;
+
+    if (c->dismissal.why != NULL)
+        return;
+    follow_end(c);
+    c->dismissal = (struct dismissal){code, xstrdup(why), clock_boot_ms() + DISMISS_MS};
+    caller_journal(a, &c->caller.author, JOURNAL_REFUSAL, "its open connection", why);
+    if (close_if_quiet(c) && !loop_timer_is_pending(&a->dismiss_timer))
+        loop_timer_start(&a->dismiss_timer, on_dismiss_timer, DISMISS_LOOK_MS, DISMISS_LOOK_MS);
+}

@@ -1,0 +1,155 @@
+/* Passes each call to its handler. No handler is reached before the caller's right (rights.h) and
+ * the parameters have been checked against the call's row in the table (calls.h), in this order. */
+#include "api/calls.h"
+#include "api/positional.h"
+#include "base/error.h"
+#include "node/calls/handlers.h"
+#include "node/replica/metrics.h"
+#include "node/server/connection.h"
+#include "node/server/limits.h"
+#include "node/server/private.h"
+#include "node/server/rights.h"
+
+static bool is_for_clients(const struct method *m)
+{
+    return m->right >= RIGHT_READ && m->right <= RIGHT_DIRECT;
+}
+
+static uint32_t check_params(const struct request *r, char fault[PARAMS_FAULT_BYTES])
+{
+    if (r->params->type == VALUE_MAP || r->params->type == VALUE_NIL)
+        return method_check(r->method, r->params, NULL, fault);
+    positional_explain(r->method, fault);
+    return ERROR_INVALID_PARAMETER;
+}
+
+/* Return whether a newer state could change the outcome of a call that was judged with `code`. The
+ * answer to identity.get is itself about the caller's access. */
+static bool needs_second_look(const struct request *r, uint32_t code)
+{
+    const struct author *who = &r->caller->author;
+    char fault[PARAMS_FAULT_BYTES];
+
+    if (r->method->serve == serve_identity)
+        return !value_is_true(r->params, "stale") && rights_may_be_newer(r->api, who) &&
+               rights_judge_access(r->api, who, ACCESS_FULL, fault) != 0;
+    return code != 0 && is_for_clients(r->method) && rights_may_be_newer(r->api, who);
+}
+
+static void judge_and_serve(struct connection *c, const struct request *r, bool may_wait)
+{
+    char fault[PARAMS_FAULT_BYTES];
+    uint32_t code = rights_judge(r, fault);
+
+    if (may_wait && needs_second_look(r, code) && second_look_take(r))
+        return;
+    if (code == 0)
+        code = check_params(r, fault);
+    if (code != 0) {
+        api_refuse(r, code, fault);
+        return;
+    }
+    if (limits_refuse_call(r))
+        return;
+    if (is_for_clients(r->method))
+        connection_admit(c);
+    r->method->serve(r);
+}
+
+/* Refuse a method that is not served. A caller that may not read does not learn which methods this
+ * build has. `rpc` is NULL for a notification. */
+static void refuse_unknown(struct connection *c, struct rpc_request *rpc, const char *method)
+{
+    char fault[PARAMS_FAULT_BYTES];
+    uint32_t code =
+        c->caller.is_node ? 0 : rights_judge_access(c->api, &c->caller.author, ACCESS_READ, fault);
+
+    if (code == ERROR_ACCESS_DENIED)
+        caller_journal(c->api, &c->caller.author, JOURNAL_REFUSAL, method, fault);
+    if (rpc != NULL && code != 0)
+        rpc_reply_error(rpc, code, fault);
+    else if (rpc != NULL)
+        rpc_reply_error(rpc, ERROR_INVALID_FUNCTION, "there is no such method");
+}
+
+static bool refuse_if_not_ready(const struct api *a, struct rpc_request *rpc)
+{
+    if (!a->closing && a->consensus != NULL)
+        return false;
+    rpc_reply_error(rpc, ERROR_NOT_READY,
+                    "this node is starting or stopping: ask another one, or try again later");
+    return true;
+}
+
+/* Only the first message shows whether a connection is plain. */
+static struct connection *identified(struct rpc_conn *conn)
+{
+    struct connection *c = rpc_conn_user(conn);
+
+    if (c != NULL && c->caller.author.kind == AUTHOR_CLUSTER)
+        connection_identify(c);
+    return c;
+}
+
+void dispatch_request(struct rpc_conn *conn, struct rpc_request *rpc, const char *method,
+                      const struct value *params, void *data)
+{
+    struct connection *c = identified(conn);
+    struct request r = {data, method_find(method, false), &c->caller, params, rpc};
+    struct arena arena = {0};
+
+    /* The caller's own word for an unknown method would let it make any number of counts. */
+    metrics_on_request(r.api->config.metrics, r.method != NULL ? r.method->name : "unknown", rpc);
+    if (refuse_if_not_ready(r.api, rpc))
+        return;
+    c->calls++;
+    if (r.method == NULL || r.method->serve == NULL) {
+        refuse_unknown(c, rpc, method);
+        return;
+    }
+    /* An array that has no map form stays as it is. check_params() refuses it, once the caller has
+     * been found to have the right to hear why. */
+    r.params = positional_to_map(r.method, params, &arena);
+    judge_and_serve(c, &r, true);
+    arena_release(&arena);
+}
+
+void dispatch_again(const struct request *held)
+{
+    struct rpc_conn *conn = rpc_request_conn(held->rpc);
+    struct connection *c = conn != NULL ? rpc_conn_user(conn) : NULL;
+    struct request r = *held;
+
+    if (refuse_if_not_ready(r.api, r.rpc))
+        return;
+    if (c == NULL) { /* The try goes into the journal, although nobody reads the answer. */
+        char fault[PARAMS_FAULT_BYTES];
+        uint32_t code = rights_judge(&r, fault);
+
+        api_refuse(&r, code != 0 ? code : ERROR_CONNECTION_ABORTED, code != 0 ? fault : NULL);
+        return;
+    }
+    r.caller = &c->caller;
+    judge_and_serve(c, &r, false);
+}
+
+/* Handle a notification. Drop it if it has a fault, since a notification is not answered. */
+void dispatch_notification(struct rpc_conn *conn, const char *method, const struct value *params,
+                           void *data)
+{
+    struct connection *c = identified(conn);
+    char fault[PARAMS_FAULT_BYTES];
+
+    if (c == NULL)
+        return;
+    struct request r = {data, method_find(method, true), &c->caller, params, NULL};
+    if (r.method == NULL) {
+        refuse_unknown(c, NULL, method);
+        return;
+    }
+    uint32_t code = rights_judge(&r, fault);
+    if (code != 0)
+        api_refuse(&r, code, fault);
+    else if (check_params(&r, fault) == 0)
+        r.method->serve(&r);
+}

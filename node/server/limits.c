@@ -1,0 +1,194 @@
+#include "node/server/limits.h"
+
+#include <malloc.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/resource.h>
+
+#include "api/calls.h"
+#include "base/error.h"
+#include "base/log/log.h"
+#include "net/rpc/gate.h"
+#include "node/replica/replica.h"
+#include "node/server/connection.h"
+#include "node/server/private.h"
+#include "node/server/rights.h"
+
+enum {
+    /* Descriptors for the node's own files and programs, and four connections to each node. */
+    FILES_KEPT = 128 + 4 * NODES_MAX,
+    CONNECTIONS_MIN = 64,
+    FOLLOWERS_MAX = 512,
+    IDENTITY_FOLLOWERS_MAX = 128,
+};
+
+static const struct rpc_gate_limits usual_limits = {
+    .share_requests_max = 2048,
+    .share_request_bytes_max = 4 << 20,
+    .share_unread_bytes_max = 16 << 20,
+    .share_bytes_max = 192 << 20,
+    .clients_bytes_max = 256 << 20,
+    .strangers_bytes_max = 64 << 20,
+    .stranger_frame_bytes_max = 64 << 10,
+    .message_ms = 30000,
+    .stranger_ms = 10000,
+    .unread_ms = 30000,
+    .idle_ms = 3600 * 1000,
+};
+
+static const char *const peer_methods[] = {"peer.hello", "raft.connect", NULL};
+
+static unsigned connections_max(void)
+{
+    struct rlimit files = {.rlim_cur = LIMITS_OPEN_FILES};
+
+    getrlimit(RLIMIT_NOFILE, &files);
+    if (files.rlim_cur >= LIMITS_OPEN_FILES)
+        return LIMITS_OPEN_FILES - FILES_KEPT;
+    return files.rlim_cur > FILES_KEPT + CONNECTIONS_MIN ? (unsigned)files.rlim_cur - FILES_KEPT
+                                                         : CONNECTIONS_MIN;
+}
+
+/* ------------------------------------------------------------------- ranks */
+
+static enum rpc_rank rank_of(const struct connection *c)
+{
+    const struct author *who = &c->caller.author;
+    char fault[PARAMS_FAULT_BYTES];
+    uint32_t code;
+
+    if (c->caller.is_node)
+        return RPC_RANK_PEER;
+    if (who->kind == AUTHOR_ROOT)
+        return RPC_RANK_LOCAL;
+    code = rights_judge_access(c->api, who, ACCESS_READ, fault);
+    /* The node's doubt must not cost a client its connection. A visitor does not keep the rank of
+     * root, whose connection it may have been. */
+    if (code == ERROR_NOT_READY)
+        return c->rank == RPC_RANK_LOCAL ? RPC_RANK_CLIENT : c->rank;
+    return code == 0 ? RPC_RANK_CLIENT : RPC_RANK_STRANGER;
+}
+
+/* Get the name of a client's share. Anybody can make keys without end, so a key that is not listed
+ * counts by its host, as a caller without a key does. */
+static struct author_text share_of(const struct connection *c)
+{
+    const struct author *who = &c->caller.author;
+    struct author_text name = author_name(replica_cluster(c->api->config.replica), who);
+    const char *colon = who->address != NULL ? strrchr(who->address, ':') : NULL;
+
+    if (colon != NULL && (strcmp(name.text, "anonymous") == 0 ||
+                          strncmp(name.text, "sha256:", strlen("sha256:")) == 0))
+        snprintf(name.text, sizeof name.text, "host %.*s", (int)(colon - who->address),
+                 who->address);
+    return name;
+}
+
+void limits_rank(struct connection *c)
+{
+    c->rank = rank_of(c);
+    c->is_crowded_out = !rpc_gate_rank(c->rpc, c->rank, share_of(c).text);
+}
+
+static void on_judge(struct rpc_conn *conn, void *data)
+{
+    struct connection *c = rpc_conn_user(conn);
+
+    (void)data;
+    if (c == NULL)
+        return;
+    if (c->caller.author.kind == AUTHOR_CLUSTER)
+        connection_identify(c);
+    if (c->is_crowded_out || rank_of(c) != c->rank)
+        limits_rank(c);
+}
+
+/* ---------------------------------------------------------------- refusals */
+
+static void on_dropped(struct rpc_conn *conn, const char *topic, const char *reason, void *data)
+{
+    const struct api *a = data;
+    const struct connection *c = rpc_conn_user(conn); /* NULL: it is raft's. */
+    struct author_text who = {"a node"};
+    char outcome[320];
+
+    if (c != NULL && c->caller.author.kind == AUTHOR_CLUSTER) /* Not identified yet. */
+        who = (struct author_text){"anonymous"};
+    else if (c != NULL)
+        who = author_name(replica_cluster(a->config.replica), &c->caller.author);
+    snprintf(outcome, sizeof outcome, "%s; connection closed", reason);
+    journal_note(a->journal,
+                 &(struct journal_entry){JOURNAL_REFUSAL, who.text,
+                                         rpc_conn_is_local(conn) ? NULL : rpc_conn_peer(conn),
+                                         topic, outcome});
+}
+
+static bool refuse(const struct request *r, const char *why)
+{
+    api_journal(r, JOURNAL_REFUSAL, why);
+    rpc_reply_error(r->rpc, RPC_S_SERVER_TOO_BUSY, why);
+    return true;
+}
+
+bool limits_refuse_call(const struct request *r)
+{
+    /* In an open cluster, a node looks like any client until its first call is accepted. */
+    if (!connection_of(r)->is_crowded_out || method_is_internal(r->method))
+        return false;
+    return refuse(r, "this node has no room for another connection of yours: close some, or ask "
+                     "another node");
+}
+
+bool limits_refuse_follower(const struct request *r)
+{
+    const struct connection *c = connection_of(r);
+    bool is_root = c->rank == RPC_RANK_LOCAL;
+
+    if (c->follows || ((is_root || r->api->follower_count < FOLLOWERS_MAX) &&
+                       rpc_gate_keep(c->rpc, is_root ? FOLLOWERS_MAX : IDENTITY_FOLLOWERS_MAX)))
+        return false;
+    return refuse(r, "too many connections follow events on this node: close some, or ask another "
+                     "node");
+}
+
+void limits_defer(struct rpc_request *r, void (*work)(void *data), void *data)
+{
+    rpc_gate_defer(r, work, data);
+}
+
+/* -------------------------------------------------------------------- life */
+
+/* free() gives back only the end of the heap, and a flood leaves its holes everywhere. */
+static void on_relieved(void *data)
+{
+    const struct api *a = data;
+
+    loop_gap_note(a->config.gap, "giving memory back");
+    malloc_trim(0);
+}
+
+void limits_open(struct api *a)
+{
+    struct rpc_gate_config config = {.loop = a->config.loop,
+                                     .limits = usual_limits,
+                                     .peer_methods = peer_methods,
+                                     .judge = on_judge,
+                                     .dropped = on_dropped,
+                                     .relieved = on_relieved,
+                                     .data = a};
+
+    config.limits.connections_max = connections_max();
+    if (config.limits.connections_max < LIMITS_OPEN_FILES - FILES_KEPT)
+        log_info("api", "the limit of open files leaves room for %u connections of callers",
+                 config.limits.connections_max);
+    a->gate = rpc_gate_open(&config);
+    rpc_server_set_gate(a->unix_server, a->gate);
+    rpc_server_set_gate(a->tcp_server, a->gate);
+    if (a->reached_server != NULL)
+        rpc_server_set_gate(a->reached_server, a->gate);
+}
+
+void limits_close(struct api *a)
+{
+    rpc_gate_close(a->gate);
+}

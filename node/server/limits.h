@@ -1,0 +1,35 @@
+/* A node's limits for callers, so that none of them can make it lose its lease: the numbers of
+ * docs/reference/security.md, and which rank and share each connection has. net/rpc/gate.h enforces them.
+ * Loop thread. */
+#ifndef HOLDFAST_NODE_SERVER_LIMITS_H
+#define HOLDFAST_NODE_SERVER_LIMITS_H
+
+#include <stdbool.h>
+
+struct api;
+struct connection;
+struct connection;
+struct request;
+struct rpc_request;
+
+/* The daemon raises its limit of open files to this. With a lower one it takes fewer callers. */
+enum { LIMITS_OPEN_FILES = 16384 };
+
+/* Put the servers of `a` under the limits. Call limits_close() after closing them. */
+void limits_open(struct api *a);
+void limits_close(struct api *a);
+
+/* Answer `r` with RPC_S_SERVER_TOO_BUSY, and return true, if its caller has rights but there is no
+ * room for its connection. */
+bool limits_refuse_call(const struct request *r);
+/* Refuse `r` if there is no room for one more follower of events. Otherwise count the caller as
+ * one, until its connection ends. */
+bool limits_refuse_follower(const struct request *r);
+
+/* Call `work`, which makes the answer to `r`, in the time of its caller: rpc_gate_defer(). */
+void limits_defer(struct rpc_request *r, void (*work)(void *data), void *data);
+
+/* Give `c` the rank and the share of its caller, also if only the caller's name has changed. */
+void limits_rank(struct connection *c);
+
+#endif

@@ -1,0 +1,133 @@
+/* Shared by the files of node/api/ only. */
+#ifndef HOLDFAST_NODE_SERVER_PRIVATE_H
+#define HOLDFAST_NODE_SERVER_PRIVATE_H
+
+#include "base/value.h"
+#include "net/loop_timer.h"
+#include "net/rpc/rpc.h"
+#include "node/calls/list.h"
+#include "node/host/loop_latency.h"
+#include "node/replica/replica.h"
+#include "node/server/api.h"
+#include "node/server/audit_log.h"
+#include "node/server/recent_callers.h"
+#include "node/server/request.h"
+#include "node/server/rights_recheck.h"
+#include "node/server/work_queue.h"
+#include "node/views/views.h"
+
+enum {
+    CALL_TIMEOUT_MS = 30000,
+    CALL_TIMEOUT_MS_MAX = 600000,
+    LENT_CLIENTS_MAX = 4096,
+};
+
+/* A client id, with its latest sequence number. The node lends one to each change that comes
+ * without a client id. */
+struct lent_client {
+    uint64_t id, seq;
+};
+
+/* The last reason that the log gave for refusing a node. */
+struct logged_refusal {
+    uint32_t id;
+    uint64_t reason, at_ms;
+};
+
+enum { OTHER_CLUSTER_BYTES = 2 * NAME_BYTES_MAX + 200 };
+
+/* The last answer to cluster.overview: query.c. */
+struct last_overview {
+    struct bytes answer; /* Owned; empty: none. */
+    uint64_t index, at_ms;
+    uint64_t known; /* Digest of that parameter. */
+    uint32_t leader;
+};
+
+struct api {
+    struct api_config config;
+    struct consensus *consensus; /* NULL until api_start(). */
+    struct rpc_server *unix_server, *tcp_server, *reached_server;
+    struct connection *connections, *followers;
+    unsigned follower_count;                      /* Connections that follow events. */
+    size_t changes_bytes;                         /* Of registry changes, sent to followers */
+    uint64_t changes_since_ms;                    /* since this time. */
+    struct lent_client to_lend[LENT_CLIENTS_MAX]; /* Not lent at the moment. */
+    unsigned to_lend_count;
+    struct lists lists;
+    struct last_overview overview;
+    struct rpc_gate *gate;
+    struct work_queue histories, outputs; /* Calls of past.c and of resource_logs.c. */
+    struct kept_indexes *kept_indexes;    /* resource_logs.c; the oldest first. */
+    struct retry *retries;                /* retry.h; the first one has its turn. */
+    struct canvass *canvasses;            /* Under way, or waiting for one that is (ask_all_nodes.c). */
+    struct journal *journal;
+    struct risk *risk;
+    struct seen seen;
+    struct second_look second_look;
+    struct loop_timer dismiss_timer;  /* Runs while a dismissed connection waits for its answers. */
+    uint64_t reviewed_index;          /* cluster_access_index() at the last rights_review(). */
+    bool digesting;                   /* A digest is being made (digest.c). */
+    struct digest_query *digest_next; /* For calls that came meanwhile; NULL: none. */
+    unsigned rehearsals;              /* Rehearsals under way in other threads (whatif.c). */
+    unsigned controls;                /* Calls under way in control.c. */
+    unsigned type_searches;   /* Searches that run, or have questions under way (type_search.c). */
+    uint64_t resets_until_ms; /* A watchdog test may reset this node until then (watchdog.c). */
+    struct logged_refusal refusals[NODES_MAX];
+    char joining[64]; /* Folder id of the last node that asked to join: retries are not logged. */
+    char other_cluster[OTHER_CLUSTER_BYTES]; /* Last result of api_other_cluster(). */
+    bool closing;
+};
+
+static inline struct view api_view(const struct api *a, struct cluster *cluster)
+{
+    return (struct view){.cluster = cluster,
+                         .consensus = a->consensus,
+                         .executor = a->config.executor,
+                         .self = a->config.self,
+                         .config = a->config.file,
+                         .replica = a->config.replica,
+                         .exposure = a->config.exposure,
+                         .standby = a->config.standby,
+                         .marks = a->config.marks,
+                         .gap = a->config.gap,
+                         .peers = a->config.peers,
+                         .keyring = a->config.keyring,
+                         .aio_room = a->config.aio_room,
+                         .chronicle = replica_chronicle(a->config.replica)};
+}
+
+/* caller.c: write to the journal what the caller of `r` has tried, and how it ended. */
+void api_journal(const struct request *r, enum journal_kind kind, const char *outcome);
+void caller_journal(struct api *a, const struct author *who, enum journal_kind kind,
+                    const char *what, const char *outcome);
+/* Answer `r` with an error. ERROR_ACCESS_DENIED also goes into the journal. */
+void api_refuse(const struct request *r, uint32_t code, const char *why);
+const char *api_access_name(enum access access); /* access.c: "none", "read", "operate", ... */
+/* Read the level that `name`, which may be NULL, names. Returns false if it names none. */
+bool api_access_parse(const struct value *name, enum access *ret);
+/* identity.c: write `{name, kind, access}` of `who`. */
+void api_write_caller(const struct api *a, const struct author *who, struct sink *s);
+
+void logs_free(struct api *a); /* resource_logs.c */
+
+unsigned api_timeout(const struct value *params);
+/* Get the code to answer with after relay_read() has given `code`. `message` gets an explanation,
+ * or "". */
+enum { READ_FAILURE_BYTES = 1280 };
+uint32_t api_read_failure(const struct api *a, uint32_t code, char *message, size_t size);
+/* Write to `message` which member refuses this node, and why. The refusal may explain a missing
+ * quorum. If no member refuses this node, write nothing and return false. */
+bool api_tell_refusal(const struct api *a, char *message, size_t size);
+
+/* peer.c: get why peer `c` is incompatible, or NULL. Such a peer may send only marks
+ * (node/membership/rollback.h). */
+const char *node_fault(const struct api *a, const struct caller *c);
+/* peer_keys.c: return 0 if the key of the caller of peer.hello is that of node `id`. Otherwise
+ * return the code to refuse it with; *ret_fault is borrowed until the next call. */
+uint32_t key_fault(const struct request *r, uint32_t id, const char **ret_fault);
+/* peer.c: return the reason to refuse a node whose configuration file has the cluster name `name`,
+ * or NULL if `name` is this cluster's name. The text is borrowed until the next call. */
+const char *api_other_cluster(struct api *a, const char *name);
+
+#endif

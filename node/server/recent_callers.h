@@ -1,0 +1,38 @@
+/* The callers that this node has served, for access.list and cluster.secure. Calls of one identity
+ * from one host are one sighting. Refused callers are not noted, so strangers to a secured cluster
+ * cannot push its users out. Kept in memory only. Pure. */
+#ifndef HOLDFAST_NODE_SERVER_RECENT_CALLERS_H
+#define HOLDFAST_NODE_SERVER_RECENT_CALLERS_H
+
+#include <stdint.h>
+
+#include "groupmgr/access.h"
+
+enum { SIGHTINGS_MAX = 1024 }; /* A further one replaces the one that was seen longest ago. */
+
+struct sighting {
+    struct author who; /* The pointers are owned. `address` has no port. */
+    uint64_t calls;
+    uint64_t last_ms;
+    uint64_t serial; /* Differs for each caller that has had this place. */
+};
+
+/* All zero, but for `complete_ms`, it is empty. */
+struct seen {
+    struct sighting *all[SIGHTINGS_MAX];
+    unsigned count;
+    uint64_t serial;
+    uint64_t complete_ms; /* Each caller since this time has a sighting. */
+};
+
+/* Where the sighting of a connection was, which saves the search. All zero: nowhere yet. */
+struct seen_hint {
+    unsigned place;
+    uint64_t serial;
+};
+
+/* Count a call. `hint` must always be used with the same `who`. */
+void seen_note(struct seen *s, const struct author *who, struct seen_hint *hint, uint64_t now_ms);
+void seen_release(struct seen *s);
+
+#endif

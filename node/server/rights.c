@@ -1,0 +1,233 @@
+#include "node/server/rights.h"
+
+#include <stdio.h>
+
+#include "base/error.h"
+#include "consensus/consensus.h"
+#include "net/tls/check_own_certificate.h"
+#include "node/calls/handlers.h"
+#include "node/identity/keyring.h"
+#include "node/relay/relay.h"
+#include "node/replica/replica.h"
+#include "node/server/connection.h"
+#include "node/server/private.h"
+
+static const struct cluster *state_of(const struct api *a)
+{
+    return replica_cluster(a->config.replica);
+}
+
+bool rights_are_secured(const struct api *a)
+{
+    return keyring_is_secured(a->config.keyring) ||
+           (cluster_is_secured(state_of(a)) && !keyring_is_ahead(a->config.keyring, state_of(a)));
+}
+
+/* Return whether the rights in this node's state may be out of date by more than the usual moment.
+ * An open cluster is served from any state that is open, too: nothing is kept from anybody. */
+static bool is_in_doubt(const struct api *a)
+{
+    if (!rights_are_secured(a))
+        return cluster_is_secured(state_of(a));
+    return !cluster_is_secured(state_of(a)) || !relay_has_caught_up(a->config.relay) ||
+           keyring_is_ahead(a->config.keyring, state_of(a));
+}
+
+/* Return whether an entry could name `who`. */
+static bool has_identity(const struct author *who)
+{
+    return who->address == NULL || !key_id_is_none(&who->key) || author_is_visitor(who);
+}
+
+/* Return whether this node cannot tell what `who` may do. An open cluster's state may be empty
+ * after a start without a majority, and must not call a good token unknown. */
+static bool cannot_tell(const struct api *a, const struct author *who)
+{
+    if (author_is_above_list(who))
+        return false;
+    return is_in_doubt(a) || (who->kind == AUTHOR_TOKEN && consensus_leader(a->consensus) == 0 &&
+                              !relay_has_caught_up(a->config.relay) &&
+                              cluster_access(state_of(a), who) == ACCESS_NONE);
+}
+
+static uint32_t refuse(uint32_t code, const char *why, char fault[PARAMS_FAULT_BYTES])
+{
+    snprintf(fault, PARAMS_FAULT_BYTES, "%s", why);
+    return code;
+}
+
+uint32_t rights_judge_access(const struct api *a, const struct author *who, enum access needed,
+                             char fault[PARAMS_FAULT_BYTES])
+{
+    if (who->kind == AUTHOR_ROOT)
+        return 0;
+    if (!cannot_tell(a, who)) {
+        if (cluster_access(state_of(a), who) >= needed)
+            return 0;
+        return refuse(ERROR_ACCESS_DENIED, author_refusal(state_of(a), who, needed).text, fault);
+    }
+    if (!has_identity(who) && rights_are_secured(a))
+        return refuse(ERROR_ACCESS_DENIED, author_refusal(state_of(a), who, needed).text, fault);
+    return refuse(ERROR_NOT_READY,
+                  "this node has not caught up with the cluster, so it cannot tell who may do "
+                  "what: ask another node, or this one as root on its own machine",
+                  fault);
+}
+
+bool rights_may_be_newer(const struct api *a, const struct author *who)
+{
+    if (author_is_above_list(who) || !has_identity(who) || consensus_leader(a->consensus) == 0)
+        return false;
+    if (is_in_doubt(a))
+        return true;
+    return !consensus_is_leader(a->consensus) && cluster_level(state_of(a)) >= ACCESS_LEVEL;
+}
+
+struct author rights_author(const struct request *r)
+{
+    const struct api *a = r->api;
+    /* Only a committed entry of ACCESS_LEVEL can have put the keyring ahead. */
+    bool has_authors = cluster_level(state_of(a)) >= ACCESS_LEVEL || rights_are_secured(a) ||
+                       keyring_is_ahead(a->config.keyring, state_of(a));
+    struct author who = has_authors ? r->caller->author : (struct author){0};
+
+    who.operates = author_is_visitor(&who) && r->method->right == RIGHT_OPERATE;
+    return who;
+}
+
+/* Judge a call that needs more than reading. Scripts and people know the sentence for local users
+ * of an open cluster, where the remedy is mostly sudo. */
+static uint32_t judge_full(const struct request *r, char fault[PARAMS_FAULT_BYTES])
+{
+    const struct author *who = &r->caller->author;
+    enum access needed = r->method->right == RIGHT_OPERATE ? ACCESS_OPERATE : ACCESS_FULL;
+
+    if (who->kind == AUTHOR_WEB && r->method->command == COMMAND_REGISTRY_WRITE)
+        return 0;
+    uint32_t code = rights_judge_access(r->api, who, needed, fault);
+    if (code == ERROR_ACCESS_DENIED && who->kind == AUTHOR_UNIX && !rights_are_secured(r->api) &&
+        cluster_access(state_of(r->api), who) == ACCESS_READ)
+        snprintf(fault, PARAMS_FAULT_BYTES, "%s needs full access: be root or the daemon's user",
+                 r->method->does == CHANGES ? "changing the cluster" : r->method->name);
+    else if (code == ERROR_ACCESS_DENIED && r->method->does != CHANGES && !author_is_visitor(who))
+        snprintf(fault, PARAMS_FAULT_BYTES, "%s needs full access: %s", r->method->name,
+                 author_refusal(state_of(r->api), who, ACCESS_FULL).text);
+    return code;
+}
+
+/* Judge a caller that says which node it is, or wants to be. */
+static uint32_t judge_stranger(const struct request *r, char fault[PARAMS_FAULT_BYTES])
+{
+    const struct author *who = &r->caller->author;
+
+    if (!rights_are_secured(r->api))
+        return who->kind == AUTHOR_UNIX || who->kind == AUTHOR_WEB ? judge_full(r, fault) : 0;
+    if (key_id_is_none(&who->key))
+        return refuse(
+            ERROR_ACCESS_DENIED,
+            "this cluster is secured, and takes calls between nodes only over TLS, from "
+            "a node's key: a founder needs the `[cluster] secret` of the others; to add a "
+            "node, run `holdfast node invite`",
+            fault);
+    if (cluster_user_with_key(state_of(r->api), &who->key) != NULL)
+        return refuse(ERROR_ACCESS_DENIED,
+                      "this is a user's key, and calls between nodes need a node's key: to add a "
+                      "node, run `holdfast node invite`",
+                      fault);
+    return 0;
+}
+
+/* The state knows a caller whose certificate has lapsed only as a key that is not listed. */
+static uint32_t tell_lapse(const struct request *r, uint32_t code, char fault[PARAMS_FAULT_BYTES])
+{
+    const struct tls_peer *peer = r->caller->tls;
+
+    if (code == ERROR_ACCESS_DENIED && tls_peer_has_lapsed(peer) &&
+        cluster_user_with_key(state_of(r->api), &peer->key) == NULL)
+        snprintf(fault, PARAMS_FAULT_BYTES,
+                 "the authority does not vouch for the caller: %s. Ask the authority for a new "
+                 "certificate",
+                 peer->distrust);
+    return code;
+}
+
+/* The calls that a visitor may make at all are named, so that a new right is closed to visitors. */
+static bool is_for_visitors(const struct method *m)
+{
+    return m->right == RIGHT_READ || m->right == RIGHT_OPERATE || m->right == RIGHT_FULL ||
+           m->serve == serve_identity;
+}
+
+uint32_t rights_judge(const struct request *r, char fault[PARAMS_FAULT_BYTES])
+{
+    const struct caller *c = r->caller;
+    const char *why = NULL;
+
+    if (author_is_visitor(&c->author) && !is_for_visitors(r->method))
+        return refuse(ERROR_ACCESS_DENIED,
+                      "no visitor of holdfast-web may make this call, whatever its role: use the "
+                      "command `holdfast` on a node",
+                      fault);
+    switch (r->method->right) {
+    case RIGHT_NONE:
+        break;
+    case RIGHT_READ:
+        return tell_lapse(r, rights_judge_access(r->api, &c->author, ACCESS_READ, fault), fault);
+    case RIGHT_OPERATE:
+    case RIGHT_FULL:
+    case RIGHT_DIRECT:
+        return tell_lapse(r, judge_full(r, fault), fault);
+    case RIGHT_WEB:
+        if (c->author.kind != AUTHOR_ROOT && c->author.kind != AUTHOR_WEB)
+            why = "only root, the daemon's user and `[node] web_user` may speak for a visitor, and "
+                  "only through the Unix socket";
+        break;
+    case RIGHT_LOCAL:
+        if (c->author.kind != AUTHOR_ROOT)
+            why = "run this on the machine of a node, as root or as the daemon's user: it works "
+                  "only through the Unix socket";
+        break;
+    case RIGHT_STRANGER:
+        return judge_stranger(r, fault);
+    case RIGHT_KNOWN:
+        why = c->is_node ? NULL : "peer.hello comes first";
+        break;
+    case RIGHT_MEMBER:
+        why = c->is_node ? node_fault(r->api, c) : "peer.hello comes first";
+        break;
+    }
+    return why != NULL ? refuse(ERROR_ACCESS_DENIED, why, fault) : 0;
+}
+
+bool rights_refuse_now(struct api *a, struct rpc_request *rpc, const struct method *m)
+{
+    struct rpc_conn *conn = rpc_request_conn(rpc);
+    char fault[PARAMS_FAULT_BYTES];
+
+    if (conn == NULL) {
+        rpc_reply_error(rpc, ERROR_CONNECTION_ABORTED, NULL);
+        return true;
+    }
+    struct connection *c = rpc_conn_user(conn);
+    struct request r = {.api = a, .method = m, .caller = &c->caller, .rpc = rpc};
+    uint32_t code = rights_judge(&r, fault);
+    if (code != 0)
+        api_refuse(&r, code, fault);
+    return code != 0;
+}
+
+void rights_review(struct api *a)
+{
+    uint64_t index = cluster_access_index(state_of(a));
+    char fault[PARAMS_FAULT_BYTES];
+
+    if (index == a->reviewed_index)
+        return;
+    a->reviewed_index = index;
+    for (struct connection *c = a->connections; c != NULL; c = c->next) {
+        if (!c->admitted || cluster_access(state_of(a), &c->caller.author) != ACCESS_NONE)
+            continue;
+        uint32_t code = rights_judge_access(a, &c->caller.author, ACCESS_READ, fault);
+        connection_dismiss(c, code, fault);
+    }
+}

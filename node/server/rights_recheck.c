@@ -1,0 +1,110 @@
+#include "node/server/rights_recheck.h"
+
+#include "node/relay/relay.h"
+#include "node/server/connection.h"
+#include "node/server/deferred.h"
+#include "node/server/private.h"
+
+enum {
+    PAUSE_MS = 100,
+    LOOK_MS = 800, /* Clients give the first answer of a node one second. */
+    WAITING_BYTES_MAX = 2 << 20,
+    CALL_BYTES = 8 << 10, /* Memory of a call without its parameters. */
+};
+
+/* Estimate the memory that a copy of `v` takes. Frames are at most 32 levels deep. */
+static size_t bytes_of(const struct value *v) // NOLINT(misc-no-recursion)
+{
+    size_t bytes = sizeof *v;
+
+    if (v->type == VALUE_STR || v->type == VALUE_BIN)
+        return bytes + v->len;
+    for (uint32_t i = 0; v->type == VALUE_ARRAY && i < v->len; i++)
+        bytes += bytes_of(&v->items[i]);
+    for (uint32_t i = 0; v->type == VALUE_MAP && i < v->len; i++)
+        bytes += bytes_of(&v->pairs[i].key) + bytes_of(&v->pairs[i].value);
+    return bytes;
+}
+
+static void pass_on(struct held *h)
+{
+    while (h != NULL) {
+        struct held *next = h->next;
+
+        dispatch_again(&h->request);
+        held_free(h);
+        h = next;
+    }
+}
+
+static struct held *take_waiting(struct second_look *s)
+{
+    struct held *first = s->waiting;
+
+    s->waiting = NULL;
+    s->tail = &s->waiting;
+    s->waiting_bytes = 0;
+    return first;
+}
+
+static void on_pause_over(void *data);
+
+static void on_caught_up(uint32_t code, void *data)
+{
+    struct api *a = data;
+    struct second_look *s = &a->second_look;
+
+    (void)code; /* Without a leader, the state that this node has is all that there is. */
+    pass_on(s->passing);
+    s->passing = NULL;
+    if (!a->closing)
+        loop_timer_start(&s->pause, on_pause_over, PAUSE_MS, 0);
+}
+
+static void begin_look(struct api *a)
+{
+    struct second_look *s = &a->second_look;
+
+    if (s->waiting == NULL || s->passing != NULL || loop_timer_is_pending(&s->pause))
+        return;
+    s->passing = take_waiting(s);
+    if (relay_has_caught_up(a->config.relay))
+        relay_glance(a->config.relay, LOOK_MS, on_caught_up, a);
+    else
+        relay_read(a->config.relay, LOOK_MS, on_caught_up, a);
+}
+
+static void on_pause_over(void *data)
+{
+    begin_look(data);
+}
+
+bool second_look_take(const struct request *r)
+{
+    struct second_look *s = &r->api->second_look;
+
+    if (s->waiting_bytes + CALL_BYTES > WAITING_BYTES_MAX)
+        return false;
+    size_t bytes = CALL_BYTES + bytes_of(r->params);
+    if (s->waiting_bytes + bytes > WAITING_BYTES_MAX)
+        return false;
+    s->waiting_bytes += bytes;
+    *s->tail = held_new(r);
+    s->tail = &(*s->tail)->next;
+    begin_look(r->api);
+    return true;
+}
+
+void second_look_open(struct api *a)
+{
+    struct second_look *s = &a->second_look;
+
+    s->tail = &s->waiting;
+    loop_timer_init(&s->pause, a->config.loop, a);
+}
+
+void second_look_close(struct api *a)
+{
+    pass_on(take_waiting(&a->second_look));
+    uv_close((uv_handle_t *)&a->second_look.pause.handle, NULL);
+}

@@ -1,0 +1,33 @@
+/* Keeps calls that this node's state would refuse, until the state is as new as the leader's. A
+ * right that was granted through another node a moment ago then counts here, too.
+ *
+ * Anybody with any key can make a call that is refused. So a look adds nothing to the log, once
+ * this daemon has passed one barrier. Looks have a pause between them, and the calls that wait for
+ * them are bounded. Loop thread. */
+#ifndef HOLDFAST_NODE_SERVER_RIGHTS_RECHECK_H
+#define HOLDFAST_NODE_SERVER_RIGHTS_RECHECK_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <uv.h>
+
+#include "net/loop_timer.h"
+
+struct api;
+struct held;
+struct request;
+
+struct second_look {
+    struct loop_timer pause;      /* Runs after each look. */
+    struct held *waiting, **tail; /* For the next look, oldest first. */
+    struct held *passing;         /* For the look under way. */
+    size_t waiting_bytes;
+};
+
+void second_look_open(struct api *a);
+void second_look_close(struct api *a);
+/* Keep `r`, and pass it to dispatch_again() later, whether or not the look succeeds. Returns
+ * false if there is no room for it. */
+bool second_look_take(const struct request *r);
+
+#endif

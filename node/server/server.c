@@ -1,0 +1,239 @@
+#include "node/server/api.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/log/log.h"
+#include "base/memory.h"
+#include "consensus/consensus.h"
+#include "node/calls/handlers.h"
+#include "node/calls/risk.h"
+#include "node/config/config.h"
+#include "node/identity/keyring.h"
+#include "node/peers/peers.h"
+#include "node/replica/replica.h"
+#include "node/server/connection.h"
+#include "node/server/limits.h"
+#include "node/server/private.h"
+
+enum { SOCKET_MODE = 0666 }; /* The socket is open to all: dispatch.c judges each call. */
+
+bool api_tell_refusal(const struct api *a, char *message, size_t size)
+{
+    struct consensus_server server;
+
+    for (unsigned i = 0; a->consensus != NULL && consensus_server_at(a->consensus, i, &server);
+         i++) {
+        const char *refusal = peers_refusal(a->config.peers, server.id);
+
+        if (refusal == NULL)
+            continue;
+        /* clients/cli/exit_status.c chooses its advice by the words "refuses this node". */
+        snprintf(message, size, "node %s refuses this node, saying \"%s\"",
+                 replica_label(a->config.replica, server.id).text, refusal);
+        return true;
+    }
+    return false;
+}
+
+uint32_t api_read_failure(const struct api *a, uint32_t code, char *message, size_t size)
+{
+    message[0] = '\0';
+    if (code == ERROR_CLUSTER_NO_QUORUM)
+        (void)api_tell_refusal(a, message, size);
+    if (code != ERROR_DISK_FULL)
+        return code;
+    snprintf(message, size,
+             "the log of this node waits for its disk, so what it knows is old: %s is full or too "
+             "slow. Free some space there; until then ask another node, or this one with --stale",
+             a->config.file->data_dir);
+    return ERROR_TIMEOUT; /* Programs that get this code ask another node. */
+}
+
+unsigned api_timeout(const struct value *params)
+{
+    uint32_t ms = CALL_TIMEOUT_MS;
+
+    if (value_get_u32(params, "timeout_ms", &ms) && ms > CALL_TIMEOUT_MS_MAX)
+        ms = CALL_TIMEOUT_MS_MAX;
+    return ms;
+}
+
+/* ---------------------------------------------------------------- connections */
+
+static void on_accepted(struct rpc_conn *conn, void *data)
+{
+    struct api *a = data;
+    struct connection *c = xcalloc(1, sizeof *c);
+
+    c->api = a;
+    c->rpc = conn;
+    c->caller = (struct caller){.address = rpc_conn_peer(conn)};
+    c->next = a->connections;
+    c->at = &a->connections;
+    if (c->next != NULL)
+        c->next->at = &c->next;
+    a->connections = c;
+    rpc_conn_set_user(conn, c);
+}
+
+static void connection_end(struct connection *c)
+{
+    *c->at = c->next;
+    if (c->next != NULL)
+        c->next->at = c->at;
+    follow_end(c);
+    arena_release(&c->visitor);
+    free(c->dismissal.why);
+    free(c);
+}
+
+static void on_closed(struct rpc_conn *conn, uint32_t code, void *data)
+{
+    (void)code;
+    (void)data;
+    if (rpc_conn_user(conn) != NULL)
+        connection_end(rpc_conn_user(conn));
+}
+
+struct connection *connection_of(const struct request *r)
+{
+    return rpc_conn_user(rpc_request_conn(r->rpc));
+}
+
+/* Hand the connection over to raft. on_closed() will not be called for it. */
+void serve_raft(const struct request *r)
+{
+    struct rpc_conn *conn = rpc_request_conn(r->rpc);
+    struct connection *c = connection_of(r);
+
+    /* A call that waits is judged again later, by the caller of this connection. */
+    if (rpc_conn_unanswered(conn) > 1) {
+        api_refuse(r, ERROR_ACCESS_DENIED, "raft.connect must be the only call on its connection");
+        return;
+    }
+    const char *refusal = consensus_accept(r->api->consensus, conn, r->rpc, r->params);
+    if (refusal != NULL)
+        api_journal(r, JOURNAL_REFUSAL, refusal);
+    connection_end(c);
+    rpc_conn_set_user(conn, NULL);
+}
+
+static const struct rpc_handlers handlers = {
+    .request = dispatch_request,
+    .notification = dispatch_notification,
+    .closed = on_closed,
+};
+
+/* ----------------------------------------------------------------------- life */
+
+/* Make the socket's folder. If that fails, listening on the socket fails, too, with a message that
+ * names its path. */
+static void make_folder_of(const char *socket)
+{
+    char *folder = xstrdup(socket);
+    char *slash = strrchr(folder, '/');
+
+    if (slash != NULL && slash != folder) {
+        *slash = '\0';
+        (void)mkdir(folder, 0755);
+    }
+    free(folder);
+}
+
+static uint32_t listen_on(struct api *a, const struct address *address, struct rpc_server **ret,
+                          char **ret_why)
+{
+    uint32_t code =
+        rpc_server_open(a->config.loop, address, 0, NULL, &handlers, on_accepted, a, ret);
+    char text[300];
+
+    address_format(address, text, sizeof text);
+    if (code != 0)
+        *ret_why = xasprintf("cannot listen on %s: %s", text, error_text(code));
+    else if (keyring_is_secured(a->config.keyring))
+        log_info("api", "listening on %s, for callers with keys", text);
+    else if (address_is_loopback(address))
+        log_info("api", "the cluster is open: listening on loopback only, %s", text);
+    else
+        log_warn("api",
+                 "listening on %s WITHOUT identities: whoever reaches this port can control the "
+                 "cluster; keep it on a network of its own, or run `holdfast cluster secure`",
+                 text);
+    return code;
+}
+
+uint32_t api_open(const struct api_config *config, struct api **ret, char **ret_why)
+{
+    struct api *a = xcalloc(1, sizeof *a);
+    struct address local = {.is_unix = true};
+
+    a->config = *config;
+    if (strlen(config->socket) >= sizeof local.host) {
+        *ret_why = xasprintf("the socket's path is too long: %s", config->socket);
+        free(a);
+        return ERROR_FILENAME_EXCED_RANGE;
+    }
+    snprintf(local.host, sizeof local.host, "%s", config->socket);
+    make_folder_of(config->socket);
+    uint32_t code = rpc_server_open(config->loop, &local, SOCKET_MODE, NULL, &handlers, on_accepted,
+                                    a, &a->unix_server);
+    if (code != 0) {
+        *ret_why = xasprintf("cannot listen on %s: %s", config->socket, error_text(code));
+        goto failed;
+    }
+    code = listen_on(a, config->listen, &a->tcp_server, ret_why);
+    if (code == 0 && config->reached->host[0] != '\0')
+        code = listen_on(a, config->reached, &a->reached_server, ret_why);
+    if (code != 0)
+        goto failed;
+    limits_open(a);
+    lists_open(a);
+    a->journal = journal_open(config->loop);
+    a->seen.complete_ms = clock_boot_ms();
+    second_look_open(a);
+    a->risk = risk_open(a);
+    loop_timer_init(&a->dismiss_timer, config->loop, a);
+    *ret = a;
+    return 0;
+
+failed: /* The caller ends the process, which closes the servers that are open. */
+    free(a);
+    return code;
+}
+
+void api_start(struct api *a, struct consensus *consensus)
+{
+    a->consensus = consensus;
+}
+
+void api_close(struct api *a)
+{
+    a->closing = true;
+    lists_close(a);
+    second_look_close(a);
+    risk_close(a->risk);
+    uv_close((uv_handle_t *)&a->dismiss_timer.handle, NULL);
+    journal_close(a->journal);
+    rpc_server_close(a->unix_server);
+    rpc_server_close(a->tcp_server);
+    if (a->reached_server != NULL)
+        rpc_server_close(a->reached_server);
+    limits_close(a);
+}
+
+void api_free(struct api *a)
+{
+    assert(a->connections == NULL);
+    seen_release(&a->seen);
+    journal_free(a->journal);
+    risk_free(a->risk);
+    logs_free(a);
+    bytes_release(&a->overview.answer);
+    free(a);
+}

@@ -1,0 +1,43 @@
+#include "node/server/state_copy.h"
+
+#include "base/os/fork_snapshot.h"
+#include "net/msgpack.h"
+#include "node/replica/replica.h"
+
+enum { STATE_BYTES_MAX = 1 << 30 };
+
+void state_copy_prepare(struct state_copy *s)
+{
+    s->forked = forked_prepare(STATE_BYTES_MAX);
+}
+
+static void write_state(struct bytes *out, void *data)
+{
+    replica_snapshot(data, out);
+}
+
+void state_copy_take(struct state_copy *s, struct replica *replica)
+{
+    if (forked_begin(s->forked, write_state, replica))
+        return;
+    state_copy_release(s);
+    replica_snapshot(replica, &s->bytes);
+}
+
+const struct value *state_copy_decode(struct state_copy *s, struct arena *a)
+{
+    const uint8_t *state = s->bytes.data;
+    size_t len = s->bytes.len;
+    const struct value *v;
+
+    if (s->forked != NULL && !forked_wait(s->forked, &state, &len))
+        return NULL;
+    return msgpack_read(state, len, a, &v) == 0 ? v : NULL;
+}
+
+void state_copy_release(struct state_copy *s)
+{
+    forked_free(s->forked);
+    s->forked = NULL;
+    bytes_release(&s->bytes);
+}

@@ -1,0 +1,33 @@
+/* Keeps copies of the newest events, many more than the replicated state does, in this node's
+ * memory. Pure. One thread. */
+#ifndef HOLDFAST_NODE_STORIES_EVENT_ARCHIVE_H
+#define HOLDFAST_NODE_STORIES_EVENT_ARCHIVE_H
+
+#include "base/value.h"
+#include "groupmgr/events.h"
+
+/* The oldest events go, a block at a time, when either limit is passed. */
+enum { ARCHIVE_EVENTS_MAX = 32768, ARCHIVE_BYTES_MAX = 8 << 20, ARCHIVE_BLOCK_EVENTS = 256 };
+
+/* A zeroed struct is an empty archive. */
+struct archive {
+    struct archive_block *blocks[ARCHIVE_EVENTS_MAX / ARCHIVE_BLOCK_EVENTS]; /* A ring; owned. */
+    unsigned oldest;                                                         /* The first block. */
+    uint64_t first; /* Number of the oldest event, as cluster_event_total() counts. */
+    unsigned count;
+    size_t bytes;
+};
+
+/* Keep a copy of `e`. The numbers have no gaps: if `number` is not the next one, all earlier events
+ * are dropped. */
+void archive_add(struct archive *a, const struct event *e, uint64_t number);
+/* Get an event, valid until the next archive_add(); NULL: it is not kept. */
+const struct event *archive_event(const struct archive *a, uint64_t number);
+void archive_release(struct archive *a);
+
+/* Copy `e` to *ret, and all that it points to into `a`. */
+void event_copy(const struct event *e, struct arena *a, struct event *ret);
+/* Get a copy of `text` in `a`; NULL for NULL. */
+char *text_keep(struct arena *a, const char *text);
+
+#endif

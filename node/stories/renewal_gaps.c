@@ -1,0 +1,155 @@
+#include "node/stories/renewal_gaps.h"
+
+/* The monitor's reports follow the end of a silence within this time. */
+enum { RECENT_MS = 30000 };
+/* Below level 3 the state does not know how long leases last. */
+enum { USUAL_LEASE_MS = 2000 };
+
+/* Get the position of `node`; NODES_MAX: it has none. */
+static unsigned position_of(const struct silences *s, uint32_t node)
+{
+    unsigned i = 0;
+
+    while (i < NODES_MAX && s->nodes[i].node != node)
+        i++;
+    return i;
+}
+
+/* A lease counts from its request, and ends a guard time early: half of it is long already. */
+static bool is_long(const struct cluster *c, uint32_t node, struct silence silence)
+{
+    const struct node *n = cluster_node(c, node);
+
+    return silence.ms >=
+           (n != NULL && n->life.lease_ms != 0 ? n->life.lease_ms : USUAL_LEASE_MS) / 2;
+}
+
+static void hear(struct silences *s, const struct cluster *c, uint32_t node)
+{
+    const struct silence ended = silences_present(s, node);
+    unsigned i = position_of(s, node);
+
+    if (i == NODES_MAX) {
+        /* `node` is a member, so a place is free or belongs to a node that was evicted. */
+        for (i = 0; cluster_node(c, s->nodes[i].node) != NULL;)
+            i++;
+        s->nodes[i] = (struct heard){.node = node};
+    }
+    if (is_long(c, node, ended))
+        s->nodes[i].last = ended;
+    s->nodes[i].at_ms = s->command_ms;
+    s->nodes[i].stall_ms = 0;
+    s->nodes[i].seq = cluster_node(c, node)->renewed_seq;
+    s->nodes[i].mark.renewals++;
+    if (s->nodes[i].seq == 0)
+        s->nodes[i].mark.seq = 0;
+}
+
+void silences_begin_command(struct silences *s, const struct cluster *c)
+{
+    uint64_t now_ms = cluster_now_ms(c);
+    uint64_t stall_ms = now_ms > s->command_ms ? now_ms - s->command_ms : 0;
+
+    s->command_ms = now_ms;
+    for (unsigned i = 0; stall_ms > 0 && i < NODES_MAX && s->nodes[i].node != 0; i++)
+        if (stall_ms > s->nodes[i].stall_ms)
+            s->nodes[i].stall_ms = stall_ms;
+}
+
+void silences_end_command(struct silences *s, const struct cluster *c, const struct command *cmd)
+{
+    const struct node *n;
+
+    if (cmd->kind == COMMAND_NODE_UP && (n = cluster_node(c, cmd->node_up.node)) != NULL &&
+        n->incarnation == cluster_index(c))
+        hear(s, c, n->id);
+    for (unsigned i = 0; cmd->kind == COMMAND_PULSE && i < cmd->pulse.renewals.count; i++) {
+        const struct renewal *r = &cmd->pulse.renewals.items[i];
+
+        n = cluster_node(c, r->node);
+        if (n != NULL && n->state != NODE_DOWN && n->incarnation == r->incarnation &&
+            n->renewed_seq == r->seq)
+            hear(s, c, n->id);
+    }
+}
+
+uint64_t silences_heard_ms(const struct silences *s, uint32_t node)
+{
+    unsigned i = position_of(s, node);
+
+    return i < NODES_MAX ? s->nodes[i].at_ms : 0;
+}
+
+struct silence silences_present(const struct silences *s, uint32_t node)
+{
+    unsigned i = position_of(s, node);
+
+    if (i == NODES_MAX || s->nodes[i].at_ms >= s->command_ms)
+        return (struct silence){0};
+    return (struct silence){s->nodes[i].at_ms, s->command_ms - s->nodes[i].at_ms,
+                            s->nodes[i].stall_ms};
+}
+
+struct silence silences_recent(const struct silences *s, const struct cluster *c, uint32_t node)
+{
+    const struct silence present = silences_present(s, node);
+    unsigned i = position_of(s, node);
+
+    if (is_long(c, node, present))
+        return present;
+    if (i == NODES_MAX ||
+        s->nodes[i].last.from_ms + s->nodes[i].last.ms + RECENT_MS < s->command_ms)
+        return (struct silence){0};
+    return s->nodes[i].last;
+}
+
+void silences_mark(struct silences *s)
+{
+    for (struct heard *h = s->nodes; h < s->nodes + NODES_MAX; h++) {
+        h->mark.at_ms = h->at_ms;
+        h->mark.seq = h->seq;
+        h->mark.renewals = 0;
+    }
+}
+
+uint64_t silences_jump_ms(const struct silences *s)
+{
+    uint64_t least_ms = UINT64_MAX;
+
+    for (const struct heard *h = s->nodes; h < s->nodes + NODES_MAX; h++) {
+        /* The first renewal may have waited through an outage, and so look like a jump. */
+        if (h->mark.seq == 0 || h->mark.renewals < 2)
+            continue;
+        uint64_t expected_ms = h->mark.at_ms + (h->seq - h->mark.seq);
+        uint64_t ahead_ms = h->at_ms > expected_ms ? h->at_ms - expected_ms : 0;
+
+        if (ahead_ms < least_ms)
+            least_ms = ahead_ms;
+    }
+    return least_ms != UINT64_MAX ? least_ms : 0;
+}
+
+void silences_take_out(struct silences *s, uint64_t at_ms, uint64_t jump_ms)
+{
+    for (struct heard *h = s->nodes; h < s->nodes + NODES_MAX && h->node != 0; h++) {
+        if (h->at_ms <= at_ms) {
+            h->at_ms += jump_ms;
+            h->stall_ms = 0;
+        }
+        if (h->last.from_ms <= at_ms && h->last.from_ms + h->last.ms >= at_ms + jump_ms)
+            h->last = (struct silence){h->last.from_ms + jump_ms, h->last.ms - jump_ms, 0};
+    }
+}
+
+bool silence_outlasts_leases(const struct cluster *c, uint64_t from_ms, uint64_t to_ms)
+{
+    const struct node *n = NULL;
+    uint32_t lease_ms = 0;
+
+    if (to_ms <= from_ms)
+        return false;
+    while ((n = cluster_next_node(c, n)) != NULL)
+        if (n->life.lease_ms > lease_ms)
+            lease_ms = n->life.lease_ms;
+    return lease_ms != 0 && to_ms - from_ms > lease_ms;
+}

@@ -1,0 +1,261 @@
+#include "node/stories/stories.h"
+
+#include <stdlib.h>
+
+#include "base/memory.h"
+#include "node/stories/fold.h"
+
+/* ---------------------------------------------------------------- stories */
+
+static struct story *story_add(struct chronicle *ch, enum story_kind kind, uint64_t id,
+                               const struct event *first)
+{
+    struct story *s = xcalloc(1, sizeof *s);
+
+    s->id = s->position = id;
+    s->kind = kind;
+    s->index = first->index;
+    s->stamp_ms = s->last_ms = s->position_ms = first->stamp_ms;
+    s->older = ch->newest;
+    *(ch->newest != NULL ? &ch->newest->newer : &ch->oldest) = s;
+    ch->newest = s;
+    ch->count++;
+    return s;
+}
+
+static void drop_oldest(struct chronicle *ch)
+{
+    struct story *s = ch->oldest;
+
+    effects_forget(ch, s);
+    if (ch->standstill.story == s)
+        ch->standstill = (struct standstill){0};
+    ch->oldest = s->newer;
+    *(s->newer != NULL ? &s->newer->older : &ch->newest) = NULL;
+    ch->count--;
+    ch->bytes -= s->counted_bytes;
+    free(s->effects);
+    free(s->nodes);
+    free(s->last_failure.resource);
+    free(s->last_failure.text);
+    arena_release(&s->arena);
+    free(s);
+}
+
+struct story *story_begin(const struct folding *f, enum story_kind kind)
+{
+    const struct event *e = f->event;
+    struct story *s = story_add(f->chronicle, kind, f->number, e);
+
+    s->cause = e->cause;
+    s->object = e->object;
+    s->name = text_keep(&s->arena, e->name);
+    s->node = e->node;
+    return s;
+}
+
+void story_take(const struct folding *f, struct story *s)
+{
+    if (s->event_count < STORY_EVENTS_MAX) {
+        struct story_event *kept = arena_alloc(&s->arena, sizeof *kept);
+
+        event_copy(f->event, &s->arena, &kept->event);
+        kept->number = f->number;
+        s->events[s->event_count++] = kept;
+        if (f->number == s->id)
+            s->by = kept->event.by;
+    } else {
+        s->has_more_events = true;
+    }
+    s->last_ms = f->event->stamp_ms;
+    size_t bytes = sizeof *s + s->arena.bytes + s->effect_count * sizeof *s->effects;
+    f->chronicle->bytes += bytes - s->counted_bytes;
+    s->counted_bytes = bytes;
+}
+
+void story_raise(const struct folding *f, struct story *s)
+{
+    s->position = f->number;
+    s->position_ms = f->event->stamp_ms;
+}
+
+void story_add_name(struct story *s, struct story_names *list, const char *name)
+{
+    for (unsigned i = 0; name != NULL && i < list->count; i++)
+        if (strcmp(list->items[i], name) == 0)
+            return;
+    if (name != NULL && list->count < STORY_NAMES_MAX)
+        list->items[list->count++] = text_keep(&s->arena, name);
+    else
+        list->has_more = true;
+}
+
+const char *story_node_name(const struct folding *f, struct story *s, uint32_t node)
+{
+    for (unsigned i = 0; i < s->node_count; i++)
+        if (s->nodes[i].id == node)
+            return s->nodes[i].name;
+    const char *name = text_keep(&s->arena, cluster_node_name(f->cluster, node));
+
+    s->nodes = xrealloc(s->nodes, (s->node_count + 1) * sizeof *s->nodes);
+    s->nodes[s->node_count++] = (struct story_node){node, name};
+    return name;
+}
+
+static bool is_same_author(const struct authorship *a, const struct authorship *b)
+{
+    return a == NULL || b == NULL ? a == b : strcmp(a->name, b->name) == 0;
+}
+
+/* A script that builds a cluster creates and starts by turns: neither ends the other's story. */
+static bool is_routine(const struct story *s)
+{
+    return s->kind == STORY_SETTINGS || s->kind == STORY_ACCESS || s->kind == STORY_START;
+}
+
+struct story *story_to_continue(const struct folding *f, enum story_kind kind, uint64_t within_ms)
+{
+    struct story *s = f->chronicle->newest;
+
+    while (s != NULL && s->kind != kind && is_routine(s))
+        s = s->older;
+    if (s == NULL || s->kind != kind || s->incomplete ||
+        s->last_ms + within_ms < f->event->stamp_ms)
+        return NULL;
+    return is_same_author(s->by, f->event->by) ? s : NULL;
+}
+
+/* ---------------------------------------------------------------- feeding */
+
+struct chronicle *chronicle_new(void)
+{
+    return xcalloc(1, sizeof(struct chronicle));
+}
+
+static void forget_all(struct chronicle *ch)
+{
+    while (ch->oldest != NULL)
+        drop_oldest(ch);
+    tracks_release(ch);
+    archive_release(&ch->archive);
+    ch->seen = 0;
+}
+
+void chronicle_free(struct chronicle *ch)
+{
+    if (ch == NULL)
+        return;
+    forget_all(ch);
+    free(ch);
+}
+
+static void fold(struct chronicle *ch, const struct cluster *c, const struct event *e)
+{
+    const struct folding f = {.chronicle = ch, .cluster = c, .event = e, .number = ++ch->seen};
+    bool told = fold_settings(&f) || fold_access(&f) || fold_node(&f) || fold_resource(&f);
+
+    if (e->object == OBJECT_GROUP && e->cause != CAUSE_RULES_CUT_OFF)
+        fold_group(&f);
+    else if (!told)
+        fold_note(&f);
+}
+
+static void keep_within_limits(struct chronicle *ch)
+{
+    while (ch->count > STORIES_MAX || (ch->bytes > STORIES_BYTES_MAX && ch->count > 1))
+        drop_oldest(ch);
+}
+
+void chronicle_on_command(struct chronicle *ch, const struct cluster *c, const struct command *cmd)
+{
+    unsigned count = cluster_change_count(c);
+
+    ch->seen = cluster_event_total(c) - count;
+    outage_begin_command(ch, c);
+    silences_begin_command(&ch->silences, c);
+    for (unsigned i = 0; i < count; i++) {
+        const struct event *e = cluster_change(c, i);
+
+        fold(ch, c, e);
+        if (count - i <= ARCHIVE_EVENTS_MAX) /* Earlier ones would be dropped at once. */
+            archive_add(&ch->archive, e, ch->seen);
+    }
+    silences_end_command(&ch->silences, c, cmd);
+    outage_end_command(ch, c);
+    keep_within_limits(ch);
+}
+
+/* Note that the events before `next`, which has `number`, will never be seen. */
+static void note_gap(struct chronicle *ch, const struct event *next, uint64_t number)
+{
+    effects_cut_short(ch);
+    for (struct story *s = ch->newest; s != NULL; s = s->older) {
+        bool goes_on = s->kind == STORY_DEPARTURE || s->drain == CAUSE_DRAIN;
+
+        s->incomplete |= goes_on && !s->over;
+        s->over = true;
+    }
+    struct story *gap = story_add(ch, STORY_GAP, number - 1, next);
+    gap->object = OBJECT_CLUSTER;
+    gap->incomplete = true;
+    gap->count = number - 1 - ch->seen;
+    ch->seen = number - 1;
+}
+
+void chronicle_on_snapshot(struct chronicle *ch, const struct cluster *c)
+{
+    unsigned count = cluster_event_count(c);
+    uint64_t total = cluster_event_total(c), first = total - count + 1;
+
+    if (total < ch->seen) /* The snapshot is of another history. */
+        forget_all(ch);
+    ch->silences = (struct silences){.command_ms = cluster_now_ms(c)};
+    ch->standstill = (struct standstill){0};
+    bool has_gap = count > 0 && first > ch->seen + 1;
+    if (has_gap)
+        note_gap(ch, cluster_event(c, 0), first);
+    for (uint64_t i = ch->seen + 1 - first; i < count; i++) {
+        const struct event *e = cluster_event(c, (unsigned)i);
+
+        fold(ch, c, e);
+        archive_add(&ch->archive, e, ch->seen);
+    }
+    /* The gap may end in the middle of a command. */
+    for (struct story *s = ch->newest; has_gap && s->id >= first; s = s->older)
+        s->incomplete |= s->index == cluster_event(c, 0)->index;
+    keep_within_limits(ch);
+}
+
+const struct story *chronicle_newest(const struct chronicle *ch)
+{
+    return ch->newest;
+}
+
+static int compare_positions(const void *first, const void *second)
+{
+    const struct story *const *a = first, *const *b = second;
+
+    return (*a)->position > (*b)->position ? -1 : (*a)->position < (*b)->position;
+}
+
+unsigned chronicle_list(const struct chronicle *ch, uint64_t before,
+                        const struct story *ret[STORIES_MAX])
+{
+    unsigned count = 0;
+
+    for (const struct story *s = ch->newest; s != NULL; s = s->older)
+        if (s->position < before)
+            ret[count++] = s;
+    qsort(ret, count, sizeof *ret, compare_positions);
+    return count;
+}
+
+const struct archive *chronicle_archive(const struct chronicle *ch)
+{
+    return &ch->archive;
+}
+
+size_t chronicle_bytes(const struct chronicle *ch)
+{
+    return ch->bytes;
+}

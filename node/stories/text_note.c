@@ -1,0 +1,119 @@
+/* The words for stories of settings, and for notes. */
+#include "node/stories/text.h"
+
+/* ------------------------------------------------------------------ notes */
+
+/* '@' in a title is the object's name. */
+static const struct note {
+    enum object_kind object;
+    enum cause cause;
+    enum sign sign;
+    const char *title;
+} notes[] = {
+    {OBJECT_CLUSTER, CAUSE_LEVEL_RAISED, SIGN_OK, "The functional level was raised"},
+    {OBJECT_NODE, CAUSE_JOINED, SIGN_OK, "@ was added"},
+    {OBJECT_NODE, CAUSE_QUARANTINED, SIGN_WARNING, "@ was put in quarantine"},
+    {OBJECT_NODE, CAUSE_QUARANTINE_ENDED, SIGN_OK, "The quarantine of @ ended"},
+    {OBJECT_NODE, CAUSE_POWER_ON_FAILED, SIGN_WARNING, "@ could not be switched on again"},
+    {OBJECT_NODE, CAUSE_DISK_LOW, SIGN_WARNING, "The disk of @ ran out of room"},
+    {OBJECT_NODE, CAUSE_DISK_ROOM, SIGN_OK, "The disk of @ had room again"},
+    {OBJECT_NODE, CAUSE_DAEMON_RESTARTED, SIGN_OK,
+     "The daemon of @ was restarted, and its services ran on"},
+    {OBJECT_NODE, CAUSE_RULES_CUT_OFF, SIGN_WARNING, "The cluster's rules were cut off"},
+    {OBJECT_GROUP, CAUSE_RULES_CUT_OFF, SIGN_WARNING, "The cluster's rules were cut off at @"},
+    {OBJECT_RESOURCE, CAUSE_MAINTENANCE_BEGUN, SIGN_OFF, "@ was put into maintenance"},
+    {OBJECT_RESOURCE, CAUSE_MAINTENANCE_ENDED, SIGN_OK, "The maintenance of @ ended"},
+    {OBJECT_RESOURCE, CAUSE_EMBEDDED_FAILURE, SIGN_WARNING, "Something within @ failed"},
+    {OBJECT_RESOURCE, CAUSE_EMBEDDED_RECOVERED, SIGN_OK, "What had failed within @ was well again"},
+    {OBJECT_INTERFACE, CAUSE_LINK_CHANGED, SIGN_OK, "@ got its link"},
+};
+static const struct note link_lost = {OBJECT_INTERFACE, CAUSE_LINK_CHANGED, SIGN_WARNING,
+                                      "@ lost its link"};
+
+static const struct note *note_of(const struct event *e)
+{
+    if (e->object == OBJECT_INTERFACE && e->cause == CAUSE_LINK_CHANGED && e->to != INTERFACE_UP)
+        return &link_lost;
+    for (size_t i = 0; i < sizeof notes / sizeof notes[0]; i++)
+        if (notes[i].cause == e->cause && notes[i].object == e->object)
+            return &notes[i];
+    return NULL;
+}
+
+bool telling_has_note(const struct event *e)
+{
+    return note_of(e) != NULL;
+}
+
+struct telling telling_of_note(const struct story *s, struct arena *a)
+{
+    const struct note *note = note_of(&s->events[0]->event);
+    struct phrase phrase;
+    struct telling t = {cause_name(s->cause), note->sign,
+                        arena_printf(a, "%s", phrase_fill(note->title, s->name, NULL, &phrase)),
+                        ""};
+
+    telling_add_author(&t, s, a);
+    return t;
+}
+
+/* --------------------------------------------------------------- settings */
+
+static unsigned objects_in(const unsigned counts[])
+{
+    return counts[OBJECT_GROUP] + counts[OBJECT_RESOURCE];
+}
+
+/* Get "2 groups and 5 resources". */
+static const char *objects_in_words(const unsigned counts[], struct arena *a)
+{
+    unsigned groups = counts[OBJECT_GROUP], resources = counts[OBJECT_RESOURCE];
+    const char *of_groups = arena_printf(a, "%u group%s", groups, plural_s(groups));
+    const char *of_resources = arena_printf(a, "%u resource%s", resources, plural_s(resources));
+
+    if (groups == 0 || resources == 0)
+        return groups == 0 ? of_resources : of_groups;
+    return arena_printf(a, "%s and %s", of_groups, of_resources);
+}
+
+static const char *objects_were(const unsigned counts[], const struct story_names *names,
+                                const char *done, struct arena *a)
+{
+    if (objects_in(counts) == 1)
+        return arena_printf(a, "%s was %s", names->items[0], done);
+    return arena_printf(a, "%s were %s", objects_in_words(counts, a), done);
+}
+
+static const char *changes_in_words(const struct story_names *changes, struct arena *a)
+{
+    const char *text = changes->items[0];
+
+    for (unsigned i = 1; i < changes->count; i++) /* A change may have commas of its own. */
+        text = arena_printf(a, "%s; %s", text, changes->items[i]);
+    return arena_printf(a, "Changed: %s%s", text, changes->has_more ? "; and more" : "");
+}
+
+struct telling telling_of_settings(const struct story *s, struct arena *a)
+{
+    const struct sitting *sitting = s->sitting;
+    unsigned created = objects_in(sitting->created), deleted = objects_in(sitting->deleted);
+    struct telling t = {"settings", deleted > 0 ? SIGN_OFF : SIGN_OK, NULL, ""};
+    const char *creations = objects_were(sitting->created, &sitting->created_names, "created", a);
+    const char *deletions = objects_were(sitting->deleted, &sitting->deleted_names, "deleted", a);
+
+    if (created + deleted == 0)
+        t.title = arena_printf(a, "Settings of %s were changed", telling_names(&s->names, a));
+    else if (created > 0 && deleted > 0)
+        t.title = arena_printf(a, "%s, and %s", deletions, creations);
+    else
+        t.title = created > 0 ? creations : deletions;
+    if (created > 1)
+        telling_add(&t, a, arena_printf(a, "New: %s", telling_names(&sitting->created_names, a)));
+    if (deleted > (created == 0))
+        telling_add(&t, a,
+                    arena_printf(a, "Deleted: %s", telling_names(&sitting->deleted_names, a)));
+    if (sitting->changes.count > 0)
+        telling_add(&t, a, changes_in_words(&sitting->changes, a));
+    telling_add_author(&t, s, a);
+    return t;
+}

@@ -1,0 +1,200 @@
+#include "node/views/badge.h"
+
+#include "node/views/private.h"
+
+/* ----------------------------------------------------------------- groups */
+
+static struct standing without_quorum(const struct group *g)
+{
+    if (g->state == GROUP_OFFLINE && !g->persistent_online)
+        return (struct standing){SIGN_OFF, "Offline, as wanted"};
+    if (g->state == GROUP_ONLINE || g->state == GROUP_PARTIAL_ONLINE)
+        return (struct standing){SIGN_CRITICAL, "was Online"};
+    return (struct standing){SIGN_CRITICAL, g->state == GROUP_FAILED    ? "Failed"
+                                            : g->state == GROUP_OFFLINE ? "Offline"
+                                                                        : "was changing"};
+}
+
+static const char *word_of_operation(const struct view *v, const struct group *g, struct arena *a)
+{
+    const struct operation *op = &g->operation;
+
+    if (op->target != 0 && op->target != g->owner)
+        return arena_printf(a, "moving to %s", view_node_name(v, op->target));
+    if (op->kind == OPERATION_OFFLINE)
+        return "stopping";
+    return op->kind == OPERATION_RESTART ? "restarting" : "starting";
+}
+
+static const char *word_of_wait(enum cause wait)
+{
+    switch (wait) {
+    case CAUSE_WAITS_FOR_LOCK:
+        return "waits for a lock";
+    case CAUSE_WAITS_FOR_CAPACITY:
+        return "waits for room";
+    case CAUSE_WAITS_FOR_NODE:
+        return "waits for a node";
+    default:
+        return "waits its turn";
+    }
+}
+
+/* Judge a group that is Offline and should run. */
+static struct standing of_missing(const struct view *v, const struct group *g, struct arena *a)
+{
+    if (view_group_may_still_run(v, g))
+        return (struct standing){SIGN_CRITICAL, "waits for fencing"};
+    if (g->operation.queued)
+        return (struct standing){SIGN_CRITICAL, word_of_wait(g->operation.wait)};
+    if (group_awaits_owner(v->cluster, g) || view_cold_start_at_ms(v, g) != 0)
+        return (struct standing){SIGN_WARNING,
+                                 arena_printf(a, "waits for %s", view_node_name(v, g->owner))};
+    if (view_group_recovers(v, g))
+        return (struct standing){SIGN_BUSY, "waits its turn"};
+    return (struct standing){SIGN_CRITICAL, "Offline"};
+}
+
+const struct resource *standing_culprit(const struct group *g)
+{
+    for (unsigned i = 0; i < g->resource_count; i++)
+        if (!sign_is_as_wanted(standing_of_resource(g->resources[i], true)))
+            return g->resources[i];
+    return NULL;
+}
+
+const struct resource *standing_lost_state(const struct group *g)
+{
+    for (unsigned i = 0; i < g->resource_count; i++)
+        if (resource_has_lost_state(g->resources[i]))
+            return g->resources[i];
+    return NULL;
+}
+
+bool standing_has_failed_as_planned(const struct group *g)
+{
+    for (unsigned i = 0; i < g->resource_count; i++)
+        if (g->resources[i]->state == RESOURCE_FAILED && !g->resources[i]->maintenance)
+            return false;
+    return g->state == GROUP_FAILED;
+}
+
+bool standing_is_overdue(const struct group *g, uint64_t now_ms)
+{
+    return g->state == GROUP_FAILED && now_ms >= g->since_ms + STANDING_OVERDUE_MS &&
+           standing_has_failed_as_planned(g);
+}
+
+struct standing standing_of_group(const struct view *v, const struct group *g, bool quorum,
+                                  struct arena *a)
+{
+    if (!quorum)
+        return without_quorum(g);
+    if (g->state == GROUP_PENDING && view_obstructed_resource(g) != NULL)
+        return (struct standing){SIGN_CRITICAL, "cannot be stopped"};
+    if (g->ending_ms != 0)
+        return (struct standing){SIGN_WARNING, "may still be ending"};
+    if (operation_runs(&g->operation))
+        return (struct standing){SIGN_BUSY, word_of_operation(v, g, a)};
+    if (standing_has_failed_as_planned(g))
+        return (struct standing){SIGN_OFF, "down in maintenance"};
+    if (g->state == GROUP_FAILED)
+        return view_group_recovers(v, g) ? (struct standing){SIGN_BUSY, "restarting"}
+                                         : (struct standing){SIGN_CRITICAL, "Failed"};
+    if (g->state == GROUP_PENDING)
+        return (struct standing){SIGN_BUSY, "restarting"};
+    if (g->state == GROUP_OFFLINE && g->persistent_online)
+        return of_missing(v, g, a);
+    if (g->operation.queued)
+        return (struct standing){SIGN_WARNING, word_of_wait(g->operation.wait)};
+    if (g->state == GROUP_PARTIAL_ONLINE)
+        return (struct standing){standing_culprit(g) != NULL ? SIGN_WARNING : SIGN_OK,
+                                 "Partly online"};
+    return g->state == GROUP_ONLINE ? (struct standing){SIGN_OK, "Online"}
+                                    : (struct standing){SIGN_OFF, "Offline, as wanted"};
+}
+
+bool standing_is_late(const struct group *g, uint64_t now_ms)
+{
+    return g->state == GROUP_PENDING && now_ms >= g->since_ms + STANDING_LATE_MS &&
+           g->ending_ms == 0 && view_obstructed_resource(g) == NULL;
+}
+
+enum sign standing_sign_when_late(const struct group *g)
+{
+    return g->persistent_online && g->operation.kind != OPERATION_OFFLINE ? SIGN_CRITICAL
+                                                                          : SIGN_WARNING;
+}
+
+/* -------------------------------------------------------- resources, nodes */
+
+enum sign standing_of_resource(const struct resource *r, bool quorum)
+{
+    enum resource_state state = resource_visible_state(r);
+
+    if (state == RESOURCE_OFFLINE && !view_resource_is_wanted(r))
+        return SIGN_OFF;
+    if (quorum && state == RESOURCE_FAILED && r->maintenance)
+        return SIGN_OFF;
+    if (!quorum || state == RESOURCE_FAILED)
+        return SIGN_CRITICAL;
+    if (state == RESOURCE_ONLINE)
+        return r->embedded_failure ? SIGN_WARNING : SIGN_OK;
+    return state == RESOURCE_OFFLINE ? SIGN_WARNING : SIGN_BUSY;
+}
+
+bool standing_is_off_as_planned(const struct node *n)
+{
+    return n->state == NODE_DOWN && n->paused && n->why.cause == CAUSE_NODE_STOPPED &&
+           n->disk[0] != '\0';
+}
+
+bool standing_owns_groups(const struct cluster *c, const struct node *n)
+{
+    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
+        if (g->owner == n->id)
+            return true;
+    return false;
+}
+
+bool standing_runs_nothing(const struct cluster *c, const struct node *n)
+{
+    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
+        if (g->owner == n->id && g->state != GROUP_OFFLINE)
+            return false;
+    return true;
+}
+
+uint64_t standing_node_since_ms(const struct node *n)
+{
+    if (n->state != NODE_PAUSED || n->leaving)
+        return n->since_ms;
+    if (n->asked != NULL && n->asked->command == COMMAND_NODE_PAUSE)
+        return n->asked->stamp_ms;
+    return n->drain != DRAIN_NOT_INITIATED ? n->drain_why.stamp_ms : n->since_ms;
+}
+
+struct standing standing_of_node(const struct cluster *c, const struct node *n)
+{
+    if (n->fencing.state == FENCING_UNDER_WAY)
+        return (struct standing){SIGN_CRITICAL, "being fenced"};
+    if (n->state == NODE_DOWN && n->why.cause == CAUSE_JOINED)
+        return (struct standing){SIGN_BUSY, "joining"};
+    if (standing_is_off_as_planned(n))
+        return (struct standing){SIGN_OFF, "off for maintenance"};
+    if (n->state == NODE_DOWN)
+        return (struct standing){SIGN_CRITICAL, "Down"};
+    if (n->leaving)
+        return (struct standing){SIGN_BUSY, "stopping"};
+    if (n->drain == DRAIN_IN_PROGRESS)
+        return (struct standing){SIGN_BUSY, "draining"};
+    if (n->quarantined_until_ms != 0)
+        return (struct standing){SIGN_WARNING, "in quarantine"};
+    if (n->log != LOG_CURRENT || n->disk_low)
+        return (struct standing){SIGN_WARNING, "disk full or slow"};
+    if (n->state == NODE_PAUSED && n->drain == DRAIN_COMPLETED && standing_runs_nothing(c, n))
+        return (struct standing){SIGN_OFF, "drained"};
+    if (n->state == NODE_PAUSED)
+        return (struct standing){n->drain == DRAIN_FAILED ? SIGN_WARNING : SIGN_OFF, "Paused"};
+    return (struct standing){SIGN_OK, "Up"};
+}

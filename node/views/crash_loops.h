@@ -1,0 +1,35 @@
+/* Finds resources that fail again and again. A restart wipes a failure from the state, so this
+ * reads the events that the state keeps; they are equal on all nodes. Pure. */
+#ifndef HOLDFAST_NODE_VIEWS_CRASH_LOOPS_H
+#define HOLDFAST_NODE_VIEWS_CRASH_LOOPS_H
+
+#include "base/value.h"
+#include "groupmgr/groupmgr.h"
+
+enum {
+    STREAK_FAILURES_MIN = 3,
+    STREAK_QUIET_MS = 10 * 60 * 1000, /* A streak is over after this time without a failure. */
+};
+
+/* The failures of one resource since its last quiet time, or since a client started it. */
+struct streak {
+    uint64_t resource;
+    unsigned count;
+    uint64_t first_ms, last_ms;
+    const struct event *last; /* Borrowed from the state; NULL: not kept any more. */
+};
+
+struct streaks {
+    struct streak *items;
+    unsigned count;
+};
+
+/* Read the events of `c`. The result is in `a`. */
+struct streaks streaks_find(const struct cluster *c, struct arena *a);
+
+/* Get the longest streak in `g` that has STREAK_FAILURES_MIN failures and is not over at `now_ms`.
+ * Returns false if there is none. */
+bool streak_of_group(const struct streaks *all, const struct group *g, uint64_t now_ms,
+                     struct streak *ret);
+
+#endif

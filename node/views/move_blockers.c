@@ -1,0 +1,105 @@
+#include "node/views/move_blockers.h"
+
+#include <string.h>
+
+#include "base/error.h"
+#include "groupmgr/exclusions.h"
+
+enum { NODES_TOLD_MAX = 4 };
+
+/* Find a resource of `g` that does not have `node` among its possible owners. */
+static const struct resource *impossible_on(const struct group *g, uint32_t node)
+{
+    for (unsigned i = 0; i < g->resource_count; i++)
+        if (!resource_possible_on(g->resources[i], node))
+            return g->resources[i];
+    return NULL;
+}
+
+static const struct resource *pinned_resource(const struct group *g)
+{
+    for (unsigned i = 0; i < g->resource_count; i++) {
+        const struct resource *r = g->resources[i];
+
+        if (r->possible != NULL && r->possible_count == 1 && r->possible[0] == g->owner)
+            return r;
+    }
+    return NULL;
+}
+
+/* Tell a lasting obstacle first: resuming a node does not help if it is no possible owner. */
+static const char *exclusion_text(const struct cluster *c, const struct group *g,
+                                  const struct candidate *excluded, struct arena *a)
+{
+    const char *node = cluster_node_name(c, excluded->node);
+    const struct resource *r = impossible_on(g, excluded->node);
+    struct phrase phrase;
+
+    if (excluded->rule == PLACEMENT_WITNESS)
+        return arena_printf(a, "%s is a witness", node);
+    if (r != NULL)
+        return arena_printf(a, "%s is no possible owner of %s", node, r->name);
+    if (excluded->rule == PLACEMENT_TYPE_MISSING)
+        return arena_printf(a, "%s lacks the type %s", node, g->resources[excluded->value]->type);
+    if (excluded->rule == PLACEMENT_REFUSED_BY_HANDLER)
+        return arena_printf(a, "%s could not come online on %s",
+                            g->resources[excluded->value]->name, node);
+    return arena_printf(
+        a, "%s %s", node,
+        placement_rule_text(excluded->rule, cluster_node_name(c, g->owner), &phrase));
+}
+
+const char *staying_reason(const struct cluster *c, const struct group *g, struct arena *a)
+{
+    struct candidate others[NODES_MAX];
+    const struct resource *pinned = pinned_resource(g);
+
+    if (pinned != NULL)
+        return arena_printf(a, "%s may run only on %s", pinned->name,
+                            cluster_node_name(c, g->owner));
+    unsigned count = group_exclusions(c, g, others);
+    for (unsigned i = 0; i < count; i++)
+        if (others[i].rule == PLACEMENT_CHOSEN)
+            return NULL;
+    const char *text = count == 0 ? "there is no other node" : "";
+    for (unsigned i = 0; i < count && i < NODES_TOLD_MAX; i++)
+        text = arena_printf(a, "%s%s%s", text, i == 0 ? "" : "; ",
+                            exclusion_text(c, g, &others[i], a));
+    if (count > NODES_TOLD_MAX)
+        text = arena_printf(a, "%s; and %u more cannot take it", text, count - NODES_TOLD_MAX);
+    return text;
+}
+
+const char *staying_after_drain(const struct cluster *c, const struct group *g, struct arena *a)
+{
+    const struct node *owner = cluster_node(c, g->owner);
+    bool heeds_locks = (owner->drain_flags & NODE_PAUSE_REMAIN_ON_PAUSED_NODE_ON_MOVE_ERROR) != 0;
+
+    if (owner->drain != DRAIN_FAILED)
+        return NULL;
+    if (g->drain_failed)
+        return g->why.cause == CAUSE_STAYED_ONLINE ? "it could not be stopped, and runs on"
+                                                   : "its move failed, and it came back";
+    for (unsigned i = 0; heeds_locks && i < g->resource_count; i++)
+        if (g->resources[i]->locked)
+            return arena_printf(a, "%s is locked", g->resources[i]->name);
+    const char *reason = staying_reason(c, g, a);
+    return reason != NULL ? reason : "it could not move then, and can now";
+}
+
+/* A reply has no room for more than its detail, so the group's name is taken from there. */
+const char *staying_behind_refusal(const struct cluster *c, const struct reply *reply,
+                                   struct arena *a)
+{
+    static const char words[] = "no other node can take ";
+
+    if (strncmp(reply->detail, words, strlen(words)) != 0)
+        return NULL;
+    if (reply->code == ERROR_CLUSTER_NODE_DOWN)
+        return "all other nodes are paused, down or take no groups";
+    if (reply->code != ERROR_HOST_NODE_NOT_AVAILABLE)
+        return NULL;
+    const struct group *g = cluster_group_by_name(c, reply->detail + strlen(words));
+    const char *reason = g != NULL ? staying_reason(c, g, a) : NULL;
+    return reason != NULL ? reason : "no node is available";
+}

@@ -1,0 +1,71 @@
+#include "node/views/quorum.h"
+
+#include "base/clock.h"
+#include "consensus/consensus.h"
+#include "node/peers/self_report.h"
+#include "node/stories/renewal_gaps.h"
+
+bool majority_is_stalled(const struct view *v)
+{
+    uint64_t heard_ms = consensus_progress_ms(v->consensus);
+    struct consensus_end end;
+
+    if (consensus_leader(v->consensus) == 0 || heard_ms == 0)
+        return false;
+    consensus_log_end(v->consensus, &end);
+    return end.index > end.committed &&
+           silence_outlasts_leases(v->cluster, heard_ms, clock_boot_ms());
+}
+
+bool majority_stands(const struct view *v)
+{
+    return consensus_leader(v->consensus) != 0 && !majority_is_stalled(v);
+}
+
+static unsigned count_all_voters(const struct view *v)
+{
+    struct consensus_server server;
+    unsigned count = 0;
+
+    for (unsigned i = 0; consensus_server_at(v->consensus, i, &server); i++)
+        count += server.role == CONSENSUS_VOTER;
+    return count;
+}
+
+/* Get the voters that are up and not in `down`, and return their number. */
+static unsigned find_voters(const struct view *v, uint64_t down, const struct node *ret[NODES_MAX])
+{
+    enum consensus_role role;
+    unsigned count = 0;
+
+    for (const struct node *n = NULL; (n = cluster_next_node(v->cluster, n)) != NULL; down >>= 1)
+        if (n->state != NODE_DOWN && (down & 1) == 0 &&
+            consensus_role_of(v->consensus, n->id, &role) && role == CONSENSUS_VOTER)
+            ret[count++] = n;
+    return count;
+}
+
+void majority_count_voters(const struct view *v, unsigned *ret_all, unsigned *ret_up)
+{
+    const struct node *up[NODES_MAX];
+
+    *ret_all = count_all_voters(v);
+    *ret_up = find_voters(v, 0, up);
+}
+
+bool majority_outlives(const struct view *v, uint64_t down)
+{
+    const struct node *left[NODES_MAX];
+    unsigned count = find_voters(v, down, left), half = count_all_voters(v) / 2;
+
+    for (unsigned i = 0; i < count; i++) {
+        unsigned votes = 0;
+
+        for (unsigned k = 0; k < count; k++)
+            votes += !exposure_misses(v->exposure, left[i], left[k]) &&
+                     !exposure_misses(v->exposure, left[k], left[i]);
+        if (votes > half)
+            return true;
+    }
+    return false;
+}

@@ -1,0 +1,148 @@
+#include "node/views/redact.h"
+
+#include <inttypes.h>
+
+#include "base/bytes.h"
+#include "base/secret.h"
+#include "node/calls/type_search.h"
+#include "resources/schema/types.h"
+
+const struct type *secrets_type_of(const struct cluster *c, const struct resource *r,
+                                   struct arena *a)
+{
+    const struct type *t = type_find(r->type), *member = NULL;
+
+    if (t != NULL && t->family != NULL && r->property_count + r->in_force_count > 0)
+        member = member_kept(c, r->type, a);
+    return member != NULL ? member : t;
+}
+
+static const struct type_property *described(const struct type *t, const char *name)
+{
+    return t != NULL ? type_find_property(t, name) : NULL;
+}
+
+bool property_is_secret(const struct type *t, const char *name)
+{
+    const struct type_property *p = described(t, name);
+
+    return p != NULL ? p->secret : !property_is_common(name);
+}
+
+bool fence_value_is_secret(const char *name)
+{
+    return !fence_value_is_ours(name) && !secret_may_show(name);
+}
+
+const char *value_masked(const char *value)
+{
+    return secret_path(value) != NULL ? value : SECRET_MASK;
+}
+
+/* Get the length of "NAME=" in an item of property `p`; 0 if its items have no names. */
+static size_t name_len(const struct type *t, const struct property *p, const char *item)
+{
+    const struct type_property *known = described(t, p->name);
+    const char *equals = known != NULL && known->assignments ? strchr(item, '=') : NULL;
+
+    return equals != NULL ? (size_t)(equals - item) + 1 : 0;
+}
+
+struct property property_masked(const struct type *t, const struct property *p, struct arena *a)
+{
+    struct property masked = {.name = p->name, .type = p->type};
+    struct bytes text = BYTES_INIT;
+
+    if ((p->type != PROPERTY_DWORD && p->text_len == 0) || !property_is_secret(t, p->name))
+        return *p;
+    if (p->type == PROPERTY_DWORD) {
+        masked.type = PROPERTY_SZ;
+        bytes_append(&text, SECRET_MASK, sizeof SECRET_MASK);
+    }
+    for (size_t at = 0; p->type != PROPERTY_DWORD && at < p->text_len;
+         at += strlen(p->text + at) + 1) {
+        size_t len = name_len(t, p, p->text + at);
+        const char *shown = value_masked(p->text + at + len);
+
+        bytes_append(&text, p->text + at, len);
+        bytes_append(&text, shown, strlen(shown) + 1);
+    }
+    masked.text = arena_strndup(a, (const char *)text.data, text.len);
+    masked.text_len = text.len - (masked.type == PROPERTY_SZ);
+    bytes_release(&text);
+    return masked;
+}
+
+/* ------------------------------------------------------------------ visiting */
+
+struct visit {
+    secret_visitor visitor;
+    void *data;
+    struct secret_place place;
+    struct arena arena;
+};
+
+static bool visit_property(struct visit *v, const struct type *t, const struct property *p)
+{
+    bool goes_on = true;
+
+    if (!property_is_secret(t, p->name))
+        return true;
+    v->place.name = p->name;
+    if (p->type == PROPERTY_DWORD) {
+        v->place.value = arena_printf(&v->arena, "%" PRIu32, p->dword);
+        return v->visitor(&v->place, v->data);
+    }
+    for (size_t at = 0; goes_on && at < p->text_len; at += strlen(p->text + at) + 1) {
+        size_t len = name_len(t, p, p->text + at);
+
+        v->place.name = len > 0 ? arena_strndup(&v->arena, p->text + at, len - 1) : p->name;
+        v->place.value = p->text + at + len;
+        goes_on = v->visitor(&v->place, v->data);
+    }
+    return goes_on;
+}
+
+bool secrets_visit_resource(const struct cluster *c, const struct resource *r, secret_visitor visit,
+                            void *data)
+{
+    struct visit v = {.visitor = visit, .data = data, .place.resource = r};
+    const struct type *t = secrets_type_of(c, r, &v.arena);
+    bool goes_on = true;
+
+    for (unsigned i = 0; goes_on && i < r->property_count; i++)
+        goes_on = visit_property(&v, t, &r->properties[i]);
+    v.place.is_former = true;
+    for (unsigned i = 0; goes_on && i < r->in_force_count; i++)
+        goes_on = visit_property(&v, t, &r->in_force[i]);
+    arena_release(&v.arena);
+    return goes_on;
+}
+
+bool secrets_visit(const struct cluster *c, secret_visitor visit, void *data)
+{
+    for (const struct fence_device *d = NULL; (d = cluster_next_fence_device(c, d)) != NULL;) {
+        for (const struct fence_value *v = d->values; v < d->values + d->value_count; v++) {
+            const struct secret_place place = {.device = d, .name = v->name, .value = v->value};
+
+            if (fence_value_is_secret(v->name) && !visit(&place, data))
+                return false;
+        }
+    }
+    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
+        for (unsigned i = 0; i < g->resource_count; i++)
+            if (!secrets_visit_resource(c, g->resources[i], visit, data))
+                return false;
+    return true;
+}
+
+static bool names_file(const struct secret_place *place, void *data)
+{
+    (void)data;
+    return secret_path(place->value) != NULL;
+}
+
+bool secrets_are_in(const struct cluster *c)
+{
+    return !secrets_visit(c, names_file, NULL);
+}

@@ -1,0 +1,57 @@
+/* Keeps the secrets of resources and fence devices from callers: which properties are secret, how
+ * they are shown, and what becomes of a mask that is written back.
+ *
+ * Invariant: no answer depends on the value of a secret, except that a value "file:/path" is shown.
+ * Texts of services and agents have their secrets struck out before they get into the state
+ * (resources/os/secret_values.h). Any thread that may read the state. */
+#ifndef HOLDFAST_NODE_VIEWS_REDACT_H
+#define HOLDFAST_NODE_VIEWS_REDACT_H
+
+#include "base/value.h"
+#include "groupmgr/groupmgr.h"
+
+struct building;
+struct type;
+
+/* Get the type by which the properties of `r` are judged; NULL if it is unknown. A member of a
+ * family whose description the state lacks is judged by its family. */
+const struct type *secrets_type_of(const struct cluster *c, const struct resource *r,
+                                   struct arena *a);
+/* Return whether the private property `name` is secret. It is unless `t` says otherwise. */
+bool property_is_secret(const struct type *t, const char *name);
+bool fence_value_is_secret(const char *name);
+/* Get `p` as callers see it; its text is in `a` or borrowed from `p`. */
+struct property property_masked(const struct type *t, const struct property *p, struct arena *a);
+/* Get the mask for `value`, or `value` itself if it names a file. */
+const char *value_masked(const char *value);
+
+/* One secret of the state. Everything is borrowed during the visit. */
+struct secret_place {
+    const struct resource *resource; /* NULL: it is of `device`. */
+    const struct fence_device *device;
+    const char *name;  /* Of the property, or of the item of the property Secrets. */
+    const char *value; /* As it is set. */
+    bool is_former;    /* The value is no longer set, but the resource still runs with it. */
+};
+/* Returns whether to go on. */
+typedef bool (*secret_visitor)(const struct secret_place *place, void *data);
+/* Visit the secrets of `r`, or those of the whole state. Return false if the visitor has. */
+bool secrets_visit_resource(const struct cluster *c, const struct resource *r, secret_visitor visit,
+                            void *data);
+bool secrets_visit(const struct cluster *c, secret_visitor visit, void *data);
+/* Return whether the state has a secret itself, and not only the name of a file. */
+bool secrets_are_in(const struct cluster *c);
+
+/* ---------------------------------------------------------------- build_secrets.c */
+
+/* Return whether a property in the parameters of a call may be a mask. */
+bool secrets_mask_is_in(const struct value *params);
+/* Let each mask in b->cmd stand for the value that `r` has, and refuse a mask that stands for none.
+ * `r` is NULL for a new resource. */
+uint32_t build_resource_secrets(struct building *b, const struct type *t, const struct resource *r);
+/* Like build_resource_secrets(), for the fence device that b->cmd names. */
+uint32_t build_device_secrets(struct building *b);
+/* Warn of the secrets that the node knows which b->cmd evicts. */
+void build_warn_of_secrets(struct building *b);
+
+#endif

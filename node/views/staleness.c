@@ -1,0 +1,85 @@
+/* Shows how current this node's copy of the state is. Without a leader the copy is outdated, and
+ * even what it says about this node's own services may no longer be true. */
+#include "base/clock.h"
+#include "consensus/consensus.h"
+#include "node/config/config.h"
+#include "node/executor/executor.h"
+#include "node/views/private.h"
+#include "node/views/quorum.h"
+
+static bool has_services(const struct cluster *c, uint32_t node)
+{
+    const struct group *g = NULL;
+
+    while ((g = cluster_next_group(c, g)) != NULL)
+        for (unsigned i = 0; g->owner == node && i < g->resource_count; i++)
+            if (g->resources[i]->state != RESOURCE_OFFLINE &&
+                g->resources[i]->state != RESOURCE_FAILED)
+                return true;
+    return false;
+}
+
+/* Get the wall-clock time by which the monitor had ended all services of this node. That is one
+ * lease after the last entry arrived, because this node asked for its last renewal before that
+ * entry arrived; or later, if a service has used its TerminateBudget. Returns 0 if the time is in
+ * the future, or is unknown because this process has applied no entry or has no monitor. */
+static uint64_t ended_by_ms(const struct view *v, uint64_t heard_ms, uint64_t now_ms)
+{
+    const struct node *self = cluster_node(v->cluster, v->self);
+    uint64_t lease_ms = self != NULL ? self->life.lease_ms : 0;
+    uint64_t end_ms = v->executor != NULL ? executor_last_end_ms(v->executor) : 0;
+
+    if (lease_ms == 0 && v->config != NULL)
+        lease_ms = v->config->timing.lease_ms;
+    if (heard_ms == 0 || lease_ms == 0 || end_ms == 0 || heard_ms + lease_ms > now_ms)
+        return 0;
+    if (end_ms < heard_ms + lease_ms)
+        end_ms = heard_ms + lease_ms;
+    return clock_wall_ms() - (now_ms - end_ms);
+}
+
+static const char *name_or_configured(const char *name, const char *configured)
+{
+    return name != NULL && name[0] != '\0' ? name : configured;
+}
+
+uint64_t view_copy_as_of_ms(const struct view *v)
+{
+    uint64_t heard_ms = consensus_arrived_ms(v->consensus);
+
+    return heard_ms != 0 ? clock_wall_ms() - (clock_boot_ms() - heard_ms) : 0;
+}
+
+bool view_copy_has_data(const struct view *v)
+{
+    struct consensus_end end;
+
+    consensus_log_end(v->consensus, &end);
+    return end.index > 1; /* The first entry of a log is its configuration, which is not data. */
+}
+
+void view_copy(const struct view *v, struct sink *s)
+{
+    if (v->consensus == NULL) {
+        sink_str(s, "copy");
+        sink_nil(s);
+        return;
+    }
+    /* When the last applied entry came; 0: this process has applied none. */
+    uint64_t heard_ms = consensus_arrived_ms(v->consensus), now_ms = clock_boot_ms();
+    bool runs = v->executor != NULL && !executor_is_idle(v->executor);
+
+    sink_kv_map(s, "copy", 8);
+    sink_kv_str(s, "cluster",
+                name_or_configured(cluster_name(v->cluster),
+                                   v->config != NULL ? v->config->cluster : NULL));
+    sink_kv_str(
+        s, "node",
+        name_or_configured(view_node_name(v, v->self), v->config != NULL ? v->config->node : NULL));
+    sink_kv_bool(s, "quorum", majority_stands(v));
+    sink_kv_uint(s, "as_of_ms", view_copy_as_of_ms(v));
+    sink_kv_bool(s, "has_data", view_copy_has_data(v));
+    sink_kv_bool(s, "had_services", has_services(v->cluster, v->self));
+    sink_kv_bool(s, "runs_services", runs);
+    sink_kv_uint(s, "ended_by_ms", runs ? 0 : ended_by_ms(v, heard_ms, now_ms));
+}

@@ -1,0 +1,205 @@
+/* Resource types, and which nodes have them, as the API shows them. */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "node/calls/type_search.h"
+#include "node/views/private.h"
+#include "resources/schema/types.h"
+
+/* The meaning of a number: its unit, and the words for some numbers. */
+static void view_measure(const struct measure *m, struct sink *s)
+{
+    uint32_t count = 0;
+
+    for (const struct measure_word *w = m->words; w != NULL && w->word != NULL; w++)
+        count++;
+    sink_kv_str(s, "unit", m->unit != UNIT_NONE ? measure_unit_name(m->unit) : NULL);
+    sink_kv_map(s, "words", count);
+    for (uint32_t i = 0; i < count; i++)
+        sink_kv_uint(s, m->words[i].word, m->words[i].number);
+}
+
+static void view_common_property(const struct common_property *p, struct sink *s)
+{
+    static const char *const kinds[] = {
+        [PROPERTY_SZ] = "SZ", [PROPERTY_DWORD] = "DWORD", [PROPERTY_MULTI_SZ] = "MULTI_SZ"};
+    const struct common_meaning *m = common_meaning(OBJECT_RESOURCE, p->name);
+    char preset[16] = "";
+
+    if (p->type == PROPERTY_DWORD)
+        snprintf(preset, sizeof preset, "%u", p->preset);
+    sink_map(s, 7);
+    sink_kv_str(s, "name", p->name);
+    sink_kv_str(s, "type", kinds[p->type]);
+    sink_kv_str(s, "default", preset);
+    sink_kv_bool(s, "required", false);
+    sink_kv_str(s, "description", m->text);
+    view_measure(&m->measure, s);
+}
+
+static void view_own_property(const struct type_property *p, struct sink *s)
+{
+    sink_map(s, 11);
+    sink_kv_str(s, "name", p->name);
+    sink_kv_str(s, "type", type_property_kind_name(p->kind));
+    sink_kv_str(s, "default", p->default_text);
+    sink_kv_bool(s, "required", p->required);
+    sink_kv_str(s, "description", p->description);
+    view_measure(&p->measure, s);
+    sink_kv_bool(s, "secret", p->secret);
+    sink_kv_bool(s, "assignments", p->assignments);
+    sink_kv_uint(s, "min", p->min);
+    sink_kv_uint(s, "max", p->max);
+}
+
+/* Write the nodes that have said that they have the type or, unless `has`, that they lack it. */
+static void view_nodes_by_type(const struct view *v, const char *key, const char *type, bool has,
+                               struct sink *s)
+{
+    uint32_t ids[NODES_MAX];
+    unsigned count = 0;
+    const struct type_set *last = NULL;
+    bool last_has = false;
+
+    for (const struct node *n = NULL; (n = cluster_next_node(v->cluster, n)) != NULL;) {
+        if (n->types == NULL || n->witness)
+            continue;
+        if (n->types != last)
+            last_has = node_has_type(n, type);
+        last = n->types;
+        if (last_has == has)
+            ids[count++] = n->id;
+    }
+    view_node_names(v, key, ids, count, s);
+}
+
+void view_nodes_without(const struct view *v, const char *key, const char *type, struct sink *s)
+{
+    view_nodes_by_type(v, key, type, false, s);
+}
+
+enum { HEAD_PAIRS = 6 };
+static void view_head(const struct view *v, const char *name, const char *alias,
+                      const char *description, struct sink *s)
+{
+    sink_kv_str(s, "name", name);
+    sink_kv_str(s, "alias", alias);
+    sink_kv_str(s, "description", description);
+    sink_kv_str(s, "member_of", type_is_member(name) ? type_find(name)->name : NULL);
+    view_nodes_by_type(v, "nodes", name, true, s);
+    view_nodes_by_type(v, "missing_on", name, false, s);
+}
+
+void view_type(const struct view *v, const struct type *t, struct sink *s)
+{
+    uint32_t common_count = view_common_count(OBJECT_RESOURCE);
+
+    sink_map(s, HEAD_PAIRS + 10);
+    view_head(v, t->name, t->alias, t->description, s);
+    sink_kv_array(s, "common", common_count);
+    for (unsigned i = 0; i < common_count; i++)
+        sink_str(s, common_property(OBJECT_RESOURCE, i)->name);
+    sink_kv_array(s, "common_properties", common_count);
+    for (unsigned i = 0; i < common_count; i++)
+        view_common_property(common_property(OBJECT_RESOURCE, i), s);
+    sink_kv_array(s, "properties", t->property_count);
+    for (unsigned i = 0; i < t->property_count; i++)
+        view_own_property(&t->properties[i], s);
+    sink_kv_str(s, "family", t->family);
+    sink_kv_str(s, "shorthand", t->shorthand);
+    sink_kv_str(s, "shorthand_property", t->shorthand_property);
+    sink_kv_uint(s, "looks_alive_ms", t->looks_alive_ms);
+    sink_kv_uint(s, "is_alive_ms", t->is_alive_ms);
+    sink_kv_uint(s, "ending_ms", type_ending_ms(t, NULL));
+    sink_str(s, "instruction");
+    if (!type_takes_instruction(t)) {
+        sink_nil(s);
+        return;
+    }
+    sink_map(s, 4);
+    sink_kv_uint(s, "max", t->instruction_max);
+    sink_kv_bool(s, "text", t->instruction_is_text);
+    view_measure(&t->instruction, s);
+}
+
+static int by_name(const void *a, const void *b)
+{
+    return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+/* Get the types that any node has, or that the state describes: ascending, each once. Those of
+ * `without`, which may be NULL, are left out. */
+static struct name_list all_names(const struct cluster *c, const struct node *without,
+                                  struct arena *a)
+{
+    const struct type_set *sets[NODES_MAX], *own = without != NULL ? without->types : NULL;
+    unsigned set_count = cluster_type_sets(c, sets), count = 0, kept = 0;
+    size_t most = TYPE_DESCRIPTIONS_MAX;
+    const char **names;
+
+    for (unsigned i = 0; i < set_count; i++)
+        most += sets[i]->count;
+    names = arena_alloc(a, most * sizeof *names);
+    for (unsigned i = 0; i < set_count; i++)
+        for (unsigned k = 0; sets[i] != own && k < sets[i]->count; k++)
+            if (without == NULL || !node_has_type(without, sets[i]->names[k]))
+                names[count++] = sets[i]->names[k];
+    for (const char *t = NULL; (t = cluster_next_described_type(c, t)) != NULL;)
+        if (without == NULL || !node_has_type(without, t))
+            names[count++] = t;
+    qsort(names, count, sizeof *names, by_name);
+    for (unsigned i = 0; i < count; i++)
+        if (kept == 0 || strcmp(names[kept - 1], names[i]) != 0)
+            names[kept++] = names[i];
+    return (struct name_list){names, kept};
+}
+
+/* A member has empty lists of properties here, for programs that expect them of every type. */
+static void view_member(const struct view *v, const char *name, struct sink *s)
+{
+    struct arena a = {0};
+    const struct type *t = member_kept(v->cluster, name, &a);
+
+    sink_map(s, HEAD_PAIRS + 4);
+    view_head(v, name, name, t != NULL ? t->description : "", s);
+    sink_kv_bool(s, "in_use", t != NULL);
+    sink_kv_array(s, "common", 0);
+    sink_kv_array(s, "common_properties", 0);
+    sink_kv_array(s, "properties", 0);
+    arena_release(&a);
+}
+
+void view_types(const struct view *v, struct sink *s)
+{
+    struct arena a = {0};
+    struct name_list names = all_names(v->cluster, NULL, &a);
+    uint32_t members = 0;
+
+    for (unsigned i = 0; i < names.count; i++)
+        members += type_is_member(names.items[i]);
+    sink_array(s, type_count() + members);
+    for (unsigned i = 0; i < type_count(); i++)
+        view_type(v, type_at(i), s);
+    for (unsigned i = 0; i < names.count; i++)
+        if (type_is_member(names.items[i]))
+            view_member(v, names.items[i], s);
+    arena_release(&a);
+}
+
+void view_node_types(const struct view *v, const struct node *n, struct sink *s)
+{
+    struct arena a = {0};
+    struct name_list missing = {0};
+
+    sink_str(s, "types");
+    if (n->types == NULL) {
+        sink_nil(s);
+    } else {
+        sink_uint(s, n->types->count);
+        missing = all_names(v->cluster, n, &a);
+    }
+    sink_kv_array(s, "types_missing", missing.count);
+    for (unsigned i = 0; i < missing.count; i++)
+        sink_str(s, missing.items[i]);
+    arena_release(&a);
+}

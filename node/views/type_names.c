@@ -1,0 +1,78 @@
+/* Names and descriptions of the members of families: see type_search.h. */
+#include "net/msgpack.h"
+#include "node/calls/type_search.h"
+#include "resources/schema/types.h"
+
+const char *type_spelling_in(const struct type_set *set, const char *name)
+{
+    const char *found = NULL;
+
+    for (unsigned i = 0; set != NULL && i < set->count; i++)
+        if (strcmp(set->names[i], name) == 0 || (found == NULL && name_equal(set->names[i], name)))
+            found = set->names[i];
+    return found;
+}
+
+const char *type_spelling(const struct cluster *c, const char *name)
+{
+    const struct type_set *sets[NODES_MAX];
+    unsigned count = cluster_type_sets(c, sets);
+    const char *found = NULL;
+
+    for (unsigned i = 0; i < count; i++) {
+        const char *one = type_spelling_in(sets[i], name);
+
+        if (one != NULL && (found == NULL || strcmp(one, name) == 0))
+            found = one;
+    }
+    for (const char *t = NULL; found == NULL && (t = cluster_next_described_type(c, t)) != NULL;)
+        if (name_equal(t, name))
+            found = t;
+    return found;
+}
+
+/* Add the properties of the family that `t` lacks: the node that has described it may run another
+ * build. Returns false if `t` has one of another kind, which the family's code could not read. */
+static bool inherit(struct type *t, const struct type *family, struct arena *a)
+{
+    struct type_property *all =
+        arena_alloc(a, ((size_t)t->property_count + family->property_count + 1) * sizeof *all);
+
+    memcpy(all, t->properties, t->property_count * sizeof *all);
+    t->properties = all;
+    for (unsigned i = 0; i < family->property_count; i++) {
+        const struct type_property *own = type_find_property(t, family->properties[i].name);
+
+        if (own == NULL)
+            all[t->property_count++] = family->properties[i];
+        else if (own->kind != family->properties[i].kind)
+            return false;
+        else /* A description does not carry levels. */
+            all[own - all].level = family->properties[i].level;
+    }
+    t->level = family->level;
+    t->driver = family->driver;
+    t->ending_ms_for = family->ending_ms_for;
+    return true;
+}
+
+const struct type *member_read(const char *name, struct blob description, struct arena *a)
+{
+    const struct type *family = type_find(name);
+    struct type *t = arena_alloc(a, sizeof *t);
+    const struct value *v;
+
+    if (family == NULL || description.len == 0 || description.len > TYPE_DESCRIPTION_BYTES_MAX ||
+        msgpack_read(description.data, description.len, a, &v) != 0 || !type_read(v, a, t) ||
+        !name_equal(t->name, name) || !inherit(t, family, a))
+        return NULL;
+    return t;
+}
+
+const struct type *member_kept(const struct cluster *c, const char *name, struct arena *a)
+{
+    struct blob kept;
+
+    kept.data = cluster_type_description(c, name, &kept.len);
+    return kept.data != NULL ? member_read(name, kept, a) : NULL;
+}

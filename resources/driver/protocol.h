@@ -1,0 +1,72 @@
+/* The messages between a monitor and a driver, over a socket of packets. Private to driven.c and
+ * resources/driver/.
+ *
+ * A driver is started as `PROGRAM serve`, `PROGRAM clean-up` or `PROGRAM control`, with the
+ * descriptors of resources/guardian/guardian.h. Its orders are in the file of holds, as MessagePack:
+ *
+ *   {type, node, group, resource, dir, cgroup, id, token, budget_ms, properties,
+ *    instruction: a number or a text, if one was given, destination, destination_host,
+ *    state_paths, kill_after_ms, must_stop, run, last_run}
+ *
+ * The daemon starts `PROGRAM could-start` with such an order on standard input
+ * (resources/driver/standby_question.h). The driver prints what this node lacks, or nothing.
+ *
+ * The first order is that to come online. After an upgrade a monitor is older than the drivers
+ * that it starts: numbers stay, members are only added at the end, and each side ignores what it
+ * does not know. */
+#ifndef HOLDFAST_RESOURCES_DRIVER_LINK_H
+#define HOLDFAST_RESOURCES_DRIVER_LINK_H
+
+#include <stdint.h>
+
+enum driver_verb {
+    DRIVER_ONLINE = 1,
+    DRIVER_FIND, /* Find what a former driver has brought online. */
+    DRIVER_OFFLINE,
+    DRIVER_LOOKS_ALIVE,
+    DRIVER_IS_ALIVE,
+    /* No call, and never answered: it follows a DRIVER_OFFLINE; see driver_stop_is_withdrawn(). */
+    DRIVER_WITHDRAW,
+    DRIVER_MAINTENANCE, /* No call, and never answered: `in_maintenance` has changed. */
+};
+
+struct driver_call {
+    uint32_t verb;
+    uint32_t number; /* Repeated in all messages about this call. */
+    uint64_t order;  /* Offset of the newest order. */
+    uint64_t in_maintenance;
+};
+
+enum driver_outcome {
+    DRIVER_DONE = 1, /* With a code: not as it was told; see driver_deviate(). */
+    DRIVER_FAILED,
+    DRIVER_NOT_HERE,     /* online(): it is useless to try again on this node. */
+    DRIVER_NOWHERE,      /* online(): it is useless to try again on any node. */
+    DRIVER_STAYS_ONLINE, /* offline(): it could not be stopped as asked, and works on. */
+    DRIVER_ENDED,        /* While online: it has stopped by itself, and that is no failure. */
+};
+
+enum driver_news {
+    DRIVER_READY = 1, /* A new driver takes calls now; it has thrown away all earlier ones. */
+    DRIVER_ANSWER,    /* value: enum driver_outcome; code, text */
+    DRIVER_EVENT,     /* An outcome as in DRIVER_ANSWER, but without a call. */
+    DRIVER_PROGRESS,  /* value: how many ms may pass until the next message; text */
+    DRIVER_PID,       /* value */
+    DRIVER_EMBEDDED,  /* value: 1 failed, 0 well again; text */
+    DRIVER_LOCKED,    /* value */
+    DRIVER_NOTICE,    /* value: topic; code: enum notice_level; text, or "" to drop the notice */
+};
+
+enum notice_level { NOTICE_INFO, NOTICE_WARNING };
+
+enum { DRIVER_TEXT_BYTES = 496, DRIVER_TOPICS = 4 };
+
+struct driver_message {
+    uint32_t news;
+    uint32_t number; /* Of the call, or of the last one. */
+    uint32_t value;
+    uint32_t code;
+    char text[DRIVER_TEXT_BYTES];
+};
+
+#endif

@@ -1,0 +1,124 @@
+#include "resources/driver/standby_question.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <pwd.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/os/script_flaw.h"
+#include "net/msgpack.h"
+#include "resources/holds/mount_table.h"
+
+enum { LINKS_MAX = 40 };
+
+const struct value *standby_read_question(struct arena *a)
+{
+    struct bytes encoded = BYTES_INIT;
+    const struct value *question;
+    char piece[4096];
+
+    for (ssize_t n; (n = read(STDIN_FILENO, piece, sizeof piece)) > 0;)
+        bytes_append(&encoded, piece, (size_t)n);
+    if (encoded.len == 0 || msgpack_read(encoded.data, encoded.len, a, &question) != 0)
+        question = NULL;
+    bytes_release(&encoded);
+    return question;
+}
+
+/* Like realpath(), but the path and the targets of its links need not exist. */
+static const char *resolve(const char *path, struct arena *a)
+{
+    char *rest = arena_printf(a, "%s", path), target[PATH_MAX];
+    const char *done = "";
+    unsigned links = 0;
+
+    while (rest != NULL) {
+        const char *name = strsep(&rest, "/"), *next = arena_printf(a, "%s/%s", done, name);
+        ssize_t len = links < LINKS_MAX ? readlink(next, target, sizeof target) : -1;
+        const char *slash = strrchr(done, '/');
+
+        if (len > 0) {
+            links++;
+            rest = arena_printf(a, "%.*s/%s", (int)len, target, rest != NULL ? rest : "");
+            done = target[0] == '/' ? "" : done;
+        } else if (strcmp(name, "..") == 0) {
+            done = slash != NULL ? arena_strndup(a, done, (size_t)(slash - done)) : "";
+        } else if (name[0] != '\0' && strcmp(name, ".") != 0) {
+            done = next;
+        }
+    }
+    return done[0] != '\0' ? done : "/";
+}
+
+/* Return whether `path` is where only packages and administrators put programs. */
+static bool is_installed_program(const char *path)
+{
+    static const char *const places[] = {"/bin",      "/sbin",          "/usr/bin",
+                                         "/usr/sbin", "/usr/local/bin", "/usr/local/sbin"};
+
+    for (size_t i = 0; i < sizeof places / sizeof places[0]; i++)
+        if (path_is_within(path, places[i]))
+            return true;
+    return false;
+}
+
+bool standby_may_be_provided(const struct value *question, const char *path)
+{
+    const struct value *mounts = value_get_array(question, "mounts");
+    bool provided = value_is_true(question, "has_maker");
+    struct arena a = {0};
+
+    if (path == NULL)
+        return provided;
+    path = resolve(path, &a);
+    provided = provided && !is_installed_program(path);
+    for (uint32_t i = 0; !provided && mounts != NULL && i < mounts->len; i++)
+        provided = mounts->items[i].type == VALUE_STR &&
+                   path_is_within(path, resolve(mounts->items[i].str, &a));
+    arena_release(&a);
+    return provided;
+}
+
+const char *standby_lacks_file(const struct value *question, const char *what, const char *path,
+                               struct arena *a)
+{
+    /* Other errors prove nothing: an NFS server may deny root what it allows the service's user. */
+    if (path[0] != '/' || access(path, F_OK) == 0 || (errno != ENOENT && errno != ENOTDIR) ||
+        standby_may_be_provided(question, path))
+        return NULL;
+    return arena_printf(a, "%s %s does not exist", what, path);
+}
+
+const char *standby_lacks_program(const struct value *question, const char *path, struct arena *a)
+{
+    struct stat file;
+
+    if (path[0] != '/' || standby_may_be_provided(question, path))
+        return NULL;
+    if (stat(path, &file) != 0)
+        return standby_lacks_file(question, "the program", path, a);
+    bool is_executable =
+        S_ISREG(file.st_mode) && (file.st_mode & (S_IXUSR | S_IXGRP | S_IXOTH)) != 0;
+    const char *flaw = is_executable ? script_flaw(path) : "is not executable";
+    return flaw != NULL ? arena_printf(a, "the program %s %s", path, flaw) : NULL;
+}
+
+const char *standby_lacks_secret(const struct value *question, struct arena *a)
+{
+    const struct value *files = value_get_array(question, "secret_files");
+    const char *lack = NULL;
+
+    for (uint32_t i = 0; lack == NULL && files != NULL && i < files->len; i++)
+        if (files->items[i].type == VALUE_STR)
+            lack = standby_lacks_file(question, "the secret file", files->items[i].str, a);
+    return lack;
+}
+
+const char *standby_lacks_user(const char *user, struct arena *a)
+{
+    if (user[0] == '\0' || getpwnam(user) != NULL)
+        return NULL;
+    return arena_printf(a, "the user %s does not exist", user);
+}

@@ -1,0 +1,28 @@
+/* The question whether a resource could start on this node, in the process that answers it. It is
+ * an order (resources/driver/protocol.h) with more fields:
+ *
+ *   mounts        the directories at which other resources of the group mount file systems
+ *   has_maker     the resource depends on a program, which may create files, devices or links
+ *   secret_files  the files that hold its secrets
+ *
+ * These functions may block. */
+#ifndef HOLDFAST_RESOURCES_STANDBY_QUESTION_H
+#define HOLDFAST_RESOURCES_STANDBY_QUESTION_H
+
+#include "base/value.h"
+
+/* Read the question from standard input into `a`; NULL if it is malformed. */
+const struct value *standby_read_question(struct arena *a);
+/* Return whether another resource may provide `path`, or the target of a symbolic link in it. NULL
+ * stands for something without a path. */
+bool standby_may_be_provided(const struct value *question, const char *path);
+
+/* Each of these gets what this node lacks, in `a`; NULL if nothing, or if only a start can tell.
+ * `what` names the path for operators. An empty or relative path lacks nothing. */
+const char *standby_lacks_file(const struct value *question, const char *what, const char *path,
+                               struct arena *a);
+const char *standby_lacks_program(const struct value *question, const char *path, struct arena *a);
+const char *standby_lacks_secret(const struct value *question, struct arena *a);
+const char *standby_lacks_user(const char *user, struct arena *a);
+
+#endif

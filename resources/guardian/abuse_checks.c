@@ -1,0 +1,154 @@
+/* Tells guardians when to look whether their service harms the node (child_abuse.c). A guardian
+ * does not poll: a node has a thousand of them.
+ *
+ * Output: each guardian adds a watch on its log, for one write, to the monitor's inotify(7). The
+ * monitor thus never touches the file.
+ *
+ * Tasks: the controller pids is often not to be had (cgroup_limits.h). So the monitor follows the
+ * number of all tasks of the machine. Whenever that has grown by much, each guardian counts its
+ * own. A service that forks without end gets further than its limit, by what it forks meanwhile. */
+#include <linux/sockios.h>
+#include <stdio.h>
+#include <sys/inotify.h>
+#include <sys/ioctl.h>
+#include <sys/resource.h>
+#include <sys/sysinfo.h>
+#include <unistd.h>
+
+#include "resources/guardian/private.h"
+
+enum {
+    TICK_MS = 50,
+    TASKS_SHARE = 4,     /* A service may have this part of the tasks that there can be, */
+    TASKS_MAX_MIN = 512, /* but at least so many. */
+    COUNTS_TO_MAX = 8,   /* How often guardians count while a service grows to its limit. */
+};
+
+static uint64_t least_with(uint64_t least, const char *path)
+{
+    FILE *f = fopen(path, "re");
+    unsigned long number;
+
+    if (f == NULL)
+        return least;
+    if (fscanf(f, "%lu", &number) == 1 && number < least)
+        least = number;
+    fclose(f);
+    return least;
+}
+
+static uint32_t find_tasks_max(void)
+{
+    uint64_t least = UINT32_MAX;
+    struct rlimit limit;
+
+    if (getrlimit(RLIMIT_NPROC, &limit) == 0 && limit.rlim_cur < least)
+        least = limit.rlim_cur;
+    least = least_with(least, "/proc/sys/kernel/pid_max");
+    least = least_with(least, "/proc/sys/kernel/threads-max");
+    return least / TASKS_SHARE > TASKS_MAX_MIN ? (uint32_t)(least / TASKS_SHARE) : TASKS_MAX_MIN;
+}
+
+static uint16_t machine_tasks(void)
+{
+    struct sysinfo info = {0};
+
+    sysinfo(&info);
+    return info.procs;
+}
+
+/* Any order cancels a start, and a guardian that reads nothing must keep room for the order to
+ * kill. */
+static bool may_be_asked(const struct guardian *g)
+{
+    int unread;
+
+    return g->pid != 0 && !g->lost && !g->ended && (g->duty != DUTY_NOT_YET || g->plan.only_undo) &&
+           ioctl(g->fd, SIOCOUTQ, &unread) == 0 && unread == 0;
+}
+
+static void on_tick(void *data)
+{
+    struct guardians *gs = data;
+    struct guardians_watch *w = &gs->watch;
+    uint16_t tasks = machine_tasks();
+    int grown = (int)w->grown + (int16_t)(tasks - w->tasks);
+
+    w->tasks = tasks;
+    w->grown = grown > 0 ? (unsigned)grown : 0;
+    if (gs->count == 0)
+        loop_timer_stop(&w->tick);
+    if (w->grown < w->tasks_max / COUNTS_TO_MAX)
+        return;
+    w->grown = 0;
+    for (struct guardian *g = gs->first; g != NULL; g = g->next)
+        if (may_be_asked(g))
+            guardian_say(g, GUARDIAN_COUNT_TASKS, 0);
+}
+
+static void pass_on(struct guardians *gs, int watch)
+{
+    for (struct guardian *g = gs->first; g != NULL; g = g->next) {
+        if (g->log_watch != watch || g->ended)
+            continue;
+        g->log_watch = 0;
+        guardian_say(g, GUARDIAN_LOOK_AT_LOG, 0);
+        return;
+    }
+    if (watch > gs->watch.unclaimed)
+        gs->watch.unclaimed = watch;
+}
+
+/* Each watch has one event, so the queue does not overflow. Events of files have no names. */
+static void on_written(uv_poll_t *poll, int status, int events)
+{
+    struct guardians *gs = poll->data;
+    struct inotify_event event;
+
+    (void)status;
+    (void)events;
+    for (unsigned i = 0; i < 64 && read(gs->watch.logs, &event, sizeof event) == sizeof event; i++)
+        if ((event.mask & IN_MODIFY) != 0)
+            pass_on(gs, event.wd);
+}
+
+/* The kernel counts watches upwards. A needless look does no harm. */
+void guardian_watches(struct guardian *g, int watch)
+{
+    g->log_watch = watch;
+    if (watch <= g->all->watch.unclaimed)
+        guardian_say(g, GUARDIAN_LOOK_AT_LOG, 0);
+}
+
+void guardians_watch_init(struct guardians *gs)
+{
+    gs->watch = (struct guardians_watch){.tasks_max = find_tasks_max(), .logs = -1};
+    loop_timer_init(&gs->watch.tick, gs->loop, gs);
+    gs->open_handles++;
+}
+
+/* A user has few instances of inotify, so a monitor takes one only when it runs a process. */
+void guardians_watch_begin(struct guardians *gs)
+{
+    struct guardians_watch *w = &gs->watch;
+
+    if (!loop_timer_is_pending(&w->tick)) {
+        w->tasks = machine_tasks();
+        loop_timer_start(&w->tick, on_tick, TICK_MS, TICK_MS);
+    }
+    if (w->logs >= 0 || (w->logs = inotify_init1(IN_CLOEXEC | IN_NONBLOCK)) < 0)
+        return;
+    uv_poll_init(gs->loop, &w->poll, w->logs);
+    w->poll.data = gs;
+    uv_poll_start(&w->poll, UV_READABLE, on_written);
+    gs->open_handles++;
+}
+
+void guardians_watch_close(struct guardians *gs, uv_close_cb closed)
+{
+    uv_close((uv_handle_t *)&gs->watch.tick.handle, closed);
+    if (gs->watch.logs < 0)
+        return;
+    uv_close((uv_handle_t *)&gs->watch.poll, closed);
+    close(gs->watch.logs);
+}

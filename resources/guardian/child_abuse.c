@@ -1,0 +1,135 @@
+/* Ends a service that harms its node: it floods its log, or forks without end. The monitor says
+ * when to look (abuse_checks.c). */
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <sys/inotify.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "resources/guardian/child.h"
+#include "resources/os/cgroup.h"
+#include "resources/os/tree.h"
+
+enum {
+    BURST_S = 8, /* A service may be this many seconds of output ahead of its rate. */
+    /* Pauses between looks at a log that keeps growing: usually, while it is a second ahead
+     * of its rate, and if it cannot be watched. */
+    LOOK_MS = 50,
+    LOOK_MS_SURPLUS = 10,
+    LOOK_MS_UNWATCHED = 500,
+};
+
+static void exceed(struct warden *w, struct guardian_message *m)
+{
+    m->news = GUARDIAN_EXCEEDED;
+    w->killing = true;
+    warden_kill_known(w);
+    warden_send(w, m);
+}
+
+/* Take the size from memory: the guardian must not wait for the log's disk. */
+static uint64_t log_size(const struct warden *w)
+{
+    struct statx s;
+
+    if (statx(w->log, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_SIZE, &s) != 0)
+        return w->output.size;
+    return s.stx_size;
+}
+
+void warden_watch_log(struct warden *w)
+{
+    w->output.size = log_size(w);
+    w->output.looked_ms = clock_boot_ms() - LOOK_MS;
+}
+
+/* Have the monitor woken by the next write, once; false if that cannot be. */
+static bool await_write(struct warden *w)
+{
+    char path[32];
+    int watch;
+
+    snprintf(path, sizeof path, "/proc/self/fd/%d", w->log);
+    watch = inotify_add_watch(w->output.watcher, path, IN_MODIFY | IN_ONESHOT);
+    if (watch >= 0)
+        warden_tell(w, GUARDIAN_WATCHES, watch, 0);
+    return watch >= 0;
+}
+
+/* Take from the surplus what the rate has allowed since the last look, and add what was written.
+ * In this order, so that a long silence earns nothing. */
+static void reckon(struct warden *w, uint64_t now_ms)
+{
+    struct warden_output *o = &w->output;
+    uint64_t per_ms = ((uint64_t)w->plan->output_mib_s << 20) / 1000, size = log_size(w);
+    uint64_t past_ms = now_ms - o->looked_ms;
+
+    o->surplus = o->surplus / per_ms > past_ms ? o->surplus - past_ms * per_ms : 0;
+    o->surplus += size >= o->size ? size - o->size : size; /* A smaller log was rotated. */
+    o->size = size;
+    o->looked_ms = now_ms;
+}
+
+void warden_look_at_log(struct warden *w)
+{
+    struct warden_output *o = &w->output;
+    uint64_t now_ms = clock_boot_ms(), burst_mib = (uint64_t)w->plan->output_mib_s * BURST_S;
+    bool is_soon = now_ms - o->looked_ms < LOOK_MS;
+    struct guardian_message m = {0};
+
+    if (w->plan->output_mib_s == 0)
+        return;
+    /* Watch first and measure afterwards, so that no write is missed. */
+    if (is_soon || w->undo_ms != 0)
+        o->look_ms = now_ms + LOOK_MS;
+    else
+        o->look_ms = await_write(w) ? 0 : now_ms + LOOK_MS_UNWATCHED;
+    reckon(w, now_ms);
+    if (o->surplus >> 20 >= w->plan->output_mib_s && o->look_ms != 0)
+        o->look_ms = now_ms + LOOK_MS_SURPLUS;
+    if (o->surplus >> 20 < burst_mib)
+        return;
+    snprintf(
+        m.text, sizeof m.text,
+        "it floods its log: %" PRIu64 " MiB more than the %" PRIu32 " MiB/s that it may write%s",
+        o->surplus >> 20, w->plan->output_mib_s, w->plan->driver == NULL ? " (OutputMax)" : "");
+    o->surplus = 0;
+    exceed(w, &m);
+}
+
+void warden_count_tasks(struct warden *w)
+{
+    struct guardian_message m = {0};
+    struct tree tree = {0};
+    size_t count;
+
+    if (w->plan->any_tasks || w->plan->limits[LIMIT_TASKS] != 0)
+        return;
+    /* Without a cgroup, threads are not counted. */
+    count = w->cgroup != NULL ? cgroup_count_tasks(w->cgroup) : tree_find(&tree, getpid(), NULL, 0);
+    tree_release(&tree);
+    if (count <= w->tasks_max)
+        return;
+    snprintf(m.text, sizeof m.text,
+             "it forks without end: %zu processes and threads, and it may have %" PRIu32 "%s",
+             count, w->tasks_max, w->plan->driver == NULL ? " (TasksMax)" : "");
+    exceed(w, &m);
+}
+
+void warden_remark_limits(const struct warden *w)
+{
+    struct guardian_message m = {.news = GUARDIAN_REMARK};
+
+    if (cgroup_limits_were_hit(&w->limits, LIMIT_MEMORY))
+        snprintf(m.text, sizeof m.text, "it ran out of memory (MemoryMax is %" PRIu32 " MiB)",
+                 w->plan->limits[LIMIT_MEMORY]);
+    else if (cgroup_limits_were_hit(&w->limits, LIMIT_TASKS))
+        snprintf(m.text, sizeof m.text,
+                 "it was refused a process or thread (TasksMax is %" PRIu32 ")",
+                 w->plan->limits[LIMIT_TASKS]);
+    else
+        return;
+    warden_send(w, &m);
+}

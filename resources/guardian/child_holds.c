@@ -1,0 +1,75 @@
+/* Ends what a driven resource holds (holds.h), after its guardian has killed its processes. */
+#include <poll.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "resources/guardian/child.h"
+#include "resources/holds/holds.h"
+#include "resources/holds/mount.h"
+
+enum {
+    CLEAN_UP_MS = 2000, /* Time for a driver's clean-up that no hold asks for. */
+    CLEAN_UP_LOOK_MS = 50,
+};
+
+/* End all that the driver holds, however long that takes. No driver may run. */
+static void end_holds(const struct warden *w)
+{
+    int fd = w->plan->driver->holds_fd;
+    struct hold mount;
+
+    for (int wait_ms = 1; !holds_end(fd, true);) {
+        if (wait_ms >= KILL_ROUND_MS && holds_find(fd, HOLD_MOUNT, &mount))
+            hold_mount_evict(&mount);
+        poll(NULL, 0, wait_ms);
+        wait_ms += wait_ms < KILL_ROUND_MS_MAX ? 1 + wait_ms / 4 : 0;
+    }
+}
+
+/* End a mount that the clean-up has come to hold, once its share of the budget is over. The
+ * clean-up may be frozen, or wait for that very file system. */
+static void end_late_mount(const struct warden *w)
+{
+    int fd = w->plan->driver->holds_fd;
+    uint64_t end_ms = holds_lease_end_ms(fd);
+
+    if (end_ms != 0 && w->plan->budget_ms != 0 &&
+        clock_boot_ms() >= end_ms + holds_stop_share_ms(w->plan->budget_ms) &&
+        holds_find(fd, HOLD_MOUNT, NULL))
+        holds_end(fd, false);
+}
+
+/* Run the driver's clean-up once, for `limit_ms` at most. Neither the monitor nor the end of the
+ * lease cuts it short: it only takes things away. The guardian reads no orders meanwhile, so it
+ * looks for excess by itself. */
+static void clean_up(struct warden *w, uint32_t limit_ms)
+{
+    w->killing = false;
+    w->undo_ms = clock_boot_ms() + limit_ms;
+    warden_note_lease_end(w);
+    warden_run_beside(w, GUARDIAN_STOP);
+    while (!w->killing && warden_reap(w) && !warden_has_undone(w)) {
+        warden_wait_for_child(CLEAN_UP_LOOK_MS);
+        warden_note_lease_end(w);
+        end_late_mount(w);
+        warden_look_at_log(w);
+        warden_count_tasks(w);
+    }
+    warden_kill_everything(w);
+    end_holds(w);
+}
+
+void warden_undo_driven(struct warden *w)
+{
+    const struct guardian_driver *driver = w->plan->driver;
+    bool has_run = w->main_group != 0 || w->plan->only_undo;
+    struct hold hold;
+
+    end_holds(w);
+    if (holds_find(driver->holds_fd, HOLD_UNDO, &hold))
+        clean_up(w, hold.undo.limit_ms != 0 ? hold.undo.limit_ms : CLEAN_UP_MS);
+    else if ((has_run && !w->at_once) || !holds_are_empty(driver->holds_fd))
+        clean_up(w, CLEAN_UP_MS);
+    if (holds_are_empty(driver->holds_fd))
+        unlink(driver->holds_path);
+}

@@ -1,0 +1,226 @@
+/* Reaps and ends the processes of a guardian's service. */
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "resources/guardian/child.h"
+#include "resources/holds/holds.h"
+#include "resources/os/cgroup.h"
+#include "resources/os/realtime.h"
+#include "resources/os/tree.h"
+
+/* As long as processes keep dying, the guardian only waits. After this many such rounds it looks
+ * for processes anyway: while a service keeps forking, its processes keep dying, too. */
+enum { KILL_ROUNDS_BLIND = 8 };
+
+void warden_kill_beside(const struct warden *w, enum guardian_command command)
+{
+    if (w->beside[command] != 0) {
+        kill(-w->beside[command], SIGKILL);
+        kill(w->beside[command], SIGKILL); /* The process may not have made its group yet. */
+    }
+}
+
+/* End what the main process left behind when it stopped in good order, but spare STOP. READY and
+ * CHECK have nothing to look at any more, and may never end by themselves. Other processes get
+ * SIGTERM, but never twice: many programs treat a second SIGTERM as a request to hurry. */
+static void terminate_rest(const struct warden *w)
+{
+    struct tree tree = {0};
+
+    warden_kill_beside(w, GUARDIAN_READY);
+    warden_kill_beside(w, GUARDIAN_CHECK);
+    tree_find(&tree, getpid(), NULL, 0);
+    for (size_t i = 0; i < tree.count; i++) {
+        const struct tree_process *p = &tree.processes[i];
+        bool told = (w->terminated && p->group == w->main_group) ||
+                    (w->beside[GUARDIAN_STOP] != 0 && p->group == w->beside[GUARDIAN_STOP]);
+        if (p->below && !told)
+            kill(p->pid, SIGTERM);
+    }
+    tree_release(&tree);
+}
+
+static bool is_shell(pid_t pid)
+{
+    char path[32], name[4];
+    ssize_t len;
+    int fd;
+
+    snprintf(path, sizeof path, "/proc/%d/comm", (int)pid);
+    fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return false;
+    len = read(fd, name, sizeof name);
+    close(fd);
+    return len == 3 && memcmp(name, "sh\n", 3) == 0;
+}
+
+/* Get the only child of `pid` if that is still the shell, as with a command line without `exec`;
+ * else 0. The shell dies of the stop signal at once, so its status says nothing about the stop. */
+static pid_t find_behind_shell(pid_t pid)
+{
+    struct tree tree = {0};
+    unsigned count = 0;
+    pid_t child = 0;
+
+    if (is_shell(pid))
+        tree_find(&tree, pid, NULL, 0);
+    for (size_t i = 0; i < tree.count; i++) {
+        if (tree.processes[i].parent != pid)
+            continue;
+        child = tree.processes[i].pid;
+        count++;
+    }
+    tree_release(&tree);
+    return count == 1 ? child : 0;
+}
+
+void warden_terminate(struct warden *w)
+{
+    if (w->remains) {
+        w->remains = false;
+        terminate_rest(w);
+        return;
+    }
+    w->terminated = true;
+    /* Before the main process runs the shell, it may have no group yet, and the signal would be
+     * lost: warden_main_told() sends it later. */
+    if (w->main == 0 || w->exec >= 0)
+        return;
+    w->behind_shell = find_behind_shell(w->main);
+    kill(-w->main_group, w->plan->stop_signal != 0 ? w->plan->stop_signal : SIGTERM);
+}
+
+static void main_ended(struct warden *w, int status)
+{
+    if (w->exec >= 0)
+        warden_main_told(w);
+    w->main = 0;
+    warden_hear_service(w, true);
+    warden_remark_limits(w);
+    warden_tell(w, GUARDIAN_EXITED, status, 0);
+    if (w->plan->driver != NULL)
+        return; /* The monitor decides whether another driver follows. */
+    if (w->stopping && !w->killing)
+        terminate_rest(w);
+    else if (w->plan->one_shot && status == 0)
+        w->remains = true;
+    else
+        w->killing = true;
+}
+
+static void ended(struct warden *w, pid_t pid, int status)
+{
+    if (pid == w->main) {
+        main_ended(w, status);
+        return;
+    }
+    if (pid == w->behind_shell) {
+        w->behind_shell = 0;
+        warden_tell(w, GUARDIAN_BEHIND_SHELL, status, 0);
+    }
+    for (unsigned i = 0; i < GUARDIAN_COMMAND_COUNT; i++) {
+        if (w->beside[i] != pid)
+            continue;
+        w->beside[i] = 0;
+        if (i == GUARDIAN_CONTROL)
+            warden_tell(w, GUARDIAN_CONTROLLED, status, (int)w->control_number);
+        else
+            warden_tell(w, GUARDIAN_RAN, status, (int)i);
+        if (i == GUARDIAN_STOP && w->remains && status == 0)
+            warden_terminate(w);
+        else if (i == GUARDIAN_STOP && w->remains)
+            w->killing = true; /* STOP gets a second try, with no process in its way. */
+    }
+}
+
+/* Return whether the main process's group ends with it. */
+static bool takes_its_group_along(const struct warden *w, const siginfo_t *end)
+{
+    if (w->plan->one_shot && end->si_code == CLD_EXITED && end->si_status == 0)
+        return false;
+    return !w->stopping || w->plan->driver != NULL;
+}
+
+bool warden_reap(struct warden *w)
+{
+    for (;;) {
+        siginfo_t info = {0};
+        int status;
+
+        if (waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT | __WALL) != 0) {
+            if (errno == EINTR)
+                continue;
+            return false;
+        }
+        if (info.si_pid == 0)
+            return true;
+        /* Until the main process is reaped, no other group can have its number. */
+        if (info.si_pid == w->main && takes_its_group_along(w, &info))
+            kill(-w->main_group, SIGKILL);
+        if (info.si_pid == w->main && w->plan->driver != NULL)
+            holds_end_program(w->plan->driver->holds_fd);
+        if (waitpid(info.si_pid, &status, __WALL) == info.si_pid)
+            ended(w, info.si_pid, status);
+    }
+}
+
+bool warden_wait_for_child(int timeout_ms)
+{
+    struct timespec limit = {timeout_ms / 1000, timeout_ms % 1000 * 1000000L};
+    sigset_t set;
+
+    sigemptyset(&set);
+    sigaddset(&set, SIGCHLD);
+    return sigtimedwait(&set, NULL, &limit) > 0;
+}
+
+void warden_kill_known(const struct warden *w)
+{
+    if (w->main != 0) {
+        kill(-w->main_group, SIGKILL);
+        kill(w->main, SIGKILL); /* The process may not have made its group yet. */
+        realtime_hasten(w->main);
+    }
+    for (unsigned i = 0; i < GUARDIAN_COMMAND_COUNT; i++)
+        warden_kill_beside(w, (enum guardian_command)i);
+    if (w->cgroup != NULL)
+        cgroup_kill(w->cgroup);
+    cgroup_limits_lift_cpu(&w->limits);
+    /* Do not wait for the driver to die first: it may hang in the kernel. */
+    if (w->plan->driver != NULL)
+        holds_end(w->plan->driver->holds_fd, false);
+}
+
+void warden_kill_everything(struct warden *w)
+{
+    struct tree tree = {0};
+    unsigned blind = 0;
+    int wait_ms = KILL_ROUND_MS;
+    /* If the main process was reaped, warden_kill_known() spares its group, whose number may belong
+     * to another group now. So look for processes at once. */
+    bool look = w->main == 0;
+
+    warden_kill_known(w);
+    while (warden_reap(w)) {
+        if (!look && warden_wait_for_child(wait_ms) && ++blind < KILL_ROUNDS_BLIND)
+            continue;
+        look = false;
+        blind = 0;
+        tree_kill(&tree, getpid(), NULL, 0);
+        if (w->cgroup != NULL)
+            cgroup_kill(w->cgroup);
+        /* The driver may have made a thing in its last system call, and another process may never
+         * die. */
+        if (w->plan->driver != NULL)
+            holds_end(w->plan->driver->holds_fd, false);
+        wait_ms = wait_ms * 2 > KILL_ROUND_MS_MAX ? KILL_ROUND_MS_MAX : wait_ms * 2;
+    }
+    tree_release(&tree);
+}

@@ -1,0 +1,101 @@
+/* Tells a guardian when the lease is over, without help from its monitor (lease_end.h). */
+#include "base/clock.h"
+#include "resources/guardian/child.h"
+#include "resources/guardian/lease_end.h"
+#include "resources/holds/holds.h"
+
+enum {
+    /* When the lease ends, the guardian acts this much later than the monitor, which can report
+     * more. This is well below the smallest guard_ms, so the guardian, too, acts before the lease
+     * ends for the other nodes. */
+    LEASE_GRACE_MS = 8,
+    /* The guardian wakes up this long before the deadline, to check whether the deadline was moved
+     * to an earlier time. That happens when more services run (lease.h). */
+    LEASE_LOOK_MS = 250,
+    RING_MS = 10, /* A lookout rings the alarm when the end is this near. */
+    /* If the monitor has not begun to stop a driven resource or a one-shot command this long after
+     * the end of the lease, it is frozen. The guardian then acts, so that the budget is left for
+     * the clean-up. */
+    UNDO_GRACE_MS = 100,
+    STOP_LOOK_MS = 50, /* How often the guardian looks at a driver's stop while the alarm rings. */
+};
+
+/* Get how long after the end of the lease the guardian leaves the service to the monitor. */
+static uint32_t leeway_ms(const struct warden *w)
+{
+    const struct guardian_driver *driver = w->plan->driver;
+    uint32_t budget_ms = w->plan->budget_ms;
+
+    if ((driver != NULL || w->plan->one_shot) && !w->stopping)
+        return budget_ms < UNDO_GRACE_MS ? budget_ms : UNDO_GRACE_MS;
+    /* A stop that was told its time may do its real work last, as one that ends by force does. */
+    if (driver != NULL && w->main != 0 && holds_has_timely_stop(driver->holds_fd))
+        return budget_ms;
+    /* Otherwise a stop that hangs would use up the budget, and the clean-up would come when the
+     * group runs elsewhere. */
+    if (driver != NULL && holds_find(driver->holds_fd, HOLD_UNDO, NULL))
+        return holds_stop_share_ms(budget_ms);
+    return budget_ms;
+}
+
+/* Get when the guardian must end everything without an order of the monitor; 0: never. A service
+ * with a budget is not stopped in order then: that would be the task of the monitor, which is
+ * frozen or not given the processor. */
+static uint64_t own_deadline(const struct warden *w)
+{
+    uint64_t at_ms = w->deadline == NULL ? 0 : atomic_load(&w->deadline->at_ms);
+
+    return at_ms == 0 ? 0 : at_ms + leeway_ms(w) + LEASE_GRACE_MS;
+}
+
+int warden_watch_lease(struct warden *w)
+{
+    uint64_t end_ms, at_ms = 0;
+    bool rings;
+
+    if (w->timer < 0)
+        return -1;
+    /* Ask in this order: if the alarm is silent, the end that is read afterwards is covered. */
+    rings = lease_end_rings(w->deadline);
+    end_ms = atomic_load(&w->deadline->at_ms);
+    if (!rings && !w->rests && end_ms != 0 && clock_boot_ms() + RING_MS >= end_ms) {
+        lease_end_ring(w->deadline);
+        rings = true;
+    }
+    if (rings)
+        at_ms = own_deadline(w);
+    else if (!w->rests)
+        at_ms = end_ms;
+    /* No timer would wake this guardian if a lease that is not enforced began to be. */
+    if (rings && at_ms == 0)
+        at_ms = clock_boot_ms() + LEASE_LOOK_MS;
+    if (rings && w->stopping && w->plan->driver != NULL && at_ms > clock_boot_ms() + STOP_LOOK_MS)
+        at_ms = clock_boot_ms() + STOP_LOOK_MS;
+    if (at_ms != w->armed_ms)
+        lease_end_arm(w->timer,
+                      at_ms > clock_boot_ms() + LEASE_LOOK_MS ? at_ms - LEASE_LOOK_MS : at_ms);
+    w->armed_ms = at_ms;
+    return rings ? -1 : w->deadline->alarm;
+}
+
+bool warden_lease_is_over(const struct warden *w)
+{
+    uint64_t at_ms = own_deadline(w);
+
+    return at_ms != 0 && clock_boot_ms() >= at_ms;
+}
+
+void warden_note_lease_end(const struct warden *w)
+{
+    uint64_t at_ms = w->deadline != NULL ? atomic_load(&w->deadline->at_ms) : 0;
+
+    if (w->plan->driver != NULL && at_ms != 0 && clock_boot_ms() >= at_ms + LEASE_GRACE_MS)
+        holds_note_lease_end(w->plan->driver->holds_fd, at_ms);
+}
+
+bool warden_is_too_late(const struct warden *w)
+{
+    uint64_t at_ms = w->deadline != NULL ? atomic_load(&w->deadline->at_ms) : 0;
+
+    return at_ms != 0 && clock_boot_ms() >= at_ms;
+}

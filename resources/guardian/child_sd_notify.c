@@ -1,0 +1,162 @@
+/* Listens to what a service says by sd_notify(3), and keeps its watchdog. A service may talk
+ * without end, so the monitor gets only a summary, a few times a second at most. */
+#include <linux/sockios.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/secret.h"
+#include "resources/guardian/child.h"
+#include "resources/os/tree.h"
+
+enum {
+    TELL_MS = 50,
+    MESSAGES_A_TURN = 64, /* Then the guardian looks at the lease again. */
+    /* Tell nothing while the monitor has left this much unread: the room is for the service's end.
+     */
+    UNREAD_BYTES_MAX = 16384,
+    GENERATIONS_MAX = 32,
+};
+
+/* The kernel picks an abstract name: no disk is involved, and any user can reach it. */
+bool warden_open_notify(struct warden *w)
+{
+    struct warden_notify *n = &w->notify;
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    socklen_t len = sizeof address;
+    const int on = 1;
+
+    n->socket = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (n->socket < 0 || setsockopt(n->socket, SOL_SOCKET, SO_PASSCRED, &on, sizeof on) != 0 ||
+        bind(n->socket, (struct sockaddr *)&address, sizeof address.sun_family) != 0 ||
+        getsockname(n->socket, (struct sockaddr *)&address, &len) != 0)
+        return false;
+    snprintf(n->address, sizeof n->address, "@%.14s", address.sun_path + 1);
+    return true;
+}
+
+/* Believe the service's processes, and users who could signal its main process anyway: a
+ * short-lived sender may be gone by now. */
+static bool is_believed(const struct warden *w, const struct ucred *sender)
+{
+    pid_t pid = sender->pid;
+    char path[32];
+    struct stat main;
+
+    snprintf(path, sizeof path, "/proc/%d", (int)w->main);
+    if (sender->uid == 0 || sender->uid == geteuid() ||
+        (w->main != 0 && stat(path, &main) == 0 && main.st_uid == sender->uid))
+        return true;
+    for (unsigned i = 0; i < GENERATIONS_MAX && pid > 1 && pid != getpid(); i++)
+        pid = tree_parent(pid);
+    return pid == getpid();
+}
+
+static void hear_line(struct warden *w, char *line, uint64_t now_ms)
+{
+    static const char extend[] = "EXTEND_TIMEOUT_USEC=";
+    struct warden_notify *n = &w->notify;
+    uint64_t fed_ms = w->plan->watchdog_ms != 0 ? now_ms + w->plan->watchdog_ms : 0;
+
+    if (strcmp(line, "WATCHDOG=1") == 0) {
+        n->stall_ms = fed_ms;
+        return;
+    }
+    if (strcmp(line, "READY=1") == 0) {
+        n->ready = true;
+        n->stall_ms = fed_ms;
+    } else if (strncmp(line, "STATUS=", 7) == 0) {
+        char *struck = secrets_struck(&w->secrets, line + 7, false);
+
+        snprintf(n->status, sizeof n->status, "%.*s", (int)sizeof n->status - 1, struck);
+        free(struck);
+    } else if (strncmp(line, extend, sizeof extend - 1) == 0) {
+        uint64_t ms = strtoull(line + sizeof extend - 1, NULL, 10) / 1000;
+
+        n->extended_ms = now_ms + (ms < INT32_MAX ? ms : INT32_MAX);
+        if (n->stall_ms != 0 && n->stall_ms < n->extended_ms)
+            n->stall_ms = n->extended_ms;
+    } else {
+        return;
+    }
+    n->tell_ms = n->told_ms + TELL_MS;
+}
+
+/* Returns false if no message was waiting. There is room for the credentials alone, so the kernel
+ * closes descriptors that come along; that also answers BARRIER=1. */
+static bool hear_one(struct warden *w)
+{
+    char text[4096], *rest = text;
+    union {
+        struct cmsghdr header;
+        char bytes[CMSG_SPACE(sizeof(struct ucred))];
+    } control;
+    struct iovec part = {text, sizeof text - 1};
+    struct msghdr m = {.msg_iov = &part,
+                       .msg_iovlen = 1,
+                       .msg_control = &control,
+                       .msg_controllen = sizeof control};
+    ssize_t len = recvmsg(w->notify.socket, &m, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
+    struct ucred sender;
+
+    if (len < 0)
+        return false;
+    if (m.msg_controllen < CMSG_LEN(sizeof sender) || control.header.cmsg_type != SCM_CREDENTIALS)
+        return true;
+    memcpy(&sender, control.bytes + CMSG_LEN(0), sizeof sender);
+    /* A message that was too long may end in a part of a secret. */
+    text[(m.msg_flags & MSG_TRUNC) != 0 ? len - SECRET_PIECE_BYTES_MAX : len] = '\0';
+    if (is_believed(w, &sender))
+        while (rest != NULL)
+            hear_line(w, strsep(&rest, "\n"), clock_boot_ms());
+    return true;
+}
+
+static bool monitor_keeps_up(const struct warden *w)
+{
+    int unread;
+
+    return ioctl(w->link, SIOCOUTQ, &unread) != 0 || unread < UNREAD_BYTES_MAX;
+}
+
+static void tell(struct warden *w, uint64_t now_ms)
+{
+    struct warden_notify *n = &w->notify;
+    struct guardian_message m = {.news = GUARDIAN_NOTIFIED, .value = n->ready};
+
+    n->told_ms = now_ms;
+    if (!monitor_keeps_up(w)) {
+        n->tell_ms = now_ms + TELL_MS;
+        return;
+    }
+    m.detail = n->extended_ms > now_ms ? (int32_t)(n->extended_ms - now_ms) : 0;
+    memcpy(m.text, n->status, sizeof m.text);
+    warden_send(w, &m);
+    n->tell_ms = n->extended_ms = 0;
+}
+
+void warden_hear_service(struct warden *w, bool now)
+{
+    struct warden_notify *n = &w->notify;
+    uint64_t now_ms;
+
+    if (n->socket < 0)
+        return;
+    for (unsigned i = 0; i < MESSAGES_A_TURN && hear_one(w); i++)
+        continue;
+    now_ms = clock_boot_ms();
+    if (n->tell_ms != 0 && (now || now_ms >= n->tell_ms))
+        tell(w, now_ms);
+    if (n->stall_ms == 0 || now_ms < n->stall_ms)
+        return;
+    n->stall_ms = now_ms + w->plan->watchdog_ms;
+    if (monitor_keeps_up(w))
+        warden_tell(w, GUARDIAN_STALLED, 0, 0);
+}

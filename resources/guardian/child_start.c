@@ -1,0 +1,173 @@
+/* Starts the processes of a guardian's service. */
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "resources/guardian/child.h"
+#include "resources/guardian/exec.h"
+#include "resources/guardian/pid_namespace.h"
+#include "resources/logs/name.h"
+#include "resources/logs/owner.h"
+#include "resources/os/cgroup.h"
+#include "resources/os/secret_files.h"
+
+int warden_open_log(const struct guardian_plan *plan)
+{
+    const char *path = plan->log_path;
+    struct arena a = {0};
+
+    int folder = -1;
+    if (plan->log_folder != NULL) {
+        mkdir(plan->log_folder, 0750); /* If this fails, opening the file reports it. */
+        folder = open(plan->log_folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+        flock(folder, LOCK_EX); /* Lets only one service at a time choose a name. */
+        path = log_name(&a, plan->log_folder, plan->name);
+        log_take(path, plan->id);
+    }
+    int fd = open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0640);
+    int errnum = errno;
+    if (folder >= 0)
+        close(folder);
+    arena_release(&a);
+    errno = errnum;
+    return fd;
+}
+
+/* Fork a process for `command`. Do not use fork(): it runs the handler that libuv registered with
+ * pthread_atfork(), and that handler closes descriptors whose numbers are in use for other things
+ * here. */
+static pid_t spawn(const struct warden *w, enum guardian_command command, int report,
+                   const struct guardian_control *control)
+{
+    const struct exec_order order = {.plan = w->plan,
+                                     .command = command,
+                                     .control = control,
+                                     .log = w->log,
+                                     .report = report,
+                                     .link = w->link,
+                                     .cgroup = w->cgroup,
+                                     .limits = &w->limits,
+                                     .notify_socket =
+                                         w->notify.socket >= 0 ? w->notify.address : NULL,
+                                     .guardian = getpid(),
+                                     .main = w->main};
+    /* Only the main process needs the same process id inside and outside the namespace. */
+    pid_t pid =
+        w->space != NULL && command == GUARDIAN_MAIN ? pid_namespace_fork(w->space) : _Fork();
+
+    if (pid == 0)
+        exec_command(&order);
+    return pid;
+}
+
+/* Returns false, and tells the monitor, if a limit cannot be set. */
+static bool make_cgroups(struct warden *w)
+{
+    const struct guardian_plan *plan = w->plan;
+    struct guardian_message m = {.news = GUARDIAN_NOT_STARTED, .value = STAGE_CGROUP};
+
+    for (m.item = 0; m.item < LIMIT_COUNT; m.item++) {
+        if (plan->limits[m.item] == 0 ||
+            cgroup_limits_add(&w->limits, plan->cgroup, (enum cgroup_limit)m.item,
+                              plan->limits[m.item]))
+            continue;
+        m.detail = errno;
+        warden_send(w, &m);
+        return false;
+    }
+    w->cgroup = w->limits.unified;
+    if (w->cgroup == NULL && plan->cgroup != NULL && cgroup_make(plan->cgroup))
+        w->cgroup = plan->cgroup;
+    return true;
+}
+
+static bool remove_cgroups(struct warden *w)
+{
+    if (w->cgroup != NULL && !cgroup_remove(w->cgroup))
+        return false;
+    w->cgroup = NULL;
+    return cgroup_limits_remove(&w->limits);
+}
+
+void warden_remove_cgroups(struct warden *w)
+{
+    if (remove_cgroups(w))
+        return;
+    usleep(KILL_ROUND_MS * 1000); /* The last processes to die may not have left yet. */
+    remove_cgroups(w);
+}
+
+void warden_start_main(struct warden *w)
+{
+    int report[2];
+
+    if (w->main_group == 0 && !make_cgroups(w)) { /* A later driver finds them made. */
+        w->killing = true;
+        return;
+    }
+    if (pipe2(report, O_CLOEXEC) != 0) {
+        warden_tell(w, GUARDIAN_NOT_STARTED, STAGE_FORK, errno);
+        w->killing = true;
+        return;
+    }
+    w->main = spawn(w, GUARDIAN_MAIN, report[1], NULL);
+    close(report[1]);
+    w->exec = report[0];
+    if (w->main > 0) {
+        w->main_group = w->main;
+        return;
+    }
+    warden_tell(w, GUARDIAN_NOT_STARTED, STAGE_FORK, errno);
+    w->main = 0;
+    close(w->exec);
+    w->exec = -1;
+    w->killing = true;
+}
+
+void warden_main_told(struct warden *w)
+{
+    struct guardian_message m;
+    ssize_t n = read(w->exec, &m, sizeof m);
+
+    close(w->exec);
+    w->exec = -1;
+    if (n == 0) {
+        if (w->plan->secrets != NULL && w->plan->notify)
+            credentials_recall(w->plan->secrets_folder, &w->secrets);
+        warden_tell(w, GUARDIAN_STARTED, w->main_group, 0);
+        if (w->terminated)
+            warden_terminate(w);
+        if (w->plan->watchdog_ms != 0)
+            w->notify.stall_ms = clock_boot_ms() + w->plan->watchdog_ms;
+        warden_look_at_log(w);
+        return;
+    }
+    if (n == sizeof m)
+        warden_send(w, &m);
+    else
+        warden_tell(w, GUARDIAN_NOT_STARTED, STAGE_FORK, EIO);
+    w->killing = w->at_once = true;
+}
+
+void warden_run_beside(struct warden *w, enum guardian_command command)
+{
+    pid_t pid;
+
+    if (w->beside[command] != 0 || w->plan->commands[command] == NULL)
+        return;
+    w->stop_ran |= command == GUARDIAN_STOP;
+    pid = spawn(w, command, -1, NULL);
+    if (pid > 0)
+        w->beside[command] = pid;
+    else
+        warden_tell(w, GUARDIAN_RAN, 127 << 8, (int)command);
+}
+
+pid_t warden_spawn_control(const struct warden *w, const struct guardian_control *control)
+{
+    return spawn(w, GUARDIAN_CONTROL, -1, control);
+}

@@ -1,0 +1,117 @@
+/* Hears the messages of guardians, in the monitor, and passes them on as events. */
+#include <errno.h>
+#include <sys/socket.h>
+
+#include "base/error.h"
+#include "base/log/log.h"
+#include "resources/guardian/private.h"
+#include "resources/os/foreign_text.h"
+
+static void hear_not_started(struct guardian *g, const struct guardian_message *m)
+{
+    uint32_t code = m->value == STAGE_CGROUP ? ERROR_NOT_SUPPORTED : error_from_errno(m->detail);
+    char text[512];
+
+    guardian_describe_stage(&g->plan, m, text, sizeof text);
+    if (g->events->not_started != NULL)
+        g->events->not_started(code, text, g->data);
+}
+
+static void hear_about_service(struct guardian *g, const struct guardian_message *m)
+{
+    const struct guardian_events *events = g->events;
+    const struct guardian_notice notice = {m->value != 0, (uint32_t)m->detail, m->text};
+
+    if (m->news == GUARDIAN_EXCEEDED)
+        log_warn("guardian", "guardian %d ends its service: %s", (int)g->pid, m->text);
+    if (m->news == GUARDIAN_EXCEEDED && events->exceeded != NULL)
+        events->exceeded(m->text, g->data);
+    else if (m->news == GUARDIAN_REMARK && events->remark != NULL)
+        events->remark(m->text, g->data);
+    else if (m->news == GUARDIAN_WARNS && events->warned != NULL)
+        events->warned(m->text, g->data);
+    else if (m->news == GUARDIAN_NOTIFIED && events->notified != NULL)
+        events->notified(&notice, g->data);
+    else if (m->news == GUARDIAN_STALLED && events->stalled != NULL)
+        events->stalled(g->data);
+    else if (m->news == GUARDIAN_BEHIND_SHELL && events->exited_behind_shell != NULL)
+        events->exited_behind_shell(m->value, g->data);
+}
+
+static void hear(struct guardian *g, const struct guardian_message *m)
+{
+    /* The first message says that the command has begun or never will: the start is over. */
+    pace_end(&g->all->pace, &g->turn);
+    switch (m->news) {
+    case GUARDIAN_STARTED:
+        guardian_assign(g);
+        if (g->events->started != NULL)
+            g->events->started(m->value, g->data);
+        return;
+    case GUARDIAN_NOT_STARTED:
+        hear_not_started(g, m);
+        return;
+    case GUARDIAN_EXITED:
+        if (g->events->exited != NULL)
+            g->events->exited(m->value, g->data);
+        return;
+    case GUARDIAN_RAN:
+        if (g->events->ran != NULL)
+            g->events->ran((enum guardian_command)m->detail, m->value, g->data);
+        return;
+    case GUARDIAN_CONTROLLED:
+        if ((uint32_t)m->detail == g->control_number && g->events->controlled != NULL)
+            g->events->controlled(m->value, g->data);
+        return;
+    case GUARDIAN_EXPIRED:
+        log_error("guardian",
+                  "guardian %d ended its service: the lease was over, and the monitor "
+                  "%s",
+                  (int)g->pid, m->value != 0 ? "had not stopped it in time" : "did nothing");
+        guardian_discharge(g);
+        if (g->events->expired != NULL)
+            g->events->expired(g->data);
+        return;
+    case GUARDIAN_GONE:
+        g->said_gone = true;
+        return;
+    case GUARDIAN_WATCHES:
+        guardian_watches(g, m->value);
+        return;
+    default:
+        hear_about_service(g, m);
+        return;
+    }
+}
+
+bool guardian_hear_one(struct guardian *g)
+{
+    struct guardian_message m;
+    ssize_t n = recv(g->fd, &m, sizeof m, MSG_DONTWAIT);
+
+    /* If the guardian has ended without reading an order, recv() fails once with ECONNRESET before
+     * it returns the guardian's last messages. */
+    if (n < 0 && errno == ECONNRESET)
+        n = recv(g->fd, &m, sizeof m, MSG_DONTWAIT);
+    if (n == sizeof m) {
+        foreign_text_mend(m.text, sizeof m.text);
+        hear(g, &m);
+        return true;
+    }
+    /* If the guardian has ended, reap() handles its end: waitpid() gives the status, and returns
+     * only after the guardian's orphans have become children of the monitor or of the namespace's
+     * PID 1. */
+    if (n >= 0 || errno != EAGAIN)
+        uv_poll_stop(&g->poll);
+    return false;
+}
+
+void guardian_on_readable(uv_poll_t *poll, int status, int events)
+{
+    struct guardian *g = poll->data;
+
+    (void)status;
+    (void)events;
+    while (guardian_hear_one(g))
+        continue;
+}

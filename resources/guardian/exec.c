@@ -1,0 +1,330 @@
+#include "resources/guardian/exec.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <linux/capability.h>
+#include <linux/close_range.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/os/script_flaw.h"
+#include "resources/guardian/protocol.h"
+#include "resources/logs/name.h"
+#include "resources/logs/secrets.h"
+#include "resources/os/cgroup.h"
+#include "resources/os/environment_file.h"
+#include "resources/os/probe.h"
+#include "resources/os/process_setup.h"
+#include "resources/os/realtime.h"
+#include "resources/os/secret_files.h"
+#include "resources/schema/control.h"
+#include "resources/schema/rlimits.h"
+
+static _Noreturn void child_report(const struct exec_order *o, const struct guardian_message *m)
+{
+    char text[512];
+
+    if (o->report >= 0 && write(o->report, m, sizeof *m) > 0)
+        _exit(127);
+    /* Only MAIN has a pipe to report to: the other commands write to the log. */
+    guardian_describe_stage(o->plan, m, text, sizeof text);
+    dprintf(2, "holdfast: %s\n", text);
+    _exit(127);
+}
+
+static _Noreturn void child_fail(const struct exec_order *o, enum guardian_stage stage,
+                                 unsigned item)
+{
+    const struct guardian_message m = {
+        .news = GUARDIAN_NOT_STARTED, .value = (int32_t)stage, .detail = errno, .item = item};
+
+    child_report(o, &m);
+}
+
+/* exec() removes signal handlers, but ignored signals stay ignored. The service must
+ * start as from a shell. */
+static void child_reset_signals(void)
+{
+    sigset_t none;
+
+    for (int s = 1; s < NSIG; s++)
+        signal(s, SIG_DFL);
+    sigemptyset(&none);
+    sigprocmask(SIG_SETMASK, &none, NULL);
+}
+
+/* Take away the capabilities that a monitor without root was given for locked memory and real-time
+ * priority. Other ambient capabilities stay: an administrator meant the services to have them. */
+static void child_drop_ambient(void)
+{
+    prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_LOWER, CAP_IPC_LOCK, 0, 0);
+    prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_LOWER, CAP_SYS_NICE, 0, 0);
+}
+
+/* Replace the whole environment. Comes before getpwnam(), which may read it. */
+static void child_set_environment(const char *const *environment)
+{
+    clearenv();
+    for (; *environment != NULL; environment++)
+        putenv((char *)(uintptr_t)*environment);
+}
+
+/* Set HOLDFAST_PID to the service's main process for the other commands; leave it out
+ * once that has ended. */
+static void child_tell_main(pid_t main)
+{
+    static char entry[32];
+
+    snprintf(entry, sizeof entry, "HOLDFAST_PID=%d", (int)main);
+    if (main != 0)
+        putenv(entry);
+}
+
+static void child_take_control(const struct guardian_control *c)
+{
+    static char code[40], function[40], time[48];
+    uint64_t now_ms = clock_boot_ms();
+
+    dup2(c->input, 0);
+    dup2(c->output, 1);
+    snprintf(code, sizeof code, "HOLDFAST_CONTROL_CODE=0x%08" PRIX32, c->code);
+    snprintf(function, sizeof function, "HOLDFAST_CONTROL_FUNCTION=%" PRIu32,
+             control_function(c->code));
+    snprintf(time, sizeof time, "HOLDFAST_TIMEOUT_MS=%" PRIu64,
+             c->until_ms > now_ms ? c->until_ms - now_ms : 1);
+    putenv(code);
+    putenv(function);
+    putenv(time);
+}
+
+static void child_run_driver(const struct exec_order *o)
+{
+    static const char *const verbs[GUARDIAN_COMMAND_COUNT] = {
+        [GUARDIAN_MAIN] = "serve", [GUARDIAN_STOP] = "clean-up", [GUARDIAN_CONTROL] = "control"};
+    const char *program = o->plan->commands[o->command];
+    struct exec_order moved = *o;
+    /* Any of the three may have the number that another one is to get: move them away first. */
+    int link = fcntl(o->plan->driver->link_fd, F_DUPFD_CLOEXEC, GUARDIAN_DRIVER_HOLDS + 1);
+    int holds = fcntl(o->plan->driver->holds_fd, F_DUPFD_CLOEXEC, GUARDIAN_DRIVER_HOLDS + 1);
+
+    moved.report = fcntl(o->report, F_DUPFD_CLOEXEC, GUARDIAN_DRIVER_HOLDS + 1);
+    dup2(link, GUARDIAN_DRIVER_LINK);
+    dup2(holds, GUARDIAN_DRIVER_HOLDS);
+    execl(program, program, verbs[o->command], o->plan->name, (char *)NULL);
+    child_fail(&moved, STAGE_SHELL, 0);
+}
+
+/* If guardian and monitor are both killed, the kernel still ends at least this process. */
+static void child_end_with_guardian(const struct exec_order *o)
+{
+    prctl(PR_SET_PDEATHSIG, SIGKILL);
+    if (getppid() != o->guardian)
+        _exit(127);
+}
+
+/* Probes are no part of the service: its limits must not make them fail. */
+static void child_probe(const struct exec_order *o)
+{
+    const struct probe *const *probes = o->plan->probes[o->command];
+    struct guardian_message m = {.news = GUARDIAN_REMARK};
+
+    for (unsigned i = 0; i < GUARDIAN_PROBES_MAX; i++) {
+        if (probes[i] == NULL)
+            continue;
+        child_end_with_guardian(o);
+        if (!probe_run(probes[i], o->plan->probe_ms, m.text, sizeof m.text)) {
+            send(o->link, &m, sizeof m, MSG_DONTWAIT | MSG_NOSIGNAL);
+            _exit(1);
+        }
+    }
+    if (o->command != GUARDIAN_MAIN && o->plan->commands[o->command][0] == '\0')
+        _exit(0);
+}
+
+static void child_warn(const struct exec_order *o, const char *text)
+{
+    struct guardian_message m = {.news = GUARDIAN_WARNS};
+
+    snprintf(m.text, sizeof m.text, "%s", text);
+    dprintf(2, "holdfast: %s\n", text);
+    send(o->link, &m, sizeof m, MSG_DONTWAIT | MSG_NOSIGNAL);
+}
+
+/* Only the start fails for a bad file. A file that is edited later must neither fail the check of a
+ * healthy service, nor prevent STOP, which may be all that can undo the service. */
+static void child_load_files(const struct exec_order *o)
+{
+    const char *const *files = o->plan->environment_files;
+
+    for (unsigned i = 0; files != NULL && files[i] != NULL; i++) {
+        struct guardian_message m = {.news = GUARDIAN_NOT_STARTED, .value = STAGE_ENVIRONMENT};
+        bool optional = files[i][0] == '-';
+        bool loaded = environment_file_load(files[i] + optional, m.text, sizeof m.text);
+
+        m.detail = errno;
+        if (!loaded && optional && m.detail == ENOENT)
+            continue;
+        if (!loaded && o->command == GUARDIAN_MAIN)
+            child_report(o, &m);
+        if (m.text[0] != '\0' && (!loaded || o->command == GUARDIAN_MAIN))
+            child_warn(o, m.text);
+    }
+}
+
+/* Warn if `command` begins with the path of a script that cannot work. */
+static void child_check_script(const struct exec_order *o, const char *command)
+{
+    char path[200], text[GUARDIAN_TEXT_BYTES];
+
+    command += strspn(command, " \t\n");
+    if (strncmp(command, "exec ", strlen("exec ")) == 0)
+        command += strlen("exec ");
+    bool is_quoted = command[0] == '"' || command[0] == '\'';
+    command += is_quoted;
+    snprintf(path, sizeof path, "%.*s", (int)strcspn(command, is_quoted ? "\"'" : " \t\n;&|<>"),
+             command);
+    const char *flaw = script_flaw(path);
+    if (flaw == NULL)
+        return;
+    snprintf(text, sizeof text, "%s %s", path, flaw);
+    child_warn(o, text);
+}
+
+/* Return whether `command` redirects to `device` with a single ">". */
+static bool truncates(const char *command, const char *device)
+{
+    for (const char *at = strchr(command, '>'); at != NULL; at = strchr(at, '>')) {
+        size_t arrows = strspn(at, ">");
+
+        at += arrows + strspn(at + arrows, " \t\"'");
+        if (arrows == 1 && strncmp(at, device, strlen(device)) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* The start checks the scripts of all commands: the stop is too late to learn of StopCommand's. */
+static void child_check_scripts(const struct exec_order *o)
+{
+    for (unsigned i = 0; o->command == GUARDIAN_MAIN && i < GUARDIAN_COMMAND_COUNT; i++) {
+        const char *command = o->plan->commands[i];
+
+        if (command == NULL)
+            continue;
+        /* The standard output of CONTROL is a pipe. */
+        if (truncates(command, "/dev/stderr") ||
+            (i != GUARDIAN_CONTROL && truncates(command, "/dev/stdout")))
+            child_warn(o, "a command has >/dev/stdout or >/dev/stderr, which empties the "
+                          "resource's log; use >&1 or >&2");
+        child_check_script(o, command);
+    }
+}
+
+/* Only the main process reads the secrets, so all commands of a life find the same ones. A file
+ * that hangs holds up this process alone. */
+static void child_provide_secrets(const struct exec_order *o)
+{
+    const struct guardian_plan *plan = o->plan;
+    struct guardian_message m = {.news = GUARDIAN_NOT_STARTED, .value = STAGE_SECRETS};
+    struct credentials_reader reader = {.user = plan->user};
+    struct secrets s = {0};
+    gid_t group;
+
+    if (plan->secrets == NULL)
+        return;
+    setenv("CREDENTIALS_DIRECTORY", credentials_directory(plan->secrets_folder, &s.arena), 1);
+    if (o->command != GUARDIAN_MAIN)
+        return;
+    if (plan->group != NULL && exec_find_group(plan->group, &group))
+        reader.gid = &group;
+    if (secrets_read_credentials(&s, plan->secrets) &&
+        credentials_write(plan->secrets_folder, &s, &reader)) {
+        /* A full disk must not keep the service from starting; it takes no output either. */
+        if (plan->log_folder != NULL)
+            log_secrets_note(log_find(&s.arena, plan->log_folder, plan->name), &s);
+        return;
+    }
+    m.detail = errno;
+    snprintf(m.text, sizeof m.text, "%s", s.why);
+    child_report(o, &m);
+}
+
+static void child_tell_notify(const struct exec_order *o)
+{
+    char usec[32];
+
+    if (o->notify_socket == NULL || o->command != GUARDIAN_MAIN)
+        return;
+    setenv("NOTIFY_SOCKET", o->notify_socket, 1);
+    snprintf(usec, sizeof usec, "%" PRIu64, (uint64_t)o->plan->watchdog_ms * 1000);
+    if (o->plan->watchdog_ms != 0)
+        setenv("WATCHDOG_USEC", usec, 1);
+}
+
+/* Comes before the change of user, who may not raise a limit or enter a cgroup. */
+static void child_limit(const struct exec_order *o)
+{
+    for (unsigned i = 0; i < LIMIT_COUNT; i++)
+        if (!cgroup_limits_enter(o->limits, (enum cgroup_limit)i) && o->command != GUARDIAN_STOP)
+            child_fail(o, STAGE_CGROUP, i);
+    for (unsigned i = 0; i < o->plan->rlimit_count; i++)
+        if (setrlimit(o->plan->rlimits[i].resource, &o->plan->rlimits[i].limit) != 0)
+            child_fail(o, STAGE_RLIMIT, i);
+}
+
+static void child_become(const struct exec_order *o)
+{
+    const struct guardian_plan *plan = o->plan;
+    gid_t group = 0;
+
+    if (plan->group != NULL && (!exec_find_group(plan->group, &group) || setgid(group) != 0))
+        child_fail(o, STAGE_GROUP, 0);
+    if (plan->user != NULL && !exec_become(plan->user, plan->group != NULL ? &group : NULL))
+        child_fail(o, STAGE_USER, 0);
+}
+
+_Noreturn void exec_command(const struct exec_order *o)
+{
+    const struct guardian_plan *plan = o->plan;
+    int null = open("/dev/null", O_RDONLY | O_CLOEXEC);
+
+    setsid();
+    realtime_leave();
+    self_spare_no_more();
+    self_open_many_no_more();
+    child_probe(o);
+    if (o->cgroup != NULL)
+        cgroup_enter(o->cgroup);
+    dup2(null, 0);
+    dup2(o->log, 1);
+    dup2(o->log, 2);
+    umask(022);
+    child_set_environment(plan->environment);
+    child_tell_main(o->main);
+    child_load_files(o);
+    if (o->control != NULL)
+        child_take_control(o->control);
+    child_provide_secrets(o);
+    child_tell_notify(o);
+    child_limit(o);
+    child_become(o);
+    if (chdir(plan->directory) != 0)
+        child_fail(o, STAGE_DIRECTORY, 0);
+    child_end_with_guardian(o); /* A change of user resets that setting. */
+    close_range(3, ~0u, CLOSE_RANGE_CLOEXEC);
+    child_reset_signals();
+    child_drop_ambient();
+    if (plan->driver != NULL)
+        child_run_driver(o);
+    child_check_scripts(o);
+    execl("/bin/sh", "sh", "-c", plan->commands[o->command], (char *)NULL);
+    child_fail(o, STAGE_SHELL, 0);
+}

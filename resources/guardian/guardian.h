@@ -1,0 +1,221 @@
+/* Guardians: each process resource (a service) runs under a small process of its own, which the
+ * monitor forks. This guardian makes sure that no process is left when the service ends.
+ *
+ * The guardian is the reaper of all that the service starts: a child that forks twice and calls
+ * setsid() is still its descendant. The guardian ends the service when the monitor says so, when
+ * the service's main process ends, or when the monitor itself dies (even by SIGKILL). For that it
+ * kills every descendant, repeats until the kernel says that it has none, and only then reports
+ * that nothing is left. If the guardian is killed, the monitor kills its descendants in the same
+ * way.
+ *
+ * A service may leave things in the machine that are not processes (an address, a mount). Only its
+ * own STOP command can undo them. So STOP runs when the service is to stop, and again after
+ * everything was killed (but not after guardian_kill_at_once(), nor when the lease has ended). Only
+ * then does the guardian report that nothing is left.
+ *
+ * The guardian also ends the service when the lease has ended and the monitor does not act, because
+ * it is frozen or not given the processor (lease_end.h).
+ *
+ * If guardians and monitor are killed at the same moment, the kernel ends the services, on machines
+ * that allow them a PID namespace (pid_namespace.h).
+ *
+ * A resource whose type has a driver (resources/driver/driver.h) has a guardian, too, with three
+ * differences. The main process is the driver, which may end and be started again while the rest
+ * runs on. The guardian also ends what the driver holds (holds.h). And STOP, the driver's clean-up,
+ * runs even after the end of the lease if a hold asks for it.
+ *
+ * A one-shot command is a service that goes on when its main process has exited with 0. Only STOP
+ * can end it. So its guardian runs STOP also if the monitor is dead, or frozen when the lease ends.
+ *
+ * A guardian ends a service that harms the node: one that floods its log, or forks without end
+ * (abuse_checks.c).
+ *
+ * A guardian keeps the monitor's lock file open: that lock is free only when the monitor and all
+ * its guardians are gone, and with them all services.
+ *
+ * Use neither threads nor libuv between fork and exec here. The monitor is a process with one
+ * thread, and must stay one. Loop thread only. */
+#ifndef HOLDFAST_RESOURCES_GUARDIAN_H
+#define HOLDFAST_RESOURCES_GUARDIAN_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <sys/types.h>
+#include <uv.h>
+
+#include "resources/os/cgroup_limits.h"
+
+struct lease_end;
+struct probe;
+struct rlimit_setting;
+struct guardians; /* All guardians of one monitor. */
+struct guardian;
+
+enum guardian_command {
+    GUARDIAN_MAIN,  /* The service itself. */
+    GUARDIAN_READY, /* All but MAIN run beside the service, one of each at a time. */
+    GUARDIAN_STOP,
+    GUARDIAN_CHECK,
+    GUARDIAN_CONTROL, /* Only by guardian_control(). */
+    GUARDIAN_COMMAND_COUNT
+};
+
+enum {
+    GUARDIAN_PROBES_MAX = 2,
+    GUARDIAN_OUTPUT_MIB_S = 8, /* The usual `output_mib_s`. */
+};
+
+/* The descriptors that a driver is started with. */
+enum { GUARDIAN_DRIVER_LINK = 3, GUARDIAN_DRIVER_HOLDS = 4 };
+
+struct guardian_driver {
+    int link_fd;            /* The driver's end of its link to the monitor; -1: none. */
+    int holds_fd;           /* The file of holds. */
+    const char *holds_path; /* The guardian removes the file if nothing is held any more. */
+};
+
+/* How a service runs: each command by /bin/sh -c, in a session of its own, with standard input from
+ * /dev/null and its output appended to a file. The plan is borrowed until the first event. That
+ * event may come long after guardian_start(), since only a few guardians start at a time. */
+struct guardian_plan {
+    const char *name; /* The service's name, for lists of processes; NULL: none. */
+    const char *commands[GUARDIAN_COMMAND_COUNT]; /* NULL: none. MAIN is needed. */
+    const char *directory;
+    const char *user;               /* NULL: the monitor's own. */
+    const char *const *environment; /* The whole environment, NULL after the last. */
+    const char *log_folder;         /* Folder for the output; log_name() names the file. */
+    uint64_t id;                    /* The resource's id, written beside its log: owner.h. */
+    const char *log_path; /* File for the output if `log_folder` is NULL. The guardian opens it:
+                           * a disk that hangs must not hold up the monitor. */
+    const char *cgroup;   /* Path of a cgroup to make; NULL: none. */
+    bool host_processes;  /* Run it outside the PID namespace, so that it sees all processes. */
+    uint32_t budget_ms;   /* Time to end the service after the end of the lease; 0: at once. */
+    uint32_t undo_ms;     /* The longest time that STOP may run after everything was killed. */
+    bool only_undo;       /* Run only STOP: the service ended when its first guardian was killed. */
+    /* Not NULL: the commands are the path of a driver, not commands of the shell. */
+    const struct guardian_driver *driver;
+
+    const char *group; /* NULL: the user's. */
+    /* Read for each command, after `environment`. One with "-" before its path may be missing; for
+     * STOP any may. NULL after the last; NULL: none. */
+    const char *const *environment_files;
+    /* The folder of secret_files.h, which the guardian removes at the end; NULL: none. */
+    const char *secrets_folder;
+    /* The items of the property Secrets, NULL after the last. MAIN reads them and fills the folder
+     * before its command begins. NULL: none, or the driver does that. */
+    const char *const *secrets;
+    const struct rlimit_setting *rlimits;
+    unsigned rlimit_count;
+    uint32_t limits[LIMIT_COUNT]; /* 0: none. If one cannot be set, the service does not start. */
+    bool any_tasks;               /* Do not end the service for the number of its tasks. */
+    uint32_t output_mib_s; /* End the service if it keeps writing more to its log; 0: never. */
+    /* Probes must succeed before their command runs, which may be "". NULL: none. */
+    const struct probe *probes[GUARDIAN_COMMAND_COUNT][GUARDIAN_PROBES_MAX];
+    uint32_t probe_ms; /* The longest time for one probe. */
+    int stop_signal;   /* Sent to the main process's group instead of SIGTERM; 0: SIGTERM. */
+    bool one_shot;
+    bool notify;          /* Give the main process a NOTIFY_SOCKET: sd_notify(3). */
+    uint32_t watchdog_ms; /* With `notify`: the longest time between two WATCHDOG=1; 0: any. */
+};
+
+/* One run of CONTROL. It finds the code, its function number and its time in HOLDFAST_CONTROL_CODE,
+ * HOLDFAST_CONTROL_FUNCTION and HOLDFAST_TIMEOUT_MS. */
+struct guardian_control {
+    uint32_t code;
+    uint64_t until_ms; /* It is not started after this time of clock_boot_ms(). */
+    int input, output; /* Its standard input and output; the guardian gets copies. */
+};
+
+enum { GUARDIAN_NOT_RUN = -1 }; /* In place of a status of waitpid(). */
+
+/* A summary of messages by sd_notify(3). The guardian gathers messages that come in quick
+ * succession. */
+struct guardian_notice {
+    bool ready;         /* The service has said READY=1, now or earlier. */
+    uint32_t extend_ms; /* Time that the service asks for, from now on; 0: none. */
+    const char *status; /* The last STATUS; "": none. */
+};
+
+/* Any but gone() may be NULL. */
+struct guardian_events {
+    /* The main process now runs the command. */
+    void (*started)(pid_t pid, void *data);
+    /* The command could not be started; `text` says why. */
+    void (*not_started)(uint32_t code, const char *text, void *data);
+    /* The main process ended; `status` is that of waitpid(). The guardian now ends all other
+     * processes of the service, unless guardian_stop() was called or the process was a driver. */
+    void (*exited)(int status, void *data);
+    /* The main process was a shell, which the stop signal has ended. Now its program has ended. */
+    void (*exited_behind_shell)(int status, void *data);
+    /* A command that ran beside the service has ended. */
+    void (*ran)(enum guardian_command command, int status, void *data);
+    /* CONTROL has ended, or was not started: GUARDIAN_NOT_RUN. */
+    void (*controlled)(int status, void *data);
+    /* Why a probe has failed, or which limit the service has hit; ran() or exited() follows. */
+    void (*remark)(const char *text, void *data);
+    /* A file of the service is ambiguous or flawed; the command is run all the same. */
+    void (*warned)(const char *text, void *data);
+    void (*notified)(const struct guardian_notice *notice, void *data);
+    /* WATCHDOG=1 is overdue. Repeated every `watchdog_ms`; the guardian does nothing else. */
+    void (*stalled)(void *data);
+    /* The service harms the node, and the guardian has begun to end it as by guardian_kill(). */
+    void (*exceeded)(const char *text, void *data);
+    /* The lease is over, and the guardian has begun to kill everything by itself. */
+    void (*expired)(void *data);
+    /* The guardian itself was killed; the monitor is ending the service. */
+    void (*lost)(void *data);
+    /* Always the last event: nothing of the service is left. */
+    void (*gone)(void *data);
+};
+
+/* Make this process a subreaper and reap all its children: it must have no children but guardians.
+ * `lock_fd` (-1: none) and `deadline` (NULL: none) are borrowed. Returns 0 or an error code. */
+uint32_t guardians_open(uv_loop_t *loop, int lock_fd, const struct lease_end *deadline,
+                        struct guardians **ret);
+/* Run all services that are started from now on in a PID namespace, unless their plan says
+ * otherwise. Call it before the first start. Returns false if this machine allows no PID namespace,
+ * with cause and remedy in `why`. `dir`, the monitor's folder, is borrowed. */
+bool guardians_use_pid_namespace(struct guardians *gs, const char *dir, char *why, size_t size);
+/* Call it only when all guardians are gone. `gs` is freed once the loop has run. */
+void guardians_close(struct guardians *gs);
+
+/* Start a guardian and its service, at once or when its turn comes. Events are called from the
+ * loop, never from inside these functions. A guardian that is told to stop or kill before its turn
+ * is never forked: only gone() follows. Call guardian_free() after gone(). */
+struct guardian *guardian_start(struct guardians *gs, const struct guardian_plan *plan,
+                                const struct guardian_events *events, void *data);
+/* Run one of the plan's commands beside the service; ran() follows. A command that is already
+ * running is not started again. GUARDIAN_MAIN starts a driver again, after exited(). */
+void guardian_run(struct guardian *g, enum guardian_command command);
+/* Run CONTROL beside a service that has started; controlled() follows. The run before must have
+ * ended or been killed. Returns false, and runs nothing, if the guardian is behind with its orders.
+ * The guardian does not start the command after the end of the lease. */
+bool guardian_control(struct guardian *g, const struct guardian_control *control);
+/* Kill the process group of CONTROL; controlled() does not follow. */
+void guardian_kill_control(struct guardian *g);
+/* Kill the driver and nothing else; exited() follows. */
+void guardian_kill_driver(struct guardian *g);
+/* Replace the plan's undo_ms. If STOP is already running after a kill, it keeps its old time
+ * limit. */
+void guardian_set_undo(struct guardian *g, uint32_t undo_ms);
+/* Stop in good order: processes that outlive the main process may go on until guardian_kill(). With
+ * `terminate`, send the stop signal to the main process's group now. */
+void guardian_stop(struct guardian *g, bool terminate);
+/* Take back guardian_stop(g, false), because the service runs on. Otherwise the guardian of a
+ * frozen monitor would begin to end the service only when its budget is used up. */
+void guardian_go_on(struct guardian *g);
+/* Kill everything, and then run STOP, even if it has run before: that run may have relied on the
+ * main process to clean up, but the main process was killed. */
+void guardian_kill(struct guardian *g);
+/* Kill everything, STOP included, and run no STOP after it. */
+void guardian_kill_at_once(struct guardian *g);
+/* Call guardian_kill_at_once() for all guardians without a budget. This is the first thing to do
+ * when a lease ends, before anything is logged or reported. */
+void guardians_kill(struct guardians *gs);
+/* Count the guardians that were forked and are not gone. */
+unsigned guardians_count(const struct guardians *gs);
+pid_t guardian_pid(const struct guardian *g);
+/* Free a guardian after gone(), from inside it or later. */
+void guardian_free(struct guardian *g);
+
+#endif

@@ -1,0 +1,105 @@
+#include "resources/guardian/orphans.h"
+
+#include <ctype.h>
+#include <dirent.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/bytes.h"
+#include "base/memory.h"
+#include "resources/os/tree.h"
+
+enum {
+    ROUND_US = 2000,
+    /* After this many rounds, give up on a process that cannot die because it hangs in the kernel:
+     * a node without a monitor would be worse. */
+    ROUNDS_MAX = 500,
+};
+
+/* Read the environment of a process. It is empty for dead processes and kernel threads. */
+static void read_environment(const char *pid, struct bytes *ret)
+{
+    enum { PIECE = 4096 };
+    char path[64];
+    ssize_t n;
+    int fd;
+
+    bytes_clear(ret);
+    bytes_append(ret, "", 1);
+    snprintf(path, sizeof path, "/proc/%.20s/environ", pid);
+    fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return;
+    while ((n = read(fd, bytes_reserve(ret, PIECE), PIECE)) > 0)
+        ret->len += (size_t)n;
+    close(fd);
+}
+
+/* Return whether `dir` is the same folder for process `pid` as for this one. In a container the
+ * same path leads to the folder of another node. A service may have changed its root to one that
+ * lacks the path: in that case, use the nearest ancestor process that sees the path. */
+static bool shares_folder(pid_t pid, const char *dir)
+{
+    struct stat own, other;
+
+    if (stat(dir, &own) != 0)
+        return false;
+    while (pid > 0) {
+        char *path = xasprintf("/proc/%d/root%s", (int)pid, dir);
+        bool found = stat(path, &other) == 0;
+
+        free(path);
+        if (found)
+            return own.st_dev == other.st_dev && own.st_ino == other.st_ino;
+        pid = tree_parent(pid);
+    }
+    return true;
+}
+
+/* Kill all processes that have the mark in their environment and share the folder. Returns how
+ * many. `mark` is the variable's text between two 0 bytes: the first ends the previous variable,
+ * and the second ends this variable. */
+static unsigned kill_marked(const char *mark, size_t len, const char *dir)
+{
+    struct bytes environment = BYTES_INIT;
+    const struct dirent *entry;
+    DIR *proc = opendir("/proc");
+    unsigned count = 0;
+
+    while (proc != NULL && (entry = readdir(proc)) != NULL) {
+        if (!isdigit((unsigned char)entry->d_name[0]) || atoi(entry->d_name) == getpid())
+            continue;
+        read_environment(entry->d_name, &environment);
+        if (memmem(environment.data, environment.len, mark, len) == NULL ||
+            !shares_folder(atoi(entry->d_name), dir))
+            continue;
+        kill(atoi(entry->d_name), SIGKILL);
+        count++;
+    }
+    if (proc != NULL)
+        closedir(proc);
+    bytes_release(&environment);
+    return count;
+}
+
+unsigned leftover_end(const char *dir)
+{
+    char *mark = xasprintf("_%s=%s", LEFTOVER_MARK, dir);
+    size_t len = strlen(mark) + 1;
+    unsigned first, left;
+
+    mark[0] = '\0';
+    first = left = kill_marked(mark, len, dir);
+    for (unsigned i = 0; left > 0 && i < ROUNDS_MAX; i++) {
+        usleep(ROUND_US);
+        left = kill_marked(mark, len, dir);
+    }
+    free(mark);
+    return first;
+}

@@ -1,0 +1,593 @@
+#include "resources/guardian/pid_namespace.h"
+
+#include <assert.h>
+#include <ctype.h>
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/capability.h>
+#include <linux/sched.h>
+#include <sched.h>
+#include <signal.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mount.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/error.h"
+#include "base/log/log.h"
+#include "base/memory.h"
+#include "base/os/init_marker.h"
+#include "resources/os/process_setup.h"
+#include "resources/os/realtime.h"
+
+/* <sys/mount.h> has these only from glibc 2.36 on, and <linux/mount.h> can clash with it. */
+#ifndef OPEN_TREE_CLONE
+#define OPEN_TREE_CLONE 1
+#define OPEN_TREE_CLOEXEC O_CLOEXEC
+#endif
+#ifndef MOVE_MOUNT_F_EMPTY_PATH
+#define MOVE_MOUNT_F_EMPTY_PATH 4
+#endif
+
+enum {
+    RESERVED_PIDS = 300,   /* After the highest process id, Linux goes on with this one. */
+    NUMBERS_LEAST = 32768, /* Assumed pid_max if it cannot be read. */
+    NUMBER_TRIES = 1000,
+    SUBMOUNTS_MAX = 32,
+    /* When the monitor dies, guardians end their services and clean up. PID 1 gives them this long
+     * before it kills all. */
+    GUARDIANS_MS = 100,
+    LOOK_MS = 5,
+};
+
+#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
+
+enum {
+    LIFE,     /* Pipe whose other end only PID 1 has open: it closes when PID 1 ends. */
+    PIDS,     /* The PID namespace of the services. */
+    OWN_PIDS, /* The PID namespace of the monitor. */
+    MOUNTS,   /* The mount namespace of the services. */
+    PROC,     /* /proc of the monitor, which has the process ids outside. */
+    FD_COUNT
+};
+
+struct pid_namespace {
+    const char *dir;
+    pid_t init; /* PID 1 of the namespace; 0 once reaped. */
+    unsigned numbers;
+    bool aimed; /* Last `inside` of pid_namespace_aim(). */
+    int fds[FD_COUNT];
+};
+
+/* --------------------------------------------------------------- process ids */
+
+/* Get this process's id outside the namespace. `proc` is the /proc of the outer namespace. */
+static pid_t number_outside(int proc)
+{
+    char text[24];
+    ssize_t n = readlinkat(proc, "self", text, sizeof text - 1);
+
+    if (n <= 0)
+        return -1;
+    text[n] = '\0';
+    return atoi(text);
+}
+
+static bool is_taken_outside(int proc, pid_t pid)
+{
+    char name[24];
+
+    snprintf(name, sizeof name, "%d", (int)pid);
+    return faccessat(proc, name, F_OK, 0) == 0;
+}
+
+/* Like _Fork(), but with chosen process ids (0: any). As with _Fork(), the kernel writes the
+ * child's thread id to the place where the C library keeps it. */
+static pid_t fork_as(uint64_t flags, pid_t inside, pid_t outside)
+{
+    const pid_t numbers[] = {inside, outside}; /* The innermost namespace first. */
+    struct clone_args args = {.flags = flags, .exit_signal = SIGCHLD};
+    int *thread = NULL;
+
+    if (inside != 0) {
+        args.set_tid = (uintptr_t)numbers;
+        args.set_tid_size = 2;
+    }
+    if (prctl(PR_GET_TID_ADDRESS, &thread, 0, 0, 0) == 0 && thread != NULL) {
+        args.flags |= CLONE_CHILD_SETTID | CLONE_CHILD_CLEARTID;
+        args.child_tid = (uintptr_t)thread;
+    }
+    return (pid_t)syscall(SYS_clone3, &args, sizeof args);
+}
+
+/* Fork a child that has the same process id inside and outside the namespace. The id must be free
+ * on both sides. Try ids that lie far apart: where many services run, neighbouring ids are mostly
+ * taken, and each attempt takes time. */
+static pid_t fork_same(int proc, unsigned numbers)
+{
+    enum { PRIME = 7919 };
+    pid_t self = number_outside(proc);
+    unsigned range = numbers - RESERVED_PIDS;
+
+    for (unsigned i = 0; self > 0 && i < NUMBER_TRIES; i++) {
+        pid_t number = (pid_t)(RESERVED_PIDS + ((unsigned)self + i) * PRIME % range), pid;
+
+        /* Looking is cheaper than a fork that fails. */
+        if (is_taken_outside(proc, number) || kill(number, 0) == 0)
+            continue;
+        pid = fork_as(0, number, number);
+        if (pid >= 0 || errno != EEXIST)
+            return pid;
+    }
+    errno = EAGAIN;
+    return -1;
+}
+
+/* Get how many process ids the machine has. */
+static unsigned count_numbers(void)
+{
+    FILE *f = fopen("/proc/sys/kernel/pid_max", "re");
+    unsigned count = 0;
+
+    if (f != NULL && fscanf(f, "%u", &count) != 1)
+        count = 0;
+    if (f != NULL)
+        fclose(f);
+    return count > 2 * RESERVED_PIDS ? count : NUMBERS_LEAST;
+}
+
+/* --------------------------------------------------------------------- /proc */
+
+struct submount {
+    char path[128];
+    int fd;
+};
+
+struct proc_mount {
+    struct submount below[SUBMOUNTS_MAX]; /* Mounts within /proc: nfsd, binfmt_misc. */
+    unsigned count;
+    char options[64]; /* Mount options of /proc that control visibility: hidepid, gid. */
+};
+
+/* Lines of mountinfo: "id parent device root POINT options [shared:n]... - type source OPTIONS". */
+static void take_mount(struct proc_mount *m, char *line)
+{
+    char point[128], *after = strstr(line, " - "), *option;
+
+    if (after == NULL || sscanf(line, "%*s %*s %*s %*s %127s", point) != 1)
+        return;
+    if (strcmp(point, "/proc") == 0) {
+        m->options[0] = '\0';
+        after[strcspn(after, "\n")] = '\0';
+        for (option = strtok(strrchr(after, ' '), " ,"); option; option = strtok(NULL, ",")) {
+            if (strncmp(option, "hidepid=", 8) == 0 || strncmp(option, "gid=", 4) == 0)
+                snprintf(m->options + strlen(m->options), sizeof m->options - strlen(m->options),
+                         "%s%s", m->options[0] == '\0' ? "" : ",", option);
+        }
+        return;
+    }
+    if (strncmp(point, "/proc/", 6) != 0 || m->count == SUBMOUNTS_MAX)
+        return;
+    snprintf(m->below[m->count].path, sizeof m->below[m->count].path, "%s", point);
+    m->below[m->count].fd =
+        (int)syscall(SYS_open_tree, AT_FDCWD, point,
+                     OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_NO_AUTOMOUNT | AT_SYMLINK_NOFOLLOW);
+    m->count += m->below[m->count].fd >= 0;
+}
+
+/* Returns 0 or an errno. */
+static int each_mount(void (*take)(struct proc_mount *m, char *line), struct proc_mount *m)
+{
+    FILE *f = fopen("/proc/self/mountinfo", "re");
+    char *line = NULL;
+    size_t size = 0;
+
+    if (f == NULL)
+        return errno;
+    while (getline(&line, &size, f) > 0)
+        take(m, line);
+    free(line);
+    fclose(f);
+    return 0;
+}
+
+/* Mount a new /proc over the present one, in this mount namespace alone. File systems mounted
+ * within it are put back. Returns 0 or an errno. */
+static int mount_proc(void)
+{
+    struct proc_mount m = {.count = 0};
+    int error = each_mount(take_mount, &m);
+
+    if (error != 0)
+        return error;
+    if (mount(NULL, "/proc", NULL, MS_PRIVATE, NULL) != 0 ||
+        mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, m.options) != 0)
+        return errno;
+    for (unsigned i = 0; i < m.count; i++) {
+        syscall(SYS_move_mount, m.below[i].fd, "", AT_FDCWD, m.below[i].path,
+                MOVE_MOUNT_F_EMPTY_PATH);
+        close(m.below[i].fd);
+    }
+    return 0;
+}
+
+static void take_root(struct proc_mount *m, char *line)
+{
+    char point[8];
+
+    if (sscanf(line, "%*s %*s %*s %*s %7s", point) == 1 && strcmp(point, "/") == 0)
+        m->count = strstr(line, " shared:") != NULL;
+}
+
+/* Get whether the machine's mounts are shared. Returns 0 or an errno. */
+static int look_at_root(bool *ret_shared)
+{
+    struct proc_mount m = {.count = 0};
+    int error = each_mount(take_root, &m);
+
+    *ret_shared = m.count != 0;
+    return error;
+}
+
+/* --------------------------------------------------------------------- PID 1 */
+
+/* The step at which the start of PID 1 failed; the monitor logs it. */
+enum stage { STAGE_READY, STAGE_CLONE, STAGE_PROC, STAGE_NUMBERS, STAGE_ROOT };
+
+struct init_report {
+    int stage, error;
+};
+
+/* Let the kernel give new processes ids far from those that the machine uses now. Fails on kernels
+ * that cannot do that, which is harmless. */
+static void choose_numbers(int proc, unsigned numbers)
+{
+    FILE *f = fopen("/proc/sys/kernel/ns_last_pid", "we");
+
+    if (f == NULL)
+        return;
+    fprintf(f, "%u",
+            RESERVED_PIDS +
+                ((unsigned)number_outside(proc) + numbers / 2) % (numbers - RESERVED_PIDS));
+    fclose(f);
+}
+
+/* Test what guardians will do: fork with a chosen id, and enter the mount namespace. Entering a
+ * mount namespace changes the root folder to that of the namespace, which must be the monitor's. */
+static struct init_report try_it(int proc, unsigned numbers)
+{
+    struct stat before, after;
+    int status, mounts;
+    pid_t pid = fork_same(proc, numbers);
+
+    if (pid < 0)
+        return (struct init_report){STAGE_NUMBERS, errno};
+    if (pid == 0) {
+        mounts = open("/proc/self/ns/mnt", O_RDONLY | O_CLOEXEC);
+        _exit(stat("/", &before) == 0 && setns(mounts, CLONE_NEWNS) == 0 &&
+                      stat("/", &after) == 0 && before.st_dev == after.st_dev &&
+                      before.st_ino == after.st_ino
+                  ? 0
+                  : 1);
+    }
+    if (waitpid(pid, &status, 0) != pid || status != 0)
+        return (struct init_report){STAGE_ROOT, 0};
+    return (struct init_report){STAGE_READY, 0};
+}
+
+static void reap_all(void)
+{
+    while (waitpid(-1, NULL, WNOHANG | __WALL) > 0)
+        continue;
+}
+
+static bool is_dead(const char *pid)
+{
+    char path[64], line[512];
+    const char *end;
+    FILE *f;
+    bool dead = true;
+
+    snprintf(path, sizeof path, "/proc/%.20s/stat", pid);
+    f = fopen(path, "re");
+    if (f == NULL)
+        return true;
+    if (fgets(line, sizeof line, f) != NULL && (end = strrchr(line, ')')) != NULL)
+        dead = end[1] == ' ' && (end[2] == 'Z' || end[2] == 'X');
+    fclose(f);
+    return dead;
+}
+
+/* Return whether processes other than PID 1 live. Dead guardians do not count: they are children of
+ * the monitor, and if the monitor is dead they may never be reaped. */
+static bool others_live(void)
+{
+    const struct dirent *entry;
+    bool found = false;
+    DIR *proc;
+
+    if (kill(-1, 0) != 0)
+        return false;
+    proc = opendir("/proc");
+    if (proc == NULL)
+        return true;
+    while (!found && (entry = readdir(proc)) != NULL)
+        found = isdigit((unsigned char)entry->d_name[0]) && strcmp(entry->d_name, "1") != 0 &&
+                !is_dead(entry->d_name);
+    closedir(proc);
+    return found;
+}
+
+static _Noreturn void end_all(const sigset_t *signals)
+{
+    const struct timespec pause = {.tv_nsec = LOOK_MS * 1000000L};
+
+    for (unsigned ms = 0; others_live(); ms += LOOK_MS) {
+        if (ms >= GUARDIANS_MS)
+            kill(-1, SIGKILL);
+        sigtimedwait(signals, NULL, &pause);
+        reap_all();
+    }
+    _exit(0);
+}
+
+/* Main function of PID 1. The lock's descriptor and the pipe LIFE stay open in it. The kernel sends
+ * SIGTERM when the monitor dies. */
+static _Noreturn void init_live(int report, int proc, unsigned numbers)
+{
+    struct init_report word = {STAGE_READY, 0};
+    sigset_t signals;
+    int got = 0;
+
+    setsid();
+    self_rename("hf-init", NULL);
+    prctl(PR_SET_PDEATHSIG, SIGTERM);
+    sigemptyset(&signals);
+    sigaddset(&signals, SIGCHLD);
+    sigaddset(&signals, SIGTERM);
+    word.error = mount_proc();
+    if (word.error != 0)
+        word.stage = STAGE_PROC;
+    else
+        word = try_it(proc, numbers);
+    if (word.stage == STAGE_READY)
+        choose_numbers(proc, numbers);
+    /* The monitor waits for this message. If writing fails, the monitor has died, perhaps before
+     * PR_SET_PDEATHSIG took effect. */
+    if (write(report, &word, sizeof word) != sizeof word || word.stage != STAGE_READY)
+        _exit(1);
+    close(report);
+    close(proc);
+    realtime_follow();
+    while (got != SIGTERM) {
+        got = sigwaitinfo(&signals, NULL);
+        reap_all();
+    }
+    end_all(&signals);
+}
+
+/* ------------------------------------------------------------------- opening */
+
+/* Write why PID 1 could not be started, with a remedy. Returns the error code. */
+static uint32_t explain(const struct init_report *w, char *why, size_t size)
+{
+    static const char root[] = "run holdfastd as root, and services with User";
+    static const struct {
+        const char *tried, *remedy;
+    } stages[] = {
+        [STAGE_CLONE] = {"make a PID namespace", root},
+        [STAGE_PROC] = {"mount /proc for a PID namespace", root},
+        [STAGE_NUMBERS] = {"choose process ids", "Linux 5.5 and root are needed"},
+    };
+
+    if (w->stage == STAGE_ROOT) {
+        snprintf(why, size,
+                 "holdfastd runs in a root folder of its own (chroot): start it outside");
+        return ERROR_NOT_SUPPORTED;
+    }
+    if (w->error == EPERM || w->error == EACCES || w->error == E2BIG) /* E2BIG: an older Linux. */
+        snprintf(why, size, "holdfastd is not allowed to %s (%s): %s", stages[w->stage].tried,
+                 strerror(w->error), stages[w->stage].remedy);
+    else if (w->error == ENOSPC)
+        snprintf(why, size,
+                 "this machine has as many namespaces as it allows: raise user.max_pid_namespaces "
+                 "and user.max_mnt_namespaces with sysctl");
+    else
+        snprintf(why, size, "holdfastd cannot %s: %s", stages[w->stage].tried, strerror(w->error));
+    return error_from_errno(w->error);
+}
+
+static pid_t fork_init(int lock_fd, int life, int report, int proc, unsigned numbers)
+{
+    const int keep[] = {lock_fd, life, report, proc};
+    sigset_t all, before;
+    pid_t pid;
+
+    sigfillset(&all);
+    sigprocmask(SIG_SETMASK, &all, &before);
+    pid = fork_as(CLONE_NEWPID | CLONE_NEWNS, 0, 0);
+    if (pid == 0) {
+        self_close_all_but(keep, COUNT(keep));
+        init_live(report, proc, numbers);
+    }
+    sigprocmask(SIG_SETMASK, &before, NULL);
+    return pid;
+}
+
+static int open_of(const struct pid_namespace *ns, const char *name)
+{
+    char path[48];
+
+    snprintf(path, sizeof path, "%d/ns/%s", (int)ns->init, name);
+    return openat(ns->fds[PROC], path, O_RDONLY | O_CLOEXEC);
+}
+
+/* Start PID 1. Blocks for a few milliseconds, which is harmless: the monitor serves no daemon yet,
+ * or has lost all that it ran. */
+static struct init_report start_init(struct pid_namespace *ns, int lock_fd)
+{
+    struct init_report word = {STAGE_CLONE, 0};
+    int life[2], report[2];
+
+    if (pipe2(life, O_CLOEXEC | O_NONBLOCK) != 0)
+        return (struct init_report){STAGE_CLONE, errno};
+    ns->fds[LIFE] = life[0];
+    if (pipe2(report, O_CLOEXEC) != 0) {
+        word.error = errno;
+        close(life[1]);
+        return word;
+    }
+    ns->init = fork_init(lock_fd, life[1], report[1], ns->fds[PROC], ns->numbers);
+    word.error = errno;
+    close(life[1]);
+    close(report[1]);
+    if (ns->init < 0)
+        ns->init = 0;
+    else if (read(report[0], &word, sizeof word) != sizeof word)
+        word = (struct init_report){STAGE_CLONE, ECHILD};
+    close(report[0]);
+    return word;
+}
+
+/* Check whether this machine may have a namespace at all. Returns 0, or an error code with cause
+ * and remedy in `why`. */
+static uint32_t check_machine(char *why, size_t size)
+{
+    bool shared = false;
+    int error;
+
+    if (prctl(PR_CAPBSET_READ, CAP_SYS_ADMIN) == 0) {
+        snprintf(
+            why, size,
+            "services get no PID namespace in a container without CAP_SYS_ADMIN, which most lack: "
+            "add it, or let the container end with holdfastd, as tini does");
+        return ERROR_NOT_SUPPORTED;
+    }
+    error = look_at_root(&shared);
+    if (error != 0) {
+        snprintf(why, size, "/proc/self/mountinfo cannot be read: %s", strerror(error));
+        return error_from_errno(error);
+    }
+    if (shared)
+        return 0;
+    if (geteuid() != 0) {
+        snprintf(why, size,
+                 "holdfastd does not run as root, and this machine's mounts are private: run "
+                 "holdfastd as root, and services with User, after `mount --make-rshared /`");
+        return ERROR_NOT_SUPPORTED;
+    }
+    snprintf(why, size,
+             "this machine's mounts are private, so it would not see what a service in a namespace "
+             "mounts: run `mount --make-rshared /` before holdfastd starts, as systemd does");
+    return ERROR_NOT_SUPPORTED;
+}
+
+uint32_t pid_namespace_open(const char *dir, int lock_fd, struct pid_namespace **ret, char *why,
+                            size_t size)
+{
+    struct pid_namespace *ns;
+    struct init_report word;
+    uint32_t code = check_machine(why, size);
+
+    if (code != 0)
+        return code;
+    ns = xmalloc(sizeof *ns);
+    *ns =
+        (struct pid_namespace){.dir = dir, .numbers = count_numbers(), .fds = {-1, -1, -1, -1, -1}};
+    ns->fds[PROC] = open("/proc", O_PATH | O_DIRECTORY | O_CLOEXEC);
+    ns->fds[OWN_PIDS] = open("/proc/self/ns/pid", O_RDONLY | O_CLOEXEC);
+    word = start_init(ns, lock_fd);
+    if (word.stage != STAGE_READY) {
+        code = explain(&word, why, size);
+        goto close;
+    }
+    ns->fds[PIDS] = open_of(ns, "pid");
+    ns->fds[MOUNTS] = open_of(ns, "mnt");
+    if (ns->fds[OWN_PIDS] < 0 || ns->fds[PIDS] < 0 || ns->fds[MOUNTS] < 0) {
+        code = error_from_errno(errno);
+        snprintf(why, size, "its PID namespace cannot be opened: %s", strerror(errno));
+        goto close;
+    }
+    code = dying_mark_set(dir, ns->init);
+    if (code == 0) {
+        *ret = ns;
+        return 0;
+    }
+    snprintf(why, size, "%s/monitor.init cannot be made: %s", dir, error_text(code));
+
+close:
+    pid_namespace_close(ns);
+    return code;
+}
+
+void pid_namespace_close(struct pid_namespace *ns)
+{
+    if (ns == NULL)
+        return;
+    pid_namespace_aim(ns, false);
+    if (ns->init != 0) {
+        kill(ns->init, SIGKILL);
+        while (waitpid(ns->init, NULL, __WALL) < 0 && errno == EINTR)
+            continue;
+    }
+    dying_mark_clear(ns->dir);
+    for (size_t i = 0; i < COUNT(ns->fds); i++) {
+        if (ns->fds[i] >= 0)
+            close(ns->fds[i]);
+    }
+    free(ns);
+}
+
+/* ------------------------------------------------------------ for the monitor */
+
+pid_t pid_namespace_init(const struct pid_namespace *ns)
+{
+    return ns->init;
+}
+
+bool pid_namespace_is_dying(const struct pid_namespace *ns)
+{
+    char byte;
+
+    return ns->init == 0 || read(ns->fds[LIFE], &byte, 1) == 0;
+}
+
+void pid_namespace_reaped(struct pid_namespace *ns)
+{
+    ns->init = 0;
+}
+
+int pid_namespace_aim(struct pid_namespace *ns, bool inside)
+{
+    if (ns->aimed == inside)
+        return 0;
+    if (setns(ns->fds[inside ? PIDS : OWN_PIDS], CLONE_NEWPID) != 0)
+        return errno;
+    ns->aimed = inside;
+    return 0;
+}
+
+/* ------------------------------------------------------------- for a guardian */
+
+int pid_namespace_enter(const struct pid_namespace *ns)
+{
+    return setns(ns->fds[MOUNTS], CLONE_NEWNS);
+}
+
+pid_t pid_namespace_fork(const struct pid_namespace *ns)
+{
+    return fork_same(ns->fds[PROC], ns->numbers);
+}
+
+void pid_namespace_fds(const struct pid_namespace *ns, int ret[PID_NAMESPACE_FDS])
+{
+    ret[0] = ns->fds[MOUNTS];
+    ret[1] = ns->fds[PROC];
+}

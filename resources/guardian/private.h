@@ -1,0 +1,94 @@
+/* The monitor's side of guardians. Private to the guardian*.c files that run in the monitor. */
+#ifndef HOLDFAST_RESOURCES_GUARDIAN_PRIVATE_H
+#define HOLDFAST_RESOURCES_GUARDIAN_PRIVATE_H
+
+#include "net/loop_timer.h"
+#include "resources/guardian/pace.h"
+#include "resources/guardian/protocol.h"
+#include "resources/os/tree.h"
+
+/* A guardian's part in watching for the end of the lease (lease_end.h). */
+enum guardian_duty { DUTY_NOT_YET, DUTY_LOOKS_OUT, DUTY_RESTS, DUTY_OVER };
+
+struct guardian {
+    struct turn turn; /* Must be the first member. Held from the fork until the command runs. */
+    struct guardians *all;
+    struct guardian *next;
+    const struct guardian_events *events;
+    void *data;
+    struct guardian_plan plan; /* Borrowed, until the command has begun. */
+    char *cgroup;              /* Owned; NULL: none. */
+    pid_t pid;                 /* 0: not forked. */
+    int fd;
+    uv_poll_t poll;
+    enum guardian_duty duty;
+    uint32_t control_number; /* Of the run of CONTROL whose end counts. */
+    int log_watch;  /* 0: none. */
+    bool said_gone; /* The guardian has reported that nothing of its service is left. */
+    bool lost;      /* The guardian was killed; the monitor has to end its orphans. */
+    bool ended;     /* gone() has been called. */
+    bool cancelled; /* Must not be forked any more. */
+};
+
+struct guardians_watch {
+    struct loop_timer tick;
+    uint32_t tasks_max;
+    uint16_t tasks; /* Of the machine, at the last tick; only the lowest bits. */
+    unsigned grown; /* How far that number is above its lowest since the last count. */
+    int logs;       /* inotify(7); -1: not open. */
+    uv_poll_t poll; /* Initialized if `logs` is open. */
+    int unclaimed;  /* The newest watch whose event came before a guardian had told of it. */
+};
+
+struct guardians {
+    uv_loop_t *loop;
+    int lock_fd;
+    const struct lease_end *deadline; /* NULL: none. */
+    const char *dir;                  /* The monitor's folder, if services run in a PID
+                                       * namespace; else NULL. */
+    struct pid_namespace *space;      /* NULL: none; if `dir` is set, the next start opens one. */
+    uv_signal_t child;
+    uv_timer_t sweep;
+    uv_timer_t relief; /* Replaces lookouts. */
+    unsigned lookouts;
+    struct pace pace;
+    struct guardians_watch watch;
+    struct guardian *first;
+    unsigned count; /* See guardians_count(). */
+    struct tree tree;
+    unsigned open_handles;
+};
+
+/* events.c */
+
+void guardian_on_readable(uv_poll_t *poll, int status, int events);
+/* Handle one message of a guardian. Returns false if no message was waiting. */
+bool guardian_hear_one(struct guardian *g);
+
+/* guardian.c */
+
+void guardian_say(struct guardian *g, enum guardian_order order, int command);
+
+/* lease_timers.c */
+
+/* Let a guardian whose service has begun rest, if there are enough lookouts. */
+void guardian_assign(struct guardian *g);
+/* Stop counting on a guardian that is ending its service, or is dead. */
+void guardian_discharge(struct guardian *g);
+
+/* abuse_checks.c */
+
+void guardians_watch_init(struct guardians *gs);
+/* Be ready to watch the guardian that is forked next. */
+void guardians_watch_begin(struct guardians *gs);
+/* Calls `closed` for each handle that is counted in `open_handles`. */
+void guardians_watch_close(struct guardians *gs, uv_close_cb closed);
+/* Note that `g` wants to hear of the event of `watch`. */
+void guardian_watches(struct guardian *g, int watch);
+
+/* reap.c */
+
+void guardian_end(struct guardian *g);
+void guardians_on_child(uv_signal_t *handle, int signal_number);
+
+#endif

@@ -1,0 +1,156 @@
+/* Reaps guardians in the monitor, and ends the services of those that were killed. */
+#include <assert.h>
+#include <stdlib.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/log/log.h"
+#include "base/memory.h"
+#include "resources/guardian/pid_namespace.h"
+#include "resources/guardian/private.h"
+#include "resources/os/cgroup.h"
+
+enum { SWEEP_MS = 20 };
+
+void guardian_end(struct guardian *g)
+{
+    assert(!g->ended);
+    g->ended = true;
+    pace_end(&g->all->pace, &g->turn);
+    if (g->pid != 0) {
+        uv_poll_stop(&g->poll);
+        g->all->count--;
+    }
+    g->events->gone(g->data);
+}
+
+/* List the living guardians and PID 1 of the namespace: their processes must not be killed. */
+static size_t living_guardians(const struct guardians *gs, pid_t **ret)
+{
+    size_t count = 0;
+
+    for (const struct guardian *g = gs->first; g != NULL; g = g->next)
+        count++;
+    *ret = xcalloc(count + 2, sizeof **ret);
+    count = 0;
+    if (gs->space != NULL && pid_namespace_init(gs->space) != 0)
+        (*ret)[count++] = pid_namespace_init(gs->space);
+    for (const struct guardian *g = gs->first; g != NULL; g = g->next) {
+        if (g->pid != 0 && !g->lost && !g->ended)
+            (*ret)[count++] = g->pid;
+    }
+    return count;
+}
+
+static struct guardian *find_lost(const struct guardians *gs)
+{
+    for (struct guardian *g = gs->first; g != NULL; g = g->next) {
+        if (g->lost && !g->ended)
+            return g;
+    }
+    return NULL;
+}
+
+/* Kill the orphans of dead guardians in the namespace: all children of its PID 1 are such orphans.
+ * Returns how many may be left. */
+static size_t kill_in_space(struct guardians *gs)
+{
+    if (gs->space == NULL || pid_namespace_init(gs->space) == 0)
+        return 0;
+    if (pid_namespace_is_dying(gs->space))
+        return 1; /* The kernel kills them; reap() sees when all are gone. */
+    return tree_kill(&gs->tree, pid_namespace_init(gs->space), NULL, 0);
+}
+
+/* Kill the orphans of dead guardians: all processes below the monitor that are not below
+ * a living guardian. */
+static void sweep(struct guardians *gs)
+{
+    struct guardian *g;
+    pid_t *living;
+    size_t count, left;
+
+    if (find_lost(gs) == NULL)
+        return;
+    for (g = gs->first; g != NULL; g = g->next) {
+        if (g->lost && !g->ended && g->cgroup != NULL)
+            cgroup_kill(g->cgroup);
+    }
+    count = living_guardians(gs, &living);
+    left = tree_kill(&gs->tree, getpid(), living, count);
+    free(living);
+    left += kill_in_space(gs);
+    if (left > 0)
+        return;
+    uv_timer_stop(&gs->sweep);
+    while ((g = find_lost(gs)) != NULL) {
+        if (g->cgroup != NULL) {
+            cgroup_remove(g->cgroup);
+            cgroup_limits_forget(g->cgroup);
+        }
+        guardian_end(g);
+    }
+}
+
+static void reap(struct guardians *gs);
+
+static void guardians_on_sweep(uv_timer_t *timer)
+{
+    struct guardians *gs = timer->data;
+
+    reap(gs);
+    sweep(gs);
+}
+
+static void guardian_died(struct guardian *g, int status)
+{
+    /* The guardian's last messages may still be in the socket. */
+    while (guardian_hear_one(g))
+        continue;
+    pace_end(&g->all->pace, &g->turn);
+    guardian_discharge(g);
+    if (g->said_gone) {
+        guardian_end(g);
+        return;
+    }
+    log_error("guardian", "guardian %d ended before its service did (%s %d): ending the service",
+              (int)g->pid, WIFSIGNALED(status) ? "signal" : "status",
+              WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status));
+    g->lost = true;
+    if (g->events->lost != NULL)
+        g->events->lost(g->data);
+    uv_timer_start(&g->all->sweep, guardians_on_sweep, 0, SWEEP_MS);
+}
+
+/* PID 1 of the namespace was killed. The guardians in it are lost, too, and are reaped one by one;
+ * the next start makes a new namespace. */
+static void space_died(struct guardians *gs)
+{
+    log_error("guardian", "PID 1 of the services' namespace was killed, and all services in it");
+    pid_namespace_reaped(gs->space);
+}
+
+/* Reap all children: guardians, orphans of dead guardians, and PID 1 of the namespace. */
+static void reap(struct guardians *gs)
+{
+    for (;;) {
+        int status;
+        pid_t pid = waitpid(-1, &status, WNOHANG | __WALL);
+        struct guardian *g = gs->first;
+
+        if (pid <= 0)
+            return;
+        while (g != NULL && (g->pid != pid || g->lost || g->ended))
+            g = g->next;
+        if (g != NULL)
+            guardian_died(g, status);
+        else if (gs->space != NULL && pid == pid_namespace_init(gs->space))
+            space_died(gs);
+    }
+}
+
+void guardians_on_child(uv_signal_t *handle, int signal_number)
+{
+    (void)signal_number;
+    reap(handle->data);
+}

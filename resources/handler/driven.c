@@ -1,0 +1,369 @@
+#include "resources/handler/driven.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "base/error.h"
+#include "base/memory.h"
+#include "resources/handler/driven_private.h"
+#include "resources/handler/driver_order.h"
+#include "resources/handler/driver_program.h"
+#include "resources/handler/environment.h"
+#include "resources/holds/holds.h"
+#include "resources/os/secret_files.h"
+
+enum {
+    /* Pause before another guardian tries to end what is still held; doubled each time. */
+    AGAIN_MS = 100,
+    AGAIN_MS_MAX = 10000,
+    AGAIN_MS_SHORT = 1000, /* See again_ms_max(). */
+    NOTE_AFTER_MS = 2000,  /* An ending that takes this long says what it waits for. */
+};
+
+void driven_status(const struct handler *h, enum handler_status s, uint32_t code, const char *text)
+{
+    h->context->events->status(s, code, text, h->context->data);
+}
+
+bool driven_is_over(const struct handler *h)
+{
+    return h->state == DRIVEN_FAILED || h->state == DRIVEN_ENDING;
+}
+
+void driven_fail(struct handler *h, enum handler_status how, uint32_t code, const char *text)
+{
+    if (driven_is_over(h))
+        return;
+    h->state = DRIVEN_FAILED;
+    uv_timer_stop(&h->timer);
+    driven_status(h, how, code, text);
+}
+
+static void on_fail_later(uv_timer_t *timer)
+{
+    struct handler *h = timer->data;
+
+    driven_status(h, h->failure, h->code, h->text);
+}
+
+/* Like driven_fail(), from inside a call of the monitor. */
+static void fail_later(struct handler *h, enum handler_status how, uint32_t code, const char *text)
+{
+    h->state = DRIVEN_FAILED;
+    h->failure = how;
+    h->code = code;
+    snprintf(h->text, sizeof h->text, "%s", text);
+    uv_timer_start(&h->timer, on_fail_later, 0, 0);
+}
+
+/* -------------------------------------------------------------------- ending */
+
+static const struct guardian_events driven_guardian_events;
+
+static void on_slow_end(uv_timer_t *timer)
+{
+    struct handler *h = timer->data;
+    char held[256], text[400];
+
+    holds_describe(h->driver.holds_fd, held, sizeof held);
+    snprintf(text, sizeof text, "waits for %s",
+             held[0] != '\0' ? held : "a process that hangs in the kernel");
+    h->context->events->note(text, h->context->data);
+}
+
+static void on_end_step(uv_timer_t *timer)
+{
+    struct handler *h = timer->data;
+
+    if (h->driver.holds_fd < 0 || holds_are_empty(h->driver.holds_fd)) {
+        driven_status(h, HANDLER_OFFLINE, h->end_code, h->text[0] != '\0' ? h->text : "offline");
+        return;
+    }
+    h->plan.only_undo = true;
+    h->guardian = guardian_start(h->context->guardians, &h->plan, &driven_guardian_events, h);
+    uv_timer_start(&h->timer, on_slow_end, h->again_ms < NOTE_AFTER_MS ? NOTE_AFTER_MS : 0, 0);
+}
+
+/* Get the longest pause. The lease may end during a pause, which must not use up the budget. */
+static uint32_t again_ms_max(const struct handler *h)
+{
+    uint32_t part_ms = h->plan.budget_ms / 4;
+
+    if (h->plan.budget_ms == 0 || part_ms > AGAIN_MS_MAX)
+        return AGAIN_MS_MAX;
+    return part_ms > AGAIN_MS_SHORT ? part_ms : AGAIN_MS_SHORT;
+}
+
+/* Report OFFLINE if nothing is held any more; otherwise have another guardian end it. */
+static void end_step(struct handler *h)
+{
+    bool held = h->driver.holds_fd >= 0 && !holds_are_empty(h->driver.holds_fd);
+
+    uv_timer_start(&h->timer, on_end_step, held ? h->again_ms : 0, 0);
+    h->again_ms = h->again_ms == 0 ? AGAIN_MS : h->again_ms * 2;
+    if (h->again_ms > again_ms_max(h))
+        h->again_ms = again_ms_max(h);
+}
+
+void driven_end(struct handler *h, bool tidy, const char *text)
+{
+    h->state = DRIVEN_ENDING;
+    snprintf(h->text, sizeof h->text, "%s", text);
+    if (h->guardian == NULL) {
+        end_step(h);
+        return;
+    }
+    uv_timer_start(&h->timer, on_slow_end, NOTE_AFTER_MS, 0);
+    if (tidy)
+        guardian_kill(h->guardian);
+    else
+        guardian_kill_at_once(h->guardian);
+}
+
+/* -------------------------------------------------------- from the guardian */
+
+static void on_not_started(uint32_t code, const char *text, void *data)
+{
+    driven_fail(data, HANDLER_FAILED, code, text);
+}
+
+static void on_exceeded(const char *text, void *data)
+{
+    driven_fail(data, HANDLER_FAILED, ERROR_RESOURCE_FAILED, text);
+}
+
+static void on_expired(void *data)
+{
+    struct handler *h = data;
+
+    if (h->state != DRIVEN_STOPPING) {
+        driven_fail(h, HANDLER_FAILED, ERROR_CLUSTER_NODE_DOWN, "lease expired");
+        return;
+    }
+    h->end_code = ERROR_CLUSTER_NODE_DOWN;
+    driven_end(h, true, "killed: it had not stopped when the time after its lease was over");
+}
+
+static void on_lost(void *data)
+{
+    struct handler *h = data;
+
+    /* Do not wait for the next guardian: the lease may be ending just now. */
+    holds_end_quickly(h->driver.holds_fd);
+    driven_fail(h, HANDLER_FAILED, ERROR_RESOURCE_FAILED, "its guardian process was killed");
+}
+
+static void on_gone(void *data)
+{
+    struct handler *h = data;
+
+    guardian_free(h->guardian);
+    h->guardian = NULL;
+    if (h->state == DRIVEN_ENDING)
+        end_step(h);
+    else
+        driven_fail(h, HANDLER_FAILED, ERROR_RESOURCE_FAILED, "its guardian has ended it");
+}
+
+static const struct guardian_events driven_guardian_events = {
+    .started = driven_on_started,
+    .not_started = on_not_started,
+    .exited = driven_on_exited,
+    .controlled = driven_on_controlled,
+    .exceeded = on_exceeded,
+    .expired = on_expired,
+    .lost = on_lost,
+    .gone = on_gone,
+};
+
+/* -------------------------------------------------------- from the monitor */
+
+static struct handler *driven_open(const struct handler_context *context)
+{
+    struct handler *h = xcalloc(1, sizeof *h);
+
+    h->context = context;
+    h->link = h->driver.link_fd = h->driver.holds_fd = -1;
+    uv_timer_init(context->loop, &h->timer);
+    h->timer.data = h;
+    h->open_handles = 1;
+    return h;
+}
+
+/* Make the file of holds, with the first order in it, and the link. False with errno. */
+static bool prepare(struct handler *h, const uint8_t *instructions, size_t len)
+{
+    char *path = holds_path(h->context->dir, h->context->id);
+    int link[2];
+
+    if (path == NULL)
+        return false;
+    h->driver.holds_path = arena_strndup(&h->arena, path, strlen(path));
+    free(path);
+    h->driver.holds_fd = holds_create(h->driver.holds_path);
+    if (h->driver.holds_fd < 0)
+        return false;
+    h->order = HOLDS_FIRST_ORDER;
+    h->stop_order = driver_order_start(h->driver.holds_fd, h->context, instructions, len);
+    if (h->stop_order == 0 || socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, link) != 0)
+        return false;
+    h->link = link[0];
+    h->driver.link_fd = link[1];
+    uv_poll_init(h->context->loop, &h->poll, h->link);
+    h->poll.data = h;
+    h->open_handles++;
+    uv_poll_start(&h->poll, UV_READABLE, driven_on_readable);
+    return true;
+}
+
+static void driven_online(struct handler *h, const uint8_t *instructions, size_t len)
+{
+    const struct handler_context *c = h->context;
+    const char *program = driver_program(c->type->driver, &h->arena);
+
+    if (program == NULL) {
+        fail_later(h, HANDLER_CANNOT_ONLINE_HERE, ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND,
+                   arena_printf(&h->arena, "this node lacks the program lib/holdfast/drivers/%s",
+                                c->type->driver));
+        return;
+    }
+    if (!prepare(h, instructions, len)) {
+        int error = errno;
+
+        fail_later(h, HANDLER_CANNOT_ONLINE_HERE, error_from_errno(error),
+                   arena_printf(&h->arena,
+                                "cannot note what it holds in /run/holdfast-holds (without root: "
+                                "in /dev/shm): %s",
+                                strerror(error)));
+        return;
+    }
+    h->plan = (struct guardian_plan){
+        .name = c->resource,
+        .commands = {[GUARDIAN_MAIN] = program,
+                     [GUARDIAN_STOP] = program,
+                     [GUARDIAN_CONTROL] = driven_takes_controls(c) ? program : NULL},
+        .directory = "/",
+        .environment = environment_make(c, (const char *const[]){NULL}, &h->arena),
+        .id = c->id,
+        .log_folder = arena_printf(&h->arena, "%s/resources", c->dir),
+        .cgroup = c->cgroup,
+        .host_processes = true,
+        .budget_ms = c->type->ends_at_once ? 0 : c->budget_ms,
+        .driver = &h->driver,
+        .secrets_folder = credentials_folder(c->dir, c->id, &h->arena),
+        .output_mib_s = GUARDIAN_OUTPUT_MIB_S,
+    };
+    h->guardian = guardian_start(c->guardians, &h->plan, &driven_guardian_events, h);
+}
+
+static void driven_offline(struct handler *h, const uint8_t *instructions, size_t len)
+{
+    if (driven_is_over(h)) { /* The failure has not been reported yet. */
+        driven_end(h, true, "");
+        return;
+    }
+    if (h->state == DRIVEN_STARTING && h->call.number == 0) { /* No driver has done anything. */
+        driven_end(h, false, "");
+        return;
+    }
+    h->order_code = driver_order_stop(
+        h->driver.holds_fd, h->stop_order, h->context, instructions, len,
+        h->next_instruction.type == VALUE_UINT ? &h->next_instruction : NULL, &h->order_lack);
+    h->order = h->stop_order;
+    h->state = DRIVEN_STOPPING;
+    h->check = 0;
+    h->tries = h->checkpoint = 0;
+    guardian_stop(h->guardian, false);
+    if (h->call.verb != 0 || (h->ailment != NULL && h->ready))
+        driven_replace(h);
+    driven_call_next(h);
+}
+
+/* Return extra time only if StopTimeout is set, as a process does. */
+static uint64_t driven_stop_ms(const struct handler *h)
+{
+    const struct handler_context *c = h->context;
+
+    if (type_find_property(c->type, "StopTimeout") == NULL ||
+        !type_has(c->type, c->newest, "StopTimeout"))
+        return 0;
+    return type_get_dword(c->type, c->newest, "StopTimeout");
+}
+
+static const char *driven_waits_for(const struct handler *h, struct arena *a)
+{
+    return h->text[0] != '\0' ? arena_printf(a, "it waits for %s", h->text) : NULL;
+}
+
+static void driven_terminate(struct handler *h)
+{
+    if (h->state != DRIVEN_ENDING)
+        driven_end(h, true, "");
+}
+
+static void driven_hurry(struct handler *h)
+{
+    if (h->guardian != NULL)
+        guardian_kill_at_once(h->guardian);
+}
+
+static void driven_looks_alive(struct handler *h)
+{
+    h->check = DRIVER_LOOKS_ALIVE;
+    driven_call_next(h);
+}
+
+static void driven_is_alive(struct handler *h)
+{
+    h->check = DRIVER_IS_ALIVE;
+    driven_call_next(h);
+}
+
+static void on_closed(uv_handle_t *handle)
+{
+    struct handler *h = handle->data;
+
+    if (--h->open_handles > 0)
+        return;
+    if (h->link >= 0) {
+        close(h->link);
+        close(h->driver.link_fd);
+    }
+    arena_release(&h->arena);
+    free(h->ailment);
+    free(h);
+}
+
+static void driven_close(struct handler *h)
+{
+    assert(h->guardian == NULL);
+    credentials_remove(h->plan.secrets_folder);
+    if (h->driver.holds_fd >= 0) {
+        unlink(h->driver.holds_path);
+        close(h->driver.holds_fd);
+    }
+    if (h->link >= 0)
+        uv_close((uv_handle_t *)&h->poll, on_closed);
+    uv_close((uv_handle_t *)&h->timer, on_closed);
+}
+
+const struct handler_ops driven_handler = {
+    .open = driven_open,
+    .online = driven_online,
+    .watch_changed = driven_watch_changed,
+    .offline = driven_offline,
+    .withdraw = driven_withdraw,
+    .stop_ms = driven_stop_ms,
+    .waits_for = driven_waits_for,
+    .terminate = driven_terminate,
+    .hurry = driven_hurry,
+    .looks_alive = driven_looks_alive,
+    .is_alive = driven_is_alive,
+    .control = driven_control,
+    .cancel_control = driven_cancel_control,
+    .close = driven_close,
+};

@@ -1,0 +1,25 @@
+/* The handler of all types that have a driver (resources/driver/driver.h). It runs the type's
+ * driver under a guardian, passes the monitor's calls on to it, and replaces it when it crashes or
+ * hangs.
+ *
+ * Invariant: it reports OFFLINE only when the guardian is gone and the table of holds
+ * (resources/holds/holds.h) is empty. Until then it starts one guardian after the other. */
+#ifndef HOLDFAST_RESOURCES_DRIVEN_H
+#define HOLDFAST_RESOURCES_DRIVEN_H
+
+enum {
+    /* A driver that says nothing for this long in a call, beyond what it has announced, hangs. */
+    DRIVER_PATIENCE_MS = 10000,
+    /* After this many drivers in a row have crashed or hung, the resource fails. */
+    DRIVER_TRIES_MAX = 3,
+    /* If a driver sends more messages within a second and one call, the resource fails. */
+    DRIVER_MESSAGES_MAX = 1000,
+};
+
+extern const struct handler_ops driven_handler;
+
+/* End what the driven resources of a killed monitor of folder `dir` still hold, and return only
+ * when nothing is left. Call it before this monitor starts anything. */
+void driven_end_leftovers(const char *dir, int lock_fd);
+
+#endif

@@ -1,0 +1,259 @@
+/* Talks to the driver of a resource (driven.h): calls, answers, and the replacement of a driver
+ * that crashes or hangs. */
+#include <stdio.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+
+#include "base/error.h"
+#include "base/log/log.h"
+#include "resources/handler/driven_private.h"
+#include "resources/os/foreign_text.h"
+
+static void on_silence(uv_timer_t *timer);
+
+static void expect_message(struct handler *h, uint32_t wait_ms)
+{
+    uv_update_time(h->context->loop);
+    uv_timer_start(&h->timer, on_silence, (uint64_t)wait_ms + DRIVER_PATIENCE_MS, 0);
+}
+
+static enum driver_verb next_verb(const struct handler *h)
+{
+    if (h->state == DRIVEN_STARTING)
+        return DRIVER_ONLINE;
+    if (h->state == DRIVEN_STOPPING)
+        return DRIVER_OFFLINE;
+    return h->knows ? h->check : DRIVER_FIND;
+}
+
+void driven_withdraw(struct handler *h)
+{
+    const struct driver_call word = {DRIVER_WITHDRAW, h->call.number, h->order,
+                                     h->context->unwatched};
+
+    if (h->call.verb == DRIVER_OFFLINE && h->context->withdrawn)
+        send(h->link, &word, sizeof word, MSG_DONTWAIT | MSG_NOSIGNAL);
+}
+
+void driven_call_next(struct handler *h)
+{
+    if (driven_is_over(h) || !h->ready || h->call.verb != 0 || next_verb(h) == 0)
+        return;
+    h->call =
+        (struct driver_call){next_verb(h), h->call.number + 1, h->order, h->context->unwatched};
+    h->text[0] = '\0';
+    h->heard = 0;
+    /* If the call is lost, the driver is silent, and is replaced. */
+    send(h->link, &h->call, sizeof h->call, MSG_DONTWAIT | MSG_NOSIGNAL);
+    driven_withdraw(h); /* The call may repeat that of a driver which has crashed. */
+    expect_message(h, 0);
+}
+
+static void forget_driver(struct handler *h)
+{
+    h->ready = h->knows = false;
+    h->call.verb = 0;
+    expect_message(h, 0);
+}
+
+void driven_replace(struct handler *h)
+{
+    forget_driver(h);
+    h->replacing = true;
+    guardian_kill_driver(h->guardian);
+}
+
+void driven_run(struct handler *h)
+{
+    expect_message(h, 0);
+    guardian_run(h->guardian, GUARDIAN_MAIN);
+}
+
+/* Count a driver that has crashed or hangs. Returns whether another one may try; if not, the
+ * resource has failed. */
+static bool may_try_again(struct handler *h, uint32_t code, const char *what)
+{
+    char text[sizeof h->text + 128];
+    const char *between = h->text[0] != '\0' ? " while it waited for " : "";
+
+    if (driven_is_in_maintenance(h) || ++h->tries < DRIVER_TRIES_MAX) {
+        log_warn("driver", "%s: its driver %s%s%s: replacing it", h->context->resource, what,
+                 between, h->text);
+        return true;
+    }
+    snprintf(text, sizeof text, "its driver %s, %d times in a row%s%s", what, DRIVER_TRIES_MAX,
+             between, h->text);
+    driven_fail(h, HANDLER_FAILED, code, text);
+    return false;
+}
+
+static void on_silence(uv_timer_t *timer)
+{
+    struct handler *h = timer->data;
+    char byte;
+
+    /* After a freeze of the monitor, its timers run before it reads the answer. */
+    if (!h->replacing && recv(h->link, &byte, 1, MSG_DONTWAIT | MSG_PEEK) > 0)
+        expect_message(h, 0);
+    else if (may_try_again(h, ERROR_RESOURCE_CALL_TIMED_OUT, "hung"))
+        driven_replace(h);
+}
+
+/* Handle an outcome other than DRIVER_DONE. */
+static void hear_trouble(struct handler *h, const struct driver_message *m)
+{
+    if (m->value == DRIVER_STAYS_ONLINE && h->state == DRIVEN_STOPPING) {
+        h->state = DRIVEN_ONLINE;
+        if (!h->context->must_stop) { /* Otherwise offline() or terminate() follows at once. */
+            h->next_instruction.type = VALUE_NIL;
+            guardian_go_on(h->guardian);
+            driven_call_next(h);
+        }
+        driven_status(h, HANDLER_STAYS_ONLINE, m->code, m->text);
+    } else if (driven_is_in_maintenance(h)) {
+        driven_ail(h, m->text);
+    } else if (m->value == DRIVER_ENDED && h->state == DRIVEN_ONLINE) {
+        driven_fail(h, HANDLER_ENDED, 0, m->text);
+    } else if (m->value == DRIVER_NOT_HERE && h->state == DRIVEN_STARTING) {
+        driven_fail(h, HANDLER_CANNOT_ONLINE_HERE, m->code, m->text);
+    } else if (m->value == DRIVER_NOWHERE && h->state == DRIVEN_STARTING) {
+        driven_fail(h, HANDLER_CANNOT_ONLINE_ANYWHERE, m->code, m->text);
+    } else {
+        driven_fail(h, HANDLER_FAILED, m->code, m->text);
+    }
+}
+
+static void hear_stopped(struct handler *h, const struct driver_message *m)
+{
+    char text[sizeof h->text];
+
+    h->end_code = h->order_code != 0 ? h->order_code : m->code;
+    snprintf(text, sizeof text, "%s%s%s", h->order_code != 0 ? h->order_lack : "",
+             h->order_code != 0 && m->text[0] != '\0' ? "; " : "", m->text);
+    driven_end(h, false, text);
+}
+
+static void hear_answer(struct handler *h, const struct driver_message *m)
+{
+    enum driver_verb verb = (enum driver_verb)h->call.verb;
+    bool is_check = verb == DRIVER_LOOKS_ALIVE || verb == DRIVER_IS_ALIVE;
+
+    uv_timer_stop(&h->timer);
+    h->call.verb = 0;
+    h->text[0] = '\0';
+    if (verb != DRIVER_FIND) /* A driver that hangs in each check still finds its resource. */
+        h->tries = 0;
+    if (is_check && (m->value == DRIVER_DONE || m->value == DRIVER_FAILED)) {
+        h->check = 0;
+        h->context->events->alive(m->value == DRIVER_DONE, m->text, h->context->data);
+    } else if (m->value != DRIVER_DONE) {
+        hear_trouble(h, m);
+    } else if (verb == DRIVER_OFFLINE) {
+        hear_stopped(h, m);
+    } else if (verb == DRIVER_FIND) {
+        h->knows = true;
+        driven_call_next(h);
+        driven_recover(h);
+    } else {
+        h->knows = true;
+        h->state = DRIVEN_ONLINE;
+        driven_status(h, HANDLER_ONLINE, m->code, m->text[0] != '\0' ? m->text : "online");
+    }
+}
+
+static void hear(struct handler *h, const struct driver_message *m)
+{
+    const struct handler_events *events = h->context->events;
+    bool is_about_call = h->call.verb != 0 && m->number == h->call.number;
+
+    if (m->news == DRIVER_READY) {
+        h->ready = true;
+        driven_call_next(h);
+    } else if (m->news == DRIVER_ANSWER && is_about_call) {
+        hear_answer(h, m);
+    } else if (m->news == DRIVER_EVENT && h->state == DRIVEN_ONLINE) {
+        hear_trouble(h, m);
+    } else if (m->news == DRIVER_PROGRESS && is_about_call) {
+        snprintf(h->text, sizeof h->text, "%s", m->text);
+        expect_message(h, m->value);
+        events->checkpoint(++h->checkpoint, h->context->data);
+    } else if (m->news == DRIVER_PID) {
+        events->pid(m->value, h->context->data);
+    } else if (m->news == DRIVER_EMBEDDED) {
+        events->embedded(m->value != 0, m->text, h->context->data);
+    } else if (m->news == DRIVER_LOCKED) {
+        events->locked(m->value != 0, h->context->data);
+    } else if (m->news == DRIVER_NOTICE && m->value < DRIVER_TOPICS) {
+        events->notice(m->value, m->code == NOTICE_WARNING, m->text, h->context->data);
+    }
+}
+
+/* Count a message. Returns whether the driver says more than any work explains: the monitor has
+ * real-time priority, and passes much of it on to the daemon. */
+static bool babbles(struct handler *h)
+{
+    uint64_t now_ms = uv_now(h->context->loop);
+
+    if (now_ms - h->heard_since_ms >= 1000) {
+        h->heard_since_ms = now_ms;
+        h->heard = 0;
+    }
+    return ++h->heard > DRIVER_MESSAGES_MAX;
+}
+
+void driven_on_readable(uv_poll_t *poll, int error, int events)
+{
+    struct handler *h = poll->data;
+    struct driver_message m;
+    ssize_t n = recv(h->link, &m, sizeof m, MSG_DONTWAIT);
+
+    (void)events;
+    if (n < 0 && error == 0)
+        return;
+    if (driven_is_over(h)) {
+        uv_poll_stop(poll);
+    } else if (n <= 0) {
+        driven_fail(h, HANDLER_FAILED, ERROR_RESOURCE_FAILED, "its driver has shut its link down");
+    } else if (babbles(h)) {
+        driven_fail(h, HANDLER_FAILED, ERROR_RESOURCE_FAILED,
+                    "its driver floods the monitor with messages");
+    } else if (n == sizeof m && !h->replacing) {
+        foreign_text_mend(m.text, sizeof m.text);
+        hear(h, &m);
+    }
+}
+
+void driven_on_started(pid_t pid, void *data)
+{
+    struct handler *h = data;
+
+    (void)pid;
+    if (!driven_is_over(h) && !h->ready)
+        expect_message(h, 0);
+}
+
+void driven_on_exited(int wait_status, void *data)
+{
+    struct handler *h = data;
+    struct driver_message unread;
+    char what[64];
+
+    if (driven_is_over(h))
+        return;
+    if (WIFSIGNALED(wait_status))
+        snprintf(what, sizeof what, "was killed by signal %d", WTERMSIG(wait_status));
+    else
+        snprintf(what, sizeof what, "exited with status %d", WEXITSTATUS(wait_status));
+    if (!h->replacing && !may_try_again(h, ERROR_PROCESS_ABORTED, what))
+        return;
+    /* The next driver repeats the call, so the last words of this one do not count. */
+    for (unsigned i = 0; i < DRIVER_MESSAGES_MAX; i++)
+        if (recv(h->link, &unread, sizeof unread, MSG_DONTWAIT) <= 0)
+            break;
+    forget_driver(h);
+    if (!h->replacing && driven_is_in_maintenance(h))
+        driven_run_later(h);
+    else
+        driven_run(h);
+    h->replacing = false;
+}

@@ -1,0 +1,168 @@
+/* Ends what driven resources still hold after their monitor and their guardians were all killed:
+ * driven_end_leftovers() of driven.h. */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/log/log.h"
+#include "base/memory.h"
+#include "net/msgpack.h"
+#include "resources/handler/driven.h"
+#include "resources/handler/driver_program.h"
+#include "resources/handler/environment.h"
+#include "resources/holds/holds.h"
+
+enum { AGAIN_S = 1, ROUNDS_PER_WARNING = 60 };
+
+struct leftover {
+    struct handler_context context;
+    struct guardian_driver driver;
+    struct guardian_plan plan;
+    struct guardian *guardian;
+    unsigned *running;
+};
+
+static const char *text_in(const struct value *order, const char *key)
+{
+    const char *text = "";
+
+    value_get_str(order, key, SIZE_MAX, &text);
+    return text;
+}
+
+/* Have the old processes ended before the clean-up: one of them may be in the middle of a start.
+ * Those without the mark of resources/guardian/orphans.h are found only by their cgroup. */
+static void hold_cgroup(int holds, const char *cgroup)
+{
+    struct hold hold;
+
+    memset(&hold, 0, sizeof hold);
+    hold.kind = HOLD_CGROUP;
+    if (cgroup[0] == '\0' || strlen(cgroup) >= sizeof hold.path || holds_are_empty(holds))
+        return;
+    memcpy(hold.path, cgroup, strlen(cgroup) + 1);
+    holds_take(holds, &hold);
+}
+
+/* Make the plan of a guardian that ends what the file at `path` names. */
+static void leftover_init(struct leftover *l, const char *path, const char *dir, struct arena *a)
+{
+    struct handler_context *c = &l->context;
+    struct bytes encoded = BYTES_INIT;
+    const struct value *order = NULL;
+    const char *program = NULL;
+
+    l->driver = (struct guardian_driver){
+        .link_fd = -1, .holds_fd = open(path, O_RDWR | O_CLOEXEC), .holds_path = path};
+    if (l->driver.holds_fd < 0 && errno != ENOENT) {
+        log_error("monitor", "cannot tell what an earlier monitor has left: %s: %s", path,
+                  strerror(errno));
+        log_exit(1);
+    }
+    if (holds_read_order(l->driver.holds_fd, HOLDS_FIRST_ORDER, &encoded))
+        msgpack_read(encoded.data, encoded.len, a, &order);
+    bytes_release(&encoded);
+    hold_cgroup(l->driver.holds_fd, text_in(order, "cgroup"));
+    /* The old monitor's lease is not known here, and nobody renews it meanwhile. */
+    holds_note_lease_end(l->driver.holds_fd, clock_boot_ms());
+    *c = (struct handler_context){.dir = dir,
+                                  .node = text_in(order, "node"),
+                                  .group = text_in(order, "group"),
+                                  .resource = text_in(order, "resource"),
+                                  .id = value_number(order, "id"),
+                                  .token = value_number(order, "token"),
+                                  .type = type_find(text_in(order, "type"))};
+    if (c->type != NULL && c->type->driver != NULL)
+        program = driver_program(c->type->driver, a);
+    l->plan = (struct guardian_plan){
+        .name = c->resource,
+        .commands = {[GUARDIAN_MAIN] = "", [GUARDIAN_STOP] = program},
+        .directory = "/",
+        .environment = environment_make(c, (const char *const[]){NULL}, a),
+        .id = c->id,
+        .log_folder = arena_printf(a, "%s/resources", dir),
+        .host_processes = true,
+        .only_undo = true,
+        .driver = &l->driver,
+        .output_mib_s = GUARDIAN_OUTPUT_MIB_S,
+    };
+}
+
+static void on_gone(void *data)
+{
+    struct leftover *l = data;
+
+    guardian_free(l->guardian);
+    (*l->running)--;
+}
+
+/* Give each leftover that still holds something a guardian, and wait for these. Returns how many
+ * there were. */
+static unsigned end_round(uv_loop_t *loop, struct guardians *guardians, struct leftover *all,
+                          size_t count, bool warn)
+{
+    static const struct guardian_events events = {.gone = on_gone};
+    unsigned running = 0, started;
+    char held[256];
+
+    for (struct leftover *l = all; l < all + count; l++) {
+        holds_describe(l->driver.holds_fd, held, sizeof held);
+        if (held[0] == '\0')
+            continue;
+        if (warn)
+            log_warn("monitor", "%s has outlived an earlier monitor: ending %s first",
+                     l->context.resource, held);
+        l->running = &running;
+        running++;
+        l->guardian = guardian_start(guardians, &l->plan, &events, l);
+    }
+    started = running;
+    while (running > 0)
+        uv_run(loop, UV_RUN_ONCE);
+    return started;
+}
+
+static void end_all(struct leftover *all, size_t count, int lock_fd)
+{
+    struct guardians *guardians;
+    uv_loop_t loop;
+
+    uv_loop_init(&loop);
+    if (guardians_open(&loop, lock_fd, NULL, &guardians) != 0) {
+        log_error("monitor", "cannot end what an earlier monitor has left");
+        log_exit(1);
+    }
+    for (unsigned round = 0;
+         end_round(&loop, guardians, all, count, round % ROUNDS_PER_WARNING == 0) > 0; round++) {
+        if (round > 0)
+            sleep(AGAIN_S);
+    }
+    guardians_close(guardians);
+    uv_run(&loop, UV_RUN_DEFAULT);
+    uv_loop_close(&loop);
+}
+
+void driven_end_leftovers(const char *dir, int lock_fd)
+{
+    char **paths = holds_left(dir);
+    struct arena a = {0};
+    struct leftover *all;
+    size_t count = 0;
+
+    while (paths[count] != NULL)
+        count++;
+    all = arena_alloc(&a, (count + 1) * sizeof *all);
+    for (size_t i = 0; i < count; i++)
+        leftover_init(&all[i], paths[i], dir, &a);
+    if (count > 0)
+        end_all(all, count, lock_fd);
+    for (size_t i = 0; i < count; i++) {
+        unlink(paths[i]);
+        close(all[i].driver.holds_fd);
+        free(paths[i]);
+    }
+    free(paths);
+    arena_release(&a);
+}

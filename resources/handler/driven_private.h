@@ -1,0 +1,99 @@
+/* One life of a resource that has a driver. Private to the files driven*.c. */
+#ifndef HOLDFAST_RESOURCES_DRIVEN_PRIVATE_H
+#define HOLDFAST_RESOURCES_DRIVEN_PRIVATE_H
+
+#include "resources/driver/protocol.h"
+#include "resources/handler/control_command.h"
+#include "resources/handler/driven.h"
+#include "resources/handler/handler.h"
+
+enum driven_state {
+    DRIVEN_STARTING,
+    DRIVEN_ONLINE,
+    DRIVEN_STOPPING,
+    DRIVEN_FAILED, /* Reported; the monitor's terminate() follows. */
+    DRIVEN_ENDING, /* Guardians end what is left; OFFLINE follows. */
+};
+
+struct handler {
+    const struct handler_context *context;
+    enum driven_state state;
+    struct arena arena;
+    struct guardian *guardian; /* NULL: none at the moment. */
+    struct guardian_plan plan;
+    struct guardian_driver driver; /* The descriptors in it are owned; -1: not open. */
+    int link;                      /* The monitor's end; -1: not open. */
+    uv_poll_t poll;                /* Initialized if `link` is open. */
+    uv_timer_t timer;              /* The driver's patience; a delayed report or guardian. */
+    unsigned open_handles;
+
+    bool ready;     /* The present driver takes calls. */
+    bool replacing; /* The present driver is being killed. */
+    bool knows;     /* The present driver has brought the resource online, or found it. */
+    uint32_t checkpoint;
+    unsigned heard; /* Messages since `heard_since_ms`, or since the call if that is later. */
+    uint64_t heard_since_ms;
+    unsigned tries;          /* Drivers in a row that crashed or hung. */
+    struct driver_call call; /* The call that the driver works on; verb 0: none. */
+    enum driver_verb check;  /* The check that the monitor waits for; 0: none. */
+    uint64_t order;          /* Offset of the newest order. */
+    uint64_t stop_order;     /* Offset of the room for the order to stop. */
+    uint32_t order_code;     /* Not 0: the order to stop lacks something, */
+    const char *order_lack;  /* and this static text says what. */
+    struct control_command control;
+    struct value next_instruction; /* For the next offline, from a control; nil: none. */
+    uint64_t again_ms;
+    char *ailment; /* Owned: a failure in maintenance that has not passed yet; NULL: none. */
+    uint64_t ailing_since_ms;
+    enum handler_status failure; /* A failure that is reported from the loop, with `code`. */
+    uint32_t code;
+    uint32_t end_code; /* Is reported with OFFLINE: the resource has not ended as it was told. */
+    char text[DRIVER_TEXT_BYTES + 128]; /* The driver's present step, or its last answer. */
+};
+
+/* driven.c */
+
+void driven_status(const struct handler *h, enum handler_status s, uint32_t code, const char *text);
+bool driven_is_over(const struct handler *h);
+/* Report a failure once; later failures follow from it and are not reported. */
+void driven_fail(struct handler *h, enum handler_status how, uint32_t code, const char *text);
+/* Have the guardian end everything. With `tidy`, the driver's clean_up() runs afterwards. */
+void driven_end(struct handler *h, bool tidy, const char *text);
+
+/* driven_calls.c */
+
+/* Give the driver its next call, if it is idle and there is one. */
+void driven_call_next(struct handler *h);
+/* Tell the driver if the stop that it works on is withdrawn. */
+void driven_withdraw(struct handler *h);
+/* Kill the driver; driven_on_exited() starts the next one. */
+void driven_replace(struct handler *h);
+/* Start the next driver; the last one has exited. */
+void driven_run(struct handler *h);
+/* Read one message for each turn of the loop: a driver that never stops talking cannot keep the
+ * monitor from other work. */
+void driven_on_readable(uv_poll_t *poll, int error, int events);
+void driven_on_started(pid_t pid, void *data);
+void driven_on_exited(int wait_status, void *data);
+
+/* driven_maintenance.c */
+
+/* Return whether a failure must leave the resource as it is. */
+bool driven_is_in_maintenance(const struct handler *h);
+/* Note a failure in maintenance, and have a new driver look for the resource after a pause. */
+void driven_ail(struct handler *h, const char *text);
+/* Forget such a failure: a driver has found the resource. */
+void driven_recover(struct handler *h);
+/* Start a driver after a pause, in place of one that has crashed in maintenance. */
+void driven_run_later(struct handler *h);
+void driven_watch_changed(struct handler *h);
+
+/* driven_controls.c */
+
+/* Return whether the resource has the property that lets its driver carry out controls. */
+bool driven_takes_controls(const struct handler_context *c);
+bool driven_control(struct handler *h, const struct control *control, struct control_answer *ret);
+void driven_cancel_control(struct handler *h);
+void driven_on_controlled(int wait_status, void *data);
+
+#endif

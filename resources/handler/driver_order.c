@@ -1,0 +1,121 @@
+#include "resources/handler/driver_order.h"
+
+#include "base/error.h"
+#include "net/msgpack.h"
+#include "resources/holds/holds.h"
+
+/* Room by which the order to stop may be longer than the first one. The destination needs a part
+ * of it; the rest is for the instruction, and for properties that have grown. */
+enum { STOP_MORE_BYTES = 4096 };
+
+/* Get the instruction for the resource's type; nil if there is none. Returns false if there is one
+ * that cannot be read. */
+static bool find_instruction(const struct handler_context *c, const uint8_t *list, size_t len,
+                             struct arena *a, struct value *ret)
+{
+    struct proplist_property found;
+    uint32_t rc =
+        len > 0 ? type_find_instruction(c->type, list, len, &found) : ERROR_FILE_NOT_FOUND;
+    const char *text;
+    uint32_t number;
+
+    *ret = (struct value){.type = VALUE_NIL};
+    if (rc != 0)
+        return rc == ERROR_FILE_NOT_FOUND;
+    if (proplist_value_dword(&found.value, &number) == 0)
+        *ret = (struct value){.type = VALUE_UINT, .uint = number};
+    else if (proplist_value_sz(&found.value, a, &text) == 0)
+        *ret = (struct value){.type = VALUE_STR, .str = text, .len = (uint32_t)strlen(text)};
+    return ret->type != VALUE_NIL;
+}
+
+/* `properties` may be NULL, and `instruction` nil. */
+static void encode(const struct handler_context *c, const struct value *properties,
+                   const struct value *instruction, struct bytes *order)
+{
+    struct msgpack_sink m;
+    struct sink *s = &m.sink;
+
+    msgpack_sink_init(&m, order);
+    sink_map(s, instruction->type != VALUE_NIL ? 18 : 17);
+    sink_kv_str(s, "type", c->type_name);
+    sink_kv_str(s, "node", c->node);
+    sink_kv_str(s, "group", c->group);
+    sink_kv_str(s, "resource", c->resource);
+    sink_kv_str(s, "dir", c->dir);
+    sink_kv_str(s, "cgroup", c->cgroup);
+    sink_kv_uint(s, "id", c->id);
+    sink_kv_uint(s, "token", c->token);
+    sink_kv_uint(s, "run", c->run);
+    sink_kv_uint(s, "last_run", c->last_run);
+    sink_kv_uint(s, "budget_ms", c->budget_ms);
+    sink_kv_uint(s, "kill_after_ms", c->kill_after_ms);
+    sink_kv_bool(s, "must_stop", c->must_stop);
+    sink_kv_str(s, "destination", c->destination);
+    sink_kv_str(s, "destination_host", c->destination_host);
+    sink_str(s, "state_paths");
+    sink_value(s, c->state_paths != NULL ? c->state_paths : &(struct value){.type = VALUE_ARRAY});
+    sink_str(s, "properties");
+    sink_value(s, properties != NULL ? properties : &(struct value){.type = VALUE_MAP});
+    if (instruction->type != VALUE_NIL) {
+        sink_str(s, "instruction");
+        sink_value(s, instruction);
+    }
+}
+
+uint64_t driver_order_start(int fd, const struct handler_context *c, const uint8_t *instructions,
+                            size_t len)
+{
+    struct bytes order = BYTES_INIT;
+    struct arena a = {0};
+    struct value instruction;
+    uint64_t offset;
+
+    (void)find_instruction(c, instructions, len, &a, &instruction);
+    encode(c, c->newest, &instruction, &order);
+    offset = holds_append_order(fd, &order);
+    if (offset != 0)
+        offset = holds_reserve_order(fd, order.len + STOP_MORE_BYTES);
+    bytes_release(&order);
+    arena_release(&a);
+    return offset;
+}
+
+static bool write_stop(int fd, uint64_t offset, const struct handler_context *c,
+                       const struct value *properties, const struct value *instruction)
+{
+    struct bytes order = BYTES_INIT;
+    bool written;
+
+    encode(c, properties, instruction, &order);
+    written = holds_write_order(fd, offset, &order);
+    bytes_release(&order);
+    return written;
+}
+
+uint32_t driver_order_stop(int fd, uint64_t offset, const struct handler_context *c,
+                           const uint8_t *instructions, size_t len, const struct value *preset,
+                           const char **ret_why)
+{
+    struct arena a = {0};
+    struct value instruction;
+    uint32_t code = 0;
+
+    if (!find_instruction(c, instructions, len, &a, &instruction)) {
+        code = ERROR_INVALID_DATA;
+        *ret_why = "it was stopped without its instruction, which cannot be read";
+    } else if (instruction.type == VALUE_NIL && preset != NULL) {
+        instruction = *preset;
+    }
+    if (!write_stop(fd, offset, c, c->newest, &instruction)) {
+        code = ERROR_DISK_FULL;
+        *ret_why = "it was stopped with the properties of its start, because /run is full";
+        if (!write_stop(fd, offset, c, c->properties, &instruction)) {
+            *ret_why = "it was stopped without its instruction, because /run is full";
+            /* This one fits into the reserved room. */
+            write_stop(fd, offset, c, c->properties, &(struct value){.type = VALUE_NIL});
+        }
+    }
+    arena_release(&a);
+    return code;
+}

@@ -1,0 +1,59 @@
+#include "resources/handler/environment.h"
+
+#include <inttypes.h>
+#include <unistd.h>
+
+#include "resources/guardian/orphans.h"
+
+#define PATH_DEFAULT "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+
+/* Return whether a service inherits this variable of the monitor's environment. Only variables that
+ * most programs need are passed on. Any other may hold a secret of the shell that started the
+ * node. */
+static bool is_passed_on(const char *entry)
+{
+    static const char *const names[] = {"PATH=",
+                                        "HOME=",
+                                        "USER=",
+                                        "LOGNAME=",
+                                        "SHELL=",
+                                        "LANG=",
+                                        "LANGUAGE=",
+                                        "LC_",
+                                        "TZ=",
+                                        "OCF_ROOT=",
+                                        "HOLDFAST_NODE_SOCKET="};
+
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+        if (strncmp(entry, names[i], strlen(names[i])) == 0)
+            return true;
+    return false;
+}
+
+const char *const *environment_make(const struct handler_context *c, const char *const *own,
+                                    struct arena *a)
+{
+    const char **all;
+    size_t count = 0, own_count = 0, n = 0;
+
+    while (environ[count] != NULL)
+        count++;
+    while (own[own_count] != NULL)
+        own_count++;
+    all = arena_alloc(a, (count + own_count + 8) * sizeof *all);
+    all[n++] = PATH_DEFAULT;
+    /* Otherwise su has logind move the service into a session, which has none of its limits, and
+     * which systemd kills at the beginning of a shutdown. */
+    all[n++] = "XDG_SESSION_CLASS=none";
+    for (size_t i = 0; i < count; i++)
+        if (is_passed_on(environ[i]))
+            all[n++] = environ[i];
+    for (size_t i = 0; i < own_count; i++)
+        all[n++] = own[i];
+    all[n++] = arena_printf(a, "HOLDFAST_NODE=%s", c->node);
+    all[n++] = arena_printf(a, "HOLDFAST_GROUP=%s", c->group);
+    all[n++] = arena_printf(a, "HOLDFAST_RESOURCE=%s", c->resource);
+    all[n++] = arena_printf(a, "HOLDFAST_TOKEN=%" PRIu64, c->token);
+    all[n++] = arena_printf(a, LEFTOVER_MARK "=%s", c->dir);
+    return all;
+}

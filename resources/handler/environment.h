@@ -1,0 +1,12 @@
+/* The environment of a resource's processes. */
+#ifndef HOLDFAST_RESOURCES_ENVIRONMENT_H
+#define HOLDFAST_RESOURCES_ENVIRONMENT_H
+
+#include "resources/handler/handler.h"
+
+/* Get some of the monitor's variables, then `own` (NULL after the last), then Holdfast's, in `a`.
+ * If a name is set twice, the last value is used. */
+const char *const *environment_make(const struct handler_context *c, const char *const *own,
+                                    struct arena *a);
+
+#endif

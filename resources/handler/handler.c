@@ -1,0 +1,20 @@
+#include "resources/handler/handler.h"
+
+#include <string.h>
+
+#include "resources/handler/driven.h"
+#include "resources/types/dummy/handler.h"
+#include "resources/types/process/handler.h"
+
+static const struct handler_ops *const handlers[] = {&dummy_handler, &process_handler};
+
+const struct handler_ops *handler_find(const struct type *type)
+{
+    if (type->driver != NULL)
+        return &driven_handler;
+    for (size_t i = 0; i < sizeof handlers / sizeof handlers[0]; i++) {
+        if (strcmp(handlers[i]->type, type->name) == 0)
+            return handlers[i];
+    }
+    return NULL;
+}

@@ -1,0 +1,170 @@
+/* Handlers of resource types: the interface between the monitor and the code for each type, the
+ * counterpart of a Windows resource DLL.
+ *
+ * One struct handler is one life of a resource, which is one run of it: open, online, perhaps
+ * offline, perhaps terminate, close. No call blocks: each returns at once, and the handler reports
+ * by the callbacks of struct handler_events, on the monitor's loop and never from inside a call
+ * (only locked() may come from inside control()). The monitor may call terminate() or close() from
+ * inside a callback, so a handler must do nothing after it has called back. Loop thread only. */
+#ifndef HOLDFAST_RESOURCES_HANDLER_H
+#define HOLDFAST_RESOURCES_HANDLER_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <uv.h>
+
+#include "base/proplist.h"
+#include "base/value.h"
+#include "resources/guardian/guardian.h"
+#include "resources/schema/control.h"
+#include "resources/schema/types.h"
+
+struct handler;
+
+enum handler_status {
+    /* Answers online(). With a `code`, the resource runs, but has lost state that it was to resume.
+     * The operation then fails with that code and `text`. */
+    HANDLER_ONLINE,
+    /* Answers offline() and terminate(): no process of the resource is left. With a `code` in
+     * answer to offline(), the resource has not ended as it was told: it was killed, or a harder
+     * way was taken. `text` says what happened instead, and the operation fails with both. */
+    HANDLER_OFFLINE,
+    HANDLER_FAILED, /* May come at any time: the resource failed, `code` and `text` say how. Its
+                     * processes may still run: the monitor always answers with terminate(). */
+    /* As HANDLER_FAILED, but only in answer to online(): */
+    HANDLER_CANNOT_ONLINE_HERE,     /* It is useless to try again on this node
+                                     * (ClusterResourceCannotComeOnlineOnThisNode). */
+    HANDLER_CANNOT_ONLINE_ANYWHERE, /* It is useless to try again on any node (...OnAnyNode). */
+    /* Only in answer to offline(): the resource could not be stopped as asked, and works on. `code`
+     * and `text` say why. If offline() came with `must_stop`, the monitor answers with terminate().
+     * Otherwise the life goes on as after HANDLER_ONLINE, and offline() may come again. */
+    HANDLER_STAYS_ONLINE,
+    /* Only while online: the resource has stopped by itself, and that is no failure. The monitor
+     * answers with terminate(). */
+    HANDLER_ENDED,
+};
+
+/* A notice of the last topic says that the resource has failed in maintenance. */
+enum { HANDLER_TOPIC_AILMENT = 4, HANDLER_TOPICS };
+
+struct handler_events {
+    void (*status)(enum handler_status status, uint32_t code, const char *text, void *data);
+    /* Progress of a pending online or offline. A number that is not higher than the last one is
+     * ignored. */
+    void (*checkpoint)(uint32_t checkpoint, void *data);
+    /* While `locked`, the current state must not be changed without force. */
+    void (*locked)(bool locked, void *data);
+    /* Something inside the resource, such as a guest, has failed (`failed`) or recovered, while the
+     * resource itself runs. Ignored unless the resource is online. */
+    void (*embedded)(bool failed, const char *text, void *data);
+    /* Answers looks_alive() and is_alive(); `text` says what is wrong. */
+    void (*alive)(bool alive, const char *text, void *data);
+    /* Answers a control() that has returned false. */
+    void (*controlled)(const struct control_answer *answer, void *data);
+    /* The process id to show to people; 0 for none. */
+    void (*pid)(long pid, void *data);
+    /* Say why the end of the resource takes long: "waits for the mount /srv". Operators see the
+     * last text until the resource has ended. The same text may come again and again. */
+    void (*note)(const char *text, void *data);
+    /* Show operators a fact about the running resource; "" drops it. There is one notice for each
+     * `topic` below HANDLER_TOPICS. A warning needs attention. May come from inside a call. */
+    void (*notice)(unsigned topic, bool warns, const char *text, void *data);
+};
+
+/* The context of one life. Borrowed until close() returns. */
+struct handler_context {
+    uv_loop_t *loop;
+    struct guardians *guardians; /* For types that run processes. */
+    const char *dir;             /* The monitor's folder. */
+    const char *node;
+    const char *group;
+    const char *resource;
+    uint64_t id;
+    uint64_t token;     /* Fencing token of the group. */
+    uint64_t run;       /* A number that rises with each start of the resource. */
+    uint64_t last_run;  /* Of a guest: the last `run` that came online; 0: none is known. */
+    const char *cgroup; /* Path of a cgroup that this life may make; NULL: none. */
+    uint32_t budget_ms; /* Time to end the resource after the end of the lease; 0: at once. */
+    /* When the monitor kills the resource, counted from the end of the lease; at most `budget_ms`.
+     */
+    uint32_t kill_after_ms;
+    /* During offline(): the stop is unavoidable, for example because the node stops or the lease
+     * has ended. If the chosen way fails, take the gentlest one that is left, and report OFFLINE
+     * with a code. If this becomes true during a stop that ends with STAYS_ONLINE, offline() comes
+     * again from inside that callback, with the same instructions. */
+    bool must_stop;
+    const struct type *type;
+    const char *type_name; /* As the resource has it: a member of a family has its own name. */
+    /* During offline(): the node that the group moves to, and its host. NULL: it does not move.
+     * This is the plan when the stop begins: if that node fails, the group goes elsewhere. */
+    const char *destination, *destination_host;
+    bool withdrawn; /* During offline(): the move to `destination` was cancelled or undone. */
+    /* An array of texts: the values of StatePath with which the resource may have run or stopped
+     * since it last came online. NULL: none. */
+    const struct value *state_paths;
+    const struct value *properties; /* Checked against the type, required ones are there. */
+    const struct value *newest;     /* The properties as they were last set before the stop. If a
+                                     * property takes effect with the next stop, read it from
+                                     * here. */
+    bool unwatched; /* The resource is in maintenance: a handler's own checks must not fail it. */
+    const struct handler_events *events;
+    void *data; /* For the events. */
+};
+
+/* Instructions are a property list in the 16-bit layout (base/proplist.h), NULL
+ * if there are none, and are borrowed during the call: a handler looks for the
+ * names it knows and ignores the rest. */
+struct handler_ops {
+    const char *type; /* Canonical name of the type; NULL: all types with a driver. */
+    /* Never fails: errors are reported when the resource goes online. */
+    struct handler *(*open)(const struct handler_context *context);
+    /* Start. Ends with ONLINE or FAILED. */
+    void (*online)(struct handler *h, const uint8_t *instructions, size_t len);
+    /* The context's `newest` properties were replaced while the resource starts or runs. May be
+     * NULL. */
+    void (*configured)(struct handler *h);
+    /* The context's `unwatched` has changed. May be NULL. */
+    void (*watch_changed)(struct handler *h);
+    /* Stop in good order. Ends with OFFLINE, FAILED or STAYS_ONLINE. May come while online() is
+     * still going on: then report nothing for online() any more. If the instructions are malformed,
+     * ends with FAILED and ERROR_INVALID_DATA. */
+    void (*offline)(struct handler *h, const uint8_t *instructions, size_t len);
+    /* The context's `withdrawn` has become true. A handler that can abort its stop does so, and
+     * answers offline() with STAYS_ONLINE. May be NULL. */
+    void (*withdraw)(struct handler *h);
+    /* Get the time, in ms, that the resource's properties allow for stopping after offline(). The
+     * monitor expects no progress during this time. NULL: 0. */
+    uint64_t (*stop_ms)(const struct handler *h);
+    /* Describe what the pending online(), offline() or check is waiting for. The text is allocated
+     * in `a`, and goes into the message about a time-out. The function, or its result, is NULL if
+     * there is nothing to say. */
+    const char *(*waits_for)(const struct handler *h, struct arena *a);
+    /* End everything at once. Cannot fail. Comes at most once, at any time after online(). One
+     * OFFLINE follows when no process is left; other events are ignored. */
+    void (*terminate)(struct handler *h);
+    /* Stop undoing what the resource has left in the machine, because there is no time. Comes only
+     * after terminate(). NULL: terminate() undoes nothing. */
+    void (*hurry)(struct handler *h);
+    /* A cheap and a thorough check of an online resource, one at a time; NULL for types that notice
+     * failures by themselves. */
+    void (*looks_alive)(struct handler *h);
+    void (*is_alive)(struct handler *h);
+    /* True if is_alive() is of use to this resource, as it is configured. NULL: always. */
+    bool (*has_is_alive)(struct handler *h);
+    /* Carry out a control (resources/schema/control.h). Comes only while the resource is online, and
+     * neither a check nor another control is under way. Returns true with the answer in *ret, which
+     * is zeroed before and may borrow from `control` and the handler; or false, and controlled()
+     * follows. The answer to an unknown code is ERROR_INVALID_FUNCTION. NULL: the type has none. */
+    bool (*control)(struct handler *h, const struct control *control, struct control_answer *ret);
+    /* End the control that is under way, at once; controlled() does not follow. May come from
+     * inside any callback. NULL if control() always returns true. */
+    void (*cancel_control)(struct handler *h);
+    /* Free the handler: before online(), or after OFFLINE. No event follows. */
+    void (*close)(struct handler *h);
+};
+
+/* Get the handler of a type; NULL if this program has none. */
+const struct handler_ops *handler_find(const struct type *type);
+
+#endif

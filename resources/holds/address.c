@@ -1,0 +1,30 @@
+#include "resources/holds/address.h"
+
+#include <errno.h>
+#include <sys/socket.h>
+
+size_t hold_address_len(const struct hold *hold)
+{
+    return hold->address.family == AF_INET ? 4 : 16;
+}
+
+void hold_address_request(const struct hold *hold, uint16_t type, uint16_t flags,
+                          struct netlink_request *ret)
+{
+    const struct ifaddrmsg fixed = {.ifa_family = hold->address.family,
+                                    .ifa_prefixlen = hold->address.prefix_len,
+                                    .ifa_index = hold->address.interface};
+
+    netlink_init(ret, type, flags, &fixed, sizeof fixed);
+    netlink_add(ret, IFA_LOCAL, hold->address.bytes, hold_address_len(hold));
+}
+
+bool hold_address_end(const struct hold *hold)
+{
+    struct netlink_request request;
+
+    hold_address_request(hold, RTM_DELADDR, 0, &request);
+    errno = netlink_ask(&request, NULL, NULL);
+    /* ENODEV: the interface is gone. ENXIO: it has no IPv6 any more. */
+    return errno == 0 || errno == EADDRNOTAVAIL || errno == ENODEV || errno == ENXIO;
+}

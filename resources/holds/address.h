@@ -1,0 +1,16 @@
+/* Holds (holds.h) on addresses of network interfaces. Nothing here waits, except for the kernel's
+ * own lock on its network configuration. Any process. */
+#ifndef HOLDFAST_RESOURCES_HOLD_ADDRESS_H
+#define HOLDFAST_RESOURCES_HOLD_ADDRESS_H
+
+#include "resources/holds/holds.h"
+#include "resources/os/netlink.h"
+
+size_t hold_address_len(const struct hold *hold); /* Of the address in bytes: 4 or 16. */
+/* Begin a request of `type`, such as RTM_NEWADDR, about the held address. */
+void hold_address_request(const struct hold *hold, uint16_t type, uint16_t flags,
+                          struct netlink_request *ret);
+/* Remove the address from its interface. Returns whether it is gone; if not, errno says why. */
+bool hold_address_end(const struct hold *hold);
+
+#endif

@@ -1,0 +1,396 @@
+#include "resources/holds/holds.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/digest.h"
+#include "base/memory.h"
+#include "base/os/reset_mark.h"
+#include "resources/holds/address.h"
+#include "resources/holds/mount.h"
+#include "resources/holds/process.h"
+
+/* A hold lies within one page, so a process that is killed writes all of it or nothing. */
+_Static_assert(sizeof(struct hold) == 1024, "other versions read the table");
+
+enum {
+    ORDER_BYTES_MAX = 16 << 20,
+    TABLE_BYTES = HOLDS_MAX * sizeof(struct hold),
+    NOTE_LEASE_END = TABLE_BYTES, /* Offsets in the file. */
+    NOTE_TIMELY_STOP = NOTE_LEASE_END + sizeof(uint64_t),
+};
+
+/* --------------------------------------------------------------------- files */
+
+static char *folder_name(void)
+{
+    return geteuid() == 0 ? xstrdup("/run/holdfast-holds")
+                          : xasprintf("/dev/shm/holdfast-holds-%u", (unsigned)geteuid());
+}
+
+/* The folder must be private: a forged hold in it would get any process of this user killed. */
+static bool is_own_folder(const char *folder)
+{
+    struct stat s;
+
+    if (lstat(folder, &s) != 0)
+        return false;
+    errno = EPERM;
+    return S_ISDIR(s.st_mode) && s.st_uid == geteuid() && (s.st_mode & 022) == 0;
+}
+
+char *holds_folder(void)
+{
+    char *folder = folder_name();
+
+    if ((mkdir(folder, 0700) == 0 || errno == EEXIST) && is_own_folder(folder))
+        return folder;
+    free(folder);
+    return NULL;
+}
+
+/* Get how the names of a monitor's files begin. The boot is a part of it, since /run of a
+ * container outlives a reboot. */
+static char *name_prefix(const char *dir)
+{
+    char boot[BOOT_ID_BYTES], *both;
+    uint64_t digest;
+
+    boot_id(boot);
+    both = xasprintf("%s %s", boot, dir);
+    digest = digest_bytes(both, strlen(both));
+    free(both);
+    return xasprintf("%016" PRIx64 "-", digest);
+}
+
+char *holds_path(const char *dir, uint64_t id)
+{
+    char *folder = holds_folder(), *prefix, *path;
+
+    if (folder == NULL)
+        return NULL;
+    prefix = name_prefix(dir);
+    path = xasprintf("%s/%s%" PRIu64 ".holds", folder, prefix, id);
+    free(prefix);
+    free(folder);
+    return path;
+}
+
+int holds_create(const char *path)
+{
+    int fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    /* Allocate the table now, so that dropping a hold cannot fail for lack of room. */
+    int error = fd < 0 ? errno : posix_fallocate(fd, 0, HOLDS_FIRST_ORDER);
+
+    if (error == 0)
+        return fd;
+    if (fd >= 0) {
+        close(fd);
+        unlink(path);
+    }
+    errno = error;
+    return -1;
+}
+
+char **holds_left(const char *dir)
+{
+    char *folder = folder_name(), *prefix = name_prefix(dir);
+    DIR *list = is_own_folder(folder) ? opendir(folder) : NULL;
+    struct bytes paths = BYTES_INIT;
+    const struct dirent *entry;
+    char *path;
+
+    while (list != NULL && (entry = readdir(list)) != NULL) {
+        const char *ending = strrchr(entry->d_name, '.');
+
+        if (strncmp(entry->d_name, prefix, strlen(prefix)) != 0 || ending == NULL ||
+            strcmp(ending, ".holds") != 0)
+            continue;
+        path = xasprintf("%s/%s", folder, entry->d_name);
+        bytes_append(&paths, &path, sizeof path);
+    }
+    path = NULL;
+    bytes_append(&paths, &path, sizeof path);
+    if (list != NULL)
+        closedir(list);
+    free(prefix);
+    free(folder);
+    return (char **)(void *)paths.data;
+}
+
+/* --------------------------------------------------------------------- table */
+
+static void table_read(int fd, struct hold table[HOLDS_MAX])
+{
+    if (pread(fd, table, TABLE_BYTES, 0) != TABLE_BYTES)
+        memset(table, 0, TABLE_BYTES); /* The file was never completed. */
+    for (unsigned i = 0; i < HOLDS_MAX; i++)
+        table[i].path[HOLD_PATH_BYTES - 1] = '\0';
+}
+
+static bool slot_write(int fd, unsigned slot, const struct hold *hold)
+{
+    return pwrite(fd, hold, sizeof *hold, (off_t)(slot * sizeof *hold)) == sizeof *hold;
+}
+
+static void slot_clear(int fd, unsigned slot)
+{
+    static const struct hold none;
+
+    slot_write(fd, slot, &none);
+}
+
+static bool hold_equal(const struct hold *a, const struct hold *b)
+{
+    return a->kind == b->kind && memcmp(a->reserved, b->reserved, sizeof a->reserved) == 0 &&
+           strcmp(a->path, b->path) == 0;
+}
+
+bool holds_take(int fd, const struct hold *hold)
+{
+    struct hold table[HOLDS_MAX];
+
+    table_read(fd, table);
+    for (unsigned i = 0; i < HOLDS_MAX; i++)
+        if (hold_equal(&table[i], hold))
+            return true;
+    for (unsigned i = 0; i < HOLDS_MAX; i++)
+        if (table[i].kind == HOLD_NONE)
+            return slot_write(fd, i, hold);
+    errno = ENOSPC;
+    return false;
+}
+
+void holds_drop(int fd, enum hold_kind kind)
+{
+    struct hold table[HOLDS_MAX];
+
+    table_read(fd, table);
+    for (unsigned i = 0; i < HOLDS_MAX; i++)
+        if (table[i].kind == kind)
+            slot_clear(fd, i);
+}
+
+void holds_drop_one(int fd, const struct hold *hold)
+{
+    struct hold table[HOLDS_MAX];
+
+    table_read(fd, table);
+    for (unsigned i = 0; i < HOLDS_MAX; i++)
+        if (hold_equal(&table[i], hold))
+            slot_clear(fd, i);
+}
+
+bool holds_find(int fd, enum hold_kind kind, struct hold *ret)
+{
+    unsigned cursor = 0;
+
+    return holds_next(fd, kind, &cursor, ret);
+}
+
+bool holds_next(int fd, enum hold_kind kind, unsigned *cursor, struct hold *ret)
+{
+    struct hold table[HOLDS_MAX];
+
+    table_read(fd, table);
+    for (unsigned i = *cursor; i < HOLDS_MAX; i++) {
+        if (table[i].kind != kind)
+            continue;
+        if (ret != NULL)
+            *ret = table[i];
+        *cursor = i + 1;
+        return true;
+    }
+    return false;
+}
+
+/* Kinds that only a newer driver knows count, too. */
+static bool find_any(int fd, struct hold *ret)
+{
+    struct hold table[HOLDS_MAX];
+    const struct hold *first = NULL;
+
+    table_read(fd, table);
+    for (const struct hold *hold = table; hold < table + HOLDS_MAX; hold++)
+        if (hold->kind != HOLD_NONE && (first == NULL || hold->kind < first->kind))
+            first = hold;
+    if (first != NULL && ret != NULL)
+        *ret = *first;
+    return first != NULL;
+}
+
+bool holds_are_empty(int fd)
+{
+    return !find_any(fd, NULL);
+}
+
+/* -------------------------------------------------------------------- ending */
+
+/* Try once to end the thing; return whether it is gone. */
+static bool hold_end(const struct hold *hold)
+{
+    switch (hold->kind) {
+    case HOLD_PERMIT:
+        return unlink(hold->path) == 0 || errno == ENOENT || errno == ENOTDIR;
+    case HOLD_PROCESS:
+        return hold_process_end(hold);
+    case HOLD_CGROUP:
+        return hold_cgroup_end(hold);
+    case HOLD_ADDRESS:
+        return hold_address_end(hold);
+    case HOLD_MOUNT:
+        return hold_mount_end(hold);
+    default:
+        return false;
+    }
+}
+
+/* End the things of all kinds before `until`, but for HOLD_UNDO. */
+static bool end_kinds(int fd, enum hold_kind until, bool drop)
+{
+    struct hold table[HOLDS_MAX];
+    bool all = true;
+
+    table_read(fd, table);
+    for (unsigned kind = HOLD_NONE + 1; kind < until; kind++) {
+        for (unsigned i = 0; i < HOLDS_MAX; i++) {
+            if (table[i].kind != kind || kind == HOLD_UNDO)
+                continue;
+            if (!hold_end(&table[i]))
+                all = false;
+            else if (drop)
+                slot_clear(fd, i);
+        }
+    }
+    return all;
+}
+
+bool holds_end(int fd, bool drop)
+{
+    return end_kinds(fd, HOLD_KIND_COUNT, drop);
+}
+
+void holds_end_quickly(int fd)
+{
+    end_kinds(fd, HOLD_MOUNT, false);
+}
+
+void holds_describe(int fd, char *text, size_t size)
+{
+    static const char *const names[HOLD_KIND_COUNT] = {
+        [HOLD_PERMIT] = "the file ",
+        [HOLD_CGROUP] = "the processes of cgroup ",
+        [HOLD_ADDRESS] = "its address",
+        [HOLD_MOUNT] = "the file system at ",
+        [HOLD_UNDO] = "what its stop has to undo",
+    };
+    struct hold hold;
+
+    if (!find_any(fd, &hold))
+        text[0] = '\0';
+    else if (hold.kind >= HOLD_KIND_COUNT)
+        snprintf(text, size, "something that only its newer driver knows");
+    else if (hold.kind == HOLD_PROCESS)
+        snprintf(text, size, "process %d", (int)hold.process.pid);
+    else
+        snprintf(text, size, "%s%s", names[hold.kind], hold.kind != HOLD_UNDO ? hold.path : "");
+}
+
+/* ------------------------------------------------------------------ programs */
+
+/* The note is the open file's owner (fcntl(2)), which nothing else uses. The kernel keeps the group
+ * itself there, not its number, so the note never names a later group with the same number. */
+void holds_note_program(int fd, pid_t group)
+{
+    fcntl(fd, F_SETOWN, -group);
+}
+
+void holds_end_program(int fd)
+{
+    struct f_owner_ex owner;
+
+    if (fcntl(fd, F_GETOWN_EX, &owner) == 0 && owner.type == F_OWNER_PGRP && owner.pid > 1)
+        kill(-owner.pid, SIGKILL);
+    holds_note_program(fd, 0);
+}
+
+/* --------------------------------------------------------------------- notes */
+
+static uint64_t note_read(int fd, off_t offset)
+{
+    uint64_t note;
+
+    return pread(fd, &note, sizeof note, offset) == sizeof note ? note : 0;
+}
+
+static bool note_write(int fd, off_t offset, uint64_t note)
+{
+    return pwrite(fd, &note, sizeof note, offset) == sizeof note;
+}
+
+void holds_note_lease_end(int fd, uint64_t at_ms)
+{
+    if (holds_lease_end_ms(fd) == 0)
+        note_write(fd, NOTE_LEASE_END, at_ms);
+}
+
+uint64_t holds_lease_end_ms(int fd)
+{
+    return note_read(fd, NOTE_LEASE_END);
+}
+
+void holds_note_timely_stop(int fd, bool runs)
+{
+    note_write(fd, NOTE_TIMELY_STOP, runs);
+}
+
+bool holds_has_timely_stop(int fd)
+{
+    return note_read(fd, NOTE_TIMELY_STOP) != 0;
+}
+
+/* -------------------------------------------------------------------- orders */
+
+bool holds_write_order(int fd, uint64_t offset, const struct bytes *order)
+{
+    uint64_t len = order->len;
+
+    errno = ENOSPC; /* A short write sets no errno. */
+    return pwrite(fd, &len, sizeof len, (off_t)offset) == sizeof len &&
+           pwrite(fd, order->data, len, (off_t)(offset + sizeof len)) == (ssize_t)len;
+}
+
+uint64_t holds_reserve_order(int fd, size_t len)
+{
+    off_t offset = lseek(fd, 0, SEEK_END);
+
+    errno = offset < HOLDS_FIRST_ORDER
+                ? ENOSPC
+                : posix_fallocate(fd, offset, (off_t)(sizeof(uint64_t) + len));
+    return errno == 0 ? (uint64_t)offset : 0;
+}
+
+uint64_t holds_append_order(int fd, const struct bytes *order)
+{
+    uint64_t offset = holds_reserve_order(fd, order->len);
+
+    return offset != 0 && holds_write_order(fd, offset, order) ? offset : 0;
+}
+
+bool holds_read_order(int fd, uint64_t offset, struct bytes *ret)
+{
+    uint64_t len;
+
+    if (pread(fd, &len, sizeof len, (off_t)offset) != sizeof len || len > ORDER_BYTES_MAX ||
+        pread(fd, bytes_reserve(ret, len), len, (off_t)(offset + sizeof len)) != (ssize_t)len)
+        return false;
+    ret->len += len;
+    return true;
+}

@@ -1,0 +1,138 @@
+/* Holds: what a resource has in the machine besides its own processes, such as a guest that libvirt
+ * runs, an address or a mount. A driver (resources/driver/driver.h) makes these things. Its
+ * guardian ends them, without the driver and without asking any daemon.
+ *
+ * Each life of a driven resource has a file, which monitor, guardian and driver all have open. The
+ * file is in memory (/run), so it never waits for a disk, outlives all processes, and is gone after
+ * a reboot, like the things that it names. It begins with the table of holds and two notes about
+ * the ending. The monitor appends its orders for the driver.
+ *
+ * Invariant: a thing is in the table before it can do harm, and until it is gone. The driver takes
+ * the hold first and makes the thing afterwards. The guardian reads the table once more after the
+ * driver is dead. So the guardian misses nothing, whenever the driver was killed. If the guardian
+ * is killed, the monitor starts another one; if both are killed, the next monitor does.
+ *
+ * A monitor may be older than the drivers and than its successor: kinds and members are only ever
+ * added, at the end. A guardian leaves a kind that it does not know to the driver's clean-up. Any
+ * process; no libuv. */
+#ifndef HOLDFAST_RESOURCES_HOLDS_H
+#define HOLDFAST_RESOURCES_HOLDS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <sys/types.h>
+
+#include "base/bytes.h"
+
+enum { HOLDS_MAX = 8, HOLD_PATH_BYTES = 960 };
+
+/* Holds are ended in this order. */
+enum hold_kind {
+    HOLD_NONE,
+    HOLD_PERMIT,  /* A file without which another daemon cannot start the thing: it is removed. */
+    HOLD_PROCESS, /* A process that another daemon has started: it is killed. */
+    HOLD_CGROUP,  /* All processes in a cgroup (version 2) and below it: they are killed. */
+    HOLD_ADDRESS, /* An address of an interface: it is removed. */
+    HOLD_MOUNT,   /* A mounted file system: it is stopped and unmounted. */
+    /* Something that only the driver can undo. The guardian runs the driver's clean_up(), again
+     * and again, until that drops the hold. */
+    HOLD_UNDO,
+    HOLD_KIND_COUNT
+};
+
+struct hold {
+    uint32_t kind; /* enum hold_kind */
+    union {
+        struct {
+            int32_t pid;
+            uint64_t start_ticks; /* Tells the process from a later one with the same id. */
+        } process;
+        struct {
+            uint32_t interface; /* Its index. */
+            uint8_t family, prefix_len;
+            uint8_t bytes[16];
+        } address;
+        struct {
+            uint64_t device; /* The block device that is mounted; 0: none is. */
+            uint32_t flags;  /* See mount.h. */
+            uint64_t disk_sequence;
+        } mount;
+        struct {
+            uint32_t limit_ms; /* The longest time that one run of clean_up() may take. */
+            uint32_t note;     /* For the driver's own use. */
+            uint32_t stop_ms;  /* See driver_undo_ms(). */
+        } undo;
+        struct {
+            uint32_t note; /* For the driver's own use. */
+        } cgroup;
+        uint8_t reserved[56];
+    };
+    char path[HOLD_PATH_BYTES]; /* PERMIT, CGROUP and MOUNT. UNDO: for the driver's own use. */
+};
+
+/* Get the folder of the files, and make it if it is missing. To free. NULL with errno if it cannot
+ * be made or belongs to another user. */
+char *holds_folder(void);
+/* Get the path of the file for resource `id` of the monitor whose folder is `dir`. To free; NULL
+ * with errno, as holds_folder(). */
+char *holds_path(const char *dir, uint64_t id);
+/* Make the file, with an empty table. Returns its descriptor, or -1 with errno. */
+int holds_create(const char *path);
+/* List the files that monitors of `dir` have left in this boot, NULL after the last. The caller
+ * frees each path and the list. */
+char **holds_left(const char *dir);
+
+/* Add `hold`, unless an equal one is there. Zero the whole struct before filling it in. Returns
+ * false with errno if the table is full or cannot be written. */
+bool holds_take(int fd, const struct hold *hold);
+/* Remove all holds of a kind, because their things are gone. */
+void holds_drop(int fd, enum hold_kind kind);
+void holds_drop_one(int fd, const struct hold *hold);
+/* Get the first hold of a kind; false if there is none. `ret` may be NULL. */
+bool holds_find(int fd, enum hold_kind kind, struct hold *ret);
+/* Get the next hold of a kind; false after the last. Begin with *cursor = 0. Holds may be dropped
+ * meanwhile. */
+bool holds_next(int fd, enum hold_kind kind, unsigned *cursor, struct hold *ret);
+bool holds_are_empty(int fd);
+
+/* Try once to end all things of known kinds but HOLD_UNDO. Returns whether all are gone. With
+ * `drop`, remove the holds of those that are gone: allowed only when no driver runs. Only the
+ * ending of a mount can block. */
+bool holds_end(int fd, bool drop);
+/* Try once to end the things whose ending cannot block. Drops nothing. */
+void holds_end_quickly(int fd);
+/* Describe the first hold that is left, such as "process 4711", for people; "" if none is. */
+void holds_describe(int fd, char *text, size_t size);
+
+/* Note the process group of the program that the driver waits for; 0: none. If the driver ends
+ * meanwhile, its guardian calls holds_end_program(), which kills that group. So the next driver
+ * never works beside the rest of an interrupted start or stop. */
+void holds_note_program(int fd, pid_t group);
+void holds_end_program(int fd);
+
+/* Note when the lease has ended, by clock_boot_ms(): the TerminateBudget counts from then. The
+ * first note stays, also if the node gets a new lease. Monitor and guardian write it. */
+void holds_note_lease_end(int fd, uint64_t at_ms);
+uint64_t holds_lease_end_ms(int fd); /* 0: the lease has not ended. */
+/* Note whether the driver runs a stop that it keeps within the budget by itself. The guardian
+ * leaves the whole budget to such a stop. */
+void holds_note_timely_stop(int fd, bool runs);
+bool holds_has_timely_stop(int fd);
+/* Get the part of a budget that the guardian leaves to any other stop while a HOLD_UNDO stands. */
+static inline uint32_t holds_stop_share_ms(uint32_t budget_ms)
+{
+    return budget_ms - budget_ms / 4;
+}
+
+/* Append an order. Returns its offset, or 0 with errno. The first is at HOLDS_FIRST_ORDER. */
+enum { HOLDS_FIRST_ORDER = HOLDS_MAX * sizeof(struct hold) + 2 * sizeof(uint64_t) };
+uint64_t holds_append_order(int fd, const struct bytes *order);
+/* Allocate room for an order of `len` bytes at the end, so that holds_write_order() succeeds there
+ * when the file system is full. Returns its offset, or 0 with errno. */
+uint64_t holds_reserve_order(int fd, size_t len);
+/* Write an order over the last one, or into the reserved room. False with errno. */
+bool holds_write_order(int fd, uint64_t offset, const struct bytes *order);
+/* Append the order at `offset` to `ret`; false if there is none. */
+bool holds_read_order(int fd, uint64_t offset, struct bytes *ret);
+
+#endif

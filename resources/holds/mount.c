@@ -1,0 +1,471 @@
+#include "resources/holds/mount.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <sched.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/ioctl.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+/* ext4, XFS and f2fs have the same request, each under a name of its own, and the same number for
+ * writing neither data nor journal. */
+#define FILE_SYSTEM_SHUTDOWN _IOR('X', 125, uint32_t)
+enum { SHUTDOWN_WITHOUT_FLUSH = 2 };
+#ifndef BLKGETDISKSEQ /* <linux/fs.h> has it, but clashes with <sys/mount.h>. */
+#define BLKGETDISKSEQ _IOR(0x12, 128, uint64_t)
+#endif
+#ifndef FITHAW
+#define FITHAW _IOWR('X', 120, int)
+#endif
+
+/* The source of a barrier: an empty, read-only tmpfs on the mount point, which keeps new users out.
+ */
+#define BARRIER_SOURCE "holdfast-barrier"
+enum { EVICT_PAUSE_MS = 10, EVICT_ROUNDS = 20 };
+
+/* Another mount namespace. */
+struct space {
+    ino_t inode;
+    pid_t member;
+    bool has_copy;
+};
+
+/* The mounts that a hold covers at one moment. */
+struct survey {
+    struct arena arena;
+    const struct hold *hold;
+    struct mount_table own;         /* Of this namespace, with roles. */
+    const struct mount_entry *made; /* In `own`; NULL: it is not mounted at its path. */
+    struct bytes spaces;            /* Each a struct space. */
+    struct bytes covered;           /* Each a struct mount_entry, of all namespaces. */
+    bool shares_superblock;         /* A mount that may not stem from `made` has its superblock. */
+};
+
+/* -------------------------------------------------------------------- device */
+
+/* Get the kernel's number for the medium in a device; 0 before Linux 5.15. */
+static uint64_t disk_sequence(const char *node)
+{
+    int fd = open(node, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    uint64_t sequence = 0;
+
+    if (fd >= 0) {
+        ioctl(fd, BLKGETDISKSEQ, &sequence);
+        close(fd);
+    }
+    return sequence;
+}
+
+/* The path of the device follows that of the mount point. */
+bool hold_mount_init(struct hold *ret, const char *point, const char *node, uint32_t flags)
+{
+    struct stat s = {0};
+
+    memset(ret, 0, sizeof *ret);
+    if (snprintf(ret->path, sizeof ret->path, "%s%c%s", point, '\0', node != NULL ? node : "") >=
+        (int)sizeof ret->path) {
+        errno = ENAMETOOLONG;
+        return false;
+    }
+    if (node != NULL && stat(node, &s) != 0)
+        return false;
+    ret->kind = HOLD_MOUNT;
+    ret->mount.device = s.st_rdev;
+    ret->mount.flags = flags;
+    if (node != NULL && (flags & HOLD_MOUNT_LOOP) != 0)
+        ret->mount.disk_sequence = disk_sequence(node);
+    return true;
+}
+
+const char *hold_mount_node(const struct hold *hold)
+{
+    return hold->mount.device != 0 ? hold->path + strlen(hold->path) + 1 : "";
+}
+
+bool hold_mount_is_claimed(const struct hold *hold)
+{
+    struct stat s;
+
+    /* A device that was removed from the machine cannot be written any more. */
+    if (stat(hold_mount_node(hold), &s) != 0 || s.st_rdev != hold->mount.device)
+        return false;
+    int fd = open(hold_mount_node(hold), O_RDONLY | O_EXCL | O_NONBLOCK | O_CLOEXEC);
+    if (fd < 0)
+        return errno == EBUSY || errno == EMFILE || errno == ENFILE || errno == ENOMEM;
+    close(fd);
+    return false;
+}
+
+static bool is_detached_loop(const struct hold *hold)
+{
+    if ((hold->mount.flags & HOLD_MOUNT_LOOP) == 0)
+        return false;
+    uint64_t sequence = disk_sequence(hold_mount_node(hold));
+    return sequence != 0 && sequence != hold->mount.disk_sequence;
+}
+
+/* -------------------------------------------------------------------- survey */
+
+static bool is_barrier(const struct mount_entry *m)
+{
+    return m != NULL && strcmp(m->source, BARRIER_SOURCE) == 0;
+}
+
+static size_t survey_add(struct survey *s, struct mount_table *t)
+{
+    size_t count = mount_table_mark(t, s->hold, s->made);
+
+    for (size_t i = 0; i < t->count; i++) {
+        const struct mount_entry *m = &t->entries[i];
+
+        if (m->role != MOUNT_FOREIGN && !is_barrier(m))
+            bytes_append(&s->covered, m, sizeof *m);
+        else if (s->made != NULL && m->device == s->made->device && !m->unshared)
+            s->shares_superblock = true;
+    }
+    return count;
+}
+
+/* Look at this namespace. If that fails, there is nothing to release. */
+static bool survey_init(struct survey *s, const struct hold *hold)
+{
+    *s = (struct survey){.hold = hold};
+    if (!mount_table_read(AT_FDCWD, "/proc/self/mountinfo", &s->arena, &s->own)) {
+        arena_release(&s->arena);
+        return false;
+    }
+    s->made = mount_table_find(&s->own, hold);
+    survey_add(s, &s->own);
+    return true;
+}
+
+static void survey_release(struct survey *s)
+{
+    bytes_release(&s->spaces);
+    bytes_release(&s->covered);
+    arena_release(&s->arena);
+}
+
+static struct space *space_at(const struct survey *s, size_t position)
+{
+    return position < s->spaces.len / sizeof(struct space)
+               ? (struct space *)(void *)s->spaces.data + position
+               : NULL;
+}
+
+static bool knows_space(const struct survey *s, ino_t inode)
+{
+    for (size_t i = 0; space_at(s, i) != NULL; i++)
+        if (space_at(s, i)->inode == inode)
+            return true;
+    return false;
+}
+
+/* Look at all other mount namespaces that have a process. */
+static void survey_others(struct survey *s)
+{
+    DIR *list = opendir("/proc");
+    const struct dirent *entry;
+    struct stat own = {0}, other;
+    struct mount_table t;
+    char path[48];
+
+    stat("/proc/self/ns/mnt", &own);
+    while (list != NULL && (entry = readdir(list)) != NULL) {
+        pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
+
+        snprintf(path, sizeof path, "/proc/%d/ns/mnt", (int)pid);
+        if (pid <= 0 || stat(path, &other) != 0 || other.st_ino == own.st_ino ||
+            knows_space(s, other.st_ino))
+            continue;
+        snprintf(path, sizeof path, "/proc/%d/mountinfo", (int)pid);
+        if (!mount_table_read(AT_FDCWD, path, &s->arena, &t))
+            continue;
+        struct space space = {other.st_ino, pid, survey_add(s, &t) > 0};
+        bytes_append(&s->spaces, &space, sizeof space);
+    }
+    if (list != NULL)
+        closedir(list);
+}
+
+static struct mount_users signal_users(const struct survey *s, int signal)
+{
+    const struct mount_table covered = {(void *)s->covered.data,
+                                        s->covered.len / sizeof(struct mount_entry)};
+
+    if (covered.count == 0 && !hold_mount_is_claimed(s->hold))
+        return (struct mount_users){0};
+    return mount_users_signal(&covered, s->hold->mount.device, signal);
+}
+
+/* ---------------------------------------------------------------- unmounting */
+
+static bool has_child(const struct mount_table *t, const struct mount_entry *m)
+{
+    for (size_t i = 0; i < t->count; i++)
+        if (t->entries[i].parent == m->id && t->entries[i].role != MOUNT_FOREIGN)
+            return true;
+    return false;
+}
+
+/* Return whether the mount point of `m` still leads to `m`, and not to a mount that hides it. In
+ * another namespace /proc may be missing; statx() needs none. */
+static bool is_visible(const struct mount_entry *m)
+{
+    struct statx x;
+    int id = mount_id_at(AT_FDCWD, m->point);
+
+    if (id >= 0)
+        return id == m->id;
+    return statx(AT_FDCWD, m->point, AT_STATX_DONT_SYNC, STATX_MNT_ID, &x) != 0 ||
+           (x.stx_mask & STATX_MNT_ID) == 0 || (int)x.stx_mnt_id == m->id;
+}
+
+/* Unmount the marked mounts of the caller's namespace, children first. Returns whether all are
+ * gone. */
+static bool unmount_marked(struct mount_table *t, int held_flags)
+{
+    bool progress = true, all = true;
+
+    /* A mount on top may be a peer of the machine's own mounts, as /dev is in a chroot.
+     * Unmounting its children would then unmount the machine's, too. */
+    for (size_t i = 0; i < t->count; i++)
+        if (t->entries[i].role != MOUNT_FOREIGN && has_child(t, &t->entries[i]))
+            mount(NULL, t->entries[i].point, NULL, MS_PRIVATE | MS_REC, NULL);
+    while (progress) {
+        progress = false;
+        all = true;
+        for (size_t i = t->count; i-- > 0;) {
+            struct mount_entry *m = &t->entries[i];
+
+            if (m->role == MOUNT_FOREIGN)
+                continue;
+            if (!has_child(t, m) && is_visible(m) &&
+                umount2(m->point, UMOUNT_NOFOLLOW | (m->role == MOUNT_HELD ? held_flags : 0)) ==
+                    0) {
+                m->role = MOUNT_FOREIGN;
+                progress = true;
+            } else {
+                all = false;
+            }
+        }
+    }
+    return all;
+}
+
+static bool enter_and_unmount(struct survey *s, const struct space *space)
+{
+    int self = open("/proc/self", O_PATH | O_CLOEXEC);
+    int fd = open(arena_printf(&s->arena, "/proc/%d/ns/mnt", (int)space->member), O_RDONLY);
+    struct mount_table t;
+
+    if (fd < 0)
+        return errno == ENOENT;
+    if (setns(fd, CLONE_NEWNS) != 0 || !mount_table_read(self, "mountinfo", &s->arena, &t))
+        return false;
+    mount_table_mark(&t, s->hold, s->made);
+    return unmount_marked(&t, 0);
+}
+
+/* Unmount the copies in another namespace. A child does it, with the caller's priority: the caller
+ * could not be sure to get back into its own namespace. */
+static bool unmount_in(struct survey *s, const struct space *space)
+{
+    int policy = sched_getscheduler(0), status = 1;
+    struct sched_param priority = {0};
+    pid_t child;
+
+    sched_getparam(0, &priority);
+    child = _Fork();
+    if (child == 0)
+        _exit(enter_and_unmount(s, space) ? 0 : 1);
+    if (child < 0)
+        return false;
+    sched_setscheduler(child, policy, &priority);
+    while (waitpid(child, &status, 0) < 0 && errno == EINTR)
+        continue;
+    return status == 0;
+}
+
+static bool still_has_copy(struct survey *s, const struct space *space)
+{
+    const char *path = arena_printf(&s->arena, "/proc/%d/mountinfo", (int)space->member);
+    struct mount_table t;
+
+    return space->has_copy && mount_table_read(AT_FDCWD, path, &s->arena, &t) &&
+           mount_table_mark(&t, s->hold, s->made) > 0;
+}
+
+/* Most copies go with the mount in this namespace, by propagation. A process in a chroot does not
+ * show all mounts of its namespace, so enter every namespace while the device stays claimed. */
+static bool unmount_all(struct survey *s, int held_flags)
+{
+    bool all = true;
+
+    if (!unmount_marked(&s->own, held_flags))
+        return false;
+    for (size_t i = 0; space_at(s, i) != NULL; i++)
+        if (still_has_copy(s, space_at(s, i)))
+            all &= unmount_in(s, space_at(s, i));
+    for (size_t i = 0; all && space_at(s, i) != NULL && hold_mount_is_claimed(s->hold); i++)
+        unmount_in(s, space_at(s, i));
+    return all && !hold_mount_is_claimed(s->hold);
+}
+
+/* Shut the file system down; returns a descriptor of it, or -1. Compare the device of the open
+ * folder: the request must never reach another file system. */
+static int shut_down(const struct survey *s)
+{
+    uint32_t how = SHUTDOWN_WITHOUT_FLUSH;
+    struct stat folder;
+
+    for (size_t i = 0; i < s->own.count; i++) {
+        const struct mount_entry *m = &s->own.entries[i];
+        int fd = m->role == MOUNT_HELD && is_visible(m)
+                     ? open(m->point, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+                     : -1;
+
+        if (fd < 0)
+            continue;
+        if (fstat(fd, &folder) == 0 && folder.st_dev == s->hold->mount.device &&
+            ioctl(fd, FILE_SYSTEM_SHUTDOWN, &how) == 0)
+            return fd;
+        close(fd);
+    }
+    return -1;
+}
+
+/* ------------------------------------------------------------------- barrier */
+
+/* Only a hold with a device gets one: on a bind mount it would propagate to the source folder. */
+static bool barrier_add(const struct hold *hold)
+{
+    struct survey s;
+
+    if (hold->mount.device == 0 || !survey_init(&s, hold))
+        return false;
+    bool added = s.made != NULL && is_visible(s.made) &&
+                 mount(BARRIER_SOURCE, hold->path, "tmpfs", MS_RDONLY, "mode=0") == 0;
+    survey_release(&s);
+    return added;
+}
+
+/* Detach the barrier, if there is one, and return whether that was done. Driver and guardian may
+ * both try, so use a descriptor: by the path, the second would detach the file system itself. */
+static bool barrier_remove(struct survey *s)
+{
+    const struct mount_entry *top = mount_table_at(&s->own, s->hold->path);
+    int fd = is_barrier(top) ? open(top->point, O_PATH | O_CLOEXEC) : -1;
+
+    if (fd < 0)
+        return false;
+    const char *link = arena_printf(&s->arena, "/proc/self/fd/%d", fd);
+    bool removed = mount_id_at(AT_FDCWD, link) == top->id && umount2(link, MNT_DETACH) == 0;
+    close(fd);
+    return removed;
+}
+
+/* --------------------------------------------------------------------- calls */
+
+struct mount_users hold_mount_signal_users(const struct hold *hold, int signal)
+{
+    struct mount_users users = {0};
+    struct survey s;
+
+    if (is_detached_loop(hold) || !survey_init(&s, hold))
+        return users;
+    survey_others(&s);
+    users = signal_users(&s, signal);
+    survey_release(&s);
+    return users;
+}
+
+void hold_mount_flush(const struct hold *hold)
+{
+    int fd = hold->mount.device != 0 ? open(hold->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+
+    if (fd >= 0) {
+        syncfs(fd);
+        close(fd);
+    }
+}
+
+bool hold_mount_unmount(const struct hold *hold)
+{
+    struct survey s;
+
+    if (is_detached_loop(hold))
+        return true;
+    if (!survey_init(&s, hold))
+        return false;
+    survey_others(&s);
+    bool gone = unmount_all(&s, 0);
+    survey_release(&s);
+    return gone;
+}
+
+static struct mount_users kill_users_again(const struct hold *hold)
+{
+    poll(NULL, 0, EVICT_PAUSE_MS);
+    return hold_mount_signal_users(hold, SIGKILL);
+}
+
+bool hold_mount_evict(const struct hold *hold)
+{
+    const struct mount_users first = hold_mount_signal_users(hold, SIGKILL);
+    struct survey s;
+
+    if (first.count == 0)
+        return false;
+    struct mount_users users = kill_users_again(hold);
+    /* A barrier does not help against a user that hangs. */
+    if (users.count > 0 && users.one != first.one && barrier_add(hold)) {
+        for (int i = 0; i < EVICT_ROUNDS && users.count > 0; i++)
+            users = kill_users_again(hold);
+        if (!survey_init(&s, hold))
+            return false;
+        /* A survey between these two steps would give new users time to enter. */
+        if (barrier_remove(&s) && users.count == 0 && s.made != NULL && is_visible(s.made))
+            umount2(hold->path, UMOUNT_NOFOLLOW);
+        survey_release(&s);
+    }
+    return users.count == 0 && hold_mount_unmount(hold);
+}
+
+bool hold_mount_end(const struct hold *hold)
+{
+    bool is_network = (hold->mount.flags & HOLD_MOUNT_NETWORK) != 0;
+    struct survey s;
+
+    if (is_detached_loop(hold))
+        return true;
+    if (!survey_init(&s, hold))
+        return false;
+    if (barrier_remove(&s)) { /* A barrier hides the file system from the shutdown. */
+        survey_release(&s);
+        if (!survey_init(&s, hold))
+            return false;
+    }
+    int fd = (hold->mount.flags & HOLD_MOUNT_SHUTS_DOWN) != 0 ? shut_down(&s) : -1;
+    survey_others(&s);
+    size_t users = signal_users(&s, SIGKILL).count;
+    /* Writers to a frozen file system (fsfreeze) die only once it is thawed. Nobody could do that
+     * later: nothing can be opened on an XFS that is shut down. The thaw may wait for the disk. */
+    if (fd >= 0) {
+        ioctl(fd, FITHAW, 0);
+        close(fd);
+    }
+    /* Users that wait for a dead server may end only when a forced unmount aborts their calls.
+     * But the kernel aborts the calls of all mounts of the superblock. */
+    bool forces = is_network && !s.shares_superblock;
+    bool gone = (users == 0 || forces) && unmount_all(&s, forces ? MNT_FORCE : 0);
+    survey_release(&s);
+    return gone;
+}

@@ -1,0 +1,55 @@
+/* Holds (holds.h) on mounted file systems. hold->path is the canonical mount point.
+ *
+ * A hold with a block device covers every mount of that device on the machine, in all mount
+ * namespaces, and all that is mounted on these. So a driver takes it only for a device that nothing
+ * else on the machine uses. A hold without a device (a network file system, a bind mount) covers
+ * what is mounted at its path, and copies of that mount in other namespaces.
+ *
+ * Invariant: a hold with a device has ended only when the kernel has released the device. An empty
+ * mount point proves nothing: a detached mount that is still in use, or a copy in a container, goes
+ * on writing. Nothing is ever unmounted lazily, for the same reason.
+ *
+ * Any process of root that has one thread. */
+#ifndef HOLDFAST_RESOURCES_HOLD_MOUNT_H
+#define HOLDFAST_RESOURCES_HOLD_MOUNT_H
+
+#include "resources/holds/holds.h"
+#include "resources/holds/mount_users.h"
+
+/* hold->mount.flags */
+enum {
+    /* The file system can be shut down, and recovers from that as from a power cut. */
+    HOLD_MOUNT_SHUTS_DOWN = 1,
+    /* Calls that wait for its server may be aborted (MNT_FORCE), unless that hits other mounts. */
+    HOLD_MOUNT_NETWORK = 2,
+    /* Another medium may get the device's number once it is released, as with a loop device. The
+     * hold covers the device only while it has hold->mount.disk_sequence. */
+    HOLD_MOUNT_LOOP = 4,
+    HOLD_MOUNT_VACANT = 8, /* For the driver: the hold has lost its device in maintenance. */
+};
+
+/* Fill in a hold on `point`. `node` is the path of the block device, or NULL. False with errno. */
+bool hold_mount_init(struct hold *ret, const char *point, const char *node, uint32_t flags);
+/* Get the path of the block device; "" if there is none. Borrowed from `hold`. */
+const char *hold_mount_node(const struct hold *hold);
+/* Return whether the block device is mounted, or in another exclusive use such as fsck. */
+bool hold_mount_is_claimed(const struct hold *hold);
+
+/* Send `signal` (0: none) to the processes that use what the hold covers. */
+struct mount_users hold_mount_signal_users(const struct hold *hold, int signal);
+/* Write what is in memory while the file system is still mounted, where the guardian can shut it
+ * down if the lease ends. An unmount would write it out of the guardian's reach. Blocks. */
+void hold_mount_flush(const struct hold *hold);
+/* Try once to unmount all that the hold covers. Returns whether all is gone. Blocks while the file
+ * system writes what it has in memory. */
+bool hold_mount_unmount(const struct hold *hold);
+/* Try once to unmount although killed users are replaced at once, as by a supervisor. The mount
+ * point of a device looks empty while they are killed. Does nothing if there are no users. Returns
+ * whether it has unmounted all. Blocks. */
+bool hold_mount_evict(const struct hold *hold);
+/* Try once to end the file system by force: shut it down without writing anything, if it has
+ * HOLD_MOUNT_SHUTS_DOWN, and thaw it then; kill its users; unmount it once they are gone. Returns
+ * whether all is gone. May block, but not before the shutdown has taken effect. */
+bool hold_mount_end(const struct hold *hold);
+
+#endif

@@ -1,0 +1,196 @@
+#include "resources/holds/mount_table.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+
+/* ------------------------------------------------------------------- reading */
+
+/* Take the next word off `line`, and undo the kernel's escapes, such as \040 for a blank. */
+static const char *next_word(char **line, struct arena *a)
+{
+    const char *from = strsep(line, " \n");
+
+    if (from == NULL)
+        return "";
+    char *word = arena_alloc(a, strlen(from) + 1), *to = word;
+    while (*from != '\0') {
+        if (from[0] == '\\' && strspn(from + 1, "01234567") >= 3) {
+            *to++ = (char)((from[1] - '0') << 6 | (from[2] - '0') << 3 | (from[3] - '0'));
+            from += 4;
+        } else {
+            *to++ = *from++;
+        }
+    }
+    return word;
+}
+
+static bool says_read_only(const char *options)
+{
+    return strncmp(options, "ro", 2) == 0 && (options[2] == ',' || options[2] == '\0');
+}
+
+static bool read_entry(char *line, struct arena *a, struct mount_entry *ret)
+{
+    unsigned major_number, minor_number;
+    int used = 0;
+
+    *ret = (struct mount_entry){0};
+    if (sscanf(line, "%d %d %u:%u %n", &ret->id, &ret->parent, &major_number, &minor_number,
+               &used) != 4)
+        return false;
+    line += used;
+    ret->device = makedev(major_number, minor_number);
+    ret->root = next_word(&line, a);
+    ret->point = next_word(&line, a);
+    ret->read_only = says_read_only(next_word(&line, a));
+    while (line != NULL && strcmp(next_word(&line, a), "-") != 0)
+        continue;
+    ret->type = next_word(&line, a);
+    ret->source = next_word(&line, a);
+    const char *options = next_word(&line, a);
+    /* Since Linux 6.15, ext4 goes on saying "rw" after an error has made it read-only. */
+    ret->read_only |= says_read_only(options) || strstr(options, ",emergency_ro") != NULL;
+    ret->unshared = strstr(options, ",nosharecache") != NULL;
+    return true;
+}
+
+bool mount_table_read(int at, const char *path, struct arena *a, struct mount_table *ret)
+{
+    int fd = openat(at, path, O_RDONLY | O_CLOEXEC);
+    FILE *file = fd < 0 ? NULL : fdopen(fd, "r");
+    struct bytes entries = BYTES_INIT;
+    struct mount_entry entry;
+    char *line = NULL;
+    size_t size = 0;
+
+    if (file == NULL) {
+        if (fd >= 0)
+            close(fd);
+        return false;
+    }
+    while (getline(&line, &size, file) > 0)
+        if (read_entry(line, a, &entry))
+            bytes_append(&entries, &entry, sizeof entry);
+    bool whole = ferror(file) == 0;
+    *ret = (struct mount_table){.count = entries.len / sizeof entry};
+    if (entries.len > 0)
+        ret->entries = memcpy(arena_alloc(a, entries.len), entries.data, entries.len);
+    bytes_release(&entries);
+    free(line);
+    fclose(file);
+    return whole;
+}
+
+/* statx() would be shorter, but fails on an XFS that is shut down. */
+int mount_id_at(int at, const char *path)
+{
+    int fd = openat(at, path, O_PATH | O_CLOEXEC), id = -1;
+    char name[48], text[256] = "";
+
+    if (fd < 0)
+        return -1;
+    snprintf(name, sizeof name, "/proc/self/fdinfo/%d", fd);
+    int info = open(name, O_RDONLY | O_CLOEXEC);
+    if (info >= 0 && read(info, text, sizeof text - 1) > 0 && strstr(text, "mnt_id:") != NULL)
+        id = (int)strtol(strstr(text, "mnt_id:") + strlen("mnt_id:"), NULL, 10);
+    if (info >= 0)
+        close(info);
+    close(fd);
+    return id;
+}
+
+/* ----------------------------------------------------------------- searching */
+
+bool path_is_within(const char *path, const char *folder)
+{
+    size_t len = strcmp(folder, "/") == 0 ? 0 : strlen(folder);
+
+    return strncmp(path, folder, len) == 0 && (path[len] == '\0' || path[len] == '/');
+}
+
+/* The superblock of a btrfs has a number of its own, not that of its device. */
+static bool is_btrfs(const struct mount_entry *m)
+{
+    return strcmp(m->type, "btrfs") == 0 && path_is_within(m->source, "/dev");
+}
+
+bool mount_is_of(const struct mount_entry *m, dev_t device)
+{
+    struct stat s;
+
+    return device != 0 && (m->device == device || (is_btrfs(m) && stat(m->source, &s) == 0 &&
+                                                   S_ISBLK(s.st_mode) && s.st_rdev == device));
+}
+
+static const struct mount_entry *parent_of(const struct mount_table *t, const struct mount_entry *m)
+{
+    for (size_t i = 0; i < t->count; i++)
+        if (t->entries[i].id == m->parent && &t->entries[i] != m)
+            return &t->entries[i];
+    return NULL;
+}
+
+const struct mount_entry *mount_table_at(const struct mount_table *t, const char *point)
+{
+    const struct mount_entry *top = NULL;
+
+    for (size_t i = 0; i < t->count; i++)
+        if (strcmp(t->entries[i].point, point) == 0 &&
+            (top == NULL || t->entries[i].id != top->parent))
+            top = &t->entries[i];
+    return top;
+}
+
+/* A btrfs on several devices may name any of them as its source. */
+const struct mount_entry *mount_table_find(const struct mount_table *t, const struct hold *hold)
+{
+    for (size_t i = 0; i < t->count; i++) {
+        const struct mount_entry *m = &t->entries[i];
+
+        if (strcmp(m->point, hold->path) == 0 &&
+            (hold->mount.device == 0 || m->device == hold->mount.device || is_btrfs(m)))
+            return m;
+    }
+    return NULL;
+}
+
+/* All mounts of a held block device are held, wherever they are. A network file system or a bind
+ * mount may share its superblock with mounts of others, so only exact copies count. */
+static bool is_held(const struct mount_entry *m, const struct hold *hold,
+                    const struct mount_entry *made)
+{
+    if (mount_is_of(m, hold->mount.device))
+        return true;
+    if (made == NULL || m->device != made->device)
+        return false;
+    return hold->mount.device != 0 ||
+           (strcmp(m->point, made->point) == 0 && strcmp(m->root, made->root) == 0);
+}
+
+size_t mount_table_mark(struct mount_table *t, const struct hold *hold,
+                        const struct mount_entry *made)
+{
+    size_t marked = 0, before = 0;
+
+    for (size_t i = 0; i < t->count; i++) {
+        t->entries[i].role = is_held(&t->entries[i], hold, made) ? MOUNT_HELD : MOUNT_FOREIGN;
+        marked += t->entries[i].role == MOUNT_HELD;
+    }
+    while (marked > before) { /* A mount that was moved may be listed before its parent. */
+        before = marked;
+        for (size_t i = 0; i < t->count; i++) {
+            struct mount_entry *m = &t->entries[i];
+            const struct mount_entry *parent = m->role == MOUNT_FOREIGN ? parent_of(t, m) : NULL;
+
+            if (parent != NULL && parent->role != MOUNT_FOREIGN) {
+                m->role = MOUNT_ON_TOP;
+                marked++;
+            }
+        }
+    }
+    return marked;
+}

@@ -1,0 +1,51 @@
+/* The mounts of a mount namespace, and which of them belong to a hold (mount.h). Reads only
+ * /proc and /dev, so a file system that hangs does not block it. Any process. */
+#ifndef HOLDFAST_RESOURCES_HOLD_MOUNT_TABLE_H
+#define HOLDFAST_RESOURCES_HOLD_MOUNT_TABLE_H
+
+#include "base/value.h"
+#include "resources/holds/holds.h"
+
+enum mount_role {
+    MOUNT_FOREIGN,
+    MOUNT_HELD,  /* The held file system, or a copy of its mount. */
+    MOUNT_ON_TOP /* Mounted on a held mount, or on another such one. */
+};
+
+struct mount_entry {
+    int id, parent;
+    dev_t device;     /* Of its superblock. */
+    const char *root; /* The folder of the file system that is seen at `point`. */
+    const char *point;
+    const char *type, *source;
+    bool read_only;
+    bool unshared; /* NFS with nosharecache: only bind mounts of it have the same superblock. */
+    enum mount_role role;
+};
+
+struct mount_table {
+    struct mount_entry *entries;
+    size_t count;
+};
+
+/* Read a mountinfo file of proc(5), at `path` below the folder `at` as for openat(). The table
+ * lives in `a`. False with errno. */
+bool mount_table_read(int at, const char *path, struct arena *a, struct mount_table *ret);
+/* Get the mount that is seen at the folder `point`; NULL if that is no mount point. */
+const struct mount_entry *mount_table_at(const struct mount_table *t, const char *point);
+/* Find the mount that the driver has made for `hold`, in the table of the driver's namespace. */
+const struct mount_entry *mount_table_find(const struct mount_table *t, const struct hold *hold);
+/* Set the roles in the table of any namespace. `made` is from mount_table_find(), and may be NULL.
+ * Returns how many mounts are not foreign. */
+size_t mount_table_mark(struct mount_table *t, const struct hold *hold,
+                        const struct mount_entry *made);
+
+/* Return whether `m` is a mount of the block device `device`, which may be 0: none. */
+bool mount_is_of(const struct mount_entry *m, dev_t device);
+/* Get the id of the mount that `path` (below `at`) leads to, without asking its file system; -1 if
+ * the path leads nowhere. */
+int mount_id_at(int at, const char *path);
+/* Return whether `path` is `folder` or lies below it. Both are absolute and canonical. */
+bool path_is_within(const char *path, const char *folder);
+
+#endif

@@ -1,0 +1,275 @@
+#include "resources/holds/mount_users.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <linux/sockios.h>
+#include <sched.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+
+#include "base/os/pidfd.h"
+#include "resources/os/realtime.h"
+#include "resources/os/tree.h"
+
+#ifndef SIOCUNIXFILE /* <linux/un.h> has it, but clashes with <sys/un.h>. */
+#define SIOCUNIXFILE SIOCPROTOPRIVATE
+#endif
+
+/* Paths in /proc only name suspects: the same path may lead elsewhere in another namespace, or to a
+ * file that the mount hides. Invariant: the id of a file's mount decides, wherever the kernel tells
+ * it. Otherwise a sandbox with a bind mount of /usr would make a user of every process. */
+struct search {
+    const struct mount_table *mounts;
+    dev_t device;
+    struct bytes sockets; /* The inodes, each a uint64_t, of sockets that are bound there. */
+    pid_t pid;            /* The process that is being looked at. */
+};
+
+static bool covers(const struct search *s, int mount_id)
+{
+    for (size_t i = 0; i < s->mounts->count; i++)
+        if (s->mounts->entries[i].id == mount_id)
+            return true;
+    return false;
+}
+
+static FILE *open_text(int at, const char *path)
+{
+    int fd = openat(at, path, O_RDONLY | O_CLOEXEC);
+    FILE *file = fd < 0 ? NULL : fdopen(fd, "r");
+
+    if (file == NULL && fd >= 0)
+        close(fd);
+    return file;
+}
+
+/* ------------------------------------------------------------------- sockets */
+
+/* A descriptor of a socket does not tell where the socket is bound; /proc/net/unix does. */
+static void find_sockets(struct search *s)
+{
+    FILE *file = open_text(AT_FDCWD, "/proc/net/unix");
+    char line[512];
+
+    while (file != NULL && fgets(line, sizeof line, file) != NULL) {
+        const char *path = strchr(line, '/');
+        unsigned long long number;
+
+        line[strcspn(line, "\n")] = '\0';
+        if (path == NULL || path == line || path[-1] != ' ' ||
+            sscanf(line, "%*s %*s %*s %*s %*s %*s %llu", &number) != 1)
+            continue;
+        for (size_t i = 0; i < s->mounts->count; i++) {
+            const struct mount_entry *m = &s->mounts->entries[i];
+            uint64_t inode = number;
+
+            /* Another namespace's mount point means something else here: compare the mount. */
+            if (path_is_within(path, m->point) && mount_id_at(AT_FDCWD, m->point) == m->id)
+                bytes_append(&s->sockets, &inode, sizeof inode);
+        }
+    }
+    if (file != NULL)
+        fclose(file);
+}
+
+static bool is_bound_there(const struct search *s, uint64_t inode)
+{
+    for (size_t at = 0; at < s->sockets.len; at += sizeof inode)
+        if (memcmp(s->sockets.data + at, &inode, sizeof inode) == 0)
+            return true;
+    return false;
+}
+
+/* Return whether the socket with the descriptor `number` is known to be bound on another mount. */
+static bool is_bound_elsewhere(const struct search *s, const char *number)
+{
+    int process = pidfd_of(s->pid);
+    int copy = process < 0 ? -1 : pidfd_copy_fd(process, (int)strtol(number, NULL, 10));
+    int file = copy < 0 ? -1 : ioctl(copy, SIOCUNIXFILE);
+    const int opened[] = {process, copy, file};
+    char link[32];
+
+    snprintf(link, sizeof link, "/proc/self/fd/%d", file);
+    int id = mount_id_at(AT_FDCWD, link);
+    for (size_t i = 0; i < sizeof opened / sizeof opened[0]; i++)
+        if (opened[i] >= 0)
+            close(opened[i]);
+    return id >= 0 && !covers(s, id);
+}
+
+/* --------------------------------------------------------------- one process */
+
+/* Return whether a link of /proc, such as "cwd", leads to one of the mounts. */
+static bool leads_there(const struct search *s, int at, const char *link)
+{
+    struct statx x;
+    bool known = statx(at, link, AT_STATX_DONT_SYNC, STATX_MNT_ID, &x) == 0;
+
+    if (known && s->device != 0 && makedev(x.stx_dev_major, x.stx_dev_minor) == s->device)
+        return true;
+    if (known && S_ISSOCK(x.stx_mode) && is_bound_there(s, x.stx_ino))
+        return !is_bound_elsewhere(s, link);
+    int id = known && (x.stx_mask & STATX_MNT_ID) != 0 ? (int)x.stx_mnt_id : mount_id_at(at, link);
+    return covers(s, id);
+}
+
+static bool has_open(const struct search *s, int process)
+{
+    int fd = openat(process, "fd", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    DIR *list = fd < 0 ? NULL : fdopendir(fd);
+    const struct dirent *entry;
+    bool found = false;
+
+    if (list == NULL) {
+        if (fd >= 0)
+            close(fd);
+        return false;
+    }
+    while (!found && (entry = readdir(list)) != NULL)
+        found = entry->d_name[0] != '.' && leads_there(s, fd, entry->d_name);
+    closedir(list);
+    return found;
+}
+
+static bool is_mapping_there(const struct search *s, int process, const char *line)
+{
+    const char *path = strchr(line, '/');
+    unsigned major_number, minor_number;
+    unsigned long from, to;
+    char link[HOLD_PATH_BYTES];
+
+    if (path == NULL ||
+        sscanf(line, "%lx-%lx %*s %*s %x:%x", &from, &to, &major_number, &minor_number) != 4)
+        return false;
+    dev_t device = makedev(major_number, minor_number);
+    if (s->device != 0 && device == s->device)
+        return true;
+    for (size_t i = 0; i < s->mounts->count; i++) {
+        const struct mount_entry *m = &s->mounts->entries[i];
+
+        if (m->device != device || !path_is_within(path, m->point))
+            continue;
+        snprintf(link, sizeof link, "map_files/%lx-%lx", from, to);
+        int id = mount_id_at(process, link);
+        if (id >= 0)
+            return covers(s, id);
+        /* In a user namespace that link is closed: ask what the process has at the mount point. */
+        snprintf(link, sizeof link, "root%s", m->point);
+        if (mount_id_at(process, link) == m->id)
+            return true;
+    }
+    return false;
+}
+
+static bool has_mapped(const struct search *s, int process)
+{
+    FILE *file = open_text(process, "maps");
+    char line[PATH_MAX + 128];
+    bool found = false;
+
+    if (file == NULL)
+        return false;
+    while (!found && fgets(line, sizeof line, file) != NULL)
+        found = is_mapping_there(s, process, line);
+    fclose(file);
+    return found;
+}
+
+static bool is_user(const struct search *s, int process)
+{
+    return leads_there(s, process, "cwd") || leads_there(s, process, "root") ||
+           leads_there(s, process, "exe") || has_open(s, process) || has_mapped(s, process);
+}
+
+/* Get the path of the program of a process of this user; "" for other users' processes. */
+static void program_of(pid_t pid, char path[PATH_MAX])
+{
+    char link[32];
+    struct stat owner;
+
+    snprintf(link, sizeof link, "/proc/%d/exe", (int)pid);
+    bool is_own = lstat(link, &owner) == 0 && owner.st_uid == geteuid();
+    ssize_t n = is_own ? readlink(link, path, PATH_MAX - 1) : 0;
+    path[n > 0 ? n : 0] = '\0';
+    char *replaced = strstr(path, " (deleted)"); /* By an upgrade. */
+    if (replaced != NULL)
+        *replaced = '\0';
+}
+
+static bool is_named(const char *path, const char *name)
+{
+    const char *slash = strrchr(path, '/');
+
+    return slash != NULL && strcmp(slash + 1, name) == 0;
+}
+
+/* Guardians and the first process of the services' namespace are forks of the monitor. */
+static bool is_spared(pid_t pid)
+{
+    char program[PATH_MAX];
+
+    program_of(pid, program);
+    if (pid == 1 || pid == getpid() || is_named(program, "holdfastd") ||
+        is_named(program, "holdfast-monitor"))
+        return true;
+    if (strstr(program, "/drivers/") == NULL)
+        return false;
+    program_of(tree_parent(pid), program);
+    return is_named(program, "holdfast-monitor");
+}
+
+/* ------------------------------------------------------------- all processes */
+
+struct mount_users mount_users_signal(const struct mount_table *mounts, dev_t device, int signal)
+{
+    struct search s = {.mounts = mounts, .device = device};
+    struct mount_users users = {0};
+    DIR *list = opendir("/proc");
+    const struct dirent *entry;
+
+    find_sockets(&s);
+    while (list != NULL && (entry = readdir(list)) != NULL) {
+        pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
+        /* The descriptor stays with this process, even if another one gets its id. */
+        int process = pid > 0 ? openat(dirfd(list), entry->d_name, O_RDONLY | O_CLOEXEC) : -1;
+
+        if (process < 0)
+            continue;
+        s.pid = pid;
+        bool uses = is_user(&s, process);
+        if (uses && is_spared(pid)) {
+            users.spared = pid;
+        } else if (uses) {
+            pidfd_kill(process, signal);
+            if (signal == SIGKILL)
+                realtime_hasten(pid);
+            users.one = pid;
+            users.count++;
+        }
+        close(process);
+        /* Other guardians have the same real-time priority, and their own services to end. */
+        if (sched_getscheduler(0) != SCHED_OTHER)
+            sched_yield();
+    }
+    if (list != NULL)
+        closedir(list);
+    bytes_release(&s.sockets);
+    return users;
+}
+
+const char *mount_users_explain(const struct mount_users *users, struct arena *a)
+{
+    if (users->spared != 0)
+        return arena_printf(a, "process %d uses it, which belongs to systemd or Holdfast",
+                            (int)users->spared);
+    if (users->one != 0)
+        return arena_printf(a, "process %d uses it, and hangs in the kernel", (int)users->one);
+    return "the kernel uses it, as for a loop device, a swap file, an NFS export, fsfreeze or a "
+           "mount namespace that cannot be reached";
+}

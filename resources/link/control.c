@@ -1,0 +1,82 @@
+/* Sends controls to the monitor. Unlike orders they have an answer, and are never queued. */
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/memory.h"
+#include "net/msgpack.h"
+#include "resources/link/monitor_link.h"
+#include "resources/link/monitor_protocol.h"
+
+struct sent_control {
+    control_done done;
+    void *data;
+};
+
+/* An error of the call is the monitor's refusal, unless the link has made it up. */
+static struct control_answer answer_for(uint32_t code, const char *message)
+{
+    if (code == ERROR_TIMEOUT)
+        return (struct control_answer){.code = ERROR_RESOURCE_CALL_TIMED_OUT,
+                                       .text = "the owner's monitor does not answer"};
+    if (code == ERROR_CONNECTION_ABORTED)
+        return (struct control_answer){
+            .code = ERROR_OPERATION_ABORTED,
+            .text = "the owner has lost the link to its monitor: the control may have run"};
+    return control_refusal(code, message);
+}
+
+static void monitor_on_controlled(uint32_t code, const char *message, const struct value *result,
+                                  void *data)
+{
+    struct sent_control *sent = data;
+    struct control_answer answer = {.code = ERROR_INVALID_DATA,
+                                    .text = "the answer of the owner's monitor cannot be read"};
+
+    if (code != 0)
+        answer = answer_for(code, message);
+    else
+        control_answer_read(result, &answer);
+    sent->done(&answer, sent->data);
+    free(sent);
+}
+
+/* The answer's code is 0 if a control may be sent. */
+static struct control_answer judge(const struct monitor *m)
+{
+    const struct rpc_conn *conn = monitor_conn(m);
+
+    if (conn == NULL)
+        return control_refusal(ERROR_NOT_READY, "the owner's monitor is not ready");
+    if (!monitor_runs_controls(m))
+        return control_refusal(ERROR_CLUSTER_INCOMPATIBLE_VERSIONS,
+                               "the owner's monitor is older than its holdfastd: drain the node, "
+                               "and restart holdfastd");
+    /* Renewals of the lease take the same connection, and would wait behind the input. */
+    if (rpc_conn_waiting(conn) > MONITOR_CONTROL_BACKLOG_BYTES_MAX)
+        return control_refusal(RPC_S_SERVER_TOO_BUSY, "the owner's monitor is behind");
+    return (struct control_answer){0};
+}
+
+void monitor_control(struct monitor *m, uint64_t id, const struct control *control,
+                     control_done done, void *data)
+{
+    const struct control_answer refusal = judge(m);
+    uint64_t now_ms = clock_boot_ms();
+    uint64_t left_ms = control->until_ms > now_ms ? control->until_ms - now_ms : 0;
+    struct bytes params = BYTES_INIT;
+    struct sent_control *sent;
+    struct msgpack_sink sink;
+
+    if (refusal.code != 0) {
+        done(&refusal, data);
+        return;
+    }
+    sent = xcalloc(1, sizeof *sent);
+    *sent = (struct sent_control){done, data};
+    msgpack_sink_init(&sink, &params);
+    monitor_control_write(id, control, &sink.sink);
+    rpc_call(monitor_conn(m), "control", &params, (unsigned)left_ms + MONITOR_CONTROL_GRACE_MS,
+             monitor_on_controlled, sent);
+    bytes_release(&params);
+}

@@ -1,0 +1,218 @@
+/* The daemon's link to this node's monitor: the process that hosts the resource handlers and
+ * outlives the daemon.
+ *
+ * monitor_open() finds the monitor that a former daemon left behind (by its socket in `dir`) or
+ * starts one. An order names the wanted state, and a report the present one, so it is harmless to
+ * repeat either. After every connection the monitor reports the state of all its resources. Loop
+ * thread only; no call blocks.
+ *
+ * Invariant: the monitor reports a resource as offline or failed only when none of its processes
+ * runs any more. No new monitor is started while services of a dead one may still run. */
+#ifndef HOLDFAST_RESOURCES_LINK_MONITOR_H
+#define HOLDFAST_RESOURCES_LINK_MONITOR_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <uv.h>
+
+#include "base/value.h"
+#include "resources/schema/control.h"
+
+struct monitor;
+
+/* State of a resource in the monitor. */
+enum monitor_resource_state {
+    MONITOR_ONLINE_PENDING = 1,
+    MONITOR_ONLINE,
+    MONITOR_OFFLINE_PENDING,
+    MONITOR_OFFLINE,
+    MONITOR_FAILED, /* Failed and no longer running: `code` and `text` say why. */
+    MONITOR_TERMINATING,
+};
+
+/* Where a failed resource cannot come online, according to its handler. */
+enum monitor_refusal {
+    MONITOR_REFUSES_NOTHING,
+    MONITOR_REFUSES_NODE,  /* It cannot come online on this node. */
+    MONITOR_REFUSES_NODES, /* It cannot come online on any node. */
+};
+
+struct monitor_resource {
+    uint64_t id;        /* The resource's id. */
+    uint64_t operation; /* Number of the last order, online or offline, that it has followed. */
+    enum monitor_resource_state state;
+    bool locked;
+    /* In FAILED: why. In OFFLINE: it has not ended as it was told. In ONLINE: it has lost state at
+     * its start, or has stayed online against an order. */
+    uint32_t code;
+    const char *text; /* "" if none. */
+    long pid;         /* Process id of its main process; 0: none. */
+    uint32_t checkpoint;
+    enum monitor_refusal refusal;
+    bool embedded_failure; /* Runs, but something within it failed: see `text`. */
+    bool unwatched;        /* Health checks are paused: monitor_watch(). */
+    bool ailing;           /* The resource failed in maintenance, and is left so. */
+    bool ended;            /* In OFFLINE: it has stopped by itself, in good order. */
+    bool state_lost;       /* This life came online without the state that it was to resume. */
+    const char *obstacle;  /* Reason why the resource cannot end yet; NULL: none. */
+    const char *notice;    /* The notices of its handler, joined; NULL: none. */
+    bool notice_warns;     /* A notice is a warning. */
+};
+
+enum { MONITOR_OBSTACLE_BYTES_MAX = 800, MONITOR_NOTICE_BYTES_MAX = 800 };
+
+struct monitor_callbacks {
+    /* The link is connected. `resources` is all that the monitor has; it runs no others.
+     * `incarnation` is the one last given by monitor_set_lease(), or 0 for a new monitor. Every
+     * other callback comes after this one. */
+    void (*ready)(uint64_t incarnation, const struct monitor_resource *resources, unsigned count,
+                  void *data);
+    /* One resource changed. */
+    void (*changed)(const struct monitor_resource *resource, void *data);
+    /* The monitor's process and everything that it ran are gone. A new monitor is being started;
+     * ready() follows. */
+    void (*gone)(void *data);
+    /* The monitor's process is gone, but perhaps not all that it ran (base/os/reset_mark.h). Called
+     * instead of gone(), or of the first ready(). No other monitor is started, and no other
+     * callback follows. */
+    void (*stranded)(void *data);
+    /* No monitor can be reached or started: `message` says why. The link tries again every
+     * second. */
+    void (*failed)(uint32_t code, const char *message, void *data);
+};
+
+struct monitor_config {
+    const char *dir;     /* Existing folder for monitor.sock, monitor.log, monitor.pid and
+                          * resources' logs. */
+    const char *program; /* Path of holdfast-monitor. */
+    const char *node_name;
+    const char *self_fence; /* none, watchdog or reboot; NULL: none. */
+    const char *watchdog;   /* The watchdog's device; NULL: /dev/watchdog. */
+    const char *log_format; /* text, json or journal; NULL: text. */
+};
+
+/* An order to bring a resource online. Everything is copied. */
+struct monitor_order {
+    uint64_t id;
+    uint64_t operation;
+    uint64_t token; /* Fencing token, HOLDFAST_TOKEN. */
+    const char *name;
+    const char *group;
+    const char *type;
+    uint32_t pending_timeout_ms;
+    uint32_t looks_alive_ms; /* Poll intervals; 0xFFFFFFFF: the type's own. */
+    uint32_t is_alive_ms;
+    uint32_t budget_ms; /* TerminateBudget: how long it may take to end after the lease. */
+    bool self_fencing;  /* Run it only while the monitor feeds the node's watchdog (self_fencing.h).
+                         */
+    const struct bytes *properties; /* Encoded map: name -> string, integer or array of strings. */
+    const uint8_t *instructions;    /* 16-bit property list; NULL. */
+    size_t instructions_len;
+    /* As in struct handler_context. A monitor that is too old ignores both. */
+    const struct value *state_paths;
+    uint64_t last_run;
+};
+
+/* An order to take a resource offline. Everything is copied. */
+struct monitor_stop {
+    uint64_t id;
+    uint64_t next; /* Number of this order; later reports carry this number. */
+    uint32_t pending_timeout_ms;
+    /* The current properties, encoded as in the online order; NULL: those of that order. */
+    const struct bytes *properties;
+    const uint8_t *instructions;
+    size_t instructions_len;
+    const char *destination, *destination_host; /* As in struct handler_context. */
+    /* If the resource cannot stop and works on, let it: it is reported ONLINE under the number
+     * `next`, with a code. Otherwise it is terminated and reported FAILED. */
+    bool may_stay;
+    /* The resource has stayed online against the order `next`, and now must stop after all: obey
+     * that order again. Only if monitor_takes_insistence(). */
+    bool insists;
+};
+
+uint32_t monitor_open(uv_loop_t *loop, const struct monitor_config *config,
+                      const struct monitor_callbacks *callbacks, void *data, struct monitor **ret);
+/* Close the link: the monitor and its resources go on. `m` is freed once the loop has run. */
+void monitor_close(struct monitor *m);
+bool monitor_is_ready(const struct monitor *m);
+/* Get how long this node has been without a working monitor. Either the monitor has not answered
+ * since it was given a lease, or it has died and no new one is ready. 0: nothing is overdue. */
+uint64_t monitor_silent_ms(const struct monitor *m);
+/* Return whether the monitor knows `self_fencing`, and sets the mark of base/os/reset_mark.h for it;
+ * false: the monitor is older than this daemon. Valid while the link is ready. */
+bool monitor_feeds_watchdog(const struct monitor *m);
+/* Return whether the monitor knows the types that have a driver. Valid while the link is ready. */
+bool monitor_runs_drivers(const struct monitor *m);
+/* Return whether the monitor knows `insists`. Valid while the link is ready. */
+bool monitor_takes_insistence(const struct monitor *m);
+
+/* Get a text that says why this node's services would keep running if all its Holdfast processes
+ * were killed at once, and how to fix that. NULL: the services would end, or this is not known.
+ * Borrowed until the next ready(). */
+const char *monitor_exposed(const struct monitor *m);
+/* Return whether the monitor was started before an upgrade, and so runs a different program from
+ * the installed one. The answer is from the time of the last ready(). */
+bool monitor_is_old(const struct monitor *m);
+/* Return whether the monitor replaced one that did not exit cleanly. This is true only if the
+ * monitor had not yet been given a lease at the last ready(). */
+bool monitor_follows_crash(const struct monitor *m);
+
+/* While the link is down, orders are dropped. So after ready(), compare all resources and order
+ * again. */
+void monitor_online(struct monitor *m, const struct monitor_order *order);
+void monitor_offline(struct monitor *m, const struct monitor_stop *stop);
+/* Send the current `properties` of a resource that is starting or running, encoded as in the online
+ * order. They apply to a stop that comes without an offline order: after a failure, or at the end
+ * of the lease. Does nothing if the monitor is too old for this. */
+void monitor_configure(struct monitor *m, uint64_t id, const struct bytes *properties);
+/* Send the instructions for the next stop of a resource that is starting or running; `len` 0: there
+ * are none any more. They apply if the lease ends before an offline order comes. Does nothing if
+ * the monitor is too old for this. */
+void monitor_instruct(struct monitor *m, uint64_t id, const uint8_t *instructions, size_t len);
+/* Say that the move for which a resource is stopping, by the order `operation`, was cancelled or
+ * undone. The handler may then abort the stop, and stay online. Does nothing if the monitor is too
+ * old for this. */
+void monitor_withdraw(struct monitor *m, uint64_t id, uint64_t operation);
+/* Treat the resource as failed: terminate it, then report FAILED. */
+void monitor_fail(struct monitor *m, uint64_t id, uint64_t operation);
+/* Pause or resume the alive checks of a resource (maintenance), if `operation` is the order that it
+ * follows. After each start, checks run. */
+void monitor_watch(struct monitor *m, uint64_t id, uint64_t operation, bool watched);
+/* End the resource at once, whatever its state, and forget it. changed() reports OFFLINE when it
+ * has ended. */
+void monitor_terminate(struct monitor *m, uint64_t id);
+
+enum {
+    MONITOR_CONTROL_GRACE_MS = 200, /* For the monitor's answer, after the control's time. */
+    MONITOR_CONTROL_BACKLOG_BYTES_MAX = 512 * 1024, /* With more unsent, controls are refused. */
+};
+/* Send a control to the handler of a resource. `done` is called once, perhaps from inside this
+ * call, and MONITOR_CONTROL_GRACE_MS after the control's time at the latest; also after
+ * monitor_close(). A control may overtake orders that wait. */
+void monitor_control(struct monitor *m, uint64_t id, const struct control *control,
+                     control_done done, void *data);
+
+/* Test whether the watchdog resets this node: feed it once more and then stop feeding it, whatever
+ * runs here. The reset is due within `timeout_ms`. If the node has not been reset after `lasts_ms`,
+ * the test is over, and everything goes on as before. No resource is started during the test.
+ * `done` is called once, perhaps from inside this call: with 0 when the test has begun, or with an
+ * error code and a message. */
+struct monitor_trial {
+    uint32_t timeout_ms, lasts_ms;
+};
+typedef void (*monitor_trial_done)(uint32_t code, const char *message,
+                                   const struct monitor_trial *trial, void *data);
+void monitor_try_watchdog(struct monitor *m, monitor_trial_done done, void *data);
+
+/* Tell the monitor that the node holds its lease for `incarnation` until `deadline_ms`; 0: the
+ * lease is not enforced. The node asked for this renewal at `asked_ms`. Both times are of
+ * clock_boot_ms(). If the deadline passes before a later one arrives, the monitor terminates
+ * everything, whatever the daemon does. */
+void monitor_set_lease(struct monitor *m, uint64_t incarnation, uint64_t asked_ms,
+                       uint64_t deadline_ms);
+
+/* Terminate everything, end the monitor's process, then call `done`. */
+void monitor_shutdown(struct monitor *m, void (*done)(void *data), void *data);
+
+#endif

@@ -1,0 +1,261 @@
+#include "resources/link/monitor_protocol.h"
+
+#include <string.h>
+
+#include "base/error.h"
+#include "base/text.h"
+
+/* Longest text of a handler. Longer ones are cut: readers would refuse the whole message. */
+enum { TEXT_BYTES_MAX = 65536 };
+
+const struct rpc_limits monitor_rpc_limits = {
+    .frame_bytes_max = (size_t)64 << 20,
+    .out_bytes_max = (size_t)128 << 20,
+    .in_flight_max = 4096,
+};
+
+void monitor_order_write(const struct monitor_order *order, struct sink *s)
+{
+    bool has = order->properties != NULL;
+    uint32_t more = order->budget_ms != 0;
+
+    more += order->self_fencing;
+    more += order->state_paths != NULL;
+    more += order->last_run != 0;
+    sink_map(s, 11 + more);
+    sink_kv_uint(s, "id", order->id);
+    sink_kv_uint(s, "operation", order->operation);
+    sink_kv_uint(s, "token", order->token);
+    sink_kv_str(s, "name", order->name);
+    sink_kv_str(s, "group", order->group);
+    sink_kv_str(s, "type", order->type);
+    sink_kv_uint(s, "pending_timeout_ms", order->pending_timeout_ms);
+    sink_kv_uint(s, "looks_alive_ms", order->looks_alive_ms);
+    sink_kv_uint(s, "is_alive_ms", order->is_alive_ms);
+    sink_kv_bin(s, "properties", has ? order->properties->data : NULL,
+                has ? order->properties->len : 0);
+    sink_kv_bin(s, "instructions", order->instructions, order->instructions_len);
+    if (order->budget_ms != 0)
+        sink_kv_uint(s, "budget_ms", order->budget_ms);
+    if (order->self_fencing)
+        sink_kv_bool(s, "self_fencing", true);
+    if (order->last_run != 0)
+        sink_kv_uint(s, "last_run", order->last_run);
+    if (order->state_paths != NULL) {
+        sink_str(s, "state_paths");
+        sink_value(s, order->state_paths);
+    }
+}
+
+static bool is_list_of_texts(const struct value *v)
+{
+    for (uint32_t i = 0; v->type == VALUE_ARRAY && i < v->len; i++)
+        if (v->items[i].type != VALUE_STR)
+            return false;
+    return v->type == VALUE_ARRAY;
+}
+
+uint32_t monitor_order_read(const struct value *v, struct bytes *ret_bytes,
+                            struct monitor_order *ret)
+{
+    struct monitor_order o = {0};
+    const uint8_t *properties;
+    size_t len;
+
+    if (!value_get_uint(v, "id", &o.id) || !value_get_uint(v, "operation", &o.operation) ||
+        !value_get_uint(v, "token", &o.token) ||
+        !value_get_str(v, "name", NAME_BYTES_MAX, &o.name) ||
+        !value_get_str(v, "group", NAME_BYTES_MAX, &o.group) ||
+        !value_get_str(v, "type", NAME_BYTES_MAX, &o.type) ||
+        !value_get_u32(v, "pending_timeout_ms", &o.pending_timeout_ms) ||
+        !value_get_u32(v, "looks_alive_ms", &o.looks_alive_ms) ||
+        !value_get_u32(v, "is_alive_ms", &o.is_alive_ms) ||
+        !value_get_bin(v, "properties", &properties, &len) ||
+        !value_get_bin(v, "instructions", &o.instructions, &o.instructions_len))
+        return ERROR_INVALID_PARAMETER;
+    o.state_paths = value_get(v, "state_paths");
+    if (o.operation == 0 || (o.state_paths != NULL && !is_list_of_texts(o.state_paths)))
+        return ERROR_INVALID_PARAMETER;
+    value_get_u32(v, "budget_ms", &o.budget_ms);
+    value_get_bool(v, "self_fencing", &o.self_fencing);
+    value_get_uint(v, "last_run", &o.last_run);
+    /* Nothing writes to these bytes, although the cast drops `const`. */
+    *ret_bytes = (struct bytes){(uint8_t *)(uintptr_t)properties, len, len};
+    o.properties = ret_bytes;
+    *ret = o;
+    return 0;
+}
+
+void monitor_stop_write(const struct monitor_stop *stop, struct sink *s)
+{
+    uint32_t more = stop->properties != NULL;
+
+    more += stop->destination != NULL;
+    more += stop->destination_host != NULL;
+    more += stop->may_stay;
+    more += stop->insists;
+    sink_map(s, 4 + more);
+    sink_kv_uint(s, "id", stop->id);
+    sink_kv_uint(s, "next", stop->next);
+    sink_kv_uint(s, "pending_timeout_ms", stop->pending_timeout_ms);
+    if (stop->properties != NULL)
+        sink_kv_bin(s, "properties", stop->properties->data, stop->properties->len);
+    sink_kv_bin(s, "instructions", stop->instructions, stop->instructions_len);
+    if (stop->destination != NULL)
+        sink_kv_str(s, "destination", stop->destination);
+    if (stop->destination_host != NULL)
+        sink_kv_str(s, "destination_host", stop->destination_host);
+    if (stop->may_stay)
+        sink_kv_bool(s, "may_stay", true);
+    if (stop->insists)
+        sink_kv_bool(s, "insists", true);
+}
+
+uint32_t monitor_stop_read(const struct value *v, struct bytes *ret_bytes, struct monitor_stop *ret)
+{
+    struct monitor_stop o = {0};
+    const uint8_t *properties;
+    size_t len;
+
+    if (!value_get_uint(v, "id", &o.id) || !value_get_uint(v, "next", &o.next) ||
+        !value_get_u32(v, "pending_timeout_ms", &o.pending_timeout_ms) ||
+        !value_get_bin(v, "instructions", &o.instructions, &o.instructions_len))
+        return ERROR_INVALID_PARAMETER;
+    if (value_get_bin(v, "properties", &properties, &len)) { /* Older daemons do not send it. */
+        *ret_bytes = (struct bytes){(uint8_t *)(uintptr_t)properties, len, len};
+        o.properties = ret_bytes;
+    }
+    value_get_str(v, "destination", NAME_BYTES_MAX, &o.destination);
+    value_get_str(v, "destination_host", TEXT_BYTES_MAX, &o.destination_host);
+    value_get_bool(v, "may_stay", &o.may_stay);
+    value_get_bool(v, "insists", &o.insists);
+    *ret = o;
+    return 0;
+}
+
+static size_t text_room(const char *text)
+{
+    size_t len = strnlen(text, TEXT_BYTES_MAX + 1);
+
+    if (len <= TEXT_BYTES_MAX)
+        return len;
+    len = TEXT_BYTES_MAX;
+    while (len > 0 && ((uint8_t)text[len] & 0xc0) == 0x80) /* The rest of a character. */
+        len--;
+    return len;
+}
+
+void monitor_resource_write(const struct monitor_resource *r, struct sink *s)
+{
+    uint32_t more = r->refusal != MONITOR_REFUSES_NOTHING;
+
+    more += r->embedded_failure;
+    more += r->unwatched;
+    more += r->ailing;
+    more += r->ended;
+    more += r->state_lost;
+    more += r->obstacle != NULL;
+    more += r->notice != NULL ? 2 : 0;
+    sink_map(s, 8 + more);
+    sink_kv_uint(s, "id", r->id);
+    sink_kv_uint(s, "operation", r->operation);
+    sink_kv_uint(s, "state", (uint64_t)r->state);
+    sink_kv_bool(s, "locked", r->locked);
+    sink_kv_uint(s, "code", r->code);
+    sink_str(s, "text");
+    s->ops->str(s, r->text, text_room(r->text));
+    sink_kv_uint(s, "pid", (uint64_t)r->pid);
+    sink_kv_uint(s, "checkpoint", r->checkpoint);
+    if (r->refusal != MONITOR_REFUSES_NOTHING)
+        sink_kv_uint(s, "refusal", (uint64_t)r->refusal);
+    if (r->embedded_failure)
+        sink_kv_bool(s, "embedded", true);
+    if (r->ailing)
+        sink_kv_bool(s, "ailing", true);
+    if (r->unwatched)
+        sink_kv_bool(s, "unwatched", true);
+    if (r->ended)
+        sink_kv_bool(s, "ended", true);
+    if (r->state_lost)
+        sink_kv_bool(s, "state_lost", true);
+    if (r->obstacle != NULL)
+        sink_kv_str(s, "obstacle", r->obstacle);
+    if (r->notice != NULL) {
+        sink_kv_str(s, "notice", r->notice);
+        sink_kv_bool(s, "notice_warns", r->notice_warns);
+    }
+}
+
+uint32_t monitor_resource_read(const struct value *v, struct monitor_resource *ret)
+{
+    struct monitor_resource r = {0};
+    uint64_t pid;
+    uint32_t state, refusal = MONITOR_REFUSES_NOTHING;
+
+    if (!value_get_uint(v, "id", &r.id) || !value_get_uint(v, "operation", &r.operation) ||
+        !value_get_u32(v, "state", &state) || !value_get_bool(v, "locked", &r.locked) ||
+        !value_get_u32(v, "code", &r.code) || !value_get_str(v, "text", TEXT_BYTES_MAX, &r.text) ||
+        !value_get_uint(v, "pid", &pid) || !value_get_u32(v, "checkpoint", &r.checkpoint))
+        return ERROR_INVALID_DATA;
+    if (state < MONITOR_ONLINE_PENDING || state > MONITOR_TERMINATING || pid > INT32_MAX)
+        return ERROR_INVALID_DATA;
+    value_get_u32(v, "refusal", &refusal);
+    if (refusal > MONITOR_REFUSES_NODES)
+        return ERROR_INVALID_DATA;
+    value_get_bool(v, "embedded", &r.embedded_failure);
+    value_get_bool(v, "unwatched", &r.unwatched);
+    value_get_bool(v, "ailing", &r.ailing);
+    value_get_bool(v, "ended", &r.ended);
+    value_get_bool(v, "state_lost", &r.state_lost);
+    value_get_str(v, "obstacle", MONITOR_OBSTACLE_BYTES_MAX, &r.obstacle);
+    if (value_get_str(v, "notice", MONITOR_NOTICE_BYTES_MAX, &r.notice))
+        value_get_bool(v, "notice_warns", &r.notice_warns);
+    r.refusal = (enum monitor_refusal)refusal;
+    r.state = (enum monitor_resource_state)state;
+    r.pid = (long)pid;
+    *ret = r;
+    return 0;
+}
+
+void monitor_control_write(uint64_t id, const struct control *control, struct sink *s)
+{
+    sink_map(s, 4);
+    sink_kv_uint(s, "id", id);
+    sink_kv_uint(s, "code", control->code);
+    sink_kv_bin(s, "input", control->input, control->len);
+    sink_kv_uint(s, "until_ms", control->until_ms);
+}
+
+uint32_t monitor_control_read(const struct value *v, uint64_t *ret_id, struct control *ret)
+{
+    struct control c;
+    uint64_t id;
+
+    if (!value_get_uint(v, "id", &id) || !value_get_u32(v, "code", &c.code) ||
+        !value_get_bin(v, "input", &c.input, &c.len) || c.len > CONTROL_BYTES_MAX ||
+        !value_get_uint(v, "until_ms", &c.until_ms))
+        return ERROR_INVALID_PARAMETER;
+    *ret_id = id;
+    *ret = c;
+    return 0;
+}
+
+void control_answer_write(const struct control_answer *answer, struct sink *s)
+{
+    sink_map(s, 3);
+    sink_kv_uint(s, "code", answer->code);
+    sink_kv_str(s, "text", answer->text != NULL ? answer->text : "");
+    sink_kv_bin(s, "output", answer->output, answer->len);
+}
+
+uint32_t control_answer_read(const struct value *v, struct control_answer *ret)
+{
+    struct control_answer a = {0};
+
+    if (!value_get_u32(v, "code", &a.code) ||
+        !value_get_str(v, "text", CONTROL_TEXT_BYTES_MAX, &a.text) ||
+        !value_get_bin(v, "output", &a.output, &a.len) || a.len > CONTROL_BYTES_MAX)
+        return ERROR_INVALID_DATA;
+    *ret = a;
+    return 0;
+}

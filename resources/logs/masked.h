@@ -1,0 +1,40 @@
+/* A file of a log as callers see it: each secret is replaced by the mask. Sizes and positions count
+ * the bytes of that text, not those of the file. So a read may begin and end anywhere without
+ * showing a part of a secret, and no position tells how long a secret is.
+ *
+ * Blocks for as long as the disk takes. Any thread. */
+#ifndef HOLDFAST_RESOURCES_LOG_MASKED_H
+#define HOLDFAST_RESOURCES_LOG_MASKED_H
+
+#include "resources/logs/secrets.h"
+
+/* Where each block of a file ends in the masked text. Working that out takes a pass over the whole
+ * file, so a caller may keep the index for its next read. An index that no longer fits the file or
+ * the secrets is made anew. A zeroed struct is empty. */
+struct log_index {
+    uint64_t digest;   /* Of what it was made from. */
+    struct bytes ends; /* Of uint64_t. */
+};
+
+void log_index_release(struct log_index *index);
+
+/* The caller sets all but the last two members. The pointers are borrowed. */
+struct log_masked {
+    int fd;
+    uint64_t file_size; /* Taken before `secrets` were loaded: see secrets.h. */
+    const struct log_secrets *secrets;
+    struct log_index *index;
+    /* A rotation may have cut a secret at that end of the file. The line there is masked. */
+    bool begins_cut, ends_cut;
+    /* The writer may be in the middle of a secret. The end of an unfinished line is left out. */
+    bool grows;
+    uint64_t size;
+    size_t left_out; /* Bytes after `size`, because of `grows`. */
+};
+
+/* Set f->size. Both functions return 0 or an error code. */
+uint32_t log_masked_measure(struct log_masked *f);
+/* Append at most `most` bytes from position `from` to `out`. */
+uint32_t log_masked_read(const struct log_masked *f, uint64_t from, size_t most, struct bytes *out);
+
+#endif

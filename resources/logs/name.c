@@ -1,0 +1,136 @@
+#include "resources/logs/name.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdbool.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/digest.h"
+#include "base/text.h"
+
+#define LOG_ENDING ".log"
+
+/* The longest name of a file: `.FILE.id` (owner.h) must fit, too. */
+enum { FILE_BYTES_MAX = NAME_MAX - 4 };
+
+const char *log_file_name(struct arena *a, const char *name, const char *ending)
+{
+    static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+                                  "0123456789.-_";
+    size_t room = FILE_BYTES_MAX - strlen(ending);
+    char *copy = arena_strndup(a, name, strlen(name));
+
+    for (char *c = copy; *c != '\0'; c++) {
+        if (strchr(allowed, *c) == NULL)
+            *c = '_';
+    }
+    /* The file must be neither hidden nor outside the folder. */
+    if (copy[0] == '.')
+        copy[0] = '_';
+    if (strlen(copy) <= room)
+        return arena_printf(a, "%s%s", copy, ending);
+    return arena_printf(a, "%.*s-%016" PRIx64 "%s", (int)room - 17, copy,
+                        digest_bytes(name, strlen(name)), ending);
+}
+
+static bool is_owner(const char *link, const char *service)
+{
+    char owner[NAME_BYTES_MAX + 1];
+    ssize_t len = readlink(link, owner, sizeof owner - 1);
+
+    if (len < 0)
+        return false;
+    owner[len] = '\0';
+    return name_equal(owner, service);
+}
+
+/* Take the file for `service`. Returns false if it belongs to another service. A file belongs to
+ * nobody if it is missing, or if it has no link because an older version made it. */
+static bool take(const char *link, const char *path, const char *service)
+{
+    bool taken = symlink(service, link) == 0;
+
+    if (!taken && errno != EEXIST)
+        return false;
+    if (!taken && !is_owner(link, service) &&
+        (access(path, F_OK) == 0 || unlink(link) != 0 || symlink(service, link) != 0))
+        return false;
+    /* Make the file at once: while it is missing another service may take it. */
+    int fd = open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0640);
+    if (fd >= 0)
+        close(fd);
+    return true;
+}
+
+/* Return whether no other service has the file name `file`: either no character was replaced, or
+ * the name was cut and has a digest. */
+static bool is_unique(const char *file, const char *service, const char *ending)
+{
+    return strchr(file, '_') == NULL || strlen(service) + strlen(ending) > FILE_BYTES_MAX;
+}
+
+/* Make the link for a file that no other service can have. Code that looks for files of services
+ * that are gone needs the link. */
+static void label(const char *link, const char *service)
+{
+    while (symlink(service, link) != 0 && errno == EEXIST && !is_owner(link, service) &&
+           unlink(link) == 0)
+        ;
+}
+
+struct places {
+    const char *file, *path, *link; /* Names that another service may have, too. */
+    const char *own, *own_link;     /* Names with a digest, for this service alone. */
+};
+
+static struct places places_of(struct arena *a, const char *folder, const char *service,
+                               const char *ending)
+{
+    enum { DIGEST_CHARS = 17 };
+    const char *file = log_file_name(a, service, ending);
+    size_t stem = strlen(file) - strlen(ending);
+    size_t room = FILE_BYTES_MAX - strlen(ending) - DIGEST_CHARS;
+    const char *own = arena_printf(a, "%.*s~%016" PRIx64 "%s", (int)(stem < room ? stem : room),
+                                   file, digest_bytes(service, strlen(service)), ending);
+
+    return (struct places){.file = file,
+                           .path = arena_printf(a, "%s/%s", folder, file),
+                           .link = arena_printf(a, "%s/.%s", folder, file),
+                           .own = arena_printf(a, "%s/%s", folder, own),
+                           .own_link = arena_printf(a, "%s/.%s", folder, own)};
+}
+
+const char *log_name_ending(struct arena *a, const char *folder, const char *service,
+                            const char *ending)
+{
+    struct places p = places_of(a, folder, service, ending);
+
+    if (is_unique(p.file, service, ending)) {
+        label(p.link, service);
+        return p.path;
+    }
+    if (take(p.link, p.path, service))
+        return p.path;
+    label(p.own_link, service);
+    return p.own;
+}
+
+const char *log_name(struct arena *a, const char *folder, const char *service)
+{
+    return log_name_ending(a, folder, service, LOG_ENDING);
+}
+
+const char *log_find(struct arena *a, const char *folder, const char *service)
+{
+    struct places p = places_of(a, folder, service, LOG_ENDING);
+    char owner[2];
+
+    if (is_unique(p.file, service, LOG_ENDING) || is_owner(p.link, service))
+        return p.path;
+    /* A file without a link is from an older version, and belongs to the service that starts
+     * next. */
+    return access(p.own, F_OK) != 0 && readlink(p.link, owner, sizeof owner) < 0 ? p.path : p.own;
+}

@@ -1,0 +1,88 @@
+#include "resources/logs/owner.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/memory.h"
+#include "resources/logs/rotate.h"
+
+char *log_beside(const char *path, const char *ending)
+{
+    const char *slash = strrchr(path, '/');
+    int folder = slash != NULL ? (int)(slash + 1 - path) : 0;
+
+    return xasprintf("%.*s.%s%s", folder, path, path + folder, ending);
+}
+
+bool log_has_beside(const char *path, const char *ending)
+{
+    char *beside = log_beside(path, ending);
+    struct stat st;
+    bool there = lstat(beside, &st) == 0;
+
+    free(beside);
+    return there;
+}
+
+uint64_t log_owner(const char *path)
+{
+    char *link = log_beside(path, ".id"), id[24];
+    ssize_t len = readlink(link, id, sizeof id - 1);
+
+    free(link);
+    if (len < 0)
+        return 0;
+    id[len] = '\0';
+    return strtoull(id, NULL, 10);
+}
+
+bool log_belongs_to(const char *path, uint64_t id)
+{
+    uint64_t owner = log_owner(path);
+
+    return owner == id || owner == 0 || id == 0;
+}
+
+void log_take(const char *path, uint64_t id)
+{
+    char *link = log_beside(path, ".id"), text[24];
+
+    if (!log_belongs_to(path, id)) {
+        char *rotated = xasprintf("%s" LOG_ROTATED, path);
+        char *fingerprints = log_beside(path, LOG_FINGERPRINTS), *cut = log_beside(path, LOG_CUT);
+        unlink(rotated);
+        unlink(path);
+        unlink(fingerprints);
+        unlink(cut);
+        free(cut);
+        free(fingerprints);
+        free(rotated);
+    }
+    snprintf(text, sizeof text, "%" PRIu64, id);
+    while (id != 0 && symlink(text, link) != 0 && errno == EEXIST && log_owner(path) != id &&
+           unlink(link) == 0)
+        continue;
+    free(link);
+}
+
+/* Remove the link with the service's name last: as long as this link exists, the daemon's next
+ * search for old logs finds the remaining files (node/executor/service_logs.c). */
+void log_remove(const char *path)
+{
+    char *paths[] = {xasprintf("%s" LOG_ROTATED, path),
+                     xstrdup(path),
+                     log_beside(path, LOG_FINGERPRINTS),
+                     log_beside(path, LOG_CUT),
+                     log_beside(path, ".id"),
+                     log_beside(path, "")};
+
+    for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++) {
+        unlink(paths[i]);
+        free(paths[i]);
+    }
+}

@@ -1,0 +1,40 @@
+/* Reads what a service has written, from the files that name.h names. Blocks for as long as the
+ * disk takes. Any thread. */
+#ifndef HOLDFAST_RESOURCES_LOG_TEXT_H
+#define HOLDFAST_RESOURCES_LOG_TEXT_H
+
+#include <stdint.h>
+
+#include "base/bytes.h"
+#include "resources/logs/masked.h"
+
+/* Limit on the bytes read at once. */
+enum { LOG_TEXT_BYTES_MAX = 256 << 10 };
+
+/* Which log is read. The texts are borrowed. */
+struct log_source {
+    const char *folder; /* Holds the logs of all services. */
+    const char *service;
+    /* The resource's id, or 0 if it is not known. The log of a deleted resource with the same name
+     * is not read. */
+    uint64_t id;
+    /* These secrets are masked besides those of secrets.h, which an older monitor does not
+     * note: the ones that are set, and the ones in the resource's folder of secret_files.h (NULL:
+     * not known). */
+    struct secrets present;
+    const char *credentials;
+    struct log_index index, rotated_index; /* The caller releases them. */
+};
+
+/* Read the last `lines` of the log; *ret_end is the length of the log. Text and positions are those
+ * of masked.h. Returns 0, also if there is no log yet, or an error code. */
+uint32_t log_text_tail(struct log_source *s, unsigned lines, struct bytes *ret, uint64_t *ret_end);
+/* Read the whole lines after position `from`, an earlier *ret_end. Read from the beginning if the
+ * log was emptied since. A line longer than LOG_TEXT_BYTES_MAX comes in pieces of whole
+ * characters. */
+uint32_t log_text_after(struct log_source *s, uint64_t from, struct bytes *ret, uint64_t *ret_end);
+/* Write U+FFFD for each byte that is not part of valid UTF-8, and for each NUL: services may write
+ * any bytes, but clients read a text only up to a NUL. Remove colour codes. */
+void log_text_clean(struct bytes *text);
+
+#endif

@@ -1,0 +1,192 @@
+#include "resources/os/cgroup_limits.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <mntent.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/memory.h"
+#include "resources/os/cgroup.h"
+
+enum { CPU_PERIOD_US = 100000 }; /* The kernel's default. */
+
+const char *cgroup_limit_controller(enum cgroup_limit limit)
+{
+    static const char *const names[LIMIT_COUNT] = {"memory", "pids", "cpu"};
+
+    return names[limit];
+}
+
+/* Return whether `word` is in a list that ends with the text or with a colon. */
+static bool lists(const char *list, const char *word)
+{
+    while (*list != '\0' && *list != ':') {
+        size_t len = strcspn(list, ", \n:");
+
+        if (len == strlen(word) && strncmp(list, word, len) == 0)
+            return true;
+        list += len + strspn(list + len, ", \n");
+    }
+    return false;
+}
+
+static bool passes_on(const char *folder, const char *controller)
+{
+    char text[256];
+
+    return cgroup_read(folder, "cgroup.subtree_control", text, sizeof text) &&
+           lists(text, controller);
+}
+
+/* Get this process's path in the hierarchy of version 1 that has the controller. To free. */
+static char *legacy_path(const char *controller)
+{
+    FILE *f = fopen("/proc/self/cgroup", "re");
+    char line[4096], *path = NULL;
+
+    while (f != NULL && path == NULL && fgets(line, sizeof line, f) != NULL) {
+        const char *names = strchr(line, ':'), *at = names != NULL ? strchr(names + 1, ':') : NULL;
+
+        if (at != NULL && lists(names + 1, controller))
+            path = xstrndup(at + 1, strcspn(at + 1, "\n"));
+    }
+    if (f != NULL)
+        fclose(f);
+    return path;
+}
+
+static char *legacy_home(const char *controller)
+{
+    char *path = legacy_path(controller), *home = NULL, buffer[4096];
+    FILE *f = path != NULL ? setmntent("/proc/self/mounts", "re") : NULL;
+    struct mntent entry;
+
+    while (f != NULL && home == NULL && getmntent_r(f, &entry, buffer, sizeof buffer) != NULL)
+        if (strcmp(entry.mnt_type, "cgroup") == 0 && lists(entry.mnt_opts, controller))
+            home = xasprintf("%s%s", entry.mnt_dir, path);
+    if (f != NULL)
+        endmntent(f);
+    free(path);
+    return home;
+}
+
+static char *parent_of(const char *path)
+{
+    return xstrndup(path, (size_t)(strrchr(path, '/') - path));
+}
+
+char *cgroup_limits_home(const char *own, enum cgroup_limit limit)
+{
+    const char *controller = cgroup_limit_controller(limit);
+    char *parent;
+
+    if (passes_on(own, controller))
+        return xstrdup(own);
+    parent = parent_of(own);
+    if (passes_on(parent, controller))
+        return parent;
+    free(parent);
+    return legacy_home(controller);
+}
+
+/* Get the service's cgroup for a limit, to free; NULL if there can be none. */
+static char *folder_for(const char *cgroup, enum cgroup_limit limit)
+{
+    char *own = parent_of(cgroup), *home = cgroup_limits_home(own, limit);
+    char *folder = home != NULL ? xasprintf("%s%s", home, strrchr(cgroup, '/')) : NULL;
+
+    free(home);
+    free(own);
+    return folder;
+}
+
+static bool is_unified(const char *folder)
+{
+    char text[256];
+
+    return cgroup_read(folder, "cgroup.controllers", text, sizeof text);
+}
+
+static bool set(const char *folder, enum cgroup_limit limit, uint32_t value)
+{
+    static const struct {
+        const char *unified, *legacy;
+        uint64_t factor;
+    } files[LIMIT_COUNT] = {
+        [LIMIT_MEMORY] = {"memory.max", "memory.limit_in_bytes", 1 << 20},
+        [LIMIT_TASKS] = {"pids.max", "pids.max", 1},
+        [LIMIT_CPU] = {"cpu.max", "cpu.cfs_quota_us", CPU_PERIOD_US / 100},
+    };
+    char text[32];
+
+    snprintf(text, sizeof text, "%" PRIu64, value * files[limit].factor);
+    return cgroup_write(folder, is_unified(folder) ? files[limit].unified : files[limit].legacy,
+                        text);
+}
+
+bool cgroup_limits_add(struct cgroup_limits *l, const char *cgroup, enum cgroup_limit limit,
+                       uint32_t value)
+{
+    char *folder = cgroup != NULL ? folder_for(cgroup, limit) : NULL;
+
+    l->folders[limit] = folder;
+    errno = ENOTSUP;
+    if (folder == NULL || !cgroup_make(folder))
+        return false;
+    if (is_unified(folder))
+        l->unified = folder;
+    return set(folder, limit, value);
+}
+
+bool cgroup_limits_enter(const struct cgroup_limits *l, enum cgroup_limit limit)
+{
+    return l->folders[limit] == NULL || cgroup_enter(l->folders[limit]);
+}
+
+bool cgroup_limits_were_hit(const struct cgroup_limits *l, enum cgroup_limit limit)
+{
+    const char *folder = l->folders[limit], *file = "pids.events", *key = "max ", *at;
+    char text[512];
+
+    if (folder == NULL || limit == LIMIT_CPU)
+        return false;
+    if (limit == LIMIT_MEMORY) {
+        file = is_unified(folder) ? "memory.events" : "memory.oom_control";
+        key = "oom_kill ";
+    }
+    at = cgroup_read(folder, file, text, sizeof text) ? strstr(text, key) : NULL;
+    return at != NULL && at[strlen(key)] != '0';
+}
+
+void cgroup_limits_lift_cpu(const struct cgroup_limits *l)
+{
+    const char *folder = l->folders[LIMIT_CPU];
+
+    if (folder != NULL && !cgroup_write(folder, "cpu.max", "max"))
+        cgroup_write(folder, "cpu.cfs_quota_us", "-1");
+}
+
+bool cgroup_limits_remove(struct cgroup_limits *l)
+{
+    for (unsigned i = 0; i < LIMIT_COUNT; i++)
+        if (l->folders[i] != NULL && !cgroup_remove(l->folders[i]))
+            return false;
+    for (unsigned i = 0; i < LIMIT_COUNT; i++)
+        free(l->folders[i]);
+    *l = (struct cgroup_limits){0};
+    return true;
+}
+
+void cgroup_limits_forget(const char *cgroup)
+{
+    for (unsigned i = 0; i < LIMIT_COUNT; i++) {
+        char *folder = folder_for(cgroup, (enum cgroup_limit)i);
+
+        if (folder != NULL)
+            cgroup_remove(folder);
+        free(folder);
+    }
+}

@@ -1,0 +1,94 @@
+#include "resources/os/netlink.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <stdbool.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+enum { ANSWER_BYTES = 32768 }; /* The kernel makes no larger packets for a dump. */
+
+static uint8_t *request_end(struct netlink_request *r)
+{
+    return r->payload + (r->header.nlmsg_len - sizeof r->header);
+}
+
+void netlink_init(struct netlink_request *r, uint16_t type, uint16_t flags, const void *fixed,
+                  size_t len)
+{
+    assert(len <= sizeof r->payload);
+    *r = (struct netlink_request){.header = {.nlmsg_len = (uint32_t)NLMSG_SPACE(len),
+                                             .nlmsg_type = type,
+                                             .nlmsg_flags = NLM_F_REQUEST | NLM_F_ACK | flags}};
+    memcpy(r->payload, fixed, len);
+}
+
+struct rtattr *netlink_add(struct netlink_request *r, uint16_t type, const void *data, size_t len)
+{
+    struct rtattr *attribute = (void *)request_end(r);
+
+    assert(r->header.nlmsg_len + RTA_SPACE(len) <= sizeof *r);
+    *attribute = (struct rtattr){.rta_len = (uint16_t)RTA_LENGTH(len), .rta_type = type};
+    if (len > 0)
+        memcpy(RTA_DATA(attribute), data, len);
+    r->header.nlmsg_len += (uint32_t)RTA_SPACE(len);
+    return attribute;
+}
+
+void netlink_end_nest(struct netlink_request *r, struct rtattr *nest)
+{
+    nest->rta_len = (uint16_t)(request_end(r) - (uint8_t *)nest);
+}
+
+static int read_answer(int fd, void (*take)(const struct nlmsghdr *m, void *data), void *data)
+{
+    _Alignas(struct nlmsghdr) uint8_t packet[ANSWER_BYTES];
+    bool changed = false;
+    ssize_t n;
+
+    while ((n = recv(fd, packet, sizeof packet, MSG_DONTWAIT)) > 0) {
+        for (size_t at = 0; at + NLMSG_LENGTH(sizeof(int)) <= (size_t)n;) {
+            const struct nlmsghdr *m = (const void *)(packet + at);
+            int error;
+
+            if (m->nlmsg_len < sizeof *m || m->nlmsg_len > (size_t)n - at)
+                return EBADMSG;
+            changed |= (m->nlmsg_flags & NLM_F_DUMP_INTR) != 0;
+            if (m->nlmsg_type == NLMSG_ERROR || m->nlmsg_type == NLMSG_DONE) {
+                memcpy(&error, m + 1, sizeof error);
+                return error == 0 && changed ? EINTR : -error;
+            }
+            if (take != NULL)
+                take(m, data);
+            at += NLMSG_ALIGN(m->nlmsg_len);
+        }
+    }
+    return n < 0 ? errno : EBADMSG;
+}
+
+int netlink_ask(struct netlink_request *r, void (*take)(const struct nlmsghdr *m, void *data),
+                void *data)
+{
+    int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE), error;
+
+    if (fd < 0)
+        return errno;
+    error = send(fd, r, r->header.nlmsg_len, 0) < 0 ? errno : read_answer(fd, take, data);
+    close(fd);
+    return error;
+}
+
+const void *netlink_find(const struct nlmsghdr *m, size_t fixed_len, uint16_t type, size_t len)
+{
+    for (size_t at = NLMSG_SPACE(fixed_len); at + sizeof(struct rtattr) <= m->nlmsg_len;) {
+        const struct rtattr *attribute = (const void *)((const uint8_t *)m + at);
+
+        if (attribute->rta_len < sizeof *attribute || attribute->rta_len > m->nlmsg_len - at)
+            return NULL;
+        if (attribute->rta_type == type && attribute->rta_len == RTA_LENGTH(len))
+            return attribute + 1;
+        at += RTA_ALIGN(attribute->rta_len);
+    }
+    return NULL;
+}

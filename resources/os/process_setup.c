@@ -1,0 +1,121 @@
+#include "resources/os/process_setup.h"
+
+#include <fcntl.h>
+#include <linux/close_range.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+/* Almost the lowest oom_score_adj: at -1000 the monitor would never be killed, and a monitor that
+ * takes all memory would bring down the machine. */
+enum { SPARED = -999 };
+
+static const char files_before_variable[] = "HOLDFAST_OPEN_FILES_BEFORE";
+
+static char *arguments; /* Memory of the arguments that the kernel shows; NULL: not known. */
+static size_t arguments_len;
+static char oom_score_before[16];  /* Former oom_score_adj; "": not changed. */
+static struct rlimit files_before; /* Former limit of open files; 0: not changed. */
+
+void self_close_all_but(const int *keep, size_t count)
+{
+    unsigned from = 3;
+
+    for (;;) {
+        unsigned next = ~0u;
+        for (size_t i = 0; i < count; i++) {
+            if (keep[i] >= (int)from && (unsigned)keep[i] < next)
+                next = (unsigned)keep[i];
+        }
+        if (next > from)
+            close_range(from, next - 1, 0);
+        if (next == ~0u)
+            return;
+        from = next + 1;
+    }
+}
+
+void self_remember_arguments(int argc, char **argv)
+{
+    if (argc == 0)
+        return;
+    arguments = argv[0];
+    arguments_len = (size_t)(argv[argc - 1] + strlen(argv[argc - 1]) - argv[0]);
+}
+
+void self_rename(const char *name, const char *what)
+{
+    prctl(PR_SET_NAME, name);
+    if (arguments == NULL)
+        return;
+    /* The last byte stays 0: else the kernel reads on beyond it. */
+    memset(arguments, 0, arguments_len);
+    snprintf(arguments, arguments_len, "%s%s%s", name, what != NULL ? ": " : "",
+             what != NULL ? what : "");
+}
+
+static int write_score(const char *text)
+{
+    int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
+    ssize_t n = fd < 0 ? -1 : write(fd, text, strlen(text));
+
+    if (fd >= 0)
+        close(fd);
+    return n > 0 ? 0 : -1;
+}
+
+void self_spare(void)
+{
+    int fd = open("/proc/self/oom_score_adj", O_RDONLY | O_CLOEXEC), now = SPARED;
+    char before[sizeof oom_score_before] = "", text[16];
+    ssize_t n = fd < 0 ? -1 : read(fd, before, sizeof before - 1);
+
+    if (fd >= 0)
+        close(fd);
+    snprintf(text, sizeof text, "%d", SPARED);
+    if (n > 0 && sscanf(before, "%d", &now) == 1 && now > SPARED && write_score(text) == 0)
+        memcpy(oom_score_before, before, sizeof before);
+}
+
+void self_spare_no_more(void)
+{
+    if (oom_score_before[0] != '\0')
+        write_score(oom_score_before);
+}
+
+void self_open_many(void)
+{
+    const char *told = getenv(files_before_variable);
+    struct rlimit before, most;
+
+    if (getrlimit(RLIMIT_NOFILE, &before) != 0)
+        return;
+    if (told != NULL)
+        before.rlim_cur = strtoul(told, NULL, 10);
+    unsetenv(files_before_variable);
+    most = (struct rlimit){.rlim_cur = before.rlim_max, .rlim_max = before.rlim_max};
+    if (setrlimit(RLIMIT_NOFILE, &most) == 0)
+        files_before = before;
+}
+
+void self_open_up_to(unsigned count)
+{
+    struct rlimit limit;
+    char before[24];
+
+    if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur >= count)
+        return;
+    snprintf(before, sizeof before, "%lu", (unsigned long)limit.rlim_cur);
+    limit.rlim_cur = limit.rlim_max < count ? limit.rlim_max : count;
+    if (setrlimit(RLIMIT_NOFILE, &limit) == 0)
+        setenv(files_before_variable, before, 1);
+}
+
+void self_open_many_no_more(void)
+{
+    if (files_before.rlim_max != 0)
+        setrlimit(RLIMIT_NOFILE, &files_before);
+}

@@ -1,0 +1,252 @@
+#include "resources/os/secret_files.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <linux/magic.h>
+#include <pwd.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <sys/vfs.h>
+#include <unistd.h>
+
+#include "base/bytes.h"
+#include "base/digest.h"
+
+#define DIRECTORY "credentials"
+#define VALUES "values"
+
+/* The file VALUES has for each secret this head, its name with a NUL, and its bytes. */
+struct head {
+    uint32_t name_size, len, is_credential;
+};
+
+enum { READ_BYTES = 16384 };
+
+/* --------------------------------------------------------------------- names */
+
+static bool is_in_memory(const char *path)
+{
+    struct statfs system;
+
+    return statfs(path, &system) == 0 &&
+           (system.f_type == TMPFS_MAGIC || system.f_type == RAMFS_MAGIC);
+}
+
+static const char *top_folder(struct arena *a)
+{
+    if (geteuid() == 0 && (is_in_memory("/run") || !is_in_memory("/dev/shm")))
+        return "/run/holdfast-secrets";
+    return arena_printf(a, "/dev/shm/holdfast-secrets-%u", (unsigned)geteuid());
+}
+
+static const char *name_prefix(const char *dir, struct arena *a)
+{
+    return arena_printf(a, "%016" PRIx64 "-", digest_bytes(dir, strlen(dir)));
+}
+
+const char *credentials_folder(const char *dir, uint64_t id, struct arena *a)
+{
+    return arena_printf(a, "%s/%s%" PRIu64, top_folder(a), name_prefix(dir, a), id);
+}
+
+const char *credentials_directory(const char *folder, struct arena *a)
+{
+    return arena_printf(a, "%s/" DIRECTORY, folder);
+}
+
+/* Return whether the top folder is the monitor's alone: any user can make names in /dev/shm. */
+static bool top_is_own(const char *top)
+{
+    struct stat s;
+
+    if (lstat(top, &s) != 0)
+        return false;
+    errno = EPERM;
+    return S_ISDIR(s.st_mode) && s.st_uid == geteuid() && (s.st_mode & 022) == 0;
+}
+
+/* ------------------------------------------------------------------- writing */
+
+struct owner {
+    uid_t uid; /* -1, as for chown(): the monitor's own. */
+    gid_t gid;
+    mode_t mode;
+};
+
+static const struct owner monitor_alone = {(uid_t)-1, (gid_t)-1, 0400};
+
+/* A user that cannot be found gets nothing, and the start fails when it is to become that user. */
+static struct owner owner_of(const struct credentials_reader *r)
+{
+    const struct passwd *account = r->user != NULL && geteuid() == 0 ? getpwnam(r->user) : NULL;
+    struct owner o = monitor_alone;
+
+    if (account != NULL) {
+        o.uid = account->pw_uid;
+        o.gid = r->gid != NULL ? *r->gid : account->pw_gid;
+    }
+    o.mode = r->through_mount ? 0444 : 0400;
+    return o;
+}
+
+static bool write_file(const char *path, const void *bytes, size_t len, const struct owner *o)
+{
+    int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0400), error;
+    bool written;
+
+    if (fd < 0)
+        return false;
+    errno = ENOSPC; /* A short write sets no errno. */
+    written = write(fd, bytes, len) == (ssize_t)len && fchmod(fd, o->mode) == 0 &&
+              fchown(fd, o->uid, o->gid) == 0;
+    error = errno;
+    close(fd);
+    errno = error;
+    return written;
+}
+
+static bool make_folder(const char *path, mode_t mode, gid_t gid)
+{
+    return (mkdir(path, 0700) == 0 || errno == EEXIST) && chown(path, (uid_t)-1, gid) == 0 &&
+           chmod(path, mode) == 0;
+}
+
+/* Write the file under another name first: its presence says that the folder is complete. */
+static bool write_values(const char *folder, const struct secrets *s, struct arena *a)
+{
+    const char *draft = arena_printf(a, "%s/" VALUES ".new", folder);
+    struct bytes all = BYTES_INIT;
+    bool written;
+
+    bytes_reserve(&all, 1);
+    for (const struct secret *one = s->first; one != NULL; one = one->next) {
+        const struct head head = {(uint32_t)strlen(one->name) + 1, (uint32_t)one->len,
+                                  one->is_credential};
+
+        bytes_append(&all, &head, sizeof head);
+        bytes_append(&all, one->name, head.name_size);
+        bytes_append(&all, one->bytes, one->len);
+    }
+    written = write_file(draft, all.data, all.len, &monitor_alone) &&
+              rename(draft, arena_printf(a, "%s/" VALUES, folder)) == 0;
+    explicit_bzero(all.data, all.len);
+    bytes_release(&all);
+    return written;
+}
+
+static bool write_all(const char *folder, const struct secrets *s, const struct owner *o,
+                      struct arena *a)
+{
+    const char *top = top_folder(a), *directory = credentials_directory(folder, a);
+
+    if ((mkdir(top, 0700) != 0 && errno != EEXIST) || !top_is_own(top) || chmod(top, 0711) != 0)
+        return false;
+    credentials_remove(folder);
+    if (!make_folder(folder, o->gid != (gid_t)-1 ? 0710 : 0700, o->gid) ||
+        !make_folder(directory, 0755, (gid_t)-1))
+        return false;
+    for (const struct secret *one = s->first; one != NULL; one = one->next)
+        if (one->is_credential &&
+            !write_file(arena_printf(a, "%s/%s", directory, one->name), one->bytes, one->len, o))
+            return false;
+    return write_values(folder, s, a);
+}
+
+bool credentials_write(const char *folder, struct secrets *s, const struct credentials_reader *r)
+{
+    const struct owner o = owner_of(r);
+    bool written = write_all(folder, s, &o, &s->arena);
+    int error = errno;
+
+    if (!written)
+        snprintf(s->why, sizeof s->why, "its secrets cannot be written to %s: %s",
+                 top_folder(&s->arena),
+                 error == EPERM ? "that is not a folder of Holdfast's user alone; remove it"
+                                : strerror(error));
+    errno = error;
+    return written;
+}
+
+/* ------------------------------------------------------------------- reading */
+
+static void take_values(const struct bytes *all, struct secrets *s)
+{
+    struct head head;
+
+    for (size_t at = 0; all->len - at >= sizeof head; at += (size_t)head.name_size + head.len) {
+        const char *name = (const char *)all->data + at + sizeof head;
+
+        memcpy(&head, all->data + at, sizeof head);
+        at += sizeof head;
+        if (head.name_size == 0 || (uint64_t)head.name_size + head.len > all->len - at ||
+            name[head.name_size - 1] != '\0')
+            return;
+        secrets_add(s, &(struct secret){.name = name,
+                                        .bytes = name + head.name_size,
+                                        .len = head.len,
+                                        .is_credential = head.is_credential != 0});
+    }
+}
+
+bool credentials_recall(const char *folder, struct secrets *s)
+{
+    const char *path = arena_printf(&s->arena, "%s/" VALUES, folder);
+    int fd = top_is_own(top_folder(&s->arena)) ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+    struct bytes all = BYTES_INIT;
+    ssize_t n;
+
+    if (fd < 0)
+        return false;
+    while ((n = read(fd, bytes_reserve(&all, READ_BYTES), READ_BYTES)) > 0)
+        all.len += (size_t)n;
+    close(fd);
+    take_values(&all, s);
+    explicit_bzero(all.data, all.len);
+    bytes_release(&all);
+    return n == 0;
+}
+
+/* ------------------------------------------------------------------ removing */
+
+static void remove_with_files(const char *path)
+{
+    DIR *list = opendir(path);
+    const struct dirent *entry;
+
+    if (list == NULL)
+        return;
+    while ((entry = readdir(list)) != NULL)
+        unlinkat(dirfd(list), entry->d_name, 0);
+    closedir(list);
+    rmdir(path);
+}
+
+void credentials_remove(const char *folder)
+{
+    struct arena a = {0};
+
+    if (folder != NULL && top_is_own(top_folder(&a))) {
+        unlink(arena_printf(&a, "%s/" VALUES, folder)); /* First: it says that all is there. */
+        remove_with_files(credentials_directory(folder, &a));
+        remove_with_files(folder);
+    }
+    arena_release(&a);
+}
+
+void credentials_remove_all(const char *dir)
+{
+    struct arena a = {0};
+    const char *top = top_folder(&a), *prefix = name_prefix(dir, &a);
+    DIR *list = top_is_own(top) ? opendir(top) : NULL;
+    const struct dirent *entry;
+
+    while (list != NULL && (entry = readdir(list)) != NULL)
+        if (strncmp(entry->d_name, prefix, strlen(prefix)) == 0)
+            credentials_remove(arena_printf(&a, "%s/%s", top, entry->d_name));
+    if (list != NULL)
+        closedir(list);
+    arena_release(&a);
+}

@@ -1,0 +1,153 @@
+#include "resources/os/secret_values.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/bytes.h"
+#include "base/memory.h"
+#include "base/secret.h"
+#include "base/text.h"
+
+enum { READ_BYTES = 16384 };
+
+void secrets_release(struct secrets *s)
+{
+    for (const struct secret *one = s->first; one != NULL; one = one->next)
+        explicit_bzero((void *)(uintptr_t)one->bytes, one->len);
+    arena_release(&s->arena);
+    s->first = NULL;
+}
+
+void secrets_add(struct secrets *s, const struct secret *secret)
+{
+    struct secret *copy = arena_alloc(&s->arena, sizeof *copy);
+
+    *copy = *secret;
+    copy->name = arena_printf(&s->arena, "%s", secret->name);
+    copy->bytes = arena_strndup(&s->arena, secret->bytes, secret->len);
+    copy->next = s->first;
+    s->first = copy;
+}
+
+/* Returns 0 or an errno. A pipe or a device is refused: reading one may never end. */
+static int read_open_file(int fd, struct bytes *ret)
+{
+    struct stat file;
+    ssize_t n;
+
+    if (fstat(fd, &file) != 0)
+        return errno;
+    if (!S_ISREG(file.st_mode))
+        return EINVAL;
+    while ((n = read(fd, bytes_reserve(ret, READ_BYTES), READ_BYTES)) > 0) {
+        ret->len += (size_t)n;
+        if (ret->len > SECRET_FILE_BYTES_MAX)
+            return EFBIG;
+    }
+    return n < 0 ? errno : 0;
+}
+
+static const char *explain(int error)
+{
+    switch (error) {
+    case ENOENT:
+        return "this node has no such file; put it on each node";
+    case EINVAL:
+        return "it is not a regular file";
+    case EFBIG:
+        return "it has more than 1 MiB";
+    default:
+        return strerror(error);
+    }
+}
+
+/* `given` has the value as it is set. */
+static bool read_one(struct secrets *s, struct secret given)
+{
+    const char *path = secret_path(given.bytes);
+    struct bytes content = BYTES_INIT;
+    int fd, error;
+
+    given.len = strlen(given.bytes);
+    if (path == NULL) {
+        secrets_add(s, &given);
+        return true;
+    }
+    fd = open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+    error = fd < 0 ? errno : read_open_file(fd, &content);
+    if (fd >= 0)
+        close(fd);
+    given.bytes = (const char *)content.data;
+    given.len = content.len;
+    /* A byte order mark is no part of a password. A credential is passed on byte for byte. */
+    if (!given.is_credential && given.len >= 3 && memcmp(given.bytes, "\uFEFF", 3) == 0) {
+        given.bytes += 3;
+        given.len -= 3;
+    }
+    if (error == 0)
+        secrets_add(s, &given);
+    else
+        snprintf(s->why, sizeof s->why, "the secret %.60s cannot be read from %.140s: %s",
+                 given.name, path, explain(error));
+    if (content.len > 0)
+        explicit_bzero(content.data, content.len);
+    bytes_release(&content);
+    errno = error;
+    return error == 0;
+}
+
+bool secrets_read(struct secrets *s, const char *name, const char *value)
+{
+    return read_one(s, (struct secret){.name = name, .bytes = value});
+}
+
+bool secrets_read_credentials(struct secrets *s, const char *const *items)
+{
+    for (; *items != NULL; items++) {
+        size_t len = strcspn(*items, "=");
+
+        if ((*items)[len] != '=' || !secret_name_is_valid(*items, len)) {
+            snprintf(s->why, sizeof s->why, "an item of Secrets is not NAME=VALUE");
+            errno = EINVAL;
+            return false;
+        }
+        if (!read_one(s, (struct secret){.name = arena_strndup(&s->arena, *items, len),
+                                         .bytes = *items + len + 1,
+                                         .is_credential = true}))
+            return false;
+    }
+    return true;
+}
+
+const char *secrets_text(const struct secrets *s, const char *name, struct arena *a)
+{
+    for (const struct secret *one = s->first; one != NULL; one = one->next) {
+        size_t len = one->len;
+
+        if (one->is_credential || !name_equal(one->name, name))
+            continue;
+        len -= len > 0 && one->bytes[len - 1] == '\n';
+        len -= len > 0 && one->bytes[len - 1] == '\r';
+        return arena_strndup(a, one->bytes, len);
+    }
+    return NULL;
+}
+
+char *secrets_struck(const struct secrets *s, const char *text, bool is_cut)
+{
+    struct secret_marks m = {.text = text, .len = strlen(text)};
+    struct bytes struck = BYTES_INIT;
+
+    m.marked = xcalloc(m.len + 1, sizeof *m.marked);
+    for (const struct secret *one = s->first; one != NULL; one = one->next)
+        secret_mark(&m, one->bytes, one->len);
+    secret_strike_marked(&m, is_cut && s->first != NULL ? SECRET_PIECE_BYTES_MAX : 0, m.len,
+                         &struck);
+    bytes_append(&struck, "", 1);
+    free(m.marked);
+    return (char *)struck.data;
+}

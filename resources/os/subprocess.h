@@ -1,0 +1,38 @@
+/* Runs a program to its end, within a time limit, and passes on what it prints. For short programs
+ * that answer a question or do one thing: fence agents, and drivers that describe their types.
+ *
+ * The program is a child of this process in a session of its own. Its process group is killed when
+ * the program has ended or its time is over. Feeding it and reading it never block the loop.
+ * SIGPIPE must be ignored. Loop thread only. */
+#ifndef HOLDFAST_RESOURCES_OS_SUBPROCESS_H
+#define HOLDFAST_RESOURCES_OS_SUBPROCESS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <uv.h>
+
+#include "base/bytes.h"
+
+/* How an errand has ended: the program's exit status, or one of these. */
+enum { ERRAND_NOT_STARTED = -1, ERRAND_SIGNALLED = -2, ERRAND_TIMED_OUT = -3 };
+
+struct errand_plan {
+    char **args;               /* The program's path first. Borrowed during errand_start(). */
+    char **environment;        /* Borrowed likewise. NULL: that of this process. */
+    const struct bytes *input; /* Borrowed until done(). NULL: none. */
+    unsigned timeout_ms;
+    /* Called for each piece of standard output, or of standard error. */
+    void (*printed)(bool is_error, const char *text, size_t len, void *data);
+    /* Called exactly once, later, also if the program cannot be started. The errand is freed. */
+    void (*done)(int end, void *data);
+    void *data;
+};
+
+struct errand;
+
+/* Start the program. Returns 0, or libuv's error if it cannot be run. *ret is set either way. */
+int errand_start(uv_loop_t *loop, const struct errand_plan *plan, struct errand **ret);
+/* Kill the program, and read no more of it. done() follows when it has been reaped. */
+void errand_kill(struct errand *e);
+
+#endif

@@ -1,0 +1,72 @@
+/* Controls: requests that a program sends to the handler of one resource, as with
+ * ClusterResourceControl. docs/types/README.md has the contract with users.
+ *
+ * Invariants, each with the place that keeps it. tests/unit/resources/control.c tests them.
+ *
+ * 1. A control begins only while its resource is online, the node has its lease, and the control's
+ *    time is not over (monitor/host_control.c, monitor/unit_controls.c; for a process once more in
+ *    run/warden_control.c).
+ * 2. A stop, a termination and the end of the lease never wait for a control. The resource's
+ *    controls end as soon as it leaves the state online (monitor/unit.c).
+ * 3. What a control starts is a descendant of the resource's guardian, and ends with the resource.
+ * 4. Controls never delay a renewal or displace an order: none is sent to a monitor or a guardian
+ *    that is behind with reading (control.c, run/guardian_control.c).
+ * 5. A resource has one control or one check at a time. A check that is due waits for one control
+ *    at most (monitor/unit_controls.c).
+ * 6. The number of controls, their time, and their data in both directions are bounded.
+ * 7. The outcome of a control never changes the state of the resource. */
+#ifndef HOLDFAST_RESOURCES_SCHEMA_CONTROL_H
+#define HOLDFAST_RESOURCES_SCHEMA_CONTROL_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+enum {
+    CONTROL_BYTES_MAX = 65536, /* Of the input, and of the output. */
+    CONTROL_TEXT_BYTES_MAX = 400,
+    CONTROLS_PER_RESOURCE_MAX = 8, /* The one that runs, and those that wait. */
+    CONTROL_USER = 1 << 21,        /* Set in all codes that programs may send. */
+    CONTROL_STATUS_UNKNOWN = 3,    /* Exit status of a program that does not know the code. */
+};
+
+struct control {
+    uint32_t code;
+    const uint8_t *input;
+    size_t len;
+    uint64_t until_ms; /* The control is given up at this time of clock_boot_ms(). */
+};
+
+struct control_answer {
+    uint32_t code;
+    const char *text; /* Why it has failed; NULL or "": the words of the error table. */
+    const uint8_t *output;
+    size_t len;
+    bool refused; /* No handler has seen the control, or will: it may be sent again. */
+};
+
+/* The answer is borrowed during the call. */
+typedef void (*control_done)(const struct control_answer *answer, void *data);
+
+/* Get the function number of a code: bits 2 to 19. */
+static inline uint32_t control_function(uint32_t code)
+{
+    return (code >> 2) & 0x3ffff;
+}
+
+/* Read an input that is one DWORD; false if it has another length. */
+static inline bool control_read_dword(const struct control *c, uint32_t *ret)
+{
+    if (c->len != 4)
+        return false;
+    *ret = c->input[0] | (uint32_t)c->input[1] << 8 | (uint32_t)c->input[2] << 16 |
+           (uint32_t)c->input[3] << 24;
+    return true;
+}
+
+static inline struct control_answer control_refusal(uint32_t code, const char *text)
+{
+    return (struct control_answer){.code = code, .text = text, .refused = true};
+}
+
+#endif

@@ -1,0 +1,135 @@
+#include "resources/schema/types.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <strings.h>
+
+#include "base/error.h"
+#include "base/text.h"
+#include "resources/schema/describe.h"
+
+/* Each is described in the file type.c of its folder. */
+#define TYPE(name) extern const struct type name##_type;
+#include "resources/schema/type_list.h"
+#undef TYPE
+
+static const struct type *const types[] = {
+#define TYPE(name) &name##_type,
+#include "resources/schema/type_list.h"
+#undef TYPE
+};
+
+unsigned type_count(void)
+{
+    return COUNT(types);
+}
+
+const struct type *type_at(unsigned position)
+{
+    return position < COUNT(types) ? types[position] : NULL;
+}
+
+const char *type_name_after(const char *prefix, const char *name)
+{
+    return prefix != NULL && strncasecmp(name, prefix, strlen(prefix)) == 0 ? name + strlen(prefix)
+                                                                            : NULL;
+}
+
+uint32_t type_ending_ms(const struct type *t, const struct value *properties)
+{
+    return t->ending_ms_for != NULL ? t->ending_ms_for(t, properties) : t->ending_ms;
+}
+
+const struct type *type_find(const char *name)
+{
+    for (unsigned i = 0; i < COUNT(types); i++) {
+        const struct type *t = types[i];
+
+        if (name_equal(t->name, name) || name_equal(t->alias, name) ||
+            type_name_after(t->family, name) != NULL || type_name_after(t->shorthand, name) != NULL)
+            return t;
+    }
+    return NULL;
+}
+
+bool type_is_member(const char *name)
+{
+    const struct type *t = type_find(name);
+    const char *member = t != NULL ? type_name_after(t->family, name) : NULL;
+
+    return member != NULL && member[0] != '\0';
+}
+
+const char *type_property_kind_name(enum type_property_kind kind)
+{
+    switch (kind) {
+    case TYPE_SZ:
+        return "SZ";
+    case TYPE_DWORD:
+        return "DWORD";
+    case TYPE_MULTI_SZ:
+        return "MULTI_SZ";
+    }
+    return "unknown";
+}
+
+const struct type_property *type_find_property(const struct type *t, const char *name)
+{
+    for (unsigned i = 0; i < t->property_count; i++) {
+        if (name_equal(t->properties[i].name, name))
+            return &t->properties[i];
+    }
+    return NULL;
+}
+
+/* -------------------------------------------------------------- instructions */
+
+bool type_takes_instruction(const struct type *t)
+{
+    return t->instruction_max > 0 || t->instruction_is_text || t->instruction.words != NULL;
+}
+
+uint32_t type_find_instruction(const struct type *t, const uint8_t *list, size_t len,
+                               struct proplist_property *ret)
+{
+    struct proplist p;
+    uint32_t rc = proplist_open(list, len, PROPLIST_UTF16, &p);
+
+    if (rc != 0)
+        return rc;
+    rc = proplist_find(&p, t->name, ret);
+    return rc == ERROR_FILE_NOT_FOUND ? proplist_find(&p, t->alias, ret) : rc;
+}
+
+static bool instruction_fits(const struct type *t, const struct proplist_property *found)
+{
+    struct arena a = {0};
+    const char *text;
+    uint32_t number;
+
+    if (proplist_value_dword(&found->value, &number) == 0)
+        return number <= t->instruction_max;
+    bool fits = t->instruction_is_text && proplist_value_sz(&found->value, &a, &text) == 0;
+    arena_release(&a);
+    return fits;
+}
+
+uint32_t type_check_instructions(const struct type *t, const uint8_t *list, size_t len,
+                                 char *message, size_t size)
+{
+    struct proplist_property found;
+    uint32_t rc = type_find_instruction(t, list, len, &found);
+
+    message[0] = '\0';
+    if (rc == ERROR_FILE_NOT_FOUND ||
+        (rc == 0 && (!type_takes_instruction(t) || instruction_fits(t, &found))))
+        return 0;
+    if (rc != 0)
+        snprintf(message, size, "the instructions are not a property list");
+    else if (t->instruction_is_text)
+        snprintf(message, size, "the instruction \"%s\" is a DWORD or an SZ", t->name);
+    else
+        snprintf(message, size, "the instruction \"%s\" is a DWORD from 0 to %" PRIu32, t->name,
+                 t->instruction_max);
+    return ERROR_INVALID_DATA;
+}

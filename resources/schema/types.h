@@ -1,0 +1,162 @@
+/* The resource types: their names and their private properties. Plain data, to show types or check
+ * properties; what a type does is in resources/handler/handler.h. No libuv needed. Any thread. */
+#ifndef HOLDFAST_RESOURCES_TYPES_H
+#define HOLDFAST_RESOURCES_TYPES_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/format/units.h"
+#include "base/proplist.h"
+#include "base/value.h"
+
+enum type_property_kind { TYPE_SZ, TYPE_DWORD, TYPE_MULTI_SZ };
+
+struct type_property {
+    const char *name; /* Compared without case. */
+    enum type_property_kind kind;
+    bool required;            /* Must be set to come online, but not to be created. */
+    bool secret;              /* Masked in all answers; may be "file:/path" (base/secret.h). */
+    bool assignments;         /* MULTI_SZ: each string is NAME=VALUE. */
+    uint32_t min, max;        /* DWORD. */
+    uint32_t default_dword;   /* DWORD. */
+    struct measure measure;   /* DWORD. */
+    const char *default_text; /* For SZ and MULTI_SZ; shown to users for all kinds. Never NULL. */
+    const char *description;
+    /* The first functional level at which all nodes know the property; 0: that of its type. A node
+     * cannot start a resource with a property that it does not know, so no call may set it below
+     * this level. tests/unit/resources/levels.c has what each released level knows. */
+    uint32_t level;
+    /* Get why no node can start a resource with `text` as this SZ, or as an item of this MULTI_SZ;
+     * NULL if it may do. `text` is not empty. The result is static or in `a`, and names neither the
+     * property nor the value. Pure, and built on the parser that the start uses. May be NULL. */
+    const char *(*fault)(const char *text, struct arena *a);
+};
+
+struct type {
+    const char *name;  /* Canonical: the Windows name where Windows has the type. */
+    const char *alias; /* Short name for people. */
+    const char *description;
+    uint32_t level;          /* The first functional level at which all nodes know the type. */
+    uint32_t looks_alive_ms; /* Poll intervals, unless the resource sets its own. */
+    uint32_t is_alive_ms;
+    const struct type_property *properties;
+    unsigned property_count;
+    uint32_t instruction_max; /* The offline instruction may be a DWORD of at most this. */
+    bool instruction_is_text; /* It may also be an SZ. */
+    struct measure instruction;
+    /* Names of properties such as ReadyCommand, with blanks between them. If one is neither empty
+     * nor 0, Online means that the resource does its work, otherwise only that it was started.
+     * NULL: Online always means that it works. */
+    const char *ready_property;
+    /* Get why no machine can start a resource with these properties, which have the required ones;
+     * NULL if they may do. The text is in `a`. This is for what the `fault` of a single property
+     * cannot tell. May be NULL. */
+    const char *(*fault)(const struct type *t, const struct value *properties, struct arena *a);
+
+    /* Name of the program that looks after such resources (resources/driver/driver.h). NULL: the
+     * monitor has a handler of its own for the type. */
+    const char *driver;
+    /* The type is a family: each name that begins with this text, such as "ocf:", is one of its
+     * members, and may have more properties than the family. NULL: it is no family. */
+    const char *family;
+    /* Get the folder below which a family's members are installed. Nodes list the members again
+     * when a file comes or goes there. */
+    const char *(*members_folder)(void);
+    /* A type may be given as this text and a value for `shorthand_property`, as in
+     * "systemd:nginx". NULL: it has no such shorthand. */
+    const char *shorthand, *shorthand_property;
+    /* How long such a resource takes to end after the lease: its TerminateBudget, unless the caller
+     * gives one. If `ending_ms_for` is set, that tells it from the resource's properties. */
+    uint32_t ending_ms;
+    uint32_t (*ending_ms_for)(const struct type *t, const struct value *properties);
+    /* When the lease ends, such a resource is not stopped in order first: its guardian ends its
+     * holds at once, and its TerminateBudget is the time that this takes. For types with a driver.
+     */
+    bool ends_at_once;
+    /* Name of the property that lets the driver's control() be called, if it is neither empty nor
+     * 0. NULL: the driver has no control(). */
+    const char *control_property;
+    /* The control code whose DWORD, at most `next_instruction_max`, is the instruction of the next
+     * offline; 0: none. For types with a driver. */
+    uint32_t next_instruction_code, next_instruction_max;
+};
+
+unsigned type_count(void);
+const struct type *type_at(unsigned position); /* position < type_count() */
+/* Find a type by name or alias, without regard to case, or the type of which `name` is a member or
+ * a shorthand. NULL if there is none. */
+const struct type *type_find(const char *name);
+/* Get what follows `prefix`, a type's `family` or `shorthand`, in `name`. NULL if `prefix` is NULL,
+ * or `name` does not begin with it. */
+const char *type_name_after(const char *prefix, const char *name);
+/* Return whether `name` has the form of a member of some family. */
+bool type_is_member(const char *name);
+/* Get how long a resource of type `t` with these properties takes to end after the lease. */
+uint32_t type_ending_ms(const struct type *t, const struct value *properties);
+
+/* Write a description as a tree, and read one. A description that is read lives in `a`, and has no
+ * `ending_ms_for`. type_read() takes untrusted input, and returns false if it is no description. */
+void type_write(const struct type *t, struct sink *s);
+bool type_read(const struct value *v, struct arena *a, struct type *ret);
+
+const char *type_property_kind_name(enum type_property_kind kind); /* "SZ", "DWORD", "MULTI_SZ" */
+/* NULL if `t` has no private property `name`. */
+const struct type_property *type_find_property(const struct type *t, const char *name);
+
+/* Check whether private property `name` of `t` may have this value. A DWORD is an integer, or a
+ * string of decimal or 0x digits; an SZ is a string, or an integer (its digits); a MULTI_SZ is an
+ * array of strings, or one string. Nil and an empty string or array stand for the default, and are
+ * always valid. A family takes any other name as an SZ, since it may be a property of a member.
+ *
+ * Returns 0 or ERROR_INVALID_PARAMETER; then `message` (of `size` bytes, never NULL) names the
+ * property and what is wrong with it. */
+uint32_t type_check_property(const struct type *t, const char *name, const struct value *value,
+                             char *message, size_t size);
+/* Like type_check_property(), for every pair of the map `properties` (NULL or nil: none). The
+ * common properties of resources are not known here: the caller leaves them out. */
+uint32_t type_check_properties(const struct type *t, const struct value *properties, char *message,
+                               size_t size);
+/* Check that the properties needed to come online are set. Returns
+ * ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR with a message if one is missing or empty. */
+uint32_t type_check_required(const struct type *t, const struct value *properties, char *message,
+                             size_t size);
+
+/* Get the first fault that `fault` of a property finds in the map `properties`, as a sentence in
+ * `a` that quotes no secret; NULL if there is none. A member is checked as its family. */
+const char *type_values_fault(const struct type *t, const struct value *properties,
+                              struct arena *a);
+/* Get why no node can start a resource with these properties: a required one is missing, a value is
+ * wrong, or the values do not fit together. The text is in `a`; NULL: they may do. */
+const char *type_start_fault(const struct type *t, const struct value *properties, struct arena *a);
+/* For `fault` of a property that is an absolute path. */
+const char *type_path_fault(const char *text, struct arena *a);
+
+/* Return whether the type has any instruction. */
+bool type_takes_instruction(const struct type *t);
+/* Find the instruction that is named after `t` (its name, or else its alias). Returns 0;
+ * ERROR_FILE_NOT_FOUND if there is none; or another code if the list cannot be read. *ret borrows
+ * from the list. */
+uint32_t type_find_instruction(const struct type *t, const uint8_t *list, size_t len,
+                               struct proplist_property *ret);
+
+/* Check whether a resource of this type can go offline with these instructions, a 16-bit property
+ * list. Only the instruction named after the type is checked. Returns 0, or ERROR_INVALID_DATA with
+ * a message. */
+uint32_t type_check_instructions(const struct type *t, const uint8_t *list, size_t len,
+                                 char *message, size_t size);
+
+/* type_get_...() read a property from a checked map. If it is missing, nil or not of its kind, they
+ * return its default. `name` must be a property of `t` of that kind. Texts are in `a`, or borrowed
+ * from `properties` or the table. */
+uint32_t type_get_dword(const struct type *t, const struct value *properties, const char *name);
+/* Return whether the property is set, and not left to its default. */
+bool type_has(const struct type *t, const struct value *properties, const char *name);
+const char *type_get_text(const struct type *t, const struct value *properties, const char *name,
+                          struct arena *a);
+/* Get the strings of a MULTI_SZ, NULL after the last. */
+const char **type_get_strings(const struct type *t, const struct value *properties,
+                              const char *name, struct arena *a);
+
+#endif

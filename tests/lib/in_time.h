@@ -1,0 +1,27 @@
+/* Limits on measured times in unit tests. They hold only on a quiet machine, so only
+ * `make test-times` applies them; it sets HOLDFAST_TEST_LONG. */
+#ifndef HOLDFAST_TESTS_LIB_IN_TIME_H
+#define HOLDFAST_TESTS_LIB_IN_TIME_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdlib.h>
+
+#include "base/clock.h"
+
+/* Return whether other programs may be taking the processors from this test. */
+static inline bool machine_may_be_busy(void)
+{
+    const char *quiet = getenv("HOLDFAST_TEST_LONG");
+
+    return quiet == NULL || quiet[0] == '\0';
+}
+
+/* Return false if the machine is quiet, and `limit_ms` or more have passed since `began_ms`, a time
+ * of clock_boot_ms(). */
+static inline bool in_time(uint64_t began_ms, uint64_t limit_ms)
+{
+    return machine_may_be_busy() || clock_boot_ms() - began_ms < limit_ms;
+}
+
+#endif

@@ -1,0 +1,174 @@
+"""Clusters for the tests of resource types: each node on a machine with its own systemd, network,
+mounts and processes (tests/machines/machines.py), and with the programs of the build tree.
+
+    with cluster(3) as (n1, n2, n3):
+        n1.holdfast("group", "create", "web")
+
+/shared is the same folder on all machines. Nothing outlives the block, and no machine has a way to
+any network but the site's own bridge.
+"""
+import contextlib
+import json
+import os
+import pathlib
+import secrets
+import socket
+import sys
+from collections.abc import Iterator
+from typing import Any
+
+import msgpack
+
+TOP = pathlib.Path(__file__).resolve().parents[3]
+sys.path.insert(0, str(TOP / "tests/machines"))
+
+from machines import Machine, at_once, site, wait_for, why_not  # noqa: E402,F401
+
+BUILD = TOP / "build" / os.environ.get("HOLDFAST_TEST_MODE", "release")
+DATA = "/var/lib/holdfast"
+SOCKET = "/run/holdfast/api.sock"
+SECRET_FILE, SECRET = "/etc/holdfast/secret", secrets.token_hex(32)  # Of the founders.
+# For tests that cut no node off: on a busy machine no node may lose its lease by chance.
+ROOMY_LEASE_MS = 10000
+
+
+class Host:
+    """A node and its machine."""
+
+    def __init__(self, machine: Machine):
+        self.machine = machine
+        self.name = machine.name
+        self.address = machine.address
+        self.path = machine.path
+
+    def sh(self, script: str) -> str:
+        """Runs it there; it must succeed. Gives its output."""
+        return self.machine.run("sh", "-ec", script).strip()
+
+    def succeeds(self, script: str) -> bool:
+        return self.machine.try_run("sh", "-ec", script).returncode == 0
+
+    def write(self, path: str, text: str, mode: int = 0o644) -> None:
+        self.path(path).parent.mkdir(parents=True, exist_ok=True)
+        self.path(path).write_text(text)
+        self.path(path).chmod(mode)
+
+    def holdfast(self, *words: object) -> str:
+        return self.machine.run("holdfast", *words)
+
+    def ask(self, *words: object) -> Any:
+        """The answer as JSON; None if the command fails."""
+        done = self.machine.try_run("holdfast", "--json", *words)
+        return json.loads(done.stdout) if done.returncode == 0 else None
+
+    def control(self, name: str, code: int, data: bytes = b"") -> bytes | int:
+        """Sends a control to the resource; gives its answer, or the code of its error."""
+        with socket.socket(socket.AF_UNIX) as node:
+            node.connect(str(self.path(SOCKET)))
+            node.sendall(msgpack.packb([0, 1, "resource.control",
+                                        {"name": name, "code": code, "data": data}]))
+            _, _, error, result = next(msgpack.Unpacker(node.makefile("rb", 0)))
+        return error["code"] if error else result["data"]
+
+    def wait(self, kind: str, name: str, state: str, seconds: float = 60) -> Any:
+        """Waits until the group or resource has that state; gives what `show` says then."""
+        def shown() -> Any:
+            found = self.ask(kind, "show", name)
+            return found if found is not None and found["state"] == state else None
+        return wait_for(shown, f"{kind} {name} is {state}", seconds)
+
+    def pids(self, pattern: str) -> list[int]:
+        """Of the machine's processes whose command line matches."""
+        return [int(pid) for pid in self.machine.try_run("pgrep", "-f", pattern).stdout.split()]
+
+    def pid(self, pattern: str) -> int:
+        """Waits for a process whose command line matches: a script may be just before its exec."""
+        return wait_for(lambda: self.pids(pattern), f"a process matches {pattern}")[0]
+
+    def install(self, peers: list[Machine], lease_ms: int | None) -> None:
+        """The programs are copied: the tree may be below /tmp, and machines have their own."""
+        programs = {"sbin": ["holdfastd", "holdfast-monitor"], "bin": ["holdfast"],
+                    "lib/holdfast": [f"drivers/{d.name}" for d in (BUILD / "drivers").iterdir()]}
+        for folder, names in programs.items():
+            for name in names:
+                to = self.path(f"/usr/local/{folder}/{name}")
+                to.parent.mkdir(parents=True, exist_ok=True)
+                to.write_bytes((BUILD / name).read_bytes())
+                to.chmod(0o755)
+        unit = (TOP / "packaging/systemd/holdfastd.service.in").read_text()
+        self.write("/etc/systemd/system/holdfastd.service",
+                   unit.replace("@sbindir@", "/usr/local/sbin"))
+        self.write("/etc/systemd/system/libpod-.scope.d/holdfast.conf",
+                   (TOP / "packaging/systemd/podman-scopes.conf").read_text())
+        self.write("/etc/holdfast/holdfast.conf", config(self.machine, peers, lease_ms))
+        self.write(SECRET_FILE, SECRET, 0o400)
+        self.sh("systemctl enable holdfastd")  # That also reloads the units.
+
+    def start(self) -> None:
+        self.sh("systemctl start --no-block holdfastd")
+
+    def reboot(self) -> None:
+        """Shuts the machine down gracefully, boots it, and waits until its node is Up again."""
+        self.machine.reboot()
+        self.wait("node", self.name, "Up")
+
+    # ------------------------------------------------------------ faults
+
+    def cut(self) -> None:
+        """Off from the other nodes, but not from clients."""
+        self.sh("""nft add table inet cut
+                   nft 'add chain inet cut in { type filter hook input priority 0; }'
+                   nft add rule inet cut in iifname eth0 tcp dport 7400 drop
+                   nft add rule inet cut in iifname eth0 tcp sport 7400 drop""")
+
+    def heal(self) -> None:
+        self.sh("nft delete table inet cut")
+
+    def freeze(self, frozen: bool = True) -> None:
+        """All its processes stand still; its kernel goes on."""
+        (self.machine.site.cgroup / self.name / "cgroup.freeze").write_text(str(int(frozen)))
+
+    def tell_logs(self) -> None:
+        data = self.path(DATA)
+        for log in [data / "monitor.log", *data.glob("resources/*.log")]:
+            with contextlib.suppress(OSError):
+                lines = log.read_text(errors="replace").splitlines()
+                print(f"---- {self.name}: {log.name}", *lines[-40:], sep="\n")
+
+
+def config(own: Machine, peers: list[Machine], lease_ms: int | None) -> str:
+    text = f"[node]\nname = {own.name}\ndata = {DATA}\n"
+    text += "[cluster]\nname = types\n"
+    text += f"secret = {SECRET_FILE}\n"
+    text += "".join(f"peers = {peer.name}={peer.address}:7400\n" for peer in peers)
+    return text + (f"[timing]\nlease_ms = {lease_ms}\n" if lease_ms else "")
+
+
+@contextlib.contextmanager
+def cluster(count: int, lease_ms: int | None = ROOMY_LEASE_MS,
+            clients: int = 0, shared_mounts: bool = False,
+            enabled: bool = True) -> Iterator[list[Host]]:
+    """`count` nodes that are Up, then `clients` machines that are no nodes. `lease_ms` None: the
+    default profile's. `shared_mounts`: as systemd makes them on a machine that is no container.
+    `enabled` False: a boot does not start the node, so a test can first plug in its disks."""
+    with site(count + clients) as machines:
+        hosts = [Host(machine) for machine in machines]
+        nodes = machines[:count]
+        at_once(nodes, lambda machine: Host(machine).install(nodes, lease_ms))
+        for host in hosts[:count]:
+            if shared_mounts:
+                host.sh("mount --make-rshared /")
+            if not enabled:
+                host.sh("systemctl disable holdfastd")
+            host.start()
+
+        def are_up(host: Host) -> bool:
+            return [node["state"] for node in host.ask("node", "list") or []] == ["Up"] * count
+        try:
+            for host in hosts[:count]:
+                wait_for(lambda: are_up(host), "all nodes are up", 60)
+            yield hosts
+        except BaseException:
+            for host in hosts[:count]:
+                host.tell_logs()
+            raise

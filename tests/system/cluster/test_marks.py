@@ -1,0 +1,373 @@
+"""Voters that have forgotten (node/membership/rollback.h): whoever starts on a data folder that was restored,
+emptied or copied is refused, and no acknowledged change is lost by it."""
+
+import contextlib
+import os
+import re
+import shutil
+import signal
+import struct
+import subprocess
+
+from harness import BIN, Broken, Client, Cluster, Refused, Rpc, ask_all, copy_in_use, wait_for
+from played_node import PlayedNode
+from ports import free_port
+from test_join_command import add
+
+UNUSABLE = 71
+
+
+@contextlib.contextmanager
+def started(config):
+    """A daemon without a parent, so that its exit status can be seen."""
+    with subprocess.Popen([BIN / "holdfastd", "--foreground", "--config", config],
+                          stdin=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as daemon:
+        try:
+            yield daemon
+        finally:
+            daemon.kill()
+            with contextlib.suppress(OSError, ValueError):  # What it had started outlives it.
+                os.kill(int((config.parent / "monitor.pid").read_text()), signal.SIGKILL)
+
+
+def knows_leader(cluster, node):
+    try:
+        with contextlib.closing(Rpc(cluster.socket(node))) as rpc:
+            return rpc.call("cluster.status", stale=True)["leader"]
+    except (Broken, Refused):
+        return None
+
+
+def log(cluster, node):
+    return (cluster.dir / node / "log").read_text()
+
+
+def folder_of(cluster, node):
+    """What a backup has of it: files, and neither sockets nor what says who runs."""
+    copy = cluster.dir / f"{node}.copy"
+    copy_in_use(cluster.dir / node, copy, "monitor.log")
+    return copy
+
+
+def frozen_folder_of(cluster, node):
+    """As a snapshot of the file system has it, while the node runs."""
+    daemon = cluster.pid(node)
+    os.kill(daemon, signal.SIGSTOP)
+    try:
+        return folder_of(cluster, node)
+    finally:
+        os.kill(daemon, signal.SIGCONT)
+
+
+def set_back(cluster, node, copy):
+    for path in (cluster.dir / node).iterdir():
+        if path.name in ("log", "holdfast.conf"):
+            continue
+        shutil.rmtree(path) if path.is_dir() else path.unlink()
+    if copy is not None:
+        shutil.copytree(copy, cluster.dir / node, symlinks=True, dirs_exist_ok=True)
+
+
+def set_back_image(cluster, node, copy):
+    """As an image of the file system would: the files are those that they were."""
+    folder = cluster.dir / node
+    for path in sorted(folder.rglob("*"), reverse=True):
+        kept = copy / path.relative_to(folder)
+        if path.name in ("log", "holdfast.conf") or (path.is_dir() and kept.exists()):
+            continue
+        if not kept.exists():
+            path.rmdir() if path.is_dir() else path.unlink()
+        else:
+            with path.open("r+b") as file:
+                file.write(kept.read_bytes())
+                file.truncate()
+    for kept in copy.rglob("*"):
+        path = folder / kept.relative_to(copy)
+        if kept.is_file() and not path.exists():
+            path.parent.mkdir(exist_ok=True)
+            shutil.copy2(kept, path)
+    born = subprocess.run(["stat", "--format=%w", folder / "marks"], check=True, text=True,
+                          capture_output=True).stdout.split()
+    seconds = subprocess.run(["stat", "--format=%W", folder / "marks"], check=True, text=True,
+                             capture_output=True).stdout
+    with (folder / "marks").open("r+b") as file:  # It says when it was made.
+        file.seek(8)
+        file.write(struct.pack("=Q", int(seconds) * 10**9 + int(born[1].partition(".")[2])))
+
+
+def copy_over(cluster, node, copy):
+    subprocess.run(["cp", "-a", f"{copy}/.", cluster.dir / node], check=True)
+
+
+def acknowledge(cluster, name):
+    client = Client(cluster, first="n2")
+    assert client.change("group.create", name=name) == 0
+    client.close()
+
+
+def reach_known(cluster, node, of):
+    """(term, index) up to which the log of node number `of` reaches, by the marks of `node`."""
+    records = (cluster.dir / node / "marks").read_bytes()[128:]
+    return next((term, index) for number, term, index in struct.iter_unpack("=Q80xQQ24x", records)
+                if number == of)
+
+
+def lose_by_setting_back(cluster, copy, put_back=set_back):
+    """n1 is away while n2 and n3 acknowledge a change; then n3 forgets it, and n2 is away. A
+    majority that knows nothing of it must not come about."""
+    cluster.script("kill", "n1")
+    acknowledge(cluster, "kept")
+    cluster.script("kill", "n2")
+    cluster.script("kill", "n3")
+    put_back(cluster, "n3", copy)
+    cluster.script("start", "n1", "--no-wait")
+    wait_for(cluster.socket("n1").exists)
+
+
+def assert_refused(cluster, daemon, *words):
+    wait_for(lambda: daemon.poll() is not None or knows_leader(cluster, "n1"))
+    assert daemon.poll() == UNUSABLE, "n1 and a node that has forgotten lead a cluster"
+    said = daemon.stderr.read()
+    for word in (*words, "holdfast node join"):
+        assert word in said, said
+        assert word in log(cluster, "n3"), said
+    wait_for(lambda: re.search("node n?3(, calling from .*,)? is refused: ", log(cluster, "n1")))
+
+
+def assert_kept(cluster):
+    cluster.script("start", "n2")
+    client = Client(cluster, first="n1")
+    assert client.group("kept")["name"] == "kept"
+    client.close()
+
+
+def test_a_folder_restored_from_a_backup_of_a_former_life_is_refused():
+    with Cluster() as c:
+        c.script("kill", "n3")
+        copy = folder_of(c, "n3")
+        c.script("start", "n3")
+        lose_by_setting_back(c, copy)
+        with started(c.dir / "n3" / "holdfast.conf") as n3:
+            assert_refused(c, n3, "restored from a backup", "start 1")
+        assert_kept(c)
+        # Not a second time either, whoever is there to refuse it.
+        with started(c.dir / "n3" / "holdfast.conf") as n3:
+            assert n3.wait(60) == UNUSABLE
+            said = n3.stderr.read()
+        assert "must not be used any more" in said
+        remedy = f"`holdfast node join --replace --config {c.dir}/n3/holdfast.conf`"
+        assert said.count("holdfast node join") == said.count(remedy) == 1, said
+        assert "restored from a backup" in c.cli("n1", "cluster", "status").stdout
+
+
+def test_a_folder_restored_from_a_backup_of_its_present_life_is_refused():
+    with Cluster() as c:
+        copy = frozen_folder_of(c, "n3")
+        acknowledge(c, "since")
+        c.assert_equal_copies()
+        # If n3 leads, the others learn of its log only a few times a second.
+        reach = reach_known(c, "n3", 3)
+        wait_for(lambda: reach_known(c, "n2", 3) > reach)
+        lose_by_setting_back(c, copy)
+        with started(c.dir / "n3" / "holdfast.conf") as n3:
+            # n1 may know too little to refuse it; then it has not the say alone, since the
+            # files were copied.
+            wait_for(lambda: n3.poll() is not None or "takes no part yet" in log(c, "n3")
+                     or knows_leader(c, "n1"))
+            assert not knows_leader(c, "n1")
+            assert_kept(c)
+            wait_for(lambda: n3.poll() is not None)
+            assert n3.poll() == UNUSABLE
+            assert "restored from a backup" in n3.stderr.read()
+
+
+def test_a_backup_that_was_copied_over_the_folder_is_noticed():
+    """The files keep their time of birth; and the node that is left knows of no later start."""
+    with Cluster() as c:
+        c.script("kill", "n1")
+        c.script("kill", "n3")
+        copy = folder_of(c, "n3")
+        c.script("start", "n3")
+        lose_by_setting_back(c, copy, copy_over)
+        with started(c.dir / "n3" / "holdfast.conf") as n3:
+            wait_for(lambda: n3.poll() is not None or "takes no part yet" in log(c, "n3")
+                     or knows_leader(c, "n1"))
+            assert not knows_leader(c, "n1"), "n1 and a node that has forgotten lead a cluster"
+            assert_kept(c)
+            assert n3.wait(60) == UNUSABLE
+            assert "restored from a backup" in n3.stderr.read()
+
+
+def test_an_emptied_folder_is_refused():
+    """In a secured cluster the key has gone with it: tests/system/security/test_founding.py."""
+    with Cluster(secured=False) as c:
+        lose_by_setting_back(c, None)
+        with started(c.dir / "n3" / "holdfast.conf") as n3:
+            assert_refused(c, n3, "emptied")
+        assert_kept(c)
+
+
+def moved(cluster, node, copy):
+    """The file of `node` for another machine, with the folder `copy`."""
+    text = (cluster.dir / node / "holdfast.conf").read_text()
+    text = text.replace(f"{node}=127.0.0.1:{cluster.port(node)}", f"{node}=127.0.0.1:{free_port()}")
+    text = text.replace(str(cluster.dir / node), str(copy))
+    (copy / "holdfast.conf").write_text(text)
+    return copy / "holdfast.conf"
+
+
+def test_a_copy_of_a_folder_is_refused_while_its_node_runs():
+    with Cluster() as c:
+        pid = c.pid("n3")
+        before = c.json("n1", "node", "show", "n3")
+        copy = frozen_folder_of(c, "n3")
+        with started(moved(c, "n3", copy)) as other:
+            assert other.wait(240) == UNUSABLE
+            said = other.stderr.read()
+        assert f"a node that is running, at 127.0.0.1:{c.port('n3')}" in said, said
+        assert "holdfast node join" in said
+        acknowledge(c, "undisturbed")
+        after = c.json("n1", "node", "show", "n3")
+        for key in ("state", "incarnation", "address"):
+            assert after[key] == before[key]
+        assert c.pid("n3") == pid
+        c.assert_equal_copies()
+
+
+def test_a_copy_made_while_the_node_wrote_is_told_that_the_node_runs():
+    """Its log ends before what its marks remember: alone that would be a restored folder."""
+    with Cluster() as c:
+        copy = frozen_folder_of(c, "n3")
+        acknowledge(c, "since")
+        c.assert_equal_copies()
+        shutil.copy(c.dir / "n3" / "marks", copy / "marks")
+        with started(moved(c, "n3", copy)) as other:
+            assert other.wait(240) == UNUSABLE
+            said = other.stderr.read()
+        assert f"a node that is running, at 127.0.0.1:{c.port('n3')}" in said, said
+        assert "--replace" not in said
+        # What the running node's monitor left in its folder says nothing about the copy.
+        assert "a monitor is alive" not in (copy / "log").read_text()
+
+
+def test_a_folder_that_was_moved_starts_and_the_one_left_behind_is_refused():
+    with Cluster() as c:
+        c.script("kill", "n3")
+        copy = folder_of(c, "n3")
+        with started(moved(c, "n3", copy)) as other:
+            def is_up():
+                assert other.poll() is None, other.stderr.read()
+                with contextlib.suppress(Broken, Refused):
+                    with contextlib.closing(Rpc(copy / "api.sock")) as rpc:
+                        return any(n["name"] == "n3" and n["state"] == "Up"
+                                   for n in rpc.call("node.list"))
+                return False
+
+            wait_for(is_up)
+            acknowledge(c, "kept")
+            with started(c.dir / "n3" / "holdfast.conf") as n3:
+                assert n3.wait(240) == UNUSABLE
+                assert "holdfast node join" in n3.stderr.read()
+            wait_for(is_up)
+            c.script("kill", "n1")
+            acknowledge(c, "since")
+
+
+def test_a_folder_from_when_its_node_was_alone_is_refused():
+    """Its own log knows nobody to ask: the others come and say it."""
+    with Cluster(1) as c:
+        c.script("stop", "n1")
+        copy = folder_of(c, "n1")
+        c.script("start", "n1")
+        c.wait_daemon("n1")
+        add(c, "n2")
+        add(c, "n3")
+        wait_for(lambda: [n["role"] for n in c.json("n2", "node", "list")] == 3 * ["voter"])
+        c.script("kill", "n1")
+        set_back_image(c, "n1", copy)
+        with started(c.dir / "n1" / "holdfast.conf") as n1:  # Until it meets them.
+            assert n1.wait(60) == UNUSABLE
+        set_back(c, "n1", copy)
+        acknowledge(c, "kept")
+        with started(c.dir / "n1" / "holdfast.conf") as n1:
+            wait_for(lambda: n1.poll() is not None or knows_leader(c, "n1"))
+            assert n1.poll() == UNUSABLE, "it leads a cluster of its own"
+            assert "restored from a backup" in n1.stderr.read()
+        # Where there are no others it starts.
+        for n in ("n2", "n3"):
+            c.script("kill", n)
+        set_back(c, "n1", copy)
+        c.script("start", "n1")
+
+
+def test_a_copy_that_waits_for_one_who_is_gone_does_not_forbid_to_recover():
+    with Cluster() as c:
+        acknowledge(c, "kept")
+        c.script("kill", "n3")
+        c.script("stop", "n1")
+        set_back(c, "n1", folder_of(c, "n1"))
+        c.script("start", "n1", "--no-wait")
+        wait_for(lambda: "takes no part yet" in log(c, "n1"))
+        # Two of three, but one of them elects nobody.
+        wait_for(lambda: c.cli("n2", "cluster", "recover", "--yes", check=False).returncode == 0)
+        assert "kept" in [g["name"] for g in c.json("n2", "group", "list")]
+
+
+def test_one_that_dies_before_it_answers_is_not_waited_for():
+    with Cluster() as c:
+        c.script("kill", "n3")
+        c.script("kill", "n2")
+        with PlayedNode(c, "n3", lambda stage, params: None) as n3:
+            c.script("start", "n2", "--no-wait")
+            wait_for(lambda: "this is start 2 of this data folder" in log(c, "n2"))
+            assert n3.stages.count("ask") == 1, "that question is waited for until it is given up"
+        acknowledge(c, "kept")
+
+
+def test_a_machine_that_was_set_back_while_it_ran_ends():
+    """With its memory: only the others know that its log was longer."""
+    with Cluster() as c:
+        c.script("kill", "n3")
+        told = {"your_term": 1, "your_index": 1}
+        with PlayedNode(c, "n3", lambda stage, params: told) as n3:
+            wait_for(lambda: n3.stages.count("keep") > 1)
+            acknowledge(c, "kept")
+            assert "restored from a backup" not in log(c, "n1") + log(c, "n2")
+        told = {"your_term": 1000000, "your_index": 1}
+        with PlayedNode(c, "n3", lambda stage, params: told):
+            wait_for(lambda: "restored from a backup" in log(c, "n1") + log(c, "n2"))
+
+
+def test_a_majority_starts_without_the_third_within_its_time():
+    """As few nodes as can elect a leader come up, restarted at once and again and again."""
+    with Cluster() as c:
+        c.script("kill", "n1")
+        for _ in range(3):
+            c.script("kill", "n2")
+            c.script("kill", "n3")
+            c.script("start", "n2", "--no-wait")
+            c.script("start", "n3")
+        acknowledge(c, "kept")
+        assert os.path.getsize(c.dir / "n2" / "marks") > 0
+        c.script("start", "n1")
+        assert len({d["digest"] for d in ask_all(c, "cluster.digest").values()}) >= 1
+        c.assert_equal_copies()
+
+
+def meet(cluster, node, stranger):
+    """What a node that has just joined says to the others."""
+    with contextlib.closing(cluster.rpc(node)) as rpc:
+        rpc.call("peer.hello", cluster="local", id=stranger, to=int(node[1:]),
+                 disk=f"{stranger:032x}")
+        assert "refused" not in rpc.call("peer.mark", stage="keep", disk=stranger, count=1, token=1)
+
+
+def test_a_node_that_has_seen_many_come_and_go_starts_again():
+    """Each that joins has a new id, and there is a place for 128 marks."""
+    with Cluster(secured=False) as c:
+        acknowledge(c, "kept")
+        for stranger in range(100, 300):
+            meet(c, "n1", stranger)
+        c.script("stop", "n1")
+        c.script("start", "n1")
+        assert_kept(c)

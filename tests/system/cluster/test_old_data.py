@@ -1,0 +1,70 @@
+"""What earlier releases stored opens whole, and goes on.
+
+data/level-N.tar.xz: the data folder of the only node of a cluster at functional level N, as the
+programs of that time left it (tests/system/upgrade/record.py), with what they answered of it.
+"""
+
+import contextlib
+import json
+import pathlib
+import tarfile
+
+import pytest
+
+from harness import Client, Cluster
+
+DATA = pathlib.Path(__file__).with_name("data")
+
+
+def answers(ask):
+    """What is compared; tests/system/upgrade/record.py asks the same of the programs of then."""
+    told = {"cluster": ask("cluster.get")["properties"], "fence": ask("fence.list")["devices"]}
+    for kind in ("node", "group", "resource"):
+        told[kind] = {o["name"]: ask(f"{kind}.get", name=o["name"])["properties"]
+                      for o in ask(f"{kind}.list")}
+    told["needs"] = {r["name"]: [r["expression"], r["possible"], r["group"], r["type"]]
+                     for r in ask("resource.list")}
+    told["wanted"] = {g["name"]: [g["persistent"], g["preferred"]] for g in ask("group.list")}
+    return told
+
+
+def assert_holds(told, before, where="all"):
+    """Today's answers may say more."""
+    if isinstance(before, dict):
+        for key, value in before.items():
+            assert key in told, f"{where}: {key} is gone"
+            assert_holds(told[key], value, f"{where}, {key}")
+    else:
+        assert told == before, where
+
+
+def unpack(cluster, archive):
+    """In the place of what the cluster's only node has."""
+    folder = cluster.dir / "n1"
+    cluster.script("stop")
+    for name in ("identity", "member"):
+        (folder / name).unlink()
+    for old in (folder / "raft").iterdir():
+        old.unlink()
+    with tarfile.open(archive) as tar:
+        tar.extractall(folder)
+    cluster.script("start")
+    return json.loads((folder / "told.json").read_text())
+
+
+@pytest.mark.parametrize("archive", sorted(DATA.glob("level-*.tar.xz")), ids=lambda p: p.name)
+def test_what_is_stored_opens_whole(archive):
+    level = int(archive.name[len("level-"):].partition(".")[0])
+    with Cluster(1, secured=False) as c, contextlib.closing(Client(c)) as client:
+        before = unpack(c, archive)
+        assert client.ask("cluster.get")["level"] == level
+        assert_holds(answers(client.ask), before)
+        for group in ("web", "db"):  # They were Online when it was stopped.
+            client.wait_group(group, "Online")
+        c.cli("n1", "cluster", "update-level")
+        assert client.ask("cluster.get")["level"] > level
+        assert_holds(answers(client.ask), before)
+        c.script("stop")
+        c.script("start")
+        client.close()
+        assert_holds(answers(client.ask), before)

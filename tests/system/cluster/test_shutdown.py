@@ -1,0 +1,135 @@
+"""Whole clusters are shut down: each service has the time to stop that its settings give it."""
+
+import contextlib
+import os
+import signal
+import socket
+import subprocess
+import threading
+import time
+
+from harness import BIN, ROOMY_LEASE_MS, SLOW, TOP, Cluster, bound, wait_for
+
+STOPS_IN_S = 4  # Longer than a lease.
+
+
+def run_slow(cluster, name, node, *more):
+    """A service that needs its time, and says when it has stopped in order."""
+    said, trapped = cluster.dir / f"{name}.stopped", cluster.dir / f"{name}.trapped"
+    cluster.cli("n1", "group", "create", name)
+    cluster.cli("n1", "resource", "create", f"{name}/{name}-app", "--type", "process",
+                "StopTimeout=60000", f"ReadyCommand=rm {trapped}", "CommandLine="
+                f"trap 'sleep {STOPS_IN_S}; touch {said}; exit' TERM; touch {trapped}; "
+                "while :; do sleep 0.1; done", *more)
+    cluster.cli("n1", "group", "online", name, "--node", node, "--wait")
+    return said
+
+
+def stop_at_once(cluster):
+    stops = [threading.Thread(target=cluster.script, args=("stop", n)) for n in cluster.names]
+    for t in stops:
+        t.start()
+    for t in stops:
+        t.join()
+
+
+def test_all_nodes_at_once():
+    """Also two services on different nodes, and they are back when the cluster is."""
+    with Cluster(3) as c:
+        said = [run_slow(c, "db", "n1"), run_slow(c, "web", "n3")]
+        stop_at_once(c)
+        assert all(s.exists() for s in said)
+        c.script("start")
+        for name in ("db", "web"):
+            wait_for(lambda n=name: c.json("n1", "group", "show", n)["state"] == "Online")
+
+
+def test_one_node_after_the_other():
+    """The second one takes the majority with it: what runs on the third stops in order, too."""
+    with Cluster(3) as c:
+        said = run_slow(c, "db", "n3")
+        for name in ("n1", "n2"):
+            c.script("stop", name)
+        assert said.exists()
+        # The third one lives, and waits for the others.
+        c.script("start", "n1")
+        wait_for(lambda: c.json("n1", "group", "show", "db")["state"] == "Online")
+
+
+def shell(cluster, *lines):
+    env = dict(os.environ, PATH=f"{BIN}:{os.environ['PATH']}",
+               HOLDFAST_SOCKET=str(cluster.socket("n1")))
+    subprocess.run(["sh", "-ec", "\n".join(lines)], env=env, cwd=cluster.dir, check=True)
+
+
+def test_all_groups_are_where_they_were():
+    """By the lines that docs/reference/membership.md has for it, as they stand there."""
+    text = (TOP / "docs/reference/membership.md").read_text().split("**All groups where they were**")[1]
+    lines = [line.strip() for line in text.split("\nEach service has")[0].splitlines()
+             if line.startswith("    ")]
+    with Cluster(3, profile="fast", lease_ms=ROOMY_LEASE_MS) as c:
+        places = {"web": "n1", "the db": "n2", "it's": "n3"}
+        for name, node in places.items():
+            c.cli("n1", "group", "create", name)
+            c.cli("n1", "resource", "create", f"{name}/{name}-app", "--type", "process",
+                  f"CommandLine=echo $HOLDFAST_NODE >> '{c.dir}/{node}.starts'; exec sleep 1000",
+                  "ReadyCommand=true")
+            c.cli("n1", "group", "online", name, "--node", node, "--wait")
+            wait_for((c.dir / f"{node}.starts").exists)
+        c.cli("n1", "group", "create", "idle")
+        shell(c, *lines[:2])
+        stop_at_once(c)
+        c.script("start")
+        wait_for(lambda: all(n["state"] == "Up" for n in c.json("n1", "node", "list")))
+        shell(c, *lines[2:])
+        for name, node in places.items():
+            wait_for(lambda n=name: c.json("n1", "group", "show", n)["state"] == "Online")
+            assert c.json("n1", "group", "show", name)["owner"] == node
+            starts = c.dir / f"{node}.starts"
+            wait_for(lambda f=starts: len(f.read_text().split()) >= 2)
+            assert starts.read_text().split() == [node] * 2
+        assert c.json("n1", "group", "show", "idle")["state"] == "Offline"
+
+
+def test_groups_with_a_place_of_their_own_are_back_there():
+    with Cluster(3, profile="fast") as c:
+        for node in c.names:
+            c.cli("n1", "group", "create", f"of-{node}")
+            c.cli("n1", "resource", "create", f"of-{node}/{node}-app", "--type", "dummy")
+            c.cli("n1", "group", "set", f"of-{node}", "--preferred", node, "AutoFailbackType=on")
+            c.cli("n1", "group", "online", f"of-{node}", "--node", node, "--wait")
+        stop_at_once(c)
+        c.script("start")
+        for node in c.names:
+            wait_for(lambda n=node: (g := c.json("n1", "group", "show", f"of-{n}"))["state"] ==
+                     "Online" and g["owner"] == n)
+
+
+def test_a_group_that_can_go_nowhere_does_not_hold_up_its_node():
+    with Cluster(3, profile="fast") as c:
+        c.cli("n1", "group", "create", "lic")
+        c.cli("n1", "resource", "create", "lic/server", "--type", "dummy")
+        c.cli("n1", "resource", "owners", "server", "set", "n3")
+        c.cli("n1", "group", "online", "lic", "--wait")
+        began = time.monotonic()
+        c.script("stop", "n3")
+        assert time.monotonic() - began < bound(15)
+
+
+def test_systemd_is_asked_for_the_time():
+    """sd_notify(3): EXTEND_TIMEOUT_USEC, again and again as long as something stops."""
+    with Cluster(1, profile="fast") as c, contextlib.closing(
+            socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)) as manager:
+        c.script("stop")
+        manager.bind(str(c.dir / "notify"))
+        manager.settimeout(30 * SLOW)
+        daemon = subprocess.Popen([BIN / "holdfastd", "--config", c.dir / "n1" / "holdfast.conf"],
+                                  env=dict(os.environ, NOTIFY_SOCKET=str(c.dir / "notify")))
+        c.wait_daemon("n1")
+        said = run_slow(c, "db", "n1")
+        daemon.send_signal(signal.SIGTERM)
+        while b"EXTEND_TIMEOUT_USEC=" not in manager.recv(4096):
+            pass
+        assert not said.exists()
+        assert daemon.wait(60 * SLOW) == 0
+        assert said.exists()

@@ -1,0 +1,159 @@
+"""The build takes a packager's variables, and installs no package unless it is asked to."""
+import collections
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+
+import pytest
+
+TOP = pathlib.Path(__file__).resolve().parents[3]
+CALLERS = ("MAKEFLAGS", "MFLAGS", "MAKELEVEL", "CC", "CFLAGS", "CPPFLAGS", "LDFLAGS", "WERROR",
+           "MODE")
+
+
+def run(*command, cwd=TOP, **variables):
+    env = {name: value for name, value in os.environ.items() if name not in CALLERS}
+    return subprocess.run([str(word) for word in command], cwd=cwd, env={**env, **variables},
+                          stdin=subprocess.DEVNULL, text=True, capture_output=True, check=False)
+
+
+def compiler_line(folder, *words, **variables):
+    done = run("make", "-nB", "V=1", f"BUILD={folder}", *words, folder / "base/text.o", **variables)
+    return next(line for line in done.stdout.split("\n") if " -c " in line).split()
+
+
+def test_warnings_are_errors_only_on_request(tmp_path):
+    assert "-Werror" not in compiler_line(tmp_path)
+    assert "-Werror" in compiler_line(tmp_path, WERROR="-Werror")
+
+
+def test_the_callers_flags_come_after_those_that_the_build_needs(tmp_path):
+    given = {"CC": "some-cc", "CFLAGS": "-O3", "CPPFLAGS": "-Wdate-time"}
+    for line in (compiler_line(tmp_path, **given),
+                 compiler_line(tmp_path, *(f"{name}={value}" for name, value in given.items()))):
+        assert line[0] == "some-cc" and "-O2" not in line
+        assert line.index("-D_GNU_SOURCE") < line.index("-Wdate-time")
+        assert line.index("-fPIC") < line.index("-O3")
+
+
+@pytest.mark.parametrize("variable, value, ours", [
+    ("CPPFLAGS", "", True), ("CFLAGS", "-O2 -O0", False),
+    ("CPPFLAGS", "-D_FORTIFY_SOURCE=3", False),
+    ("CFLAGS", "-O2 -Wp,-U_FORTIFY_SOURCE,-D_FORTIFY_SOURCE=3", False)])
+def test_a_distributions_hardening_takes_the_place_of_ours(tmp_path, variable, value, ours):
+    assert ("-D_FORTIFY_SOURCE=2" in compiler_line(tmp_path, **{variable: value})) == ours
+
+
+def test_other_flags_compile_again_but_not_for_installing(tmp_path):
+    def compiles(*words):
+        done = run("make", f"BUILD={tmp_path}", tmp_path / "base/version.o", *words)
+        assert done.returncode == 0, done.stderr
+        return "  CC " in done.stdout
+
+    assert compiles("CFLAGS=-O1 -DQUOTED='\"a b\"'")
+    assert not compiles("CFLAGS=-O1 -DQUOTED='\"a b\"'")
+    assert not compiles("install-docs", f"DESTDIR={tmp_path}/stage")
+    assert compiles()
+
+
+@pytest.fixture(name="lacking")
+def machine_without_libraries(tmp_path):
+    """The variables for a machine on which pkg-config finds nothing, and apt notes its calls."""
+    for name, text in {"apt-get": f'echo "$*" >>{tmp_path}/asked; exit 1', "apt-cache": "",
+                       "id": "echo 0"}.items():
+        (tmp_path / name).write_text(f"#!/bin/sh\n{text}\n")
+        (tmp_path / name).chmod(0o755)
+    return {"PATH": f"{tmp_path}:{os.environ['PATH']}", "PKG_CONFIG_LIBDIR": str(tmp_path),
+            "PKG_CONFIG_PATH": ""}
+
+
+@pytest.mark.parametrize("target",
+                         ["all", "install", "lint", "deb", "portable", "test-all", "bench"])
+def test_a_target_names_what_is_missing_and_installs_nothing(tmp_path, lacking, target):
+    done = run("make", target, f"BUILD={tmp_path}/build", f"DESTDIR={tmp_path}/stage", **lacking)
+    assert done.returncode != 0 and not (tmp_path / "asked").exists()
+    assert "the library libuv\n" in done.stderr and "    make deps" in done.stderr
+    assert re.search(r"apt-get install .*libuv1-dev", done.stderr)
+
+
+def test_only_three_targets_install():
+    target, installing = "", set()
+    for line in (TOP / "Makefile").read_text().split("\n"):
+        target = line.split(":")[0] if re.match(r"[a-z-]+:", line) else target
+        if line.startswith("\t") and re.search(r"scripts/deps(?! --check)", line):
+            installing.add(target)
+    assert installing == {"deps", "run", "test"}
+
+
+def test_a_machine_with_dnf_gets_its_command(tmp_path):
+    for tool in ("bash", "cat", "id"):
+        (tmp_path / tool).symlink_to(shutil.which(tool))
+    (tmp_path / "dnf").symlink_to(shutil.which("false"))
+    done = run("scripts/deps", PATH=str(tmp_path))
+    assert done.returncode == 1
+    assert re.search(r"dnf install .*libuv-devel", done.stderr), done.stderr
+
+
+@pytest.mark.parametrize("version, taken", [("0.15.0", False), ("0.22.0", False), ("0.22.1", True)])
+def test_libraft_must_be_a_version_that_works(tmp_path, version, taken):
+    (tmp_path / "raft.pc").write_text(f"Name: raft\nDescription: raft\nVersion: {version}\n")
+    done = run("scripts/deps", "--check", PKG_CONFIG_PATH=str(tmp_path))
+    assert (done.returncode == 0, "raft >= 0.22.1" not in done.stderr) == (taken, taken)
+
+
+def test_each_kind_of_probe_finds_a_lack(tmp_path):
+    text = (TOP / "scripts/deps").read_text()
+    rows = "".join(f"build|{kind} holdfast-none|for-{kind}|\n"
+                   for kind in ("program", "library", "header", "python", "file"))
+    (tmp_path / "deps").write_text(text.replace("build|compiler|", f"{rows}build|compiler|"))
+    done = run("bash", tmp_path / "deps", "--check")
+    assert "for-program for-library for-header for-python for-file\n" in done.stderr
+
+
+def test_a_space_in_the_prefix_removes_nothing(tmp_path):
+    (tmp_path / "my").touch()
+    done = run("make", "uninstall", f"PREFIX={tmp_path}/my programs")
+    assert "PREFIX has a space" in done.stderr and (tmp_path / "my").exists()
+
+
+def test_clean_is_over_before_the_next_goal_begins():
+    assert ".NOTPARALLEL:" in run("make", "-npj4", "clean", "help").stdout
+    assert ".NOTPARALLEL:" not in run("make", "-npj4", "help").stdout
+
+
+def test_no_two_files_differ_only_in_case():
+    listed = run("git", "ls-files")
+    if listed.returncode != 0:
+        pytest.skip("this is not a clone that git may read")
+    names = collections.Counter(listed.stdout.lower().split("\n"))
+    assert [name for name, count in names.items() if count > 1] == []
+
+
+def test_clean_removes_no_header_that_another_spelling_leads_to(tmp_path):
+    """The link stands for a file system that ignores case."""
+    include = tmp_path / "clients/clusapi/include"
+    include.mkdir(parents=True)
+    shutil.copy(TOP / "Makefile", tmp_path)
+    shutil.copy(TOP / "clients/clusapi/spellings", tmp_path / "clusapi")
+    (include / "ClusAPI.h").write_text("the header\n")
+    (include / "clusapi.h").symlink_to("ClusAPI.h")
+    assert run("make", "spellings", cwd=tmp_path).returncode == 0
+    assert (include / "CLUSAPI.H").read_text().startswith('#include "ClusAPI.h"')
+    assert run("make", "clean", cwd=tmp_path).returncode == 0
+    assert {file.name: file.read_text() for file in include.iterdir()} == {
+        "ClusAPI.h": "the header\n", "clusapi.h": "the header\n"}
+
+
+def test_python_finds_the_package_in_a_users_prefix(tmp_path):
+    assert run("make", "install-python", f"PREFIX={tmp_path}/.local").returncode == 0
+    found = run("/usr/bin/python3", "-c", "import holdfast; print(holdfast.__file__)", cwd=tmp_path,
+                HOME=str(tmp_path), PYTHONPATH="")
+    assert found.stdout.startswith(f"{tmp_path}/.local/"), found.stderr
+
+
+def test_every_place_names_the_same_version():
+    version = re.search(r'HOLDFAST_VERSION "(.*)"', (TOP / "base/version.h").read_text())[1]
+    assert f"ARG VERSION={version}\n" in (TOP / "Dockerfile").read_text()
+    assert re.search(r"(?m)^## (\S+)", (TOP / "CHANGELOG.md").read_text())[1] == version

@@ -1,0 +1,25 @@
+"""Whoever asks a script for help gets its usage, and nothing is done."""
+import pathlib
+import shutil
+import subprocess
+
+import pytest
+
+SCRIPTS = pathlib.Path(__file__).resolve().parents[3] / "scripts"
+# All that a script may need to tell its usage. Without make, git or apt-get one that takes
+# --help for work to do cannot begin it.
+TOOLS = ["bash", "sed", "dirname"]
+# Its options are those of holdfastd.
+OTHERS = {"docker-entrypoint"}
+
+
+@pytest.mark.parametrize("script", sorted(
+    path.name for path in SCRIPTS.iterdir()
+    if path.name not in OTHERS and path.read_bytes().startswith(b"#!")))
+def test_help_is_told_and_nothing_is_done(script, tmp_path):
+    for tool in TOOLS:
+        (tmp_path / tool).symlink_to(shutil.which(tool))
+    done = subprocess.run([SCRIPTS / script, "--help"], env={"PATH": str(tmp_path)}, text=True,
+                          capture_output=True, timeout=60, check=False)
+    assert (done.returncode, done.stderr) == (0, ""), (done.stdout, done.stderr)
+    assert len(done.stdout.split()) > 5

@@ -1,0 +1,70 @@
+"""Records the data folder of a node of a release, for tests/system/cluster/test_old_data.py.
+
+HOLDFAST_RELEASED=$(tests/tools/released LEVEL) /usr/bin/python3 tests/system/upgrade/record.py FILE.tar.xz
+
+The folder has a snapshot and a log after it, with objects of every kind; `told.json` in it is
+what that release answered about them.
+"""
+
+import contextlib
+import json
+import os
+import pathlib
+import sys
+import tarfile
+
+os.environ["HOLDFAST_TEST_MODE"] = "release"
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "cluster"))
+
+from harness import Client, wait_for  # noqa: E402
+from mixed import Mixed, settled  # noqa: E402
+from test_old_data import answers  # noqa: E402
+
+SNAPSHOT_ENTRIES = 8192
+
+
+def fill(client):
+    """Objects of every kind, and enough commands for a snapshot."""
+    def change(method, **params):
+        code = client.change(method, **params)
+        assert code in (0, 997, 5024), (method, params, code)
+
+    change("cluster.set", properties={"Description": "of old", "ParallelMoves": 3})
+    change("fence.create", name="pdu", properties={"agent": "fence_dummy", "ip": "192.0.2.1"})
+    change("fence.level", name="n1", level=1, devices=["pdu:4"])
+    change("node.set", name="n1", properties={"Site": "east", "Capacities": ["memory=65536"]})
+    for g in ("web", "db", "empty"):
+        change("group.create", name=g, preferred=["n1"], properties={"Priority": 3000})
+    for g in ("web", "db"):
+        for r in "abc":
+            change("resource.create", name=f"{g}-{r}", group=g, type="dummy",
+                   properties={"RestartThreshold": 7, "OnlineDelay": 1})
+        change("resource.dependencies", name=f"{g}-c", expression=f"[{g}-a] or [{g}-b]")
+    change("resource.set", name="web-a", properties={"TerminateBudget": 2000})
+    change("resource.set", name="db-a", possible=["n1"],
+           properties={"Description": "d\u00e9j\u00e0"})
+    change("group.online", name="web")
+    client.wait_group("web", "Online")
+    for i in range(SNAPSHOT_ENTRIES + 500):
+        change("resource.set", name="db-b", properties={"RestartDelay": i})
+    change("group.online", name="db")
+    client.wait_group("db", "Online")
+
+
+def main(path):
+    with Mixed(1, secured=False) as c, contextlib.closing(Client(c)) as client:
+        fill(client)
+        folder = c.dir / "n1"
+        wait_for(lambda: list((folder / "raft").glob("snapshot-*")))
+        settled(c, client)
+        (folder / "told.json").write_text(json.dumps(answers(client.ask), indent=1))
+        c.of(c.first, "stop", "n1")
+        with tarfile.open(path, "w:xz") as tar:
+            for name in ("identity", "member", "epoch", "acked", "raft", "told.json"):
+                if (folder / name).exists():
+                    tar.add(folder / name, name)
+        print(sorted(p.name for p in folder.iterdir()))
+
+
+if __name__ == "__main__":
+    main(sys.argv[1])

@@ -1,0 +1,86 @@
+"""Takes the pictures of docs/how-to/console.md from live clusters: `make pictures`.
+
+  tests/system/web/pictures.py FOLDER
+"""
+
+import io
+import pathlib
+import sys
+
+from PIL import Image
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "cluster"))
+
+from browser import DESK, DESK_DARK, DIALOG, PHONE, Browser  # noqa: E402
+from console import WebCluster  # noqa: E402
+from harness import Client  # noqa: E402
+from shop import crowd, furnish  # noqa: E402
+
+COLOURS = 256  # A palette makes a picture a third of its size.
+
+
+def take(page, folder, name):
+    page.run("scrollTo(0, 0)")
+    picture = Image.open(io.BytesIO(page.driver.get_screenshot_as_png())).convert("RGB")
+    palette = picture.quantize(COLOURS, Image.Quantize.MEDIANCUT, dither=Image.Dither.NONE)
+    palette.save(folder / f"{name}.png", optimize=True)
+    print(folder / f"{name}.png")
+
+
+def small(page, folder):
+    with WebCluster(lease_ms=4000) as cluster:
+        client = furnish(cluster)
+        for node in ("n2", "n3"):
+            client.change("group.move", name="files", node=node)
+            client.wait_group("files", "Online")
+        page.open(cluster.web("n2"))
+        page.wait_text("All is well", "Any one node may fail")
+        page.wear(DESK_DARK)
+        page.press("Drain…", within="[data-node=n3]")
+        page.wait_text("yes, for about", within=DIALOG)
+        take(page, folder, "preview")
+        page.press("Leave it as it is")
+        page.wear(DESK)
+        client.change("group.online", name="reports")
+        cluster.script("kill", "n1")
+        page.wait_text("1 group has failed", "postgres n1 → n3, away for", "everything stops")
+        take(page, folder, "console")
+        page.wear(PHONE)
+        take(page, folder, "phone")
+        page.wear(DESK)
+        page.press("postgres", within="#places")
+        page.wait_text("was chosen", within=DIALOG)
+        take(page, folder, "why")
+        page.press("Close")
+        page.press("n1 was lost", within="#stories")
+        page.press("The page at that moment")
+        page.wait_count("#places [data-mark=busy].group", 2)
+        take(page, folder, "past")
+        page.press("Back to now", within="#past")
+        cluster.script("kill", "n3")
+        page.wait_text("reaches no majority")
+        take(page, folder, "no-majority")
+
+
+def large(page, folder):
+    with WebCluster(12) as cluster:
+        names = crowd(cluster, 400)
+        client = Client(cluster)
+        for name in names[100:140:13]:
+            client.change("group.offline", name=name)
+        client.change("resource.set", name=f"{names[1]}-service",
+                      properties={"RestartAction": 0})
+        client.change("resource.fail", name=f"{names[1]}-service")
+        client.change("node.pause", name="n11", drain=True)
+        cluster.script("kill", "n7")
+        page.open(cluster.web("n1"))
+        page.wait_text("n7 was lost", "399 of 400", "may fail")
+        take(page, folder, "large")
+
+
+if __name__ == "__main__":
+    pictures = pathlib.Path(sys.argv[1])
+    pictures.mkdir(exist_ok=True)
+    with Browser() as browser:
+        small(browser, pictures)
+        large(browser, pictures)

@@ -1,0 +1,54 @@
+#include <criterion/criterion.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/os/init_marker.h"
+
+/* It holds when the folder is moved, and not in a copy of it. */
+static void expect_only_in_its_folder(const char *dir)
+{
+    char copy[] = "/tmp/holdfast-mark-XXXXXX", moved[64], link[64], text[256];
+
+    cr_assert_not_null(mkdtemp(copy));
+    snprintf(link, sizeof link, "%s/monitor.init", dir);
+    ssize_t n = readlink(link, text, sizeof text - 1);
+    cr_assert_gt(n, 0);
+    text[n] = '\0';
+    snprintf(link, sizeof link, "%s/monitor.init", copy);
+    cr_assert_eq(symlink(text, link), 0);
+    cr_assert(!dying_mark_holds(copy));
+    dying_mark_clear(copy);
+    cr_assert_eq(rmdir(copy), 0);
+    snprintf(moved, sizeof moved, "%s-moved", dir);
+    cr_assert_eq(rename(dir, moved), 0);
+    cr_assert(dying_mark_holds(moved));
+    cr_assert_eq(rename(moved, dir), 0);
+}
+
+Test(dying_mark, holds_until_that_very_process_is_gone)
+{
+    char dir[] = "/tmp/holdfast-mark-XXXXXX";
+    pid_t child;
+
+    cr_assert_not_null(mkdtemp(dir));
+    cr_assert(!dying_mark_holds(dir));
+    child = fork();
+    if (child == 0) {
+        pause();
+        _exit(0);
+    }
+    cr_assert_eq(dying_mark_set(dir, child), 0);
+    cr_assert(dying_mark_holds(dir)); /* This one lives in the same namespace. */
+    expect_only_in_its_folder(dir);
+    kill(child, SIGKILL);
+    cr_assert_eq(waitid(P_PID, (id_t)child, &(siginfo_t){0}, WEXITED | WNOWAIT), 0);
+    cr_assert(!dying_mark_holds(dir)); /* Dead, though not reaped. */
+    waitpid(child, NULL, 0);
+    cr_assert(!dying_mark_holds(dir));
+    dying_mark_clear(dir);
+    cr_assert_eq(rmdir(dir), 0);
+}

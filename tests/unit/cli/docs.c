@@ -1,0 +1,90 @@
+/* The tables of docs/reference/properties.md are written from those that the command goes by: `make unit-cli
+ * ACCEPT=1` writes them anew. */
+#include <criterion/criterion.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "tests/unit/cli/docs.h"
+
+#define PAGE "docs/reference/properties.md"
+
+const char *docs_read(struct arena *a, const char *path)
+{
+    FILE *f = fopen(path, "r");
+    char *text = arena_alloc(a, 1 << 20);
+
+    cr_assert_not_null(f, "%s: the tests run in the tree's folder", path);
+    text[fread(text, 1, (1 << 20) - 1, f)] = '\0';
+    fclose(f);
+    return text;
+}
+
+const char *docs_numbers(struct arena *a, const struct property_info *info)
+{
+    static const char *const units[] = {[UNIT_NONE] = "a number",
+                                        [UNIT_MS] = "ms",
+                                        [UNIT_S] = "seconds",
+                                        [UNIT_MIN] = "minutes",
+                                        [UNIT_H] = "hours"};
+    const char *text = "", *range = "";
+
+    for (const struct measure_word *w = info->measure.words; w != NULL && w->word != NULL; w++)
+        text =
+            arena_printf(a, "%s%s%u `%s`", text, text[0] != '\0' ? ", " : "", w->number, w->word);
+    if (strcmp(property_values(a, info), measure_words(a, &info->measure, "|")) == 0)
+        return text;
+    if (info->max != UINT32_MAX)
+        range = arena_printf(a, ", %s%u to %u", info->is_signed ? "-" : "",
+                             info->is_signed ? info->max : info->min, info->max);
+    else if (info->min != 0)
+        range = arena_printf(a, ", from %u", info->min);
+    return arena_printf(a, "%s%s%s%s", text, text[0] != '\0' ? ", or " : "",
+                        units[info->measure.unit], range);
+}
+
+void docs_expect(struct arena *a, const char *path, const struct bytes *page)
+{
+    const char *text = arena_strndup(a, (const char *)page->data, page->len);
+
+    if (getenv("ACCEPT") != NULL) {
+        FILE *f = fopen(path, "w");
+        cr_assert_not_null(f);
+        cr_assert_eq(fwrite(page->data, 1, page->len, f), page->len);
+        cr_assert_eq(fclose(f), 0);
+    }
+    cr_expect_str_eq(docs_read(a, path), text, "`make unit-cli ACCEPT=1` writes %s", path);
+}
+
+static void add_table(struct arena *a, struct bytes *page, const char *noun, const char *title)
+{
+    static const char *const kinds[] = {[SETTING_SZ] = "text", [SETTING_MULTI_SZ] = "a list"};
+    struct property_info info;
+
+    bytes_printf(page, "\n## %s\n\n| property | | may be | default |\n| --- | --- | --- | --- |\n",
+                 title);
+    for (unsigned i = 0; property_at(noun, NULL, i, &info); i++) {
+        bool number = info.kind == SETTING_DWORD;
+        bytes_printf(page, "| %s | %s | %s | %s |\n", info.name, info.description,
+                     number ? docs_numbers(a, &info) : kinds[info.kind],
+                     number ? property_preset(a, &info) : "");
+    }
+}
+
+Test(docs, have_the_properties_as_they_are)
+{
+    struct bytes page = BYTES_INIT;
+    struct arena a = {0};
+    const char *old = docs_read(&a, PAGE);
+
+    cr_assert_not_null(strstr(old, "\n## "));
+    bytes_append(&page, old, (size_t)(strstr(old, "\n## ") - old));
+    add_table(&a, &page, "cluster", "Of the cluster");
+    add_table(&a, &page, "node", "Of a node");
+    add_table(&a, &page, "group", "Of a group");
+    add_table(&a, &page, "resource", "Of a resource");
+    add_table(&a, &page, "network", "Of a network");
+    docs_expect(&a, PAGE, &page);
+    bytes_release(&page);
+    arena_release(&a);
+}

@@ -1,0 +1,121 @@
+/* The lines of `cluster status` that say what needs care. */
+#include <criterion/criterion.h>
+#include <string.h>
+
+#include "base/error.h"
+#include "tests/unit/cli/fake.h"
+
+/* A node's answers to the two calls. */
+struct said {
+    const char *status, *attention;
+    uint32_t refusal; /* Of cluster.attention. */
+};
+
+static void answer_said(const struct fake_request *request, struct fake_answer *answer, void *data)
+{
+    const struct said *said = data;
+    bool is_attention = strcmp(request->method, "cluster.attention") == 0;
+
+    answer->json = is_attention ? said->attention : said->status;
+    answer->code = is_attention ? said->refusal : 0;
+    answer->message = "no";
+}
+
+static struct run status_of(struct said said, const char *option)
+{
+    struct fake *f = fake_start(answer_said, &said);
+    struct run r = RUN(f, "cluster", "status", option);
+
+    fake_stop(f);
+    cr_expect_eq(r.status, 0, "%s", r.err);
+    cr_expect_str_empty(r.err);
+    return r;
+}
+
+static const char troubled[] =
+    "{\"name\":\"c\",\"quorum\":true,\"level\":1,\"level_possible\":2,\"read_only\":\"full\","
+    "\"nodes\":[{\"name\":\"n1\",\"state\":\"Up\",\"role\":\"voter\",\"disk_low\":true,"
+    "\"drain\":\"failed\"},{\"name\":\"n2\",\"state\":\"Up\",\"role\":\"voter\","
+    "\"quarantined_until_ms\":5,\"drain\":\"in-progress\"},"
+    "{\"name\":\"n3\",\"state\":\"Down\",\"role\":\"voter\"}],"
+    "\"groups\":[{\"name\":\"a\",\"state\":\"Failed\",\"persistent\":true},"
+    "{\"name\":\"b\",\"state\":\"Offline\",\"persistent\":\"Online\","
+    "\"operation\":{\"wait_text\":\"no room\"}},"
+    "{\"name\":\"c\",\"state\":\"Offline\",\"persistent\":\"Offline\"}]}";
+
+static const char items[] =
+    "{\"items\":[{\"severity\":\"critical\",\"text\":\"one\",\"advice\":\"mend it\","
+    "\"does\":\"tries again\"},{\"severity\":\"warning\",\"text\":\"two\\u001b\",\"advice\":null},"
+    "{\"severity\":\"notice\",\"text\":\"three\"}]}";
+
+Test(warnings, the_command_prints_what_the_node_says_and_judges_nothing)
+{
+    struct run r = status_of((struct said){troubled, items, 0}, NULL);
+
+    cr_expect(strstr(r.out, "quorum yes\n! one: mend it\n  Holdfast tries again\n"
+                            "! two\xEF\xBF\xBD\n! three\n\nNODE"),
+              "%s", r.out);
+    run_release(&r);
+}
+
+Test(warnings, all_but_notices_are_urgent)
+{
+    struct run r = status_of((struct said){troubled, items, 0}, "--json");
+    json_t *j = json_loads(r.out, 0, NULL), *warnings = json_object_get(j, "warnings");
+    json_t *first = json_pack("{s:s,s:s,s:b}", "text", "one", "remedy", "mend it", "urgent", 1);
+
+    cr_assert_eq(json_array_size(warnings), 3u, "%s", r.out);
+    cr_expect(json_equal(json_array_get(warnings, 0), first), "%s", r.out);
+    cr_expect(json_is_null(json_object_get(json_array_get(warnings, 1), "remedy")));
+    cr_expect(json_is_true(json_object_get(json_array_get(warnings, 1), "urgent")));
+    cr_expect(json_is_false(json_object_get(json_array_get(warnings, 2), "urgent")));
+    json_decref(first);
+    json_decref(j);
+    run_release(&r);
+}
+
+Test(warnings, a_node_of_the_last_release_is_judged_by_its_status)
+{
+    static const char *const lines[] = {
+        "! nothing can be changed: full\n",
+        "! group a has been Failed and should be Online: `holdfast why a`\n",
+        "! group b has been Offline and should be Online: ",
+        "! group b: its operation is queued: no room: ",
+        "! node n1: its disk is full or too slow",
+        "! node n1 could not be drained: ",
+        "! node n2 is being drained\n",
+        "! node n2 is in quarantine, which ends in ",
+        "! node n3 has been Down",
+        "! 2 of 3 voters are up: one more lost and the quorum is lost: ",
+        "! functional level 1: all nodes know 2: ",
+    };
+    struct run r = status_of((struct said){troubled, NULL, ERROR_INVALID_FUNCTION}, NULL);
+
+    for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++)
+        cr_expect(strstr(r.out, lines[i]), "%s\n%s", lines[i], r.out);
+    cr_expect_null(strstr(r.out, "! group c"), "%s", r.out);
+    cr_expect_null(strstr(r.out, "there may be more"), "%s", r.out);
+    run_release(&r);
+}
+
+Test(warnings, a_lost_quorum_is_not_about_to_be_lost)
+{
+    struct run r = status_of(
+        (struct said){
+            "{\"quorum\":false,\"nodes\":[{\"state\":\"Up\",\"role\":\"voter\"},"
+            "{\"state\":\"Up\",\"role\":\"voter\"},{\"state\":\"Down\",\"role\":\"voter\"}]}",
+            NULL, ERROR_INVALID_FUNCTION},
+        "--stale");
+
+    cr_expect(strstr(r.out, "! no quorum: "), "%s", r.out);
+    cr_expect_null(strstr(r.out, "voters are up"), "%s", r.out);
+    run_release(&r);
+}
+
+Test(warnings, no_answer_does_not_pass_for_all_being_well)
+{
+    struct run r = status_of((struct said){"{\"quorum\":true}", NULL, ERROR_NOT_READY}, NULL);
+
+    cr_expect(strstr(r.out, "! the node did not say what needs care"), "%s", r.out);
+    run_release(&r);
+}

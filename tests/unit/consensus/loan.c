@@ -1,0 +1,85 @@
+/* A loan with the real raft_uv behind it. */
+#include "consensus/transport/wire1_outbound.h"
+
+#include <criterion/criterion.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/memory.h"
+
+static struct raft_io io;
+static struct loan loan;
+static unsigned answered;
+
+static int on_init(struct raft_uv_transport *t, raft_id id, const char *address)
+{
+    (void)t;
+    (void)id;
+    (void)address;
+    return 0;
+}
+
+static int on_connect(struct raft_uv_transport *t, struct raft_uv_connect *req, raft_id id,
+                      const char *address, raft_uv_connect_cb cb)
+{
+    (void)t;
+    (void)id;
+    (void)address;
+    req->cb = cb;
+    loan_ask(&loan, req);
+    return 0;
+}
+
+static void on_close(struct raft_uv_transport *t, raft_uv_transport_close_cb cb)
+{
+    loan_close(&loan);
+    cb(t);
+}
+
+static int send_detached(struct raft_io_send *req, const struct raft_message *message,
+                         raft_io_send_cb cb, void *data)
+{
+    (void)data;
+    return io.send(&io, req, message, cb);
+}
+
+static void on_sent(struct raft_io_send *req, int status)
+{
+    (void)req;
+    (void)status;
+    answered++;
+}
+
+Test(loan, raft_uv_keeps_no_message_for_a_stream_that_will_not_come)
+{
+    static const struct transport_config config = {.send_detached = send_detached};
+    struct raft_uv_transport transport = {
+        .version = 1, .init = on_init, .connect = on_connect, .close = on_close};
+    struct raft_message m = {.type = RAFT_APPEND_ENTRIES, .server_id = 2};
+    struct raft_io_send req = {.cb = on_sent};
+    uv_tcp_t *stream = xcalloc(1, sizeof *stream);
+    char dir[] = "/tmp/holdfast-loan-XXXXXX";
+    uv_loop_t loop;
+
+    cr_assert_not_null(mkdtemp(dir));
+    cr_assert_eq(uv_loop_init(&loop), 0);
+    cr_assert_eq(raft_uv_init(&io, &loop, dir, &transport), 0);
+    cr_assert_eq(io.init(&io, 1, "one:7400"), 0);
+    uv_tcp_init(&loop, stream);
+    loan = (struct loan){.config = &config, .id = 2};
+    loan_open(&loan, (uv_stream_t *)stream);
+    cr_assert(loan_send(&loan, &m, &req));
+    loan_end(&loan);
+    cr_assert(loan_is_awaited(&loan));
+    cr_assert_eq(answered, 0);
+
+    loan_disappoint(&loan);
+    cr_assert_eq(answered, 1);
+    cr_assert_not(loan_is_awaited(&loan));
+
+    io.close(&io, NULL);
+    uv_run(&loop, UV_RUN_DEFAULT);
+    raft_uv_close(&io);
+    cr_assert_eq(uv_loop_close(&loop), 0);
+    cr_assert_eq(rmdir(dir), 0);
+}

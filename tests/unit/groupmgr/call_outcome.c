@@ -1,0 +1,654 @@
+/* How calls end: groupmgr/rules/call_outcome.c. */
+#include "tests/unit/groupmgr/tree.h"
+#include "tests/unit/groupmgr/world.h"
+
+static const char *const PLOT = "A B C; db prefers A B: disk app>disk";
+
+static void report(struct world *w, const char *name, enum report_event event, uint32_t code,
+                   const char *text)
+{
+    const struct resource *r = world_resource(w, name);
+    const struct report one = {r->id, r->operation, event, code, text};
+    const struct node *owner = cluster_node(w->cluster, r->group->owner);
+
+    world_apply(w, &(struct command){.kind = COMMAND_REPORT,
+                                     .report = {.node = owner->id,
+                                                .incarnation = owner->incarnation,
+                                                .reports = {&one, 1}}});
+}
+
+static uint64_t call(struct world *w, const char *words)
+{
+    world_do(w, "%s", words);
+    cr_assert_not_null(cluster_outcome(w->cluster, w->reply.index), "%s: %u", words, w->reply.code);
+    return w->reply.index;
+}
+
+static const struct outcome *check_outcome(struct world *w, uint64_t id, const char *result,
+                                           uint32_t code)
+{
+    const struct outcome *o = cluster_outcome(w->cluster, id);
+
+    cr_assert_not_null(o);
+    check_text(outcome_result_name(o->result), result);
+    check_code(o->code, code);
+    return o;
+}
+
+static void setup_running(struct world *w, uint32_t level)
+{
+    world_setup_at_level(w, level, PLOT);
+    world_do(w, "online db on A");
+    world_run(w);
+}
+
+/* Start `app` as a service that cannot tell when it is ready. */
+static uint64_t start_unproved(struct world *w)
+{
+    uint64_t id = call(w, "online db");
+
+    world_do(w, "report disk online");
+    report(w, "app", REPORT_ONLINE, REPORT_CODE_UNPROVED, NULL);
+    return id;
+}
+
+/* Replace the state by what its snapshot holds. */
+static void reload(struct world *w)
+{
+    uint64_t digest = cluster_digest(w->cluster);
+    struct cluster *former = w->cluster;
+    struct arena a = {0};
+
+    check_code(cluster_read(tree_of_cluster(former, &a), &w->cluster), 0);
+    cr_assert_eq(cluster_digest(w->cluster), digest);
+    arena_release(&a);
+    cluster_free(former);
+}
+
+Test(call_outcome, a_call_is_done_when_its_state_is_reached_at_every_level)
+{
+    static const char *const calls[] = {"move db to B",   "restart disk", "stop app",
+                                        "bring app",      "move db",      "offline db",
+                                        "online db on A", "pause A drain"};
+
+    for (uint32_t level = LEVEL_MIN; level <= LEVEL_MAX; level++) {
+        struct world w;
+
+        setup_running(&w, level);
+        for (size_t i = 0; i < sizeof calls / sizeof calls[0]; i++) {
+            uint64_t id = call(&w, calls[i]);
+
+            check_outcome(&w, id, "open", 0);
+            world_run(&w);
+            check_outcome(&w, id, "done", 0);
+        }
+        check_outcome(&w, call(&w, "online db"), "done", 0);
+        check_code(world_do(&w, "online nothing"), ERROR_GROUP_NOT_FOUND);
+        cr_assert_null(cluster_outcome(w.cluster, w.reply.index));
+        world_teardown(&w);
+    }
+}
+
+Test(call_outcome, a_stop_that_was_cut_short_fails_the_call_at_every_level)
+{
+    static const char *const calls[] = {"offline db", "move db to B", "restart app", "stop disk",
+                                        "pause A drain"};
+
+    for (uint32_t level = LEVEL_MIN; level <= LEVEL_MAX; level++) {
+        for (size_t i = 0; i < 2 * sizeof calls / sizeof calls[0]; i++) {
+            struct world w;
+
+            setup_running(&w, level);
+            uint64_t id = call(&w, calls[i / 2]);
+            report(&w, "app", i % 2 == 0 ? REPORT_OFFLINE : REPORT_FAILED, ERROR_TIMEOUT, "killed");
+            if (i % 2 == 0)
+                check_code(world_resource(&w, "app")->status_code, level >= 4 ? ERROR_TIMEOUT : 0);
+            world_run(&w);
+            const struct outcome *o = check_outcome(&w, id, "failed", ERROR_TIMEOUT);
+            cr_assert_eq(o->fault.kind, FAULT_STOP);
+            check_text(o->fault.resource, "app");
+            check_text(o->fault.text, "killed");
+            world_teardown(&w);
+        }
+    }
+}
+
+Test(call_outcome, a_resource_that_dies_before_its_turn_fails_a_move)
+{
+    struct world w;
+
+    setup_running(&w, LEVEL_MAX);
+    uint64_t id = call(&w, "move db to B");
+    world_do(&w, "report disk failed");
+    world_run(&w);
+    check_text(world_state(&w, "db"), "Online");
+    check_outcome(&w, id, "failed", ERROR_RESOURCE_FAILED);
+    world_teardown(&w);
+}
+
+Test(call_outcome, a_termination_is_done_and_fails_the_offline_that_it_cuts_short)
+{
+    struct world w;
+
+    setup_running(&w, LEVEL_MAX);
+    uint64_t offline = call(&w, "offline db");
+    uint64_t forced = call(&w, "stop app flags 2");
+    world_do(&w, "report app offline");
+    check_outcome(&w, forced, "done", 0);
+    world_run(&w);
+    check_outcome(&w, offline, "failed", ERROR_RESOURCE_FAILED);
+    world_teardown(&w);
+}
+
+Test(call_outcome, a_lost_state_fails_the_call_and_is_shown_until_an_online_acknowledges_it)
+{
+    struct world w;
+
+    setup_running(&w, LEVEL_MAX);
+    uint64_t id = call(&w, "move db to B");
+    world_do(&w, "report app offline");
+    world_do(&w, "report disk offline");
+    world_do(&w, "report disk online");
+    report(&w, "app", REPORT_ONLINE, ERROR_FILE_NOT_FOUND, "booted");
+    cr_assert_eq(check_outcome(&w, id, "failed", ERROR_FILE_NOT_FOUND)->fault.kind,
+                 FAULT_STATE_LOST);
+    reload(&w);
+    cr_assert(resource_has_lost_state(world_resource(&w, "app")));
+    check_outcome(&w, call(&w, "bring app"), "done", 0);
+    cr_assert_not(resource_has_lost_state(world_resource(&w, "app")));
+    world_teardown(&w);
+}
+
+Test(call_outcome, a_service_that_cannot_tell_when_it_is_ready_must_stay_online)
+{
+    struct world w;
+
+    world_setup(&w, PLOT);
+    uint64_t id = start_unproved(&w);
+    cr_assert_not(resource_has_lost_state(world_resource(&w, "app")));
+    cr_assert_eq(cluster_next_deadline(w.cluster), w.now_ms + OUTCOME_START_PROOF_MS);
+    world_do(&w, "wait %d", OUTCOME_START_PROOF_MS - 1);
+    reload(&w);
+    check_outcome(&w, id, "open", 0);
+    world_do(&w, "wait 1");
+    const struct outcome *o = check_outcome(&w, id, "done", 0);
+    cr_assert_eq(o->decided_ms - o->ended_ms, (uint64_t)OUTCOME_START_PROOF_MS);
+    cr_assert_eq(cluster_next_deadline(w.cluster), UINT64_MAX);
+    world_teardown(&w);
+}
+
+Test(call_outcome, a_service_that_dies_after_a_second_fails_the_call)
+{
+    struct world w;
+
+    world_setup(&w, PLOT);
+    world_do(&w, "set app RestartAction 0");
+    uint64_t id = start_unproved(&w);
+    world_do(&w, "wait 1000");
+    report(&w, "app", REPORT_FAILED, ERROR_DISK_FULL, "no room");
+    check_text(check_outcome(&w, id, "failed", ERROR_DISK_FULL)->fault.text, "no room");
+    world_teardown(&w);
+}
+
+Test(call_outcome, a_restart_mends_a_failure_and_begins_the_proof_anew)
+{
+    struct world w;
+
+    world_setup(&w, PLOT);
+    world_do(&w, "set app RestartDelay 2500");
+    uint64_t id = start_unproved(&w);
+    world_do(&w, "wait 1000");
+    world_do(&w, "report app failed");
+    world_do(&w, "wait 2500");
+    report(&w, "app", REPORT_ONLINE, REPORT_CODE_UNPROVED, NULL);
+    world_do(&w, "wait %d", OUTCOME_START_PROOF_MS - 1);
+    check_outcome(&w, id, "open", 0);
+    world_do(&w, "wait 1");
+    cr_assert_eq(check_outcome(&w, id, "done", 0)->fault.kind, FAULT_NONE);
+    world_teardown(&w);
+}
+
+Test(call_outcome, a_failover_fails_only_a_call_that_named_the_node)
+{
+    for (int named = 0; named < 2; named++) {
+        struct world w;
+
+        world_setup(&w, PLOT);
+        uint64_t id = call(&w, named ? "online db on A" : "online db");
+        world_do(&w, "report disk cannot-here");
+        check_outcome(&w, id, "open", 0);
+        world_run(&w);
+        check_text(world_owner(&w, "db"), "B");
+        check_outcome(&w, id, named ? "failed" : "done", named ? ERROR_RESOURCE_FAILED : 0);
+        world_teardown(&w);
+    }
+}
+
+Test(call_outcome, a_move_that_is_redirected_has_failed)
+{
+    struct world w;
+
+    setup_running(&w, LEVEL_MAX);
+    uint64_t id = call(&w, "move db to B");
+    world_do(&w, "pause B");
+    world_run(&w);
+    check_outcome(&w, id, "failed", ERROR_HOST_NODE_NOT_AVAILABLE);
+    world_teardown(&w);
+}
+
+Test(call_outcome, a_stop_that_is_undone_has_failed)
+{
+    struct world w;
+
+    setup_running(&w, LEVEL_MAX);
+    uint64_t id = call(&w, "offline db");
+    report(&w, "app", REPORT_STAYS_ONLINE, ERROR_DISK_FULL, "no room");
+    cr_assert_eq(check_outcome(&w, id, "failed", ERROR_DISK_FULL)->fault.kind, FAULT_STAYED);
+    world_teardown(&w);
+}
+
+Test(call_outcome, a_cancelled_call_ends_when_it_is_undone)
+{
+    struct world w;
+
+    setup_running(&w, LEVEL_MAX);
+    uint64_t id = call(&w, "offline db");
+    world_do(&w, "cancel db");
+    check_outcome(&w, id, "open", 0);
+    world_run(&w);
+    check_outcome(&w, id, "cancelled", ERROR_CANCELLED);
+    id = call(&w, "pause A drain");
+    world_do(&w, "resume A");
+    check_outcome(&w, id, "cancelled", ERROR_CANCELLED);
+    world_teardown(&w);
+}
+
+Test(call_outcome, a_lost_owner_aborts_the_call)
+{
+    static const char *const calls[] = {"offline db", "move db to B", "pause A drain", NULL};
+
+    for (size_t i = 0; i < sizeof calls / sizeof calls[0]; i++) {
+        struct world w;
+
+        if (calls[i] != NULL)
+            setup_running(&w, LEVEL_MAX);
+        else
+            world_setup(&w, PLOT);
+        uint64_t id = calls[i] != NULL ? call(&w, calls[i]) : start_unproved(&w);
+        world_do(&w, "down A");
+        const struct outcome *o = check_outcome(&w, id, "aborted", ERROR_OPERATION_ABORTED);
+        cr_assert_eq(o->cause, CAUSE_NODE_LEASE_EXPIRED);
+        cr_assert_eq(o->owner, world_node(&w, "A")->id);
+        world_teardown(&w);
+    }
+}
+
+Test(call_outcome, an_offline_is_not_done_while_the_group_may_still_run)
+{
+    struct world w;
+    uint64_t first, last = 0;
+
+    world_setup(&w, PLOT);
+    world_do(&w, "set app TerminateBudget 5000");
+    world_do(&w, "online db");
+    world_run(&w);
+    world_do(&w, "down A");
+    first = call(&w, "offline db");
+    check_outcome(&w, first, "open", 0);
+    for (int i = 0; i < 100; i++)
+        last = call(&w, "offline db");
+    check_outcome(&w, first, "aborted", ERROR_OPERATION_ABORTED);
+    check_outcome(&w, last, "open", 0);
+    world_do(&w, "ended A 5000");
+    check_outcome(&w, last, "done", 0);
+    world_teardown(&w);
+}
+
+Test(call_outcome, a_queued_move_is_not_blamed_for_the_call_before_it)
+{
+    struct world w;
+
+    setup_running(&w, LEVEL_MAX);
+    uint64_t restart = call(&w, "restart app");
+    uint64_t move = call(&w, "move db to B flags 4");
+    report(&w, "app", REPORT_OFFLINE, ERROR_TIMEOUT, "killed");
+    world_run(&w);
+    check_outcome(&w, restart, "failed", ERROR_TIMEOUT);
+    check_outcome(&w, move, "done", 0);
+    world_teardown(&w);
+}
+
+Test(call_outcome, the_oldest_outcome_is_dropped)
+{
+    struct world w;
+
+    setup_running(&w, LEVEL_MAX);
+    uint64_t first = call(&w, "online db");
+    for (int i = 1; i < OUTCOMES_KEPT; i++)
+        call(&w, "online db");
+    reload(&w);
+    check_outcome(&w, first, "done", 0);
+    call(&w, "online db");
+    cr_assert_null(cluster_outcome(w.cluster, first));
+    check_outcome(&w, first + 1, "done", 0);
+    world_teardown(&w);
+}
+
+Test(call_outcome, replicas_are_equal_after_the_level_is_raised_whatever_outcomes_they_knew)
+{
+    struct world worlds[2];
+
+    for (int i = 0; i < 2; i++) {
+        setup_running(&worlds[i], 3);
+        call(&worlds[i], "offline db");
+        if (i == 1)
+            reload(&worlds[i]);
+        check_code(world_apply(&worlds[i], &(struct command){.kind = COMMAND_CLUSTER_LEVEL}), 0);
+        world_run(&worlds[i]);
+    }
+    cr_assert_eq(cluster_digest(worlds[0].cluster), cluster_digest(worlds[1].cluster));
+    world_teardown(&worlds[0]);
+    world_teardown(&worlds[1]);
+}
+
+Test(call_outcome, an_outcome_outlasts_the_raising_of_the_level)
+{
+    struct world w;
+
+    setup_running(&w, 3);
+    uint64_t decided = call(&w, "online db"), open = call(&w, "offline db");
+    report(&w, "app", REPORT_OFFLINE, ERROR_TIMEOUT, "killed");
+    check_code(world_apply(&w, &(struct command){.kind = COMMAND_CLUSTER_LEVEL}), 0);
+    world_run(&w);
+    check_outcome(&w, decided, "done", 0);
+    check_outcome(&w, open, "failed", ERROR_TIMEOUT);
+    reload(&w);
+    world_teardown(&w);
+}
+
+Test(call_outcome, outcomes_of_a_lower_level_do_not_affect_later_ones)
+{
+    struct world worlds[2];
+
+    for (int i = 0; i < 2; i++) {
+        world_setup_at_level(&worlds[i], 3, PLOT);
+        start_unproved(&worlds[i]);
+        if (i == 1)
+            reload(&worlds[i]);
+        check_code(world_apply(&worlds[i], &(struct command){.kind = COMMAND_CLUSTER_LEVEL}), 0);
+    }
+    for (int step = 0; step < OUTCOMES_KEPT + 10; step++) {
+        for (int i = 0; i < 2; i++)
+            world_do(&worlds[i], step == 5 ? "wait 5000" : "online db");
+        cr_assert_eq(cluster_digest(worlds[0].cluster), cluster_digest(worlds[1].cluster));
+    }
+    world_teardown(&worlds[0]);
+    world_teardown(&worlds[1]);
+}
+
+Test(call_outcome, the_last_stop_before_the_owner_changes_counts)
+{
+    static const char *const calls[] = {"move db to B", "online db on B", "pause A drain"};
+
+    for (size_t i = 0; i < 2 * sizeof calls / sizeof calls[0]; i++) {
+        struct world w;
+
+        setup_running(&w, LEVEL_MAX);
+        uint64_t id = call(&w, calls[i / 2]);
+        world_do(&w, "report app offline");
+        report(&w, "disk", i % 2 == 0 ? REPORT_OFFLINE : REPORT_FAILED, ERROR_TIMEOUT, "killed");
+        world_run(&w);
+        cr_expect_eq(cluster_outcome(w.cluster, id)->code, ERROR_TIMEOUT, "case %zu", i);
+        world_teardown(&w);
+    }
+}
+
+Test(call_outcome, a_following_operation_does_not_make_a_missed_call_done)
+{
+    static const char *const cases[][2] = {{"bring app", "report disk failed"},
+                                           {"online db", "stop app flags 2"}};
+
+    for (size_t i = 0; i < 2 * sizeof cases / sizeof cases[0]; i++) {
+        struct world w;
+
+        world_setup(&w, "A B; db prefers A: disk app>disk ip");
+        world_do(&w, "set disk RestartAction 0");
+        world_do(&w, "bring ip");
+        world_run(&w);
+        uint64_t id = call(&w, cases[i / 2][0]);
+        call(&w, i % 2 == 0 ? "pause A drain" : "move db to B flags 4");
+        world_do(&w, "%s", cases[i / 2][1]);
+        world_run(&w);
+        cr_expect_eq(cluster_outcome(w.cluster, id)->result, OUTCOME_FAILED, "case %zu", i);
+        world_teardown(&w);
+    }
+}
+
+Test(call_outcome, a_following_operation_does_not_fail_a_call_that_has_succeeded)
+{
+    static const char *const calls[] = {"online db", "bring app"};
+
+    for (size_t i = 0; i < 2 * sizeof calls / sizeof calls[0]; i++) {
+        struct world w;
+
+        world_setup(&w, PLOT);
+        uint64_t id = call(&w, calls[i / 2]);
+        call(&w, "move db to C flags 4");
+        if (i % 2 == 1)
+            world_do(&w, "report disk cannot-here");
+        world_run(&w);
+        cr_expect_eq(cluster_outcome(w.cluster, id)->result, OUTCOME_DONE, "case %zu", i);
+        world_teardown(&w);
+    }
+}
+
+Test(call_outcome, a_move_that_only_waits_does_not_end_the_proof)
+{
+    struct world w;
+
+    world_setup(&w, PLOT);
+    world_do(&w, "set app RestartAction 0");
+    uint64_t id = start_unproved(&w);
+    world_do(&w, "report disk locked");
+    call(&w, "move db to B flags 4");
+    world_do(&w, "report app failed");
+    check_outcome(&w, id, "failed", ERROR_RESOURCE_FAILED);
+    world_teardown(&w);
+}
+
+Test(call_outcome, a_second_online_waits_for_the_proof_of_the_first)
+{
+    struct world w;
+
+    world_setup(&w, PLOT);
+    world_do(&w, "set app RestartAction 0");
+    start_unproved(&w);
+    uint64_t id = call(&w, "online db");
+    world_do(&w, "report app failed");
+    check_outcome(&w, id, "failed", ERROR_RESOURCE_FAILED);
+    world_teardown(&w);
+}
+
+Test(call_outcome, a_resource_that_is_added_meanwhile_does_not_fail_an_online)
+{
+    struct world w;
+
+    world_setup(&w, "A B; db prefers A: disk app>disk; spare prefers A: old");
+    uint64_t id = call(&w, "online db");
+    check_code(world_do(&w, "add new to db"), 0);
+    world_do(&w, "report disk online");
+    report(&w, "app", REPORT_ONLINE, REPORT_CODE_UNPROVED, NULL);
+    check_code(world_do(&w, "regroup old to db"), 0);
+    world_do(&w, "wait %d", OUTCOME_START_PROOF_MS);
+    check_outcome(&w, id, "done", 0);
+    world_teardown(&w);
+}
+
+Test(call_outcome, a_restart_fails_if_a_dependent_does_not_come_back)
+{
+    for (int dies_later = 0; dies_later < 2; dies_later++) {
+        struct world w;
+
+        setup_running(&w, LEVEL_MAX);
+        world_do(&w, "set app RestartAction 0");
+        uint64_t id = call(&w, "restart disk");
+        for (int i = 0; i < 3; i++)
+            world_step(&w);
+        if (dies_later)
+            report(&w, "app", REPORT_ONLINE, REPORT_CODE_UNPROVED, NULL);
+        world_do(&w, "report app failed");
+        world_do(&w, "wait %d", OUTCOME_START_PROOF_MS);
+        check_text(check_outcome(&w, id, "failed", ERROR_RESOURCE_FAILED)->fault.resource, "app");
+        world_teardown(&w);
+    }
+}
+
+Test(call_outcome, a_drain_is_decided_when_a_client_has_moved_its_group_on)
+{
+    struct world w;
+
+    setup_running(&w, LEVEL_MAX);
+    uint64_t id = call(&w, "pause A drain");
+    world_do(&w, "report app offline");
+    world_do(&w, "report disk offline");
+    call(&w, "move db to C flags 4");
+    world_do(&w, "set disk RestartAction 0");
+    world_do(&w, "report disk failed");
+    world_run(&w);
+    check_outcome(&w, id, "done", 0);
+    world_teardown(&w);
+}
+
+static uint64_t call_instructed(struct world *w, struct command cmd)
+{
+    cmd.operate.instructions = (struct instructions){(const uint8_t *)"save", 4};
+    world_apply(w, &cmd);
+    return w->reply.index;
+}
+
+Test(call_outcome, a_queued_move_is_aborted_if_the_group_has_left_without_its_instruction)
+{
+    static const char *const others[] = {"leaving A", "pause A drain", "report app failed"};
+
+    for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
+        struct world w;
+
+        setup_running(&w, LEVEL_MAX);
+        world_do(&w, "set app RestartThreshold 0");
+        world_do(&w, "report disk locked");
+        uint64_t id =
+            call_instructed(&w, (struct command){.kind = COMMAND_GROUP_MOVE,
+                                                 .name = "db",
+                                                 .operate.flags = GROUP_MOVE_QUEUE_ENABLED});
+        world_do(&w, "%s", others[i]);
+        world_run(&w);
+        check_text(world_owner(&w, "db"), "B");
+        check_outcome(&w, id, "aborted", ERROR_OPERATION_ABORTED);
+        world_teardown(&w);
+    }
+}
+
+/* Have an offline of `disk` accepted, and let the unrelated `ip` fail before its turn has come. */
+static uint64_t stop_beside_failure(struct world *w, uint32_t level, int restarts)
+{
+    world_setup_at_level(w, level, "A B; db prefers A: disk app>disk ip web>ip");
+    world_do(w, "set ip RestartThreshold %d", restarts);
+    world_do(w, "online db");
+    world_run(w);
+    uint64_t id =
+        call_instructed(w, (struct command){.kind = COMMAND_RESOURCE_OFFLINE, .name = "disk"});
+    world_do(w, "report ip failed");
+    world_do(w, "report app offline");
+    return id;
+}
+
+Test(call_outcome, a_stop_still_counts_after_a_failover_has_taken_it_over)
+{
+    for (uint32_t code = 0; code < 2; code++) {
+        struct world w;
+        uint64_t id = stop_beside_failure(&w, LEVEL_MAX, 0);
+
+        reload(&w);
+        report(&w, "disk", REPORT_OFFLINE, code, NULL);
+        world_run(&w);
+        check_outcome(&w, id, code != 0 ? "failed" : "done", code);
+        world_teardown(&w);
+    }
+}
+
+Test(call_outcome, a_failover_that_drops_the_instruction_fails_the_call)
+{
+    struct world w;
+    uint64_t id = stop_beside_failure(&w, 3, 0);
+
+    world_run(&w);
+    check_outcome(&w, id, "failed", ERROR_OPERATION_ABORTED);
+    world_teardown(&w);
+}
+
+Test(call_outcome, the_stop_of_an_unrelated_resource_does_not_count)
+{
+    struct world w;
+    uint64_t id = stop_beside_failure(&w, LEVEL_MAX, 1);
+
+    report(&w, "web", REPORT_OFFLINE, ERROR_TIMEOUT, "killed");
+    world_run(&w);
+    check_outcome(&w, id, "done", 0);
+    world_teardown(&w);
+}
+
+Test(call_outcome, an_offline_waits_for_the_budget_after_a_recovery)
+{
+    struct world w;
+
+    world_setup(&w, PLOT);
+    world_do(&w, "set app TerminateBudget 5000");
+    world_do(&w, "online db");
+    world_run(&w);
+    world_do(&w, "recover A");
+    uint64_t id = call(&w, "stop app");
+    check_outcome(&w, id, "open", 0);
+    world_do(&w, "ended A 5000");
+    check_outcome(&w, id, "done", 0);
+    world_teardown(&w);
+}
+
+Test(call_outcome, a_repeated_drain_waits_for_the_moves_of_the_first)
+{
+    struct world w;
+
+    setup_running(&w, LEVEL_MAX);
+    call(&w, "pause A drain");
+    world_do(&w, "report app offline");
+    world_do(&w, "report disk offline");
+    uint64_t id = call(&w, "pause A drain");
+    check_outcome(&w, id, "open", 0);
+    world_run(&w);
+    check_outcome(&w, id, "done", 0);
+    world_teardown(&w);
+}
+
+Test(call_outcome, a_process_on_a_node_of_an_older_release_must_stay_online_too)
+{
+    const struct command up = {.kind = COMMAND_NODE_UP,
+                               .name = "old",
+                               .node_up = {.node = 2, .levels.max = 3, .disk = "old"}};
+    const struct command create = {.kind = COMMAND_RESOURCE_CREATE,
+                                   .name = "app",
+                                   .settings = {.group = "db", .type = "Generic Application"}};
+    struct world w;
+
+    world_setup_at_level(&w, 3, "A; db");
+    check_code(world_apply(&w, &up), 0);
+    check_code(world_apply(&w, &create), 0);
+    uint64_t id = call(&w, "online db on old");
+    world_do(&w, "report app online");
+    check_outcome(&w, id, "open", 0);
+    world_do(&w, "wait %d", OUTCOME_START_PROOF_MS);
+    check_outcome(&w, id, "done", 0);
+    world_do(&w, "set app ReadyCommand true");
+    id = call(&w, "restart app");
+    world_run(&w);
+    check_outcome(&w, id, "done", 0);
+    world_teardown(&w);
+}

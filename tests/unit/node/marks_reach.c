@@ -1,0 +1,61 @@
+/* Whom a node tells how far its log reaches. */
+#include <criterion/criterion.h>
+
+#include "node/membership/rollback_private.h"
+
+enum { VOTERS = 7, STANDBYS = 56 };
+
+static struct marks m;
+
+static void setup(void)
+{
+    m = (struct marks){.other_count = VOTERS + STANDBYS, .reach = {.term = 1, .index = 1}};
+    for (unsigned i = 0; i < m.other_count; i++)
+        m.others[i] = (struct other){.server = true, .voter = i < VOTERS, .keeps = true};
+}
+
+/* Tell the chosen nodes, except `unreachable`, and return how many were chosen. */
+static unsigned tell(const struct other *unreachable)
+{
+    struct other *hearers[OTHERS_MAX];
+    unsigned count = marks_choose_hearers(&m, hearers);
+
+    for (unsigned i = 0; i < count; i++)
+        if (hearers[i] != unreachable)
+            hearers[i]->told = m.reach;
+    return count;
+}
+
+TestSuite(marks_reach, .init = setup);
+
+Test(marks_reach, a_voter_tells_all_nodes_at_once_and_only_once)
+{
+    m.self_votes = true;
+    cr_assert_eq(tell(NULL), VOTERS + STANDBYS);
+    cr_assert_eq(tell(NULL), 0);
+}
+
+Test(marks_reach, a_standby_tells_the_voters_each_time_and_the_standbys_in_turn)
+{
+    const struct other *unreachable = &m.others[VOTERS];
+
+    for (unsigned round = 0; round < STANDBYS; round++) {
+        m.reach.index++;
+        cr_assert_eq(tell(unreachable), VOTERS + 1);
+        for (unsigned i = 0; i < VOTERS; i++)
+            cr_assert_eq(m.others[i].told.index, m.reach.index);
+    }
+    for (unsigned i = VOTERS + 1; i < m.other_count; i++)
+        cr_assert_neq(m.others[i].told.index, 0);
+}
+
+Test(marks_reach, a_standby_that_gets_a_vote_is_told_at_once)
+{
+    struct other *last = &m.others[m.other_count - 1];
+
+    tell(NULL);
+    cr_assert_eq(last->told.index, 0);
+    last->voter = true;
+    tell(NULL);
+    cr_assert_eq(last->told.index, m.reach.index);
+}

@@ -1,0 +1,44 @@
+#include <criterion/criterion.h>
+#include <stdlib.h>
+
+#include "node/membership/rejoin_advice.h"
+
+static void expect(char *(*tell)(const char *, const struct config *), const char *path,
+                   const char *message, const char *expected)
+{
+    struct config config = {.path = (char *)(uintptr_t)path, .node = "n2"};
+    char *text = tell(message, &config);
+
+    cr_expect_str_eq(text, expected);
+    free(text);
+}
+
+Test(remedy, works_as_typed_wherever_the_file_is)
+{
+    const char *message = "evicted: `holdfast node join --replace`, then look";
+
+    expect(remedy_here, "/etc/holdfast/holdfast.conf", message, message);
+    expect(remedy_here, "/srv/n1.conf", message,
+           "evicted: `holdfast node join --replace --config /srv/n1.conf`, then look");
+    expect(remedy_here, "/srv/my node's.conf", message,
+           "evicted: `holdfast node join --replace --config '/srv/my node'\\''s.conf'`, then look");
+    expect(remedy_here, "/srv/n1.conf", "the disk is full", "the disk is full");
+    expect(remedy_here, "/srv/n1.conf",
+           "lost: `holdfast node join --replace HOST`, or `holdfast cluster create`",
+           "lost: `holdfast node join --replace --config /srv/n1.conf HOST`, or "
+           "`holdfast cluster create --config /srv/n1.conf`");
+    expect(remedy_here, "/run/holdfast/holdfast.conf", message,
+           "evicted: `scripts/compose run --rm --no-deps n2 holdfast node join --replace`, then "
+           "look");
+}
+
+Test(remedy, is_told_once_for_lost_data)
+{
+    expect(remedy_for_lost_data, "/n.conf", "x is damaged",
+           "x is damaged. The other nodes have the data: bring this node back empty with "
+           "`holdfast node join --replace --config /n.conf`");
+    expect(remedy_for_lost_data, "/n.conf", "gone: `holdfast node join --replace`",
+           "gone: `holdfast node join --replace --config /n.conf`");
+    expect(remedy_for_lost_data, "/n.conf", "another disk: `holdfast node join n1:7400`",
+           "another disk: `holdfast node join n1:7400`");
+}

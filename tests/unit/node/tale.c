@@ -1,0 +1,34 @@
+#include "tests/unit/node/tale.h"
+
+void tale_setup(struct tale *t, unsigned groups)
+{
+    *t = (struct tale){.chronicle = chronicle_new()};
+    care_setup(&t->care);
+    for (unsigned i = 0; i < groups; i++)
+        care_group(&t->care, arena_printf(&t->arena, "g%u", i), NULL, 0);
+    chronicle_on_snapshot(t->chronicle, t->care.cluster);
+}
+
+void tale_teardown(struct tale *t)
+{
+    chronicle_free(t->chronicle);
+    arena_release(&t->arena);
+    care_teardown(&t->care);
+}
+
+void tale_see(struct tale *t)
+{
+    chronicle_on_command(t->chronicle, t->care.cluster, &(struct command){.kind = COMMAND_TICK});
+}
+
+void tale_lose(struct tale *t, uint32_t id)
+{
+    care_apply(&t->care,
+               &(struct command){.kind = COMMAND_NODE_DOWN,
+                                 .node_down = {.node = id,
+                                               .incarnation = care_node(&t->care, id)->incarnation,
+                                               .renewed_seq = UINT64_MAX,
+                                               .silent_ms = 2000,
+                                               .cause = CAUSE_NODE_LEASE_EXPIRED}});
+    tale_see(t);
+}

@@ -1,0 +1,92 @@
+/* Programs that a driver runs. The test's process is the driver. */
+#include <criterion/criterion.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "resources/driver/program.h"
+#include "tests/unit/resources/world.h"
+
+static struct arena arena;
+
+static void log_to_a_file(void)
+{
+    char path[] = "/tmp/holdfast-program-XXXXXX";
+    int fd = mkostemp(path, O_APPEND);
+
+    unlink(path);
+    dup2(fd, STDOUT_FILENO);
+    dup2(fd, STDERR_FILENO);
+}
+
+static void release(void)
+{
+    arena_release(&arena);
+}
+
+TestSuite(program, .init = log_to_a_file, .fini = release, .timeout = 120);
+
+static const char *run(const char *line, uint32_t limit_ms, struct program_result *ret)
+{
+    program_run(&(struct program){.argv = (const char *const[]){"sh", "-c", line, NULL},
+                                  .environment = (const char *const[]){"WORD=given", NULL},
+                                  .limit_ms = limit_ms},
+                ret);
+    return program_describe(ret, &arena);
+}
+
+Test(program, tells_its_status_and_only_its_own_last_lines)
+{
+    struct program_result r;
+
+    cr_expect_str_eq(run("echo why: first; echo why: $WORD; echo last; echo; exit 3", 60000, &r),
+                     "exited with status 3");
+    cr_expect_str_eq(program_last_line(&r, "why: ", &arena), "given");
+    cr_expect_str_eq(program_last_line(&r, "", &arena), "last");
+    cr_expect_str_eq(run("kill -9 $$", 60000, &r), "was killed by signal 9");
+    cr_expect_eq(r.status, -1);
+    cr_expect_str_eq(r.tail, "");
+}
+
+Test(program, keeps_the_end_of_much_output)
+{
+    struct program_result r;
+
+    run("seq 10000", 60000, &r);
+    cr_expect_eq(strlen(r.tail), PROGRAM_TAIL_BYTES - 1);
+    cr_expect_str_eq(program_last_line(&r, "", &arena), "10000");
+}
+
+Test(program, that_cannot_be_run_has_no_status)
+{
+    struct program_result r;
+
+    program_run(
+        &(struct program){.argv = (const char *const[]){"/no/such", NULL}, .limit_ms = 60000}, &r);
+    cr_expect(r.error == ENOENT && r.status == -1);
+    run("exit 127", 60000, &r);
+    cr_expect(r.error == 0 && r.status == 127);
+}
+
+Test(program, leaves_its_daemon_running)
+{
+    struct program_result r;
+
+    cr_assert_str_eq(run("sleep 1000 & echo $!", 60000, &r), "exited with status 0");
+    cr_assert_gt(atoi(r.tail), 1);
+    cr_expect(process_lives(atoi(r.tail)));
+    kill(atoi(r.tail), SIGKILL);
+}
+
+Test(program, is_killed_with_its_children_at_its_limit)
+{
+    struct program_result r = {0};
+
+    /* On a busy machine the shell may not get as far as its child. */
+    for (uint32_t limit_ms = 100; atoi(r.tail) == 0; limit_ms *= 2)
+        cr_assert_str_eq(run("sleep 1000 & echo $!; wait", limit_ms, &r), "did not end in time");
+    while (process_lives(atoi(r.tail)))
+        usleep(1000);
+}
