@@ -730,7 +730,7 @@ SIM_PRODUCT := $(filter-out base/clock.c base/memory.c base/format/json_read.c b
     resources/types/vm/given.c resources/types/vm/type.c
 SIM_OBJECTS := $(patsubst %.c,$(BUILD)/sim/%.o,$(SIM_PRODUCT)) \
     $(patsubst %.c,$(BUILD)/%.o,$(wildcard tests/sim/*.c))
-SIM_WRAPPED := relay_serve_propose pulse_on_renewal marks_on_reached \
+SIM_WRAPPED := relay_serve_propose pulse_on_renewal rollback_on_reached \
     cluster_apply consensus_open guard_open guard_close guard_keep_files transport_open transport_send lease_set data_dir_condemn
 # Limits that a real cluster reaches after minutes, or with thousands of clients.
 SIM_NAMES := $(BUILD)/sim/include/groupmgr/names.h

@@ -1,12 +1,12 @@
 #include "base/counters.h"
 
-void tally_add(struct tally *t, uint32_t key)
+void counters_add(struct counters *t, uint32_t key)
 {
     unsigned at = 0;
 
     while (at < t->used && t->keys[at] != key)
         at++;
-    if (at == TALLY_KEYS_MAX) {
+    if (at == COUNTERS_KEYS_MAX) {
         t->others++;
         return;
     }
@@ -15,8 +15,8 @@ void tally_add(struct tally *t, uint32_t key)
     t->counts[at]++;
 }
 
-void tally_write(const struct tally *t, void (*write_key)(uint32_t key, struct sink *s),
-                 struct sink *s)
+void counters_write(const struct counters *t, void (*write_key)(uint32_t key, struct sink *s),
+                    struct sink *s)
 {
     sink_map(s, t->used + (t->others != 0));
     for (unsigned i = 0; i < t->used; i++) {

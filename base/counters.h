@@ -7,18 +7,18 @@
 
 #include "base/value.h"
 
-enum { TALLY_KEYS_MAX = 12 };
+enum { COUNTERS_KEYS_MAX = 12 };
 
 /* A zeroed struct is empty. */
-struct tally {
+struct counters {
     unsigned used;
-    uint32_t keys[TALLY_KEYS_MAX];
-    uint64_t counts[TALLY_KEYS_MAX], others;
+    uint32_t keys[COUNTERS_KEYS_MAX];
+    uint64_t counts[COUNTERS_KEYS_MAX], others;
 };
 
-void tally_add(struct tally *t, uint32_t key);
+void counters_add(struct counters *t, uint32_t key);
 /* Write a map from keys to counts, with "other" for the keys that found no place. */
-void tally_write(const struct tally *t, void (*write_key)(uint32_t key, struct sink *s),
-                 struct sink *s);
+void counters_write(const struct counters *t, void (*write_key)(uint32_t key, struct sink *s),
+                    struct sink *s);
 
 #endif

@@ -5,12 +5,12 @@
 
 #include "base/memory.h"
 
-bool backlog_is_empty(const struct backlog *b)
+bool apply_queue_is_empty(const struct apply_queue *b)
 {
     return b->first == b->count;
 }
 
-void backlog_add(struct backlog *b, const struct late_entry *e)
+void apply_queue_add(struct apply_queue *b, const struct late_entry *e)
 {
     if (b->count == b->size) {
         b->size = b->size == 0 ? 256 : 2 * b->size;
@@ -19,18 +19,18 @@ void backlog_add(struct backlog *b, const struct late_entry *e)
     b->entries[b->count++] = *e;
 }
 
-struct late_entry backlog_take(struct backlog *b)
+struct late_entry apply_queue_take(struct apply_queue *b)
 {
-    assert(!backlog_is_empty(b));
+    assert(!apply_queue_is_empty(b));
     struct late_entry e = b->entries[b->first++];
 
-    if (backlog_is_empty(b))
-        backlog_clear(b);
+    if (apply_queue_is_empty(b))
+        apply_queue_clear(b);
     return e;
 }
 
-void backlog_clear(struct backlog *b)
+void apply_queue_clear(struct apply_queue *b)
 {
     free(b->entries);
-    *b = (struct backlog){0};
+    *b = (struct apply_queue){0};
 }

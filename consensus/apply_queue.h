@@ -29,16 +29,16 @@ struct late_entry {
     uint64_t arrived_ms;
 };
 
-struct backlog {
+struct apply_queue {
     struct late_entry *entries; /* From `first` on. Owned. */
     size_t first, count, size;
 };
 
-bool backlog_is_empty(const struct backlog *b);
-void backlog_add(struct backlog *b, const struct late_entry *e);
+bool apply_queue_is_empty(const struct apply_queue *b);
+void apply_queue_add(struct apply_queue *b, const struct late_entry *e);
 /* Take the entry that has waited longest; there must be one. */
-struct late_entry backlog_take(struct backlog *b);
+struct late_entry apply_queue_take(struct apply_queue *b);
 /* Forget all. */
-void backlog_clear(struct backlog *b);
+void apply_queue_clear(struct apply_queue *b);
 
 #endif

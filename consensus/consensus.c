@@ -107,7 +107,7 @@ static void on_turn_end(uv_check_t *handle)
     if (c->closing) /* A callback may have closed it. */
         return;
     transport_on_turn(c->transport);
-    if (guard_is_behind(c->guard) || !backlog_is_empty(&c->backlog))
+    if (guard_is_behind(c->guard) || !apply_queue_is_empty(&c->backlog))
         uv_idle_start(&c->hurry, consensus_on_hurry);
     else if (c->gathering == NULL)
         uv_idle_stop(&c->hurry);
@@ -285,13 +285,13 @@ failed:
 
 static void start_turns(struct consensus *c)
 {
-    uv_check_init(c->loop, &c->turn_end);
+    uv_check_init(c->loop, &c->memory_slot_end);
     uv_idle_init(c->loop, &c->hurry);
-    c->turn_end.data = c;
+    c->memory_slot_end.data = c;
     c->hurry.data = c;
     c->handles_open += 2;
     c->nudge = nudge_open(c->loop, &c->raft, c->guard);
-    uv_check_start(&c->turn_end, on_turn_end);
+    uv_check_start(&c->memory_slot_end, on_turn_end);
     uv_idle_start(&c->hurry, consensus_on_hurry); /* A lone voter may have a backlog already. */
 }
 
@@ -370,7 +370,7 @@ static void maybe_closed(struct consensus *c)
     assert(c->waiting == 0);
     if (c->read != NULL)
         c->callbacks.discard(c->read);
-    forked_free(c->forked);
+    fork_snapshot_free(c->forked);
     raft_uv_close(&c->io);
     guard_close(c->guard);
     transport_free(c->transport);
@@ -432,13 +432,13 @@ void consensus_close(struct consensus *c, void (*done)(void *data), void *data)
     proposals_flush(c); /* Refuses what is still queued. */
     c->closed = done;
     c->closed_data = data;
-    backlog_clear(&c->backlog);
+    apply_queue_clear(&c->backlog);
     proposals_tell_refused(c);
     c->raft.data = c;
     image_cancel(c);
     c->handles_open += 2; /* For raft and the nudge. */
     nudge_close(c->nudge, part_closed, c);
-    uv_close((uv_handle_t *)&c->turn_end, handle_closed);
+    uv_close((uv_handle_t *)&c->memory_slot_end, handle_closed);
     uv_close((uv_handle_t *)&c->hurry, handle_closed);
     raft_close(&c->raft, raft_closed);
 }
@@ -453,12 +453,12 @@ bool consensus_is_leader(const struct consensus *c)
 bool consensus_is_settled(const struct consensus *c)
 {
     return consensus_is_leader(c) && c->settled_term == raft_current_term(&c->raft) &&
-           backlog_is_empty(&c->backlog);
+           apply_queue_is_empty(&c->backlog);
 }
 
 bool consensus_is_catching_up(const struct consensus *c)
 {
-    return !backlog_is_empty(&c->backlog);
+    return !apply_queue_is_empty(&c->backlog);
 }
 
 uint32_t consensus_leader(const struct consensus *c)

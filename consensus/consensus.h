@@ -104,9 +104,10 @@ struct consensus_callbacks {
     /* Reports how far the log of server `id` reaches. The server is this node or one of its
      * followers: see guard_on_reach(). May be NULL. */
     void (*reached)(uint32_t id, uint64_t term, uint64_t index, void *data);
-    /* mark(): the present mark of this node's data folder (node/membership/rollback.h). refuse_mark(): why a node
-     * with `mark` must not take part, or NULL. Marks are exchanged on every connection, beside
-     * `disk`; for a node that sends none, refuse_mark() is not called. Both may be NULL. */
+    /* mark(): the present mark of this node's data folder (node/membership/rollback.h).
+     * refuse_mark(): why a node with `mark` must not take part, or NULL. Marks are exchanged on
+     * every connection, beside `disk`; for a node that sends none, refuse_mark() is not called.
+     * Both may be NULL. */
     const char *(*mark)(void *data);
     const char *(*refuse_mark)(uint32_t id, const char *mark, void *data);
     /* key_for(): the key to dial node `id` with, borrowed; NULL: dial plain. vouchers(): what leads

@@ -57,13 +57,13 @@ struct consensus {
     size_t image_bytes;        /* Size of the last snapshot, taken or restored; 0: none. */
     bool measuring;            /* A snapshot is wanted to measure the state. */
     bool preparing, prepared;  /* Memory for the child that writes the next snapshot. */
-    struct forked *forked;     /* The memory that was prepared; NULL: none was free. */
+    struct fork_snapshot *forked; /* The memory that was prepared; NULL: none was free. */
     struct image_take *taking; /* Snapshot that is being written; NULL: none. */
     const void *read_from;     /* Start of the snapshot that `read` was made from; NULL. */
     void *read;                /* For callbacks.replace(); NULL: none. */
     uint64_t read_position;
 
-    struct backlog backlog;
+    struct apply_queue backlog;
     size_t turn_bytes;      /* Bytes applied in this turn. */
     uint64_t position;      /* Entries applied. */
     uint64_t arrived_ms;    /* When the entry that is being applied came to the log. */
@@ -80,7 +80,7 @@ struct consensus {
     unsigned waiting;      /* Requests not finished. */
     struct batch *refused; /* Not proposed; their callers are told at the end of the turn. */
 
-    uv_check_t turn_end;
+    uv_check_t memory_slot_end;
     uv_idle_t hurry; /* Keeps poll from sleeping while there is a batch or a backlog. */
     struct raft_transfer *transfer;
     struct raft_change *change; /* Change of the configuration that was begun here; NULL: none. */

@@ -132,7 +132,7 @@ int snapshot_take(struct raft_fsm *fsm, struct raft_buffer *bufs[], unsigned *n_
     struct consensus *c = fsm->data;
     struct bytes image = BYTES_INIT;
 
-    if (!backlog_is_empty(&c->backlog) || !snapshot_disk_answers(c)) {
+    if (!apply_queue_is_empty(&c->backlog) || !snapshot_disk_answers(c)) {
         put_off(c, BACKLOG_MS);
         return RAFT_BUSY;
     }

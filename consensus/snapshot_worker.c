@@ -33,14 +33,14 @@ bool image_is_large(const struct consensus *c)
 struct image_prepare {
     uv_work_t work;
     struct consensus *consensus;
-    struct forked *forked;
+    struct fork_snapshot *forked;
 };
 
 static void prepare(uv_work_t *work)
 {
     struct image_prepare *p = work->data;
 
-    p->forked = forked_prepare(2 * HEAP_BYTES_MAX);
+    p->forked = fork_snapshot_prepare(2 * HEAP_BYTES_MAX);
 }
 
 static void prepared(uv_work_t *work, int status)
@@ -75,7 +75,7 @@ bool image_is_prepared(struct consensus *c)
 struct image_take {
     uv_work_t work;
     struct consensus *consensus;
-    struct forked *forked;
+    struct fork_snapshot *forked;
     uint64_t position;
     uint64_t applied; /* Bytes of the log applied since the last snapshot. */
     const uint8_t *data;
@@ -92,14 +92,14 @@ static void take_wait(uv_work_t *work)
 {
     struct image_take *t = work->data;
 
-    t->complete = forked_wait(t->forked, &t->data, &t->len);
+    t->complete = fork_snapshot_wait(t->forked, &t->data, &t->len);
 }
 
 static void take_free(uv_work_t *work)
 {
     struct image_take *t = work->data;
 
-    forked_free(t->forked);
+    fork_snapshot_free(t->forked);
 }
 
 static void take_freed(uv_work_t *work, int status)
@@ -153,15 +153,15 @@ static void take_done(uv_work_t *work, int status)
 
 bool image_take(struct consensus *c)
 {
-    struct forked *forked = c->forked;
+    struct fork_snapshot *forked = c->forked;
 
     assert(c->prepared);
     c->prepared = false;
     c->forked = NULL;
     if (c->callbacks.forking != NULL)
         c->callbacks.forking(c->data);
-    if (!forked_begin(forked, write_image, c)) {
-        forked_free(forked);
+    if (!fork_snapshot_begin(forked, write_image, c)) {
+        fork_snapshot_free(forked);
         return false;
     }
     struct image_take *t = xcalloc(1, sizeof *t);
@@ -179,7 +179,7 @@ bool image_take(struct consensus *c)
 void image_cancel(struct consensus *c)
 {
     if (c->taking != NULL)
-        forked_cancel(c->taking->forked);
+        fork_snapshot_cancel(c->taking->forked);
 }
 
 /* ------------------------------------------------------------------------- sent */
@@ -263,7 +263,7 @@ bool image_installing(const struct raft_buffer *image, void *consensus)
 {
     struct consensus *c = consensus;
 
-    backlog_clear(&c->backlog); /* Borrows from the log that raft has just freed. */
+    apply_queue_clear(&c->backlog); /* Borrows from the log that raft has just freed. */
     if (c->callbacks.read == NULL || image->len < LARGE_BYTES)
         return false;
     if (c->read != NULL) /* From a snapshot that was never restored. */

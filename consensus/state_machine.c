@@ -60,8 +60,8 @@ static void apply_entry(struct consensus *c, const struct late_entry *e)
 void state_machine_go_on(struct consensus *c)
 {
     c->turn_bytes = 0;
-    while (!backlog_is_empty(&c->backlog) && c->turn_bytes < LATER_BYTES && !c->closing) {
-        struct late_entry e = backlog_take(&c->backlog);
+    while (!apply_queue_is_empty(&c->backlog) && c->turn_bytes < LATER_BYTES && !c->closing) {
+        struct late_entry e = apply_queue_take(&c->backlog);
         apply_entry(c, &e);
     }
 }
@@ -72,8 +72,8 @@ static int fsm_apply(struct raft_fsm *fsm, const struct raft_buffer *buf, void *
     struct late_entry e = {buf->base, buf->len, arrived_ms(c)};
 
     *result = NULL;
-    if (!backlog_is_empty(&c->backlog) || (c->turn_bytes >= AT_ONCE_BYTES && !c->closing)) {
-        backlog_add(&c->backlog, &e);
+    if (!apply_queue_is_empty(&c->backlog) || (c->turn_bytes >= AT_ONCE_BYTES && !c->closing)) {
+        apply_queue_add(&c->backlog, &e);
         return 0;
     }
     apply_entry(c, &e);
@@ -104,7 +104,7 @@ static int fsm_restore(struct raft_fsm *fsm, struct raft_buffer *buf)
         if (code != 0)
             c->callbacks.fatal("this version cannot read the state in a snapshot", c->data);
     }
-    assert(backlog_is_empty(&c->backlog)); /* See image_installing(). */
+    assert(apply_queue_is_empty(&c->backlog)); /* See image_installing(). */
     proposals_give_up_late(c);
     c->position = position;
     c->image_bytes = buf->len;

@@ -29,7 +29,7 @@ static bool facing_one(const struct addrinfo *to, struct address *ret)
     return found;
 }
 
-bool facing_find(const struct address *other, unsigned timeout_ms, struct address *ret)
+bool source_address_find(const struct address *other, unsigned timeout_ms, struct address *ret)
 {
     struct addrinfo *list = NULL;
     bool found = false;
@@ -42,7 +42,7 @@ bool facing_find(const struct address *other, unsigned timeout_ms, struct addres
     return found;
 }
 
-bool facing_is_own_name(const struct address *a, unsigned timeout_ms)
+bool source_address_is_own_name(const struct address *a, unsigned timeout_ms)
 {
     struct addrinfo *list = NULL;
     struct address one;

@@ -9,10 +9,10 @@
 
 /* Get the address, without a port, from which this machine sends to `other`. Returns false if
  * `other` cannot be resolved or there is no route to it. */
-bool facing_find(const struct address *other, unsigned timeout_ms, struct address *ret);
+bool source_address_find(const struct address *other, unsigned timeout_ms, struct address *ret);
 
 /* Return whether `a` is a name that works only on this machine, because it resolves only to
  * loopback addresses, such as 127.0.1.1. False for "localhost" and for addresses. */
-bool facing_is_own_name(const struct address *a, unsigned timeout_ms);
+bool source_address_is_own_name(const struct address *a, unsigned timeout_ms);
 
 #endif

@@ -41,17 +41,17 @@ static void recall_names(const struct daemon *d)
 
 static void open_founding(struct daemon *d)
 {
-    struct founding_config config = {.loop = &d->loop,
-                                     .config = d->config,
-                                     .credential = &d->credential,
-                                     .keyring = d->keyring,
-                                     .peers = d->peers,
-                                     .self = d->self,
-                                     .founders = d->joined.founders,
-                                     .expelled = daemon_on_expelled,
-                                     .data = d};
+    struct bootstrap_keys_config config = {.loop = &d->loop,
+                                           .config = d->config,
+                                           .credential = &d->credential,
+                                           .keyring = d->keyring,
+                                           .peers = d->peers,
+                                           .self = d->self,
+                                           .founders = d->joined.founders,
+                                           .expelled = daemon_on_expelled,
+                                           .data = d};
 
-    d->founding = founding_open(&config);
+    d->founding = bootstrap_keys_open(&config);
 }
 
 static void open_core(struct daemon *d)
@@ -77,15 +77,15 @@ static void open_core(struct daemon *d)
                                  .disk = data_dir_disk(d->folder),
                                  .keyring = d->keyring,
                                  .data = d};
-    struct marks_config marks = {.loop = &d->loop,
-                                 .store = d->mark_store,
-                                 .self = d->self,
-                                 .disk = data_dir_disk(d->folder),
-                                 .address = config_self(d->config)->address,
-                                 .election_ms = t->election_ms,
-                                 .salvaged = d->recovery.salvaged,
-                                 .recovers = d->recovery.pending,
-                                 .data = d};
+    struct rollback_config marks = {.loop = &d->loop,
+                                    .store = d->mark_store,
+                                    .self = d->self,
+                                    .disk = data_dir_disk(d->folder),
+                                    .address = config_self(d->config)->address,
+                                    .election_ms = t->election_ms,
+                                    .salvaged = d->recovery.salvaged,
+                                    .recovers = d->recovery.pending,
+                                    .data = d};
     machine_id_read(d->config->data_dir, &pulse.place);
 
     daemon_set_peers_callbacks(&peers);
@@ -99,7 +99,7 @@ static void open_core(struct daemon *d)
     d->peers = peers_open(&peers);
     open_founding(d);
     marks.peers = d->peers;
-    d->marks = marks_open(&marks);
+    d->marks = rollback_open(&marks);
     d->executor = executor_new(&d->loop, d->replica, d->relay, d->self);
     d->members = members_open(&d->loop, d->config, d->replica, d->relay);
     d->key_announcer = key_announcer_open(&d->loop, d->keyring, d->replica, d->relay);
@@ -109,10 +109,10 @@ static void open_core(struct daemon *d)
     pulse.relay = d->relay;
     pulse.metrics = d->metrics;
     d->pulse = pulse_open(&pulse);
-    d->exposure = exposure_open(&d->loop, d->replica, d->peers, d->self);
+    d->exposure = self_report_open(&d->loop, d->replica, d->peers, d->self);
     d->standby = standby_open(
         &(struct standby_config){&d->loop, d->config, d->replica, d->relay, d->peers, d->self});
-    d->catalog = catalog_open(&d->loop, d->replica, d->relay, d->self);
+    d->catalog = type_report_open(&d->loop, d->replica, d->relay, d->self);
     d->interface_report = interface_report_open(&d->loop, d->replica, d->relay, d->self,
                                                 config_self(d->config)->address);
     d->fence = fence_open(&d->loop, d->replica, d->relay, d->pulse, d->members, d->self);
@@ -275,15 +275,15 @@ void daemon_close(struct daemon *d)
     const struct node *self = cluster_node(replica_cluster(d->replica), d->self);
 
     if (d->exit_status == EXIT_ORDERLY)
-        stop_mark_set(d->config->socket,
-                      self != NULL && self->paused ? STOP_MARK_PAUSED : STOP_MARK_STOPPED);
+        stop_marker_set(d->config->socket,
+                        self != NULL && self->paused ? STOP_MARKER_PAUSED : STOP_MARKER_STOPPED);
     keyring_watch(d->keyring, NULL, NULL);
-    loop_gap_close(&d->gap);
-    aio_room_close(&d->aio_room);
+    loop_latency_close(&d->gap);
+    aio_limit_close(&d->aio_room);
     fence_close(d->fence); /* Before api_close(): fence_close() answers pending requests. */
     api_close(d->api);
     standby_close(d->standby);
-    catalog_close(d->catalog);
+    type_report_close(d->catalog);
     interface_report_close(d->interface_report);
     pulse_close(d->pulse);
     members_close(d->members);
@@ -293,9 +293,9 @@ void daemon_close(struct daemon *d)
     dir_keeper_close(d->dir_keeper);
     executor_close(d->executor);
     relay_close(d->relay);
-    exposure_close(d->exposure);
-    marks_close(d->marks);
-    founding_close(d->founding);
+    self_report_close(d->exposure);
+    rollback_close(d->marks);
+    bootstrap_keys_close(d->founding);
     peers_close(d->peers);
     if (d->monitor != NULL)
         monitor_close(d->monitor);
@@ -313,9 +313,9 @@ static void free_all(struct daemon *d)
     api_free(d->api);
     fence_free(d->fence);
     standby_free(d->standby);
-    catalog_free(d->catalog);
+    type_report_free(d->catalog);
     interface_report_free(d->interface_report);
-    exposure_free(d->exposure);
+    self_report_free(d->exposure);
     pulse_free(d->pulse);
     members_free(d->members);
     key_announcer_free(d->key_announcer);
@@ -323,9 +323,9 @@ static void free_all(struct daemon *d)
     log_keeper_free(d->log_keeper);
     executor_free(d->executor);
     relay_free(d->relay);
-    marks_free(d->marks);
+    rollback_free(d->marks);
     mark_store_close(d->mark_store);
-    founding_free(d->founding);
+    bootstrap_keys_free(d->founding);
     peers_free(d->peers);
     replica_free(d->replica);
     keyring_free(d->keyring);
@@ -368,7 +368,7 @@ void daemon_start(struct daemon *d, struct config *config)
     char *why = NULL;
 
     *d = (struct daemon){.config = config};
-    uint32_t code = own_name_look(config, &why);
+    uint32_t code = advertise_address_look(config, &why);
     if (code == 0)
         code = data_dir_open(config->data_dir, &d->folder, &why);
     if (code == 0)
@@ -388,10 +388,10 @@ void daemon_start(struct daemon *d, struct config *config)
     if (code != 0)
         start_failed(d, code, why);
     d->self = config_self(config)->id;
-    doubt_open(&d->doubt, config->data_dir);
+    divergence_retry_open(&d->doubt, config->data_dir);
     uv_loop_init(&d->loop);
-    loop_gap_open(&d->gap, &d->loop);
-    aio_room_open(&d->aio_room, &d->loop);
+    loop_latency_open(&d->gap, &d->loop);
+    aio_limit_open(&d->aio_room, &d->loop);
     uv_timer_init(&d->loop, &d->monitor_retry);
     d->monitor_retry.data = d;
     uv_timer_init(&d->loop, &d->recover_exit);
@@ -417,12 +417,12 @@ void daemon_start(struct daemon *d, struct config *config)
     relay_set_space(d->relay, d->space);
     fence_start(d->fence, d->consensus);
     api_start(d->api, d->consensus);
-    stop_mark_set(config->socket, STOP_MARK_NONE);
+    stop_marker_set(config->socket, STOP_MARKER_NONE);
     keyring_watch(d->keyring, daemon_on_keys, d);
     daemon_on_keys(d);
     open_signals(d);
     open_monitor(d);
-    marks_start(d->marks, d->consensus);
+    rollback_start(d->marks, d->consensus);
     if (config->profile_unused)
         log_warn("daemon", "profile = %s has no effect: [timing] sets all of its numbers",
                  config->profile);

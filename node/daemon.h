@@ -60,14 +60,14 @@ struct daemon {
     struct relay *relay;
     struct peers *peers;
     struct mark_store *mark_store;
-    struct marks *marks;
+    struct rollback *marks;
     struct pulse *pulse;
     struct members *members;
     struct metrics *metrics;
     struct space *space;
     struct log_keeper *log_keeper;
     struct credential credential;
-    struct founding *founding;
+    struct bootstrap_keys *founding;
     struct joined joined;
     struct {
         uint32_t id;
@@ -75,14 +75,14 @@ struct daemon {
     } known_by[NODES_MAX];   /* Callers that named this node's data folder, at id % NODES_MAX. */
     struct node_label label; /* Last result of daemon_label_of(). */
     struct recovery recovery;
-    struct doubt doubt;
-    struct loop_gap gap;
-    struct aio_room aio_room;
+    struct divergence_retry doubt;
+    struct loop_latency gap;
+    struct aio_limit aio_room;
     struct executor *executor;
     struct fence *fence;
-    struct exposure *exposure;
+    struct self_report *exposure;
     struct standby *standby;
-    struct catalog *catalog;
+    struct type_report *catalog;
     struct interface_report *interface_report;
     struct consensus *consensus;
     struct api *api;

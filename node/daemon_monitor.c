@@ -19,8 +19,8 @@
 /* -------------------------------------------------------------------- monitor */
 
 /* Get the end of the lease as the monitor must know it. While a virtual machine is paused its clock
- * stands still (base/os/vm_pause.h), so the lease ends earlier on that clock. The monitor subtracts the
- * pauses since it became ready; this function subtracts the earlier pauses. */
+ * stands still (base/os/vm_pause.h), so the lease ends earlier on that clock. The monitor subtracts
+ * the pauses since it became ready; this function subtracts the earlier pauses. */
 static uint64_t lease_end(const struct daemon *d)
 {
     enum { LONG_PAST_MS = 1 };
@@ -41,12 +41,12 @@ static void give_lease(struct daemon *d)
 /* Set the trouble of `kind` to as much of `text` as the other nodes accept. Takes `text`. */
 static void set_trouble(struct daemon *d, enum trouble_kind kind, char *text)
 {
-    size_t len = strnlen(text, EXPOSURE_TEXT_BYTES_MAX);
+    size_t len = strnlen(text, SELF_REPORT_TEXT_BYTES_MAX);
 
     while (!utf8_is_valid(text, len))
         len--;
     text[len] = '\0';
-    exposure_set_trouble(d->exposure, kind, text);
+    self_report_set_trouble(d->exposure, kind, text);
     free(text);
 }
 
@@ -72,7 +72,7 @@ void daemon_tell_of_obstacle(struct daemon *d)
     const struct resource *r;
 
     if (obstacle == NULL) {
-        exposure_set_trouble(d->exposure, TROUBLE_ENDING, NULL);
+        self_report_set_trouble(d->exposure, TROUBLE_ENDING, NULL);
         return;
     }
     r = cluster_resource(replica_cluster(d->replica), id);
@@ -103,10 +103,10 @@ static void on_monitor_ready(uint64_t incarnation, const struct monitor_resource
     struct daemon *d = data;
 
     log_info("monitor", "ready with %u resource%s", count, plural_s(count));
-    exposure_set(d->exposure, supervisor_ends_container() ? "" : monitor_exposed(d->monitor),
-                 monitor_is_old(d->monitor));
-    exposure_set_trouble(d->exposure, TROUBLE_MONITOR, NULL);
-    catalog_on_monitor(d->catalog, monitor_runs_drivers(d->monitor));
+    self_report_set(d->exposure, supervisor_ends_container() ? "" : monitor_exposed(d->monitor),
+                    monitor_is_old(d->monitor));
+    self_report_set_trouble(d->exposure, TROUBLE_MONITOR, NULL);
+    type_report_on_monitor(d->catalog, monitor_runs_drivers(d->monitor));
     d->monitor_ready_ms = clock_boot_ms();
     give_lease(d); /* The monitor needs it before any order. */
     executor_on_ready(d->executor, d->monitor, resources, count);
@@ -141,7 +141,7 @@ static void on_monitor_changed(const struct monitor_resource *resource, void *da
 {
     struct daemon *d = data;
 
-    loop_gap_note(&d->gap, "what the monitor says");
+    loop_latency_note(&d->gap, "what the monitor says");
     if (resource->state == MONITOR_FAILED && resource->code == ERROR_CLUSTER_NODE_DOWN)
         tell_of_lapse(d);
     executor_on_changed(d->executor, resource);
@@ -264,7 +264,7 @@ static void on_joined(uint64_t incarnation, bool resumed, void *data)
     }
     give_lease(d); /* The monitor needs it before any order. */
     executor_set_incarnation(d->executor, incarnation);
-    catalog_on_state(d->catalog, incarnation);
+    type_report_on_state(d->catalog, incarnation);
     interface_report_on_state(d->interface_report, incarnation);
     daemon_tell_status(d);
 }
@@ -301,7 +301,7 @@ static void on_trouble(const char *text, void *data)
 {
     const struct daemon *d = data;
 
-    exposure_set_trouble(d->exposure, TROUBLE_MEMBERSHIP, text);
+    self_report_set_trouble(d->exposure, TROUBLE_MEMBERSHIP, text);
 }
 
 void daemon_hear_pulse(struct pulse_config *config)

@@ -25,7 +25,7 @@ const char *daemon_address_of(uint32_t id, void *data)
     for (unsigned i = 0; i < d->config->peer_count; i++)
         if (d->config->peers[i].id == id)
             return d->config->peers[i].address;
-    return d->consensus != NULL ? server_address_plain(consensus_address(d->consensus, id)) : NULL;
+    return d->consensus != NULL ? raft_address_plain(consensus_address(d->consensus, id)) : NULL;
 }
 
 const char *daemon_label_of(uint32_t id, void *data)
@@ -84,7 +84,7 @@ const char *daemon_refuse_peer(uint32_t id, const char *disk, void *data)
         return "it is not one of the members that let this node join";
     /* For a node that is to be replaced, the state does not say which data folder it has. */
     bool known = cluster_is_vacant(replica_cluster(d->replica), id)
-                     ? marks_know_disk(d->marks, id, disk) || own_id_admits(&d->joined, id, disk)
+                     ? rollback_know_disk(d->marks, id, disk) || own_id_admits(&d->joined, id, disk)
                      : n == NULL || strcmp(n->disk, disk) == 0;
     if (!known)
         return "its data folder is not the one that the cluster knows: a node must not come back "
@@ -151,7 +151,7 @@ static void on_released(void *data)
     consensus_release(d->consensus);
 }
 
-void daemon_hear_marks(struct marks_config *config)
+void daemon_hear_marks(struct rollback_config *config)
 {
     config->label_of = daemon_label_of;
     config->released = on_released;
@@ -162,7 +162,7 @@ void daemon_on_reached(uint32_t id, uint64_t term, uint64_t index, void *data)
 {
     const struct daemon *d = data;
 
-    marks_on_reach(d->marks, id, &(struct reach){term, index});
+    rollback_on_reach(d->marks, id, &(struct reach){term, index});
     if (index == 0)
         return;
     members_on_follow(d->members, id, index);
@@ -173,22 +173,22 @@ const char *daemon_own_mark(void *data)
 {
     const struct daemon *d = data;
 
-    return marks_text(d->marks);
+    return rollback_text(d->marks);
 }
 
 const char *daemon_refuse_mark(uint32_t id, const char *mark, void *data)
 {
     const struct daemon *d = data;
 
-    return marks_refuse(d->marks, id, mark);
+    return rollback_refuse(d->marks, id, mark);
 }
 
 static void on_peer_connected(uint32_t id, void *data)
 {
     struct daemon *d = data;
 
-    marks_on_connected(d->marks, id);
-    exposure_on_connected(d->exposure, id);
+    rollback_on_connected(d->marks, id);
+    self_report_on_connected(d->exposure, id);
     pulse_on_leadership(d->pulse); /* Renew the lease before calls are sent. */
     relay_on_peer(d->relay);
 }
@@ -197,14 +197,14 @@ uint64_t daemon_own_origin(void *data)
 {
     const struct daemon *d = data;
 
-    return marks_origin(d->marks);
+    return rollback_origin(d->marks);
 }
 
 static bool awaits_founder(uint32_t id, const char **ret_refusal, void *data)
 {
     const struct daemon *d = data;
 
-    return founding_awaits(d->founding, id, ret_refusal);
+    return bootstrap_keys_awaits(d->founding, id, ret_refusal);
 }
 
 void daemon_set_peers_callbacks(struct peers_config *config)

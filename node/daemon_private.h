@@ -12,7 +12,7 @@ struct replica_listener daemon_replica_listener(struct daemon *d);
 /* Set the callbacks in `config`; the caller sets its `data`. */
 void daemon_set_peers_callbacks(struct peers_config *config);
 void daemon_hear_pulse(struct pulse_config *config);
-void daemon_hear_marks(struct marks_config *config);
+void daemon_hear_marks(struct rollback_config *config);
 
 /* Tell systemd the node's state, for `systemctl status`. */
 void daemon_tell_status(const struct daemon *d);

@@ -20,16 +20,16 @@ static void on_apply(uint64_t position, uint64_t stamp_ms, const uint8_t *comman
 {
     struct daemon *d = data;
 
-    loop_gap_note(&d->gap, "applying commands");
+    loop_latency_note(&d->gap, "applying commands");
     replica_apply(d->replica, position, stamp_ms, command, len, request);
-    marks_learn_origin(d->marks, replica_origin(d->replica));
+    rollback_learn_origin(d->marks, replica_origin(d->replica));
 }
 
 static void on_entry_applied(uint64_t position, void *data)
 {
     struct daemon *d = data;
 
-    loop_gap_note(&d->gap, "what follows from commands");
+    loop_latency_note(&d->gap, "what follows from commands");
     replica_applied(d->replica, position);
 }
 
@@ -45,7 +45,7 @@ static void on_snapshot(struct bytes *out, void *data)
 {
     struct daemon *d = data;
 
-    loop_gap_note(&d->gap, "writing a snapshot");
+    loop_latency_note(&d->gap, "writing a snapshot");
     replica_snapshot(d->replica, out);
 }
 
@@ -53,7 +53,7 @@ static void on_forking(void *data)
 {
     struct daemon *d = data;
 
-    loop_gap_note(&d->gap, "copying this process for a snapshot");
+    loop_latency_note(&d->gap, "copying this process for a snapshot");
 }
 
 static uint32_t on_restore(const uint8_t *bytes, size_t len, void *data)
@@ -103,7 +103,7 @@ static void on_replace(void *read, void *data)
     struct daemon *d = data;
     struct state_to_free *f = xcalloc(1, sizeof *f);
 
-    loop_gap_note(&d->gap, "taking over a snapshot");
+    loop_latency_note(&d->gap, "taking over a snapshot");
     f->cluster = replica_replace(d->replica, read);
     if (uv_queue_work(&d->loop, &f->work, free_state, state_freed) != 0)
         free(f); /* The former state leaks; this process is ending. */
@@ -261,7 +261,7 @@ static void on_applied(void *data)
     begin_anew_if_leaving(d);
     if (d->lost)
         daemon_tell_of_obstacle(d);
-    catalog_on_state(d->catalog, d->incarnation);
+    type_report_on_state(d->catalog, d->incarnation);
     interface_report_on_state(d->interface_report, d->incarnation);
     fence_look(d->fence);
     if (d->stop != NULL)
@@ -306,7 +306,7 @@ static void on_digested(uint64_t position, uint64_t digest, void *data)
     struct msgpack_sink m;
 
     if (leader == 0 || leader == d->self || d->incarnation == 0 ||
-        cluster_level(replica_cluster(d->replica)) < COPIES_LEVEL ||
+        cluster_level(replica_cluster(d->replica)) < DIGEST_VOTE_LEVEL ||
         (conn = peers_get(d->peers, leader)) == NULL)
         return;
     msgpack_sink_init(&m, &params);
@@ -339,7 +339,7 @@ static void on_outvoted(uint64_t position, const char *message, void *data)
 {
     struct daemon *d = data;
 
-    if (!doubt_raise(&d->doubt, position))
+    if (!divergence_retry_raise(&d->doubt, position))
         on_diverged(message, data);
     log_error("replica",
               "%s: this process ends, and the next one reads the state from the disk again. If "
@@ -352,7 +352,7 @@ static void on_confirmed(uint64_t position, void *data)
 {
     struct daemon *d = data;
 
-    doubt_settle(&d->doubt, position);
+    divergence_retry_settle(&d->doubt, position);
 }
 
 static void on_returned(enum story_kind kind, uint64_t away_ms, void *data)

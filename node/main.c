@@ -64,9 +64,9 @@ static void no_more_work(uv_work_t *work, int status)
     (void)status;
 }
 
-/* Have libuv start 32 threads. These threads write the log (consensus/storage/aio.h), and libuv's usual
- * four might all wait for something else: a snapshot that is being taken, the history, a disk.
- * libuv reads the variable once; services must not inherit it. */
+/* Have libuv start 32 threads. These threads write the log (consensus/storage/aio.h), and libuv's
+ * usual four might all wait for something else: a snapshot that is being taken, the history, a
+ * disk. libuv reads the variable once; services must not inherit it. */
 static void take_threads(void)
 {
     static const char name[] = "UV_THREADPOOL_SIZE";
@@ -123,8 +123,8 @@ static int run(void *data)
      * large steps it is called rarely. Memory is taken only as it is used. */
     mallopt(M_TOP_PAD, HEAP_STEP_BYTES);
     mallopt(M_TRIM_THRESHOLD, 2 * HEAP_STEP_BYTES);
-    /* Use one heap for all threads. base/os/heap_copy.h copies only that heap for a forked child, and
-     * the child also needs what another thread has read from a snapshot. */
+    /* Use one heap for all threads. base/os/heap_copy.h copies only that heap for a forked child,
+     * and the child also needs what another thread has read from a snapshot. */
     mallopt(M_ARENA_MAX, 1);
     self_open_up_to(LIMITS_OPEN_FILES);
     take_threads();

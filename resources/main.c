@@ -134,7 +134,7 @@ static bool follows_crash(const char *dir)
 
 static void end_leftovers(const char *dir)
 {
-    unsigned count = leftover_end(dir);
+    unsigned count = orphans_end(dir);
 
     if (count > 0)
         log_warn("monitor", "ended %u process%s of services that outlived an earlier monitor",

@@ -11,7 +11,7 @@
 #include "base/clock.h"
 #include "base/memory.h"
 
-struct aside {
+struct background_task {
     void (*run)(void *data);
     void *data;
     pthread_t thread;
@@ -23,7 +23,7 @@ struct aside {
 
 static void *serve(void *data)
 {
-    struct aside *a = data;
+    struct background_task *a = data;
     uint64_t ended_ms = 0;
     bool last;
 
@@ -32,8 +32,8 @@ static void *serve(void *data)
             ;
         /* Rest only when asked again: on an idle node this thread then wakes once for a run. */
         uint64_t rested_ms = clock_boot_ms() - ended_ms;
-        if (rested_ms < ASIDE_REST_MS)
-            usleep((unsigned)(ASIDE_REST_MS - rested_ms) * 1000);
+        if (rested_ms < BACKGROUND_TASK_REST_MS)
+            usleep((unsigned)(BACKGROUND_TASK_REST_MS - rested_ms) * 1000);
         last = atomic_load(&a->closing);
         /* Clear this before run() reads any data: a request that comes later needs another run. */
         atomic_store(&a->pending, false);
@@ -45,9 +45,9 @@ static void *serve(void *data)
     return NULL;
 }
 
-struct aside *aside_open(void (*run)(void *data), void *data)
+struct background_task *background_task_open(void (*run)(void *data), void *data)
 {
-    struct aside *a = xcalloc(1, sizeof *a);
+    struct background_task *a = xcalloc(1, sizeof *a);
     sigset_t all, before;
 
     a->run = run;
@@ -65,20 +65,20 @@ struct aside *aside_open(void (*run)(void *data), void *data)
     return NULL;
 }
 
-void aside_ask(struct aside *a)
+void background_task_ask(struct background_task *a)
 {
     if (!atomic_exchange(&a->pending, true))
         sem_post(&a->asked);
 }
 
-uint64_t aside_busy_ms(const struct aside *a)
+uint64_t background_task_busy_ms(const struct background_task *a)
 {
     uint64_t began_ms = atomic_load(&a->began_ms);
 
     return began_ms != 0 ? clock_boot_ms() - began_ms : 0;
 }
 
-void aside_close(struct aside *a)
+void background_task_close(struct background_task *a)
 {
     if (a == NULL)
         return;

@@ -2,24 +2,24 @@
  * wait for the task to finish.
  *
  * The task runs at least once after each request, but several requests may share one run. Requests
- * that arrive during a run, or within ASIDE_REST_MS after it, share the next run. Thousands of
- * requests may come in a second. If each of them woke the thread, it would take the processor from
- * the callers. */
+ * that arrive during a run, or within BACKGROUND_TASK_REST_MS after it, share the next run.
+ * Thousands of requests may come in a second. If each of them woke the thread, it would take the
+ * processor from the callers. */
 #ifndef HOLDFAST_BASE_OS_BACKGROUND_TASK_H
 #define HOLDFAST_BASE_OS_BACKGROUND_TASK_H
 
 #include <stdint.h>
 
-enum { ASIDE_REST_MS = 10 };
+enum { BACKGROUND_TASK_REST_MS = 10 };
 
-struct aside;
+struct background_task;
 
 /* Start a thread for run(). Returns NULL if that fails. */
-struct aside *aside_open(void (*run)(void *data), void *data);
-void aside_ask(struct aside *a);
+struct background_task *background_task_open(void (*run)(void *data), void *data);
+void background_task_ask(struct background_task *a);
 /* Get how long the present run has taken so far; 0: no run is under way. */
-uint64_t aside_busy_ms(const struct aside *a);
+uint64_t background_task_busy_ms(const struct background_task *a);
 /* Wait until the task has run once more, then end the thread. NULL is fine. */
-void aside_close(struct aside *a);
+void background_task_close(struct background_task *a);
 
 #endif

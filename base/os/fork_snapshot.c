@@ -20,14 +20,14 @@ struct shared {
 
 enum { HEAD_BYTES = 4096 };
 
-struct forked {
+struct fork_snapshot {
     pid_t pid; /* 0: none yet. */
     struct heap_copy heap;
     struct shared *shared;
     size_t size; /* Size of the mapping. */
 };
 
-struct forked *forked_prepare(size_t size_max)
+struct fork_snapshot *fork_snapshot_prepare(size_t size_max)
 {
     size_t size = HEAD_BYTES + size_max;
     /* Pages take up memory only when they are written to. */
@@ -36,16 +36,17 @@ struct forked *forked_prepare(size_t size_max)
 
     if (shared == MAP_FAILED)
         return NULL;
-    struct forked *f = xcalloc(1, sizeof *f);
-    *f = (struct forked){.shared = shared, .size = size};
+    struct fork_snapshot *f = xcalloc(1, sizeof *f);
+    *f = (struct fork_snapshot){.shared = shared, .size = size};
     heap_copy_prepare(&f->heap);
     return f;
 }
 
-static void write_in_child(const struct forked *f, void (*write)(struct bytes *out, void *data),
-                           void *data) __attribute__((noreturn));
-static void write_in_child(const struct forked *f, void (*write)(struct bytes *out, void *data),
-                           void *data)
+static void write_in_child(const struct fork_snapshot *f,
+                           void (*write)(struct bytes *out, void *data), void *data)
+    __attribute__((noreturn));
+static void write_in_child(const struct fork_snapshot *f,
+                           void (*write)(struct bytes *out, void *data), void *data)
 {
     struct bytes out = {.data = (uint8_t *)f->shared + HEAD_BYTES, .size = f->size - HEAD_BYTES};
 
@@ -60,7 +61,8 @@ static void write_in_child(const struct forked *f, void (*write)(struct bytes *o
     _exit(0);
 }
 
-bool forked_begin(struct forked *f, void (*write)(struct bytes *out, void *data), void *data)
+bool fork_snapshot_begin(struct fork_snapshot *f, void (*write)(struct bytes *out, void *data),
+                         void *data)
 {
     sigset_t all, before;
 
@@ -69,7 +71,7 @@ bool forked_begin(struct forked *f, void (*write)(struct bytes *out, void *data)
     assert(f->pid == 0);
     heap_copy_take(&f->heap);
     /* Copy `f` to the stack for the child, which has no heap until heap_copy_use(). */
-    const struct forked in_child = *f;
+    const struct fork_snapshot in_child = *f;
     /* Block all signals: the child would run the parent's handlers as well. */
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &before);
@@ -84,12 +86,12 @@ bool forked_begin(struct forked *f, void (*write)(struct bytes *out, void *data)
     return pid > 0;
 }
 
-bool forked_wait(struct forked *f, const uint8_t **ret, size_t *ret_len)
+bool fork_snapshot_wait(struct fork_snapshot *f, const uint8_t **ret, size_t *ret_len)
 {
     siginfo_t info;
 
-    /* Do not reap the child yet: forked_cancel() may signal its process id at any time until
-     * forked_free(). The kernel does not reuse that id before the child is reaped. */
+    /* Do not reap the child yet: fork_snapshot_cancel() may signal its process id at any time until
+     * fork_snapshot_free(). The kernel does not reuse that id before the child is reaped. */
     while (waitid(P_PID, (id_t)f->pid, &info, WEXITED | WNOWAIT) < 0 && errno == EINTR)
         ;
     *ret = (const uint8_t *)f->shared + HEAD_BYTES;
@@ -97,12 +99,12 @@ bool forked_wait(struct forked *f, const uint8_t **ret, size_t *ret_len)
     return f->shared->done;
 }
 
-void forked_cancel(struct forked *f)
+void fork_snapshot_cancel(struct fork_snapshot *f)
 {
     kill(f->pid, SIGKILL);
 }
 
-void forked_free(struct forked *f)
+void fork_snapshot_free(struct fork_snapshot *f)
 {
     if (f == NULL)
         return;

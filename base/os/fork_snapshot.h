@@ -1,11 +1,10 @@
 /* Lets a forked child encode data of this process, while this process keeps running. The child sees
  * the data as it was at the fork.
  *
- *   forked_prepare()   a thread gets the memory
- *   forked_begin()     the thread that owns the data forks. This takes 0.3 ms for each MB of heap;
- *                      encoding the data in that thread would take 10 ms
- *   forked_wait()      a thread waits until the child has written all
- *   forked_free()      a thread gives the memory back
+ *   fork_snapshot_prepare()   a thread gets the memory
+ *   fork_snapshot_begin()     the thread that owns the data forks. This takes 0.3 ms for each MB of
+ * heap; encoding the data in that thread would take 10 ms fork_snapshot_wait()      a thread waits
+ * until the child has written all fork_snapshot_free()      a thread gives the memory back
  *
  * The child has one thread and none of the parent's descriptors. It blocks all signals; the kernel
  * kills it when the parent ends. It needs memory for the bytes that it writes, and for a copy of
@@ -19,23 +18,24 @@
 
 #include "base/bytes.h"
 
-struct forked;
+struct fork_snapshot;
 
 /* Get memory for a child that writes at most `size_max` bytes. Any thread. Returns NULL if there is
  * not enough memory. */
-struct forked *forked_prepare(size_t size_max);
+struct fork_snapshot *fork_snapshot_prepare(size_t size_max);
 /* Fork a child that calls `write`, which appends to `out`. `write` must take no lock and allocate
  * nothing: another thread may have held the allocator's lock at the fork. `out` has its memory
  * already. No other thread may fork meanwhile. Returns false if the fork fails or `f` is NULL; the
  * caller must then write the data itself. */
-bool forked_begin(struct forked *f, void (*write)(struct bytes *out, void *data), void *data);
+bool fork_snapshot_begin(struct fork_snapshot *f, void (*write)(struct bytes *out, void *data),
+                         void *data);
 /* Wait until the child has written everything. Call this only once, from any thread. Returns false
- * if the child died before it finished. `*ret` is borrowed until forked_free(). */
-bool forked_wait(struct forked *f, const uint8_t **ret, size_t *ret_len);
-/* End the child, so that forked_wait() returns soon. Call it before forked_free(). */
-void forked_cancel(struct forked *f);
-/* Free `f`. If there is a child, call this after forked_wait(). Any thread. Giving many pages back
- * takes a while. NULL is fine. */
-void forked_free(struct forked *f);
+ * if the child died before it finished. `*ret` is borrowed until fork_snapshot_free(). */
+bool fork_snapshot_wait(struct fork_snapshot *f, const uint8_t **ret, size_t *ret_len);
+/* End the child, so that fork_snapshot_wait() returns soon. Call it before fork_snapshot_free(). */
+void fork_snapshot_cancel(struct fork_snapshot *f);
+/* Free `f`. If there is a child, call this after fork_snapshot_wait(). Any thread. Giving many
+ * pages back takes a while. NULL is fine. */
+void fork_snapshot_free(struct fork_snapshot *f);
 
 #endif

@@ -76,7 +76,7 @@ static char *path_in(const char *dir)
     return xasprintf("%s/monitor.init", dir);
 }
 
-uint32_t dying_mark_set(const char *dir, pid_t init)
+uint32_t init_marker_set(const char *dir, pid_t init)
 {
     char *path = path_in(dir), boot[BOOT_ID_BYTES], pid[24], text[BOOT_ID_BYTES + 128];
     struct place place = place_of(dir);
@@ -96,7 +96,7 @@ uint32_t dying_mark_set(const char *dir, pid_t init)
     return code;
 }
 
-void dying_mark_clear(const char *dir)
+void init_marker_clear(const char *dir)
 {
     char *path = path_in(dir);
 
@@ -140,7 +140,7 @@ static bool others_live(const char *init)
     return found;
 }
 
-bool dying_mark_holds(const char *dir)
+bool init_marker_holds(const char *dir)
 {
     char *path = path_in(dir), here[BOOT_ID_BYTES], boot[BOOT_ID_BYTES], init[24];
     char text[BOOT_ID_BYTES + 128];

@@ -1,8 +1,8 @@
 /* A mark in a node's data folder that names PID 1 of the services' PID namespace
- * (resources/guardian/pid_namespace.h). When that process has ended, so have all services. A daemon that
- * finds its monitor dead learns from the mark whether the kernel is still ending the services.
+ * (resources/guardian/pid_namespace.h). When that process has ended, so have all services. A daemon
+ * that finds its monitor dead learns from the mark whether the kernel is still ending the services.
  *
- * Invariant: if the monitor's lock is free and dying_mark_holds() is false, nothing runs that was
+ * Invariant: if the monitor's lock is free and init_marker_holds() is false, nothing runs that was
  * started in the namespace. The reason: the mark is set before anything is started there, and PID 1
  * exists until all other processes are gone. A free lock alone is no proof, since PID 1 releases
  * the lock before the other processes are gone.
@@ -18,10 +18,10 @@
 #include <sys/types.h>
 
 /* Set the mark for process `init`, which must be alive. Returns 0 or an error code. */
-uint32_t dying_mark_set(const char *dir, pid_t init);
-void dying_mark_clear(const char *dir);
+uint32_t init_marker_set(const char *dir, pid_t init);
+void init_marker_clear(const char *dir);
 /* Return whether the kernel may still be ending services. Call it only while the monitor's lock is
  * free. */
-bool dying_mark_holds(const char *dir);
+bool init_marker_holds(const char *dir);
 
 #endif

@@ -9,22 +9,22 @@
 #include "base/memory.h"
 
 /* The file is empty unless the node was paused. So a reader needs no permission to open it. */
-void stop_mark_set(const char *socket, enum stop_mark mark)
+void stop_marker_set(const char *socket, enum stop_marker mark)
 {
     char *path = xasprintf("%s.stopped", socket);
 
     unlink(path);
     int fd =
-        mark != STOP_MARK_NONE ? open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600) : -1;
+        mark != STOP_MARKER_NONE ? open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600) : -1;
     free(path);
     if (fd < 0)
         return;
-    if (mark == STOP_MARK_PAUSED)
+    if (mark == STOP_MARKER_PAUSED)
         dprintf(fd, "paused\n");
     close(fd);
 }
 
-enum stop_mark stop_mark_get(const char *socket)
+enum stop_marker stop_marker_get(const char *socket)
 {
     char *path = xasprintf("%s.stopped", socket);
     struct stat file;
@@ -32,6 +32,6 @@ enum stop_mark stop_mark_get(const char *socket)
 
     free(path);
     if (rc != 0)
-        return STOP_MARK_NONE;
-    return file.st_size > 0 ? STOP_MARK_PAUSED : STOP_MARK_STOPPED;
+        return STOP_MARKER_NONE;
+    return file.st_size > 0 ? STOP_MARKER_PAUSED : STOP_MARKER_STOPPED;
 }

@@ -4,14 +4,14 @@
 #ifndef HOLDFAST_BASE_OS_STOP_MARKER_H
 #define HOLDFAST_BASE_OS_STOP_MARKER_H
 
-enum stop_mark {
-    STOP_MARK_NONE,
-    STOP_MARK_STOPPED,
-    STOP_MARK_PAUSED, /* An operator had paused the node before the stop. */
+enum stop_marker {
+    STOP_MARKER_NONE,
+    STOP_MARKER_STOPPED,
+    STOP_MARKER_PAUSED, /* An operator had paused the node before the stop. */
 };
 
 /* A failure is ignored: the stop then looks like a crash. */
-void stop_mark_set(const char *socket, enum stop_mark mark);
-enum stop_mark stop_mark_get(const char *socket);
+void stop_marker_set(const char *socket, enum stop_marker mark);
+enum stop_marker stop_marker_get(const char *socket);
 
 #endif

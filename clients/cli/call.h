@@ -125,9 +125,9 @@ int cli_add_properties(struct cli *cli, struct call *call);
  * given. Returns as cli_add_properties(). */
 int cli_add_instructions(struct cli *cli, struct call *call, uint32_t flags);
 
-/* Parse the duration of an option: a number of seconds, or a number with a unit of base/format/units.h
- * (500ms, 2min). Fractions are allowed. Returns false if `text` is no duration, or is not within
- * `least_ms` and `most_ms`. */
+/* Parse the duration of an option: a number of seconds, or a number with a unit of
+ * base/format/units.h (500ms, 2min). Fractions are allowed. Returns false if `text` is no duration,
+ * or is not within `least_ms` and `most_ms`. */
 bool duration_parse(const char *text, uint64_t least_ms, uint64_t most_ms, uint64_t *ret_ms);
 
 /* A moment in the past: 1532 is an index; 2026-01-31T15:04:05.123, 15:04 (today) and -10m are

@@ -1,5 +1,5 @@
-/* Reads the cluster's answers (docs/api/calls.md). What is missing or of another type counts as empty:
- * nodes of another version may leave things out. Any thread. */
+/* Reads the cluster's answers (docs/api/calls.md). What is missing or of another type counts as
+ * empty: nodes of another version may leave things out. Any thread. */
 #ifndef HOLDFAST_CLIENTS_CLUSAPI_ANSWER_H
 #define HOLDFAST_CLIENTS_CLUSAPI_ANSWER_H
 

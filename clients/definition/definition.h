@@ -1,5 +1,5 @@
-/* Definitions: what a cluster is to have, as a tree of base/value.h. docs/reference/definition-files.md has its
- * form and the rules.
+/* Definitions: what a cluster is to have, as a tree of base/value.h.
+ * docs/reference/definition-files.md has its form and the rules.
  *
  *     text <-> toml.h <-> tree --- from_tree.c ---> entries (entry.h) --+
  *                         tree <-- to_tree.c --+                        +--> steps.c --> plan
@@ -12,7 +12,8 @@
 
 #include "base/value.h"
 
-/* A cluster's objects, as the answers to calls of docs/api/calls.md. A nil counts as an empty answer. */
+/* A cluster's objects, as the answers to calls of docs/api/calls.md. A nil counts as an empty
+ * answer. */
 struct cluster_answers {
     struct value cluster;   /* cluster.get */
     struct value nodes;     /* node.list */

@@ -1,4 +1,5 @@
-/* The files of clients/web/page/, which are compiled into the program (scripts/embed). Any thread. */
+/* The files of clients/web/page/, which are compiled into the program (scripts/embed). Any thread.
+ */
 #ifndef HOLDFAST_CLIENTS_WEB_ASSETS_H
 #define HOLDFAST_CLIENTS_WEB_ASSETS_H
 

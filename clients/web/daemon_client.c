@@ -54,7 +54,7 @@ static uint32_t connect_daemon(struct link *l, struct arena *a, struct client **
     }
     uint32_t code = link_probe(l, a, ret, ret_message);
     if (code == 0)
-        client_set_meter(*ret, turn_claim);
+        client_set_meter(*ret, memory_slot_claim);
     return code;
 }
 

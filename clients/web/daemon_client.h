@@ -1,5 +1,5 @@
-/* Calls to the daemon of this node (docs/api/calls.md), over its Unix socket. Any thread; all functions
- * block. */
+/* Calls to the daemon of this node (docs/api/calls.md), over its Unix socket. Any thread; all
+ * functions block. */
 #ifndef HOLDFAST_CLIENTS_WEB_DAEMON_CLIENT_H
 #define HOLDFAST_CLIENTS_WEB_DAEMON_CLIENT_H
 
@@ -21,8 +21,8 @@ uint32_t link_open(struct link *l, const struct visitor *visitor, struct arena *
                    struct client **ret, const char **ret_message);
 void link_close(struct link *l, struct client *c); /* A NULL client is fine. */
 
-/* For the follower of clients/web/change_feed.h. While the daemon is said to hang, link_open() fails at once.
- * link_probe() connects as holdfast-web itself even then. */
+/* For the follower of clients/web/change_feed.h. While the daemon is said to hang, link_open()
+ * fails at once. link_probe() connects as holdfast-web itself even then. */
 void link_set_hanging(struct link *l, bool hanging);
 uint32_t link_probe(struct link *l, struct arena *a, struct client **ret, const char **ret_message);
 

@@ -52,11 +52,11 @@ static int signals_open(void)
 
 /* Let the requests under way get their answers. A handler may wait for minutes and cannot be
  * interrupted, so the process ends around one that takes too long. */
-static void finish_requests(struct seats *seats)
+static void finish_requests(struct connection_slots *seats)
 {
     uint64_t end_ms = clock_boot_ms() + STOP_MS;
 
-    while (!seats_close(seats)) {
+    while (!connection_slots_close(seats)) {
         if (clock_boot_ms() > end_ms) {
             log_warn("web", "some requests get no answer");
             _exit(EXIT_SUCCESS);
@@ -66,9 +66,9 @@ static void finish_requests(struct seats *seats)
 }
 
 /* Serve until a signal says to stop. */
-static int serve(const struct web *web, struct door *door, int signals)
+static int serve(const struct web *web, struct http_listener *door, int signals)
 {
-    struct seats *seats = seats_new();
+    struct connection_slots *seats = connection_slots_new();
     struct http_server *server = http_server_new(web, seats, web->certificate);
     struct signalfd_siginfo got;
 
@@ -77,8 +77,8 @@ static int serve(const struct web *web, struct door *door, int signals)
         log_exit(EXIT_FAILURE);
     }
     for (;;) {
-        door_serve(door, server, signals, SWEEP_MS);
-        seats_sweep(seats);
+        http_listener_serve(door, server, signals, SWEEP_MS);
+        connection_slots_sweep(seats);
         if (read(signals, &got, sizeof got) != sizeof got)
             continue;
         if (got.ssi_signo != SIGHUP)
@@ -89,12 +89,12 @@ static int serve(const struct web *web, struct door *door, int signals)
     changes_stop(web->changes);
     finish_requests(seats);
     http_server_free(server);
-    seats_free(seats);
+    connection_slots_free(seats);
     return EXIT_SUCCESS;
 }
 
 /* Make the parts that handlers use, serve, and free them. */
-static int run_parts(struct web *web, struct door *door, int signals)
+static int run_parts(struct web *web, struct http_listener *door, int signals)
 {
     web->login = web_login_new(web->config);
     if (web->login == NULL)
@@ -125,11 +125,11 @@ static int run(const struct web_config *config, const struct names *names)
     web.certificate = certificate_new(config, names);
     if (web.certificate == NULL)
         goto close_signals;
-    struct door *door = door_new(config);
+    struct http_listener *door = http_listener_new(config);
     if (door == NULL)
         goto free_certificate;
     status = run_parts(&web, door, signals);
-    door_free(door);
+    http_listener_free(door);
 free_certificate:
     certificate_free(web.certificate);
 close_signals:

@@ -24,8 +24,8 @@
  * follows the heartbeats on the same connection, and ends that wait (forget_leader.h).
  *
  * Shorter rounds are safe because raft's safety does not depend on time (Raft thesis, section 3.9).
- * These time-outs determine how long an election may take, which node/config/config.c compares with the
- * lease (check_timing()). Loop thread. */
+ * These time-outs determine how long an election may take, which node/config/config.c compares with
+ * the lease (check_timing()). Loop thread. */
 #ifndef HOLDFAST_CONSENSUS_GUARD_ELECTION_ROUND_H
 #define HOLDFAST_CONSENSUS_GUARD_ELECTION_ROUND_H
 

@@ -120,7 +120,7 @@
  * 26. raft_uv keeps the last three messages for a server that it cannot reach, and their entries
  *    stay in use. libraft's table of entries in use then grows with each later entry (log.c,
  *    refsInit), to the limit of heap.h. Therefore no message with entries waits for a server
- *    that cannot be reached: outbox_thin(), loan_disappoint().
+ *    that cannot be reached: send_queue_thin(), wire1_outbound_disappoint().
  * 27. A pre-vote is granted or refused with the next term, which has not begun. If the candidate is
  *    a follower again when the answer arrives, it may take that term over
  *    (recv_request_vote_result.c reads a candidate's field in any state), and so depose a working
@@ -206,8 +206,8 @@ bool guard_wants_snapshot(const struct guard *g, const struct raft_install_snaps
  * not sent, incoming ones are dropped, and no time passes in which it could stand for election. */
 void guard_hold(struct guard *g, bool held);
 
-/* Let the server with the longest log of the others lead: see longest_log_first.h. That log ends with
- * entry `index` of `term`. If both are 0, any server may lead. */
+/* Let the server with the longest log of the others lead: see longest_log_first.h. That log ends
+ * with entry `index` of `term`. If both are 0, any server may lead. */
 void guard_let_lead(struct guard *g, raft_term term, raft_index index);
 
 /* Call `reached` (NULL: no longer) when the log of server `id` has grown on its disk: that log then

@@ -38,7 +38,7 @@ struct acked {
     _Atomic uint64_t open_snapshot, open_first;
     struct acked_open written;    /* In the file. */
     _Atomic uint64_t noted, kept; /* Count of notes; number of the last one on the disk. */
-    struct aside *raiser;
+    struct background_task *raiser;
     atomic_bool probing; /* The next write must wait for the disk: acked_probe_ms(). */
 };
 
@@ -136,7 +136,7 @@ uint32_t acked_open(const char *dir, struct acked **ret)
     atomic_store(&a->open_first, page.open.first);
     atomic_store(&a->index, page.index);
     pthread_mutex_init(&a->lock, NULL);
-    a->raiser = aside_open(raise_in_file, a);
+    a->raiser = background_task_open(raise_in_file, a);
     if (a->raiser == NULL)
         abort(); /* Out of memory: see base/memory.h. */
     *ret = a;
@@ -147,7 +147,7 @@ void acked_close(struct acked *a)
 {
     if (a == NULL)
         return;
-    aside_close(a->raiser);
+    background_task_close(a->raiser);
     pthread_mutex_destroy(&a->lock);
     close(a->fd);
     free(a);
@@ -201,15 +201,15 @@ void acked_raise(struct acked *a, uint64_t index)
     if (index <= atomic_load(&a->index))
         return;
     atomic_store(&a->index, index);
-    aside_ask(a->raiser);
+    background_task_ask(a->raiser);
 }
 
 uint64_t acked_probe_ms(struct acked *a)
 {
-    uint64_t ms = aside_busy_ms(a->raiser);
+    uint64_t ms = background_task_busy_ms(a->raiser);
 
     atomic_store(&a->probing, true);
-    aside_ask(a->raiser);
+    background_task_ask(a->raiser);
     return ms;
 }
 
@@ -251,7 +251,7 @@ void acked_note_open_segment(struct acked *a, struct acked_open open)
     atomic_store(&a->open_first, open.first);
     atomic_store(&a->open_snapshot, open.snapshot);
     atomic_fetch_add(&a->noted, 1);
-    aside_ask(a->raiser);
+    background_task_ask(a->raiser);
 }
 
 bool acked_open_segment_is_kept(const struct acked *a)

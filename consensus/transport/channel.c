@@ -25,7 +25,7 @@ static void on_detached(uv_stream_t *stream, void *data)
     if (c->transport != NULL)
         c->events->gone(c, stream, c->data);
     else if (stream != NULL)
-        lent_socket_discard(stream);
+        wire1_socket_discard(stream);
     free(c);
 }
 

@@ -17,7 +17,7 @@ struct inlet {
     struct transport *transport; /* NULL: given up. */
     struct wire_sender sender;
     struct rpc_conn *conn;   /* Wire 2. */
-    struct lent_socket lent; /* Wire 1, */
+    struct wire1_socket lent; /* Wire 1, */
     bool is_lent;            /* once it is detached. */
     struct inlet *next;
     char address[];
@@ -30,7 +30,7 @@ static void unlist(struct inlet *in)
     while (*at != in)
         at = &(*at)->next;
     *at = in->next;
-    assembly_forget(&in->transport->assembly, &in->sender);
+    snapshot_receive_forget(&in->transport->assembly, &in->sender);
     in->transport = NULL;
 }
 
@@ -40,7 +40,7 @@ static void inlet_close(struct inlet *in)
     if (in->conn != NULL) {
         rpc_close(in->conn);
     } else if (in->is_lent) {
-        lent_socket_end(&in->lent);
+        wire1_socket_end(&in->lent);
         free(in);
     }
 }
@@ -88,18 +88,18 @@ static void on_request(struct rpc_conn *conn, struct rpc_request *r, const char 
         rpc_reply_error(r, ERROR_INVALID_FUNCTION, "this connection is for raft only");
         return;
     }
-    switch (assembly_add(&t->assembly, &in->sender, params, &m)) {
-    case ASSEMBLY_MORE:
+    switch (snapshot_receive_add(&t->assembly, &in->sender, params, &m)) {
+    case SNAPSHOT_RECEIVE_MORE:
         rpc_reply(r, NULL);
         break;
-    case ASSEMBLY_WHOLE:
+    case SNAPSHOT_RECEIVE_WHOLE:
         rpc_reply(r, NULL);
         t->config.receive(&m, t->config.data);
         break;
-    case ASSEMBLY_UNWANTED:
+    case SNAPSHOT_RECEIVE_UNWANTED:
         rpc_reply_error(r, ERROR_BUSY, "this node does not take the snapshot now");
         break;
-    case ASSEMBLY_MALFORMED:
+    case SNAPSHOT_RECEIVE_MALFORMED:
         rpc_reply_error(r, ERROR_INVALID_DATA, NULL);
         hang_up(in, "it has sent a malformed piece of a snapshot");
         break;
@@ -122,11 +122,11 @@ static void on_detached(uv_stream_t *stream, void *data)
 
     if (stream == NULL || t == NULL) {
         if (stream != NULL)
-            lent_socket_discard(stream);
+            wire1_socket_discard(stream);
         inlet_free(in);
         return;
     }
-    in->lent = lent_socket_of(stream);
+    in->lent = wire1_socket_of(stream);
     in->is_lent = true;
     t->accept(&t->raft, in->sender.id, in->address, (struct uv_stream_s *)stream);
 }
@@ -140,7 +140,7 @@ static void close_oldest(struct transport *t, uint32_t id)
     for (struct inlet *in = t->inlets, *next; in != NULL; in = next) {
         next = in->next;
         if ((in->sender.id == id && ++count > INLETS_A_PEER_MAX) ||
-            (in->is_lent && !lent_socket_is_open(&in->lent)))
+            (in->is_lent && !wire1_socket_is_open(&in->lent)))
             inlet_close(in);
     }
 }

@@ -1,13 +1,13 @@
 #include "consensus/transport/inflight.h"
 
-bool underway_trim(struct underway *u, struct raft_append_entries *a, bool is_busy)
+bool inflight_trim(struct inflight *u, struct raft_append_entries *a, bool is_busy)
 {
     raft_index prev = a->prev_log_index, last = prev + a->n_entries;
 
     if (a->n_entries == 0)
         return true;
     if (a->term != u->term || prev < u->prev || prev > u->last || (prev < u->last && !is_busy)) {
-        *u = (struct underway){a->term, prev, last};
+        *u = (struct inflight){a->term, prev, last};
         return true;
     }
     if (last <= u->last)

@@ -2,9 +2,9 @@
  *
  * If a follower has not answered between two ticks, libraft sends it all entries anew that it has
  * not acknowledged (timeout.c, checkContactQuorum). On a link that takes longer than a tick for one
- * part (split_entries.h), this happens after each part, and each time from a later entry, so resend.h does
- * not see it. The repetitions grow with the square of the lag, and later entries wait behind them:
- * a lag of 8 MB at 12 Mbit/s stopped all commits for more than a minute.
+ * part (split_entries.h), this happens after each part, and each time from a later entry, so
+ * resend.h does not see it. The repetitions grow with the square of the lag, and later entries wait
+ * behind them: a lag of 8 MB at 12 Mbit/s stopped all commits for more than a minute.
  *
  * Invariant: entries are left out only if the same connection has taken them in this term, and is
  * still busy. An idle connection takes everything, so a follower gets again what it has ignored.
@@ -16,13 +16,13 @@
 #include <stdbool.h>
 
 /* The last entries without a gap that one connection has taken. A zeroed struct knows none. */
-struct underway {
+struct inflight {
     raft_term term;
     raft_index prev, last; /* The entries are those after `prev`, up to `last`. */
 };
 
 /* Note the entries of `a`, and remove those from it that are on their way. `is_busy`: earlier
  * messages still wait for the connection. Returns false if `a` had entries, and none is left. */
-bool underway_trim(struct underway *u, struct raft_append_entries *a, bool is_busy);
+bool inflight_trim(struct inflight *u, struct raft_append_entries *a, bool is_busy);
 
 #endif

@@ -26,14 +26,14 @@ struct outlet {
     struct transport *transport;
     uint32_t id;
     char *address; /* Owned. The newest that raft has named; NULL: none. */
-    struct outbox outbox;
+    struct send_queue outbox;
     struct channel *coming;  /* Being made. */
     struct channel *serving; /* Wire 2, */
     struct rpc_conn *conn;   /* and its connection. */
-    struct loan loan;        /* Wire 1. */
-    struct pieces *pieces;   /* The snapshot on its way, */
+    struct wire1_outbound loan;     /* Wire 1. */
+    struct snapshot_chunks *pieces; /* The snapshot on its way, */
     struct letter snapshot;  /* and its message. */
-    struct underway underway;
+    struct inflight underway;
     uint64_t dial_due_ms;
     uv_timer_t timer;
     struct outlet *next;
@@ -63,7 +63,7 @@ static void snapshot_end(struct outlet *o)
 {
     if (o->pieces == NULL)
         return;
-    pieces_cancel(o->pieces);
+    snapshot_chunks_cancel(o->pieces);
     o->pieces = NULL;
     receipts_add(&o->transport->receipts, o->snapshot.req);
 }
@@ -88,7 +88,7 @@ static void snapshot_begin(struct outlet *o, const struct letter *l)
     }
     snapshot_end(o);
     o->snapshot = *l;
-    o->pieces = pieces_send(o->conn, &l->message, on_snapshot_done, o);
+    o->pieces = snapshot_chunks_send(o->conn, &l->message, on_snapshot_done, o);
 }
 
 /* A leader anchors its heartbeats at the snapshot that it sends. The follower would reject one that
@@ -115,7 +115,7 @@ static void post(struct outlet *o, struct letter *l)
     struct raft_message *m = &l->message;
 
     if (o->loan.is_open) {
-        if (!loan_send(&o->loan, m, l->req))
+        if (!wire1_outbound_send(&o->loan, m, l->req))
             receipts_add(&t->receipts, l->req);
         return;
     }
@@ -161,8 +161,8 @@ static void disconnect(struct outlet *o, bool gently)
         channel_close(o->serving, gently);
     o->serving = NULL;
     o->conn = NULL;
-    o->underway = (struct underway){0};
-    loan_end(&o->loan);
+    o->underway = (struct inflight){0};
+    wire1_outbound_end(&o->loan);
 }
 
 static void dial_failed(struct outlet *o)
@@ -172,7 +172,7 @@ static void dial_failed(struct outlet *o)
 
     o->dial_due_ms = now + c->retry_ms;
     if (!is_connected(o))
-        outbox_thin(&o->outbox, now > c->user_timeout_ms ? now - c->user_timeout_ms : 0);
+        send_queue_thin(&o->outbox, now > c->user_timeout_ms ? now - c->user_timeout_ms : 0);
 }
 
 static void on_ready(struct rpc_conn *conn, void *data)
@@ -202,14 +202,14 @@ static void on_gone(struct channel *c, uv_stream_t *stream, void *data)
         disconnect(o, false);
         /* The entries that wait follow a gap now. The peer would reject them all before it gets
          * the missing ones, so on a slow link that breaks again and again it would get none. */
-        outbox_thin(&o->outbox, 0);
+        send_queue_thin(&o->outbox, 0);
     } else if (stream == NULL) {
         o->coming = NULL;
         dial_failed(o);
     } else {
         o->coming = NULL;
         disconnect(o, true);
-        loan_open(&o->loan, stream);
+        wire1_outbound_open(&o->loan, stream);
         judge(o); /* Detaching takes a turn of the loop. */
     }
     go_on(o);
@@ -235,14 +235,15 @@ static void go_on(struct outlet *o)
 {
     struct letter l;
 
-    while (has_room(o) && outbox_take(&o->outbox, &l))
+    while (has_room(o) && send_queue_take(&o->outbox, &l))
         post(o, &l);
-    loan_answer(&o->loan);
+    wire1_outbound_answer(&o->loan);
     if (o->coming == NULL &&
-        (is_connected(o) ? is_outdated(o) : o->outbox.count > 0 || loan_is_awaited(&o->loan)))
+        (is_connected(o) ? is_outdated(o)
+                         : o->outbox.count > 0 || wire1_outbound_is_awaited(&o->loan)))
         dial_if_due(o);
-    if (o->coming == NULL && loan_is_awaited(&o->loan))
-        loan_disappoint(&o->loan);
+    if (o->coming == NULL && wire1_outbound_is_awaited(&o->loan))
+        wire1_outbound_disappoint(&o->loan);
     if (o->conn != NULL && o->outbox.count > 0)
         go_on_in(o, LOOK_AGAIN_MS);
 }
@@ -261,7 +262,7 @@ struct outlet *outlet_of(struct transport *t, uint32_t id)
     o->transport = t;
     o->id = id;
     o->outbox.receipts = &t->receipts;
-    o->loan = (struct loan){.config = &t->config, .id = id};
+    o->loan = (struct wire1_outbound){.config = &t->config, .id = id};
     uv_timer_init(t->config.loop, &o->timer);
     o->timer.data = o;
     o->next = t->outlets;
@@ -279,7 +280,7 @@ void outlet_send(struct outlet *o, const struct raft_message *m, struct raft_io_
         o->address = xstrdup(m->server_address);
     }
     if (m->type == RAFT_APPEND_ENTRIES && o->conn != NULL &&
-        !underway_trim(&o->underway, &l.message.append_entries, must_wait)) {
+        !inflight_trim(&o->underway, &l.message.append_entries, must_wait)) {
         receipts_add(&o->transport->receipts, req);
         return;
     }
@@ -287,14 +288,14 @@ void outlet_send(struct outlet *o, const struct raft_message *m, struct raft_io_
         post(o, &l);
         return;
     }
-    outbox_put(&o->outbox, &l.message, req, now_of(o));
+    send_queue_put(&o->outbox, &l.message, req, now_of(o));
     if (o->outbox.count == 1)
         go_on_in(o, 0);
 }
 
 void outlet_ask(struct outlet *o, struct raft_uv_connect *req)
 {
-    loan_ask(&o->loan, req);
+    wire1_outbound_ask(&o->loan, req);
     go_on_in(o, 0);
 }
 
@@ -326,8 +327,8 @@ void outlets_close(struct transport *t)
         if (o->coming != NULL)
             channel_close(o->coming, false);
         o->coming = NULL;
-        loan_close(&o->loan);
-        outbox_thin(&o->outbox, UINT64_MAX);
+        wire1_outbound_close(&o->loan);
+        send_queue_thin(&o->outbox, UINT64_MAX);
         transport_close_timer(t, &o->timer);
     }
 }

@@ -20,7 +20,7 @@ struct transport {
     raft_uv_accept_cb accept; /* NULL until raft listens. */
     struct outlet *outlets;
     struct inlet *inlets; /* Newest first. */
-    struct assembly assembly;
+    struct snapshot_receive assembly;
     struct receipts receipts;
     struct bytes encoded; /* Room for the message that is being sent. */
     raft_uv_transport_close_cb close_cb;

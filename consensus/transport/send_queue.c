@@ -34,11 +34,11 @@ void receipts_release(struct receipts *r)
     bytes_release(&r->due);
 }
 
-void outbox_put(struct outbox *o, const struct raft_message *m, struct raft_io_send *req,
-                uint64_t now_ms)
+void send_queue_put(struct send_queue *o, const struct raft_message *m, struct raft_io_send *req,
+                    uint64_t now_ms)
 {
     bool is_snapshot = m->type == RAFT_INSTALL_SNAPSHOT;
-    bool is_lost = o->count == OUTBOX_LETTERS_MAX || (is_snapshot && o->has_snapshot);
+    bool is_lost = o->count == SEND_QUEUE_LETTERS_MAX || (is_snapshot && o->has_snapshot);
     bool has_entries = m->type == RAFT_APPEND_ENTRIES && m->append_entries.n_entries > 0;
 
     if (is_lost || (!is_snapshot && !has_entries)) {
@@ -56,7 +56,7 @@ void outbox_put(struct outbox *o, const struct raft_message *m, struct raft_io_s
     o->has_snapshot |= is_snapshot;
 }
 
-bool outbox_take(struct outbox *o, struct letter *ret)
+bool send_queue_take(struct send_queue *o, struct letter *ret)
 {
     struct letter *l = o->first;
 
@@ -71,13 +71,13 @@ bool outbox_take(struct outbox *o, struct letter *ret)
     return true;
 }
 
-void outbox_thin(struct outbox *o, uint64_t since_ms)
+void send_queue_thin(struct send_queue *o, uint64_t since_ms)
 {
     struct letter l;
 
-    for (unsigned left = o->count; left > 0 && outbox_take(o, &l); left--) {
-        if (l.req == NULL && left <= OUTBOX_KEPT_MAX && l.put_ms > since_ms)
-            outbox_put(o, &l.message, NULL, l.put_ms);
+    for (unsigned left = o->count; left > 0 && send_queue_take(o, &l); left--) {
+        if (l.req == NULL && left <= SEND_QUEUE_KEPT_MAX && l.put_ms > since_ms)
+            send_queue_put(o, &l.message, NULL, l.put_ms);
         else
             receipts_add(o->receipts, l.req);
     }

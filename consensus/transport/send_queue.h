@@ -25,8 +25,8 @@ void receipts_give(struct receipts *r);
 void receipts_release(struct receipts *r);
 
 enum {
-    OUTBOX_LETTERS_MAX = 4096, /* Four times the entries that may be in flight. */
-    OUTBOX_KEPT_MAX = 3,       /* See outbox_thin(). */
+    SEND_QUEUE_LETTERS_MAX = 4096, /* Four times the entries that may be in flight. */
+    SEND_QUEUE_KEPT_MAX = 3,       /* See send_queue_thin(). */
 };
 
 struct letter {
@@ -37,20 +37,20 @@ struct letter {
 };
 
 /* A zeroed struct with `receipts` is ready. */
-struct outbox {
+struct send_queue {
     struct receipts *receipts;
     struct letter *first, *last;
     unsigned count;
     bool has_snapshot; /* An outbox keeps at most one snapshot. */
 };
 
-void outbox_put(struct outbox *o, const struct raft_message *m, struct raft_io_send *req,
-                uint64_t now_ms);
+void send_queue_put(struct send_queue *o, const struct raft_message *m, struct raft_io_send *req,
+                    uint64_t now_ms);
 /* Take out the oldest message; false if there is none. The caller answers for `ret->req`. */
-bool outbox_take(struct outbox *o, struct letter *ret);
+bool send_queue_take(struct send_queue *o, struct letter *ret);
 /* Drop what should not wait for a peer that cannot be reached. Entries would stay in use for ever
- * (guard.h, 26). The newest OUTBOX_KEPT_MAX other messages are kept, if they were put after
+ * (guard.h, 26). The newest SEND_QUEUE_KEPT_MAX other messages are kept, if they were put after
  * `since_ms`: so a node that starts is asked for its vote at once. */
-void outbox_thin(struct outbox *o, uint64_t since_ms);
+void send_queue_thin(struct send_queue *o, uint64_t since_ms);
 
 #endif

@@ -12,7 +12,7 @@
 #include "consensus/transport/wire.h"
 
 /* A zeroed struct with `wants` is ready. */
-struct assembly {
+struct snapshot_receive {
     bool (*wants)(const struct raft_install_snapshot *head, void *data);
     void *data;
     const struct wire_sender *from; /* Stands for its connection; NULL: nothing is begun. */
@@ -20,18 +20,20 @@ struct assembly {
     size_t filled;
 };
 
-enum assembly_result {
-    ASSEMBLY_MORE,
-    ASSEMBLY_WHOLE,
-    ASSEMBLY_UNWANTED, /* Not now, or no longer: the sender is to stop. */
-    ASSEMBLY_MALFORMED,
+enum snapshot_receive_result {
+    SNAPSHOT_RECEIVE_MORE,
+    SNAPSHOT_RECEIVE_WHOLE,
+    SNAPSHOT_RECEIVE_UNWANTED, /* Not now, or no longer: the sender is to stop. */
+    SNAPSHOT_RECEIVE_MALFORMED,
 };
 
-/* Take the parameters of a raft.snapshot, which may be anything. With ASSEMBLY_WHOLE, *ret is the
- * caller's. `from` is borrowed until then, or until assembly_forget(). */
-enum assembly_result assembly_add(struct assembly *a, const struct wire_sender *from,
-                                  const struct value *params, struct raft_message *ret);
+/* Take the parameters of a raft.snapshot, which may be anything. With SNAPSHOT_RECEIVE_WHOLE, *ret
+ * is the caller's. `from` is borrowed until then, or until snapshot_receive_forget(). */
+enum snapshot_receive_result snapshot_receive_add(struct snapshot_receive *a,
+                                                  const struct wire_sender *from,
+                                                  const struct value *params,
+                                                  struct raft_message *ret);
 /* Free what `from` has begun, if anything. */
-void assembly_forget(struct assembly *a, const struct wire_sender *from);
+void snapshot_receive_forget(struct snapshot_receive *a, const struct wire_sender *from);
 
 #endif

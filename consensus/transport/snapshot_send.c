@@ -7,7 +7,7 @@
 #include "net/rpc/rpc.h"
 
 /* Freed with the last answer, which may come after the end. */
-struct pieces {
+struct snapshot_chunks {
     struct rpc_conn *conn;
     struct raft_message snapshot;
     size_t sent;
@@ -18,12 +18,12 @@ struct pieces {
 
 static void on_answer(uint32_t code, const char *message, const struct value *result, void *data);
 
-static size_t left_of(const struct pieces *p)
+static size_t left_of(const struct snapshot_chunks *p)
 {
     return p->snapshot.install_snapshot.data.len - p->sent;
 }
 
-static void send_next(struct pieces *p)
+static void send_next(struct snapshot_chunks *p)
 {
     size_t len = left_of(p) < PIECE_BYTES ? left_of(p) : PIECE_BYTES;
     struct bytes params = BYTES_INIT;
@@ -37,13 +37,14 @@ static void send_next(struct pieces *p)
 
 static void on_answer(uint32_t code, const char *message, const struct value *result, void *data)
 {
-    struct pieces *p = data;
+    struct snapshot_chunks *p = data;
     void (*done)(uint32_t, void *) = p->done;
 
     (void)message;
     (void)result;
     p->unanswered--;
-    while (done != NULL && code == 0 && left_of(p) > 0 && p->unanswered < PIECES_UNANSWERED_MAX)
+    while (done != NULL && code == 0 && left_of(p) > 0 &&
+           p->unanswered < SNAPSHOT_CHUNKS_UNANSWERED_MAX)
         send_next(p);
     if (done != NULL && (code != 0 || p->unanswered == 0)) {
         p->done = NULL;
@@ -53,17 +54,18 @@ static void on_answer(uint32_t code, const char *message, const struct value *re
         free(p);
 }
 
-struct pieces *pieces_send(struct rpc_conn *conn, const struct raft_message *snapshot,
-                           void (*done)(uint32_t code, void *data), void *data)
+struct snapshot_chunks *snapshot_chunks_send(struct rpc_conn *conn,
+                                             const struct raft_message *snapshot,
+                                             void (*done)(uint32_t code, void *data), void *data)
 {
-    struct pieces *p = xcalloc(1, sizeof *p);
+    struct snapshot_chunks *p = xcalloc(1, sizeof *p);
 
-    *p = (struct pieces){.conn = conn, .snapshot = *snapshot, .done = done, .data = data};
+    *p = (struct snapshot_chunks){.conn = conn, .snapshot = *snapshot, .done = done, .data = data};
     send_next(p);
     return p;
 }
 
-void pieces_cancel(struct pieces *p)
+void snapshot_chunks_cancel(struct snapshot_chunks *p)
 {
     p->done = NULL;
 }

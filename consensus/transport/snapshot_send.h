@@ -3,8 +3,8 @@
  * A snapshot that is written whole fills every queue on its way, and whatever else goes to that
  * node waits for seconds. Here the answers are the flow control.
  *
- * Invariant: at most PIECES_UNANSWERED_MAX pieces are on their way, and only the first until the
- * follower has said that it wants the snapshot. Loop thread only. */
+ * Invariant: at most SNAPSHOT_CHUNKS_UNANSWERED_MAX pieces are on their way, and only the first
+ * until the follower has said that it wants the snapshot. Loop thread only. */
 #ifndef HOLDFAST_CONSENSUS_TRANSPORT_SNAPSHOT_SEND_H
 #define HOLDFAST_CONSENSUS_TRANSPORT_SNAPSHOT_SEND_H
 
@@ -16,19 +16,20 @@
 #endif
 
 enum {
-    PIECES_UNANSWERED_MAX = 4, /* 21 ms of a link with 100 Mbit/s. */
+    SNAPSHOT_CHUNKS_UNANSWERED_MAX = 4, /* 21 ms of a link with 100 Mbit/s. */
     PIECE_TIMEOUT_MS = 10000,
 };
 
-struct pieces;
+struct snapshot_chunks;
 struct rpc_conn;
 
 /* Begin to send `snapshot`, whose data and configuration are borrowed until the end. `done` is
  * called once, later: with 0 when the follower has all, else with the code of the call that failed.
  * The result must not be used from then on. */
-struct pieces *pieces_send(struct rpc_conn *conn, const struct raft_message *snapshot,
-                           void (*done)(uint32_t code, void *data), void *data);
+struct snapshot_chunks *snapshot_chunks_send(struct rpc_conn *conn,
+                                             const struct raft_message *snapshot,
+                                             void (*done)(uint32_t code, void *data), void *data);
 /* End before `done` was called; it will not be. */
-void pieces_cancel(struct pieces *p);
+void snapshot_chunks_cancel(struct snapshot_chunks *p);
 
 #endif

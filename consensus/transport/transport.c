@@ -91,7 +91,7 @@ struct transport *transport_open(const struct transport_config *config)
     struct transport *t = xcalloc(1, sizeof *t);
 
     t->config = *config;
-    t->assembly = (struct assembly){.wants = config->wants_snapshot, .data = config->data};
+    t->assembly = (struct snapshot_receive){.wants = config->wants_snapshot, .data = config->data};
     t->raft.version = 1;
     t->raft.impl = t;
     t->raft.init = transport_init;

@@ -13,7 +13,7 @@ static void free_request(struct raft_io_send *req, int status)
     free(req);
 }
 
-static void answer(struct loan *l, uv_stream_t *stream, int status)
+static void answer(struct wire1_outbound *l, uv_stream_t *stream, int status)
 {
     struct raft_uv_connect *req = l->asked;
 
@@ -21,15 +21,16 @@ static void answer(struct loan *l, uv_stream_t *stream, int status)
     req->cb(req, (struct uv_stream_s *)stream, status);
 }
 
-void loan_open(struct loan *l, uv_stream_t *stream)
+void wire1_outbound_open(struct wire1_outbound *l, uv_stream_t *stream)
 {
-    loan_end(l);
+    wire1_outbound_end(l);
     l->is_open = true;
-    l->socket = lent_socket_of(stream);
+    l->socket = wire1_socket_of(stream);
     l->spare = stream;
 }
 
-bool loan_send(struct loan *l, const struct raft_message *m, struct raft_io_send *req)
+bool wire1_outbound_send(struct wire1_outbound *l, const struct raft_message *m,
+                         struct raft_io_send *req)
 {
     struct raft_io_send *own = req == NULL ? xcalloc(1, sizeof *own) : NULL;
     struct raft_message message = *m;
@@ -43,15 +44,15 @@ bool loan_send(struct loan *l, const struct raft_message *m, struct raft_io_send
     return false;
 }
 
-void loan_ask(struct loan *l, struct raft_uv_connect *req)
+void wire1_outbound_ask(struct wire1_outbound *l, struct raft_uv_connect *req)
 {
     assert(l->asked == NULL);
     l->asked = req;
     if (l->spare == NULL)
-        loan_end(l);
+        wire1_outbound_end(l);
 }
 
-void loan_answer(struct loan *l)
+void wire1_outbound_answer(struct wire1_outbound *l)
 {
     uv_stream_t *stream = l->spare;
 
@@ -61,35 +62,35 @@ void loan_answer(struct loan *l)
     answer(l, stream, 0);
 }
 
-bool loan_is_awaited(const struct loan *l)
+bool wire1_outbound_is_awaited(const struct wire1_outbound *l)
 {
     return l->asked != NULL && l->may_hold && !l->is_open;
 }
 
 /* When its question fails, raft_uv keeps only its newest messages. So it is given as many answers
  * of term 0, which each server ignores. */
-void loan_disappoint(struct loan *l)
+void wire1_outbound_disappoint(struct wire1_outbound *l)
 {
     struct raft_message nothing = {.type = RAFT_APPEND_ENTRIES_RESULT, .server_id = l->id};
 
     for (unsigned i = 0; i < PENDING_MAX; i++)
-        loan_send(l, &nothing, NULL);
+        wire1_outbound_send(l, &nothing, NULL);
     l->may_hold = false;
     answer(l, NULL, RAFT_NOCONNECTION);
 }
 
-void loan_end(struct loan *l)
+void wire1_outbound_end(struct wire1_outbound *l)
 {
-    lent_socket_end(&l->socket);
+    wire1_socket_end(&l->socket);
     if (l->spare != NULL)
-        lent_socket_discard(l->spare);
+        wire1_socket_discard(l->spare);
     l->spare = NULL;
     l->is_open = false;
 }
 
-void loan_close(struct loan *l)
+void wire1_outbound_close(struct wire1_outbound *l)
 {
-    loan_end(l);
+    wire1_outbound_end(l);
     if (l->asked != NULL)
         answer(l, NULL, RAFT_CANCELED);
 }

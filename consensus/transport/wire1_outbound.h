@@ -10,30 +10,31 @@
 #include "consensus/transport/wire1_socket.h"
 
 /* A zeroed struct with `config` and `id` is ready. */
-struct loan {
+struct wire1_outbound {
     const struct transport_config *config;
     uint32_t id;
     bool is_open;
-    struct lent_socket socket;
+    struct wire1_socket socket;
     uv_stream_t *spare;            /* Owned; raft_uv has not taken it yet. */
     struct raft_uv_connect *asked; /* raft_uv's question; NULL: none. */
     bool may_hold;                 /* raft_uv may keep messages of libraft. */
 };
 
-void loan_open(struct loan *l, uv_stream_t *stream); /* Takes `stream`. */
+void wire1_outbound_open(struct wire1_outbound *l, uv_stream_t *stream); /* Takes `stream`. */
 /* Give raft_uv a message; the loan is open. `req` may be NULL. Returns false if raft_uv has not
  * taken it, and will not answer `req`. */
-bool loan_send(struct loan *l, const struct raft_message *m, struct raft_io_send *req);
+bool wire1_outbound_send(struct wire1_outbound *l, const struct raft_message *m,
+                         struct raft_io_send *req);
 /* Note raft_uv's question. If it had the stream, the stream has broken, and the loan is over. */
-void loan_ask(struct loan *l, struct raft_uv_connect *req);
+void wire1_outbound_ask(struct wire1_outbound *l, struct raft_uv_connect *req);
 /* Answer the question, if a stream is there. Do not call it from inside raft_uv. */
-void loan_answer(struct loan *l);
+void wire1_outbound_answer(struct wire1_outbound *l);
 /* Return whether raft_uv waits for a stream with messages of libraft. */
-bool loan_is_awaited(const struct loan *l);
+bool wire1_outbound_is_awaited(const struct wire1_outbound *l);
 /* Make raft_uv drop those messages: guard.h, 26. Do not call it from inside raft_uv. */
-void loan_disappoint(struct loan *l);
-void loan_end(struct loan *l);
+void wire1_outbound_disappoint(struct wire1_outbound *l);
+void wire1_outbound_end(struct wire1_outbound *l);
 /* End the loan, and cancel the question: raft_uv is closing. */
-void loan_close(struct loan *l);
+void wire1_outbound_close(struct wire1_outbound *l);
 
 #endif

@@ -10,18 +10,18 @@
 #include <sys/types.h>
 #include <uv.h>
 
-struct lent_socket {
+struct wire1_socket {
     int fd;
     dev_t device;
     ino_t inode; /* 0: no socket. */
 };
 
-struct lent_socket lent_socket_of(uv_stream_t *stream);
+struct wire1_socket wire1_socket_of(uv_stream_t *stream);
 /* Return whether raft_uv has not closed the socket yet. */
-bool lent_socket_is_open(const struct lent_socket *s);
+bool wire1_socket_is_open(const struct wire1_socket *s);
 /* Shut the socket down, if it is still open. raft_uv closes it at its next read or write. */
-void lent_socket_end(struct lent_socket *s);
+void wire1_socket_end(struct wire1_socket *s);
 /* Close and free a detached stream that raft_uv does not get. */
-void lent_socket_discard(uv_stream_t *stream);
+void wire1_socket_discard(uv_stream_t *stream);
 
 #endif

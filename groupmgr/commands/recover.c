@@ -1,12 +1,12 @@
 /* Recovery: a majority was lost for good, and the cluster goes on with one node, in a new epoch.
  *
  * Only that node applies the command: its raft configuration has already been cut down to it alone
- * (node/membership/recovery.h), so no other node could agree or object. All other members are *vacant* from
- * then on (replace.c): their data is of the former epoch, and they come back with empty folders,
- * under their names. So their settings stay, and so do groups that only they may own. The remaining
- * node owns all other groups. The remaining node's incarnation is over, too: its lease ran out long
- * ago. So nothing runs anywhere, and when the node comes up, it starts what the administrator wants
- * online, as after any start of a whole cluster.
+ * (node/membership/recovery.h), so no other node could agree or object. All other members are
+ * *vacant* from then on (replace.c): their data is of the former epoch, and they come back with
+ * empty folders, under their names. So their settings stay, and so do groups that only they may
+ * own. The remaining node owns all other groups. The remaining node's incarnation is over, too: its
+ * lease ran out long ago. So nothing runs anywhere, and when the node comes up, it starts what the
+ * administrator wants online, as after any start of a whole cluster.
  *
  * Below REPLACE_LEVEL the others are evicted, and the remaining node owns even groups that it
  * may not run, since each group has an owner.

@@ -58,7 +58,7 @@ static void deed_do(struct writing *w, struct deed d)
 }
 
 /* Undo all deeds unless `keep`, and free what is then no longer in the tree. */
-static void journal_close(struct writing *w, bool keep)
+static void audit_log_close(struct writing *w, bool keep)
 {
     for (const struct deed *d = w->journal; d != NULL; d = d->earlier) {
         if (!keep) {
@@ -266,7 +266,7 @@ uint32_t apply_registry_write(struct cluster *c, const struct command *cmd, stru
                       REGISTRY_STEPS_MAX);
     for (; code == 0 && w.position < steps->count; w.position++)
         code = step_take(&w, &steps->items[w.position]);
-    journal_close(&w, code == 0);
+    audit_log_close(&w, code == 0);
     if (code != 0)
         registry_unnote(c, noted);
     return code;

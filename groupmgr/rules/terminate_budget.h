@@ -13,8 +13,8 @@
  * The wait is not counted in stamps, since they come from a node's wall clock, which may jump.
  * Instead, every node notes when it applied NODE_DOWN, by its own boot clock. Once the budget and
  * the possible drift between clocks have passed since then, the leader proposes NODE_ENDED.
- * NODE_DOWN is applied only after the lease has ended on the dead node's own clock (node/lease/pulse.h),
- * so by then the budget has ended there, too.
+ * NODE_DOWN is applied only after the lease has ended on the dead node's own clock
+ * (node/lease/pulse.h), so by then the budget has ended there, too.
  *
  * Invariant: while `ending_ms` is set, placement.c excludes all nodes for the group
  * (group_give() asserts it), and no resource of the group goes to another group. */

@@ -3,12 +3,12 @@
  * number of nodes and on the group's own classes and needs, not on the number of groups. Snapshots
  * do not store the accounts. Private to groupmgr.
  *
- * A group has a place on its owner ("counts" there, docs/reference/placement.md) while a resource of it runs
- * or is about to be started or restarted, and while an operation of the group runs. Once all that
- * is over, the place is free, and the group needs a new placement before it starts again. A group
- * takes up nothing if it is permanently Failed, parked, preempted, or not started for any other
- * reason. A group that moves has a place on its target, too, so that no other group takes that
- * room. */
+ * A group has a place on its owner ("counts" there, docs/reference/placement.md) while a resource
+ * of it runs or is about to be started or restarted, and while an operation of the group runs. Once
+ * all that is over, the place is free, and the group needs a new placement before it starts again.
+ * A group takes up nothing if it is permanently Failed, parked, preempted, or not started for any
+ * other reason. A group that moves has a place on its target, too, so that no other group takes
+ * that room. */
 #ifndef HOLDFAST_GROUPMGR_ACCOUNT_H
 #define HOLDFAST_GROUPMGR_ACCOUNT_H
 

@@ -6,7 +6,7 @@
 #include "groupmgr/state/access_list.h"
 
 /* The sum of all entries that match an author. */
-struct standing {
+struct badge {
     enum access granted;
     const struct access_entry *denial; /* The first one; NULL: none. */
     bool listed;
@@ -14,7 +14,7 @@ struct standing {
 
 static void standing_add(const struct access_entry *e, void *data)
 {
-    struct standing *s = data;
+    struct badge *s = data;
 
     s->listed = true;
     if (e->denied && s->denial == NULL)
@@ -100,9 +100,9 @@ const struct access_entry *cluster_user_with_key(const struct cluster *c, const 
     return entry_with_key(c, key);
 }
 
-static struct standing standing_of(const struct cluster *c, const struct author *who)
+static struct badge standing_of(const struct cluster *c, const struct author *who)
 {
-    struct standing s = {0};
+    struct badge s = {0};
 
     cluster_each_entry_of(c, who, standing_add, &s);
     if (has_uid(who) && who->uid == UNMAPPED_ID)
@@ -120,7 +120,7 @@ static enum access access_of(const struct cluster *c, const struct author *who, 
         return ACCESS_READ;
     if (who->kind == AUTHOR_KEY && node_with_key(c, &who->key) != 0)
         return ACCESS_FULL;
-    struct standing s = standing_of(c, who);
+    struct badge s = standing_of(c, who);
     if (s.denial != NULL)
         return ACCESS_NONE;
     if (secured)
@@ -225,7 +225,7 @@ struct author_text author_refusal(const struct cluster *c, const struct author *
     static const char LOGIN[] =
         "`holdfast user invite NAME` on a node prints the command to log in";
     const char *level = needed > ACCESS_READ ? "full" : "read";
-    struct standing s = standing_of(c, who);
+    struct badge s = standing_of(c, who);
     struct author_text name = author_name(c, who), t;
     size_t size = sizeof t.text;
 

@@ -1,5 +1,5 @@
-/* How a guest and a member prove to each other that they know a secret: a token (net/auth/join_token.h), or
- * the founders' secret. docs/internals/identity.md has the argument.
+/* How a guest and a member prove to each other that they know a secret: a token
+ * (net/auth/join_token.h), or the founders' secret. docs/internals/identity.md has the argument.
  *
  *     id         = HMAC(secret, "holdfast id"), its first 16 bytes
  *     member key = HMAC(secret, "holdfast member")

@@ -20,10 +20,11 @@ struct tls_peer;
  * tried; `ret_why` may be NULL. */
 uint32_t client_open(const struct address *address, unsigned timeout_ms, struct client **ret,
                      char **ret_why);
-/* Connect as client_open() does, and shake hands within the same time, showing `key` (net/tls/tls.h).
- * The caller judges client_tls() before it sends anything secret. ERROR_NOT_SUPPORTED: the server
- * closed the connection without a word of TLS, as one without a key does. Anybody on the way can
- * cause that, so it is no reason to trust plain TCP. If `key` is NULL, this is client_open(). */
+/* Connect as client_open() does, and shake hands within the same time, showing `key`
+ * (net/tls/tls.h). The caller judges client_tls() before it sends anything secret.
+ * ERROR_NOT_SUPPORTED: the server closed the connection without a word of TLS, as one without a key
+ * does. Anybody on the way can cause that, so it is no reason to trust plain TCP. If `key` is NULL,
+ * this is client_open(). */
 uint32_t client_open_tls(const struct address *address, struct tls_key *key, unsigned timeout_ms,
                          struct client **ret, char **ret_why);
 /* Get what the TLS handshake has proved; NULL for a plain connection. */

@@ -1,9 +1,9 @@
 /* Repeats a call that changes the cluster until it is answered. The change is made only once.
  *
  * The cluster remembers an answer for as long as a copy of the call may still be applied, and no
- * longer (docs/api/wire.md). So all copies carry the same deadline, after which no node applies them.
- * The client asks a node for this deadline before it sends the first copy. A call that may have
- * been applied is repeated only until the deadline: if there is no answer by then, its outcome
+ * longer (docs/api/wire.md). So all copies carry the same deadline, after which no node applies
+ * them. The client asks a node for this deadline before it sends the first copy. A call that may
+ * have been applied is repeated only until the deadline: if there is no answer by then, its outcome
  * stays unknown. A call that was certainly not applied gets a new deadline, so the caller may
  * repeat it for as long as it likes, for example until there is a leader.
  *

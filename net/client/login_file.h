@@ -1,7 +1,8 @@
 /* A login's list of the cluster's nodes, and the file `nodes` that holds it. For net/login*.c.
  *
- * The file has one fact a line, a word and its value; docs/reference/security.md shows one. Readers take no
- * lock, because the file is replaced whole. Writers lock the folder and read the file again.
+ * The file has one fact a line, a word and its value; docs/reference/security.md shows one. Readers
+ * take no lock, because the file is replaced whole. Writers lock the folder and read the file
+ * again.
  *
  * Invariant: whatever processes write at once, the file's index never goes back, and no address
  * that one of them has noted as reached is lost, up to LOGIN_WORDS_MAX.

@@ -178,7 +178,7 @@ bool rpc_is_stalled(const struct rpc_conn *c);
  * no more output. */
 struct bytes *rpc_out(struct rpc_conn *c);
 void rpc_out_queued(struct rpc_conn *c);
-/* Have turn_end() of rpc_write.c run in this turn of the loop, before the loop blocks. */
+/* Have memory_slot_end() of rpc_write.c run in this turn of the loop, before the loop blocks. */
 void rpc_turn_schedule(struct rpc_conn *c);
 void rpc_turn_init(struct rpc_conn *c);
 /* Give the queued output to the kernel, or its next piece. */

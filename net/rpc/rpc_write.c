@@ -92,7 +92,7 @@ void rpc_flush(struct rpc_conn *c)
         rpc_write_out(c);
 }
 
-static void turn_end(struct rpc_conn *c)
+static void memory_slot_end(struct rpc_conn *c)
 {
     rpc_gate_finish_works(c); /* Left from the time before `c` was a peer's. */
     /* A reply may have made room for requests that wait in the buffer. */
@@ -108,12 +108,12 @@ static void turn_end(struct rpc_conn *c)
 
 static void on_idle(uv_idle_t *idle)
 {
-    turn_end(idle->data);
+    memory_slot_end(idle->data);
 }
 
 static void on_check(uv_check_t *check)
 {
-    turn_end(check->data);
+    memory_slot_end(check->data);
 }
 
 void rpc_turn_init(struct rpc_conn *c)

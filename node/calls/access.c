@@ -157,7 +157,7 @@ struct last_seen {
 };
 
 /* Enter what one node has answered into `ret`, by the entries' places in the list. */
-static void merge(const struct cluster *c, const struct canvass_answer *answer,
+static void merge(const struct cluster *c, const struct ask_all_answer *answer,
                   struct last_seen *ret)
 {
     const struct value *list = answer->result;
@@ -202,7 +202,7 @@ static void write_entry(const struct access_entry *e, const struct last_seen *se
     sink_kv_str(s, "node", seen->node);
 }
 
-static void write_list(const struct api *a, const struct canvass_answer *answers, unsigned count,
+static void write_list(const struct api *a, const struct ask_all_answer *answers, unsigned count,
                        struct sink *s)
 {
     const struct cluster *c = replica_cluster(a->config.replica);
@@ -220,13 +220,13 @@ static void write_list(const struct api *a, const struct canvass_answer *answers
     sink_kv_array(s, "entries", entries);
     for (e = first; e != NULL; e = cluster_next_access(c, e))
         write_entry(e, &seen[e - first], s);
-    canvass_write_unanswered(answers, count, s);
+    ask_all_write_unanswered(answers, count, s);
     free(seen);
 }
 
 void serve_access_list(const struct request *r)
 {
-    static const struct canvass_plan plan = {"peer.seen", write_seen, write_list};
+    static const struct ask_all_plan plan = {"peer.seen", write_seen, write_list};
 
     canvass(r, &plan);
 }

@@ -69,7 +69,7 @@ static void journal_refusal(const struct submitted *p, const char *why)
     const struct connection *c = conn != NULL ? rpc_conn_user(conn) : NULL;
 
     if (c != NULL)
-        caller_journal(p->api, &c->caller.author, JOURNAL_REFUSAL, p->method->name, why);
+        caller_journal(p->api, &c->caller.author, AUDIT_LOG_REFUSAL, p->method->name, why);
 }
 
 /* Clients find the group at the end of the message, so a reason goes before the detail. */
@@ -77,7 +77,8 @@ static void answer_refusal(const struct submitted *p, const struct reply *reply)
 {
     struct arena a = {0};
     const char *message = reply->detail[0] != '\0' ? reply->detail : NULL;
-    const char *reason = staying_behind_refusal(replica_cluster(p->api->config.replica), reply, &a);
+    const char *reason =
+        move_blocker_behind_refusal(replica_cluster(p->api->config.replica), reply, &a);
 
     /* A step of registry.write has this code for a key that cannot be deleted. */
     if (reply->code == ERROR_ACCESS_DENIED && strncmp(reply->detail, "step ", 5) != 0)

@@ -103,7 +103,7 @@ void serve_peer_control(const struct request *r)
 /* ------------------------------------------------- on the node that is asked */
 
 struct call {
-    struct held *held;
+    struct deferred *held;
     struct control control; /* Borrows from `held`. */
     uint64_t began_ms;
     char node[NAME_BYTES_MAX + 1]; /* The node that the answer comes from. */
@@ -128,7 +128,7 @@ static void answer_client(const struct control_answer *answer, void *data)
         bytes_release(&result);
     }
     r->api->controls--;
-    held_free(c->held);
+    deferred_free(c->held);
     free(c);
 }
 
@@ -251,7 +251,7 @@ void serve_control(const struct request *r)
     }
     a->controls++;
     c = xcalloc(1, sizeof *c);
-    *c = (struct call){.held = held_new(r), .began_ms = clock_boot_ms()};
+    *c = (struct call){.held = deferred_new(r), .began_ms = clock_boot_ms()};
     read_control(c->held->request.params, &c->control, &why);
     snprintf(c->node, sizeof c->node, "%s", a->config.file->node);
     /* This node may have run the first copy, and the group may have left since. */

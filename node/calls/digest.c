@@ -29,8 +29,8 @@ enum { STATE_BYTES_MAX = 1 << 30 };
 struct digest_query {
     uv_work_t work;
     struct api *api;
-    struct held *calls; /* All are answered with this digest. */
-    struct forked *forked;
+    struct deferred *calls; /* All are answered with this digest. */
+    struct fork_snapshot *forked;
     char node[NAME_BYTES_MAX + 1]; /* "": this node has no name yet. */
     uint64_t position, index, digest, objects;
     uint64_t bytes;
@@ -53,10 +53,10 @@ static void digest_wait(uv_work_t *work)
     const uint8_t *written;
     size_t len;
 
-    q->complete = forked_wait(q->forked, &written, &len) && len == sizeof q->bytes;
+    q->complete = fork_snapshot_wait(q->forked, &written, &len) && len == sizeof q->bytes;
     if (q->complete)
         memcpy(&q->bytes, written, sizeof q->bytes);
-    forked_free(q->forked);
+    fork_snapshot_free(q->forked);
 }
 
 static void digest_prepare(uv_work_t *work);
@@ -76,9 +76,9 @@ static void digest_end(struct digest_query *q)
 {
     struct api *a = q->api;
 
-    for (struct held *h = q->calls, *next; h != NULL; h = next) {
+    for (struct deferred *h = q->calls, *next; h != NULL; h = next) {
         next = h->next;
-        held_free(h);
+        deferred_free(h);
     }
     free(q);
     digest_start(a);
@@ -86,7 +86,7 @@ static void digest_end(struct digest_query *q)
 
 static void digest_refuse(struct digest_query *q, uint32_t code, const char *why)
 {
-    for (const struct held *h = q->calls; h != NULL; h = h->next)
+    for (const struct deferred *h = q->calls; h != NULL; h = h->next)
         rpc_reply_error(h->request.rpc, code, why);
     digest_end(q);
 }
@@ -107,7 +107,7 @@ static void digest_reply(struct digest_query *q)
     sink_kv_str(&m.sink, "digest", digest);
     sink_kv_str(&m.sink, "bytes", bytes);
     sink_kv_uint(&m.sink, "objects", q->objects);
-    for (const struct held *h = q->calls; h != NULL; h = h->next)
+    for (const struct deferred *h = q->calls; h != NULL; h = h->next)
         rpc_reply(h->request.rpc, &result);
     bytes_release(&result);
     digest_end(q);
@@ -132,7 +132,7 @@ static void digest_make(struct digest_query *q, struct replica *replica)
     write_digest(&out, replica);
     memcpy(&q->bytes, out.data, sizeof q->bytes);
     bytes_release(&out);
-    forked_free(q->forked);
+    fork_snapshot_free(q->forked);
     digest_reply(q);
 }
 
@@ -141,10 +141,10 @@ static void digest_make(struct digest_query *q, struct replica *replica)
 static void digest_judge(struct digest_query *q, const struct cluster *c)
 {
     bool has_secrets = secrets_are_in(c);
-    struct held *h = q->calls;
+    struct deferred *h = q->calls;
 
     q->calls = NULL;
-    for (struct held *next; h != NULL; h = next) {
+    for (struct deferred *next; h != NULL; h = next) {
         const struct request *r = &h->request;
 
         next = h->next;
@@ -156,7 +156,7 @@ static void digest_judge(struct digest_query *q, const struct cluster *c)
             LL_PREPEND(q->calls, h);
             continue;
         }
-        held_free(h);
+        deferred_free(h);
     }
 }
 
@@ -164,7 +164,7 @@ static void digest_prepare(uv_work_t *work)
 {
     struct digest_query *q = work->data;
 
-    q->forked = forked_prepare(STATE_BYTES_MAX);
+    q->forked = fork_snapshot_prepare(STATE_BYTES_MAX);
 }
 
 static void digest_begin(uv_work_t *work, int status)
@@ -175,25 +175,25 @@ static void digest_begin(uv_work_t *work, int status)
     struct cluster *c = replica_cluster(replica);
 
     if (status != 0 || a->closing) {
-        forked_free(q->forked);
+        fork_snapshot_free(q->forked);
         digest_refuse(q, ERROR_NOT_READY, "this node is stopping");
         return;
     }
     digest_judge(q, c);
     if (q->calls == NULL) {
-        forked_free(q->forked);
+        fork_snapshot_free(q->forked);
         digest_end(q);
         return;
     }
     struct view v = api_view(a, c);
     const struct node *self = cluster_node(c, v.self);
-    loop_gap_note(a->config.gap, "copying this process for its digest");
+    loop_latency_note(a->config.gap, "copying this process for its digest");
     snprintf(q->node, sizeof q->node, "%s", self != NULL ? self->name : "");
     q->position = consensus_position(v.consensus);
     q->index = cluster_index(c);
     q->digest = cluster_digest(c);
     q->objects = cluster_objects_digest(c);
-    if (!forked_begin(q->forked, write_digest, replica))
+    if (!fork_snapshot_begin(q->forked, write_digest, replica))
         digest_make(q, replica);
     else if (uv_queue_work(a->config.loop, work, digest_wait, digest_done) != 0)
         abort(); /* uv_queue_work() fails only without a function to call. */
@@ -203,7 +203,7 @@ void serve_digest(const struct request *r)
 {
     struct api *a = r->api;
     struct digest_query *q = a->digest_next;
-    struct held *h = held_new(r);
+    struct deferred *h = deferred_new(r);
 
     if (q == NULL) {
         q = xcalloc(1, sizeof *q);

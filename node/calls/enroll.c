@@ -36,13 +36,13 @@ static const char *copy_text(struct guest *g, const struct value *params, const 
 
 /* ------------------------------------------------------------------------ life */
 
-static void guest_end(struct guest *g, enum journal_kind kind, const char *outcome)
+static void guest_end(struct guest *g, enum audit_log_kind kind, const char *outcome)
 {
     struct key_id_text key = key_id_brief(&g->tls.key);
     const char *who = key_id_is_none(&g->tls.key) ? "anonymous" : key.text;
 
-    journal_note(g->api->journal,
-                 &(struct journal_entry){kind, who, g->address, g->method, outcome});
+    audit_log_note(g->api->journal,
+                   &(struct audit_log_entry){kind, who, g->address, g->method, outcome});
     arena_release(&g->arena);
     free(g);
 }
@@ -52,13 +52,13 @@ void guest_refuse(struct guest *g, uint32_t code, const char *message)
     bool has_message = message != NULL && message[0] != '\0';
 
     rpc_reply_error(g->rpc, code, has_message ? message : NULL);
-    guest_end(g, JOURNAL_REFUSAL, has_message ? message : error_text(code));
+    guest_end(g, AUDIT_LOG_REFUSAL, has_message ? message : error_text(code));
 }
 
 void guest_answer(struct guest *g, const struct bytes *result, const char *outcome)
 {
     rpc_reply(g->rpc, result);
-    guest_end(g, JOURNAL_TOKEN, outcome);
+    guest_end(g, AUDIT_LOG_TOKEN, outcome);
 }
 
 struct guest *guest_new(const struct request *r)

@@ -42,7 +42,7 @@ void serve_found(const struct request *r)
     if (fault == NULL && is_open_on_purpose(a))
         code = 0;
     else if (fault == NULL)
-        code = founding_accept(a->config.founding, id, &g->tls, &fault);
+        code = bootstrap_keys_accept(a->config.founding, id, &g->tls, &fault);
     if (code != 0)
         guest_refuse(g, code, fault);
     else

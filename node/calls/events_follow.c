@@ -86,7 +86,7 @@ void serve_follow(const struct request *r)
 
     if (limits_refuse_follower(r))
         return;
-    loop_gap_note(r->api->config.gap, r->method->name);
+    loop_latency_note(r->api->config.gap, r->method->name);
     if (value_get_uint(r->params, "after", &after))
         since = 0;
     value_get_uint(r->params, "since", &since);

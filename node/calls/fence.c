@@ -29,7 +29,7 @@ enum { PEER_MS = 16000, DIAL_MS = 2000, DIAL_LOOK_MS = 20, NAMES_BYTES = 200 };
 
 struct agent_search {
     struct api *api;
-    struct held *call; /* For the change after the search. */
+    struct deferred *call; /* For the change after the search. */
     char *agent;
     bool force;
     uint64_t dial_until_ms;
@@ -62,7 +62,7 @@ static const char *agent_of(const struct value *params)
 
 static void agent_search_free(struct agent_search *s)
 {
-    held_free(s->call);
+    deferred_free(s->call);
     free(s->agent);
     free(s);
 }
@@ -233,7 +233,7 @@ void serve_fence_create(const struct request *r)
     }
     s = xcalloc(1, sizeof *s);
     s->api = r->api;
-    s->call = held_new(r);
+    s->call = deferred_new(r);
     s->agent = xstrdup(agent);
     value_get_bool(r->params, "force", &s->force);
     fence_agents_check(fence_agents_of(s->api->config.fence), s->agent, on_checked_here, s);

@@ -21,7 +21,7 @@ void serve_whatif(const struct request *r); /* whatif.c */
 void serve_risk(const struct request *r);   /* risk.c */
 void serve_logs(const struct request *r);   /* resource_logs.c */
 void serve_control(const struct request *r); /* control.c */
-void serve_type(const struct request *r);   /* type_calls.c */
+void serve_type(const struct request *r);    /* type_calls.c */
 void serve_resource_create(const struct request *r);
 void serve_resource_set(const struct request *r);
 void serve_rekey(const struct request *r);  /* rekey.c */

@@ -98,9 +98,9 @@ static void refuse_namesake(struct guest *g)
     char text[400];
 
     if (n != NULL && n->state == NODE_DOWN)
-        exposure_on_last_word(g->api->config.exposure, n->id,
-                              "its data folder is empty: `holdfast node join --replace` there "
-                              "brings it back");
+        self_report_on_last_word(g->api->config.exposure, n->id,
+                                 "its data folder is empty: `holdfast node join --replace` there "
+                                 "brings it back");
     snprintf(text, sizeof text,
              "%.100s is a member with another data folder. If this machine is that member, and has "
              "lost the folder, run `holdfast node join --replace` here; if not, give this machine "

@@ -211,7 +211,7 @@ static void lists_on_timer(uv_timer_t *timer)
     struct view v = api_view(a, replica_cluster(a->config.replica));
     bool ends = true;
 
-    loop_gap_note(a->config.gap, "a piece of a list");
+    loop_latency_note(a->config.gap, "a piece of a list");
     if (rights_refuse_now(a, l->request, l->wish.method))
         listing_free(l);
     else if (write_piece(l, &v))

@@ -1,21 +1,21 @@
-/* The answer to node.metrics: what this daemon has counted (node/replica/metrics.h), and what its copy of
- * the state shows, in the few fields that monitoring needs. The call never waits for other nodes.
- * Groups come in pages, so that no answer takes long to make. */
+/* The answer to node.metrics: what this daemon has counted (node/replica/metrics.h), and what its
+ * copy of the state shows, in the few fields that monitoring needs. The call never waits for other
+ * nodes. Groups come in pages, so that no answer takes long to make. */
 #include "node/replica/metrics.h"
 #include "base/clock.h"
 #include "base/histogram.h"
 #include "base/version.h"
 #include "consensus/consensus.h"
 #include "net/msgpack.h"
-#include "node/explain/attention.h"
 #include "node/calls/handlers.h"
-#include "node/views/quorum.h"
+#include "node/config/config.h"
+#include "node/explain/attention.h"
+#include "node/peers/space.h"
+#include "node/replica/replica.h"
 #include "node/server/private.h"
 #include "node/views/badge.h"
 #include "node/views/private.h"
-#include "node/config/config.h"
-#include "node/replica/replica.h"
-#include "node/peers/space.h"
+#include "node/views/quorum.h"
 
 /* With more resources than this, their states are left out: each would be a series on each node. */
 enum { RESOURCES_SHOWN_MAX = 1000 };
@@ -114,7 +114,7 @@ static void write_nodes(const struct view *v, struct sink *s)
         sink_kv_uint(s, n->name, n->state);
     sink_kv_map(s, "maintenance", count);
     while ((n = cluster_next_node(v->cluster, n)) != NULL)
-        sink_kv_uint(s, n->name, standing_is_off_as_planned(n));
+        sink_kv_uint(s, n->name, badge_is_off_as_planned(n));
 }
 
 static void write_operations(const struct view *v, struct sink *s)
@@ -164,7 +164,7 @@ static void write_cluster(const struct api *a, const struct view *v, struct sink
     unsigned voters, voters_up;
     char text[256];
 
-    majority_count_voters(v, &voters, &voters_up);
+    quorum_count_voters(v, &voters, &voters_up);
     sink_kv_bool(s, "read_only", space_is_lacking(v->cluster, v->consensus, text, sizeof text));
     sink_kv_uint(s, "voters", voters);
     sink_kv_uint(s, "voters_up", voters_up);
@@ -180,11 +180,11 @@ static void write_cluster(const struct api *a, const struct view *v, struct sink
 static bool is_as_wanted(const struct view *v, const struct group *g)
 {
     struct arena arena = {0};
-    enum sign sign = standing_of_group(v, g, true, &arena).sign;
+    enum sign sign = badge_of_group(v, g, true, &arena).sign;
 
     arena_release(&arena);
     if (sign == SIGN_BUSY)
-        return !standing_is_late(g, clock_wall_ms());
+        return !badge_is_late(g, clock_wall_ms());
     return sign_is_as_wanted(sign) || g->state == GROUP_ONLINE;
 }
 
@@ -224,13 +224,13 @@ void serve_metrics(const struct request *r)
     const struct api *a = r->api;
     const struct view v = api_view(a, replica_cluster(a->config.replica));
     uint64_t after = value_number(r->params, "after");
-    bool quorum = majority_stands(&v), first = after == 0;
+    bool quorum = quorum_stands(&v), first = after == 0;
     /* A daemon that still reads its log would show the past as the present. */
     bool current = quorum && replica_is_live(v.replica);
     struct bytes result = BYTES_INIT;
     struct msgpack_sink m;
 
-    loop_gap_note(a->config.gap, "node.metrics");
+    loop_latency_note(a->config.gap, "node.metrics");
     msgpack_sink_init(&m, &result);
     sink_map(&m.sink, 2u + (first ? OWN_PAIRS : 0) + (first && current ? CLUSTER_PAIRS : 0) +
                           (current ? PAGE_PAIRS : 0));

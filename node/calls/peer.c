@@ -59,7 +59,7 @@ static uint32_t membership_fault(const struct api *a, uint32_t id, uint32_t epoc
 static uint32_t disk_fault(const struct api *a, uint32_t id, const char *disk,
                            const char **ret_fault)
 {
-    const char *fault = marks_refuse_disk(a->config.marks, id, disk);
+    const char *fault = rollback_refuse_disk(a->config.marks, id, disk);
 
     if (fault == NULL)
         return 0;
@@ -67,10 +67,10 @@ static uint32_t disk_fault(const struct api *a, uint32_t id, const char *disk,
     return ERROR_CLUSTER_NODE_NOT_MEMBER;
 }
 
-/* Return the reason why this node accepts only marks (rollback.h) from the caller, or NULL. Marks must
- * always be accepted, because without them there is no leader. Also, a node whose build or settings
- * do not fit needs the log to learn what is in force. So serve_hello() accepts such a caller, and
- * each later call checks node_fault(). */
+/* Return the reason why this node accepts only marks (rollback.h) from the caller, or NULL. Marks
+ * must always be accepted, because without them there is no leader. Also, a node whose build or
+ * settings do not fit needs the log to learn what is in force. So serve_hello() accepts such a
+ * caller, and each later call checks node_fault(). */
 const char *node_fault(const struct api *a, const struct caller *caller)
 {
     const struct cluster *c = replica_cluster(a->config.replica);
@@ -156,7 +156,7 @@ static uint32_t hello_fault(const struct request *r, const char **ret_fault, boo
 
     *ret_fault = a->config.refuse_peer(id, disk, a->config.data);
     if (*ret_fault == NULL)
-        *ret_fault = origin_refusal(origin, marks_origin(a->config.marks));
+        *ret_fault = origin_refusal(origin, rollback_origin(a->config.marks));
     return *ret_fault != NULL ? ERROR_ACCESS_DENIED : 0;
 }
 
@@ -207,7 +207,7 @@ static void show_refusal(const struct request *r, const char *fault)
     if (n == NULL || n->state != NODE_DOWN || disk[0] == '\0' || strcmp(n->disk, disk) != 0)
         return;
     text = xasprintf("its daemon has called, and was refused: %s", fault);
-    exposure_on_last_word(r->api->config.exposure, id, text);
+    self_report_on_last_word(r->api->config.exposure, id, text);
     free(text);
 }
 
@@ -227,9 +227,9 @@ static void hear_hello(const struct request *r)
         value_get_str(r->params, "version", TEXT_BYTES_MAX, &version);
         peers_learn_version(a->config.peers, c->node_id, version);
         peers_learn_expiry(a->config.peers, c->node_id, r->params);
-        exposure_on_hello(a->config.exposure, c->node_id);
+        self_report_on_hello(a->config.exposure, c->node_id);
         if (is_first)
-            exposure_on_first_hello(a->config.exposure, c->node_id);
+            self_report_on_first_hello(a->config.exposure, c->node_id);
     }
     if (value_get_str(r->params, "address", TEXT_BYTES_MAX, &address))
         a->config.learn(c->node_id, address, a->config.data);
@@ -263,7 +263,7 @@ void serve_hello(const struct request *r)
     if (code == ERROR_ACCESS_DENIED && has_key_of_its_id(r) && r->caller->tls->distrust != NULL)
         proved = true;
     if (code != 0 && !proved) {
-        api_journal(r, JOURNAL_REFUSAL, fault);
+        api_journal(r, AUDIT_LOG_REFUSAL, fault);
         rpc_reply_error(r->rpc, code, fault);
         return;
     }
@@ -281,7 +281,7 @@ void serve_hello(const struct request *r)
         log_warn("peers", "node %s, calling from %s, takes no part in the cluster: %s",
                  replica_label(a->config.replica, r->caller->node_id).text, r->caller->address,
                  fault);
-    marks_on_hello(a->config.marks, r->caller->node_id);
+    rollback_on_hello(a->config.marks, r->caller->node_id);
     msgpack_sink_init(&m, &result);
     uint64_t until_ms = peers_expiry(a->config.peers, a->config.self);
     sink_map(&m.sink, 6U + (fault != NULL) + (until_ms != 0));
@@ -310,7 +310,7 @@ void serve_log_end(const struct request *r)
     consensus_log_end(r->api->consensus, &end);
     msgpack_sink_init(&m, &result);
     sink_map(&m.sink, 4);
-    sink_kv_bool(&m.sink, "waiting", marks_is_waiting(r->api->config.marks));
+    sink_kv_bool(&m.sink, "waiting", rollback_is_waiting(r->api->config.marks));
     sink_kv_uint(&m.sink, "term", end.term);
     sink_kv_uint(&m.sink, "index", end.index);
     sink_kv_uint(&m.sink, "leader", consensus_leader(r->api->consensus));
@@ -330,8 +330,8 @@ static void ended_done(uint32_t code, const struct reply *reply, void *data)
 }
 
 /* peer.ended: a node whose daemon has ended for good reports that nothing of its incarnation runs
- * any more. This has the same effect as the last message of a daemon that stops (node/peers/farewell.h).
- * A node can report only its own end. */
+ * any more. This has the same effect as the last message of a daemon that stops
+ * (node/peers/farewell.h). A node can report only its own end. */
 void serve_ended(const struct request *r)
 {
     enum { ENDED_TIMEOUT_MS = 1500 };
@@ -356,7 +356,7 @@ void serve_trouble(const struct request *r)
     const char *text = "";
 
     value_get_str(r->params, "text", TROUBLE_BYTES_MAX, &text);
-    exposure_on_last_word(r->api->config.exposure, r->caller->node_id, text);
+    self_report_on_last_word(r->api->config.exposure, r->caller->node_id, text);
     rpc_reply(r->rpc, NULL);
 }
 
@@ -364,7 +364,7 @@ void serve_trouble(const struct request *r)
 
 void serve_mark(const struct request *r)
 {
-    marks_serve(r->api->config.marks, r->rpc, r->caller->node_id, r->params);
+    rollback_serve(r->api->config.marks, r->rpc, r->caller->node_id, r->params);
 }
 
 void serve_propose(const struct request *r)
@@ -381,7 +381,7 @@ void serve_barrier(const struct request *r)
 
 void hear_reached(const struct request *r)
 {
-    marks_on_reached(r->api->config.marks, r->caller->node_id, r->params);
+    rollback_on_reached(r->api->config.marks, r->caller->node_id, r->params);
 }
 
 void hear_renewal(const struct request *r)
@@ -415,7 +415,7 @@ void hear_lacks(const struct request *r)
 
 void hear_exposed(const struct request *r)
 {
-    exposure_on_remarks(r->api->config.exposure, r->caller->node_id, r->params);
+    self_report_on_remarks(r->api->config.exposure, r->caller->node_id, r->params);
 }
 
 void hear_majority_ends(const struct request *r)

@@ -158,13 +158,13 @@ uint32_t answer_events(const struct query *q, const struct view *v, struct sink 
 
 uint32_t answer_stories(const struct query *q, const struct view *v, struct sink *s)
 {
-    view_stories(v, majority_stands(v), q->before, q->limit, s);
+    view_stories(v, quorum_stands(v), q->before, q->limit, s);
     return 0;
 }
 
 uint32_t answer_story(const struct query *q, const struct view *v, struct sink *s)
 {
-    return view_story(v, majority_stands(v), q->id, s) ? 0 : ERROR_NOT_FOUND;
+    return view_story(v, quorum_stands(v), q->id, s) ? 0 : ERROR_NOT_FOUND;
 }
 
 uint32_t answer_settings(const struct query *q, const struct view *v, struct sink *s)
@@ -304,7 +304,7 @@ static void query_finish(uint32_t code, void *data)
     struct msgpack_sink m;
     char message[READ_FAILURE_BYTES];
 
-    loop_gap_note(q->api->config.gap, q->method->name);
+    loop_latency_note(q->api->config.gap, q->method->name);
     code = api_read_failure(q->api, code, message, sizeof message);
     if (code == 0 && q->method->answer == NULL) { /* list.h answers. */
         code = query_list(q, v.cluster);

@@ -125,7 +125,7 @@ static void survey(struct recovering *c)
                                    .self = a->config.self,
                                    .epoch = a->config.epoch,
                                    .self_witness = a->config.witness,
-                                   .self_waiting = marks_is_waiting(a->config.marks),
+                                   .self_waiting = rollback_is_waiting(a->config.marks),
                                    .closing = &a->closing};
 
     survey_begin(&config, surveyed, c);

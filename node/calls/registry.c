@@ -196,7 +196,7 @@ typedef uint32_t answer_fn(const struct cluster *c, const struct value *params, 
 
 /* A read that waits for its barrier. Its parameters do not fit into a struct query. */
 struct reading {
-    struct held *held; /* Its arena holds this struct. */
+    struct deferred *held; /* Its arena holds this struct. */
     answer_fn *answer;
     uint32_t code; /* How its barrier has ended. */
 };
@@ -209,7 +209,7 @@ static void reply(const struct request *r, answer_fn *answer, uint32_t code)
     struct reply why = {0};
     char message[READ_FAILURE_BYTES];
 
-    loop_gap_note(r->api->config.gap, r->method->name);
+    loop_latency_note(r->api->config.gap, r->method->name);
     msgpack_sink_init(&m, &result);
     code = api_read_failure(r->api, code, message, sizeof message);
     if (code == 0) {
@@ -232,7 +232,7 @@ static void reading_resume(void *data)
 
     if (!rights_refuse_now(r->api, r->rpc, r->method))
         reply(r, reading->answer, reading->code);
-    held_free(reading->held);
+    deferred_free(reading->held);
 }
 
 static void reading_caught_up(uint32_t code, void *data)
@@ -249,7 +249,7 @@ static void serve_reading(const struct request *r, answer_fn *answer)
         reply(r, answer, 0);
         return;
     }
-    struct held *held = held_new(r);
+    struct deferred *held = deferred_new(r);
     struct reading *reading = arena_alloc(&held->arena, sizeof *reading);
 
     *reading = (struct reading){.held = held, .answer = answer};

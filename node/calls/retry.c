@@ -27,7 +27,7 @@ struct retry *retry_new(const struct request *r, const struct type_found *found)
 {
     struct retry *t = xcalloc(1, sizeof *t);
 
-    t->call = held_new(r);
+    t->call = deferred_new(r);
     t->found = found != NULL ? found_copy(found, &t->call->arena) : NULL;
     t->deadline_ms = clock_boot_ms() + api_timeout(r->params);
     return t;
@@ -52,7 +52,7 @@ unsigned retry_left_ms(const struct retry *t)
 
 static void forget(struct retry *t)
 {
-    held_free(t->call);
+    deferred_free(t->call);
     free(t);
 }
 

@@ -20,7 +20,7 @@
 #include "node/server/deferred.h"
 
 struct retry {
-    struct held *call;
+    struct deferred *call;
     const struct type_found *found; /* In the arena of `call`; NULL: there was no search. */
     unsigned refusals;              /* Of the tries so far. */
     uint64_t deadline_ms;           /* By clock_boot_ms(). */

@@ -238,7 +238,7 @@ static void round_take(uv_work_t *work, int status)
         round_queue(round, round_clear, round_end);
         return;
     }
-    loop_gap_note(a->config.gap, "copying this process for forecasts");
+    loop_latency_note(a->config.gap, "copying this process for forecasts");
     round->risk->wanted = false;
     round->taken = true;
     round->digest = fingerprint(a, c);

@@ -138,7 +138,7 @@ static void write_caller(const struct value *caller, const char *node, struct si
     }
 }
 
-static const struct value *callers_in(const struct canvass_answer *answer)
+static const struct value *callers_in(const struct ask_all_answer *answer)
 {
     static const struct value none = {.type = VALUE_ARRAY};
     const struct value *list =
@@ -147,7 +147,7 @@ static const struct value *callers_in(const struct canvass_answer *answer)
     return list != NULL ? list : &none;
 }
 
-static void write_callers(const struct canvass_answer *answers, unsigned count, struct sink *s)
+static void write_callers(const struct ask_all_answer *answers, unsigned count, struct sink *s)
 {
     uint32_t total = 0, left;
 
@@ -182,7 +182,7 @@ static void write_never_up(const struct api *a, const struct cluster *c, struct 
             sink_str(s, server.address);
 }
 
-static void write_check(const struct api *a, const struct canvass_answer *answers, unsigned count,
+static void write_check(const struct api *a, const struct ask_all_answer *answers, unsigned count,
                         struct sink *s)
 {
     const struct cluster *c = replica_cluster(a->config.replica);
@@ -209,12 +209,12 @@ static void write_check(const struct api *a, const struct canvass_answer *answer
             sink_str(s, n->name);
     write_never_up(a, c, s);
     sink_kv_uint(s, "watched_ms", watched_ms);
-    canvass_write_unanswered(answers, count, s);
+    ask_all_write_unanswered(answers, count, s);
 }
 
 void serve_secure(const struct request *r)
 {
-    static const struct canvass_plan plan = {"peer.unlisted", write_unlisted, write_check};
+    static const struct ask_all_plan plan = {"peer.unlisted", write_unlisted, write_check};
 
     if (value_is_true(r->params, "check") && !value_is_true(r->params, "off"))
         canvass(r, &plan);

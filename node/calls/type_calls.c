@@ -58,7 +58,7 @@ static void reply_no_type(const struct request *r)
 
 static void on_found_to_show(const struct type_found *found, void *data)
 {
-    struct held *h = data;
+    struct deferred *h = data;
     const struct type *t =
         found->name != NULL ? member_read(found->name, found->description, &h->arena) : NULL;
 
@@ -70,7 +70,7 @@ static void on_found_to_show(const struct type_found *found, void *data)
         rpc_reply_error(
             h->request.rpc, ERROR_CLUSTER_RESTYPE_NOT_SUPPORTED,
             arena_printf(&h->arena, "%s cannot be described: %s", found->name, found->why));
-    held_free(h);
+    deferred_free(h);
 }
 
 /* With `stale`, run no driver: a member that is not in use is then shown as its family. */
@@ -91,7 +91,7 @@ void serve_type(const struct request *r)
         rpc_reply_error(r->rpc, RPC_S_SERVER_TOO_BUSY,
                         "this node waits for the descriptions of too many types: try again later");
     else
-        type_search(r->api, name, search_ms(r), on_found_to_show, held_new(r));
+        type_search(r->api, name, search_ms(r), on_found_to_show, deferred_new(r));
     arena_release(&a);
 }
 
@@ -108,26 +108,26 @@ static void change(const struct request *r, const struct type_found *found)
 
 static void on_found_to_change(const struct type_found *found, void *data)
 {
-    struct held *h = data;
+    struct deferred *h = data;
 
     if (h->request.api->closing)
         rpc_reply_error(h->request.rpc, ERROR_CLUSTER_NODE_SHUTTING_DOWN, NULL);
     else
         change(&h->request, found);
-    held_free(h);
+    deferred_free(h);
 }
 
 /* Fetch the description each time: the agent may have been upgraded since the last resource. */
 void serve_resource_create(const struct request *r)
 {
     if (type_is_member(text_in(r, "type")) && cluster_level(state_of(r)) >= TYPES_LEVEL)
-        type_search(r->api, text_in(r, "type"), search_ms(r), on_found_to_change, held_new(r));
+        type_search(r->api, text_in(r, "type"), search_ms(r), on_found_to_change, deferred_new(r));
     else
         serve_change(r);
 }
 
 /* Return whether the kept description of `type` knows all properties that the call sets. */
-static bool is_described_enough(struct held *h, const char *type)
+static bool is_described_enough(struct deferred *h, const char *type)
 {
     const struct type *t = member_kept(state_of(&h->request), type, &h->arena);
     const struct value *map = value_get_map(h->request.params, "properties");
@@ -147,7 +147,7 @@ static bool is_described_enough(struct held *h, const char *type)
  * that a mask stands for. */
 static void on_caught_up(uint32_t code, void *data)
 {
-    struct held *h = data;
+    struct deferred *h = data;
     const struct request *r = &h->request;
     const struct resource *of = cluster_resource_by_name(state_of(r), text_in(r, "name"));
     bool can_expect =
@@ -155,7 +155,7 @@ static void on_caught_up(uint32_t code, void *data)
 
     if (code != 0 && (!can_expect || secrets_mask_is_in(r->params))) {
         rpc_reply_error(r->rpc, code, NULL);
-        held_free(h);
+        deferred_free(h);
     } else if (code == 0 && !r->api->closing && of != NULL && type_is_member(of->type) &&
                !is_described_enough(h, of->type)) {
         type_search(r->api, of->type, search_ms(r), on_found_to_change, h);
@@ -172,7 +172,7 @@ void serve_resource_set(const struct request *r)
 
     if (build_reads_resource(r->params, of))
         relay_read(r->api->config.relay, search_ms(r) < CATCH_UP_MS ? search_ms(r) : CATCH_UP_MS,
-                   on_caught_up, held_new(r));
+                   on_caught_up, deferred_new(r));
     else
         change(r, NULL);
 }

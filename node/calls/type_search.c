@@ -95,7 +95,7 @@ static void note_description(struct asked *n, struct blob description, const cha
 
 static const char *own_spelling(const struct api *a, const char *name)
 {
-    return type_spelling_in(installed_types(catalog_installed(a->config.catalog)), name);
+    return type_spelling_in(installed_types(type_report_installed(a->config.catalog)), name);
 }
 
 static void on_own_look(void *data)
@@ -145,9 +145,9 @@ static bool ask(struct asked *n, bool describe)
     n->state = describe ? DESCRIBES : LOOKS;
     s->holds++;
     if (conn == NULL && describe) {
-        installed_describe(catalog_installed(config->catalog), s->name, on_own_description, n);
+        installed_describe(type_report_installed(config->catalog), s->name, on_own_description, n);
     } else if (conn == NULL) {
-        catalog_refresh(config->catalog, on_own_look, n);
+        type_report_refresh(config->catalog, on_own_look, n);
     } else {
         msgpack_sink_init(&m, &params);
         sink_map(&m.sink, 2);
@@ -285,17 +285,17 @@ static void reply_description(const struct bytes *output, const char *why, void 
 
 void serve_peer_type(const struct request *r)
 {
-    struct catalog *catalog = r->api->config.catalog;
+    struct type_report *catalog = r->api->config.catalog;
     const char *name = value_get(r->params, "name")->str;
     struct question *q;
 
     if (value_is_true(r->params, "describe")) {
-        installed_describe(catalog_installed(catalog), name, reply_description, r->rpc);
+        installed_describe(type_report_installed(catalog), name, reply_description, r->rpc);
         return;
     }
     q = xcalloc(1, sizeof *q);
     q->api = r->api;
     q->request = r->rpc;
     snprintf(q->name, sizeof q->name, "%s", name);
-    catalog_refresh(catalog, reply_look, q);
+    type_report_refresh(catalog, reply_look, q);
 }

@@ -42,7 +42,7 @@ static const uint64_t horizon_ms_max = UINT64_C(366) * 86400000;
 
 static void whatif_free(struct whatif *w)
 {
-    held_free(w->held);
+    deferred_free(w->held);
     for (uint32_t i = 0; i < w->built_count; i++) {
         bytes_release(&w->built[i].command);
         free(w->built[i].warning);
@@ -230,12 +230,12 @@ static void whatif_begin(uv_work_t *work, int status)
         whatif_refuse(w);
         return;
     }
-    loop_gap_note(a->config.gap, "copying this process for a rehearsal");
+    loop_latency_note(a->config.gap, "copying this process for a rehearsal");
     const struct view v = api_view(a, replica_cluster(a->config.replica));
     /* The state machine knows nothing of majorities. With no node taken down, the majority that has
      * just answered counts, even if the state does not have all its nodes as up yet. */
-    w->quorum = (w->down == 0 && majority_stands(&v)) || majority_outlives(&v, w->down);
-    w->outdated = !majority_stands(&v);
+    w->quorum = (w->down == 0 && quorum_stands(&v)) || quorum_outlives(&v, w->down);
+    w->outdated = !quorum_stands(&v);
     state_copy_take(&w->state, a->config.replica);
     if (uv_queue_work(a->config.loop, work, whatif_play, played) != 0)
         abort(); /* Fails only if it is given no function. */
@@ -304,7 +304,7 @@ void serve_whatif(const struct request *r)
     value_get_uint(r->params, "horizon_ms", &w->horizon_ms);
     if (w->horizon_ms > horizon_ms_max)
         w->horizon_ms = horizon_ms_max;
-    w->held = held_new(r);
+    w->held = deferred_new(r);
     w->steps = value_get_array(w->held->request.params, "steps");
     w->built = xcalloc(steps->len, sizeof *w->built);
     w->types = (struct step_types){.api = r->api,

@@ -59,7 +59,7 @@ static void on_applied(const struct command *cmd, const struct reply *reply, voi
     bool succeeds = change_succeeds(reply->code);
 
     if (succeeds && (cmd->kind == COMMAND_RESOURCE_CREATE || cmd->kind == COMMAND_RESOURCE_SET))
-        misgiving = misgiving_of_settings(w->view.cluster, cmd, &b.arena);
+        misgiving = settings_warning_of_settings(w->view.cluster, cmd, &b.arena);
     if (misgiving != NULL)
         build_warn(&b, misgiving);
     char *whole = succeeds && b.warning != NULL ? xstrdup(b.warning) : NULL;
@@ -73,7 +73,7 @@ static const char *on_start(const struct resource *r, void *data)
     struct whatif *w = data;
 
     arena_release(&w->fault_arena);
-    return misgiving_of_start(r, &w->fault_arena);
+    return settings_warning_of_start(r, &w->fault_arena);
 }
 
 /* ------------------------------------------------------------------ the answer */
@@ -86,7 +86,7 @@ static void write_replies(const struct whatif *w, const struct reply *replies, u
 
     sink_kv_array(s, "replies", count);
     for (unsigned i = 0; i < count; i++) {
-        const char *reason = staying_behind_refusal(c, &replies[i], &a);
+        const char *reason = move_blocker_behind_refusal(c, &replies[i], &a);
 
         sink_map(s, 4u + (w->built[i].warning != NULL));
         if (w->built[i].warning != NULL)
@@ -118,7 +118,7 @@ static void write_group(const struct whatif *w, const struct group *g, const str
     sink_kv_str(s, "persistent", g->persistent_online ? "Online" : "Offline");
     sink_kv_str(s, "cause", w->quorum ? cause_name(g->why.cause) : "no-quorum");
     sink_kv_str(s, "wait", w->quorum && g->operation.queued ? cause_name(g->operation.wait) : NULL);
-    sink_kv_str(s, "stays", w->quorum ? staying_after_drain(c, g, &a) : NULL);
+    sink_kv_str(s, "stays", w->quorum ? move_blocker_after_drain(c, g, &a) : NULL);
     sink_kv_bool(s, "anyway", w->quorum && b != NULL && b->changes == b->changes_alone);
     sink_kv_bool(s, "ends_maintenance", b != NULL && b->ends_maintenance);
     arena_release(&a);

@@ -23,7 +23,7 @@ struct whatif {
     const struct method *method;
     struct rpc_request *request;
     uint64_t horizon_ms;
-    struct held *held;
+    struct deferred *held;
     const struct value *steps; /* The calls, as they came. Borrows from `held`. */
     struct step_types types;
     struct built *built; /* One for each step. */

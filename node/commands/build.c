@@ -248,7 +248,7 @@ uint32_t build_resource_delete(struct building *b)
         return 0;
     const struct resource *r =
         cluster_resource_by_name(replica_cluster(b->api->config.replica), b->cmd.name);
-    const char *misgiving = r != NULL ? misgiving_of_deletion(r, &b->arena) : NULL;
+    const char *misgiving = r != NULL ? settings_warning_of_deletion(r, &b->arena) : NULL;
     if (misgiving != NULL)
         build_warn(b, misgiving);
     return 0;

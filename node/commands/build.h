@@ -94,8 +94,8 @@ void build_budget(struct building *b, const struct type *former, const struct ty
  * new resource, `r` is NULL. */
 uint32_t build_check_address(struct building *b, const struct resource *r);
 
-/* build_instructions.c: refuse instructions in b->cmd that a resource cannot read, and warn of those that
- * no resource takes. */
+/* build_instructions.c: refuse instructions in b->cmd that a resource cannot read, and warn of
+ * those that no resource takes. */
 uint32_t build_check_instructions(struct building *b);
 
 #endif

@@ -224,7 +224,7 @@ static uint32_t finish(struct building *b, const struct type *former, const stru
     build_budget(b, former, type, r);
     /* A rehearsal asks its copy of the state, which has the earlier steps. */
     const char *misgiving =
-        b->rehearses ? NULL : misgiving_of_settings(state_of(b), &b->cmd, &b->arena);
+        b->rehearses ? NULL : settings_warning_of_settings(state_of(b), &b->cmd, &b->arena);
     if (misgiving != NULL)
         build_warn(b, misgiving);
     if (b->cmd.settings.properties.count <= PROPERTIES_PER_RESOURCE_MAX)

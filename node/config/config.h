@@ -1,7 +1,7 @@
 /* The configuration file of holdfastd.
  *
- * An INI file; docs/reference/configuration.md describes every key. All errors are reported at once, each
- * with its line, and nothing is started on a file with errors. */
+ * An INI file; docs/reference/configuration.md describes every key. All errors are reported at
+ * once, each with its line, and nothing is started on a file with errors. */
 #ifndef HOLDFAST_NODE_CONFIG_CONFIG_H
 #define HOLDFAST_NODE_CONFIG_CONFIG_H
 
@@ -22,7 +22,8 @@ struct config_peer {
     char *address; /* host:port */
     enum consensus_role role;
     bool witness; /* The peer votes and owns no groups. */
-    uint32_t founder_id; /* If `id` is 0: the id that it had as a founder, or 0. node/identity/peer_ids.h */
+    uint32_t founder_id; /* If `id` is 0: the id that it had as a founder, or 0.
+                            node/identity/peer_ids.h */
 };
 
 /* The longest time that [timing] may give. */
@@ -49,18 +50,20 @@ struct config {
     uint32_t web_uid; /* Set by web_user_find(); 0: there is no such user. */
     struct address listen;
     bool listen_given;
-    struct address reached; /* Also listen here if others cannot reach `listen`: advertise_address.h. */
+    struct address
+        reached; /* Also listen here if others cannot reach `listen`: advertise_address.h. */
     bool debug;
     unsigned service_log_mib;  /* The log of a service is rotated at this size. */
     unsigned functional_level; /* Highest level that this node accepts; default: LEVEL_MAX. */
     /* [cluster] */
     char *cluster;
-    char *cluster_given; /* `cluster` as typed in the file, sent to nodes: base/format/config_text.h. */
+    char *cluster_given;                        /* `cluster` as typed in the file, sent to nodes:
+                                                   base/format/config_text.h. */
     struct config_peer peers[CONFIG_PEERS_MAX]; /* In order of id. */
     unsigned peer_count;
     /* With `join` instead of peers, this node joins the cluster that one of these addresses belongs
-     * to. In that case `peers` has only this node, which has no id until node/identity/own_id.h finds
-     * one. */
+     * to. In that case `peers` has only this node, which has no id until node/identity/own_id.h
+     * finds one. */
     char *join;           /* HOST:PORT, separated by blanks or commas; or NULL. */
     char *address;        /* HOST:PORT of this node, with a role as in peers; only with `join`. */
     char *client_address; /* HOST:PORT for clients; NULL: the same as for peers. */
@@ -94,7 +97,8 @@ enum { ROUND_TRIPS_MS = 50 }; /* Time for disks and messages: votes, the first e
  * - a pulse and a half, since the last accepted renewal was sent up to that long before the leader
  *   died (lead_leases.c, is_late());
  * - 3 T, with T for election_ms: up to 2 T until the others notice the leader's death, up to T/4
- *   for a pre-vote round that fails, up to 3T/4 for a round of votes (consensus/guard/election_round.h);
+ *   for a pre-vote round that fails, up to 3T/4 for a round of votes
+ * (consensus/guard/election_round.h);
  * - three heartbeats, since raft checks the time once a heartbeat, so each of those three steps may
  *   begin a heartbeat late;
  * - ROUND_TRIPS_MS for disks and messages;

@@ -11,7 +11,7 @@
 
 struct control_record {
     uint64_t client, seq;
-    struct control_caller waiters[CONTROL_MEMORY_WAITERS_MAX];
+    struct control_caller waiters[CONTROL_DEDUP_WAITERS_MAX];
     unsigned waiter_count; /* 0: the call is answered. */
     uint64_t answered_ms;
     bool refused; /* No handler has seen the call. */
@@ -23,7 +23,7 @@ struct control_record {
     UT_hash_handle hh;
 };
 
-static void drop_output(struct control_memory *m, struct control_record *r)
+static void drop_output(struct control_dedup *m, struct control_record *r)
 {
     DL_DELETE2(m->with_output, r, output_prev, output_next);
     m->output_bytes -= r->len;
@@ -31,7 +31,7 @@ static void drop_output(struct control_memory *m, struct control_record *r)
     r->output = NULL;
 }
 
-static void forget(struct control_memory *m, struct control_record *r)
+static void forget(struct control_dedup *m, struct control_record *r)
 {
     assert(r->waiter_count == 0 && m->by_client != NULL);
     if (r->output != NULL)
@@ -42,7 +42,7 @@ static void forget(struct control_memory *m, struct control_record *r)
     free(r);
 }
 
-static struct control_record *find(const struct control_memory *m, uint64_t client)
+static struct control_record *find(const struct control_dedup *m, uint64_t client)
 {
     struct control_record *r;
 
@@ -67,19 +67,19 @@ static struct control_answer first_answer(const struct control_record *r)
         .code = r->code, .text = r->text, .output = r->output, .len = r->len};
 }
 
-bool control_memory_repeat(struct control_memory *m, const struct control_caller *caller,
-                           uint64_t now_ms)
+bool control_dedup_repeat(struct control_dedup *m, const struct control_caller *caller,
+                          uint64_t now_ms)
 {
     struct control_record *r;
 
-    while (m->answered != NULL && m->answered->answered_ms + CONTROL_MEMORY_MS <= now_ms)
+    while (m->answered != NULL && m->answered->answered_ms + CONTROL_DEDUP_MS <= now_ms)
         forget(m, m->answered);
     r = find(m, caller->client);
     if (r == NULL || r->seq < caller->seq || (r->seq == caller->seq && r->refused))
         return false;
     if (r->seq > caller->seq) {
         refuse(caller, ERROR_INVALID_PARAMETER, "this client has sent a later `seq` since");
-    } else if (r->waiter_count == CONTROL_MEMORY_WAITERS_MAX) {
+    } else if (r->waiter_count == CONTROL_DEDUP_WAITERS_MAX) {
         refuse(caller, RPC_S_SERVER_TOO_BUSY, "the first copy of this call has not ended");
     } else if (r->waiter_count > 0) {
         r->waiters[r->waiter_count++] = *caller;
@@ -91,8 +91,8 @@ bool control_memory_repeat(struct control_memory *m, const struct control_caller
     return true;
 }
 
-struct control_record *control_memory_begin(struct control_memory *m,
-                                            const struct control_caller *caller)
+struct control_record *control_dedup_begin(struct control_dedup *m,
+                                           const struct control_caller *caller)
 {
     struct control_record *r = find(m, caller->client);
 
@@ -100,7 +100,7 @@ struct control_record *control_memory_begin(struct control_memory *m,
         refuse(caller, RPC_S_SERVER_TOO_BUSY, "this client's last control has not ended");
         return NULL;
     }
-    if (r == NULL && HASH_COUNT(m->by_client) >= CONTROL_MEMORY_CLIENTS_MAX) {
+    if (r == NULL && HASH_COUNT(m->by_client) >= CONTROL_DEDUP_CLIENTS_MAX) {
         refuse(caller, RPC_S_SERVER_TOO_BUSY, "too many clients have sent controls lately");
         return NULL;
     }
@@ -114,7 +114,7 @@ struct control_record *control_memory_begin(struct control_memory *m,
     return r;
 }
 
-static void keep(struct control_memory *m, struct control_record *r,
+static void keep(struct control_dedup *m, struct control_record *r,
                  const struct control_answer *answer)
 {
     r->code = answer->code;
@@ -122,15 +122,15 @@ static void keep(struct control_memory *m, struct control_record *r,
     r->len = answer->len;
     if (r->len == 0)
         return;
-    while (m->with_output != NULL && m->output_bytes + r->len > CONTROL_MEMORY_BYTES_MAX)
+    while (m->with_output != NULL && m->output_bytes + r->len > CONTROL_DEDUP_BYTES_MAX)
         drop_output(m, m->with_output);
     r->output = memcpy(xcalloc(1, r->len), answer->output, r->len);
     m->output_bytes += r->len;
     DL_APPEND2(m->with_output, r, output_prev, output_next);
 }
 
-void control_memory_end(struct control_memory *m, struct control_record *r,
-                        const struct control_answer *answer, uint64_t now_ms)
+void control_dedup_end(struct control_dedup *m, struct control_record *r,
+                       const struct control_answer *answer, uint64_t now_ms)
 {
     for (unsigned i = 0; i < r->waiter_count; i++)
         r->waiters[i].done(answer, r->waiters[i].data);
@@ -143,7 +143,7 @@ void control_memory_end(struct control_memory *m, struct control_record *r,
         keep(m, r, answer);
 }
 
-void control_memory_release(struct control_memory *m)
+void control_dedup_release(struct control_dedup *m)
 {
     while (m->answered != NULL)
         forget(m, m->answered);

@@ -3,7 +3,7 @@
  *
  * A client has one call at a time, so only its newest is kept.
  *
- * Invariant: a call that may have reached a handler is known for CONTROL_MEMORY_MS after its
+ * Invariant: a call that may have reached a handler is known for CONTROL_DEDUP_MS after its
  * answer, twice as long as clients repeat it. If there is no room, new clients are refused; no call
  * is forgotten early. Only its output may be, and a repetition then gets an error.
  *
@@ -14,16 +14,16 @@
 #include "resources/schema/control.h"
 
 enum {
-    CONTROL_MEMORY_MS = 60000,
-    CONTROL_MEMORY_CLIENTS_MAX = 16384,
-    CONTROL_MEMORY_BYTES_MAX = 16 << 20, /* Of all outputs; the oldest go first. */
-    CONTROL_MEMORY_WAITERS_MAX = 4,      /* Copies of one call that wait for its answer. */
+    CONTROL_DEDUP_MS = 60000,
+    CONTROL_DEDUP_CLIENTS_MAX = 16384,
+    CONTROL_DEDUP_BYTES_MAX = 16 << 20, /* Of all outputs; the oldest go first. */
+    CONTROL_DEDUP_WAITERS_MAX = 4,      /* Copies of one call that wait for its answer. */
 };
 
 struct control_record;
 
 /* A zeroed struct is an empty memory. */
-struct control_memory {
+struct control_dedup {
     struct control_record *by_client;
     struct control_record *answered;    /* Oldest answer first. */
     struct control_record *with_output; /* Likewise. */
@@ -38,16 +38,16 @@ struct control_caller {
 
 /* If the client has sent this call or a later one before, take it and return true. `done` is then
  * called once, perhaps from inside this call. */
-bool control_memory_repeat(struct control_memory *m, const struct control_caller *caller,
-                           uint64_t now_ms);
-/* Take a call for which control_memory_repeat() has returned false. `done` is called once: by
- * control_memory_end(), or at once with a refusal, and then the result is NULL. */
-struct control_record *control_memory_begin(struct control_memory *m,
-                                            const struct control_caller *caller);
+bool control_dedup_repeat(struct control_dedup *m, const struct control_caller *caller,
+                          uint64_t now_ms);
+/* Take a call for which control_dedup_repeat() has returned false. `done` is called once: by
+ * control_dedup_end(), or at once with a refusal, and then the result is NULL. */
+struct control_record *control_dedup_begin(struct control_dedup *m,
+                                           const struct control_caller *caller);
 /* Answer all copies of the call. A refusal is not kept: the next copy is a new attempt. */
-void control_memory_end(struct control_memory *m, struct control_record *r,
-                        const struct control_answer *answer, uint64_t now_ms);
+void control_dedup_end(struct control_dedup *m, struct control_record *r,
+                       const struct control_answer *answer, uint64_t now_ms);
 /* All calls must have ended. */
-void control_memory_release(struct control_memory *m);
+void control_dedup_release(struct control_dedup *m);
 
 #endif

@@ -18,7 +18,7 @@ static void on_answer(const struct control_answer *answer, void *data)
 
     r->executor->controls_running--;
     if (r->record != NULL)
-        control_memory_end(&r->executor->controls, r->record, answer, clock_boot_ms());
+        control_dedup_end(&r->executor->controls, r->record, answer, clock_boot_ms());
     else
         r->caller.done(answer, r->caller.data);
     free(r);
@@ -38,7 +38,7 @@ static struct control_answer judge(const struct executor *x, uint64_t until_ms)
 
 bool executor_repeat_control(struct executor *x, const struct control_caller *caller)
 {
-    return caller->client != 0 && control_memory_repeat(&x->controls, caller, clock_boot_ms());
+    return caller->client != 0 && control_dedup_repeat(&x->controls, caller, clock_boot_ms());
 }
 
 void executor_control(struct executor *x, uint64_t resource, const struct control *control,
@@ -54,7 +54,7 @@ void executor_control(struct executor *x, uint64_t resource, const struct contro
         caller->done(&refusal, caller->data);
         return;
     }
-    if (caller->client != 0 && (record = control_memory_begin(&x->controls, caller)) == NULL)
+    if (caller->client != 0 && (record = control_dedup_begin(&x->controls, caller)) == NULL)
         return;
     r = xcalloc(1, sizeof *r);
     *r = (struct running){x, *caller, record};

@@ -827,6 +827,6 @@ void executor_free(struct executor *x)
     for (unsigned i = 0; i < x->queued; i++)
         free(x->queue[i].text);
     free(x->looks.items);
-    control_memory_release(&x->controls);
+    control_dedup_release(&x->controls);
     free(x);
 }

@@ -104,7 +104,7 @@ struct executor {
     unsigned queued;
     struct looks looks; /* Looks that are not made yet. */
     struct loop_timer later; /* Sends the queue and goes on looking at the end of the turn. */
-    struct control_memory controls;
+    struct control_dedup controls;
     unsigned controls_running;
     bool closing;
 };

@@ -167,7 +167,7 @@ void attention_find(const struct attention_facts *facts, struct attention *ret)
     struct finder f = {.facts = facts, .found = ret, .a = &ret->arena};
 
     *ret = (struct attention){0};
-    f.streaks = streaks_find(facts->cluster, f.a);
+    f.streaks = crash_loops_find(facts->cluster, f.a);
     attention_of_cluster(&f);
     attention_of_nodes(&f);
     attention_of_groups(&f);

@@ -1,6 +1,6 @@
 /* What needs care in the cluster: the one place that judges it, for the command, consoles and
- * alerts. docs/reference/attention.md lists the kinds of item. attention_facts.c gathers the facts, and writes
- * the answer to cluster.attention.
+ * alerts. docs/reference/attention.md lists the kinds of item. attention_facts.c gathers the facts,
+ * and writes the answer to cluster.attention.
  *
  * Pure: no I/O and no clock. The number of items does not grow with the number of groups. */
 #ifndef HOLDFAST_NODE_EXPLAIN_ATTENTION_H
@@ -83,7 +83,7 @@ struct member_facts {
     const char *refused;           /* Why a start on its data folder was refused. */
     const char *trouble, *exposed; /* Its remarks: self_report.h. */
     const char *misses;            /* The first node that is up, and that it does not reach. */
-    const char *aio;               /* aio_room_warning(). */
+    const char *aio;               /* aio_limit_warning(). */
     uint64_t certificate_until_ms; /* 0: none, or not known. */
 };
 
@@ -92,7 +92,7 @@ struct attention_facts {
     struct cluster *cluster; /* Only read. */
     uint64_t now_ms;         /* Wall-clock time. */
     bool quorum;
-    bool stalled;      /* The reason for no quorum is majority_is_stalled(). */
+    bool stalled;      /* The reason for no quorum is quorum_is_stalled(). */
     uint64_t as_of_ms; /* When the last entry came; 0: none since this node was started. */
     bool has_data;     /* This node's log is not empty. */
     const char *read_only, *copies_differ, *open_at; /* As in cluster.status. */

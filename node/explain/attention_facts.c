@@ -29,14 +29,14 @@ static struct member_facts facts_of_member(const struct view *v, uint32_t id, st
         m.certificate_until_ms = peers_expiry(v->peers, id);
     }
     if (id == v->self && v->aio_room != NULL)
-        m.aio = aio_room_warning(v->aio_room);
+        m.aio = aio_limit_warning(v->aio_room);
     if (n != NULL) {
         m.deviant = replica_is_deviant(v->replica, id);
         m.refused = view_node_refused(v, n);
-        m.trouble = exposure_trouble_of(v->exposure, n);
-        m.exposed = exposure_of(v->exposure, n);
+        m.trouble = self_report_trouble_of(v->exposure, n);
+        m.exposed = self_report_of(v->exposure, n);
         for (const struct node *o = NULL; (o = cluster_next_node(v->cluster, o)) != NULL;)
-            if (m.misses == NULL && exposure_misses(v->exposure, n, o))
+            if (m.misses == NULL && self_report_misses(v->exposure, n, o))
                 m.misses = o->name;
     }
     return m;
@@ -88,8 +88,8 @@ static struct attention_facts gather(const struct view *v, uint64_t now_ms, stru
     struct attention_facts facts = {
         .cluster = v->cluster,
         .now_ms = now_ms,
-        .quorum = majority_stands(v),
-        .stalled = majority_is_stalled(v),
+        .quorum = quorum_stands(v),
+        .stalled = quorum_is_stalled(v),
         .as_of_ms = view_copy_as_of_ms(v),
         .has_data = view_copy_has_data(v),
         .read_only = space_is_lacking(v->cluster, v->consensus, lack, TEXT_BYTES) ? lack : NULL,

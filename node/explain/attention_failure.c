@@ -22,10 +22,10 @@ static bool is_failed(const struct finder *f, struct finding *found)
     const struct group *g = found->group;
     const struct resource *r = g->state == GROUP_FAILED ? view_failed_resource(g) : NULL;
 
-    if (r == NULL || standing_is_overdue(g, f->facts->now_ms))
+    if (r == NULL || badge_is_overdue(g, f->facts->now_ms))
         return false;
     found->cause = r->maintenance ? CAUSE_FAILED : r->verdict.cause;
-    if (standing_has_failed_as_planned(g))
+    if (badge_has_failed_as_planned(g))
         found->cause = CAUSE_IN_MAINTENANCE;
     found->since_ms = g->since_ms;
     return true;
@@ -69,7 +69,7 @@ static void describe_failed(const struct finder *f, const struct fold *fold,
     item->detail = fold_with_names(f, fold, failure_in_words(f, g));
     item->does = plan_after_failure(f, g);
     item->resource = fold_is_one(fold) ? view_failed_resource(g)->name : NULL;
-    if (standing_has_failed_as_planned(g)) {
+    if (badge_has_failed_as_planned(g)) {
         item->severity = SEVERITY_NOTICE;
         item->text =
             arena_printf(f->a, "%s: Failed in maintenance, for %s", fold_subject(f, fold), time);
@@ -80,7 +80,7 @@ static void describe_failed(const struct finder *f, const struct fold *fold,
             arena_printf(f->a,
                          "recovers it when the maintenance ends, and warns once it has been "
                          "down for %s",
-                         text_duration(f->a, STANDING_OVERDUE_MS));
+                         text_duration(f->a, BADGE_OVERDUE_MS));
     }
     item->advice = fold_ask_why(f, fold);
 }
@@ -93,7 +93,7 @@ static bool is_overdue(const struct finder *f, struct finding *found)
 {
     found->cause = CAUSE_IN_MAINTENANCE;
     found->since_ms = found->group->since_ms;
-    return standing_is_overdue(found->group, f->facts->now_ms);
+    return badge_is_overdue(found->group, f->facts->now_ms);
 }
 
 static void describe_overdue(const struct finder *f, const struct fold *fold,
@@ -129,22 +129,22 @@ static bool is_given_up(const struct finder *f, const struct group *g, uint64_t 
 /* The item lasts through each failure and restart, or no alert would ever be due. */
 static bool keeps_failing(const struct finder *f, struct finding *found)
 {
-    struct streak streak;
+    struct crash_loop streak;
 
-    if (!streak_of_group(&f->streaks, found->group, f->facts->now_ms, &streak))
+    if (!crash_loop_of_group(&f->streaks, found->group, f->facts->now_ms, &streak))
         return false;
     found->cause = CAUSE_FAILED;
     found->since_ms = streak.first_ms;
-    found->until_ms = streak.last_ms + STREAK_QUIET_MS;
+    found->until_ms = streak.last_ms + CRASH_LOOP_QUIET_MS;
     return !is_given_up(f, found->group, found->until_ms);
 }
 
 static void describe_failing(const struct finder *f, const struct fold *fold,
                              struct attention_item *item)
 {
-    struct streak s = {0};
+    struct crash_loop s = {0};
 
-    streak_of_group(&f->streaks, fold->oldest.group, f->facts->now_ms, &s);
+    crash_loop_of_group(&f->streaks, fold->oldest.group, f->facts->now_ms, &s);
     const struct resource *r = cluster_resource(f->facts->cluster, s.resource);
     const char *how = s.last != NULL ? failure_text(f, r, s.last->node, s.last->code, s.last->text)
                                      : arena_printf(f->a, "%s failed", r->name);
@@ -159,7 +159,7 @@ static void describe_failing(const struct finder *f, const struct fold *fold,
     item->does = arena_printf(f->a,
                               "starts it again as its limits allow, and ends this warning "
                               "after %s without a failure",
-                              text_duration(f->a, STREAK_QUIET_MS));
+                              text_duration(f->a, CRASH_LOOP_QUIET_MS));
     item->advice =
         arena_printf(f->a, "read `holdfast resource logs %s`", shell_operand(r->name).text);
     item->resource = fold_is_one(fold) ? r->name : NULL;

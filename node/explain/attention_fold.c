@@ -48,7 +48,7 @@ const char *fold_with_names(const struct finder *f, const struct fold *fold, con
 /* ---------------------------------------------------------------- folding */
 
 /* All that one rule has found. */
-struct tally {
+struct counters {
     struct finding own[ATTENTION_OWN_MAX]; /* The oldest first. */
     unsigned own_count;
     struct fold *folds; /* Owned; one for each cause. */
@@ -69,7 +69,7 @@ static void fold_add(struct fold *fold, const struct finding *found)
     attention_names_add(&fold->names, found->group->name);
 }
 
-static void tally_fold(struct tally *t, const struct finding *found)
+static void tally_fold(struct counters *t, const struct finding *found)
 {
     unsigned i = 0;
 
@@ -83,7 +83,7 @@ static void tally_fold(struct tally *t, const struct finding *found)
 }
 
 /* Put `found` among the oldest. If there is no room, the newest is folded. */
-static void tally_rank(struct tally *t, struct finding found)
+static void tally_rank(struct counters *t, struct finding found)
 {
     for (unsigned i = 0; i < t->own_count; i++) {
         if (is_older(&found, &t->own[i])) {
@@ -108,7 +108,8 @@ static void fill_item(const struct finder *f, const struct group_rule *rule,
     rule->describe(f, fold, item);
 }
 
-static void add_items(const struct finder *f, const struct group_rule *rule, const struct tally *t)
+static void add_items(const struct finder *f, const struct group_rule *rule,
+                      const struct counters *t)
 {
     for (unsigned i = 0; i < t->own_count; i++) {
         const struct group *g = t->own[i].group;
@@ -169,7 +170,7 @@ static void add_maintenance(const struct finder *f, const struct tended *tended)
                                 names->count == 1 ? shell_operand(names->first[0]).text : "NAME");
 }
 
-static void tally_group(const struct finder *f, const struct group *g, struct tally *tallies)
+static void tally_group(const struct finder *f, const struct group *g, struct counters *tallies)
 {
     for (unsigned i = 0; i < RULE_COUNT; i++) {
         const struct group_rule *rule = rules[i];
@@ -186,7 +187,7 @@ static void tally_group(const struct finder *f, const struct group *g, struct ta
 
 void attention_of_groups(const struct finder *f)
 {
-    struct tally *tallies = arena_alloc(f->a, RULE_COUNT * sizeof *tallies);
+    struct counters *tallies = arena_alloc(f->a, RULE_COUNT * sizeof *tallies);
     struct tended in_maintenance = {0};
     const struct group *g = NULL;
 

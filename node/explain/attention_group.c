@@ -155,7 +155,7 @@ const struct group_rule attention_offline_rule = {ATTENTION_GROUP_OFFLINE, BY_CA
 static bool is_incomplete(const struct finder *f, struct finding *found)
 {
     const struct group *g = found->group;
-    const struct resource *r = g->state == GROUP_PARTIAL_ONLINE ? standing_culprit(g) : NULL;
+    const struct resource *r = g->state == GROUP_PARTIAL_ONLINE ? badge_culprit(g) : NULL;
 
     (void)f;
     if (r == NULL)
@@ -189,7 +189,7 @@ static const char *lack_in_words(const struct finder *f, const struct resource *
 static void describe_incomplete(const struct finder *f, const struct fold *fold,
                                 struct attention_item *item)
 {
-    const struct resource *r = standing_culprit(fold->oldest.group);
+    const struct resource *r = badge_culprit(fold->oldest.group);
     const char *lack = lack_in_words(f, r);
 
     item->detail = fold_with_names(f, fold, lack);
@@ -209,7 +209,7 @@ const struct group_rule attention_incomplete_rule = {ATTENTION_GROUP_INCOMPLETE,
 
 static bool has_lost_state(const struct finder *f, struct finding *found)
 {
-    const struct resource *r = standing_lost_state(found->group);
+    const struct resource *r = badge_lost_state(found->group);
 
     (void)f;
     if (r == NULL)
@@ -221,7 +221,7 @@ static bool has_lost_state(const struct finder *f, struct finding *found)
 static void describe_lost_state(const struct finder *f, const struct fold *fold,
                                 struct attention_item *item)
 {
-    const struct resource *r = standing_lost_state(fold->oldest.group);
+    const struct resource *r = badge_lost_state(fold->oldest.group);
     const char *loss = arena_printf(f->a, "%s of %s was not resumed on %s: %s", r->name,
                                     r->group->name, owner_name(f, fold),
                                     r->status_text != NULL ? r->status_text : "its state is lost");

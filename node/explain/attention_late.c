@@ -7,7 +7,7 @@
 static bool is_late(const struct finder *f, struct finding *found)
 {
     found->since_ms = found->group->since_ms;
-    return standing_is_late(found->group, f->facts->now_ms);
+    return badge_is_late(found->group, f->facts->now_ms);
 }
 
 /* Get the resource of `g` that has been starting or stopping for longest; NULL: none is. */
@@ -32,7 +32,7 @@ static void describe_late(const struct finder *f, const struct fold *fold,
     const struct resource *r = slowest_resource(g);
     const char *time = attention_time_since(f, item->since_ms);
 
-    if (standing_sign_when_late(g) != SIGN_CRITICAL)
+    if (badge_sign_when_late(g) != SIGN_CRITICAL)
         item->severity = SEVERITY_WARNING;
     item->advice = arena_printf(f->a, "`holdfast why %s`", shell_operand(g->name).text);
     if (fold->names.count > 1) {

@@ -218,7 +218,7 @@ static void find_health(const struct finder *f, const struct member_facts *m, co
     bool is_vacant = is_down && n->disk[0] == '\0';
     /* The state alone chooses among these three kinds. Not every node hears of a failed start, and
      * each would end the alerts of the others for ever. */
-    bool is_planned = standing_is_off_as_planned(n);
+    bool is_planned = badge_is_off_as_planned(n);
 
     if (is_vacant)
         find_vacant(f, m, n);
@@ -244,7 +244,7 @@ static const char *groups_left(const struct finder *f, const struct node *n)
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
         if (g->owner == n->id && count++ < ATTENTION_NAMES_MAX)
             text = arena_printf(f->a, "%s%s%s stays: %s", text, count == 1 ? "" : ". ", g->name,
-                                staying_after_drain(c, g, f->a));
+                                move_blocker_after_drain(c, g, f->a));
     if (count > ATTENTION_NAMES_MAX)
         return arena_printf(f->a, "%s. So do %u more", text, count - ATTENTION_NAMES_MAX);
     return count > 0 ? text : "The groups that could not move away have left since";
@@ -263,14 +263,14 @@ static void find_pause(const struct finder *f, const struct member_facts *m, con
             item->advice = arena_printf(f->a, "`holdfast node resume %s` ends that",
                                         shell_operand(n->name).text);
     } else if (n->state == NODE_PAUSED) {
-        bool is_idle = standing_runs_nothing(f->facts->cluster, n);
+        bool is_idle = badge_runs_nothing(f->facts->cluster, n);
 
         item = add(f, ATTENTION_NODE_PAUSED, m, " is paused, and takes no groups");
         item->detail = is_idle ? "It runs nothing, and is given no groups"
                                : "It keeps what it runs, and is given no groups";
         if (n->drain == DRAIN_COMPLETED && is_idle)
             item->title = arena_printf(f->a, "%s is drained", n->name);
-        item->since_ms = standing_node_since_ms(n);
+        item->since_ms = badge_node_since_ms(n);
         item->advice = arena_printf(f->a, "`holdfast node resume %s`", shell_operand(n->name).text);
     }
     if (n->drain == DRAIN_FAILED) {
@@ -339,7 +339,7 @@ static void find_fencing(const struct finder *f, const struct member_facts *m, c
     bool fenceable = n->fence_levels.len > 0;
     struct attention_item *item;
 
-    if (failed && node_awaits_fencing(c, n) && standing_owns_groups(c, n)) {
+    if (failed && node_awaits_fencing(c, n) && badge_owns_groups(c, n)) {
         item = add(f, ATTENTION_FENCING_BLOCKS, m,
                    " could not be fenced, and its groups wait for that");
         item->detail = with_words_of_devices(

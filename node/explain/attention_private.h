@@ -10,7 +10,7 @@ struct finder {
     const struct attention_facts *facts;
     struct attention *found;
     struct arena *a; /* That of `found`. */
-    struct streaks streaks;
+    struct crash_loops streaks;
 };
 
 /* Add an item with the severity of its kind, for the caller to fill in. It is valid until the next

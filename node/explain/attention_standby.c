@@ -1,5 +1,5 @@
-/* Nodes that could not take over a group: a standby check has found a lack there (node/inventory/standby.h),
- * or a start was refused. There is one item for each node. */
+/* Nodes that could not take over a group: a standby check has found a lack there
+ * (node/inventory/standby.h), or a start was refused. There is one item for each node. */
 #include "base/format/shell_quote.h"
 #include "node/explain/attention_private.h"
 #include "node/inventory/lacks.h"

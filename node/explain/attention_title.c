@@ -104,7 +104,7 @@ static void offer_for_node(const struct finder *f, struct attention_item *item,
     switch (item->kind) {
     case ATTENTION_NODE_DOWN:
     case ATTENTION_NODE_VACANT:
-        if (n->fencing.state != FENCING_UNDER_WAY && !standing_owns_groups(f->facts->cluster, n))
+        if (n->fencing.state != FENCING_UNDER_WAY && !badge_owns_groups(f->facts->cluster, n))
             offer(item, "Gone for good", "node.evict", n->name)->destructive = true;
         break;
     case ATTENTION_FENCING_BLOCKS:
@@ -141,7 +141,7 @@ static bool start_helps(const struct finder *f, const struct group *g)
     const struct view v = {.cluster = f->facts->cluster};
 
     return g->operation.kind == OPERATION_NONE && g->resource_count > 0 &&
-           !standing_has_failed_as_planned(g) &&
+           !badge_has_failed_as_planned(g) &&
            cluster_node(v.cluster, g->owner)->state != NODE_DOWN && !view_group_recovers(&v, g);
 }
 
@@ -193,10 +193,10 @@ static void offer_for_group(const struct finder *f, struct attention_item *item,
     else if (item->kind == ATTENTION_GROUP_OFFLINE)
         offer(item, arena_printf(f->a, "Start %s", it), "group.online", g->name);
     else if (item->kind == ATTENTION_GROUP_INCOMPLETE)
-        offer_for_lack(f, item, standing_culprit(g));
+        offer_for_lack(f, item, badge_culprit(g));
     else if (item->kind == ATTENTION_STATE_LOST)
         offer(item, alone ? "Acknowledge" : arena_printf(f->a, "Acknowledge for %s", it),
-              "resource.online", standing_lost_state(g)->name);
+              "resource.online", badge_lost_state(g)->name);
     else if (item->kind == ATTENTION_FAILOVERS_USED_UP)
         offer(item, arena_printf(f->a, "Give %s all failovers again", it), "group.online", g->name);
 }

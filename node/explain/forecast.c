@@ -104,7 +104,7 @@ static const char *on_start(const struct resource *r, void *data)
     struct suspects *s = data;
 
     arena_release(&s->fault_arena);
-    return misgiving_of_start(r, &s->fault_arena);
+    return settings_warning_of_start(r, &s->fault_arena);
 }
 
 static const char *lack_of_owner(const struct resource *r, void *data)

@@ -25,7 +25,7 @@ enum { STORIES_SHOWN = 10 };
 
 struct tile {
     const struct group *group;
-    struct standing standing;
+    struct badge standing;
     unsigned card; /* Position of its owner among the cards; card_count: none. */
     bool detailed;
 };
@@ -34,7 +34,7 @@ struct card {
     const char *name;
     uint32_t id;
     const struct node *node; /* NULL: a member that has never been up. */
-    struct standing standing;
+    struct badge standing;
 };
 
 struct overview {
@@ -52,22 +52,22 @@ struct overview {
 
 /* -------------------------------------------------------------- gathering */
 
-static struct standing standing_of_member(const struct overview *o, const struct card *card)
+static struct badge standing_of_member(const struct overview *o, const struct card *card)
 {
     const struct view *v = o->view;
     bool tls;
 
     if (o->facts.quorum)
-        return card->node != NULL ? standing_of_node(v->cluster, card->node)
-                                  : (struct standing){SIGN_WARNING, "has never been up"};
+        return card->node != NULL ? badge_of_node(v->cluster, card->node)
+                                  : (struct badge){SIGN_WARNING, "has never been up"};
     if (v->peers == NULL)
-        return (struct standing){SIGN_WARNING, "not known"};
+        return (struct badge){SIGN_WARNING, "not known"};
     /* Without a leader a node dials all others, so a connection tells who is there. */
     if (card->id == v->self)
-        return (struct standing){SIGN_WARNING, "has no majority"};
+        return (struct badge){SIGN_WARNING, "has no majority"};
     if (peers_speak_tls(v->peers, card->id, &tls))
-        return (struct standing){SIGN_WARNING, "is connected"};
-    return (struct standing){SIGN_CRITICAL, "does not answer"};
+        return (struct badge){SIGN_WARNING, "is connected"};
+    return (struct badge){SIGN_CRITICAL, "does not answer"};
 }
 
 static void gather_cards(struct overview *o)
@@ -149,23 +149,24 @@ static void choose_details(struct overview *o)
 static void gather_tiles(struct overview *o)
 {
     struct tile *found = xmalloc(GROUPS_MAX * sizeof *found);
-    const struct streaks streaks = streaks_find(o->view->cluster, &o->arena);
+    const struct crash_loops streaks = crash_loops_find(o->view->cluster, &o->arena);
     const struct group *g = NULL;
 
     while ((g = cluster_next_group(o->view->cluster, g)) != NULL) {
-        struct standing standing = standing_of_group(o->view, g, o->facts.quorum, &o->arena);
-        struct streak streak;
+        struct badge standing = badge_of_group(o->view, g, o->facts.quorum, &o->arena);
+        struct crash_loop streak;
 
-        if (standing.sign == SIGN_BUSY && standing_is_late(g, o->facts.now_ms))
-            standing.sign = standing_sign_when_late(g);
-        if (standing.sign == SIGN_OFF && standing_is_overdue(g, o->facts.now_ms))
+        if (standing.sign == SIGN_BUSY && badge_is_late(g, o->facts.now_ms))
+            standing.sign = badge_sign_when_late(g);
+        if (standing.sign == SIGN_OFF && badge_is_overdue(g, o->facts.now_ms))
             standing.sign = SIGN_WARNING;
-        if (standing.sign == SIGN_OK && streak_of_group(&streaks, g, o->facts.now_ms, &streak)) {
-            standing = (struct standing){SIGN_WARNING, "keeps failing"};
+        if (standing.sign == SIGN_OK &&
+            crash_loop_of_group(&streaks, g, o->facts.now_ms, &streak)) {
+            standing = (struct badge){SIGN_WARNING, "keeps failing"};
             o->failing++;
         }
-        if (standing.sign == SIGN_OK && standing_lost_state(g) != NULL)
-            standing = (struct standing){SIGN_WARNING, "has lost its state"};
+        if (standing.sign == SIGN_OK && badge_lost_state(g) != NULL)
+            standing = (struct badge){SIGN_WARNING, "has lost its state"};
         found[o->tile_count++] = (struct tile){g, standing, card_of(o, g), false};
         o->signs[standing.sign]++;
         o->unconfirmed += standing.sign == SIGN_CRITICAL && g->state == GROUP_OFFLINE &&
@@ -179,11 +180,11 @@ static void gather_tiles(struct overview *o)
 
 /* ---------------------------------------------------------------- verdict */
 
-static struct standing of_groups(struct overview *o, enum sign sign, unsigned count,
-                                 const char *one, const char *many)
+static struct badge of_groups(struct overview *o, enum sign sign, unsigned count, const char *one,
+                              const char *many)
 {
-    return (struct standing){sign, arena_printf(&o->arena, "%u group%s %s", count, plural_s(count),
-                                                count == 1 ? one : many)};
+    return (struct badge){sign, arena_printf(&o->arena, "%u group%s %s", count, plural_s(count),
+                                             count == 1 ? one : many)};
 }
 
 /* The marks of groups tell more than their items: a group that is being restarted has an item, too.
@@ -208,7 +209,7 @@ static const struct attention_item *worst_item(const struct overview *o, enum se
 }
 
 /* Judge all but the nodes that are down. */
-static struct standing worst_matter(struct overview *o)
+static struct badge worst_matter(struct overview *o)
 {
     const unsigned *signs = o->signs;
     const struct attention_item *item;
@@ -220,15 +221,15 @@ static struct standing worst_matter(struct overview *o)
     if (o->failed > 0)
         return of_groups(o, SIGN_CRITICAL, o->failed, "has failed", "have failed");
     if ((item = worst_item(o, SEVERITY_CRITICAL)) != NULL)
-        return (struct standing){SIGN_CRITICAL, item->title};
+        return (struct badge){SIGN_CRITICAL, item->title};
     if (signs[SIGN_WARNING] > o->failing)
         return of_groups(o, SIGN_WARNING, signs[SIGN_WARNING], "is not as wanted",
                          "are not as wanted");
     if ((item = worst_item(o, SEVERITY_WARNING)) != NULL)
-        return (struct standing){SIGN_WARNING, item->title};
+        return (struct badge){SIGN_WARNING, item->title};
     if (signs[SIGN_BUSY] > 0)
         return of_groups(o, SIGN_BUSY, signs[SIGN_BUSY], "is changing", "are changing");
-    return (struct standing){SIGN_OK, "All is well"};
+    return (struct badge){SIGN_OK, "All is well"};
 }
 
 /* Get "n1 is down" or "2 nodes are down"; NULL: none is, unless for maintenance. */
@@ -243,18 +244,18 @@ static const char *nodes_down(struct overview *o)
     return count > 1 ? arena_printf(&o->arena, "%u nodes are down", count) : title;
 }
 
-static struct standing verdict_of(struct overview *o)
+static struct badge verdict_of(struct overview *o)
 {
     if (!o->facts.quorum)
-        return (struct standing){SIGN_CRITICAL,
-                                 "This node reaches no majority: nothing may run on it"};
-    const struct standing worst = worst_matter(o);
+        return (struct badge){SIGN_CRITICAL,
+                              "This node reaches no majority: nothing may run on it"};
+    const struct badge worst = worst_matter(o);
     const char *down = nodes_down(o);
     if (down == NULL)
         return worst;
     if (worst.sign != SIGN_CRITICAL && worst.sign != SIGN_WARNING)
-        return (struct standing){SIGN_WARNING, down};
-    return (struct standing){worst.sign, arena_printf(&o->arena, "%s, and %s", worst.word, down)};
+        return (struct badge){SIGN_WARNING, down};
+    return (struct badge){worst.sign, arena_printf(&o->arena, "%s, and %s", worst.word, down)};
 }
 
 /* ---------------------------------------------------------------- writing */
@@ -276,7 +277,7 @@ static void write_tile(const struct overview *o, const struct tile *t, struct si
         if (g->resources[i]->maintenance)
             sink_kv_bool(s, "maintenance", true);
         sink_kv_str(s, "name", g->resources[i]->name);
-        sink_kv_str(s, "mark", sign_name(standing_of_resource(g->resources[i], o->facts.quorum)));
+        sink_kv_str(s, "mark", sign_name(badge_of_resource(g->resources[i], o->facts.quorum)));
     }
 }
 
@@ -317,7 +318,7 @@ static void write_cards(const struct overview *o, uint32_t leader, struct sink *
         sink_kv_str(s, "name", card->name);
         sink_kv_str(s, "mark", sign_name(card->standing.sign));
         sink_kv_str(s, "word", card->standing.word);
-        sink_kv_uint(s, "since_ms", n != NULL && o->facts.quorum ? standing_node_since_ms(n) : 0);
+        sink_kv_uint(s, "since_ms", n != NULL && o->facts.quorum ? badge_node_since_ms(n) : 0);
         sink_kv_bool(s, "leader", card->id == leader);
         sink_kv_bool(s, "witness", n != NULL && n->witness);
         sink_kv_bool(s, "paused", n != NULL && n->paused);
@@ -330,7 +331,7 @@ static void write_head(struct overview *o, uint32_t leader, struct sink *s)
 {
     const struct view *v = o->view;
     const char *name = cluster_name(v->cluster), *node = view_node_name(v, v->self);
-    const struct standing verdict = verdict_of(o);
+    const struct badge verdict = verdict_of(o);
 
     /* A node that was started without a majority has not read its state yet. */
     sink_kv_str(s, "name", name[0] == '\0' && v->config != NULL ? v->config->cluster : name);

@@ -47,7 +47,7 @@ static enum danger danger_of(const struct forecast *f)
 
 static void gather(const struct view *v, const struct forecasts *f, struct risks *ret)
 {
-    ret->quorum = majority_stands(v);
+    ret->quorum = quorum_stands(v);
     for (const struct node *n = cluster_next_node(v->cluster, NULL); n != NULL;
          n = cluster_next_node(v->cluster, n)) {
         struct node_risk *r = &ret->of[ret->count++];
@@ -57,7 +57,7 @@ static void gather(const struct view *v, const struct forecasts *f, struct risks
         if (!r->stands)
             continue;
         if (consensus_role_of(v->consensus, n->id, &role) && role == CONSENSUS_VOTER &&
-            !majority_outlives(v, UINT64_C(1) << (r - ret->of))) {
+            !quorum_outlives(v, UINT64_C(1) << (r - ret->of))) {
             r->danger = DANGER_STOPS_ALL;
             continue;
         }

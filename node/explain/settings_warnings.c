@@ -90,8 +90,8 @@ static const char *wrong_value(const struct command *cmd, const struct type *t,
     return fault != NULL ? arena_printf(a, "it cannot come online: %s", fault) : NULL;
 }
 
-const char *misgiving_of_settings(const struct cluster *c, const struct command *cmd,
-                                  struct arena *a)
+const char *settings_warning_of_settings(const struct cluster *c, const struct command *cmd,
+                                         struct arena *a)
 {
     bool is_new = cmd->kind == COMMAND_RESOURCE_CREATE;
     const struct resource *r = is_new ? NULL : cluster_resource_by_name(c, cmd->name);
@@ -113,7 +113,7 @@ const char *misgiving_of_settings(const struct cluster *c, const struct command 
                  a);
 }
 
-const char *misgiving_of_start(const struct resource *r, struct arena *a)
+const char *settings_warning_of_start(const struct resource *r, struct arena *a)
 {
     const struct type *t = type_find(r->type);
 
@@ -123,7 +123,7 @@ const char *misgiving_of_start(const struct resource *r, struct arena *a)
 /* ---------------------------------------------------------------- deletions */
 
 /* A unit keeps the drop-in of resources/types/systemd/gate.h. */
-const char *misgiving_of_deletion(const struct resource *r, struct arena *a)
+const char *settings_warning_of_deletion(const struct resource *r, struct arena *a)
 {
     if (type_find(r->type) != type_find("systemd"))
         return NULL;

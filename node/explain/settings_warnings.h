@@ -9,13 +9,13 @@
 /* Get the warning for `cmd`, which creates or sets a resource: it names what a resource of another
  * group has, or a value with which the resource cannot start. `c` is the state just before or just
  * after `cmd`. */
-const char *misgiving_of_settings(const struct cluster *c, const struct command *cmd,
-                                  struct arena *a);
+const char *settings_warning_of_settings(const struct cluster *c, const struct command *cmd,
+                                         struct arena *a);
 
 /* Get why no node can start `r`, as far as its properties tell. */
-const char *misgiving_of_start(const struct resource *r, struct arena *a);
+const char *settings_warning_of_start(const struct resource *r, struct arena *a);
 
 /* Get the warning about what a deletion of `r` leaves behind on the nodes. */
-const char *misgiving_of_deletion(const struct resource *r, struct arena *a);
+const char *settings_warning_of_deletion(const struct resource *r, struct arena *a);
 
 #endif

@@ -12,7 +12,7 @@ enum { BRIEF_EFFECTS = 8 };
 /* An effect, and how its group stands. */
 struct line {
     const struct effect *effect;
-    struct standing standing; /* Has a word only if the effect is open. */
+    struct badge standing; /* Has a word only if the effect is open. */
 };
 
 /* An open effect has the mark that its group has now, so nothing stays red after it was mended. */
@@ -22,7 +22,7 @@ static struct line line_of(const struct view *v, const struct effect *effect, bo
     const struct group *g = effect->open ? cluster_group(v->cluster, effect->group) : NULL;
 
     if (g != NULL)
-        return (struct line){effect, standing_of_group(v, g, quorum, a)};
+        return (struct line){effect, badge_of_group(v, g, quorum, a)};
     return (struct line){effect, {telling_sign_of_effect(effect), "deleted"}};
 }
 

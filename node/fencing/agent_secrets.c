@@ -8,7 +8,7 @@
 #include "base/secret.h"
 #include "resources/os/secret_values.h"
 
-struct fence_files {
+struct agent_secrets {
     uv_async_t wake;
     uv_timer_t timer;
     fence_files_done done;
@@ -37,7 +37,7 @@ bool fence_call_has_files(const struct fence_call *call)
     return false;
 }
 
-static void let_go(struct fence_files *f)
+static void let_go(struct agent_secrets *f)
 {
     pthread_mutex_lock(&f->lock);
     bool is_last = --f->holders == 0;
@@ -49,7 +49,7 @@ static void let_go(struct fence_files *f)
     free(f);
 }
 
-static void wake_loop(struct fence_files *f)
+static void wake_loop(struct agent_secrets *f)
 {
     pthread_mutex_lock(&f->lock);
     if (!f->closing)
@@ -59,7 +59,7 @@ static void wake_loop(struct fence_files *f)
 
 static void *read_all(void *data)
 {
-    struct fence_files *f = data;
+    struct agent_secrets *f = data;
 
     for (unsigned i = 0; i < f->call.parameter_count; i++) {
         struct fence_parameter *p = &f->parameters[i];
@@ -80,7 +80,7 @@ static void on_closed(uv_handle_t *handle)
     let_go(handle->data);
 }
 
-void fence_files_cancel(struct fence_files *f)
+void agent_secrets_cancel(struct agent_secrets *f)
 {
     pthread_mutex_lock(&f->lock);
     f->closing = true;
@@ -91,23 +91,23 @@ void fence_files_cancel(struct fence_files *f)
 
 static void on_read(uv_async_t *wake)
 {
-    struct fence_files *f = wake->data;
+    struct agent_secrets *f = wake->data;
     uint64_t left_ms = uv_timer_get_due_in(&f->timer);
 
-    fence_files_cancel(f);
+    agent_secrets_cancel(f);
     f->call.timeout_ms = left_ms > 0 ? (unsigned)left_ms : 1;
     f->done(f->secrets.why[0] == '\0' ? &f->call : NULL, FENCE_FAILED, f->secrets.why, f->data);
 }
 
 static void on_timeout(uv_timer_t *timer)
 {
-    struct fence_files *f = timer->data;
+    struct agent_secrets *f = timer->data;
 
-    fence_files_cancel(f);
+    agent_secrets_cancel(f);
     f->done(NULL, FENCE_TIMEOUT, "the file of a secret was not read in time", f->data);
 }
 
-static void copy_call(struct fence_files *f, const struct fence_call *call)
+static void copy_call(struct agent_secrets *f, const struct fence_call *call)
 {
     struct arena *a = &f->secrets.arena;
 
@@ -123,10 +123,10 @@ static void copy_call(struct fence_files *f, const struct fence_call *call)
     f->call.parameters = f->parameters;
 }
 
-struct fence_files *fence_files_read(uv_loop_t *loop, const struct fence_call *call,
-                                     fence_files_done done, void *data)
+struct agent_secrets *agent_secrets_read(uv_loop_t *loop, const struct fence_call *call,
+                                         fence_files_done done, void *data)
 {
-    struct fence_files *f = xcalloc(1, sizeof *f);
+    struct agent_secrets *f = xcalloc(1, sizeof *f);
     pthread_t thread;
 
     f->done = done;

@@ -8,7 +8,7 @@
 
 #include "node/fencing/fence_agent.h"
 
-struct fence_files;
+struct agent_secrets;
 
 bool fence_call_has_files(const struct fence_call *call);
 
@@ -19,8 +19,8 @@ typedef void (*fence_files_done)(const struct fence_call *call, enum fence_outco
 
 /* Read the files of `call`, which is copied. `done` is called once, later, within the call's
  * time. */
-struct fence_files *fence_files_read(uv_loop_t *loop, const struct fence_call *call,
-                                     fence_files_done done, void *data);
-void fence_files_cancel(struct fence_files *f); /* `done` is not called. */
+struct agent_secrets *agent_secrets_read(uv_loop_t *loop, const struct fence_call *call,
+                                         fence_files_done done, void *data);
+void agent_secrets_cancel(struct agent_secrets *f); /* `done` is not called. */
 
 #endif

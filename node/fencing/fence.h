@@ -1,9 +1,9 @@
 /* Switches off lost nodes, by their fence devices, while this node leads.
  *
- * The state says what is to be done (groupmgr/liveness/fencing.c), so a new leader goes on where the
- * former one stopped. Each attempt begins with a committed FENCE_ATTEMPT; a deposed leader cannot
- * commit one. After that command NODE_UP is refused, so the node cannot come back before the agent
- * starts. A deposed leader kills the agents that it runs.
+ * The state says what is to be done (groupmgr/liveness/fencing.c), so a new leader goes on where
+ * the former one stopped. Each attempt begins with a committed FENCE_ATTEMPT; a deposed leader
+ * cannot commit one. After that command NODE_UP is refused, so the node cannot come back before the
+ * agent starts. A deposed leader kills the agents that it runs.
  *
  * This node never switches itself off. If it must be fenced, it hands leadership on. A leader that
  * was evicted also hands leadership on. If no other node can lead, the fencing has failed, and

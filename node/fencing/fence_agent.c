@@ -20,8 +20,8 @@ enum { OUTPUT_MAX = 4096 }; /* If the output is longer, only its end is kept. */
 
 struct fence_agent {
     uv_loop_t *loop;
-    struct fence_files *files; /* Set while the files of secrets are read; then `errand` is. */
-    struct errand *errand;
+    struct agent_secrets *files; /* Set while the files of secrets are read; then `errand` is. */
+    struct subprocess *errand;
     const char *flaw; /* The result of script_flaw(), or NULL. */
     struct bytes input;
     char *secrets[FENCE_PARAMETERS_MAX];
@@ -66,7 +66,7 @@ static void agent_free(struct fence_agent *f)
 
 static enum fence_outcome outcome_of(const struct fence_agent *f, int end)
 {
-    if (end == ERRAND_TIMED_OUT)
+    if (end == SUBPROCESS_TIMED_OUT)
         return FENCE_TIMEOUT;
     if (end == 0)
         return FENCE_DONE;
@@ -186,15 +186,15 @@ static int spawn(struct fence_agent *f, char *path, unsigned timeout_ms)
 {
     static char setpriv[] = "/usr/bin/setpriv", death[] = "--pdeathsig", how[] = "KILL";
     static char search[] = "PATH=/usr/sbin:/usr/bin:/sbin:/bin", language[] = "LC_ALL=C";
-    struct errand_plan plan = {.args = (char *[]){setpriv, death, how, path, NULL},
-                               .environment = (char *[]){search, language, NULL},
-                               .input = &f->input,
-                               .timeout_ms = timeout_ms,
-                               .printed = on_printed,
-                               .done = on_done,
-                               .data = f};
+    struct subprocess_plan plan = {.args = (char *[]){setpriv, death, how, path, NULL},
+                                   .environment = (char *[]){search, language, NULL},
+                                   .input = &f->input,
+                                   .timeout_ms = timeout_ms,
+                                   .printed = on_printed,
+                                   .done = on_done,
+                                   .data = f};
 
-    return errand_start(f->loop, &plan, &f->errand);
+    return subprocess_start(f->loop, &plan, &f->errand);
 }
 
 static char *path_of(const char *agent)
@@ -275,7 +275,7 @@ uint32_t fence_agent_start(uv_loop_t *loop, const struct fence_call *call, fence
     f->done = done;
     f->data = data;
     if (fence_call_has_files(call))
-        f->files = fence_files_read(loop, call, on_files_read, f);
+        f->files = agent_secrets_read(loop, call, on_files_read, f);
     else if ((code = run(f, call)) != 0)
         return code;
     *ret = f;
@@ -287,9 +287,9 @@ void fence_agent_cancel(struct fence_agent *f)
     assert(f->done != NULL);
     f->done = NULL;
     if (f->files == NULL) {
-        errand_kill(f->errand);
+        subprocess_kill(f->errand);
         return;
     }
-    fence_files_cancel(f->files);
+    agent_secrets_cancel(f->files);
     agent_free(f);
 }

@@ -20,7 +20,7 @@ static bool read_number(const char *folder, const char *name, uint64_t *ret)
     return good;
 }
 
-void aio_room_look(struct aio_room *r, const char *folder)
+void aio_limit_look(struct aio_limit *r, const char *folder)
 {
     bool had_warned = r->text[0] != '\0';
     uint64_t used, most;
@@ -43,24 +43,24 @@ void aio_room_look(struct aio_room *r, const char *folder)
 
 static void on_timer(uv_timer_t *timer)
 {
-    aio_room_look(timer->data, "/proc/sys/fs");
+    aio_limit_look(timer->data, "/proc/sys/fs");
 }
 
-void aio_room_open(struct aio_room *r, uv_loop_t *loop)
+void aio_limit_open(struct aio_limit *r, uv_loop_t *loop)
 {
-    *r = (struct aio_room){0};
+    *r = (struct aio_limit){0};
     uv_timer_init(loop, &r->timer);
     r->timer.data = r;
     uv_timer_start(&r->timer, on_timer, LOOK_MS, LOOK_MS);
     on_timer(&r->timer);
 }
 
-void aio_room_close(struct aio_room *r)
+void aio_limit_close(struct aio_limit *r)
 {
     uv_close((uv_handle_t *)&r->timer, NULL);
 }
 
-const char *aio_room_warning(const struct aio_room *r)
+const char *aio_limit_warning(const struct aio_limit *r)
 {
     return r->text[0] != '\0' ? r->text : NULL;
 }

@@ -9,17 +9,17 @@
 
 #include <uv.h>
 
-struct aio_room {
+struct aio_limit {
     uv_timer_t timer;
     char text[300]; /* The warning; "": none. */
 };
 
-void aio_room_open(struct aio_room *r, uv_loop_t *loop);
-void aio_room_close(struct aio_room *r);
+void aio_limit_open(struct aio_limit *r, uv_loop_t *loop);
+void aio_limit_close(struct aio_limit *r);
 /* Return the warning, with the remedy; NULL: there are enough requests. */
-const char *aio_room_warning(const struct aio_room *r);
+const char *aio_limit_warning(const struct aio_limit *r);
 
 /* Read `aio-nr` and `aio-max-nr` in `folder`. Log when the warning begins, and when it ends. */
-void aio_room_look(struct aio_room *r, const char *folder);
+void aio_limit_look(struct aio_limit *r, const char *folder);
 
 #endif

@@ -14,10 +14,10 @@
  * that comes back under an old name with an emptied disk has forgotten its votes and what it
  * acknowledged, and is refused.
  *
- * The epoch (consensus/storage/epoch.h) is fixed before the node takes part: when it joins, or when it is
- * the node that recovers the cluster. A node whose state is still empty must know its epoch, or it
- * could vote for a node of a former epoch. So the epoch has a file of its own. If that file is
- * missing, the node is in the first epoch. */
+ * The epoch (consensus/storage/epoch.h) is fixed before the node takes part: when it joins, or when
+ * it is the node that recovers the cluster. A node whose state is still empty must know its epoch,
+ * or it could vote for a node of a former epoch. So the epoch has a file of its own. If that file
+ * is missing, the node is in the first epoch. */
 #ifndef HOLDFAST_NODE_HOST_DATA_DIR_H
 #define HOLDFAST_NODE_HOST_DATA_DIR_H
 

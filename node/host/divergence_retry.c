@@ -8,19 +8,19 @@
 #include "base/log/log.h"
 #include "node/host/small_file.h"
 
-void doubt_open(struct doubt *d, const char *dir)
+void divergence_retry_open(struct divergence_retry *d, const char *dir)
 {
     char *text = small_file_read(dir, "doubted");
     const char *at = text;
 
-    *d = (struct doubt){.dir = dir};
+    *d = (struct divergence_retry){.dir = dir};
     /* A damaged file means a doubt at an unknown position: let any later confirmation settle it. */
     if (text != NULL && (!scan_u64(&at, &d->position) || d->position == 0))
         d->position = 1;
     free(text);
 }
 
-bool doubt_raise(struct doubt *d, uint64_t position)
+bool divergence_retry_raise(struct divergence_retry *d, uint64_t position)
 {
     char text[32];
 
@@ -31,7 +31,7 @@ bool doubt_raise(struct doubt *d, uint64_t position)
     return small_file_write(d->dir, "doubted", text) == 0;
 }
 
-void doubt_settle(struct doubt *d, uint64_t position)
+void divergence_retry_settle(struct divergence_retry *d, uint64_t position)
 {
     if (d->position == 0 || position < d->position)
         return;

@@ -1,4 +1,5 @@
-/* Lets a node start once more after its copy of the state was outvoted (node/replica/digest_vote.h).
+/* Lets a node start once more after its copy of the state was outvoted
+ * (node/replica/digest_vote.h).
  *
  * A wrong bit in memory is gone with the process, and the state on the disk is usually right. The
  * next process reads that state and compares it with the same ballots again. But the disk is wrong
@@ -13,16 +14,16 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct doubt {
+struct divergence_retry {
     const char *dir;   /* Borrowed. */
     uint64_t position; /* Position of the first verdict; 0: none. */
 };
 
-void doubt_open(struct doubt *d, const char *dir);
+void divergence_retry_open(struct divergence_retry *d, const char *dir);
 /* Note a verdict at `position`. Returns whether the node may start again from its disk; false if it
  * has already restarted after a verdict, or if the verdict cannot be noted. */
-bool doubt_raise(struct doubt *d, uint64_t position);
+bool divergence_retry_raise(struct divergence_retry *d, uint64_t position);
 /* Forget the doubt, because the majority confirmed the copy at `position`. */
-void doubt_settle(struct doubt *d, uint64_t position);
+void divergence_retry_settle(struct divergence_retry *d, uint64_t position);
 
 #endif

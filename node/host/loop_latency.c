@@ -17,7 +17,7 @@ static uint64_t min_u64(uint64_t a, uint64_t b)
     return a < b ? a : b;
 }
 
-static struct thread_use read_use(const struct loop_gap *g)
+static struct thread_use read_use(const struct loop_latency *g)
 {
     struct thread_use use = {0};
     struct timespec t;
@@ -32,14 +32,14 @@ static struct thread_use read_use(const struct loop_gap *g)
     return use;
 }
 
-static void end_work(struct loop_gap *g, uint64_t now)
+static void end_work(struct loop_latency *g, uint64_t now)
 {
     if (g->work != NULL && now - g->noted_ns > g->longest_work.ns)
         g->longest_work = (struct gap){.ns = now - g->noted_ns, .work = g->work};
     g->work = NULL;
 }
 
-void loop_gap_note(struct loop_gap *g, const char *work)
+void loop_latency_note(struct loop_latency *g, const char *work)
 {
     uint64_t now = uv_hrtime();
 
@@ -49,7 +49,7 @@ void loop_gap_note(struct loop_gap *g, const char *work)
 }
 
 /* Go on to `slot`, and empty the slots in which no turn of the loop ended. */
-static void turn_to(struct loop_gap *g, uint64_t slot)
+static void turn_to(struct loop_latency *g, uint64_t slot)
 {
     if (slot - g->slot >= GAP_SLOTS)
         memset(g->slots, 0, sizeof g->slots);
@@ -60,7 +60,7 @@ static void turn_to(struct loop_gap *g, uint64_t slot)
 }
 
 /* Measure the stretch of `ns` that ends now. */
-static struct gap measure(struct loop_gap *g, uint64_t ns)
+static struct gap measure(struct loop_latency *g, uint64_t ns)
 {
     struct thread_use use = read_use(g);
     struct gap gap = {.ns = ns, .work = g->longest_work.work};
@@ -82,7 +82,7 @@ static void keep_longer(struct gap *longest, struct gap gap)
  * time that it waited in the poll. */
 static void on_turn(uv_prepare_t *turn)
 {
-    struct loop_gap *g = turn->data;
+    struct loop_latency *g = turn->data;
     uint64_t now = uv_hrtime(), idle = uv_metrics_idle_time(turn->loop);
     uint64_t passed = now - g->polled_ns, slept = idle - g->idle_ns;
     uint64_t stretch = passed > slept ? passed - slept : 0;
@@ -103,9 +103,9 @@ static void on_turn(uv_prepare_t *turn)
     g->idle_ns = idle;
 }
 
-void loop_gap_open(struct loop_gap *g, uv_loop_t *loop)
+void loop_latency_open(struct loop_latency *g, uv_loop_t *loop)
 {
-    *g = (struct loop_gap){0};
+    *g = (struct loop_latency){0};
     g->schedstat = open("/proc/thread-self/schedstat", O_RDONLY | O_CLOEXEC);
     uv_loop_configure(loop, UV_METRICS_IDLE_TIME);
     uv_prepare_init(loop, &g->turn);
@@ -114,7 +114,7 @@ void loop_gap_open(struct loop_gap *g, uv_loop_t *loop)
     uv_unref((uv_handle_t *)&g->turn);
 }
 
-void loop_gap_close(struct loop_gap *g)
+void loop_latency_close(struct loop_latency *g)
 {
     uv_close((uv_handle_t *)&g->turn, NULL);
     if (g->schedstat >= 0)
@@ -122,12 +122,12 @@ void loop_gap_close(struct loop_gap *g)
     g->schedstat = -1;
 }
 
-struct gap loop_gap_longest(const struct loop_gap *g)
+struct gap loop_latency_longest(const struct loop_latency *g)
 {
     return g->longest;
 }
 
-struct gap loop_gap_recent(const struct loop_gap *g)
+struct gap loop_latency_recent(const struct loop_latency *g)
 {
     uint64_t now = uv_hrtime() / slot_ns;
     struct gap longest = {0};

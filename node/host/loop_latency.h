@@ -27,7 +27,7 @@ struct thread_use {
     uint64_t queued_ns;
 };
 
-struct loop_gap {
+struct loop_latency {
     uv_prepare_t turn;
     int schedstat; /* The kernel's file that says how long this thread waited; -1: there is none. */
     uint64_t polled_ns,
@@ -42,15 +42,15 @@ struct loop_gap {
     uint64_t slot;
 };
 
-void loop_gap_open(struct loop_gap *g, uv_loop_t *loop);
-void loop_gap_close(struct loop_gap *g);
+void loop_latency_open(struct loop_latency *g, uv_loop_t *loop);
+void loop_latency_close(struct loop_latency *g);
 
 /* Note that `work` begins; it lasts until the next note or the end of the turn. */
-void loop_gap_note(struct loop_gap *g, const char *work);
+void loop_latency_note(struct loop_latency *g, const char *work);
 
-/* loop_gap_longest() gets the longest stretch since the start. loop_gap_recent() gets the longest
- * stretch of about the last minute. */
-struct gap loop_gap_longest(const struct loop_gap *g);
-struct gap loop_gap_recent(const struct loop_gap *g);
+/* loop_latency_longest() gets the longest stretch since the start. loop_latency_recent() gets the
+ * longest stretch of about the last minute. */
+struct gap loop_latency_longest(const struct loop_latency *g);
+struct gap loop_latency_recent(const struct loop_latency *g);
 
 #endif

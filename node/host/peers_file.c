@@ -23,7 +23,7 @@ struct peers_file {
     char *kept; /* Text that the file has, or is to have; never NULL. Loop thread only. */
     pthread_mutex_t lock;
     char *next; /* Text that is still to be written; NULL: none. */
-    struct aside *writer;
+    struct background_task *writer;
 };
 
 /* Write the file. After a failure, do not try again until the members change: on a full disk each
@@ -53,7 +53,7 @@ struct peers_file *peers_file_open(const char *data_dir, uint32_t self)
     d->self = self;
     d->kept = xstrdup("");
     pthread_mutex_init(&d->lock, NULL);
-    d->writer = aside_open(write_next, d);
+    d->writer = background_task_open(write_next, d);
     if (d->writer == NULL)
         abort(); /* No memory: see base/memory.h. */
     return d;
@@ -63,7 +63,7 @@ void peers_file_close(struct peers_file *d)
 {
     if (d == NULL)
         return;
-    aside_close(d->writer);
+    background_task_close(d->writer);
     pthread_mutex_destroy(&d->lock);
     free(d->kept);
     free(d);
@@ -75,7 +75,7 @@ static void write_soon(struct peers_file *d, const char *text)
     free(d->next);
     d->next = xstrdup(text);
     pthread_mutex_unlock(&d->lock);
-    aside_ask(d->writer);
+    background_task_ask(d->writer);
 }
 
 void peers_file_keep(struct peers_file *d, const struct cluster *c)

@@ -25,7 +25,7 @@ static bool look_at(struct search *s, const char *other)
 
     if (address_parse(other, 0, &to) != 0)
         return false;
-    if (!facing_find(&to, LOOK_UP_MS, &own)) {
+    if (!source_address_find(&to, LOOK_UP_MS, &own)) {
         s->unknown = true;
         return false;
     }
@@ -75,12 +75,12 @@ static bool look_at_seeds(struct search *s)
     return found;
 }
 
-uint32_t own_name_look(struct config *c, char **ret_why)
+uint32_t advertise_address_look(struct config *c, char **ret_why)
 {
     struct search s = {.config = c};
 
     c->reached = (struct address){.is_unix = false};
-    if (!facing_is_own_name(&c->listen, LOOK_UP_MS))
+    if (!source_address_is_own_name(&c->listen, LOOK_UP_MS))
         return 0;
     if (look_at_peers(&s) || look_at_members(&s) || look_at_seeds(&s)) {
         log_info("api",

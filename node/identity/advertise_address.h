@@ -13,6 +13,6 @@
 /* Fill c->reached; its host is "" if c->listen is enough. Returns 0, or ERROR_HOST_UNREACHABLE with
  * *ret_why (to free) while there is no way to any other node. May block for two seconds for each
  * node that cannot be looked up. */
-uint32_t own_name_look(struct config *c, char **ret_why);
+uint32_t advertise_address_look(struct config *c, char **ret_why);
 
 #endif

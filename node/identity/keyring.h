@@ -94,9 +94,9 @@ void keyring_hear_leader(struct keyring *k, const struct tls_peer *peer, const s
 /* ---------------------------------------------------------- changing the key */
 
 /* Make a new key, or read the files of [tls] again. The old key vouches for the new one, which is
- * shown as soon as it is durable; node/membership/key_announcer.h then brings it into the state. `done` is
- * called once, later, with 0 or with a code and a sentence. Returns false, and does nothing, while
- * an earlier call is under way. */
+ * shown as soon as it is durable; node/membership/key_announcer.h then brings it into the state.
+ * `done` is called once, later, with 0 or with a code and a sentence. Returns false, and does
+ * nothing, while an earlier call is under way. */
 typedef void (*keyring_rekeyed)(uint32_t code, const char *why, void *data);
 bool keyring_rekey(struct keyring *k, keyring_rekeyed done, void *data);
 

@@ -9,8 +9,8 @@
  *       -> {id, epoch, members: [{id, disk}]}
  *
  * A node that has a token or the founders' secret (credential.h) asks only on TLS, and only a
- * member that has proved itself. It adds its own proof (net/auth/proof.h), and gets a `welcome` for its
- * keyring.
+ * member that has proved itself. It adds its own proof (net/auth/proof.h), and gets a `welcome` for
+ * its keyring.
  *
  * `disk` is JOIN_ANY_DISK for a server of the first configuration that has not been up yet: it may
  * lead, and nobody knows its data folder.
@@ -46,7 +46,8 @@ struct keyring;
 struct joined {
     uint32_t id;
     uint32_t epoch;    /* Known only right after joining; 0: not told. */
-    uint64_t founders; /* Set for a node of the first configuration: consensus/storage/bootstrap_id.h. */
+    uint64_t
+        founders; /* Set for a node of the first configuration: consensus/storage/bootstrap_id.h. */
     struct {
         uint32_t id;
         char disk[DISK_BYTES_MAX];

@@ -1,5 +1,5 @@
-/* Chooses which addresses of this machine are interfaces of the cluster (docs/reference/networks.md). Pure;
- * any thread. */
+/* Chooses which addresses of this machine are interfaces of the cluster
+ * (docs/reference/networks.md). Pure; any thread. */
 #ifndef HOLDFAST_NODE_INVENTORY_ADAPTER_CHOICE_H
 #define HOLDFAST_NODE_INVENTORY_ADAPTER_CHOICE_H
 

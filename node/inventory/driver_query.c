@@ -11,7 +11,7 @@ enum { OUTPUT, ERRORS, STREAMS };
 enum { OUTPUT_BYTES_MAX = NODE_TYPES_MAX * (NAME_BYTES_MAX + 1) };
 
 struct driver_query {
-    struct errand *errand;
+    struct subprocess *errand;
     struct bytes printed[STREAMS];
     char why[300]; /* "": no fault so far. */
     int status;
@@ -46,7 +46,7 @@ static void on_done(int end, void *data)
     struct driver_query *q = data;
 
     q->status = end;
-    if (end == ERRAND_TIMED_OUT)
+    if (end == SUBPROCESS_TIMED_OUT)
         note_fault(q, "its driver did not answer in time");
     else if (end != 0)
         note_fault(q, "its driver has failed");
@@ -67,7 +67,7 @@ static void on_printed(bool is_error, const char *text, size_t len, void *data)
     if (printed->len <= OUTPUT_BYTES_MAX)
         return;
     note_fault(q, "its driver prints too much");
-    errand_kill(q->errand);
+    subprocess_kill(q->errand);
 }
 
 struct driver_query *driver_query_start(uv_loop_t *loop, const char *program, const char *verb,
@@ -75,16 +75,16 @@ struct driver_query *driver_query_start(uv_loop_t *loop, const char *program, co
                                         void *data)
 {
     struct driver_query *q = xcalloc(1, sizeof *q);
-    struct errand_plan plan = {.args =
-                                   (char *[]){(char *)program, (char *)verb, (char *)name, NULL},
-                               .timeout_ms = limit_ms,
-                               .printed = on_printed,
-                               .done = on_done,
-                               .data = q};
+    struct subprocess_plan plan = {
+        .args = (char *[]){(char *)program, (char *)verb, (char *)name, NULL},
+        .timeout_ms = limit_ms,
+        .printed = on_printed,
+        .done = on_done,
+        .data = q};
 
     q->done = done;
     q->data = data;
-    int rc = errand_start(loop, &plan, &q->errand);
+    int rc = subprocess_start(loop, &plan, &q->errand);
     if (rc != 0)
         snprintf(q->why, sizeof q->why, "its driver cannot be run: %s", uv_strerror(rc));
     return q;
@@ -98,5 +98,5 @@ int driver_query_status(const struct driver_query *q)
 void driver_query_abort(struct driver_query *q)
 {
     note_fault(q, "the node stops");
-    errand_kill(q->errand);
+    subprocess_kill(q->errand);
 }

@@ -1,6 +1,6 @@
 /* Tells the cluster which interfaces this node has (COMMAND_NODE_INTERFACES), whenever the state
- * says otherwise than node/inventory/adapters.h. So a restart adds nothing to the log, and a command that was
- * lost or overtaken is made good.
+ * says otherwise than node/inventory/adapters.h. So a restart adds nothing to the log, and a
+ * command that was lost or overtaken is made good.
  *
  * A link that flaps must fill neither the log nor the kept events: after ten reports in a row, the
  * node makes one every 30 s. Loop thread. */

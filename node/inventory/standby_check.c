@@ -1,5 +1,5 @@
-/* One standby check: writes the question (resources/driver/standby_question.h), and runs the program
- * that answers it. That is the type's driver, or the monitor's program for a process.
+/* One standby check: writes the question (resources/driver/standby_question.h), and runs the
+ * program that answers it. That is the type's driver, or the monitor's program for a process.
  *
  * The question depends only on settings, not on what runs where. Otherwise a failover could look
  * like the end of a lack, and bring about the next one. */
@@ -24,7 +24,7 @@
 enum { PROVIDERS_SEEN_MAX = 200, SECRET_FILES_MAX = 64 };
 
 struct standby_check {
-    struct errand *errand;
+    struct subprocess *errand;
     struct bytes question;
     char lack[LACK_BYTES_MAX + 1];
     size_t len;
@@ -172,23 +172,23 @@ struct standby_check *standby_check_start(const struct standby_config *config,
     struct msgpack_sink m;
     const char *driver = t != NULL && t->driver != NULL ? driver_program(t->driver, &a) : NULL;
     char *program = arena_printf(&a, "%s", driver != NULL ? driver : config->file->monitor);
-    const struct errand_plan plan = {.args = (char *[]){program, (char[]){"could-start"}, NULL},
-                                     .input = &k->question,
-                                     .timeout_ms = DRIVER_PATIENCE_MS,
-                                     .printed = on_printed,
-                                     .done = on_done,
-                                     .data = k};
+    const struct subprocess_plan plan = {.args = (char *[]){program, (char[]){"could-start"}, NULL},
+                                         .input = &k->question,
+                                         .timeout_ms = DRIVER_PATIENCE_MS,
+                                         .printed = on_printed,
+                                         .done = on_done,
+                                         .data = k};
 
     k->done = done;
     k->data = data;
     msgpack_sink_init(&m, &k->question);
     write_question(config, r, &a, &m.sink);
-    errand_start(config->loop, &plan, &k->errand);
+    subprocess_start(config->loop, &plan, &k->errand);
     arena_release(&a);
     return k;
 }
 
 void standby_check_kill(struct standby_check *k)
 {
-    errand_kill(k->errand);
+    subprocess_kill(k->errand);
 }

@@ -24,7 +24,7 @@ struct waiter {
     struct waiter *prev, *next;
 };
 
-struct catalog {
+struct type_report {
     struct replica *replica;
     struct relay *relay;
     struct installed *installed;
@@ -39,11 +39,11 @@ struct catalog {
     bool has_old_monitor;
 };
 
-static void step(struct catalog *c);
+static void step(struct type_report *c);
 
 static void on_told(uint32_t code, const struct reply *reply, void *data)
 {
-    struct catalog *c = data;
+    struct type_report *c = data;
 
     c->telling = false;
     if (code == 0)
@@ -53,7 +53,7 @@ static void on_told(uint32_t code, const struct reply *reply, void *data)
     step(c);
 }
 
-static void tell(struct catalog *c, const struct cluster *state, const struct type_set *own)
+static void tell(struct type_report *c, const struct cluster *state, const struct type_set *own)
 {
     struct command cmd = {.kind = COMMAND_NODE_TYPES,
                           .node_types = {.node = c->self,
@@ -72,7 +72,7 @@ static void tell(struct catalog *c, const struct cluster *state, const struct ty
 
 /* Return whether to let another node speak first. When all nodes of a cluster come up at once, one
  * of them then puts the names into the log, and the others only refer to them. */
-static bool follows_another(struct catalog *c, const struct cluster *state)
+static bool follows_another(struct type_report *c, const struct cluster *state)
 {
     const struct type_set *sets[NODES_MAX];
     const struct node *first = cluster_next_node(state, NULL);
@@ -87,13 +87,13 @@ static bool follows_another(struct catalog *c, const struct cluster *state)
 }
 
 /* Get the types that this node can run; NULL: they are not known yet. */
-static const struct type_set *own_types(const struct catalog *c)
+static const struct type_set *own_types(const struct type_report *c)
 {
     return c->has_old_monitor ? &c->driverless : installed_types(c->installed);
 }
 
 /* Tell the cluster if that is due. Returns whether the cluster is being told. */
-static bool keep_up(struct catalog *c)
+static bool keep_up(struct type_report *c)
 {
     const struct cluster *state = replica_cluster(c->replica);
     const struct node *self = cluster_node(state, c->self);
@@ -111,7 +111,7 @@ static bool keep_up(struct catalog *c)
     return c->telling;
 }
 
-static void step(struct catalog *c)
+static void step(struct type_report *c)
 {
     if (keep_up(c))
         return;
@@ -130,7 +130,7 @@ static void on_looked(void *data)
     step(data);
 }
 
-void catalog_on_state(struct catalog *c, uint64_t incarnation)
+void type_report_on_state(struct type_report *c, uint64_t incarnation)
 {
     if (incarnation != c->incarnation) /* A recovery may have set the index back. */
         c->told_index = 0;
@@ -138,13 +138,13 @@ void catalog_on_state(struct catalog *c, uint64_t incarnation)
     step(c);
 }
 
-void catalog_on_monitor(struct catalog *c, bool runs_drivers)
+void type_report_on_monitor(struct type_report *c, bool runs_drivers)
 {
     c->has_old_monitor = !runs_drivers;
     step(c);
 }
 
-void catalog_refresh(struct catalog *c, void (*done)(void *data), void *data)
+void type_report_refresh(struct type_report *c, void (*done)(void *data), void *data)
 {
     struct waiter *w;
 
@@ -157,7 +157,7 @@ void catalog_refresh(struct catalog *c, void (*done)(void *data), void *data)
     DL_APPEND(c->waiters, w);
 }
 
-struct installed *catalog_installed(const struct catalog *c)
+struct installed *type_report_installed(const struct type_report *c)
 {
     return c->installed;
 }
@@ -180,25 +180,25 @@ static struct type_set driverless_types(void)
     return (struct type_set){type_names_digest(&(struct name_list){names, count}), names, count};
 }
 
-struct catalog *catalog_open(uv_loop_t *loop, struct replica *replica, struct relay *relay,
-                             uint32_t self)
+struct type_report *type_report_open(uv_loop_t *loop, struct replica *replica, struct relay *relay,
+                                     uint32_t self)
 {
-    struct catalog *c = xcalloc(1, sizeof *c);
+    struct type_report *c = xcalloc(1, sizeof *c);
 
-    *c = (struct catalog){.replica = replica, .relay = relay, .self = self};
+    *c = (struct type_report){.replica = replica, .relay = relay, .self = self};
     c->driverless = driverless_types();
     c->installed = installed_open(loop, on_looked, c);
     return c;
 }
 
-void catalog_close(struct catalog *c)
+void type_report_close(struct type_report *c)
 {
     c->closing = true;
     installed_close(c->installed);
     step(c);
 }
 
-void catalog_free(struct catalog *c)
+void type_report_free(struct type_report *c)
 {
     installed_free(c->installed);
     free((void *)c->driverless.names);

@@ -1,6 +1,6 @@
 /* Tells the cluster which resource types this node has (COMMAND_NODE_TYPES), whenever the state
- * says otherwise than node/inventory/installed_types.h. So a restart adds nothing to the log, and a command that
- * was lost or overtaken is made good. Loop thread. */
+ * says otherwise than node/inventory/installed_types.h. So a restart adds nothing to the log, and a
+ * command that was lost or overtaken is made good. Loop thread. */
 #ifndef HOLDFAST_NODE_INVENTORY_TYPE_REPORT_H
 #define HOLDFAST_NODE_INVENTORY_TYPE_REPORT_H
 
@@ -8,25 +8,25 @@
 #include <stdint.h>
 #include <uv.h>
 
-struct catalog;
+struct type_report;
 struct installed;
 struct relay;
 struct replica;
 
-struct catalog *catalog_open(uv_loop_t *loop, struct replica *replica, struct relay *relay,
-                             uint32_t self);
-void catalog_close(struct catalog *c);
-void catalog_free(struct catalog *c); /* Once the loop has run. */
+struct type_report *type_report_open(uv_loop_t *loop, struct replica *replica, struct relay *relay,
+                                     uint32_t self);
+void type_report_close(struct type_report *c);
+void type_report_free(struct type_report *c); /* Once the loop has run. */
 
-struct installed *catalog_installed(const struct catalog *c);
+struct installed *type_report_installed(const struct type_report *c);
 /* Call this when commands were applied, or this node's incarnation has changed. `incarnation` is 0
  * while the node has none. */
-void catalog_on_state(struct catalog *c, uint64_t incarnation);
+void type_report_on_state(struct type_report *c, uint64_t incarnation);
 /* Call this when a monitor is ready. If it is too old to run drivers, this node has no type that
  * needs one, whatever is installed. */
-void catalog_on_monitor(struct catalog *c, bool runs_drivers);
+void type_report_on_monitor(struct type_report *c, bool runs_drivers);
 /* Look for types now. `done` is called exactly once, when the cluster knows what was found or
  * cannot be told it; maybe before this returns. */
-void catalog_refresh(struct catalog *c, void (*done)(void *data), void *data);
+void type_report_refresh(struct type_report *c, void (*done)(void *data), void *data);
 
 #endif

@@ -1,5 +1,5 @@
-/* The leader's work: pulses, declaring nodes down, and the state machine's deadlines. node/lease/pulse.h
- * says what a pulse is, and why no group is owned twice. */
+/* The leader's work: pulses, declaring nodes down, and the state machine's deadlines.
+ * node/lease/pulse.h says what a pulse is, and why no group is owned twice. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>

@@ -2,8 +2,8 @@
 
 #include <stdbool.h>
 
-void followers_note(struct followers *f, uint32_t id, uint64_t index, uint64_t committed,
-                    uint64_t now_ms)
+void follower_progress_note(struct follower_progress *f, uint32_t id, uint64_t index,
+                            uint64_t committed, uint64_t now_ms)
 {
     struct follower *place = &f->all[0];
 
@@ -14,7 +14,7 @@ void followers_note(struct followers *f, uint32_t id, uint64_t index, uint64_t c
     *place = (struct follower){id, now_ms, writes ? now_ms : place->wrote_ms, index};
 }
 
-struct follower followers_get(const struct followers *f, uint32_t id)
+struct follower follower_progress_get(const struct follower_progress *f, uint32_t id)
 {
     for (unsigned i = 0; i < SERVERS_MAX; i++)
         if (f->all[i].id == id)

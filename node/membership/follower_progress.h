@@ -18,15 +18,15 @@ struct follower {
     uint64_t index;
 };
 
-struct followers {
+struct follower_progress {
     struct follower all[SERVERS_MAX]; /* All zero at first. */
 };
 
 /* Note that server `id` has the log up to `index`, of which the leader has `committed` entries. If
  * there is no room, forget the server that has been silent longest. */
-void followers_note(struct followers *f, uint32_t id, uint64_t index, uint64_t committed,
-                    uint64_t now_ms);
+void follower_progress_note(struct follower_progress *f, uint32_t id, uint64_t index,
+                            uint64_t committed, uint64_t now_ms);
 /* Get the last answer of server `id`; all zero if it never answered. */
-struct follower followers_get(const struct followers *f, uint32_t id);
+struct follower follower_progress_get(const struct follower_progress *f, uint32_t id);
 
 #endif

@@ -60,7 +60,7 @@ struct mark_store {
     bool is_unnamed;             /* The name of the new file may not be durable yet. */
     struct page *copy, *written; /* `copy`: content to write. `written`: what the file has. */
     pthread_mutex_t writing;
-    struct aside *writer;
+    struct background_task *writer;
     uint64_t seq; /* Highest so far. */
     uint32_t self;
     /* For each record: the value of `hearings` when its node was last heard of; 0: never. */
@@ -150,7 +150,7 @@ void mark_store_put(struct mark_store *s, uint32_t id, uint64_t disk, const stru
     slot->check = slot_check(id, slot);
     pthread_mutex_unlock(&s->lock);
     note_hearing(s, r);
-    aside_ask(s->writer);
+    background_task_ask(s->writer);
 }
 
 void mark_store_reach(struct mark_store *s, uint32_t id, const struct reach *reach)
@@ -165,7 +165,7 @@ void mark_store_reach(struct mark_store *s, uint32_t id, const struct reach *rea
     pthread_mutex_lock(&s->lock);
     r->reach = *reach;
     pthread_mutex_unlock(&s->lock);
-    aside_ask(s->writer);
+    background_task_ask(s->writer);
 }
 
 uint64_t mark_store_origin(const struct mark_store *s)
@@ -178,7 +178,7 @@ void mark_store_set_origin(struct mark_store *s, uint64_t origin)
     pthread_mutex_lock(&s->lock);
     s->page->origin = origin;
     pthread_mutex_unlock(&s->lock);
-    aside_ask(s->writer);
+    background_task_ask(s->writer);
 }
 
 /* -------------------------------------------------------------- to the file */
@@ -329,7 +329,7 @@ void mark_store_clear_copy(struct mark_store *s)
     pthread_mutex_lock(&s->lock);
     s->is_copy = false;
     pthread_mutex_unlock(&s->lock);
-    aside_ask(s->writer);
+    background_task_ask(s->writer);
 }
 
 static uint32_t read_file(int fd, struct page *ret)
@@ -402,7 +402,7 @@ uint32_t mark_store_open(const char *data_dir, uint32_t self, struct mark_store 
     }
     pthread_mutex_init(&s->lock, NULL);
     pthread_mutex_init(&s->writing, NULL);
-    s->writer = aside_open(write_aside, s);
+    s->writer = background_task_open(write_aside, s);
     if (s->writer == NULL)
         abort(); /* No memory: see base/memory.h. */
     *ret = s;
@@ -413,6 +413,6 @@ void mark_store_close(struct mark_store *s)
 {
     if (s == NULL)
         return;
-    aside_close(s->writer);
+    background_task_close(s->writer);
     mark_store_release(s);
 }

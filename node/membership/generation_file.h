@@ -7,9 +7,9 @@
  * another node.
  *
  * Marks are durable once mark_store_sync() has returned 0. A reach is written by a thread, as in
- * consensus/storage/acked.h: if the process dies, only the last moment is lost. After a power cut a reach
- * may be older than what was told, never newer. The file has its full size from the beginning, so
- * it can be written on a full disk. A disk that hangs does not hold up the loop.
+ * consensus/storage/acked.h: if the process dies, only the last moment is lost. After a power cut a
+ * reach may be older than what was told, never newer. The file has its full size from the
+ * beginning, so it can be written on a full disk. A disk that hangs does not hold up the loop.
  *
  * The simulation has no files: tests/sim/mark_store.c implements this header on the simulated
  * machine, and says there how a folder is set back to a backup.

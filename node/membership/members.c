@@ -37,7 +37,7 @@ struct members {
     uint32_t self;
     uint64_t led_since_ms;   /* Boot time since which this node leads; 0: it does not. */
     uint64_t leader_seen_ms; /* When a leader was last known. */
-    struct followers followers;
+    struct follower_progress followers;
     struct roll_call {
         struct voter_change change; /* The change that waits; VOTER_CHANGE_NONE: none does. */
         uint64_t began_ms, index;   /* When the change was chosen, and where the log ended then. */
@@ -61,7 +61,7 @@ static void on_timer(uv_timer_t *timer);
 
 static bool has_answered_roll_call(const struct members *m, uint32_t id)
 {
-    struct follower f = followers_get(&m->followers, id);
+    struct follower f = follower_progress_get(&m->followers, id);
 
     return m->roll_call.change.kind != VOTER_CHANGE_NONE && f.heard_ms >= m->roll_call.began_ms &&
            f.index > m->roll_call.index;
@@ -73,7 +73,7 @@ void members_on_follow(struct members *m, uint32_t id, uint64_t index)
     struct consensus_end end;
 
     consensus_log_end(m->consensus, &end);
-    followers_note(&m->followers, id, index, end.committed, clock_boot_ms());
+    follower_progress_note(&m->followers, id, index, end.committed, clock_boot_ms());
     /* Go on from the timer: raft must not be called from its own callbacks. */
     if (!had_answered && has_answered_roll_call(m, id) && !m->closing)
         uv_timer_start(&m->timer, on_timer, 0, m->config->timing.pulse_ms);
@@ -81,7 +81,7 @@ void members_on_follow(struct members *m, uint32_t id, uint64_t index)
 
 static bool follows(const struct members *m, uint32_t id)
 {
-    struct follower f = followers_get(&m->followers, id);
+    struct follower f = follower_progress_get(&m->followers, id);
     uint64_t now = clock_boot_ms();
 
     return f.id != 0 && now - f.heard_ms < m->config->timing.election_ms &&
@@ -174,7 +174,7 @@ static uint32_t add(struct members *m, const struct node *n)
             continue;
         if (is_departing(m, s.id))
             return ERROR_BUSY; /* The address is about to be free. */
-        char *unique = server_address_unique(n->id, n->address);
+        char *unique = raft_address_unique(n->id, n->address);
         uint32_t code = consensus_add(m->consensus, n->id, unique);
         free(unique);
         return code;
@@ -382,7 +382,7 @@ static bool writes(const struct members *m, uint32_t id, uint64_t since_ms)
 {
     if (id == m->self)
         return consensus_writing_ms(m->consensus) < m->config->timing.lease_ms / 2;
-    return followers_get(&m->followers, id).heard_ms > since_ms && follows(m, id);
+    return follower_progress_get(&m->followers, id).heard_ms > since_ms && follows(m, id);
 }
 
 bool members_cannot_lose(const struct members *m, uint32_t id, uint64_t since_ms)

@@ -38,13 +38,13 @@ static uint64_t random_number(void)
     return n | 1;
 }
 
-static void set_mark(struct marks *m, const struct mark *mark)
+static void set_mark(struct rollback *m, const struct mark *mark)
 {
     m->mark = *mark;
     snprintf(m->text, sizeof m->text, "%" PRIu64 "-%" PRIx64, mark->count, mark->token);
 }
 
-void marks_forget(struct marks *m, const char *message)
+void marks_forget(struct rollback *m, const char *message)
 {
     if (m->phase == PHASE_FORGOTTEN || m->closing)
         return;
@@ -61,7 +61,7 @@ static bool is_spoken_to(const struct other *o)
 
 /* Get a place for one more node. Nodes come and go, each with its own id: if all places are taken,
  * reuse the place of a node that is not a server and has no call under way. */
-static struct other *other_place(struct marks *m)
+static struct other *other_place(struct rollback *m)
 {
     if (m->other_count < OTHERS_MAX)
         return &m->others[m->other_count++];
@@ -71,7 +71,7 @@ static struct other *other_place(struct marks *m)
     return NULL;
 }
 
-static struct other *other_of(struct marks *m, uint32_t id)
+static struct other *other_of(struct rollback *m, uint32_t id)
 {
     for (unsigned i = 0; i < m->other_count; i++)
         if (m->others[i].id == id)
@@ -85,7 +85,7 @@ static struct other *other_of(struct marks *m, uint32_t id)
 /* Begin to note a configuration from a log that ends at `end`. Returns false if the one already
  * known is newer. Of two logs, the one that is newer by raft's measure has all that was committed;
  * an older log may end at a higher index, with entries that were never committed. */
-static bool begin_configuration(struct marks *m, uint64_t index, const struct reach *end)
+static bool begin_configuration(struct rollback *m, uint64_t index, const struct reach *end)
 {
     if (reach_is_less(end, &m->source))
         return false;
@@ -97,7 +97,7 @@ static bool begin_configuration(struct marks *m, uint64_t index, const struct re
     return true;
 }
 
-static void add_server(struct marks *m, uint32_t id, bool voter)
+static void add_server(struct rollback *m, uint32_t id, bool voter)
 {
     struct other *o = other_of(m, id);
 
@@ -110,7 +110,7 @@ static void add_server(struct marks *m, uint32_t id, bool voter)
 }
 
 /* Note the newest configuration of this node's log. */
-static void look_at_log(struct marks *m)
+static void look_at_log(struct rollback *m)
 {
     struct consensus_server s;
     struct consensus_end end;
@@ -128,7 +128,7 @@ static void look_at_log(struct marks *m)
 static void look_at_answer(struct other *o, const struct value *result)
 {
     const struct value *servers = value_get_array(result, "servers");
-    struct marks *m = o->marks;
+    struct rollback *m = o->marks;
     uint64_t index;
 
     if (servers == NULL || !value_get_uint(result, "conf", &index) || index == 0 ||
@@ -150,9 +150,9 @@ static void look_at_answer(struct other *o, const struct value *result)
 
 /* ----------------------------------------------------------------- 1. and 2. */
 
-static void step(struct marks *m);
+static void step(struct rollback *m);
 
-static void sink_claim(const struct marks *m, struct sink *s, const char *stage)
+static void sink_claim(const struct rollback *m, struct sink *s, const char *stage)
 {
     sink_kv_str(s, "stage", stage);
     sink_kv_uint(s, "disk", m->disk);
@@ -182,7 +182,7 @@ static bool take_answer(struct other *o, uint32_t code, const struct value *resu
 static void asked(uint32_t code, const char *message, const struct value *result, void *data)
 {
     struct other *o = data;
-    struct marks *m = o->marks;
+    struct rollback *m = o->marks;
 
     (void)message;
     o->asking = false;
@@ -224,7 +224,7 @@ static void hail(struct other *o, struct rpc_conn *conn)
 
 static void ask(struct other *o, struct rpc_conn *conn)
 {
-    struct marks *m = o->marks;
+    struct rollback *m = o->marks;
     struct bytes params = BYTES_INIT;
     struct consensus_end end;
     struct msgpack_sink s;
@@ -246,7 +246,7 @@ static void ask(struct other *o, struct rpc_conn *conn)
 
 /* Compare this node's log with what the other node was told of it, whenever a connection is made: a
  * virtual machine may have been set back while it ran. */
-static void look_at_reach(struct marks *m, const struct value *result)
+static void look_at_reach(struct rollback *m, const struct value *result)
 {
     struct mark_record known = {.disk = m->disk, .mark = m->mark};
     struct consensus_end end;
@@ -280,7 +280,7 @@ static void told(uint32_t code, const char *message, const struct value *result,
 
 static void tell(struct other *o, struct rpc_conn *conn)
 {
-    const struct marks *m = o->marks;
+    const struct rollback *m = o->marks;
     struct bytes params = BYTES_INIT;
     struct mark_record known;
     struct msgpack_sink s;
@@ -304,14 +304,14 @@ static void tell(struct other *o, struct rpc_conn *conn)
 
 static void write_mark(uv_work_t *work)
 {
-    struct marks *m = work->data;
+    struct rollback *m = work->data;
 
     m->write_code = mark_store_sync(m->config.store);
 }
 
 static void mark_written(uv_work_t *work, int status)
 {
-    struct marks *m = work->data;
+    struct rollback *m = work->data;
 
     (void)status;
     if (m->closing || m->phase != PHASE_WRITING) /* This node was closed, or refused, meanwhile. */
@@ -325,7 +325,7 @@ static void mark_written(uv_work_t *work, int status)
 }
 
 /* Get the longest log of the other voters, as they last told it. */
-static struct reach longest_log(const struct marks *m, bool only_connected)
+static struct reach longest_log(const struct rollback *m, bool only_connected)
 {
     struct reach longest = {0};
 
@@ -341,7 +341,7 @@ static struct reach longest_log(const struct marks *m, bool only_connected)
 
 /* Raise `longest` to what any other node has told to be committed. A stand-by cannot lead, but it
  * shows that a voter that is away has those entries. */
-static void raise_to_committed(const struct marks *m, struct reach *longest)
+static void raise_to_committed(const struct rollback *m, struct reach *longest)
 {
     for (unsigned i = 0; i < m->other_count; i++)
         if (reach_is_less(longest, &m->others[i].committed))
@@ -350,7 +350,7 @@ static void raise_to_committed(const struct marks *m, struct reach *longest)
 
 /* Return whether this node's log is shorter than m->owed, the longest log of the others.
  * `*ret_last` gets the index of its last entry. */
-static bool is_behind(const struct marks *m, uint64_t *ret_last)
+static bool is_behind(const struct rollback *m, uint64_t *ret_last)
 {
     struct consensus_end end;
 
@@ -361,7 +361,7 @@ static bool is_behind(const struct marks *m, uint64_t *ret_last)
 
 /* If this folder is a copy and its log is as long as those of all others, it lacks nothing that
  * they have: stop treating it as a copy. Otherwise note the longest of their logs in m->owed. */
-static void settle_or_owe(struct marks *m)
+static void settle_or_owe(struct rollback *m)
 {
     uint64_t last;
 
@@ -377,7 +377,7 @@ static void settle_or_owe(struct marks *m)
 
 /* Stop treating this folder as a copy once a leader has sent the entries that it lacked, and they
  * are on the disk. */
-static void settle_later(struct marks *m)
+static void settle_later(struct rollback *m)
 {
     uint64_t last;
 
@@ -393,7 +393,7 @@ static void settle_later(struct marks *m)
     mark_store_clear_copy(m->config.store);
 }
 
-static void begin_life(struct marks *m)
+static void begin_life(struct rollback *m)
 {
     struct mark mark = {.count = m->mark.count + 1, .token = random_number()};
 
@@ -417,12 +417,12 @@ struct count {
 /* Return whether this node is a copy, and one of two voters. While the other voter was away, this
  * node may have made a standby a voter, and continued with that standby. Then only the standby
  * knows of the change. With more than two voters another voter knows of such a change. */
-static bool is_copy_of_two(const struct marks *m, unsigned voters)
+static bool is_copy_of_two(const struct rollback *m, unsigned voters)
 {
     return m->self_votes && voters == 2 && mark_store_is_copy(m->config.store);
 }
 
-static struct count count_others(const struct marks *m, uint64_t now)
+static struct count count_others(const struct rollback *m, uint64_t now)
 {
     /* Wait only briefly for nodes that do not answer at all: a restarted daemon must soon renew its
      * lease. */
@@ -444,7 +444,7 @@ static struct count count_others(const struct marks *m, uint64_t now)
     return c;
 }
 
-static void explain(struct marks *m, unsigned agree, unsigned needed, uint64_t now)
+static void explain(struct rollback *m, unsigned agree, unsigned needed, uint64_t now)
 {
     if (m->explained || now - m->began_ms < EXPLAIN_MS)
         return;
@@ -458,12 +458,12 @@ static void explain(struct marks *m, unsigned agree, unsigned needed, uint64_t n
                  : "");
 }
 
-static bool waits_for_longer_log(const struct marks *m)
+static bool waits_for_longer_log(const struct rollback *m)
 {
     return m->phase == PHASE_RELEASED && m->owed.index != 0 && consensus_leader(m->consensus) == 0;
 }
 
-static void explain_owed(struct marks *m, uint64_t now)
+static void explain_owed(struct rollback *m, uint64_t now)
 {
     if (m->explained || !waits_for_longer_log(m) || now - m->released_ms < PRECEDENCE_MS)
         return;
@@ -475,12 +475,12 @@ static void explain_owed(struct marks *m, uint64_t now)
         m->owed.index, m->owed.term);
 }
 
-static bool awaits_recovery(const struct marks *m)
+static bool awaits_recovery(const struct rollback *m)
 {
     return m->config.salvaged && !m->config.recovers;
 }
 
-bool marks_is_waiting(const struct marks *m)
+bool rollback_is_waiting(const struct rollback *m)
 {
     return awaits_recovery(m) ||
            (m->explained && (m->phase < PHASE_RELEASED || waits_for_longer_log(m)));
@@ -488,7 +488,7 @@ bool marks_is_waiting(const struct marks *m)
 
 /* Speak to all other nodes that are connected. Until raft is released, repeat this: the voters may
  * have changed, and this node does not hear of that through raft. */
-static void reach_out(struct marks *m)
+static void reach_out(struct rollback *m)
 {
     uint64_t now = clock_boot_ms();
 
@@ -508,10 +508,10 @@ static void reach_out(struct marks *m)
     }
 }
 
-/* Let the connected voter with the longest log lead first: see consensus/guard/longest_log_first.h. This
- * precedence ends after a while, since that voter may be unable to lead. But a node on a copied
- * folder keeps waiting for a leader whose log reaches m->owed. */
-static void let_longest_lead(struct marks *m, uint64_t now)
+/* Let the connected voter with the longest log lead first: see consensus/guard/longest_log_first.h.
+ * This precedence ends after a while, since that voter may be unable to lead. But a node on a
+ * copied folder keeps waiting for a leader whose log reaches m->owed. */
+static void let_longest_lead(struct rollback *m, uint64_t now)
 {
     struct reach longest = {0};
 
@@ -524,7 +524,7 @@ static void let_longest_lead(struct marks *m, uint64_t now)
     consensus_let_lead(m->consensus, longest.term, longest.index);
 }
 
-static void release(struct marks *m, uint64_t now)
+static void release(struct rollback *m, uint64_t now)
 {
     m->phase = PHASE_RELEASED;
     m->explained = false;
@@ -537,7 +537,7 @@ static void release(struct marks *m, uint64_t now)
 
 /* Return whether this is a copied folder whose log knows no other voter, and it is too early to go
  * on alone. Voters may have been added since, and they get time to object. */
-static bool is_early_alone(const struct marks *m, const struct mark_votes *v, uint64_t now)
+static bool is_early_alone(const struct rollback *m, const struct mark_votes *v, uint64_t now)
 {
     return v->self && v->voters == 1 && v->is_copy && now - m->began_ms < ALONE_MS;
 }
@@ -545,14 +545,14 @@ static bool is_early_alone(const struct marks *m, const struct mark_votes *v, ui
 /* End this node if its own folder shows a fault. The copy of a running node's folder looks like a
  * restored folder, since its files were copied at different moments. The others know whether that
  * node lives, and get some time to say so. */
-static void end_by_own_fault(struct marks *m, const struct count *c, uint64_t now)
+static void end_by_own_fault(struct rollback *m, const struct count *c, uint64_t now)
 {
     if ((c->agree > 0 && !c->owed) || now - m->began_ms >= ALONE_MS)
         marks_forget(m, m->own_fault);
 }
 
 /* Go on to the next stage if the present one is complete. */
-static void step(struct marks *m)
+static void step(struct rollback *m)
 {
     uint64_t now = clock_boot_ms();
 
@@ -578,25 +578,25 @@ static void step(struct marks *m)
 
 /* ----------------------------------------------------------------- connections */
 
-uint64_t marks_origin(const struct marks *m)
+uint64_t rollback_origin(const struct rollback *m)
 {
     return mark_store_origin(m->config.store);
 }
 
 /* Note the cluster's origin, unless one is known: the origin is read from the log again after each
  * start, but the remembered origin takes precedence. */
-void marks_learn_origin(struct marks *m, uint64_t origin)
+void rollback_learn_origin(struct rollback *m, uint64_t origin)
 {
-    if (origin != 0 && marks_origin(m) == 0)
+    if (origin != 0 && rollback_origin(m) == 0)
         mark_store_set_origin(m->config.store, origin);
 }
 
-const char *marks_text(const struct marks *m)
+const char *rollback_text(const struct rollback *m)
 {
     return m->text;
 }
 
-void marks_on_connected(struct marks *m, uint32_t id)
+void rollback_on_connected(struct rollback *m, uint32_t id)
 {
     struct other *o = other_of(m, id);
 
@@ -611,7 +611,7 @@ void marks_on_connected(struct marks *m, uint32_t id)
 }
 
 /* A node that says hello can be reached, and it may know voters that this node does not. */
-void marks_on_hello(struct marks *m, uint32_t id)
+void rollback_on_hello(struct rollback *m, uint32_t id)
 {
     if (m->phase >= PHASE_RELEASED || m->consensus == NULL || m->closing)
         return;
@@ -624,7 +624,7 @@ void marks_on_hello(struct marks *m, uint32_t id)
 
 static void on_timer(uv_timer_t *timer)
 {
-    struct marks *m = timer->data;
+    struct rollback *m = timer->data;
     uint64_t now = clock_boot_ms();
 
     look_at_log(m);
@@ -643,9 +643,9 @@ static void on_timer(uv_timer_t *timer)
     uv_timer_start(timer, on_timer, m->phase < PHASE_RELEASED ? STEP_MS : TELL_MS, 0);
 }
 
-struct marks *marks_open(const struct marks_config *config)
+struct rollback *rollback_open(const struct rollback_config *config)
 {
-    struct marks *m = xcalloc(1, sizeof *m);
+    struct rollback *m = xcalloc(1, sizeof *m);
     struct mark_record own;
 
     m->config = *config;
@@ -661,7 +661,7 @@ struct marks *marks_open(const struct marks_config *config)
 
 /* Compare this node's log with its own record in the marks: the log may be older than the rest of
  * the folder. */
-static void check_own(struct marks *m)
+static void check_own(struct rollback *m)
 {
     struct mark_record own;
     struct consensus_end end;
@@ -673,7 +673,7 @@ static void check_own(struct marks *m)
     m->own_fault = mark_fault(&own, &claim);
 }
 
-void marks_start(struct marks *m, struct consensus *consensus)
+void rollback_start(struct rollback *m, struct consensus *consensus)
 {
     m->consensus = consensus;
     m->began_ms = clock_boot_ms();
@@ -686,14 +686,14 @@ void marks_start(struct marks *m, struct consensus *consensus)
     uv_timer_start(&m->timer, on_timer, STEP_MS, 0);
 }
 
-void marks_close(struct marks *m)
+void rollback_close(struct rollback *m)
 {
     m->closing = true;
     m->consensus = NULL; /* The consensus is closed next. */
     uv_close((uv_handle_t *)&m->timer, NULL);
 }
 
-void marks_free(struct marks *m)
+void rollback_free(struct rollback *m)
 {
     if (m == NULL)
         return;

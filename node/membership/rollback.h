@@ -3,9 +3,10 @@
  *
  * Raft is safe only while each voter remembers its term, its vote and what it acknowledged. A
  * folder that was set back looks sound to the node that starts on it, so the other nodes must
- * detect it. Each start of a folder has a *mark* (generation_file.h). The nodes keep each other's newest
- * mark, and how far each other's log reached. Until enough nodes keep a starting node's new mark,
- * its raft is held (consensus_config.held): it takes no part in elections and acknowledges nothing.
+ * detect it. Each start of a folder has a *mark* (generation_file.h). The nodes keep each other's
+ * newest mark, and how far each other's log reached. Until enough nodes keep a starting node's new
+ * mark, its raft is held (consensus_config.held): it takes no part in elections and acknowledges
+ * nothing.
  *
  *   peer.mark {stage: "ask", disk, count, token, term, index, conf, process}
  *   peer.mark {stage: "keep", disk, count, token, conf, address, your_disk, your_count, your_token}
@@ -71,12 +72,12 @@
 #include "node/membership/generation_file.h"
 
 struct consensus;
-struct marks;
+struct rollback;
 struct peers;
 struct rpc_request;
 struct value;
 
-struct marks_config {
+struct rollback_config {
     uv_loop_t *loop;
     struct mark_store *store; /* Borrowed, like all here. */
     struct peers *peers;
@@ -96,44 +97,46 @@ struct marks_config {
     void *data;
 };
 
-struct marks *marks_open(const struct marks_config *config);
+struct rollback *rollback_open(const struct rollback_config *config);
 /* `consensus` is held until released() is called. */
-void marks_start(struct marks *m, struct consensus *consensus);
-void marks_close(struct marks *m);
-void marks_free(struct marks *m); /* Once the loop has run. NULL is fine. */
+void rollback_start(struct rollback *m, struct consensus *consensus);
+void rollback_close(struct rollback *m);
+void rollback_free(struct rollback *m); /* Once the loop has run. NULL is fine. */
 
-/* marks_on_connected(): a connection to node `id` became usable. marks_on_hello(): node `id` said
- * hello. */
-void marks_on_connected(struct marks *m, uint32_t id);
-void marks_on_hello(struct marks *m, uint32_t id);
+/* rollback_on_connected(): a connection to node `id` became usable. rollback_on_hello(): node `id`
+ * said hello. */
+void rollback_on_connected(struct rollback *m, uint32_t id);
+void rollback_on_hello(struct rollback *m, uint32_t id);
 /* See consensus_callbacks.reached. */
-void marks_on_reach(struct marks *m, uint32_t id, const struct reach *reach);
+void rollback_on_reach(struct rollback *m, uint32_t id, const struct reach *reach);
 
 /* Serve peer.mark and peer.reached of node `id`. */
-void marks_serve(struct marks *m, struct rpc_request *r, uint32_t id, const struct value *params);
-void marks_on_reached(struct marks *m, uint32_t id, const struct value *params);
+void rollback_serve(struct rollback *m, struct rpc_request *r, uint32_t id,
+                    const struct value *params);
+void rollback_on_reached(struct rollback *m, uint32_t id, const struct value *params);
 
-/* Origin of the cluster, as this folder remembers it: consensus/storage/bootstrap_id.h. 0: not known. */
-uint64_t marks_origin(const struct marks *m);
-void marks_learn_origin(struct marks *m, uint64_t origin);
+/* Origin of the cluster, as this folder remembers it: consensus/storage/bootstrap_id.h. 0: not
+ * known. */
+uint64_t rollback_origin(const struct rollback *m);
+void rollback_learn_origin(struct rollback *m, uint64_t origin);
 
 /* For consensus_callbacks.mark and .refuse_mark. */
-const char *marks_text(const struct marks *m);
-const char *marks_refuse(struct marks *m, uint32_t id, const char *mark);
+const char *rollback_text(const struct rollback *m);
+const char *rollback_refuse(struct rollback *m, uint32_t id, const char *mark);
 /* Get the reason for refusing node `id` if a data folder other than `disk` is known under this id.
  * Otherwise return NULL. */
-const char *marks_refuse_disk(struct marks *m, uint32_t id, const char *disk);
+const char *rollback_refuse_disk(struct rollback *m, uint32_t id, const char *disk);
 /* Return whether this very folder is known under that id. */
-bool marks_know_disk(const struct marks *m, uint32_t id, const char *disk);
+bool rollback_know_disk(const struct rollback *m, uint32_t id, const char *disk);
 
 /* Return whether this node waits for others to agree, or for a longer log, and has logged that.
  * While it waits, it elects no leader. */
-bool marks_is_waiting(const struct marks *m);
+bool rollback_is_waiting(const struct rollback *m);
 
 /* Get the reason why this node refused the last question of node `id`. Returns NULL if it did not
  * refuse, or if the refusal is old. A refusal counts for ten minutes, or for `down_ms` if that is
  * longer. `down_ms` is how long node `id` has been down; 0 if it is up. Borrowed. */
-const char *marks_refusal(const struct marks *m, uint32_t id, uint64_t down_ms);
+const char *rollback_refusal(const struct rollback *m, uint32_t id, uint64_t down_ms);
 
 /* ---------------------------------------------------------------- the decision */
 

@@ -24,7 +24,7 @@ enum {
 
 /* An "ask" or "keep" of another node that is not answered yet. */
 struct question {
-    struct marks *marks;
+    struct rollback *marks;
     struct rpc_request *request;
     uint32_t id;
     uint64_t process;   /* Process that asks. */
@@ -34,7 +34,7 @@ struct question {
     uint32_t code;
 };
 
-static struct refusal *refusal_of(const struct marks *m, uint32_t id)
+static struct refusal *refusal_of(const struct rollback *m, uint32_t id)
 {
     for (unsigned i = 0; i < OTHERS_MAX; i++)
         if (m->refusals[i].id == id)
@@ -42,7 +42,7 @@ static struct refusal *refusal_of(const struct marks *m, uint32_t id)
     return NULL;
 }
 
-const char *marks_refusal(const struct marks *m, uint32_t id, uint64_t down_ms)
+const char *rollback_refusal(const struct rollback *m, uint32_t id, uint64_t down_ms)
 {
     const struct refusal *r = refusal_of(m, id);
     uint64_t most_ms = down_ms > REFUSAL_MS ? down_ms : REFUSAL_MS;
@@ -58,7 +58,7 @@ static void forget_refusal(struct refusal *r)
     *r = (struct refusal){0};
 }
 
-static void remember_refusal(struct marks *m, uint32_t id, const char *text)
+static void remember_refusal(struct rollback *m, uint32_t id, const char *text)
 {
     struct refusal *r = refusal_of(m, id);
 
@@ -72,7 +72,7 @@ static void remember_refusal(struct marks *m, uint32_t id, const char *text)
     *r = (struct refusal){id, xstrdup(text), clock_boot_ms()};
 }
 
-static void sink_servers(const struct marks *m, struct sink *s)
+static void sink_servers(const struct rollback *m, struct sink *s)
 {
     struct consensus_server server;
     uint32_t count = 0;
@@ -85,7 +85,7 @@ static void sink_servers(const struct marks *m, struct sink *s)
         (void)consensus_server_at(m->consensus, i, &server);
         sink_map(s, 3);
         sink_kv_uint(s, "id", server.id);
-        sink_kv_str(s, "address", server_address_plain(server.address));
+        sink_kv_str(s, "address", raft_address_plain(server.address));
         sink_kv_bool(s, "voter", server.role == CONSENSUS_VOTER);
     }
 }
@@ -94,7 +94,7 @@ static void sink_servers(const struct marks *m, struct sink *s)
  * that folder is the newest that is known here. `known` is what was kept of that node. `known` is
  * NULL in an answer to "ask", because for "ask" this node has already judged how far the other
  * node's log reaches. */
-static void answer(const struct marks *m, struct rpc_request *r, bool with_servers,
+static void answer(const struct rollback *m, struct rpc_request *r, bool with_servers,
                    const struct mark_record *known, const char *refused)
 {
     bool has_log = refused == NULL && m->consensus != NULL;
@@ -125,7 +125,7 @@ static void answer(const struct marks *m, struct rpc_request *r, bool with_serve
     bytes_release(&result);
 }
 
-static void refuse(struct marks *m, struct rpc_request *r, uint32_t id, const char *why)
+static void refuse(struct rollback *m, struct rpc_request *r, uint32_t id, const char *why)
 {
     log_warn("marks", "node %s is refused: %s", m->config.label_of(id, m->config.data), why);
     remember_refusal(m, id, why);
@@ -134,7 +134,7 @@ static void refuse(struct marks *m, struct rpc_request *r, uint32_t id, const ch
 
 static void question_end(struct question *q)
 {
-    struct marks *m = q->marks;
+    struct rollback *m = q->marks;
 
     if (q->fault != NULL)
         refuse(m, q->request, q->id, q->fault);
@@ -151,7 +151,7 @@ static void question_end(struct question *q)
 static void met(uint32_t code, const char *message, const struct value *result, void *data)
 {
     struct question *q = data;
-    struct marks *m = q->marks;
+    struct rollback *m = q->marks;
     uint64_t process = 0;
 
     (void)message;
@@ -188,7 +188,7 @@ static void meet(struct question *q, struct rpc_conn *conn)
 }
 
 /* Answer "ask". Takes `fault`. */
-static void serve_ask(struct marks *m, struct rpc_request *r, uint32_t id, char *fault,
+static void serve_ask(struct rollback *m, struct rpc_request *r, uint32_t id, char *fault,
                       const struct value *params)
 {
     struct rpc_conn *conn = peers_get(m->config.peers, id);
@@ -225,7 +225,7 @@ static void kept(uv_work_t *work, int status)
 }
 
 /* Compare this node's own mark with what the other node knows of it. */
-static void hear_of_own(struct marks *m, const struct value *params)
+static void hear_of_own(struct rollback *m, const struct value *params)
 {
     struct mark_claim claim = {m->disk, m->mark, {UINT64_MAX, UINT64_MAX}};
     struct mark_record known = {0};
@@ -240,7 +240,7 @@ static void hear_of_own(struct marks *m, const struct value *params)
     free(why);
 }
 
-static void serve_keep(struct marks *m, struct rpc_request *r, uint32_t id,
+static void serve_keep(struct rollback *m, struct rpc_request *r, uint32_t id,
                        const struct mark_claim *claim, const struct value *params)
 {
     struct mark_record known;
@@ -259,7 +259,7 @@ static void serve_keep(struct marks *m, struct rpc_request *r, uint32_t id,
         abort(); /* uv_queue_work() fails only without a function to call. */
 }
 
-static void serve_who(const struct marks *m, struct rpc_request *r)
+static void serve_who(const struct rollback *m, struct rpc_request *r)
 {
     struct bytes result = BYTES_INIT;
     struct msgpack_sink s;
@@ -271,7 +271,8 @@ static void serve_who(const struct marks *m, struct rpc_request *r)
     bytes_release(&result);
 }
 
-void marks_serve(struct marks *m, struct rpc_request *r, uint32_t id, const struct value *params)
+void rollback_serve(struct rollback *m, struct rpc_request *r, uint32_t id,
+                    const struct value *params)
 {
     const struct value *stage = value_get(params, "stage");
     bool asks = value_is_str(stage, "ask");
@@ -305,7 +306,7 @@ void marks_serve(struct marks *m, struct rpc_request *r, uint32_t id, const stru
 
 /* ----------------------------------------------------------------- connections */
 
-const char *marks_refuse(struct marks *m, uint32_t id, const char *mark)
+const char *rollback_refuse(struct rollback *m, uint32_t id, const char *mark)
 {
     static const char old_copy[] =
         "its data folder is an old copy: another one of this node has been started since";
@@ -319,12 +320,12 @@ const char *marks_refuse(struct marks *m, uint32_t id, const char *mark)
     if (said.count > known.mark.count ||
         (said.count == known.mark.count && said.token == known.mark.token))
         return NULL;
-    if (marks_refusal(m, id, 0) == NULL) /* The answer to its question says more. */
+    if (rollback_refusal(m, id, 0) == NULL) /* The answer to its question says more. */
         remember_refusal(m, id, old_copy);
     return old_copy;
 }
 
-const char *marks_refuse_disk(struct marks *m, uint32_t id, const char *disk)
+const char *rollback_refuse_disk(struct rollback *m, uint32_t id, const char *disk)
 {
     struct mark_claim claim = {.disk = digest_bytes(disk, strlen(disk))};
     struct mark_record known;
@@ -334,10 +335,10 @@ const char *marks_refuse_disk(struct marks *m, uint32_t id, const char *disk)
     char *why = mark_fault(&known, &claim);
     remember_refusal(m, id, why);
     free(why);
-    return marks_refusal(m, id, 0);
+    return rollback_refusal(m, id, 0);
 }
 
-bool marks_know_disk(const struct marks *m, uint32_t id, const char *disk)
+bool rollback_know_disk(const struct rollback *m, uint32_t id, const char *disk)
 {
     struct mark_record known;
 

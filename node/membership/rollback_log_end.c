@@ -4,14 +4,14 @@
 #include "node/membership/rollback_private.h"
 #include "node/peers/peers.h"
 
-void marks_on_reach(struct marks *m, uint32_t id, const struct reach *reach)
+void rollback_on_reach(struct rollback *m, uint32_t id, const struct reach *reach)
 {
     mark_store_reach(m->config.store, id, reach);
     if (id == m->config.self)
         m->reach = *reach;
 }
 
-void marks_on_reached(struct marks *m, uint32_t id, const struct value *params)
+void rollback_on_reached(struct rollback *m, uint32_t id, const struct value *params)
 {
     struct reach reach;
 
@@ -20,7 +20,7 @@ void marks_on_reached(struct marks *m, uint32_t id, const struct value *params)
         mark_store_reach(m->config.store, id, &reach);
 }
 
-unsigned marks_choose_hearers(struct marks *m, struct other *ret[OTHERS_MAX])
+unsigned marks_choose_hearers(struct rollback *m, struct other *ret[OTHERS_MAX])
 {
     unsigned count = 0, first = m->turn;
     bool turn_is_taken = false;
@@ -42,7 +42,7 @@ unsigned marks_choose_hearers(struct marks *m, struct other *ret[OTHERS_MAX])
     return count;
 }
 
-void marks_tell_reach(struct marks *m)
+void marks_tell_reach(struct rollback *m)
 {
     struct other *hearers[OTHERS_MAX];
     unsigned count = marks_choose_hearers(m, hearers);

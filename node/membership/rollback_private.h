@@ -14,7 +14,7 @@ enum phase { PHASE_ASKING, PHASE_WRITING, PHASE_TELLING, PHASE_RELEASED, PHASE_F
 
 /* Another node that is asked and told. */
 struct other {
-    struct marks *marks;
+    struct rollback *marks;
     uint32_t id;
     bool server, voter; /* Role in the newest configuration that is known. */
     bool asking, hailing, telling; /* Calls under way: "ask", "who", "keep". */
@@ -34,8 +34,8 @@ struct refusal {
     uint64_t at_ms;
 };
 
-struct marks {
-    struct marks_config config;
+struct rollback {
+    struct rollback_config config;
     struct consensus *consensus;
     uv_timer_t timer;
     enum phase phase;
@@ -71,10 +71,10 @@ static inline bool reach_is_less(const struct reach *a, const struct reach *b)
 /* Choose the nodes that are told this node's reach now, of those that do not know it, and return
  * their number. A voter tells all of them; a stand-by tells the voters, and the stand-by whose turn
  * it is. */
-unsigned marks_choose_hearers(struct marks *m, struct other *ret[OTHERS_MAX]);
-void marks_tell_reach(struct marks *m);
+unsigned marks_choose_hearers(struct rollback *m, struct other *ret[OTHERS_MAX]);
+void marks_tell_reach(struct rollback *m);
 
 /* Keep this node out of raft: its folder has forgotten something, as `message` says. */
-void marks_forget(struct marks *m, const char *message);
+void marks_forget(struct rollback *m, const char *message);
 
 #endif

@@ -25,7 +25,7 @@ struct survey_member {
     bool is_server; /* In raft's configuration, with this role: */
     enum consensus_role role;
     bool asked, reached;
-    bool waiting;             /* marks_is_waiting() on that member: it elects no leader. */
+    bool waiting;             /* rollback_is_waiting() on that member: it elects no leader. */
     struct consensus_end end; /* End of its log, if reached. */
     uint32_t leader;          /* The leader that it follows; 0: none. */
 };

@@ -5,7 +5,7 @@
 
 #include "base/text.h"
 
-struct tally {
+struct counters {
     unsigned voters, voters_up;
     unsigned leaving;     /* Voters that are up and about to go. */
     unsigned standbys_up; /* Standbys that may become voters. */
@@ -17,9 +17,9 @@ static bool may_vote_next(const struct voter_member *m)
     return m->role == VOTER_STANDBY && m->up && !m->departing && !m->leaving;
 }
 
-static struct tally tally_of(const struct voter_member *m, unsigned count)
+static struct counters tally_of(const struct voter_member *m, unsigned count)
 {
-    struct tally t = {0};
+    struct counters t = {0};
 
     for (unsigned i = 0; i < count; i++) {
         t.voters += m[i].role == VOTER_VOTER;
@@ -32,7 +32,7 @@ static struct tally tally_of(const struct voter_member *m, unsigned count)
 }
 
 /* Return whether this voter may go without costing the others their majority. */
-static bool may_go(const struct tally *t, const struct voter_member *m)
+static bool may_go(const struct counters *t, const struct voter_member *m)
 {
     unsigned left = t->voters - 1, up = t->voters_up - m->up;
 
@@ -79,7 +79,7 @@ static unsigned spread_of(const struct voter_member *m, unsigned count, unsigned
  * may go. */
 static unsigned worst_voter(const struct voter_member *m, unsigned count)
 {
-    struct tally t = tally_of(m, count);
+    struct counters t = tally_of(m, count);
     unsigned worst = count, best_spread = 0;
 
     for (unsigned i = 0; i < count; i++) {
@@ -121,7 +121,7 @@ static unsigned best_standby(const struct voter_member *m, unsigned count)
 /* Index of a voter that is down and that the others can do without. `count`: there is none. */
 static unsigned dead_voter(const struct voter_member *m, unsigned count, bool only_lost)
 {
-    struct tally t = tally_of(m, count);
+    struct counters t = tally_of(m, count);
     unsigned i = 0;
 
     while (i < count && !(m[i].role == VOTER_VOTER && !m[i].up && (m[i].lost || !only_lost) &&
@@ -156,7 +156,7 @@ static bool leader_has_heir(const struct voter_member *m, unsigned count)
 static struct voter_change departure(const struct voter_member *m, unsigned count,
                                      enum voters_mode mode)
 {
-    struct tally t = tally_of(m, count);
+    struct counters t = tally_of(m, count);
     unsigned standby = best_standby(m, count);
     uint32_t stuck = 0;
 
@@ -205,7 +205,7 @@ static struct voter_change arrival(const struct voter_member *m, unsigned count)
 
 struct voter_change voters_relieve(const struct voter_member *m, unsigned count)
 {
-    struct tally t = tally_of(m, count);
+    struct counters t = tally_of(m, count);
     unsigned stay = t.voters_up - t.leaving, standby = best_standby(m, count);
 
     for (unsigned i = 0; i < count; i++)
@@ -246,7 +246,7 @@ static bool swap_spreads(const struct voter_member *m, unsigned count, unsigned 
 
 static struct voter_change balance(const struct voter_member *m, unsigned count)
 {
-    struct tally t = tally_of(m, count);
+    struct counters t = tally_of(m, count);
     unsigned reachable = t.voters + t.standbys_up;
     unsigned wanted = odd_at_most(reachable < t.members ? reachable : t.members);
     unsigned standby = best_standby(m, count);

@@ -16,7 +16,7 @@
 enum { RETRY_MS = 100, RETRY_MS_MAX = 1000, CALL_MS = 2000, REFUSAL_BYTES_MAX = 400 };
 
 struct founder {
-    struct founding *founding;
+    struct bootstrap_keys *founding;
     const struct config_peer *peer;
     uint32_t id;
     struct rpc_dial *dial;
@@ -24,13 +24,13 @@ struct founder {
     char *refusal; /* Why the last try failed although the founder answered; NULL: it did not. */
 };
 
-struct founding {
-    struct founding_config config;
+struct bootstrap_keys {
+    struct bootstrap_keys_config config;
     struct founder others[CONFIG_PEERS_MAX];
     unsigned count;
     uv_timer_t timer;
     unsigned retry_ms;
-    char *fault; /* Last result of founding_accept(). */
+    char *fault; /* Last result of bootstrap_keys_accept(). */
     bool closing;
 };
 
@@ -39,7 +39,7 @@ static bool is_awaited(const struct founder *o)
     return keyring_awaits_founder(o->founding->config.keyring, o->id);
 }
 
-static const struct founder *founder_of(const struct founding *f, uint32_t id)
+static const struct founder *founder_of(const struct bootstrap_keys *f, uint32_t id)
 {
     for (unsigned i = 0; i < f->count; i++)
         if (f->others[i].id == id)
@@ -47,7 +47,7 @@ static const struct founder *founder_of(const struct founding *f, uint32_t id)
     return NULL;
 }
 
-bool founding_awaits(const struct founding *f, uint32_t id, const char **ret_refusal)
+bool bootstrap_keys_awaits(const struct bootstrap_keys *f, uint32_t id, const char **ret_refusal)
 {
     const struct founder *o = founder_of(f, id);
 
@@ -60,7 +60,7 @@ bool founding_awaits(const struct founding *f, uint32_t id, const char **ret_ref
 /* Returns NULL, or why `key` cannot be the founder's. */
 static const char *take_key(const struct founder *o, const struct key_id *key)
 {
-    const struct founding_config *c = &o->founding->config;
+    const struct bootstrap_keys_config *c = &o->founding->config;
     bool is_new = keyring_node_of(c->keyring, key) != o->id;
     const char *fault = keyring_add_founder(c->keyring, o->id, key);
 
@@ -75,11 +75,11 @@ static const char *take_key(const struct founder *o, const struct key_id *key)
 
 /* ------------------------------------------------------------------ answering */
 
-uint32_t founding_accept(struct founding *f, uint32_t id, const struct tls_peer *peer,
-                         const char **ret_fault)
+uint32_t bootstrap_keys_accept(struct bootstrap_keys *f, uint32_t id, const struct tls_peer *peer,
+                               const char **ret_fault)
 {
     const struct founder *o = founder_of(f, id);
-    const struct founding_config *c = &f->config;
+    const struct bootstrap_keys_config *c = &f->config;
     uint32_t code = ERROR_ACCESS_DENIED;
 
     free(f->fault);
@@ -135,7 +135,7 @@ static void on_closed(struct rpc_conn *conn, uint32_t code, void *data)
 
 static const struct rpc_handlers handlers = {.closed = on_closed};
 
-static bool is_alone(const struct founding *f)
+static bool is_alone(const struct bootstrap_keys *f)
 {
     for (unsigned i = 0; i < f->count; i++)
         if (!is_awaited(&f->others[i]))
@@ -146,7 +146,7 @@ static bool is_alone(const struct founding *f)
 static void on_found(uint32_t code, const char *message, const struct value *result, void *data)
 {
     struct founder *o = data;
-    const struct founding_config *c = &o->founding->config;
+    const struct bootstrap_keys_config *c = &o->founding->config;
 
     (void)result;
     if (o->conn == NULL || o->founding->closing)
@@ -166,7 +166,7 @@ static void on_found(uint32_t code, const char *message, const struct value *res
 static void on_proved(uint32_t code, const char *message, const struct value *result, void *data)
 {
     struct founder *o = data;
-    const struct founding_config *c = &o->founding->config;
+    const struct bootstrap_keys_config *c = &o->founding->config;
     struct bytes params = BYTES_INIT;
     struct msgpack_sink m;
 
@@ -215,7 +215,7 @@ static void on_dialed(struct rpc_conn *conn, uint32_t code, void *data)
 
 static void dial(struct founder *o)
 {
-    const struct founding_config *c = &o->founding->config;
+    const struct bootstrap_keys_config *c = &o->founding->config;
     struct rpc_dial_options options = {.handlers = &handlers,
                                        .data = o,
                                        .lookup_timeout_ms = RPC_LOOKUP_PATIENT_MS,
@@ -228,7 +228,7 @@ static void dial(struct founder *o)
 
 static void on_timer(uv_timer_t *timer)
 {
-    struct founding *f = timer->data;
+    struct bootstrap_keys *f = timer->data;
     bool awaits = false;
 
     for (unsigned i = 0; i < f->count; i++) {
@@ -245,9 +245,9 @@ static void on_timer(uv_timer_t *timer)
 
 /* ----------------------------------------------------------------------- life */
 
-struct founding *founding_open(const struct founding_config *config)
+struct bootstrap_keys *bootstrap_keys_open(const struct bootstrap_keys_config *config)
 {
-    struct founding *f = xcalloc(1, sizeof *f);
+    struct bootstrap_keys *f = xcalloc(1, sizeof *f);
     bool founds = config->founders != 0 && config->credential->kind == PROOF_SECRET;
 
     f->config = *config;
@@ -266,7 +266,7 @@ struct founding *founding_open(const struct founding_config *config)
     return f;
 }
 
-void founding_close(struct founding *f)
+void bootstrap_keys_close(struct bootstrap_keys *f)
 {
     f->closing = true;
     uv_close((uv_handle_t *)&f->timer, NULL);
@@ -278,7 +278,7 @@ void founding_close(struct founding *f)
     }
 }
 
-void founding_free(struct founding *f)
+void bootstrap_keys_free(struct bootstrap_keys *f)
 {
     for (unsigned i = 0; i < f->count; i++)
         free(f->others[i].refusal);

@@ -1,8 +1,8 @@
 /* How the founders of a secured cluster learn each other's keys, before there is a leader.
  *
  * Each founder dials the founders whose keys it does not know. Both ends prove the founders' secret
- * (net/auth/proof.h). Then both note the other's key (keyring_add_founder()). Founders with certificates
- * of an authority need none of this: the keyring takes its word.
+ * (net/auth/proof.h). Then both note the other's key (keyring_add_founder()). Founders with
+ * certificates of an authority need none of this: the keyring takes its word.
  *
  *   identity.prove {secret}                                           -> {proof}
  *   peer.found     {secret, proof, cluster, founders, id, to}         -> nil
@@ -22,11 +22,11 @@
 #include "net/auth/proof.h"
 
 struct config;
-struct founding;
+struct bootstrap_keys;
 struct keyring;
 struct peers;
 
-struct founding_config {
+struct bootstrap_keys_config {
     uv_loop_t *loop;
     const struct config *config; /* Borrowed, like all here. */
     const struct credential *credential;
@@ -40,17 +40,17 @@ struct founding_config {
 };
 
 /* Dial from the first turn of the loop on. */
-struct founding *founding_open(const struct founding_config *config);
-void founding_close(struct founding *f);
-void founding_free(struct founding *f); /* Once the loop has run. */
+struct bootstrap_keys *bootstrap_keys_open(const struct bootstrap_keys_config *config);
+void bootstrap_keys_close(struct bootstrap_keys *f);
+void bootstrap_keys_free(struct bootstrap_keys *f); /* Once the loop has run. */
 
 /* Return whether founder `id` has yet to prove itself, so that no other connection to it can
  * succeed. *ret_refusal is then why the last try failed although it answered, or NULL; it is
  * borrowed until control returns to the loop. */
-bool founding_awaits(const struct founding *f, uint32_t id, const char **ret_refusal);
+bool bootstrap_keys_awaits(const struct bootstrap_keys *f, uint32_t id, const char **ret_refusal);
 /* Note the key of a caller that has proved the secret, and says that it is founder `id`. Returns 0,
  * or a code with *ret_fault, which is borrowed until the next call. */
-uint32_t founding_accept(struct founding *f, uint32_t id, const struct tls_peer *peer,
-                         const char **ret_fault);
+uint32_t bootstrap_keys_accept(struct bootstrap_keys *f, uint32_t id, const struct tls_peer *peer,
+                               const char **ret_fault);
 
 #endif

@@ -109,7 +109,7 @@ static bool wait_until_nothing_runs(const struct config *config)
 {
     uint64_t until_ms = clock_boot_ms() + MONITOR_MS_MAX;
 
-    while (!is_free(config, "monitor.lock") || dying_mark_holds(config->data_dir)) {
+    while (!is_free(config, "monitor.lock") || init_marker_holds(config->data_dir)) {
         if (clock_boot_ms() >= until_ms)
             return false;
         usleep(POLL_US);

@@ -33,8 +33,8 @@ void farewell(const struct config *config);
 bool farewell_daemon_runs(const struct config *config);
 
 /* Tell the other nodes `what` has happened and why, because the daemon cannot start or ends for
- * good. Those nodes show it to clients (node/peers/self_report.h). Stops calling further nodes once a second
- * has passed, since the daemon may be started again at once. */
+ * good. Those nodes show it to clients (node/peers/self_report.h). Stops calling further nodes once
+ * a second has passed, since the daemon may be started again at once. */
 void farewell_tell_trouble(const struct config *config, const char *what, const char *why);
 
 #endif

@@ -8,17 +8,17 @@
  *                  {certificate_until_ms}
  *   peer.propose   {code, index, detail}
  *   peer.barrier   {position}; with `glance`, a settled leader answers without a barrier
- *   peer.log       {term, index, leader, waiting}: where its log ends, and marks_is_waiting()
+ *   peer.log       {term, index, leader, waiting}: where its log ends, and rollback_is_waiting()
  *   peer.agent     nil: this node has that fence agent, and can use it
  *   peer.type, peer.control: see node/calls/type_search.c and node/calls/control.c
  *   peer.seen, peer.unlisted: see node/calls/access.c and node/calls/secure.c
- *   peer.mark, peer.watchdog, peer.output, peer.trouble: see node/membership/rollback.h, node/calls/fence_watchdog.c,
- *                  node/calls/resource_logs.c and node/peers/self_report.h
+ *   peer.mark, peer.watchdog, peer.output, peer.trouble: see node/membership/rollback.h,
+ * node/calls/fence_watchdog.c, node/calls/resource_logs.c and node/peers/self_report.h
  *
  * Notifications: peer.renew, and peer.renewed if that was accepted; peer.digest, the digest of the
- * sender's copy of the state; peer.reached (node/membership/rollback.h), peer.exposed (node/peers/self_report.h),
- * peer.lacks (node/inventory/standby.h), peer.majority_ends (node/stop.c); peer.listed, the leader's list of
- * keys.
+ * sender's copy of the state; peer.reached (node/membership/rollback.h), peer.exposed
+ * (node/peers/self_report.h), peer.lacks (node/inventory/standby.h), peer.majority_ends
+ * (node/stop.c); peer.listed, the leader's list of keys.
  *
  * There is one connection to each other node. It is made when first needed, and again 100 ms after
  * it broke, for as long as peers_get() is called for it. A connection that is plain or has an old
@@ -65,7 +65,7 @@ struct peers_config {
      * former epoch. */
     void (*expelled)(const char *message, void *data);
     /* Return whether the node is not to be dialled yet; *ret_refusal is then what peers_refusal()
-     * gives. See founding_awaits(). May be NULL. */
+     * gives. See bootstrap_keys_awaits(). May be NULL. */
     bool (*withholds)(uint32_t id, const char **ret_refusal, void *data);
     /* A connection became usable. */
     void (*connected)(uint32_t id, void *data);

@@ -10,8 +10,8 @@
 #include <stdint.h>
 
 /* Get a form of `address` that no other server has. The caller frees it. */
-char *server_address_unique(uint32_t id, const char *address);
+char *raft_address_unique(uint32_t id, const char *address);
 /* Get the address to dial from one of the configuration; it points into `entered`. NULL is fine. */
-const char *server_address_plain(const char *entered);
+const char *raft_address_plain(const char *entered);
 
 #endif

@@ -15,7 +15,7 @@
 enum {
     TELL_MS = 1000,
     MISSED_AFTER_MS = 10000, /* Besides its lease, within which a dead node is declared down. */
-    TEXT_BYTES_MAX = EXPOSURE_TEXT_BYTES_MAX,
+    TEXT_BYTES_MAX = SELF_REPORT_TEXT_BYTES_MAX,
 };
 
 struct said {
@@ -32,7 +32,7 @@ struct said {
     bool is_missed;
 };
 
-struct exposure {
+struct self_report {
     struct replica *replica;
     struct peers *peers;
     uint32_t self;
@@ -47,7 +47,7 @@ struct exposure {
 
 /* Get the entry of node `id`. A new node takes a free entry. If none is free, it takes the entry of
  * the non-member with the lowest id: ids rise, so that node has been gone the longest. */
-static struct said *find(struct exposure *e, uint32_t id)
+static struct said *find(struct self_report *e, uint32_t id)
 {
     const struct cluster *c = replica_cluster(e->replica);
     struct said *place = NULL;
@@ -65,7 +65,7 @@ static struct said *find(struct exposure *e, uint32_t id)
     return place;
 }
 
-static const char *own_trouble(const struct exposure *e)
+static const char *own_trouble(const struct self_report *e)
 {
     for (unsigned kind = 0; kind < TROUBLE_KINDS; kind++)
         if (e->troubles[kind] != NULL)
@@ -73,7 +73,7 @@ static const char *own_trouble(const struct exposure *e)
     return NULL;
 }
 
-static void write_misses(struct exposure *e, struct sink *s)
+static void write_misses(struct self_report *e, struct sink *s)
 {
     const struct cluster *c = replica_cluster(e->replica);
     const char *names[NODES_MAX];
@@ -87,7 +87,7 @@ static void write_misses(struct exposure *e, struct sink *s)
         sink_str(s, names[i]);
 }
 
-static void tell(struct exposure *e, struct said *s, uint64_t incarnation)
+static void tell(struct self_report *e, struct said *s, uint64_t incarnation)
 {
     struct rpc_conn *conn = peers_get(e->peers, s->id);
     struct bytes params = BYTES_INIT;
@@ -107,7 +107,7 @@ static void tell(struct exposure *e, struct said *s, uint64_t incarnation)
     s->told = e->version + incarnation;
 }
 
-static void note_change(struct exposure *e)
+static void note_change(struct self_report *e)
 {
     if (e->own == NULL)
         e->own = xstrdup("");
@@ -116,7 +116,7 @@ static void note_change(struct exposure *e)
 
 /* A look counts only if the state has moved on since the last one: a node that is cut off takes all
  * others for up. */
-static void look_for_missed(struct exposure *e)
+static void look_for_missed(struct self_report *e)
 {
     const struct cluster *c = replica_cluster(e->replica);
     bool counts = cluster_now_ms(c) != e->looked_ms;
@@ -139,7 +139,7 @@ static void look_for_missed(struct exposure *e)
 }
 
 /* Tell all other nodes what they have not been told. */
-static void tell_all(struct exposure *e)
+static void tell_all(struct self_report *e)
 {
     const struct cluster *c = replica_cluster(e->replica);
     const struct node *self = cluster_node(c, e->self), *n = NULL;
@@ -155,10 +155,10 @@ static void exposure_on_timer(uv_timer_t *timer)
     tell_all(timer->data);
 }
 
-struct exposure *exposure_open(uv_loop_t *loop, struct replica *replica, struct peers *peers,
-                               uint32_t self)
+struct self_report *self_report_open(uv_loop_t *loop, struct replica *replica, struct peers *peers,
+                                     uint32_t self)
 {
-    struct exposure *e = xcalloc(1, sizeof *e);
+    struct self_report *e = xcalloc(1, sizeof *e);
 
     e->replica = replica;
     e->peers = peers;
@@ -169,13 +169,13 @@ struct exposure *exposure_open(uv_loop_t *loop, struct replica *replica, struct 
     return e;
 }
 
-static void tell_all_soon(struct exposure *e)
+static void tell_all_soon(struct self_report *e)
 {
     note_change(e);
     uv_timer_start(&e->timer, exposure_on_timer, 0, TELL_MS);
 }
 
-void exposure_set(struct exposure *e, const char *text, bool old_monitor)
+void self_report_set(struct self_report *e, const char *text, bool old_monitor)
 {
     if (text == NULL && !old_monitor && e->own == NULL)
         return;
@@ -189,7 +189,7 @@ void exposure_set(struct exposure *e, const char *text, bool old_monitor)
     tell_all_soon(e);
 }
 
-void exposure_set_trouble(struct exposure *e, enum trouble_kind kind, const char *text)
+void self_report_set_trouble(struct self_report *e, enum trouble_kind kind, const char *text)
 {
     char **trouble = &e->troubles[kind];
 
@@ -200,7 +200,7 @@ void exposure_set_trouble(struct exposure *e, enum trouble_kind kind, const char
     tell_all_soon(e);
 }
 
-void exposure_on_connected(struct exposure *e, uint32_t id)
+void self_report_on_connected(struct self_report *e, uint32_t id)
 {
     for (unsigned i = 0; i <= NODES_MAX; i++)
         if (e->said[i].id == id)
@@ -219,7 +219,7 @@ static void read_misses(const struct cluster *c, const struct value *names, stru
     }
 }
 
-void exposure_on_remarks(struct exposure *e, uint32_t id, const struct value *params)
+void self_report_on_remarks(struct self_report *e, uint32_t id, const struct value *params)
 {
     uint64_t incarnation;
     const char *text, *trouble = "";
@@ -238,7 +238,7 @@ void exposure_on_remarks(struct exposure *e, uint32_t id, const struct value *pa
     read_misses(replica_cluster(e->replica), value_get_array(params, "misses"), s);
 }
 
-void exposure_on_last_word(struct exposure *e, uint32_t id, const char *text)
+void self_report_on_last_word(struct self_report *e, uint32_t id, const char *text)
 {
     const struct node *n = cluster_node(replica_cluster(e->replica), id);
     struct said *s;
@@ -258,14 +258,14 @@ void exposure_on_last_word(struct exposure *e, uint32_t id, const char *text)
         s->last_word[--len] = '\0';
 }
 
-void exposure_on_hello(struct exposure *e, uint32_t id)
+void self_report_on_hello(struct self_report *e, uint32_t id)
 {
     for (unsigned i = 0; i <= NODES_MAX; i++)
         if (e->said[i].id == id)
             e->said[i].last_word[0] = '\0';
 }
 
-void exposure_on_first_hello(struct exposure *e, uint32_t id)
+void self_report_on_first_hello(struct self_report *e, uint32_t id)
 {
     for (unsigned i = 0; i <= NODES_MAX; i++)
         if (e->said[i].id == id)
@@ -273,7 +273,7 @@ void exposure_on_first_hello(struct exposure *e, uint32_t id)
 }
 
 /* Return the entry of `n` if it is of the node's present incarnation; else NULL. */
-static const struct said *said_by(const struct exposure *e, const struct node *n)
+static const struct said *said_by(const struct self_report *e, const struct node *n)
 {
     for (unsigned i = 0; i <= NODES_MAX; i++)
         if (e->said[i].id == n->id && e->said[i].incarnation == n->incarnation)
@@ -281,7 +281,7 @@ static const struct said *said_by(const struct exposure *e, const struct node *n
     return NULL;
 }
 
-const char *exposure_of(const struct exposure *e, const struct node *n)
+const char *self_report_of(const struct self_report *e, const struct node *n)
 {
     const struct said *said = e != NULL && n->id != e->self ? said_by(e, n) : NULL;
     const char *text = said != NULL ? said->text : NULL;
@@ -291,7 +291,7 @@ const char *exposure_of(const struct exposure *e, const struct node *n)
     return text != NULL && text[0] != '\0' ? text : NULL;
 }
 
-bool exposure_has_old_monitor(const struct exposure *e, const struct node *n)
+bool self_report_has_old_monitor(const struct self_report *e, const struct node *n)
 {
     const struct said *said = e != NULL && n->id != e->self ? said_by(e, n) : NULL;
 
@@ -300,7 +300,7 @@ bool exposure_has_old_monitor(const struct exposure *e, const struct node *n)
     return said != NULL && said->old_monitor;
 }
 
-const char *exposure_trouble_of(const struct exposure *e, const struct node *n)
+const char *self_report_trouble_of(const struct self_report *e, const struct node *n)
 {
     const struct said *said = e != NULL && n->id != e->self ? said_by(e, n) : NULL;
 
@@ -311,7 +311,7 @@ const char *exposure_trouble_of(const struct exposure *e, const struct node *n)
     return said != NULL && said->trouble[0] != '\0' ? said->trouble : NULL;
 }
 
-bool exposure_misses(const struct exposure *e, const struct node *n, const struct node *other)
+bool self_report_misses(const struct self_report *e, const struct node *n, const struct node *other)
 {
     if (e == NULL || n->state == NODE_DOWN || other->state == NODE_DOWN)
         return false;
@@ -325,12 +325,12 @@ bool exposure_misses(const struct exposure *e, const struct node *n, const struc
     return false;
 }
 
-void exposure_close(struct exposure *e)
+void self_report_close(struct self_report *e)
 {
     uv_close((uv_handle_t *)&e->timer, NULL);
 }
 
-void exposure_free(struct exposure *e)
+void self_report_free(struct self_report *e)
 {
     free(e->own);
     for (unsigned kind = 0; kind < TROUBLE_KINDS; kind++)

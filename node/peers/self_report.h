@@ -1,9 +1,9 @@
 /* Remarks of nodes about themselves, for people. A node tells four things. First, whether its
  * services would run on if all its Holdfast processes were killed at once
- * (resources/guardian/pid_namespace.h). Second, whether its monitor is older than its daemon, because an
- * upgrade replaced only the daemon. Third, what keeps it from coming up or from working. Fourth,
- * which nodes it misses: they are up, but it has had no connection to them for their lease and
- * ten seconds. No decision depends on the remarks, so they are not part of the state.
+ * (resources/guardian/pid_namespace.h). Second, whether its monitor is older than its daemon,
+ * because an upgrade replaced only the daemon. Third, what keeps it from coming up or from working.
+ * Fourth, which nodes it misses: they are up, but it has had no connection to them for their lease
+ * and ten seconds. No decision depends on the remarks, so they are not part of the state.
  *
  *   peer.exposed  {incarnation, text, old_monitor,   notification to each other node;
  *                  trouble, misses: [name]}          "" in `text`: services do not run on,
@@ -20,19 +20,19 @@
 
 #include "groupmgr/groupmgr.h"
 
-struct exposure;
+struct self_report;
 struct peers;
 struct replica;
 struct value;
 
-enum { EXPOSURE_TEXT_BYTES_MAX = 400 }; /* Other nodes ignore a longer text. */
+enum { SELF_REPORT_TEXT_BYTES_MAX = 400 }; /* Other nodes ignore a longer text. */
 
 /* All arguments are borrowed. */
-struct exposure *exposure_open(uv_loop_t *loop, struct replica *replica, struct peers *peers,
-                               uint32_t self);
+struct self_report *self_report_open(uv_loop_t *loop, struct replica *replica, struct peers *peers,
+                                     uint32_t self);
 /* Set what this node's monitor says: why services would run on if all of Holdfast were killed, and
  * what to do about it; NULL: they would not. */
-void exposure_set(struct exposure *e, const char *text, bool old_monitor);
+void self_report_set(struct self_report *e, const char *text, bool old_monitor);
 /* Set what keeps this node from its work, or soon will, and what to do about it; NULL: nothing of
  * this kind. If there are troubles of several kinds, the other nodes are told only the first
  * kind. */
@@ -43,27 +43,28 @@ enum trouble_kind {
     TROUBLE_MEMBERSHIP,
     TROUBLE_KINDS
 };
-void exposure_set_trouble(struct exposure *e, enum trouble_kind kind, const char *text);
+void self_report_set_trouble(struct self_report *e, enum trouble_kind kind, const char *text);
 /* Send all remarks to node `id` again, because there is a new connection to it. That node may have
  * restarted and forgotten them. */
-void exposure_on_connected(struct exposure *e, uint32_t id);
+void self_report_on_connected(struct self_report *e, uint32_t id);
 /* Node `id` has sent peer.exposed. */
-void exposure_on_remarks(struct exposure *e, uint32_t id, const struct value *params);
+void self_report_on_remarks(struct self_report *e, uint32_t id, const struct value *params);
 /* The daemon of node `id` has ended, or was refused, and `text` is the reason. */
-void exposure_on_last_word(struct exposure *e, uint32_t id, const char *text);
+void self_report_on_last_word(struct self_report *e, uint32_t id, const char *text);
 /* A daemon of node `id` runs: forget why the former one ended. */
-void exposure_on_hello(struct exposure *e, uint32_t id);
+void self_report_on_hello(struct self_report *e, uint32_t id);
 /* Node `id` has made a new connection: forget whom it missed. It tells that again, unless it was
  * restarted and has nothing to say. */
-void exposure_on_first_hello(struct exposure *e, uint32_t id);
+void self_report_on_first_hello(struct self_report *e, uint32_t id);
 /* Get the remarks of `n` in its present incarnation; NULL or false: none. Borrowed until the next
  * turn of the loop. */
-const char *exposure_of(const struct exposure *e, const struct node *n);
-bool exposure_has_old_monitor(const struct exposure *e, const struct node *n);
-const char *exposure_trouble_of(const struct exposure *e, const struct node *n);
+const char *self_report_of(const struct self_report *e, const struct node *n);
+bool self_report_has_old_monitor(const struct self_report *e, const struct node *n);
+const char *self_report_trouble_of(const struct self_report *e, const struct node *n);
 /* Return whether `n` and `other` are up, and `n` says that it misses `other`. */
-bool exposure_misses(const struct exposure *e, const struct node *n, const struct node *other);
-void exposure_close(struct exposure *e);
-void exposure_free(struct exposure *e); /* Call it once the loop has run. */
+bool self_report_misses(const struct self_report *e, const struct node *n,
+                        const struct node *other);
+void self_report_close(struct self_report *e);
+void self_report_free(struct self_report *e); /* Call it once the loop has run. */
 
 #endif

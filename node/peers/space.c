@@ -27,7 +27,7 @@ struct space {
     const struct config *config;
     struct replica *replica;
     struct consensus *consensus;
-    struct exposure *exposure;
+    struct self_report *exposure;
     uv_timer_t timer;
     uint32_t self;
     bool waits;           /* The log waits for its disk, as last reported. */
@@ -58,7 +58,7 @@ static void tell_others(const struct space *s)
         text = xasprintf("its disk is full: free some space in %s before its log has to wait for "
                          "that",
                          dir);
-    exposure_set_trouble(s->exposure, TROUBLE_DISK, text);
+    self_report_set_trouble(s->exposure, TROUBLE_DISK, text);
     free(text);
 }
 
@@ -275,7 +275,7 @@ struct space *space_open(uv_loop_t *loop, const struct config *config, struct re
     return s;
 }
 
-void space_start(struct space *s, struct consensus *consensus, struct exposure *exposure)
+void space_start(struct space *s, struct consensus *consensus, struct self_report *exposure)
 {
     unsigned ms = s->config->timing.pulse_ms;
 

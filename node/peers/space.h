@@ -23,7 +23,7 @@
 #include <uv.h>
 
 struct space;
-struct exposure;
+struct self_report;
 struct config;
 struct consensus;
 struct cluster;
@@ -32,7 +32,7 @@ struct reply;
 
 struct space *space_open(uv_loop_t *loop, const struct config *config, struct replica *replica);
 /* `exposure` tells the other nodes. Both are borrowed. */
-void space_start(struct space *s, struct consensus *consensus, struct exposure *exposure);
+void space_start(struct space *s, struct consensus *consensus, struct self_report *exposure);
 void space_close(struct space *s);
 void space_free(struct space *s); /* Once the loop has run. */
 

@@ -2,9 +2,9 @@
  *
  * A change goes to the leader, here or on another node, and is tried again across changes of the
  * leader until its deadline. A command with a (client, sequence) is applied once, however often it
- * is sent (node/relay/relay_changes.c); a command without one does no harm if it is applied twice. A read
- * waits until this copy holds everything that was committed when the read began. All reads that
- * wait share one barrier.
+ * is sent (node/relay/relay_changes.c); a command without one does no harm if it is applied twice.
+ * A read waits until this copy holds everything that was committed when the read began. All reads
+ * that wait share one barrier.
  *
  * Invariant of reads: a barrier that answers for a read was begun after that read. So a read joins
  * the next barrier, never the one under way. Loop thread. */

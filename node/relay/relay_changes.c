@@ -29,8 +29,8 @@
 
 enum { FORWARD_TIMEOUT_MS = 5000, DETAIL_BYTES_MAX = 255 };
 
-/* The leader stops reading a connection that has 1024 calls under way (net/rpc/rpc.h), and this node's
- * lease renewals use the same connection. So further changes wait here, in their order. */
+/* The leader stops reading a connection that has 1024 calls under way (net/rpc/rpc.h), and this
+ * node's lease renewals use the same connection. So further changes wait here, in their order. */
 enum { FORWARDS_MAX = 1000, FORWARDS_REFILL = FORWARDS_MAX * 3 / 4 };
 
 enum change_state {

@@ -2,7 +2,7 @@
 
 #include <assert.h>
 
-static struct ballot *ballot_of(struct copies *c, uint64_t position)
+static struct ballot *ballot_of(struct digest_vote *c, uint64_t position)
 {
     for (unsigned i = 0; i < BALLOTS_KEPT; i++)
         if (c->ballots[i].position == position && position != 0)
@@ -21,7 +21,7 @@ static bool ballot_add(struct ballot *b, uint32_t node, uint64_t digest)
     return true;
 }
 
-void copies_begin(struct copies *c, uint64_t position, uint32_t self, uint64_t digest)
+void digest_vote_begin(struct digest_vote *c, uint64_t position, uint32_t self, uint64_t digest)
 {
     struct ballot *b = &c->ballots[c->next++ % BALLOTS_KEPT];
 
@@ -31,7 +31,7 @@ void copies_begin(struct copies *c, uint64_t position, uint32_t self, uint64_t d
     ballot_add(b, self, digest);
 }
 
-void copies_hear(struct copies *c, uint32_t node, uint64_t position, uint64_t digest)
+void digest_vote_hear(struct digest_vote *c, uint32_t node, uint64_t position, uint64_t digest)
 {
     struct ballot *b = ballot_of(c, position);
 
@@ -39,7 +39,7 @@ void copies_hear(struct copies *c, uint32_t node, uint64_t position, uint64_t di
         ballot_add(b, node, digest);
 }
 
-const struct ballot *copies_next(struct copies *c)
+const struct ballot *digest_vote_next(struct digest_vote *c)
 {
     const struct ballot *best = NULL;
 
@@ -111,8 +111,8 @@ static bool has_majority(const struct ballot *b, const struct copy_holder *holde
     return have > count / 2 && voters_have > voters / 2;
 }
 
-enum copies_verdict ballot_judge(const struct ballot *b, const struct copy_holder *holders,
-                                 unsigned count, uint64_t *ret_digest)
+enum digest_vote_verdict ballot_judge(const struct ballot *b, const struct copy_holder *holders,
+                                      unsigned count, uint64_t *ret_digest)
 {
     const struct vote *first = NULL;
     bool differ = false;
@@ -127,7 +127,7 @@ enum copies_verdict ballot_judge(const struct ballot *b, const struct copy_holde
         if (!has_majority(b, holders, count, v->digest))
             continue;
         *ret_digest = v->digest;
-        return COPIES_DECIDED;
+        return DIGEST_VOTE_DECIDED;
     }
-    return differ ? COPIES_SPLIT : COPIES_OPEN;
+    return differ ? DIGEST_VOTE_SPLIT : DIGEST_VOTE_OPEN;
 }

@@ -1,12 +1,13 @@
 /* Finds the right copy of the state: the one that more than half of all nodes have.
  *
- * After each pulse (node/lease/pulse.h) every node digests its copy, and sends the digest to the leader.
- * The leader collects the digests for one log position, and writes them into a later entry, the
- * *ballot*. So all nodes read the same ballot, and each judges its own copy by it (node/replica/replica.c).
+ * After each pulse (node/lease/pulse.h) every node digests its copy, and sends the digest to the
+ * leader. The leader collects the digests for one log position, and writes them into a later entry,
+ * the *ballot*. So all nodes read the same ballot, and each judges its own copy by it
+ * (node/replica/replica.c).
  *
  * Invariant: a copy is condemned only by a digest that more than half of all nodes have, and that
  * more than half of raft's voters have. Nodes that are down count, too. The invariant holds because
- * nothing else gives COPIES_DECIDED. Therefore:
+ * nothing else gives DIGEST_VOTE_DECIDED. Therefore:
  * - there is at most one such digest at a position, so no two nodes condemn each other;
  * - the voters that condemn are a majority, so the cluster goes on without the condemned node;
  * - if only one node votes, as in most clusters of two nodes, that node does not judge alone;
@@ -17,7 +18,8 @@
  * The connection tells which node a vote comes from, and raft's configuration tells which nodes
  * there are. Neither is read from the state, since the state may be wrong.
  *
- * Two nodes cannot outvote each other: the result is COPIES_SPLIT, which stops no node. Pure. */
+ * Two nodes cannot outvote each other: the result is DIGEST_VOTE_SPLIT, which stops no node. Pure.
+ */
 #ifndef HOLDFAST_NODE_REPLICA_DIGEST_VOTE_H
 #define HOLDFAST_NODE_REPLICA_DIGEST_VOTE_H
 
@@ -28,8 +30,8 @@
 #include "groupmgr/groupmgr.h"
 
 enum {
-    COPIES_LEVEL = 3, /* Lowest functional level that has ballots. Older builds compare their copy
-                       * only with the leader's. */
+    DIGEST_VOTE_LEVEL = 3, /* Lowest functional level that has ballots. Older builds compare their
+                            * copy only with the leader's. */
     BALLOTS_KEPT = 16,
 };
 
@@ -51,32 +53,32 @@ struct copy_holder {
 };
 
 /* The votes that this node has received lately. Begin with all zeros. */
-struct copies {
+struct digest_vote {
     struct ballot ballots[BALLOTS_KEPT]; /* A ring buffer. */
     unsigned next;
     uint64_t written; /* Position of the last ballot that was put into the log. */
 };
 
 /* Begin the ballot of `position` with this node's own digest. */
-void copies_begin(struct copies *c, uint64_t position, uint32_t self, uint64_t digest);
+void digest_vote_begin(struct digest_vote *c, uint64_t position, uint32_t self, uint64_t digest);
 /* Add another node's vote. It is dropped if this node has no ballot of that position: positions
  * that a broken node invents must not push out real ballots. */
-void copies_hear(struct copies *c, uint32_t node, uint64_t position, uint64_t digest);
+void digest_vote_hear(struct digest_vote *c, uint32_t node, uint64_t position, uint64_t digest);
 /* Return the ballot with the most votes among those that are newer than the last one written, and
  * mark it as written. If several have equally many votes, take the newest. NULL: there is none.
  * Borrowed until the next call. */
-const struct ballot *copies_next(struct copies *c);
+const struct ballot *digest_vote_next(struct digest_vote *c);
 
 void ballot_write(const struct ballot *b, struct sink *s);
 /* Returns false if `v` is not a ballot. */
 bool ballot_read(const struct value *v, struct ballot *ret);
 
-enum copies_verdict {
-    COPIES_OPEN,    /* No copy differs, but too few nodes have voted. */
-    COPIES_DECIDED, /* *ret_digest is the right one. */
-    COPIES_SPLIT,   /* Copies differ, and none has a majority. */
+enum digest_vote_verdict {
+    DIGEST_VOTE_OPEN,    /* No copy differs, but too few nodes have voted. */
+    DIGEST_VOTE_DECIDED, /* *ret_digest is the right one. */
+    DIGEST_VOTE_SPLIT,   /* Copies differ, and none has a majority. */
 };
-enum copies_verdict ballot_judge(const struct ballot *b, const struct copy_holder *holders,
-                                 unsigned count, uint64_t *ret_digest);
+enum digest_vote_verdict ballot_judge(const struct ballot *b, const struct copy_holder *holders,
+                                      unsigned count, uint64_t *ret_digest);
 
 #endif

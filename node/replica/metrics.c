@@ -39,7 +39,7 @@ struct group_counts {
     uint64_t id;
     uint32_t owner; /* As of the group's last event; 0: there was none. */
     uint64_t failovers;
-    struct tally moves; /* By cause. */
+    struct counters moves; /* By cause. */
     UT_hash_handle hh;
 };
 
@@ -51,7 +51,7 @@ struct resource_counts {
 
 struct method_counts {
     const char *name;
-    struct tally answers; /* By code. */
+    struct counters answers; /* By code. */
     UT_hash_handle hh;
 };
 
@@ -131,7 +131,7 @@ void metrics_on_leadership(struct metrics *m, uint32_t leader, uint64_t term)
 
 static void on_answer(uint32_t code, void *data)
 {
-    tally_add(data, code);
+    counters_add(data, code);
 }
 
 void metrics_on_request(struct metrics *m, const char *method, struct rpc_request *request)
@@ -213,7 +213,7 @@ static void on_group_event(struct metrics *m, const struct cluster *c, const str
         return;
     }
     if (live && g->owner != 0 && g->owner != e->node) {
-        tally_add(&g->moves, e->cause);
+        counters_add(&g->moves, e->cause);
         g->failovers += is_failover(e->cause) && now->persistent_online;
     }
     g->owner = e->node;
@@ -334,7 +334,7 @@ void metrics_write_node(const struct metrics *m, struct sink *s)
     sink_kv_map(s, "requests", HASH_COUNT(m->methods));
     for (const struct method_counts *c = m->methods; c != NULL; c = c->hh.next) {
         sink_str(s, c->name);
-        tally_write(&c->answers, write_code, s);
+        counters_write(&c->answers, write_code, s);
     }
 }
 
@@ -345,7 +345,7 @@ void metrics_write_group(const struct metrics *m, uint64_t id, struct sink *s)
     assert(g != NULL); /* Each group has had an event, or came with a snapshot. */
     sink_kv_uint(s, "failovers", g->failovers);
     sink_str(s, "moves");
-    tally_write(&g->moves, write_cause, s);
+    counters_write(&g->moves, write_cause, s);
 }
 
 void metrics_write_restarts(const struct metrics *m, const struct cluster *c, struct sink *s)

@@ -3,8 +3,8 @@
  * including the causes.
  *
  * The past reaches as far back as the kept snapshots and the log after them: at least the last 8192
- * entries (consensus/storage/retention.h). Blocks: call it on a thread of the pool. It shares nothing with
- * the running replica. */
+ * entries (consensus/storage/retention.h). Blocks: call it on a thread of the pool. It shares
+ * nothing with the running replica. */
 #ifndef HOLDFAST_NODE_REPLICA_PAST_H
 #define HOLDFAST_NODE_REPLICA_PAST_H
 

@@ -41,7 +41,7 @@ struct replica {
     uint64_t mark_count;
 
     uint32_t self;
-    struct copies copies;
+    struct digest_vote copies;
     bool by_majority; /* Functional level 3 was reached. This is kept outside the state, where one
                        * wrong bit could bring back the rule that the leader is right. */
     uint32_t deviant[NODES_MAX]; /* Nodes whose copy is not the majority's; 0: a free entry. */
@@ -138,7 +138,7 @@ static const struct mark *newest_mark(const struct replica *r)
 }
 
 /* Write the leader's digest, by which all nodes judge their copies below functional level
- * COPIES_LEVEL. */
+ * DIGEST_VOTE_LEVEL. */
 static void write_own_digest(const struct mark *m, struct sink *s)
 {
     sink_map(s, 3);
@@ -150,7 +150,7 @@ static void write_own_digest(const struct mark *m, struct sink *s)
 bool replica_write_check(struct replica *r, struct bytes *out)
 {
     const struct mark *m = newest_mark(r);
-    const struct ballot *b = r->by_majority ? copies_next(&r->copies) : NULL;
+    const struct ballot *b = r->by_majority ? digest_vote_next(&r->copies) : NULL;
     struct msgpack_sink sink;
 
     if (m == NULL || (r->by_majority && b == NULL))
@@ -165,7 +165,7 @@ bool replica_write_check(struct replica *r, struct bytes *out)
 
 void replica_hear_digest(struct replica *r, uint32_t node, uint64_t position, uint64_t digest)
 {
-    copies_hear(&r->copies, node, position, digest);
+    digest_vote_hear(&r->copies, node, position, digest);
 }
 
 static const struct mark *mark_of(const struct replica *r, uint64_t position)
@@ -285,12 +285,12 @@ static void judge(struct replica *r, const struct value *v)
     if (r->listener.holders == NULL || !ballot_read(v, &b))
         return;
     switch (ballot_judge(&b, holders, r->listener.holders(holders, r->listener.data), &digest)) {
-    case COPIES_OPEN:
+    case DIGEST_VOTE_OPEN:
         break;
-    case COPIES_SPLIT:
+    case DIGEST_VOTE_SPLIT:
         note_split(r, &b);
         break;
-    case COPIES_DECIDED:
+    case DIGEST_VOTE_DECIDED:
         r->split[0] = '\0';
         for (unsigned i = 0; i < b.count; i++)
             note_deviant(r, &b, &b.votes[i], b.votes[i].digest != digest);
@@ -434,14 +434,14 @@ static void digest_copy(struct replica *r, uint64_t position)
     uint64_t digest = cluster_digest(r->cluster);
 
     r->marks[r->mark_count++ % MARKS_MAX] = (struct mark){.position = position, .digest = digest};
-    copies_begin(&r->copies, position, r->self, digest);
+    digest_vote_begin(&r->copies, position, r->self, digest);
     if (r->listener.digested != NULL)
         r->listener.digested(position, digest, r->listener.data);
 }
 
 void replica_applied(struct replica *r, uint64_t position)
 {
-    r->by_majority |= cluster_level(r->cluster) >= COPIES_LEVEL;
+    r->by_majority |= cluster_level(r->cluster) >= DIGEST_VOTE_LEVEL;
     if (r->pulse_in_entry) {
         r->pulse_in_entry = false;
         digest_copy(r, position);
@@ -481,8 +481,8 @@ struct cluster *replica_replace(struct replica *r, struct cluster *c)
     chronicle_on_snapshot(r->chronicle, c);
     r->mark_count = 0;
     memset(r->marks, 0, sizeof r->marks);
-    r->copies = (struct copies){0};
-    r->by_majority |= cluster_level(r->cluster) >= COPIES_LEVEL;
+    r->copies = (struct digest_vote){0};
+    r->by_majority |= cluster_level(r->cluster) >= DIGEST_VOTE_LEVEL;
     r->listener.restored(r->listener.data);
     return former;
 }

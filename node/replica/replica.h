@@ -6,8 +6,8 @@
  *
  * Replicas are compared. After every COMMAND_PULSE each node digests its state and tells the
  * leader, which puts the digests into the log. A node exits if its own digest differs from that of
- * the majority (node/replica/digest_vote.h). Below functional level 3 the leader puts its own digest into the
- * log, and every node with a different digest exits. Loop thread. */
+ * the majority (node/replica/digest_vote.h). Below functional level 3 the leader puts its own
+ * digest into the log, and every node with a different digest exits. Loop thread. */
 #ifndef HOLDFAST_NODE_REPLICA_REPLICA_H
 #define HOLDFAST_NODE_REPLICA_REPLICA_H
 

@@ -1,5 +1,5 @@
-/* The API server: answers every method of docs/api/calls.md, on the Unix socket and on TCP. The same TCP
- * port takes the calls and raft connections of other nodes. api/calls.c lists all methods.
+/* The API server: answers every method of docs/api/calls.md, on the Unix socket and on TCP. The
+ * same TCP port takes the calls and raft connections of other nodes. api/calls.c lists all methods.
  *
  * The caller's right is checked first (node/server/rights.h). Then the input is checked as a whole,
  * before anything else happens: names, flags, property lists, types. In an open cluster every
@@ -15,20 +15,20 @@
 #include "groupmgr/groupmgr.h"
 #include "net/address.h"
 
-struct aio_room;
+struct aio_limit;
 struct api;
 struct relay;
-struct catalog;
+struct type_report;
 struct consensus;
 struct fence;
 struct keyring;
 struct credential;
-struct founding;
-struct marks;
+struct bootstrap_keys;
+struct rollback;
 struct metrics;
 struct peers;
 struct pulse;
-struct loop_gap;
+struct loop_latency;
 struct replica;
 
 struct api_config {
@@ -46,20 +46,20 @@ struct api_config {
     const struct config *file; /* Configuration that this node was started with. */
     struct keyring *keyring;
     const struct credential *credential; /* Of the configuration file: credential.h. */
-    struct founding *founding;
+    struct bootstrap_keys *founding;
     struct replica *replica;
-    struct loop_gap *gap;
+    struct loop_latency *gap;
     struct metrics *metrics;
-    const struct aio_room *aio_room;
+    const struct aio_limit *aio_room;
     struct relay *relay;
     struct pulse *pulse;
     struct executor *executor;
     struct fence *fence;
-    struct exposure *exposure;
+    struct self_report *exposure;
     struct standby *standby;
-    struct catalog *catalog;
+    struct type_report *catalog;
     struct peers *peers;
-    struct marks *marks;
+    struct rollback *marks;
     bool witness; /* This node's file makes it a witness. */
     const char *(*refuse_peer)(uint32_t id, const char *disk, void *data);
     /* Continue the cluster with this node alone, as `epoch`. `lease_ms` is the longest lease in the

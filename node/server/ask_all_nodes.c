@@ -26,7 +26,7 @@ struct question {
 /* A call of a client. */
 struct asker {
     struct api *api;
-    const struct canvass_plan *plan;
+    const struct ask_all_plan *plan;
     const struct method *method;
     struct rpc_request *request;
     struct canvass *canvass;
@@ -35,7 +35,7 @@ struct asker {
 
 struct canvass {
     struct api *api;
-    const struct canvass_plan *plan;
+    const struct ask_all_plan *plan;
     struct asker *askers; /* Askers without an answer yet. The last one frees the canvass. */
     struct canvass *next;
     uv_timer_t timer; /* Runs while connections are made. */
@@ -43,13 +43,13 @@ struct canvass {
     unsigned waiting; /* Answers still to come, and 1 for the timer. */
     unsigned count;
     struct question questions[NODES_MAX];
-    struct canvass_answer answers[NODES_MAX];
+    struct ask_all_answer answers[NODES_MAX];
     struct arena arena;
 };
 
 static void begin(struct canvass *c);
 
-static struct canvass *find(struct canvass *c, const struct canvass_plan *plan)
+static struct canvass *find(struct canvass *c, const struct ask_all_plan *plan)
 {
     while (c != NULL && c->plan != plan)
         c = c->next;
@@ -209,7 +209,7 @@ static void on_caught_up(uint32_t code, void *data)
     free(k);
 }
 
-void canvass(const struct request *r, const struct canvass_plan *plan)
+void canvass(const struct request *r, const struct ask_all_plan *plan)
 {
     struct asker *k = xmalloc(sizeof *k);
 
@@ -220,7 +220,7 @@ void canvass(const struct request *r, const struct canvass_plan *plan)
         relay_read(r->api->config.relay, api_timeout(r->params), on_caught_up, k);
 }
 
-void canvass_write_unanswered(const struct canvass_answer *answers, unsigned count, struct sink *s)
+void ask_all_write_unanswered(const struct ask_all_answer *answers, unsigned count, struct sink *s)
 {
     uint32_t missing = 0;
 

@@ -11,23 +11,23 @@
 struct api;
 struct request;
 
-struct canvass_answer {
+struct ask_all_answer {
     const char *node;           /* Its name. */
     const struct value *result; /* NULL: the node is down, or has not answered in time. */
 };
 
-struct canvass_plan {
+struct ask_all_plan {
     const char *method; /* Called on each other node, without parameters. */
     void (*write_own)(const struct api *a, struct sink *s); /* This node's answer to it. */
     /* Write the answer to the client. The results may be anything. */
-    void (*write_answer)(const struct api *a, const struct canvass_answer *answers, unsigned count,
+    void (*write_answer)(const struct api *a, const struct ask_all_answer *answers, unsigned count,
                          struct sink *s);
 };
 
 /* Wait for a barrier as any read does, and for the canvass under way. Then ask the nodes for at
  * most two seconds, and answer `r`. `plan` is borrowed for good. */
-void canvass(const struct request *r, const struct canvass_plan *plan);
+void canvass(const struct request *r, const struct ask_all_plan *plan);
 /* Write the pair `unanswered`, with the names of the nodes that have no result. */
-void canvass_write_unanswered(const struct canvass_answer *answers, unsigned count, struct sink *s);
+void ask_all_write_unanswered(const struct ask_all_answer *answers, unsigned count, struct sink *s);
 
 #endif

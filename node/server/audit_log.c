@@ -40,19 +40,19 @@ struct section {
     uint64_t refilled_ms;
 };
 
-struct journal {
+struct audit_log {
     struct loop_timer timer; /* Runs while a count waits. */
     bool closed;
-    struct section sections[JOURNAL_KIND_END];
+    struct section sections[AUDIT_LOG_KIND_END];
 };
 
 static const struct {
     const char *word;
     enum log_level level;
-} KINDS[JOURNAL_KIND_END] = {
-    [JOURNAL_LOGIN] = {"logged in", LOG_INFO_},
-    [JOURNAL_REFUSAL] = {"refused", LOG_WARN_},
-    [JOURNAL_TOKEN] = {"token shown", LOG_INFO_},
+} KINDS[AUDIT_LOG_KIND_END] = {
+    [AUDIT_LOG_LOGIN] = {"logged in", LOG_INFO_},
+    [AUDIT_LOG_REFUSAL] = {"refused", LOG_WARN_},
+    [AUDIT_LOG_TOKEN] = {"token shown", LOG_INFO_},
 };
 
 static void clean(char *out, size_t size, const char *text)
@@ -70,9 +70,9 @@ static bool take_line(struct section *s, uint64_t now_ms)
     uint64_t earned = (now_ms - s->refilled_ms) / LINE_EVERY_MS;
 
     s->refilled_ms += earned * LINE_EVERY_MS;
-    s->lines_left = earned < JOURNAL_LINES_AT_ONCE - s->lines_left
+    s->lines_left = earned < AUDIT_LOG_LINES_AT_ONCE - s->lines_left
                         ? s->lines_left + (unsigned)earned
-                        : JOURNAL_LINES_AT_ONCE;
+                        : AUDIT_LOG_LINES_AT_ONCE;
     if (s->lines_left == 0)
         return false;
     s->lines_left--;
@@ -81,18 +81,18 @@ static bool take_line(struct section *s, uint64_t now_ms)
 
 /* ---------------------------------------------------------------------- counts */
 
-static void write_count(enum journal_kind kind, struct topic *t, uint64_t now_ms)
+static void write_count(enum audit_log_kind kind, struct topic *t, uint64_t now_ms)
 {
     log_write(KINDS[kind].level, "access", "%s %" PRIu64 " more time%s: %s", KINDS[kind].word,
               t->count, t->count == 1 ? "" : "s", t->text);
     t->count = 0;
     t->interval_ms =
-        t->interval_ms < JOURNAL_COUNT_MS_MAX / 2 ? 2 * t->interval_ms : JOURNAL_COUNT_MS_MAX;
+        t->interval_ms < AUDIT_LOG_COUNT_MS_MAX / 2 ? 2 * t->interval_ms : AUDIT_LOG_COUNT_MS_MAX;
     t->due_ms = now_ms + t->interval_ms;
 }
 
 /* Write the counts that are due, or all of them. Returns whether a count still waits. */
-static bool write_counts(struct journal *j, enum journal_kind kind, bool all)
+static bool write_counts(struct audit_log *j, enum audit_log_kind kind, bool all)
 {
     struct section *s = &j->sections[kind];
     uint64_t now_ms = uv_now(j->timer.handle.loop);
@@ -110,10 +110,10 @@ static bool write_counts(struct journal *j, enum journal_kind kind, bool all)
 
 static void on_timer(void *data)
 {
-    struct journal *j = data;
+    struct audit_log *j = data;
     bool waits = false;
 
-    for (enum journal_kind kind = 0; kind < JOURNAL_KIND_END; kind++)
+    for (enum audit_log_kind kind = 0; kind < AUDIT_LOG_KIND_END; kind++)
         waits = write_counts(j, kind, false) || waits;
     if (!waits)
         loop_timer_stop(&j->timer);
@@ -130,8 +130,8 @@ static bool is_over(const struct topic *t, uint64_t now_ms)
 static void begin(struct topic *t, uint64_t now_ms)
 {
     t->last_ms = now_ms;
-    t->interval_ms = JOURNAL_COUNT_FIRST_MS;
-    t->due_ms = now_ms + JOURNAL_COUNT_FIRST_MS;
+    t->interval_ms = AUDIT_LOG_COUNT_FIRST_MS;
+    t->due_ms = now_ms + AUDIT_LOG_COUNT_FIRST_MS;
 }
 
 static struct topic *find(struct section *s, uint64_t digest, const char *text)
@@ -180,7 +180,7 @@ static struct topic *file_under(struct section *s, const char *text, uint64_t no
     return &s->others;
 }
 
-void journal_note(struct journal *j, const struct journal_entry *e)
+void audit_log_note(struct audit_log *j, const struct audit_log_entry *e)
 {
     char who[WHO_BYTES], from[FROM_BYTES], what[WHAT_BYTES], outcome[OUTCOME_BYTES];
     char text[TOPIC_BYTES];
@@ -205,33 +205,33 @@ void journal_note(struct journal *j, const struct journal_entry *e)
     t->count++;
     t->last_ms = now_ms;
     if (!loop_timer_is_pending(&j->timer))
-        loop_timer_start(&j->timer, on_timer, JOURNAL_COUNT_FIRST_MS, JOURNAL_COUNT_FIRST_MS);
+        loop_timer_start(&j->timer, on_timer, AUDIT_LOG_COUNT_FIRST_MS, AUDIT_LOG_COUNT_FIRST_MS);
 }
 
 /* ------------------------------------------------------------------------ life */
 
-struct journal *journal_open(uv_loop_t *loop)
+struct audit_log *audit_log_open(uv_loop_t *loop)
 {
-    struct journal *j = xcalloc(1, sizeof *j);
+    struct audit_log *j = xcalloc(1, sizeof *j);
 
     loop_timer_init(&j->timer, loop, j);
-    for (struct section *s = j->sections; s < j->sections + JOURNAL_KIND_END; s++) {
-        s->lines_left = JOURNAL_LINES_AT_ONCE;
+    for (struct section *s = j->sections; s < j->sections + AUDIT_LOG_KIND_END; s++) {
+        s->lines_left = AUDIT_LOG_LINES_AT_ONCE;
         s->refilled_ms = uv_now(loop);
         snprintf(s->others.text, sizeof s->others.text, "too many different ones to list");
     }
     return j;
 }
 
-void journal_close(struct journal *j)
+void audit_log_close(struct audit_log *j)
 {
-    for (enum journal_kind kind = 0; kind < JOURNAL_KIND_END; kind++)
+    for (enum audit_log_kind kind = 0; kind < AUDIT_LOG_KIND_END; kind++)
         (void)write_counts(j, kind, true);
     j->closed = true;
     uv_close((uv_handle_t *)&j->timer.handle, NULL);
 }
 
-void journal_free(struct journal *j)
+void audit_log_free(struct audit_log *j)
 {
     free(j);
 }

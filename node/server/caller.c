@@ -40,15 +40,16 @@ void connection_identify(struct connection *c)
 
 /* --------------------------------------------------------------------- journal */
 
-void caller_journal(struct api *a, const struct author *who, enum journal_kind kind,
+void caller_journal(struct api *a, const struct author *who, enum audit_log_kind kind,
                     const char *what, const char *outcome)
 {
     struct author_text name = author_name(replica_cluster(a->config.replica), who);
 
-    journal_note(a->journal, &(struct journal_entry){kind, name.text, who->address, what, outcome});
+    audit_log_note(a->journal,
+                   &(struct audit_log_entry){kind, name.text, who->address, what, outcome});
 }
 
-void api_journal(const struct request *r, enum journal_kind kind, const char *outcome)
+void api_journal(const struct request *r, enum audit_log_kind kind, const char *outcome)
 {
     caller_journal(r->api, &r->caller->author, kind, r->method->name, outcome);
 }
@@ -56,7 +57,7 @@ void api_journal(const struct request *r, enum journal_kind kind, const char *ou
 void api_refuse(const struct request *r, uint32_t code, const char *why)
 {
     if (code == ERROR_ACCESS_DENIED)
-        api_journal(r, JOURNAL_REFUSAL, why);
+        api_journal(r, AUDIT_LOG_REFUSAL, why);
     if (r->rpc != NULL)
         rpc_reply_error(r->rpc, code, why);
 }
@@ -70,11 +71,11 @@ static void journal_login(struct api *a, const struct author *who)
     const char *level = levels[cluster_access(replica_cluster(a->config.replica), who)];
 
     if (author_is_visitor(who))
-        caller_journal(a, who, JOURNAL_LOGIN, level, "through holdfast-web");
+        caller_journal(a, who, AUDIT_LOG_LOGIN, level, "through holdfast-web");
     else if (!key_id_is_none(&who->key))
-        caller_journal(a, who, JOURNAL_LOGIN, level, key_id_brief(&who->key).text);
+        caller_journal(a, who, AUDIT_LOG_LOGIN, level, key_id_brief(&who->key).text);
     else if (rights_are_secured(a))
-        caller_journal(a, who, JOURNAL_LOGIN, level, "by uid and groups");
+        caller_journal(a, who, AUDIT_LOG_LOGIN, level, "by uid and groups");
 }
 
 void connection_admit(struct connection *c)
@@ -84,7 +85,7 @@ void connection_admit(struct connection *c)
 
     if (who->kind == AUTHOR_ROOT || who->kind == AUTHOR_WEB)
         return;
-    seen_note(&a->seen, who, &c->sighting, clock_boot_ms());
+    recent_callers_note(&a->seen, who, &c->sighting, clock_boot_ms());
     if (!c->admitted)
         journal_login(a, who);
     c->admitted = true;
@@ -133,7 +134,7 @@ void connection_dismiss(struct connection *c, uint32_t code, const char *why)
         return;
     follow_end(c);
     c->dismissal = (struct dismissal){code, xstrdup(why), clock_boot_ms() + DISMISS_MS};
-    caller_journal(a, &c->caller.author, JOURNAL_REFUSAL, "its open connection", why);
+    caller_journal(a, &c->caller.author, AUDIT_LOG_REFUSAL, "its open connection", why);
     if (close_if_quiet(c) && !loop_timer_is_pending(&a->dismiss_timer))
         loop_timer_start(&a->dismiss_timer, on_dismiss_timer, DISMISS_LOOK_MS, DISMISS_LOOK_MS);
 }

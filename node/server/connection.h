@@ -27,7 +27,7 @@ struct connection {
     bool admitted;        /* A call that needs access has been served. */
     uint64_t calls;       /* Requests that have arrived. */
     struct arena visitor; /* Texts and groups of caller.author, after identity.assume. */
-    struct seen_hint sighting;
+    struct recent_callers_hint sighting;
     struct dismissal dismissal;
     enum rpc_rank rank;  /* The rank that limits.c has asked the gate for. */
     bool is_crowded_out; /* The gate had no room for that rank. */

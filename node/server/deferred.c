@@ -12,7 +12,7 @@ static const char *copy_text(struct arena *a, const char *text)
     return text != NULL ? arena_strndup(a, text, strlen(text)) : NULL;
 }
 
-static void copy_caller(struct held *h, const struct caller *from)
+static void copy_caller(struct deferred *h, const struct caller *from)
 {
     struct author *by = &h->caller.author;
     size_t gid_bytes = from->author.gid_count * sizeof *by->gids;
@@ -26,9 +26,9 @@ static void copy_caller(struct held *h, const struct caller *from)
         gid_bytes > 0 ? memcpy(arena_alloc(&h->arena, gid_bytes), by->gids, gid_bytes) : NULL;
 }
 
-struct held *held_new(const struct request *r)
+struct deferred *deferred_new(const struct request *r)
 {
-    struct held *h = xcalloc(1, sizeof *h);
+    struct deferred *h = xcalloc(1, sizeof *h);
     struct bytes copy = BYTES_INIT;
     struct msgpack_sink m;
 
@@ -43,7 +43,7 @@ struct held *held_new(const struct request *r)
     return h;
 }
 
-void held_free(struct held *h)
+void deferred_free(struct deferred *h)
 {
     arena_release(&h->arena);
     free(h);

@@ -6,14 +6,14 @@
 
 /* The request has copies of its parameters and of its caller, so that a change keeps its author
  * even if the connection has ended. The copy of the caller has no `tls`. */
-struct held {
+struct deferred {
     struct request request;
     struct caller caller;
-    struct arena arena; /* Free for other use until held_free(). */
-    struct held *next;  /* For its holder. */
+    struct arena arena;    /* Free for other use until deferred_free(). */
+    struct deferred *next; /* For its holder. */
 };
 
-struct held *held_new(const struct request *r);
-void held_free(struct held *h);
+struct deferred *deferred_new(const struct request *r);
+void deferred_free(struct deferred *h);
 
 #endif

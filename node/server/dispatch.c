@@ -41,7 +41,7 @@ static void judge_and_serve(struct connection *c, const struct request *r, bool 
     char fault[PARAMS_FAULT_BYTES];
     uint32_t code = rights_judge(r, fault);
 
-    if (may_wait && needs_second_look(r, code) && second_look_take(r))
+    if (may_wait && needs_second_look(r, code) && rights_recheck_take(r))
         return;
     if (code == 0)
         code = check_params(r, fault);
@@ -65,7 +65,7 @@ static void refuse_unknown(struct connection *c, struct rpc_request *rpc, const 
         c->caller.is_node ? 0 : rights_judge_access(c->api, &c->caller.author, ACCESS_READ, fault);
 
     if (code == ERROR_ACCESS_DENIED)
-        caller_journal(c->api, &c->caller.author, JOURNAL_REFUSAL, method, fault);
+        caller_journal(c->api, &c->caller.author, AUDIT_LOG_REFUSAL, method, fault);
     if (rpc != NULL && code != 0)
         rpc_reply_error(rpc, code, fault);
     else if (rpc != NULL)

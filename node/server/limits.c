@@ -117,15 +117,15 @@ static void on_dropped(struct rpc_conn *conn, const char *topic, const char *rea
     else if (c != NULL)
         who = author_name(replica_cluster(a->config.replica), &c->caller.author);
     snprintf(outcome, sizeof outcome, "%s; connection closed", reason);
-    journal_note(a->journal,
-                 &(struct journal_entry){JOURNAL_REFUSAL, who.text,
-                                         rpc_conn_is_local(conn) ? NULL : rpc_conn_peer(conn),
-                                         topic, outcome});
+    audit_log_note(a->journal,
+                   &(struct audit_log_entry){AUDIT_LOG_REFUSAL, who.text,
+                                             rpc_conn_is_local(conn) ? NULL : rpc_conn_peer(conn),
+                                             topic, outcome});
 }
 
 static bool refuse(const struct request *r, const char *why)
 {
-    api_journal(r, JOURNAL_REFUSAL, why);
+    api_journal(r, AUDIT_LOG_REFUSAL, why);
     rpc_reply_error(r->rpc, RPC_S_SERVER_TOO_BUSY, why);
     return true;
 }
@@ -163,7 +163,7 @@ static void on_relieved(void *data)
 {
     const struct api *a = data;
 
-    loop_gap_note(a->config.gap, "giving memory back");
+    loop_latency_note(a->config.gap, "giving memory back");
     malloc_trim(0);
 }
 

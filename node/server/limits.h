@@ -1,6 +1,6 @@
 /* A node's limits for callers, so that none of them can make it lose its lease: the numbers of
- * docs/reference/security.md, and which rank and share each connection has. net/rpc/gate.h enforces them.
- * Loop thread. */
+ * docs/reference/security.md, and which rank and share each connection has. net/rpc/gate.h enforces
+ * them. Loop thread. */
 #ifndef HOLDFAST_NODE_SERVER_LIMITS_H
 #define HOLDFAST_NODE_SERVER_LIMITS_H
 

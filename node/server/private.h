@@ -60,11 +60,11 @@ struct api {
     struct work_queue histories, outputs; /* Calls of past.c and of resource_logs.c. */
     struct kept_indexes *kept_indexes;    /* resource_logs.c; the oldest first. */
     struct retry *retries;                /* retry.h; the first one has its turn. */
-    struct canvass *canvasses;            /* Under way, or waiting for one that is (ask_all_nodes.c). */
-    struct journal *journal;
+    struct canvass *canvasses; /* Under way, or waiting for one that is (ask_all_nodes.c). */
+    struct audit_log *journal;
     struct risk *risk;
-    struct seen seen;
-    struct second_look second_look;
+    struct recent_callers seen;
+    struct rights_recheck second_look;
     struct loop_timer dismiss_timer;  /* Runs while a dismissed connection waits for its answers. */
     uint64_t reviewed_index;          /* cluster_access_index() at the last rights_review(). */
     bool digesting;                   /* A digest is being made (digest.c). */
@@ -98,8 +98,8 @@ static inline struct view api_view(const struct api *a, struct cluster *cluster)
 }
 
 /* caller.c: write to the journal what the caller of `r` has tried, and how it ended. */
-void api_journal(const struct request *r, enum journal_kind kind, const char *outcome);
-void caller_journal(struct api *a, const struct author *who, enum journal_kind kind,
+void api_journal(const struct request *r, enum audit_log_kind kind, const char *outcome);
+void caller_journal(struct api *a, const struct author *who, enum audit_log_kind kind,
                     const char *what, const char *outcome);
 /* Answer `r` with an error. ERROR_ACCESS_DENIED also goes into the journal. */
 void api_refuse(const struct request *r, uint32_t code, const char *why);

@@ -44,7 +44,7 @@ static struct sighting *sighting_new(const struct author *who)
 }
 
 /* Get the place for `who`: its own, an empty one, or the one that was seen longest ago. */
-static unsigned place_for(const struct seen *s, const struct author *who)
+static unsigned place_for(const struct recent_callers *s, const struct author *who)
 {
     unsigned oldest = 0;
 
@@ -58,7 +58,7 @@ static unsigned place_for(const struct seen *s, const struct author *who)
 }
 
 /* Put `who` into its place. A known caller is copied again, since its groups may have changed. */
-static struct seen_hint enter(struct seen *s, const struct author *who)
+static struct recent_callers_hint enter(struct recent_callers *s, const struct author *who)
 {
     unsigned place = place_for(s, who);
     struct sighting *former = s->all[place], *now = sighting_new(who);
@@ -74,10 +74,11 @@ static struct seen_hint enter(struct seen *s, const struct author *who)
     s->count += former == NULL;
     s->all[place] = now;
     free(former);
-    return (struct seen_hint){place, now->serial};
+    return (struct recent_callers_hint){place, now->serial};
 }
 
-void seen_note(struct seen *s, const struct author *who, struct seen_hint *hint, uint64_t now_ms)
+void recent_callers_note(struct recent_callers *s, const struct author *who,
+                         struct recent_callers_hint *hint, uint64_t now_ms)
 {
     if (hint->serial == 0 || s->all[hint->place]->serial != hint->serial)
         *hint = enter(s, who);
@@ -85,7 +86,7 @@ void seen_note(struct seen *s, const struct author *who, struct seen_hint *hint,
     s->all[hint->place]->last_ms = now_ms;
 }
 
-void seen_release(struct seen *s)
+void recent_callers_release(struct recent_callers *s)
 {
     while (s->count > 0)
         free(s->all[--s->count]);

@@ -18,7 +18,7 @@ struct sighting {
 };
 
 /* All zero, but for `complete_ms`, it is empty. */
-struct seen {
+struct recent_callers {
     struct sighting *all[SIGHTINGS_MAX];
     unsigned count;
     uint64_t serial;
@@ -26,13 +26,14 @@ struct seen {
 };
 
 /* Where the sighting of a connection was, which saves the search. All zero: nowhere yet. */
-struct seen_hint {
+struct recent_callers_hint {
     unsigned place;
     uint64_t serial;
 };
 
 /* Count a call. `hint` must always be used with the same `who`. */
-void seen_note(struct seen *s, const struct author *who, struct seen_hint *hint, uint64_t now_ms);
-void seen_release(struct seen *s);
+void recent_callers_note(struct recent_callers *s, const struct author *who,
+                         struct recent_callers_hint *hint, uint64_t now_ms);
+void recent_callers_release(struct recent_callers *s);
 
 #endif

@@ -26,20 +26,20 @@ static size_t bytes_of(const struct value *v) // NOLINT(misc-no-recursion)
     return bytes;
 }
 
-static void pass_on(struct held *h)
+static void pass_on(struct deferred *h)
 {
     while (h != NULL) {
-        struct held *next = h->next;
+        struct deferred *next = h->next;
 
         dispatch_again(&h->request);
-        held_free(h);
+        deferred_free(h);
         h = next;
     }
 }
 
-static struct held *take_waiting(struct second_look *s)
+static struct deferred *take_waiting(struct rights_recheck *s)
 {
-    struct held *first = s->waiting;
+    struct deferred *first = s->waiting;
 
     s->waiting = NULL;
     s->tail = &s->waiting;
@@ -52,7 +52,7 @@ static void on_pause_over(void *data);
 static void on_caught_up(uint32_t code, void *data)
 {
     struct api *a = data;
-    struct second_look *s = &a->second_look;
+    struct rights_recheck *s = &a->second_look;
 
     (void)code; /* Without a leader, the state that this node has is all that there is. */
     pass_on(s->passing);
@@ -63,7 +63,7 @@ static void on_caught_up(uint32_t code, void *data)
 
 static void begin_look(struct api *a)
 {
-    struct second_look *s = &a->second_look;
+    struct rights_recheck *s = &a->second_look;
 
     if (s->waiting == NULL || s->passing != NULL || loop_timer_is_pending(&s->pause))
         return;
@@ -79,9 +79,9 @@ static void on_pause_over(void *data)
     begin_look(data);
 }
 
-bool second_look_take(const struct request *r)
+bool rights_recheck_take(const struct request *r)
 {
-    struct second_look *s = &r->api->second_look;
+    struct rights_recheck *s = &r->api->second_look;
 
     if (s->waiting_bytes + CALL_BYTES > WAITING_BYTES_MAX)
         return false;
@@ -89,21 +89,21 @@ bool second_look_take(const struct request *r)
     if (s->waiting_bytes + bytes > WAITING_BYTES_MAX)
         return false;
     s->waiting_bytes += bytes;
-    *s->tail = held_new(r);
+    *s->tail = deferred_new(r);
     s->tail = &(*s->tail)->next;
     begin_look(r->api);
     return true;
 }
 
-void second_look_open(struct api *a)
+void rights_recheck_open(struct api *a)
 {
-    struct second_look *s = &a->second_look;
+    struct rights_recheck *s = &a->second_look;
 
     s->tail = &s->waiting;
     loop_timer_init(&s->pause, a->config.loop, a);
 }
 
-void second_look_close(struct api *a)
+void rights_recheck_close(struct api *a)
 {
     pass_on(take_waiting(&a->second_look));
     uv_close((uv_handle_t *)&a->second_look.pause.handle, NULL);

@@ -14,20 +14,20 @@
 #include "net/loop_timer.h"
 
 struct api;
-struct held;
+struct deferred;
 struct request;
 
-struct second_look {
+struct rights_recheck {
     struct loop_timer pause;      /* Runs after each look. */
-    struct held *waiting, **tail; /* For the next look, oldest first. */
-    struct held *passing;         /* For the look under way. */
+    struct deferred *waiting, **tail; /* For the next look, oldest first. */
+    struct deferred *passing;         /* For the look under way. */
     size_t waiting_bytes;
 };
 
-void second_look_open(struct api *a);
-void second_look_close(struct api *a);
+void rights_recheck_open(struct api *a);
+void rights_recheck_close(struct api *a);
 /* Keep `r`, and pass it to dispatch_again() later, whether or not the look succeeds. Returns
  * false if there is no room for it. */
-bool second_look_take(const struct request *r);
+bool rights_recheck_take(const struct request *r);
 
 #endif

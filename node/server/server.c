@@ -119,7 +119,7 @@ void serve_raft(const struct request *r)
     }
     const char *refusal = consensus_accept(r->api->consensus, conn, r->rpc, r->params);
     if (refusal != NULL)
-        api_journal(r, JOURNAL_REFUSAL, refusal);
+        api_journal(r, AUDIT_LOG_REFUSAL, refusal);
     connection_end(c);
     rpc_conn_set_user(conn, NULL);
 }
@@ -194,9 +194,9 @@ uint32_t api_open(const struct api_config *config, struct api **ret, char **ret_
         goto failed;
     limits_open(a);
     lists_open(a);
-    a->journal = journal_open(config->loop);
+    a->journal = audit_log_open(config->loop);
     a->seen.complete_ms = clock_boot_ms();
-    second_look_open(a);
+    rights_recheck_open(a);
     a->risk = risk_open(a);
     loop_timer_init(&a->dismiss_timer, config->loop, a);
     *ret = a;
@@ -216,10 +216,10 @@ void api_close(struct api *a)
 {
     a->closing = true;
     lists_close(a);
-    second_look_close(a);
+    rights_recheck_close(a);
     risk_close(a->risk);
     uv_close((uv_handle_t *)&a->dismiss_timer.handle, NULL);
-    journal_close(a->journal);
+    audit_log_close(a->journal);
     rpc_server_close(a->unix_server);
     rpc_server_close(a->tcp_server);
     if (a->reached_server != NULL)
@@ -230,8 +230,8 @@ void api_close(struct api *a)
 void api_free(struct api *a)
 {
     assert(a->connections == NULL);
-    seen_release(&a->seen);
-    journal_free(a->journal);
+    recent_callers_release(&a->seen);
+    audit_log_free(a->journal);
     risk_free(a->risk);
     logs_free(a);
     bytes_release(&a->overview.answer);

@@ -8,7 +8,7 @@ enum { STATE_BYTES_MAX = 1 << 30 };
 
 void state_copy_prepare(struct state_copy *s)
 {
-    s->forked = forked_prepare(STATE_BYTES_MAX);
+    s->forked = fork_snapshot_prepare(STATE_BYTES_MAX);
 }
 
 static void write_state(struct bytes *out, void *data)
@@ -18,7 +18,7 @@ static void write_state(struct bytes *out, void *data)
 
 void state_copy_take(struct state_copy *s, struct replica *replica)
 {
-    if (forked_begin(s->forked, write_state, replica))
+    if (fork_snapshot_begin(s->forked, write_state, replica))
         return;
     state_copy_release(s);
     replica_snapshot(replica, &s->bytes);
@@ -30,14 +30,14 @@ const struct value *state_copy_decode(struct state_copy *s, struct arena *a)
     size_t len = s->bytes.len;
     const struct value *v;
 
-    if (s->forked != NULL && !forked_wait(s->forked, &state, &len))
+    if (s->forked != NULL && !fork_snapshot_wait(s->forked, &state, &len))
         return NULL;
     return msgpack_read(state, len, a, &v) == 0 ? v : NULL;
 }
 
 void state_copy_release(struct state_copy *s)
 {
-    forked_free(s->forked);
+    fork_snapshot_free(s->forked);
     s->forked = NULL;
     bytes_release(&s->bytes);
 }

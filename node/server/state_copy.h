@@ -1,5 +1,6 @@
-/* The bytes of this node's state, for another thread. A forked process writes them (base/os/fork_snapshot.h),
- * so the loop pays only for the fork. A zeroed struct is ready for state_copy_prepare(). */
+/* The bytes of this node's state, for another thread. A forked process writes them
+ * (base/os/fork_snapshot.h), so the loop pays only for the fork. A zeroed struct is ready for
+ * state_copy_prepare(). */
 #ifndef HOLDFAST_NODE_SERVER_STATE_COPY_H
 #define HOLDFAST_NODE_SERVER_STATE_COPY_H
 
@@ -9,7 +10,7 @@
 struct replica;
 
 struct state_copy {
-    struct forked *forked; /* NULL: no process could be forked, */
+    struct fork_snapshot *forked; /* NULL: no process could be forked, */
     struct bytes bytes;    /* and the loop has written the bytes here. */
 };
 

@@ -37,7 +37,7 @@ struct chronicle {
     size_t bytes;
     struct track *tracks; /* A table by group; owned. */
     uint64_t seen;        /* Number of the last event that was taken. */
-    struct silences silences;
+    struct renewal_gaps silences;
     struct standstill standstill;
     struct archive archive;
     chronicle_return told; /* May be NULL. */
@@ -112,10 +112,10 @@ struct story *story_of_command(const struct folding *f);
 /* ---------------------------------------------------------- fold_outage.c */
 
 /* Look for a standstill before the command that has just been applied to `c`. Call this before
- * silences_begin_command(). */
+ * renewal_gaps_begin_command(). */
 void outage_begin_command(struct chronicle *ch, const struct cluster *c);
 /* Forget the standstill, and take its story back, once the renewals have shown it to be a jump of
- * the clock. Call this after silences_end_command(). */
+ * the clock. Call this after renewal_gaps_end_command(). */
 void outage_end_command(struct chronicle *ch, const struct cluster *c);
 /* Return whether a standstill has ended a short while before the event. */
 bool outage_is_recent(const struct folding *f);

@@ -164,7 +164,7 @@ static struct story *go_down(const struct folding *f)
                    ? CAUSE_NODE_STOPPED
                    : e->cause;
     if (e->cause != CAUSE_NODE_STOPPED)
-        s->silence = silences_present(&f->chronicle->silences, e->node);
+        s->silence = renewal_gaps_present(&f->chronicle->silences, e->node);
     if (s->silence.ms == 0)
         s->silence.from_ms = e->stamp_ms;
     return s;

@@ -24,7 +24,7 @@ void outage_begin_command(struct chronicle *ch, const struct cluster *c)
         !silence_outlasts_leases(c, still->to_ms, from_ms))
         from_ms = still->from_ms;
     else
-        silences_mark(&ch->silences);
+        renewal_gaps_mark(&ch->silences);
     *still = (struct standstill){.from_ms = from_ms, .to_ms = now_ms, .index = cluster_index(c)};
 }
 
@@ -32,7 +32,7 @@ void outage_begin_command(struct chronicle *ch, const struct cluster *c)
 static bool is_jump(const struct chronicle *ch, const struct cluster *c)
 {
     const struct standstill *still = &ch->standstill;
-    uint64_t jump_ms = silences_jump_ms(&ch->silences);
+    uint64_t jump_ms = renewal_gaps_jump_ms(&ch->silences);
 
     return jump_ms != 0 && !silence_outlasts_leases(c, still->from_ms + jump_ms, still->to_ms);
 }
@@ -63,12 +63,12 @@ void outage_end_command(struct chronicle *ch, const struct cluster *c)
     if (now_ms > still->to_ms + AFTERMATH_MS || !silence_outlasts_leases(c, still->to_ms, now_ms) ||
         !is_jump(ch, c))
         return;
-    uint64_t jump_ms = silences_jump_ms(&ch->silences);
+    uint64_t jump_ms = renewal_gaps_jump_ms(&ch->silences);
     if (jump_ms > length_ms)
         jump_ms = length_ms;
     if (still->story != NULL)
         take_back(still->story, jump_ms);
-    silences_take_out(&ch->silences, still->from_ms, jump_ms);
+    renewal_gaps_take_out(&ch->silences, still->from_ms, jump_ms);
     *still = (struct standstill){0};
 }
 
@@ -148,7 +148,7 @@ static bool is_any_heard(const struct folding *f)
     const struct chronicle *ch = f->chronicle;
 
     for (const struct node *n = NULL; (n = cluster_next_node(f->cluster, n)) != NULL;)
-        if (silences_heard_ms(&ch->silences, n->id) >= ch->standstill.to_ms)
+        if (renewal_gaps_heard_ms(&ch->silences, n->id) >= ch->standstill.to_ms)
             return true;
     return false;
 }
@@ -162,7 +162,7 @@ struct story *outage_of_departure(const struct folding *f, bool has_story)
     bool may_begin = !has_story && follows_outage(f) && (restarts || !is_any_heard(f));
 
     if (e->cause == CAUSE_NODE_STOPPED || (still->story == NULL && !may_begin) ||
-        silences_heard_ms(&f->chronicle->silences, e->node) >= still->to_ms)
+        renewal_gaps_heard_ms(&f->chronicle->silences, e->node) >= still->to_ms)
         return NULL;
     struct story *s = outage_story(f);
     struct outage *o = s->outage;
@@ -184,7 +184,7 @@ struct story *outage_of_arrival(const struct folding *f)
     if (still->story != NULL && still->node_index == e->index)
         return still->story; /* The node has started anew. */
     if (!follows_outage(f) || (took != NULL && took == still->story) ||
-        silences_heard_ms(&f->chronicle->silences, e->node) >= still->to_ms)
+        renewal_gaps_heard_ms(&f->chronicle->silences, e->node) >= still->to_ms)
         return NULL;
     struct story *s = outage_story(f);
 

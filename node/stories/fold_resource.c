@@ -56,7 +56,7 @@ static struct story *story_of_lapse(const struct folding *f, struct silence sile
 static struct effect *lapse(const struct folding *f, const struct group *g, struct effect *open)
 {
     uint32_t node = f->event->node;
-    const struct silence silence = silences_recent(&f->chronicle->silences, f->cluster, node);
+    const struct silence silence = renewal_gaps_recent(&f->chronicle->silences, f->cluster, node);
     struct story *s = outage_of_lapse(f, silence);
 
     if (s == NULL && open != NULL && open->story->kind == STORY_LAPSE)

@@ -6,7 +6,7 @@ enum { RECENT_MS = 30000 };
 enum { USUAL_LEASE_MS = 2000 };
 
 /* Get the position of `node`; NODES_MAX: it has none. */
-static unsigned position_of(const struct silences *s, uint32_t node)
+static unsigned position_of(const struct renewal_gaps *s, uint32_t node)
 {
     unsigned i = 0;
 
@@ -24,9 +24,9 @@ static bool is_long(const struct cluster *c, uint32_t node, struct silence silen
            (n != NULL && n->life.lease_ms != 0 ? n->life.lease_ms : USUAL_LEASE_MS) / 2;
 }
 
-static void hear(struct silences *s, const struct cluster *c, uint32_t node)
+static void hear(struct renewal_gaps *s, const struct cluster *c, uint32_t node)
 {
-    const struct silence ended = silences_present(s, node);
+    const struct silence ended = renewal_gaps_present(s, node);
     unsigned i = position_of(s, node);
 
     if (i == NODES_MAX) {
@@ -45,7 +45,7 @@ static void hear(struct silences *s, const struct cluster *c, uint32_t node)
         s->nodes[i].mark.seq = 0;
 }
 
-void silences_begin_command(struct silences *s, const struct cluster *c)
+void renewal_gaps_begin_command(struct renewal_gaps *s, const struct cluster *c)
 {
     uint64_t now_ms = cluster_now_ms(c);
     uint64_t stall_ms = now_ms > s->command_ms ? now_ms - s->command_ms : 0;
@@ -56,7 +56,8 @@ void silences_begin_command(struct silences *s, const struct cluster *c)
             s->nodes[i].stall_ms = stall_ms;
 }
 
-void silences_end_command(struct silences *s, const struct cluster *c, const struct command *cmd)
+void renewal_gaps_end_command(struct renewal_gaps *s, const struct cluster *c,
+                              const struct command *cmd)
 {
     const struct node *n;
 
@@ -73,14 +74,14 @@ void silences_end_command(struct silences *s, const struct cluster *c, const str
     }
 }
 
-uint64_t silences_heard_ms(const struct silences *s, uint32_t node)
+uint64_t renewal_gaps_heard_ms(const struct renewal_gaps *s, uint32_t node)
 {
     unsigned i = position_of(s, node);
 
     return i < NODES_MAX ? s->nodes[i].at_ms : 0;
 }
 
-struct silence silences_present(const struct silences *s, uint32_t node)
+struct silence renewal_gaps_present(const struct renewal_gaps *s, uint32_t node)
 {
     unsigned i = position_of(s, node);
 
@@ -90,9 +91,10 @@ struct silence silences_present(const struct silences *s, uint32_t node)
                             s->nodes[i].stall_ms};
 }
 
-struct silence silences_recent(const struct silences *s, const struct cluster *c, uint32_t node)
+struct silence renewal_gaps_recent(const struct renewal_gaps *s, const struct cluster *c,
+                                   uint32_t node)
 {
-    const struct silence present = silences_present(s, node);
+    const struct silence present = renewal_gaps_present(s, node);
     unsigned i = position_of(s, node);
 
     if (is_long(c, node, present))
@@ -103,7 +105,7 @@ struct silence silences_recent(const struct silences *s, const struct cluster *c
     return s->nodes[i].last;
 }
 
-void silences_mark(struct silences *s)
+void renewal_gaps_mark(struct renewal_gaps *s)
 {
     for (struct heard *h = s->nodes; h < s->nodes + NODES_MAX; h++) {
         h->mark.at_ms = h->at_ms;
@@ -112,7 +114,7 @@ void silences_mark(struct silences *s)
     }
 }
 
-uint64_t silences_jump_ms(const struct silences *s)
+uint64_t renewal_gaps_jump_ms(const struct renewal_gaps *s)
 {
     uint64_t least_ms = UINT64_MAX;
 
@@ -129,7 +131,7 @@ uint64_t silences_jump_ms(const struct silences *s)
     return least_ms != UINT64_MAX ? least_ms : 0;
 }
 
-void silences_take_out(struct silences *s, uint64_t at_ms, uint64_t jump_ms)
+void renewal_gaps_take_out(struct renewal_gaps *s, uint64_t at_ms, uint64_t jump_ms)
 {
     for (struct heard *h = s->nodes; h < s->nodes + NODES_MAX && h->node != 0; h++) {
         if (h->at_ms <= at_ms) {

@@ -7,7 +7,7 @@
 #include "node/stories/story.h"
 
 /* A zeroed struct knows nothing. */
-struct silences {
+struct renewal_gaps {
     struct heard {
         uint32_t node;
         uint64_t at_ms;
@@ -15,7 +15,8 @@ struct silences {
         struct silence last; /* The last long one that has ended. */
         uint64_t seq;        /* Of the renewal at `at_ms`: the node's own clock. 0: it came up. */
         struct {
-            uint64_t at_ms, seq; /* As at silences_mark(); `seq` 0: unknown, or of another life. */
+            uint64_t at_ms,
+                seq; /* As at renewal_gaps_mark(); `seq` 0: unknown, or of another life. */
             unsigned renewals;   /* Since then. */
         } mark;
     } nodes[NODES_MAX];
@@ -24,21 +25,23 @@ struct silences {
 
 /* Note a command that has just been applied to `c`. Its own events see the silence that it ends,
  * if they are folded between the two calls. */
-void silences_begin_command(struct silences *s, const struct cluster *c);
-void silences_end_command(struct silences *s, const struct cluster *c, const struct command *cmd);
+void renewal_gaps_begin_command(struct renewal_gaps *s, const struct cluster *c);
+void renewal_gaps_end_command(struct renewal_gaps *s, const struct cluster *c,
+                              const struct command *cmd);
 /* Get the stamp of the last renewal of `node`; 0: none is known. */
-uint64_t silences_heard_ms(const struct silences *s, uint32_t node);
+uint64_t renewal_gaps_heard_ms(const struct renewal_gaps *s, uint32_t node);
 /* Get the time since the last renewal of `node`. */
-struct silence silences_present(const struct silences *s, uint32_t node);
+struct silence renewal_gaps_present(const struct renewal_gaps *s, uint32_t node);
 /* Get the silence in which a lease of `node` may have run out a short while ago. */
-struct silence silences_recent(const struct silences *s, const struct cluster *c, uint32_t node);
+struct silence renewal_gaps_recent(const struct renewal_gaps *s, const struct cluster *c,
+                                   uint32_t node);
 
-/* Get how far the stamps have run ahead of the nodes' own clocks since silences_mark(), as all
+/* Get how far the stamps have run ahead of the nodes' own clocks since renewal_gaps_mark(), as all
  * nodes say that have lived and renewed since; 0: no node can tell yet. */
-uint64_t silences_jump_ms(const struct silences *s);
-void silences_mark(struct silences *s);
+uint64_t renewal_gaps_jump_ms(const struct renewal_gaps *s);
+void renewal_gaps_mark(struct renewal_gaps *s);
 /* Take a jump of the stamps by `jump_ms`, just after `at_ms`, out of the silences that span it. */
-void silences_take_out(struct silences *s, uint64_t at_ms, uint64_t jump_ms);
+void renewal_gaps_take_out(struct renewal_gaps *s, uint64_t at_ms, uint64_t jump_ms);
 
 /* Return whether every lease has run out at `to_ms` if the log has no command since `from_ms`.
  * Below level 3 the state does not know how long leases last, and the answer is false. */

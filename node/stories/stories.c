@@ -172,7 +172,7 @@ void chronicle_on_command(struct chronicle *ch, const struct cluster *c, const s
 
     ch->seen = cluster_event_total(c) - count;
     outage_begin_command(ch, c);
-    silences_begin_command(&ch->silences, c);
+    renewal_gaps_begin_command(&ch->silences, c);
     for (unsigned i = 0; i < count; i++) {
         const struct event *e = cluster_change(c, i);
 
@@ -180,7 +180,7 @@ void chronicle_on_command(struct chronicle *ch, const struct cluster *c, const s
         if (count - i <= ARCHIVE_EVENTS_MAX) /* Earlier ones would be dropped at once. */
             archive_add(&ch->archive, e, ch->seen);
     }
-    silences_end_command(&ch->silences, c, cmd);
+    renewal_gaps_end_command(&ch->silences, c, cmd);
     outage_end_command(ch, c);
     keep_within_limits(ch);
 }
@@ -209,7 +209,7 @@ void chronicle_on_snapshot(struct chronicle *ch, const struct cluster *c)
 
     if (total < ch->seen) /* The snapshot is of another history. */
         forget_all(ch);
-    ch->silences = (struct silences){.command_ms = cluster_now_ms(c)};
+    ch->silences = (struct renewal_gaps){.command_ms = cluster_now_ms(c)};
     ch->standstill = (struct standstill){0};
     bool has_gap = count > 0 && first > ch->seen + 1;
     if (has_gap)

@@ -4,15 +4,15 @@
 
 /* ----------------------------------------------------------------- groups */
 
-static struct standing without_quorum(const struct group *g)
+static struct badge without_quorum(const struct group *g)
 {
     if (g->state == GROUP_OFFLINE && !g->persistent_online)
-        return (struct standing){SIGN_OFF, "Offline, as wanted"};
+        return (struct badge){SIGN_OFF, "Offline, as wanted"};
     if (g->state == GROUP_ONLINE || g->state == GROUP_PARTIAL_ONLINE)
-        return (struct standing){SIGN_CRITICAL, "was Online"};
-    return (struct standing){SIGN_CRITICAL, g->state == GROUP_FAILED    ? "Failed"
-                                            : g->state == GROUP_OFFLINE ? "Offline"
-                                                                        : "was changing"};
+        return (struct badge){SIGN_CRITICAL, "was Online"};
+    return (struct badge){SIGN_CRITICAL, g->state == GROUP_FAILED    ? "Failed"
+                                         : g->state == GROUP_OFFLINE ? "Offline"
+                                                                     : "was changing"};
 }
 
 static const char *word_of_operation(const struct view *v, const struct group *g, struct arena *a)
@@ -41,29 +41,29 @@ static const char *word_of_wait(enum cause wait)
 }
 
 /* Judge a group that is Offline and should run. */
-static struct standing of_missing(const struct view *v, const struct group *g, struct arena *a)
+static struct badge of_missing(const struct view *v, const struct group *g, struct arena *a)
 {
     if (view_group_may_still_run(v, g))
-        return (struct standing){SIGN_CRITICAL, "waits for fencing"};
+        return (struct badge){SIGN_CRITICAL, "waits for fencing"};
     if (g->operation.queued)
-        return (struct standing){SIGN_CRITICAL, word_of_wait(g->operation.wait)};
+        return (struct badge){SIGN_CRITICAL, word_of_wait(g->operation.wait)};
     if (group_awaits_owner(v->cluster, g) || view_cold_start_at_ms(v, g) != 0)
-        return (struct standing){SIGN_WARNING,
-                                 arena_printf(a, "waits for %s", view_node_name(v, g->owner))};
+        return (struct badge){SIGN_WARNING,
+                              arena_printf(a, "waits for %s", view_node_name(v, g->owner))};
     if (view_group_recovers(v, g))
-        return (struct standing){SIGN_BUSY, "waits its turn"};
-    return (struct standing){SIGN_CRITICAL, "Offline"};
+        return (struct badge){SIGN_BUSY, "waits its turn"};
+    return (struct badge){SIGN_CRITICAL, "Offline"};
 }
 
-const struct resource *standing_culprit(const struct group *g)
+const struct resource *badge_culprit(const struct group *g)
 {
     for (unsigned i = 0; i < g->resource_count; i++)
-        if (!sign_is_as_wanted(standing_of_resource(g->resources[i], true)))
+        if (!sign_is_as_wanted(badge_of_resource(g->resources[i], true)))
             return g->resources[i];
     return NULL;
 }
 
-const struct resource *standing_lost_state(const struct group *g)
+const struct resource *badge_lost_state(const struct group *g)
 {
     for (unsigned i = 0; i < g->resource_count; i++)
         if (resource_has_lost_state(g->resources[i]))
@@ -71,7 +71,7 @@ const struct resource *standing_lost_state(const struct group *g)
     return NULL;
 }
 
-bool standing_has_failed_as_planned(const struct group *g)
+bool badge_has_failed_as_planned(const struct group *g)
 {
     for (unsigned i = 0; i < g->resource_count; i++)
         if (g->resources[i]->state == RESOURCE_FAILED && !g->resources[i]->maintenance)
@@ -79,48 +79,47 @@ bool standing_has_failed_as_planned(const struct group *g)
     return g->state == GROUP_FAILED;
 }
 
-bool standing_is_overdue(const struct group *g, uint64_t now_ms)
+bool badge_is_overdue(const struct group *g, uint64_t now_ms)
 {
-    return g->state == GROUP_FAILED && now_ms >= g->since_ms + STANDING_OVERDUE_MS &&
-           standing_has_failed_as_planned(g);
+    return g->state == GROUP_FAILED && now_ms >= g->since_ms + BADGE_OVERDUE_MS &&
+           badge_has_failed_as_planned(g);
 }
 
-struct standing standing_of_group(const struct view *v, const struct group *g, bool quorum,
-                                  struct arena *a)
+struct badge badge_of_group(const struct view *v, const struct group *g, bool quorum,
+                            struct arena *a)
 {
     if (!quorum)
         return without_quorum(g);
     if (g->state == GROUP_PENDING && view_obstructed_resource(g) != NULL)
-        return (struct standing){SIGN_CRITICAL, "cannot be stopped"};
+        return (struct badge){SIGN_CRITICAL, "cannot be stopped"};
     if (g->ending_ms != 0)
-        return (struct standing){SIGN_WARNING, "may still be ending"};
+        return (struct badge){SIGN_WARNING, "may still be ending"};
     if (operation_runs(&g->operation))
-        return (struct standing){SIGN_BUSY, word_of_operation(v, g, a)};
-    if (standing_has_failed_as_planned(g))
-        return (struct standing){SIGN_OFF, "down in maintenance"};
+        return (struct badge){SIGN_BUSY, word_of_operation(v, g, a)};
+    if (badge_has_failed_as_planned(g))
+        return (struct badge){SIGN_OFF, "down in maintenance"};
     if (g->state == GROUP_FAILED)
-        return view_group_recovers(v, g) ? (struct standing){SIGN_BUSY, "restarting"}
-                                         : (struct standing){SIGN_CRITICAL, "Failed"};
+        return view_group_recovers(v, g) ? (struct badge){SIGN_BUSY, "restarting"}
+                                         : (struct badge){SIGN_CRITICAL, "Failed"};
     if (g->state == GROUP_PENDING)
-        return (struct standing){SIGN_BUSY, "restarting"};
+        return (struct badge){SIGN_BUSY, "restarting"};
     if (g->state == GROUP_OFFLINE && g->persistent_online)
         return of_missing(v, g, a);
     if (g->operation.queued)
-        return (struct standing){SIGN_WARNING, word_of_wait(g->operation.wait)};
+        return (struct badge){SIGN_WARNING, word_of_wait(g->operation.wait)};
     if (g->state == GROUP_PARTIAL_ONLINE)
-        return (struct standing){standing_culprit(g) != NULL ? SIGN_WARNING : SIGN_OK,
-                                 "Partly online"};
-    return g->state == GROUP_ONLINE ? (struct standing){SIGN_OK, "Online"}
-                                    : (struct standing){SIGN_OFF, "Offline, as wanted"};
+        return (struct badge){badge_culprit(g) != NULL ? SIGN_WARNING : SIGN_OK, "Partly online"};
+    return g->state == GROUP_ONLINE ? (struct badge){SIGN_OK, "Online"}
+                                    : (struct badge){SIGN_OFF, "Offline, as wanted"};
 }
 
-bool standing_is_late(const struct group *g, uint64_t now_ms)
+bool badge_is_late(const struct group *g, uint64_t now_ms)
 {
-    return g->state == GROUP_PENDING && now_ms >= g->since_ms + STANDING_LATE_MS &&
+    return g->state == GROUP_PENDING && now_ms >= g->since_ms + BADGE_LATE_MS &&
            g->ending_ms == 0 && view_obstructed_resource(g) == NULL;
 }
 
-enum sign standing_sign_when_late(const struct group *g)
+enum sign badge_sign_when_late(const struct group *g)
 {
     return g->persistent_online && g->operation.kind != OPERATION_OFFLINE ? SIGN_CRITICAL
                                                                           : SIGN_WARNING;
@@ -128,7 +127,7 @@ enum sign standing_sign_when_late(const struct group *g)
 
 /* -------------------------------------------------------- resources, nodes */
 
-enum sign standing_of_resource(const struct resource *r, bool quorum)
+enum sign badge_of_resource(const struct resource *r, bool quorum)
 {
     enum resource_state state = resource_visible_state(r);
 
@@ -143,13 +142,13 @@ enum sign standing_of_resource(const struct resource *r, bool quorum)
     return state == RESOURCE_OFFLINE ? SIGN_WARNING : SIGN_BUSY;
 }
 
-bool standing_is_off_as_planned(const struct node *n)
+bool badge_is_off_as_planned(const struct node *n)
 {
     return n->state == NODE_DOWN && n->paused && n->why.cause == CAUSE_NODE_STOPPED &&
            n->disk[0] != '\0';
 }
 
-bool standing_owns_groups(const struct cluster *c, const struct node *n)
+bool badge_owns_groups(const struct cluster *c, const struct node *n)
 {
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
         if (g->owner == n->id)
@@ -157,7 +156,7 @@ bool standing_owns_groups(const struct cluster *c, const struct node *n)
     return false;
 }
 
-bool standing_runs_nothing(const struct cluster *c, const struct node *n)
+bool badge_runs_nothing(const struct cluster *c, const struct node *n)
 {
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
         if (g->owner == n->id && g->state != GROUP_OFFLINE)
@@ -165,7 +164,7 @@ bool standing_runs_nothing(const struct cluster *c, const struct node *n)
     return true;
 }
 
-uint64_t standing_node_since_ms(const struct node *n)
+uint64_t badge_node_since_ms(const struct node *n)
 {
     if (n->state != NODE_PAUSED || n->leaving)
         return n->since_ms;
@@ -174,27 +173,27 @@ uint64_t standing_node_since_ms(const struct node *n)
     return n->drain != DRAIN_NOT_INITIATED ? n->drain_why.stamp_ms : n->since_ms;
 }
 
-struct standing standing_of_node(const struct cluster *c, const struct node *n)
+struct badge badge_of_node(const struct cluster *c, const struct node *n)
 {
     if (n->fencing.state == FENCING_UNDER_WAY)
-        return (struct standing){SIGN_CRITICAL, "being fenced"};
+        return (struct badge){SIGN_CRITICAL, "being fenced"};
     if (n->state == NODE_DOWN && n->why.cause == CAUSE_JOINED)
-        return (struct standing){SIGN_BUSY, "joining"};
-    if (standing_is_off_as_planned(n))
-        return (struct standing){SIGN_OFF, "off for maintenance"};
+        return (struct badge){SIGN_BUSY, "joining"};
+    if (badge_is_off_as_planned(n))
+        return (struct badge){SIGN_OFF, "off for maintenance"};
     if (n->state == NODE_DOWN)
-        return (struct standing){SIGN_CRITICAL, "Down"};
+        return (struct badge){SIGN_CRITICAL, "Down"};
     if (n->leaving)
-        return (struct standing){SIGN_BUSY, "stopping"};
+        return (struct badge){SIGN_BUSY, "stopping"};
     if (n->drain == DRAIN_IN_PROGRESS)
-        return (struct standing){SIGN_BUSY, "draining"};
+        return (struct badge){SIGN_BUSY, "draining"};
     if (n->quarantined_until_ms != 0)
-        return (struct standing){SIGN_WARNING, "in quarantine"};
+        return (struct badge){SIGN_WARNING, "in quarantine"};
     if (n->log != LOG_CURRENT || n->disk_low)
-        return (struct standing){SIGN_WARNING, "disk full or slow"};
-    if (n->state == NODE_PAUSED && n->drain == DRAIN_COMPLETED && standing_runs_nothing(c, n))
-        return (struct standing){SIGN_OFF, "drained"};
+        return (struct badge){SIGN_WARNING, "disk full or slow"};
+    if (n->state == NODE_PAUSED && n->drain == DRAIN_COMPLETED && badge_runs_nothing(c, n))
+        return (struct badge){SIGN_OFF, "drained"};
     if (n->state == NODE_PAUSED)
-        return (struct standing){n->drain == DRAIN_FAILED ? SIGN_WARNING : SIGN_OFF, "Paused"};
-    return (struct standing){SIGN_OK, "Up"};
+        return (struct badge){n->drain == DRAIN_FAILED ? SIGN_WARNING : SIGN_OFF, "Paused"};
+    return (struct badge){SIGN_OK, "Up"};
 }

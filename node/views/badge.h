@@ -6,38 +6,38 @@
 #include "node/stories/severity.h"
 #include "node/views/views.h"
 
-enum { STANDING_LATE_MS = 2 * 60 * 1000, STANDING_OVERDUE_MS = 4 * 3600 * 1000 };
+enum { BADGE_LATE_MS = 2 * 60 * 1000, BADGE_OVERDUE_MS = 4 * 3600 * 1000 };
 
-struct standing {
+struct badge {
     enum sign sign;
     const char *word; /* Static, or in the arena that was given. */
 };
 
 /* Without a `quorum` the state is only what was last known, and nothing is shown as running. */
-struct standing standing_of_group(const struct view *v, const struct group *g, bool quorum,
-                                  struct arena *a);
-/* Return whether `g` has been Pending for STANDING_LATE_MS, with nothing else to be told of it. */
-bool standing_is_late(const struct group *g, uint64_t now_ms);
+struct badge badge_of_group(const struct view *v, const struct group *g, bool quorum,
+                            struct arena *a);
+/* Return whether `g` has been Pending for BADGE_LATE_MS, with nothing else to be told of it. */
+bool badge_is_late(const struct group *g, uint64_t now_ms);
 /* Get the mark of such a group: critical unless a stop was asked for. */
-enum sign standing_sign_when_late(const struct group *g);
-enum sign standing_of_resource(const struct resource *r, bool quorum);
+enum sign badge_sign_when_late(const struct group *g);
+enum sign badge_of_resource(const struct resource *r, bool quorum);
 /* Return whether `g` is Failed only by resources in maintenance: somebody works on them. */
-bool standing_has_failed_as_planned(const struct group *g);
-/* Return whether `g` has been so for STANDING_OVERDUE_MS: the maintenance may be forgotten. */
-bool standing_is_overdue(const struct group *g, uint64_t now_ms);
+bool badge_has_failed_as_planned(const struct group *g);
+/* Return whether `g` has been so for BADGE_OVERDUE_MS: the maintenance may be forgotten. */
+bool badge_is_overdue(const struct group *g, uint64_t now_ms);
 /* Get the first resource of `g` that is not as wanted; NULL: all are. */
-const struct resource *standing_culprit(const struct group *g);
+const struct resource *badge_culprit(const struct group *g);
 /* Get the first resource of `g` that has lost its state; NULL: none has. */
-const struct resource *standing_lost_state(const struct group *g);
+const struct resource *badge_lost_state(const struct group *g);
 /* Return whether `n` is off for maintenance: it was paused, and then stopped in order. */
-bool standing_is_off_as_planned(const struct node *n);
-bool standing_owns_groups(const struct cluster *c, const struct node *n);
+bool badge_is_off_as_planned(const struct node *n);
+bool badge_owns_groups(const struct cluster *c, const struct node *n);
 /* Return whether all groups of `n` are Offline. A completed drain does not tell: the move of an
  * earlier drain may fail later, and bring its group back. */
-bool standing_runs_nothing(const struct cluster *c, const struct node *n);
+bool badge_runs_nothing(const struct cluster *c, const struct node *n);
 /* Get since when `n` stands as it does. A pause or drain outlasts a reboot, and so does its age. */
-uint64_t standing_node_since_ms(const struct node *n);
+uint64_t badge_node_since_ms(const struct node *n);
 /* Only for a cluster with a quorum. */
-struct standing standing_of_node(const struct cluster *c, const struct node *n);
+struct badge badge_of_node(const struct cluster *c, const struct node *n);
 
 #endif

@@ -3,7 +3,7 @@
 #include "base/error.h"
 #include "node/views/private.h"
 
-static struct streak *streak_of(const struct streaks *all, uint64_t resource)
+static struct crash_loop *streak_of(const struct crash_loops *all, uint64_t resource)
 {
     for (unsigned i = 0; i < all->count; i++)
         if (all->items[i].resource == resource)
@@ -18,29 +18,29 @@ static bool is_failure(const struct event *e)
            e->code != ERROR_CLUSTER_NODE_DOWN;
 }
 
-static void note_failure(struct streaks *all, const struct event *e)
+static void note_failure(struct crash_loops *all, const struct event *e)
 {
-    struct streak *s = streak_of(all, e->id);
+    struct crash_loop *s = streak_of(all, e->id);
 
     if (s == NULL)
         s = &all->items[all->count++];
-    if (s->count == 0 || e->stamp_ms >= s->last_ms + STREAK_QUIET_MS)
-        *s = (struct streak){.resource = e->id, .first_ms = e->stamp_ms};
+    if (s->count == 0 || e->stamp_ms >= s->last_ms + CRASH_LOOP_QUIET_MS)
+        *s = (struct crash_loop){.resource = e->id, .first_ms = e->stamp_ms};
     s->count++;
     s->last_ms = e->stamp_ms;
     s->last = e;
 }
 
-struct streaks streaks_find(const struct cluster *c, struct arena *a)
+struct crash_loops crash_loops_find(const struct cluster *c, struct arena *a)
 {
     unsigned events = cluster_event_count(c), failures = 0;
 
     for (unsigned i = 0; i < events; i++)
         failures += is_failure(cluster_event(c, i));
-    struct streaks all = {.items = arena_alloc(a, (failures + 1) * sizeof *all.items)};
+    struct crash_loops all = {.items = arena_alloc(a, (failures + 1) * sizeof *all.items)};
     for (unsigned i = 0; failures > 0 && i < events; i++) {
         const struct event *e = cluster_event(c, i);
-        struct streak *s;
+        struct crash_loop *s;
 
         if (is_failure(e))
             note_failure(&all, e);
@@ -53,40 +53,40 @@ struct streaks streaks_find(const struct cluster *c, struct arena *a)
 
 /* In a busy cluster the events may not reach far back. The state's own count of restarts then
  * stands in for them, unless those restarts were so rare that a quiet time lay between two. */
-static struct streak streak_of_resource(const struct streaks *all, const struct resource *r)
+static struct crash_loop streak_of_resource(const struct crash_loops *all, const struct resource *r)
 {
-    const struct streak *kept = streak_of(all, r->id);
-    bool are_rare = r->verdict.stamp_ms + STREAK_QUIET_MS >=
-                    r->restarts_since_ms + (uint64_t)r->restarts * STREAK_QUIET_MS;
+    const struct crash_loop *kept = streak_of(all, r->id);
+    bool are_rare = r->verdict.stamp_ms + CRASH_LOOP_QUIET_MS >=
+                    r->restarts_since_ms + (uint64_t)r->restarts * CRASH_LOOP_QUIET_MS;
 
     if (are_rare && kept == NULL)
-        return (struct streak){0};
+        return (struct crash_loop){0};
     if (kept != NULL &&
         (are_rare || kept->count >= r->restarts || kept->first_ms <= r->restarts_since_ms))
         return *kept;
-    return (struct streak){.resource = r->id,
-                           .count = r->restarts,
-                           .first_ms = r->restarts_since_ms,
-                           .last_ms = kept != NULL ? kept->last_ms : r->verdict.stamp_ms,
-                           .last = kept != NULL ? kept->last : NULL};
+    return (struct crash_loop){.resource = r->id,
+                               .count = r->restarts,
+                               .first_ms = r->restarts_since_ms,
+                               .last_ms = kept != NULL ? kept->last_ms : r->verdict.stamp_ms,
+                               .last = kept != NULL ? kept->last : NULL};
 }
 
-bool streak_of_group(const struct streaks *all, const struct group *g, uint64_t now_ms,
-                     struct streak *ret)
+bool crash_loop_of_group(const struct crash_loops *all, const struct group *g, uint64_t now_ms,
+                         struct crash_loop *ret)
 {
-    struct streak longest = {0};
+    struct crash_loop longest = {0};
 
     for (unsigned i = 0; i < g->resource_count; i++) {
         const struct resource *r = g->resources[i];
 
-        if (now_ms >= r->verdict.stamp_ms + STREAK_QUIET_MS || r->maintenance ||
+        if (now_ms >= r->verdict.stamp_ms + CRASH_LOOP_QUIET_MS || r->maintenance ||
             !view_resource_is_wanted(r))
             continue;
-        const struct streak s = streak_of_resource(all, r);
-        if (s.count > longest.count && now_ms < s.last_ms + STREAK_QUIET_MS)
+        const struct crash_loop s = streak_of_resource(all, r);
+        if (s.count > longest.count && now_ms < s.last_ms + CRASH_LOOP_QUIET_MS)
             longest = s;
     }
-    if (longest.count < STREAK_FAILURES_MIN)
+    if (longest.count < CRASH_LOOP_FAILURES_MIN)
         return false;
     *ret = longest;
     return true;

@@ -7,29 +7,29 @@
 #include "groupmgr/groupmgr.h"
 
 enum {
-    STREAK_FAILURES_MIN = 3,
-    STREAK_QUIET_MS = 10 * 60 * 1000, /* A streak is over after this time without a failure. */
+    CRASH_LOOP_FAILURES_MIN = 3,
+    CRASH_LOOP_QUIET_MS = 10 * 60 * 1000, /* A streak is over after this time without a failure. */
 };
 
 /* The failures of one resource since its last quiet time, or since a client started it. */
-struct streak {
+struct crash_loop {
     uint64_t resource;
     unsigned count;
     uint64_t first_ms, last_ms;
     const struct event *last; /* Borrowed from the state; NULL: not kept any more. */
 };
 
-struct streaks {
-    struct streak *items;
+struct crash_loops {
+    struct crash_loop *items;
     unsigned count;
 };
 
 /* Read the events of `c`. The result is in `a`. */
-struct streaks streaks_find(const struct cluster *c, struct arena *a);
+struct crash_loops crash_loops_find(const struct cluster *c, struct arena *a);
 
-/* Get the longest streak in `g` that has STREAK_FAILURES_MIN failures and is not over at `now_ms`.
- * Returns false if there is none. */
-bool streak_of_group(const struct streaks *all, const struct group *g, uint64_t now_ms,
-                     struct streak *ret);
+/* Get the longest streak in `g` that has CRASH_LOOP_FAILURES_MIN failures and is not over at
+ * `now_ms`. Returns false if there is none. */
+bool crash_loop_of_group(const struct crash_loops *all, const struct group *g, uint64_t now_ms,
+                         struct crash_loop *ret);
 
 #endif

@@ -49,7 +49,7 @@ static const char *exclusion_text(const struct cluster *c, const struct group *g
         placement_rule_text(excluded->rule, cluster_node_name(c, g->owner), &phrase));
 }
 
-const char *staying_reason(const struct cluster *c, const struct group *g, struct arena *a)
+const char *move_blocker_reason(const struct cluster *c, const struct group *g, struct arena *a)
 {
     struct candidate others[NODES_MAX];
     const struct resource *pinned = pinned_resource(g);
@@ -70,7 +70,8 @@ const char *staying_reason(const struct cluster *c, const struct group *g, struc
     return text;
 }
 
-const char *staying_after_drain(const struct cluster *c, const struct group *g, struct arena *a)
+const char *move_blocker_after_drain(const struct cluster *c, const struct group *g,
+                                     struct arena *a)
 {
     const struct node *owner = cluster_node(c, g->owner);
     bool heeds_locks = (owner->drain_flags & NODE_PAUSE_REMAIN_ON_PAUSED_NODE_ON_MOVE_ERROR) != 0;
@@ -83,13 +84,13 @@ const char *staying_after_drain(const struct cluster *c, const struct group *g, 
     for (unsigned i = 0; heeds_locks && i < g->resource_count; i++)
         if (g->resources[i]->locked)
             return arena_printf(a, "%s is locked", g->resources[i]->name);
-    const char *reason = staying_reason(c, g, a);
+    const char *reason = move_blocker_reason(c, g, a);
     return reason != NULL ? reason : "it could not move then, and can now";
 }
 
 /* A reply has no room for more than its detail, so the group's name is taken from there. */
-const char *staying_behind_refusal(const struct cluster *c, const struct reply *reply,
-                                   struct arena *a)
+const char *move_blocker_behind_refusal(const struct cluster *c, const struct reply *reply,
+                                        struct arena *a)
 {
     static const char words[] = "no other node can take ";
 
@@ -100,6 +101,6 @@ const char *staying_behind_refusal(const struct cluster *c, const struct reply *
     if (reply->code != ERROR_HOST_NODE_NOT_AVAILABLE)
         return NULL;
     const struct group *g = cluster_group_by_name(c, reply->detail + strlen(words));
-    const char *reason = g != NULL ? staying_reason(c, g, a) : NULL;
+    const char *reason = g != NULL ? move_blocker_reason(c, g, a) : NULL;
     return reason != NULL ? reason : "no node is available";
 }

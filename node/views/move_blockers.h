@@ -8,14 +8,15 @@
 
 /* Get why no other node can take `g`: "redis may run only on n3", "n1 is paused; n2 has not enough
  * room". NULL: one can. */
-const char *staying_reason(const struct cluster *c, const struct group *g, struct arena *a);
+const char *move_blocker_reason(const struct cluster *c, const struct group *g, struct arena *a);
 
 /* Get why a failed drain has left `g` on its owner. NULL: no failed drain has. */
-const char *staying_after_drain(const struct cluster *c, const struct group *g, struct arena *a);
+const char *move_blocker_after_drain(const struct cluster *c, const struct group *g,
+                                     struct arena *a);
 
 /* Get the reason for a refusal that found no other node, whose code alone would say that a node is
  * down. NULL: `reply` is another one. */
-const char *staying_behind_refusal(const struct cluster *c, const struct reply *reply,
-                                   struct arena *a);
+const char *move_blocker_behind_refusal(const struct cluster *c, const struct reply *reply,
+                                        struct arena *a);
 
 #endif

@@ -5,7 +5,7 @@
 #include "node/peers/self_report.h"
 #include "node/stories/renewal_gaps.h"
 
-bool majority_is_stalled(const struct view *v)
+bool quorum_is_stalled(const struct view *v)
 {
     uint64_t heard_ms = consensus_progress_ms(v->consensus);
     struct consensus_end end;
@@ -17,9 +17,9 @@ bool majority_is_stalled(const struct view *v)
            silence_outlasts_leases(v->cluster, heard_ms, clock_boot_ms());
 }
 
-bool majority_stands(const struct view *v)
+bool quorum_stands(const struct view *v)
 {
-    return consensus_leader(v->consensus) != 0 && !majority_is_stalled(v);
+    return consensus_leader(v->consensus) != 0 && !quorum_is_stalled(v);
 }
 
 static unsigned count_all_voters(const struct view *v)
@@ -45,7 +45,7 @@ static unsigned find_voters(const struct view *v, uint64_t down, const struct no
     return count;
 }
 
-void majority_count_voters(const struct view *v, unsigned *ret_all, unsigned *ret_up)
+void quorum_count_voters(const struct view *v, unsigned *ret_all, unsigned *ret_up)
 {
     const struct node *up[NODES_MAX];
 
@@ -53,7 +53,7 @@ void majority_count_voters(const struct view *v, unsigned *ret_all, unsigned *re
     *ret_up = find_voters(v, 0, up);
 }
 
-bool majority_outlives(const struct view *v, uint64_t down)
+bool quorum_outlives(const struct view *v, uint64_t down)
 {
     const struct node *left[NODES_MAX];
     unsigned count = find_voters(v, down, left), half = count_all_voters(v) / 2;
@@ -62,8 +62,8 @@ bool majority_outlives(const struct view *v, uint64_t down)
         unsigned votes = 0;
 
         for (unsigned k = 0; k < count; k++)
-            votes += !exposure_misses(v->exposure, left[i], left[k]) &&
-                     !exposure_misses(v->exposure, left[k], left[i]);
+            votes += !self_report_misses(v->exposure, left[i], left[k]) &&
+                     !self_report_misses(v->exposure, left[k], left[i]);
         if (votes > half)
             return true;
     }

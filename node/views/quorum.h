@@ -6,16 +6,16 @@
 #include "node/views/views.h"
 
 /* Return whether this node knows a leader, and the log is not stalled. */
-bool majority_stands(const struct view *v);
+bool quorum_stands(const struct view *v);
 /* Return whether a leader is known, but entries wait, and none was committed for longer than any
  * lease lasts. Nodes whose disks hang still answer their leader. */
-bool majority_is_stalled(const struct view *v);
+bool quorum_is_stalled(const struct view *v);
 
 /* Count all voters, and the voters that are up. A voter that the state does not know counts as not
  * up: it has never been up, or it was evicted and votes only until other nodes can. */
-void majority_count_voters(const struct view *v, unsigned *ret_all, unsigned *ret_up);
+void quorum_count_voters(const struct view *v, unsigned *ret_all, unsigned *ret_up);
 /* Return whether, without the nodes of `down`, a voter that is up reaches a majority. `down` has
  * one bit per node, in the order of cluster_next_node(). */
-bool majority_outlives(const struct view *v, uint64_t down);
+bool quorum_outlives(const struct view *v, uint64_t down);
 
 #endif

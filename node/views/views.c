@@ -131,8 +131,8 @@ static void view_loop(const struct view *v, const struct node *n, struct sink *s
         return;
     }
     sink_map(s, 2);
-    view_gap("longest", loop_gap_longest(v->gap), s);
-    view_gap("last_minute", loop_gap_recent(v->gap), s);
+    view_gap("longest", loop_latency_longest(v->gap), s);
+    view_gap("last_minute", loop_latency_recent(v->gap), s);
 }
 
 const char *view_node_refused(const struct view *v, const struct node *n)
@@ -140,7 +140,7 @@ const char *view_node_refused(const struct view *v, const struct node *n)
     uint64_t now_ms = cluster_now_ms(v->cluster);
     uint64_t down_ms = n->state == NODE_DOWN && n->since_ms < now_ms ? now_ms - n->since_ms : 0;
 
-    return v->marks != NULL ? marks_refusal(v->marks, n->id, down_ms) : NULL;
+    return v->marks != NULL ? rollback_refusal(v->marks, n->id, down_ms) : NULL;
 }
 
 static void view_expiry(uint64_t until_ms, struct sink *s)
@@ -197,12 +197,12 @@ void view_node(const struct view *v, const struct node *n, struct sink *s)
     sink_kv_str(s, "log", log_state_name(n->log));
     sink_kv_bool(s, "disk_low", n->disk_low);
     sink_kv_bool(s, "deviant", v->replica != NULL && replica_is_deviant(v->replica, n->id));
-    sink_kv_str(s, "exposed", exposure_of(v->exposure, n));
-    sink_kv_bool(s, "old_monitor", exposure_has_old_monitor(v->exposure, n));
-    sink_kv_str(s, "trouble", exposure_trouble_of(v->exposure, n));
+    sink_kv_str(s, "exposed", self_report_of(v->exposure, n));
+    sink_kv_bool(s, "old_monitor", self_report_has_old_monitor(v->exposure, n));
+    sink_kv_str(s, "trouble", self_report_trouble_of(v->exposure, n));
     view_loop(v, n, s);
     sink_kv_str(s, "aio_wanting",
-                v->aio_room != NULL && n->id == v->self ? aio_room_warning(v->aio_room) : NULL);
+                v->aio_room != NULL && n->id == v->self ? aio_limit_warning(v->aio_room) : NULL);
     sink_kv_str(s, "version", v->peers != NULL ? peers_version(v->peers, n->id) : NULL);
     view_keys(v, n, s);
     sink_kv_uint(s, "level_min", n->level_min);
@@ -307,7 +307,7 @@ void view_status(const struct view *v, struct sink *s)
     char text[256];
     bool lacking = space_is_lacking(v->cluster, v->consensus, text, sizeof text);
 
-    majority_count_voters(v, &voters, &voters_up);
+    quorum_count_voters(v, &voters, &voters_up);
     sink_map(s, 21);
     view_level(v, s);
     view_security(v, s);
@@ -322,7 +322,7 @@ void view_status(const struct view *v, struct sink *s)
     sink_kv_str(s, "leader", view_node_name(v, leader));
     sink_kv_uint(s, "term", consensus_term(v->consensus));
     sink_kv_uint(s, "index", cluster_index(v->cluster));
-    sink_kv_bool(s, "quorum", majority_stands(v));
+    sink_kv_bool(s, "quorum", quorum_stands(v));
     sink_kv_str(s, "read_only", lacking ? text : NULL);
     sink_kv_str(s, "copies_differ", v->replica != NULL ? replica_split(v->replica) : NULL);
     sink_str(s, "nodes");
@@ -396,7 +396,7 @@ static void view_former(const struct view *v, const struct group *g, struct sink
     sink_map(s, 4);
     sink_kv_str(s, "name", n->name);
     sink_kv_str(s, "state", node_state_name(n->state));
-    sink_kv_str(s, "trouble", exposure_trouble_of(v->exposure, n));
+    sink_kv_str(s, "trouble", self_report_trouble_of(v->exposure, n));
     view_lapse(n, s);
 }
 
@@ -440,10 +440,10 @@ void view_why_group(const struct view *v, const struct group *g, const struct re
                     struct sink *s)
 {
     struct arena a = {0};
-    const char *left = staying_after_drain(v->cluster, g, &a);
+    const char *left = move_blocker_after_drain(v->cluster, g, &a);
 
     why_begin(v, r == NULL ? "group" : "resource", 7, s);
-    sink_kv_str(s, "stays", left != NULL ? left : staying_reason(v->cluster, g, &a));
+    sink_kv_str(s, "stays", left != NULL ? left : move_blocker_reason(v->cluster, g, &a));
     arena_release(&a);
     view_authorship(v, "asked", g->asked, s);
     view_failures(v, g, s);
@@ -486,7 +486,7 @@ void view_why_node(const struct view *v, const struct node *n, struct sink *s)
             sink_map(s, 9);
             sink_kv_str(s, "name", g->name);
             sink_kv_bool(s, "may_still_run", view_group_may_still_run(v, g));
-            sink_kv_str(s, "stays", explains ? staying_after_drain(v->cluster, g, &a) : NULL);
+            sink_kv_str(s, "stays", explains ? move_blocker_after_drain(v->cluster, g, &a) : NULL);
             sink_kv_bool(s, "recovers", view_group_recovers(v, g));
             sink_kv_str(s, "state", group_state_name(g->state));
             sink_kv_str(s, "owner", view_node_name(v, g->owner));

@@ -5,17 +5,17 @@
 #include "base/value.h"
 #include "groupmgr/groupmgr.h"
 
-struct aio_room;
+struct aio_limit;
 struct chronicle;
 struct config;
 struct consensus;
 struct executor;
 struct keyring;
-struct loop_gap;
-struct marks;
+struct loop_latency;
+struct rollback;
 struct peers;
 struct replica;
-struct exposure;
+struct self_report;
 struct type;
 
 /* Sources of a view. If the view shows another time, the members that describe the present are
@@ -27,13 +27,13 @@ struct view {
     uint32_t self;
     const struct config *config;
     const struct replica *replica;
-    const struct exposure *exposure;
+    const struct self_report *exposure;
     const struct standby *standby;
-    const struct marks *marks;
-    const struct loop_gap *gap;
+    const struct rollback *marks;
+    const struct loop_latency *gap;
     const struct peers *peers;
     const struct keyring *keyring;
-    const struct aio_room *aio_room;
+    const struct aio_limit *aio_room;
     const struct chronicle *chronicle; /* Of `cluster`; NULL: there are only its kept events. */
 };
 

@@ -5,8 +5,8 @@
  *
  * A driver is plain sequential code. Three rules make that safe:
  *
- * 1. Hold first (resources/holds/holds.h). The driver is killed when the lease ends, between any two
- *    instructions. Its guardian then ends what the holds name, and all that the driver has forked.
+ * 1. Hold first (resources/holds/holds.h). The driver is killed when the lease ends, between any
+ * two instructions. Its guardian then ends what the holds name, and all that the driver has forked.
  * 2. Any call may be the first of its process, and may find the work of a former process half done.
  *    A driver that crashes or stays silent for too long is replaced, and the call is repeated. So
  *    is one that is busy when the resource is to go offline. What it looks after goes on meanwhile.
@@ -74,9 +74,10 @@ struct driver_ops {
      * lease has ended. Starts nothing. May be NULL. */
     void (*clean_up)(struct driver *d);
     /* Carry out a control, in a process of its own beside the one that serves the resource: see
-     * resources/handler/control_command.h for input, output and the exit status, which this returns.
-     * It is killed after `time_ms`, and when the resource stops. It must neither take nor drop
-     * holds: use program_become(), not program_run(). Only for types with a `control_property`. */
+     * resources/handler/control_command.h for input, output and the exit status, which this
+     * returns. It is killed after `time_ms`, and when the resource stops. It must neither take nor
+     * drop holds: use program_become(), not program_run(). Only for types with a
+     * `control_property`. */
     int (*control)(struct driver *d, uint32_t function, uint32_t time_ms);
     /* Check whether the resource could start on this node, in a process of its own, while it may
      * run on another node. Returns DRIVER_DONE also if only a start can tell. Changes and locks

@@ -2,7 +2,8 @@
  * resources/driver/.
  *
  * A driver is started as `PROGRAM serve`, `PROGRAM clean-up` or `PROGRAM control`, with the
- * descriptors of resources/guardian/guardian.h. Its orders are in the file of holds, as MessagePack:
+ * descriptors of resources/guardian/guardian.h. Its orders are in the file of holds, as
+ * MessagePack:
  *
  *   {type, node, group, resource, dir, cgroup, id, token, budget_ms, properties,
  *    instruction: a number or a text, if one was given, destination, destination_host,

@@ -88,9 +88,9 @@ static unsigned kill_marked(const char *mark, size_t len, const char *dir)
     return count;
 }
 
-unsigned leftover_end(const char *dir)
+unsigned orphans_end(const char *dir)
 {
-    char *mark = xasprintf("_%s=%s", LEFTOVER_MARK, dir);
+    char *mark = xasprintf("_%s=%s", ORPHANS_MARK, dir);
     size_t len = strlen(mark) + 1;
     unsigned first, left;
 

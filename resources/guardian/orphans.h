@@ -9,10 +9,10 @@
 #define HOLDFAST_RESOURCES_LEFTOVER_H
 
 /* Environment variable that holds the monitor's folder. */
-#define LEFTOVER_MARK "HOLDFAST_FOLDER"
+#define ORPHANS_MARK "HOLDFAST_FOLDER"
 
 /* Kill all processes that have the mark of `dir`, an absolute path without symbolic links. Call it
  * only before this monitor starts anything. Returns how many there were. */
-unsigned leftover_end(const char *dir);
+unsigned orphans_end(const char *dir);
 
 #endif

@@ -515,7 +515,7 @@ uint32_t pid_namespace_open(const char *dir, int lock_fd, struct pid_namespace *
         snprintf(why, size, "its PID namespace cannot be opened: %s", strerror(errno));
         goto close;
     }
-    code = dying_mark_set(dir, ns->init);
+    code = init_marker_set(dir, ns->init);
     if (code == 0) {
         *ret = ns;
         return 0;
@@ -537,7 +537,7 @@ void pid_namespace_close(struct pid_namespace *ns)
         while (waitpid(ns->init, NULL, __WALL) < 0 && errno == EINTR)
             continue;
     }
-    dying_mark_clear(ns->dir);
+    init_marker_clear(ns->dir);
     for (size_t i = 0; i < COUNT(ns->fds); i++) {
         if (ns->fds[i] >= 0)
             close(ns->fds[i]);

@@ -54,6 +54,6 @@ const char *const *environment_make(const struct handler_context *c, const char 
     all[n++] = arena_printf(a, "HOLDFAST_GROUP=%s", c->group);
     all[n++] = arena_printf(a, "HOLDFAST_RESOURCE=%s", c->resource);
     all[n++] = arena_printf(a, "HOLDFAST_TOKEN=%" PRIu64, c->token);
-    all[n++] = arena_printf(a, LEFTOVER_MARK "=%s", c->dir);
+    all[n++] = arena_printf(a, ORPHANS_MARK "=%s", c->dir);
     return all;
 }

@@ -152,10 +152,11 @@ struct handler_ops {
     void (*is_alive)(struct handler *h);
     /* True if is_alive() is of use to this resource, as it is configured. NULL: always. */
     bool (*has_is_alive)(struct handler *h);
-    /* Carry out a control (resources/schema/control.h). Comes only while the resource is online, and
-     * neither a check nor another control is under way. Returns true with the answer in *ret, which
-     * is zeroed before and may borrow from `control` and the handler; or false, and controlled()
-     * follows. The answer to an unknown code is ERROR_INVALID_FUNCTION. NULL: the type has none. */
+    /* Carry out a control (resources/schema/control.h). Comes only while the resource is online,
+     * and neither a check nor another control is under way. Returns true with the answer in *ret,
+     * which is zeroed before and may borrow from `control` and the handler; or false, and
+     * controlled() follows. The answer to an unknown code is ERROR_INVALID_FUNCTION. NULL: the type
+     * has none. */
     bool (*control)(struct handler *h, const struct control *control, struct control_answer *ret);
     /* End the control that is under way, at once; controlled() does not follow. May come from
      * inside any callback. NULL if control() always returns true. */

@@ -139,8 +139,8 @@ bool monitor_is_ready(const struct monitor *m);
 /* Get how long this node has been without a working monitor. Either the monitor has not answered
  * since it was given a lease, or it has died and no new one is ready. 0: nothing is overdue. */
 uint64_t monitor_silent_ms(const struct monitor *m);
-/* Return whether the monitor knows `self_fencing`, and sets the mark of base/os/reset_mark.h for it;
- * false: the monitor is older than this daemon. Valid while the link is ready. */
+/* Return whether the monitor knows `self_fencing`, and sets the mark of base/os/reset_mark.h for
+ * it; false: the monitor is older than this daemon. Valid while the link is ready. */
 bool monitor_feeds_watchdog(const struct monitor *m);
 /* Return whether the monitor knows the types that have a driver. Valid while the link is ready. */
 bool monitor_runs_drivers(const struct monitor *m);

@@ -67,7 +67,7 @@ bool monitor_files_lock(struct monitor_files *f, const char *dir)
             usleep(LOCK_RETRY_US);
         error = locked ? 0 : make_lock(f, path);
         locked = error == 0;
-        if (locked && dying_mark_holds(dir))
+        if (locked && init_marker_holds(dir))
             error = EWOULDBLOCK;
     }
     if (error == 0)

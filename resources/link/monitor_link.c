@@ -284,7 +284,7 @@ static void monitor_on_notification(struct rpc_conn *c, const char *method,
 
 /* Return whether the monitor and everything that it ran are gone. Guardians hold the monitor's
  * lock, too, so it is free only when all of them have ended. If all were killed at once, the kernel
- * may still be ending the services; dying_mark_holds() checks for that.
+ * may still be ending the services; init_marker_holds() checks for that.
  *
  * This function and spawn() open files on the loop, which blocks while a disk hangs. That is
  * harmless: while no monitor answers, this node can start nothing, and a renewal of its lease would
@@ -300,7 +300,7 @@ static bool monitor_is_dead(const struct monitor *m, uint32_t *ret_code)
         *ret_code = error_from_errno(errno);
         return false;
     }
-    dead = flock(fd, LOCK_EX | LOCK_NB) == 0 && !dying_mark_holds(m->dir);
+    dead = flock(fd, LOCK_EX | LOCK_NB) == 0 && !init_marker_holds(m->dir);
     close(fd);
     *ret_code = 0;
     return dead;

@@ -16,11 +16,11 @@
  *
  * When a virtual machine is paused, its clocks stand still, but the other nodes go on counting.
  * Therefore a lease has a clock of its own, lease_now_ms(): clock_boot_ms() plus the time that
- * clock has missed (base/os/vm_pause.h). The monitor looks for pauses every LOOK_MS while services run,
- * every LOOK_MS_IDLE while none does, and in each lease_check(). All times relative to the end of a
- * lease are counted on this clock. Invariant, on the lease's clock: end of the lease <= time of the
- * renewal's request + length of the lease. A renewal may be asked for before a pause and delivered
- * after it, so the daemon also tells when it asked.
+ * clock has missed (base/os/vm_pause.h). The monitor looks for pauses every LOOK_MS while services
+ * run, every LOOK_MS_IDLE while none does, and in each lease_check(). All times relative to the end
+ * of a lease are counted on this clock. Invariant, on the lease's clock: end of the lease <= time
+ * of the renewal's request + length of the lease. A renewal may be asked for before a pause and
+ * delivered after it, so the daemon also tells when it asked.
  *
  * The deadline that the daemon sets leaves `guard_ms` to end one service. Ending many takes longer,
  * since the kernel lets them exit one after the other. So the monitor begins ALLOWANCE_US earlier

@@ -35,8 +35,8 @@
  *
  * If the monitor dies, the watchdog goes on counting, because resources may still run. No other
  * monitor may touch the watchdog then, so the daemon starts none while a mark is set
- * (base/os/reset_mark.h). The mark is set before the watchdog is held, and cleared when nothing needs
- * the watchdog any more. Another process sets and clears the mark, since the disk may hang
+ * (base/os/reset_mark.h). The mark is set before the watchdog is held, and cleared when nothing
+ * needs the watchdog any more. Another process sets and clears the mark, since the disk may hang
  * (mark_writer.h): a resource is not admitted before the mark is set, and nothing waits until it is
  * cleared.
  *

@@ -1,6 +1,6 @@
-/* The controls of an online resource (resources/schema/control.h). They reach the handler one at a time,
- * in the order of their arrival, and never beside a check: scripts and agents are written for one
- * call at a time, and a check in the middle of a reload could fail the resource. */
+/* The controls of an online resource (resources/schema/control.h). They reach the handler one at a
+ * time, in the order of their arrival, and never beside a check: scripts and agents are written for
+ * one call at a time, and a check in the middle of a reload could fail the resource. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>

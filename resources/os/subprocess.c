@@ -10,8 +10,8 @@
 enum { INPUT, OUTPUT, ERRORS, STREAMS };
 enum { DRAIN_MS = 1000 }; /* For the program's last output to arrive after its end. */
 
-struct errand {
-    struct errand_plan plan;
+struct subprocess {
+    struct subprocess_plan plan;
     uv_process_t process;
     uv_timer_t timer;
     uv_pipe_t pipes[STREAMS];
@@ -26,7 +26,7 @@ struct errand {
 
 static void on_closed(uv_handle_t *handle)
 {
-    struct errand *e = handle->data;
+    struct subprocess *e = handle->data;
 
     if (--e->open_handles > 0)
         return;
@@ -36,7 +36,7 @@ static void on_closed(uv_handle_t *handle)
 }
 
 /* Close once the program has been reaped and its output is read. */
-static void close_if_over(struct errand *e)
+static void close_if_over(struct subprocess *e)
 {
     if (e->closing || e->runs || e->open_streams > 0)
         return;
@@ -47,13 +47,13 @@ static void close_if_over(struct errand *e)
     uv_close((uv_handle_t *)&e->process, on_closed);
 }
 
-static void kill_group(const struct errand *e)
+static void kill_group(const struct subprocess *e)
 {
     assert(e->process.pid > 1);
     kill(-e->process.pid, SIGKILL);
 }
 
-void errand_kill(struct errand *e)
+void subprocess_kill(struct subprocess *e)
 {
     if (e->closing)
         return;
@@ -67,24 +67,24 @@ void errand_kill(struct errand *e)
 
 static void on_drained(uv_timer_t *timer)
 {
-    errand_kill(timer->data);
+    subprocess_kill(timer->data);
 }
 
 static void on_timeout(uv_timer_t *timer)
 {
-    struct errand *e = timer->data;
+    struct subprocess *e = timer->data;
 
-    e->end = ERRAND_TIMED_OUT;
+    e->end = SUBPROCESS_TIMED_OUT;
     kill_group(e);
 }
 
 static void on_ended(uv_process_t *process, int64_t status, int signal_number)
 {
-    struct errand *e = process->data;
+    struct subprocess *e = process->data;
 
     e->runs = false;
-    if (e->end != ERRAND_TIMED_OUT)
-        e->end = signal_number != 0 ? ERRAND_SIGNALLED : (int)status;
+    if (e->end != SUBPROCESS_TIMED_OUT)
+        e->end = signal_number != 0 ? SUBPROCESS_SIGNALLED : (int)status;
     kill_group(e); /* Processes that the program left behind may hold the pipes open. */
     uv_timer_start(&e->timer, on_drained, DRAIN_MS, 0);
     close_if_over(e);
@@ -92,7 +92,7 @@ static void on_ended(uv_process_t *process, int64_t status, int signal_number)
 
 static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *ret)
 {
-    struct errand *e = handle->data;
+    struct subprocess *e = handle->data;
 
     (void)suggested;
     *ret = uv_buf_init(e->piece, sizeof e->piece);
@@ -100,7 +100,7 @@ static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *ret)
 
 static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
 {
-    struct errand *e = stream->data;
+    struct subprocess *e = stream->data;
 
     if (n >= 0) {
         e->plan.printed(stream == (uv_stream_t *)&e->pipes[ERRORS], buf->base, (size_t)n,
@@ -120,14 +120,14 @@ static void on_shut_down(uv_shutdown_t *shutdown, int status)
 
 static void on_written(uv_write_t *write, int status)
 {
-    struct errand *e = write->data;
+    struct subprocess *e = write->data;
 
     (void)status; /* A program that does not read its input fails by itself. */
     if (!e->closing)
         uv_shutdown(&e->shutdown, (uv_stream_t *)&e->pipes[INPUT], on_shut_down);
 }
 
-static int spawn(struct errand *e, uv_loop_t *loop)
+static int spawn(struct subprocess *e, uv_loop_t *loop)
 {
     uv_stdio_container_t stdio[STREAMS];
     uv_process_options_t options = {.exit_cb = on_ended,
@@ -150,13 +150,13 @@ static int spawn(struct errand *e, uv_loop_t *loop)
     return uv_spawn(loop, &e->process, &options);
 }
 
-int errand_start(uv_loop_t *loop, const struct errand_plan *plan, struct errand **ret)
+int subprocess_start(uv_loop_t *loop, const struct subprocess_plan *plan, struct subprocess **ret)
 {
-    struct errand *e = xcalloc(1, sizeof *e);
+    struct subprocess *e = xcalloc(1, sizeof *e);
 
     *ret = e;
     e->plan = *plan;
-    e->end = ERRAND_NOT_STARTED;
+    e->end = SUBPROCESS_NOT_STARTED;
     e->open_handles = STREAMS + 2;
     uv_timer_init(loop, &e->timer);
     int rc = spawn(e, loop);

@@ -14,10 +14,10 @@
 #include "base/bytes.h"
 
 /* How an errand has ended: the program's exit status, or one of these. */
-enum { ERRAND_NOT_STARTED = -1, ERRAND_SIGNALLED = -2, ERRAND_TIMED_OUT = -3 };
+enum { SUBPROCESS_NOT_STARTED = -1, SUBPROCESS_SIGNALLED = -2, SUBPROCESS_TIMED_OUT = -3 };
 
-struct errand_plan {
-    char **args;               /* The program's path first. Borrowed during errand_start(). */
+struct subprocess_plan {
+    char **args;               /* The program's path first. Borrowed during subprocess_start(). */
     char **environment;        /* Borrowed likewise. NULL: that of this process. */
     const struct bytes *input; /* Borrowed until done(). NULL: none. */
     unsigned timeout_ms;
@@ -28,11 +28,11 @@ struct errand_plan {
     void *data;
 };
 
-struct errand;
+struct subprocess;
 
 /* Start the program. Returns 0, or libuv's error if it cannot be run. *ret is set either way. */
-int errand_start(uv_loop_t *loop, const struct errand_plan *plan, struct errand **ret);
+int subprocess_start(uv_loop_t *loop, const struct subprocess_plan *plan, struct subprocess **ret);
 /* Kill the program, and read no more of it. done() follows when it has been reaped. */
-void errand_kill(struct errand *e);
+void subprocess_kill(struct subprocess *e);
 
 #endif

@@ -1,5 +1,5 @@
-/* Many connections that misbehave, to a node on this machine's loopback. tests/bench/bench-floods makes
- * a cluster and runs this program against it.
+/* Many connections that misbehave, to a node on this machine's loopback. tests/bench/bench-floods
+ * makes a cluster and runs this program against it.
  *
  *   flood --port P --kind silent|deaf|garbage|reconnect --connections N --seconds S [--key FOLDER]
  *

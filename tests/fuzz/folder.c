@@ -63,10 +63,10 @@ static void read_recovery(const char *dir)
 
 static void read_doubt(const char *dir)
 {
-    struct doubt doubt;
+    struct divergence_retry doubt;
 
-    doubt_open(&doubt, dir);
-    doubt_settle(&doubt, 1);
+    divergence_retry_open(&doubt, dir);
+    divergence_retry_settle(&doubt, 1);
 }
 
 static void read_marks(const char *dir)
@@ -122,7 +122,7 @@ static void read_snapshot(const char *dir)
 
 static void read_monitor_marks(const char *dir)
 {
-    dying_mark_holds(dir);
+    init_marker_holds(dir);
     reset_mark_is_set(dir);
 }
 

@@ -35,7 +35,7 @@ static void rewrite_and_compare(const struct raft_message *m)
     bytes_release(&twice);
 }
 
-static void take(struct assembly *assembly, const struct value *params)
+static void take(struct snapshot_receive *assembly, const struct value *params)
 {
     const struct wire_sender *from = &senders[value_is_true(params, "other")];
     struct raft_message m;
@@ -45,7 +45,7 @@ static void take(struct assembly *assembly, const struct value *params)
         rewrite_and_compare(&m);
         wire_release(&m);
     }
-    if (assembly_add(assembly, from, params, &m) == ASSEMBLY_WHOLE) {
+    if (snapshot_receive_add(assembly, from, params, &m) == SNAPSHOT_RECEIVE_WHOLE) {
         assert(m.server_id == from->id && m.install_snapshot.data.len == assembly->filled);
         wire_release(&m);
     }
@@ -53,7 +53,7 @@ static void take(struct assembly *assembly, const struct value *params)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    struct assembly assembly = {.wants = wants_small};
+    struct snapshot_receive assembly = {.wants = wants_small};
     struct msgpack_scan scan = {0};
 
     while (size > 0 && msgpack_scan(&scan, data, size, size) == MSGPACK_SCAN_DONE) {
@@ -66,6 +66,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         size -= scan.position;
         scan = (struct msgpack_scan){0};
     }
-    assembly_forget(&assembly, assembly.from);
+    snapshot_receive_forget(&assembly, assembly.from);
     return 0;
 }

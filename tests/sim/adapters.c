@@ -1,5 +1,6 @@
-/* The network adapters of a machine (node/inventory/adapters.h): eth0 carries the cluster, and eth1 is there,
- * without a link, or gone. Without the feature `linked`, nodes say nothing of their interfaces. */
+/* The network adapters of a machine (node/inventory/adapters.h): eth0 carries the cluster, and eth1
+ * is there, without a link, or gone. Without the feature `linked`, nodes say nothing of their
+ * interfaces. */
 #include "node/inventory/adapters.h"
 
 #include <stdlib.h>

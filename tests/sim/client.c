@@ -1,6 +1,7 @@
 /* Clients: one call at a time each, repeated with the same number, through
- * whatever node, until it is answered or no copy of it can be applied any more, as net/client/exactly_once.c
- * does it: a node says until when they may be, before the first one is sent.
+ * whatever node, until it is answered or no copy of it can be applied any more, as
+ * net/client/exactly_once.c does it: a node says until when they may be, before the first one is
+ * sent.
  *
  * With profile.undated half of the clients leave that to the nodes, and repeat a call for
  * CALL_MS_MAX after its first copy.

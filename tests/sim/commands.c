@@ -1,5 +1,6 @@
 /* `sim --commands FILE`: what the log of a history holds, for who applies it again
- * (tests/system/upgrade/apply.c). A stamp of 8 bytes, a length of 4, the command as nodes write it. */
+ * (tests/system/upgrade/apply.c). A stamp of 8 bytes, a length of 4, the command as nodes write it.
+ */
 #include <stdio.h>
 #include <stdlib.h>
 

@@ -142,7 +142,8 @@ bool member_votes_with_others(const struct machine *m)
     return others > 0;
 }
 
-/* All are there, and as many as can be are voters, an odd number: node/membership/voters.h sees to it. */
+/* All are there, and as many as can be are voters, an odd number: node/membership/voters.h sees to
+ * it. */
 static bool is_balanced(const struct raft *r)
 {
     for (unsigned i = 0; i < r->configuration.n; i++)

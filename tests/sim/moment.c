@@ -12,8 +12,8 @@
  *
  * After silent-leaders there are no other faults for a while, so that an election can be judged.
  * After rewind-leader there are none until that node is a member again, or refused:
- * docs/how-to/troubleshooting.md says that an image is found only if one of those who know better is
- * there. */
+ * docs/how-to/troubleshooting.md says that an image is found only if one of those who know better
+ * is there. */
 #include <string.h>
 
 #include "consensus/consensus_private.h"

@@ -113,8 +113,8 @@ void __wrap_relay_serve_propose(struct relay *relay, struct rpc_request *request
                                 const struct value *params);
 void __real_pulse_on_renewal(struct pulse *p, const struct value *params);
 void __wrap_pulse_on_renewal(struct pulse *p, const struct value *params);
-void __real_marks_on_reached(struct marks *m, uint32_t id, const struct value *params);
-void __wrap_marks_on_reached(struct marks *m, uint32_t id, const struct value *params);
+void __real_rollback_on_reached(struct rollback *m, uint32_t id, const struct value *params);
+void __wrap_rollback_on_reached(struct rollback *m, uint32_t id, const struct value *params);
 
 void __wrap_relay_serve_propose(struct relay *relay, struct rpc_request *request,
                                 const struct value *params)
@@ -129,8 +129,8 @@ void __wrap_pulse_on_renewal(struct pulse *p, const struct value *params)
     __real_pulse_on_renewal(p, params);
 }
 
-void __wrap_marks_on_reached(struct marks *m, uint32_t id, const struct value *params)
+void __wrap_rollback_on_reached(struct rollback *m, uint32_t id, const struct value *params)
 {
     judge("peer.reached", true);
-    __real_marks_on_reached(m, id, params);
+    __real_rollback_on_reached(m, id, params);
 }

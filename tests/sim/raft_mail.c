@@ -129,8 +129,8 @@ static void outlived(void *arg)
         c->outlived(((const struct end *)arg)->why, c->data);
 }
 
-/* Here they come without a connection: what consensus/transport/transport.c would have refused when that
- * was to be made. The older of the two is told. */
+/* Here they come without a connection: what consensus/transport/transport.c would have refused when
+ * that was to be made. The older of the two is told. */
 static bool letter_is_refused(const struct letter *l)
 {
     const struct transport_config *c = sim.current->connects;

@@ -76,24 +76,24 @@ void rpc_detach(struct rpc_conn *c, void (*done)(uv_stream_t *stream, void *data
     abort();
 }
 
-struct lent_socket lent_socket_of(uv_stream_t *stream)
+struct wire1_socket wire1_socket_of(uv_stream_t *stream)
 {
     (void)stream;
     abort();
 }
 
-bool lent_socket_is_open(const struct lent_socket *s)
+bool wire1_socket_is_open(const struct wire1_socket *s)
 {
     (void)s;
     return false;
 }
 
-void lent_socket_end(struct lent_socket *s)
+void wire1_socket_end(struct wire1_socket *s)
 {
     (void)s;
 }
 
-void lent_socket_discard(uv_stream_t *stream)
+void wire1_socket_discard(uv_stream_t *stream)
 {
     (void)stream;
     abort();

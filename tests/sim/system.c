@@ -317,13 +317,14 @@ uint32_t peer_ids_claimable(const struct config_peer *p)
 }
 
 /* States are small, and time passes only where the simulation says so. */
-struct forked *forked_prepare(size_t size_max)
+struct fork_snapshot *fork_snapshot_prepare(size_t size_max)
 {
     (void)size_max;
     return NULL;
 }
 
-bool forked_begin(struct forked *f, void (*write)(struct bytes *out, void *data), void *data)
+bool fork_snapshot_begin(struct fork_snapshot *f, void (*write)(struct bytes *out, void *data),
+                         void *data)
 {
     (void)f;
     (void)write;
@@ -331,7 +332,7 @@ bool forked_begin(struct forked *f, void (*write)(struct bytes *out, void *data)
     return false;
 }
 
-bool forked_wait(struct forked *f, const uint8_t **ret, size_t *ret_len)
+bool fork_snapshot_wait(struct fork_snapshot *f, const uint8_t **ret, size_t *ret_len)
 {
     (void)f;
     (void)ret;
@@ -339,12 +340,12 @@ bool forked_wait(struct forked *f, const uint8_t **ret, size_t *ret_len)
     return false;
 }
 
-void forked_cancel(struct forked *f)
+void fork_snapshot_cancel(struct fork_snapshot *f)
 {
     (void)f;
 }
 
-void forked_free(struct forked *f)
+void fork_snapshot_free(struct fork_snapshot *f)
 {
     (void)f;
 }
@@ -353,64 +354,64 @@ void forked_free(struct forked *f)
 void aio_leave_loop(void) {}
 
 /* Nor does it run out of anything. */
-void aio_room_open(struct aio_room *r, uv_loop_t *loop)
+void aio_limit_open(struct aio_limit *r, uv_loop_t *loop)
 {
     (void)loop;
-    *r = (struct aio_room){0};
+    *r = (struct aio_limit){0};
 }
 
-void aio_room_close(struct aio_room *r)
+void aio_limit_close(struct aio_limit *r)
 {
     (void)r;
 }
 
-const char *aio_room_warning(const struct aio_room *r)
+const char *aio_limit_warning(const struct aio_limit *r)
 {
     (void)r;
     return NULL;
 }
 
-void loop_gap_open(struct loop_gap *g, uv_loop_t *loop)
+void loop_latency_open(struct loop_latency *g, uv_loop_t *loop)
 {
     (void)loop;
-    *g = (struct loop_gap){0};
+    *g = (struct loop_latency){0};
 }
 
-void loop_gap_close(struct loop_gap *g)
+void loop_latency_close(struct loop_latency *g)
 {
     (void)g;
 }
 
-void loop_gap_note(struct loop_gap *g, const char *work)
+void loop_latency_note(struct loop_latency *g, const char *work)
 {
     g->work = work;
 }
 
-struct gap loop_gap_longest(const struct loop_gap *g)
+struct gap loop_latency_longest(const struct loop_latency *g)
 {
     return g->longest;
 }
 
-struct gap loop_gap_recent(const struct loop_gap *g)
+struct gap loop_latency_recent(const struct loop_latency *g)
 {
     return g->longest;
 }
 
 /* Memory is never wrong here: a copy that is outvoted is a fault of the product, and gets no
  * second start. */
-void doubt_open(struct doubt *d, const char *dir)
+void divergence_retry_open(struct divergence_retry *d, const char *dir)
 {
-    *d = (struct doubt){.dir = dir};
+    *d = (struct divergence_retry){.dir = dir};
 }
 
-bool doubt_raise(struct doubt *d, uint64_t position)
+bool divergence_retry_raise(struct divergence_retry *d, uint64_t position)
 {
     (void)d;
     (void)position;
     return false;
 }
 
-void doubt_settle(struct doubt *d, uint64_t position)
+void divergence_retry_settle(struct divergence_retry *d, uint64_t position)
 {
     (void)d;
     (void)position;
@@ -453,7 +454,7 @@ void notify_state(const char *text)
     (void)text;
 }
 
-uint32_t own_name_look(struct config *c, char **ret_why)
+uint32_t advertise_address_look(struct config *c, char **ret_why)
 {
     (void)c;
     (void)ret_why;
@@ -486,7 +487,7 @@ bool guardians_use_pid_namespace(struct guardians *gs, const char *dir, char *wh
     return true;
 }
 
-bool dying_mark_holds(const char *dir)
+bool init_marker_holds(const char *dir)
 {
     (void)dir;
     return false;

@@ -1,5 +1,5 @@
-/* Pretended TLS: net/tls/tls.h without cryptography. A key is its id, a connection carries the ids of
- * both ends, and a signature names its signer. Nobody in the simulation forges anything. */
+/* Pretended TLS: net/tls/tls.h without cryptography. A key is its id, a connection carries the ids
+ * of both ends, and a signature names its signer. Nobody in the simulation forges anything. */
 #include <stdlib.h>
 #include <string.h>
 

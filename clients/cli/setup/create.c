@@ -100,7 +100,7 @@ static void listen_for_others(struct join *j, const struct address *given, const
 {
     char text[300];
 
-    if (c->count == 0 || !facing_is_own_name(given, LOOK_UP_MS))
+    if (c->count == 0 || !source_address_is_own_name(given, LOOK_UP_MS))
         return;
     struct address own = c->all[0].address;
     own.port = given->port;

@@ -1,6 +1,6 @@
-/* The command as a guest (net/client/enroll.h): `holdfast login`, and `holdfast node join` in a secured
- * cluster. Functions that return an int return CLI_DONE, or the exit status after reporting why. No
- * report quotes a token. */
+/* The command as a guest (net/client/enroll.h): `holdfast login`, and `holdfast node join` in a
+ * secured cluster. Functions that return an int return CLI_DONE, or the exit status after reporting
+ * why. No report quotes a token. */
 #ifndef HOLDFAST_CLIENTS_CLI_SETUP_ENROLL_H
 #define HOLDFAST_CLIENTS_CLI_SETUP_ENROLL_H
 

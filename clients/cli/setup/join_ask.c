@@ -40,7 +40,7 @@ static int find_address(struct join *j)
     struct address own;
     char text[300];
 
-    if (!facing_find(member, CONNECT_MS, &own) || strcmp(own.host, member->host) == 0 ||
+    if (!source_address_find(member, CONNECT_MS, &own) || strcmp(own.host, member->host) == 0 ||
         (address_is_loopback(member) && strncmp(own.host, "127.", 4) == 0)) {
         cli_report(j->cli, j->about, ERROR_INVALID_PARAMETER,
                    "cannot find out at which address the other nodes reach it",

@@ -1,5 +1,6 @@
 /* `holdfast node join` in a secured cluster. This machine has no rights there, so it asks as a
- * guest (clients/cli/setup/enroll.h): with a token, or with the secret or the certificate that its file names. */
+ * guest (clients/cli/setup/enroll.h): with a token, or with the secret or the certificate that its
+ * file names. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>

@@ -128,8 +128,8 @@ static void add_seeds(struct join *j, const char *list)
     }
 }
 
-/* Add the members that the daemon last knew, from DATA/peers (node/host/peers_file.h). The configuration
- * names only those that were there when this node joined. */
+/* Add the members that the daemon last knew, from DATA/peers (node/host/peers_file.h). The
+ * configuration names only those that were there when this node joined. */
 static void add_known_members(struct join *j)
 {
     FILE *f = fopen(arena_printf(&j->cli->arena, "%s/peers", j->data), "re");

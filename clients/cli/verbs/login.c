@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "base/error.h"
-#include "clients/cli/setup/enroll.h"
 #include "clients/cli/output/output.h"
+#include "clients/cli/setup/enroll.h"
 #include "net/client/login_file.h"
 
 /* Refuse before the token is used up if the login could not be kept. The folder may not exist yet,

@@ -1,4 +1,5 @@
-/* Networks and the nodes' interfaces in them (docs/reference/networks.md). Included by ClusAPI.h. */
+/* Networks and the nodes' interfaces in them (docs/reference/networks.md). Included by ClusAPI.h.
+ */
 #ifndef HOLDFAST_CLUSAPI_NETWORK_H
 #define HOLDFAST_CLUSAPI_NETWORK_H
 

@@ -1,6 +1,6 @@
-/* The cluster's registry as it is stored (docs/api/registry.md), without the objects' properties that
- * view.h adds. Paths and names are UTF-8. Data is as a program has it: texts are made of WCHARs.
- * Results live in the caller's arena. Any thread. */
+/* The cluster's registry as it is stored (docs/api/registry.md), without the objects' properties
+ * that view.h adds. Paths and names are UTF-8. Data is as a program has it: texts are made of
+ * WCHARs. Results live in the caller's arena. Any thread. */
 #ifndef HOLDFAST_CLIENTS_CLUSAPI_REGISTRY_STORE_H
 #define HOLDFAST_CLIENTS_CLUSAPI_REGISTRY_STORE_H
 

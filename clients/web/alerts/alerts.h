@@ -1,5 +1,5 @@
-/* Alerts out (docs/reference/alerts.md): tells programs what begins and ends to need care. A thread of its
- * own does all of it, so a program that hangs holds up neither a visitor nor the daemon.
+/* Alerts out (docs/reference/alerts.md): tells programs what begins and ends to need care. A thread
+ * of its own does all of it, so a program that hangs holds up neither a visitor nor the daemon.
  *
  *     cluster.attention --+--> schedule.h --> message.h --> notifiers.h
  *     sent.h -----------+                       +--> sent.h */

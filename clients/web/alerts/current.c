@@ -97,14 +97,14 @@ static void note_drain(const struct web *web, struct look_memory *m, const struc
 static void add_daemon_gone(const struct web_config *config, const char *why, struct arena *a,
                             struct look *l)
 {
-    enum stop_mark mark = stop_mark_get(config->socket);
-    bool was_stopped = mark != STOP_MARK_NONE;
+    enum stop_marker mark = stop_marker_get(config->socket);
+    bool was_stopped = mark != STOP_MARKER_NONE;
     const char *title = arena_printf(a, "the daemon of %s %s", config->node,
                                      was_stopped ? "was stopped" : "does not answer");
     const struct value item = message_own_item(a, &l->teller, DAEMON_GONE,
                                                was_stopped ? "warning" : "critical", title, why);
 
-    if (mark != STOP_MARK_PAUSED && is_severe_enough(&item, config->alert_severity))
+    if (mark != STOP_MARKER_PAUSED && is_severe_enough(&item, config->alert_severity))
         tree_append(a, &l->items, item);
 }
 

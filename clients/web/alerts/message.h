@@ -1,5 +1,5 @@
-/* The messages that the programs get: docs/reference/alerts.md has their fields. Pure; results are in the
- * arena, and borrow from the arguments. */
+/* The messages that the programs get: docs/reference/alerts.md has their fields. Pure; results are
+ * in the arena, and borrow from the arguments. */
 #ifndef HOLDFAST_CLIENTS_WEB_ALERTS_MESSAGE_H
 #define HOLDFAST_CLIENTS_WEB_ALERTS_MESSAGE_H
 

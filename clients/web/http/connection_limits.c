@@ -18,45 +18,45 @@ struct peer {
     struct peer *prev, *next;
     char address[INET6_ADDRSTRLEN];
     unsigned count;
-    unsigned in_state[SEAT_STREAMING + 1];
+    unsigned in_state[CONNECTION_SLOT_STREAMING + 1];
 };
 
-struct seat {
-    struct seat *prev, *next;
-    struct seats *seats;
+struct connection_slot {
+    struct connection_slot *prev, *next;
+    struct connection_slots *seats;
     struct peer *peer;
     int fd;
-    enum seat_state state;
+    enum connection_slot_state state;
     uint64_t since_ms;
     size_t held_bytes;
     bool ended; /* The seat no longer counts, and its thread is about to leave it. */
 };
 
-struct seats {
+struct connection_slots {
     pthread_mutex_t lock;
-    struct seat *list;
+    struct connection_slot *list;
     struct peer *peers;
     unsigned count;
-    unsigned in_state[SEAT_STREAMING + 1];
+    unsigned in_state[CONNECTION_SLOT_STREAMING + 1];
     size_t held_bytes;
 };
 
-struct seats *seats_new(void)
+struct connection_slots *connection_slots_new(void)
 {
-    struct seats *s = xcalloc(1, sizeof *s);
+    struct connection_slots *s = xcalloc(1, sizeof *s);
 
     pthread_mutex_init(&s->lock, NULL);
     return s;
 }
 
-void seats_free(struct seats *s)
+void connection_slots_free(struct connection_slots *s)
 {
     assert(s->list == NULL);
     pthread_mutex_destroy(&s->lock);
     free(s);
 }
 
-static void count_in(struct seat *seat)
+static void count_in(struct connection_slot *seat)
 {
     seat->seats->count++;
     seat->seats->in_state[seat->state]++;
@@ -64,7 +64,7 @@ static void count_in(struct seat *seat)
     seat->seats->held_bytes += seat->held_bytes;
 }
 
-static void count_out(struct seat *seat)
+static void count_out(struct connection_slot *seat)
 {
     seat->seats->count--;
     seat->seats->in_state[seat->state]--;
@@ -72,31 +72,32 @@ static void count_out(struct seat *seat)
     seat->seats->held_bytes -= seat->held_bytes;
 }
 
-static void seat_end(struct seat *seat)
+static void seat_end(struct connection_slot *seat)
 {
     count_out(seat);
     seat->ended = true;
     shutdown(seat->fd, SHUT_RDWR);
 }
 
-static bool waits_for_caller(const struct seat *seat)
+static bool waits_for_caller(const struct connection_slot *seat)
 {
-    return !seat->ended && (seat->state == SEAT_READING || seat->state == SEAT_SENDING);
+    return !seat->ended &&
+           (seat->state == CONNECTION_SLOT_READING || seat->state == CONNECTION_SLOT_SENDING);
 }
 
 static unsigned waiting_of(const struct peer *peer)
 {
-    return peer->in_state[SEAT_READING] + peer->in_state[SEAT_SENDING];
+    return peer->in_state[CONNECTION_SLOT_READING] + peer->in_state[CONNECTION_SLOT_SENDING];
 }
 
 /* End the seat that has waited longest, of the address with the most seats that wait. With
  * `holding`, choose among the seats that hold memory. Returns false if there is none but `spared`.
  */
-static bool end_one(struct seats *s, const struct seat *spared, bool holding)
+static bool end_one(struct connection_slots *s, const struct connection_slot *spared, bool holding)
 {
-    struct seat *worst = NULL;
+    struct connection_slot *worst = NULL;
 
-    for (struct seat *seat = s->list; seat != NULL; seat = seat->next) {
+    for (struct connection_slot *seat = s->list; seat != NULL; seat = seat->next) {
         if (seat == spared || !waits_for_caller(seat) || (holding && seat->held_bytes == 0))
             continue;
         if (worst == NULL || waiting_of(seat->peer) > waiting_of(worst->peer) ||
@@ -108,29 +109,30 @@ static bool end_one(struct seats *s, const struct seat *spared, bool holding)
     return worst != NULL;
 }
 
-void seats_sweep(struct seats *s)
+void connection_slots_sweep(struct connection_slots *s)
 {
     pthread_mutex_lock(&s->lock);
     uint64_t now_ms = clock_boot_ms();
-    for (struct seat *seat = s->list; seat != NULL; seat = seat->next)
+    for (struct connection_slot *seat = s->list; seat != NULL; seat = seat->next)
         if (waits_for_caller(seat) &&
-            now_ms - seat->since_ms > (seat->state == SEAT_READING ? READING_MS : SENDING_MS))
+            now_ms - seat->since_ms >
+                (seat->state == CONNECTION_SLOT_READING ? READING_MS : SENDING_MS))
             seat_end(seat);
     pthread_mutex_unlock(&s->lock);
 }
 
-bool seats_close(struct seats *s)
+bool connection_slots_close(struct connection_slots *s)
 {
     pthread_mutex_lock(&s->lock);
-    for (struct seat *seat = s->list; seat != NULL; seat = seat->next)
-        if (!seat->ended && seat->state == SEAT_READING)
+    for (struct connection_slot *seat = s->list; seat != NULL; seat = seat->next)
+        if (!seat->ended && seat->state == CONNECTION_SLOT_READING)
             seat_end(seat);
     bool closed = s->count == 0;
     pthread_mutex_unlock(&s->lock);
     return closed;
 }
 
-static struct peer *peer_of(struct seats *s, const char *address)
+static struct peer *peer_of(struct connection_slots *s, const char *address)
 {
     struct peer *peer = s->peers;
 
@@ -144,16 +146,16 @@ static struct peer *peer_of(struct seats *s, const char *address)
     return peer;
 }
 
-struct seat *seat_take(struct seats *s, int fd, const char *peer)
+struct connection_slot *connection_slot_take(struct connection_slots *s, int fd, const char *peer)
 {
-    _Static_assert(WORKING_MAX + WAITERS_MAX + STREAMS_MAX < SEATS_MAX,
+    _Static_assert(WORKING_MAX + WAITERS_MAX + STREAMS_MAX < CONNECTION_SLOTS_MAX,
                    "some seat always waits for its caller");
-    struct seat *seat = xcalloc(1, sizeof *seat);
+    struct connection_slot *seat = xcalloc(1, sizeof *seat);
 
     pthread_mutex_lock(&s->lock);
-    if (s->count >= SEATS_MAX)
+    if (s->count >= CONNECTION_SLOTS_MAX)
         end_one(s, NULL, false);
-    *seat = (struct seat){.seats = s, .peer = peer_of(s, peer), .fd = fd};
+    *seat = (struct connection_slot){.seats = s, .peer = peer_of(s, peer), .fd = fd};
     seat->since_ms = clock_boot_ms();
     seat->peer->count++;
     DL_APPEND(s->list, seat);
@@ -162,7 +164,7 @@ struct seat *seat_take(struct seats *s, int fd, const char *peer)
     return seat;
 }
 
-static void peer_drop(struct seats *s, struct peer *peer)
+static void peer_drop(struct connection_slots *s, struct peer *peer)
 {
     if (--peer->count > 0)
         return;
@@ -170,9 +172,9 @@ static void peer_drop(struct seats *s, struct peer *peer)
     free(peer);
 }
 
-void seat_leave(struct seat *seat)
+void connection_slot_leave(struct connection_slot *seat)
 {
-    struct seats *s = seat->seats;
+    struct connection_slots *s = seat->seats;
 
     pthread_mutex_lock(&s->lock);
     if (!seat->ended)
@@ -183,30 +185,31 @@ void seat_leave(struct seat *seat)
     free(seat);
 }
 
-const char *seat_peer(const struct seat *seat)
+const char *connection_slot_peer(const struct connection_slot *seat)
 {
     return seat->peer->address;
 }
 
-/* A seat that works cannot be ended to make room, and may wait long for its turn (clients/web/http/memory_limit.h). */
-static bool has_room_for_body(const struct seat *seat)
+/* A seat that works cannot be ended to make room, and may wait long for its turn
+ * (clients/web/http/memory_limit.h). */
+static bool has_room_for_body(const struct connection_slot *seat)
 {
     return seat->held_bytes <= SMALL_BODY_BYTES || seat->seats->held_bytes <= HELD_BYTES_MAX;
 }
 
-static bool has_room(const struct seat *seat, enum seat_state state)
+static bool has_room(const struct connection_slot *seat, enum connection_slot_state state)
 {
     unsigned all = seat->seats->in_state[state], own = seat->peer->in_state[state];
 
-    if (state == SEAT_WORKING)
+    if (state == CONNECTION_SLOT_WORKING)
         return all < WORKING_MAX && own < WORKING_PER_PEER_MAX && has_room_for_body(seat);
-    if (state == SEAT_AWAITING)
+    if (state == CONNECTION_SLOT_AWAITING)
         return seat->state == state || (all < WAITERS_MAX && own < WAITERS_PER_PEER_MAX &&
                                         seat->held_bytes <= SMALL_BODY_BYTES);
-    return state != SEAT_STREAMING || (all < STREAMS_MAX && own < STREAMS_PER_PEER_MAX);
+    return state != CONNECTION_SLOT_STREAMING || (all < STREAMS_MAX && own < STREAMS_PER_PEER_MAX);
 }
 
-bool seat_enter(struct seat *seat, enum seat_state state)
+bool connection_slot_enter(struct connection_slot *seat, enum connection_slot_state state)
 {
     pthread_mutex_lock(&seat->seats->lock);
     bool enters = !seat->ended && has_room(seat, state);
@@ -220,9 +223,9 @@ bool seat_enter(struct seat *seat, enum seat_state state)
     return enters;
 }
 
-void seat_hold(struct seat *seat, size_t bytes)
+void connection_slot_hold(struct connection_slot *seat, size_t bytes)
 {
-    struct seats *s = seat->seats;
+    struct connection_slots *s = seat->seats;
 
     pthread_mutex_lock(&s->lock);
     if (!seat->ended) {
@@ -235,7 +238,7 @@ void seat_hold(struct seat *seat, size_t bytes)
     pthread_mutex_unlock(&s->lock);
 }
 
-bool seat_is_gone(const struct seat *seat)
+bool connection_slot_is_gone(const struct connection_slot *seat)
 {
     struct pollfd p = {.fd = seat->fd, .events = POLLRDHUP};
 

@@ -10,7 +10,7 @@
 #include <stddef.h>
 
 enum {
-    SEATS_MAX = 256,
+    CONNECTION_SLOTS_MAX = 256,
     WORKING_MAX = 64,
     WORKING_PER_PEER_MAX = 48,
     WAITERS_MAX = 48,
@@ -23,36 +23,38 @@ enum {
     SENDING_MS = 30000,
 };
 
-enum seat_state {
-    SEAT_READING,   /* Waits for a request's headers, or for its body; for READING_MS each. */
-    SEAT_WORKING,   /* The visitor is judged, or a handler runs. */
-    SEAT_AWAITING,  /* A handler waits for the cluster, for as long as the caller has asked. */
-    SEAT_SENDING,   /* Waits for the caller to take an answer; for SENDING_MS in all. */
-    SEAT_STREAMING, /* Sends events as they come. */
+enum connection_slot_state {
+    CONNECTION_SLOT_READING, /* Waits for a request's headers, or for its body; for READING_MS each.
+                              */
+    CONNECTION_SLOT_WORKING, /* The visitor is judged, or a handler runs. */
+    CONNECTION_SLOT_AWAITING,  /* A handler waits for the cluster, for as long as the caller has
+                                  asked. */
+    CONNECTION_SLOT_SENDING,   /* Waits for the caller to take an answer; for SENDING_MS in all. */
+    CONNECTION_SLOT_STREAMING, /* Sends events as they come. */
 };
 
-struct seats;
-struct seat;
+struct connection_slots;
+struct connection_slot;
 
-struct seats *seats_new(void);
-void seats_free(struct seats *s); /* No seat may be left. */
+struct connection_slots *connection_slots_new(void);
+void connection_slots_free(struct connection_slots *s); /* No seat may be left. */
 /* End the connections whose time is over. Call this a few times a second. */
-void seats_sweep(struct seats *s);
+void connection_slots_sweep(struct connection_slots *s);
 /* End the connections that wait for a request. Returns true once all connections are ended. */
-bool seats_close(struct seats *s);
+bool connection_slots_close(struct connection_slots *s);
 
-/* Seat the connection `fd` of the IP address `peer`, in SEAT_READING. Call seat_leave() before `fd`
- * is closed. */
-struct seat *seat_take(struct seats *s, int fd, const char *peer);
-void seat_leave(struct seat *seat);
-const char *seat_peer(const struct seat *seat);
+/* Seat the connection `fd` of the IP address `peer`, in CONNECTION_SLOT_READING. Call
+ * connection_slot_leave() before `fd` is closed. */
+struct connection_slot *connection_slot_take(struct connection_slots *s, int fd, const char *peer);
+void connection_slot_leave(struct connection_slot *seat);
+const char *connection_slot_peer(const struct connection_slot *seat);
 /* Go on to `state`. Returns false, and changes nothing, if too many seats are in that state, or
  * the seats that work hold too much. */
-bool seat_enter(struct seat *seat, enum seat_state state);
+bool connection_slot_enter(struct connection_slot *seat, enum connection_slot_state state);
 /* Note that the connection now holds `bytes` of a body or an answer. If all together hold too much,
  * others that wait for their callers are ended. */
-void seat_hold(struct seat *seat, size_t bytes);
+void connection_slot_hold(struct connection_slot *seat, size_t bytes);
 /* True if the connection was ended here, or the caller has closed it. */
-bool seat_is_gone(const struct seat *seat);
+bool connection_slot_is_gone(const struct connection_slot *seat);
 
 #endif

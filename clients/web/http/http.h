@@ -1,12 +1,14 @@
 /* One HTTP request and its answer, as a handler sees them.
  *
- * A handler is `void handle(struct exchange *x)`, named in clients/web/routes.c. Each connection has a
- * thread of its own (512 KiB of stack), so a handler may block. It must answer exactly once, with
- * one of the http_answer functions, http_problem(), http_refusal() or http_stream(); the answer is
- * sent when the handler has returned. Every text that these functions return lives in `x->arena`.
+ * A handler is `void handle(struct exchange *x)`, named in clients/web/routes.c. Each connection
+ * has a thread of its own (512 KiB of stack), so a handler may block. It must answer exactly once,
+ * with one of the http_answer functions, http_problem(), http_refusal() or http_stream(); the
+ * answer is sent when the handler has returned. Every text that these functions return lives in
+ * `x->arena`.
  *
- * Unless it is a health check, the request has passed clients/web/http/origin_check.h: its Host is this server, and if
- * its method is not GET, it comes from the same origin and its body is declared as JSON or TOML. */
+ * Unless it is a health check, the request has passed clients/web/http/origin_check.h: its Host is
+ * this server, and if its method is not GET, it comes from the same origin and its body is declared
+ * as JSON or TOML. */
 #ifndef HOLDFAST_CLIENTS_WEB_HTTP_HTTP_H
 #define HOLDFAST_CLIENTS_WEB_HTTP_HTTP_H
 

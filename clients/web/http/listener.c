@@ -20,7 +20,7 @@ enum {
 
 enum { WAKE, LISTEN_TLS, LISTEN_PLAIN, FIRST_SILENT, POLLED_MAX = FIRST_SILENT + SILENT_MAX };
 
-struct door {
+struct http_listener {
     struct pollfd polled[POLLED_MAX]; /* The silent connections are in the order of their coming. */
     uint64_t since_ms[POLLED_MAX];
     unsigned count;
@@ -65,9 +65,9 @@ static int listen_on(const struct address *address, const char *scheme)
     return fd;
 }
 
-struct door *door_new(const struct web_config *config)
+struct http_listener *http_listener_new(const struct web_config *config)
 {
-    struct door *d = xcalloc(1, sizeof *d);
+    struct http_listener *d = xcalloc(1, sizeof *d);
     bool has_plain = config->plain.port != 0;
 
     d->count = FIRST_SILENT;
@@ -78,11 +78,11 @@ struct door *door_new(const struct web_config *config)
         d->polled[LISTEN_PLAIN].fd = listen_on(&config->plain, "http");
     if (d->polled[LISTEN_TLS].fd >= 0 && (!has_plain || d->polled[LISTEN_PLAIN].fd >= 0))
         return d;
-    door_free(d);
+    http_listener_free(d);
     return NULL;
 }
 
-void door_free(struct door *d)
+void http_listener_free(struct http_listener *d)
 {
     for (unsigned i = LISTEN_TLS; i < d->count; i++)
         if (d->polled[i].fd >= 0)
@@ -92,7 +92,7 @@ void door_free(struct door *d)
 
 /* Hand over the silent connections that have spoken. Close those whose time is over, and the oldest
  * ones, as far as the next turn needs their places. */
-static void pass_on(struct door *d, struct http_server *server)
+static void pass_on(struct http_listener *d, struct http_server *server)
 {
     uint64_t now_ms = clock_boot_ms();
     unsigned kept = FIRST_SILENT;
@@ -129,7 +129,8 @@ static int accept_from(const struct pollfd *listener)
     return fd;
 }
 
-void door_serve(struct door *d, struct http_server *server, int wake_fd, int timeout_ms)
+void http_listener_serve(struct http_listener *d, struct http_server *server, int wake_fd,
+                         int timeout_ms)
 {
     int fd;
 

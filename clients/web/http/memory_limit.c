@@ -19,38 +19,38 @@ static const struct size {
 } sizes[] = {{32 << 10, 3}, {1536 << 10, 1}};
 enum { SIZE_COUNT = sizeof sizes / sizeof sizes[0] };
 
-struct turns {
+struct memory_slots {
     sem_t free[SIZE_COUNT];
 };
 
 /* The claim is the thread's, since it is made deep below a handler that does not pass it on. */
 static _Thread_local struct claim {
-    struct turns *turns;
+    struct memory_slots *turns;
     unsigned held; /* Of how many sizes. */
 } claim;
 
-struct turns *turns_new(void)
+struct memory_slots *memory_slots_new(void)
 {
-    struct turns *t = xmalloc(sizeof *t);
+    struct memory_slots *t = xmalloc(sizeof *t);
 
     for (unsigned i = 0; i < SIZE_COUNT; i++)
         sem_init(&t->free[i], 0, sizes[i].turns);
     return t;
 }
 
-void turns_free(struct turns *t)
+void memory_slots_free(struct memory_slots *t)
 {
     for (unsigned i = 0; i < SIZE_COUNT; i++)
         sem_destroy(&t->free[i]);
     free(t);
 }
 
-void turn_begin(struct turns *t)
+void memory_slot_begin(struct memory_slots *t)
 {
     claim = (struct claim){.turns = t};
 }
 
-void turn_yield(void)
+void memory_slot_yield(void)
 {
     if (claim.held == SIZE_COUNT)
         malloc_trim(0);
@@ -58,13 +58,13 @@ void turn_yield(void)
         sem_post(&claim.turns->free[--claim.held]);
 }
 
-void turn_end(void)
+void memory_slot_end(void)
 {
-    turn_yield();
+    memory_slot_yield();
     claim.turns = NULL;
 }
 
-uint32_t turn_claim(size_t bytes, const char **ret_message)
+uint32_t memory_slot_claim(size_t bytes, const char **ret_message)
 {
     if (claim.turns == NULL)
         return 0;
@@ -84,9 +84,9 @@ uint32_t turn_claim(size_t bytes, const char **ret_message)
     return 0;
 }
 
-uint32_t turn_claim_memory(size_t bytes, const char **ret_message)
+uint32_t memory_slot_claim_memory(size_t bytes, const char **ret_message)
 {
-    uint32_t code = turn_claim(bytes / MEMORY_PER_INPUT, ret_message);
+    uint32_t code = memory_slot_claim(bytes / MEMORY_PER_INPUT, ret_message);
 
     if (code == ERROR_MORE_DATA)
         *ret_message =

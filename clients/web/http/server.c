@@ -37,9 +37,9 @@ struct speaker {
 
 struct http_server {
     const struct web *web;
-    struct seats *seats;
+    struct connection_slots *seats;
     struct certificate *certificate;
-    struct turns *turns;
+    struct memory_slots *turns;
     struct speaker speakers[HTTP_KIND_COUNT];
 };
 
@@ -59,19 +59,20 @@ static void on_connection(void *user, struct MHD_Connection *c, void **context,
     char peer[INET6_ADDRSTRLEN] = "";
 
     if (code == MHD_CONNECTION_NOTIFY_CLOSED) {
-        seat_leave(*context);
+        connection_slot_leave(*context);
         return;
     }
     getnameinfo(info(c, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr,
                 sizeof(struct sockaddr_storage), peer, sizeof peer, NULL, 0, NI_NUMERICHOST);
     /* A socket for both families reports an IPv4 caller as ::ffff:10.0.0.1. */
-    *context = seat_take(s->seats, info(c, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd,
-                         peer + (strncmp(peer, "::ffff:", 7) == 0 ? 7 : 0));
+    *context =
+        connection_slot_take(s->seats, info(c, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd,
+                             peer + (strncmp(peer, "::ffff:", 7) == 0 ? 7 : 0));
     if (speaker->kind != HTTP_TLS)
         return;
     gnutls_session_t session = info(c, MHD_CONNECTION_INFO_GNUTLS_SESSION)->tls_session;
     certificate_show(s->certificate, session);
-    intake_limit(session);
+    tls_input_limit_limit(session);
     if (s->web->config->client_certificates)
         gnutls_certificate_server_set_request(session, GNUTLS_CERT_REQUEST);
 }
@@ -115,7 +116,7 @@ static struct request *request_new(const struct speaker *speaker, struct MHD_Con
         .method = strcmp(method, "HEAD") == 0 ? "GET" : method,
         .path = path,
         .body = "",
-        .peer = seat_peer(r->seat),
+        .peer = connection_slot_peer(r->seat),
         .peer_port = port_of(c),
         .tls = speaker->kind == HTTP_TLS,
     };
@@ -154,7 +155,7 @@ static void refuse_body(struct request *r)
 
 static bool begin_work(struct request *r)
 {
-    if (seat_enter(r->seat, SEAT_WORKING))
+    if (connection_slot_enter(r->seat, CONNECTION_SLOT_WORKING))
         return true;
     http_problem(&r->x, 503, RPC_S_SERVER_TOO_BUSY, "too many requests are under way");
     return false;
@@ -173,7 +174,7 @@ static void on_headers(struct request *r, enum http_kind kind)
     /* The daemon and PAM may take long to tell who asks. That time is not the caller's. */
     if (r->x.status == 0 && begin_work(r)) {
         r->route = routes_admit(&r->x);
-        seat_enter(r->seat, SEAT_READING);
+        connection_slot_enter(r->seat, CONNECTION_SLOT_READING);
     }
     if (r->x.status == 0 && length != NULL && strtoull(length, NULL, 10) > body_bytes_max(r))
         refuse_body(r);
@@ -189,7 +190,7 @@ static void on_body(struct request *r, const char *data, size_t len)
         bytes_append(&r->body, data, len);
     else
         bytes_release(&r->body);
-    seat_hold(r->seat, r->body.len);
+    connection_slot_hold(r->seat, r->body.len);
 }
 
 static void run_handler(struct request *r)
@@ -198,7 +199,7 @@ static void run_handler(struct request *r)
 
     if (!begin_work(r))
         return;
-    uint32_t code = turn_claim(r->body.len, &message);
+    uint32_t code = memory_slot_claim(r->body.len, &message);
     if (code != 0) {
         http_refusal(&r->x, code, message);
         return;
@@ -215,8 +216,8 @@ static void run_handler(struct request *r)
 static enum MHD_Result finish(struct request *r)
 {
     if (r->stream == NULL)
-        seat_enter(r->seat, SEAT_SENDING);
-    seat_hold(r->seat, r->answer.len);
+        connection_slot_enter(r->seat, CONNECTION_SLOT_SENDING);
+    connection_slot_hold(r->seat, r->answer.len);
     return request_send(r);
 }
 
@@ -230,7 +231,7 @@ static enum MHD_Result on_request(void *user, struct MHD_Connection *c, const ch
     struct request *r = *context;
 
     (void)version;
-    intake_renew();
+    tls_input_limit_renew();
     if (r == NULL) {
         *context = r = request_new(speaker, c, path, method);
         on_headers(r, speaker->kind);
@@ -243,11 +244,11 @@ static enum MHD_Result on_request(void *user, struct MHD_Connection *c, const ch
         *len = 0;
         return MHD_YES;
     }
-    turn_begin(speaker->server->turns);
+    memory_slot_begin(speaker->server->turns);
     if (r->x.status == 0)
         run_handler(r);
     enum MHD_Result result = finish(r);
-    turn_end();
+    memory_slot_end();
     return result;
 }
 
@@ -262,8 +263,8 @@ static void on_completed(void *user, struct MHD_Connection *c, void **context,
     if (r == NULL)
         return;
     request_release(r);
-    seat_hold(r->seat, 0);
-    seat_enter(r->seat, SEAT_READING);
+    connection_slot_hold(r->seat, 0);
+    connection_slot_enter(r->seat, CONNECTION_SLOT_READING);
     free(r);
     *context = NULL;
 }
@@ -280,7 +281,7 @@ static struct MHD_Daemon *daemon_start(struct speaker *speaker)
         {MHD_OPTION_NOTIFY_COMPLETED, (intptr_t)on_completed, NULL},
         {MHD_OPTION_UNESCAPE_CALLBACK, (intptr_t)keep_escapes, NULL},
         /* Seats are the limit. This one leaves room for threads that are about to end. */
-        {MHD_OPTION_CONNECTION_LIMIT, (intptr_t)2 * SEATS_MAX, NULL},
+        {MHD_OPTION_CONNECTION_LIMIT, (intptr_t)2 * CONNECTION_SLOTS_MAX, NULL},
         {MHD_OPTION_CONNECTION_MEMORY_LIMIT, CONNECTION_BYTES, NULL},
         {MHD_OPTION_CONNECTION_TIMEOUT, STALLED_S, NULL},
         {MHD_OPTION_THREAD_STACK_SIZE, STACK_BYTES, NULL},
@@ -293,13 +294,13 @@ static struct MHD_Daemon *daemon_start(struct speaker *speaker)
                             MHD_OPTION_END);
 }
 
-struct http_server *http_server_new(const struct web *web, struct seats *seats,
+struct http_server *http_server_new(const struct web *web, struct connection_slots *seats,
                                     struct certificate *certificate)
 {
     struct http_server *s = xmalloc(sizeof *s);
 
     *s = (struct http_server){.web = web, .seats = seats, .certificate = certificate};
-    s->turns = turns_new();
+    s->turns = memory_slots_new();
     for (enum http_kind kind = 0; kind < HTTP_KIND_COUNT; kind++) {
         struct speaker *speaker = &s->speakers[kind];
 
@@ -318,7 +319,7 @@ void http_server_free(struct http_server *s)
     for (enum http_kind kind = 0; kind < HTTP_KIND_COUNT; kind++)
         if (s->speakers[kind].daemon != NULL)
             MHD_stop_daemon(s->speakers[kind].daemon);
-    turns_free(s->turns);
+    memory_slots_free(s->turns);
     free(s);
 }
 

@@ -18,7 +18,7 @@ struct http_server;
 
 /* All arguments are borrowed until http_server_free(). Returns NULL if threads or descriptors are
  * lacking. */
-struct http_server *http_server_new(const struct web *web, struct seats *seats,
+struct http_server *http_server_new(const struct web *web, struct connection_slots *seats,
                                     struct certificate *certificate);
 /* End all connections, and wait for their handlers. */
 void http_server_free(struct http_server *s);

@@ -18,7 +18,7 @@ enum {
 
 struct stream {
     struct http_source source;
-    struct seat *seat;
+    struct connection_slot *seat;
     struct bytes unsent;
     uint64_t end_ms;
     bool over;
@@ -31,7 +31,7 @@ static ssize_t stream_read(void *user, uint64_t position, char *buffer, size_t s
 
     (void)position;
     while (s->unsent.len == 0) {
-        if (s->over || clock_boot_ms() > s->end_ms || seat_is_gone(s->seat))
+        if (s->over || clock_boot_ms() > s->end_ms || connection_slot_is_gone(s->seat))
             return MHD_CONTENT_READER_END_OF_STREAM;
         s->over = !s->source.next(s->source.state, &s->unsent);
         if (s->unsent.len == 0 && clock_boot_ms() > speak_ms)
@@ -58,7 +58,7 @@ void http_stream(struct exchange *x, struct http_source source)
     struct stream *s = xmalloc(sizeof *s);
 
     *s = (struct stream){.source = source, .seat = r->seat, .end_ms = clock_boot_ms() + LIFE_MS};
-    if (seat_enter(r->seat, SEAT_STREAMING))
+    if (connection_slot_enter(r->seat, CONNECTION_SLOT_STREAMING))
         r->stream = MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, BLOCK_BYTES, stream_read, s,
                                                       stream_free);
     if (r->stream == NULL) {
@@ -75,10 +75,10 @@ void http_stream(struct exchange *x, struct http_source source)
 
 bool http_may_wait(struct exchange *x)
 {
-    struct seat *seat = request_of(x)->seat;
+    struct connection_slot *seat = request_of(x)->seat;
 
-    turn_yield();
-    if (!seat_is_gone(seat) && seat_enter(seat, SEAT_AWAITING))
+    memory_slot_yield();
+    if (!connection_slot_is_gone(seat) && connection_slot_enter(seat, CONNECTION_SLOT_AWAITING))
         return true;
     http_problem(x, 503, RPC_S_SERVER_TOO_BUSY,
                  "too many requests wait: at most %d, and %d from one address", WAITERS_MAX,

@@ -9,12 +9,12 @@
 #include <gnutls/gnutls.h>
 
 /* Room for a handshake, the headers of a request, and one record more. */
-enum { INTAKE_BYTES_MAX = 64 << 10 };
+enum { TLS_INPUT_LIMIT_BYTES_MAX = 64 << 10 };
 
-/* Make `session` fail once it has read INTAKE_BYTES_MAX since the last intake_renew(). Its
- * transport must be a descriptor, which only one thread reads. */
-void intake_limit(gnutls_session_t session);
+/* Make `session` fail once it has read TLS_INPUT_LIMIT_BYTES_MAX since the last
+ * tls_input_limit_renew(). Its transport must be a descriptor, which only one thread reads. */
+void tls_input_limit_limit(gnutls_session_t session);
 /* Note that the headers of a request, or a piece of its body, have come in this thread. */
-void intake_renew(void);
+void tls_input_limit_renew(void);
 
 #endif

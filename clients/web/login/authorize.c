@@ -119,7 +119,7 @@ static void recall(struct exchange *x)
 {
     struct visitor *v = &x->visitor;
     struct verdict last;
-    bool is_known = verdicts_recall(x->web->login->verdicts, v, clock_wall_ms() / 1000, &last);
+    bool is_known = role_cache_recall(x->web->login->verdicts, v, clock_wall_ms() / 1000, &last);
 
     v->role = is_known ? last.role : ROLE_NONE;
     if (v->kind != VISITOR_PASSWORD && is_known)
@@ -143,7 +143,7 @@ void visitor_judge(struct exchange *x, bool patient)
     if (code == ERROR_ACCESS_DENIED)
         visitor_refuse(v, v->kind == VISITOR_TOKEN ? 401 : 403, code, message);
     if (code == 0 || code == ERROR_ACCESS_DENIED) {
-        verdicts_note(x->web->login->verdicts, v, clock_wall_ms() / 1000);
+        role_cache_note(x->web->login->verdicts, v, clock_wall_ms() / 1000);
         return;
     }
     recall(x);

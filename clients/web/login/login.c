@@ -65,7 +65,7 @@ struct web_login *web_login_new(const struct web_config *config)
     l->authority = authority;
     l->helper = helper_new(config->login_socket);
     l->sessions = sessions_new();
-    l->verdicts = verdicts_new(config->data);
+    l->verdicts = role_cache_new(config->data);
     l->passwords = throttle_new();
     l->tokens = throttle_new();
     l->certificates = throttle_new();
@@ -79,7 +79,7 @@ void web_login_free(struct web_login *l)
     throttle_free(l->certificates);
     throttle_free(l->tokens);
     throttle_free(l->passwords);
-    verdicts_free(l->verdicts);
+    role_cache_free(l->verdicts);
     sessions_free(l->sessions);
     helper_free(l->helper);
     tls_authority_free(l->authority);

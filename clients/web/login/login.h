@@ -1,4 +1,5 @@
-/* Tells who sends a request, and what that visitor may do (docs/reference/web-login.md). Any thread.
+/* Tells who sends a request, and what that visitor may do (docs/reference/web-login.md). Any
+ * thread.
  *
  * holdfast-web only proves who a visitor is. The daemon says which role that gives, and enforces it
  * on each call: see login_assume(). The role here lets a request be refused before it is read, and

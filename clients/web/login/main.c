@@ -1,4 +1,5 @@
-/* holdfast-web-login: asks PAM about one account for holdfast-web, and ends (clients/web/login/account.h).
+/* holdfast-web-login: asks PAM about one account for holdfast-web, and ends
+ * (clients/web/login/account.h).
  *
  * Only root can check another user's password, and holdfast-web, which reads strangers' input, is
  * not to be root. The question comes on standard input, which is a socket. */

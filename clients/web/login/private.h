@@ -12,7 +12,7 @@ struct web_login {
     struct tls_authority *authority; /* NULL: no certificate has a subject. */
     struct helper *helper;
     struct sessions *sessions;
-    struct verdicts *verdicts;
+    struct role_cache *verdicts;
     /* Wrong tokens are counted apart: a program with an old one must not lock out the people on its
      * machine. `certificates` limits only the daemon's work, and `refusals` the lines of the log.
      */

@@ -25,10 +25,10 @@ struct entry {
     uint64_t given_s;
 };
 
-struct verdicts {
+struct role_cache {
     pthread_mutex_t lock;
     char *path, *new_path;
-    struct entry all[VERDICTS_MAX];
+    struct entry all[ROLE_CACHE_MAX];
     unsigned count;
 };
 
@@ -46,9 +46,9 @@ static bool entry_parse(char *line, struct entry *ret)
     return true;
 }
 
-struct verdicts *verdicts_new(const char *folder)
+struct role_cache *role_cache_new(const char *folder)
 {
-    struct verdicts *v = xcalloc(1, sizeof *v);
+    struct role_cache *v = xcalloc(1, sizeof *v);
     char line[512];
 
     pthread_mutex_init(&v->lock, NULL);
@@ -58,13 +58,13 @@ struct verdicts *verdicts_new(const char *folder)
     FILE *file = fopen(v->path, "re");
     if (file == NULL)
         return v;
-    while (v->count < VERDICTS_MAX && fgets(line, sizeof line, file) != NULL)
+    while (v->count < ROLE_CACHE_MAX && fgets(line, sizeof line, file) != NULL)
         v->count += entry_parse(line, &v->all[v->count]);
     fclose(file);
     return v;
 }
 
-void verdicts_free(struct verdicts *v)
+void role_cache_free(struct role_cache *v)
 {
     pthread_mutex_destroy(&v->lock);
     free(v->path);
@@ -73,7 +73,7 @@ void verdicts_free(struct verdicts *v)
 }
 
 /* A file that cannot be replaced is removed: it may hold a token that was revoked. */
-static void store(const struct verdicts *v)
+static void store(const struct role_cache *v)
 {
     int fd = open(v->new_path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
     bool written = fd >= 0;
@@ -101,7 +101,7 @@ static struct visitor_id id_of(const struct visitor *visitor)
     return id;
 }
 
-static struct entry *find(struct verdicts *v, const struct visitor_id *id)
+static struct entry *find(struct role_cache *v, const struct visitor_id *id)
 {
     for (struct entry *e = v->all; e < v->all + v->count; e++)
         if (strcmp(e->id.text, id->text) == 0)
@@ -109,11 +109,11 @@ static struct entry *find(struct verdicts *v, const struct visitor_id *id)
     return NULL;
 }
 
-static struct entry *new_place(struct verdicts *v)
+static struct entry *new_place(struct role_cache *v)
 {
     struct entry *oldest = v->all;
 
-    if (v->count < VERDICTS_MAX)
+    if (v->count < ROLE_CACHE_MAX)
         return &v->all[v->count++];
     for (struct entry *e = v->all; e < v->all + v->count; e++)
         if (e->given_s < oldest->given_s)
@@ -121,7 +121,7 @@ static struct entry *new_place(struct verdicts *v)
     return oldest;
 }
 
-void verdicts_note(struct verdicts *v, const struct visitor *visitor, uint64_t now_s)
+void role_cache_note(struct role_cache *v, const struct visitor *visitor, uint64_t now_s)
 {
     struct entry now = {.id = id_of(visitor), .verdict.role = visitor->role, .given_s = now_s};
 
@@ -140,8 +140,8 @@ void verdicts_note(struct verdicts *v, const struct visitor *visitor, uint64_t n
     pthread_mutex_unlock(&v->lock);
 }
 
-bool verdicts_recall(struct verdicts *v, const struct visitor *visitor, uint64_t now_s,
-                     struct verdict *ret)
+bool role_cache_recall(struct role_cache *v, const struct visitor *visitor, uint64_t now_s,
+                       struct verdict *ret)
 {
     struct visitor_id id = id_of(visitor);
 

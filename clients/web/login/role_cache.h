@@ -9,8 +9,8 @@
 #include "clients/web/login/login.h"
 
 enum {
-    VERDICT_S = 86400,   /* A verdict counts so long after the daemon has last given it. */
-    VERDICTS_MAX = 1024, /* Beyond that, the oldest one is forgotten. */
+    VERDICT_S = 86400,     /* A verdict counts so long after the daemon has last given it. */
+    ROLE_CACHE_MAX = 1024, /* Beyond that, the oldest one is forgotten. */
 };
 
 struct verdict {
@@ -18,15 +18,15 @@ struct verdict {
     enum role role;
 };
 
-struct verdicts;
+struct role_cache;
 
-struct verdicts *verdicts_new(const char *folder); /* Reads the file, if there is one. */
-void verdicts_free(struct verdicts *v);
+struct role_cache *role_cache_new(const char *folder); /* Reads the file, if there is one. */
+void role_cache_free(struct role_cache *v);
 
 /* Remember the name and the role of `visitor`, at `now_s` since 1970. A token or a certificate
  * without a role is forgotten instead, since strangers can make those without end. */
-void verdicts_note(struct verdicts *v, const struct visitor *visitor, uint64_t now_s);
-bool verdicts_recall(struct verdicts *v, const struct visitor *visitor, uint64_t now_s,
-                     struct verdict *ret);
+void role_cache_note(struct role_cache *v, const struct visitor *visitor, uint64_t now_s);
+bool role_cache_recall(struct role_cache *v, const struct visitor *visitor, uint64_t now_s,
+                       struct verdict *ret);
 
 #endif

@@ -1,5 +1,5 @@
-/* All metrics that /metrics has, in its order. docs/reference/metrics.md explains them, and a test compares
- * the two. Labels must not be named `job` or `instance`, which Prometheus adds itself.
+/* All metrics that /metrics has, in its order. docs/reference/metrics.md explains them, and a test
+ * compares the two. Labels must not be named `job` or `instance`, which Prometheus adds itself.
  *
  * FAMILY(id, type, name, help) */
 #ifndef HOLDFAST_CLIENTS_WEB_METRICS_FAMILIES_H

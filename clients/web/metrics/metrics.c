@@ -74,7 +74,8 @@ static uint32_t add_daemon(struct scrape *s)
 }
 
 /* Return whether the daemon answers a small call. A scrape that has run out of time may have spent
- * it waiting for its turn among large answers (clients/web/http/memory_limit.h), which is no fault of the daemon. */
+ * it waiting for its turn among large answers (clients/web/http/memory_limit.h), which is no fault
+ * of the daemon. */
 static bool daemon_answers(struct exchange *x)
 {
     struct bytes params = BYTES_INIT;

@@ -1,4 +1,5 @@
-/* GET /metrics: this node and the cluster as it sees it, for Prometheus (docs/reference/metrics.md). */
+/* GET /metrics: this node and the cluster as it sees it, for Prometheus
+ * (docs/reference/metrics.md). */
 #ifndef HOLDFAST_CLIENTS_WEB_METRICS_METRICS_H
 #define HOLDFAST_CLIENTS_WEB_METRICS_METRICS_H
 

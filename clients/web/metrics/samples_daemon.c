@@ -1,5 +1,5 @@
-/* Makes samples of the answers to node.metrics (docs/reference/metrics.md). A field that an answer lacks
- * gives no sample. */
+/* Makes samples of the answers to node.metrics (docs/reference/metrics.md). A field that an answer
+ * lacks gives no sample. */
 #include <inttypes.h>
 #include <stdio.h>
 

@@ -92,7 +92,7 @@ uint32_t rest_try(struct rest *r, const char *method, const struct value *params
     const char *message = "";
     /* An export keeps thousands of small answers. A plan that is being applied is not broken off.
      */
-    uint32_t code = r->has_ordered ? 0 : turn_claim_memory(r->arena->bytes, &r->message);
+    uint32_t code = r->has_ordered ? 0 : memory_slot_claim_memory(r->arena->bytes, &r->message);
 
     if (code != 0)
         return code;
@@ -154,7 +154,7 @@ const struct value *rest_call(struct rest *r, const char *method, const struct v
 
 bool rest_claim(struct rest *r, size_t bytes)
 {
-    uint32_t code = turn_claim_memory(bytes, &r->message);
+    uint32_t code = memory_slot_claim_memory(bytes, &r->message);
 
     if (code != 0)
         rest_refusal(r, code);

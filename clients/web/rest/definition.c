@@ -1,4 +1,5 @@
-/* The cluster's definition as a whole: export, plan and apply of docs/reference/definition-files.md. */
+/* The cluster's definition as a whole: export, plan and apply of
+ * docs/reference/definition-files.md. */
 #include "base/error.h"
 #include "clients/web/rest/request.h"
 

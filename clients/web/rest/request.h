@@ -1,5 +1,5 @@
-/* One request to an endpoint, as the files of clients/web/rest/ share it. All that it points to is in the
- * exchange's arena. A function that returns false or NULL has answered the request. */
+/* One request to an endpoint, as the files of clients/web/rest/ share it. All that it points to is
+ * in the exchange's arena. A function that returns false or NULL has answered the request. */
 #ifndef HOLDFAST_CLIENTS_WEB_REST_REQUEST_H
 #define HOLDFAST_CLIENTS_WEB_REST_REQUEST_H
 

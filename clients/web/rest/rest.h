@@ -1,4 +1,5 @@
-/* The REST API under /api/v1 (docs/api/rest.md). endpoints.c has the table of all that it serves. */
+/* The REST API under /api/v1 (docs/api/rest.md). endpoints.c has the table of all that it serves.
+ */
 #ifndef HOLDFAST_CLIENTS_WEB_REST_REST_H
 #define HOLDFAST_CLIENTS_WEB_REST_REST_H
 

@@ -1,5 +1,5 @@
-/* The shapes of bodies and answers, in the notation of schema.h. docs/api/calls.md says what the fields
- * mean. tests/system/web/test_rest_routes.py compares them with what a cluster answers. */
+/* The shapes of bodies and answers, in the notation of schema.h. docs/api/calls.md says what the
+ * fields mean. tests/system/web/test_rest_routes.py compares them with what a cluster answers. */
 #include "clients/web/rest/schema.h"
 
 #define MARK "ok|off|busy|warning|critical"

@@ -1,6 +1,6 @@
 /* Turns the body of a PUT, which has the names of docs/api/calls.md, into a table of a definition
- * (docs/reference/definition-files.md), so that the planner finds what differs. As in request.h, a function that
- * returns false has answered the request. */
+ * (docs/reference/definition-files.md), so that the planner finds what differs. As in request.h, a
+ * function that returns false has answered the request. */
 #ifndef HOLDFAST_CLIENTS_WEB_REST_SETTINGS_H
 #define HOLDFAST_CLIENTS_WEB_REST_SETTINGS_H
 

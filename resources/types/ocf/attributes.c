@@ -11,7 +11,7 @@
 
 static const char *folder_of(bool lasting, struct arena *a)
 {
-    const char *own = getenv(LEFTOVER_MARK), *folder;
+    const char *own = getenv(ORPHANS_MARK), *folder;
 
     if (own == NULL) {
         errno = EINVAL;

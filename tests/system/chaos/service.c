@@ -67,7 +67,7 @@ static const char *surroundings(const char *name)
     return value;
 }
 
-static int journal_open(const char *folder)
+static int audit_log_open(const char *folder)
 {
     const char *group = surroundings("HOLDFAST_GROUP"), *node = surroundings("HOLDFAST_NODE"),
                *token = surroundings("HOLDFAST_TOKEN");
@@ -109,7 +109,7 @@ int main(int argc, char **argv)
         return 2;
     }
     sigaction(SIGTERM, &on_sigterm, NULL);
-    fd = journal_open(argv[1]);
+    fd = audit_log_open(argv[1]);
     while (!asked_to_stop) {
         due = beat_wait(due);
         if (!asked_to_stop)

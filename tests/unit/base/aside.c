@@ -24,28 +24,28 @@ static void look(void *data)
 Test(aside, nobody_waits_and_the_last_request_is_seen, .timeout = 60)
 {
     struct work w = {0};
-    struct aside *a;
+    struct background_task *a;
 
     sem_init(&w.gate, 0, 0);
     sem_init(&w.begun, 0, 0);
-    a = aside_open(look, &w);
+    a = background_task_open(look, &w);
     cr_assert_not_null(a);
-    cr_expect_eq(aside_busy_ms(a), 0);
-    aside_ask(a);
+    cr_expect_eq(background_task_busy_ms(a), 0);
+    background_task_ask(a);
     sem_wait(&w.begun);
-    while (aside_busy_ms(a) < 20)
+    while (background_task_busy_ms(a) < 20)
         usleep(1000);
     for (unsigned i = 1; i <= 1000; i++) {
         atomic_store(&w.wanted, i);
-        aside_ask(a);
+        background_task_ask(a);
     }
     sem_post(&w.gate);
     while (atomic_load(&w.runs) < 2 || atomic_load(&w.seen) != 1000)
         usleep(1000);
-    usleep(3000 * ASIDE_REST_MS);
+    usleep(3000 * BACKGROUND_TASK_REST_MS);
     cr_expect_eq(atomic_load(&w.runs), 2, "many requests are one");
     atomic_store(&w.wanted, 1001);
-    aside_close(a);
+    background_task_close(a);
     cr_expect_eq(atomic_load(&w.seen), 1001, "once more at the end");
     sem_destroy(&w.gate);
     sem_destroy(&w.begun);

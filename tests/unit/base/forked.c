@@ -57,54 +57,54 @@ Test(forked, child_writes_what_was_there_and_the_parent_changes_it_without_fault
     heap_copy_prepare(&heap);
     bool copies = heap.fd >= 0; /* Not with the sanitizers' allocator. */
     heap_copy_free(&heap);
-    struct forked *f = forked_prepare((size_t)BLOCKS * BLOCK_BYTES);
+    struct fork_snapshot *f = fork_snapshot_prepare((size_t)BLOCKS * BLOCK_BYTES);
     cr_assert_not_null(f);
-    cr_assert(forked_begin(f, write_blocks, blocks));
+    cr_assert(fork_snapshot_begin(f, write_blocks, blocks));
     long before = faults();
     for (unsigned i = 0; i < BLOCKS; i++)
         memset(blocks[i], 255, BLOCK_BYTES);
     long after = faults();
     cr_assert(!copies || after - before < BLOCKS / 20, "%ld page faults", after - before);
-    cr_assert(forked_wait(f, &written, &len));
+    cr_assert(fork_snapshot_wait(f, &written, &len));
     cr_assert_eq(len, (size_t)BLOCKS * BLOCK_BYTES);
     for (size_t i = 0; i < len; i++)
         if (written[i] != i / BLOCK_BYTES % 251)
             cr_assert_fail("byte %zu is %d", i, written[i]);
-    forked_free(f);
+    fork_snapshot_free(f);
     free_blocks(blocks);
 }
 
 Test(forked, later_children_have_the_heap)
 {
     char **blocks = make_blocks();
-    struct forked *f = forked_prepare((size_t)BLOCKS * BLOCK_BYTES);
+    struct fork_snapshot *f = fork_snapshot_prepare((size_t)BLOCKS * BLOCK_BYTES);
     const uint8_t *written;
     size_t len;
 
-    cr_assert(forked_begin(f, write_blocks, blocks));
+    cr_assert(fork_snapshot_begin(f, write_blocks, blocks));
     pid_t pid = fork();
     if (pid == 0)
         _exit(blocks[BLOCKS - 1][0] == (char)((BLOCKS - 1) % 251) ? 7 : 8);
     int status;
     cr_assert_eq(waitpid(pid, &status, 0), pid);
     cr_assert(WIFEXITED(status) && WEXITSTATUS(status) == 7);
-    cr_assert(forked_wait(f, &written, &len));
-    forked_free(f);
+    cr_assert(fork_snapshot_wait(f, &written, &len));
+    fork_snapshot_free(f);
     free_blocks(blocks);
 }
 
 Test(forked, heap_that_has_grown_since_is_written_too)
 {
     char **first = make_blocks();
-    struct forked *f = forked_prepare((size_t)BLOCKS * BLOCK_BYTES);
+    struct fork_snapshot *f = fork_snapshot_prepare((size_t)BLOCKS * BLOCK_BYTES);
     char **blocks = make_blocks(); /* 20 MB: more than was prepared for. */
     const uint8_t *written;
     size_t len;
 
-    cr_assert(forked_begin(f, write_blocks, blocks));
-    cr_assert(forked_wait(f, &written, &len));
+    cr_assert(fork_snapshot_begin(f, write_blocks, blocks));
+    cr_assert(fork_snapshot_wait(f, &written, &len));
     cr_assert_eq(written[len - 1], (BLOCKS - 1) % 251);
-    forked_free(f);
+    fork_snapshot_free(f);
     free_blocks(blocks);
     free_blocks(first);
 }
@@ -128,7 +128,7 @@ Test(forked, room_that_malloc_keeps_for_later_is_not_copied)
 
 Test(forked, without_memory_there_is_no_child)
 {
-    cr_assert_null(forked_prepare(SIZE_MAX / 2));
-    cr_assert_not(forked_begin(NULL, write_blocks, NULL));
-    forked_free(forked_prepare(1));
+    cr_assert_null(fork_snapshot_prepare(SIZE_MAX / 2));
+    cr_assert_not(fork_snapshot_begin(NULL, write_blocks, NULL));
+    fork_snapshot_free(fork_snapshot_prepare(1));
 }

@@ -1,5 +1,5 @@
-/* The tables of docs/reference/properties.md are written from those that the command goes by: `make unit-cli
- * ACCEPT=1` writes them anew. */
+/* The tables of docs/reference/properties.md are written from those that the command goes by: `make
+ * unit-cli ACCEPT=1` writes them anew. */
 #include <criterion/criterion.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,4 +1,5 @@
-/* `holdfast registry`: what it asks for. tests/system/cluster/test_registry.py has what it shows. */
+/* `holdfast registry`: what it asks for. tests/system/cluster/test_registry.py has what it shows.
+ */
 #include <criterion/criterion.h>
 #include <string.h>
 

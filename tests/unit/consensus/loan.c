@@ -8,7 +8,7 @@
 #include "base/memory.h"
 
 static struct raft_io io;
-static struct loan loan;
+static struct wire1_outbound loan;
 static unsigned answered;
 
 static int on_init(struct raft_uv_transport *t, raft_id id, const char *address)
@@ -26,13 +26,13 @@ static int on_connect(struct raft_uv_transport *t, struct raft_uv_connect *req, 
     (void)id;
     (void)address;
     req->cb = cb;
-    loan_ask(&loan, req);
+    wire1_outbound_ask(&loan, req);
     return 0;
 }
 
 static void on_close(struct raft_uv_transport *t, raft_uv_transport_close_cb cb)
 {
-    loan_close(&loan);
+    wire1_outbound_close(&loan);
     cb(t);
 }
 
@@ -66,16 +66,16 @@ Test(loan, raft_uv_keeps_no_message_for_a_stream_that_will_not_come)
     cr_assert_eq(raft_uv_init(&io, &loop, dir, &transport), 0);
     cr_assert_eq(io.init(&io, 1, "one:7400"), 0);
     uv_tcp_init(&loop, stream);
-    loan = (struct loan){.config = &config, .id = 2};
-    loan_open(&loan, (uv_stream_t *)stream);
-    cr_assert(loan_send(&loan, &m, &req));
-    loan_end(&loan);
-    cr_assert(loan_is_awaited(&loan));
+    loan = (struct wire1_outbound){.config = &config, .id = 2};
+    wire1_outbound_open(&loan, (uv_stream_t *)stream);
+    cr_assert(wire1_outbound_send(&loan, &m, &req));
+    wire1_outbound_end(&loan);
+    cr_assert(wire1_outbound_is_awaited(&loan));
     cr_assert_eq(answered, 0);
 
-    loan_disappoint(&loan);
+    wire1_outbound_disappoint(&loan);
     cr_assert_eq(answered, 1);
-    cr_assert_not(loan_is_awaited(&loan));
+    cr_assert_not(wire1_outbound_is_awaited(&loan));
 
     io.close(&io, NULL);
     uv_run(&loop, UV_RUN_DEFAULT);

@@ -102,11 +102,11 @@ Test(outlet, messages_beyond_the_limit_are_answered_and_lost)
     struct stage s;
 
     stage_setup(&s);
-    for (unsigned i = 0; i <= OUTBOX_LETTERS_MAX; i++)
+    for (unsigned i = 0; i <= SEND_QUEUE_LETTERS_MAX; i++)
         stage_send(&s, stage_heartbeat(3, i));
     STAGE_UNTIL(&s, s.far.heard_count > 0);
     stage_settle(&s);
-    cr_assert_eq(s.far.heard_count, OUTBOX_LETTERS_MAX);
+    cr_assert_eq(s.far.heard_count, SEND_QUEUE_LETTERS_MAX);
     stage_teardown(&s);
 }
 
@@ -122,7 +122,7 @@ Test(outlet, entries_do_not_wait_for_a_peer_that_cannot_be_reached)
     STAGE_UNTIL(&s, s.receipts == s.sent);
     s.far.code = 0;
     stage_settle(&s);
-    cr_assert_eq(s.far.heard_count, OUTBOX_KEPT_MAX - 1, "the newest, but for the entry");
+    cr_assert_eq(s.far.heard_count, SEND_QUEUE_KEPT_MAX - 1, "the newest, but for the entry");
     cr_assert_eq(s.far.heard[0].append_entries.prev_log_index, 4);
     stage_teardown(&s);
 }
@@ -175,9 +175,9 @@ Test(outlet, a_snapshot_goes_no_faster_than_its_pieces_are_answered)
     settle_answers(&s);
     cr_assert_eq(s.far.pieces_held, 1, "the first piece asks");
     stage_answer_piece(&s, 0);
-    STAGE_UNTIL(&s, s.far.pieces_held >= PIECES_UNANSWERED_MAX);
+    STAGE_UNTIL(&s, s.far.pieces_held >= SNAPSHOT_CHUNKS_UNANSWERED_MAX);
     settle_answers(&s);
-    cr_assert_eq(s.far.pieces_held, PIECES_UNANSWERED_MAX);
+    cr_assert_eq(s.far.pieces_held, SNAPSHOT_CHUNKS_UNANSWERED_MAX);
     cr_assert_eq(s.receipts, s.sent - 1, "libraft keeps the snapshot meanwhile");
     take_the_rest(&s);
     cr_assert_eq(s.far.piece_bytes, sizeof zeros - 1);

@@ -185,9 +185,10 @@ static bool wants_all(const struct raft_install_snapshot *head, void *data)
 
 Test(wire, a_piece_beyond_the_end_is_refused)
 {
-    struct assembly a = {.wants = wants_all};
+    struct snapshot_receive a = {.wants = wants_all};
     struct raft_message m;
 
-    cr_assert_eq(assembly_add(&a, &from, first_piece(7, 8), &m), ASSEMBLY_MALFORMED);
+    cr_assert_eq(snapshot_receive_add(&a, &from, first_piece(7, 8), &m),
+                 SNAPSHOT_RECEIVE_MALFORMED);
     cr_assert_null(a.from);
 }

@@ -10,7 +10,7 @@
 #include "tests/unit/groupmgr/tree.h"
 #include "tests/unit/groupmgr/world.h"
 
-struct tally {
+struct counters {
     unsigned rehearsed, accepted, moving, later;
 };
 
@@ -119,7 +119,7 @@ static void live(struct world *w, uint64_t ms)
 }
 
 static void check_foreseen(struct world *w, const struct command *cmd, uint64_t seed,
-                           unsigned round, struct tally *tally)
+                           unsigned round, struct counters *tally)
 {
     struct rehearsal how = {.horizon_ms = REHEARSAL_HORIZON_MS,
                             .commands_max = REHEARSAL_COMMANDS_MAX,
@@ -200,7 +200,7 @@ static void make_sensible(struct dice *d, struct throw *t)
     t->cmd = draft_command(draft);
 }
 
-static void play(uint64_t seed, unsigned rounds, struct tally *tally)
+static void play(uint64_t seed, unsigned rounds, struct counters *tally)
 {
     struct dice d = {seed};
     struct world w;
@@ -227,7 +227,7 @@ static void play(uint64_t seed, unsigned rounds, struct tally *tally)
 
 static void play_seeds(uint64_t from, uint64_t to)
 {
-    struct tally tally = {0};
+    struct counters tally = {0};
 
     for (uint64_t seed = from; seed <= to; seed++)
         play(seed, 1000, &tally);

@@ -3,12 +3,12 @@
 #include "tests/unit/groupmgr/throw.h"
 #include "tests/unit/groupmgr/world.h"
 
-struct tally {
+struct counters {
     unsigned stayed, terminated;
 };
 
 /* Report that `r` stays online, and check what came of it. */
-static void report_stay(struct world *w, const struct resource *r, struct tally *tally)
+static void report_stay(struct world *w, const struct resource *r, struct counters *tally)
 {
     const struct group *g = r->group;
     const struct group before = *g;
@@ -37,7 +37,7 @@ static void report_stay(struct world *w, const struct resource *r, struct tally 
 }
 
 /* Let a resource that is being stopped in order stay; false if there is none. */
-static bool stay_one(struct world *w, struct tally *tally)
+static bool stay_one(struct world *w, struct counters *tally)
 {
     for (const struct group *g = NULL; (g = cluster_next_group(w->cluster, g)) != NULL;) {
         for (unsigned i = 0; i < g->resource_count; i++) {
@@ -53,7 +53,7 @@ static bool stay_one(struct world *w, struct tally *tally)
 }
 
 /* No drain, failback or queued move may try again for ever. */
-static void run_stubbornly(struct world *w, struct tally *tally)
+static void run_stubbornly(struct world *w, struct counters *tally)
 {
     enum { STEPS_MAX = 500 };
     unsigned steps = 0;
@@ -94,7 +94,7 @@ static void call_any(struct world *w, struct dice *d)
     }
 }
 
-static void play(uint64_t seed, struct tally *tally)
+static void play(uint64_t seed, struct counters *tally)
 {
     struct dice d = {seed};
     struct world w;
@@ -125,7 +125,7 @@ static void play(uint64_t seed, struct tally *tally)
 
 Test(outcome, every_operation_ends_although_handlers_stay_online)
 {
-    struct tally tally = {0};
+    struct counters tally = {0};
 
     for (uint64_t seed = 1; seed <= 12; seed++)
         play(seed, &tally);

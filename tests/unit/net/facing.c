@@ -15,7 +15,7 @@ Test(facing, towards_this_machine_it_is_loopback)
 {
     struct address to = address("127.0.0.1"), own;
 
-    cr_assert(facing_find(&to, 1000, &own));
+    cr_assert(source_address_find(&to, 1000, &own));
     cr_assert_str_eq(own.host, "127.0.0.1");
     cr_assert_eq(own.port, 0);
 }
@@ -26,6 +26,6 @@ Test(facing, only_a_name_can_be_the_own_one)
 
     for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
         struct address a = address(others[i]);
-        cr_assert_not(facing_is_own_name(&a, 5000), "%s", others[i]);
+        cr_assert_not(source_address_is_own_name(&a, 5000), "%s", others[i]);
     }
 }

@@ -10,7 +10,7 @@
 
 struct scene {
     uv_loop_t loop;
-    struct journal *journal;
+    struct audit_log *journal;
     char path[40];
     char text[1 << 17];
 };
@@ -23,7 +23,7 @@ static struct scene *scene_open(void)
     close(mkstemp(s->path));
     cr_assert_eq(log_open(s->path, "n1", LOG_INFO_), 0);
     uv_loop_init(&s->loop);
-    s->journal = journal_open(&s->loop);
+    s->journal = audit_log_open(&s->loop);
     return s;
 }
 
@@ -39,9 +39,9 @@ static const char *written(struct scene *s)
 /* Close the journal, and read the log for the last time. The caller frees `s`. */
 static const char *scene_close(struct scene *s)
 {
-    journal_close(s->journal);
+    audit_log_close(s->journal);
     uv_run(&s->loop, UV_RUN_DEFAULT);
-    journal_free(s->journal);
+    audit_log_free(s->journal);
     cr_expect_eq(uv_loop_close(&s->loop), 0);
     log_close();
     written(s);
@@ -51,7 +51,8 @@ static const char *scene_close(struct scene *s)
 
 static void refuse(struct scene *s, const char *from, const char *what)
 {
-    journal_note(s->journal, &(struct journal_entry){JOURNAL_REFUSAL, "ops", from, what, "no"});
+    audit_log_note(s->journal,
+                   &(struct audit_log_entry){AUDIT_LOG_REFUSAL, "ops", from, what, "no"});
 }
 
 static unsigned count_of(const char *text, const char *part)
@@ -88,9 +89,10 @@ Test(api_journal, a_flood_of_refusals_is_counted_and_hides_no_login)
         snprintf(text, sizeof text, "method%u", i);
         refuse(s, "10.0.0.7:1", text);
     }
-    journal_note(s->journal, &(struct journal_entry){JOURNAL_LOGIN, "uid:7", NULL, "read", "yes"});
-    cr_expect_eq(count_of(scene_close(s), "refused: "), JOURNAL_LINES_AT_ONCE);
-    snprintf(text, sizeof text, "refused %u more times: too many", FLOOD - JOURNAL_LINES_AT_ONCE);
+    audit_log_note(s->journal,
+                   &(struct audit_log_entry){AUDIT_LOG_LOGIN, "uid:7", NULL, "read", "yes"});
+    cr_expect_eq(count_of(scene_close(s), "refused: "), AUDIT_LOG_LINES_AT_ONCE);
+    snprintf(text, sizeof text, "refused %u more times: too many", FLOOD - AUDIT_LOG_LINES_AT_ONCE);
     cr_expect(strstr(s->text, text));
     cr_expect(strstr(s->text, "logged in: uid:7 from the Unix socket: read: yes\n"));
     free(s);

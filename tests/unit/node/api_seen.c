@@ -3,9 +3,9 @@
 
 #include "node/server/recent_callers.h"
 
-static void call(struct seen *s, struct author who, uint64_t now_ms)
+static void call(struct recent_callers *s, struct author who, uint64_t now_ms)
 {
-    seen_note(s, &who, &(struct seen_hint){0}, now_ms);
+    recent_callers_note(s, &who, &(struct recent_callers_hint){0}, now_ms);
 }
 
 static struct author local_user(uint32_t uid)
@@ -15,7 +15,7 @@ static struct author local_user(uint32_t uid)
 
 Test(api_seen, the_connections_of_one_host_are_one_caller)
 {
-    struct seen s = {0};
+    struct recent_callers s = {0};
 
     call(&s, (struct author){.kind = AUTHOR_PLAIN, .address = "10.0.0.1:4000"}, 1);
     call(&s, (struct author){.kind = AUTHOR_PLAIN, .address = "10.0.0.11:4000"}, 2);
@@ -25,16 +25,16 @@ Test(api_seen, the_connections_of_one_host_are_one_caller)
     cr_expect_str_eq(s.all[0]->who.address, "10.0.0.1");
     cr_expect_eq(s.all[0]->calls, 2);
     cr_expect_eq(s.all[0]->last_ms, 3);
-    seen_release(&s);
+    recent_callers_release(&s);
 }
 
 Test(api_seen, a_full_table_forgets_the_oldest_caller_and_says_so)
 {
     struct author first = local_user(1);
-    struct seen_hint hint = {0};
-    struct seen s = {0};
+    struct recent_callers_hint hint = {0};
+    struct recent_callers s = {0};
 
-    seen_note(&s, &first, &hint, 100);
+    recent_callers_note(&s, &first, &hint, 100);
     for (uint32_t uid = 2; uid <= SIGHTINGS_MAX; uid++)
         call(&s, local_user(uid), 200 + uid);
     cr_expect_eq(s.complete_ms, 0);
@@ -43,9 +43,9 @@ Test(api_seen, a_full_table_forgets_the_oldest_caller_and_says_so)
     cr_expect_eq(s.complete_ms, 100);
 
     /* The first caller's connection is still open. Its call must not count for the successor. */
-    seen_note(&s, &first, &hint, 9001);
+    recent_callers_note(&s, &first, &hint, 9001);
     cr_expect_eq(s.all[0]->who.uid, 5000);
     cr_expect_eq(s.all[0]->calls, 1);
     cr_expect_eq(s.all[1]->who.uid, 1);
-    seen_release(&s);
+    recent_callers_release(&s);
 }

@@ -269,7 +269,7 @@ Test(attention_group, rare_failures_within_one_restart_period_are_no_crash_loop)
                                      .name = "job",
                                      .settings.properties = {&day, 1}});
     for (unsigned i = 0; i < 4; i++) {
-        t.facts.now_ms += STREAK_QUIET_MS;
+        t.facts.now_ms += CRASH_LOOP_QUIET_MS;
         crash("job");
     }
     care_expect_keys(&t, "");
@@ -373,7 +373,7 @@ Test(attention_group, each_group_with_a_bad_mark_has_an_item)
 
         t.facts.now_ms += 60000;
         (step % 2 == 0 ? order_at_random : happen_at_random)(&seed);
-        struct standing s = standing_of_group(&v, cluster_group_by_name(t.cluster, "g"), true, &a);
+        struct badge s = badge_of_group(&v, cluster_group_by_name(t.cluster, "g"), true, &a);
         if (s.sign == SIGN_CRITICAL || s.sign == SIGN_WARNING) {
             bad++;
             cr_assert(has_group_item(), "step %u: %s", step, s.word);
@@ -389,7 +389,7 @@ Test(attention_group, a_restart_that_hangs_is_critical_long_before_its_time_out)
     care_report(&t, "db", REPORT_FAILED, NULL);
     t.facts.now_ms += 1000;
     order(COMMAND_TICK, NULL);
-    t.facts.now_ms = cluster_group_by_name(t.cluster, "db")->since_ms + STANDING_LATE_MS - 1;
+    t.facts.now_ms = cluster_group_by_name(t.cluster, "db")->since_ms + BADGE_LATE_MS - 1;
     care_expect_keys(&t, "");
     t.facts.now_ms++;
     const struct attention_item *item =
@@ -405,7 +405,7 @@ Test(attention_group, a_stop_that_hangs_is_a_warning)
 {
     care_group(&t, "db", "PendingTimeout", 3600000);
     order(COMMAND_GROUP_OFFLINE, "db");
-    t.facts.now_ms += STANDING_LATE_MS;
+    t.facts.now_ms += BADGE_LATE_MS;
     const struct attention_item *item =
         care_expect(&t, key_of("group-late", "db"), "db has been stopping on a for");
     cr_expect_eq(item->severity, SEVERITY_WARNING);
@@ -455,9 +455,9 @@ Test(attention_group, a_group_that_stays_down_in_maintenance_becomes_a_warning)
     care_group(&t, "db", NULL, 0);
     care_apply(&t, &(struct command){
                        .kind = COMMAND_RESOURCE_MAINTENANCE, .name = "db", .maintenance.on = 1});
-    t.facts.now_ms += STANDING_OVERDUE_MS; /* The time in which it ran does not count. */
+    t.facts.now_ms += BADGE_OVERDUE_MS; /* The time in which it ran does not count. */
     care_report(&t, "db", REPORT_FAILED, NULL);
-    t.facts.now_ms += STANDING_OVERDUE_MS - 1;
+    t.facts.now_ms += BADGE_OVERDUE_MS - 1;
     cr_expect_eq(care_find(&t, key_of("group-failed", "db"))->severity, SEVERITY_NOTICE);
     cr_expect(overview_says("All is well"));
     t.facts.now_ms++;

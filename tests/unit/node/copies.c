@@ -14,16 +14,16 @@ enum { RIGHT = 7, WRONG = 8 };
 /* A ballot in which node 1, 2, … votes as the letters say: R, W, or - for none. */
 static struct ballot ballot(const char *votes)
 {
-    struct copies c = {0};
+    struct digest_vote c = {0};
 
-    copies_begin(&c, 3, 1, votes[0] == 'R' ? RIGHT : WRONG);
+    digest_vote_begin(&c, 3, 1, votes[0] == 'R' ? RIGHT : WRONG);
     for (uint32_t i = 1; votes[i] != '\0'; i++)
         if (votes[i] != '-')
-            copies_hear(&c, i + 1, 3, votes[i] == 'R' ? RIGHT : WRONG);
-    return *copies_next(&c);
+            digest_vote_hear(&c, i + 1, 3, votes[i] == 'R' ? RIGHT : WRONG);
+    return *digest_vote_next(&c);
 }
 
-static enum copies_verdict judged(const char *votes, const char *roles, uint64_t *ret)
+static enum digest_vote_verdict judged(const char *votes, const char *roles, uint64_t *ret)
 {
     struct copy_holder holders[NODES_MAX];
     struct ballot b = ballot(votes);
@@ -39,43 +39,50 @@ Test(copies, only_more_than_half_of_all_nodes_and_voters_condemn)
 {
     static const struct {
         const char *votes, *roles; /* v: voter, s: standby. */
-        enum copies_verdict verdict;
+        enum digest_vote_verdict verdict;
     } cases[] = {
-        {"RRR", "vvv", COPIES_DECIDED},   {"WRR", "vvv", COPIES_DECIDED},
-        {"RWR", "vvv", COPIES_DECIDED},   {"WR-", "vvv", COPIES_SPLIT},
-        {"RR-", "vvv", COPIES_DECIDED},   {"R--", "vvv", COPIES_OPEN},
-        {"RW", "vv", COPIES_SPLIT},       {"WR", "vs", COPIES_SPLIT}, /* The only voter. */
-        {"RR", "vs", COPIES_DECIDED},     {"R", "v", COPIES_DECIDED},
-        {"WRR--", "vvvvv", COPIES_SPLIT}, {"RRWW", "vvvv", COPIES_SPLIT},
-        {"WRRR", "vvvv", COPIES_DECIDED}, {"WRRR", "vvvs", COPIES_DECIDED},
-        {"WWRRR", "vvvss", COPIES_SPLIT}, /* The voters that are right could not go on. */
-        {"R", "", COPIES_OPEN},
+        {"RRR", "vvv", DIGEST_VOTE_DECIDED},
+        {"WRR", "vvv", DIGEST_VOTE_DECIDED},
+        {"RWR", "vvv", DIGEST_VOTE_DECIDED},
+        {"WR-", "vvv", DIGEST_VOTE_SPLIT},
+        {"RR-", "vvv", DIGEST_VOTE_DECIDED},
+        {"R--", "vvv", DIGEST_VOTE_OPEN},
+        {"RW", "vv", DIGEST_VOTE_SPLIT},
+        {"WR", "vs", DIGEST_VOTE_SPLIT}, /* The only voter. */
+        {"RR", "vs", DIGEST_VOTE_DECIDED},
+        {"R", "v", DIGEST_VOTE_DECIDED},
+        {"WRR--", "vvvvv", DIGEST_VOTE_SPLIT},
+        {"RRWW", "vvvv", DIGEST_VOTE_SPLIT},
+        {"WRRR", "vvvv", DIGEST_VOTE_DECIDED},
+        {"WRRR", "vvvs", DIGEST_VOTE_DECIDED},
+        {"WWRRR", "vvvss", DIGEST_VOTE_SPLIT}, /* The voters that are right could not go on. */
+        {"R", "", DIGEST_VOTE_OPEN},
     };
 
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         uint64_t digest;
         cr_assert_eq(judged(cases[i].votes, cases[i].roles, &digest), cases[i].verdict, "%s %s",
                      cases[i].votes, cases[i].roles);
-        cr_assert(cases[i].verdict != COPIES_DECIDED || digest == RIGHT, "%s", cases[i].votes);
+        cr_assert(cases[i].verdict != DIGEST_VOTE_DECIDED || digest == RIGHT, "%s", cases[i].votes);
     }
 }
 
 Test(copies, the_fullest_ballot_is_written_and_each_once)
 {
-    struct copies c = {0};
+    struct digest_vote c = {0};
 
-    cr_assert_null(copies_next(&c));
-    copies_begin(&c, 10, 1, RIGHT);
-    copies_begin(&c, 11, 1, RIGHT);
-    copies_hear(&c, 2, 10, RIGHT);
-    copies_hear(&c, 2, 10, WRONG);
-    copies_hear(&c, 2, UINT64_MAX, RIGHT); /* A position that this node does not have. */
-    const struct ballot *b = copies_next(&c);
+    cr_assert_null(digest_vote_next(&c));
+    digest_vote_begin(&c, 10, 1, RIGHT);
+    digest_vote_begin(&c, 11, 1, RIGHT);
+    digest_vote_hear(&c, 2, 10, RIGHT);
+    digest_vote_hear(&c, 2, 10, WRONG);
+    digest_vote_hear(&c, 2, UINT64_MAX, RIGHT); /* A position that this node does not have. */
+    const struct ballot *b = digest_vote_next(&c);
     cr_assert_eq(b->position, 10);
     cr_assert_eq(b->count, 2);
     cr_assert_eq(b->votes[1].digest, RIGHT, "a node has one vote");
-    cr_assert_eq(copies_next(&c)->position, 11);
-    cr_assert_null(copies_next(&c));
+    cr_assert_eq(digest_vote_next(&c)->position, 11);
+    cr_assert_null(digest_vote_next(&c));
 }
 
 Test(copies, a_ballot_comes_back_from_the_log_and_a_bad_one_does_not)
@@ -111,18 +118,18 @@ Test(copies, a_ballot_comes_back_from_the_log_and_a_bad_one_does_not)
 Test(doubt, a_node_has_one_more_start_until_the_majority_confirms_it)
 {
     char dir[] = "/tmp/holdfast-doubt-XXXXXX", path[64];
-    struct doubt d;
+    struct divergence_retry d;
 
     cr_assert_not_null(mkdtemp(dir));
-    doubt_open(&d, dir);
-    doubt_settle(&d, 5);
-    cr_assert(doubt_raise(&d, 100));
-    doubt_open(&d, dir);  /* The next process. */
-    doubt_settle(&d, 99); /* Of before the first verdict: it shows nothing. */
-    cr_assert_not(doubt_raise(&d, 101));
-    doubt_settle(&d, 100);
-    doubt_open(&d, dir);
-    cr_assert(doubt_raise(&d, 200));
+    divergence_retry_open(&d, dir);
+    divergence_retry_settle(&d, 5);
+    cr_assert(divergence_retry_raise(&d, 100));
+    divergence_retry_open(&d, dir);  /* The next process. */
+    divergence_retry_settle(&d, 99); /* Of before the first verdict: it shows nothing. */
+    cr_assert_not(divergence_retry_raise(&d, 101));
+    divergence_retry_settle(&d, 100);
+    divergence_retry_open(&d, dir);
+    cr_assert(divergence_retry_raise(&d, 200));
     snprintf(path, sizeof path, "%s/doubted", dir);
     unlink(path);
     rmdir(dir);

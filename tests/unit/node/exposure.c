@@ -17,7 +17,7 @@ TestSuite(exposure, .timeout = 90);
 /* A world whose state has the members n1 and n2. */
 struct stage {
     struct world w;
-    struct exposure *exposure;
+    struct self_report *exposure;
     struct peers *peers;
     struct ring ring;
     struct rpc_server *server; /* Plays node 2. */
@@ -74,7 +74,7 @@ static const char *refuse_peer(uint32_t id, const char *disk, void *data)
 
 static void on_connected(uint32_t id, void *data)
 {
-    exposure_on_connected(((struct stage *)data)->exposure, id);
+    self_report_on_connected(((struct stage *)data)->exposure, id);
 }
 
 static void open_peers(struct stage *s)
@@ -123,7 +123,7 @@ static void setup(struct stage *s)
     s->told = 0;
     world_setup(&s->w);
     open_peers(s);
-    s->exposure = exposure_open(&s->w.loop, s->w.replica, s->peers, 1);
+    s->exposure = self_report_open(&s->w.loop, s->w.replica, s->peers, 1);
     world_start(&s->w);
     change(
         s,
@@ -142,13 +142,13 @@ static void setup(struct stage *s)
 
 static void teardown(struct stage *s)
 {
-    exposure_close(s->exposure);
+    self_report_close(s->exposure);
     peers_close(s->peers);
     rpc_server_close(s->server);
     world_teardown(&s->w);
     peers_free(s->peers);
     ring_teardown(&s->ring);
-    exposure_free(s->exposure);
+    self_report_free(s->exposure);
 }
 
 /* Node `id` says that its services would run on. */
@@ -164,7 +164,7 @@ static void hear(struct stage *s, uint32_t id, uint64_t incarnation)
     sink_kv_uint(&m.sink, "incarnation", incarnation);
     sink_kv_str(&m.sink, "text", "they run on");
     cr_assert_eq(msgpack_read(params.data, params.len, &arena, &v), 0);
-    exposure_on_remarks(s->exposure, id, v);
+    self_report_on_remarks(s->exposure, id, v);
     arena_release(&arena);
     bytes_release(&params);
 }
@@ -179,7 +179,7 @@ Test(exposure, a_member_is_heard_however_many_come_after_it)
     hear(&s, 2, n2->incarnation);
     for (uint32_t id = 3; id < 3 + 3 * NODES_MAX; id++) {
         hear(&s, id, 1);
-        cr_assert_not_null(exposure_of(s.exposure, n2), "after node %u", id);
+        cr_assert_not_null(self_report_of(s.exposure, n2), "after node %u", id);
     }
     teardown(&s);
 }
@@ -190,9 +190,9 @@ Test(exposure, a_node_is_told_again_over_each_new_connection)
     struct stage s;
 
     setup(&s);
-    exposure_set(s.exposure, "they run on", false);
+    self_report_set(s.exposure, "they run on", false);
     RUN_UNTIL(&s.w, s.told == 1);
-    exposure_on_connected(s.exposure, 2);
+    self_report_on_connected(s.exposure, 2);
     RUN_UNTIL(&s.w, s.told == 2);
     teardown(&s);
 }

@@ -7,7 +7,7 @@ enum { LONG_MS = 60 };
 
 struct stage {
     uv_loop_t loop;
-    struct loop_gap gap;
+    struct loop_latency gap;
     uv_timer_t timer;
 };
 
@@ -29,8 +29,8 @@ static void do_work(uv_timer_t *timer)
     struct stage *s = timer->data;
     uint64_t end_ms = work_ms() + LONG_MS;
 
-    loop_gap_note(&s->gap, "little");
-    loop_gap_note(&s->gap, "much");
+    loop_latency_note(&s->gap, "little");
+    loop_latency_note(&s->gap, "much");
     while (work_ms() < end_ms)
         ;
 }
@@ -48,7 +48,7 @@ static struct gap gap_after(uv_timer_cb work, unsigned delay_ms)
     struct gap gap;
 
     uv_loop_init(&s.loop);
-    loop_gap_open(&s.gap, &s.loop);
+    loop_latency_open(&s.gap, &s.loop);
     uv_timer_init(&s.loop, &s.timer);
     s.timer.data = &s;
     uv_timer_start(&s.timer, nothing, 1, 0); /* The first turn does not count. */
@@ -57,9 +57,9 @@ static struct gap gap_after(uv_timer_cb work, unsigned delay_ms)
     uv_run(&s.loop, UV_RUN_DEFAULT);
     uv_timer_start(&s.timer, nothing, 1, 0); /* A stretch ends where the loop polls again. */
     uv_run(&s.loop, UV_RUN_DEFAULT);
-    gap = loop_gap_longest(&s.gap);
-    cr_expect_eq(gap.ns, loop_gap_recent(&s.gap).ns);
-    loop_gap_close(&s.gap);
+    gap = loop_latency_longest(&s.gap);
+    cr_expect_eq(gap.ns, loop_latency_recent(&s.gap).ns);
+    loop_latency_close(&s.gap);
     uv_close((uv_handle_t *)&s.timer, NULL);
     uv_run(&s.loop, UV_RUN_DEFAULT);
     cr_assert_eq(uv_loop_close(&s.loop), 0);

@@ -5,11 +5,11 @@
 
 enum { VOTERS = 7, STANDBYS = 56 };
 
-static struct marks m;
+static struct rollback m;
 
 static void setup(void)
 {
-    m = (struct marks){.other_count = VOTERS + STANDBYS, .reach = {.term = 1, .index = 1}};
+    m = (struct rollback){.other_count = VOTERS + STANDBYS, .reach = {.term = 1, .index = 1}};
     for (unsigned i = 0; i < m.other_count; i++)
         m.others[i] = (struct other){.server = true, .voter = i < VOTERS, .keeps = true};
 }

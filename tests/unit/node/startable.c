@@ -1,5 +1,5 @@
-/* Resources that an earlier release has stored with faults. tests/system/cluster/test_startable.py has the
- * refusals of new faults. */
+/* Resources that an earlier release has stored with faults. tests/system/cluster/test_startable.py
+ * has the refusals of new faults. */
 #include "node/commands/startable.h"
 
 #include <criterion/criterion.h>
@@ -50,7 +50,7 @@ static void create(const char *type)
 
 static const char *fault(void)
 {
-    const char *text = misgiving_of_start(cluster_resource_by_name(t.cluster, "r"), &a);
+    const char *text = settings_warning_of_start(cluster_resource_by_name(t.cluster, "r"), &a);
 
     return text != NULL ? text : "";
 }
@@ -70,7 +70,7 @@ Test(startable, stored_faults_are_reported_and_corrected_one_by_one, .fini = tea
     store("SelfFencing", "1");
 
     const struct command other = setting("Description", "shop");
-    cr_expect_not_null(strstr(misgiving_of_settings(t.cluster, &other, &a), "ReadyTcp"));
+    cr_expect_not_null(strstr(settings_warning_of_settings(t.cluster, &other, &a), "ReadyTcp"));
     cr_expect_eq(call("Description", "shop"), 0u);
     cr_expect_eq(call("ReadyTcp", "http"), 0u, "a program writes back what it has read");
     cr_expect_eq(call("ReadyTcp", "https"), ERROR_INVALID_PARAMETER);

@@ -1,4 +1,5 @@
-/* Controls through a real monitor: what they answer, and the invariants of resources/schema/control.h. */
+/* Controls through a real monitor: what they answer, and the invariants of
+ * resources/schema/control.h. */
 #include "resources/schema/control.h"
 
 #include <criterion/criterion.h>

@@ -30,7 +30,7 @@ static bool lose(const char *dir)
 static _Noreturn void serve(const char *dir, int ready)
 {
     dup2(ready, STDOUT_FILENO);
-    setenv(LEFTOVER_MARK, dir, 1);
+    setenv(ORPHANS_MARK, dir, 1);
     execl("/bin/sh", "sh", "-c", "echo; exec >&-; read word", (char *)NULL);
     _exit(1);
 }
@@ -95,7 +95,7 @@ Test(leftover, services_of_nodes_in_containers_are_spared)
     struct service own = start(dir, NULL, false), own_rootless = start(dir, NULL, true);
     struct service foreign = start(dir, other, false), foreign_rootless = start(dir, other, true);
 
-    cr_expect_eq(leftover_end(dir), 2);
+    cr_expect_eq(orphans_end(dir), 2);
     cr_expect(!end(&own));
     cr_expect(!end(&own_rootless));
     cr_expect(end(&foreign));

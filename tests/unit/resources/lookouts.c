@@ -1,4 +1,5 @@
-/* Many guardians and the end of the lease (resources/guardian/lease_end.h). The test is the monitor. */
+/* Many guardians and the end of the lease (resources/guardian/lease_end.h). The test is the
+ * monitor. */
 #include <criterion/criterion.h>
 #include <signal.h>
 #include <stdio.h>
