@@ -246,8 +246,8 @@ $(BUILD)/tests/unit-net: $(call tests_of,net) $(NET) $(BASE)
 	$(call link,$(LIB_criterion) $(LIB_uv) $(LIB_tls))
 # Calls between the shelves of groupmgr/ and resources/ go down only: each links without those above it.
 SHELF_STATE := $(call objects,$(wildcard groupmgr/state/*.c))
-SHELF_RULES := $(SHELF_STATE) $(call objects,$(wildcard groupmgr/rules/*.c))
-SHELF_COMMANDS := $(SHELF_RULES) $(call objects,$(wildcard groupmgr/liveness/*.c groupmgr/commands/*.c))
+SHELF_RULES := $(SHELF_STATE) $(call objects,$(wildcard groupmgr/rules/*.c groupmgr/liveness/*.c))
+SHELF_COMMANDS := $(SHELF_RULES) $(call objects,$(wildcard groupmgr/commands/*.c))
 SHELF_RUN := $(call objects,$(filter-out ,$(wildcard resources/guardian/*.c resources/holds/*.c \
     resources/logs/*.c resources/os/*.c)) node/fencing/agent_secrets.c node/fencing/fence_agent.c \
     resources/schema/probe_read.c resources/schema/rlimits.c)
@@ -710,7 +710,7 @@ SIM_PRODUCT := $(filter-out base/clock.c base/memory.c base/format/json_read.c b
     node/membership/generation_file.c node/peers/farewell.c node/server/limits.c \
     resources/link/log_reopen.c resources/link/monitor_files.c \
     resources/monitor/mark_writer.c,$(wildcard api/*.c base/*.c base/format/*.c consensus/*.c \
-    consensus/guard/*.c consensus/transport/*.c groupmgr/*.c groupmgr/liveness/*.c groupmgr/commands/*.c groupmgr/liveness/*.c \
+    consensus/guard/*.c consensus/transport/*.c groupmgr/*.c groupmgr/commands/*.c groupmgr/liveness/*.c \
     groupmgr/rules/*.c groupmgr/state/*.c net/auth/*.c node/calls/*.c node/commands/*.c \
     node/executor/*.c node/explain/*.c node/fencing/*.c node/identity/*.c node/inventory/*.c \
     node/lease/*.c node/membership/*.c node/peers/*.c node/relay/*.c node/replica/*.c node/server/*.c \
