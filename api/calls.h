@@ -1,10 +1,6 @@
-/* The table of all calls that the API answers: the rights that they need, their parameters and
- * their handlers. dispatch.c and whatif.c use it, and a test compares docs/api/calls.md with it.
- * holdfast-web links it as $(CALLS) of the Makefile, in which every handler is NULL.
- *
- * A new call is a new row of table.c, and a handler in handlers.h. A new parameter goes last in its
- * row, since clients may send them by position. `make python` then renews the Python client. A call
- * for clients also gets a row in clients/web/rest/endpoints.c. */
+/* The table of all calls of the API, with the permission that each needs and its parameters. The
+ * rows are in calls.def; node/calls/handlers.h has the daemon's handlers for them.
+ * docs/internals/tour.md says how to add a call. */
 #ifndef HOLDFAST_API_CALLS_H
 #define HOLDFAST_API_CALLS_H
 
@@ -14,11 +10,6 @@
 
 #include "base/value.h"
 #include "groupmgr/groupmgr.h"
-
-struct building;
-struct query;
-struct request;
-struct view;
 
 /* The right that a call needs. cluster_access() says who has which (groupmgr/access.h). */
 enum right {
@@ -65,19 +56,15 @@ struct method {
     struct param params[PARAMS_MAX + 1];
     /* The call becomes a command: it is applied once, and whatif.run can rehearse it. */
     bool is_command;
-    /* Answers the call, now or later. NULL: the call exists only as a step of whatif.run. */
-    void (*serve)(const struct request *r);
-    /* For calls that become a command (serve_change() and whatif.run): fill b->cmd, whose kind is
-     * set. Returns 0, or a code with the reason in b->fault. */
-    uint32_t (*build)(struct building *b);
     enum command_kind command;
-    /* For calls that read the state (serve_query()): write the answer, or return why there is
-     * none. */
-    uint32_t (*answer)(const struct query *q, const struct view *v, struct sink *s);
+    bool is_served; /* False: the call exists only as a step of whatif.run. */
+    /* The answer is about the caller's own permissions. Users of holdfast-web may ask for it. */
+    bool describes_caller;
 };
 
 /* Get the row at `index`, or NULL after the last one. */
 const struct method *method_at(size_t index);
+size_t method_index(const struct method *m);
 /* Get the row of a request (of a notification if `tells`), or NULL. */
 const struct method *method_find(const char *name, bool tells);
 /* Return whether this is a call between nodes. Later versions may send more parameters with it. */

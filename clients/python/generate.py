@@ -80,7 +80,7 @@ def calls_module(calls: list[Call]) -> str:
     own = families.pop("cluster")
     own += [f"    @property\n    def {identifier(name)}(self) -> {class_of(name)}[Read, Changed]:\n"
             f"        return {class_of(name)}(self._read, self._change)\n" for name in families]
-    text = HEAD.format("api/calls.c") + textwrap.dedent('''\
+    text = HEAD.format("api/calls.def") + textwrap.dedent('''\
         """One method for each call. docs/api/calls.md says what they do and answer."""
 
         from collections.abc import Mapping, Sequence

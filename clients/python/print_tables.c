@@ -10,7 +10,7 @@
 
 static void print_call(const struct method *m)
 {
-    const char *change = m->build != NULL ? "command" : "acts";
+    const char *change = m->is_command ? "command" : "acts";
 
     printf("call\t%s\t%s\n", m->name, m->does == READS ? "reads" : change);
     for (const struct param *p = m->params; p->type != PARAM_END; p++) {
@@ -33,7 +33,7 @@ int main(void)
     const struct method *m;
 
     for (size_t i = 0; (m = method_at(i)) != NULL; i++) {
-        if (m->serve != NULL && !method_is_internal(m))
+        if (m->is_served && !method_is_internal(m))
             print_call(m);
     }
     print_codes();

@@ -188,7 +188,7 @@ void change_try(const struct request *r, const struct type_found *found, struct 
 {
     const struct cluster *c = replica_cluster(r->api->config.replica);
     struct building b = {.api = r->api, .params = r->params, .found = found};
-    uint32_t code = build_command(&b, r->method);
+    uint32_t code = build_command(&b, r->method, handlers_of(r->method)->build);
     b.cmd.by = rights_author(r);
     value_get_uint(r->params, "client", &b.cmd.client);
     value_get_uint(r->params, "seq", &b.cmd.seq);

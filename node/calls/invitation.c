@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "node/calls/query.h"
+#include "node/calls/handlers.h"
 #include "node/commands/build.h"
 #include "node/server/private.h"
 

@@ -12,7 +12,6 @@
 #include "consensus/consensus.h"
 #include "net/msgpack.h"
 #include "node/calls/handlers.h"
-#include "node/calls/query.h"
 #include "node/fencing/agents.h"
 #include "node/fencing/fence.h"
 #include "node/relay/relay.h"
@@ -299,6 +298,7 @@ static void reply_overview(const struct query *q, const struct view *v)
 static void query_finish(uint32_t code, void *data)
 {
     struct query *q = data;
+    query_fn *answer = handlers_of(q->method)->answer;
     struct view v = api_view(q->api, replica_cluster(q->api->config.replica));
     struct bytes result = BYTES_INIT;
     struct msgpack_sink m;
@@ -306,21 +306,21 @@ static void query_finish(uint32_t code, void *data)
 
     loop_latency_note(q->api->config.gap, q->method->name);
     code = api_read_failure(q->api, code, message, sizeof message);
-    if (code == 0 && q->method->answer == NULL) { /* list.h answers. */
+    if (code == 0 && answer == NULL) { /* list.h answers. */
         code = query_list(q, v.cluster);
         if (code == 0) {
             free(q);
             return;
         }
     }
-    if (code == 0 && q->method->answer == answer_overview) {
+    if (code == 0 && answer == answer_overview) {
         reply_overview(q, &v);
         free(q);
         return;
     }
     msgpack_sink_init(&m, &result);
     if (code == 0)
-        code = q->method->answer(q, &v, &m.sink);
+        code = answer(q, &v, &m.sink);
     if (is_not_read_yet(q->api, code)) {
         code = ERROR_CLUSTER_NODE_NOT_READY;
         snprintf(message, sizeof message,
@@ -335,7 +335,7 @@ static void query_finish(uint32_t code, void *data)
     if (code == 0) {
         rpc_reply(q->request, &result);
     } else {
-        if (message[0] == '\0' && q->method->answer == answer_story)
+        if (message[0] == '\0' && answer == answer_story)
             snprintf(message, sizeof message, "this node keeps no story %" PRIu64, q->id);
         else if (message[0] == '\0' && code == ERROR_NOT_FOUND && q->name[0] == '\0')
             snprintf(message, sizeof message, "the operation has ended%s, or never existed",

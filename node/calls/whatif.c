@@ -120,7 +120,7 @@ static const struct method *step_method(const struct value *step, char fault[PAR
         return NULL;
     }
     m = method_find(name, false);
-    if (m != NULL && m->build != NULL)
+    if (m != NULL && m->is_command)
         return m;
     snprintf(fault, PARAMS_FAULT_BYTES, "`%.100s` is not a call that can be rehearsed", name);
     return NULL;
@@ -138,7 +138,7 @@ static uint32_t build_step(struct whatif *w, const struct value *step, char **re
     uint32_t code = m == NULL ? ERROR_INVALID_PARAMETER : method_check(m, step, "method", b.fault);
 
     if (code == 0)
-        code = build_command(&b, m);
+        code = build_command(&b, m, handlers_of(m)->build);
     if (code == 0 && b.warning != NULL)
         *ret_warning = xstrdup(b.warning);
     if (code == 0 && b.cmd.kind == COMMAND_NODE_DOWN)

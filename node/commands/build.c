@@ -455,7 +455,7 @@ void build_warn(struct building *b, const char *text)
     b->warning = b->warning != NULL ? arena_printf(&b->arena, "%s; %s", b->warning, text) : text;
 }
 
-uint32_t build_command(struct building *b, const struct method *m)
+uint32_t build_command(struct building *b, const struct method *m, build_fn *build)
 {
     b->cmd.kind = m->command;
     value_get_bool(b->params, "risk_running_twice", &b->cmd.risk_running_twice);
@@ -464,5 +464,5 @@ uint32_t build_command(struct building *b, const struct method *m)
         snprintf(b->fault, sizeof b->fault, "`expect` is a changed_index, a number from 1 on");
         return ERROR_INVALID_PARAMETER;
     }
-    return m->build(b);
+    return build(b);
 }

@@ -25,8 +25,11 @@ struct building {
     const char *warning;            /* Told to the caller if the call succeeds; NULL: nothing. */
 };
 
-/* Fill b->cmd for a call that has `m->build`. Returns 0, or a code with the reason in b->fault. */
-uint32_t build_command(struct building *b, const struct method *m);
+/* Fill b->cmd, whose kind is set. Returns 0, or a code with the reason in b->fault. */
+typedef uint32_t build_fn(struct building *b);
+
+/* Fill b->cmd for the call `m`, whose row names `build`. Returns like `build`. */
+uint32_t build_command(struct building *b, const struct method *m, build_fn *build);
 
 /* Get a float such as 3000.0 as an integer, and any other value as it is. */
 struct value build_whole(struct value v);
@@ -36,41 +39,14 @@ void build_warn(struct building *b, const char *text);
 /* change.c: return whether a command that is answered with `code` has been accepted. */
 bool change_succeeds(uint32_t code);
 
-/* For the table: m->build of changing calls. */
-uint32_t build_cluster_set(struct building *b);
-uint32_t build_level(struct building *b);
-uint32_t build_named(struct building *b);
-uint32_t build_resume(struct building *b);
-uint32_t build_evict(struct building *b);
-uint32_t build_fence_node(struct building *b);
-uint32_t build_operation(struct building *b);
-uint32_t build_placed(struct building *b);
-uint32_t build_rename(struct building *b);
-uint32_t build_pause(struct building *b);
-uint32_t build_node_set(struct building *b);
-uint32_t build_network_set(struct building *b);
-uint32_t build_node_down(struct building *b); /* whatif.c */
-uint32_t build_fence_create(struct building *b);
-uint32_t build_fence_level(struct building *b);
-uint32_t build_group(struct building *b);
-uint32_t build_resource_create(struct building *b);
-uint32_t build_resource_delete(struct building *b);
-uint32_t build_resource_set(struct building *b);
-uint32_t build_resource_move(struct building *b);
-uint32_t build_depend(struct building *b);
-uint32_t build_dependencies(struct building *b);
-uint32_t build_maintenance(struct building *b);
-uint32_t build_owner(struct building *b);
-uint32_t build_access_grant(struct building *b); /* access.c */
-uint32_t build_access_deny(struct building *b);
-uint32_t build_access_undeny(struct building *b);
-uint32_t build_access_remove(struct building *b);
-uint32_t build_token_create(struct building *b);
-uint32_t build_secure(struct building *b); /* secure.c */
-
-uint32_t build_invitation_create(struct building *b); /* invitation.c */
-uint32_t build_invitation_revoke(struct building *b);
-uint32_t build_registry_write(struct building *b); /* registry.c */
+/* Declare the builders that the rows name. */
+#define CALL(name, right, does, handlers, ...) handlers
+#define SERVE(handler)
+#define HEAR(handler)
+#define BUILD(kind, builder) build_fn build_##builder;
+#define ANSWER(writer)
+#define DESCRIBES_CALLER
+#include "api/calls.def"
 
 /* build_type.c: check and complete the properties in b->cmd by the resource's type. The first is
  * for a new resource of type `name`, the second for a resource that exists. */

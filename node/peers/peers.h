@@ -1,5 +1,5 @@
 /* Connections from this node to the others, and what nodes answer each other. The parameters of
- * these calls are in api/calls.c.
+ * these calls are in api/calls.def.
  *
  *   peer.keys      before the hello, if the node has shown a key that is not listed: {vouchers}
  *   peer.hello     first on each connection: {id, disk, epoch, level, version}, with the functional

@@ -1,5 +1,6 @@
 /* The API server: answers every method of docs/api/calls.md, on the Unix socket and on TCP. The
- * same TCP port takes the calls and raft connections of other nodes. api/calls.c lists all methods.
+ * same TCP port takes the calls and raft connections of other nodes. api/calls.def lists all
+ * methods.
  *
  * The caller's right is checked first (node/server/rights.h). Then the input is checked as a whole,
  * before anything else happens: names, flags, property lists, types. In an open cluster every
@@ -30,6 +31,7 @@ struct peers;
 struct pulse;
 struct loop_latency;
 struct replica;
+struct request;
 
 struct api_config {
     uv_loop_t *loop;
@@ -61,6 +63,8 @@ struct api_config {
     struct peers *peers;
     struct rollback *marks;
     bool witness; /* This node's file makes it a witness. */
+    /* Called for each request or notification whose permission and parameters are valid. */
+    void (*serve)(const struct request *r);
     const char *(*refuse_peer)(uint32_t id, const char *disk, void *data);
     /* Continue the cluster with this node alone, as `epoch`. `lease_ms` is the longest lease in the
      * state at the end of the log. Returns 0 once the decision is on the disk: the process then

@@ -57,4 +57,7 @@ void dispatch_notification(struct rpc_conn *conn, const char *method, const stru
 /* Judge a call for the last time, and serve or refuse it: see rights_recheck.h. */
 void dispatch_again(const struct request *held);
 
+/* The handler of raft.connect: Raft takes the connection over. */
+void serve_raft(const struct request *r);
+
 #endif

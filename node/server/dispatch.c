@@ -3,7 +3,6 @@
 #include "api/calls.h"
 #include "api/positional.h"
 #include "base/error.h"
-#include "node/calls/handlers.h"
 #include "node/replica/metrics.h"
 #include "node/server/connection.h"
 #include "node/server/limits.h"
@@ -30,7 +29,7 @@ static bool needs_second_look(const struct request *r, uint32_t code)
     const struct author *who = &r->caller->author;
     char fault[PARAMS_FAULT_BYTES];
 
-    if (r->method->serve == serve_identity)
+    if (r->method->describes_caller)
         return !value_is_true(r->params, "stale") && rights_may_be_newer(r->api, who) &&
                rights_judge_access(r->api, who, ACCESS_FULL, fault) != 0;
     return code != 0 && is_for_clients(r->method) && rights_may_be_newer(r->api, who);
@@ -53,7 +52,7 @@ static void judge_and_serve(struct connection *c, const struct request *r, bool 
         return;
     if (is_for_clients(r->method))
         connection_admit(c);
-    r->method->serve(r);
+    r->api->config.serve(r);
 }
 
 /* Refuse a method that is not served. A caller that may not read does not learn which methods this
@@ -103,7 +102,7 @@ void dispatch_request(struct rpc_conn *conn, struct rpc_request *rpc, const char
     if (refuse_if_not_ready(r.api, rpc))
         return;
     c->calls++;
-    if (r.method == NULL || r.method->serve == NULL) {
+    if (r.method == NULL || !r.method->is_served) {
         refuse_unknown(c, rpc, method);
         return;
     }
@@ -151,5 +150,5 @@ void dispatch_notification(struct rpc_conn *conn, const char *method, const stru
     if (code != 0)
         api_refuse(&r, code, fault);
     else if (check_params(&r, fault) == 0)
-        r.method->serve(&r);
+        r.api->config.serve(&r);
 }

@@ -5,7 +5,6 @@
 #include "base/error.h"
 #include "consensus/consensus.h"
 #include "net/tls/check_own_certificate.h"
-#include "node/calls/handlers.h"
 #include "node/identity/keyring.h"
 #include "node/relay/relay.h"
 #include "node/replica/replica.h"
@@ -155,7 +154,7 @@ static uint32_t tell_lapse(const struct request *r, uint32_t code, char fault[PA
 static bool is_for_visitors(const struct method *m)
 {
     return m->right == RIGHT_READ || m->right == RIGHT_OPERATE || m->right == RIGHT_FULL ||
-           m->serve == serve_identity;
+           m->describes_caller;
 }
 
 uint32_t rights_judge(const struct request *r, char fault[PARAMS_FAULT_BYTES])

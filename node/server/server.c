@@ -11,7 +11,6 @@
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "consensus/consensus.h"
-#include "node/calls/handlers.h"
 #include "node/calls/risk.h"
 #include "node/config/config.h"
 #include "node/identity/keyring.h"

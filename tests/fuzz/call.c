@@ -6,7 +6,7 @@
 
 #include "consensus/consensus_private.h"
 #include "net/msgpack.h"
-#include "node/commands/build.h"
+#include "node/calls/handlers.h"
 #include "node/config/config.h"
 #include "node/replica/replica.h"
 #include "node/server/private.h"
@@ -91,10 +91,10 @@ static void call(struct api *api, const struct value *params)
 
     if (value_get_str(params, "method", NAME_BYTES_MAX, &name))
         m = method_find(name, false) != NULL ? method_find(name, false) : method_find(name, true);
-    if (m == NULL || method_check(m, params, "method", b.fault) != 0 || m->build == NULL)
+    if (m == NULL || method_check(m, params, "method", b.fault) != 0 || !m->is_command)
         return;
-    if (build_command(&b, m) == 0 && cluster_level_check(c, &b.cmd, &why) == 0 &&
-        build_check_instructions(&b) == 0)
+    if (build_command(&b, m, handlers_of(m)->build) == 0 &&
+        cluster_level_check(c, &b.cmd, &why) == 0 && build_check_instructions(&b) == 0)
         apply_from_log(c, &b.cmd, &b.arena);
     arena_release(&b.arena);
 }

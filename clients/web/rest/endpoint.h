@@ -1,4 +1,4 @@
-/* The table of REST's endpoints. An endpoint names a call of api/calls.c, and takes its
+/* The table of REST's endpoints. An endpoint names a call of api/calls.def, and takes its
  * parameters, their types and its right from there. Routing, the check of requests and
  * openapi.json all go by this table. Any thread. */
 #ifndef HOLDFAST_CLIENTS_WEB_REST_ENDPOINT_H

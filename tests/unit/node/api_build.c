@@ -4,7 +4,7 @@
 
 #include "base/error.h"
 #include "net/msgpack.h"
-#include "node/commands/build.h"
+#include "node/calls/handlers.h"
 
 /* {KEY: TEXT...} of pairs of texts, NULL after the last. */
 static const struct value *texts(struct arena *a, const char *const list[])
@@ -32,9 +32,9 @@ static uint32_t build(struct building *b, const char *method)
     const struct method *m = method_find(method, false);
     uint32_t code;
 
-    cr_assert(m != NULL && m->build != NULL, "%s", method);
+    cr_assert(m != NULL && m->is_command, "%s", method);
     code = method_check(m, b->params, NULL, b->fault);
-    return code != 0 ? code : build_command(b, m);
+    return code != 0 ? code : build_command(b, m, handlers_of(m)->build);
 }
 
 /* The second name of a command, which has another member in most kinds and one key in the log. */

@@ -203,7 +203,7 @@ Test(api_table, is_what_the_page_tells)
         const char *told = params_on_page(&a, page, m->name);
         unsigned params = 0;
 
-        cr_expect_eq(told != NULL, !method_is_internal(m) && m->serve != NULL, "%s", m->name);
+        cr_expect_eq(told != NULL, !method_is_internal(m) && m->is_served, "%s", m->name);
         for (const struct param *p = m->params; told != NULL && p->type != PARAM_END; p++) {
             const char *wanted = arena_printf(&a, "`%s%s%s`", p->name,
                                               p->need == REQUIRED ? "" : "?", types[p->type]);
