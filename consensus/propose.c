@@ -193,7 +193,7 @@ static void batch_submit(struct consensus *c, struct batch *b)
     buffer.len = b->entry.len;
     bytes_release(&b->entry);
     int rv = raft_apply(&c->raft, &b->req, &buffer, 1, entry_applied);
-    if (rv == RAFT_NOMEM) /* See guard.h, 25. */
+    if (rv == RAFT_NOMEM) /* See hazard log-list-mismatch. */
         c->callbacks.fatal("out of memory", c->data);
     if (rv != 0) {
         raft_free(buffer.base);

@@ -1,12 +1,12 @@
 /* Makes a follower forget a leader that is silent or has stepped down, where libraft does not.
  *
- * In libraft, a server forgets its leader only when its election time-out has passed and it stands
- * for election (timeout.c, timeoutFollower). A server does not stand if it is not a voter, or if it
- * lets a server with a longer log lead (longest_log_first.h). Such a server believes in the last
- * leader for ever. It tells everybody that there is a leader, and refuses its vote
- * (recv_request_vote.c, has_leader). That vote may be needed: by the server with the longer log, or
- * because this server was promoted to a voter and has not been sent the entry that says so
- * (guard.h, 17).
+ * Hazard stale-leader: in libraft, a server forgets its leader only when its election time-out has
+ * passed and it stands for election (timeout.c, timeoutFollower). A server does not stand if it is
+ * not a voter, or if it lets a server with a longer log lead (longest_log_first.h). Such a server
+ * believes in the last leader for ever. It tells everybody that there is a leader, and refuses its
+ * vote (recv_request_vote.c, has_leader). That vote may be needed: by the server with the longer
+ * log, or because this server was promoted to a voter and has not been sent the entry that says so
+ * (hazard unaware-voter).
  *
  * So such a server forgets a leader that it has not heard for an election time-out. That is when
  * the first voter may ask for its vote (Raft thesis, section 4.2.3).

@@ -33,6 +33,13 @@ const char *io_remedy(const char *errmsg)
            "allow more with `sysctl -w fs.aio-max-nr=1048576`";
 }
 
+/* Hazard ignored-io-error: in libraft 0.22.1 an error of truncate, set_term, set_vote, append or
+ * snapshot_put only skips the rest of that step (legacy.c, tickCb and recvCb only assert that there
+ * is none, and Debian builds libraft without assertions). The term or vote has already changed in
+ * memory: a vote could be given twice, and a follower's memory could differ from its disk. The
+ * guard cannot poll for such an error either, since raft does not become RAFT_UNAVAILABLE.
+ * Therefore each of these errors ends the process, and the next process starts from what the disk
+ * holds. */
 void guard_die(struct guard *g, const char *what, int rv)
 {
     char message[768];
@@ -170,7 +177,13 @@ void guard_close(struct guard *g)
 /* Freeing this many blocks takes one or two milliseconds. */
 enum { SWEPT_A_TURN = 100 };
 
-/* raft_uv reports a failed write only in its error text (uv_writer.c). */
+/* raft_uv reports a failed write only in its error text (uv_writer.c).
+ *
+ * Hazard unreported-write-error: a failed write of the open segment is never reported: raft_uv
+ * means to repeat it, but starts the wrong timer for that (uv_append.c, uvAliveSegmentWriteCb:
+ * prepare_retry instead of append_retry). The timer's data is another struct, which the timer's
+ * callback would mistake for the segment. guard_watch() sees the failure in the same turn of the
+ * loop, and ends the process before the timer fires. */
 void guard_watch(struct guard *g)
 {
     static const char *const texts[] = {"write failed", "short write", "io_submit"};

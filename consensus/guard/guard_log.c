@@ -192,7 +192,14 @@ uint64_t guard_arrived_ms(const struct guard *g, raft_index index)
                                                              : 0;
 }
 
-/* Note that the configuration before the change being appended is committed: see guard.h, 24. */
+/* Note that the configuration before the change being appended is committed.
+ *
+ * Hazard config-rollback: a follower notes a configuration as committed only if it is still the
+ * newest when it is applied (replication.c, replicationApplyConfigurationChange). If the next
+ * change has already arrived, snapshots get an older configuration. If that next change is cut off,
+ * the follower also returns to an older configuration, and may then lead beside another leader. A
+ * leader proposes a change only when the previous change is committed. So when a change is
+ * appended, the guard notes the previous configuration as committed. */
 static void commit_former(struct guard *g, struct raft *r)
 {
     raft_configuration_close(&r->configuration_committed);
@@ -249,8 +256,11 @@ const struct histogram *guard_write_times(const struct guard *g)
     return &g->write_times;
 }
 
-/* Give each entry memory of its own. Entries read from one segment share its buffer as their batch,
- * which libraft frees when none of them is in its log any more (guard.h, 13). */
+/* Hazard shared-entry-batch: entries that were loaded from one segment share memory, their batch.
+ * libraft frees the batch when none of its entries is in the log any more (log.c,
+ * isBatchReferenced), even if a message on its way still holds some of them. Those entries are then
+ * sent from freed memory, which is freed again afterwards. Therefore the guard gives each loaded
+ * entry memory of its own. */
 static void entries_part(struct raft_entry *entries, size_t n)
 {
     void *batch = NULL;
@@ -296,6 +306,9 @@ static void note_snapshot(struct guard *g, const struct raft_snapshot *s)
     g->snapshots[at].term = s->term;
 }
 
+/* Hazard lost-log-tail: libraft loads a log that has lost its newest entries as a shorter, valid
+ * one. The guard records the acknowledged index (acked.h), and refuses to load a log that ends
+ * below it. */
 int guard_load(struct raft_io *io, raft_term *term, raft_id *voted_for,
                struct raft_snapshot **snapshot, raft_index *start_index,
                struct raft_entry *entries[], size_t *n_entries)
@@ -329,6 +342,9 @@ int guard_load(struct raft_io *io, raft_term *term, raft_id *voted_for,
     return RAFT_CORRUPT;
 }
 
+/* Hazard recover-short-log: raft_recover() appends the configuration that it forces to whatever log
+ * loads. That log may have lost its end, and the appended entry could make it reach the
+ * acknowledged index again. Therefore the log is first loaded and compared with that index. */
 int guard_recover(struct raft_io *io, const struct raft_configuration *conf)
 {
     struct guard *g = guard_of(io);
@@ -476,10 +492,16 @@ struct raft_configuration guard_copy_configuration(const struct raft_configurati
     return copy;
 }
 
-/* Correct the configuration in a snapshot of this node's own state (guard.h, 6). The snapshot holds
- * every entry up to its index, so it must have the last configuration up to that index, even if
- * raft has not noted that configuration as committed yet. Returns whether the snapshot was
- * changed. */
+/* Correct the configuration in a snapshot of this node's own state. The snapshot holds every entry
+ * up to its index, so it must have the last configuration up to that index, even if raft has not
+ * noted that configuration as committed yet. Returns whether the snapshot was changed.
+ *
+ * Hazard stale-snapshot-config: a node that reads its log again, or lags, may apply several changes
+ * of the configuration at once. If a snapshot is due then, it is taken after the first change: with
+ * all entries, but with the configuration of that first change (legacy.c: legacyApply() queues an
+ * event for each, and the snapshot is taken between two of these). A node that starts from this
+ * snapshot counts votes by an old configuration. The guard writes the right configuration
+ * instead. */
 static bool correct_configuration(const struct raft *r, struct raft_snapshot *s)
 {
     raft_index index = r->configuration_uncommitted_index;
@@ -583,6 +605,17 @@ int guard_snapshot_put(struct raft_io *io, unsigned trailing, struct raft_io_sna
     return 0;
 }
 
+/* Hazard unreported-truncate-error: a truncation (cut) of the log rewrites a segment. If that
+ * fails, on a full disk for instance, it is not reported: uvTruncateAfterWorkCb and
+ * uvFinalizeAfterWorkCb set `errored`, which nothing reads, and the entries that follow are written
+ * as if the cut had been done. The next start loads the entries that should have been cut off as
+ * part of the log, and puts all later entries after them. The result is a different log, in which
+ * nothing seems to be missing. Therefore the guard writes nothing after a cut until the directory
+ * shows that the cut is done, and ends the process if the cut does not happen: see cut.h. A full
+ * segment that cannot be closed is not reported either. The guard ends the process before another
+ * segment is full or a snapshot is taken (snapshot.c), while all segments can still be read in
+ * order. If the segment was to be closed for a snapshot, or later ones were closed, the next start
+ * closes it: segments_close_left(). */
 void guard_watch_cut(struct guard *g)
 {
     enum cut_state state = cut_look(&g->cut, clock_boot_ms());

@@ -64,6 +64,18 @@ static void drop_former(struct guard *g)
     g->former_index = 0;
 }
 
+/* Hazard commit-index-regression: if a follower is sent old entries that it already has, with a
+ * newer commit index, the follower sets its own commit index back (replication.c,
+ * replicationAppend: it takes the leader's commit index or the last entry of the message, whichever
+ * is smaller, without regard to what was committed already). A snapshot taken then has an index
+ * below what its state holds, and a node that starts from it applies entries twice. In such a
+ * message, the guard lowers the commit index to the follower's own.
+ *
+ * Hazard log-list-mismatch: libraft keeps its log twice: as a list of terms, and as a list of
+ * entries. If it cannot add to the entries, it goes on with lists that differ (legacy.c,
+ * legacyHandleUpdateEntries). That happens if memory runs out, or if an entry that was cut off
+ * comes back while a write or a message still holds it (log.c, refsTryInsert). In both cases the
+ * guard ends the process. */
 static void recv_one(struct guard *g, struct raft_io *io, struct raft_message *message)
 {
     struct raft_append_entries *a = &message->append_entries;
@@ -72,17 +84,23 @@ static void recv_one(struct guard *g, struct raft_io *io, struct raft_message *m
     size_t written = g->turn_written;
 
     if (a->prev_log_index + a->n_entries < commit && a->leader_commit > commit)
-        a->leader_commit = commit; /* Keep our commit index: see guard.h, 8. */
+        a->leader_commit = commit; /* Keep our commit index: hazard commit-index-regression. */
     guard_limit_commit(g, message);
     keep_former(g, io->data, a);
     g->recv(io, message);
     drop_former(g);
     after = log_end_of(io->data);
     if (g->turn_written == written && (after.index != before.index || after.term != before.term))
-        guard_die(g, "adding entries to the log", RAFT_BUSY); /* See guard.h, 25. */
+        guard_die(g, "adding entries to the log", RAFT_BUSY); /* See hazard log-list-mismatch. */
 }
 
-/* Remove from a message the entries that a snapshot has replaced in the log: see guard.h, 21. */
+/* Remove from a message the entries that a snapshot has replaced in the log.
+ *
+ * Hazard compacted-entries-resent: a follower may be sent the first entries of the log again after
+ * it has replaced them by a snapshot. The follower treats them as new entries (replication.c,
+ * checkConflictingEntries: no term at an index means no entry), appends them after all others, and
+ * reads beyond their end. The entries in a snapshot are committed, so the leader has them, too: the
+ * guard makes such a message begin after the snapshot. */
 static void skip_compacted(struct guard *g, const struct raft *r, struct raft_message *message)
 {
     struct raft_append_entries *a = &message->append_entries;
@@ -115,7 +133,11 @@ static bool contradicts(const struct raft *r, raft_index index, raft_term term)
     return own != 0 && own != term;
 }
 
-/* End the process if the leader has another entry than a committed one: see guard.h, 31. */
+/* End the process if the leader has another entry than a committed one.
+ *
+ * Hazard committed-conflict: a leader's entry can contradict a committed one if voters have
+ * forgotten. libraft then frees the message's entries twice (legacy.c, recvCb), or goes on as if
+ * nothing had happened. The guard ends the process, and says why. */
 static void check_committed(struct guard *g, const struct raft *r,
                             const struct raft_append_entries *a)
 {
@@ -130,8 +152,13 @@ static void check_committed(struct guard *g, const struct raft *r,
                  g->data);
 }
 
-/* Split a message before each change of the configuration, and give raft the parts in order: see
- * guard.h, 5. */
+/* Split a message before each change of the configuration, and give raft the parts in order.
+ *
+ * Hazard misindexed-config: if a message has a change of the configuration after other entries, the
+ * follower notes the change with the index of the first entry (replication.c, replicationAppend:
+ * membershipUncommittedChange(r, index, ...) instead of index + i). The follower never learns that
+ * the change was committed: its snapshots carry the old configuration, and as leader it refuses
+ * every further change. Therefore such messages are split: a change always comes first. */
 static void recv_entries(struct guard *g, struct raft_io *io, struct raft_message *message)
 {
     unsigned first;
@@ -155,8 +182,13 @@ static void recv_entries(struct guard *g, struct raft_io *io, struct raft_messag
     recv_one(g, io, message);
 }
 
-/* Let raft answer as a voter, whatever role its own configuration gives this server: see guard.h,
- * 17. */
+/* Let raft answer as a voter, whatever role its own configuration gives this server.
+ *
+ * Hazard unaware-voter: a server refuses its vote as long as its own log does not say that it is a
+ * voter (election.c, electionVote). A server that was promoted, but has not been sent the entry
+ * that says so, may be needed for the majority that commits this entry: then no leader is elected.
+ * Therefore each server that is asked may vote, and the candidate counts only the votes of servers
+ * that are voters in its own log. */
 static void recv_vote_request(struct guard *g, struct raft_io *io, struct raft_message *message)
 {
     struct raft_configuration *c = &((struct raft *)io->data)->configuration;
@@ -228,7 +260,16 @@ static void hear_term(const struct guard *g, const struct raft_message *m)
         g->reached(m->server_id, term, 0, g->reached_data);
 }
 
-/* Return whether raft may be given a snapshot from the leader: see guard.h, 10 and 28. */
+/* Return whether raft may be given a snapshot from the leader.
+ *
+ * Hazard snapshot-without-space: a snapshot for which the disk has no room ends the process, and
+ * the next process is sent that snapshot again. Therefore snapshots from the leader are dropped
+ * until there is room; the leader repeats them.
+ *
+ * Hazard duplicate-snapshot: a snapshot that comes while another one is being installed is ignored,
+ * and never freed (replication.c, replicationInstallSnapshot). A leader sends a large snapshot
+ * several times, since the follower rejects heartbeats until it has one. Therefore the guard drops
+ * a snapshot that comes during an installation. */
 static bool can_install(const struct guard *g, const struct raft_install_snapshot *s)
 {
     const struct raft *r = g->io->data;
@@ -287,16 +328,24 @@ static void drop_early(struct guard *g)
     g->early = NULL;
 }
 
-/* Keep a snapshot from the leader until this node has finished taking its own: the leader would
- * send its snapshot again only after 5 s. */
+/* Hazard install-during-snapshot: if a snapshot is installed while one is being taken,
+ * takeSnapshotCb sets snapshot_pending to NULL and then uses it (cowsql src/legacy.c:530-534, still
+ * so in main). The guard keeps the leader's newest snapshot until this node has taken its own,
+ * since the leader would send it again only after 5 s. */
 static void keep_early(struct guard *g, const struct raft_message *snapshot)
 {
     drop_early(g);
     g->early = delayed_new(snapshot);
 }
 
-/* Correct a rejection that an acknowledgement of the same follower has overtaken: see guard.h,
- * 23. */
+/* Correct a rejection that an acknowledgement of the same follower has overtaken.
+ *
+ * Hazard late-rejection: a follower's rejection may arrive after its later acknowledgement. If the
+ * leader is probing at that moment, it goes back to entries that are already acknowledged
+ * (progress.c, progressMaybeDecrement only asserts that it does not). Its count of entries in
+ * flight wraps around, and it sends that follower nothing but heartbeats for the rest of its term.
+ * Therefore the guard corrects a rejection so that it never says that the follower has less than it
+ * has acknowledged. */
 static void correct_late_rejection(struct raft *r, struct raft_message *message)
 {
     struct raft_append_entries_result *result = &message->append_entries_result;
@@ -332,7 +381,12 @@ static void recv_result(struct guard *g, struct raft_io *io, struct raft_message
     g->recv(io, message);
 }
 
-/* Return whether a message answers a pre-vote that is over: see guard.h, 27. */
+/* Return whether a message answers a pre-vote that is over.
+ *
+ * Hazard late-pre-vote: a pre-vote is granted or refused with the next term, which has not begun.
+ * If the candidate is a follower again when the answer arrives, it may take that term over
+ * (recv_request_vote_result.c reads a candidate's field in any state), and so depose a working
+ * leader. Therefore such an answer is dropped. */
 static bool is_late_pre_vote(struct raft *r, const struct raft_message *m)
 {
     return m->type == RAFT_REQUEST_VOTE_RESULT && m->request_vote_result.pre_vote &&
@@ -442,7 +496,12 @@ bool guard_is_behind(const struct guard *g)
 
 /* -------------------------------------------------------------------- sent */
 
-/* Get the term that belongs to the snapshot in the message: see guard.h, 7. */
+/* Get the term that belongs to the snapshot in the message.
+ *
+ * Hazard wrong-snapshot-term: if a newer snapshot is taken before an older one has been read for a
+ * follower, libraft sends the newer one, with the term of the older one (legacy.c,
+ * legacyLoadSnapshotCb). If the terms differ, the follower can never go on: no entry will match,
+ * and each attempt frees memory twice. The guard corrects the term. */
 static raft_term snapshot_term(const struct guard *g, const struct raft_install_snapshot *s)
 {
     for (unsigned i = 0; i < SNAPSHOTS_KEPT; i++)
@@ -451,7 +510,12 @@ static raft_term snapshot_term(const struct guard *g, const struct raft_install_
     return s->last_term;
 }
 
-/* Get the present address of server `id`; NULL: it is not in raft's configuration any more. */
+/* Get the present address of server `id`; NULL: it is not in raft's configuration any more.
+ *
+ * Hazard freed-address: libraft takes the address for a follower's snapshot from its configuration
+ * when reading the snapshot begins (legacy.c, legacyLoadSnapshot). A change of the configuration
+ * may have freed that address before the snapshot is sent. The guard looks the address up again; a
+ * server that was removed is sent nothing. */
 static const char *server_address(const struct raft *r, raft_id id)
 {
     for (unsigned i = 0; i < r->configuration.n; i++)
@@ -468,7 +532,13 @@ static bool votes(const struct raft_configuration *c, raft_id id)
     return false;
 }
 
-/* Get how many of the entries of `a` may be sent to server `id` now: see guard.h, 19. */
+/* Get how many of the entries of `a` may be sent to server `id` now.
+ *
+ * Hazard early-demotion: a voter that is demoted is immediately sent the entry that demotes it, and
+ * no longer stands for election. If the leader dies before the other voters have the entry, they
+ * need the vote of the demoted one, whose log is longer: no leader is elected. Therefore a server
+ * that does not vote is sent a change of the configuration only after the change is committed: by
+ * then the voters can elect one of themselves. */
 static unsigned entries_due(const struct raft *r, raft_id id, const struct raft_append_entries *a)
 {
     raft_index change = r->configuration_uncommitted_index;
@@ -479,7 +549,13 @@ static unsigned entries_due(const struct raft *r, raft_id id, const struct raft_
     return (unsigned)(change - a->prev_log_index - 1);
 }
 
-/* Get the term for the answer to a candidate: see guard.h, 14. */
+/* Get the term for the answer to a candidate.
+ *
+ * Hazard pre-vote-hides-term: a pre-vote is answered with the term that was asked for
+ * (recv_request_vote.c), also by a server whose own term is later. The candidate never learns of
+ * the later term, and is refused forever: if no other server has an equally long log, no leader is
+ * elected. Therefore a refusal carries the later term, which the candidate takes over
+ * (recv_request_vote_result.c). */
 static raft_term answered_term(const struct raft_io *io, const struct raft_request_vote_result *a)
 {
     raft_term own = raft_current_term(io->data);
@@ -488,7 +564,13 @@ static raft_term answered_term(const struct raft_io *io, const struct raft_reque
 }
 
 /* Keep a leader from telling server `id` to take over before that server has the whole log, and let
- * raft try again when the server acknowledges more: see guard.h, 22. */
+ * raft try again when the server acknowledges more.
+ *
+ * Hazard early-transfer: a leader that hands over tells its successor to take over (TimeoutNow) as
+ * soon as the successor acknowledges any entry, and only once (replication.c, replicationUpdate:
+ * match_index == last_index, where last_index is that of the acknowledgement). If the successor
+ * lacks later entries, it ignores the message, and nothing is committed until the attempt is given
+ * up. Therefore the message is sent only when the successor has all entries. */
 static bool put_off_hand_over(struct raft *r, raft_id id)
 {
     raft_index has;
@@ -499,6 +581,9 @@ static bool put_off_hand_over(struct raft *r, raft_id id)
     return true;
 }
 
+/* Hazard send-after-close: a snapshot that was being read for a follower is sent even if closing
+ * the log has begun meanwhile (legacy.c, legacyLoadSnapshotCb): raft_uv then connects to that
+ * follower forever, and the loop never ends. Therefore nothing is sent once closing has begun. */
 int guard_io_send(struct raft_io *io, struct raft_io_send *req, const struct raft_message *message,
                   raft_io_send_cb cb)
 {

@@ -1,4 +1,4 @@
-/* The guard's part for files that vanish: guard.h, 34. It decides when kept_files.h may check.
+/* The guard's part for files that vanish. It decides when kept_files.h may check.
  *
  * Invariant: while a check runs on its thread, raft_uv removes no file that is held. raft_uv
  * removes files only for a snapshot or a cut. These begin only right after a check (cut.h), and the
@@ -112,6 +112,11 @@ static void checked(uv_work_t *work, int status)
     guard_go_on_closing(k->guard);
 }
 
+/* Hazard deleted-files: raft_uv does not notice that its files were deleted. It goes on writing to
+ * an open segment that has no name, and crashes when it cuts a log whose segments are gone
+ * (uv_truncate.c, uvTruncateWorkCb). Therefore the guard checks the directory four times a second,
+ * before each snapshot and cut, and at the end, and writes again what has vanished: see
+ * kept_files.h. */
 void guard_go_on_keeping(struct guard *g)
 {
     struct keeper *k = g->keeper;

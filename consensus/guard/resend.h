@@ -1,10 +1,11 @@
 /* Limits how often a leader repeats entries that a follower does not acknowledge.
  *
- * Once a follower has missed one message, libraft sends it all missing entries with every
- * heartbeat, up to as many as may be in flight. libraft goes on with this until the follower has
- * written more than before (progress.c: PROBE ends only when match_index rises). A follower whose
- * disk is full writes nothing for hours: it is sent 25 MB twelve times a second, and this load
- * makes leader and follower lose their elections and leases. (Measured: 344 MB/s on loopback.)
+ * Hazard resend-flood: once a follower has missed one message, libraft sends it all missing entries
+ * with every heartbeat, up to as many as may be in flight. libraft goes on with this until the
+ * follower has written more than before (progress.c: PROBE ends only when match_index rises). A
+ * follower whose disk is full writes nothing for hours: it is sent 25 MB twelve times a second, and
+ * this load makes leader and follower lose their elections and leases. (Measured: 344 MB/s on
+ * loopback.)
  *
  * Therefore, once the leader has sent entries twice starting at the same index, it repeats only a
  * part of them, and only after a pause that doubles each time. In between, it sends heartbeats

@@ -1,4 +1,4 @@
-/* The guard's part for reading snapshots that followers are to be sent: guard.h, 15, 29 and 32. */
+/* The guard's part for reading snapshots that followers are to be sent. */
 #include <assert.h>
 #include <stdlib.h>
 
@@ -19,7 +19,7 @@ struct guarded_get {
 };
 
 /* Answer raft's request with an empty snapshot, which guard_io_send() does not send: libraft must
- * not be told of an error (guard.h, 29). */
+ * not be told of an error (hazard corrupt-snapshot). */
 static void answer_in_vain(const struct guarded_get *get)
 {
     struct raft_snapshot *empty = raft_calloc(1, sizeof *empty);
@@ -53,6 +53,12 @@ static void get_end(struct guarded_get *get, int fault)
     free(get);
 }
 
+/* Hazard corrupt-snapshot: a snapshot is sent as it is on the disk. If the snapshot is corrupt, the
+ * follower replaces its log by it, and so loses its own data, too. If the snapshot cannot be read,
+ * libraft frees pointers that it never set (legacy.c, legacyLoadSnapshotCb). Therefore the guard
+ * checks what was read, and in both cases sends nothing. The leader takes a new snapshot:
+ * guard_take_snapshot_fault(). If the directory has no snapshot, raft_uv reports success and leaves
+ * its answer unset (uv_snapshot.c, uvSnapshotGetWorkCb). So the guard has that memory zeroed. */
 static void get_done(struct raft_io_snapshot_get *req, struct raft_snapshot *snapshot, int status)
 {
     struct guarded_get *get = req->data;
@@ -102,9 +108,9 @@ int guard_take_snapshot_fault(struct guard *g)
     return fault;
 }
 
-/* Keep one of the requests that wait, and answer the others with nothing: see guard.h, 15. A
- * request does not say which follower it is for. So `draw` chooses the request, which gives each
- * follower a chance. */
+/* Keep one of the requests that wait, and answer the others with nothing: hazard
+ * snapshot-read-flood. A request does not say which follower it is for. So `draw` chooses the
+ * request, which gives each follower a chance. */
 static void keep_one_get(struct guard *g, uint64_t draw)
 {
     struct guarded_get *get = g->gets, *next;
@@ -124,6 +130,12 @@ static void keep_one_get(struct guard *g, uint64_t draw)
     }
 }
 
+/* Hazard snapshot-read-flood: if a follower that needs a snapshot cannot be reached, libraft reads
+ * the whole snapshot from the disk with every heartbeat. If the snapshot is large, the next read
+ * begins before the last has ended, and the reads use up memory, threads and disk time. Therefore
+ * the guard reads one snapshot at a time, and then pauses for ten times as long, 5 s at most. raft
+ * asks again with each heartbeat that the follower rejects, so the guard serves only one of the
+ * requests that have piled up meanwhile. */
 void guard_go_on_getting(struct guard *g, bool all)
 {
     uint64_t now = clock_boot_ms();
@@ -145,6 +157,11 @@ void guard_go_on_getting(struct guard *g, bool all)
     }
 }
 
+/* Hazard lost-snapshot: a leader learns from a rejected heartbeat that its snapshot has not
+ * arrived. If it has taken a newer one meanwhile, it ignores the rejection (progress.c,
+ * progressMaybeDecrement), and waits for its timeout of 5 s. Nothing is committed for that long if
+ * the follower's vote is needed. Therefore such a rejection shortens the timeout, until the next
+ * snapshot is read. */
 void guard_hurry_snapshot(struct guard *g, const struct raft_append_entries_result *result)
 {
     struct raft *r = g->io->data;

@@ -1,4 +1,4 @@
-/* The guard's part for raft's ticks: guard.h, 30 and 33.
+/* The guard's part for raft's ticks.
  *
  * Invariant: each tick of a leader sends a heartbeat or entries to every voter and stand-by. */
 #include <stdlib.h>
@@ -54,6 +54,18 @@ static void send_heartbeat(struct guard *g, const struct raft_server *to)
         free(req);
 }
 
+/* Hazard skipped-heartbeat: a tick sends no heartbeat to a follower that was sent anything lately.
+ * The next tick considers that follower unreachable, since it has not answered in between
+ * (timeout.c, checkContactQuorum), and from then on sends it entries only with heartbeats. So an
+ * idle cluster commits up to a heartbeat late, and renewals of leases miss their pulses. Therefore
+ * each tick sends heartbeats to all.
+ *
+ * Hazard snapshot-replaces-heartbeat: when a snapshot's timeout has passed, a tick sends the
+ * snapshot again in place of a heartbeat. If the first one is still on its way, the second is
+ * dropped, and the follower has nothing to answer. The next tick takes that silence for another
+ * failure (timeout.c, checkContactQuorum), and so on for an election timeout. A leader that needs
+ * this follower may step down, and the transfer begins again in the next term. Therefore the guard
+ * sends the heartbeat that is left out. */
 void guard_tick(struct raft_io *io)
 {
     struct guard *g = guard_of(io);
@@ -64,7 +76,7 @@ void guard_tick(struct raft_io *io)
     if (g->held || precedence_waits(&g->longest, r))
         return;
     g->ticking = &tick;
-    raft_set_heartbeat_timeout(r, 0); /* Make all heartbeats due: see guard.h, 30. */
+    raft_set_heartbeat_timeout(r, 0); /* Make all heartbeats due: hazard skipped-heartbeat. */
     g->tick(io);
     raft_set_heartbeat_timeout(r, heartbeat_ms);
     g->ticking = NULL;

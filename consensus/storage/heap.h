@@ -20,8 +20,8 @@
 /* Install the limit for the whole process. Calling it twice is harmless. */
 void heap_bound(void);
 
-/* While `zeroing`, fill the blocks that libraft allocates in this thread with zeros: guard.h, 29.
- */
+/* While `zeroing`, fill the blocks that libraft allocates in this thread with zeros:
+ * hazard corrupt-snapshot. */
 void heap_zero(bool zeroing);
 
 /* While `gathering`, only note the blocks that libraft frees in this thread, for heap_sweep().

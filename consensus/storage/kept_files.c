@@ -641,7 +641,7 @@ struct kept_result kept_files_check(struct kept_files *k, struct kept_log log)
         restore_open(k, log);
     drop_released(k);
     k->result.needs_idle = opens_vanished && !log.is_idle;
-    /* If several open segments have entries, one of them may fill the gap: guard.h, 12. */
+    /* One of several open segments may fill the gap: hazard unreported-truncate-error. */
     k->result.needs_snapshot =
         !has_snapshot(k, log.snapshot) || (k->lost != 0 && k->lost >= log.snapshot) ||
         (!opens_vanished && last_missing(k, log.snapshot) != 0 && segments_are_closed(k->dir));

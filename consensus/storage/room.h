@@ -3,8 +3,8 @@
  * raft_uv writes into segments of 8 MiB that it has prepared. Their disk space is allocated before
  * anything is written, so a full disk is noticed only when the next segment is prepared. The room
  * left in the prepared segments (`raft_io.capacity`, in KB) is a reserve that nobody can take away.
- * A snapshot has no such reserve, and one that cannot be written ends the process (guard.h, 1). So
- * no snapshot is begun without room for it.
+ * A snapshot has no such reserve, and one that cannot be written ends the process
+ * (hazard ignored-io-error). So no snapshot is begun without room for it.
  *
  * Loop thread. room_free() may wait for the disk, as any look at a file may. */
 #ifndef HOLDFAST_CONSENSUS_STORAGE_ROOM_H

@@ -71,6 +71,10 @@ bool send_queue_take(struct send_queue *o, struct letter *ret)
     return true;
 }
 
+/* Hazard pinned-entries: raft_uv keeps the last three messages for a server that it cannot reach,
+ * and their entries stay in use. libraft's table of entries in use then grows with each later entry
+ * (log.c, refsInit), to the limit of heap.h. Therefore no message with entries waits for a server
+ * that cannot be reached: see also wire1_outbound_disappoint(). */
 void send_queue_thin(struct send_queue *o, uint64_t since_ms)
 {
     struct letter l;

@@ -31,7 +31,7 @@ void wire1_outbound_ask(struct wire1_outbound *l, struct raft_uv_connect *req);
 void wire1_outbound_answer(struct wire1_outbound *l);
 /* Return whether raft_uv waits for a stream with messages of libraft. */
 bool wire1_outbound_is_awaited(const struct wire1_outbound *l);
-/* Make raft_uv drop those messages: guard.h, 26. Do not call it from inside raft_uv. */
+/* Make raft_uv drop those messages: hazard pinned-entries. Do not call it from inside raft_uv. */
 void wire1_outbound_disappoint(struct wire1_outbound *l);
 void wire1_outbound_end(struct wire1_outbound *l);
 /* End the loan, and cancel the question: raft_uv is closing. */

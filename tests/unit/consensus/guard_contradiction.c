@@ -1,4 +1,4 @@
-/* What the guard does when a leader contradicts the log: see consensus/guard/guard.h, 31. */
+/* What the guard does when a leader contradicts the log: hazard committed-conflict. */
 #include <criterion/criterion.h>
 #include <unistd.h>
 
