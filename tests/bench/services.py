@@ -1,5 +1,5 @@
 """How long real services are away, from their last answer to the next: the case "services" of
-tests/bench/bench-failover. Three machines in namespaces (tests/machines/types/hosts.py), the default profile."""
+tests/bench/bench-failover. Three machines in namespaces (tests/lib/hosts.py), the default profile."""
 import pathlib
 import statistics
 import sys

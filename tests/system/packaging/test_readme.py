@@ -69,7 +69,7 @@ def paste(text):
     Each must succeed. Returns what they printed."""
     if not (TOP / "build/release/holdfast").exists():
         pytest.skip("needs the release build")
-    port = subprocess.run([sys.executable, TOP / "tests/system/cluster/ports.py", "1"], text=True,
+    port = subprocess.run([sys.executable, TOP / "tests/lib/ports.py", "1"], text=True,
                           capture_output=True, check=True).stdout.strip()
     # Not tmp_path: the path of a Unix socket must be short.
     with tempfile.TemporaryDirectory(prefix="holdfast-tour.") as directory:

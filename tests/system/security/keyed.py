@@ -37,7 +37,7 @@ class Keyed(Cluster):
         self.with_secret = secret
 
     def __enter__(self) -> "Keyed":
-        ports = subprocess.run([sys.executable, TOP / "tests/system/cluster/ports.py", str(self.count)],
+        ports = subprocess.run([sys.executable, TOP / "tests/lib/ports.py", str(self.count)],
                                check=True, text=True, capture_output=True).stdout.split()
         peers = "".join(f"peers = {n}=127.0.0.1:{p}\n" for n, p in zip(self.names, ports))
         (self.dir / "mode").write_text(MODE + "\n")

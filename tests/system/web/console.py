@@ -1,6 +1,6 @@
 """holdfast-web beside the nodes of a real cluster, and a small HTTPS client.
 
-    with WebCluster(3) as cluster:               # a Cluster of tests/system/cluster/harness.py
+    with WebCluster(3) as cluster:               # a Cluster of tests/lib/harness.py
         web = cluster.web("n1")
         web.get("/health").status
         web.post("/api/v1/groups/db/move", {"node": "n2"}).json

@@ -21,7 +21,7 @@ import tempfile
 import threading
 import time
 
-TOP = pathlib.Path(__file__).resolve().parents[3]
+TOP = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(TOP / "tests"))
 
 from faults.rpc import Broken, Refused, Rpc, Tls, ask_all, ask_digests  # noqa: E402,F401

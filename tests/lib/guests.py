@@ -1,4 +1,4 @@
-"""Guests for the machines of tests/machines/types/hosts.py: a libvirtd for each, and the counting guest.
+"""Guests for the machines of tests/lib/hosts.py: a libvirtd for each, and the counting guest.
 
     give_libvirt(hosts)
     guest = Guest(hosts, "g1")

@@ -1,5 +1,5 @@
 """Clusters for the tests of resource types: each node on a machine with its own systemd, network,
-mounts and processes (tests/machines/machines.py), and with the programs of the build tree.
+mounts and processes (tests/lib/machines.py), and with the programs of the build tree.
 
     with cluster(3) as (n1, n2, n3):
         n1.holdfast("group", "create", "web")
@@ -19,7 +19,7 @@ from typing import Any
 
 import msgpack
 
-TOP = pathlib.Path(__file__).resolve().parents[3]
+TOP = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(TOP / "tests/machines"))
 
 from machines import Machine, at_once, site, wait_for, why_not  # noqa: E402,F401
