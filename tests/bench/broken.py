@@ -14,16 +14,12 @@ import select
 import shutil
 import signal
 import subprocess
-import sys
 import time
 
-TOP = pathlib.Path(__file__).resolve().parents[2]
-os.environ.setdefault("HOLDFAST_TEST_MODE", "release")
-sys.path.insert(0, str(TOP / "tests/system/cluster"))
-
-from harness import Broken, Refused, Rpc  # noqa: E402
-from faults.identities import make_secret  # noqa: E402
-from contenders import Failed, free_ports  # noqa: E402
+from contenders import Failed, free_ports
+from faults.identities import make_secret
+from harness import Broken, Refused, Rpc
+from paths import TOP
 
 PORT = 7400
 

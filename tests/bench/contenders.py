@@ -9,7 +9,6 @@ import contextlib
 import ctypes
 import json
 import os
-import pathlib
 import re
 import signal
 import socket
@@ -17,7 +16,8 @@ import subprocess
 import time
 import urllib.request
 
-TOP = pathlib.Path(__file__).resolve().parents[2]
+from paths import TOP
+
 BYTES = 200  # What one change takes in the log.
 
 

@@ -1,26 +1,22 @@
 """How long real services are away, from their last answer to the next: the case "services" of
-tests/bench/bench-failover. Three machines in namespaces (tests/lib/hosts.py), the default profile."""
-import pathlib
+tests/bench/bench-failover. Three machines in namespaces (tests/lib/hosts.py), the default
+profile."""
 import statistics
-import sys
 import threading
 import time
 from collections.abc import Callable
 
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path[:0] = [str(TESTS / "types"), str(TESTS / "guests")]
-
-import database_faults as faults  # noqa: E402
-from guests import SHARED, Guest, give_libvirt, why_no_guests  # noqa: E402
-from hosts import Host, cluster, why_not  # noqa: E402
+import database_faults as faults
+from guests import SHARED, Guest, give_libvirt, why_no_guests
+from hosts import Host, cluster, why_not
 
 LOOK_S = 0.005
 # Prints the nanoseconds from the mount to PostgreSQL's first answer.
 BARE_POSTGRES = f"""
 began=$(date +%s%N)
 mount /dev/sdx /srv/db
-runuser -u postgres -- {faults.BIN}/postgres -D /srv/db/data >/dev/null 2>&1 &
-until {faults.BIN}/pg_isready -q; do sleep 0.005; done
+runuser -u postgres -- {faults.PG_BIN}/postgres -D /srv/db/data >/dev/null 2>&1 &
+until {faults.PG_BIN}/pg_isready -q; do sleep 0.005; done
 echo $(($(date +%s%N) - began))
 kill -INT $(head -n 1 /srv/db/data/postmaster.pid); wait; umount /srv/db
 """

@@ -10,9 +10,8 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 
+from disks import Disk
 from hosts import Host
-
-from disks import Disk  # isort: skip (hosts sets the path)
 
 ADDRESS = "10.99.0.80"
 CLONE_NEWNET = 0x40000000

@@ -10,16 +10,16 @@ from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager
 
 from database import ADDRESS, Journal, Writer, repeating
+from disks import Disk, shared_disk, why_no_disks
 from hosts import Host, cluster, wait_for
 from pages import commands
 
-from disks import Disk, shared_disk, why_no_disks  # isort: skip (hosts sets the path)
-
-BIN = "/usr/lib/postgresql/15/bin"
+PG_BIN = "/usr/lib/postgresql/15/bin"
 FOR_THE_CLIENT = f"""
 mount /dev/sdx /srv/db
 sed -i '1i host all postgres 10.99.0.0/24 trust' /srv/db/data/pg_hba.conf
-echo 'create table numbers (n int)' | runuser -u postgres -- {BIN}/postgres --single -D /srv/db/data
+echo 'create table numbers (n int)' |
+    runuser -u postgres -- {PG_BIN}/postgres --single -D /srv/db/data
 umount /srv/db
 """
 # The test is the power switch: it sees the request, and confirms it.
@@ -34,7 +34,7 @@ esac
 
 def why_no_database() -> str:
     """Why there can be no such group here; "" if there can."""
-    return why_no_disks() or ("" if os.path.exists(BIN) else "PostgreSQL 15 is not installed")
+    return why_no_disks() or ("" if os.path.exists(PG_BIN) else "PostgreSQL 15 is not installed")
 
 
 class Database:
@@ -90,7 +90,8 @@ class Database:
 
     def verify(self) -> None:
         commits = self.hasty.commits + self.patient.commits
-        rows = self.client.sh(f"{BIN}/psql -h {ADDRESS} -U postgres -Atc 'select n from numbers'")
+        rows = self.client.sh(
+            f"{PG_BIN}/psql -h {ADDRESS} -U postgres -Atc 'select n from numbers'")
         assert {row for row, *_ in commits} - set(map(int, rows.split())) == set()
         # Each server has confirmed all its rows that were sent before the next one's first answer.
         spans = sorted((min(at for _, by, _, at in commits if by == server),

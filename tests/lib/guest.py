@@ -21,9 +21,10 @@ from typing import Any, Optional
 import machines
 from initramfs import make_kernel
 from machines import COMMAND_S, NETWORK, WITHOUT, Site, wait_for
+from paths import TOP
 
-HERE = pathlib.Path(__file__).parent
-KERNEL = HERE.parents[1] / "build/kernel"
+AGENT_PROGRAM = TOP / "tests/machines/kernel/agent.py"
+KERNEL = TOP / "build/kernel"
 BOOT_S = 300  # Emulated beside much else; 15 on an idle machine.
 
 # What would only make it slow to boot.
@@ -89,7 +90,7 @@ class Guest:
             ip link set {name} master site up
             truncate -s 256M {self.folder}/disk
             mkfs.ext4 -q {self.folder}/disk""")
-        self.write("/opt/agent.py", (HERE / "agent.py").read_text())
+        self.write("/opt/agent.py", AGENT_PROGRAM.read_text())
         self.write("/usr/lib/systemd/system/agent.service", AGENT)
         self.write("/etc/hostname", name + "\n")
         self.write("/etc/fstab", "")

@@ -8,18 +8,15 @@ Each libvirtd is the unit guests.service, answers as qemu:///system, and takes m
 Its guests run as libvirt's user.
 """
 import os
-import pathlib
 import shutil
 import socket
 import subprocess
-import sys
 import uuid
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "types"))
+from hosts import Host, wait_for
+from paths import TOP
 
-from hosts import TOP, Host, wait_for  # noqa: E402
-
+FILES = TOP / "tests/machines/guests"
 SHARED = "/shared/guests"
 LIBVIRT = "/tmp/libvirt"  # On each machine: DIR of tests/machines/guests/libvirtd.
 # What libvirt has found out about qemu, kept between runs. libvirt sees when it is out of date.
@@ -63,8 +60,8 @@ def signal_libvirt(host: Host, signal: str) -> None:
 def give_libvirt(hosts: list[Host]) -> None:
     shared = hosts[0].path(SHARED)
     shared.mkdir()
-    shutil.copy(HERE / "libvirtd", shared)
-    subprocess.run(["nasm", "-f", "bin", "-o", shared / "counter.img", HERE / "counter.asm"],
+    shutil.copy(FILES / "libvirtd", shared)
+    subprocess.run(["nasm", "-f", "bin", "-o", shared / "counter.img", FILES / "counter.asm"],
                    check=True)
     CACHE.mkdir(parents=True, exist_ok=True)
     shutil.copytree(CACHE, shared / "capabilities")
@@ -106,7 +103,7 @@ class Guest:
         self.state_path = f"{SHARED}/{name}.states"
         self.properties = [f"Domain={self.xml}", f"StatePath={self.state_path}",
                            "MigrationUri=qemu+tcp://{host}/system"]
-        text = (HERE / "counter.xml").read_text()
+        text = (FILES / "counter.xml").read_text()
         own = {"@NAME@": name, "@UUID@": self.uuid, "@DIR@": SHARED}
         for old, new in {**DISKS[disk], **(changes or {}), **own}.items():
             text = text.replace(old, new)

@@ -1,4 +1,4 @@
-"""Whole clusters of real processes on loopback, for the tests in this folder.
+"""Whole clusters of real processes on loopback.
 
 A Cluster is made by scripts/cluster in a temporary folder and gone, with every
 process, when its `with` block ends. Rpc speaks docs/api/calls.md directly. A cluster is
@@ -16,19 +16,14 @@ import secrets
 import shutil
 import signal
 import subprocess
-import sys
 import tempfile
 import threading
 import time
 
-TOP = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(TOP / "tests"))
+from paths import BIN, MODE, TOP  # Comes first: it makes `faults` importable.
+from faults.identities import token_in
+from faults.rpc import Broken, Refused, Rpc, Tls, ask_all, ask_digests  # noqa: F401
 
-from faults.rpc import Broken, Refused, Rpc, Tls, ask_all, ask_digests  # noqa: E402,F401
-from faults.identities import token_in  # noqa: E402
-
-MODE = os.environ.get("HOLDFAST_TEST_MODE", "debug")
-BIN = TOP / "build" / MODE
 SCRIPT = TOP / "scripts" / "cluster"
 SLOW = 4 if MODE != "release" else 1  # Sanitizers make everything slower.
 QUIET = bool(os.environ.get("HOLDFAST_TEST_LONG"))  # No other tests run beside these.
@@ -360,3 +355,7 @@ def in_thread(function, *args):
     if faults:
         raise faults[0]
     assert not thread.is_alive(), "the thread does not end"
+
+
+def log_of(cluster: Cluster, node: str) -> str:
+    return (cluster.dir / node / "log").read_text(errors="replace")

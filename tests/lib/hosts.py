@@ -9,22 +9,16 @@ any network but the site's own bridge.
 """
 import contextlib
 import json
-import os
-import pathlib
 import secrets
 import socket
-import sys
 from collections.abc import Iterator
 from typing import Any
 
 import msgpack
+from machines import Machine, at_once, site, wait_for, why_not  # noqa: F401
+from paths import BIN, TOP
 
-TOP = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(TOP / "tests/machines"))
-
-from machines import Machine, at_once, site, wait_for, why_not  # noqa: E402,F401
-
-BUILD = TOP / "build" / os.environ.get("HOLDFAST_TEST_MODE", "release")
+BUILD = BIN
 DATA = "/var/lib/holdfast"
 SOCKET = "/run/holdfast/api.sock"
 SECRET_FILE, SECRET = "/etc/holdfast/secret", secrets.token_hex(32)  # Of the founders.

@@ -143,3 +143,9 @@ def told(client):
              for g in groups},
             {r["name"]: (r["type"], r["group"], r["providers"], r["possible"],
                          r["properties"]) for r in resources})
+
+
+def released():
+    return pathlib.Path(os.environ.get("HOLDFAST_RELEASED") or subprocess.run(
+        [TOP / "tests/tools/released"], check=True, text=True,
+        stdout=subprocess.PIPE).stdout.strip())

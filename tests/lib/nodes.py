@@ -2,11 +2,12 @@
 import json
 import pathlib
 import re
+import shutil
 from typing import Any
 
 from machines import Machine
+from paths import TOP
 
-TOP = pathlib.Path(__file__).resolve().parents[2]
 CONFIG = "/etc/holdfast/holdfast.conf"
 
 
@@ -31,9 +32,10 @@ def commands(page: str, begin: str, end: str) -> list[tuple[str, str]]:
 
 
 def documented(machine: Machine) -> str:
-    """The first example of docs/reference/configuration.md, for this node. On a busy machine a daemon may
-    need longer than the usual lease to be started again."""
-    found = re.search(r"```ini\n(.*?)```", (TOP / "docs/reference/configuration.md").read_text(), re.S)
+    """The first example of docs/reference/configuration.md, for this node. On a busy machine a
+    daemon may need longer than the usual lease to be started again."""
+    found = re.search(r"```ini\n(.*?)```",
+                      (TOP / "docs/reference/configuration.md").read_text(), re.S)
     assert found is not None
     own = found[1].replace("name = n1\n", f"name = {machine.name}\n")
     return own + "[timing]\nlease_ms = 10000\n"
@@ -81,3 +83,8 @@ def daemon_of(machine: Machine) -> int:
 def service_on(machine: Machine) -> str:
     """The pid of the service `sleep 86400`; "" where it does not run."""
     return machine.try_run("pgrep", "-f", "^sleep 86400").stdout.strip()
+
+
+def install_clone(machine: Machine, cloned: pathlib.Path) -> None:
+    shutil.copytree(cloned, machine.path("/"), symlinks=True, dirs_exist_ok=True)
+    machine.run("systemctl", "daemon-reload")

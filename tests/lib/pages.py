@@ -1,7 +1,7 @@
 """The commands that the pages of docs/types show, for tests to run them."""
 import re
 
-from hosts import TOP
+from paths import TOP
 
 
 def commands(page: str, heading: str = "") -> str:

@@ -3,8 +3,7 @@ import pathlib
 import subprocess
 
 import pytest
-
-TOP = pathlib.Path(__file__).resolve().parents[2]
+from paths import TOP
 
 
 @pytest.hookimpl(tryfirst=True)  # Before xdist reads the marks.

@@ -2,10 +2,8 @@
 import pathlib
 
 import pytest
-
 from machines import site, wait_for, why_not
-from nodes import CONFIG
-from test_clone import install
+from nodes import CONFIG, install_clone
 
 pytestmark = pytest.mark.skipif(why_not() != "", reason=why_not())
 
@@ -25,7 +23,7 @@ systemctl start holdfast-web
 
 def test_a_sendmail_may_change_its_group_and_write_its_spool(cloned: pathlib.Path) -> None:
     with site(1) as (n1,):
-        install(n1, cloned)
+        install_clone(n1, cloned)
         n1.run("bash", "-euc", SETUP)
         mail = n1.path("/var/spool/drop/mail")
         wait_for(lambda: mail.exists() and "the daemon of n1 does not answer" in mail.read_text(),

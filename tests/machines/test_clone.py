@@ -1,24 +1,17 @@
 """Nodes on machines that have no package, but what `make install` puts there."""
 import pathlib
-import shutil
 
 import pytest
-
 from machines import Machine, at_once, site, wait_for, why_not
-from nodes import CONFIG, are_up, invite
+from nodes import CONFIG, are_up, install_clone, invite
 
 pytestmark = pytest.mark.skipif(why_not() != "", reason=why_not())
-
-
-def install(machine: Machine, cloned: pathlib.Path) -> None:
-    shutil.copytree(cloned, machine.path("/"), symlinks=True, dirs_exist_ok=True)
-    machine.run("systemctl", "daemon-reload")
 
 
 def test_nodes_begin_and_are_back_after_a_reboot(cloned: pathlib.Path) -> None:
     with site(2) as machines:
         n1, n2 = machines
-        at_once(machines, lambda machine: install(machine, cloned))
+        at_once(machines, lambda machine: install_clone(machine, cloned))
         n1.path("/var/lib/holdfast/marks").mkdir(parents=True)  # In the way of a file.
         failed = n1.try_run("holdfast", "--timeout", "5", "cluster", "create")
         assert failed.returncode == 4 and "marks" in failed.stderr, failed.stderr

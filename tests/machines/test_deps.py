@@ -3,17 +3,16 @@
 The packages are made here. `spin` stands for any package that a target needs: it brings a service,
 and needs a newer version of `owners`, which has the owner's service.
 """
-import pathlib
 import shutil
 from collections.abc import Iterator
 
 import pytest
-
 from machines import Machine, site, why_not
+from paths import TOP
 
 pytestmark = pytest.mark.skipif(why_not() != "", reason=why_not())
 
-DEPS = pathlib.Path(__file__).resolve().parents[2] / "scripts/deps"
+DEPS = TOP / "scripts/deps"
 UNIT = "[Service]\nExecStart=/bin/sleep infinity\n[Install]\nWantedBy=multi-user.target\n"
 # What debhelper's scripts do for a unit, and the ways in which scripts by hand restart one.
 POSTINST = """#!/bin/sh -e

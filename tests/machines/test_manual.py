@@ -5,9 +5,9 @@ import re
 from collections.abc import Callable, Iterator
 
 import pytest
-
 from machines import NETWORK, Machine, at_once, site, wait_for, why_not
-from nodes import TOP, are_up, ask, commands, daemon_of, install, invite, owner_of
+from nodes import are_up, ask, commands, daemon_of, install, invite, owner_of
+from paths import TOP
 
 pytestmark = pytest.mark.skipif(why_not() != "", reason=why_not())
 
@@ -169,7 +169,7 @@ def test_a_database_keeps_its_rows(machines: list[Machine]) -> None:
 
 def test_a_group_with_a_place_is_there_again_after_a_shutdown(machines: list[Machine]) -> None:
     n1 = machines[0]
-    n1.run("sh", "-ec", example("operations.md", "AutoFailbackType=on"))
+    n1.run("sh", "-ec", example("reference/membership.md", "AutoFailbackType=on"))
     n1.run("holdfast", "group", "move", "web", "--to", "n1", "--wait")
     for machine in machines:
         machine.run("systemctl", "stop", "holdfastd")

@@ -6,9 +6,9 @@ import subprocess
 from collections.abc import Callable
 
 import pytest
-
 from machines import Machine, site, wait_for, why_not
-from nodes import CONFIG, TOP, are_up, daemon_of, service_on, unit
+from nodes import CONFIG, are_up, daemon_of, service_on, unit
+from paths import TOP
 
 pytestmark = [
     pytest.mark.skipif(why_not() != "", reason=why_not()),

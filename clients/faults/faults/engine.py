@@ -2,8 +2,8 @@
 
 A container is a node if a holdfastd runs in it, whatever its service and its image are called:
 the daemon's own configuration tells the node's name, data folder and socket. In one that does
-not run nothing can be read, so there the environment has to tell it, as docs/reference/test-clusters.md has
-it, or what was seen when it ran.
+not run nothing can be read, so there the environment has to tell it, as
+docs/reference/test-clusters.md has it, or what was seen when it ran.
 """
 
 import itertools

@@ -27,21 +27,21 @@ import tempfile
 import time
 
 import faults
+from chaos import outcomes, setup, verdict
+from chaos.history import History
+from chaos.lacks import Lacks
+from chaos.load import Worker
+from chaos.nemesis import Nemesis
+from chaos.plan import KINDS, ON_REQUEST, SECURED, has, plan
+from chaos.revocation import Revocations
+from chaos.standstill import Watch
 from faults.identities import User
+from paths import TOP
 
-from . import outcomes, setup, verdict
-from .history import History
-from .lacks import Lacks
-from .load import Worker
 from .mixed import plan as mixed_plan
 from .mixed.run import Mixed
 from .mixed.services import why_not
-from .nemesis import Nemesis
-from .plan import KINDS, ON_REQUEST, SECURED, has, plan
-from .revocation import Revocations
-from .standstill import Watch
 
-TOP = pathlib.Path(__file__).resolve().parents[3]
 REST_SECONDS = 90
 # A group that nobody asks anything of is down for some seconds at a time: faults last no
 # longer, and are healed. One that is down for so long was forgotten.

@@ -1,12 +1,11 @@
-"""A client outside the cluster's network, as docs/api/calls.md has it, with nothing but Python: sets the
-description of group `web` over and over, until SIGTERM. Prints how often, and how long at most it
-took until the next answer.
+"""A client outside the cluster's network, as docs/api/calls.md has it, with nothing but Python:
+sets the description of group `web` over and over, until SIGTERM. Prints how often, and how long at
+most it took until the next answer.
 
 outside.py HOST:PORT,PORT... LOGIN
 """
 
 import itertools
-import pathlib
 import secrets
 import signal
 import socket
@@ -15,9 +14,7 @@ import sys
 import time
 from typing import Any, BinaryIO
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "faults"))
-
-from tls import Tls  # noqa: E402  (needs the path above)
+from tls import Tls  # tests/tools/docker-test mounts clients/faults/faults/tls.py.
 
 # Answers that say nothing of the call: it is repeated, at another node.
 PASSING = (21, 70, 1236, 1460, 1722, 1726, 5072, 5073, 5925)

@@ -1,28 +1,14 @@
 """A cluster of two machines in namespaces and one with a kernel of its own, n3."""
 
-import pathlib
 import subprocess
-import sys
 from collections.abc import Iterator
-from typing import NamedTuple
 
 import pytest
-
-TOP = pathlib.Path(__file__).resolve().parents[3]
-sys.path.insert(0, str(TOP / "tests/machines"))
-
-from guest import BOOT_S, Guest  # noqa: E402  (needs the path above)
-from machines import Machine, at_once, site, wait_for  # noqa: E402
-from nodes import CONFIG, are_up, documented, install  # noqa: E402
-
-LEASE_S = 10  # documented()
-WATCHDOG = "/dev/tried"
-
-
-class Trio(NamedTuple):
-    n1: Machine
-    n2: Machine
-    n3: Guest
+from guest import BOOT_S, Guest
+from machines import at_once, site, wait_for
+from nodes import CONFIG, are_up, documented, install
+from paths import TOP
+from trios import WATCHDOG, Trio
 
 
 @pytest.fixture(scope="session")

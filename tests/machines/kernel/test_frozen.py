@@ -4,11 +4,10 @@ import time
 from collections.abc import Iterator
 
 import pytest
-
-from conftest import LEASE_S, Trio
 from guest import why_not
 from machines import wait_for
 from nodes import ask, daemon_of, owner_of, service_on
+from trios import LEASE_S, Trio
 
 pytestmark = pytest.mark.skipif(why_not() != "", reason=why_not())
 DATA = "/var/lib/holdfast"

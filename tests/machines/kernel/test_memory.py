@@ -1,11 +1,10 @@
 """The kernel's out-of-memory killer, with the unit's cgroup as systemd makes it."""
 
 import pytest
-
-from conftest import Trio
 from guest import why_not
 from machines import wait_for
 from nodes import ask, daemon_of, owner_of, service_on
+from trios import Trio
 
 pytestmark = pytest.mark.skipif(why_not() != "", reason=why_not())
 UNIT = "holdfastd.service"

@@ -5,10 +5,9 @@ import shutil
 from collections.abc import Iterator
 
 import pytest
-
-from conftest import TOP
 from guest import BOOT_S, Guest, why_not
 from machines import site, wait_for
+from paths import TOP
 
 pytestmark = pytest.mark.skipif(why_not() != "", reason=why_not())
 numbers = itertools.count(1)

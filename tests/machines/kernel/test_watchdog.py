@@ -5,11 +5,10 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-
-from conftest import LEASE_S, WATCHDOG, Trio
 from guest import BOOT_S, why_not
 from machines import wait_for
 from nodes import are_up, ask
+from trios import LEASE_S, WATCHDOG, Trio
 
 pytestmark = pytest.mark.skipif(why_not() != "", reason=why_not())
 IDENTITY = {"softdog": "Software Watchdog", "i6300esb": "i6300ESB timer", "iTCO_wdt": "iTCO_wdt"}

@@ -6,7 +6,8 @@ import re
 import textwrap
 from typing import Any
 
-from hosts import TOP, Host
+from hosts import Host
+from paths import TOP
 
 PUPPET_PATH = "/usr/lib/ocf/resource.d/test/Puppet"
 # The file NAME.up stands for what the agent has in the machine, a sleep for its daemon. A file

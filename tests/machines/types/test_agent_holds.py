@@ -2,17 +2,13 @@
 to stop."""
 import os
 import shutil
-import sys
 import time
 
 import pytest
-from hosts import DATA, TOP, cluster, wait_for
+from disks import shared_disk, why_no_disks
+from guests import Guest, give_libvirt, signal_libvirt, why_no_guests
+from hosts import DATA, cluster, wait_for
 from ocf_site import Resource
-
-sys.path.insert(0, str(TOP / "tests/machines/guests"))
-
-from disks import shared_disk, why_no_disks  # noqa: E402
-from guests import Guest, give_libvirt, signal_libvirt, why_no_guests  # noqa: E402
 
 BUDGET_S, LEASE_S = 8, 3
 HEARTBEAT = "/usr/lib/ocf/resource.d/heartbeat"

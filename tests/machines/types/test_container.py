@@ -9,7 +9,8 @@ import shlex
 import engines
 import pytest
 from engines import IMAGE, Engine
-from hosts import TOP, cluster, wait_for
+from hosts import cluster, wait_for
+from paths import TOP
 from reports import lack, wait_for_warning, warning
 
 long = pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-types")

@@ -9,8 +9,9 @@ import pathlib
 import subprocess
 
 import pytest
-from hosts import BUILD, DATA, TOP, Host, site, wait_for
+from hosts import BUILD, DATA, Host, site, wait_for
 from machines import emptied
+from paths import TOP
 
 TASKS = 1000
 GAP_MS_MOST = 100
@@ -70,7 +71,8 @@ def node():
         n1.write("/etc/systemd/system/holdfastd.service.d/few.conf", "[Service]\nLimitNPROC=2048\n")
         n1.path(DRIVER).rename(n1.path(DRIVER + ".real"))
         n1.write(DRIVER, DISPATCH, 0o755)
-        n1.write("/tmp/culprit_driver.py", (TOP / "tests/machines/types/culprit_driver.py").read_text())
+        n1.write("/tmp/culprit_driver.py",
+                 (TOP / "tests/machines/types/culprit_driver.py").read_text())
         n1.write("/tmp/script", SCRIPT, 0o755)
         n1.sh("systemctl daemon-reload; systemctl start holdfastd")
         n1.wait("node", "n1", "Up")

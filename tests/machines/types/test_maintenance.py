@@ -1,10 +1,9 @@
 """Maintenance stops nothing. The monitor sees to that for all drivers; a file system stands for
 them here."""
 import pytest
+from disks import why_no_disks
 from hosts import cluster, wait_for
-from test_filesystem import Mount, new_disk
-
-from disks import why_no_disks  # isort: skip (hosts sets the path)
+from mounts import Mount, new_disk
 
 pytestmark = pytest.mark.skipif(bool(why_no_disks()), reason=why_no_disks())
 

@@ -5,10 +5,9 @@ import shutil
 
 import msgpack
 import pytest
+from disks import shared_disk, why_no_disks
 from hosts import cluster, wait_for
 from ocf_site import PUPPET, PUPPET_PATH, Puppet, Resource, commands_of
-
-from disks import shared_disk, why_no_disks  # isort: skip (hosts.py sets the path)
 
 HEARTBEAT = "/usr/lib/ocf/resource.d/heartbeat"
 POSTGRES = max(glob.glob("/usr/lib/postgresql/*/bin"), default="")
@@ -511,7 +510,7 @@ def test_the_guide_takes_running_services_over_and_all_its_commands_work(site):
     n1.sh("ip address add 10.99.0.81/24 dev eth0; nginx")
     # A new worker has the master's title for a moment.
     server = wait_for(lambda: len(pids := n1.pids("^nginx: master")) == 1 and pids, "nginx runs")
-    create, hand_over, *others = commands_of("pacemaker.md")
+    create, hand_over, *others = commands_of("how-to/migrate-from-pacemaker.md")
     n3.sh(create + "holdfast resource set web-ip ip=10.98.0.81 "  # A typo.
           "RestartThreshold=0 RetryPeriodOnFailure=never")
     assert not n3.succeeds(hand_over)

@@ -4,7 +4,8 @@ import itertools
 import re
 
 import pytest
-from hosts import TOP, cluster, wait_for
+from hosts import cluster, wait_for
+from paths import TOP
 
 # Answers with the status that its file has, and listens only once that file exists.
 SERVER = """

@@ -9,7 +9,8 @@ import textwrap
 import threading
 
 import pytest
-from hosts import TOP, cluster, wait_for
+from hosts import cluster, wait_for
+from paths import TOP
 
 pytestmark = [
     pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-types"),

@@ -5,7 +5,8 @@ import re
 import textwrap
 
 import pytest
-from hosts import TOP, cluster, wait_for
+from hosts import cluster, wait_for
+from paths import TOP
 
 # A file stands for what the script has in the machine, a sleep for its daemon.
 SCRIPT = """#!/bin/sh

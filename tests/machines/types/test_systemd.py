@@ -8,7 +8,8 @@ import signal
 
 import msgpack
 import pytest
-from hosts import TOP, at_once, cluster, wait_for
+from hosts import at_once, cluster, wait_for
+from paths import TOP
 
 numbers = itertools.count(1000)
 PLAIN = "ExecStart=/bin/sleep 8NUMBER\nRestart=always\nRestartSec=0\n"

@@ -8,17 +8,14 @@ import re
 import shutil
 import socketserver
 import struct
-import sys
 import threading
 
 import msgpack
 import pytest
-from hosts import DATA, TOP, cluster, wait_for
-
-sys.path.insert(0, str(TOP / "tests/machines/guests"))
-
-from guests import (GUEST_UID, LIBVIRT, SHARED, Guest, give_libvirt, give_swtpm,  # noqa: E402
-                    signal_libvirt, start_libvirt, why_no_guests)
+from guests import (GUEST_UID, LIBVIRT, SHARED, Guest, give_libvirt, give_swtpm, signal_libvirt,
+                    start_libvirt, why_no_guests)
+from hosts import DATA, cluster, wait_for
+from paths import TOP
 
 pytestmark = pytest.mark.skipif(bool(why_no_guests()), reason=why_no_guests())
 long = pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-types")

@@ -1,10 +1,5 @@
 """Where tests/tools/chaos finds its programs not built it says what to build, and does nothing."""
-import pathlib
-import sys
-
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
-
-from chaos import run  # noqa: E402
+from chaos_runner import run
 
 
 def test_programs_that_are_not_built_are_named_with_what_builds_them(tmp_path, monkeypatch, capsys):

@@ -3,16 +3,14 @@ import contextlib
 import os
 import time
 
-import pytest
-
-from chaos.mixed import doubles, services
-from chaos.mixed.doubles import Excuse, Life
-from chaos.mixed.observer import Observer, Things
-
-import disks  # noqa: I100
+import disks
 import engines
 import guests
 import hosts
+import pytest
+from chaos_runner.mixed import doubles, services
+from chaos_runner.mixed.doubles import Excuse, Life
+from chaos_runner.mixed.observer import Observer, Things
 
 pytestmark = pytest.mark.xdist_group("mixed")
 long = pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-types")

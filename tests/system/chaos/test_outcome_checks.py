@@ -1,12 +1,7 @@
 """The checks of outcomes, on small histories."""
 
-import pathlib
-import sys
-
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
-
-from chaos.outcomes import disagreements, survivors  # noqa: E402  (needs the path above)
-from chaos.overlap import Freeze, Life  # noqa: E402
+from chaos.outcomes import disagreements, survivors
+from chaos.overlap import Freeze, Life
 
 CALL = {"key": "g", "op": ["offline"], "index": 7, "start": 10, "seen": 20, "outcome": "done"}
 DONE, FAILED = ({"ended": True, "outcome": outcome} for outcome in ("done", "failed"))

@@ -1,18 +1,16 @@
 """Journals made by hand, and the service that writes real ones."""
 
 import os
-import pathlib
 import signal
 import subprocess
 import time
 
 import pytest
-
 from chaos.overlap import (MS, Freeze, Life, gaps, overlaps, parse, pieces, read, running,
                            token_faults)
+from paths import BIN
 
-MODE = os.environ.get("HOLDFAST_TEST_MODE", "debug")
-SERVICE = pathlib.Path(__file__).resolve().parents[3] / "build" / MODE / "tests" / "chaos-service"
+SERVICE = BIN / "tests/chaos-service"
 
 
 def life(node, token, *spans, group="g", stopped=False):

@@ -1,20 +1,17 @@
 """CPUs that stand still: as the program tells them, and what the verdict makes of them."""
 
 import os
-import pathlib
 import subprocess
 import sys
 
 import pytest
-
 from chaos.overlap import MS, Freeze
 from chaos.standstill import Standstill, Watch, parse, within
 from chaos.verdict import Journals
-from cluster.harness import wait_for
+from harness import wait_for
+from paths import BIN
 
-MODE = os.environ.get("HOLDFAST_TEST_MODE", "debug")
-PROGRAM = pathlib.Path(__file__).resolve().parents[3] / "build" / MODE / "tests" / \
-    "chaos-standstill"
+PROGRAM = BIN / "tests/chaos-standstill"
 # Takes a CPU from everything else, as far as a process can, and says when.
 HOG = """
 import os, time

@@ -11,8 +11,8 @@ import threading
 import time
 
 import pytest
+from fault_clusters import cluster_of
 from harness import BIN, Cluster, bound, wait_for
-from test_faults import cluster_of
 
 ERROR_IO_PENDING = 997
 ONLINE, OFFLINE = 0, 1

@@ -10,19 +10,15 @@ import re
 import secrets
 import shutil
 import subprocess
-import sys
 import tarfile
 import threading
 import time
 
+import faults
 import pytest
-from harness import BIN, TOP, wait_for
-
-sys.path.insert(0, str(TOP / "tests"))
-
-import faults  # noqa: E402
-from chaos import own  # noqa: E402
-from faults import command, containers, engine, freezer  # noqa: E402
+from chaos import own
+from faults import command, containers, engine, freezer
+from harness import BIN, wait_for
 
 
 def docker(*words, **options):

@@ -6,16 +6,12 @@ import os
 import pathlib
 import shutil
 import signal
-import sys
 import time
 
 import pytest
-from harness import IO_PENDING, TOP, Client, Cluster, bound, wait_for
-from test_lease import BEAT, beats, strays
-
-sys.path.insert(0, str(TOP / "tests"))
-
-from faults.processes import NodeProcesses, is_alive, read  # noqa: E402
+from faults.processes import NodeProcesses, is_alive, read
+from harness import IO_PENDING, Client, Cluster, bound, wait_for
+from workloads import BEAT, beats, strays
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0 or not shutil.which("unshare"),
                                 reason="needs root and unshare")

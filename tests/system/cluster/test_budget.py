@@ -7,7 +7,7 @@ import signal
 import time
 
 from harness import IO_PENDING, Client, Cluster, wait_for
-from test_lease import beats, strays
+from workloads import beats, strays
 
 BUDGET_MS = 4000
 # It cannot be stopped in order: it is ended when its budget is over.

@@ -1,15 +1,11 @@
 """A short chaos with a fixed seed: everything of `make chaos`, small enough for each time."""
 
 import os
-import pathlib
 import subprocess
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
-
-from faults import Impossible  # noqa: E402
-from faults.netns import Netns  # noqa: E402
-from harness import MODE, TOP  # noqa: E402
+from faults import Impossible
+from faults.netns import Netns
+from harness import MODE, TOP
 
 FAULTS = "kill,kill_daemon,kill_monitor,stop,freeze,freeze_daemon,partition,drop,slow_disk," \
          "full_disk,fail_disk,clock"

@@ -2,8 +2,8 @@
 
 import time
 
+from fault_clusters import ask, cluster_of
 from harness import wait_for
-from test_faults import ask, cluster_of
 
 AHEAD_S = 7200
 

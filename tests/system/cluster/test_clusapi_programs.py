@@ -6,21 +6,10 @@ import sys
 from pathlib import Path
 
 import pytest
-from harness import BIN, IO_PENDING, TOP, Client, Cluster
+from c_programs import compile_program
+from harness import BIN, IO_PENDING, Client, Cluster
 
 ROUNDS = int(os.environ.get("HOLDFAST_TEST_ROUNDS", "20"))
-PROGRAMS = TOP / "tests/unit/clusapi/programs"
-
-
-def compile_program(name, folder):
-    env = dict(os.environ, PKG_CONFIG_PATH=str(BIN))
-    flags = subprocess.run(["pkg-config", "--cflags", "--libs", "clusapi"], env=env, check=True,
-                           text=True, capture_output=True).stdout.split()
-    # The library has sanitizers in it when it was built for debugging; a program then needs them.
-    sanitize = ["-fsanitize=address,undefined"] if BIN.name == "debug" else []
-    subprocess.run(["gcc", *sanitize, "-o", folder / name, PROGRAMS / f"{name}.c", *flags],
-                   check=True)
-    return folder / name
 
 
 @pytest.fixture(scope="module")

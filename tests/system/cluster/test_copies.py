@@ -7,7 +7,7 @@ import pathlib
 import re
 
 from harness import ROOMY_LEASE_MS, Client, Cluster, wait_for, wait_for_log
-from test_daemon_killed import make_service
+from workloads import make_service
 
 GOOD, WRONG = "as it should be", "as it SHOULD be"
 PIECE = 16 << 20

@@ -8,9 +8,9 @@ import subprocess
 
 import pytest
 from harness import BIN, MODE, SLOW, Cluster, wait_for, wait_for_log
+from joining import add, adopt, join, member, supervisors, words_for
+from members import empty
 from ports import free_port
-from test_join_command import add, adopt, join, member, supervisors, words_for
-from test_membership import empty
 
 DEADLINE = 60 * SLOW
 

@@ -5,22 +5,9 @@ import pathlib
 import shutil
 
 from harness import BIN, IO_PENDING, ROOMY_LEASE_MS, Client, Cluster, in_thread, wait_for
+from workloads import make_service
 
 ROUNDS = int(os.environ.get("HOLDFAST_TEST_KILLS", "10"))
-
-
-def journal_command(path):
-    """A service that writes a line when it starts and one when it is told to stop."""
-    return (f"echo start $$ >>{path}; trap 'echo stop $$ >>{path}; exit 0' TERM; "
-            "while :; do sleep 0.05; done")
-
-
-def make_service(client, group, journal):
-    assert client.change("group.create", name=group) == 0
-    assert client.change("resource.create", name=f"{group}-svc", group=group, type="process",
-                         properties={"CommandLine": journal_command(journal)}) == 0
-    assert client.change("group.online", name=group) == IO_PENDING
-    client.wait_group(group, "Online")
 
 
 def test_owner_daemon_killed_alone_keeps_its_services(tmp_path):

@@ -8,36 +8,21 @@ use up what is prepared, about 24 MiB.
 import contextlib
 import pathlib
 import shutil
-import sys
 import tempfile
-import threading
 import time
 
+import faults
 import pytest
-from harness import (
-    MODE,
-    RETRIED,
-    ROOMY_LEASE_MS,
-    TOP,
-    Broken,
-    Refused,
-    Rpc,
-    ask_digests,
-    bound,
-    wait_for,
-)
-
-sys.path.insert(0, str(TOP / "tests"))
-
-import faults  # noqa: E402
-from faults.processes import is_alive  # noqa: E402
+from fault_clusters import SETTINGS
+from faults.processes import is_alive
+from harness import (MODE, RETRIED, ROOMY_LEASE_MS, Broken, Refused, Rpc, ask_digests, bound,
+                     wait_for)
 
 ERROR_DISK_FULL = 112
 ERROR_IO_PENDING = 997
 ERROR_TIMEOUT = 1460
 TEXT = "text " * 5000  # 25 kB: a thousand fill what is prepared.
 LARGE = 1200
-SETTINGS = {"timing": {"lease_ms": ROOMY_LEASE_MS}} if ROOMY_LEASE_MS else None
 LEASES_PASS = max(10, 2 * (ROOMY_LEASE_MS or 0) / 1000)  # Seconds in which some do.
 
 

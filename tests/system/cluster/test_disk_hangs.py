@@ -8,9 +8,8 @@ import subprocess
 import time
 
 import pytest
+from fault_clusters import SETTINGS, ask, cluster_of
 from harness import ROOMY_LEASE_MS, Cluster, wait_for, wait_for_log
-from test_disk_full import SETTINGS
-from test_faults import ask, cluster_of
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="needs root to freeze a file system")
 LEASES = 2

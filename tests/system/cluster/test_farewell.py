@@ -7,8 +7,8 @@ import signal
 import subprocess
 
 from harness import BIN, IO_PENDING, MODE, Client, Cluster, wait_for
-from test_lease import beats, make_beating, strays
-from test_membership import prepare, start
+from members import prepare, start
+from workloads import beats, make_beating, strays
 
 LEASE_MS = 60000  # Longer than wait_for() waits: a takeover that needs its end fails the test.
 

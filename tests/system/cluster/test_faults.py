@@ -12,43 +12,22 @@ import shutil
 import signal
 import subprocess
 import sys
-import tempfile
 import time
 import xml.etree.ElementTree as xml
 
+import faults
 import pytest
-from harness import MODE, TOP, Broken, Refused, Rpc, wait_for
-
-sys.path.insert(0, str(TOP / "tests"))
-
-import faults  # noqa: E402
-from faults import command, compose, processes  # noqa: E402
-from faults import memory as limits  # noqa: E402
-from faults.local import PORT  # noqa: E402
-from faults.processes import is_alive, status_of  # noqa: E402
+from fault_clusters import ask, cluster_of
+from faults import command, compose, memory as limits, processes
+from faults.local import PORT
+from faults.processes import is_alive, status_of
+from harness import TOP, Broken, Refused, wait_for
 
 SCRIPT = TOP / "scripts" / "faults"
 BACKENDS = ["loopback", pytest.param("netns", marks=pytest.mark.skipif(
     os.geteuid() != 0 or not shutil.which("nft") or not shutil.which("ip"),
     reason="network namespaces need root, ip and nft"))]
 A_MOMENT = 0.7  # How long what must not come is waited for.
-
-
-@contextlib.contextmanager
-def cluster_of(backend, **options):
-    folder = pathlib.Path(tempfile.mkdtemp(prefix="holdfast-test-"))
-    try:
-        made = faults.make(backend, folder, mode=MODE, **options)
-        try:
-            yield made
-        finally:
-            made.down(now=True)
-    except BaseException:
-        for path in (*folder.glob("n*/log"), *folder.glob("relay.log")):
-            print(f"---- {path}:", *path.read_text(errors="replace").splitlines()[-40:], sep="\n")
-        raise
-    finally:
-        shutil.rmtree(folder, ignore_errors=True)
 
 
 @pytest.fixture(scope="module", params=BACKENDS)
@@ -66,14 +45,6 @@ def cluster(shared):
     for n in shared.names:
         wait_for(lambda n=n: states(shared, n) == {m: "Up" for m in shared.names}, 60,
                  lambda n=n: states(shared, n))
-
-
-def ask(cluster, node, method, **params):
-    rpc = Rpc(cluster.socket(node), timeout=30)
-    try:
-        return rpc.call(method, **params)
-    finally:
-        rpc.close()
 
 
 def states(cluster, node):

@@ -12,25 +12,9 @@ import threading
 import time
 
 import pytest
+from fence_devices import SECRET, causes, make_devices
 from harness import ROOMY_LEASE_MS, SCRIPT, TOP, Client, Cluster, wait_for
-from test_membership import voters_of
-
-AGENT = TOP / "tests/unit/resources/fake_agent"
-SECRET = "tr0ub4dor-and-3"
-
-
-def make_devices(cluster, client, **modes):
-    """A device of that name for each, whose outlets are the nodes."""
-    script = cluster.dir / "power-cut"
-    script.write_text(f'#!/bin/sh\nexec "{SCRIPT}" kill "$1" --dir "{cluster.dir}"\n')
-    script.chmod(0o755)
-    for name, more in modes.items():
-        outlets = cluster.dir / name
-        outlets.mkdir()
-        assert client.change("fence.create", name=name,
-                             properties={"agent": str(AGENT), "dir": str(outlets),
-                                         "on_off": str(script), "passwd": SECRET,
-                                         "FenceRetries": "0", **more}) == 0
+from members import voters_of
 
 
 def make_service(cluster, client, owner):
@@ -53,11 +37,6 @@ def journal(cluster):
             first, last = beats.get(node, (int(at), int(at)))
             beats[node] = min(first, int(at)), max(last, int(at))
     return beats
-
-
-def causes(client, node):
-    return [e["cause"] for e in client.ask("events.list")
-            if e["object"] == "node" and e["name"] == node]
 
 
 def a_follower(cluster):

@@ -5,15 +5,11 @@ import contextlib
 import pathlib
 import re
 import shutil
-import sys
 import tempfile
 
+import faults
 import msgpack
-from harness import IO_PENDING, MODE, TOP, Client, Cluster, Rpc, wait_for
-
-sys.path.insert(0, str(TOP / "tests"))
-
-import faults  # noqa: E402
+from harness import IO_PENDING, MODE, Client, Cluster, Rpc, wait_for
 
 NODE_LEAVING = 5  # enum command_kind
 LEASE_MS = 20000  # Nodes are killed and frozen here, and none may lose its lease.

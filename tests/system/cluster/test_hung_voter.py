@@ -2,9 +2,9 @@
 
 import contextlib
 
+from fault_clusters import ask, cluster_of
+from fence_devices import causes, make_devices
 from harness import IO_PENDING, Broken, Client, Refused, wait_for
-from test_faults import ask, cluster_of
-from test_fencing import causes, make_devices
 
 
 @contextlib.contextmanager

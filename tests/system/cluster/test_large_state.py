@@ -1,32 +1,18 @@
 """Nothing that grows with the state runs on a daemon's loop in one piece: taking a snapshot,
 installing the leader's, and `what-if` leave it free to renew leases."""
 
-import itertools
 import json
 import os
 import time
 
 import pytest
 from harness import MODE, QUIET, ROOMY_LEASE_MS, Client, Cluster, ask_all, wait_for
+from replicas import PER_MEGABYTE, TEXT, change_until, snapshots
 
 MEGABYTES = int(os.environ.get("HOLDFAST_TEST_STATE_MB", "30"))
 # The goal is 50 ms, on a machine that has nothing else to do.
 GAP_MS_MAX = int(os.environ.get("HOLDFAST_TEST_GAP_MS", "400" if MODE == "release" else "2500"))
-PER_MEGABYTE = 16
 ERROR_NOT_ENOUGH_QUOTA = 1816
-TEXT = 32000
-
-
-def change_texts(client, numbers, letter):
-    """Each 64 KB of the state, and of the log."""
-    for i in numbers:
-        properties = {"CommandLine": letter * TEXT, "Environment": [f"A={letter * TEXT}"]}
-        assert client.change("resource.set", name=f"r{i}", properties=properties) in (0, 5024)
-
-
-def snapshots(cluster, node):
-    text = (cluster.dir / node / "log").read_text(errors="replace")
-    return text.count("snapshot at position")
 
 
 def gap(cluster, node):
@@ -34,14 +20,6 @@ def gap(cluster, node):
     nodes = rpc.call("node.list", stale=True)
     rpc.close()
     return next(n for n in nodes if n["name"] == node)["loop"]["longest"]
-
-
-def change_until(client, condition):
-    for i, letter in zip(itertools.count(), itertools.cycle("bcdefgh")):
-        if condition():
-            return
-        assert i < 200, "no snapshot is taken"
-        change_texts(client, range(i * 8 % 400, i * 8 % 400 + 8), letter)
 
 
 def test_the_loop_goes_on_while_a_large_state_is_written_and_read():

@@ -3,38 +3,11 @@
 import os
 import pathlib
 import signal
-import sys
 
-from harness import IO_PENDING, MODE, TOP, Client, Cluster, Rpc, wait_for
-from test_faults import cluster_of
-
-sys.path.insert(0, str(TOP / "tests"))
-
-from faults.processes import is_alive  # noqa: E402
-
-# A beat every 20 ms: time in ns, node, pid.
-BEAT = 'while :; do echo "$(date +%s%N) $HOLDFAST_NODE $$" >>{path}; sleep 0.02; done'
-
-
-def beats(path):
-    lines = path.read_text().splitlines() if path.exists() else []
-    # One that was cut short has fewer words.
-    return [(int(w[0]), w[1], int(w[2])) for w in map(str.split, lines) if len(w) == 3]
-
-
-def strays(all_beats, former):
-    """Beats of the former owner after another node began."""
-    began = next((t for t, n, _ in all_beats if n != former), None)
-    return [t for t, n, _ in all_beats if n == former and began is not None and t > began]
-
-
-def make_beating(client, journal):
-    assert client.change("group.create", name="g") == 0
-    assert client.change("resource.create", name="beat", group="g", type="process",
-                         properties={"CommandLine": BEAT.format(path=journal)}) == 0
-    assert client.change("group.online", name="g") == IO_PENDING
-    client.wait_group("g", "Online")
-    wait_for(lambda: beats(journal))
+from fault_clusters import cluster_of
+from faults.processes import is_alive
+from harness import MODE, Client, Cluster, Rpc, wait_for
+from workloads import beats, make_beating, strays
 
 
 def test_a_killed_monitor_takes_its_services_along_and_they_start_again(tmp_path):

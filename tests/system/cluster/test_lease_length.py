@@ -3,18 +3,14 @@ runs once."""
 
 import os
 import pathlib
-import re
 import signal
 import subprocess
-import sys
 
 import pytest
-from harness import (BIN, IO_PENDING, SLOW, TOP, Broken, Client, Cluster, Refused, Rpc, copy_in_use,
-                     wait_for)
+from fault_clusters import cluster_of
+from harness import BIN, IO_PENDING, SLOW, Client, Cluster, copy_in_use, wait_for
+from members import node_of, set_lease
 from ports import free_port
-from test_faults import cluster_of
-
-sys.path.insert(0, str(TOP / "tests"))
 
 LONG_MS, SHORT_MS = 10000, 2000 * min(SLOW, 2)
 # A time stamp each 50 ms: ns, node, pid.
@@ -45,24 +41,6 @@ def start_stamping(client, node, path):
     assert client.change("group.online", name="g") == IO_PENDING
     assert client.wait_group("g", "Online")["owner"] == node
     wait_for(lambda: stamps(path))
-
-
-def set_lease(cluster, node, lease_ms):
-    conf = cluster.dir / node / "holdfast.conf"
-    conf.write_text(re.sub(r"lease_ms = \d+", f"lease_ms = {lease_ms}", conf.read_text()))
-
-
-def node_of(cluster, node, asked=None):
-    try:
-        rpc = Rpc(cluster.socket(asked or node), timeout=5 * SLOW)
-    except Broken:
-        return {}
-    try:
-        return rpc.call("node.get", name=node, stale=True)
-    except (Broken, Refused):
-        return {}
-    finally:
-        rpc.close()
 
 
 def log(cluster, node):

@@ -8,38 +8,12 @@ import shutil
 import subprocess
 
 import pytest
-
 from harness import BIN, SCRIPT, SLOW, Client, Cluster, Refused, wait_for, wait_for_log
-from test_join_command import join, member, seed, words_for
+from joining import join, member, seed, words_for
+from levels import hold_back, old_cluster, restart
 
 INCOMPATIBLE = 5075
 NEWEST = 4  # That these programs know.
-
-
-def hold_back(cluster, name, level):
-    conf = cluster.dir / name / "holdfast.conf"
-    lines = [l for l in conf.read_text().splitlines() if not l.startswith("functional_level")]
-    if level is not None:
-        lines.insert(lines.index("[node]") + 1, f"functional_level = {level}")
-    conf.write_text("\n".join(lines) + "\n")
-
-
-def restart(cluster, name, level=None):
-    """With other programs, as it were."""
-    cluster.script("stop", name)
-    hold_back(cluster, name, level)
-    cluster.script("start", name)
-    cluster.wait_daemon(name)
-
-
-def old_cluster(cluster):
-    """All stopped, then founded anew by nodes that know level 1 only."""
-    cluster.script("stop")
-    for name in cluster.names:
-        for part in ("raft", "identity", "member", "marks"):
-            subprocess.run(["rm", "-rf", cluster.dir / name / part], check=True)
-        hold_back(cluster, name, 1)
-    cluster.script("start")
 
 
 def level(cluster, name="n1"):

@@ -1,4 +1,5 @@
-"""`expect`, and the conditions of `apply` (docs/api/calls.md, docs/reference/definition-files.md), on real nodes."""
+"""`expect`, and the conditions of `apply` (docs/api/calls.md, docs/reference/definition-files.md),
+on real nodes."""
 import concurrent.futures
 import os
 import pty

@@ -4,16 +4,12 @@ import os
 import pathlib
 import shutil
 import signal
-import sys
 import tempfile
 import time
 
+import faults
 import pytest
-from harness import IO_PENDING, MODE, TOP, Client, Cluster, Refused, wait_for
-
-sys.path.insert(0, str(TOP / "tests"))
-
-import faults  # noqa: E402
+from harness import IO_PENDING, MODE, Client, Cluster, Refused, wait_for
 
 
 def test_services_begin_anew_however_often_the_majority_is_lost():

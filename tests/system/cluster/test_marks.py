@@ -1,5 +1,5 @@
-"""Voters that have forgotten (node/membership/rollback.h): whoever starts on a data folder that was restored,
-emptied or copied is refused, and no acknowledged change is lost by it."""
+"""Voters that have forgotten (node/membership/rollback.h): whoever starts on a data folder that was
+restored, emptied or copied is refused, and no acknowledged change is lost by it."""
 
 import contextlib
 import os
@@ -10,9 +10,9 @@ import struct
 import subprocess
 
 from harness import BIN, Broken, Client, Cluster, Refused, Rpc, ask_all, copy_in_use, wait_for
+from joining import add
 from played_node import PlayedNode
 from ports import free_port
-from test_join_command import add
 
 UNUSABLE = 71
 

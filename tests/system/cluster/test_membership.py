@@ -7,35 +7,11 @@ import re
 import select
 import shutil
 import socket
-import subprocess
 
 import pytest
-from harness import (BIN, MODE, ROOMY_LEASE_MS, SLOW, Client, Cluster, in_thread, wait_for,
-                     wait_for_log)
+from harness import MODE, ROOMY_LEASE_MS, SLOW, Client, Cluster, in_thread, wait_for, wait_for_log
+from members import empty, nodes_of, prepare, start, voters_of
 from ports import free_port
-
-TIMING = "profile = fast\n"
-
-
-def prepare(cluster, name, role=""):
-    """The folder and file of a machine that is to join through the first node."""
-    folder = cluster.dir / name
-    folder.mkdir()
-    (folder / "holdfast.conf").write_text(
-        f"[node]\nname = {name}\ndata = {folder}\nsocket = {folder}/api.sock\nlog = {folder}/log\n"
-        f"address = 127.0.0.1:{free_port()}{role}\n"
-        f"[cluster]\nname = local\njoin = 127.0.0.1:{cluster.port('n1')}\n"
-        f"{cluster.admit_by_secret()}{TIMING}{cluster.timing()}")
-
-
-def start(cluster, *names):
-    for name in names:
-        supervisor = subprocess.Popen(
-            [BIN / "holdfastd", "--config", cluster.dir / name / "holdfast.conf"],
-            stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
-            stderr=(cluster.dir / name / "log").open("a"), start_new_session=True)
-        (cluster.dir / name / "supervisor.pid").write_text(f"{supervisor.pid}\n")
-        cluster.joined[name] = supervisor
 
 
 def join(cluster, *names):
@@ -45,14 +21,6 @@ def join(cluster, *names):
     for name in names:
         cluster.wait_daemon(name)
     cluster.names += names
-
-
-def nodes_of(cluster):
-    return {n["name"]: n for n in json.loads(cluster.cli("n1", "--json", "node", "list").stdout)}
-
-
-def voters_of(cluster):
-    return sorted(n for n, view in nodes_of(cluster).items() if view["role"] == "voter")
 
 
 def call_all_the_while(stop, cluster):
@@ -322,15 +290,6 @@ def test_nodes_agree_on_their_cluster_however_its_name_is_written():
             c.script("start", node)
             wait_for(lambda: all(n["state"] == "Up" for n in nodes_of(c).values()))
         assert c.json("n1", "cluster", "status")["name"] == "local"
-
-
-def empty(cluster, name):
-    """As before its first start."""
-    for path in (cluster.dir / name).iterdir():
-        if path.is_dir():
-            shutil.rmtree(path)
-        elif path.name != "holdfast.conf":
-            path.unlink()
 
 
 def groups(cluster, node):

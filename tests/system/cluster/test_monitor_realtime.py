@@ -8,7 +8,7 @@ import subprocess
 
 import pytest
 from harness import BIN, MODE, Client, Cluster, wait_for
-from test_lease import beats, make_beating, strays
+from workloads import beats, make_beating, strays
 
 RESET_ON_FORK = 0x40000000
 

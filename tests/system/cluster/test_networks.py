@@ -4,12 +4,10 @@ import os
 import shutil
 
 import pytest
-import test_notifications
+from fault_clusters import cluster_of
 from harness import Client, Cluster, wait_for
-from test_faults import cluster_of
-from test_notifications import subscriber
+from subscribers import subscriber
 
-program = test_notifications.program
 pytestmark = pytest.mark.skipif(os.geteuid() != 0 or not all(map(shutil.which, ("ip", "nft"))),
                                 reason="network namespaces need root, ip and nft")
 
@@ -144,11 +142,11 @@ def test_interfaces_of_a_lost_node_are_unavailable(site):
     site.cluster.assert_equal_copies()
 
 
-def test_a_port_gets_each_state_of_many_interfaces_once(site, program):
+def test_a_port_gets_each_state_of_many_interfaces_once(site, listener):
     for i in range(5):
         site.ip("n2", "address", "add", f"10.78.{i}.2/24", "dev", "eth1")
     site.wait("n2 - eth1 (6)", "Up")
-    with subscriber(program, site.cluster, "n1", 5) as s:
+    with subscriber(listener, site.cluster, "n1", 5) as s:
         site.network.stop(["n2"])
         site.wait("n2 - eth0", "Unavailable")
         site.cli("group", "create", "last")

@@ -2,92 +2,28 @@
 
 `make notifications` runs these with 50 kills, and with the limit on the latency."""
 
-import collections
-import contextlib
 import os
 import signal
 import statistics
-import subprocess
-import threading
 import time
-from pathlib import Path
 
 import pytest
-from harness import BIN, IO_PENDING, Client, Cluster, in_thread, wait_for
-from test_clusapi_programs import compile_program
+from harness import IO_PENDING, Client, Cluster, in_thread
+from subscribers import EVENTS_KEPT, come_and_go, subscriber
 
 KILLS = int(os.environ.get("HOLDFAST_TEST_KILLS", "4"))
 MEASURES = "HOLDFAST_TEST_KILLS" in os.environ  # Times mean nothing beside other tests.
-EVENTS_KEPT = 2048  # As many as a follower is sent when it comes back.
 ONLINE, OFFLINE = 2, 3
 
-Line = collections.namedtuple("Line", "ns word name number")
 
-
-@pytest.fixture(scope="module")
-def program(tmp_path_factory):
-    return compile_program("subscriber", tmp_path_factory.mktemp("subscriber"))
-
-
-class Subscriber:
-    def __init__(self, cluster, process):
-        self.cluster, self.process, self.lines = cluster, process, []
-
-    def read(self):
-        for text in self.process.stdout:
-            ns, word, name, number = text.split()
-            self.lines.append(Line(int(ns), word, name, int(number)))
-
-    def told(self, *words):
-        return [line for line in self.lines if line.word in words]
-
-    def wait(self, word, name=None, count=1):
-        def found():
-            assert self.process.poll() is None, "the subscriber has ended"
-            return [line for line in self.told(word) if name in (None, line.name)][count - 1:]
-        return wait_for(found, describe=lambda: (word, name, self.lines[-10:]))[0]
-
-    def node(self):
-        """The node that it follows: over TCP, or else on the socket of n1."""
-        sockets = {os.readlink(fd) for fd in Path(f"/proc/{self.process.pid}/fd").iterdir()}
-        rows = [row.split() for row in Path("/proc/net/tcp").read_text().splitlines()[1:]]
-        ports = {int(row[2].split(":")[1], 16) for row in rows
-                 if row[3] == "01" and f"socket:[{row[9]}]" in sockets}
-        (name,) = [n for n in self.cluster.names if self.cluster.port(n) in ports] or ["n1"]
-        return name
-
-
-@contextlib.contextmanager
-def subscriber(program, cluster, node, version, **environment):
-    env = dict(os.environ, HOLDFAST_SOCKET=str(cluster.socket(node)), LD_LIBRARY_PATH=str(BIN),
-               **environment)
-    with subprocess.Popen([program, str(version)], env=env, text=True,
-                          stdout=subprocess.PIPE) as process:
-        s = Subscriber(cluster, process)
-        reader = threading.Thread(target=s.read)
-        reader.start()
-        try:
-            s.wait("ready")
-            yield s
-        finally:
-            process.kill()
-            reader.join()
-
-
-def come_and_go(client, name):
-    assert client.change("group.create", name=name) == 0
-    assert client.change("group.delete", name=name) == 0
-    return [("added", name), ("deleted", name)]
-
-
-def test_no_change_is_lost_over_kills_of_the_followed_node(program):
+def test_no_change_is_lost_over_kills_of_the_followed_node(listener):
     made = []
 
     def change(stop, client):
         while not stop.wait(0.005):
             made.extend(come_and_go(client, f"g{len(made)}"))
 
-    with Cluster() as c, subscriber(program, c, "n1", 1) as s:
+    with Cluster() as c, subscriber(listener, c, "n1", 1) as s:
         client, leaders = Client(c), 0
         assert client.change("cluster.set", properties={"QuarantineThreshold": 0}) == 0
         with in_thread(change, client):
@@ -104,23 +40,23 @@ def test_no_change_is_lost_over_kills_of_the_followed_node(program):
               f"{leaders} of them of the leader")
 
 
-def test_a_frozen_node_is_left(program):
+def test_a_frozen_node_is_left(listener):
     with Cluster() as c:
         followed, other = [n for n in c.names if n != c.leader()]
-        with subscriber(program, c, followed, 1) as s:
+        with subscriber(listener, c, followed, 1) as s:
             c.script("freeze", followed)
             made = come_and_go(Client(c, first=other), "meanwhile")
             s.wait("deleted")
             assert [(line.word, line.name) for line in s.told("added", "deleted")] == made
 
 
-def test_a_gap_is_told_and_the_last_states_are_true(program):
+def test_a_gap_is_told_and_the_last_states_are_true(listener):
     with Cluster() as c:
         client = Client(c, first="n2")
         for name in ("stays", "goes"):
             assert client.change("group.create", name=name, preferred=["n2"]) == 0
         assert client.change("resource.create", name="r", group="stays", type="dummy") == 0
-        with subscriber(program, c, "n1", 2) as s:
+        with subscriber(listener, c, "n1", 2) as s:
             s.process.send_signal(signal.SIGSTOP)
             c.script("kill", "n1")
             assert client.change("group.online", name="stays", node="n3") == IO_PENDING
@@ -136,8 +72,8 @@ def test_a_gap_is_told_and_the_last_states_are_true(program):
             assert s.wait("resource-state").number == ONLINE
 
 
-def test_a_port_outlives_the_whole_cluster(program):
-    with Cluster() as c, subscriber(program, c, "n1", 1, HOLDFAST_TIMEOUT_MS="2000") as s:
+def test_a_port_outlives_the_whole_cluster(listener):
+    with Cluster() as c, subscriber(listener, c, "n1", 1, HOLDFAST_TIMEOUT_MS="2000") as s:
         c.script("kill")
         s.wait("unavailable")
         c.script("start")
@@ -150,12 +86,12 @@ def test_a_port_outlives_the_whole_cluster(program):
 
 @pytest.mark.skipif(not MEASURES, reason="measures; run by `make notifications`")
 @pytest.mark.parametrize("version", [1, 2])
-def test_a_change_reaches_a_follower_within_20_ms(program, version):
+def test_a_change_reaches_a_follower_within_20_ms(listener, version):
     """Counted from before the call is sent to the leader, so the commit is included."""
     with Cluster() as c:
         leader = c.leader()
         client, delays_ms = Client(c, first=leader), []
-        with subscriber(program, c, next(n for n in c.names if n != leader), version) as s:
+        with subscriber(listener, c, next(n for n in c.names if n != leader), version) as s:
             for i in range(200):
                 assert client.change("group.create", name=f"g{i}") == 0
                 time.sleep(0.01)  # The change is to come out of a silence.

@@ -4,15 +4,11 @@ import contextlib
 import pathlib
 import secrets
 import shutil
-import sys
 import tempfile
 
+import faults
 import pytest
-from harness import MODE, TOP, Client, Refused, Rpc, wait_for
-
-sys.path.insert(0, str(TOP / "tests"))
-
-import faults  # noqa: E402
+from harness import MODE, Client, Refused, Rpc, wait_for
 
 TIMEOUT = 1460
 NO_QUORUM = 5925

@@ -4,17 +4,13 @@ HOLDFAST_TEST_ROUNDS=20 does each so many times."""
 
 import contextlib
 import os
-import pathlib
 import signal
-import sys
 import time
 
 import pytest
+from faults.processes import is_alive
 from harness import Client, Cluster, bound, wait_for
-from test_membership import voters_of
-
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
-from faults.processes import is_alive  # noqa: E402
+from members import voters_of
 
 ROUNDS = int(os.environ.get("HOLDFAST_TEST_ROUNDS", "1"))
 SERVICE_S = 0.5

@@ -4,7 +4,7 @@ import json
 import subprocess
 
 from harness import BIN, IO_PENDING, Client, Cluster, changes_nothing, wait_for
-from test_membership import empty
+from members import empty
 
 QUEUED = 5959
 

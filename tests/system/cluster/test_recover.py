@@ -4,44 +4,23 @@ import contextlib
 import os
 import random
 import shutil
-import signal
 import subprocess
-import sys
 import time
 
 import pytest
-from harness import (BIN, ROOMY_LEASE_MS, SLOW, TOP, Broken, Client, Cluster, Refused, Rpc,
-                     wait_for, wait_for_log)
+from faults.processes import is_alive
+from harness import (BIN, ROOMY_LEASE_MS, SLOW, Broken, Client, Cluster, Refused, wait_for,
+                     wait_for_log)
+from joining import replace
+from members import node_of, set_lease, start
 from ports import free_port
-from test_join_command import replace
-from test_lease_length import node_of, set_lease
-from test_membership import start
-
-sys.path.insert(0, str(TOP / "tests"))
-
-from faults.processes import is_alive  # noqa: E402
+from recovery import INVALID_STATE, has_quorum, lose, refusal, stale
+from workloads import make_groups
 
 NO_QUORUM = 5925
-INVALID_STATE = 5023
 ACCESS_DENIED = 5
 NEWER_ELSEWHERE = 5083
 UNUSABLE = 71
-
-
-def make_groups(client, *names):
-    for name in names:
-        assert client.change("group.create", name=name) == 0
-        assert client.change("resource.create", name=f"{name}-r", group=name, type="dummy") == 0
-        client.change("group.online", name=name)
-        client.wait_group(name, "Online")
-
-
-def stale(cluster, node, method, **params):
-    rpc = cluster.rpc(node)
-    try:
-        return rpc.call(method, stale=True, **params)
-    finally:
-        rpc.close()
 
 
 def knows(cluster, node, group):
@@ -49,23 +28,6 @@ def knows(cluster, node, group):
         return stale(cluster, node, "group.get", name=group)["state"] == "Online"
     except Refused:
         return False
-
-
-def has_quorum(cluster, node):
-    """True as long as it is not known, too: it may still be starting."""
-    try:
-        return stale(cluster, node, "cluster.status")["quorum"]
-    except (Broken, Refused):
-        return True
-
-
-def lose(cluster, *names):
-    """For good, as far as the others can tell."""
-    for name in names:
-        cluster.script("kill", name)
-    left = [n for n in cluster.names if n not in names]
-    wait_for(lambda: not any(has_quorum(cluster, n) for n in left))
-    return left
 
 
 def survey(cluster, node):
@@ -79,13 +41,6 @@ def survey(cluster, node):
 def reached(said):
     """Whom a survey has an answer of."""
     return {m["name"] for m in said["members"] if m["reached"]}
-
-
-def refusal(cluster, node, *args):
-    """What `cluster recover` says against it, as a code."""
-    done = cluster.cli(node, "cluster", "recover", "--yes", *args, check=False)
-    assert done.returncode == 1, (done.stdout, done.stderr)
-    return int(done.stderr.rpartition("(")[2].split()[0]), done.stderr
 
 
 def newest_first(cluster, names):

@@ -6,6 +6,7 @@ import struct
 
 import pytest
 from harness import Client, Cluster, Refused, in_thread
+from replicas import put
 
 
 @pytest.fixture(scope="module")
@@ -16,10 +17,6 @@ def cluster():
 
 def number(n):
     return struct.pack("<I", n)
-
-
-def put(key, value, data, kind=3):
-    return {"do": "set", "key": key, "value": value, "type": kind, "data": data}
 
 
 def refusal(rpc, method, **params):

@@ -8,7 +8,7 @@ import subprocess
 import time
 
 from harness import BIN, IO_PENDING, ROOMY_LEASE_MS, Client, Cluster, wait_for
-from test_membership import voters_of
+from members import voters_of
 
 
 def shape(cluster, node):

@@ -7,9 +7,8 @@ import time
 import uuid
 
 import pytest
-
+from fault_clusters import ask, cluster_of
 from harness import Client, Cluster, Refused, wait_for
-from test_faults import ask, cluster_of
 
 
 def risk(client):

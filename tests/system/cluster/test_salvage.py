@@ -11,9 +11,10 @@ import subprocess
 
 import pytest
 from harness import BIN, ROOMY_LEASE_MS, Broken, Client, Cluster, Refused, wait_for, wait_for_log
-from test_join_command import replace
-from test_recover import INVALID_STATE, make_groups, refusal, stale
-from test_vanished_files import has_snapshot, write
+from joining import replace
+from recovery import INVALID_STATE, refusal, stale
+from replicas import has_snapshot, write
+from workloads import make_groups
 
 
 @pytest.fixture(name="planted")

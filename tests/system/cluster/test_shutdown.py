@@ -64,7 +64,8 @@ def shell(cluster, *lines):
 
 def test_all_groups_are_where_they_were():
     """By the lines that docs/reference/membership.md has for it, as they stand there."""
-    text = (TOP / "docs/reference/membership.md").read_text().split("**All groups where they were**")[1]
+    text = (TOP / "docs/reference/membership.md").read_text()
+    text = text.split("**All groups where they were**")[1]
     lines = [line.strip() for line in text.split("\nEach service has")[0].splitlines()
              if line.startswith("    ")]
     with Cluster(3, profile="fast", lease_ms=ROOMY_LEASE_MS) as c:

@@ -4,8 +4,8 @@ import contextlib
 
 import pytest
 from harness import ROOMY_LEASE_MS, Client, Cluster, wait_for
-from test_membership import voters_of
-from test_recover import lose
+from members import voters_of
+from recovery import lose
 
 
 @pytest.fixture

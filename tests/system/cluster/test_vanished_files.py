@@ -8,7 +8,8 @@ import shutil
 import signal
 
 import pytest
-from harness import ROOMY_LEASE_MS, Client, Cluster, ask_all, wait_for, wait_for_log
+from harness import ROOMY_LEASE_MS, Client, Cluster, log_of, wait_for, wait_for_log
+from replicas import has_snapshot, wait_for_equal_objects, write
 
 SMALL = ("identity", "member", "pid", "lock", "marks", "secured", "keys/list",
          "keys/key.pem", "keys/cert.pem", "resources", "raft/acknowledged", "raft/metadata1",
@@ -23,30 +24,12 @@ def remove(path: pathlib.Path) -> None:
         path.unlink(missing_ok=True)
 
 
-def write(client: Client, name: str, size: int = 8) -> None:
-    assert client.change("registry.write", steps=[
-        {"do": "set", "key": "k", "value": name, "type": 3, "data": bytes(size)}]) == 0
-
-
 def create(client: Client, name: str) -> None:
     assert client.change("group.create", name=name) == 0
 
 
 def groups(client: Client) -> set:
     return {g["name"] for g in client.ask("group.list")}
-
-
-def log_of(cluster: Cluster, node: str) -> str:
-    return (cluster.dir / node / "log").read_text(errors="replace")
-
-
-def has_snapshot(cluster: Cluster, node: str) -> bool:
-    return any((cluster.dir / node / "raft").glob("snapshot-*[0-9]"))
-
-
-def wait_for_equal_objects(cluster: Cluster) -> None:
-    """On a busy machine, daemons with much memory rarely digest at the same position."""
-    wait_for(lambda: len({d["objects"] for d in ask_all(cluster, "cluster.digest").values()}) == 1)
 
 
 def wait_until_whole(cluster: Cluster, node: str) -> None:

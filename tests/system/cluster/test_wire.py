@@ -50,7 +50,8 @@ def test_no_position_has_changed():
 
 
 def test_the_manual_lists_parameters_in_the_order_of_their_positions():
-    rows = re.findall(r"^\| (`\w+\.[^|]*)\|([^|]*)\|", (TOP / "docs/api/calls.md").read_text(), re.M)
+    rows = re.findall(r"^\| (`\w+\.[^|]*)\|([^|]*)\|",
+                      (TOP / "docs/api/calls.md").read_text(), re.M)
     listed = {name: re.findall(r"`(\w+)[?:`]", params)
               for names, params in rows for name in re.findall(r"`(\S+)`", names)}
     for name, *params in map(str.split, POSITIONS.read_text().splitlines()):

@@ -1,14 +1,13 @@
 """The build takes a packager's variables, and installs no package unless it is asked to."""
 import collections
 import os
-import pathlib
 import re
 import shutil
 import subprocess
 
 import pytest
+from paths import TOP
 
-TOP = pathlib.Path(__file__).resolve().parents[3]
 CALLERS = ("MAKEFLAGS", "MFLAGS", "MAKELEVEL", "CC", "CFLAGS", "CPPFLAGS", "LDFLAGS", "WERROR",
            "MODE")
 
@@ -136,7 +135,7 @@ def test_clean_removes_no_header_that_another_spelling_leads_to(tmp_path):
     include = tmp_path / "clients/clusapi/include"
     include.mkdir(parents=True)
     shutil.copy(TOP / "Makefile", tmp_path)
-    shutil.copy(TOP / "clients/clusapi/spellings", tmp_path / "clusapi")
+    shutil.copy(TOP / "clients/clusapi/spellings", include.parent)
     (include / "ClusAPI.h").write_text("the header\n")
     (include / "clusapi.h").symlink_to("ClusAPI.h")
     assert run("make", "spellings", cwd=tmp_path).returncode == 0

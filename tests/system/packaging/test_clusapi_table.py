@@ -1,13 +1,12 @@
 """The table of the C API's functions says what the headers and the library have."""
 
-import os
 import re
 import subprocess
-from pathlib import Path
 
-TOP = Path(__file__).resolve().parents[3]
+from paths import BIN, TOP
+
 PAGE = TOP / "docs/api/c-functions.md"
-LIBRARY = TOP / "build" / os.environ.get("HOLDFAST_TEST_MODE", "debug") / "libclusapi.so"
+LIBRARY = BIN / "libclusapi.so"
 
 
 def output(*command):

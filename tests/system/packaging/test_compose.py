@@ -12,8 +12,8 @@ import subprocess
 import sys
 
 import pytest
+from paths import TOP
 
-TOP = pathlib.Path(__file__).resolve().parents[3]
 HERE = TOP.name.lower()  # What compose calls a project that has no name.
 
 TOOLS = ["bash", "dirname", "basename", "sed", "grep", "tr", "sort", "head", "tail", "cat", "wc",

@@ -7,18 +7,12 @@ import pathlib
 import re
 import signal
 import subprocess
-import sys
 from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple, Optional
 
 import pytest
-
-TOP = pathlib.Path(__file__).resolve().parents[3]
-sys.path.insert(0, str(TOP / "tests"))
-
-from faults import (claim, command, containers, engine, freezer, memory, notes,  # noqa: E402
-                    places, told)
-from faults.control import LAYOUT, Control  # noqa: E402
+from faults import claim, command, containers, engine, freezer, memory, notes, places, told
+from faults.control import LAYOUT, Control
 
 NODES = ("n1", "n2", "n3")
 GOOD = b"x" * 99

@@ -7,9 +7,7 @@ import subprocess
 from typing import Optional
 
 import pytest
-
-TOP = pathlib.Path(__file__).resolve().parents[3]
-BIN = TOP / "build" / "release"
+from paths import RELEASE_BIN, TOP
 
 
 def run(*command: object, env: Optional[dict[str, str]] = None) -> str:
@@ -27,7 +25,7 @@ def make(*words: object) -> str:
 @pytest.fixture(scope="module")
 def manuals(tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
     folder = tmp_path_factory.mktemp("manuals")
-    run("scripts/manuals", BIN, folder)
+    run("scripts/manuals", RELEASE_BIN, folder)
     return folder
 
 
@@ -51,21 +49,21 @@ def test_the_sample_is_a_configuration_without_its_marks(manuals: pathlib.Path) 
     file = manuals / "tried.conf"
     file.write_text(text)
     assert ": good: node n1 of cluster production" in run(
-        BIN / "holdfastd", "--check", "--config", file)
+        RELEASE_BIN / "holdfastd", "--check", "--config", file)
 
 
 def test_the_check_counts_one_peer_in_the_singular(tmp_path: pathlib.Path) -> None:
     file = tmp_path / "alone.conf"
     file.write_text(f"[node]\nname = n1\ndata = {tmp_path}\n"
                     "[cluster]\nname = c\npeers = n1=127.0.0.1:7400\n")
-    assert ", 1 peer\n" in run(BIN / "holdfastd", "--check", "--config", file)
+    assert ", 1 peer\n" in run(RELEASE_BIN / "holdfastd", "--check", "--config", file)
 
 
 @pytest.mark.parametrize("option", ["--check", "--print"])
 def test_the_daemon_checks_the_default_file(option: str) -> None:
     """Whether this machine has that file or not, naming it changes nothing."""
     def said(*words: str) -> tuple[int, str, str]:
-        done = subprocess.run([BIN / "holdfastd", *words], text=True, timeout=60,
+        done = subprocess.run([RELEASE_BIN / "holdfastd", *words], text=True, timeout=60,
                               capture_output=True, check=False)
         return done.returncode, done.stdout, done.stderr
 
@@ -81,7 +79,7 @@ def test_the_manual_has_every_command_and_is_well_formed(manuals: pathlib.Path) 
         text = run("man", "--warnings", "-l", file, env=env)
         assert "warning" not in text and "NAME" in text, text
         if file.name == "holdfast.1":
-            overview = run(BIN / "holdfast", "--help").split("\n\n")[1]
+            overview = run(RELEASE_BIN / "holdfast", "--help").split("\n\n")[1]
             for line in overview.split("\n"):
                 command = re.split(r" {2,}| [A-Z\[]", line.strip())[0]
                 assert re.search(rf"^ +holdfast +{command.replace(' ', ' +')}\b", text, re.M)

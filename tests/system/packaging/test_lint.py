@@ -1,13 +1,12 @@
 """scripts/lint in a small repository: each tool finds its fault, and old lines are left alone."""
 
-import pathlib
 import re
 import shutil
 import subprocess
 
 import pytest
+from paths import TOP
 
-TOP = pathlib.Path(__file__).resolve().parents[3]
 NEEDED = ["Makefile", "scripts/lint", ".clang-format", ".clang-tidy", ".flake8"]
 
 OLD_C = """int old(int *p);

@@ -1,20 +1,15 @@
 """The tarball and the .rpm packages of scripts/portable. tests/machines installs them."""
 import contextlib
 import os
-import pathlib
 import platform
 import re
 import shutil
 import subprocess
-import sys
 
 import pytest
-
-TOP = pathlib.Path(__file__).resolve().parents[3]
-sys.path.insert(0, str(TOP / "tests/system/cluster"))
-
-from harness import wait_for  # noqa: E402
-from ports import free_ports  # noqa: E402
+from harness import wait_for
+from paths import TOP
+from ports import free_ports
 
 VERSION = "0.2.0+test"
 GLIBC = platform.libc_ver()[1]
@@ -140,7 +135,8 @@ def test_the_rpms_have_their_files_requirements_and_scriptlets(made, tmp_path):
     assert {"/usr/sbin/holdfastd", "/usr/bin/holdfast", "/usr/lib64/libclusapi.so.0",
             "/usr/lib/holdfast/drivers/script", "/usr/lib/holdfast/holdfast-web-login",
             "/usr/lib/systemd/system/holdfastd.service", "/usr/lib/sysusers.d/holdfast.conf",
-            "/usr/share/man/man8/holdfastd.8.gz", "/usr/share/doc/holdfast/docs/reference/packages.md",
+            "/usr/share/man/man8/holdfastd.8.gz",
+            "/usr/share/doc/holdfast/docs/reference/packages.md",
             "/usr/share/licenses/holdfast/NOTICE"} <= files
     assert not files & {"/usr/lib/holdfast/drivers/vm", "/usr/bin", "/etc/holdfast/holdfast.conf"}
     assert query("holdfast-libvirt", "--list").split() == ["/usr/lib/holdfast/drivers/vm"]

@@ -1,6 +1,5 @@
 """The README is short, its tour and the tutorial work when pasted, and no link is broken."""
 import os
-import pathlib
 import re
 import subprocess
 import sys
@@ -8,8 +7,8 @@ import tempfile
 import urllib.parse
 
 import pytest
+from paths import TOP
 
-TOP = pathlib.Path(__file__).resolve().parents[3]
 PAGES = [TOP / "README.md", TOP / "CHANGELOG.md", *sorted((TOP / "docs").rglob("*.md"))]
 
 

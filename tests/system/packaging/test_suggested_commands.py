@@ -1,15 +1,14 @@
 """Each command that a message suggests can be pasted into a shell.
 
 The test reads the format strings of the C sources. A `%s` within a command must be filled by a
-function of base/format/shell_quote.h, or by words of the program itself. Name a variable `..._word` if it
-holds such a text."""
-import pathlib
+function of base/format/shell_quote.h, or by words of the program itself. Name a variable `..._word`
+if it holds such a text."""
 import re
 
 import pytest
+from paths import TOP
 
-TOP = pathlib.Path(__file__).parents[3]
-PARTS = "base cli clusapi consensus definition groupmgr net node resources web".split()
+PARTS = "api base clients consensus groupmgr net node resources".split()
 
 STRING = r'"(?:\\.|[^"\\\n])*"'
 CHARACTER = r"'(?:\\.|[^'])'"

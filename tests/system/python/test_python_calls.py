@@ -11,12 +11,11 @@ import subprocess
 import sys
 
 import harness
-import pytest
-from played_peers import Played, losing_first_answer
-
 import holdfast
 import holdfast.aio
+import pytest
 from holdfast import Code, Gap, sockets
+from played_peers import Played, losing_first_answer
 
 
 @pytest.fixture(scope="module")
@@ -123,7 +122,7 @@ def test_a_forked_child_is_another_client(node):
 
 
 def run_python(node, script):
-    env = {**os.environ, "PYTHONPATH": str(harness.TOP / "python"),
+    env = {**os.environ, "PYTHONPATH": str(harness.TOP / "clients/python"),
            "HOLDFAST_SOCKET": str(node.socket("n1"))}
     return subprocess.check_output([sys.executable, "-c", script], env=env, text=True, timeout=60)
 
@@ -247,8 +246,8 @@ def test_closing_leaves_no_descriptor_and_ends_calls(node):
 
 
 def test_the_generated_modules_are_up_to_date(tmp_path):
-    subprocess.run([harness.TOP / "clients/python/generate.py", harness.BIN / "print-tables", tmp_path],
-                   check=True)
+    subprocess.run([harness.TOP / "clients/python/generate.py", harness.BIN / "print-tables",
+                    tmp_path], check=True)
     for name in ("calls.py", "codes.py"):
         kept = harness.TOP / "clients/python/holdfast" / name
         assert kept.read_text() == (tmp_path / name).read_text(), "run `make python`"

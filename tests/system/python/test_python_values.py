@@ -6,7 +6,6 @@ import subprocess
 
 import pytest
 from harness import TOP
-
 from holdfast import property_list
 from holdfast.address import parse_list
 
@@ -57,6 +56,7 @@ def test_a_type_checker_finds_the_mistakes_of_a_program(tmp_path):
     (tmp_path / "program.py").write_text("\n".join(lines))
     said = subprocess.run(["mypy", "--strict", "--ignore-missing-imports", "--cache-dir",
                            TOP / "build/lint/mypy-program", tmp_path / "program.py"],
-                          cwd=TOP / "python", text=True, capture_output=True, check=False).stdout
+                          cwd=TOP / "clients/python", text=True, capture_output=True,
+                          check=False).stdout
     assert set(re.findall(r"(\w+\.py):(\d+): error", said)) == {
         ("program.py", str(n)) for n, line in enumerate(lines, 1) if "wrong" in line}, said

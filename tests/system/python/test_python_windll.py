@@ -23,7 +23,7 @@ def run(node, tmp_path):
     def running(text, *options, arguments=()):
         (tmp_path / "program.py").write_text(textwrap.dedent(text))
         # Python cannot load a library that was built with sanitizers.
-        env = {**os.environ, "PYTHONPATH": str(harness.TOP / "python"),
+        env = {**os.environ, "PYTHONPATH": str(harness.TOP / "clients/python"),
                "LD_LIBRARY_PATH": str(harness.TOP / "build/release"),
                "HOLDFAST_SOCKET": str(node.socket("n1"))}
         done = subprocess.run([sys.executable, "-m", "holdfast.windll", *options,

@@ -11,12 +11,9 @@ from collections.abc import Iterator
 from typing import Any
 
 import pytest
-
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "cluster"))
-
-from harness import (MODE, ROOMY_LEASE_MS, TOP, Broken, Client, Cluster, Refused, Rpc,  # noqa: E402
-                     wait_for, wait_for_log)
-from faults.tls import Tls  # noqa: E402
+from faults.tls import Tls
+from harness import (MODE, ROOMY_LEASE_MS, TOP, Broken, Client, Cluster, Refused, Rpc, wait_for,
+                     wait_for_log)
 
 ACCESS_DENIED = 5
 long = pytest.mark.skipif(os.environ.get("HOLDFAST_TEST_LONG") != "1",

@@ -4,16 +4,11 @@ import contextlib
 import os
 import pathlib
 import resource
-import sys
 
+import floods
 import pytest
-from harness import BIN, ROOMY_LEASE_MS, SLOW, TOP, Broken, Cluster, Refused, Rpc, wait_for
-
 from faults.tls import Tls
-
-sys.path.insert(0, str(TOP / "tests" / "bench"))
-
-import floods  # noqa: E402
+from harness import BIN, ROOMY_LEASE_MS, SLOW, Broken, Cluster, Refused, Rpc, wait_for
 
 pytestmark = pytest.mark.xdist_group("floods")
 

@@ -5,11 +5,10 @@ import secrets
 import shutil
 
 import pytest
-
-from keyed import Keyed, Refused, Rpc, Tls, lives, long, wait_for_tls
 from harness import Cluster, wait_for
+from keyed import Keyed, Refused, Rpc, Tls, lives, long, wait_for_tls
+from mixed import NEW, Mixed, released
 from ports import free_port
-from test_move_from_release import NEW, Mixed, released
 
 
 @long

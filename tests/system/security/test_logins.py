@@ -1,4 +1,5 @@
-"""What `holdfast` does with the logins of its user. tests/unit/net/login.c has the rules themselves."""
+"""What `holdfast` does with the logins of its user. tests/unit/net/login.c has the rules
+themselves."""
 
 import contextlib
 import os

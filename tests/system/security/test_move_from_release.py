@@ -1,21 +1,8 @@
 """A running cluster moves from the last release, which has no identities, to being secured."""
 
-import os
-import pathlib
-import subprocess
-import sys
-
-from keyed import (TOP, Keyed, call_without_retry, client_of, lives, long, wait_for_tls)
 from harness import in_thread, wait_for
-
-sys.path.insert(0, str(TOP / "tests/system/upgrade"))
-
-from mixed import NEW, Mixed, beats_of, service  # noqa: E402  (needs the path above)
-
-
-def released():
-    return pathlib.Path(os.environ.get("HOLDFAST_RELEASED") or subprocess.run(
-        [TOP / "tests/tools/released"], check=True, text=True, stdout=subprocess.PIPE).stdout.strip())
+from keyed import Keyed, call_without_retry, client_of, lives, long, wait_for_tls
+from mixed import NEW, Mixed, beats_of, released, service
 
 
 def call_any_node(stop, cluster):

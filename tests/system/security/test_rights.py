@@ -8,11 +8,10 @@ import subprocess
 
 import msgpack
 import pytest
+from c_programs import compile_program
 from callers import MEMBERS, Secured, answers, frozen, last_words, refusal, table
-from harness import BIN, Broken, Refused, wait_for
-from test_clusapi_programs import compile_program
-
 from faults.tls import Tls
+from harness import BIN, Broken, Refused, wait_for
 
 pytestmark = pytest.mark.xdist_group("rights")
 DENIED, NOT_READY = 5, 21

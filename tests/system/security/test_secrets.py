@@ -12,14 +12,10 @@ import shutil
 import signal
 import stat
 import subprocess
-import sys
 import tempfile
 
 import pytest
-
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "cluster"))
-
-from harness import BIN, TOP, Cluster, Refused, wait_for  # noqa: E402  (needs the path above)
+from harness import BIN, TOP, Cluster, Refused, wait_for
 
 pytestmark = pytest.mark.xdist_group("secrets")
 

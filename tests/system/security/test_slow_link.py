@@ -2,19 +2,14 @@
 
 import contextlib
 import os
-import pathlib
 import re
 import shutil
-import sys
 import time
 
 import pytest
-
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "cluster"))
-
-from harness import Client, Cluster, wait_for  # noqa: E402
-from test_faults import cluster_of  # noqa: E402
-from test_large_state import PER_MEGABYTE, TEXT, change_until, snapshots  # noqa: E402
+from fault_clusters import cluster_of
+from harness import Client, Cluster, wait_for
+from replicas import PER_MEGABYTE, TEXT, change_until, snapshots
 
 MEGABYTES = 100
 BYTES_A_SECOND = 100e6 / 8

@@ -1,6 +1,7 @@
 """Records the data folder of a node of a release, for tests/system/cluster/test_old_data.py.
 
-HOLDFAST_RELEASED=$(tests/tools/released LEVEL) /usr/bin/python3 tests/system/upgrade/record.py FILE.tar.xz
+HOLDFAST_RELEASED=$(tests/tools/released LEVEL) \
+    /usr/bin/python3 tests/system/upgrade/record.py FILE.tar.xz
 
 The folder has a snapshot and a log after it, with objects of every kind; `told.json` in it is
 what that release answered about them.
@@ -14,11 +15,11 @@ import sys
 import tarfile
 
 os.environ["HOLDFAST_TEST_MODE"] = "release"
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "cluster"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "lib"))
 
 from harness import Client, wait_for  # noqa: E402
 from mixed import Mixed, settled  # noqa: E402
-from test_old_data import answers  # noqa: E402
+from old_data import answers  # noqa: E402
 
 SNAPSHOT_ENTRIES = 8192
 

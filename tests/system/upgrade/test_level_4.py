@@ -3,9 +3,9 @@
 import contextlib
 
 import pytest
-from harness import IO_PENDING, Client, Refused, wait_for
+from harness import IO_PENDING, Client, Refused, log_of, wait_for
 from mixed import NEW, OLD, OLD_LEVEL, Mixed, only_level_2, service, told
-from test_vanished_files import log_of, wait_for_equal_objects, write
+from replicas import wait_for_equal_objects, write
 
 pytestmark = pytest.mark.skipif(not (OLD / "built").exists(), reason="make upgrade builds it")
 

@@ -11,7 +11,7 @@ from mixed import NEW, OLD, Mixed
 
 @pytest.mark.parametrize("nodes", [OLD, NEW], ids=["old nodes", "new nodes"])
 def test_a_built_program_goes_on_working(nodes, tmp_path):
-    source = OLD / "docs/examples/offline_demo.c"
+    source = OLD / "tests/clusapi/programs/offline_demo.c"  # The path in the released trees.
     subprocess.run(["gcc", "-o", tmp_path / "offline", source,
                     f"-I{OLD}/clusapi/include", f"-L{OLD}/build/release", "-lclusapi"], check=True)
     with Mixed(first=nodes) as c, contextlib.closing(Client(c)) as client:

@@ -16,11 +16,12 @@ HISTORIES = 30
 
 
 def with_rules_of(top, program):
-    sources = [source for part in ("groupmgr/*.c", "groupmgr/*/*.c", "base/*.c", "net/msgpack*.c")
+    sources = [source for part in ("groupmgr/**/*.c", "base/**/*.c", "net/msgpack*.c")
                for source in sorted(top.glob(part))]
     parts = [top / "build/release" / s.relative_to(top).with_suffix(".o") for s in sources]
     subprocess.run(["gcc", "-std=gnu11", "-D_GNU_SOURCE", f"-I{top}", "-pthread", "-o", program,
-                    TOP / "tests/system/upgrade/apply.c", *parts, "-luv", "-lmsgpackc", "-lm"], check=True)
+                    TOP / "tests/system/upgrade/apply.c", *parts, "-luv", "-lmsgpackc", "-lm"],
+                   check=True)
     return program
 
 

@@ -3,10 +3,9 @@
 import contextlib
 
 import pytest
-
 from harness import Client, ask_all, wait_for
 from mixed import NEW, OLD, Mixed
-from test_large_state import TEXT, change_texts, snapshots
+from replicas import TEXT, change_texts, snapshots
 
 pytestmark = pytest.mark.skipif(not (OLD / "built").exists(), reason="make upgrade builds it")
 

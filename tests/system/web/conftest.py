@@ -1,13 +1,7 @@
 """The fixtures of this folder. console.py has the classes, for tests that need other settings."""
 
-import pathlib
-import sys
-
 import pytest
-
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "cluster"))
-
-from console import WebCluster  # noqa: E402
+from console import WebCluster
 
 
 @pytest.fixture(scope="module")

@@ -186,3 +186,14 @@ class WebCluster(Cluster):
             self.stack.__exit__(kind, value, trace)
         finally:
             super().__exit__(kind, value, trace)
+
+
+def run(web, *options):
+    web.write_config()
+    return subprocess.run([BIN / "holdfast-web", "--config", web.config, *options], text=True,
+                          capture_output=True, timeout=TIMEOUT_S, check=False)
+
+
+def shown(web):
+    """The certificate that a caller gets, in PEM."""
+    return ssl.get_server_certificate(("127.0.0.1", web.port), timeout=TIMEOUT_S)

@@ -9,7 +9,7 @@ import sys
 
 from PIL import Image
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "cluster"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "lib"))
 
 from browser import DESK, DESK_DARK, DIALOG, PHONE, Browser  # noqa: E402
 from console import WebCluster  # noqa: E402

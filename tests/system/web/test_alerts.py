@@ -7,7 +7,6 @@ import email.policy
 import http.server
 import json
 import os
-import pathlib
 import re
 import signal
 import subprocess
@@ -16,8 +15,9 @@ import threading
 import pytest
 from console import Web, WebCluster
 from harness import BIN, Cluster, wait_for
+from paths import TOP
 
-SENDERS = pathlib.Path(__file__).resolve().parents[3] / "clients/web/alerts/senders"
+SENDERS = TOP / "clients/web/alerts/senders"
 NODES = ("n1", "n2", "n3")
 LEDGER = "Holdfast\\Alerts"
 

@@ -1,4 +1,5 @@
-"""/metrics, the alert rules and the board, against scrapes of real clusters (docs/reference/metrics.md)."""
+"""/metrics, the alert rules and the board, against scrapes of real clusters
+(docs/reference/metrics.md)."""
 
 import concurrent.futures
 import contextlib

@@ -10,12 +10,10 @@ import subprocess
 import urllib.parse
 
 import pytest
-
-from console import TIMEOUT_S, Answer, Web, WebCluster
+from console import TIMEOUT_S, Answer, Web, WebCluster, run, shown
 from described import PREFIX, Described, process
 from harness import wait_for, wait_for_log
 from ports import free_port
-from test_server import run, shown
 
 pytestmark = pytest.mark.xdist_group("web-operators")
 MERGE_PATCH = "application/merge-patch+json"

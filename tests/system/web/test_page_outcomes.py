@@ -6,18 +6,13 @@ import json
 import os
 import signal
 import subprocess
-import sys
 
+import holdfast
 import pytest
-
 from browser import Browser
+from c_programs import compile_program
 from console import WebCluster
-from harness import BIN, TOP, Client, wait_for
-from test_clusapi_programs import compile_program
-
-sys.path.insert(0, str(TOP / "python"))
-
-import holdfast  # noqa: E402
+from harness import BIN, Client, wait_for
 
 # A stop says that it has begun, and then waits for the file `open`.
 SCRIPT = """#!/bin/sh

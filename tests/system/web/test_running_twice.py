@@ -3,7 +3,7 @@ the risk. Below functional level 4 the called node refuses, and from there on th
 
 from console import WebCluster
 from harness import ROOMY_LEASE_MS
-from test_level import old_cluster, restart
+from levels import old_cluster, restart
 
 ISOLATED = 5984
 RISK = "--risk-running-twice"

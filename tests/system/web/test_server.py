@@ -12,8 +12,7 @@ import ssl
 import subprocess
 
 import pytest
-
-from console import TIMEOUT_S, Answer, Web
+from console import TIMEOUT_S, Answer, Web, run, shown
 from harness import BIN, TOP, wait_for, wait_for_log
 from ports import free_port
 
@@ -23,17 +22,6 @@ def _alone():
     """Without a daemon."""
     with Web(None, "n1", hosts="console.example", plain=f"127.0.0.1:{free_port()}") as made:
         yield made
-
-
-def run(web, *options):
-    web.write_config()
-    return subprocess.run([BIN / "holdfast-web", "--config", web.config, *options], text=True,
-                          capture_output=True, timeout=TIMEOUT_S, check=False)
-
-
-def shown(web):
-    """The certificate that a caller gets, in PEM."""
-    return ssl.get_server_certificate(("127.0.0.1", web.port), timeout=TIMEOUT_S)
 
 
 def is_valid_for(web, name):
@@ -94,7 +82,7 @@ def test_the_check_passes_where_a_start_finds_the_port_taken(alone):
 @pytest.mark.parametrize("manual, option", [("web", "--check"), ("alerts", "--test-alerts")])
 def test_the_manual_runs_it_without_the_right_to_read_its_file(alone, tmp_path, manual, option):
     line = re.search(rf"runuser -u holdfast-web -- (.* {option}.*)",
-                     (TOP / f"docs/{manual}.md").read_text())[1]
+                     (TOP / f"docs/reference/{manual}.md").read_text())[1]
     file, program = tmp_path / "holdfast.conf", tmp_path / "alert.d/quiet"
     file.write_text(f"[node]\nname = n1\nsocket = {alone.socket}\n"
                     f"[web]\nalert_folder = {program.parent}\n")

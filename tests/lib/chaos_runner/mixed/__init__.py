@@ -6,8 +6,3 @@ services.py  the machines, and what they run        caller.py    moves and offli
 observer.py  sees from outside what is where        doubles.py   was anything on two machines?
 run.py       the run and its verdict
 """
-import pathlib
-import sys
-
-sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[2] / folder)
-                for folder in ("types", "machines", "guests")]

@@ -69,7 +69,8 @@ def doubles(lives: list[Life], excuses: list[Excuse]) -> Iterator[Double]:
 
 
 def counting(length: int) -> str:
-    """At least `length` bytes of what a guest writes after it boots (tests/machines/guests/counter.asm)."""
+    """At least `length` bytes of what a guest writes after it boots
+    (tests/machines/guests/counter.asm)."""
     return "".join(f"{n}\n" for n in range(1, length // 2 + 2))
 
 

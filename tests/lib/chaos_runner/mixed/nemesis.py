@@ -18,13 +18,13 @@ import signal
 from collections.abc import Callable
 from typing import Any
 
+from chaos import verdict
+from chaos.plan import ROLES, Fault
+from chaos.revocation import Revocations
 from faults import FaultError, identities
 from faults.rpc import Broken, Refused
 from hosts import Host, at_once
 
-from .. import verdict
-from ..plan import ROLES, Fault
-from ..revocation import Revocations
 from .doubles import Excuse
 from .services import Site
 

@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from ..plan import Episode
+from chaos.plan import Episode
 
 KINDS: dict[str, tuple[int, list[dict[str, Any]]]] = {
     "kill": (4, [{}]),

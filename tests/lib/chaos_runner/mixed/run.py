@@ -13,12 +13,12 @@ import time
 from collections.abc import Iterator
 from typing import Any
 
+from chaos import verdict
+from chaos.plan import Episode
+from chaos.revocation import Revocations
 from guests import LIBVIRT
 from hosts import DATA
 
-from .. import verdict
-from ..plan import Episode
-from ..revocation import Revocations
 from . import doubles
 from .caller import Caller
 from .nemesis import Nemesis

@@ -8,13 +8,13 @@ from typing import Optional
 
 import engines
 import hosts
+from chaos.setup import GROUP, RESOURCE
 from disks import Disk, shared_disk, why_no_disks
 from faults.door import Door
 from faults.identities import token_in
 from guests import LIBVIRT, Guest, give_libvirt, why_no_guests
 from hosts import Host
 
-from ..setup import GROUP, RESOURCE
 from .observer import Things
 
 ADDRESS, ADDRESS_6 = "10.99.0.80", "fd99::80"

@@ -1,0 +1,7 @@
+"""The program behind tests/tools/chaos. It builds on the package `chaos` of clients/faults.
+
+run.py       the options, and a run with processes as services
+mixed/       a run with virtual machines, addresses, mounts and containers
+"""
+
+import paths  # noqa: F401  (Makes `chaos` and `faults` importable.)

@@ -1,0 +1,37 @@
+"""Clusters of the package `faults`, whose networks, disks and clocks a test can break."""
+
+import contextlib
+import pathlib
+import shutil
+import tempfile
+
+from paths import MODE  # Comes first: it makes `faults` importable.
+import faults
+from harness import ROOMY_LEASE_MS, Rpc
+
+SETTINGS = {"timing": {"lease_ms": ROOMY_LEASE_MS}} if ROOMY_LEASE_MS else None
+
+
+@contextlib.contextmanager
+def cluster_of(backend, **options):
+    folder = pathlib.Path(tempfile.mkdtemp(prefix="holdfast-test-"))
+    try:
+        made = faults.make(backend, folder, mode=MODE, **options)
+        try:
+            yield made
+        finally:
+            made.down(now=True)
+    except BaseException:
+        for path in (*folder.glob("n*/log"), *folder.glob("relay.log")):
+            print(f"---- {path}:", *path.read_text(errors="replace").splitlines()[-40:], sep="\n")
+        raise
+    finally:
+        shutil.rmtree(folder, ignore_errors=True)
+
+
+def ask(cluster, node, method, **params):
+    rpc = Rpc(cluster.socket(node), timeout=30)
+    try:
+        return rpc.call(method, **params)
+    finally:
+        rpc.close()
