@@ -3,7 +3,7 @@
 from harness import SCRIPT
 from paths import TOP
 
-AGENT = TOP / "tests/unit/resources/fake_agent"
+AGENT = TOP / "tests/unit/node/fake_agent"
 SECRET = "tr0ub4dor-and-3"
 
 

@@ -275,7 +275,7 @@ class Tour(Visitor):
     def fences_the_node(self):
         page, outlets = self.page, self.cluster.dir / "outlets"
         outlets.mkdir()
-        agent = {"agent": str(TOP / "tests/unit/resources/fake_agent"), "dir": str(outlets)}
+        agent = {"agent": str(TOP / "tests/unit/node/fake_agent"), "dir": str(outlets)}
         assert self.client.change("fence.create", name="pdu", properties=agent) == 0
         assert self.client.change("fence.level", name="n1", level=1, devices=["pdu:n1"]) == 0
         page.press("n1", within="#places")

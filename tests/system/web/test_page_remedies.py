@@ -139,7 +139,7 @@ class Remedies(Visitor):
         page.wait_text("The majority would be lost", within=DIALOG)
         self.close_dialogs()
         outlets.mkdir()
-        agent = {"agent": str(TOP / "tests/unit/resources/fake_agent"), "dir": str(outlets)}
+        agent = {"agent": str(TOP / "tests/unit/node/fake_agent"), "dir": str(outlets)}
         self.change("fence.create", name="pdu", properties={**agent, "fail": "99"})
         self.change("fence.level", name="n1", level=1, devices=["pdu:n1"])
         self.change("fence.node", name="n1")

@@ -53,7 +53,7 @@ static void device_fails(struct site *s, bool fails)
 static void device(struct site *s)
 {
     static char agent[] = "agent", dir[] = "dir";
-    char *program = realpath("tests/unit/resources/fake_agent", NULL);
+    char *program = realpath("tests/unit/node/fake_agent", NULL);
     struct property properties[] = {
         {.name = agent, .type = PROPERTY_SZ, .text = program, .text_len = strlen(program)},
         {.name = dir, .type = PROPERTY_SZ, .text = s->w.dir, .text_len = strlen(s->w.dir)}};

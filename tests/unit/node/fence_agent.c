@@ -31,7 +31,7 @@ static void call_setup(struct call *c)
     signal(SIGPIPE, SIG_IGN);
     strcpy(c->dir, "/tmp/holdfast-fence-XXXXXX");
     cr_assert_not_null(mkdtemp(c->dir));
-    cr_assert_not_null(realpath("tests/unit/resources/fake_agent", c->program));
+    cr_assert_not_null(realpath("tests/unit/node/fake_agent", c->program));
     cr_assert_eq(uv_loop_init(&c->loop), 0);
 }
 
