@@ -21,7 +21,7 @@ static void look(void *data)
     atomic_store(&w->seen, atomic_load(&w->wanted));
 }
 
-Test(aside, nobody_waits_and_the_last_request_is_seen, .timeout = 60)
+Test(background_task, nobody_waits_and_the_last_request_is_seen, .timeout = 60)
 {
     struct work w = {0};
     struct background_task *a;

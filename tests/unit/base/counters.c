@@ -2,7 +2,7 @@
 
 #include <criterion/criterion.h>
 
-Test(tally, keys_beyond_the_room_count_together_and_the_others_go_on)
+Test(counters, keys_beyond_the_room_count_together_and_the_others_go_on)
 {
     struct counters t = {0};
 

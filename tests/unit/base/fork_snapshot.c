@@ -47,7 +47,7 @@ static long faults(void)
     return used.ru_minflt;
 }
 
-Test(forked, child_writes_what_was_there_and_the_parent_changes_it_without_faults)
+Test(fork_snapshot, child_writes_what_was_there_and_the_parent_changes_it_without_faults)
 {
     char **blocks = make_blocks();
     struct heap_copy heap;
@@ -74,7 +74,7 @@ Test(forked, child_writes_what_was_there_and_the_parent_changes_it_without_fault
     free_blocks(blocks);
 }
 
-Test(forked, later_children_have_the_heap)
+Test(fork_snapshot, later_children_have_the_heap)
 {
     char **blocks = make_blocks();
     struct fork_snapshot *f = fork_snapshot_prepare((size_t)BLOCKS * BLOCK_BYTES);
@@ -93,7 +93,7 @@ Test(forked, later_children_have_the_heap)
     free_blocks(blocks);
 }
 
-Test(forked, heap_that_has_grown_since_is_written_too)
+Test(fork_snapshot, heap_that_has_grown_since_is_written_too)
 {
     char **first = make_blocks();
     struct fork_snapshot *f = fork_snapshot_prepare((size_t)BLOCKS * BLOCK_BYTES);
@@ -109,7 +109,7 @@ Test(forked, heap_that_has_grown_since_is_written_too)
     free_blocks(first);
 }
 
-Test(forked, room_that_malloc_keeps_for_later_is_not_copied)
+Test(fork_snapshot, room_that_malloc_keeps_for_later_is_not_copied)
 {
     enum { SOME = 800, ROOM_BYTES = 24 << 20 };
     char *blocks[SOME];
@@ -126,7 +126,7 @@ Test(forked, room_that_malloc_keeps_for_later_is_not_copied)
         free(blocks[i]);
 }
 
-Test(forked, without_memory_there_is_no_child)
+Test(fork_snapshot, without_memory_there_is_no_child)
 {
     cr_assert_null(fork_snapshot_prepare(SIZE_MAX / 2));
     cr_assert_not(fork_snapshot_begin(NULL, write_blocks, NULL));

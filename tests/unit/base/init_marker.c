@@ -29,7 +29,7 @@ static void expect_only_in_its_folder(const char *dir)
     cr_assert_eq(rename(moved, dir), 0);
 }
 
-Test(dying_mark, holds_until_that_very_process_is_gone)
+Test(init_marker, holds_until_that_very_process_is_gone)
 {
     char dir[] = "/tmp/holdfast-mark-XXXXXX";
     pid_t child;

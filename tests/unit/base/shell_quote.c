@@ -3,7 +3,7 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
-Test(shell_word, has_marks_only_where_it_needs_them)
+Test(shell_quote, has_marks_only_where_it_needs_them)
 {
     const char *const cases[][2] = {
         {"subject:CN=ops,O=Example", "subject:CN=ops,O=Example"},
@@ -20,7 +20,7 @@ Test(shell_word, has_marks_only_where_it_needs_them)
     }
 }
 
-Test(shell_word, is_never_cut)
+Test(shell_quote, is_never_cut)
 {
     char name[SHELL_WORD_BYTES_MAX + 1] = "";
     struct shell_word w;
@@ -34,7 +34,7 @@ Test(shell_word, is_never_cut)
     cr_assert_str_eq(w.text, "NAME");
 }
 
-Test(shell_word, no_name_is_taken_for_an_option)
+Test(shell_quote, no_name_is_taken_for_an_option)
 {
     const struct shell_words got[] = {
         shell_operand("-a b"),

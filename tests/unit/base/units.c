@@ -21,7 +21,7 @@ static void expect_none(const struct measure *m, const char *text)
     cr_expect_not(measure_read(m, text, &n), "%s", text);
 }
 
-Test(measure, words_and_times_are_numbers)
+Test(units, words_and_times_are_numbers)
 {
     expect_read(&choice, "failover", 2);
     expect_read(&choice, "FailOver", 2);
@@ -39,7 +39,7 @@ Test(measure, words_and_times_are_numbers)
     expect_read(&hours, "-120m", -2);
 }
 
-Test(measure, what_makes_no_sense_is_none)
+Test(units, what_makes_no_sense_is_none)
 {
     expect_none(&choice, "fail");
     expect_none(&choice, "");
@@ -58,7 +58,7 @@ Test(measure, what_makes_no_sense_is_none)
     expect_none(&hours, "90min");
 }
 
-Test(measure, what_is_told_can_be_read_again)
+Test(units, what_is_told_can_be_read_again)
 {
     static const struct {
         const struct measure *m;
@@ -85,7 +85,7 @@ Test(measure, what_is_told_can_be_read_again)
     arena_release(&a);
 }
 
-Test(measure, says_what_it_wants)
+Test(units, says_what_it_wants)
 {
     struct arena a = {0};
 

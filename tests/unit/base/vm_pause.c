@@ -40,7 +40,7 @@ static void setup(struct pause_meter *m)
     cr_assert_eq(look(m, 20, 0, 0), 0);
 }
 
-Test(pause, tells_once_what_the_clock_has_missed)
+Test(vm_pause, tells_once_what_the_clock_has_missed)
 {
     struct pause_meter m;
 
@@ -60,7 +60,7 @@ Test(pause, tells_once_what_the_clock_has_missed)
     cr_assert_geq(look(&m, 0.1, 0, 0), 48);
 }
 
-Test(pause, one_before_the_rate_is_known_is_told_a_look_later)
+Test(vm_pause, one_before_the_rate_is_known_is_told_a_look_later)
 {
     struct pause_meter m = {0};
 
@@ -73,7 +73,7 @@ Test(pause, one_before_the_rate_is_known_is_told_a_look_later)
     cr_assert_eq(look(&m, 20, 0, 0), 0);
 }
 
-Test(pause, who_was_held_for_long_misses_no_more_of_it)
+Test(vm_pause, who_was_held_for_long_misses_no_more_of_it)
 {
     struct pause_meter m;
 
@@ -82,7 +82,7 @@ Test(pause, who_was_held_for_long_misses_no_more_of_it)
     cr_assert_geq(look(&m, 5000, 0, 0), PAUSE_MS_UNSEEN - 1);
 }
 
-Test(pause, whoever_is_interrupted_while_looking_was_not_paused)
+Test(vm_pause, whoever_is_interrupted_while_looking_was_not_paused)
 {
     struct pause_meter m;
 
@@ -95,7 +95,7 @@ Test(pause, whoever_is_interrupted_while_looking_was_not_paused)
     cr_assert_geq(look(&m, 20, 0, 0), 2950);
 }
 
-Test(pause, a_counter_that_is_faster_after_a_migration_costs_two_looks_at_most)
+Test(vm_pause, a_counter_that_is_faster_after_a_migration_costs_two_looks_at_most)
 {
     struct pause_meter m;
     unsigned told = 0;
@@ -108,7 +108,7 @@ Test(pause, a_counter_that_is_faster_after_a_migration_costs_two_looks_at_most)
     cr_assert_leq(told, 2);
 }
 
-Test(pause, a_counter_that_began_anew_tells_nothing)
+Test(vm_pause, a_counter_that_began_anew_tells_nothing)
 {
     struct pause_meter m;
 

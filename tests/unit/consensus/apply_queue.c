@@ -25,7 +25,7 @@ static struct node *open_with_log(unsigned threshold)
     return n;
 }
 
-Test(backlog, no_turn_applies_a_long_log)
+Test(apply_queue, no_turn_applies_a_long_log)
 {
     struct node *n = open_with_log(10 * ENTRIES);
     unsigned turns = 0, before;
@@ -42,7 +42,7 @@ Test(backlog, no_turn_applies_a_long_log)
     world_teardown(&w);
 }
 
-Test(backlog, who_asks_meanwhile_is_answered_when_it_is_his_turn)
+Test(apply_queue, who_asks_meanwhile_is_answered_when_it_is_his_turn)
 {
     struct ask change = {0}, barrier = {0};
     struct node *n = open_with_log(10 * ENTRIES);
@@ -62,7 +62,7 @@ Test(backlog, who_asks_meanwhile_is_answered_when_it_is_his_turn)
     world_teardown(&w);
 }
 
-Test(backlog, whoever_waits_when_it_is_closed_is_told)
+Test(apply_queue, whoever_waits_when_it_is_closed_is_told)
 {
     struct ask change = {0};
     struct node *n = open_with_log(10 * ENTRIES);
@@ -79,7 +79,7 @@ Test(backlog, whoever_waits_when_it_is_closed_is_told)
     world_teardown(&w);
 }
 
-Test(backlog, no_snapshot_leaves_out_what_waits)
+Test(apply_queue, no_snapshot_leaves_out_what_waits)
 {
     struct node *n = open_with_log(10);
 
@@ -121,7 +121,7 @@ static void send_snapshot(struct node *n, uint64_t position)
 }
 
 /* raft frees its log when the snapshot comes, and has it restored when the disk has it. */
-Test(backlog, nothing_that_waits_is_applied_once_a_snapshot_has_come)
+Test(apply_queue, nothing_that_waits_is_applied_once_a_snapshot_has_come)
 {
     const uint64_t position = 1000;
     struct node *n = open_with_log(10 * ENTRIES);

@@ -25,7 +25,7 @@ static void setup(struct stage *s)
     stage_connect_as_node_2(s, 2);
 }
 
-Test(inlet, the_sender_is_the_node_that_has_connected)
+Test(inbound, the_sender_is_the_node_that_has_connected)
 {
     struct raft_message m = {
         .type = RAFT_REQUEST_VOTE, .server_id = 3, .request_vote = {.candidate_id = 3}};
@@ -42,7 +42,7 @@ Test(inlet, the_sender_is_the_node_that_has_connected)
     stage_teardown(&s);
 }
 
-Test(inlet, a_malformed_message_ends_the_connection)
+Test(inbound, a_malformed_message_ends_the_connection)
 {
     struct stage s;
 
@@ -53,7 +53,7 @@ Test(inlet, a_malformed_message_ends_the_connection)
     stage_teardown(&s);
 }
 
-Test(inlet, no_other_call_is_served)
+Test(inbound, no_other_call_is_served)
 {
     struct bytes none = BYTES_INIT;
     struct stage s;
@@ -63,7 +63,7 @@ Test(inlet, no_other_call_is_served)
     stage_teardown(&s);
 }
 
-Test(inlet, a_snapshot_is_received_with_its_last_piece)
+Test(inbound, a_snapshot_is_received_with_its_last_piece)
 {
     struct stage s;
 
@@ -77,7 +77,7 @@ Test(inlet, a_snapshot_is_received_with_its_last_piece)
     stage_teardown(&s);
 }
 
-Test(inlet, a_snapshot_that_is_not_wanted_is_refused_at_its_first_piece)
+Test(inbound, a_snapshot_that_is_not_wanted_is_refused_at_its_first_piece)
 {
     struct stage s;
 
@@ -91,7 +91,7 @@ Test(inlet, a_snapshot_that_is_not_wanted_is_refused_at_its_first_piece)
     stage_teardown(&s);
 }
 
-Test(inlet, a_gap_between_pieces_ends_the_connection)
+Test(inbound, a_gap_between_pieces_ends_the_connection)
 {
     struct stage s;
 
@@ -103,7 +103,7 @@ Test(inlet, a_gap_between_pieces_ends_the_connection)
     stage_teardown(&s);
 }
 
-Test(inlet, half_a_snapshot_is_freed_when_its_connection_ends)
+Test(inbound, half_a_snapshot_is_freed_when_its_connection_ends)
 {
     struct stage s;
 
@@ -114,7 +114,7 @@ Test(inlet, half_a_snapshot_is_freed_when_its_connection_ends)
     stage_teardown(&s);
 }
 
-Test(inlet, pieces_of_two_connections_are_never_mixed)
+Test(inbound, pieces_of_two_connections_are_never_mixed)
 {
     struct stage s;
 
@@ -130,7 +130,7 @@ Test(inlet, pieces_of_two_connections_are_never_mixed)
     stage_teardown(&s);
 }
 
-Test(inlet, a_peer_keeps_its_two_newest_connections)
+Test(inbound, a_peer_keeps_its_two_newest_connections)
 {
     struct stage s;
 

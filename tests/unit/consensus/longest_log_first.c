@@ -26,7 +26,7 @@ static bool admits_candidate(const struct log_end *longest, const struct raft *r
     return precedence_admits(longest, raft, &message);
 }
 
-Test(precedence, a_shorter_log_waits)
+Test(longest_log_first, a_shorter_log_waits)
 {
     static const struct log_end longest = {.term = 3, .index = 20};
     static const struct {
@@ -42,7 +42,7 @@ Test(precedence, a_shorter_log_waits)
     }
 }
 
-Test(precedence, only_as_long_a_log_gets_its_vote)
+Test(longest_log_first, only_as_long_a_log_gets_its_vote)
 {
     static const struct log_end longest = {.term = 3, .index = 20};
     struct raft raft = server_with(3, 10);
@@ -54,7 +54,7 @@ Test(precedence, only_as_long_a_log_gets_its_vote)
     cr_expect(admits_candidate(&longest, &raft, 3, 15));
 }
 
-Test(precedence, who_stood_for_election_before_it_heard_of_it_does_not_win)
+Test(longest_log_first, who_stood_for_election_before_it_heard_of_it_does_not_win)
 {
     static const struct raft_message vote = {.type = RAFT_REQUEST_VOTE_RESULT};
     static const struct raft_message entries = {.type = RAFT_APPEND_ENTRIES};
@@ -69,7 +69,7 @@ Test(precedence, who_stood_for_election_before_it_heard_of_it_does_not_win)
     cr_expect(precedence_admits(&longest, &raft, &vote));
 }
 
-Test(precedence, the_term_of_an_entry_is_found_in_a_ring_that_has_wrapped)
+Test(longest_log_first, the_term_of_an_entry_is_found_in_a_ring_that_has_wrapped)
 {
     struct raft raft = server_with(2, 10);
     __typeof__(*raft.trail.records) records[3] = {{.index = 15, .term = 5}, {0}, {12, 3}};

@@ -52,7 +52,7 @@ static void take_the_rest(struct stage *s)
     }
 }
 
-Test(outlet, many_entries_wait_uncopied_and_no_heartbeat_overtakes_them)
+Test(outbound, many_entries_wait_uncopied_and_no_heartbeat_overtakes_them)
 {
     struct stage s;
 
@@ -69,7 +69,7 @@ Test(outlet, many_entries_wait_uncopied_and_no_heartbeat_overtakes_them)
     stage_teardown(&s);
 }
 
-Test(outlet, entries_are_repeated_only_when_the_connection_is_idle)
+Test(outbound, entries_are_repeated_only_when_the_connection_is_idle)
 {
     enum { ENTRIES = 100 };
     struct raft_entry two[] = {{.term = 2, .type = RAFT_COMMAND, .buf = {zeros, 8}},
@@ -97,7 +97,7 @@ Test(outlet, entries_are_repeated_only_when_the_connection_is_idle)
     stage_teardown(&s);
 }
 
-Test(outlet, messages_beyond_the_limit_are_answered_and_lost)
+Test(outbound, messages_beyond_the_limit_are_answered_and_lost)
 {
     struct stage s;
 
@@ -110,7 +110,7 @@ Test(outlet, messages_beyond_the_limit_are_answered_and_lost)
     stage_teardown(&s);
 }
 
-Test(outlet, entries_do_not_wait_for_a_peer_that_cannot_be_reached)
+Test(outbound, entries_do_not_wait_for_a_peer_that_cannot_be_reached)
 {
     struct stage s;
 
@@ -127,7 +127,7 @@ Test(outlet, entries_do_not_wait_for_a_peer_that_cannot_be_reached)
     stage_teardown(&s);
 }
 
-Test(outlet, entries_that_wait_end_with_their_connection)
+Test(outbound, entries_that_wait_end_with_their_connection)
 {
     struct stage s;
 
@@ -143,7 +143,7 @@ Test(outlet, entries_that_wait_end_with_their_connection)
     stage_teardown(&s);
 }
 
-Test(outlet, an_address_that_is_none_loses_the_message)
+Test(outbound, an_address_that_is_none_loses_the_message)
 {
     struct stage s;
 
@@ -154,7 +154,7 @@ Test(outlet, an_address_that_is_none_loses_the_message)
     stage_teardown(&s);
 }
 
-Test(outlet, what_is_sent_just_before_closing_arrives)
+Test(outbound, what_is_sent_just_before_closing_arrives)
 {
     struct stage s;
 
@@ -167,7 +167,7 @@ Test(outlet, what_is_sent_just_before_closing_arrives)
     stage_teardown(&s);
 }
 
-Test(outlet, a_snapshot_goes_no_faster_than_its_pieces_are_answered)
+Test(outbound, a_snapshot_goes_no_faster_than_its_pieces_are_answered)
 {
     struct stage s;
 
@@ -184,7 +184,7 @@ Test(outlet, a_snapshot_goes_no_faster_than_its_pieces_are_answered)
     stage_teardown(&s);
 }
 
-Test(outlet, a_snapshot_that_is_refused_costs_one_piece)
+Test(outbound, a_snapshot_that_is_refused_costs_one_piece)
 {
     struct stage s;
 
@@ -196,7 +196,7 @@ Test(outlet, a_snapshot_that_is_refused_costs_one_piece)
     stage_teardown(&s);
 }
 
-Test(outlet, heartbeats_that_overtake_a_snapshot_name_no_entry)
+Test(outbound, heartbeats_that_overtake_a_snapshot_name_no_entry)
 {
     struct stage s;
 
@@ -214,7 +214,7 @@ Test(outlet, heartbeats_that_overtake_a_snapshot_name_no_entry)
     stage_teardown(&s);
 }
 
-Test(outlet, a_snapshot_is_not_begun_anew_while_one_is_on_its_way)
+Test(outbound, a_snapshot_is_not_begun_anew_while_one_is_on_its_way)
 {
     struct stage s;
 
@@ -226,7 +226,7 @@ Test(outlet, a_snapshot_is_not_begun_anew_while_one_is_on_its_way)
     stage_teardown(&s);
 }
 
-Test(outlet, a_snapshot_of_a_later_term_takes_the_place)
+Test(outbound, a_snapshot_of_a_later_term_takes_the_place)
 {
     struct stage s;
 
@@ -238,7 +238,7 @@ Test(outlet, a_snapshot_of_a_later_term_takes_the_place)
     stage_teardown(&s);
 }
 
-Test(outlet, a_snapshot_ends_with_its_connection)
+Test(outbound, a_snapshot_ends_with_its_connection)
 {
     struct stage s;
 
@@ -251,7 +251,7 @@ Test(outlet, a_snapshot_ends_with_its_connection)
     stage_teardown(&s);
 }
 
-Test(outlet, closing_gives_back_a_snapshot_on_its_way_and_entries_that_wait)
+Test(outbound, closing_gives_back_a_snapshot_on_its_way_and_entries_that_wait)
 {
     struct stage s;
 

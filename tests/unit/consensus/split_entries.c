@@ -53,9 +53,9 @@ static void setup(void)
     fails_at = PARTS_MAX;
 }
 
-TestSuite(parts, .init = setup);
+TestSuite(split_entries, .init = setup);
 
-Test(parts, each_is_a_message_behind_the_one_before)
+Test(split_entries, each_is_a_message_behind_the_one_before)
 {
     struct raft_io_send req;
     raft_index next = 11;
@@ -79,7 +79,7 @@ Test(parts, each_is_a_message_behind_the_one_before)
     cr_expect_eq(ended_with, RAFT_CANCELED);
 }
 
-Test(parts, what_fits_is_sent_as_it_is)
+Test(split_entries, what_fits_is_sent_as_it_is)
 {
     struct raft_io_send req;
 
@@ -91,7 +91,7 @@ Test(parts, what_fits_is_sent_as_it_is)
     }
 }
 
-Test(parts, an_entry_larger_than_a_part_goes_alone)
+Test(split_entries, an_entry_larger_than_a_part_goes_alone)
 {
     struct raft_entry entries[] = {{.term = 1, .buf.len = PART_BYTES + 1},
                                    {.term = 1, .buf.len = 1}};
@@ -106,7 +106,7 @@ Test(parts, an_entry_larger_than_a_part_goes_alone)
     cr_expect_eq(ended, 1);
 }
 
-Test(parts, a_failure_is_told_once)
+Test(split_entries, a_failure_is_told_once)
 {
     struct raft_io_send req;
 

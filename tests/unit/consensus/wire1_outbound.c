@@ -50,7 +50,7 @@ static void on_sent(struct raft_io_send *req, int status)
     answered++;
 }
 
-Test(loan, raft_uv_keeps_no_message_for_a_stream_that_will_not_come)
+Test(wire1_outbound, raft_uv_keeps_no_message_for_a_stream_that_will_not_come)
 {
     static const struct transport_config config = {.send_detached = send_detached};
     struct raft_uv_transport transport = {

@@ -25,7 +25,7 @@ static void assert_read_as(const char *text, const struct token *t)
     cr_assert_str_eq(read.members.items[1].host, "fd00::2");
 }
 
-Test(token, it_survives_line_breaks_quotes_and_capitals)
+Test(join_token, it_survives_line_breaks_quotes_and_capitals)
 {
     struct token t;
     char *text = some_token(&t);
@@ -40,7 +40,7 @@ Test(token, it_survives_line_breaks_quotes_and_capitals)
     free(text);
 }
 
-Test(token, each_wrong_character_of_the_secret_is_noticed)
+Test(join_token, each_wrong_character_of_the_secret_is_noticed)
 {
     struct token t, read;
     char *text = some_token(&t);
@@ -55,7 +55,7 @@ Test(token, each_wrong_character_of_the_secret_is_noticed)
     free(text);
 }
 
-Test(token, what_is_cut_short_or_too_long_is_told)
+Test(join_token, what_is_cut_short_or_too_long_is_told)
 {
     char *huge = xcalloc(1, TOKEN_TEXT_BYTES_MAX + 2);
     struct token t, read;
@@ -73,7 +73,7 @@ Test(token, what_is_cut_short_or_too_long_is_told)
     free(text);
 }
 
-Test(token, a_host_with_a_similar_name_is_no_token)
+Test(join_token, a_host_with_a_similar_name_is_no_token)
 {
     cr_assert_not(token_is_meant("hf1-node2:7400"));
     cr_assert_not(token_is_meant("hf1-db.a-long-name-of-a-domain.example"));

@@ -15,7 +15,7 @@ static const char *default_device(const char *rows)
     return device;
 }
 
-Test(reachable, the_best_default_route_counts)
+Test(local_addresses, the_best_default_route_counts)
 {
     cr_assert_str_eq(default_device("eth0\t0001630A\t00000000\t0001\t0\t0\t0\t00FFFFFF\t0\t0\t0\n"),
                      "");
@@ -27,7 +27,7 @@ Test(reachable, the_best_default_route_counts)
 }
 
 /* Which ones there are differs between machines: tests/machines has some that are known. */
-Test(reachable, none_leads_back_to_this_machine)
+Test(local_addresses, none_leads_back_to_this_machine)
 {
     struct reachable all[8];
     unsigned count = reachable_list(all, 8);

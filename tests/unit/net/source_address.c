@@ -11,7 +11,7 @@ static struct address address(const char *text)
     return a;
 }
 
-Test(facing, towards_this_machine_it_is_loopback)
+Test(source_address, towards_this_machine_it_is_loopback)
 {
     struct address to = address("127.0.0.1"), own;
 
@@ -20,7 +20,7 @@ Test(facing, towards_this_machine_it_is_loopback)
     cr_assert_eq(own.port, 0);
 }
 
-Test(facing, only_a_name_can_be_the_own_one)
+Test(source_address, only_a_name_can_be_the_own_one)
 {
     static const char *const others[] = {"localhost", "127.0.1.1", "[::1]:1", "192.0.2.1"};
 

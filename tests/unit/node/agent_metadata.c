@@ -23,7 +23,7 @@ static unsigned call_ms(const struct fence_metadata *m, const char *action)
     return fence_call_ms(&m->times, action, NULL, 0, 20000);
 }
 
-Test(fence_metadata, a_call_has_the_time_that_the_agent_says)
+Test(agent_metadata, a_call_has_the_time_that_the_agent_says)
 {
     struct fence_metadata m;
 
@@ -34,7 +34,7 @@ Test(fence_metadata, a_call_has_the_time_that_the_agent_says)
     cr_assert_eq(call_ms(&m, "status"), 20000);
 }
 
-Test(fence_metadata, parameters_of_the_device_come_before_its_defaults)
+Test(agent_metadata, parameters_of_the_device_come_before_its_defaults)
 {
     const struct fence_parameter parameters[] = {
         {"power_timeout", "300"}, {"delay", "10"}, {"port", "7"}};
@@ -46,7 +46,7 @@ Test(fence_metadata, parameters_of_the_device_come_before_its_defaults)
     cr_assert_eq(fence_call_ms(&m.times, "off", parameters, 3, 20000), 315000);
 }
 
-Test(fence_metadata, what_says_nothing_leaves_the_preset)
+Test(agent_metadata, what_says_nothing_leaves_the_preset)
 {
     static const char *const texts[] = {"",
                                         "<resource-agent name=\"fake_agent\"/>",
@@ -66,7 +66,7 @@ Test(fence_metadata, what_says_nothing_leaves_the_preset)
     }
 }
 
-Test(fence_metadata, an_agent_that_acts_on_its_target_is_known)
+Test(agent_metadata, an_agent_that_acts_on_its_target_is_known)
 {
     struct fence_metadata m;
 

@@ -15,7 +15,7 @@ static void put(const char *name, const char *text)
     fclose(f);
 }
 
-Test(aio_room, warns_while_nearly_all_requests_are_taken)
+Test(aio_limit, warns_while_nearly_all_requests_are_taken)
 {
     char dir[] = "/tmp/holdfast-aio-XXXXXX";
     struct aio_limit r = {0};

@@ -46,7 +46,7 @@ static struct value good_value(enum param_type type)
     return good[type];
 }
 
-Test(api_table, each_parameter_takes_its_type_and_nil_and_nothing_else)
+Test(api_calls, each_parameter_takes_its_type_and_nil_and_nothing_else)
 {
     const struct value wrong = {.type = VALUE_REAL, .real = 1.5}, nil = {.type = VALUE_NIL};
     char fault[PARAMS_FAULT_BYTES], quoted[100];
@@ -74,7 +74,7 @@ Test(api_table, each_parameter_takes_its_type_and_nil_and_nothing_else)
     }
 }
 
-Test(api_table, a_required_parameter_must_be_there)
+Test(api_calls, a_required_parameter_must_be_there)
 {
     const struct value nil = {.type = VALUE_NIL}, name = TEXT("web");
     const struct method *rename = method_find("group.rename", false);
@@ -88,7 +88,7 @@ Test(api_table, a_required_parameter_must_be_there)
     cr_expect_str_eq(fault, "the parameter `name` of group.rename is missing");
 }
 
-Test(api_table, an_unknown_parameter_is_named_with_those_that_there_are)
+Test(api_calls, an_unknown_parameter_is_named_with_those_that_there_are)
 {
     const struct method *list = method_find("events.list", false);
     const struct value one = {.type = VALUE_UINT, .uint = 1};
@@ -106,7 +106,7 @@ Test(api_table, an_unknown_parameter_is_named_with_those_that_there_are)
     cr_expect_eq(check_one(list, "method", one, "method", fault), 0u, "a step of whatif.run");
 }
 
-Test(api_table, nodes_may_send_what_later_versions_know)
+Test(api_calls, nodes_may_send_what_later_versions_know)
 {
     const struct value one = {.type = VALUE_UINT, .uint = 1};
     char fault[PARAMS_FAULT_BYTES];
@@ -115,7 +115,7 @@ Test(api_table, nodes_may_send_what_later_versions_know)
                  0u);
 }
 
-Test(api_table, an_empty_list_and_an_empty_map_are_the_same)
+Test(api_calls, an_empty_list_and_an_empty_map_are_the_same)
 {
     const struct value map = {.type = VALUE_MAP}, list = {.type = VALUE_ARRAY};
     char fault[PARAMS_FAULT_BYTES];
@@ -125,7 +125,7 @@ Test(api_table, an_empty_list_and_an_empty_map_are_the_same)
     cr_expect(is_missing(fault), "%s", fault);
 }
 
-Test(api_table, a_name_belongs_to_one_call)
+Test(api_calls, a_name_belongs_to_one_call)
 {
     const struct method *m;
 
@@ -188,7 +188,7 @@ static unsigned count(const char *text, char c)
     return n;
 }
 
-Test(api_table, is_what_the_page_tells)
+Test(api_calls, is_what_the_page_tells)
 {
     static const char *const types[] = {
         [PARAM_BOOL] = ": bool",   [PARAM_INTEGER] = ": int", [PARAM_TEXT] = "",
@@ -218,7 +218,7 @@ Test(api_table, is_what_the_page_tells)
     arena_release(&a);
 }
 
-Test(api_table, has_every_call_of_the_page)
+Test(api_calls, has_every_call_of_the_page)
 {
     struct arena a = {0};
     const char *page = read_page(&a);

@@ -64,7 +64,7 @@ static unsigned count_of(const char *text, const char *part)
     return count;
 }
 
-Test(api_journal, repeats_from_one_host_are_counted_without_a_further_entry)
+Test(audit_log, repeats_from_one_host_are_counted_without_a_further_entry)
 {
     struct scene *s = scene_open();
 
@@ -79,7 +79,7 @@ Test(api_journal, repeats_from_one_host_are_counted_without_a_further_entry)
     free(s);
 }
 
-Test(api_journal, a_flood_of_refusals_is_counted_and_hides_no_login)
+Test(audit_log, a_flood_of_refusals_is_counted_and_hides_no_login)
 {
     enum { FLOOD = 20000 };
     struct scene *s = scene_open();
@@ -98,7 +98,7 @@ Test(api_journal, a_flood_of_refusals_is_counted_and_hides_no_login)
     free(s);
 }
 
-Test(api_journal, a_strangers_text_is_cut_and_cleaned)
+Test(audit_log, a_strangers_text_is_cut_and_cleaned)
 {
     struct scene *s = scene_open();
     char what[5000] = "a\n\x1b[2J\xc2\x9b";

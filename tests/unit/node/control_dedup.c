@@ -43,9 +43,9 @@ static void release(void)
     control_dedup_release(&memory);
 }
 
-TestSuite(control_memory, .fini = release);
+TestSuite(control_dedup, .fini = release);
 
-Test(control_memory, gives_the_first_answer_again_for_a_minute)
+Test(control_dedup, gives_the_first_answer_again_for_a_minute)
 {
     struct heard h;
 
@@ -55,7 +55,7 @@ Test(control_memory, gives_the_first_answer_again_for_a_minute)
     end(call(1, 1, 100 + CONTROL_DEDUP_MS, &h), 0, 100 + CONTROL_DEDUP_MS);
 }
 
-Test(control_memory, lets_some_copies_wait_for_the_call_that_runs)
+Test(control_dedup, lets_some_copies_wait_for_the_call_that_runs)
 {
     struct heard h[CONTROL_DEDUP_WAITERS_MAX + 1], next;
     struct control_record *r = call(1, 1, 0, &h[0]);
@@ -70,7 +70,7 @@ Test(control_memory, lets_some_copies_wait_for_the_call_that_runs)
         cr_expect(h[i].times == 1 && h[i].len == 5);
 }
 
-Test(control_memory, lets_a_refused_call_try_again_but_no_older_one)
+Test(control_dedup, lets_a_refused_call_try_again_but_no_older_one)
 {
     const struct control_answer refusal = control_refusal(ERROR_NOT_READY, NULL);
     struct heard h;
@@ -82,7 +82,7 @@ Test(control_memory, lets_a_refused_call_try_again_but_no_older_one)
     end(call(1, 2, 0, &h), 0, 0);
 }
 
-Test(control_memory, drops_the_oldest_output_but_not_its_call)
+Test(control_dedup, drops_the_oldest_output_but_not_its_call)
 {
     struct heard h;
 
@@ -94,7 +94,7 @@ Test(control_memory, drops_the_oldest_output_but_not_its_call)
     cr_expect_eq(h.len, CONTROL_BYTES_MAX);
 }
 
-Test(control_memory, refuses_new_clients_while_it_is_full)
+Test(control_dedup, refuses_new_clients_while_it_is_full)
 {
     struct heard h;
 

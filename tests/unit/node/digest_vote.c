@@ -35,7 +35,7 @@ static enum digest_vote_verdict judged(const char *votes, const char *roles, uin
     return ballot_judge(&b, holders, count, ret);
 }
 
-Test(copies, only_more_than_half_of_all_nodes_and_voters_condemn)
+Test(digest_vote, only_more_than_half_of_all_nodes_and_voters_condemn)
 {
     static const struct {
         const char *votes, *roles; /* v: voter, s: standby. */
@@ -67,7 +67,7 @@ Test(copies, only_more_than_half_of_all_nodes_and_voters_condemn)
     }
 }
 
-Test(copies, the_fullest_ballot_is_written_and_each_once)
+Test(digest_vote, the_fullest_ballot_is_written_and_each_once)
 {
     struct digest_vote c = {0};
 
@@ -85,7 +85,7 @@ Test(copies, the_fullest_ballot_is_written_and_each_once)
     cr_assert_null(digest_vote_next(&c));
 }
 
-Test(copies, a_ballot_comes_back_from_the_log_and_a_bad_one_does_not)
+Test(digest_vote, a_ballot_comes_back_from_the_log_and_a_bad_one_does_not)
 {
     struct bytes out = BYTES_INIT;
     struct arena arena = {0};

@@ -53,7 +53,7 @@ static uint64_t count_of(const struct folder *f, uint32_t id)
     return mark_store_get(f->store, id, &r) ? r.mark.count : 0;
 }
 
-Test(mark_store, marks_and_reach_are_there_after_a_restart)
+Test(generation_file, marks_and_reach_are_there_after_a_restart)
 {
     struct mark_record r;
     struct folder f;
@@ -93,7 +93,7 @@ static void flip(struct folder *f, off_t at)
 }
 
 /* Each byte of the newer slot in turn, as after a power cut in the middle of writing it. */
-Test(mark_store, a_mark_that_was_half_written_leaves_the_one_before)
+Test(generation_file, a_mark_that_was_half_written_leaves_the_one_before)
 {
     enum { RECORD = 128, SLOT = 40, FIRST = 8 };
     struct folder f;
@@ -110,7 +110,7 @@ Test(mark_store, a_mark_that_was_half_written_leaves_the_one_before)
     teardown(&f);
 }
 
-Test(mark_store, who_was_changed_longest_ago_gives_way)
+Test(generation_file, who_was_changed_longest_ago_gives_way)
 {
     struct folder f;
 
@@ -127,7 +127,7 @@ Test(mark_store, who_was_changed_longest_ago_gives_way)
 }
 
 /* Each node that joins has another id, and this one may run for as long as it likes. */
-Test(mark_store, this_node_and_those_that_are_heard_of_stay)
+Test(generation_file, this_node_and_those_that_are_heard_of_stay)
 {
     struct folder f;
 
@@ -179,7 +179,7 @@ static void check_restored(const char *command)
     teardown(&f);
 }
 
-Test(mark_store, a_restored_file_shows_it_until_it_is_settled)
+Test(generation_file, a_restored_file_shows_it_until_it_is_settled)
 {
     check_restored("rm $to/marks && cp -a $from/marks $to");
     check_restored("cp $from/marks $to");
@@ -189,7 +189,7 @@ Test(mark_store, a_restored_file_shows_it_until_it_is_settled)
     check_restored("dd if=$from/marks of=$to/marks conv=notrunc status=none"); /* rsync --inplace */
 }
 
-Test(mark_store, a_crash_makes_no_copy)
+Test(generation_file, a_crash_makes_no_copy)
 {
     struct folder f;
 
@@ -211,7 +211,7 @@ Test(mark_store, a_crash_makes_no_copy)
     teardown(&f);
 }
 
-Test(mark_store, a_file_that_is_none_of_ours_is_left_alone)
+Test(generation_file, a_file_that_is_none_of_ours_is_left_alone)
 {
     struct mark_store *store = NULL;
     char *why = NULL;

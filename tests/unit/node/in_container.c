@@ -16,7 +16,7 @@ static void put(const char *name, const char *text)
     fclose(f);
 }
 
-Test(container, ends_with_the_child_of_an_init_for_one)
+Test(in_container, ends_with_the_child_of_an_init_for_one)
 {
     char dir[] = "/tmp/holdfast-proc-XXXXXX";
 

@@ -66,7 +66,7 @@ static struct gap gap_after(uv_timer_cb work, unsigned delay_ms)
     return gap;
 }
 
-Test(loop_gap, work_is_told_with_what_it_was)
+Test(loop_latency, work_is_told_with_what_it_was)
 {
     struct gap gap = gap_after(do_work, 1);
 
@@ -76,7 +76,7 @@ Test(loop_gap, work_is_told_with_what_it_was)
     cr_expect_str_eq(gap.work, "much");
 }
 
-Test(loop_gap, standing_still_is_no_work)
+Test(loop_latency, standing_still_is_no_work)
 {
     struct gap gap = gap_after(stand_still, 1);
 
@@ -85,7 +85,7 @@ Test(loop_gap, standing_still_is_no_work)
     cr_expect_null(gap.work);
 }
 
-Test(loop_gap, waiting_for_something_to_do_is_none)
+Test(loop_latency, waiting_for_something_to_do_is_none)
 {
     struct gap gap = gap_after(nothing, 10 * LONG_MS);
 

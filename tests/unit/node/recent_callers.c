@@ -13,7 +13,7 @@ static struct author local_user(uint32_t uid)
     return (struct author){.kind = AUTHOR_UNIX, .uid = uid};
 }
 
-Test(api_seen, the_connections_of_one_host_are_one_caller)
+Test(recent_callers, the_connections_of_one_host_are_one_caller)
 {
     struct recent_callers s = {0};
 
@@ -28,7 +28,7 @@ Test(api_seen, the_connections_of_one_host_are_one_caller)
     recent_callers_release(&s);
 }
 
-Test(api_seen, a_full_table_forgets_the_oldest_caller_and_says_so)
+Test(recent_callers, a_full_table_forgets_the_oldest_caller_and_says_so)
 {
     struct author first = local_user(1);
     struct recent_callers_hint hint = {0};

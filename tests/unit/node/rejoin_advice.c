@@ -13,7 +13,7 @@ static void expect(char *(*tell)(const char *, const struct config *), const cha
     free(text);
 }
 
-Test(remedy, works_as_typed_wherever_the_file_is)
+Test(rejoin_advice, works_as_typed_wherever_the_file_is)
 {
     const char *message = "evicted: `holdfast node join --replace`, then look";
 
@@ -32,7 +32,7 @@ Test(remedy, works_as_typed_wherever_the_file_is)
            "look");
 }
 
-Test(remedy, is_told_once_for_lost_data)
+Test(rejoin_advice, is_told_once_for_lost_data)
 {
     expect(remedy_for_lost_data, "/n.conf", "x is damaged",
            "x is damaged. The other nodes have the data: bring this node back empty with "

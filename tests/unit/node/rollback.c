@@ -24,7 +24,7 @@ static void expect(struct mark_claim claim, const char *words)
     free(why);
 }
 
-Test(marks, a_folder_that_is_as_it_was_or_has_gone_on_is_good)
+Test(rollback, a_folder_that_is_as_it_was_or_has_gone_on_is_good)
 {
     expect((struct mark_claim){7, {5, 55}, {3, 40}}, NULL);
     expect((struct mark_claim){7, {5, 55}, {3, 41}}, NULL);
@@ -32,7 +32,7 @@ Test(marks, a_folder_that_is_as_it_was_or_has_gone_on_is_good)
     expect((struct mark_claim){7, {5, 55}, {4, 30}}, NULL); /* A new leader took entries back. */
 }
 
-Test(marks, one_that_has_forgotten_is_told_what_happened)
+Test(rollback, one_that_has_forgotten_is_told_what_happened)
 {
     expect((struct mark_claim){8, {5, 55}, {3, 40}}, "emptied disk");
     expect((struct mark_claim){7, {4, 44}, {3, 40}}, "restored from a backup");
@@ -43,7 +43,7 @@ Test(marks, one_that_has_forgotten_is_told_what_happened)
 }
 
 /* With itself as many as elect a leader. */
-Test(marks, a_majority_comes_up_without_the_others)
+Test(rollback, a_majority_comes_up_without_the_others)
 {
     for (unsigned v = 1; v <= 9; v++)
         cr_assert_eq(mark_others_needed(&(struct mark_votes){v, true, false}), v / 2);
@@ -52,14 +52,14 @@ Test(marks, a_majority_comes_up_without_the_others)
 }
 
 /* Voters may have gone since it was copied, so any of the others may be the only one who knows. */
-Test(marks, a_copied_folder_asks_all_others)
+Test(rollback, a_copied_folder_asks_all_others)
 {
     for (unsigned v = 1; v <= 9; v++)
         cr_assert_eq(mark_others_needed(&(struct mark_votes){v, true, true}), v - 1);
 }
 
 /* Whoever looks the next morning is to see why the node is down. */
-Test(marks, a_refusal_counts_as_long_as_the_node_is_down_since)
+Test(rollback, a_refusal_counts_as_long_as_the_node_is_down_since)
 {
     const uint64_t minute_ms = 60000;
     struct rollback *m = xcalloc(1, sizeof *m);
@@ -75,7 +75,7 @@ Test(marks, a_refusal_counts_as_long_as_the_node_is_down_since)
 }
 
 /* Each node that joins has another id. */
-Test(marks, a_refusal_is_known_however_many_came_before_it)
+Test(rollback, a_refusal_is_known_however_many_came_before_it)
 {
     struct rollback *m = xcalloc(1, sizeof *m);
     char dir[] = "/tmp/hf-marks-XXXXXX", file[48], *why = NULL;

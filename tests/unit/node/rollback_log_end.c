@@ -26,16 +26,16 @@ static unsigned tell(const struct other *unreachable)
     return count;
 }
 
-TestSuite(marks_reach, .init = setup);
+TestSuite(rollback_log_end, .init = setup);
 
-Test(marks_reach, a_voter_tells_all_nodes_at_once_and_only_once)
+Test(rollback_log_end, a_voter_tells_all_nodes_at_once_and_only_once)
 {
     m.self_votes = true;
     cr_assert_eq(tell(NULL), VOTERS + STANDBYS);
     cr_assert_eq(tell(NULL), 0);
 }
 
-Test(marks_reach, a_standby_tells_the_voters_each_time_and_the_standbys_in_turn)
+Test(rollback_log_end, a_standby_tells_the_voters_each_time_and_the_standbys_in_turn)
 {
     const struct other *unreachable = &m.others[VOTERS];
 
@@ -49,7 +49,7 @@ Test(marks_reach, a_standby_tells_the_voters_each_time_and_the_standbys_in_turn)
         cr_assert_neq(m.others[i].told.index, 0);
 }
 
-Test(marks_reach, a_standby_that_gets_a_vote_is_told_at_once)
+Test(rollback_log_end, a_standby_that_gets_a_vote_is_told_at_once)
 {
     struct other *last = &m.others[m.other_count - 1];
 

@@ -12,7 +12,7 @@
 #include "tests/unit/node/ring.h"
 #include "tests/unit/node/world.h"
 
-TestSuite(exposure, .timeout = 90);
+TestSuite(self_report, .timeout = 90);
 
 /* A world whose state has the members n1 and n2. */
 struct stage {
@@ -170,7 +170,7 @@ static void hear(struct stage *s, uint32_t id, uint64_t incarnation)
 }
 
 /* Each node that joins has another id. */
-Test(exposure, a_member_is_heard_however_many_come_after_it)
+Test(self_report, a_member_is_heard_however_many_come_after_it)
 {
     struct stage s;
 
@@ -185,7 +185,7 @@ Test(exposure, a_member_is_heard_however_many_come_after_it)
 }
 
 /* A new connection may be at the address in memory that the former one had. */
-Test(exposure, a_node_is_told_again_over_each_new_connection)
+Test(self_report, a_node_is_told_again_over_each_new_connection)
 {
     struct stage s;
 

@@ -37,7 +37,7 @@ static bool has_log(const struct world *w, const char *service)
 }
 
 /* The lock of the folder in the place of a disk: who removes the log waits for it. */
-Test(log_keeper, the_loop_goes_on_while_a_log_cannot_be_removed, .timeout = 120)
+Test(service_logs, the_loop_goes_on_while_a_log_cannot_be_removed, .timeout = 120)
 {
     struct world w;
 

@@ -35,7 +35,7 @@ static void teardown(void)
     cluster_free(c);
 }
 
-TestSuite(stop_times, .init = setup, .fini = teardown);
+TestSuite(stop_timeouts, .init = setup, .fini = teardown);
 
 static void add(const char *name, const char *type, char *property, uint32_t ms)
 {
@@ -47,7 +47,7 @@ static void add(const char *name, const char *type, char *property, uint32_t ms)
         .settings = {.group = "g", .type = type, .properties = {&p, property != NULL ? 1 : 0}}});
 }
 
-Test(stop_times, is_what_the_settings_of_running_services_say)
+Test(stop_timeouts, is_what_the_settings_of_running_services_say)
 {
     char stop_timeout[] = "StopTimeout", pending_timeout[] = "PendingTimeout";
     uint32_t owner = cluster_group_by_name(c, "g")->owner;
@@ -67,7 +67,7 @@ Test(stop_times, is_what_the_settings_of_running_services_say)
 }
 
 /* Which undoes, for as long again, what a service has left that had to be killed. */
-Test(stop_times, counts_a_stop_command_twice)
+Test(stop_timeouts, counts_a_stop_command_twice)
 {
     char stop_command[] = "StopCommand", command[] = "true", stop_timeout[] = "StopTimeout";
     struct property p[] = {
@@ -81,7 +81,7 @@ Test(stop_times, counts_a_stop_command_twice)
     cr_assert_eq(stop_times_of(c, cluster_group_by_name(c, "g")->owner, false).longest_ms, 120000);
 }
 
-Test(stop_times, may_be_set_as_text)
+Test(stop_timeouts, may_be_set_as_text)
 {
     char stop_timeout[] = "stoptimeout", text[] = "600000";
     struct property p = {
@@ -94,7 +94,7 @@ Test(stop_times, may_be_set_as_text)
     cr_assert_eq(stop_times_of(c, cluster_group_by_name(c, "g")->owner, false).sum_ms, 600000);
 }
 
-Test(stop_times, may_be_for_ever)
+Test(stop_timeouts, may_be_for_ever)
 {
     char pending_timeout[] = "PendingTimeout";
 

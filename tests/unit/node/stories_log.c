@@ -12,7 +12,7 @@ static const struct story *expect_title(struct tale *t, const struct story *s, c
     return s;
 }
 
-Test(chronicle, building_a_cluster_takes_two_stories)
+Test(stories_log, building_a_cluster_takes_two_stories)
 {
     struct tale t;
 
@@ -23,7 +23,7 @@ Test(chronicle, building_a_cluster_takes_two_stories)
     tale_teardown(&t);
 }
 
-Test(chronicle, a_group_is_away_from_the_last_sign_of_life_until_it_runs)
+Test(stories_log, a_group_is_away_from_the_last_sign_of_life_until_it_runs)
 {
     struct tale t;
 
@@ -38,7 +38,7 @@ Test(chronicle, a_group_is_away_from_the_last_sign_of_life_until_it_runs)
     tale_teardown(&t);
 }
 
-Test(chronicle, a_gap_is_told_and_cuts_open_stories_short)
+Test(stories_log, a_gap_is_told_and_cuts_open_stories_short)
 {
     struct tale t;
 
@@ -55,7 +55,7 @@ Test(chronicle, a_gap_is_told_and_cuts_open_stories_short)
     tale_teardown(&t);
 }
 
-Test(chronicle, old_stories_and_events_go_even_while_their_groups_are_away)
+Test(stories_log, old_stories_and_events_go_even_while_their_groups_are_away)
 {
     struct tale t;
     unsigned count = 0;

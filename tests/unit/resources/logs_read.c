@@ -73,7 +73,7 @@ static void expect_new(struct place *p, const char *text)
     cr_expect_str_eq((const char *)p->text.data, text);
 }
 
-Test(log_text, the_last_lines_are_whole_ones)
+Test(logs_read, the_last_lines_are_whole_ones)
 {
     struct place p;
 
@@ -89,7 +89,7 @@ Test(log_text, the_last_lines_are_whole_ones)
     place_remove(&p);
 }
 
-Test(log_text, what_is_new_comes_once_also_when_the_file_has_begun_anew)
+Test(logs_read, what_is_new_comes_once_also_when_the_file_has_begun_anew)
 {
     struct place p;
 
@@ -107,7 +107,7 @@ Test(log_text, what_is_new_comes_once_also_when_the_file_has_begun_anew)
     place_remove(&p);
 }
 
-Test(log_text, a_log_that_grew_too_large_goes_on_in_the_same_file)
+Test(logs_read, a_log_that_grew_too_large_goes_on_in_the_same_file)
 {
     struct place p;
     char old[80];
@@ -132,7 +132,7 @@ Test(log_text, a_log_that_grew_too_large_goes_on_in_the_same_file)
     place_remove(&p);
 }
 
-Test(log_text, of_a_long_file_only_the_end_is_read)
+Test(logs_read, of_a_long_file_only_the_end_is_read)
 {
     struct place p;
     char *line = xcalloc(1, 1002);
@@ -150,7 +150,7 @@ Test(log_text, of_a_long_file_only_the_end_is_read)
     place_remove(&p);
 }
 
-Test(log_text, of_a_line_longer_than_what_is_read_the_end_is_shown)
+Test(logs_read, of_a_line_longer_than_what_is_read_the_end_is_shown)
 {
     struct place p;
     size_t bytes = 3 * (size_t)LOG_TEXT_BYTES_MAX;
@@ -177,7 +177,7 @@ static void write_lines(const struct place *p, const char *line, unsigned count)
     fclose(f);
 }
 
-Test(log_text, much_that_is_new_comes_in_whole_lines)
+Test(logs_read, much_that_is_new_comes_in_whole_lines)
 {
     struct place p;
 
@@ -191,7 +191,7 @@ Test(log_text, much_that_is_new_comes_in_whole_lines)
     place_remove(&p);
 }
 
-Test(log_text, a_line_longer_than_what_is_read_is_cut_between_characters)
+Test(logs_read, a_line_longer_than_what_is_read_is_cut_between_characters)
 {
     struct place p;
     char *line = xcalloc(1, LOG_TEXT_BYTES_MAX + 9);
@@ -207,7 +207,7 @@ Test(log_text, a_line_longer_than_what_is_read_is_cut_between_characters)
     place_remove(&p);
 }
 
-Test(log_text, bytes_that_are_no_text_are_replaced)
+Test(logs_read, bytes_that_are_no_text_are_replaced)
 {
     struct bytes text = BYTES_INIT;
 
@@ -219,7 +219,7 @@ Test(log_text, bytes_that_are_no_text_are_replaced)
     bytes_release(&text);
 }
 
-Test(log_text, a_resource_made_anew_does_not_have_the_log_of_the_deleted_one)
+Test(logs_read, a_resource_made_anew_does_not_have_the_log_of_the_deleted_one)
 {
     char rotated[80];
     struct place p;
@@ -252,7 +252,7 @@ Test(log_text, a_resource_made_anew_does_not_have_the_log_of_the_deleted_one)
 
 /* -------------------------------------------------------------------- secrets */
 
-Test(log_text, no_position_shows_a_part_or_the_length_of_a_secret)
+Test(logs_read, no_position_shows_a_part_or_the_length_of_a_secret)
 {
     static const char masked[] = "a ******** b ********\n";
     struct place p;
@@ -306,7 +306,7 @@ static void expect_long_line_masked(struct place *p, const char *secret)
     bytes_release(&masked);
 }
 
-Test(log_text, the_limits_of_a_read_cut_no_secret)
+Test(logs_read, the_limits_of_a_read_cut_no_secret)
 {
     static const char *const secrets[] = {
         "open", "a-key-that-is-longer-than-a-piece-of-sixty-four-bytes-and-goes-on-for-a-while"};
@@ -320,7 +320,7 @@ Test(log_text, the_limits_of_a_read_cut_no_secret)
     place_remove(&p);
 }
 
-Test(log_text, a_rotation_in_the_middle_of_a_secret_shows_neither_half)
+Test(logs_read, a_rotation_in_the_middle_of_a_secret_shows_neither_half)
 {
     struct place p;
 
@@ -333,7 +333,7 @@ Test(log_text, a_rotation_in_the_middle_of_a_secret_shows_neither_half)
     place_remove(&p);
 }
 
-Test(log_text, the_rest_of_a_secret_stays_masked_when_the_rotated_file_is_deleted)
+Test(logs_read, the_rest_of_a_secret_stays_masked_when_the_rotated_file_is_deleted)
 {
     char rotated[80];
     struct place p;
@@ -350,7 +350,7 @@ Test(log_text, the_rest_of_a_secret_stays_masked_when_the_rotated_file_is_delete
 }
 
 /* A writer without O_APPEND goes on at its old position. */
-Test(log_text, the_rest_of_a_secret_is_masked_behind_the_hole_that_a_rotation_leaves)
+Test(logs_read, the_rest_of_a_secret_is_masked_behind_the_hole_that_a_rotation_leaves)
 {
     enum { BLOCK = 64 << 10 };
     static const char masked[] = "********\nnext\n";
@@ -369,7 +369,7 @@ Test(log_text, the_rest_of_a_secret_is_masked_behind_the_hole_that_a_rotation_le
     place_remove(&p);
 }
 
-Test(log_text, fingerprints_that_were_cut_short_are_written_again)
+Test(logs_read, fingerprints_that_were_cut_short_are_written_again)
 {
     struct place p;
 

@@ -83,7 +83,7 @@ static bool end(const struct service *s)
     return !WIFSIGNALED(status) && WEXITSTATUS(status) != 2;
 }
 
-Test(leftover, services_of_nodes_in_containers_are_spared)
+Test(orphans, services_of_nodes_in_containers_are_spared)
 {
     char dir[] = "/tmp/holdfast-leftover-XXXXXX", other[] = "/tmp/holdfast-leftover-XXXXXX";
 

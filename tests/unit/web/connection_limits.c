@@ -28,7 +28,7 @@ static void teardown(void)
     connection_slots_free(seats);
 }
 
-TestSuite(seats, .init = setup, .fini = teardown);
+TestSuite(connection_limits, .init = setup, .fini = teardown);
 
 static struct connection_slot *comes(const char *peer)
 {
@@ -47,7 +47,7 @@ static unsigned gone(void)
     return n;
 }
 
-Test(seats, the_oldest_that_waits_of_the_address_with_most_makes_room)
+Test(connection_limits, the_oldest_that_waits_of_the_address_with_most_makes_room)
 {
     comes("visitor");
     cr_assert(connection_slot_enter(comes("stranger"), CONNECTION_SLOT_WORKING));
@@ -62,7 +62,7 @@ Test(seats, the_oldest_that_waits_of_the_address_with_most_makes_room)
     cr_assert_not(connection_slot_enter(oldest, CONNECTION_SLOT_WORKING));
 }
 
-Test(seats, those_who_wait_for_the_cluster_leave_handlers_and_memory_to_the_others)
+Test(connection_limits, those_who_wait_for_the_cluster_leave_handlers_and_memory_to_the_others)
 {
     struct connection_slot *laden = comes("laden");
 
@@ -76,7 +76,7 @@ Test(seats, those_who_wait_for_the_cluster_leave_handlers_and_memory_to_the_othe
         cr_assert(connection_slot_enter(comes("one"), CONNECTION_SLOT_WORKING));
 }
 
-Test(seats, one_address_leaves_handlers_to_the_others)
+Test(connection_limits, one_address_leaves_handlers_to_the_others)
 {
     for (unsigned i = 0; i < WORKING_PER_PEER_MAX; i++)
         cr_assert(connection_slot_enter(comes("stranger"), CONNECTION_SLOT_WORKING));
@@ -90,7 +90,7 @@ Test(seats, one_address_leaves_handlers_to_the_others)
     cr_assert(connection_slot_enter(late, CONNECTION_SLOT_WORKING));
 }
 
-Test(seats, a_slow_reader_of_a_large_answer_makes_room_for_the_next)
+Test(connection_limits, a_slow_reader_of_a_large_answer_makes_room_for_the_next)
 {
     comes("stranger");
     struct connection_slot *slow = comes("stranger"), *next = comes("visitor");
@@ -104,7 +104,7 @@ Test(seats, a_slow_reader_of_a_large_answer_makes_room_for_the_next)
     cr_assert_eq(gone(), 1);
 }
 
-Test(seats, large_bodies_that_wait_for_a_handler_are_bounded_too)
+Test(connection_limits, large_bodies_that_wait_for_a_handler_are_bounded_too)
 {
     struct connection_slot *first = comes("stranger"), *large = comes("stranger");
 
