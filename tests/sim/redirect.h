@@ -39,8 +39,8 @@ int sim_getpid(void);
 #define _exit(status) sim_exit(status)
 #define getrandom(buffer, size, flags) sim_getrandom(buffer, size, flags)
 #define getpid() sim_getpid()
-#define mkdir(path, mode) 0
-#define chmod(path, mode) 0
+#define mkdir(path, mode) ((void)(path), (void)(mode), 0)
+#define chmod(path, mode) ((void)(path), (void)(mode), 0)
 
 /* Files: only monitor_link.c (the monitor's lock), lease.c (a timer that is a
  * descriptor) and watchdog.c touch any. Elsewhere these are names of methods. */

@@ -1,0 +1,117 @@
+# Installation and packages. The Makefile includes this file.
+
+# Where `make install` puts things; DESTDIR goes before all of it.
+LIBDIR     = $(PREFIX)/lib
+UNITDIR    = $(PREFIX)/lib/systemd/system
+MANDIR     = $(PREFIX)/share/man
+COMPLETION = $(PREFIX)/share/bash-completion/completions
+SAMPLE     = $(PREFIX)/share/holdfast/holdfast.conf
+SHAREDIR   = $(patsubst %/,%,$(dir $(SAMPLE)))
+PRIVATEDIR = $(PREFIX)/lib/holdfast
+PAMFILE    = $(if $(wildcard /etc/pam.d/password-auth),packaging/pam/rhel,$(if \
+    $(wildcard /etc/zypp),packaging/pam/suse,packaging/pam/debian))
+DOCDIR     = $(PREFIX)/share/doc/holdfast
+# The directory below PREFIX in which Python looks for packages, or else the customary one.
+PYTHONDIR  = $(eval PYTHONDIR := $(shell /usr/bin/python3 -c 'import site, sys; \
+    lib = sys.argv[1].rstrip("/") + "/lib/"; \
+    known = [d for d in site.getsitepackages() if d.startswith(lib)]; \
+    print((known or [lib + "python%d.%d/site-packages" % sys.version_info[:2]])[0])' $(PREFIX)))$(PYTHONDIR)
+# Make splits at spaces, so `make uninstall` would remove other files than it has installed.
+$(foreach name,DESTDIR PREFIX LIBDIR UNITDIR DOCDIR,$(if $(word 2,$($(name))),$(error \
+    $(name) has a space in it, which make cannot handle. Choose another directory)))
+
+# ------------------------------------------------------- what is installed
+# Each file is one word, MODE|SOURCE|DESTINATION, which both `install` and `uninstall` read.
+#   $(call as,MODE,FILE,DESTINATION)
+#   $(call into,MODE,FILES,DIRECTORY)       A file loses the suffix .in, which marks a template.
+#   $(call below,ROOT,FILES,DIRECTORY)      The files keep their paths below ROOT.
+as    = $(1)|$(2)|$(strip $(3))
+into  = $(foreach file,$(2),$(call as,$(1),$(file),$(3)/$(notdir $(file:.in=))))
+below = $(foreach file,$(2),$(call as,644,$(file),$(3)/$(file:$(1)/%=%)))
+
+# What a machine needs to run a node and control a cluster. The container image has only these.
+FILES_programs = \
+    $(call into,755,$(addprefix $(OUT)/,holdfastd holdfast-monitor holdfast-web),$(PREFIX)/sbin) \
+    $(call into,755,$(OUT)/holdfast,$(PREFIX)/bin) \
+    $(call into,755,$(DRIVERS),$(PRIVATEDIR)/drivers) \
+    $(call into,755,$(wildcard clients/web/alerts/senders/*),$(PRIVATEDIR)/alerts) \
+    $(call as,644,$(OUT)/libclusapi.so,$(LIBDIR)/libclusapi.so.0) \
+    $(call as,644,packaging/completion/holdfast.bash-completion,$(COMPLETION)/holdfast)
+FILES_faults = \
+    $(call as,755,scripts/faults,$(PREFIX)/bin/holdfast-faults) \
+    $(call into,755,scripts/cluster,$(PRIVATEDIR)) \
+    $(call into,644,$(SHIM) docker-compose.yml,$(PRIVATEDIR)) \
+    $(call below,clients/faults,$(wildcard clients/faults/*/*.py),$(PRIVATEDIR)) \
+    $(call as,644,packaging/completion/holdfast-faults.bash-completion,$(COMPLETION)/holdfast-faults)
+FILES_python = $(call below,clients/python, \
+    $(wildcard $(addprefix clients/python/holdfast/,*.py */*.py py.typed)),$(PYTHONDIR))
+FILES_docs = $(call below,.,README.md CHANGELOG.md LICENSE LICENSE.GPL \
+    $(shell find docs -type f),$(DOCDIR))
+FILES_headers = \
+    $(call into,644,$(sort $(wildcard clients/clusapi/include/*.[hH]) $(SPELLINGS)), \
+        $(PREFIX)/include/clusapi) \
+    $(call into,644,clients/clusapi/clusapi.pc.in,$(LIBDIR)/pkgconfig)
+FILES_services = \
+    $(call into,644,$(wildcard packaging/systemd/*.service.in packaging/systemd/*.socket),$(UNITDIR)) \
+    $(call as,644,packaging/systemd/podman-scopes.conf,$(UNITDIR)/libpod-.scope.d/holdfast.conf) \
+    $(call as,644,packaging/systemd/holdfast.sysusers,$(PREFIX)/lib/sysusers.d/holdfast.conf) \
+    $(call into,755,$(OUT)/holdfast-web-login,$(PRIVATEDIR)) \
+    $(call as,644,$(PAMFILE),$(PREFIX)/lib/pam.d/holdfast)
+FILES_manuals = \
+    $(foreach page,holdfast.1 holdfast-faults.1 holdfast.conf.5 holdfastd.8 holdfast-monitor.8 \
+        holdfast-web.8,$(call into,644,$(BUILD)/manuals/$(page),$(MANDIR)/$(subst .,man,$(suffix $(page)))))
+FILES_examples = \
+    $(call as,644,$(BUILD)/manuals/holdfast.conf,$(SAMPLE)) \
+    $(call into,755,$(wildcard packaging/examples/*),$(SHAREDIR)) \
+    $(call into,644,$(wildcard packaging/monitoring/*),$(SHAREDIR))
+SETS := programs faults python docs headers services manuals examples
+
+# ----------------------------------------------------------------- targets
+field = $(word $(1),$(subst |, ,$(2)))
+FILL_IN = sed -i -e 's|@version@|$(VERSION)|' -e 's|@sbindir@|$(PREFIX)/sbin|' \
+    -e 's|@libexecdir@|$(PRIVATEDIR)|' -e 's|@libdir@|$(LIBDIR)|' \
+    -e 's|@includedir@|$(PREFIX)/include/clusapi|'
+define install_file
+$(Q)install -D -m $(call field,1,$(1)) $(call field,2,$(1)) $(DESTDIR)$(call field,3,$(1))
+$(if $(filter %.in,$(call field,2,$(1))),$(Q)$(FILL_IN) $(DESTDIR)$(call field,3,$(1)))
+
+endef
+
+.PHONY: install install-build install-files $(SETS:%=install-%) uninstall deb portable
+install:
+	@$(MAKE) --no-print-directory -q install-build || scripts/deps --check
+	@+$(SUBMAKE) install-build
+	@$(GIVE_BACK)
+	@$(MAKE) --no-print-directory install-files
+	@$(if $(DESTDIR),,packaging/installed $(PREFIX) $(LIBDIR) $(PYTHONDIR))
+install-build: build faults-build manuals
+install-files: $(SETS:%=install-%)
+	$(Q)ln -sf libclusapi.so.0 $(DESTDIR)$(LIBDIR)/libclusapi.so
+install-programs install-headers install-services: build
+install-faults: faults-build
+install-manuals install-examples: manuals
+$(SETS:%=install-%): install-%:
+	@$(if $(V),,echo "  INSTALL $*")
+	$(foreach file,$(FILES_$*),$(call install_file,$(file)))
+
+# Removes what `make install` has installed. The configuration and the data stay.
+uninstall:
+	$(Q)rm -f $(DESTDIR)$(LIBDIR)/libclusapi.so \
+	    $(foreach set,$(SETS),$(foreach file,$(FILES_$(set)),$(DESTDIR)$(call field,3,$(file))))
+	$(Q)rm -rf $(addprefix $(DESTDIR)$(PYTHONDIR)/holdfast,/__pycache__ /windll/__pycache__)
+	@rmdir $(DESTDIR)$(PREFIX)/include/clusapi $(DESTDIR)$(SHAREDIR) $(DESTDIR)$(UNITDIR)/libpod-.scope.d \
+	    $(addprefix $(DESTDIR)$(PYTHONDIR)/holdfast,/windll /) \
+	    $(addprefix $(DESTDIR)$(DOCDIR)/,$(shell find docs -depth -type d)) $(DESTDIR)$(DOCDIR) \
+	    $(addprefix $(DESTDIR)$(PRIVATEDIR),/faults /chaos /drivers /alerts /) 2>/dev/null || true
+
+# `make deb`: five Debian packages in build/deb.
+deb:
+	@scripts/deps --check --deb
+	@+$(SUBMAKE) MODE=release build faults-build manuals
+	@scripts/deb
+
+# `make portable`: a tarball and .rpm packages for glibc 2.34 and later, in build/portable.
+portable:
+	@scripts/deps --check --portable
+	@+$(SUBMAKE) MODE=release build faults-build manuals
+	@scripts/portable

@@ -1,0 +1,69 @@
+# The benchmarks. They always use the release build, because sanitizers would distort the results.
+
+# Each program is tests/bench/NAME.c. They share the files of tests/bench that have a header.
+BENCH_SHARED := $(call archive,tests/bench,$(patsubst %.h,%.c,$(wildcard tests/bench/*.h)))
+benchmark = $(call test_program,bench/$(1),bench/$(1).c,$(BENCH_SHARED) $(2),$(3))
+$(call benchmark,load,$(CLIENT),tls)
+$(call benchmark,flood,$(CLIENT),tls)
+$(call benchmark,libraft,$(BASE),raft uv)
+$(call benchmark,groupmgr,$(DAEMON),$(DAEMON_LIBS))
+$(call benchmark,ending,$(RESOURCES) $(NET) $(BASE),uv)
+$(call benchmark,beat)
+
+# `make bench-failover`: CASE="owner-killed cut", RUNS=10, PROFILE=fast, ARGS= what else
+# tests/bench/bench-failover takes.
+.PHONY: bench-failover bench-failover-programs
+bench-failover-programs: build $(BUILD)/tests/bench/beat
+bench-failover:
+	@scripts/deps --check --test-all
+	@+$(SUBMAKE) MODE=release bench-failover-programs
+	@tests/bench/bench-failover $(if $(CASE),--case $(CASE)) $(if $(RUNS),--runs $(RUNS)) \
+	    $(if $(PROFILE),--profile $(PROFILE)) $(ARGS)
+
+# `make bench-groupmgr`: what decisions cost with 8,000 groups on 64 nodes.
+.PHONY: bench-groupmgr
+bench-groupmgr:
+	@scripts/deps --check
+	@+$(SUBMAKE) MODE=release build/release/tests/bench/groupmgr
+	@build/release/tests/bench/groupmgr $(if $(CHECK),--check)
+
+# `make bench-sizes`: a cluster as large as docs/reference/limits.md says, checked. ARGS= what else
+# tests/bench/bench-sizes takes.
+.PHONY: bench-sizes
+bench-sizes:
+	@scripts/deps --check --test-all
+	@+$(SUBMAKE) MODE=release build
+	@tests/bench/bench-sizes $(ARGS)
+	@HOLDFAST_TEST_MODE=release HOLDFAST_TEST_STATE_MB=256 $(PYTEST) \
+	    -k fits_into tests/system/cluster/test_large_state.py
+
+# `make bench-processes`: a thousand processes on one node, their start and idle cost, checked.
+.PHONY: bench-processes
+bench-processes:
+	@scripts/deps --check --test-all
+	@+$(SUBMAKE) MODE=release build
+	@tests/bench/bench-processes $(ARGS)
+
+# `make bench-ending`: how long hundreds of services take to be gone (resources/monitor/lease.h).
+.PHONY: bench-ending
+bench-ending:
+	@scripts/deps --check
+	@+$(SUBMAKE) MODE=release build/release/tests/bench/ending
+	@build/release/tests/bench/ending $(RUNS)
+
+# `make bench-floods`: callers that misbehave, SECONDS=60 of each kind on each node, checked. ARGS=
+# what else tests/bench/bench-floods takes.
+.PHONY: bench-floods floods-build
+floods-build: build $(BUILD)/tests/bench/load $(BUILD)/tests/bench/flood
+bench-floods:
+	@scripts/deps --check --test-all
+	@+$(SUBMAKE) MODE=release floods-build
+	@tests/bench/bench-floods --seconds $(or $(SECONDS),60) $(ARGS)
+
+# `make bench` compares with bare libraft and etcd; BENCH=quick takes a minute.
+.PHONY: bench bench-programs
+bench-programs: build $(BUILD)/tests/bench/load $(BUILD)/tests/bench/libraft
+bench:
+	@scripts/deps --check --bench
+	@+$(SUBMAKE) MODE=release bench-programs
+	@tests/bench/bench $(BENCH)

@@ -1,0 +1,56 @@
+# The simulator: whole clusters in one process on a virtual clock (docs/internals/simulation.md).
+#
+# The product is compiled once more, with redirect.h in front of it, into an archive. tests/sim
+# replaces libuv, sockets, disk and clocks. To replace a file of the product, define there every
+# function of that file that is called: the linker then leaves the file in the archive.
+
+# tests/sim replaces these directories completely.
+SIM_REPLACED := base/log net/rpc net/tls $(addprefix resources/,os logs holds guardian driver handler)
+SIM_PRODUCT  := $(call archive,sim/product,$(TYPE_SCHEMAS) $(filter-out $(SIM_REPLACED:=/%), \
+    $(call sources,base net consensus groupmgr resources api node)),$(BUILD)/sim)
+SIM_WRAPPED := relay_serve_propose pulse_on_renewal rollback_on_reached cluster_apply consensus_open \
+    guard_open guard_close guard_keep_files transport_open transport_send lease_set data_dir_condemn
+$(call test_program,sim/sim,sim/*.c,$(SIM_PRODUCT),raft z tls)
+$(BUILD)/tests/sim/sim: private LINK_FLAGS = $(SIM_WRAPPED:%=-Wl,--wrap=%)
+
+# The linker's --wrap does not see calls within code that is optimized at link time.
+$(BUILD)/sim/%.o: LAST += -include tests/sim/redirect.h -O1 -g1 -fno-lto
+$(BUILD)/tests/sim/%.o: LAST += -fno-lto
+$(BUILD)/sim/%.o: %.c tests/sim/redirect.h $(BUILD)/flags
+	$(compile)
+
+# Smaller limits, so that short histories reach them.
+$(BUILD)/sim/consensus/guard/commit.o: FIRST += -DTURN_BYTES=400
+$(BUILD)/sim/consensus/state_machine.o: FIRST += -DAT_ONCE_BYTES=800 -DLATER_BYTES=400
+$(BUILD)/sim/groupmgr/state/record.o $(BUILD)/sim/groupmgr/state/session.o: FIRST += -DFULL_TABLE_LOG2=5U
+$(BUILD)/sim/groupmgr/rules/rescue.o: FIRST += -DGROUPS_A_TURN=2
+$(BUILD)/sim/node/executor/queue.o: FIRST += -DLOOKS_A_TURN=5
+$(BUILD)/sim/consensus/guard/guard_messages.o $(BUILD)/sim/consensus/guard/split_entries.o: FIRST += -DPART_BYTES=2000
+$(BUILD)/sim/consensus/transport/snapshot_send.o: FIRST += -DPIECE_BYTES=700
+$(BUILD)/sim/groupmgr/state/session.o $(BUILD)/sim/groupmgr/restore.o \
+    $(BUILD)/sim/node/relay/relay_changes.o $(BUILD)/sim/node/calls/query.o \
+    $(BUILD)/tests/sim/client.o $(BUILD)/tests/sim/generate.o: LAST += -include tests/sim/session_limits.h
+
+# The objects whose file operations are redirected, too: see redirect.h.
+$(BUILD)/sim/node/identity/own_id.o $(BUILD)/sim/node/identity/join_client.o \
+    $(BUILD)/sim/node/identity/key_store.o $(BUILD)/sim/node/host/data_dir.o \
+    $(BUILD)/sim/node/membership/recovery.o \
+    $(BUILD)/tests/sim/folder.o $(BUILD)/tests/sim/wait.o: FIRST += -DSIM_FOLDER
+$(BUILD)/sim/resources/link/monitor_link.o $(BUILD)/sim/resources/monitor/lease.o \
+    $(BUILD)/sim/resources/monitor/watchdog.o $(BUILD)/sim/node/host/data_dir.o \
+    $(BUILD)/tests/sim/loop.o $(BUILD)/tests/sim/watchdog.o: FIRST += -DSIM_FILES
+
+# `make sim SEEDS=n [FROM=s]`: fresh histories on all cores.
+SEEDS = 200
+FROM  = 1
+.PHONY: sim
+sim:
+	@+$(SUBMAKE) MODE=release build/release/tests/sim/sim
+	@build/release/tests/sim/sim --seeds $(SEEDS) --from $(FROM) --jobs $$(nproc)
+
+# `make log-lives SEEDS=n [FROM=s]`: random histories of a log on real files.
+$(call test_program,log-lives,sim/log_lives/*.c,$(CONSENSUS) $(NET) $(BASE),$(DAEMON_LIBS))
+.PHONY: log-lives
+log-lives:
+	@+$(SUBMAKE) MODE=release build/release/tests/log-lives
+	@build/release/tests/log-lives --seeds $(SEEDS) --from $(FROM)

@@ -1,0 +1,215 @@
+# Test programs, and the targets that run tests. The Makefile includes this file.
+
+PYTEST = /usr/bin/python3 -m pytest -q -rfEs
+# $(call test_program,NAME,PATTERNS OF SOURCES IN tests/,OBJECTS AND ARCHIVES,LIBRARIES)
+test_program = $(call program,$(BUILD)/tests/$(1),$(call objects,$(wildcard $(2:%=tests/%))) $(3),$(4))
+
+include tests/sim/sim.mk tests/bench/bench.mk
+
+# -------------------------------------------------------------- unit tests
+# Each directory of tests/unit makes one Criterion program.
+PARTS := base net groupmgr consensus resources node cli clusapi web
+UNITS := $(PARTS:%=$(BUILD)/tests/unit-%)
+unit = $(call test_program,unit-$(1),unit/$(1)/*.c lib/*.c,$(2),criterion $(3))
+$(call unit,base,$(BASE))
+$(call unit,net,$(NET) $(BASE),uv tls)
+$(call unit,groupmgr,$(GROUPMGR) $(NET) $(BASE))
+$(call unit,consensus,$(CONSENSUS) $(NET) $(BASE),$(DAEMON_LIBS))
+$(call unit,resources,$(NODE) $(RESOURCES) $(NET) $(BASE) | $(OUT)/holdfast-monitor $(DRIVERS),uv tls)
+$(call unit,node,$(DAEMON),$(DAEMON_LIBS))
+$(call unit,cli,$(CLI) $(CLIENT),$(CLI_LIBS))
+$(call unit,clusapi,$(CLUSAPI) $(CLIENT),tls)
+$(call unit,web,$(PAGE) $(WEB) $(CLIENT),$(WEB_LIBS))
+# Criterion's assertions are large macros: optimized, and checked for undefined behaviour, they
+# take three times as long to compile. The code under test keeps both.
+$(BUILD)/tests/unit/%.o: LAST += -O0 -g1 -U_FORTIFY_SOURCE -fno-sanitize=undefined
+$(BUILD)/tests/unit/clusapi/%.o: FIRST += -Iclients/clusapi/include -DHOLDFAST_C_PRINTF
+
+# `make unit-PART`: build with sanitizers and run one part's tests.
+.PHONY: $(PARTS:%=unit-%)
+$(PARTS:%=unit-%):
+	@+$(SUBMAKE) MODE=debug build/debug/tests/$@
+	LSAN_OPTIONS=suppressions=tests/lib/lsan.supp:print_suppressions=0 \
+	    build/debug/tests/$@
+
+# --------------------------------------------------------------- scenarios
+# `make scenarios` plays the golden scenarios (docs/internals/testing.md). ACCEPT=1 rewrites their
+# transcripts, and ONLY=name selects some.
+SCENARIOS = $(sort $(wildcard tests/scenarios/*$(ONLY)*.txt))
+$(call test_program,play-scenarios,scenarios/*.c unit/groupmgr/tree.c, \
+    $(call whole,node/stories) $(API) $(GROUPMGR) $(BASE))
+.PHONY: scenarios
+scenarios:
+	@+$(SUBMAKE) MODE=debug build/debug/tests/play-scenarios
+	@build/debug/tests/play-scenarios $(if $(ACCEPT),--accept) $(SCENARIOS)
+
+# ----------------------------------------------------------------- fuzzers
+# Each directory of tests/fuzz/corpus has its target tests/fuzz/NAME.c. corpus-NAME runs that over
+# files, without a fuzzer; fuzz-NAME is for MODE=fuzz.
+CORPORA := $(notdir $(wildcard tests/fuzz/corpus/*))
+FUZZED  := $(call archive,tests/fuzzed,tests/fuzz/fuzz.c $(call sources,consensus) \
+    $(filter-out %/driver.c,$(call driver_sources,ocf))) $(filter %.a,$(DAEMON)) $(CLIENT)
+$(foreach name,$(CORPORA), \
+    $(call test_program,corpus-$(name),fuzz/$(name).c fuzz/run_corpus.c,$(FUZZED),$(DAEMON_LIBS) expat) \
+    $(call test_program,fuzz-$(name),fuzz/$(name).c,$(FUZZED),$(DAEMON_LIBS) expat))
+$(BUILD)/tests/corpus-%: private LINK_FLAGS = -Wl,--as-needed
+$(BUILD)/tests/fuzz-%: private LINK_FLAGS = -Wl,--as-needed -fsanitize=fuzzer
+
+# `make fuzz`: each fuzzer for SECONDS, or all of them within TOTAL seconds, on one core. New inputs
+# and findings go to build/fuzz.
+.PHONY: fuzz
+fuzz:
+	@scripts/deps --check --test-all
+	@tests/tools/fuzz $(if $(TOTAL),--total $(TOTAL),$(or $(SECONDS),60)) $(ONLY)
+
+# ------------------------------------------------ programs of system tests
+# The daemon with a fault in its state machine: tests/lib/planted/crash.c.
+$(call test_program,holdfastd-planted,lib/planted/*.c,$(BUILD)/node/main.o $(DAEMON),$(DAEMON_LIBS))
+$(BUILD)/tests/holdfastd-planted: private LINK_FLAGS = -Wl,--wrap=cluster_apply,--wrap=cluster_write
+$(call test_program,toml-reprint,system/cluster/toml_reprint.c,$(DEFINITION) $(BASE))
+$(call test_program,chaos-service,system/chaos/service.c)
+$(call test_program,chaos-standstill,system/chaos/standstill.c)
+
+# ----------------------------------------------------------------- targets
+.PHONY: test test-all tests-build toml-build chaos-build corpora-build clusters-build objects
+toml-build: $(BUILD)/tests/toml-reprint
+chaos-build: $(BUILD)/tests/chaos-service $(BUILD)/tests/chaos-standstill
+corpora-build: $(addprefix $(BUILD)/tests/corpus-,$(CORPORA))
+clusters-build: build manuals faults-build chaos-build floods-build python-build toml-build \
+                $(BUILD)/tests/holdfastd-planted
+tests-build: clusters-build corpora-build $(UNITS) $(BUILD)/tests/play-scenarios $(BUILD)/tests/sim/sim \
+             $(BUILD)/tests/log-lives $(BUILD)/tests/bench/groupmgr
+# Every file of the product, for a look at another compiler's warnings.
+objects: $(call objects,$(shell find base net groupmgr consensus resources api node clients \
+    -path clients/faults -prune -o -name '*.c' -print))
+# scripts/test builds what each of its steps needs.
+test:
+	@scripts/deps --test
+	@scripts/test; status=$$?; $(GIVE_BACK); exit $$status
+test-all:
+	@scripts/deps --check --test-all
+	@scripts/test --all; status=$$?; $(GIVE_BACK); exit $$status
+
+# `make test-kernel`: what only a kernel of one's own can show, on Debian's, emulated.
+.PHONY: test-kernel
+test-kernel:
+	@scripts/deps --check --kernel
+	@+$(SUBMAKE) MODE=release build manuals
+	@$(PYTEST) tests/machines/kernel
+
+# `make test-types`: the resource types on machines in namespaces, with the tests that take long.
+.PHONY: test-types
+test-types:
+	@scripts/deps --check --test-all
+	@+$(SUBMAKE) MODE=release build bench-failover-programs
+	@HOLDFAST_TEST_LONG=1 HOLDFAST_TEST_MODE=release $(PYTEST) \
+	    -n 2 --dist loadgroup tests/machines/types tests/system/cluster/test_outcomes.py \
+	    tests/system/chaos/test_mixed.py
+
+# `make test-times`: the tests that promise a time or keep a lease, held to that time and to the
+# profile's own lease. One at a time, for a quiet machine.
+TIMED_UNITS = $(shell grep -l tests/lib/in_time.h tests/unit/*/*.c)
+.PHONY: test-times
+test-times:
+	@scripts/deps --check --test-all
+	@+$(SUBMAKE) MODE=release clusters-build \
+	    $(sort $(patsubst tests/unit/%/,build/release/tests/unit-%,$(dir $(TIMED_UNITS))))
+	@$(foreach file,$(TIMED_UNITS),HOLDFAST_TEST_LONG=1 \
+	    $(patsubst tests/unit/%/,build/release/tests/unit-%,$(dir $(file))) --jobs 1 \
+	    --filter '$(basename $(notdir $(file)))/*' &&) true
+	@HOLDFAST_TEST_LONG=1 HOLDFAST_TEST_MODE=release $(PYTEST) \
+	    $(patsubst %,tests/system/cluster/test_%.py,addresses all_killed control copies daemon_killed \
+	    definitions disk_full disk_hangs large_state membership patience restart shutdown two_nodes)
+
+# `make test-security`: identities, rights and limits, with the tests that take long. One at a time:
+# some of them measure.
+.PHONY: test-security
+test-security:
+	@scripts/deps --check --test-all
+	@+$(SUBMAKE) MODE=release build faults-build
+	@HOLDFAST_TEST_LONG=1 HOLDFAST_TEST_MODE=release $(PYTEST) \
+	    tests/system/security
+
+# `make test-web`: holdfast-web and its page, with the tests that take long. One at a time: some of
+# them measure.
+.PHONY: test-web
+test-web:
+	@scripts/deps --check --test-all
+	@+$(SUBMAKE) MODE=release build
+	@HOLDFAST_TEST_LONG=1 HOLDFAST_TEST_MODE=release $(PYTEST) \
+	    tests/system/web tests/system/cluster/test_risk.py
+
+# `make pictures`: those of docs/how-to/console.md, from live clusters.
+.PHONY: pictures
+pictures:
+	@scripts/deps --check --test-all
+	@+$(SUBMAKE) MODE=release build
+	@HOLDFAST_TEST_MODE=release /usr/bin/python3 -B tests/system/web/pictures.py docs/pictures
+
+# `make lint`: the linters, on what has changed (docs/internals/testing.md).
+.PHONY: lint
+lint: spellings
+	@scripts/deps --check --lint
+	@scripts/lint
+
+# `make valgrind`: the unit tests once more, without sanitizers, under valgrind.
+.PHONY: valgrind
+valgrind:
+	@scripts/deps --check --test-all
+	@+$(SUBMAKE) MODE=valgrind tests-build
+	@tests/tools/valgrind
+
+# `make docker-test`: the cluster of docker-compose.yml under faults.
+.PHONY: docker-test
+docker-test:
+	@HOLDFAST_NO_INSTALL=1 tests/tools/docker-test
+
+# A hundred changes of leader in a row, under load, in each profile: no healthy
+# node may lose its lease (tests/system/cluster/test_elections.py). About six minutes.
+ELECTIONS = 100
+.PHONY: elections
+elections:
+	@scripts/deps --check
+	@+$(SUBMAKE) MODE=release build
+	@HOLDFAST_TEST_MODE=release HOLDFAST_TEST_ELECTIONS=$(ELECTIONS) \
+	    $(PYTEST) -s tests/system/cluster/test_elections.py
+
+# Ports of the C API over KILLS kills of the node that they follow, and how fast they report a change
+# (tests/system/cluster/test_notifications.py). About two minutes.
+KILLS = 50
+.PHONY: notifications
+notifications:
+	@scripts/deps --check --test-all
+	@+$(SUBMAKE) MODE=release build
+	@HOLDFAST_TEST_MODE=release HOLDFAST_TEST_KILLS=$(KILLS) \
+	    $(PYTEST) -s tests/system/cluster/test_notifications.py
+
+# Real clusters broken at random under load, then checked (docs/internals/simulation.md).
+# `make chaos SEED=1 MINUTES=10 BACKEND=netns NODES=5`; BACKEND=containers starts an
+# engine first.
+.PHONY: chaos
+chaos:
+	@scripts/deps --check --test-all
+	@+$(SUBMAKE) MODE=release build faults-build chaos-build
+	@$(if $(filter containers,$(BACKEND)),HOLDFAST_NO_INSTALL=1 tests/tools/docker-engine) tests/tools/chaos $(if $(SEED),--seed $(SEED)) --minutes $(or $(MINUTES),2) \
+	    $(if $(BACKEND),--backend $(BACKEND)) --nodes $(or $(NODES),3) \
+	    $(if $(PROFILE),--profile $(PROFILE))
+
+# The lease protocol, checked by spin: docs/internals/model/README.md. `make model
+# ONLY=UNORDERED` does one variant.
+.PHONY: model
+model:
+	@scripts/deps --check --model
+	@nice -n 10 tests/tools/model $(ONLY)
+
+# Nodes of each release beside today's, which tests/tools/released builds from the history.
+# `make upgrade ONLY=3` takes the release with that functional level.
+.PHONY: upgrade
+upgrade:
+	@scripts/deps --check --test-all
+	@+$(SUBMAKE) MODE=release build build/release/tests/sim/sim
+	@status=0; for level in $(or $(ONLY),$$(tests/tools/released --list)); do \
+	    echo "0.1.0 (level $$level):"; \
+	    released=$$(tests/tools/released $$level) && HOLDFAST_RELEASED=$$released HOLDFAST_TEST_MODE=release \
+	        $(PYTEST) tests/system/upgrade || status=1; \
+	done; exit $$status
