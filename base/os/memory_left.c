@@ -6,38 +6,25 @@
 #include <stdio.h>
 #include <string.h>
 
-static FILE *open_in(const char *root, const char *path)
-{
-    char whole[PATH_MAX];
-    int len = snprintf(whole, sizeof whole, "%s%s", root, path);
-
-    return len < (int)sizeof whole ? fopen(whole, "re") : NULL;
-}
+#include "base/file.h"
 
 /* Read the number that a file begins with. False if there is none, as in "max". */
 static bool read_number(const char *root, const char *folder, const char *name, uint64_t *ret)
 {
     char path[PATH_MAX];
-    int len = snprintf(path, sizeof path, "%s/%s", folder, name);
-    FILE *file = len < (int)sizeof path ? open_in(root, path) : NULL;
-    bool found = file != NULL && fscanf(file, "%" SCNu64, ret) == 1;
+    int len = snprintf(path, sizeof path, "%s%s/%s", root, folder, name);
 
-    if (file != NULL)
-        fclose(file);
-    return found;
+    return len < (int)sizeof path && file_read_number(path, ret);
 }
 
 static uint64_t machine_left(const char *root)
 {
-    FILE *file = open_in(root, "/proc/meminfo");
     uint64_t kib = UINT64_MAX;
-    char line[128];
+    char path[PATH_MAX], line[128];
 
-    while (file != NULL && fgets(line, sizeof line, file) != NULL)
-        if (sscanf(line, "MemAvailable: %" SCNu64, &kib) == 1)
-            break;
-    if (file != NULL)
-        fclose(file);
+    snprintf(path, sizeof path, "%s/proc/meminfo", root);
+    if (file_find_line(path, "MemAvailable:", line, sizeof line))
+        sscanf(line, "%" SCNu64, &kib);
     return kib < UINT64_MAX / 1024 ? kib * 1024 : UINT64_MAX;
 }
 
@@ -73,9 +60,10 @@ uint64_t memory_left(const char *root)
     static const char *const limits[2] = {"memory.max", "memory.high"};
     static const char *const limits_1[2] = {"memory.limit_in_bytes", NULL};
     uint64_t left = machine_left(root);
-    FILE *file = open_in(root, "/proc/self/cgroup");
-    char line[PATH_MAX], folder[PATH_MAX + sizeof mount_1];
+    char name[PATH_MAX], line[PATH_MAX], folder[PATH_MAX + sizeof mount_1];
 
+    snprintf(name, sizeof name, "%s/proc/self/cgroup", root);
+    FILE *file = fopen(name, "re");
     while (file != NULL && fgets(line, sizeof line, file) != NULL) {
         char *controllers = strchr(line, ':');
         char *path = controllers != NULL ? strchr(controllers + 1, ':') : NULL;

@@ -7,16 +7,13 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/file.h"
 #include "base/memory.h"
 
 void boot_id(char ret[BOOT_ID_BYTES])
 {
-    FILE *f = fopen("/proc/sys/kernel/random/boot_id", "re");
-
-    if (f == NULL || fscanf(f, "%63s", ret) != 1)
-        strcpy(ret, "unknown");
-    if (f != NULL)
-        fclose(f);
+    if (!file_read_line("/proc/sys/kernel/random/boot_id", ret, BOOT_ID_BYTES) || ret[0] == '\0')
+        snprintf(ret, BOOT_ID_BYTES, "unknown");
 }
 
 static char *path_in(const char *dir)

@@ -6,6 +6,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/file.h"
+
 enum { HEAD_BYTES = 256 }; /* The kernel reads no more of the first line. */
 
 static const char *flaw_of_first_line(char *line)
@@ -33,18 +35,13 @@ const char *script_flaw(const char *path)
 
     if (strchr(path, '/') == NULL || stat(path, &file) != 0 || !S_ISREG(file.st_mode))
         return NULL;
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return NULL;
-    ssize_t len = read(fd, head, HEAD_BYTES);
-    close(fd);
+    ssize_t len = file_read_start(path, head, sizeof head);
     if (len < 2)
         return NULL;
     if (memcmp(head, "\xFF\xFE", 2) == 0 || memcmp(head, "\xFE\xFF", 2) == 0)
         return "is in UTF-16; save it as UTF-8";
     if (memchr(head, '\0', (size_t)len) != NULL)
         return NULL; /* A compiled program. */
-    head[len] = '\0';
     head[strcspn(head, "\n")] = '\0';
     return flaw_of_first_line(head);
 }

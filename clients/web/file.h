@@ -7,8 +7,6 @@
 #include "base/bytes.h"
 
 /* Replace the file at once, readable by this user only. On failure, log it and keep the old one. */
-bool file_replace(const char *path, const struct bytes *content);
-/* Append the file to `content`; nothing if it cannot be opened. */
-void file_append_to(const char *path, struct bytes *content);
+bool web_file_store(const char *path, const struct bytes *content);
 
 #endif

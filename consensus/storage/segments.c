@@ -10,18 +10,14 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/file.h"
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "consensus/storage/raft_files.h"
 
 bool segments_sync(const char *dir)
 {
-    int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    bool good = fd >= 0 && fsync(fd) == 0;
-
-    if (fd >= 0)
-        close(fd);
-    return good;
+    return file_sync(dir);
 }
 
 /* Get the next entry of a folder. Returns NULL at the end, and also on an error: in that case *ok
@@ -41,13 +37,10 @@ static const struct dirent *next_entry(DIR *d, bool *ok)
 static bool is_written(const char *dir, const char *name)
 {
     char *path = xasprintf("%s/%s", dir, name);
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    uint8_t word[RAFT_WORD] = {0};
-    ssize_t n = fd >= 0 ? read(fd, word, sizeof word) : -1;
+    uint8_t word[RAFT_WORD + 1] = {0};
+    ssize_t n = file_read_start(path, (char *)word, sizeof word);
 
     free(path);
-    if (fd >= 0)
-        close(fd);
     return n < 0 || raft_file_u64(word) != 0;
 }
 

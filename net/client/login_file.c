@@ -14,6 +14,7 @@
 
 #include "base/bytes.h"
 #include "base/clock.h"
+#include "base/file.h"
 #include "base/text.h"
 
 #define LOGINS_OF_MACHINE "/etc/holdfast/clusters"
@@ -276,19 +277,9 @@ static void encode(const struct login *l, struct bytes *text)
  * it, whatever the umask, since a group may share the login. Returns 0 or an errno. */
 static int replace_file(const struct login *l, const struct bytes *text)
 {
-    char *next = arena_printf(l->arena, "%s/.nodes-XXXXXX", l->folder);
-    int fd = mkostemp(next, O_CLOEXEC), rc = 0;
+    const struct file_options options = {.mode = 0644};
 
-    if (fd < 0)
-        return errno;
-    errno = ENOSPC; /* A short write sets none. */
-    if (write(fd, text->data, text->len) != (ssize_t)text->len || fchmod(fd, 0644) != 0 ||
-        fsync(fd) != 0 || rename(next, path_of(l, "nodes")) != 0) {
-        rc = errno;
-        unlink(next);
-    }
-    close(fd);
-    return rc;
+    return file_replace(path_of(l, "nodes"), text->data, text->len, options) ? 0 : errno;
 }
 
 /* Returns a descriptor for unlock(), or -1 with errno. */

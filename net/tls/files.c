@@ -1,13 +1,12 @@
 #include <errno.h>
 #include <fcntl.h>
-#include <libgen.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/file.h"
 #include "base/memory.h"
 #include "net/tls/private.h"
 
@@ -85,9 +84,9 @@ static int authority_decode(struct tls_key *k, const gnutls_datum_t *pem)
     return rc == 0 ? GNUTLS_E_NO_CERTIFICATE_FOUND : rc;
 }
 
-static uint32_t file_load(struct tls_key *k, const char *what, const char *path,
-                          int (*decode)(struct tls_key *k, const gnutls_datum_t *pem),
-                          char **ret_why)
+static uint32_t load_pem(struct tls_key *k, const char *what, const char *path,
+                         int (*decode)(struct tls_key *k, const gnutls_datum_t *pem),
+                         char **ret_why)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     gnutls_datum_t pem = {0};
@@ -109,14 +108,14 @@ static uint32_t file_load(struct tls_key *k, const char *what, const char *path,
 
 static uint32_t files_load(struct tls_key *k, const struct tls_files *files, char **ret_why)
 {
-    uint32_t code = file_load(k, "key", files->key, secret_decode, ret_why);
+    uint32_t code = load_pem(k, "key", files->key, secret_decode, ret_why);
     int rc;
 
     if (code != ERROR_SUCCESS)
         return code;
-    code = file_load(k, "certificate", files->certificate, chain_decode, ret_why);
+    code = load_pem(k, "certificate", files->certificate, chain_decode, ret_why);
     if (code == ERROR_SUCCESS && files->authority != NULL)
-        code = file_load(k, "authority's certificate", files->authority, authority_decode, ret_why);
+        code = load_pem(k, "authority's certificate", files->authority, authority_decode, ret_why);
     /* A caller makes a new key after ERROR_FILE_NOT_FOUND, which would replace the one here. */
     if (code != ERROR_SUCCESS)
         return code == ERROR_FILE_NOT_FOUND ? (uint32_t)ERROR_INVALID_DATA : code;
@@ -150,56 +149,11 @@ uint32_t tls_key_load(const struct tls_files *files, struct tls_key **ret, char 
 
 /* Each of the three functions returns 0 or an errno. */
 
-static int contents_write(int fd, mode_t mode, const uint8_t *data, size_t len)
-{
-    if (fchmod(fd, mode) != 0)
-        return errno;
-    while (len > 0) {
-        ssize_t n = write(fd, data, len);
-
-        if (n < 0 && errno != EINTR)
-            return errno;
-        if (n > 0) {
-            data += n;
-            len -= (size_t)n;
-        }
-    }
-    return fsync(fd) == 0 ? 0 : errno;
-}
-
-static int folder_sync(const char *path)
-{
-    char *copy = xstrdup(path);
-    int fd = open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    int rc = fd >= 0 && fsync(fd) == 0 ? 0 : errno;
-
-    if (fd >= 0)
-        close(fd);
-    free(copy);
-    return rc;
-}
-
-static int file_replace(const char *path, mode_t mode, const uint8_t *data, size_t len)
-{
-    char *draft = xasprintf("%s.XXXXXX", path);
-    int fd = mkostemp(draft, O_CLOEXEC);
-    int rc = fd < 0 ? errno : contents_write(fd, mode, data, len);
-
-    if (rc == 0 && rename(draft, path) != 0)
-        rc = errno;
-    if (fd >= 0) {
-        close(fd);
-        if (rc != 0)
-            unlink(draft);
-    }
-    free(draft);
-    return rc != 0 ? rc : folder_sync(path);
-}
-
 static uint32_t file_save(const char *path, mode_t mode, const uint8_t *data, size_t len,
                           char **ret_why)
 {
-    int rc = file_replace(path, mode, data, len);
+    const struct file_options options = {.mode = mode, .durability = FILE_SYNC_DIRECTORY};
+    int rc = file_replace(path, data, len, options) ? 0 : errno;
 
     if (rc != 0)
         *ret_why = xasprintf("cannot write %s: %s", path, strerror(rc));

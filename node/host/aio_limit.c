@@ -4,6 +4,7 @@
 #include <stdbool.h>
 #include <stdio.h>
 
+#include "base/file.h"
 #include "base/log/log.h"
 
 enum { LOOK_MS = 600000, WARN_PERCENT = 90 };
@@ -13,11 +14,7 @@ static bool read_number(const char *folder, const char *name, uint64_t *ret)
     char path[200];
 
     snprintf(path, sizeof path, "%s/%s", folder, name);
-    FILE *f = fopen(path, "re");
-    bool good = f != NULL && fscanf(f, "%" SCNu64, ret) == 1;
-    if (f != NULL)
-        fclose(f);
-    return good;
+    return file_read_number(path, ret);
 }
 
 void aio_limit_look(struct aio_limit *r, const char *folder)

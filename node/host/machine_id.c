@@ -16,7 +16,6 @@
 
 #include <dirent.h>
 #include <fcntl.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
@@ -24,6 +23,7 @@
 #include <unistd.h>
 
 #include "base/digest.h"
+#include "base/file.h"
 #include "base/memory.h"
 
 enum { TEXT_BYTES = 128 };
@@ -32,15 +32,9 @@ enum { TEXT_BYTES = 128 };
 static bool read_line(const char *root, const char *path, char ret[TEXT_BYTES])
 {
     char *whole = xasprintf("%s%s", root, path);
-    FILE *f = fopen(whole, "re");
 
+    file_read_line(whole, ret, TEXT_BYTES);
     free(whole);
-    if (f == NULL)
-        return false;
-    if (fgets(ret, TEXT_BYTES, f) == NULL)
-        ret[0] = '\0';
-    fclose(f);
-    ret[strcspn(ret, "\n")] = '\0';
     return ret[0] != '\0';
 }
 

@@ -8,13 +8,13 @@
  * number of all tasks of the machine. Whenever that has grown by much, each guardian counts its
  * own. A service that forks without end gets further than its limit, by what it forks meanwhile. */
 #include <linux/sockios.h>
-#include <stdio.h>
 #include <sys/inotify.h>
 #include <sys/ioctl.h>
 #include <sys/resource.h>
 #include <sys/sysinfo.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "resources/guardian/private.h"
 
 enum {
@@ -26,15 +26,9 @@ enum {
 
 static uint64_t least_with(uint64_t least, const char *path)
 {
-    FILE *f = fopen(path, "re");
-    unsigned long number;
+    uint64_t number;
 
-    if (f == NULL)
-        return least;
-    if (fscanf(f, "%lu", &number) == 1 && number < least)
-        least = number;
-    fclose(f);
-    return least;
+    return file_read_number(path, &number) && number < least ? number : least;
 }
 
 static uint32_t find_tasks_max(void)

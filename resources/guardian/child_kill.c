@@ -1,6 +1,5 @@
 /* Reaps and ends the processes of a guardian's service. */
 #include <errno.h>
-#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -8,6 +7,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "resources/guardian/child.h"
 #include "resources/holds/holds.h"
 #include "resources/os/cgroup.h"
@@ -48,17 +48,10 @@ static void terminate_rest(const struct warden *w)
 
 static bool is_shell(pid_t pid)
 {
-    char path[32], name[4];
-    ssize_t len;
-    int fd;
+    char path[32], name[8];
 
     snprintf(path, sizeof path, "/proc/%d/comm", (int)pid);
-    fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return false;
-    len = read(fd, name, sizeof name);
-    close(fd);
-    return len == 3 && memcmp(name, "sh\n", 3) == 0;
+    return file_read_start(path, name, sizeof name) > 0 && strcmp(name, "sh\n") == 0;
 }
 
 /* Get the only child of `pid` if that is still the shell, as with a command line without `exec`;

@@ -2,7 +2,6 @@
 
 #include <ctype.h>
 #include <dirent.h>
-#include <fcntl.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -12,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/bytes.h"
+#include "base/file.h"
 #include "base/memory.h"
 #include "resources/os/tree.h"
 
@@ -25,20 +25,12 @@ enum {
 /* Read the environment of a process. It is empty for dead processes and kernel threads. */
 static void read_environment(const char *pid, struct bytes *ret)
 {
-    enum { PIECE = 4096 };
     char path[64];
-    ssize_t n;
-    int fd;
 
     bytes_clear(ret);
     bytes_append(ret, "", 1);
     snprintf(path, sizeof path, "/proc/%.20s/environ", pid);
-    fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return;
-    while ((n = read(fd, bytes_reserve(ret, PIECE), PIECE)) > 0)
-        ret->len += (size_t)n;
-    close(fd);
+    file_load(path, 0, SIZE_MAX, ret);
 }
 
 /* Return whether `dir` is the same folder for process `pid` as for this one. In a container the

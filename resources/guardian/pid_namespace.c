@@ -21,6 +21,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/file.h"
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "base/os/init_marker.h"
@@ -133,14 +134,10 @@ static pid_t fork_same(int proc, unsigned numbers)
 /* Get how many process ids the machine has. */
 static unsigned count_numbers(void)
 {
-    FILE *f = fopen("/proc/sys/kernel/pid_max", "re");
-    unsigned count = 0;
+    uint64_t count = 0;
 
-    if (f != NULL && fscanf(f, "%u", &count) != 1)
-        count = 0;
-    if (f != NULL)
-        fclose(f);
-    return count > 2 * RESERVED_PIDS ? count : NUMBERS_LEAST;
+    file_read_number("/proc/sys/kernel/pid_max", &count);
+    return count > UINT64_C(2) * RESERVED_PIDS ? (unsigned)count : NUMBERS_LEAST;
 }
 
 /* --------------------------------------------------------------------- /proc */

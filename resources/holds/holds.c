@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/digest.h"
+#include "base/file.h"
 #include "base/memory.h"
 #include "base/os/reset_mark.h"
 #include "resources/holds/address.h"
@@ -38,12 +39,7 @@ static char *folder_name(void)
 /* The folder must be private: a forged hold in it would get any process of this user killed. */
 static bool is_own_folder(const char *folder)
 {
-    struct stat s;
-
-    if (lstat(folder, &s) != 0)
-        return false;
-    errno = EPERM;
-    return S_ISDIR(s.st_mode) && s.st_uid == geteuid() && (s.st_mode & 022) == 0;
+    return file_is_private_directory(folder);
 }
 
 char *holds_folder(void)

@@ -7,6 +7,8 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "base/file.h"
+
 /* ------------------------------------------------------------------- reading */
 
 /* Take the next word off `line`, and undo the kernel's escapes, such as \040 for a blank. */
@@ -94,11 +96,8 @@ int mount_id_at(int at, const char *path)
     if (fd < 0)
         return -1;
     snprintf(name, sizeof name, "/proc/self/fdinfo/%d", fd);
-    int info = open(name, O_RDONLY | O_CLOEXEC);
-    if (info >= 0 && read(info, text, sizeof text - 1) > 0 && strstr(text, "mnt_id:") != NULL)
+    if (file_read_start(name, text, sizeof text) > 0 && strstr(text, "mnt_id:") != NULL)
         id = (int)strtol(strstr(text, "mnt_id:") + strlen("mnt_id:"), NULL, 10);
-    if (info >= 0)
-        close(info);
     close(fd);
     return id;
 }

@@ -1,31 +1,15 @@
 #include "resources/holds/process.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/os/pidfd.h"
 #include "resources/os/cgroup.h"
-
-/* Read the beginning of a file as a text; false with errno. */
-static bool read_text(const char *path, char *text, size_t size)
-{
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    ssize_t n = fd < 0 ? -1 : read(fd, text, size - 1);
-    int error = errno;
-
-    if (fd >= 0)
-        close(fd);
-    errno = error;
-    if (n < 0)
-        return false;
-    text[n] = '\0';
-    return true;
-}
 
 /* Get when the process began, in ticks since the boot; false with ESRCH if it is gone. */
 static bool start_ticks(pid_t pid, uint64_t *ret)
@@ -35,7 +19,7 @@ static bool start_ticks(pid_t pid, uint64_t *ret)
     const char *at;
 
     snprintf(path, sizeof path, "/proc/%d/stat", (int)pid);
-    if (!read_text(path, text, sizeof text)) {
+    if (file_read_start(path, text, sizeof text) < 0) {
         errno = errno == ENOENT ? ESRCH : errno;
         return false;
     }
@@ -98,7 +82,7 @@ bool hold_cgroup_end(const struct hold *hold)
 
     cgroup_kill(hold->path);
     snprintf(path, sizeof path, "%s/cgroup.events", hold->path);
-    if (!read_text(path, events, sizeof events))
+    if (file_read_start(path, events, sizeof events) < 0)
         return errno == ENOENT || errno == ENODEV;
     return strstr(events, "populated 0") != NULL;
 }

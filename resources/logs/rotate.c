@@ -7,26 +7,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/memory.h"
 #include "resources/logs/owner.h"
 
 /* Bytes held in memory at a time. */
 enum { PART_BYTES = 64 << 10 };
-
-static int write_all(int fd, const char *data, size_t len)
-{
-    while (len > 0) {
-        ssize_t n = write(fd, data, len);
-
-        if (n < 0 && errno == EINTR)
-            continue;
-        if (n <= 0)
-            return n < 0 ? errno : ENOSPC;
-        data += n;
-        len -= (size_t)n;
-    }
-    return 0;
-}
 
 /* Copy from `at` to the end of the file. Services may go on writing, so copy at most twice `most`
  * bytes. */
@@ -44,7 +30,7 @@ static int copy(int from, uint64_t at, uint64_t most, int to)
         if (n == 0)
             break;
         if (n > 0) {
-            error = write_all(to, part, (size_t)n);
+            error = file_write_all(to, part, (size_t)n) ? 0 : errno;
             at += (uint64_t)n;
         }
     }

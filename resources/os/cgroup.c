@@ -3,6 +3,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <mntent.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,28 +11,17 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/memory.h"
 #include "resources/os/cgroup_limits.h"
 
 char *cgroup_path_of(pid_t pid)
 {
-    char name[32] = "/proc/self/cgroup", *line = NULL, *path = NULL;
-    size_t size = 0;
-    ssize_t n;
-    FILE *f;
+    char name[32] = "/proc/self/cgroup", path[PATH_MAX + 8];
 
     if (pid != 0)
         snprintf(name, sizeof name, "/proc/%d/cgroup", (int)pid);
-    f = fopen(name, "re");
-    if (f == NULL)
-        return NULL;
-    while (path == NULL && (n = getline(&line, &size, f)) > 0) {
-        if (strncmp(line, "0::/", 4) == 0)
-            path = xstrndup(line + 3, strcspn(line + 3, "\n"));
-    }
-    free(line);
-    fclose(f);
-    return path;
+    return file_find_line(name, "0::/", path, sizeof path) ? xasprintf("/%s", path) : NULL;
 }
 
 char *cgroup_mount_point(void)
@@ -50,32 +40,25 @@ char *cgroup_mount_point(void)
     return point;
 }
 
-static int open_file(const char *folder, const char *name, int flags)
+static bool path_of(const char *folder, const char *name, char path[PATH_MAX])
 {
-    char path[4096];
-    int len = snprintf(path, sizeof path, "%s/%s", folder, name);
+    int len = snprintf(path, PATH_MAX, "%s/%s", folder, name);
 
     errno = ENAMETOOLONG;
-    return len < 0 || (size_t)len >= sizeof path ? -1 : open(path, flags | O_CLOEXEC);
+    return len >= 0 && len < PATH_MAX;
 }
 
 bool cgroup_read(const char *folder, const char *name, char *text, size_t size)
 {
-    int fd = open_file(folder, name, O_RDONLY);
-    ssize_t n;
+    char path[PATH_MAX];
 
-    if (fd < 0)
-        return false;
-    n = read(fd, text, size - 1);
-    close(fd);
-    text[n > 0 ? n : 0] = '\0';
-    return n >= 0;
+    return path_of(folder, name, path) && file_read_start(path, text, size) >= 0;
 }
 
 size_t cgroup_count_tasks(const char *path)
 {
-    int fd = open_file(path, "cgroup.threads", O_RDONLY);
-    char part[4096];
+    char name[PATH_MAX], part[4096];
+    int fd = path_of(path, "cgroup.threads", name) ? open(name, O_RDONLY | O_CLOEXEC) : -1;
     size_t count = 0;
     ssize_t n;
 
@@ -90,14 +73,9 @@ size_t cgroup_count_tasks(const char *path)
 
 bool cgroup_write(const char *folder, const char *name, const char *text)
 {
-    int fd = open_file(folder, name, O_WRONLY);
-    ssize_t n;
+    char path[PATH_MAX];
 
-    if (fd < 0)
-        return false;
-    n = write(fd, text, strlen(text));
-    close(fd);
-    return n > 0;
+    return path_of(folder, name, path) && file_write_setting(path, text);
 }
 
 /* Test by making a cgroup: only that shows whether permissions, delegation and

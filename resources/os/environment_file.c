@@ -5,36 +5,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
-#include "base/memory.h"
+#include "base/file.h"
 #include "resources/os/environment_text.h"
 
 enum { FILE_BYTES_MAX = 1 << 20 };
-
-/* Get the bytes of the file, to free; NULL with errno. */
-static char *read_all(const char *path, size_t *ret_len)
-{
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY), error;
-    size_t len = 0;
-    ssize_t n = 0;
-    char *text;
-
-    if (fd < 0)
-        return NULL;
-    text = xmalloc(FILE_BYTES_MAX + 1);
-    while (len <= FILE_BYTES_MAX && (n = read(fd, text + len, FILE_BYTES_MAX + 1 - len)) > 0)
-        len += (size_t)n;
-    error = n < 0 ? errno : EFBIG;
-    close(fd);
-    if (n == 0) {
-        *ret_len = len;
-        return text;
-    }
-    free(text);
-    errno = error;
-    return NULL;
-}
 
 struct loading {
     const char *path;
@@ -60,16 +35,17 @@ bool environment_file_load(const char *path, char *problem, size_t size)
 {
     struct loading loading = {path, problem, size};
     const struct environment_listener listener = {on_variable, on_problem, &loading};
-    size_t len;
-    char *text = read_all(path, &len);
-    int error = text == NULL ? errno : EINVAL;
+    struct bytes text = BYTES_INIT;
+    bool loaded = file_load(path, O_NOCTTY, FILE_BYTES_MAX, &text);
+    int error = loaded ? EINVAL : errno;
 
     problem[0] = '\0';
-    if (text == NULL)
+    if (!loaded)
         snprintf(problem, size, "the environment file %.200s cannot be read: %s", path,
                  strerror(error));
-    bool loaded = text != NULL && environment_text_parse(text, len, &listener);
-    free(text);
+    else
+        loaded = environment_text_parse((char *)text.data, text.len, &listener);
+    bytes_release(&text);
     errno = error;
     return loaded;
 }

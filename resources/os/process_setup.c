@@ -1,6 +1,5 @@
 #include "resources/os/process_setup.h"
 
-#include <fcntl.h>
 #include <linux/close_range.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,6 +7,8 @@
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <unistd.h>
+
+#include "base/file.h"
 
 /* Almost the lowest oom_score_adj: at -1000 the monitor would never be killed, and a monitor that
  * takes all memory would bring down the machine. */
@@ -57,33 +58,23 @@ void self_rename(const char *name, const char *what)
              what != NULL ? what : "");
 }
 
-static int write_score(const char *text)
-{
-    int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
-    ssize_t n = fd < 0 ? -1 : write(fd, text, strlen(text));
-
-    if (fd >= 0)
-        close(fd);
-    return n > 0 ? 0 : -1;
-}
+static const char oom_score_path[] = "/proc/self/oom_score_adj";
 
 void self_spare(void)
 {
-    int fd = open("/proc/self/oom_score_adj", O_RDONLY | O_CLOEXEC), now = SPARED;
     char before[sizeof oom_score_before] = "", text[16];
-    ssize_t n = fd < 0 ? -1 : read(fd, before, sizeof before - 1);
+    int now = SPARED;
 
-    if (fd >= 0)
-        close(fd);
+    file_read_start(oom_score_path, before, sizeof before);
     snprintf(text, sizeof text, "%d", SPARED);
-    if (n > 0 && sscanf(before, "%d", &now) == 1 && now > SPARED && write_score(text) == 0)
+    if (sscanf(before, "%d", &now) == 1 && now > SPARED && file_write_setting(oom_score_path, text))
         memcpy(oom_score_before, before, sizeof before);
 }
 
 void self_spare_no_more(void)
 {
     if (oom_score_before[0] != '\0')
-        write_score(oom_score_before);
+        file_write_setting(oom_score_path, oom_score_before);
 }
 
 void self_open_many(void)

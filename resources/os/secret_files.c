@@ -14,6 +14,7 @@
 
 #include "base/bytes.h"
 #include "base/digest.h"
+#include "base/file.h"
 
 #define DIRECTORY "credentials"
 #define VALUES "values"
@@ -22,8 +23,6 @@
 struct head {
     uint32_t name_size, len, is_credential;
 };
-
-enum { READ_BYTES = 16384 };
 
 /* --------------------------------------------------------------------- names */
 
@@ -60,12 +59,7 @@ const char *credentials_directory(const char *folder, struct arena *a)
 /* Return whether the top folder is the monitor's alone: any user can make names in /dev/shm. */
 static bool top_is_own(const char *top)
 {
-    struct stat s;
-
-    if (lstat(top, &s) != 0)
-        return false;
-    errno = EPERM;
-    return S_ISDIR(s.st_mode) && s.st_uid == geteuid() && (s.st_mode & 022) == 0;
+    return file_is_private_directory(top);
 }
 
 /* ------------------------------------------------------------------- writing */
@@ -194,19 +188,15 @@ static void take_values(const struct bytes *all, struct secrets *s)
 bool credentials_recall(const char *folder, struct secrets *s)
 {
     const char *path = arena_printf(&s->arena, "%s/" VALUES, folder);
-    int fd = top_is_own(top_folder(&s->arena)) ? open(path, O_RDONLY | O_CLOEXEC) : -1;
     struct bytes all = BYTES_INIT;
-    ssize_t n;
+    bool loaded = top_is_own(top_folder(&s->arena)) && file_load(path, 0, SIZE_MAX, &all);
 
-    if (fd < 0)
+    if (all.data == NULL)
         return false;
-    while ((n = read(fd, bytes_reserve(&all, READ_BYTES), READ_BYTES)) > 0)
-        all.len += (size_t)n;
-    close(fd);
     take_values(&all, s);
     explicit_bzero(all.data, all.len);
     bytes_release(&all);
-    return n == 0;
+    return loaded;
 }
 
 /* ------------------------------------------------------------------ removing */

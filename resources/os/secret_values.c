@@ -8,11 +8,10 @@
 #include <unistd.h>
 
 #include "base/bytes.h"
+#include "base/file.h"
 #include "base/memory.h"
 #include "base/secret.h"
 #include "base/text.h"
-
-enum { READ_BYTES = 16384 };
 
 void secrets_release(struct secrets *s)
 {
@@ -37,18 +36,12 @@ void secrets_add(struct secrets *s, const struct secret *secret)
 static int read_open_file(int fd, struct bytes *ret)
 {
     struct stat file;
-    ssize_t n;
 
     if (fstat(fd, &file) != 0)
         return errno;
     if (!S_ISREG(file.st_mode))
         return EINVAL;
-    while ((n = read(fd, bytes_reserve(ret, READ_BYTES), READ_BYTES)) > 0) {
-        ret->len += (size_t)n;
-        if (ret->len > SECRET_FILE_BYTES_MAX)
-            return EFBIG;
-    }
-    return n < 0 ? errno : 0;
+    return file_load_fd(fd, SECRET_FILE_BYTES_MAX, ret) ? 0 : errno;
 }
 
 static const char *explain(int error)

@@ -147,8 +147,6 @@ bool join_is_running(const struct join *j);
 pid_t join_supervisor(const struct join *j);
 /* Take both locks, waiting for the monitor to end if need be. */
 int join_lock_folder(struct join *j);
-/* Make changes of the folder's entries durable. */
-void join_sync_folder(const struct join *j);
 /* Allow the next daemon to create a cluster in this folder: secured, unless --open is given. */
 int join_let_found(struct join *j);
 void join_forbid_found(const struct join *j);

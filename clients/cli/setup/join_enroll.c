@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/file.h"
 #include "base/format/shell_quote.h"
 #include "clients/cli/connect.h"
 #include "clients/cli/output/output.h"
@@ -24,14 +25,10 @@ static const char *token_path(const struct join *j)
 /* Take the token that an earlier run has left for the daemon. Returns false if there is none. */
 static bool recall_token(struct join *j)
 {
-    FILE *f = fopen(token_path(j), "re");
     char text[TOKEN_TEXT_BYTES_MAX + 1];
 
-    if (f == NULL)
-        return false;
-    text[fread(text, 1, sizeof text - 1, f)] = '\0';
-    fclose(f);
-    return token_parse(text, &j->token) == NULL;
+    return file_read_start(token_path(j), text, sizeof text) >= 0 &&
+           token_parse(text, &j->token) == NULL;
 }
 
 static int take_credential_of_file(struct join *j)
@@ -142,18 +139,12 @@ void join_forget_token(const struct join *j)
     unlink(token_path(j));
 }
 
-/* Let the daemon read the file, also if it runs as another user than this command. */
-static bool give_to_owner(const struct join *j, int fd)
-{
-    struct stat folder;
-
-    return stat(j->data, &folder) == 0 &&
-           (folder.st_uid == geteuid() || fchown(fd, folder.st_uid, (gid_t)-1) == 0);
-}
-
 int join_leave_token(struct join *j)
 {
-    const char *path = token_path(j), *next = arena_printf(&j->cli->arena, "%s.new", path);
+    const char *path = token_path(j);
+    struct stat data = {0};
+    /* The daemon must read the file, even if it runs as another user than this command. */
+    const struct file_options options = {.suffix = ".new", .flags = O_EXCL, .owner = &data.st_uid};
 
     if (j->visit.credential.kind != PROOF_TOKEN) {
         join_forget_token(j); /* The daemon would prefer an old token. */
@@ -162,20 +153,13 @@ int join_leave_token(struct join *j)
     if (join_make_folder(j) != CLI_DONE)
         return CLI_FAILED;
     char *text = token_format(&j->token);
-    unlink(next);
-    int fd = open(next, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    bool good = fd >= 0 && dprintf(fd, "%s\n", text) > 0 && give_to_owner(j, fd) &&
-                fsync(fd) == 0 && rename(next, path) == 0;
-    int error = errno;
-
+    const char *line = arena_printf(&j->cli->arena, "%s\n", text);
     free(text);
-    if (fd >= 0)
-        close(fd);
-    if (good) {
-        join_sync_folder(j);
+    if (stat(j->data, &data) == 0 && file_replace(path, line, strlen(line), options)) {
+        file_sync(j->data);
         return CLI_DONE;
     }
-    unlink(next);
+    int error = errno;
     cli_report(j->cli, j->about, error_from_errno(error),
                arena_printf(&j->cli->arena, "cannot write %s: %s", path, strerror(error)),
                error == EACCES ? "run it as root, or as the user of holdfastd" : NULL);

@@ -11,6 +11,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/file.h"
 #include "base/format/config_text.h"
 #include "base/text.h"
 #include "clients/cli/output/output.h"
@@ -568,16 +569,6 @@ static const char *folder_of(struct arena *a, const char *path)
     return slash == path || slash == NULL ? "/" : arena_strndup(a, path, (size_t)(slash - path));
 }
 
-static void sync_folder(const char *folder)
-{
-    int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-
-    if (fd < 0)
-        return;
-    (void)fsync(fd);
-    close(fd);
-}
-
 /* Move the new file into place. If two commands create the file at the same time, the second one
  * fails, unless the file system lacks RENAME_NOREPLACE. */
 static bool put_in_place(const struct join *j, const char *path)
@@ -622,7 +613,7 @@ int join_write_file(struct join *j)
         unlink(path);
         return status;
     }
-    sync_folder(folder);
+    file_sync(folder);
     j->file_exists = true;
     return CLI_DONE;
 }

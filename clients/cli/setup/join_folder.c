@@ -15,6 +15,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/file.h"
 #include "base/os/init_marker.h"
 #include "base/os/reset_mark.h"
 #include "clients/cli/output/output.h"
@@ -39,15 +40,10 @@ static bool exists(const struct join *j, const char *name)
 
 void join_read_folder(struct join *j)
 {
-    FILE *f = fopen(path_in(j, "identity"), "re");
-    char line[64] = "";
+    char line[64];
+    bool has_identity = file_read_line(path_in(j, "identity"), line, sizeof line);
 
-    if (f != NULL && fgets(line, sizeof line, f) == NULL)
-        line[0] = '\0';
-    if (f != NULL)
-        fclose(f);
-    line[strcspn(line, "\n")] = '\0';
-    j->disk = f != NULL ? arena_strndup(&j->cli->arena, line, strlen(line)) : NULL;
+    j->disk = has_identity ? arena_strndup(&j->cli->arena, line, strlen(line)) : NULL;
     /* If there is only an identity, the node has not joined a cluster yet. */
     j->begun = exists(j, "member") || exists(j, "raft/metadata1") || exists(j, "raft/metadata2") ||
                exists(j, "diverged");
@@ -86,19 +82,14 @@ static bool shares_config(const struct join *j, const char *pid)
 static bool runs_with(const struct join *j, const char *pid)
 {
     const char *path = arena_printf(&j->cli->arena, "/proc/%s/cmdline", pid);
-    FILE *f = fopen(path, "re");
     char words[8192];
+    ssize_t len = file_read_start(path, words, sizeof words);
     bool found = false;
 
-    if (f == NULL)
-        return false;
-    size_t len = fread(words, 1, sizeof words - 1, f);
-    fclose(f);
-    words[len] = '\0';
     const char *slash = strrchr(words, '/');
     if (strcmp(slash != NULL ? slash + 1 : words, "holdfastd") != 0)
         return false;
-    for (size_t at = strlen(words) + 1; at < len; at += strlen(words + at) + 1) {
+    for (size_t at = strlen(words) + 1; (ssize_t)at < len; at += strlen(words + at) + 1) {
         const char *equals = strncmp(words + at, "--config=", 9) == 0 ? words + at + 9 : words + at;
         found |= strcmp(equals, j->config) == 0;
     }
@@ -238,16 +229,6 @@ static int write_mark(struct join *j, const char *name, const char *text)
     return status;
 }
 
-void join_sync_folder(const struct join *j)
-{
-    int fd = open(j->data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-
-    if (fd < 0)
-        return;
-    (void)fsync(fd);
-    close(fd);
-}
-
 /* Make a folder for the old content, which is never deleted. It is within the data folder, so that
  * the content can be moved even if the data folder is a mount. */
 static int make_aside(struct join *j)
@@ -310,14 +291,14 @@ int join_set_aside(struct join *j)
                         "off: repeat it\n");
     if (status == CLI_DONE)
         status = make_aside(j);
-    join_sync_folder(j);
+    file_sync(j->data);
     for (size_t i = 0; i < sizeof parts / sizeof parts[0] && status == CLI_DONE; i++)
         status = move(j, parts[i]);
-    join_sync_folder(j);
+    file_sync(j->data);
     if (status == CLI_DONE && !j->founds)
         status = write_mark(j, "rejoin", "this node is to join anew\n");
     if (status == CLI_DONE)
         status = move(j, "diverged");
-    join_sync_folder(j);
+    file_sync(j->data);
     return status;
 }

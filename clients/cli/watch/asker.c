@@ -7,6 +7,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "net/msgpack.h"
 
 enum { READ_BYTES = 1 << 16 };
@@ -38,22 +39,12 @@ bool asker_start(struct asker *a, struct cli *cli, void (*ask)(struct cli *, int
     return true;
 }
 
-static void send_all(int fd, const void *data, size_t len)
-{
-    for (size_t sent = 0; sent < len;) {
-        ssize_t n = write(fd, (const char *)data + sent, len - sent);
-
-        if (n < 0 && errno != EINTR)
-            _exit(0); /* The parent is gone. */
-        sent += n > 0 ? (size_t)n : 0;
-    }
-}
-
 /* A message is its length, and then its bytes. */
 void asker_send(int fd, const struct bytes *message)
 {
-    send_all(fd, &message->len, sizeof message->len);
-    send_all(fd, message->data, message->len);
+    if (!file_write_all(fd, &message->len, sizeof message->len) ||
+        !file_write_all(fd, message->data, message->len))
+        _exit(0); /* The parent is gone. */
 }
 
 /* Decode the first message, if it is whole. */

@@ -231,7 +231,7 @@ static void keep_drained(struct alerts *a)
         return;
     a->has_drained_file = a->memory.is_drained;
     if (a->has_drained_file)
-        file_replace(a->drained_path, &(struct bytes){0});
+        web_file_store(a->drained_path, &(struct bytes){0});
     else
         unlink(a->drained_path);
 }

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "base/file.h"
 #include "base/memory.h"
 #include "clients/definition/tree.h"
 #include "clients/web/file.h"
@@ -10,7 +11,7 @@
 void own_ledger_init(struct own_ledger *l, const char *folder)
 {
     *l = (struct own_ledger){.path = xasprintf("%s/alerts", folder)};
-    file_append_to(l->path, &l->told);
+    file_load(l->path, 0, SIZE_MAX, &l->told);
 }
 
 void own_ledger_release(struct own_ledger *l)
@@ -42,6 +43,6 @@ void own_ledger_write(struct own_ledger *l, const char *key, const struct value 
     bytes_clear(&l->told);
     msgpack_sink_init(&m, &l->told);
     sink_value(&m.sink, &kept);
-    file_replace(l->path, &l->told);
+    web_file_store(l->path, &l->told);
     arena_release(&a);
 }

@@ -144,7 +144,7 @@ bool certificate_own_provide(const char *path, const struct names *names)
     if (still_fits(path, names))
         return true;
     int rc = make_pem(names, &pem);
-    bool made = rc >= 0 && file_replace(path, &pem);
+    bool made = rc >= 0 && web_file_store(path, &pem);
     if (rc < 0)
         log_error("web", "no certificate can be made: %s", gnutls_strerror(rc));
     if (made)

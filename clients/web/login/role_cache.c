@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "clients/web/login/account.h"
@@ -27,7 +28,7 @@ struct entry {
 
 struct role_cache {
     pthread_mutex_t lock;
-    char *path, *new_path;
+    char *path;
     struct entry all[ROLE_CACHE_MAX];
     unsigned count;
 };
@@ -54,7 +55,6 @@ struct role_cache *role_cache_new(const char *folder)
     pthread_mutex_init(&v->lock, NULL);
     (void)mkdir(folder, 0700); /* A failure is logged when the file is written. */
     v->path = xasprintf("%s/visitors", folder);
-    v->new_path = xasprintf("%s.new", v->path);
     FILE *file = fopen(v->path, "re");
     if (file == NULL)
         return v;
@@ -68,25 +68,24 @@ void role_cache_free(struct role_cache *v)
 {
     pthread_mutex_destroy(&v->lock);
     free(v->path);
-    free(v->new_path);
     free(v);
 }
 
 /* A file that cannot be replaced is removed: it may hold a token that was revoked. */
 static void store(const struct role_cache *v)
 {
-    int fd = open(v->new_path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
-    bool written = fd >= 0;
+    const struct file_options options = {
+        .suffix = ".new", .flags = O_NOFOLLOW, .durability = FILE_SYNC_NOTHING};
+    struct bytes text = BYTES_INIT;
 
-    for (const struct entry *e = v->all; written && e < v->all + v->count; e++)
-        written = dprintf(fd, "%s %s %" PRIu64 " %s\n", e->id.text, role_name(e->verdict.role),
-                          e->given_s, e->verdict.name) > 0;
-    if (!written || rename(v->new_path, v->path) != 0) {
+    for (const struct entry *e = v->all; e < v->all + v->count; e++)
+        bytes_printf(&text, "%s %s %" PRIu64 " %s\n", e->id.text, role_name(e->verdict.role),
+                     e->given_s, e->verdict.name);
+    if (!file_replace(v->path, text.data, text.len, options)) {
         log_warn("login", "cannot write %s: %m", v->path);
         unlink(v->path);
     }
-    if (fd >= 0)
-        close(fd);
+    bytes_release(&text);
 }
 
 static struct visitor_id id_of(const struct visitor *visitor)

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/file.h"
 #include "clients/web/metrics/samples.h"
 
 /* Fields of /proc/PID/stat, as proc(5) counts them. */
@@ -34,20 +35,9 @@ static bool read_stat(double ret[STAT_PAGES + 1])
  * the same in each scrape, unlike a difference of two clocks. */
 static double boot_time(void)
 {
-    static const char key[] = "btime ";
-    FILE *file = fopen("/proc/stat", "re");
-    char *line = NULL;
-    size_t size = 0;
-    double seconds = 0;
+    char line[256];
 
-    if (file == NULL)
-        return 0;
-    while (getline(&line, &size, file) >= 0)
-        if (strncmp(line, key, sizeof key - 1) == 0)
-            seconds = strtod(line + sizeof key - 1, NULL);
-    free(line);
-    fclose(file);
-    return seconds;
+    return file_find_line("/proc/stat", "btime ", line, sizeof line) ? strtod(line, NULL) : 0;
 }
 
 static void add_files(struct exposition *e)

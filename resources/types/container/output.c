@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/file.h"
 #include "resources/guardian/guardian.h"
 #include "resources/holds/process.h"
 #include "resources/types/container/engine.h"
@@ -20,12 +21,6 @@ struct follower {
     struct timespec since; /* When the last output arrived. */
 };
 
-static void copy(const uint8_t *text, size_t len)
-{
-    for (ssize_t n; len > 0 && (n = write(STDERR_FILENO, text, len)) > 0; text += n)
-        len -= (size_t)n;
-}
-
 /* A frame has four bytes that name the stream, the length in four more, and then the text. */
 static void on_output(struct bytes *arrived, void *data)
 {
@@ -33,14 +28,14 @@ static void on_output(struct bytes *arrived, void *data)
     size_t used = f->facts->has_terminal ? arrived->len : 0;
 
     clock_gettime(CLOCK_REALTIME, &f->since);
-    copy(arrived->data, used);
+    file_write_all(STDERR_FILENO, arrived->data, used);
     while (arrived->len - used >= FRAME_HEAD_BYTES) {
         const uint8_t *head = arrived->data + used;
         size_t len = (size_t)head[4] << 24 | (size_t)head[5] << 16 | (size_t)head[6] << 8 | head[7];
 
         if (arrived->len - used - FRAME_HEAD_BYTES < len)
             break;
-        copy(head + FRAME_HEAD_BYTES, len);
+        file_write_all(STDERR_FILENO, head + FRAME_HEAD_BYTES, len);
         used += FRAME_HEAD_BYTES + len;
     }
     bytes_consume(arrived, used);

@@ -1,9 +1,10 @@
 #include "resources/types/filesystem/block.h"
 
 #include <glob.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/sysmacros.h>
+
+#include "base/file.h"
 
 enum { STACKED_MAX = 256 };
 
@@ -14,14 +15,10 @@ const char *block_directory(dev_t device, struct arena *a)
 
 const char *block_attribute(const char *directory, const char *name, struct arena *a)
 {
-    FILE *file = fopen(arena_printf(a, "%s/%s", directory, name), "re");
     char line[512];
 
-    if (file == NULL)
-        return "";
-    bool has_line = fgets(line, sizeof line, file) != NULL;
-    fclose(file);
-    return has_line ? arena_strndup(a, line, strcspn(line, "\n")) : "";
+    file_read_line(arena_printf(a, "%s/%s", directory, name), line, sizeof line);
+    return arena_strndup(a, line, strlen(line));
 }
 
 const char **block_list(const char *directory, const char *name, struct arena *a)

@@ -6,7 +6,6 @@
 #include <limits.h>
 #include <linux/loop.h>
 #include <linux/major.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <sys/ioctl.h>
 #include <sys/mount.h>
@@ -15,6 +14,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/file.h"
 #include "resources/types/filesystem/given.h"
 #include "resources/types/filesystem/kinds.h"
 #include "resources/types/filesystem/machine.h"
@@ -34,15 +34,9 @@ static const char *find_loop(const char *image, const struct mount_table *mounts
         if (!path_is_within(node, "/dev") || stat(node, &s) != 0 || !S_ISBLK(s.st_mode) ||
             major(s.st_rdev) != LOOP_MAJOR)
             continue;
-        FILE *file = fopen(
-            arena_printf(a, "/sys/dev/block/%d:%u/loop/backing_file", LOOP_MAJOR, minor(s.st_rdev)),
-            "re");
-        if (file == NULL)
-            continue;
-        if (fgets(backing, sizeof backing, file) != NULL)
-            backing[strcspn(backing, "\n")] = '\0';
-        fclose(file);
-        if (machine_is_same_file(backing, image))
+        const char *path =
+            arena_printf(a, "/sys/dev/block/%d:%u/loop/backing_file", LOOP_MAJOR, minor(s.st_rdev));
+        if (file_read_line(path, backing, sizeof backing) && machine_is_same_file(backing, image))
             return node;
     }
     return NULL;

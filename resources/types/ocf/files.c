@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -46,21 +45,4 @@ const char *file_read(const char *path, struct arena *a)
     text = file_read_fd(fd, a);
     close(fd);
     return text;
-}
-
-bool file_replace(const char *path, const char *text, struct arena *a)
-{
-    char *draft = arena_printf(a, "%s~XXXXXX", path);
-    int fd = mkostemp(draft, O_CLOEXEC), error;
-    bool replaced;
-
-    if (fd < 0)
-        return false;
-    replaced = dprintf(fd, "%s", text) >= 0 && fsync(fd) == 0 && rename(draft, path) == 0;
-    error = errno;
-    close(fd);
-    if (!replaced)
-        unlink(draft);
-    errno = error;
-    return replaced;
 }

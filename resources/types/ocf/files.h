@@ -16,7 +16,5 @@ const char *files_folder(const char *name, struct arena *a);
  * errno. */
 const char *file_read_fd(int fd, struct arena *a);
 const char *file_read(const char *path, struct arena *a);
-/* Replace a file as a whole: a reader sees the old text or the new one. False with errno. */
-bool file_replace(const char *path, const char *text, struct arena *a);
 
 #endif

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/digest.h"
+#include "base/file.h"
 #include "resources/driver/program.h"
 #include "resources/types/ocf/files.h"
 #include "resources/types/ocf/metadata.h"
@@ -120,7 +121,10 @@ const char *metadata_load(const struct agent *agent, bool may_be_old, struct are
         wrong = metadata_parse(xml, strlen(xml), a, ret);
     if (wrong != NULL)
         return arena_printf(a, "the meta-data of %s %s", agent->path, wrong);
-    if (path != NULL)
-        file_replace(path, arena_printf(a, "%s%s", identity, xml), a);
+    if (path != NULL) {
+        const char *entry = arena_printf(a, "%s%s", identity, xml);
+
+        file_replace(path, entry, strlen(entry), (struct file_options){0});
+    }
     return NULL;
 }

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/digest.h"
+#include "base/file.h"
 #include "base/text.h"
 #include "resources/schema/describe.h"
 #include "resources/types/ocf/attributes.h"
@@ -104,7 +105,9 @@ static int access_attribute(const struct call *c, const struct access *x)
     if (x->deletes)
         return unlink(path) == 0 || errno == ENOENT ? 0 : fail(c, x->name);
     if (x->value != NULL)
-        return file_replace(path, x->value, c->a) ? 0 : fail(c, x->name);
+        return file_replace(path, x->value, strlen(x->value), (struct file_options){0})
+                   ? 0
+                   : fail(c, x->name);
     value = either(file_read(path, c->a), x->preset);
     if (value == NULL)
         return fail(c, x->name);

@@ -5,19 +5,14 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/file.h"
+
 /* Find the line of a file that begins with `prefix`, and get its rest; NULL if there is none. */
 static char *line_after(const char *path, const char *prefix, struct arena *a)
 {
-    FILE *file = fopen(path, "re");
-    char line[HOLD_PATH_BYTES], *rest = NULL;
-    size_t len = strlen(prefix);
+    char rest[HOLD_PATH_BYTES];
 
-    while (file != NULL && rest == NULL && fgets(line, sizeof line, file) != NULL)
-        if (strncmp(line, prefix, len) == 0)
-            rest = arena_strndup(a, line + len, strcspn(line + len, "\n"));
-    if (file != NULL)
-        fclose(file);
-    return rest;
+    return file_find_line(path, prefix, rest, sizeof rest) ? arena_printf(a, "%s", rest) : NULL;
 }
 
 /* Get the cgroup of the root slice: systemd itself runs in init.scope just below it. */

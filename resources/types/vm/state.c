@@ -9,6 +9,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/file.h"
+
 enum { NOTE_BYTES_MAX = 4096 };
 
 static const char *const kind_names[STATE_KINDS] = {
@@ -66,18 +68,6 @@ static bool list(const struct state *s, struct entry **ret)
     closedir(folder);
     errno = error;
     *ret = first;
-    return error == 0;
-}
-
-static bool sync_path(const char *path)
-{
-    int fd = open(path, O_RDONLY | O_CLOEXEC), error;
-
-    if (fd < 0)
-        return false;
-    error = fsync(fd) == 0 ? 0 : errno;
-    close(fd);
-    errno = error;
     return error == 0;
 }
 
@@ -159,7 +149,7 @@ bool state_use_up(const struct state *s, const char *note)
     const char *ran = state_path(s, STATE_RAN, 0);
     struct entry *entries;
 
-    if (!mark(ran) || !sync_path(s->folder) || !list(s, &entries))
+    if (!mark(ran) || !file_sync(s->folder) || !list(s, &entries))
         return false;
     for (const struct entry *e = entries; e != NULL; e = e->next) {
         errno = ESTALE;
@@ -175,12 +165,12 @@ bool state_use_up(const struct state *s, const char *note)
         if (!stays && !remove_file(e->file.path))
             return false;
     }
-    return sync_path(s->folder);
+    return file_sync(s->folder);
 }
 
 bool state_mark(const struct state *s, enum state_kind kind)
 {
-    return mark(state_path(s, kind, 0)) && sync_path(s->folder);
+    return mark(state_path(s, kind, 0)) && file_sync(s->folder);
 }
 
 bool state_unmark(const struct state *s, enum state_kind kind)
@@ -220,18 +210,14 @@ const char *state_note(const struct state *s, const char *path)
 bool state_is_complete(const char *path)
 {
     static const char complete[] = "LibvirtQemudSave";
-    char head[sizeof complete] = "";
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    bool has_head = fd >= 0 && read(fd, head, sizeof head - 1) == sizeof head - 1;
+    char head[sizeof complete];
 
-    if (fd >= 0)
-        close(fd);
-    return has_head && strcmp(head, complete) == 0;
+    return file_read_start(path, head, sizeof head) > 0 && strcmp(head, complete) == 0;
 }
 
 bool state_commit(const struct state *s, const char *from, const char *to)
 {
-    return sync_path(from) && rename(from, to) == 0 && sync_path(s->folder);
+    return file_sync(from) && rename(from, to) == 0 && file_sync(s->folder);
 }
 
 bool state_abandon(const struct state *s)

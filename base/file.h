@@ -1,0 +1,61 @@
+/* Reads and replaces small files.
+ *
+ * A function that fails returns false, or -1, and sets errno. All functions block while the storage
+ * hangs. None uses threads or libuv, so a guardian may call them after its fork. Any thread. */
+#ifndef HOLDFAST_BASE_FILE_H
+#define HOLDFAST_BASE_FILE_H
+
+#include <stdbool.h>
+#include <sys/types.h>
+
+#include "base/bytes.h"
+
+/* Read at most `size` - 1 bytes with one read(), append a NUL, and return the length. On failure
+ * `text` is empty. This function and the next two allocate no memory. */
+ssize_t file_read_start(const char *path, char *text, size_t size);
+/* Like file_read_start(), but keep only the first line, without its newline. */
+bool file_read_line(const char *path, char *text, size_t size);
+/* Read the decimal number that the file begins with. EINVAL: it begins with something else. */
+bool file_read_number(const char *path, uint64_t *ret);
+/* Get the rest of the first line that begins with `prefix`. `size` must suffice for that whole
+ * line. ENODATA: there is no such line. */
+bool file_find_line(const char *path, const char *prefix, char *text, size_t size);
+
+/* Append a whole file to `out`. EFBIG: `out` has grown beyond `bytes_max`. What was read before a
+ * failure stays in `out`. `flags` are further flags for open(). */
+bool file_load(const char *path, int flags, size_t bytes_max, struct bytes *out);
+bool file_load_fd(int fd, size_t bytes_max, struct bytes *out);
+
+/* Write all of `data`, continuing after signals and short writes. */
+bool file_write_all(int fd, const void *data, size_t len);
+/* Write a setting to an existing file in /proc or /sys. */
+bool file_write_setting(const char *path, const char *text);
+/* Make the contents of a file, or the entries of a directory, durable. */
+bool file_sync(const char *path);
+
+/* What a power cut may leave of a file that was just replaced. */
+enum file_durability {
+    FILE_SYNC_CONTENTS,  /* The old file or the new one. */
+    FILE_SYNC_DIRECTORY, /* The new file. */
+    FILE_SYNC_NOTHING,   /* Even an empty file. */
+};
+
+struct file_options {
+    /* The temporary file is PATH + `suffix`, so crashes leave at most one. NULL: it gets a unique
+     * name, so several processes may write at once. */
+    const char *suffix;
+    int flags;          /* With `suffix`: O_NOFOLLOW, or O_EXCL, which removes a leftover first. */
+    mode_t mode;        /* 0 means 0600. The umask does not reduce a mode given without `suffix`. */
+    const uid_t *owner; /* NULL: this process's user. */
+    bool keep_existing; /* If the file exists, leave it alone, and succeed. */
+    enum file_durability durability;
+};
+
+/* Replace a file atomically: a reader sees the old contents or the new ones. On failure the old
+ * file stays, unless only the sync of the directory has failed. */
+bool file_replace(const char *path, const void *data, size_t len, struct file_options options);
+
+/* Return whether `path` is a directory, not a link, that only this user can write to. */
+bool file_is_private_directory(const char *path);
+
+#endif
