@@ -3,7 +3,6 @@
 #include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,41 +12,13 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/memory.h"
+#include "base/os/process.h"
 #include "base/os/reset_mark.h"
 
-struct process {
-    unsigned long long started; /* Clock ticks since the boot. */
-    bool lives;                 /* At least one thread of it is alive. */
-};
-
-/* Read /proc/PID/stat, "pid (name) state ...". The number of threads and the time of the start are
- * its 20th and 22nd words. */
-static bool process_read(const char *pid, struct process *ret)
+/* Return whether at least one thread of process `pid` is alive. */
+static bool is_alive(const char *pid, struct process_stat *ret)
 {
-    char path[64], line[1024];
-    const char *end;
-    char state;
-    long threads;
-    ssize_t n;
-    int fd;
-
-    snprintf(path, sizeof path, "/proc/%.20s/stat", pid);
-    fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return false;
-    n = read(fd, line, sizeof line - 1);
-    close(fd);
-    if (n <= 0)
-        return false;
-    line[n] = '\0';
-    end = strrchr(line, ')');
-    if (end == NULL || sscanf(end,
-                              ") %c %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s "
-                              "%*s %ld %*s %llu",
-                              &state, &threads, &ret->started) != 3)
-        return false;
-    ret->lives = (state != 'Z' && state != 'X') || threads > 1;
-    return true;
+    return process_stat((pid_t)strtol(pid, NULL, 10), ret) && (!ret->is_zombie || ret->threads > 1);
 }
 
 /* Identifies a folder by its path and its inode. A folder that is moved keeps its inode. A folder
@@ -78,17 +49,15 @@ static char *path_in(const char *dir)
 
 uint32_t init_marker_set(const char *dir, pid_t init)
 {
-    char *path = path_in(dir), boot[BOOT_ID_BYTES], pid[24], text[BOOT_ID_BYTES + 128];
+    char *path = path_in(dir), boot[BOOT_ID_BYTES], text[BOOT_ID_BYTES + 128];
     struct place place = place_of(dir);
-    struct process p;
+    struct process_stat p = {0};
     uint32_t code = 0;
 
     boot_id(boot);
-    snprintf(pid, sizeof pid, "%d", (int)init);
-    if (!process_read(pid, &p))
-        p.started = 0;
-    snprintf(text, sizeof text, "%s %s %llu %llu %llu", boot, pid, p.started, place.inode,
-             place.path);
+    process_stat(init, &p);
+    snprintf(text, sizeof text, "%s %d %llu %llu %llu", boot, (int)init,
+             (unsigned long long)p.start_ticks, place.inode, place.path);
     unlink(path);
     if (symlink(text, path) != 0)
         code = error_from_errno(errno);
@@ -124,7 +93,7 @@ static bool others_live(const char *init)
 {
     char space[64], other[64];
     const struct dirent *entry;
-    struct process p;
+    struct process_stat p;
     bool found = false;
     DIR *proc;
 
@@ -134,7 +103,7 @@ static bool others_live(const char *init)
     while (proc != NULL && !found && (entry = readdir(proc)) != NULL)
         found = isdigit((unsigned char)entry->d_name[0]) && strcmp(entry->d_name, init) != 0 &&
                 namespace_of(entry->d_name, other, sizeof other) && strcmp(space, other) == 0 &&
-                process_read(entry->d_name, &p) && p.lives;
+                is_alive(entry->d_name, &p);
     if (proc != NULL)
         closedir(proc);
     return found;
@@ -147,7 +116,7 @@ bool init_marker_holds(const char *dir)
     ssize_t n = readlink(path, text, sizeof text - 1);
     struct place here_now = place_of(dir), made;
     unsigned long long started;
-    struct process p;
+    struct process_stat p;
     int words;
 
     free(path);
@@ -158,6 +127,6 @@ bool init_marker_holds(const char *dir)
     words = sscanf(text, "%63s %23s %llu %llu %llu", boot, init, &started, &made.inode, &made.path);
     if (words == 5 && made.inode != here_now.inode && made.path != here_now.path)
         return false; /* This folder is a copy of the one that was marked. */
-    return words >= 3 && strcmp(boot, here) == 0 && process_read(init, &p) &&
-           p.started == started && p.lives && others_live(init);
+    return words >= 3 && strcmp(boot, here) == 0 && is_alive(init, &p) &&
+           p.start_ticks == started && others_live(init);
 }

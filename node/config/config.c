@@ -3,14 +3,15 @@
 #include <assert.h>
 #include <errno.h>
 #include <ini.h>
+#include <limits.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/error.h"
 #include "base/format/config_text.h"
 #include "base/memory.h"
+#include "base/os/process.h"
 #include "base/text.h"
 #include "groupmgr/groupmgr.h"
 #include "node/config/config_private.h"
@@ -302,16 +303,9 @@ static void check_whole(struct loading *l)
 /* Path of `holdfast-monitor`, beside this program. */
 static char *default_monitor(void)
 {
-    char path[4096];
-    ssize_t n = readlink("/proc/self/exe", path, sizeof path - 1);
+    char own[PATH_MAX];
 
-    if (n < 0)
-        return xstrdup("/usr/sbin/holdfast-monitor");
-    path[n] = '\0';
-    char *slash = strrchr(path, '/');
-    assert(slash != NULL);
-    *slash = '\0';
-    return xasprintf("%s/holdfast-monitor", path);
+    return xasprintf("%s/holdfast-monitor", process_own_directory(own) ? own : "/usr/sbin");
 }
 
 uint32_t config_load(const char *path, FILE *errors, struct config *ret)

@@ -25,6 +25,7 @@
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "base/os/init_marker.h"
+#include "base/os/process.h"
 #include "resources/os/process_setup.h"
 #include "resources/os/realtime.h"
 
@@ -287,19 +288,9 @@ static void reap_all(void)
 
 static bool is_dead(const char *pid)
 {
-    char path[64], line[512];
-    const char *end;
-    FILE *f;
-    bool dead = true;
+    struct process_stat stat;
 
-    snprintf(path, sizeof path, "/proc/%.20s/stat", pid);
-    f = fopen(path, "re");
-    if (f == NULL)
-        return true;
-    if (fgets(line, sizeof line, f) != NULL && (end = strrchr(line, ')')) != NULL)
-        dead = end[1] == ' ' && (end[2] == 'Z' || end[2] == 'X');
-    fclose(f);
-    return dead;
+    return !process_stat((pid_t)strtol(pid, NULL, 10), &stat) || stat.is_zombie;
 }
 
 /* Return whether processes other than PID 1 live. Dead guardians do not count: they are children of

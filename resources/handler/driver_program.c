@@ -3,14 +3,15 @@
 #include <limits.h>
 #include <unistd.h>
 
+#include "base/os/process.h"
+
 const char *driver_program(const char *name, struct arena *a)
 {
     static const char *const places[] = {"drivers", "../lib/holdfast/drivers"};
-    char own[PATH_MAX] = "", *slash;
+    char own[PATH_MAX];
 
-    if (readlink("/proc/self/exe", own, sizeof own - 1) < 0 || (slash = strrchr(own, '/')) == NULL)
+    if (!process_own_directory(own))
         return NULL;
-    *slash = '\0';
     for (size_t i = 0; i < sizeof places / sizeof places[0]; i++) {
         const char *path = arena_printf(a, "%s/%s/%s", own, places[i], name);
 

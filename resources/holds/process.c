@@ -4,33 +4,21 @@
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <unistd.h>
 
 #include "base/file.h"
 #include "base/os/pidfd.h"
+#include "base/os/process.h"
 #include "resources/os/cgroup.h"
 
 /* Get when the process began, in ticks since the boot; false with ESRCH if it is gone. */
 static bool start_ticks(pid_t pid, uint64_t *ret)
 {
-    enum { BLANKS_BEFORE_START = 20 }; /* Counted from the end of the name: proc(5). */
-    char path[32], text[1024];
-    const char *at;
+    struct process_stat stat;
 
-    snprintf(path, sizeof path, "/proc/%d/stat", (int)pid);
-    if (file_read_start(path, text, sizeof text) < 0) {
-        errno = errno == ENOENT ? ESRCH : errno;
+    if (!process_stat(pid, &stat))
         return false;
-    }
-    at = strrchr(text, ')');
-    for (unsigned i = 0; at != NULL && i < BLANKS_BEFORE_START; i++)
-        at = strchr(at + 1, ' ');
-    if (at == NULL) {
-        errno = ESRCH;
-        return false;
-    }
-    *ret = strtoull(at, NULL, 10);
+    *ret = stat.start_ticks;
     return true;
 }
 

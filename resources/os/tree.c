@@ -2,41 +2,25 @@
 
 #include <ctype.h>
 #include <dirent.h>
-#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "base/memory.h"
+#include "base/os/process.h"
 
 /* How often tree_kill() looks for more processes to stop before it kills all. If they fork faster
  * than it finds them, the caller's next round gets the others. */
 enum { STOP_PASSES_MAX = 16 };
 
-/* Read parent and group from /proc/PID/stat: "pid (name) state parent group ...". The name may hold
- * blanks and parentheses, so it ends at the last parenthesis. */
 static bool process_read(pid_t pid, struct tree_process *ret)
 {
-    char path[32], line[512];
-    const char *end;
-    int fd, parent, group;
-    ssize_t n;
+    struct process_stat stat;
 
-    snprintf(path, sizeof path, "/proc/%d/stat", (int)pid);
-    fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
+    if (!process_stat(pid, &stat))
         return false;
-    n = read(fd, line, sizeof line - 1);
-    close(fd);
-    if (n <= 0)
-        return false;
-    line[n] = '\0';
-    end = strrchr(line, ')');
-    if (end == NULL || sscanf(end, ") %*c %d %d", &parent, &group) != 2)
-        return false;
-    *ret = (struct tree_process){.pid = pid, .parent = parent, .group = group};
+    *ret = (struct tree_process){.pid = pid, .parent = stat.parent, .group = stat.group};
     return true;
 }
 

@@ -3,6 +3,7 @@
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -13,6 +14,7 @@
 #include "base/error.h"
 #include "base/file.h"
 #include "base/format/config_text.h"
+#include "base/os/process.h"
 #include "base/text.h"
 #include "clients/cli/output/output.h"
 #include "clients/cli/setup/join.h"
@@ -48,17 +50,13 @@ static pid_t spawn(char *const argv[], int *ret_fd)
 int join_run(struct arena *a, char *const argv[], const char **ret_output)
 {
     struct bytes output = BYTES_INIT;
-    char part[4096];
-    ssize_t n;
     int fd, status;
     pid_t pid = spawn(argv, &fd);
 
     *ret_output = "";
     if (pid < 0)
         return -1;
-    while ((n = read(fd, part, sizeof part)) > 0 || (n < 0 && errno == EINTR))
-        if (n > 0)
-            bytes_append(&output, part, (size_t)n);
+    file_load_fd(fd, SIZE_MAX, &output);
     close(fd);
     while (output.len > 0 && output.data[output.len - 1] == '\n')
         output.len--;
@@ -73,12 +71,10 @@ int join_run(struct arena *a, char *const argv[], const char **ret_output)
  * in PATH. */
 static const char *find_holdfastd(struct arena *a)
 {
-    char self[4096];
-    ssize_t n = readlink("/proc/self/exe", self, sizeof self - 1);
+    char self[PATH_MAX];
     const char *path;
 
-    self[n < 0 ? 0 : n] = '\0';
-    self[strrchr(self, '/') != NULL ? (size_t)(strrchr(self, '/') - self) : 0] = '\0';
+    process_own_directory(self);
     path = arena_printf(a, "%s/holdfastd", self);
     if (access(path, X_OK) == 0)
         return path;

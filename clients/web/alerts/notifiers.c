@@ -6,7 +6,6 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
@@ -18,6 +17,7 @@
 #include "base/format/escapes.h"
 #include "base/format/json.h"
 #include "base/log/log.h"
+#include "base/os/process.h"
 #include "base/os/script_flaw.h"
 #include "clients/definition/tree.h"
 
@@ -106,33 +106,6 @@ static int input_open(const struct bytes *text)
     return fd;
 }
 
-/* Start a process group with no signal blocked or ignored, and no other descriptors. Returns 0 or
- * an errno. */
-static int spawn(const char *path, char **environment, int input, int output, pid_t *ret)
-{
-    posix_spawn_file_actions_t files;
-    posix_spawnattr_t attributes;
-    sigset_t none, all;
-
-    sigemptyset(&none);
-    sigfillset(&all);
-    posix_spawnattr_init(&attributes);
-    posix_spawnattr_setsigmask(&attributes, &none);
-    posix_spawnattr_setsigdefault(&attributes, &all);
-    posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK |
-                                              POSIX_SPAWN_SETSIGDEF);
-    posix_spawn_file_actions_init(&files);
-    posix_spawn_file_actions_adddup2(&files, input, STDIN_FILENO);
-    posix_spawn_file_actions_adddup2(&files, output, STDOUT_FILENO);
-    posix_spawn_file_actions_adddup2(&files, output, STDERR_FILENO);
-    posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
-    int error =
-        posix_spawn(ret, path, &files, &attributes, (char *[]){(char *)path, NULL}, environment);
-    posix_spawn_file_actions_destroy(&files);
-    posix_spawnattr_destroy(&attributes);
-    return error;
-}
-
 /* ---------------------------------------------------------------------- waiting */
 
 struct child {
@@ -196,9 +169,9 @@ static const char *run(const struct programs *p, const char *path, char **enviro
 {
     struct child c = {0};
     int input = input_open(text), ends[2] = {-1, -1};
-    int error = input < 0 || pipe2(ends, O_CLOEXEC) != 0
-                    ? errno
-                    : spawn(path, environment, input, ends[1], &c.pid);
+    bool is_ready = input >= 0 && pipe2(ends, O_CLOEXEC) == 0;
+    const struct process_plan plan = {path, environment, input, ends[1], .own_group = true};
+    int error = is_ready ? process_spawn(&plan, &c.pid) : errno;
 
     if (input >= 0)
         close(input);

@@ -4,7 +4,6 @@
 #include <limits.h>
 #include <semaphore.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/memory.h"
+#include "base/os/process.h"
 #include "base/value.h"
 #include "clients/web/deadline.h"
 
@@ -33,8 +33,7 @@ static char *program_find(void)
 {
     char self[PATH_MAX] = "";
 
-    if (readlink("/proc/self/exe", self, sizeof self - 1) > 0)
-        *strrchr(self, '/') = '\0';
+    process_own_directory(self);
     char *path = xasprintf("%s/holdfast-web-login", self);
     if (access(path, X_OK) == 0)
         return path;
@@ -98,29 +97,6 @@ static const char *ask_socket(const char *path, const struct helper_question *q,
     return why;
 }
 
-/* Start `program` with `fd` as its input, and nothing else of this process. Returns 0 or errno. */
-static int spawn(char *program, int fd, pid_t *ret)
-{
-    posix_spawn_file_actions_t files;
-    posix_spawnattr_t attributes;
-    sigset_t none, all;
-
-    sigemptyset(&none);
-    sigfillset(&all);
-    posix_spawnattr_init(&attributes);
-    posix_spawnattr_setsigmask(&attributes, &none);
-    posix_spawnattr_setsigdefault(&attributes, &all);
-    posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
-    posix_spawn_file_actions_init(&files);
-    posix_spawn_file_actions_adddup2(&files, fd, STDIN_FILENO);
-    posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
-    int error =
-        posix_spawn(ret, program, &files, &attributes, (char *[]){program, NULL}, (char *[]){NULL});
-    posix_spawn_file_actions_destroy(&files);
-    posix_spawnattr_destroy(&attributes);
-    return error;
-}
-
 static const char *ask_child(char *program, const struct helper_question *q, struct arena *a,
                              struct helper_answer *ret)
 {
@@ -129,7 +105,9 @@ static const char *ask_child(char *program, const struct helper_question *q, str
 
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds) != 0)
         return arena_printf(a, "no socket can be made: %m");
-    int error = spawn(program, fds[1], &pid);
+    const struct process_plan plan = {
+        .path = program, .environment = (char *[]){NULL}, .input = fds[1], .output = -1};
+    int error = process_spawn(&plan, &pid);
     close(fds[1]);
     limit_time(fds[0]);
     bool answered = error == 0 && talk(fds[0], q, ret);
