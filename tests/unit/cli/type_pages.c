@@ -62,7 +62,7 @@ static void add_properties(struct arena *a, struct bytes *out, const struct type
 
     if (first != NULL)
         bytes_printf(out, "`%s` has the same properties, except:\n\n", t->alias);
-    bytes_printf(out, "| property | | may be | default |\n| --- | --- | --- | --- |\n");
+    bytes_printf(out, "| Property | Meaning | Values | Default |\n| --- | --- | --- | --- |\n");
     for (unsigned i = 0; property_at("resource", t, i, &info) && info.own; i++)
         if (first == NULL || !property_find("resource", first, info.name, &other) ||
             strcmp(row_of(a, &info), row_of(a, &other)) != 0)
@@ -75,29 +75,20 @@ static void add_facts(struct arena *a, struct bytes *out, const struct type *t)
     const struct property_info instruction = {
         .kind = SETTING_DWORD, .max = t->instruction_max, .measure = t->instruction};
 
-    bytes_printf(out, "- **Type**: `%s`", t->name);
+    bytes_printf(out, "- Type name: `%s`", t->name);
     if (strcmp(t->name, t->alias) != 0)
         bytes_printf(out, " or `%s`", t->alias);
     if (t->family != NULL)
-        bytes_printf(out, ", a family: resources name a member, `%s…`", t->family);
+        bytes_printf(out, ", used as `%s…`", t->family);
     if (t->shorthand != NULL)
         bytes_printf(out, "; `%sVALUE` also sets %s", t->shorthand, t->shorthand_property);
     if (type_takes_instruction(t))
-        bytes_printf(out, ".\n- **Instruction** of offline and move (`--set %s=…`): %s%s.\n",
-                     t->alias, docs_numbers(a, &instruction),
-                     t->instruction_is_text ? ", or a text" : "");
-    else
-        bytes_printf(out, ".\n- **Instruction** of offline and move: none.\n");
-    bytes_printf(out, "- **Quick check**: every %s, unless LooksAlivePollInterval is set.\n",
+        bytes_printf(out, "\n- Instruction (`--set %s=…`): %s%s", t->alias,
+                     docs_numbers(a, &instruction), t->instruction_is_text ? ", or a string" : "");
+    bytes_printf(out, "\n- Default LooksAlivePollInterval: %s\n",
                  measure_text(a, &ms, t->looks_alive_ms));
-    if (type_ending_ms(t, NULL) == 0)
-        bytes_printf(out, "- **Ending**: within the lease, with these defaults.\n");
-    else
-        bytes_printf(out,
-                     "- **Ending**: %s after the lease%s. That is the\n"
-                     "  [default TerminateBudget](../placement.md#types).\n",
-                     measure_text(a, &ms, type_ending_ms(t, NULL)),
-                     t->ending_ms_for != NULL ? ", with these defaults" : "");
+    bytes_printf(out, "- TerminateBudget with these defaults: %s\n",
+                 measure_text(a, &ms, type_ending_ms(t, NULL)));
 }
 
 /* Write the part of page `path`. */
