@@ -195,7 +195,7 @@ chaos:
 	    $(if $(BACKEND),--backend $(BACKEND)) --nodes $(or $(NODES),3) \
 	    $(if $(PROFILE),--profile $(PROFILE))
 
-# The lease protocol, checked by spin: docs/internals/model/README.md. `make model
+# The lease protocol, checked by spin: tests/model/README.md. `make model
 # ONLY=UNORDERED` does one variant.
 .PHONY: model
 model:

@@ -1,6 +1,6 @@
 /* The pulse and lease protocol: no group is run by two nodes at once.
  *
- * docs/internals/model/README.md says what each part stands for in the code, why what is
+ * tests/model/README.md says what each part stands for in the code, why what is
  * left out may be left out, and what each of the WEAK_ variants shows. `make
  * model` checks this file, exhaustively, and each variant.
  *
