@@ -5,7 +5,7 @@
 #include "tests/scenarios/stage.h"
 #include "tests/scenarios/words.h"
 
-/* A command, a fault, or time that passes (docs/internals/testing.md lists them). Wrong
+/* A command, a fault, or time that passes (tests/scenarios/README.md lists them). Wrong
  * words raise the alarm. */
 void act(struct stage *s, struct words *w);
 
