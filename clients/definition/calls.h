@@ -2,8 +2,8 @@
 #ifndef HOLDFAST_CLIENTS_DEFINITION_CALLS_H
 #define HOLDFAST_CLIENTS_DEFINITION_CALLS_H
 
+#include "clients/common/tree.h"
 #include "clients/definition/remote.h"
-#include "clients/definition/tree.h"
 
 /* Get "cluster.toml:12" for a key of the definition; the path alone if its line is unknown. */
 const char *planned_place(struct arena *a, const struct planned *p, const char *key);

@@ -3,9 +3,9 @@
 #ifndef HOLDFAST_CLIENTS_DEFINITION_ENTRY_H
 #define HOLDFAST_CLIENTS_DEFINITION_ENTRY_H
 
+#include "clients/common/tree.h"
 #include "clients/definition/definition.h"
 #include "clients/definition/property.h"
-#include "clients/definition/tree.h"
 #include "groupmgr/names.h"
 
 enum entry_kind {

@@ -1,7 +1,7 @@
 #include "clients/cli/verbs/show_plan.h"
 
 #include "clients/cli/output/output.h"
-#include "clients/definition/tree.h"
+#include "clients/common/tree.h"
 
 static const struct {
     const char *sign;

@@ -11,7 +11,7 @@
 #include "base/error.h"
 #include "base/log/log.h"
 #include "base/memory.h"
-#include "clients/definition/tree.h"
+#include "clients/common/tree.h"
 #include "clients/web/alerts/current.h"
 #include "clients/web/alerts/expiry.h"
 #include "clients/web/alerts/notifiers.h"

@@ -7,7 +7,7 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "base/os/stop_marker.h"
-#include "clients/definition/tree.h"
+#include "clients/common/tree.h"
 #include "clients/web/config.h"
 #include "clients/web/daemon_client.h"
 #include "net/msgpack.h"

@@ -3,7 +3,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/text.h"
-#include "clients/definition/tree.h"
+#include "clients/common/tree.h"
 #include "clients/web/change_feed.h"
 #include "clients/web/http/certificate.h"
 #include "net/msgpack.h"

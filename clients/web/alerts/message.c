@@ -1,6 +1,6 @@
 #include "clients/web/alerts/message.h"
 
-#include "clients/definition/tree.h"
+#include "clients/common/tree.h"
 #include "clients/web/http/http.h"
 
 /* Get the address of the dialog about the item's object, if it has just one. Without its daemon,

@@ -4,7 +4,7 @@
 #include <uthash.h>
 
 #include "base/memory.h"
-#include "clients/definition/tree.h"
+#include "clients/common/tree.h"
 
 enum { RETRY_MS_MIN = 1000 };
 

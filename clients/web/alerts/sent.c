@@ -3,7 +3,7 @@
 #include <endian.h>
 
 #include "base/error.h"
-#include "clients/definition/tree.h"
+#include "clients/common/tree.h"
 #include "net/msgpack.h"
 
 #define ALERTS_KEY "Holdfast\\Alerts"

@@ -4,7 +4,7 @@
 
 #include "base/file.h"
 #include "base/memory.h"
-#include "clients/definition/tree.h"
+#include "clients/common/tree.h"
 #include "clients/web/file.h"
 #include "net/msgpack.h"
 

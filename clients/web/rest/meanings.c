@@ -1,7 +1,7 @@
 /* The schemas of the parameters of calls, with their meanings. */
 #include "clients/web/rest/meanings.h"
 
-#include "clients/definition/tree.h"
+#include "clients/common/tree.h"
 #include "clients/web/rest/schema.h"
 
 /* The meanings of parameters whose names do not say enough. `call` NULL: in all calls. */

@@ -3,8 +3,8 @@
 #ifndef HOLDFAST_CLIENTS_WEB_REST_REQUEST_H
 #define HOLDFAST_CLIENTS_WEB_REST_REQUEST_H
 
+#include "clients/common/tree.h"
 #include "clients/definition/remote.h"
-#include "clients/definition/tree.h"
 #include "clients/web/http/http.h"
 #include "clients/web/rest/endpoint.h"
 

@@ -2,7 +2,7 @@
 
 #include <assert.h>
 
-#include "clients/definition/tree.h"
+#include "clients/common/tree.h"
 
 static struct value words_of(struct arena *a, const char *text, const char *separator)
 {

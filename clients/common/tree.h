@@ -1,6 +1,6 @@
 /* Builds trees of base/value.h in an arena. Texts and items are borrowed. */
-#ifndef HOLDFAST_CLIENTS_DEFINITION_TREE_H
-#define HOLDFAST_CLIENTS_DEFINITION_TREE_H
+#ifndef HOLDFAST_CLIENTS_COMMON_TREE_H
+#define HOLDFAST_CLIENTS_COMMON_TREE_H
 
 #include "base/value.h"
 

@@ -1,4 +1,4 @@
-#include "clients/definition/tree.h"
+#include "clients/common/tree.h"
 
 #include <stdlib.h>
 
