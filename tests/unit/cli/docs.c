@@ -1,13 +1,16 @@
-/* The tables of docs/reference/properties.md are written from those that the command goes by: `make
- * unit-cli ACCEPT=1` writes them anew. */
+/* Generates the tables of docs/reference/properties.md and the list of commands in
+ * docs/reference/cli.md, and fails if a page is stale. `make unit-cli ACCEPT=1` rewrites them. */
 #include <criterion/criterion.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "clients/cli/cli.h"
 #include "tests/unit/cli/docs.h"
+#include "tests/unit/cli/fake.h"
 
 #define PAGE "docs/reference/properties.md"
+#define CLI_PAGE "docs/reference/cli.md"
 
 const char *docs_read(struct arena *a, const char *path)
 {
@@ -58,11 +61,12 @@ void docs_expect(struct arena *a, const char *path, const struct bytes *page)
 
 static void add_table(struct arena *a, struct bytes *page, const char *noun, const char *title)
 {
-    static const char *const kinds[] = {[SETTING_SZ] = "text", [SETTING_MULTI_SZ] = "a list"};
+    static const char *const kinds[] = {[SETTING_SZ] = "string", [SETTING_MULTI_SZ] = "list"};
     struct property_info info;
 
-    bytes_printf(page, "\n## %s\n\n| property | | may be | default |\n| --- | --- | --- | --- |\n",
-                 title);
+    bytes_printf(
+        page, "\n## %s\n\n| Property | Meaning | Values | Default |\n| --- | --- | --- | --- |\n",
+        title);
     for (unsigned i = 0; property_at(noun, NULL, i, &info); i++) {
         bool number = info.kind == SETTING_DWORD;
         bytes_printf(page, "| %s | %s | %s | %s |\n", info.name, info.description,
@@ -79,12 +83,49 @@ Test(docs, have_the_properties_as_they_are)
 
     cr_assert_not_null(strstr(old, "\n## "));
     bytes_append(&page, old, (size_t)(strstr(old, "\n## ") - old));
-    add_table(&a, &page, "cluster", "Of the cluster");
-    add_table(&a, &page, "node", "Of a node");
-    add_table(&a, &page, "group", "Of a group");
-    add_table(&a, &page, "resource", "Of a resource");
-    add_table(&a, &page, "network", "Of a network");
+    add_table(&a, &page, "cluster", "Cluster");
+    add_table(&a, &page, "node", "Node");
+    add_table(&a, &page, "group", "Group");
+    add_table(&a, &page, "resource", "Resource");
+    add_table(&a, &page, "network", "Network");
     docs_expect(&a, PAGE, &page);
+    bytes_release(&page);
+    arena_release(&a);
+}
+
+/* Append the usage line that --help prints for `c`, and its summary. */
+static void add_command(struct bytes *page, const struct command *c)
+{
+    static const char prefix[] = "Usage: holdfast ";
+    struct run help = RUN(NULL, "--help", c->noun, c->verb);
+
+    cr_assert_eq(strncmp(help.out, prefix, strlen(prefix)), 0, "%s", help.out);
+    const char *usage = help.out + strlen(prefix);
+    bytes_printf(page, "- `%.*s`: %s\n", (int)strcspn(usage, "\n"), usage, c->summary);
+    run_release(&help);
+}
+
+Test(docs, list_the_commands_as_they_are)
+{
+    struct bytes page = BYTES_INIT;
+    struct arena a = {0};
+    const char *old = docs_read(&a, CLI_PAGE);
+    const char *list = strstr(old, "\n### ");
+
+    cr_assert_not_null(list);
+    bytes_append(&page, old, (size_t)(list - old));
+    for (unsigned i = 0; i < command_count; i++) {
+        if (commands[i].verb == NULL)
+            continue;
+        if (i == 0 || strcmp(commands[i].noun, commands[i - 1].noun) != 0)
+            bytes_printf(&page, "\n### %s\n\n", commands[i].noun);
+        add_command(&page, &commands[i]);
+    }
+    bytes_printf(&page, "\n### Other commands\n\n");
+    for (unsigned i = 0; i < command_count; i++)
+        if (commands[i].verb == NULL)
+            add_command(&page, &commands[i]);
+    docs_expect(&a, CLI_PAGE, &page);
     bytes_release(&page);
     arena_release(&a);
 }
