@@ -133,6 +133,7 @@ static bool attempt(struct cli *cli, const struct call *call, struct once *once,
             once_note(once, outcome->code);
     }
     outcome->message = message == NULL ? "" : text_clean(a, message, strlen(message));
+    outcome->reason = client_reason(cli->client, outcome->code);
     /* RPC_S_CALL_FAILED (1726) from a node means that the node lost its own connection to the
      * leader: try again, as if our connection had broken. If ERROR_TIMEOUT comes before our own
      * time-out, it is the node's answer. */

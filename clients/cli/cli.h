@@ -261,6 +261,9 @@ void cli_report(struct cli *cli, const char *about, uint32_t code, const char *m
 /* Report as cli_report() does that an operation is not done. JSON gets `outcome`: "cancelled". */
 void cli_report_outcome(struct cli *cli, const char *about, const char *outcome, uint32_t code,
                         const char *message, const char *advice);
+/* Report as cli_report() does that a node refused a call. JSON gets the node's reason. */
+void cli_report_refusal(struct cli *cli, const char *about, const struct call_outcome *o,
+                        const char *message, const char *advice);
 /* Report a wrong command line, pointing to --help. Returns CLI_USAGE. */
 int cli_usage(struct cli *cli, const char *format, ...) __attribute__((format(printf, 2, 3)));
 

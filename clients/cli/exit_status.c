@@ -23,16 +23,12 @@ static const char *refusal_text(struct arena *a, const char *about, const struct
 {
     const char *text = error_text(o->code);
     const char *name = about == NULL || strchr(about, ' ') == NULL ? "" : strchr(about, ' ') + 1;
-    const char *detail = o->message;
+    const char *detail = message_without_meaning(o->code, o->message);
 
-    if (strncmp(detail, text, strlen(text)) == 0)
-        detail += strlen(text) + strspn(detail + strlen(text), ": ");
-    if (detail[0] == '\0' ||
-        (name_equal(detail, name) && o->code != ERROR_CLUSTER_RESOURCE_LOCKED_STATUS))
+    if (o->code == ERROR_CLUSTER_RESOURCE_LOCKED_STATUS && o->reason.subject[0] != '\0')
+        return arena_printf(a, "resource %s is locked", o->reason.subject);
+    if (detail[0] == '\0' || name_equal(detail, name))
         return text;
-    if (o->code == ERROR_CLUSTER_RESOURCE_LOCKED_STATUS)
-        return strstr(detail, "locked") != NULL ? detail
-                                                : arena_printf(a, "resource %s is locked", detail);
     return arena_printf(a, "%s: %s", text, detail);
 }
 
@@ -63,9 +59,25 @@ static const char *advice_if_unreached(const struct cli *cli, uint32_t code)
            "--connect HOST asks another node";
 }
 
+static const struct {
+    const char *reason, *advice;
+} advice_by_reason[] = {
+    {"refused-by-peer", refused_node_remedy},
+    {"runs-on-node", "first move its group to another node: holdfast group move GROUP"},
+    {"awaits-fencing", "repeat this when the wait is over: `holdfast cluster status` tells for "
+                       "what the node's groups wait"},
+    {"node-cant-host-resource", "choose another node: this one is a witness, or has a group with "
+                                "the same AntiAffinityClassNames"},
+};
+
+static bool has_verb(const struct command *c, const char *verb)
+{
+    return c->verb != NULL && strcmp(c->verb, verb) == 0;
+}
+
 /* Get advice that fits the command. Returns NULL to use the general advice from the table of
  * codes. */
-static const char *advice_if_refused(struct cli *cli, const struct call_outcome *o)
+static const char *advice_for_command(struct cli *cli, const struct call_outcome *o)
 {
     const struct command *c = cli->command;
     struct arena *a = &cli->arena;
@@ -74,8 +86,6 @@ static const char *advice_if_refused(struct cli *cli, const struct call_outcome 
         return NULL;
     switch (o->code) {
     case ERROR_CLUSTER_NO_QUORUM:
-        if (strstr(o->message, " refuses this node") != NULL)
-            return refused_node_remedy;
         return arena_printf(a,
                             "start nodes, or mend the network, until a majority is up; "
                             "`holdfast cluster status --stale` names the missing nodes%s",
@@ -96,34 +106,28 @@ static const char *advice_if_refused(struct cli *cli, const struct call_outcome 
          * and resources, and it does not fit a cancel, which needs the state Pending. */
         if (strcmp(c->noun, "fence") == 0)
             return "holdfast fence list";
-        if (strcmp(c->noun, "access") == 0 || strcmp(c->noun, "user") == 0 ||
-            c->run == run_cluster_secure)
+        if (strcmp(c->noun, "access") == 0 || strcmp(c->noun, "user") == 0 || has_verb(c, "secure"))
             return ""; /* The message has the remedy. */
-        if (c->run == run_group_cancel || c->run == run_operation_cancel)
+        if (has_verb(c, "cancel"))
             return "holdfast operation list";
-        if (c->run == run_resource_owners && strstr(o->message, " runs on ") != NULL)
-            return "first move its group to another node: holdfast group move GROUP";
         return c->operand == WORD_NODE
                    ? arena_printf(a, "holdfast why %s", shell_operand(cli->operand).text)
                    : NULL;
-    case ERROR_CANT_EVICT_ACTIVE_NODE:
-        /* A node that is down cannot be drained. */
-        if (strstr(o->message, "fence confirm") != NULL ||
-            strstr(o->message, "being fenced") != NULL)
-            return "repeat this when the wait is over: `holdfast cluster status` tells for what "
-                   "the "
-                   "node's groups wait";
-        return NULL;
-    case ERROR_NODE_CANT_HOST_RESOURCE:
-        return "choose another node: this one is a witness, or has a group with the same "
-               "AntiAffinityClassNames";
     case ERROR_RESOURCE_NOT_ONLINE:
-        return c->run == run_resource_restart ? arena_printf(a, "holdfast resource online %s",
-                                                             shell_operand(cli->operand).text)
-                                              : NULL;
+        return has_verb(c, "restart") ? arena_printf(a, "holdfast resource online %s",
+                                                     shell_operand(cli->operand).text)
+                                      : NULL;
     default:
         return NULL;
     }
+}
+
+static const char *advice_if_refused(struct cli *cli, const struct call_outcome *o)
+{
+    for (size_t i = 0; i < sizeof advice_by_reason / sizeof advice_by_reason[0]; i++)
+        if (reason_is(&o->reason, advice_by_reason[i].reason))
+            return advice_by_reason[i].advice;
+    return advice_for_command(cli, o);
 }
 
 static void tell_refusal(struct cli *cli, const char *about, const struct call_outcome *o)
@@ -131,12 +135,12 @@ static void tell_refusal(struct cli *cli, const char *about, const struct call_o
     struct arena *a = &cli->arena;
     const char *text, *advice;
 
-    if (cli->quiet || !obstacles_explain(cli, o->code, o->message, &text, &advice)) {
+    if (cli->quiet || !obstacles_explain(cli, &o->reason, &text, &advice)) {
         text = arena_printf(a, "%s%s", refusal_text(a, about, o),
-                            suggest_after(cli, about, o->code, o->message));
+                            suggest_after(cli, about, o->code, &o->reason));
         advice = advice_if_refused(cli, o);
     }
-    cli_report(cli, about, o->code, text, advice);
+    cli_report_refusal(cli, about, o, text, advice);
 }
 
 int exit_status_tell(struct cli *cli, const char *about, const struct call_outcome *o)

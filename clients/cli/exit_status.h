@@ -5,6 +5,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/format/reason.h"
+
 struct cli;
 
 /* Exit statuses, a contract with scripts: see docs/reference/cli.md. */
@@ -23,6 +25,7 @@ struct call_outcome {
     bool from_node;      /* The code is a node's answer. */
     bool maybe_done;     /* A changing call was sent and not answered. */
     const char *message; /* In the arena; "" if none. */
+    struct reason reason;
 };
 
 /* Advice for the case that the node we asked is refused by another node. */

@@ -5,8 +5,9 @@
 #include "clients/cli/output/output.h"
 
 static void report_json(struct cli *cli, const char *about, const char *outcome, uint32_t code,
-                        const char *message, const char *advice)
+                        const struct reason *given, const char *message, const char *advice)
 {
+    const struct reason r = given != NULL ? *given : reason_of_error(code, NULL);
     json_t *j = json_object();
     const char *words =
         about == NULL ? message : arena_printf(&cli->arena, "%s: %s", about, message);
@@ -15,6 +16,9 @@ static void report_json(struct cli *cli, const char *about, const char *outcome,
     json_object_set_new(j, "name", json_string(error_name(code)));
     json_object_set_new(j, "message", json_from_text(words));
     json_object_set_new(j, "advice", json_from_text(advice));
+    json_object_set_new(j, "reason", json_from_text(r.word));
+    json_object_set_new(j, "subject",
+                        r.subject[0] != '\0' ? json_from_text(r.subject) : json_null());
     if (outcome != NULL)
         json_object_set_new(j, "outcome", json_from_text(outcome));
     json_dumpf(j, cli->io->err, 0);
@@ -33,14 +37,8 @@ static bool ends_with_code(const char *message, uint32_t code)
     return len >= n && strcmp(message + len - n, words) == 0;
 }
 
-void cli_report(struct cli *cli, const char *about, uint32_t code, const char *message,
-                const char *advice)
-{
-    cli_report_outcome(cli, about, NULL, code, message, advice);
-}
-
-void cli_report_outcome(struct cli *cli, const char *about, const char *outcome, uint32_t code,
-                        const char *message, const char *advice)
+static void report(struct cli *cli, const char *about, const char *outcome, uint32_t code,
+                   const struct reason *reason, const char *message, const char *advice)
 {
     const char *name = error_name(code);
     FILE *err = cli->io->err;
@@ -51,7 +49,7 @@ void cli_report_outcome(struct cli *cli, const char *about, const char *outcome,
         advice = error_advice(code);
     message = text_clean(&cli->arena, message, strlen(message));
     if (cli_has(cli, OPTION_JSON)) {
-        report_json(cli, about, outcome, code, message, advice);
+        report_json(cli, about, outcome, code, reason, message, advice);
         return;
     }
     fputs("holdfast: ", err);
@@ -65,6 +63,24 @@ void cli_report_outcome(struct cli *cli, const char *about, const char *outcome,
         fprintf(err, "%s (%u %s)\n", message, code, name);
     if (advice[0] != '\0')
         fprintf(err, "  try: %s\n", advice);
+}
+
+void cli_report(struct cli *cli, const char *about, uint32_t code, const char *message,
+                const char *advice)
+{
+    report(cli, about, NULL, code, NULL, message, advice);
+}
+
+void cli_report_outcome(struct cli *cli, const char *about, const char *outcome, uint32_t code,
+                        const char *message, const char *advice)
+{
+    report(cli, about, outcome, code, NULL, message, advice);
+}
+
+void cli_report_refusal(struct cli *cli, const char *about, const struct call_outcome *o,
+                        const char *message, const char *advice)
+{
+    report(cli, about, NULL, o->code, &o->reason, message, advice);
 }
 
 int cli_usage(struct cli *cli, const char *format, ...)
@@ -86,7 +102,7 @@ int cli_usage(struct cli *cli, const char *format, ...)
     else if (noun != NULL)
         help = arena_printf(a, "holdfast %s --help", noun);
     if (cli_has(cli, OPTION_JSON)) {
-        report_json(cli, NULL, NULL, ERROR_INVALID_PARAMETER, words, help);
+        report_json(cli, NULL, NULL, ERROR_INVALID_PARAMETER, NULL, words, help);
     } else {
         fprintf(cli->io->err, "holdfast: %s\n  try: %s\n", text_clean(a, words, strlen(words)),
                 help);

@@ -9,34 +9,11 @@
 #include "clients/cli/output/output.h"
 #include "clients/cli/properties.h"
 
-#define UNKNOWN_COMMON " cannot be set here"
-#define UNKNOWN_DEVICE "fence device "
-#define UNKNOWN_AGENT "no fence agent \""
-
-static bool names_property(const char *detail)
+/* Get the unknown word of a refusal: its subject, or else the name in `about`. */
+static const char *wrong_word(const char *about, uint32_t code, const struct reason *r)
 {
-    return strstr(detail, UNKNOWN_COMMON) != NULL || strstr(detail, " has no property \"") != NULL;
-}
-
-/* Get the unknown word from a refusal. The word is the text in quotes, or else `detail` without the
- * fixed phrases around the word. If `detail` names no word, use the name in `about`. */
-static const char *wrong_word(struct arena *a, const char *about, uint32_t code, const char *detail)
-{
-    const char *quote = strchr(detail, '"'), *end = strstr(detail, UNKNOWN_COMMON);
-    const char *meaning = error_text(code);
-
-    if (strncmp(detail, meaning, strlen(meaning)) == 0)
-        detail += strlen(meaning) + strspn(detail + strlen(meaning), ": ");
-    if (quote != NULL)
-        return arena_strndup(a, quote + 1, strcspn(quote + 1, "\""));
-    if (end != NULL)
-        return arena_strndup(a, detail, (size_t)(end - detail));
-    if (strncmp(detail, UNKNOWN_DEVICE, strlen(UNKNOWN_DEVICE)) == 0)
-        return detail + strlen(UNKNOWN_DEVICE);
-    if (detail[0] != '\0' && strncmp(detail, "there is no ", 12) != 0)
-        return detail;
-    if (about == NULL)
-        return "";
+    if (r->subject[0] != '\0' || about == NULL || code == ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND)
+        return r->subject;
     return strchr(about, ' ') == NULL ? about : strchr(about, ' ') + 1;
 }
 
@@ -52,7 +29,7 @@ static void take_type(const char *candidate, void *nearest)
         nearest_take(candidate, n);
 }
 
-static void take_all(const struct candidates *c, uint32_t code, const char *detail)
+static void take_all(const struct candidates *c, uint32_t code, const struct reason *r)
 {
     const struct command *command = c->cli->command;
 
@@ -66,11 +43,11 @@ static void take_all(const struct candidates *c, uint32_t code, const char *deta
         candidates_of_kind(c, WORD_NETWORK);
     else if (code == ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND)
         candidates_of_kind(c, WORD_TYPE);
-    else if (code == ERROR_INVALID_PARAMETER && names_property(detail))
+    else if (reason_is(r, "unknown-property"))
         candidates_properties(c);
     else if (code == ERROR_NOT_FOUND && command->operand == WORD_ANYTHING)
         candidates_of_kind(c, WORD_ANYTHING);
-    else if (code == ERROR_NOT_FOUND && strstr(detail, UNKNOWN_AGENT) != NULL)
+    else if (reason_is(r, "unknown-fence-agent"))
         candidates_fence_agents(c);
     else if (code == ERROR_NOT_FOUND && strcmp(command->noun, "fence") == 0)
         candidates_fence_devices(c);
@@ -124,9 +101,9 @@ static const char *text_other_kind(struct cli *cli, uint32_t code, const char *w
     return arena_printf(&cli->arena, "; %s is a %s", word, is_group ? "group" : "resource");
 }
 
-const char *suggest_after(struct cli *cli, const char *about, uint32_t code, const char *detail)
+const char *suggest_after(struct cli *cli, const char *about, uint32_t code, const struct reason *r)
 {
-    struct nearest n = {.word = wrong_word(&cli->arena, about, code, detail)};
+    struct nearest n = {.word = wrong_word(about, code, r)};
     bool is_type = code == ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND;
     const struct candidates c = {
         .cli = cli, .prefix = "", .take = is_type ? take_type : nearest_take, .data = &n};
@@ -139,13 +116,13 @@ const char *suggest_after(struct cli *cli, const char *about, uint32_t code, con
         return "";
     if (habit[0] != '\0')
         return habit;
-    if (code == ERROR_INVALID_PARAMETER && names_property(detail)) {
+    if (reason_is(r, "unknown-property")) {
         const char *hint = text_set_otherwise(cli, n.word);
         if (hint[0] != '\0')
             return hint;
     }
     cli->quiet = true;
-    take_all(&c, code, detail);
+    take_all(&c, code, r);
     other_kind = n.word[0] == '\0' ? "" : text_other_kind(cli, code, n.word);
     cli->quiet = false;
     cli->deadline_ms = deadline_ms;

@@ -7,6 +7,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "base/format/reason.h"
 #include "net/msgpack.h"
 
 /* The cluster refuses longer instructions. Check this before sending: a property list can be valid
@@ -42,7 +43,7 @@ struct call {
     size_t instructions_len;
     const struct params *more;
     unsigned within_ms;       /* Give up sooner than the session does; 0: do not. */
-    const char **ret_message; /* Receives the text of a refusal, in the arena of the call. */
+    struct reason *ret_reason; /* Receives the reason of a refusal; may be NULL. */
 };
 
 /* Identifies one change. All copies of its call carry the same id, so that the cluster makes the

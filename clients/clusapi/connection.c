@@ -152,8 +152,8 @@ static uint32_t connection_attempt(struct connection *c, const struct call *call
         bytes_release(&params);
     }
     reason_tell(code, call->method, message);
-    if (call->ret_message != NULL)
-        *call->ret_message = message != NULL ? message : "";
+    if (call->ret_reason != NULL)
+        *call->ret_reason = client_reason(c->client, code);
     if (error_is_transient(code))
         connection_close(c);
     return code;

@@ -3,6 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/format/reason.h"
+
 enum { SETTINGS_TEXT_LEVEL = 3 };
 
 /* Append `item` to the list. If it does not fit, end the list with "..." and return false. */
@@ -24,9 +26,9 @@ const char *settings_text(const struct cluster *c, const struct command *cmd, st
         return NULL;
     ret->text[0] = '\0';
     if (cmd->settings.has_owners && cmd->kind == COMMAND_GROUP_SET)
-        item_append(ret, "preferred owners");
+        item_append(ret, SETTING_PREFERRED_OWNERS);
     if (cmd->settings.has_owners && cmd->kind == COMMAND_RESOURCE_SET)
-        item_append(ret, "possible owners");
+        item_append(ret, SETTING_POSSIBLE_OWNERS);
     if (cmd->settings.persistent != PERSISTENT_KEEP &&
         (cmd->kind == COMMAND_GROUP_SET || cmd->kind == COMMAND_RESOURCE_SET))
         item_append(ret, "PersistentState");

@@ -33,6 +33,8 @@ struct client {
     client_meter meter; /* Or NULL. */
     uint32_t meter_code;
     const char *meter_message;
+    uint32_t refused; /* The error that the server sent for the last call, or 0. */
+    struct reason reason;
 };
 
 uint32_t client_open_tls(const struct address *address, struct tls_key *key, unsigned timeout_ms,
@@ -163,20 +165,28 @@ static int notification_keep(struct client *c, const uint8_t *frame, size_t len)
     return 0;
 }
 
-static uint32_t error_decode(const struct value *error, struct arena *a, const char **ret_message)
+static uint32_t error_decode(struct client *c, const struct value *error, struct arena *a,
+                             const char **ret_message)
 {
     const struct value *text = value_get(error, "message");
     uint32_t code;
 
     if (text != NULL && text->type == VALUE_STR)
         *ret_message = arena_strndup(a, text->str, text->len);
-    if (value_get_u32(error, "code", &code) && code != ERROR_SUCCESS)
-        return code;
-    return ERROR_INTERNAL_ERROR;
+    if (!value_get_u32(error, "code", &code) || code == ERROR_SUCCESS)
+        code = ERROR_INTERNAL_ERROR;
+    c->refused = code;
+    c->reason = reason_read(error, code, *ret_message);
+    return code;
 }
 
-/* Decode the response to call `id`. False if the frame is not that response. */
-static bool response_decode(const uint8_t *frame, size_t len, uint32_t id, struct arena *a,
+struct reason client_reason(const struct client *c, uint32_t code)
+{
+    return c != NULL && c->refused == code ? c->reason : reason_of_error(code, NULL);
+}
+
+/* Decode the response to the present call. False if the frame is not that response. */
+static bool response_decode(struct client *c, const uint8_t *frame, size_t len, struct arena *a,
                             uint32_t *ret_code, const struct value **ret_result,
                             const char **ret_message)
 {
@@ -185,10 +195,10 @@ static bool response_decode(const uint8_t *frame, size_t len, uint32_t id, struc
     if (msgpack_read(frame, len, a, &v) != ERROR_SUCCESS || v->type != VALUE_ARRAY || v->len != 4)
         return false;
     if (v->items[0].type != VALUE_UINT || v->items[0].uint != 1 || v->items[1].type != VALUE_UINT ||
-        v->items[1].uint != id)
+        v->items[1].uint != c->call_id)
         return false;
     if (v->items[2].type == VALUE_MAP) {
-        *ret_code = error_decode(&v->items[2], a, ret_message);
+        *ret_code = error_decode(c, &v->items[2], a, ret_message);
         return true;
     }
     if (v->items[2].type != VALUE_NIL)
@@ -211,9 +221,8 @@ static int response_wait(struct client *c, uint64_t deadline_ms, struct arena *a
         if (rc != 0)
             return rc;
         if (!frame_is_notification(frame, len))
-            return response_decode(frame, len, c->call_id, a, ret_code, ret_result, ret_message)
-                       ? 0
-                       : EBADMSG;
+            return response_decode(c, frame, len, a, ret_code, ret_result, ret_message) ? 0
+                                                                                        : EBADMSG;
         rc = notification_keep(c, frame, len);
         if (rc != 0)
             return rc;
@@ -246,6 +255,7 @@ uint32_t client_call(struct client *c, const char *method, const struct bytes *p
     int rc = ENOTCONN;
 
     *message_at = "";
+    c->refused = 0;
     if (c->broken)
         return client_break(c, rc, a, message_at);
     call_encode(&frame, ++c->call_id, method, params);

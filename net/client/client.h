@@ -8,6 +8,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "base/format/reason.h"
 #include "base/value.h"
 #include "net/address.h"
 
@@ -47,6 +48,8 @@ void client_close(struct client *c); /* NULL is fine. */
 uint32_t client_call(struct client *c, const char *method, const struct bytes *params,
                      unsigned timeout_ms, struct arena *a, const struct value **ret_result,
                      const char **ret_message);
+/* Get the reason of the last call, which has failed with `code`. `c` may be NULL. */
+struct reason client_reason(const struct client *c, uint32_t code);
 
 /* Wait at most `timeout_ms` for a notification from the server. Returns ERROR_TIMEOUT if none
  * comes. Used to follow events. */

@@ -3,6 +3,7 @@
 #include <utlist.h>
 
 #include "base/error.h"
+#include "base/format/reason.h"
 #include "base/memory.h"
 #include "net/rpc/rpc_private.h"
 
@@ -124,15 +125,17 @@ void rpc_reply_error(struct rpc_request *r, uint32_t code, const char *message)
 {
     struct rpc_conn *c;
     struct bytes *out = reply_begin(r, code, &c);
+    const struct reason reason = reason_of_error(code, message);
     struct msgpack_sink m;
 
     if (out == NULL)
         return;
     msgpack_sink_init(&m, out);
-    sink_map(&m.sink, 3);
+    sink_map(&m.sink, 5);
     sink_kv_uint(&m.sink, "code", code);
     sink_kv_str(&m.sink, "name", error_name(code));
     sink_kv_str(&m.sink, "message", message != NULL ? message : error_text(code));
+    reason_write(&reason, &m.sink);
     sink_nil(&m.sink);
     rpc_out_queued(c);
 }

@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/format/reason.h"
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "groupmgr/double_run.h"
@@ -72,19 +73,20 @@ static void journal_refusal(const struct submitted *p, const char *why)
         caller_journal(p->api, &c->caller.author, AUDIT_LOG_REFUSAL, p->method->name, why);
 }
 
-/* Clients find the group at the end of the message, so a reason goes before the detail. */
+/* COMPAT(e6146c99): clients find the group at the end of the message, so blockers go first. */
 static void answer_refusal(const struct submitted *p, const struct reply *reply)
 {
     struct arena a = {0};
     const char *message = reply->detail[0] != '\0' ? reply->detail : NULL;
-    const char *reason =
+    const struct reason reason = reason_of_error(reply->code, message);
+    const char *blockers =
         move_blocker_behind_refusal(replica_cluster(p->api->config.replica), reply, &a);
 
     /* A step of registry.write has this code for a key that cannot be deleted. */
-    if (reply->code == ERROR_ACCESS_DENIED && strncmp(reply->detail, "step ", 5) != 0)
+    if (reply->code == ERROR_ACCESS_DENIED && !reason_is(&reason, "step-refused"))
         journal_refusal(p, reply->detail);
-    if (reason != NULL)
-        message = arena_printf(&a, "%s: %s", reason, reply->detail);
+    if (blockers != NULL)
+        message = arena_printf(&a, "%s: %s", blockers, reply->detail);
     rpc_reply_error(p->request, reply->code, message);
     arena_release(&a);
 }

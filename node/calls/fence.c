@@ -12,6 +12,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/format/reason.h"
 #include "base/memory.h"
 #include "base/text.h"
 #include "net/msgpack.h"
@@ -111,8 +112,8 @@ static void decide(struct agent_search *s)
         refuse(s, ERROR_NOT_SUPPORTED, s->unfit);
     } else {
         snprintf(why, sizeof why,
-                 "no fence agent \"%.200s\" on %s: install it first, or set it all the same with "
-                 "--force",
+                 FORMAT_UNKNOWN_FENCE_AGENT
+                 "%s: install it first, or set it all the same with --force",
                  s->agent, s->names);
         refuse(s, ERROR_NOT_FOUND, why);
     }

@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/format/reason.h"
 #include "base/memory.h"
 #include "consensus/consensus.h"
 #include "net/msgpack.h"
@@ -324,8 +325,7 @@ static void query_finish(uint32_t code, void *data)
     if (is_not_read_yet(q->api, code)) {
         code = ERROR_CLUSTER_NODE_NOT_READY;
         snprintf(message, sizeof message,
-                 "this node was started, and reads its data when enough of the others are up: see "
-                 "`holdfast cluster status --stale`");
+                 FORMAT_AWAITS_PEERS ": see `holdfast cluster status --stale`");
     }
     if (code == ERROR_CLUSTER_INCOMPATIBLE_VERSIONS && message[0] == '\0')
         snprintf(message, sizeof message,

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/error.h"
+#include "base/format/reason.h"
 #include "net/msgpack.h"
 #include "node/calls/handlers.h"
 #include "node/commands/build.h"
@@ -76,7 +77,8 @@ uint32_t build_registry_write(struct building *b)
         const char *fault = step_read(&list->items[i], &steps[i]);
 
         if (fault != NULL)
-            return fault_with(b->fault, ERROR_INVALID_PARAMETER, "step %u: %s", i, fault);
+            return fault_with(b->fault, ERROR_INVALID_PARAMETER, FORMAT_STEP_REFUSED "%s", i,
+                              fault);
     }
     b->cmd.registry.steps = (struct registry_steps){steps, list->len};
     return 0;
@@ -171,7 +173,8 @@ static uint32_t answer_read(const struct cluster *c, const struct value *params,
         if (item->type != VALUE_MAP || !has_only_keys(item, keys) ||
             names_read(item, &read) != NULL)
             return fault_with(fault, ERROR_INVALID_PARAMETER,
-                              "step %u: a read is a map of the texts `key` and `value`", i);
+                              FORMAT_STEP_REFUSED "a read is a map of the texts `key` and `value`",
+                              i);
         const struct registry_value *v =
             registry_key_value(cluster_registry_key(c, read.key), read.value);
         if (v == NULL) {
@@ -180,7 +183,8 @@ static uint32_t answer_read(const struct cluster *c, const struct value *params,
         }
         bytes += v->len;
         if (bytes > READ_BYTES_MAX)
-            return fault_with(fault, ERROR_MORE_DATA, "step %u: one call reads at most %d MiB", i,
+            return fault_with(fault, ERROR_MORE_DATA,
+                              FORMAT_STEP_REFUSED "one call reads at most %d MiB", i,
                               READ_BYTES_MAX >> 20);
         sink_map(s, 2);
         sink_kv_uint(s, "type", v->type);

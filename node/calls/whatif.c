@@ -13,6 +13,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/format/reason.h"
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "base/text.h"
@@ -89,7 +90,7 @@ uint32_t build_node_down(struct building *b)
     value_get_str(b->params, "name", NAME_BYTES_MAX, &name);
     n = cluster_node_by_name(replica_cluster(b->api->config.replica), name);
     if (n == NULL) {
-        snprintf(b->fault, sizeof b->fault, "there is no such node");
+        snprintf(b->fault, sizeof b->fault, FORMAT_UNKNOWN_NODE);
         return ERROR_CLUSTER_NODE_NOT_FOUND;
     }
     b->cmd = forecast_node_down(n);

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "base/error.h"
+#include "base/format/reason.h"
 #include "base/memory.h"
 #include "groupmgr/early_check.h"
 #include "groupmgr/rehearse.h"
@@ -86,15 +87,17 @@ static void write_replies(const struct whatif *w, const struct reply *replies, u
 
     sink_kv_array(s, "replies", count);
     for (unsigned i = 0; i < count; i++) {
-        const char *reason = move_blocker_behind_refusal(c, &replies[i], &a);
+        const struct reason reason = reason_of_error(replies[i].code, replies[i].detail);
+        const char *blockers = move_blocker_behind_refusal(c, &replies[i], &a);
 
-        sink_map(s, 4u + (w->built[i].warning != NULL));
+        sink_map(s, 6U + (w->built[i].warning != NULL));
         if (w->built[i].warning != NULL)
             sink_kv_str(s, "warning", w->built[i].warning);
         sink_kv_uint(s, "code", replies[i].code);
         sink_kv_str(s, "name", error_name(replies[i].code));
-        sink_kv_str(s, "message", reason != NULL ? reason : error_text(replies[i].code));
+        sink_kv_str(s, "message", blockers != NULL ? blockers : error_text(replies[i].code));
         sink_kv_str(s, "detail", replies[i].detail);
+        reason_write(&reason, s);
     }
     arena_release(&a);
 }

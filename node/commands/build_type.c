@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/format/reason.h"
 #include "base/text.h"
 #include "node/calls/type_search.h"
 #include "node/commands/build.h"
@@ -240,7 +241,7 @@ uint32_t build_by_new_type(struct building *b, const char *name)
     uint32_t code;
 
     if (type == NULL) {
-        snprintf(b->fault, sizeof b->fault, "there is no resource type \"%.100s\"", name);
+        snprintf(b->fault, sizeof b->fault, FORMAT_UNKNOWN_TYPE, name);
         return ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND;
     }
     code = need_level(b, arena_printf(&b->arena, "type %s", type->name), type->level);

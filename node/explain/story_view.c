@@ -63,12 +63,13 @@ static void write_line(const struct line *line, struct arena *a, struct sink *s)
 {
     const struct effect *effect = line->effect;
 
-    sink_map(s, 6);
+    sink_map(s, 7);
     sink_kv_str(s, "group", effect->name);
     sink_kv_str(s, "mark", sign_name(line->standing.sign));
     sink_kv_str(s, "from", effect->from);
     sink_kv_str(s, "to", effect->to);
     sink_kv_str(s, "text", telling_of_effect(effect, line->standing.word, a));
+    sink_kv_str(s, "away_text", telling_of_absence(effect, a));
     sink_str(s, "away_ms");
     if (effect->open || effect->unknown)
         sink_nil(s);

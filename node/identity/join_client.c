@@ -7,6 +7,7 @@
 #include <time.h>
 
 #include "base/error.h"
+#include "base/format/reason.h"
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "net/client/enroll.h"
@@ -194,7 +195,7 @@ void own_join(const struct config *config, const char *disk, const struct own_ke
         if (strcmp(k.why, told) != 0) {
             char status[sizeof k.why + 32];
             snprintf(status, sizeof status, "STATUS=not a member yet: %s", k.why);
-            log_warn("join", "not yet: %s; asking again", k.why);
+            log_warn("join", FORMAT_JOIN_WAITS, k.why);
             notify_state("READY=1"); /* The boot of this machine must not wait for the others. */
             notify_state(status);
         }

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/format/reason.h"
 #include "net/auth/proof.h"
 #include "node/config/config.h"
 #include "node/identity/keyring_private.h"
@@ -194,9 +195,10 @@ const char *keyring_refuse(struct keyring *k, uint32_t id, const struct tls_peer
     if (!k->now.list.secured)
         return NULL; /* A caller whose key was refused could come back without TLS. */
     if (peer == NULL || key_id_is_none(&peer->key))
-        return "this cluster is secured, and the other node shows no key. A founder needs "
-               "`[cluster] secret` or [tls] in its file; any other node needs a token from "
-               "`holdfast node invite`";
+        return FORMAT_KEY_REQUIRED
+            "the other node shows no key. A founder needs "
+            "`[cluster] secret` or [tls] in its file; any other node needs a token from "
+            "`holdfast node invite`";
     if (peer->distrust != NULL)
         return say(k,
                    "the authority in [tls] does not vouch for the certificate of node %u: %.300s. "
@@ -214,7 +216,8 @@ const char *keyring_refuse(struct keyring *k, uint32_t id, const struct tls_peer
         return NULL;
     if (k->config->secret != NULL && keyring_awaits_founder(k, id))
         return say(k,
-                   "this cluster is secured, and node %u has not proved the founders' secret: a "
+                   FORMAT_KEY_REQUIRED
+                   "node %u has not proved the founders' secret: a "
                    "founder needs the same `[cluster] secret` as the others, from its first start",
                    id);
     return say(k,

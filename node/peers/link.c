@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/format/reason.h"
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "consensus/storage/epoch.h"
@@ -188,8 +189,9 @@ static void hello_answered(uint32_t code, const char *message, const struct valu
     const struct tls_peer *tls = rpc_conn_tls(l->conn);
     value_get_str(result, "only_marks", TEXT_BYTES_MAX, &refusal);
     peer_set_refusal(p, code == ERROR_ACCESS_DENIED ? message : refusal);
+    const struct reason reason = reason_of_error(code, message);
     /* This node may have been away while the others announced their keys. */
-    if (code == ERROR_ACCESS_DENIED && tls == NULL && strstr(message, "secured") != NULL)
+    if (tls == NULL && reason_is(&reason, "key-required"))
         keyring_try_tls(c->keyring, p->id, true);
     const char *fault = code != 0 ? message : answer_fault(p, result);
     if (code == ERROR_CLUSTER_NODE_NOT_MEMBER && !keyring_is_departing(c->keyring, p->id) &&

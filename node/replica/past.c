@@ -2,10 +2,12 @@
 
 #include <assert.h>
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
 
 #include "base/error.h"
+#include "base/format/reason.h"
 #include "base/memory.h"
 #include "consensus/storage/history.h"
 #include "net/msgpack.h"
@@ -144,8 +146,9 @@ static uint32_t too_early(const struct past *p, char **ret_why)
     if (gmtime_r(&seconds, &utc) != NULL)
         strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%S", &utc);
     free(*ret_why);
-    *ret_why = xasprintf("what is kept begins at %s.%03uZ, with index %" PRIu64, text,
-                         (unsigned)(p->begins_ms % 1000), p->begins);
+    snprintf(text + strlen(text), sizeof text - strlen(text), ".%03uZ",
+             (unsigned)(p->begins_ms % 1000));
+    *ret_why = xasprintf(FORMAT_BEFORE_HISTORY, text, p->begins);
     return ERROR_NOT_FOUND;
 }
 

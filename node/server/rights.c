@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "base/error.h"
+#include "base/format/reason.h"
 #include "consensus/consensus.h"
 #include "net/tls/check_own_certificate.h"
 #include "node/identity/keyring.h"
@@ -124,7 +125,8 @@ static uint32_t judge_stranger(const struct request *r, char fault[PARAMS_FAULT_
     if (key_id_is_none(&who->key))
         return refuse(
             ERROR_ACCESS_DENIED,
-            "this cluster is secured, and takes calls between nodes only over TLS, from "
+            FORMAT_KEY_REQUIRED
+            "takes calls between nodes only over TLS, from "
             "a node's key: a founder needs the `[cluster] secret` of the others; to add a "
             "node, run `holdfast node invite`",
             fault);

@@ -1,3 +1,4 @@
+#include "base/format/reason.h"
 #include "node/server/api.h"
 
 #include <assert.h>
@@ -32,8 +33,7 @@ bool api_tell_refusal(const struct api *a, char *message, size_t size)
 
         if (refusal == NULL)
             continue;
-        /* clients/cli/exit_status.c chooses its advice by the words "refuses this node". */
-        snprintf(message, size, "node %s refuses this node, saying \"%s\"",
+        snprintf(message, size, FORMAT_REFUSED_BY_PEER,
                  replica_label(a->config.replica, server.id).text, refusal);
         return true;
     }
@@ -48,8 +48,8 @@ uint32_t api_read_failure(const struct api *a, uint32_t code, char *message, siz
     if (code != ERROR_DISK_FULL)
         return code;
     snprintf(message, size,
-             "the log of this node waits for its disk, so what it knows is old: %s is full or too "
-             "slow. Free some space there; until then ask another node, or this one with --stale",
+             FORMAT_LOG_STALLED ": %s is full or too slow. Free some space there; until then "
+                                "ask another node, or this one with --stale",
              a->config.file->data_dir);
     return ERROR_TIMEOUT; /* Programs that get this code ask another node. */
 }

@@ -3,7 +3,7 @@
  * An effect begins with an event whose cause is a reason of its own: a request, a node's loss, a
  * failure. All later events of the group belong to it, until the group is as it should be or
  * another such reason takes the group over. */
-#include "base/format/scan.h"
+#include "node/stories/event_reason.h"
 #include "node/stories/fold.h"
 
 /* ------------------------------------------------------------- beginnings */
@@ -166,15 +166,13 @@ static bool settles(const struct folding *f, const struct effect *effect)
 
 static uint32_t former_owner(const struct folding *f, const struct track *t)
 {
-    const char *text = f->event->text;
-
     if (t->owner != 0)
         return t->owner;
     if (cause_is_of_node(f->event->cause) && f->event->about != 0)
         return f->event->about;
-    const struct node *n = text != NULL && scan_text(&text, "owner was ")
-                               ? cluster_node_by_name(f->cluster, text)
-                               : NULL;
+    const struct reason r = event_reason(f->event);
+    const struct node *n =
+        reason_is(&r, "owner-changed") ? cluster_node_by_name(f->cluster, r.subject) : NULL;
     return n != NULL ? n->id : f->event->node;
 }
 

@@ -1,5 +1,5 @@
 /* Folds the events of nodes: a node goes and comes, is paused, drained and resumed. */
-#include "base/format/scan.h"
+#include "node/stories/event_reason.h"
 #include "node/stories/fold.h"
 
 /* Nodes that come up for the first time within this time share a story. */
@@ -126,18 +126,10 @@ struct story *story_of_node(const struct folding *f, uint32_t node, enum cause c
 
 /* ------------------------------------------------------- going and coming */
 
-/* Read the number of a text such as "for 2010 ms"; 0: it is another text. */
-static uint64_t duration_in(const char *text, const char *beginning)
-{
-    uint64_t ms = 0;
-
-    return text != NULL && scan_text(&text, beginning) && scan_u64(&text, &ms) ? ms : 0;
-}
-
 /* The leader's word on the node's silence follows the events of the node's groups. */
 static void count_from_last_sign(struct story *s, const struct event *e)
 {
-    uint64_t ms = duration_in(e->text, "not heard of for ");
+    uint64_t ms = event_reason(e).number;
 
     if (ms == 0 || ms >= e->stamp_ms || s->kind == STORY_OUTAGE)
         return;
@@ -214,7 +206,7 @@ static struct story *tell_lapse(const struct folding *f)
     if (s == NULL || s->kind == STORY_GAP)
         return story_of_command(f);
     s->lapse = f->event->cause;
-    s->lapse_ms = duration_in(f->event->text, "for ");
+    s->lapse_ms = event_reason(f->event).number;
     return s;
 }
 

@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "base/memory.h"
+#include "node/stories/event_reason.h"
 #include "node/stories/fold.h"
 
 enum {
@@ -127,12 +128,12 @@ static void fail(const struct folding *f, const struct group *g)
     story_take(f, effect->story);
 }
 
-/* A handler that kills its service reports a plain Offline: only its words name the StopTimeout. */
 static bool is_overdue_stop(const struct event *e)
 {
-    return e->from == RESOURCE_OFFLINE_PENDING && e->to != e->from &&
-           (e->code == ERROR_RESOURCE_CALL_TIMED_OUT ||
-            (e->text != NULL && strstr(e->text, "StopTimeout") != NULL));
+    if (e->from != RESOURCE_OFFLINE_PENDING || e->to == e->from)
+        return false;
+    const struct reason r = event_reason(e);
+    return e->code == ERROR_RESOURCE_CALL_TIMED_OUT || reason_is(&r, "stop-timed-out");
 }
 
 static void note_overdue_stop(const struct folding *f, const struct group *g)

@@ -1,8 +1,8 @@
 /* Folds the events that have no effects: changes of settings and of access, and notes. */
 #include <stdlib.h>
 
-#include "base/format/scan.h"
 #include "base/memory.h"
+#include "node/stories/event_reason.h"
 #include "node/stories/fold.h"
 #include "node/stories/text.h"
 
@@ -104,9 +104,9 @@ bool fold_settings(const struct folding *f)
         story_add_name(s, &sitting->deleted_names, e->name);
     } else {
         const char *name = e->object == OBJECT_CLUSTER ? "the cluster" : e->name;
-        const char *former = e->cause == CAUSE_RENAMED ? e->text : NULL;
-        char *change = former != NULL && scan_text(&former, "name was ")
-                           ? xasprintf("the name of %s to %s", former, name)
+        const struct reason r = event_reason(e);
+        char *change = e->cause == CAUSE_RENAMED && r.subject[0] != '\0'
+                           ? xasprintf("the name of %s to %s", r.subject, name)
                            : xasprintf("%s of %s", part_changed(e), name);
 
         story_add_name(s, &s->names, name);

@@ -17,6 +17,8 @@ struct telling telling_of_story(const struct story *s, struct arena *a);
 
 /* Get the sign of an effect that is not open. */
 enum sign telling_sign_of_effect(const struct effect *effect);
+/* Get the downtime with which telling_of_effect() ends, "2.6 s"; NULL if it names none. */
+const char *telling_of_absence(const struct effect *effect, struct arena *a);
 /* Get "n1 → n3, away for 2.6 s". `now` is a word for how the group of an open effect stands. */
 const char *telling_of_effect(const struct effect *effect, const char *now, struct arena *a);
 

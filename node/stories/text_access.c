@@ -1,8 +1,8 @@
-/* The words for stories of access. They are made from the texts of access_event(). */
+/* The words for stories of access. They are made from the reasons of the events. */
 #include <inttypes.h>
-#include <string.h>
 
 #include "base/format/scan.h"
+#include "node/stories/event_reason.h"
 #include "node/stories/text.h"
 
 /* One change, as a title and a sentence; `detail` may be NULL. */
@@ -10,60 +10,47 @@ struct change {
     const char *title, *detail;
 };
 
-/* Get `text` with `other` in the place of the first `part`, if it has one. */
-static const char *replaced(const char *text, const char *part, const char *other, struct arena *a)
+static struct change of_invitation(const struct reason *r, struct arena *a)
 {
-    const char *at = strstr(text, part);
+    const char *access = reason_is(r, "reader-invited") ? "to read" : "with full access";
 
-    if (at == NULL)
-        return text;
-    return arena_printf(a, "%.*s%s%s", (int)(at - text), text, other, at + strlen(part));
+    return (struct change){arena_printf(a, "%s was invited %s", r->subject,
+                                        reason_is(r, "node-invited") ? "as a node" : access),
+                           arena_printf(a, "The invitation holds for %s", r->rest)};
 }
 
-/* `text` is "ops, to read, for 3 h". */
-static struct change of_invitation(const char *text, struct arena *a)
+static const char *title_of_access(const struct reason *r, const char *text, struct arena *a)
 {
-    const char *end = strrchr(text, ','), *rest = end;
-
-    if (end == NULL || !scan_text(&rest, ", for "))
-        return (struct change){"An invitation was made", text};
-    return (struct change){
-        replaced(arena_printf(a, "%.*s", (int)(end - text), text), ",", " was invited", a),
-        arena_printf(a, "The invitation holds for %s", rest)};
-}
-
-/* `text` is "for ops", or "for ops: there is a new one". */
-static struct change of_revocation(const char *text, struct arena *a)
-{
-    const char *reason = strstr(text, ": ");
-    size_t len = reason != NULL ? (size_t)(reason - text) : strlen(text);
-
-    return (struct change){arena_printf(a, "The invitation %.*s was revoked", (int)len, text),
-                           reason != NULL ? arena_printf(a, "The reason%s", reason) : NULL};
+    if (reason_is(r, "cluster-secured"))
+        return "The cluster is secured now";
+    if (reason_is(r, "cluster-opened"))
+        return "The cluster is open now";
+    if (reason_is(r, "token-created"))
+        text = arena_printf(a, "%s was created, and %s", r->subject, r->rest);
+    if (reason_is(r, "access-removed"))
+        text = arena_printf(a, "%s was removed", r->subject);
+    /* The title begins with the name of the entry. */
+    return scan_text(&text, "token:") ? arena_printf(a, "The token %s", text) : text;
 }
 
 static struct change change_of(const struct event *e, struct arena *a)
 {
-    const char *text = e->text != NULL ? e->text : "", *rest;
+    const struct reason r = event_reason(e);
 
     if (e->cause == CAUSE_INVITED)
-        return of_invitation(text, a);
+        return of_invitation(&r, a);
     if (e->cause == CAUSE_INVITATION_REVOKED)
-        return of_revocation(text, a);
-    if (e->cause == CAUSE_KEYS_CHANGED && (rest = strstr(text, " has ")) != NULL)
         return (struct change){
-            arena_printf(a, "The keys of %.*s were listed", (int)(rest - text), text), text};
+            arena_printf(a, "The invitation for %s was revoked", r.subject),
+            reason_is(&r, "invitation-voided") ? arena_printf(a, "The reason: %s", r.rest) : NULL};
+    if (e->cause == CAUSE_KEYS_CHANGED)
+        return (struct change){arena_printf(a, "The keys of %s were listed", r.subject), e->text};
     if (e->command == COMMAND_CLUSTER_INIT)
         return (struct change){"The cluster was founded", NULL};
-    if (e->command == COMMAND_USER_JOIN && (rest = strstr(text, " has logged in")) != NULL)
-        return (struct change){
-            arena_printf(a, "%.*s has accepted an invitation", (int)(rest - text), text), text};
-    if (scan_text(&text, "token:"))
-        text = arena_printf(a, "The token %s", text);
-    else if (scan_text(&text, "the cluster is "))
-        text = arena_printf(a, "The cluster is %s now", text);
-    text = replaced(text, " is created", " was created", a);
-    return (struct change){replaced(text, " is removed", " was removed", a), NULL};
+    if (reason_is(&r, "logged-in"))
+        return (struct change){arena_printf(a, "%s has accepted an invitation", r.subject),
+                               e->text};
+    return (struct change){title_of_access(&r, e->text != NULL ? e->text : "", a), NULL};
 }
 
 static const char *title_of_several(const struct story *s, struct arena *a)

@@ -113,18 +113,24 @@ static const char *way_of(const struct effect *effect, struct arena *a)
     return arena_printf(a, "%s → %s", way, name_or_mark(effect->to));
 }
 
+const char *telling_of_absence(const struct effect *effect, struct arena *a)
+{
+    /* The time until a start that did not last would read as the whole interruption. */
+    if (effect->open || effect->away_ms == 0 || effect->then_failed)
+        return NULL;
+    return arena_printf(a, "%s%s", text_duration(a, effect->away_ms),
+                        lesser_return(effect) != NULL ? lesser_return(effect) : "");
+}
+
 const char *telling_of_effect(const struct effect *effect, const char *now, struct arena *a)
 {
-    const char *text = way_of(effect, a);
+    const char *text = way_of(effect, a), *absence = telling_of_absence(effect, a);
 
     if (effect->overdue != NULL)
         text = arena_printf(a, "%s, the stop of %s ran into its timeout", text, effect->overdue);
     if (effect->open)
         return arena_printf(a, "%s, %s", text, now);
     text = arena_printf(a, "%s%s", text, outcome_of(effect, a));
-    /* The time until a start that did not last would read as the whole interruption. */
-    if (effect->away_ms == 0 || effect->then_failed)
-        return text;
-    return arena_printf(a, "%s, away for %s%s", text, text_duration(a, effect->away_ms),
-                        lesser_return(effect) != NULL ? lesser_return(effect) : "");
+    /* COMPAT(e6146c99): the released console looks for these words. */
+    return absence != NULL ? arena_printf(a, "%s, away for %s", text, absence) : text;
 }

@@ -2,10 +2,11 @@
 #include <string.h>
 
 #include "groupmgr/double_run.h"
+#include "node/stories/event_reason.h"
 #include "node/stories/stories.h"
 #include "node/views/private.h"
 
-enum { EVENT_PAIRS = 21 };
+enum { EVENT_PAIRS = 23 };
 
 void view_authorship(const struct view *v, const char *key, const struct authorship *by,
                      struct sink *s)
@@ -66,6 +67,7 @@ static void write_event(const struct view *v, const struct event *e, struct sink
 {
     const struct resource *r =
         e->object == OBJECT_RESOURCE ? cluster_resource(v->cluster, e->id) : NULL;
+    const struct reason reason = event_reason(e);
     struct phrase phrase;
 
     sink_kv_uint(s, "index", e->index);
@@ -87,6 +89,7 @@ static void write_event(const struct view *v, const struct event *e, struct sink
     sink_kv_str(s, "cause_text", view_event_cause(v, e, &phrase));
     sink_kv_uint(s, "code", e->code);
     sink_kv_str(s, "text", e->text);
+    reason_write(&reason, s);
     sink_kv_bool(s, "may_still_run", is_unconfirmed(v, e));
     view_authorship(v, "by", e->by, s);
 }

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/format/reason.h"
 #include "groupmgr/exclusions.h"
 
 enum { NODES_TOLD_MAX = 4 };
@@ -88,19 +89,16 @@ const char *move_blocker_after_drain(const struct cluster *c, const struct group
     return reason != NULL ? reason : "it could not move then, and can now";
 }
 
-/* A reply has no room for more than its detail, so the group's name is taken from there. */
 const char *move_blocker_behind_refusal(const struct cluster *c, const struct reply *reply,
                                         struct arena *a)
 {
-    static const char words[] = "no other node can take ";
+    const struct reason refusal = reason_of_error(reply->code, reply->detail);
 
-    if (strncmp(reply->detail, words, strlen(words)) != 0)
-        return NULL;
-    if (reply->code == ERROR_CLUSTER_NODE_DOWN)
+    if (reason_is(&refusal, "no-drain-target"))
         return "all other nodes are paused, down or take no groups";
-    if (reply->code != ERROR_HOST_NODE_NOT_AVAILABLE)
+    if (!reason_is(&refusal, "no-other-node"))
         return NULL;
-    const struct group *g = cluster_group_by_name(c, reply->detail + strlen(words));
+    const struct group *g = cluster_group_by_name(c, refusal.subject);
     const char *reason = g != NULL ? move_blocker_reason(c, g, a) : NULL;
     return reason != NULL ? reason : "no node is available";
 }

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/format/reason.h"
 #include "base/secret.h"
 #include "base/text.h"
 #include "resources/schema/types.h"
@@ -157,7 +158,7 @@ uint32_t type_check_property(const struct type *t, const char *name, const struc
     if (p == NULL && t->family != NULL)
         p = &of_member;
     if (p == NULL) {
-        snprintf(message, size, "type %s has no property \"%.100s\"", t->name, name);
+        snprintf(message, size, FORMAT_UNKNOWN_PROPERTY, t->name, name);
         return ERROR_INVALID_PARAMETER;
     }
     if (is_nothing(value))

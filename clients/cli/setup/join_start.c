@@ -12,6 +12,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/format/config_text.h"
+#include "base/format/reason.h"
 #include "base/format/shell_quote.h"
 #include "clients/cli/output/output.h"
 #include "clients/cli/setup/join.h"
@@ -86,22 +87,6 @@ static pid_t start_program(const struct join *j)
     _exit(127);
 }
 
-/* Get the message of a log line (TIME LEVEL NODE PART: TEXT). Returns NULL unless the line is an
- * error, or gives the reason why no member lets the node join. */
-static const char *reason_in(struct arena *a, const char *line, size_t len)
-{
-    static const char refused[] = " join: not yet: ";
-    char *text = arena_strndup(a, line, len);
-    char *said = strstr(text, refused), *rest = strstr(text, "; asking again");
-
-    if (said != NULL && rest > said) {
-        *rest = '\0';
-        return said + strlen(refused);
-    }
-    said = strstr(text, " ERROR ") != NULL ? strstr(text, ": ") : NULL;
-    return said != NULL ? said + 2 : NULL;
-}
-
 const char *join_last_words(struct join *j)
 {
     struct arena a = {0}; /* The log may be long, and is read again and again. */
@@ -117,7 +102,7 @@ const char *join_last_words(struct join *j)
         output = "";
     while (*output != '\0') {
         size_t len = strcspn(output, "\n");
-        const char *reason = reason_in(&a, output, len);
+        const char *reason = startup_problem_in(arena_strndup(&a, output, len), &a);
 
         words = reason != NULL ? reason : words;
         output += len + (output[len] == '\n');

@@ -197,18 +197,20 @@ static bool find_for_group(struct cli *cli, const char *name, struct obstacles *
     return group != NULL && find_all(cli, group, text_field(&cli->arena, group, "owner"), ret);
 }
 
-bool obstacles_explain(struct cli *cli, uint32_t code, const char *message, const char **ret_text,
+bool obstacles_explain(struct cli *cli, const struct reason *reason, const char **ret_text,
                        const char **ret_advice)
 {
-    static const char words[] = "no other node can take ";
-    const char *said = strstr(message, words), *remedies = NULL;
+    bool is_drain = reason_is(reason, "no-drain-target");
+    const char *name = reason->subject, *remedies = NULL;
     struct obstacles all;
 
-    if (said == NULL || (code != ERROR_CLUSTER_NODE_DOWN && code != ERROR_HOST_NODE_NOT_AVAILABLE))
+    if (!is_drain && !reason_is(reason, "no-other-node"))
         return false;
+    const char *said = arena_printf(
+        &cli->arena, is_drain ? "no other node can take what %s has" : "no other node can take %s",
+        text_clean(&cli->arena, name, strlen(name)));
     *ret_text = said;
-    if (code == ERROR_CLUSTER_NODE_DOWN ? find_all(cli, NULL, cli->operand, &all)
-                                        : find_for_group(cli, said + strlen(words), &all)) {
+    if (is_drain ? find_all(cli, NULL, name, &all) : find_for_group(cli, name, &all)) {
         *ret_text = arena_printf(&cli->arena, "%s: %s", said, list_texts(&cli->arena, &all));
         remedies = list_remedies(&cli->arena, &all);
     }

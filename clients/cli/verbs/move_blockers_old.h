@@ -8,10 +8,10 @@
 
 #include "clients/cli/cli.h"
 
-/* Explain a refusal whose `message` says that no other node can take a group, or the groups of the
+/* Explain a refusal whose `reason` is that no other node can take a group, or the groups of the
  * node on the command line. *ret_text: "no other node can take web: n1 is paused; n2 is down".
  * Returns false for any other refusal. */
-bool obstacles_explain(struct cli *cli, uint32_t code, const char *message, const char **ret_text,
+bool obstacles_explain(struct cli *cli, const struct reason *reason, const char **ret_text,
                        const char **ret_advice);
 
 /* Get why the group called `name` stays on a node whose drain has failed: "n1 is paused; n2 has not

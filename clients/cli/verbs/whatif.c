@@ -43,10 +43,11 @@ static void show_reply(struct cli *cli, struct arena *a, const struct value *rep
 {
     const char *detail = text_field(a, reply, "detail");
     bool has_detail = strcmp(detail, "-") != 0;
+    const struct reason reason = reason_read(reply, code, has_detail ? detail : NULL);
     FILE *out = cli->io->out;
     const char *text, *advice;
 
-    if (obstacles_explain(cli, code, detail, &text, &advice)) {
+    if (obstacles_explain(cli, &reason, &text, &advice)) {
         fprintf(out, "it would be refused: %s (%u %s)\n", text, code, text_field(a, reply, "name"));
         return;
     }
@@ -56,7 +57,7 @@ static void show_reply(struct cli *cli, struct arena *a, const struct value *rep
         fprintf(out, "it would be refused: %s", text_field(a, reply, "message"));
     if (has_detail)
         fprintf(out, ": %s", detail);
-    fprintf(out, "%s (%u %s)\n", suggest_after(cli, NULL, code, has_detail ? detail : ""), code,
+    fprintf(out, "%s (%u %s)\n", suggest_after(cli, NULL, code, &reason), code,
             text_field(a, reply, "name"));
 }
 

@@ -1,4 +1,5 @@
 /* Finds out what an event of the cluster (docs/api/calls.md) means for notifications. */
+#include "base/format/reason.h"
 #include "base/text.h"
 #include "clients/clusapi/answer.h"
 #include "clients/clusapi/listing.h"
@@ -106,7 +107,8 @@ static void settings_tell(struct teller *t, const struct mirrored *o, const char
     enum handle_kind kind = o != NULL ? o->kind : HANDLE_CLUSTER;
     const struct value *common = kind == HANDLE_RESOURCE ? common_names(t) : NULL;
     const char **names = arena_alloc(&t->arena, (strlen(text) + 1) * sizeof *names);
-    bool is_whole = session_level(t->session) >= GUID_LEVEL && strstr(text, "...") == NULL;
+    const struct reason reason = reason_of_event("configured", "", text);
+    bool is_whole = session_level(t->session) >= GUID_LEVEL && !reason_is(&reason, "many-settings");
     bool has_owners = !is_whole && (kind == HANDLE_GROUP || kind == HANDLE_RESOURCE);
     bool has_private = kind == HANDLE_RESOURCE && (!is_whole || common == NULL);
     char *rest = arena_printf(&t->arena, "%s", is_whole ? text : "");
@@ -114,7 +116,8 @@ static void settings_tell(struct teller *t, const struct mirrored *o, const char
 
     for (char *item; (item = strsep(&rest, ",")) != NULL && item[0] != '\0';) {
         item += item[0] == ' ';
-        if (strcmp(item, "preferred owners") == 0 || strcmp(item, "possible owners") == 0)
+        if (strcmp(item, SETTING_PREFERRED_OWNERS) == 0 ||
+            strcmp(item, SETTING_POSSIBLE_OWNERS) == 0)
             has_owners = true;
         else if (is_private(common, item))
             has_private = true;

@@ -262,25 +262,15 @@ static bool step_encode(const struct key_step *step, struct sink *s)
     return valid;
 }
 
-/* Get the step that the message of a refusal names, or -1. */
-static int step_named(const char *message)
-{
-    const char *at = strstr(message, "step ");
-    char *end = NULL;
-    long step = at != NULL ? strtol(at + strlen("step "), &end, 10) : -1;
-
-    return end != NULL && *end == ':' ? (int)step : -1;
-}
-
 uint32_t store_write(struct session *s, const struct key_step *steps, unsigned count,
                      int *ret_failed)
 {
     const struct value *answer;
-    const char *message = "";
+    struct reason reason = {0};
     struct arena a = {0};
     struct params more;
     struct call call = {
-        .method = "registry.write", .changing = true, .more = &more, .ret_message = &message};
+        .method = "registry.write", .changing = true, .more = &more, .ret_reason = &reason};
     int failed = -1;
 
     params_init(&more);
@@ -290,8 +280,10 @@ uint32_t store_write(struct session *s, const struct key_step *steps, unsigned c
         if (!step_encode(&steps[i], list))
             failed = (int)i;
     uint32_t code = failed < 0 ? session_call(s, &call, &a, &answer) : ERROR_INVALID_PARAMETER;
+    if (code != ERROR_SUCCESS && reason_is(&reason, "step-refused"))
+        failed = (int)strtol(reason.subject, NULL, 10);
     if (ret_failed != NULL)
-        *ret_failed = code != ERROR_SUCCESS && failed < 0 ? step_named(message) : failed;
+        *ret_failed = failed;
     params_release(&more);
     arena_release(&a);
     return code;

@@ -145,7 +145,8 @@ class Connection:
                     if once.uncertain:
                         raise OutcomeUnknown(Code.ERROR_TIMEOUT, f"{method} may have been done: "
                                              f"{error.message}") from error
-                    raise Unavailable(*error.args) from error
+                    raise Unavailable(*error.args, reason=error.reason,
+                                      subject=error.subject) from error
                 # If an open connection broke, the daemon may only have been started again.
                 stays = used is not None and error.code == Code.RPC_S_CALL_FAILED
             self.close()

@@ -15,12 +15,18 @@ NAMES = {code.value: code.name for code in Code}
 
 
 class Error(Exception):
-    """A call has failed, with the `code` and `name` of Windows and a `message` for people."""
+    """A call has failed, with the `code` and `name` of Windows and a `message` for people.
 
-    def __init__(self, code: int, message: str = "", name: str = "") -> None:
+    Programs read `reason`, a fixed word, and `subject`, the name that the error is about, or None.
+    """
+
+    def __init__(self, code: int, message: str = "", name: str = "", *, reason: str = "",
+                 subject: str | None = None) -> None:
         self.code = int(code)
         self.message = message or TEXTS.get(code, "unknown error")
         self.name = name or NAMES.get(code, "unknown")
+        self.reason = reason or self.name.removeprefix("ERROR_").lower().replace("_", "-")
+        self.subject = subject
         super().__init__(self.code, self.message, self.name)
 
     def __str__(self) -> str:

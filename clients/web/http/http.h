@@ -13,6 +13,7 @@
 #define HOLDFAST_CLIENTS_WEB_HTTP_HTTP_H
 
 #include "base/bytes.h"
+#include "base/format/reason.h"
 #include "base/value.h"
 #include "clients/web/login/login.h"
 #include "clients/web/web.h"
@@ -84,8 +85,10 @@ void http_answer_json(struct exchange *x, unsigned status, const struct value *v
  * answer with 304 and return true. */
 bool http_answer_unchanged(struct exchange *x, const char *etag);
 
-/* Answer with problem details (RFC 9457): {type, title, status, detail, code, advice}. `code` is
- * from base/error.h, and the format makes `detail`. */
+/* Answer with problem details (RFC 9457). `code` is from base/error.h. */
+void http_problem_for(struct exchange *x, unsigned status, uint32_t code,
+                      const struct reason *reason, const char *detail);
+/* Answer likewise, with the general reason of `code`. The format makes `detail`. */
 void http_problem(struct exchange *x, unsigned status, uint32_t code, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 /* Answer with the problem that a call to the daemon has ended in. `message` may be NULL or "". */

@@ -91,23 +91,31 @@ static const char *advice_of(unsigned status, uint32_t code)
 
 void http_problem(struct exchange *x, unsigned status, uint32_t code, const char *format, ...)
 {
+    const struct reason reason = reason_of_error(code, NULL);
     char detail[DETAIL_BYTES_MAX];
-    struct bytes body = BYTES_INIT;
-    struct json_sink j;
     va_list args;
 
     va_start(args, format);
     vsnprintf(detail, sizeof detail, format, args);
     va_end(args);
+    http_problem_for(x, status, code, &reason, detail);
+}
+
+void http_problem_for(struct exchange *x, unsigned status, uint32_t code,
+                      const struct reason *reason, const char *detail)
+{
+    struct bytes body = BYTES_INIT;
+    struct json_sink j;
 
     json_sink_init(&j, &body);
-    sink_map(&j.sink, 6);
+    sink_map(&j.sink, 8);
     sink_kv_str(&j.sink, "type", arena_printf(x->arena, "urn:holdfast:error:%u", code));
     sink_kv_str(&j.sink, "title", error_name(code));
     sink_kv_uint(&j.sink, "status", status);
-    sink_kv_str(&j.sink, "detail", detail);
+    sink_kv_str(&j.sink, "detail", arena_printf(x->arena, "%.*s", DETAIL_BYTES_MAX - 1, detail));
     sink_kv_uint(&j.sink, "code", code);
     sink_kv_str(&j.sink, "advice", advice_of(status, code));
+    reason_write(reason, &j.sink);
     bytes_append(&body, "\n", 1);
     if (status == 503)
         http_add_header(x, "Retry-After", "1");

@@ -8,7 +8,10 @@ const NOT_READY = 21;
 const DAEMON_GONE = 1722;
 
 export class Problem extends Error {
-    /** @param {{status?: number, code?: number, title?: string, detail?: string}} details */
+    /**
+     * @param {{status?: number, code?: number, title?: string, detail?: string, reason?: string,
+     *     subject?: string}} details
+     */
     constructor(details) {
         super(details.detail ?? details.title ?? 'The request has failed.');
         /** The HTTP status; 0: no answer came. */
@@ -16,6 +19,9 @@ export class Problem extends Error {
         this.daemonGone = details.code === DAEMON_GONE;
         this.elsewhere = details.code === SESSION_ELSEWHERE;
         this.notReady = details.code === NOT_READY;
+        /** When the history begins, if an earlier moment was asked for; else 0. */
+        this.keptFromMs =
+            details.reason === 'before-history' ? Date.parse(details.subject ?? '') : 0;
     }
 }
 

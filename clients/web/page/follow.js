@@ -52,6 +52,7 @@ function miss(problem, link) {
     if (state.atMs !== null)
         state.overview = null; // Another moment's cluster must not pass for this one's.
     state.link = link;
+    state.keptFromMs = problem.keptFromMs || state.keptFromMs;
     state.trouble = state.link === 'live' && problem.status !== 401 ? problem.message : '';
 }
 

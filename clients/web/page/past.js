@@ -19,8 +19,6 @@ const MARK_PLACES = 60;
 let span = { fromMs: 0, toMs: 0 };
 /** @type {Story[]} The stories that are trouble, the newest first. */
 let troubles = [];
-/** Where the node's log begins, once a refusal has told that. Stories may reach further back. */
-let keptFromMs = 0;
 let storiesAsked = false;
 
 /** Lets the slider reach back to the oldest story that the node has, and gives it its marks. */
@@ -42,7 +40,7 @@ export function readMoment() {
     if (atMs !== null && state.atMs === null) {
         const oldestMs = state.overview?.stories?.at(-1)?.stamp_ms;
         span = { fromMs: oldestMs ?? presentMs() - TEN_MINUTES_MS, toMs: presentMs() };
-        keptFromMs = 0;
+        state.keptFromMs = 0;
         storiesAsked = false;
     }
     if (atMs !== null && atMs > span.toMs)
@@ -82,11 +80,7 @@ function pick({ target }) {
 on('changed', () => {
     if (state.atMs === null)
         return;
-    const begins = state.trouble.match(/begins at (\S+Z)/);
-
-    if (begins)
-        keptFromMs = Date.parse(begins[1]);
-    else if (state.trouble === '')
+    if (state.trouble === '')
         span.fromMs = Math.min(span.fromMs, state.atMs);
     if (!storiesAsked && state.link === 'live') {
         storiesAsked = true;
@@ -116,7 +110,7 @@ function marksView(fromMs) {
 
 /** @type {(atMs: number) => View} */
 function sliderView(atMs) {
-    const fromMs = Math.max(span.fromMs, keptFromMs);
+    const fromMs = Math.max(span.fromMs, state.keptFromMs);
 
     return h('div.timeline', {}, h('small', {}, timeOfDay(fromMs)),
         h('div', {}, h('input', {
@@ -139,10 +133,11 @@ function headline(atMs) {
 
     if (state.trouble === '')
         return [h('strong', {}, `As it was at ${time}.`), ' Nothing can be changed here.'];
-    if (atMs < keptFromMs) {
+    if (atMs < state.keptFromMs) {
         return [
             h('strong', {}, `${time} is not kept. `),
-            button(`Go to ${timeOfDay(keptFromMs)}`, () => showMoment(keptFromMs), 'link'),
+            button(`Go to ${timeOfDay(state.keptFromMs)}`,
+                () => showMoment(state.keptFromMs), 'link'),
         ];
     }
     return h('strong', {}, time, atMs > presentMs() ? ' has not come yet.' : ' cannot be shown.');

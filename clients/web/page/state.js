@@ -17,6 +17,8 @@ export const state = {
     heardMs: 0,
     /** Why there is no newer answer, although the daemon runs; or "". */
     trouble: '',
+    /** When the node's history begins; 0 until the node has refused an earlier moment. */
+    keptFromMs: 0,
     /** @type {Risk|null} */
     risk: null,
     /** @type {number|null} The moment of the past that is shown; null: the present. */

@@ -27,8 +27,8 @@ const EVENTS_SHOWN = 500;
  * The text of an effect, in which the time of absence stands out.
  * @type {(effect: Effect) => View}
  */
-export function effectText({ text }) {
-    const [what, away] = text?.split(/(?<=, away for )/) ?? [];
+export function effectText({ text, away_text: away }) {
+    const what = away ? text?.slice(0, -away.length) : text;
     return [what, away && h('strong', {}, away.replace(' ', '\u00a0'))];
 }
 

@@ -45,31 +45,35 @@ static void encode(const struct value *params, bool stale, struct bytes *out)
 }
 
 /* Return whether `message` only names an object, as the state machine's refusals often do. */
-static bool is_a_name(const char *message, const struct value *params)
+static bool is_a_name(const char *message, const struct reason *reason, const struct value *params)
 {
     for (uint32_t i = 0; params != NULL && i < params->len; i++)
         if (value_is_str(&params->pairs[i].value, message))
             return true;
-    return strchr(message, ' ') == NULL;
+    return strcmp(message, reason->subject) == 0;
 }
 
 /* Get the `detail` of a problem from the daemon's message, which may be NULL. */
-static const char *detail_of(struct arena *a, uint32_t code, const char *message,
+static const char *detail_of(const struct rest *r, uint32_t code, const char *message,
                              const struct value *params)
 {
+    const struct reason reason = client_reason(r->client, code);
     const char *meaning = error_text(code);
+    struct arena *a = r->arena;
 
     /* A read adds its object's name, which has no part in the lack of a majority. */
     if (message == NULL || message[0] == '\0' ||
-        (error_is_transient(code) && strncmp(message, meaning, strlen(meaning)) == 0))
+        (error_is_transient(code) && message_without_meaning(code, message) != message))
         return meaning;
-    if (code == ERROR_HOST_NODE_NOT_RESOURCE_OWNER && is_a_name(message, params))
+    if (code == ERROR_HOST_NODE_NOT_RESOURCE_OWNER && is_a_name(message, &reason, params))
         return arena_printf(a, "%s is no possible owner", message);
-    if (is_a_name(message, params))
+    if (is_a_name(message, &reason, params))
         return arena_printf(a, "%s: %s", meaning, message);
     /* The node's own advice is for users of the command. */
-    if (error_is_transient(code) && strstr(message, "--stale") != NULL)
-        return arena_strndup(a, message, strcspn(message, ":"));
+    if (reason_is(&reason, "log-stalled"))
+        return FORMAT_LOG_STALLED;
+    if (reason_is(&reason, "awaits-peers"))
+        return FORMAT_AWAITS_PEERS;
     return arena_printf(a, "%s", message);
 }
 
@@ -110,7 +114,7 @@ uint32_t rest_try(struct rest *r, const char *method, const struct value *params
     }
     bytes_release(&encoded);
     if (code != 0)
-        r->message = detail_of(r->arena, code, message, params);
+        r->message = detail_of(r, code, message, params);
     if (m->does == CHANGES && r->client != NULL)
         note_failed_change(r, code);
     return code;
@@ -138,7 +142,9 @@ static unsigned status_of(const struct rest *r, uint32_t code)
 
 void rest_refusal(struct rest *r, uint32_t code)
 {
-    http_problem(r->x, status_of(r, code), code, "%s", r->message);
+    const struct reason reason = client_reason(r->client, code);
+
+    http_problem_for(r->x, status_of(r, code), code, &reason, r->message);
 }
 
 const struct value *rest_call(struct rest *r, const char *method, const struct value *params)

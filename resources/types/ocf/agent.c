@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/format/reason.h"
 #include "base/text.h"
 #include "resources/schema/types.h"
 #include "resources/types/ocf/files.h"
@@ -88,8 +89,8 @@ enum agent_search agent_find(const char *type_name, struct arena *a, struct agen
 
     if (!split(type_name, a, &found)) {
         *ret_why = arena_printf(a,
-                                "\"%s\" names no OCF agent: write ocf:PROVIDER:AGENT, such as "
-                                "ocf:heartbeat:IPaddr2",
+                                FORMAT_BAD_AGENT_NAME ": write ocf:PROVIDER:AGENT, such as "
+                                                      "ocf:heartbeat:IPaddr2",
                                 type_name);
         return AGENT_MISNAMED;
     }

@@ -1,0 +1,58 @@
+/* The reason and the subject of an error or event: what programs read instead of its text.
+ *
+ * The replicated state stores only sentences, and released daemons send only sentences. So
+ * base/format/reason.c derives both fields from the text. No other file may look into a message.
+ * docs/reference/errors.md explains each reason. Pure; any thread. */
+#ifndef HOLDFAST_BASE_FORMAT_REASON_H
+#define HOLDFAST_BASE_FORMAT_REASON_H
+
+#include <inttypes.h>
+
+#include "base/text.h"
+#include "base/value.h"
+
+/* COMPAT(e6146c99): released programs parse the messages that begin with these formats, so their
+ * wording is fixed. A message states its reason by using one of them. */
+#define FORMAT_REFUSED_BY_PEER "node %s refuses this node, saying \"%s\""
+#define FORMAT_LOG_STALLED "the log of this node waits for its disk, so what it knows is old"
+#define FORMAT_AWAITS_PEERS \
+    "this node was started, and reads its data when enough of the others are up"
+#define FORMAT_KEY_REQUIRED "this cluster is secured, and "
+#define FORMAT_UNKNOWN_PROPERTY "type %s has no property \"%.100s\""
+#define FORMAT_UNKNOWN_TYPE "there is no resource type \"%.100s\""
+#define FORMAT_BAD_AGENT_NAME "\"%s\" names no OCF agent"
+#define FORMAT_UNKNOWN_NODE "there is no such node"
+#define FORMAT_UNKNOWN_FENCE_AGENT "no fence agent \"%.200s\" on "
+#define FORMAT_STEP_REFUSED "step %u: "
+#define FORMAT_BEFORE_HISTORY "what is kept begins at %s, with index %" PRIu64
+#define FORMAT_JOIN_WAITS "not yet: %s; asking again"
+
+/* The text of a `configured` event is a list with commas: property names, and these two items. */
+#define SETTING_PREFERRED_OWNERS "preferred owners"
+#define SETTING_POSSIBLE_OWNERS "possible owners"
+
+struct reason {
+    char word[96];                    /* A fixed word, such as "no-other-node". */
+    char subject[NAME_BYTES_MAX + 1]; /* The name that the text is about; "" if there is none. */
+    uint64_t number;                  /* Events only: the milliseconds in the text, or 0. */
+    const char *rest; /* Events only: the variable end of the text, borrowed from it. */
+};
+
+bool reason_is(const struct reason *r, const char *word);
+/* Get the reason of an error; `message` may be NULL. Without a more specific reason, the word is
+ * made from the code's name: "group-not-found". */
+struct reason reason_of_error(uint32_t code, const char *message);
+/* Get the reason from the fields of a node's `answer`, or from `message` if the node sends none. */
+struct reason reason_read(const struct value *answer, uint32_t code, const char *message);
+/* Write the two pairs `reason` and `subject`. An empty subject is nil. */
+void reason_write(const struct reason *r, struct sink *s);
+/* Get `message` without the meaning of `code`, with which the refusal of a read begins. */
+const char *message_without_meaning(uint32_t code, const char *message);
+/* Get the reason of an event; `text` may be NULL. `topic` is the kind of its object, or "stop" if
+ * the stop of a resource has ended. Without a more specific reason, the word is `cause`. */
+struct reason reason_of_event(const char *cause, const char *topic, const char *text);
+/* Get the message of a daemon log line that is an error, or says why the node cannot join yet.
+ * Returns NULL for other lines. A daemon has no socket at that stage, so it cannot be asked. */
+const char *startup_problem_in(const char *line, struct arena *a);
+
+#endif
