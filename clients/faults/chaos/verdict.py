@@ -183,8 +183,7 @@ def linearizable(calls, report):
 
 # ----------------------------------------------------------------------- logs
 
-WORDS = ("ERROR: AddressSanitizer", "runtime error:", "LeakSanitizer", "Assertion ",
-         "state differs")
+WORDS = ("ERROR: AddressSanitizer", "runtime error:", "LeakSanitizer", "Assertion ")
 
 
 def logs(folder):

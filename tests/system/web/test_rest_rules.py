@@ -31,6 +31,13 @@ def gated(name, gate):
 
 # ------------------------------------------------------------------ requests
 
+def test_a_problem_has_reason_and_subject(api):
+    problem = api("GET", "/groups/none", status=404).json
+    assert (problem["reason"], problem["subject"]) == ("group-not-found", "none")
+    problem = api("GET", "/operations/x", status=400).json
+    assert (problem["reason"], problem["subject"]) == ("invalid-parameter", None)
+
+
 @pytest.mark.parametrize("verb, target, body, status, words", [
     ("GET", "/nothing", None, 404, "openapi.json"),
     ("GET", "/groups/none", None, 404, "group"),

@@ -34,7 +34,7 @@ static void refuse_unknown(const struct fake_request *request, struct fake_answe
 
 Test(report, a_refusal_names_object_reason_code_and_what_to_do)
 {
-    struct fake *f = fake_start(refuse_locked, (void *)(uintptr_t) "resource db is locked");
+    struct fake *f = fake_start(refuse_locked, (void *)(uintptr_t) "db");
     struct run r = RUN(f, "group", "offline", "DemoGroup");
 
     cr_expect_eq(r.status, CLI_FAILED);
@@ -61,7 +61,7 @@ Test(report, without_words_of_the_node_those_of_the_table_are_taken)
 
 Test(report, json_has_error_name_message_and_advice_on_standard_error)
 {
-    struct fake *f = fake_start(refuse_locked, (void *)(uintptr_t) "resource db is locked");
+    struct fake *f = fake_start(refuse_locked, (void *)(uintptr_t) "db");
     struct run r = RUN(f, "group", "offline", "DemoGroup", "--json", "--wait");
     json_t *j = json_loads(r.err, 0, NULL);
 
@@ -102,7 +102,7 @@ Test(report, what_a_node_says_is_put_behind_what_the_code_means)
         {{"5007", "no such resource: db"}, "holdfast: group g: no such resource: db (5007 "},
         {{"145", "g has 2 resources"},
          "holdfast: group g: it is not empty: g has 2 resources (145 "},
-        {{"5960", "resource db is locked"}, "holdfast: group g: resource db is locked (5960 "},
+        {{"5960", "locked"}, "holdfast: group g: resource locked is locked (5960 "},
     };
 
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
