@@ -8,12 +8,12 @@ from paths import BIN, TOP
 PROGRAMS = TOP / "tests/unit/clusapi/programs"
 
 
-def compile_program(name, folder):
+def compile_program(name, folder, sources=PROGRAMS):
     env = dict(os.environ, PKG_CONFIG_PATH=str(BIN))
     flags = subprocess.run(["pkg-config", "--cflags", "--libs", "clusapi"], env=env, check=True,
                            text=True, capture_output=True).stdout.split()
     # The library has sanitizers in it when it was built for debugging; a program then needs them.
     sanitize = ["-fsanitize=address,undefined"] if BIN.name == "debug" else []
-    subprocess.run(["gcc", *sanitize, "-o", folder / name, PROGRAMS / f"{name}.c", *flags],
+    subprocess.run(["gcc", *sanitize, "-o", folder / name, sources / f"{name}.c", *flags],
                    check=True)
     return folder / name

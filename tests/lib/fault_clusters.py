@@ -7,7 +7,7 @@ import tempfile
 
 from paths import MODE  # Comes first: it makes `faults` importable.
 import faults
-from harness import ROOMY_LEASE_MS, Rpc
+from harness import ROOMY_LEASE_MS, Rpc, wait_for_reports
 
 SETTINGS = {"timing": {"lease_ms": ROOMY_LEASE_MS}} if ROOMY_LEASE_MS else None
 
@@ -18,6 +18,7 @@ def cluster_of(backend, **options):
     try:
         made = faults.make(backend, folder, mode=MODE, **options)
         try:
+            wait_for_reports(made)
             yield made
         finally:
             made.down(now=True)

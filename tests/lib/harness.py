@@ -38,6 +38,7 @@ CROWDED_TIMES = {"election_ms": 8000, "heartbeat_ms": 1600, "pulse_ms": 5000}
 LOGINS = os.environ["HOLDFAST_LOGINS"] = tempfile.mkdtemp(prefix="holdfast-logins-")
 atexit.register(shutil.rmtree, LOGINS, ignore_errors=True)
 
+REPORTS_LEVEL = 3  # The first functional level at which nodes report types and interfaces.
 IO_PENDING = 997
 RETRIED = (70, 21, 1236, 1460, 5072, 5073, 5925)  # Not for good: ask again, or another node.
 
@@ -145,6 +146,24 @@ def wait_for(condition, seconds=30, describe=None):
         time.sleep(0.02)
 
 
+def wait_for_reports(cluster, *names):
+    """Waits until these nodes, or all, have reported their interfaces and resource types.
+
+    A new node reports both a moment after it is Up. Until then it has no interfaces and counts as
+    having every type, and each report changes the state and its digest."""
+    def has_reported(name):
+        with contextlib.suppress(Broken, Refused), \
+                contextlib.closing(Rpc(cluster.socket(name))) as rpc:
+            if rpc.call("cluster.get")["level"] < REPORTS_LEVEL:
+                return True
+            node = rpc.call("node.get", name=name)
+            return node["interfaces"] and (node["witness"] or node["types"])
+        return False
+
+    for name in names or cluster.names:
+        wait_for(lambda: has_reported(name), 120, lambda: f"{name} reports types and interfaces")
+
+
 class Cluster:
     def __init__(self, count=3, profile="default", directory=None, small_disks=0, freezable=False,
                  lease_ms=None, mounts=None, secured=True, times=None):
@@ -193,6 +212,7 @@ class Cluster:
             made = self.script("up", "-n", str(self.count), "--profile", self.profile, "--mode",
                                MODE, *times, *([] if self.secured else ["--open"]), check=False)
             assert made.returncode == 0, made.stderr + made.stdout
+            wait_for_reports(self)
         except BaseException:
             self.__exit__(True, None, None)
             raise
@@ -312,6 +332,11 @@ class Cluster:
             return None
 
         return wait_for(find)
+
+    def followers(self):
+        """The nodes other than the leader. The leader is asked for once, since it can change."""
+        leader = self.leader()
+        return [n for n in self.names if n != leader]
 
     def digests(self):
         """Of every node at one and the same position, once all have it."""

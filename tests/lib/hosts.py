@@ -79,6 +79,11 @@ class Host:
         """Waits for a process whose command line matches: a script may be just before its exec."""
         return wait_for(lambda: self.pids(pattern), f"a process matches {pattern}")[0]
 
+    def wait_for_monitor_log(self, words: str) -> None:
+        """The monitor learns of a change after its caller, and another process writes its log."""
+        log = self.path(f"{DATA}/monitor.log")
+        wait_for(lambda: words in log.read_text(errors="replace"), f"the monitor logs '{words}'")
+
     def install(self, peers: list[Machine], lease_ms: int | None) -> None:
         """The programs are copied: the tree may be below /tmp, and machines have their own."""
         programs = {"sbin": ["holdfastd", "holdfast-monitor"], "bin": ["holdfast"],
@@ -157,7 +162,9 @@ def cluster(count: int, lease_ms: int | None = ROOMY_LEASE_MS,
             host.start()
 
         def are_up(host: Host) -> bool:
-            return [node["state"] for node in host.ask("node", "list") or []] == ["Up"] * count
+            """A new node reports its types and interfaces a moment after it is Up."""
+            return [node["state"] for node in host.ask("node", "list") or []
+                    if node["types"] and node["interfaces"]] == ["Up"] * count
         try:
             for host in hosts[:count]:
                 wait_for(lambda: are_up(host), "all nodes are up", 60)

@@ -5,7 +5,7 @@ import json
 import os
 import subprocess
 
-from harness import SLOW
+from harness import SLOW, wait_for_reports
 from paths import BIN
 from ports import free_port
 
@@ -61,6 +61,7 @@ def add(cluster, name, *more):
     done = join(cluster, where, *words_for(cluster, name), "--wait", *more)
     adopt(cluster, name)
     cluster.names.append(name)
+    wait_for_reports(cluster, name)
     return done
 
 

@@ -76,7 +76,8 @@ def test_an_address_moves_with_its_service(machines: list[Machine]) -> None:
     n1.run("holdfast", "resource", "online", "address", "--wait")
     n1.run("holdfast", "resource", "depend", "server", "--on", "address")
     assert holders(machines) == [n1]
-    machines[2].run("python3", "-c", f"import urllib.request as r; r.urlopen('http://{ADDRESS}')")
+    fetch = f"import urllib.request as r; r.urlopen('http://{ADDRESS}')"
+    wait_for(lambda: machines[2].try_run("python3", "-c", fetch).returncode == 0, "it serves")
 
     n1.run("holdfast", "group", "move", "web", "--to", "n2", "--wait")
     assert holders(machines) == [machines[1]]
@@ -119,9 +120,9 @@ def test_a_unit_of_systemd(machines: list[Machine]) -> None:
     n1.run("holdfast", "group", "online", "web", "--node", "n1", "--wait")
     n1.run("holdfast", "resource", "create", "web/nginx", "--type", "systemd:nginx")
     n1.run("holdfast", "resource", "online", "nginx", "--wait")
-    assert list(running(machines, "^sleep 4711")) == ["n1"]
+    assert list(wait_for(lambda: running(machines, "^sleep 4711"), "it runs")) == ["n1"]
     n1.run("holdfast", "group", "move", "web", "--to", "n2", "--wait")
-    assert list(running(machines, "^sleep 4711")) == ["n2"]
+    assert list(wait_for(lambda: running(machines, "^sleep 4711"), "it runs")) == ["n2"]
     machines[1].run("systemctl", "stop", "nginx")
     wait_for(lambda: running(machines, "^sleep 4711"), "it was started again")
     assert list(running(machines, "^sleep 4711")) == [owner(machines, "web").name]

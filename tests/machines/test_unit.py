@@ -64,7 +64,7 @@ def test_want_of_memory_ends_one_service_alone(machines: list[Machine]) -> None:
                f"CommandLine={line}")
     n1.run("holdfast", "group", "online", "memory", "--node", "n1", "--wait")
     daemon, modest = daemon_of(n1), service_on(n1)
-    waiting = int(n1.run("pgrep", "-f", "sh -c until"))
+    waiting = int(n1.run("pgrep", "-o", "-f", "sh -c until"))  # Its forks match, too.
     with n1.little_memory("holdfastd.service", waiting) as killed:
         n1.path("/var/tmp/go").touch()
         wait_for(killed, "the kernel has ended what wants too much")

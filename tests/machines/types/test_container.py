@@ -266,6 +266,7 @@ def test_a_container_just_started_by_hand_gets_its_stop_signal(engine):
 def test_a_restart_by_hand_in_maintenance_is_taken_over(engine):
     box = Box(engine).online()
     box.do("maintenance", "on")
+    box.node.wait_for_monitor_log(f"{box.name}: no longer watched")
     engine.api("POST", f"/containers/{box.container}/restart")
     pid = engine.inspect(box.container)["State"]["Pid"]
     wait_for(lambda: box.node.ask("resource", "show", box.name)["pid"] == pid, "it is found")

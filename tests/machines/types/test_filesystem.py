@@ -170,6 +170,7 @@ def test_holdfast_itself_is_not_killed_as_a_user(node, mount):
     mount.do("online", "Online")
     mount.sh('cp /bin/sh /tmp/holdfastd; mkfifo /tmp/end; cd "$D"; '
              "/tmp/holdfastd -c 'read x </tmp/end' >/dev/null 2>&1 &")
+    node.pid("^/tmp/holdfastd")
     mount.spawn('cd "$D"; exec nap')
     node.holdfast("resource", "fail", mount.name)
     wait_for(lambda: not mount.naps(), "the other user is killed")

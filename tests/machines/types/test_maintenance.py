@@ -114,7 +114,8 @@ def test_drivers_that_keep_dying_stop_nothing(node):
         mount = in_maintenance(node, disk)
         killed = set()
         for _ in range(3):  # Outside maintenance, the third fails the resource.
-            (driver,) = wait_for(lambda: set(mount.drivers()) - killed, "a driver runs")
+            # A child of the driver has its command line until it has started its program.
+            driver = min(wait_for(lambda: set(mount.drivers()) - killed, "a driver runs"))
             killed.add(driver)
             node.sh(f"kill -KILL {driver}")
         wait_for(lambda: set(mount.drivers()) - killed, "the next driver runs")

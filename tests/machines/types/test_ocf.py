@@ -136,7 +136,7 @@ def test_all_installed_agents_can_be_described(root):
 def test_it_is_stopped_before_it_starts_again_when_holdfast_is_killed(node, victims):
     puppet = Puppet(node, "TerminateBudget=0")
     puppet.online()
-    daemons = puppet.daemons()
+    daemons = wait_for(puppet.daemons, "its daemon runs")
     pids = " ".join(str(pid) for pid in node.pids(victims))
     node.sh(f"kill -STOP {pids} || :; kill -KILL {pids} || :")  # Some end by themselves.
     wait_for(lambda: puppet.calls().count("start") == 2, "it is started again", 60)
@@ -150,7 +150,7 @@ def test_a_life_has_these_actions_and_pacemakers_environment(node):
     puppet = Puppet(node, "Environment=OCF_RESKEY_role=mine", "StopTimeout=50s")
     puppet.before("start stop", "env >$me.$action.env; test -d $HA_RSCTMP || exit 1")
     puppet.online()
-    assert puppet.daemons()
+    wait_for(puppet.daemons, "its daemon runs")
     puppet.set("Number=1")
     puppet.offline()
     assert puppet.calls() == ["validate-all", "probe", "start", "monitor", "stop", "probe"]
@@ -266,7 +266,7 @@ def test_the_thorough_check_has_its_depth_and_degraded_is_no_failure(node):
 def test_a_driver_that_is_replaced_does_not_start_it_again(node):
     puppet = Puppet(node, SOON)
     puppet.online()
-    daemons = puppet.daemons()
+    daemons = wait_for(puppet.daemons, "its daemon runs")
     puppet.kill_driver()
     checks = puppet.calls().count("monitor")
     wait_for(lambda: puppet.calls().count("monitor") >= checks + 2, "it is checked again")

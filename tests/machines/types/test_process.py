@@ -151,7 +151,7 @@ def test_notify_waits_for_ready_from_the_service_alone(node, service):
     service.file("go").touch()
     shown = service.wait("Online")
     assert shown["tells_ready"]
-    assert "online: serving" in node.path("/var/lib/holdfast/monitor.log").read_text()
+    node.wait_for_monitor_log("online: serving")
 
 
 def test_a_failure_quotes_the_last_status(service):
@@ -175,6 +175,7 @@ def test_the_watchdog_fails_it_but_not_in_maintenance(node, service):
                   "sleep 2; echo hung; exec sleep 1000", "WatchdogTimeout=1500")
     wait_for(lambda: service.log().count("fed") >= 9, "it outlives the time-out")
     node.holdfast("resource", "maintenance", service.name, "on")
+    node.wait_for_monitor_log(f"{service.name}: no longer watched")
     service.file("hang").touch()
     wait_for(lambda: "hung" in service.log(), "the time-out has passed")
     assert service.show()["state"] == "Online" and service.log().startswith("1500000\n")

@@ -41,6 +41,10 @@ class Service:
     def daemons(self):
         return self.node.pids(f"^sleep 9{self.number}$")
 
+    def started_daemons(self):
+        """The script does not wait for its child to become `sleep`."""
+        return wait_for(self.daemons, "its daemon runs")
+
     def drivers(self):
         return self.node.pids(f"drivers/script serve {self.name}$")
 
@@ -65,7 +69,7 @@ def service(node):
 
 def test_it_starts_and_stops_with_its_instruction(node, service):
     service.online()
-    assert service.daemons()
+    service.started_daemons()
     node.holdfast("group", "offline", f"g{service.name}", "--set", "script=7", "--wait")
     assert service.calls() == ["online", "offline 7"]
     assert not service.daemons() and not service.drivers()
@@ -117,7 +121,7 @@ def test_what_runs_already_is_taken_over(service):
 
 def test_a_driver_that_crashes_is_replaced_and_the_service_goes_on(node, service):
     service.online()
-    daemons, drivers = service.daemons(), service.drivers()
+    daemons, drivers = service.started_daemons(), service.drivers()
     node.sh(f"kill -SEGV {drivers[0]}")
     wait_for(lambda: service.drivers() not in ([], drivers), "there is another driver")
     assert service.daemons() == daemons
@@ -136,7 +140,7 @@ def test_a_start_that_hangs_can_be_terminated(node, service):
 
 def test_an_offline_that_exits_with_75_leaves_it_online(node, service):
     service.online()
-    daemons, group = service.daemons(), f"g{service.name}"
+    daemons, group = service.started_daemons(), f"g{service.name}"
     service.file("offline").write_text("echo no room for its state; exit 75")
     for words in (["group", "offline", group, "--set", "script=7", "--wait"],
                   ["wait", "group", group, "Offline"]):
@@ -212,7 +216,7 @@ def test_a_script_that_never_worked_holds_nothing_up(node, service):
 def test_what_it_has_left_is_undone_whoever_is_killed(node, service, victims):
     node.holdfast("resource", "set", service.name, "TerminateBudget=0")
     service.online()
-    daemons = service.daemons()
+    daemons = service.started_daemons()
     pids = " ".join(str(pid) for pid in node.pids(victims.replace("NAME", service.name)))
     node.sh(f"kill -STOP {pids} || :; kill -KILL {pids} || :")  # Some end by themselves.
     wait_for(lambda: "terminate" in service.calls(), "it is terminated")

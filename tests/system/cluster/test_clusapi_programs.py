@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 from c_programs import compile_program
-from harness import BIN, IO_PENDING, Client, Cluster
+from harness import BIN, IO_PENDING, ROOMY_LEASE_MS, TOP, Client, Cluster
 
 ROUNDS = int(os.environ.get("HOLDFAST_TEST_ROUNDS", "20"))
 
@@ -48,7 +48,7 @@ def test_an_argument_in_another_encoding_is_refused(arguments):
 
 @pytest.fixture(scope="module")
 def cluster():
-    with Cluster() as c:
+    with Cluster(lease_ms=ROOMY_LEASE_MS) as c:
         client = Client(c)
         assert client.change("group.create", name="DemoGroup") == 0
         for r in ("db", "app"):
@@ -62,7 +62,7 @@ def cluster():
 @pytest.mark.parametrize("node", ["n1", "n2", "n3"])
 def test_offline_sample_never_reports_a_failure(cluster, node, tmp_path):
     env = dict(os.environ, HOLDFAST_SOCKET=str(cluster.socket(node)), LD_LIBRARY_PATH=str(BIN))
-    offline = compile_program("offline_demo", tmp_path)
+    offline = compile_program("offline_demo", tmp_path, TOP / "docs/examples")
     online = Client(cluster, first=node)
     for _ in range(ROUNDS):
         assert online.change("group.online", name="DemoGroup") == IO_PENDING

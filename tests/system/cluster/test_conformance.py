@@ -6,7 +6,7 @@ import subprocess
 import sys
 
 import pytest
-from harness import BIN, TOP, Cluster, wait_for
+from harness import BIN, ROOMY_LEASE_MS, TOP, Cluster, wait_for_reports
 
 SOURCES = TOP / "tests/unit/clusapi/programs/conformance"
 INCLUDE = TOP / "clients/clusapi/include"
@@ -58,14 +58,8 @@ def program(tmp_path_factory):
 
 @pytest.fixture(scope="module")
 def cluster():
-    with Cluster(secured=False) as c:
+    with Cluster(secured=False, lease_ms=ROOMY_LEASE_MS) as c:
         yield c
-
-
-def wait_for_type_report(cluster, node):
-    """Until a new node has reported its types, it counts as having all of them."""
-    agent = "ocf:heartbeat:Dummy"
-    wait_for(lambda: node in cluster.json("n1", "type", "show", agent)["missing_on"])
 
 
 def run(program, cluster, node, *family):
@@ -80,7 +74,7 @@ def run(program, cluster, node, *family):
                 verb, subject = line.split()[1:]
                 cluster.script(verb, subject)
                 if verb == "join":
-                    wait_for_type_report(cluster, subject)
+                    wait_for_reports(cluster, subject)
                 print("done", file=running.stdin, flush=True)
     print(output, file=sys.stderr)
     assert running.returncode == 0, output
@@ -120,7 +114,7 @@ def test_the_reasons_of_errors_are_told_on_request(program, cluster, monkeypatch
 
 
 def test_the_library_conforms_when_nodes_stop_leave_and_join(program, monkeypatch, tmp_path):
-    with Cluster(secured=False) as own:
+    with Cluster(secured=False, lease_ms=ROOMY_LEASE_MS) as own:
         monkeypatch.setenv("OCF_ROOT", str(tmp_path))  # The node that joins finds no agents.
         _, codes = run(program, own, "n1", "membership")
     assert MET_BY_MEMBERSHIP - codes == set()

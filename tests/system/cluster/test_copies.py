@@ -90,7 +90,7 @@ def test_a_wrong_copy_is_found_where_nothing_changes(tmp_path):
     with Cluster(lease_ms=ROOMY_LEASE_MS) as c:
         client = Client(c)
         prepare(c, client, tmp_path)
-        node = next(n for n in c.names if n != c.leader())
+        node = c.followers()[0]
         pid = c.pid(node)
         assert change_memory(pid, GOOD.encode(), WRONG.encode()) > 0
         c.wait_daemon(node, not_pid=pid)

@@ -123,7 +123,7 @@ def test_what_does_not_start_is_taken_back(name, status):
     with Empty() as c:
         words = words_for(c, "n1")
         (c.dir / "n1" / name).mkdir()  # In the way of a file.
-        done = create(*words, timeout=3 * SLOW)
+        done = create(*words, timeout=3 * SLOW if status == 4 else DEADLINE)  # 4 is a timeout.
         assert done.returncode == status and name in done.stderr, done.stderr
         assert not supervisors(c, "n1") and not (c.dir / "n1" / "holdfast.conf").exists()
         done = create("--json", *words)

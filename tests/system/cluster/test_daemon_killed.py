@@ -17,17 +17,22 @@ def test_owner_daemon_killed_alone_keeps_its_services(tmp_path):
         owner = client.group("web")["owner"]
         before = c.json(owner, "resource", "show", "web-svc")["pid"]
         assert before > 0
-        for _ in range(3):
+
+        def restarts():
+            return [e["name"] for e in client.ask("events.list", limit=500)
+                    if e["cause"] == "daemon-restarted"]
+
+        for count in range(3):
             old = c.kill_daemon(owner)
             c.wait_daemon(owner, not_pid=old)
+            wait_for(lambda: len(restarts()) > count)  # A daemon answers before it reports that.
             now = wait_for(lambda: c.json(owner, "resource", "show", "web-svc")["pid"])
             assert now == before
             assert client.group("web")["state"] == "Online"
         assert (tmp_path / "journal").read_text().split()[0] == "start"
         assert (tmp_path / "journal").read_text().count("start") == 1
         assert not c.lost_leases()
-        told = [e for e in client.ask("events.list", limit=500) if e["cause"] == "daemon-restarted"]
-        assert [e["name"] for e in told] == [owner] * 3, told
+        assert restarts() == [owner] * 3
         client.close()
 
 

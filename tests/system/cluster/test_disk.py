@@ -7,7 +7,7 @@ import struct
 import subprocess
 
 import pytest
-from harness import BIN, SLOW, Broken, Client, Cluster, Refused, in_thread, wait_for
+from harness import BIN, ROOMY_LEASE_MS, SLOW, Broken, Client, Cluster, Refused, in_thread, wait_for
 
 needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="needs root to mount a small tmpfs")
 
@@ -86,8 +86,8 @@ def test_full_disk_under_load_loses_nothing(victim_leads):
 
 @needs_root
 def test_a_daemon_that_is_restarted_on_a_full_disk_goes_on():
-    with Cluster(small_disks=64) as c:
-        victim = next(n for n in c.names if n != c.leader())
+    with Cluster(small_disks=64, lease_ms=ROOMY_LEASE_MS) as c:
+        victim = c.followers()[0]
         incarnation = c.json(victim, "node", "show", victim)["incarnation"]
         filler = fill(c.dir / victim / "filler")
         try:

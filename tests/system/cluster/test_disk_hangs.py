@@ -37,7 +37,7 @@ def leave_log(folder):
 def test_what_runs_there_runs_on(leads):
     """Everything of the node lies on it, its logs as well."""
     with Cluster(freezable=True, lease_ms=ROOMY_LEASE_MS) as c:
-        node = c.leader() if leads else next(n for n in c.names if n != c.leader())
+        node = c.leader() if leads else c.followers()[0]
         other = next(n for n in c.names if n != node)
         c.cli(other, "group", "create", "db")
         c.cli(other, "resource", "create", "db/app", "--type", "dummy")
@@ -67,7 +67,7 @@ def test_what_runs_there_runs_on(leads):
         assert not c.lost_leases()
         assert c.pid(node) == daemon
         wait_for_log(c.dir / node / "log", "the logs are opened anew")
-        assert (c.dir / node / "monitor.log").exists()
+        wait_for((c.dir / node / "monitor.log").exists)
         wait_for(lambda: not stray.exists(), 2 * LOOK_S + 5)
         c.assert_equal_copies()
 

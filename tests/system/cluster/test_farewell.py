@@ -38,6 +38,7 @@ def give_up(c, owner, journal):
     print(f"gap {gap_ms:.0f} ms of a lease of {LEASE_MS} ms")
     wait_for(lambda: "nothing of incarnation" in (c.dir / owner / "log").read_text())
     for other in others:
+        wait_for(lambda: c.json(other, "node", "show", owner)["trouble"])  # Sent to each node.
         node = c.json(other, "node", "show", owner)
         assert node["state"] == "Down" and node["cause"] == "node-stopped"
         assert "for the test" in node["trouble"] and node["version"], other

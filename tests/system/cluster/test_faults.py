@@ -86,7 +86,7 @@ def test_kill_takes_all_of_a_node_and_heal_brings_it_back(cluster):
 def test_stop_is_in_order_and_heal_brings_it_back(cluster):
     cluster.stop(["n3"])
     assert not cluster.running("n3")
-    assert "daemon: stopped" in log(cluster, "n3").splitlines()[-1]
+    wait_for(lambda: "daemon: stopped" in log(cluster, "n3").splitlines()[-1])
     wait_for(lambda: states(cluster, "n1").get("n3") == "Down")
     assert cluster.faults() == [("down", "n3", "")]
     cluster.heal()

@@ -120,7 +120,8 @@ def test_required_fencing_that_fails_waits_for_a_human():
         assert client.change("node.set", name=owner, properties={"FencingRequired": 1}) == 0
         make_service(cluster, client, owner)
         cluster.script("kill", owner)
-        wait_for(lambda: fencing_of(client, owner) == "failed")
+        wait_for(lambda: fencing_of(client, owner) == "failed"
+                 and client.ask("node.get", name=owner)["state"] == "Down")
         group = client.group("g")
         assert (group["owner"], group["state"]) == (owner, "Offline"), group
         assert cluster.cli(cluster.leader(), "fence", "confirm", owner).returncode == 0
@@ -139,7 +140,8 @@ def test_a_group_that_waits_for_fencing_is_not_told_as_stopped():
         end = c.cli(here, "what-if", "node-down", owner).stdout.partition("in the end")[2]
         assert f"Offline (unconfirmed) on {owner}" in end, end
         c.script("kill", owner)
-        wait_for(lambda: fencing_of(client, owner) == "failed")
+        wait_for(lambda: fencing_of(client, owner) == "failed"
+                 and client.ask("node.get", name=owner)["state"] == "Down")
         assert client.group("g")["may_still_run"] and not client.group("idle")["may_still_run"]
         for words in ("group list", "group show g", "resource list", "resource show r",
                       "cluster status", "why g"):

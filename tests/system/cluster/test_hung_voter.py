@@ -50,14 +50,15 @@ def test_what_runs_is_stopped_in_order_when_the_other_one_stops():
     """The majority goes with it, and whoever is told in time kills nothing."""
     with with_a_hung_voter() as (c, leader, well, _):
         client = Client(c, first=leader)
-        ended = c.dir / "ended"
+        ended, trapped = c.dir / "ended", c.dir / "trapped"
         assert client.change("group.create", name="g", preferred=[leader]) == 0
         assert client.change("resource.create", name="r", group="g", type="process", properties={
-            "CommandLine": f"trap 'echo in order >{ended}; exit 0' TERM; "
+            "CommandLine": f"trap 'echo in order >{ended}; exit 0' TERM; touch {trapped}; "
                            "while :; do sleep 0.1; done"}) == 0
         assert client.change("group.online", name="g") == IO_PENDING
         client.wait_group("g", "Online")
         client.close()
+        wait_for(trapped.exists)
         c.stop([well])
         wait_for(ended.exists, 20)
 

@@ -10,7 +10,7 @@ import signal
 import subprocess
 
 from faults.processes import is_alive
-from harness import BIN, SLOW, Cluster, wait_for
+from harness import BIN, ROOMY_LEASE_MS, SLOW, Cluster, wait_for
 from joining import add, join, member, replace, seed, words_for
 from ports import free_port
 
@@ -162,7 +162,7 @@ def settings_of(cluster, name):
 
 def test_a_node_that_is_replaced_keeps_what_is_set_for_it():
     """Also if a group may run nowhere else, which then goes on there."""
-    with Cluster(3, profile="fast", secured=False) as c:
+    with Cluster(3, profile="fast", secured=False, lease_ms=ROOMY_LEASE_MS) as c:
         for words in (["fence", "create", "pdu", "agent=fence_dummy", "ip=127.0.0.1"],
                       ["fence", "level", "n3", "1", "pdu"],
                       ["node", "set", "n3", "Site=berlin", "Rack=r7", "Capacities=memory=64"],
@@ -197,7 +197,7 @@ def test_an_evicted_node_comes_back():
 
 
 def test_a_new_disk_and_steps_that_were_broken_off():
-    with Cluster(3, profile="fast", secured=False) as c:
+    with Cluster(3, profile="fast", secured=False, lease_ms=ROOMY_LEASE_MS) as c:
         conf = c.dir / "n3" / "holdfast.conf"
         # It lives elsewhere: another folder of the same name must not take its place.
         text = conf.read_text()
@@ -240,7 +240,7 @@ def test_a_new_disk_and_steps_that_were_broken_off():
 
 
 def test_replacing_a_node_that_runs_elsewhere_ends_with_the_timeout(tmp_path):
-    with Cluster(3, secured=False) as c:
+    with Cluster(3, secured=False, lease_ms=ROOMY_LEASE_MS) as c:
         done = join(c, "--replace", seed(c), "--name", "n3", "--data", str(tmp_path / "data"),
                     "--config", str(tmp_path / "holdfast.conf"), "--timeout", "5",
                     "--address", f"127.0.0.1:{free_port()}", check=False)

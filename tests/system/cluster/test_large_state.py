@@ -33,7 +33,7 @@ def test_the_loop_goes_on_while_a_large_state_is_written_and_read():
         before = {n: snapshots(c, n) for n in c.names}
         change_until(client, lambda: all(snapshots(c, n) > before[n] for n in c.names))
 
-        behind = next(n for n in c.names if n != c.leader())
+        behind = c.followers()[0]
         others = [n for n in c.names if n != behind]
         c.script("kill", behind)
         before = {n: snapshots(c, n) for n in others}

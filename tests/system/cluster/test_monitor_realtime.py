@@ -7,7 +7,7 @@ import signal
 import subprocess
 
 import pytest
-from harness import BIN, MODE, Client, Cluster, wait_for
+from harness import BIN, MODE, Client, Cluster, wait_for, wait_for_log
 from workloads import beats, make_beating, strays
 
 RESET_ON_FORK = 0x40000000
@@ -39,7 +39,7 @@ def test_a_frozen_monitor_does_not_keep_its_services_past_the_lease(tmp_path):
                 os.kill(pid, signal.SIGCONT)
         c.wait_daemon(owner)
         assert not strays(beats(journal), owner)
-        assert "the monitor did nothing" in (folder / "monitor.log").read_text()
+        wait_for_log(folder / "monitor.log", "the monitor did nothing")
         c.assert_equal_copies()
 
 

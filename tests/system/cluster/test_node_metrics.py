@@ -31,7 +31,7 @@ def test_moves_and_restarts_are_counted_once_and_not_again_by_a_new_daemon():
         other, = set(c.names) - {first}
         move(other)
         c.cli("n1", "resource", "fail", "server")
-        wait_for(lambda: metrics(c, "n2").get("restarts") == {"server": 1})
+        wait_for(lambda: all(metrics(c, n).get("restarts") == {"server": 1} for n in c.names))
         wait_for(lambda: group(c, "n1", "web").get("state_code") == 0)
         c.cli("n1", "resource", "fail", "server")
         for n in c.names:
@@ -77,10 +77,11 @@ def test_requests_are_counted_by_method_and_code_and_groups_come_in_pages():
 
 
 def test_a_lease_that_ran_out_has_no_margin_and_a_cause():
-    with Cluster(2, profile="fast") as c:
+    with Cluster(3, profile="fast") as c:
         before = wait_for(lambda: sum((m := metrics(c, "n1"))["lease_margin"]["counts"]) and m)
         assert 0 <= before["lease_margin"]["sum"] <= 800000 * sum(before["lease_margin"]["counts"])
         c.script("kill", "n2")
+        c.script("kill", "n3")
         wait_for(lambda: not metrics(c, "n1")["quorum"])
         headless = metrics(c, "n1")
         assert "groups" not in headless and headless["attention"]["no-quorum"] == {"critical": 1}

@@ -42,7 +42,7 @@ def test_no_change_is_lost_over_kills_of_the_followed_node(listener):
 
 def test_a_frozen_node_is_left(listener):
     with Cluster() as c:
-        followed, other = [n for n in c.names if n != c.leader()]
+        followed, other = c.followers()
         with subscriber(listener, c, followed, 1) as s:
             c.script("freeze", followed)
             made = come_and_go(Client(c, first=other), "meanwhile")

@@ -4,7 +4,7 @@ import os
 import signal
 
 import pytest
-from harness import Cluster, wait_for
+from harness import Cluster, wait_for, wait_for_log
 
 ROOMY_LEASE_MS = 10000  # On a busy machine no node may lose its lease by chance.
 
@@ -63,7 +63,7 @@ def test_the_next_daemon_reports_a_stay_and_its_stop_overrides_one(c):
     assert log.read_text().count("b-vm: OnlinePending -> Online") == 1
     c.script("stop", "n3")
     c.cli("n1", "wait", "group", "b", "Online", "--not-node", "n3")
-    assert "b-vm: OfflinePending -> Terminating" in log.read_text()
+    wait_for_log(log, "b-vm: OfflinePending -> Terminating")
 
 
 def test_a_resource_that_stops_by_itself_has_not_failed(c):

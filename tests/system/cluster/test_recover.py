@@ -110,6 +110,7 @@ def test_three_of_five_are_gone_and_one_goes_on():
         leader = c.leader()
         lost = [leader] + [n for n in c.names if n != leader][:2]
         for n in c.names:
+            c.cli(n, "node", "list")  # A read: this node has applied the settings.
             wait_for(lambda n=n: all(knows(c, n, f"g{i}") for i in range(1, 6)))
         left = lose(c, *lost)
         one = c.rpc(left[0])

@@ -27,6 +27,10 @@ def make(client, name, online):
         client.wait_group(name, "Online")
 
 
+def incarnations(cluster):
+    return {(n["name"], n["incarnation"]) for n in cluster.json("n1", "node", "list")}
+
+
 def all_up(cluster):
     return lambda: all(n["state"] == "Up" for n in cluster.json("n1", "node", "list"))
 
@@ -62,8 +66,11 @@ def test_restart_of_all_nodes_in_good_order_and_by_power_cut():
         before = shape(c, "n1")
         assert {s for s, _ in before.values()} == {"Online", "Offline"}
         for end in ("down", "kill"):
+            former = incarnations(c)
             c.script(end)
             c.script("start")
+            # After a power cut, nodes and groups look as before until the nodes have joined again.
+            wait_for(lambda: not incarnations(c) & former)
             wait_for(all_up(c))
             wait_for(lambda: shape(c, "n1") == before, 30, lambda: shape(c, "n1"))
             client.close()

@@ -93,7 +93,7 @@ def test_all_groups_are_where_they_were():
 
 
 def test_groups_with_a_place_of_their_own_are_back_there():
-    with Cluster(3, profile="fast") as c:
+    with Cluster(3, profile="fast", lease_ms=ROOMY_LEASE_MS) as c:
         for node in c.names:
             c.cli("n1", "group", "create", f"of-{node}")
             c.cli("n1", "resource", "create", f"of-{node}/{node}-app", "--type", "dummy")
@@ -107,7 +107,7 @@ def test_groups_with_a_place_of_their_own_are_back_there():
 
 
 def test_a_group_that_can_go_nowhere_does_not_hold_up_its_node():
-    with Cluster(3, profile="fast") as c:
+    with Cluster(3, profile="fast", lease_ms=ROOMY_LEASE_MS) as c:
         c.cli("n1", "group", "create", "lic")
         c.cli("n1", "resource", "create", "lic/server", "--type", "dummy")
         c.cli("n1", "resource", "owners", "server", "set", "n3")
@@ -119,7 +119,7 @@ def test_a_group_that_can_go_nowhere_does_not_hold_up_its_node():
 
 def test_systemd_is_asked_for_the_time():
     """sd_notify(3): EXTEND_TIMEOUT_USEC, again and again as long as something stops."""
-    with Cluster(1, profile="fast") as c, contextlib.closing(
+    with Cluster(1, profile="fast", lease_ms=ROOMY_LEASE_MS) as c, contextlib.closing(
             socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)) as manager:
         c.script("stop")
         manager.bind(str(c.dir / "notify"))

@@ -73,9 +73,10 @@ def test_a_node_that_is_stopped_at_once_writes_its_files_before_it_ends() -> Non
 
 
 def test_a_node_without_a_quorum_writes_its_files_again() -> None:
-    with Cluster(2, lease_ms=ROOMY_LEASE_MS) as c, contextlib.closing(Client(c)) as client:
+    with Cluster(3, lease_ms=ROOMY_LEASE_MS) as c, contextlib.closing(Client(c)) as client:
         create(client, "before")
         c.script("kill", "n2")
+        c.script("kill", "n3")
         (c.dir / "n1" / "raft").rename(c.dir / "n1" / "moved")
         wait_until_whole(c, "n1")
         c.script("kill")

@@ -7,7 +7,7 @@ import subprocess
 
 import msgpack
 import pytest
-from harness import BIN, TOP, Client, Cluster, Refused, Rpc, Tls
+from harness import BIN, ROOMY_LEASE_MS, TOP, Client, Cluster, Refused, Rpc, Tls
 
 # The order of positions is a promise to clients. A call's line may only grow at its end.
 POSITIONS = TOP / "tests/system/cluster/data/positions.txt"
@@ -18,7 +18,7 @@ INSTRUCTIONS = (struct.pack("<III", 1, 0x40003, 12) + "Dummy\0".encode("utf-16-l
 
 @pytest.fixture(scope="module")
 def cluster():
-    with Cluster(1) as made:
+    with Cluster(1, lease_ms=ROOMY_LEASE_MS) as made:
         yield made
 
 

@@ -20,7 +20,7 @@ from played_peers import Played, losing_first_answer
 
 @pytest.fixture(scope="module")
 def node():
-    with harness.Cluster(1) as made:
+    with harness.Cluster(1, lease_ms=harness.ROOMY_LEASE_MS) as made:
         yield made
 
 

@@ -54,14 +54,20 @@ def test_a_change_in_doubt_ends_as_unknown(fates, for_ms, copies):
         assert set(deadlines(node)) == {1000} and copies in (None, len(deadlines(node)))
 
 
-def test_a_change_that_was_never_applied_says_so():
+@pytest.fixture
+def patient_last_attempt(monkeypatch):
+    """The last attempt decides the error, and a busy machine may need longer to connect."""
+    monkeypatch.setattr("holdfast.connection.ATTEMPT_S_MIN", 2)
+
+
+def test_a_change_that_was_never_applied_says_so(patient_last_attempt):
     with Played(node_that(5925)) as node, holdfast.Cluster(node.where, timeout=2) as cluster:
         with pytest.raises(holdfast.Unavailable) as error:
             cluster.group.create("a")
     assert error.value.code == Code.ERROR_CLUSTER_NO_QUORUM
 
 
-def test_a_change_hears_of_no_quorum_while_it_asks_for_the_time():
+def test_a_change_hears_of_no_quorum_while_it_asks_for_the_time(patient_last_attempt):
     def without_leader(method, params):
         if method == "cluster.status":
             return {"name": "c"}

@@ -12,7 +12,7 @@ import pytest
 
 @pytest.fixture(scope="module")
 def node():
-    with harness.Cluster(1) as made:
+    with harness.Cluster(1, lease_ms=harness.ROOMY_LEASE_MS) as made:
         made.cli("n1", "group", "create", "wéb")
         made.cli("n1", "resource", "create", "wéb/r", "--type", "dummy")
         yield made

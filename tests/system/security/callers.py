@@ -56,6 +56,8 @@ class Secured(Site):
             self.kill(name)
         wait_for(lambda: self.root("n1", "node.get", name="n4")["state"] == "Down")
         self.root("n1", "node.evict", name="n4")
+        # Tests freeze a member, and then the other two must be a quorum.
+        wait_for(lambda: {n["role"] for n in self.root("n1", "node.list")} == {"voter"})
         for name in MEMBERS:
             (self.dir / name).chmod(0o755)
 

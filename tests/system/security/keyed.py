@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 from faults.tls import Tls
 from harness import (MODE, ROOMY_LEASE_MS, TOP, Broken, Client, Cluster, Refused, Rpc, wait_for,
-                     wait_for_log)
+                     wait_for_log, wait_for_reports)
 
 ACCESS_DENIED = 5
 long = pytest.mark.skipif(os.environ.get("HOLDFAST_TEST_LONG") != "1",
@@ -57,6 +57,7 @@ class Keyed(Cluster):
             self.script("start", n, "--no-wait")
         for n in names or self.names:
             self.wait_daemon(n)
+        wait_for_reports(self, *names)
 
     def start_secured(self) -> None:
         self.start()

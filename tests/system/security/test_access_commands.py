@@ -1,14 +1,13 @@
 """The commands `access`, `cluster secure` and `whoami` on a real cluster, and who did what."""
 import pytest
-
-from harness import Cluster, wait_for
+from harness import ROOMY_LEASE_MS, Cluster, wait_for
 
 pytestmark = pytest.mark.xdist_group("access-commands")
 
 
 @pytest.fixture(scope="module", name="shared")
 def shared_cluster():
-    with Cluster(2) as cluster:
+    with Cluster(2, lease_ms=ROOMY_LEASE_MS) as cluster:
         yield cluster
 
 

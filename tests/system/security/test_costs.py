@@ -104,7 +104,8 @@ def test_a_digest_that_waits_does_not_cover_a_new_secret(s):
 
 def test_searches_for_types_count_until_all_nodes_have_answered(s):
     """A call with little time ends before its search."""
-    node, silent = (name for name in MEMBERS if name != s.leader())
+    leader = s.leader()
+    node, silent = (name for name in MEMBERS if name != leader)
     with s.tcp(node, s.reader) as rpc:
         def codes(count, timeout_ms):
             return {got.code for got in answers(rpc, [

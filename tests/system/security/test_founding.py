@@ -126,7 +126,7 @@ def test_a_node_that_starts_without_a_quorum_says_that_it_is_secured():
     with Site() as s:
         secret = s.secret()
         for name in ("n1", "n2"):
-            s.found(name, ["n1", "n2"], secret)
+            s.found(name, ["n1", "n2"], secret + "voters = fixed\n")  # Else one soon votes alone.
         s.wait_until_up("n1", "n2")
         wait_for((s.dir / "n1" / "secured").exists)
         s.kill("n2")

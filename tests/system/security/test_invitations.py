@@ -220,7 +220,8 @@ def test_a_second_invitation_ends_the_first_and_keeps_the_level(s):
     assert "earlier token for lisa is void" in again.stderr
     s.run("login", again.stdout.split()[-1], user="lisa")
     assert "it was revoked" in refused(s, "login", lost, user="finder")
-    assert " (invited by " in s.on("n1", "events", "--limit", "1")
+    events = s.on("n1", "events").splitlines()
+    assert " (invited by " in [line for line in events if "lisa" in line][-1]
 
     said = s.on("n1", "user", "invite", "lisa")
     assert "may then do everything" in said and "replaces that user's key" in said

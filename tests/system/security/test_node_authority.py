@@ -145,7 +145,8 @@ def test_a_subject_gets_what_is_granted_to_it():
         assert call("jo", "group.list") is None
         follow(call("jo", "group.create", name="g"))
         assert call("jo", "group.create", name="g") is None
-        assert entry in c.cli("n1", "events").stdout.splitlines()[-1]
+        events = c.cli("n1", "events").stdout.splitlines()
+        assert entry in [line for line in events if " group g " in line][-1]
         assert "does not list the key" in call("forged", "group.list")
         assert "has no access" in call("colleague", "group.list")
         expire(c.dir, "colleague")

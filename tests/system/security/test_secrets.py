@@ -233,6 +233,7 @@ def test_a_secret_that_is_half_written_is_not_shown(site):
     first = site.call("resource.logs", name="slow")
     assert first["text"] == "begun\n"
     gate.write_text("")
+    wait_for(lambda: log.read_text().endswith("\n"))
     rest = wait_for(lambda: site.call("resource.logs", name="slow", after=first["next"])["text"])
     assert rest == f"{MASK}\n"
     site.stop("slow")

@@ -50,7 +50,7 @@ def snapshot_bytes(cluster, node):
 def leave_behind(network, c, client, megabytes):
     """Stop a follower until it needs a snapshot. Returns its name, and the snapshot's bytes."""
     fill(client, megabytes)
-    behind = next(n for n in c.names if n != c.leader())
+    behind = c.followers()[0]
     others = [n for n in c.names if n != behind]
     network.stop([behind])
     before = {n: snapshots(c, n) for n in others}
@@ -123,7 +123,7 @@ def test_the_leader_stays_while_the_follower_that_it_needs_gets_a_slow_snapshot(
 def test_entries_on_a_slow_link_do_not_wait_behind_their_own_repetitions():
     with cluster_of("netns") as network:
         c = Cluster(directory=network.dir)
-        behind = next(n for n in c.names if n != c.leader())
+        behind = c.followers()[0]
         network.stop([behind])
         with contextlib.closing(Client(c)) as client:
             fill(client, 10)

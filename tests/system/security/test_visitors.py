@@ -214,7 +214,7 @@ def test_roles_hold_at_level_2_and_tokens_are_refused_in_words():
 
 def test_a_node_that_cannot_know_of_denials_serves_only_root_and_the_web_user():
     with Visited() as s:
-        s.begin_with(["n1", "n2"], s.secret())
+        s.begin_with(["n1", "n2"], s.secret() + "voters = fixed\n")  # Else one soon votes alone.
         token = s.bearer("ci")
         s.kill("n2")
         s.kill("n1")

@@ -66,7 +66,7 @@ def test_wrong_tokens_are_throttled_and_never_anonymous(cluster):
 
 
 def test_a_known_token_reads_while_the_daemon_is_down_or_alone():
-    with WebCluster(2, SETTINGS) as cluster:
+    with WebCluster(3, SETTINGS) as cluster:
         web = cluster.web("n1")
         known, unused, revoked = (bearer(token(cluster, n)) for n in ("known", "unused", "revoked"))
         assert [web.get(SESSION, headers=t).status for t in (known, revoked)] == [200, 200]
