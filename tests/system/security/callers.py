@@ -30,13 +30,13 @@ class Row:
 
 def table() -> list[Row]:
     """The calls that are served. raft.connect comes last: its refusal ends the connection."""
-    source = (TOP / "api/calls.c").read_text()
+    source = (TOP / "api/calls.def").read_text()
     rows = [Row(method, right, does, bool(re.search(r"\b(NAME|OPERATION)\b", rest)))
             for method, right, does, rest
-            in re.findall(r'CALL\("([^"]+)",\s+(\w+),\s+(\w+),(.*?)\),\n(?=\s*(?:CALL|/\*|}))',
+            in re.findall(r'CALL\("([^"]+)",\s+(\w+),\s+(\w+),(.*?)\)\n(?=\s*(?:CALL|/\*|#))',
                           source, re.DOTALL)]
     assert len(rows) == source.count('CALL("')
-    return sorted((row for row in rows if not re.search(rf'"{row.method}".*BUILD_ONLY', source)),
+    return sorted((row for row in rows if not re.search(rf'"{row.method}".*, BUILD', source)),
                   key=lambda row: row.method == "raft.connect")
 
 

@@ -378,7 +378,7 @@ def test_a_rehearsal_tells_neither_value_nor_length(site):
 
 def reading_calls(site):
     """Every call of the table that reads, for each object that it can be about."""
-    table = (TOP / "api/calls.c").read_text()
+    table = (TOP / "api/calls.def").read_text()
     names = [o["name"] for kind in ("resource", "group", "node", "type")
              for o in site.call(f"{kind}.list")]
     index = site.call("cluster.digest")["index"]

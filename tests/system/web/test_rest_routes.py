@@ -16,7 +16,7 @@ def api(web):
 
 
 def rights_of_public_calls():
-    rows = re.findall(r'CALL\("([\w.]+)",\s+(\w+),', (TOP / "api/calls.c").read_text())
+    rows = re.findall(r'CALL\("([\w.]+)",\s+(\w+),', (TOP / "api/calls.def").read_text())
     return {name: right for name, right in rows if not name.startswith(("peer.", "raft."))}
 
 
