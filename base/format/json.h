@@ -1,7 +1,6 @@
 /* JSON for the value trees of base/value.h. No I/O; any thread.
  *
- * The command uses jansson, which allocates each value by itself and bounds nothing. Here a tree is
- * written in one pass, and what a stranger's text may cost is limited. */
+ * A tree is written in one pass, and the cost of reading untrusted text is limited. */
 #ifndef HOLDFAST_BASE_FORMAT_JSON_H
 #define HOLDFAST_BASE_FORMAT_JSON_H
 
@@ -14,6 +13,14 @@ enum {
     JSON_WRITE_DEPTH_MAX = 64,
 };
 
+enum json_style {
+    JSON_STYLE_WIRE, /* {"a":1,"b":2} */
+    /* The styles of `holdfast --json`. They write \t and \u001B for \u0009 and \u001b. */
+    JSON_STYLE_COMPACT,
+    JSON_STYLE_SPACED,   /* {"a": 1, "b": 2} */
+    JSON_STYLE_INDENTED, /* One item on each line, indented by two spaces for each level. */
+};
+
 /* A sink that appends compact JSON to `out` (borrowed). No release needed.
  *
  * The result is valid whatever the tree holds, and has the forms of `holdfast --json`: bytes that
@@ -23,6 +30,7 @@ enum {
 struct json_sink {
     struct sink sink;
     struct bytes *out;
+    enum json_style style; /* May be changed before the first write. */
     unsigned depth;
     struct json_level {
         uint64_t count, done; /* Of items; a pair counts as two. */

@@ -22,6 +22,21 @@ static bool at_key(const struct json_sink *j)
     return j->depth > 0 && j->levels[j->depth - 1].is_map && j->levels[j->depth - 1].done % 2 == 0;
 }
 
+static void break_line(struct json_sink *j, unsigned depth)
+{
+    if (j->style == JSON_STYLE_INDENTED)
+        bytes_printf(j->out, "\n%*s", 2 * (int)depth, "");
+}
+
+static void put_separator(struct json_sink *j, char c)
+{
+    put(j, c);
+    if (j->style == JSON_STYLE_SPACED || (j->style == JSON_STYLE_INDENTED && c == ':'))
+        put(j, ' ');
+    else
+        break_line(j, j->depth);
+}
+
 /* Write what follows a value: a separator, or the ends of the containers that it completes. */
 static void value_done(struct json_sink *j)
 {
@@ -29,9 +44,10 @@ static void value_done(struct json_sink *j)
         struct json_level *level = &j->levels[j->depth - 1];
 
         if (++level->done < level->count) {
-            put(j, level->is_map && level->done % 2 == 1 ? ':' : ',');
+            put_separator(j, level->is_map && level->done % 2 == 1 ? ':' : ',');
             return;
         }
+        break_line(j, j->depth - 1);
         put(j, level->is_map ? '}' : ']');
     }
 }
@@ -55,6 +71,18 @@ static size_t plain_len(const char *s, size_t len)
     return i;
 }
 
+static void put_escape(struct json_sink *j, unsigned char c)
+{
+    bool is_wire = j->style == JSON_STYLE_WIRE;
+    const char *named = is_wire ? "\"\\\n" : "\"\\\n\b\f\r\t", *letters = "\"\\nbfrt";
+    const char *at = c != '\0' ? strchr(named, c) : NULL;
+
+    if (at != NULL)
+        bytes_append(j->out, (char[]){'\\', letters[at - named]}, 2);
+    else
+        bytes_printf(j->out, is_wire ? "\\u%04x" : "\\u%04X", c < ' ' ? c : 0xFFFDU);
+}
+
 static void write_str(struct sink *s, const char *text, size_t len)
 {
     struct json_sink *j = json_of(s);
@@ -67,13 +95,7 @@ static void write_str(struct sink *s, const char *text, size_t len)
         i += plain;
         if (i == len)
             break;
-        unsigned char c = (unsigned char)text[i];
-        if (c == '"' || c == '\\')
-            bytes_append(j->out, (char[]){'\\', text[i]}, 2);
-        else if (c == '\n')
-            bytes_append(j->out, "\\n", 2);
-        else
-            bytes_printf(j->out, "\\u%04x", c < ' ' ? c : 0xFFFDU);
+        put_escape(j, (unsigned char)text[i]);
     }
     put(j, '"');
     value_done(j);
@@ -150,6 +172,7 @@ static void open_container(struct json_sink *j, uint64_t count, bool is_map)
     put(j, is_map ? '{' : '[');
     if (count > 0) {
         j->levels[j->depth++] = (struct json_level){.count = count, .is_map = is_map};
+        break_line(j, j->depth);
         return;
     }
     put(j, is_map ? '}' : ']');
@@ -173,6 +196,7 @@ void json_sink_init(struct json_sink *j, struct bytes *out)
 
     j->sink.ops = &ops;
     j->out = out;
+    j->style = JSON_STYLE_WIRE;
     j->depth = 0;
 }
 

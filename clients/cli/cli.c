@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/memory.h"
 #include "base/version.h"
 #include "clients/cli/call.h"
 #include "clients/cli/output/output.h"
@@ -57,7 +56,6 @@ int cli_run(int argc, char *const argv[], const struct cli_io *io)
     locale_t before = utf8 == (locale_t)0 ? (locale_t)0 : uselocale(utf8);
     int status;
 
-    json_set_alloc_funcs(xmalloc, free);
     status = run_words(&cli, argc > 0 ? argc - 1 : 0, argv + (argc > 0));
     cli_disconnect(&cli);
     arena_release(&cli.arena);

@@ -8,22 +8,20 @@ static void report_json(struct cli *cli, const char *about, const char *outcome,
                         const struct reason *given, const char *message, const char *advice)
 {
     const struct reason r = given != NULL ? *given : reason_of_error(code, NULL);
-    json_t *j = json_object();
+    struct arena *a = &cli->arena;
+    struct value j = TREE_MAP;
     const char *words =
         about == NULL ? message : arena_printf(&cli->arena, "%s: %s", about, message);
 
-    json_object_set_new(j, "error", json_integer(code));
-    json_object_set_new(j, "name", json_string(error_name(code)));
-    json_object_set_new(j, "message", json_from_text(words));
-    json_object_set_new(j, "advice", json_from_text(advice));
-    json_object_set_new(j, "reason", json_from_text(r.word));
-    json_object_set_new(j, "subject",
-                        r.subject[0] != '\0' ? json_from_text(r.subject) : json_null());
+    tree_put(a, &j, "error", tree_uint(code));
+    tree_put(a, &j, "name", tree_text(error_name(code)));
+    tree_put(a, &j, "message", tree_text(words));
+    tree_put(a, &j, "advice", tree_text(advice));
+    tree_put(a, &j, "reason", tree_text(r.word));
+    tree_put(a, &j, "subject", r.subject[0] != '\0' ? tree_text(r.subject) : TREE_NIL);
     if (outcome != NULL)
-        json_object_set_new(j, "outcome", json_from_text(outcome));
-    json_dumpf(j, cli->io->err, 0);
-    fputc('\n', cli->io->err);
-    json_decref(j);
+        tree_put(a, &j, "outcome", tree_text(outcome));
+    json_print(cli->io->err, JSON_STYLE_SPACED, &j);
 }
 
 /* Returns whether the message already ends with the code, which must not be printed twice. Messages

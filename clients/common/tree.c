@@ -4,6 +4,11 @@
 
 #include "base/text.h"
 
+struct value tree_or_nil(const struct value *v)
+{
+    return v != NULL ? *v : TREE_NIL;
+}
+
 struct value tree_text(const char *text)
 {
     if (text == NULL)
@@ -15,7 +20,12 @@ struct value tree_number(int64_t number)
 {
     if (number < 0)
         return (struct value){.type = VALUE_INT, .integer = number};
-    return (struct value){.type = VALUE_UINT, .uint = (uint64_t)number};
+    return tree_uint((uint64_t)number);
+}
+
+struct value tree_uint(uint64_t number)
+{
+    return (struct value){.type = VALUE_UINT, .uint = number};
 }
 
 struct value tree_bool(bool b)
@@ -56,6 +66,28 @@ void tree_append(struct arena *a, struct value *array, struct value item)
 
     items[array->len++] = item;
     array->items = items;
+}
+
+const struct value *tree_merge(struct arena *a, const struct value *map,
+                               const struct value *changes)
+{
+    const struct value *const sources[] = {map, changes};
+    struct value *merged = arena_alloc(a, sizeof *merged);
+
+    *merged = TREE_MAP;
+    for (unsigned s = 0; s < 2; s++) {
+        const struct value *from = sources[s];
+
+        for (uint32_t i = 0; from != NULL && from->type == VALUE_MAP && i < from->len; i++) {
+            const struct value_pair *p = &from->pairs[i];
+
+            if (p->key.type != VALUE_STR || value_get(merged, p->key.str) != NULL)
+                continue;
+            const struct value *changed = value_get(changes, p->key.str);
+            tree_put(a, merged, p->key.str, changed != NULL ? *changed : p->value);
+        }
+    }
+    return merged;
 }
 
 /* Also for pairs, which begin with their key. */

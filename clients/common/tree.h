@@ -8,8 +8,19 @@
 #define TREE_MAP ((struct value){.type = VALUE_MAP})     /* Empty; for tree_put(). */
 #define TREE_ARRAY ((struct value){.type = VALUE_ARRAY}) /* Empty; for tree_append(). */
 
+/* A read-only map that lives until the end of the enclosing block:
+ * TREE_OF(TREE_PAIR("name", tree_text(name)), TREE_PAIR("stale", tree_bool(true))). */
+#define TREE_OF(...)                                                           \
+    (&(const struct value){.type = VALUE_MAP,                                  \
+                           .len = sizeof((struct value_pair[]){__VA_ARGS__}) / \
+                                  sizeof(struct value_pair),                   \
+                           .pairs = (struct value_pair[]){__VA_ARGS__}})
+#define TREE_PAIR(key, item) ((struct value_pair){tree_text(key), (item)})
+
+struct value tree_or_nil(const struct value *v); /* NULL gives nil. */
 struct value tree_text(const char *text); /* NULL gives nil. */
 struct value tree_number(int64_t number);
+struct value tree_uint(uint64_t number);
 struct value tree_bool(bool b);
 /* Get a map of one pair, for tree_put(). */
 struct value tree_map_of(struct arena *a, const char *key, struct value value);
@@ -17,6 +28,10 @@ struct value tree_map_of(struct arena *a, const char *key, struct value value);
 /* Add to a map or array that only these functions have filled. */
 void tree_put(struct arena *a, struct value *map, const char *key, struct value value);
 void tree_append(struct arena *a, struct value *array, struct value item);
+/* Get a copy of `map` with the fields of `changes`. A field that `map` has keeps its position.
+ * NULL, or a value that is no map, counts as an empty map. */
+const struct value *tree_merge(struct arena *a, const struct value *map,
+                               const struct value *changes);
 /* Get room for one more after the `count` items, of `size` bytes each, that only this function has
  * made room for. Returns `items`, or a larger copy. */
 void *tree_grow(struct arena *a, const void *items, size_t count, size_t size);

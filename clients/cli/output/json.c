@@ -1,96 +1,60 @@
-#include <assert.h>
-#include <math.h>
-#include <string.h>
+#include <search.h>
 
 #include "clients/cli/output/output.h"
 
-static json_t *json_from_string(struct arena *a, const char *s, size_t len)
+static int compare_keys(const void *a, const void *b)
 {
-    return json_string(text_utf8(a, s, len));
+    return strcmp(a, b);
 }
 
-static json_t *json_convert(struct arena *a, const struct value *v);
-
-static json_t *json_from_array(struct arena *a, const struct value *v)
+static void keep_key(void *key)
 {
-    json_t *array = json_array();
-
-    for (uint32_t i = 0; i < v->len; i++)
-        json_array_append_new(array, json_convert(a, &v->items[i]));
-    return array;
+    (void)key; /* The arena owns it. */
 }
 
-/* Keys become texts, since JSON has no others. If a key is repeated, the first one counts, as for
- * value_get(). */
-static json_t *json_from_map(struct arena *a, const struct value *v)
+/* Get a copy of `v` that strict parsers accept: strings have no NULs, and keys are unique strings.
+ * If a key is repeated, the first one counts, as for value_get(). */
+static struct value normalize(struct arena *a, const struct value *v)
 {
-    json_t *object = json_object();
+    struct value copy = {.type = v->type};
+    void *seen = NULL;
 
-    for (uint32_t i = 0; i < v->len; i++) {
+    if (v->type == VALUE_STR)
+        return tree_text(text_utf8(a, v->str, v->len));
+    if (v->type != VALUE_ARRAY && v->type != VALUE_MAP)
+        return *v;
+    for (uint32_t i = 0; v->type == VALUE_ARRAY && i < v->len; i++)
+        tree_append(a, &copy, normalize(a, &v->items[i]));
+    for (uint32_t i = 0; v->type == VALUE_MAP && i < v->len; i++) {
         const struct value *k = &v->pairs[i].key;
         const char *key = k->type == VALUE_STR ? text_utf8(a, k->str, k->len) : text_value(a, k);
 
-        if (json_object_get(object, key) == NULL)
-            json_object_set_new(object, key, json_convert(a, &v->pairs[i].value));
+        if (tfind(key, &seen, compare_keys) == NULL)
+            tree_put(a, &copy, key, normalize(a, &v->pairs[i].value));
+        tsearch(key, &seen, compare_keys);
     }
-    return object;
+    tdestroy(seen, keep_key);
+    return copy;
 }
 
-static json_t *json_convert(struct arena *a, const struct value *v)
-{
-    switch (v->type) {
-    case VALUE_NIL:
-        return json_null();
-    case VALUE_BOOL:
-        return json_boolean(v->boolean);
-    case VALUE_UINT:
-        if (v->uint > (uint64_t)INT64_MAX)
-            return json_string(text_value(a, v));
-        return json_integer((json_int_t)v->uint);
-    case VALUE_INT:
-        return json_integer((json_int_t)v->integer);
-    case VALUE_REAL:
-        return isfinite(v->real) ? json_real(v->real) : json_null();
-    case VALUE_STR:
-        return json_from_string(a, v->str, v->len);
-    case VALUE_BIN:
-        return json_string(v->len == 0 ? "" : text_value(a, v));
-    case VALUE_ARRAY:
-        return json_from_array(a, v);
-    case VALUE_MAP:
-        return json_from_map(a, v);
-    }
-    return json_null();
-}
-
-json_t *json_from_value(const struct value *v)
+void json_print(FILE *to, enum json_style style, const struct value *v)
 {
     struct arena a = {0};
-    json_t *j = v == NULL ? json_null() : json_convert(&a, v);
+    struct value normal = v != NULL ? normalize(&a, v) : TREE_NIL;
+    struct bytes text = BYTES_INIT;
+    struct json_sink j;
 
+    json_sink_init(&j, &text);
+    j.style = style;
+    sink_value(&j.sink, &normal);
+    bytes_append(&text, "\n", 1);
+    fwrite(text.data, 1, text.len, to);
+    bytes_release(&text);
     arena_release(&a);
-    assert(j != NULL);
-    return j;
-}
-
-json_t *json_from_text(const char *s)
-{
-    struct arena a = {0};
-    json_t *j = json_from_string(&a, s, strlen(s));
-
-    arena_release(&a);
-    return j;
-}
-
-int json_print(const struct cli *cli, json_t *j)
-{
-    json_dumpf(j, cli->io->out, JSON_INDENT(2) | JSON_ENCODE_ANY);
-    fputc('\n', cli->io->out);
-    json_decref(j);
-    return CLI_DONE;
 }
 
 int json_print_value(const struct cli *cli, const struct value *v)
 {
-    return json_print(cli, json_from_value(v));
+    json_print(cli->io->out, JSON_STYLE_INDENTED, v);
+    return CLI_DONE;
 }

@@ -3,11 +3,11 @@
 #ifndef HOLDFAST_CLIENTS_CLI_OUTPUT_OUTPUT_H
 #define HOLDFAST_CLIENTS_CLI_OUTPUT_OUTPUT_H
 
-#include <jansson.h>
-
 #include "base/format/duration.h"
+#include "base/format/json.h"
 #include "base/format/sanitize.h"
 #include "clients/cli/cli.h"
+#include "clients/common/tree.h"
 
 /* ------------------------------------------------------------------- text */
 
@@ -120,12 +120,9 @@ void pairs_add(struct table *t, const char *name, const char *text);
 
 /* ------------------------------------------------------------------- JSON */
 
-/* Convert a value; never NULL. Numbers beyond 63 bits become strings, bytes hex. */
-json_t *json_from_value(const struct value *v);
-/* Convert a string, which may contain invalid UTF-8. */
-json_t *json_from_text(const char *s);
-/* Print `j` on standard output and release it. Returns CLI_DONE. */
-int json_print(const struct cli *cli, json_t *j);
+/* Print `v` and a newline. Numbers beyond 63 bits become strings, bytes hex, and NULL null. */
+void json_print(FILE *to, enum json_style style, const struct value *v);
+/* Print `v`, indented, on standard output. Returns CLI_DONE. */
 int json_print_value(const struct cli *cli, const struct value *v);
 
 /* ------------------------------------------------- events, reasons, candidates */

@@ -208,21 +208,18 @@ static int start(struct join *j)
 
 static int show_json(const struct join *j, const struct choice *c, const char *next)
 {
-    json_t *o = json_object(), *all = json_array();
+    struct value all = TREE_ARRAY;
 
     for (unsigned i = 0; i < c->count; i++)
-        json_array_append_new(all, json_from_text(c->all[i].address.host));
-    json_object_set_new(o, "cluster", json_from_text(j->cluster));
-    json_object_set_new(o, "name", json_from_text(j->name));
-    json_object_set_new(o, "state",
-                        json_from_value(j->member != NULL ? value_get(j->member, "state") : NULL));
-    json_object_set_new(o, "address", json_from_text(j->address));
-    json_object_set_new(o, "addresses", all);
-    json_object_set_new(o, "config", json_from_text(j->config));
-    json_object_set_new(o, "data", json_from_text(j->data));
-    json_object_set_new(o, "secured", json_boolean(!cli_has(j->cli, OPTION_OPEN)));
-    json_object_set_new(o, "next", json_from_text(next));
-    return json_print(j->cli, o);
+        tree_append(&j->cli->arena, &all, tree_text(c->all[i].address.host));
+    return json_print_value(
+        j->cli,
+        TREE_OF(TREE_PAIR("cluster", tree_text(j->cluster)), TREE_PAIR("name", tree_text(j->name)),
+                TREE_PAIR("state", tree_or_nil(value_get(j->member, "state"))),
+                TREE_PAIR("address", tree_text(j->address)), TREE_PAIR("addresses", all),
+                TREE_PAIR("config", tree_text(j->config)), TREE_PAIR("data", tree_text(j->data)),
+                TREE_PAIR("secured", tree_bool(!cli_has(j->cli, OPTION_OPEN))),
+                TREE_PAIR("next", tree_text(next))));
 }
 
 /* Tell why this address was chosen, and how to choose another. */

@@ -132,21 +132,15 @@ static int show(struct join *j, const char *what)
     struct arena *a = &j->cli->arena;
     FILE *out = j->cli->io->out;
 
-    if (cli_has(j->cli, OPTION_JSON)) {
-        json_t *o = json_object();
-
-        json_object_set_new(o, "name", json_from_text(j->name));
-        json_object_set_new(o, "cluster", json_from_text(j->cluster));
-        json_object_set_new(
-            o, "state", json_from_value(j->member != NULL ? value_get(j->member, "state") : NULL));
-        json_object_set_new(o, "id",
-                            json_from_value(j->member != NULL ? value_get(j->member, "id") : NULL));
-        json_object_set_new(o, "config", json_from_text(j->config));
-        json_object_set_new(o, "data", json_from_text(j->data));
-        json_object_set_new(o, "set_aside",
-                            j->set_aside != NULL ? json_from_text(j->set_aside) : json_null());
-        return json_print(j->cli, o);
-    }
+    if (cli_has(j->cli, OPTION_JSON))
+        return json_print_value(
+            j->cli, TREE_OF(TREE_PAIR("name", tree_text(j->name)),
+                            TREE_PAIR("cluster", tree_text(j->cluster)),
+                            TREE_PAIR("state", tree_or_nil(value_get(j->member, "state"))),
+                            TREE_PAIR("id", tree_or_nil(value_get(j->member, "id"))),
+                            TREE_PAIR("config", tree_text(j->config)),
+                            TREE_PAIR("data", tree_text(j->data)),
+                            TREE_PAIR("set_aside", tree_text(j->set_aside))));
     if (j->set_aside != NULL)
         fprintf(out, "%s: its old data is in %s\n", j->about, j->set_aside);
     fprintf(out, "%s: %s\n", j->about, text_clean(a, what, strlen(what)));

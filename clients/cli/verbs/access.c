@@ -288,7 +288,6 @@ int run_whoami(struct cli *cli)
     struct arena *a = &cli->arena;
     const struct value *answer, *you;
     int status = cli_read(cli, "identity.get", NULL, NULL, &answer);
-    json_t *j;
 
     if (status != CLI_DONE)
         return status;
@@ -302,8 +301,8 @@ int run_whoami(struct cli *cli)
                 value_is_true(answer, "secured") ? "secured" : "open");
         return CLI_DONE;
     }
-    j = you != NULL ? json_from_value(you) : json_object();
-    json_object_set_new(j, "cluster", json_from_text(text_field(a, answer, "cluster")));
-    json_object_set_new(j, "secured", json_boolean(value_is_true(answer, "secured")));
-    return json_print(cli, j);
+    const struct value *more =
+        TREE_OF(TREE_PAIR("cluster", tree_text(text_field(a, answer, "cluster"))),
+                TREE_PAIR("secured", tree_bool(value_is_true(answer, "secured"))));
+    return json_print_value(cli, tree_merge(a, you, more));
 }

@@ -10,15 +10,10 @@
 
 static int say_json(struct cli *cli, const struct change *change, const struct value *answer)
 {
-    json_t *j = json_object();
+    const struct value *name = TREE_OF(TREE_PAIR("name", tree_text(change->name)));
+    const struct value *fields = tree_merge(&cli->arena, answer, name);
 
-    json_object_set_new(j, "name", json_from_text(change->name));
-    if (answer->type == VALUE_MAP) {
-        json_t *fields = json_from_value(answer);
-        json_object_update_missing(j, fields);
-        json_decref(fields);
-    }
-    return json_print(cli, j);
+    return json_print_value(cli, tree_merge(&cli->arena, name, fields)); /* The name comes first. */
 }
 
 /* "group DemoGroup: going offline (operation 42)" */

@@ -33,7 +33,6 @@ void show_event(const struct cli *cli, struct arena *a, const struct value *even
     fflush(out);
 }
 
-
 static uint64_t newest_index(const struct value *events, uint64_t newest)
 {
     for (uint32_t i = 0; events->type == VALUE_ARRAY && i < events->len; i++) {
@@ -107,16 +106,11 @@ static int list_events(struct cli *cli, const struct moment *since, const struct
 /* With --json, print one document per line: a single array for the stream would never end. */
 static void follow_show(const struct cli *cli, struct arena *a, const struct value *event)
 {
-    json_t *j;
-
     if (!cli_has(cli, OPTION_JSON)) {
         show_event(cli, a, event);
         return;
     }
-    j = json_from_value(event);
-    json_dumpf(j, cli->io->out, JSON_COMPACT | JSON_ENCODE_ANY);
-    json_decref(j);
-    fputc('\n', cli->io->out);
+    json_print(cli->io->out, JSON_STYLE_COMPACT, event);
     fflush(cli->io->out);
 }
 

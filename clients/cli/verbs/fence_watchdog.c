@@ -104,15 +104,12 @@ static int follow(struct cli *cli, struct trial *t)
 
 static void print_json(const struct cli *cli, const struct trial *t, bool in_time)
 {
-    json_t *j = json_object();
-
-    json_object_set_new(j, "name", json_from_text(cli->operand));
-    json_object_set_new(j, "in_time", json_boolean(in_time));
-    json_object_set_new(j, "timeout_ms", json_integer((json_int_t)t->timeout_ms));
-    json_object_set_new(j, "alive_ms", json_integer((json_int_t)t->alive_ms));
-    json_object_set_new(j, "back_ms",
-                        t->back_ms != 0 ? json_integer((json_int_t)t->back_ms) : json_null());
-    json_print(cli, j);
+    json_print_value(
+        cli, TREE_OF(TREE_PAIR("name", tree_text(cli->operand)),
+                     TREE_PAIR("in_time", tree_bool(in_time)),
+                     TREE_PAIR("timeout_ms", tree_uint(t->timeout_ms)),
+                     TREE_PAIR("alive_ms", tree_uint(t->alive_ms)),
+                     TREE_PAIR("back_ms", t->back_ms != 0 ? tree_uint(t->back_ms) : TREE_NIL)));
 }
 
 static void print_text(struct cli *cli, const struct trial *t, bool in_time)

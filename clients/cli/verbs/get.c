@@ -15,16 +15,16 @@ static int print_json(struct cli *cli, const struct value *object,
                       const struct property_shown *list, unsigned count)
 {
     const struct value *pending = value_get_map(object, "pending_properties");
-    json_t *j = json_object();
+    struct value j = TREE_MAP;
 
     for (unsigned i = 0; i < count; i++) {
         const char *key = text_value(&cli->arena, &list[i].pair->key);
         if (!list[i].missing || cli->rest_count > 0)
-            json_object_set_new(j, key, json_from_value(&list[i].pair->value));
+            tree_put(&cli->arena, &j, key, list[i].pair->value);
     }
     if (cli->rest_count == 0 && pending != NULL && pending->len > 0)
-        json_object_set_new(j, "pending_properties", json_from_value(pending));
-    return json_print(cli, j);
+        tree_put(&cli->arena, &j, "pending_properties", *pending);
+    return json_print_value(cli, &j);
 }
 
 /* Print a value so that scripts and `set` can use it. Print a text unchanged, with its newlines and

@@ -165,11 +165,12 @@ static int show(const struct invite *v, const char *token)
                                                       token_word, v->replaces ? " --replace" : "");
 
     if (cli_has(v->cli, OPTION_JSON))
-        return json_print(v->cli, json_pack("{s:o, s:s, s:s, s:I, s:o, s:o}", "name",
-                                            json_from_text(v->name), "role", v->role, "id",
-                                            id_text(a, v->keys.id, sizeof v->keys.id), "valid_s",
-                                            (json_int_t)(v->valid_ms / 1000), "token",
-                                            json_from_text(token), "next", json_from_text(next)));
+        return json_print_value(
+            v->cli,
+            TREE_OF(TREE_PAIR("name", tree_text(v->name)), TREE_PAIR("role", tree_text(v->role)),
+                    TREE_PAIR("id", tree_text(id_text(a, v->keys.id, sizeof v->keys.id))),
+                    TREE_PAIR("valid_s", tree_uint(v->valid_ms / 1000)),
+                    TREE_PAIR("token", tree_text(token)), TREE_PAIR("next", tree_text(next))));
     if (is_for_node(v))
         fprintf(v->cli->io->out, "On the machine that is to %s %s", v->replaces ? "replace" : "be",
                 name);

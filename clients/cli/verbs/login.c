@@ -97,11 +97,12 @@ static int show(struct cli *cli, const struct value *identity, const char *folde
                                     shell_path(name).text);
 
     if (cli_has(cli, OPTION_JSON))
-        return json_print(cli, json_pack("{s:o, s:o, s:o, s:o, s:o}", "cluster",
-                                         json_from_value(value_get(identity, "cluster")), "name",
-                                         json_from_value(value_get(you, "name")), "access",
-                                         json_from_value(value_get(you, "access")), "folder",
-                                         json_from_text(folder), "next", json_from_text(next)));
+        return json_print_value(
+            cli,
+            TREE_OF(TREE_PAIR("cluster", tree_or_nil(value_get(identity, "cluster"))),
+                    TREE_PAIR("name", tree_or_nil(value_get(you, "name"))),
+                    TREE_PAIR("access", tree_or_nil(value_get(you, "access"))),
+                    TREE_PAIR("folder", tree_text(folder)), TREE_PAIR("next", tree_text(next))));
     fprintf(cli->io->out,
             "cluster %s: logged in as %s, who may %s; the key is in %s\nNext:\n  %s\n",
             text_field(a, identity, "cluster"), text_field(a, you, "name"),
@@ -164,8 +165,8 @@ static int remove_login(struct cli *cli, const struct login *l)
     }
     (void)rmdir(l->folder); /* Unless it holds other files. */
     if (cli_has(cli, OPTION_JSON))
-        return json_print(cli, json_pack("{s:o, s:o}", "cluster", json_from_text(l->cluster),
-                                         "folder", json_from_text(l->folder)));
+        return json_print_value(cli, TREE_OF(TREE_PAIR("cluster", tree_text(l->cluster)),
+                                             TREE_PAIR("folder", tree_text(l->folder))));
     fprintf(cli->io->out,
             "cluster %s: logged out; it lists the user until `holdfast access remove NAME`\n",
             text_clean(a, l->cluster, strlen(l->cluster)));

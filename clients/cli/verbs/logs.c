@@ -56,7 +56,6 @@ static void print_text(const struct cli *cli, struct arena *a, const char *text)
 static void print_logs(const struct cli *cli, struct arena *a, const struct value *logs)
 {
     const char *text = "";
-    json_t *j;
 
     value_get_str(logs, "text", SIZE_MAX, &text);
     if (!cli_has(cli, OPTION_JSON)) {
@@ -64,10 +63,7 @@ static void print_logs(const struct cli *cli, struct arena *a, const struct valu
     } else if (!cli_has(cli, OPTION_FOLLOW)) {
         json_print_value(cli, logs);
     } else if (text[0] != '\0') { /* One document a line, as with events. */
-        j = json_from_value(logs);
-        json_dumpf(j, cli->io->out, JSON_COMPACT);
-        json_decref(j);
-        fputc('\n', cli->io->out);
+        json_print(cli->io->out, JSON_STYLE_COMPACT, logs);
     }
     fflush(cli->io->out);
 }

@@ -169,12 +169,9 @@ static int tell_outcome(struct cli *cli, const struct value *outcome, const stru
     uint64_t code = value_number(outcome, "code");
 
     if (cli_has(cli, OPTION_JSON)) {
-        json_t *j = json_from_value(outcome);
+        const struct value *both = tree_merge(a, outcome, end);
 
-        if (end != NULL)
-            json_object_update_new(j, json_from_value(end));
-        json_object_set_new(j, "code", json_integer((json_int_t)code));
-        json_print(cli, j);
+        json_print_value(cli, tree_merge(a, both, TREE_OF(TREE_PAIR("code", tree_uint(code)))));
     } else if (end != NULL && drops_queued(end)) {
         fprintf(cli->io->out, "%s was cancelled before it began\n", about_of(cli));
     } else if (outcome_is_of_drain(outcome)) {

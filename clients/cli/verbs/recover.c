@@ -209,14 +209,10 @@ static int wait_for_epoch(struct cli *cli, uint64_t epoch)
 
 static int tell(struct cli *cli, const struct value *survey, const char *name, uint64_t epoch)
 {
-    if (cli_has(cli, OPTION_JSON)) {
-        json_t *j = json_object();
-
-        json_object_set_new(j, "name", json_from_text(name));
-        json_object_set_new(j, "epoch", json_integer((json_int_t)epoch));
-        json_object_set_new(j, "survey", json_from_value(survey));
-        return json_print(cli, j);
-    }
+    if (cli_has(cli, OPTION_JSON))
+        return json_print_value(cli, TREE_OF(TREE_PAIR("name", tree_text(name)),
+                                             TREE_PAIR("epoch", tree_uint(epoch)),
+                                             TREE_PAIR("survey", tree_or_nil(survey))));
     fprintf(
         cli->io->out,
         "the cluster %s: goes on with this node, as epoch %llu; bring others back with `holdfast "

@@ -73,16 +73,15 @@ static struct value meaning_of(struct arena *a, const struct value *value)
 
 static int print_json(struct cli *cli, const struct value *key)
 {
-    const struct value *values = value_get_array(key, "values");
-    json_t *j = json_from_value(key);
+    struct arena *a = &cli->arena;
+    struct value values = tree_array_at(key, "values"), shown = TREE_ARRAY;
 
-    for (uint32_t i = 0; values != NULL && i < values->len; i++) {
-        struct value meant = meaning_of(&cli->arena, &values->items[i]);
+    for (uint32_t i = 0; i < values.len; i++) {
+        const struct value *v = &values.items[i];
 
-        json_object_set_new(json_array_get(json_object_get(j, "values"), i), "value",
-                            json_from_value(&meant));
+        tree_append(a, &shown, *tree_merge(a, v, TREE_OF(TREE_PAIR("value", meaning_of(a, v)))));
     }
-    return json_print(cli, j);
+    return json_print_value(cli, tree_merge(a, key, TREE_OF(TREE_PAIR("values", shown))));
 }
 
 static void print_key(struct cli *cli, const struct value *key)

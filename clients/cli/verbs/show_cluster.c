@@ -131,13 +131,12 @@ static const char *text_secured(const struct value *status)
     return secured ? ", secured" : ", open";
 }
 
-static void status_print_json(const struct cli *cli, const struct value *status,
+static void status_print_json(struct cli *cli, const struct value *status,
                               const struct warnings *warnings)
 {
-    json_t *j = json_from_value(status);
+    struct value list = warnings_json(warnings, &cli->arena);
 
-    json_object_set_new(j, "warnings", warnings_json(warnings));
-    json_print(cli, j);
+    json_print_value(cli, tree_merge(&cli->arena, status, TREE_OF(TREE_PAIR("warnings", list))));
 }
 
 /* Get the line before the tables. If the copy is old, the line gives the time of the copy: the

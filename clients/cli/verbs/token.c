@@ -42,8 +42,9 @@ int run_token_create(struct cli *cli)
     if (status != CLI_DONE)
         return status;
     if (cli_has(cli, OPTION_JSON))
-        return json_print(cli, json_pack("{s:o, s:s, s:s}", "name", json_from_text(name), "access",
-                                         access, "token", token.text));
+        return json_print_value(cli, TREE_OF(TREE_PAIR("name", tree_text(name)),
+                                             TREE_PAIR("access", tree_text(access)),
+                                             TREE_PAIR("token", tree_text(token.text))));
     fprintf(cli->io->out, "%s\n", token.text);
     return CLI_DONE;
 }

@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "clients/cli/call.h"
+#include "clients/common/tree.h"
 
 void warnings_add(struct warnings *w, struct warning one)
 {
@@ -85,18 +86,16 @@ void warnings_print(const struct warnings *w, const struct cli *cli, struct aren
     }
 }
 
-json_t *warnings_json(const struct warnings *w)
+struct value warnings_json(const struct warnings *w, struct arena *a)
 {
-    json_t *list = json_array();
+    struct value list = TREE_ARRAY;
 
     for (unsigned i = 0; i < w->count; i++) {
-        const struct warning *one = &w->items[i];
-        json_t *j = json_object();
-        json_object_set_new(j, "text", json_from_text(one->text));
-        json_object_set_new(j, "remedy",
-                            one->remedy == NULL ? json_null() : json_from_text(one->remedy));
-        json_object_set_new(j, "urgent", json_boolean(one->urgent));
-        json_array_append_new(list, j);
+        struct value one = tree_map_of(a, "text", tree_text(w->items[i].text));
+
+        tree_put(a, &one, "remedy", tree_text(w->items[i].remedy));
+        tree_put(a, &one, "urgent", tree_bool(w->items[i].urgent));
+        tree_append(a, &list, one);
     }
     return list;
 }

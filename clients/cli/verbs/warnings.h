@@ -20,7 +20,7 @@ struct warnings {
 void warnings_read(struct warnings *w, struct cli *cli, const struct value *status);
 void warnings_release(struct warnings *w);
 void warnings_print(const struct warnings *w, const struct cli *cli, struct arena *a);
-json_t *warnings_json(const struct warnings *w);
+struct value warnings_json(const struct warnings *w, struct arena *a);
 
 void warnings_add(struct warnings *w, struct warning one);
 /* Add `lost`, the warning that there is no quorum. Its remedy names the voters that do not answer,

@@ -207,12 +207,11 @@ static int end_well(const struct wait *w, struct arena *a, const struct value *o
     const struct cli *cli = w->cli;
 
     if (cli_has(cli, OPTION_JSON)) {
-        json_t *j = json_from_value(object);
-        json_object_set_new(j, "code", json_integer(0));
-        json_object_set_new(j, "outcome", json_string("done"));
-        json_object_set_new(j, "index", json_integer((json_int_t)w->operation));
-        json_object_set_new(j, "elapsed_ms", json_integer((json_int_t)end_elapsed_ms(w)));
-        return json_print(cli, j);
+        const struct value *result =
+            TREE_OF(TREE_PAIR("code", tree_uint(0)), TREE_PAIR("outcome", tree_text("done")),
+                    TREE_PAIR("index", tree_uint(w->operation)),
+                    TREE_PAIR("elapsed_ms", tree_uint(end_elapsed_ms(w))));
+        return json_print_value(cli, tree_merge(a, object, result));
     }
     fprintf(cli->io->out, "%s: %s on %s after %s\n", text_clean(a, w->about, strlen(w->about)),
             text_field(a, object, "state"), text_field(a, object, "owner"), wait_duration(w, a));

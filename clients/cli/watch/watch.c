@@ -47,11 +47,8 @@ static int read_present(struct cli *cli, const char *method, const struct value 
 
 static int print_json(const struct cli *cli, const struct page *p)
 {
-    json_t *j = json_object();
-
-    json_object_set_new(j, "overview", json_from_value(p->overview));
-    json_object_set_new(j, "risk", p->risk != NULL ? json_from_value(p->risk) : json_null());
-    return json_print(cli, j);
+    return json_print_value(cli, TREE_OF(TREE_PAIR("overview", tree_or_nil(p->overview)),
+                                         TREE_PAIR("risk", tree_or_nil(p->risk))));
 }
 
 static int print_page(struct cli *cli, const struct page *p)

@@ -195,17 +195,69 @@ Test(json, a_change_tells_code_operation_and_name)
     fake_stop(f);
 }
 
+static char *printed(enum json_style style, const struct value *v)
+{
+    char *text;
+    size_t len;
+    FILE *out = open_memstream(&text, &len);
+
+    json_print(out, style, v);
+    fclose(out);
+    cr_assert_eq(text[len - 1], '\n');
+    text[len - 1] = '\0';
+    return text;
+}
+
+/* Released commands print through Jansson, and scripts may depend on its layout. */
+Test(json, the_layout_is_that_of_jansson)
+{
+    static const size_t flags[] = {[JSON_STYLE_COMPACT] = JSON_COMPACT,
+                                   [JSON_STYLE_SPACED] = 0,
+                                   [JSON_STYLE_INDENTED] = JSON_INDENT(2)};
+    struct bytes source = BYTES_INIT;
+    struct arena a = {0};
+    const struct value *v;
+    const char *why;
+
+    bytes_printf(&source, "{\"b\":[[],{},[1,{\"c\":null}],-2,true],\"a\":\"\\u2028");
+    for (unsigned c = 1; c < 256; c++)
+        bytes_printf(&source, "\\u%04x", c);
+    bytes_printf(&source, "\"}");
+    cr_assert_eq(json_read((const char *)source.data, source.len, &a, &v, &why), 0);
+    json_t *j = json_loadb((const char *)source.data, source.len, 0, NULL);
+    for (enum json_style style = JSON_STYLE_COMPACT; style <= JSON_STYLE_INDENTED; style++) {
+        char *ours = printed(style, v), *theirs = json_dumps(j, flags[style]);
+
+        cr_expect_str_eq(ours, theirs);
+        free(ours);
+        free(theirs);
+    }
+    json_decref(j);
+    bytes_release(&source);
+    arena_release(&a);
+}
+
 static void expect_json(struct value v, const char *text)
 {
-    json_t *j = json_from_value(&v);
-    char *dumped = json_dumps(j, JSON_ENCODE_ANY | JSON_COMPACT);
+    char *dumped = printed(JSON_STYLE_COMPACT, &v);
     json_t *again = load(dumped);
 
     cr_expect_str_eq(dumped, text);
     cr_expect_not_null(again);
     json_decref(again);
-    json_decref(j);
     free(dumped);
+}
+
+Test(json, merged_fields_keep_their_position)
+{
+    const struct value *map = TREE_OF(TREE_PAIR("a", tree_uint(1)), TREE_PAIR("b", tree_uint(2)));
+    const struct value *changes = TREE_OF(TREE_PAIR("c", TREE_NIL), TREE_PAIR("a", tree_uint(3)));
+    struct arena a = {0};
+
+    expect_json(*tree_merge(&a, map, changes), "{\"a\":3,\"b\":2,\"c\":null}");
+    expect_json(*tree_merge(&a, map, NULL), "{\"a\":1,\"b\":2}");
+    expect_json(*tree_merge(&a, &TREE_ARRAY, NULL), "{}");
+    arena_release(&a);
 }
 
 Test(json, any_value_becomes_valid_json)
