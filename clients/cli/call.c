@@ -4,8 +4,6 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -15,8 +13,6 @@
 #include "clients/cli/exit_status.h"
 #include "clients/cli/output/output.h"
 #include "clients/cli/suggest.h"
-#include "net/client/client.h"
-#include "net/client/exactly_once.h"
 
 enum {
     PAUSE_MS_MIN = 20, /* Pause before reconnecting after a broken connection. */
@@ -40,19 +36,16 @@ enum {
 void call_init(struct call *call, const char *method, bool changing)
 {
     *call = (struct call){.method = method, .changing = changing};
-    msgpack_sink_init(&call->to, &call->pairs);
 }
 
 void call_release(struct call *call)
 {
-    bytes_release(&call->pairs);
+    params_release(&call->params);
 }
 
 struct sink *call_value(struct call *call, const char *key)
 {
-    sink_str(&call->to.sink, key);
-    call->pair_count++;
-    return &call->to.sink;
+    return params_add(&call->params, key);
 }
 
 void call_str(struct call *call, const char *key, const char *value)
@@ -71,32 +64,7 @@ void call_true(struct call *call, const char *key)
     sink_bool(call_value(call, key), true);
 }
 
-/* Encode the map of all parameters, and `until_ms` unless it is 0. */
-static void call_encode(const struct call *call, uint64_t until_ms, struct bytes *out)
-{
-    struct msgpack_sink m;
-
-    msgpack_sink_init(&m, out);
-    sink_map(&m.sink, call->pair_count + (until_ms != 0));
-    bytes_append(out, call->pairs.data, call->pairs.len);
-    if (until_ms != 0)
-        sink_kv_uint(&m.sink, "until_ms", until_ms);
-}
-
 /* ---------------------------------------------------------------- calling */
-
-static uint64_t random_nonzero(void)
-{
-    uint64_t n = 0;
-
-    while (n == 0) {
-        /* Waits until the kernel's random pool is ready: if another client drew the same number,
-         * its calls would be taken for retries of ours. */
-        if (getrandom(&n, sizeof n, 0) != (ssize_t)sizeof n)
-            n = 0;
-    }
-    return n;
-}
 
 static unsigned time_left(uint64_t deadline_ms)
 {
@@ -110,7 +78,9 @@ static bool attempt(struct cli *cli, const struct call *call, struct once *once,
                     unsigned timeout_ms, struct arena *a, const struct value **ret,
                     struct call_outcome *outcome)
 {
-    struct bytes params = BYTES_INIT;
+    const struct request_attempt request = {
+        call->method, &call->params, call->changing ? once : NULL, .ask_ms = timeout_ms + GRACE_MS,
+        .answer_ms = timeout_ms + GRACE_MS};
     uint64_t give_up_ms = clock_boot_ms() + timeout_ms + GRACE_MS;
     const char *message = NULL;
     bool first = !cli->reached;
@@ -121,17 +91,7 @@ static bool attempt(struct cli *cli, const struct call *call, struct once *once,
         if (outcome->code != 0)
             return first;
     }
-    outcome->code =
-        call->changing ? once_ask(once, cli->client, timeout_ms + GRACE_MS, a, &message) : 0;
-    if (outcome->code == 0) {
-        message = NULL;
-        call_encode(call, once->until_ms, &params);
-        outcome->code = client_call(cli->client, call->method, &params, timeout_ms + GRACE_MS, a,
-                                    ret, &message);
-        bytes_release(&params);
-        if (call->changing)
-            once_note(once, outcome->code);
-    }
+    outcome->code = request_attempt(cli->client, &request, a, ret, &message);
     outcome->message = message == NULL ? "" : text_clean(a, message, strlen(message));
     outcome->reason = client_reason(cli->client, outcome->code);
     /* RPC_S_CALL_FAILED (1726) from a node means that the node lost its own connection to the
@@ -228,7 +188,6 @@ static struct call_outcome call_until(struct cli *cli, struct call *call, uint64
                     ret, &outcome) ||
            (may_ask_again(call, &outcome) && again++ < ASKED_AGAIN_MAX) ||
            may_ask_another(cli, &outcome, a, &asked)) {
-        struct timespec pause = {.tv_nsec = (long)pause_ms * 1000000};
         if (outcome.from_node)
             answered = outcome;
         if (!once.uncertain && ends_always(cli, &outcome, begun_ms)) {
@@ -239,7 +198,7 @@ static struct call_outcome call_until(struct cli *cli, struct call *call, uint64
         }
         if (time_left(deadline_ms) <= pause_ms || once_is_over(&once, outcome.code))
             break;
-        nanosleep(&pause, NULL);
+        sleep_ms(pause_ms);
         pause_ms = 2 * pause_ms < PAUSE_MS_MAX ? 2 * pause_ms : PAUSE_MS_MAX;
     }
     /* If one node gave a reason, and the node asked after it did not answer, report the reason. */
@@ -260,7 +219,7 @@ int cli_call(struct cli *cli, struct call *call, const char *about, struct arena
         deadline_ms = clock_boot_ms() + cli->timeout_ms;
     if (call->changing) {
         if (cli->client_id == 0)
-            cli->client_id = random_nonzero();
+            cli->client_id = request_new_client_id();
         call_uint(call, "client", cli->client_id);
         call_uint(call, "seq", ++cli->seq);
     }

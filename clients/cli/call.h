@@ -3,10 +3,9 @@
 #ifndef HOLDFAST_CLIENTS_CLI_CALL_H
 #define HOLDFAST_CLIENTS_CLI_CALL_H
 
-#include "base/bytes.h"
 #include "clients/cli/cli.h"
+#include "clients/common/request.h"
 #include "clients/definition/property.h"
-#include "net/msgpack.h"
 
 enum { CALL_TIMEOUT_MS = 30000 }; /* Without --timeout. */
 /* Pass this as `limit` of events.list to get all events: the cluster keeps fewer than this. */
@@ -17,9 +16,7 @@ enum { EVENTS_LIMIT_MAX = 1000 };
 struct call {
     const char *method;
     bool changing; /* Add `client` and `seq`, by which the cluster recognizes a repeated call. */
-    struct bytes pairs; /* Encoded keys and values so far. */
-    uint32_t pair_count;
-    struct msgpack_sink to; /* Appends to `pairs`: the struct must stay where it is. */
+    struct call_params params;
     /* The call starts an action that the cluster refuses to start twice, and it has no `client` to
      * mark a repeat. So wait for the first node's answer until the time-out, even if there are
      * other nodes to ask. */

@@ -9,12 +9,10 @@
 #include "base/text.h"
 #include "clients/cli/call.h"
 #include "clients/cli/output/output.h"
+#include "clients/common/request.h"
 #include "net/client/login.h"
 
-#define SOCKET_DEFAULT "/run/holdfast/api.sock"
-
 enum {
-    PORT_DEFAULT = 7400,
     /* Longest waits for a connection. CONNECT_ONLY_MS applies if only one node is known, and
      * CONNECT_MS if there are several. CONNECT_FIRST_MS applies to the first round over several
      * nodes: a running node answers within that time. */

@@ -1,34 +1,13 @@
 #include "clients/clusapi/call_encode.h"
 
-void params_init(struct params *p)
-{
-    *p = (struct params){0};
-    msgpack_sink_init(&p->encoder, &p->bytes);
-}
-
-void params_release(struct params *p)
-{
-    bytes_release(&p->bytes);
-}
-
-struct sink *params_add(struct params *p, const char *key)
-{
-    p->count++;
-    sink_str(&p->encoder.sink, key);
-    return &p->encoder.sink;
-}
-
-static void text_add(struct params *p, const char *key, const char *text)
+static void text_add(struct call_params *p, const char *key, const char *text)
 {
     if (text != NULL)
         sink_str(params_add(p, key), text);
 }
 
-/* Append a map to `out`: the pairs of `p`, and those of the call. Releases `p`. */
-static void map_write(struct params *p, const struct call *call, struct bytes *out)
+void call_add_params(const struct call *call, struct call_params *p)
 {
-    struct msgpack_sink m;
-
     text_add(p, "name", call->name);
     text_add(p, "node", call->node);
     text_add(p, "group", call->group);
@@ -42,35 +21,36 @@ static void map_write(struct params *p, const struct call *call, struct bytes *o
         sink_uint(params_add(p, "flags"), call->flags);
     if (call->instructions_len != 0)
         sink_bin(params_add(p, "instructions"), call->instructions, call->instructions_len);
-    msgpack_sink_init(&m, out);
-    sink_map(&m.sink, p->count + (call->more != NULL ? call->more->count : 0));
-    bytes_append(out, p->bytes.data, p->bytes.len);
-    if (call->more != NULL)
-        bytes_append(out, call->more->bytes.data, call->more->bytes.len);
-    params_release(p);
+    for (uint32_t i = 0; call->fields != NULL && i < call->fields->len; i++) {
+        const struct value_pair *field = &call->fields->pairs[i];
+
+        if (field->value.type != VALUE_NIL)
+            sink_value(params_add(p, field->key.str), &field->value);
+    }
+    if (call->more != NULL) {
+        bytes_append(&p->bytes, call->more->bytes.data, call->more->bytes.len);
+        p->count += call->more->count;
+    }
 }
 
-void call_encode(const struct call *call, const struct call_id *id, unsigned timeout_ms,
-                 struct bytes *out)
+uint32_t call_read_at(struct client *c, const struct call *call, unsigned timeout_ms,
+                      struct arena *a, const struct value **ret, const char **ret_message)
 {
-    struct params p;
+    struct call_params p = {0};
+    const struct request_attempt request = {call->method, &p, .answer_ms = timeout_ms};
 
-    params_init(&p);
     sink_uint(params_add(&p, "timeout_ms"), timeout_ms);
-    if (id != NULL) {
-        sink_uint(params_add(&p, "client"), id->client);
-        sink_uint(params_add(&p, "seq"), id->seq);
-        if (id->until_ms != 0)
-            sink_uint(params_add(&p, "until_ms"), id->until_ms);
-    }
-    map_write(&p, call, out);
+    call_add_params(call, &p);
+    uint32_t code = request_attempt(c, &request, a, ret, ret_message);
+    params_release(&p);
+    return code;
 }
 
 void call_encode_step(const struct call *call, struct bytes *out)
 {
-    struct params p;
+    struct call_params p = {0};
 
-    params_init(&p);
-    text_add(&p, "method", call->method);
-    map_write(&p, call, out);
+    call_add_params(call, &p);
+    params_write(TREE_OF(TREE_PAIR("method", tree_text(call->method))), &p, out);
+    params_release(&p);
 }

@@ -2,34 +2,17 @@
 #ifndef HOLDFAST_CLIENTS_CLUSAPI_CALL_ENCODE_H
 #define HOLDFAST_CLIENTS_CLUSAPI_CALL_ENCODE_H
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include "base/bytes.h"
 #include "base/format/reason.h"
-#include "net/msgpack.h"
+#include "clients/common/request.h"
 
 /* The cluster refuses longer instructions. Check this before sending: a property list can be valid
  * and yet too long for a frame. */
 enum { CALL_INSTRUCTIONS_BYTES_MAX = 65536 };
 
-/* Further parameters of a call, already encoded. Do not move or copy the struct. */
-struct params {
-    struct bytes bytes;
-    struct msgpack_sink encoder;
-    uint32_t count;
-};
-
-void params_init(struct params *p);
-void params_release(struct params *p);
-/* Add the parameter `key`. The caller writes exactly one value to the sink that is returned. */
-struct sink *params_add(struct params *p, const char *key);
-
 /* Members that are NULL, 0 or false are not sent. All borrowed. */
 struct call {
     const char *method;
-    bool changing; /* The call makes a change, and is sent with a struct call_id. */
+    bool changing; /* The call makes a change, and is sent with `client` and `seq`. */
     bool stale;    /* Answer at once from the node's own state, which may be outdated. */
     const char *name;
     const char *node;
@@ -41,21 +24,17 @@ struct call {
     uint32_t flags;
     const uint8_t *instructions; /* Property list, 16-bit layout. */
     size_t instructions_len;
-    const struct params *more;
+    const struct value *fields;     /* Further parameters, as a map. Nil fields are not sent. */
+    const struct call_params *more; /* Further parameters, already encoded. */
     unsigned within_ms;       /* Give up sooner than the session does; 0: do not. */
     struct reason *ret_reason; /* Receives the reason of a refusal; may be NULL. */
 };
 
-/* Identifies one change. All copies of its call carry the same id, so that the cluster makes the
- * change only once: net/client/exactly_once.h. */
-struct call_id {
-    uint64_t client, seq;
-    uint64_t until_ms; /* Deadline for the cluster to apply the change; 0: not sent. */
-};
-
-/* Append the encoded parameters to `out`. `id` is NULL for a read. */
-void call_encode(const struct call *call, const struct call_id *id, unsigned timeout_ms,
-                 struct bytes *out);
+/* Add the parameters of `call` to `p`. */
+void call_add_params(const struct call *call, struct call_params *p);
+/* Make the read `call` at the node of `c`, and at no other. Returns as client_call() does. */
+uint32_t call_read_at(struct client *c, const struct call *call, unsigned timeout_ms,
+                      struct arena *a, const struct value **ret, const char **ret_message);
 /* Append the call to `out` as a step of whatif.run. */
 void call_encode_step(const struct call *call, struct bytes *out);
 

@@ -1,15 +1,11 @@
 #include "clients/clusapi/connection.h"
 
 #include <assert.h>
-#include <errno.h>
 #include <stdlib.h>
-#include <sys/random.h>
-#include <time.h>
 
 #include "base/clock.h"
 #include "base/error.h"
 #include "clients/clusapi/reason.h"
-#include "net/client/exactly_once.h"
 
 enum {
     CONNECT_MS = 2000,
@@ -25,20 +21,9 @@ enum {
     BACKOFF_MS_MAX = 1000,
 };
 
-static uint64_t random_id(void)
-{
-    uint64_t id = 0;
-    /* Once the kernel's pool is ready, getrandom() returns eight bytes whole or not at all. */
-    while (id == 0) {
-        if (getrandom(&id, sizeof id, 0) != sizeof id && errno != EINTR)
-            abort();
-    }
-    return id;
-}
-
 void connection_init(struct connection *c, struct route *route, const struct address *first)
 {
-    *c = (struct connection){.route = route, .address = *first, .id = random_id()};
+    *c = (struct connection){.route = route, .address = *first, .id = request_new_client_id()};
 }
 
 static void connection_close(struct connection *c)
@@ -58,7 +43,6 @@ uint32_t connection_open(struct connection *c, unsigned timeout_ms)
     unsigned connect_ms = timeout_ms < CONNECT_MS ? timeout_ms : CONNECT_MS;
     const struct value *status = NULL;
     const char *message = NULL;
-    struct bytes params = BYTES_INIT;
     struct arena a = {0};
     char *why = NULL;
 
@@ -72,8 +56,7 @@ uint32_t connection_open(struct connection *c, unsigned timeout_ms)
         c->client = NULL;
         return code;
     }
-    call_encode(&call, NULL, timeout_ms, &params);
-    code = client_call(c->client, call.method, &params, timeout_ms, &a, &status, &message);
+    code = call_read_at(c->client, &call, timeout_ms, &a, &status, &message);
     reason_tell(code, call.method, message);
     c->refused = code == ERROR_ACCESS_DENIED;
     if (code == ERROR_SUCCESS && !route_learn(c->route, &c->address, status))
@@ -82,16 +65,8 @@ uint32_t connection_open(struct connection *c, unsigned timeout_ms)
         route_set_login(c->route, &login);
     else
         connection_close(c);
-    bytes_release(&params);
     arena_release(&a);
     return code;
-}
-
-static void sleep_ms(uint64_t ms)
-{
-    struct timespec left = {.tv_sec = (time_t)(ms / 1000), .tv_nsec = (long)(ms % 1000) * 1000000};
-    while (nanosleep(&left, &left) != 0 && errno == EINTR)
-        ;
 }
 
 /* Go on to the next address. If all have failed, wait a little first. */
@@ -132,8 +107,10 @@ static uint32_t connection_attempt(struct connection *c, const struct call *call
                                    const struct value **ret_result)
 {
     unsigned attempt_ms = left_ms < ATTEMPT_MS ? left_ms : ATTEMPT_MS;
-    struct call_id id = {.client = c->id, .seq = c->seq};
-    struct bytes params = BYTES_INIT;
+    struct call_params params = {0};
+    const struct request_attempt request = {call->method, &params, call->changing ? once : NULL,
+                                            .ask_ms = attempt_ms,
+                                            .answer_ms = attempt_ms + ANSWER_GRACE_MS};
     const char *message = NULL;
 
     if (c->client == NULL) {
@@ -141,16 +118,14 @@ static uint32_t connection_attempt(struct connection *c, const struct call *call
         if (code != ERROR_SUCCESS)
             return open_failure(c, code);
     }
-    uint32_t code = call->changing ? once_ask(once, c->client, attempt_ms, a, &message) : 0;
-    if (code == 0) {
-        id.until_ms = once->until_ms;
-        call_encode(call, call->changing ? &id : NULL, attempt_ms, &params);
-        code = client_call(c->client, call->method, &params, attempt_ms + ANSWER_GRACE_MS, a,
-                           ret_result, &message);
-        if (call->changing)
-            once_note(once, code);
-        bytes_release(&params);
+    sink_uint(params_add(&params, "timeout_ms"), attempt_ms);
+    if (call->changing) {
+        sink_uint(params_add(&params, "client"), c->id);
+        sink_uint(params_add(&params, "seq"), c->seq);
     }
+    call_add_params(call, &params);
+    uint32_t code = request_attempt(c->client, &request, a, ret_result, &message);
+    params_release(&params);
     reason_tell(code, call->method, message);
     if (call->ret_reason != NULL)
         *call->ret_reason = client_reason(c->client, code);

@@ -49,11 +49,10 @@ DWORD WINAPI SetClusterResourceDependencyExpression(HRESOURCE hResource,
 {
     const char *expression = "";
     struct arena a = {0};
-    struct params more;
+    struct call_params more = {0};
     struct change change = {.call = {.method = "resource.dependencies", .more = &more}};
     uint32_t code = ERROR_INVALID_PARAMETER;
 
-    params_init(&more);
     if (lpszDependencyExpression == NULL ||
         wide_to_utf8(lpszDependencyExpression, EXPRESSION_BYTES_MAX, &a, &expression) == 0) {
         sink_str(params_add(&more, "expression"), expression);

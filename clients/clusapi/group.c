@@ -86,12 +86,11 @@ HGROUP WINAPI CreateClusterGroupEx(HCLUSTER hCluster, LPCWSTR lpszGroupName,
 DWORD WINAPI SetClusterGroupNodeList(HGROUP hGroup, DWORD NodeCount, HNODE NodeList[])
 {
     struct object *group = NULL;
-    struct params more;
+    struct call_params more = {0};
     uint32_t code = NodeCount == 0 || NodeList != NULL
                         ? object_get_for_change(hGroup, HANDLE_GROUP, &group)
                         : ERROR_INVALID_PARAMETER;
 
-    params_init(&more);
     struct sink *names = params_add(&more, "preferred");
     sink_array(names, NodeCount);
     for (DWORD i = 0; code == ERROR_SUCCESS && i < NodeCount; i++) {

@@ -5,54 +5,44 @@
 
 enum { PAGE_ITEMS = 1000, NETWORKS_LEVEL = 3 };
 
-/* Make an array of the values that were appended to `items`, and release `items`. */
-static const struct value *array_finish(struct bytes *items, struct arena *a)
+static struct value *array_new(struct arena *a)
 {
     struct value *array = arena_alloc(a, sizeof *array);
 
-    *array = (struct value){.type = VALUE_ARRAY, .len = (uint32_t)(items->len / sizeof *array)};
-    if (items->len > 0)
-        array->items = memcpy(arena_alloc(a, items->len), items->data, items->len);
-    bytes_release(items);
+    *array = TREE_ARRAY;
     return array;
 }
 
-static void array_append(struct bytes *items, const struct value *array)
+static void array_append(struct arena *a, struct value *items, const struct value *array)
 {
-    if (answer_count(array) > 0)
-        bytes_append(items, array->items, array->len * sizeof *array->items);
+    for (uint32_t i = 0; i < answer_count(array); i++)
+        tree_append(a, items, array->items[i]);
 }
 
 /* Read a list page by page: the whole of a large cluster does not fit into one answer. */
 static uint32_t pages_append(struct session *s, const char *method, enum listing_detail detail,
-                             struct arena *a, struct bytes *items)
+                             struct arena *a, struct value *items)
 {
     static const char *const details[] = {"name", "state", "all"};
-    const char *after = "";
-    uint32_t code;
+    const char *after = NULL;
 
     do {
         const struct value *page = NULL;
-        struct params more;
+        const struct value *fields = TREE_OF(TREE_PAIR("limit", tree_uint(PAGE_ITEMS)),
+                                             TREE_PAIR("detail", tree_text(details[detail])),
+                                             TREE_PAIR("after", tree_text(after)));
+        uint32_t code =
+            session_call(s, &(struct call){.method = method, .fields = fields}, a, &page);
 
-        params_init(&more);
-        sink_uint(params_add(&more, "limit"), PAGE_ITEMS);
-        sink_str(params_add(&more, "detail"), details[detail]);
-        if (after[0] != '\0')
-            sink_str(params_add(&more, "after"), after);
-        code = session_call(s, &(struct call){.method = method, .more = &more}, a, &page);
-        params_release(&more);
         if (code != ERROR_SUCCESS)
-            break;
-        /* A node that knows no pages answers with the whole list. */
-        array_append(items, page->type == VALUE_ARRAY ? page : value_get(page, "items"));
-        after = answer_text(page, "next");
-    } while (after[0] != '\0');
-    return code;
+            return code;
+        after = request_take_page(a, items, page);
+    } while (after != NULL);
+    return ERROR_SUCCESS;
 }
 
 static uint32_t networks_append(struct session *s, enum handle_kind kind, struct arena *a,
-                                struct bytes *items)
+                                struct value *items)
 {
     const struct value *networks = NULL;
     uint32_t code = session_call(s, &(struct call){.method = "network.list"}, a, &networks);
@@ -60,26 +50,24 @@ static uint32_t networks_append(struct session *s, enum handle_kind kind, struct
     if (code != ERROR_SUCCESS)
         return session_lacks_level(s, NETWORKS_LEVEL, code) ? ERROR_SUCCESS : code;
     if (kind == HANDLE_NETWORK)
-        array_append(items, networks);
+        array_append(a, items, networks);
     for (uint32_t i = 0; kind == HANDLE_INTERFACE && i < answer_count(networks); i++)
-        array_append(items, value_get(&networks->items[i], "interfaces"));
+        array_append(a, items, value_get(&networks->items[i], "interfaces"));
     return ERROR_SUCCESS;
 }
 
 uint32_t listing_get(struct session *s, enum handle_kind kind, enum listing_detail detail,
                      struct arena *a, const struct value **ret)
 {
-    struct bytes items = BYTES_INIT;
+    struct value *items = array_new(a);
 
     if (kind == HANDLE_NODE)
         return session_call(s, &(struct call){.method = "node.list"}, a, ret);
-    uint32_t code = kind == HANDLE_GROUP      ? pages_append(s, "group.list", detail, a, &items)
-                    : kind == HANDLE_RESOURCE ? pages_append(s, "resource.list", detail, a, &items)
-                                              : networks_append(s, kind, a, &items);
-    const struct value *array = array_finish(&items, a);
-
+    uint32_t code = kind == HANDLE_GROUP      ? pages_append(s, "group.list", detail, a, items)
+                    : kind == HANDLE_RESOURCE ? pages_append(s, "resource.list", detail, a, items)
+                                              : networks_append(s, kind, a, items);
     if (code == ERROR_SUCCESS)
-        *ret = array;
+        *ret = items;
     return code;
 }
 
@@ -88,16 +76,16 @@ uint32_t listing_possible_owners(struct session *s, const struct value *resource
 {
     const struct value *possible = value_get_array(resource, "possible"), *nodes = NULL;
     uint32_t code = listing_get(s, HANDLE_NODE, LISTING_ALL, a, &nodes);
-    struct bytes items = BYTES_INIT;
+    struct value *items = array_new(a);
 
     for (uint32_t i = 0; i < answer_count(nodes); i++) {
         const struct value *n = &nodes->items[i];
 
         if (possible != NULL ? value_has_str(possible, answer_text(n, "name"))
                              : !value_is_true(n, "witness"))
-            bytes_append(&items, n, sizeof *n);
+            tree_append(a, items, *n);
     }
-    *ret = array_finish(&items, a);
+    *ret = items;
     return code;
 }
 

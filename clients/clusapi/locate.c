@@ -8,11 +8,11 @@
 #include "clients/clusapi/reason.h"
 #include "clients/clusapi/session.h"
 #include "clients/clusapi/wide.h"
+#include "clients/common/request.h"
 
 #include <ClusAPI.h>
 
-#define SOCKET_DEFAULT "/run/holdfast/api.sock"
-enum { PORT_DEFAULT = 7400, WHERE_BYTES_MAX = 4000 };
+enum { WHERE_BYTES_MAX = 4000 };
 
 /* Where to connect. */
 struct target {

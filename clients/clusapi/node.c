@@ -82,10 +82,9 @@ DWORD WINAPI PauseClusterNodeEx(HNODE hNode, BOOL bDrainNode, DWORD dwPauseFlags
                                 HNODE hNodeDrainTarget)
 {
     struct object *node = NULL, *target = NULL;
-    struct params more;
+    struct call_params more = {0};
     struct call call = {.method = "node.pause", .flags = dwPauseFlags, .more = &more};
 
-    params_init(&more);
     sink_bool(params_add(&more, "drain"), bDrainNode != FALSE);
     uint32_t code = object_get_for_change(hNode, HANDLE_NODE, &node);
     if (code == ERROR_SUCCESS)

@@ -32,10 +32,9 @@ uint32_t object_rehearse(const struct object *o, struct call *call)
 {
     const struct value *answer = NULL;
     struct arena a = {0};
-    struct params more;
+    struct call_params more = {0};
 
     call->name = object_reference(o, &a);
-    params_init(&more);
     sink_uint(params_add(&more, "horizon_ms"), 0);
     sink_array(params_add(&more, "steps"), 1);
     call_encode_step(call, &more.bytes);

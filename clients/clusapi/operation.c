@@ -39,13 +39,11 @@ static DWORD outcome_read(struct session *s, uint64_t id, bool *ret_watched, HOL
 {
     const struct value *answer = NULL;
     struct arena a = {0};
-    struct params more;
+    const struct value *fields =
+        TREE_OF(TREE_PAIR("id", tree_uint(id)), TREE_PAIR("ended", tree_bool(true)));
 
-    params_init(&more);
-    sink_uint(params_add(&more, "id"), id);
-    sink_bool(params_add(&more, "ended"), true);
     DWORD code =
-        session_call(s, &(struct call){.method = "operation.get", .more = &more}, &a, &answer);
+        session_call(s, &(struct call){.method = "operation.get", .fields = fields}, &a, &answer);
     enum outcome_stage stage = outcome_stage(code == ERROR_SUCCESS ? answer : NULL);
 
     *ret_watched = stage == STAGE_WATCHED;
@@ -55,7 +53,6 @@ static DWORD outcome_read(struct session *s, uint64_t id, bool *ret_watched, HOL
         code = ERROR_IO_PENDING;
     else if (code == ERROR_SUCCESS || outcome_is_missing(code))
         code = ERROR_NOT_FOUND;
-    params_release(&more);
     arena_release(&a);
     return code;
 }

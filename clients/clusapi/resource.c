@@ -50,14 +50,13 @@ static uint32_t type_note(const struct type *t, HRESOURCE handle)
 static uint32_t resource_create(const struct object *group, LPCWSTR name, const char *type,
                                 DWORD flags, struct arena *a, void **ret)
 {
-    struct params more;
+    struct call_params more = {0};
     struct call create = {
         .method = "resource.create", .group = object_reference(group, a), .more = &more};
     struct type t;
 
     uint32_t code = type_look_up_made(group->session, type, a, &t);
     create.type = t.agent != NULL ? t.agent : type;
-    params_init(&more);
     type_presets_add(&t, (flags & CLUSTER_RESOURCE_SEPARATE_MONITOR) != 0, &more);
     if (code == ERROR_SUCCESS)
         code = object_create(group, HANDLE_RESOURCE, name, &create, ret);

@@ -130,7 +130,7 @@ CLUSTER_RESOURCE_CLASS type_class(const char *name)
     return name_equal(name, "IP Address") ? CLUS_RESCLASS_NETWORK : CLUS_RESCLASS_UNKNOWN;
 }
 
-void type_presets_add(const struct type *t, bool separate_monitor, struct params *more)
+void type_presets_add(const struct type *t, bool separate_monitor, struct call_params *more)
 {
     uint32_t ms[ARRAYSIZE(intervals)], count = separate_monitor;
 

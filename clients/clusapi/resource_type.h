@@ -33,7 +33,7 @@ CLUSTER_RESOURCE_CLASS type_class(const char *name);
 
 /* For a new resource of the type `t`: add the properties that it begins with to `more`, and note
  * the name of a type with an `agent` once the resource exists. */
-void type_presets_add(const struct type *t, bool separate_monitor, struct params *more);
+void type_presets_add(const struct type *t, bool separate_monitor, struct call_params *more);
 uint32_t type_note_on(const struct type *t, const struct object *resource);
 
 #endif

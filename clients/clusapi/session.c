@@ -6,7 +6,6 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/clock.h"
 #include "base/error.h"
@@ -49,10 +48,8 @@ static uint32_t connect_first(struct connection *first, unsigned answer_ms, unsi
     uint64_t deadline_ms = clock_boot_ms() + timeout_ms;
     uint32_t code;
     while ((code = connection_open(first, answer_ms)) == ERROR_NOT_READY &&
-           clock_boot_ms() < deadline_ms) {
-        const struct timespec pause = {.tv_nsec = STARTING_POLL_MS * 1000000L};
-        nanosleep(&pause, NULL);
-    }
+           clock_boot_ms() < deadline_ms)
+        sleep_ms(STARTING_POLL_MS);
     return code;
 }
 

@@ -29,7 +29,7 @@ struct value tree_map_of(struct arena *a, const char *key, struct value value);
 void tree_put(struct arena *a, struct value *map, const char *key, struct value value);
 void tree_append(struct arena *a, struct value *array, struct value item);
 /* Get a copy of `map` with the fields of `changes`. A field that `map` has keeps its position.
- * NULL, or a value that is no map, counts as an empty map. */
+ * NULL, or a value that is no map, counts as an empty map. The time is quadratic. */
 const struct value *tree_merge(struct arena *a, const struct value *map,
                                const struct value *changes);
 /* Get room for one more after the `count` items, of `size` bytes each, that only this function has

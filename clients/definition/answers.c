@@ -1,5 +1,6 @@
 /* Reads from the cluster what a definition is made of, or compared with. */
 #include "base/error.h"
+#include "clients/common/request.h"
 #include "clients/definition/calls.h"
 #include "groupmgr/names.h"
 
@@ -47,7 +48,7 @@ static bool read_into(struct remote *r, const char *method, struct value *ret)
 
 static bool read_names(struct remote *r, const char *method, struct value *ret)
 {
-    const char *after = "";
+    const char *after = NULL;
 
     *ret = TREE_ARRAY;
     do {
@@ -56,16 +57,12 @@ static bool read_names(struct remote *r, const char *method, struct value *ret)
 
         tree_put(r->arena, &call.params, "detail", tree_text("name"));
         tree_put(r->arena, &call.params, "limit", tree_number(PAGE_ITEMS));
-        if (after[0] != '\0')
+        if (after != NULL)
             tree_put(r->arena, &call.params, "after", tree_text(after));
         if (!ask(r, &call, &page))
             return false;
-        /* Nodes of older versions send the whole list instead of a page. */
-        struct value items = page.type == VALUE_ARRAY ? page : tree_array_at(&page, "items");
-        for (uint32_t i = 0; i < items.len; i++)
-            tree_append(r->arena, ret, items.items[i]);
-        after = tree_text_at(&page, "next");
-    } while (after[0] != '\0');
+        after = request_take_page(r->arena, ret, &page);
+    } while (after != NULL);
     return true;
 }
 

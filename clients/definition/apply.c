@@ -1,11 +1,11 @@
 /* Takes the steps of a plan, turn by turn. */
 #include <string.h>
-#include <time.h>
 
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/format/shell_quote.h"
 #include "base/text.h"
+#include "clients/common/request.h"
 #include "clients/definition/calls.h"
 
 /* Get the groups of the steps from turn `first` to turn `last`, as a sorted map. */
@@ -53,7 +53,7 @@ bool remote_pause(struct remote *r, const char *group, const char *cause, const 
         r->refuse(r, planned_object(r->arena, "group", group), ERROR_TIMEOUT, cause, remedy);
         return false;
     }
-    nanosleep(&(struct timespec){.tv_nsec = *pause_ms * 1000000}, NULL);
+    sleep_ms((uint64_t)*pause_ms);
     if (*pause_ms < POLL_MS_MAX)
         *pause_ms += *pause_ms / 2;
     return true;

@@ -3,9 +3,9 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/error.h"
+#include "clients/common/request.h"
 #include "clients/definition/calls.h"
 #include "net/client/exactly_once.h"
 #include "net/msgpack.h"
@@ -78,7 +78,7 @@ static bool run(struct remote *r, struct part *part, unsigned count, const char 
         part->refused = call.refused;
         if (!is_busy(call.refused))
             return ok;
-        nanosleep(&(struct timespec){.tv_nsec = BUSY_PAUSE_MS * 1000000L}, NULL);
+        sleep_ms(BUSY_PAUSE_MS);
     }
     part->refused = 0;
     r->refuse(r, NULL, RPC_S_SERVER_TOO_BUSY, "the node is busy with other rehearsals",

@@ -8,8 +8,8 @@
 #include "base/error.h"
 #include "base/log/log.h"
 #include "base/memory.h"
+#include "clients/common/request.h"
 #include "clients/web/deadline.h"
-#include "net/msgpack.h"
 
 enum {
     /* No event tells that the majority is lost, or that the daemon hangs: the follower asks. */
@@ -45,24 +45,11 @@ static void publish(struct changes *c, struct change next)
         log_warn("web", "%s", next.why);
 }
 
-static uint32_t call(struct client *client, const char *method, struct arena *a,
-                     const struct value **ret, const char **ret_message)
-{
-    struct bytes params = BYTES_INIT;
-    struct msgpack_sink m;
-
-    msgpack_sink_init(&m, &params);
-    sink_map(&m.sink, 1);
-    sink_kv_bool(&m.sink, "stale", true);
-    uint32_t code = client_call(client, method, &params, HANGS_MS, a, ret, ret_message);
-    bytes_release(&params);
-    return code;
-}
-
 static uint32_t ask_quorum(struct changes *c, struct arena *a, const char **ret_message)
 {
     const struct value *v;
-    uint32_t code = call(c->client, "cluster.get", a, &v, ret_message);
+    uint32_t code =
+        request_call(c->client, "cluster.get", STALE_READ, HANGS_MS, a, &v, ret_message);
 
     if (code != 0)
         return code;
@@ -116,7 +103,7 @@ static uint32_t follow(struct changes *c, struct client *client, struct arena *a
     uint32_t code = RPC_S_CALL_FAILED;
 
     if (set_client(c, client))
-        code = call(client, "events.follow", a, NULL, ret_message);
+        code = request_call(client, "events.follow", STALE_READ, HANGS_MS, a, NULL, ret_message);
     while (code == 0 && (code = ask_quorum(c, a, ret_message)) == 0) {
         arena_release(a);
         pass_events(c);

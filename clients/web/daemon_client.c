@@ -75,14 +75,8 @@ uint32_t link_open(struct link *l, const struct visitor *visitor, struct arena *
     return code;
 }
 
-void link_close(struct link *l, struct client *c)
-{
-    (void)l;
-    client_close(c);
-}
-
 uint32_t link_call(struct link *l, const struct visitor *visitor, const char *method,
-                   const struct bytes *params, unsigned timeout_ms, struct arena *a,
+                   const struct value *params, unsigned timeout_ms, struct arena *a,
                    const struct value **ret_result, const char **ret_message)
 {
     struct client *c;
@@ -90,7 +84,7 @@ uint32_t link_call(struct link *l, const struct visitor *visitor, const char *me
 
     if (code != 0)
         return code;
-    code = client_call(c, method, params, timeout_ms, a, ret_result, ret_message);
-    link_close(l, c);
+    code = request_call(c, method, params, timeout_ms, a, ret_result, ret_message);
+    client_close(c);
     return code;
 }

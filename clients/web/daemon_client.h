@@ -3,8 +3,8 @@
 #ifndef HOLDFAST_CLIENTS_WEB_DAEMON_CLIENT_H
 #define HOLDFAST_CLIENTS_WEB_DAEMON_CLIENT_H
 
+#include "clients/common/request.h"
 #include "clients/web/login/login.h"
-#include "net/client/client.h"
 
 struct link;
 
@@ -15,11 +15,10 @@ struct link *link_new(const char *socket);
 void link_free(struct link *l);
 
 /* Connect to the daemon for `visitor`, or as holdfast-web itself if `visitor` is NULL. Returns 0
- * with a client for client_call() and link_close(); or an error code with its text in *ret_message
+ * with a client that the caller closes; or an error code with its text in *ret_message
  * (in `a`): RPC_S_SERVER_UNAVAILABLE (1722) if the daemon is gone or hangs. */
 uint32_t link_open(struct link *l, const struct visitor *visitor, struct arena *a,
                    struct client **ret, const char **ret_message);
-void link_close(struct link *l, struct client *c); /* A NULL client is fine. */
 
 /* For the follower of clients/web/change_feed.h. While the daemon is said to hang, link_open()
  * fails at once. link_probe() connects as holdfast-web itself even then. */
@@ -27,9 +26,9 @@ void link_set_hanging(struct link *l, bool hanging);
 uint32_t link_probe(struct link *l, struct arena *a, struct client **ret, const char **ret_message);
 
 /* Make one call on a connection of its own. The arguments are those of link_open() and
- * client_call(): `params` is a map in MessagePack (net/msgpack.h), or NULL. */
+ * request_call(). */
 uint32_t link_call(struct link *l, const struct visitor *visitor, const char *method,
-                   const struct bytes *params, unsigned timeout_ms, struct arena *a,
+                   const struct value *params, unsigned timeout_ms, struct arena *a,
                    const struct value **ret_result, const char **ret_message);
 
 #endif

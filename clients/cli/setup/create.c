@@ -7,7 +7,6 @@
  * that it can be run again. Once the daemon has answered, nothing is undone: other nodes may have
  * joined the cluster. */
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -17,6 +16,7 @@
 #include "base/text.h"
 #include "clients/cli/output/output.h"
 #include "clients/cli/setup/join.h"
+#include "clients/common/request.h"
 #include "net/local_addresses.h"
 #include "net/source_address.h"
 
@@ -137,7 +137,6 @@ static int take_address(struct join *j, struct choice *c)
 
 static int wait_for_answer(struct join *j)
 {
-    struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};
     struct cli *cli = j->cli;
     struct arena *a = &cli->arena;
     const char *socket = arena_printf(a, "unix:%s", j->socket);
@@ -157,7 +156,7 @@ static int wait_for_answer(struct join *j)
             return CLI_TIMED_OUT;
         }
         why = "";
-        nanosleep(&pause, NULL);
+        sleep_ms(POLL_MS);
     }
     return CLI_DONE;
 }

@@ -3,12 +3,12 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/error.h"
 #include "clients/cli/output/output.h"
+#include "clients/common/request.h"
 #include "net/client/enroll.h"
 #include "net/client/exactly_once.h"
 
@@ -119,8 +119,8 @@ static struct attempt ask(struct visit *v, const struct call *call, struct arena
         return t;
     }
     msgpack_sink_init(&m, &params);
-    sink_map(&m.sink, call->pair_count + PROOF_PAIRS);
-    bytes_append(&params, call->pairs.data, call->pairs.len);
+    sink_map(&m.sink, call->params.count + PROOF_PAIRS);
+    bytes_append(&params, call->params.bytes.data, call->params.bytes.len);
     proof_sink_pairs(&v->credential, client_tls(v->client), &m.sink);
     t.code = client_call(v->client, call->method, &params, CALL_MS, a, ret, &t.why);
     bytes_release(&params);
@@ -159,7 +159,6 @@ static int report(const struct visit *v, uint32_t code, const char *why)
 static int ask_all(struct visit *v, const struct call *call, struct arena *a,
                    const struct value **ret)
 {
-    struct timespec pause = {.tv_nsec = PAUSE_MS * 1000000L};
     struct cli *cli = v->cli;
     uint64_t until_ms =
         cli->deadline_ms != 0 ? cli->deadline_ms : clock_boot_ms() + cli->timeout_ms;
@@ -185,7 +184,7 @@ static int ask_all(struct visit *v, const struct call *call, struct arena *a,
             return report(v, ERROR_ACCESS_DENIED, refusal);
         if (!was_sent || clock_boot_ms() + PAUSE_MS >= until_ms)
             return report(v, RPC_S_SERVER_UNAVAILABLE, silent);
-        nanosleep(&pause, NULL);
+        sleep_ms(PAUSE_MS);
     }
 }
 

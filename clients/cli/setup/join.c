@@ -1,11 +1,11 @@
 #include "clients/cli/setup/join.h"
 
 #include <string.h>
-#include <time.h>
 
 #include "base/clock.h"
 #include "base/error.h"
 #include "clients/cli/output/output.h"
+#include "clients/common/request.h"
 
 enum { FAREWELL_MS = 6000, POLL_MS = 50 };
 
@@ -59,13 +59,12 @@ static int check_new(struct join *j)
  * tells the cluster (node/peers/farewell.h), which takes time. */
 static bool still_lives(struct join *j)
 {
-    struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};
     uint64_t until_ms = clock_boot_ms() + FAREWELL_MS;
 
     while (join_is_running(j) || join_supervisor(j) != 0) {
         if (clock_boot_ms() >= until_ms)
             return true;
-        nanosleep(&pause, NULL);
+        sleep_ms(POLL_MS);
     }
     return false;
 }

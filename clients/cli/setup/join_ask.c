@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -13,6 +12,7 @@
 #include "clients/cli/connect.h"
 #include "clients/cli/output/output.h"
 #include "clients/cli/setup/join.h"
+#include "clients/common/request.h"
 #include "net/client/client.h"
 #include "net/resolve.h"
 #include "net/socket.h"
@@ -92,27 +92,23 @@ int join_check_address(struct join *j)
 bool join_ask_one(struct join *j, const char *seed, const char **ret_why)
 {
     struct arena *a = &j->cli->arena;
-    struct bytes params = BYTES_INIT;
     struct client *client = NULL;
     const char *message = "";
     struct address address;
-    struct msgpack_sink m;
     char *text = NULL;
 
     if (address_parse(seed, 0, &address) != 0)
         return false;
-    msgpack_sink_init(&m, &params);
-    sink_map(&m.sink, 1);
-    sink_kv_uint(&m.sink, "timeout_ms", ASK_MS);
     uint32_t code = client_open(&address, CONNECT_MS, &client, &text);
     if (code == 0)
-        code = client_call(client, "cluster.get", &params, ASK_MS, a, &j->settings, &message);
+        code =
+            request_call(client, "cluster.get", TREE_OF(TREE_PAIR("timeout_ms", tree_uint(ASK_MS))),
+                         ASK_MS, a, &j->settings, &message);
     if (message == NULL || message[0] == '\0')
         message = error_text(code);
     if (code != 0) /* The text of client_open() names the address itself. */
         *ret_why = arena_printf(a, "%s%s%s", *ret_why, (*ret_why)[0] != '\0' ? "; " : "",
                                 text != NULL ? text : arena_printf(a, "%s: %s", seed, message));
-    bytes_release(&params);
     client_close(client);
     free(text);
     j->is_denied |= code == ERROR_ACCESS_DENIED;
@@ -240,7 +236,6 @@ int join_ask(struct join *j)
  * --timeout is over. */
 static int wait_until_down(struct join *j)
 {
-    struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};
     uint64_t began_ms = clock_boot_ms(), until_ms = began_ms + DOWN_MS;
     bool is_cut_short = j->cli->deadline_ms != 0 && j->cli->deadline_ms < until_ms, told = false;
     int status = CLI_DONE;
@@ -261,7 +256,7 @@ static int wait_until_down(struct join *j)
             fprintf(j->cli->io->err, "%s: waiting until the cluster sees it as Down\n", j->about);
             told = true;
         }
-        nanosleep(&pause, NULL);
+        sleep_ms(POLL_MS);
         status = join_read_member(j);
     }
     return status;

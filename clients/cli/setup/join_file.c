@@ -18,9 +18,9 @@
 #include "base/text.h"
 #include "clients/cli/output/output.h"
 #include "clients/cli/setup/join.h"
+#include "clients/common/request.h"
 
 #define DATA_DEFAULT "/var/lib/holdfast"
-#define SOCKET_DEFAULT "/run/holdfast/api.sock"
 
 enum { SEEDS_BYTES_MAX = 185 }; /* A line of the file has at most 198 bytes. */
 

@@ -20,6 +20,7 @@
 #include "base/os/reset_mark.h"
 #include "clients/cli/output/output.h"
 #include "clients/cli/setup/join.h"
+#include "clients/common/request.h"
 
 enum { MONITOR_MS = 20000, POLL_MS = 50 }; /* MONITOR_MS: a lease, time to terminate, a margin. */
 
@@ -130,7 +131,6 @@ static int cannot(struct join *j, const char *what, const char *path)
  * lock for as long as it runs in the folder. */
 static int take_lock(struct join *j, const char *name, uint64_t until_ms, int *ret_fd)
 {
-    struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};
     const char *path = path_in(j, name);
     /* The monitor's lock may be free while the kernel is still ending the services: see
      * base/os/init_marker.h. */
@@ -148,7 +148,7 @@ static int take_lock(struct join *j, const char *name, uint64_t until_ms, int *r
                 "stop it first: systemctl stop holdfastd, docker stop, or SIGTERM");
             return CLI_FAILED;
         }
-        nanosleep(&pause, NULL);
+        sleep_ms(POLL_MS);
     }
     *ret_fd = fd;
     return CLI_DONE;

@@ -6,7 +6,6 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -16,6 +15,7 @@
 #include "base/format/shell_quote.h"
 #include "clients/cli/output/output.h"
 #include "clients/cli/setup/join.h"
+#include "clients/common/request.h"
 
 enum {
     STARTED_MS = 20000,
@@ -168,7 +168,6 @@ bool join_has_ended(struct join *j)
 
 int join_start(struct join *j)
 {
-    struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};
     uint32_t wait_ms = j->cli->timeout_ms < STARTED_MS ? j->cli->timeout_ms : STARTED_MS;
     uint64_t until_ms = clock_boot_ms() + wait_ms;
     struct stat log;
@@ -189,14 +188,13 @@ int join_start(struct join *j)
     while (!join_is_running(j) && clock_boot_ms() < until_ms) {
         if (join_has_ended(j))
             return CLI_FAILED;
-        nanosleep(&pause, NULL);
+        sleep_ms(POLL_MS);
     }
     return CLI_DONE;
 }
 
 void join_stop(struct join *j)
 {
-    struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};
     uint64_t until_ms = clock_boot_ms() + STOPPED_MS;
     const char *output;
 
@@ -209,7 +207,7 @@ void join_stop(struct join *j)
         return;
     kill(j->child, SIGTERM);
     while (waitpid(j->child, NULL, WNOHANG) == 0 && clock_boot_ms() < until_ms)
-        nanosleep(&pause, NULL);
+        sleep_ms(POLL_MS);
 }
 
 /* Report why the node is not up yet: holdfastd goes on trying, perhaps for ever. */
@@ -248,7 +246,6 @@ static int look_at_member(struct join *j)
 
 int join_wait(struct join *j)
 {
-    struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};
     struct cli *cli = j->cli;
     const char *disk;
 
@@ -268,7 +265,7 @@ int join_wait(struct join *j)
         if (cli->deadline_ms != 0 && clock_boot_ms() + POLL_MS >= cli->deadline_ms)
             break;
         tell_why_not(j);
-        nanosleep(&pause, NULL);
+        sleep_ms(POLL_MS);
     }
     const char *words = join_last_words(j);
     cli_report(cli, j->about, ERROR_TIMEOUT,

@@ -1,6 +1,5 @@
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/clock.h"
 #include "base/error.h"
@@ -205,7 +204,6 @@ static void seek_quorum(struct cli *cli)
  * of the failed call. */
 static int follow(struct cli *cli, uint64_t since)
 {
-    struct timespec pause = {.tv_nsec = 100 * 1000000L};
     int status;
 
     while ((status = subscribe(cli, since)) == CLI_DONE || is_passing(cli, cli->refused)) {
@@ -218,7 +216,7 @@ static int follow(struct cli *cli, uint64_t since)
                        "");
             return CLI_TIMED_OUT;
         }
-        nanosleep(&pause, NULL);
+        sleep_ms(100);
         seek_quorum(cli);
     }
     return status;

@@ -6,7 +6,6 @@
  * answered. So after the last feeding, the node lived for at least the time between these two
  * moments. If that time is too long, the reset was certainly too late. */
 #include <string.h>
-#include <time.h>
 
 #include "base/clock.h"
 #include "base/error.h"
@@ -81,7 +80,6 @@ static void look(struct cli *cli, struct trial *t)
 /* Ask until the node is back after the reset, or has lived on for longer than `lasts_ms`. */
 static int follow(struct cli *cli, struct trial *t)
 {
-    const struct timespec pause = {.tv_nsec = LOOK_MS * 1000000L};
     uint64_t end_ms =
         cli->deadline_ms != 0 ? cli->deadline_ms : t->begun_ms + t->lasts_ms + BACK_MS_MAX;
 
@@ -96,7 +94,7 @@ static int follow(struct cli *cli, struct trial *t)
                 "look at its console");
             return CLI_TIMED_OUT;
         }
-        nanosleep(&pause, NULL);
+        sleep_ms(LOOK_MS);
         look(cli, t);
     }
     return CLI_DONE;

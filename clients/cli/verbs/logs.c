@@ -1,7 +1,6 @@
 /* `holdfast resource logs`: what a service wrote, wherever it runs. */
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -124,7 +123,6 @@ static int find_resource(struct cli *cli, const char *words, const char **ret_na
 
 static int follow(struct cli *cli, const char *name, unsigned lines, const struct value *last)
 {
-    const struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};
     struct arena kept = {0};
     int status = CLI_DONE;
 
@@ -140,7 +138,7 @@ static int follow(struct cli *cli, const char *name, unsigned lines, const struc
             status = CLI_TIMED_OUT;
             break;
         }
-        nanosleep(&pause, NULL);
+        sleep_ms(POLL_MS);
         cli->quiet = true; /* While the resource moves, its node may be away: report no errors. */
         status = cli_read_logs(cli, name, cli->options[OPTION_NODE], lines, last, &a, &logs);
         cli->quiet = false;

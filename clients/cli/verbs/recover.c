@@ -1,7 +1,6 @@
 /* `holdfast cluster recover`: shows what would be lost, asks for confirmation, and lets the node go
  * on without the lost majority. */
 #include <string.h>
-#include <time.h>
 
 #include "base/clock.h"
 #include "base/error.h"
@@ -190,7 +189,6 @@ static bool has_begun(struct cli *cli, uint64_t epoch)
 /* Wait until the node has restarted, waited out a lease, and leads. */
 static int wait_for_epoch(struct cli *cli, uint64_t epoch)
 {
-    struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};
     uint64_t until_ms = cli->deadline_ms != 0 ? cli->deadline_ms : clock_boot_ms() + 60000;
 
     while (!has_begun(cli, epoch)) {
@@ -202,7 +200,7 @@ static int wait_for_epoch(struct cli *cli, uint64_t epoch)
             return CLI_TIMED_OUT;
         }
         cli_disconnect(cli);
-        nanosleep(&pause, NULL);
+        sleep_ms(POLL_MS);
     }
     return CLI_DONE;
 }

@@ -17,12 +17,8 @@ struct steps {
 /* Add `call` to the steps, and release it. */
 static void steps_add(struct steps *steps, struct call *call)
 {
-    struct msgpack_sink head;
-
-    msgpack_sink_init(&head, &steps->encoded);
-    sink_map(&head.sink, call->pair_count + 1);
-    sink_kv_str(&head.sink, "method", call->method);
-    bytes_append(&steps->encoded, call->pairs.data, call->pairs.len);
+    params_write(TREE_OF(TREE_PAIR("method", tree_text(call->method))), &call->params,
+                 &steps->encoded);
     steps->count++;
     call_release(call);
 }
@@ -181,7 +177,7 @@ static int rehearse(struct cli *cli, struct steps *steps, int status)
 
     call_init(&call, "whatif.run", false);
     sink_array(call_value(&call, "steps"), steps->count);
-    bytes_append(&call.pairs, steps->encoded.data, steps->encoded.len);
+    bytes_append(&call.params.bytes, steps->encoded.data, steps->encoded.len);
     bytes_release(&steps->encoded);
     if (status == CLI_DONE && horizon != NULL) {
         uint64_t ms;

@@ -3,7 +3,6 @@
 #include "clients/cli/wait/wait.h"
 
 #include <string.h>
-#include <time.h>
 
 #include "base/clock.h"
 #include "base/error.h"
@@ -55,11 +54,6 @@ int wait_read_outcome(struct wait *w, struct arena *a)
 bool wait_is_late(const struct wait *w)
 {
     return w->cli->deadline_ms != 0 && clock_boot_ms() + WAIT_POLL_MS >= w->cli->deadline_ms;
-}
-
-void wait_pause(void)
-{
-    nanosleep(&(struct timespec){.tv_nsec = WAIT_POLL_MS * 1000000L}, NULL);
 }
 
 static const char *wait_elapsed(const struct wait *w, struct arena *a)
@@ -427,7 +421,7 @@ int cli_wait(struct cli *cli, const struct change *change, uint64_t operation, u
         .begun_ms = begun_ms,
     };
 
-    for (;; wait_pause()) {
+    for (;; sleep_ms(WAIT_POLL_MS)) {
         struct arena a = {0}; /* For this poll only: a wait may be long. */
         int status;
         bool over = wait_step(&w, &a, &status);

@@ -27,7 +27,6 @@ struct wait {
 int wait_read_outcome(struct wait *w, struct arena *a);
 /* Return whether --timeout leaves no time for another poll. */
 bool wait_is_late(const struct wait *w);
-void wait_pause(void);
 /* Return whether `object` has the state and the owner that the call asked for. */
 bool wait_is_as_asked(const struct wait *w, struct arena *a, const struct value *object);
 bool state_is_pending(const char *state);

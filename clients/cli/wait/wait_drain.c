@@ -256,7 +256,7 @@ int cli_wait_drain(struct cli *cli, const char *node, uint64_t operation, uint64
                       .name = node};
     int status;
 
-    for (; (status = read_drain(&d)) == CLI_DONE; wait_pause()) {
+    for (; (status = read_drain(&d)) == CLI_DONE; sleep_ms(WAIT_POLL_MS)) {
         bool ended = has_ended(&d);
 
         if (ended || wait_is_late(&d.wait)) {

@@ -10,7 +10,6 @@
  * A resource that could not be stopped stays where it is, and nothing tries again. So a wait for it
  * to be Offline or on another node fails at once. */
 #include <string.h>
-#include <time.h>
 
 #include "base/clock.h"
 #include "base/error.h"
@@ -287,7 +286,6 @@ static int tell_stayed(struct cli *cli, const struct goal *g, struct arena *a,
 
 static int wait_for(struct cli *cli, struct goal *g)
 {
-    const struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};
     uint64_t begun_ms = clock_boot_ms();
     const char *last = "not known";
     struct proof proof = {0};
@@ -325,7 +323,7 @@ static int wait_for(struct cli *cli, struct goal *g)
                                                            shell_operand(cli->operand).text));
             return CLI_TIMED_OUT;
         }
-        nanosleep(&pause, NULL);
+        sleep_ms(POLL_MS);
     }
 }
 

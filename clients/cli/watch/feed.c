@@ -84,17 +84,11 @@ static void tell(struct feed *f, const char *lost)
 static uint32_t ask(struct feed *f, const char *method, unsigned timeout_ms, struct arena *a,
                     const struct value **ret)
 {
-    struct bytes params = BYTES_INIT;
-    struct msgpack_sink m;
     const char *message;
 
-    msgpack_sink_init(&m, &params);
-    sink_map(&m.sink, 1);
-    sink_kv_bool(&m.sink, "stale", true);
-    uint32_t code = client_call(f->cli->client, method, &params, timeout_ms, a, ret, &message);
+    uint32_t code = request_call(f->cli->client, method, STALE_READ, timeout_ms, a, ret, &message);
     if (code != 0)
         f->why = arena_printf(&f->scratch, "%s", message);
-    bytes_release(&params);
     return code;
 }
 

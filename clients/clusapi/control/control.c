@@ -83,13 +83,12 @@ static uint32_t user_code_serve(struct control *c, const struct object *host)
     struct arena *a = c->subject.arena;
     const uint8_t *data = NULL;
     size_t len = 0;
-    struct params more;
+    struct call_params more = {0};
 
     if (!c->object->may_change)
         return ERROR_ACCESS_DENIED;
     if (host != NULL && !name_equal(host->name, answer_text(c->subject.answer, "owner")))
         return ERROR_HOST_NODE_NOT_RESOURCE_OWNER;
-    params_init(&more);
     sink_uint(params_add(&more, "code"), c->code);
     if (c->in_size > 0)
         sink_bin(params_add(&more, "data"), c->in, c->in_size);

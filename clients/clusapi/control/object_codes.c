@@ -188,17 +188,12 @@ uint32_t control_query_maintenance(struct control *c)
 uint32_t control_set_maintenance(struct control *c)
 {
     CLUS_MAINTENANCE_MODE_INFO info;
-    struct params more;
 
     if (c->in_size < sizeof info)
         return ERROR_INVALID_PARAMETER;
     memcpy(&info, c->in, sizeof info);
-    params_init(&more);
-    sink_bool(params_add(&more, "on"), info.InMaintenance != FALSE);
-    uint32_t code =
-        object_send(c->object, &(struct call){.method = "resource.maintenance", .more = &more});
-    params_release(&more);
-    return code;
+    const struct value *on = TREE_OF(TREE_PAIR("on", tree_bool(info.InMaintenance != FALSE)));
+    return object_send(c->object, &(struct call){.method = "resource.maintenance", .fields = on});
 }
 
 /* Tell whether a majority of the voters is up without the node that the input names. An evicted

@@ -93,7 +93,7 @@ static bool property_encode(const struct key_value *v, struct sink *s, struct ar
 
 /* Add `d` to `more`, as the parameters of a `set` call. */
 static uint32_t settings_encode(struct subject *of, enum property_set set, struct differences d,
-                                struct params *more)
+                                struct call_params *more)
 {
     const struct value *common = value_get(of->type.description, "common");
 
@@ -138,10 +138,9 @@ static uint32_t object_set(struct subject *of, enum property_set set, struct dif
                            uint64_t changed_index, bool only_check)
 {
     const struct object o = object_of(of);
-    struct params more;
+    struct call_params more = {0};
     struct call call = {.method = set_calls[of->kind], .more = &more};
 
-    params_init(&more);
     if (!only_check && d.equal_count > 0 && changed_index != 0)
         sink_uint(params_add(&more, "expect"), changed_index);
     uint32_t code = settings_encode(of, set, d, &more);

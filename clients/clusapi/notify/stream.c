@@ -27,13 +27,6 @@ struct stream {
     bool stopped;
 };
 
-void stream_newest_call(struct call *ret, struct params *ret_more)
-{
-    params_init(ret_more);
-    sink_uint(params_add(ret_more, "limit"), 1);
-    *ret = (struct call){.method = "events.list", .more = ret_more};
-}
-
 uint64_t stream_newest(const struct value *answer)
 {
     return answer_count(answer) > 0 ? value_number(&answer->items[0], "number") : 0;
@@ -43,13 +36,7 @@ uint64_t stream_newest(const struct value *answer)
 static uint32_t call_here(struct stream *s, const struct call *call, struct arena *a,
                           const struct value **ret)
 {
-    struct bytes params = BYTES_INIT;
-
-    call_encode(call, NULL, CHECK_MS, &params);
-    uint32_t code =
-        client_call(s->connection.client, call->method, &params, CHECK_MS, a, ret, NULL);
-    bytes_release(&params);
-    return code;
+    return call_read_at(s->connection.client, call, CHECK_MS, a, ret, NULL);
 }
 
 /* Set or clear s->client. Returns false if the stream was stopped. */
@@ -66,23 +53,16 @@ static bool client_publish(struct stream *s, struct client *client)
 static uint32_t follow(struct stream *s, unsigned timeout_ms, struct arena *a,
                        const struct value **ret)
 {
-    struct params more;
-    struct call call;
+    uint32_t code = connection_call(&s->connection, &STREAM_NEWEST_CALL, timeout_ms, a, ret);
 
-    stream_newest_call(&call, &more);
-    uint32_t code = connection_call(&s->connection, &call, timeout_ms, a, ret);
-    params_release(&more);
     if (code != ERROR_SUCCESS)
         return code;
     if (answer_count(*ret) > 0 && stream_newest(*ret) == 0)
         return RPC_S_PROCNUM_OUT_OF_RANGE;
-    params_init(&more);
-    sink_bool(params_add(&more, "registry"), true);
-    if (s->epoch != 0)
-        sink_uint(params_add(&more, "after"), s->position);
-    code = call_here(s, &(struct call){.method = "events.follow", .more = &more}, a, ret);
-    params_release(&more);
-    return code;
+    const struct value *fields =
+        TREE_OF(TREE_PAIR("registry", tree_bool(true)),
+                TREE_PAIR("after", s->epoch != 0 ? tree_uint(s->position) : TREE_NIL));
+    return call_here(s, &(struct call){.method = "events.follow", .fields = fields}, a, ret);
 }
 
 uint32_t stream_open(struct session *session, struct stream **ret)
@@ -172,14 +152,7 @@ static bool reconnect(struct stream *s, struct arena *a)
 /* Return whether the node answers, and has a quorum. */
 static bool node_serves(struct stream *s, struct arena *a)
 {
-    const struct value *answer;
-    struct params more;
-    struct call call;
-
-    stream_newest_call(&call, &more);
-    uint32_t code = call_here(s, &call, a, &answer);
-    params_release(&more);
-    return code == ERROR_SUCCESS;
+    return call_here(s, &STREAM_NEWEST_CALL, a, NULL) == ERROR_SUCCESS;
 }
 
 /* ---------------------------------------------------------------- receiving */

@@ -14,6 +14,7 @@
 #ifndef HOLDFAST_CLIENTS_CLUSAPI_NOTIFY_STREAM_H
 #define HOLDFAST_CLIENTS_CLUSAPI_NOTIFY_STREAM_H
 
+#include "clients/clusapi/call_encode.h"
 #include "clients/clusapi/object.h"
 
 enum stream_item {
@@ -43,7 +44,8 @@ uint64_t stream_position(const struct stream *s);
 void stream_skip(struct stream *s, uint64_t number);
 
 /* The read that tells the number of the newest event: stream_newest() takes it from the answer. */
-void stream_newest_call(struct call *ret, struct params *ret_more);
+#define STREAM_NEWEST_CALL \
+    ((struct call){.method = "events.list", .fields = TREE_OF(TREE_PAIR("limit", tree_uint(1)))})
 uint64_t stream_newest(const struct value *answer);
 
 #endif

@@ -38,15 +38,12 @@ static uint32_t newest_fetch(struct watch *w, unsigned wait_ms, uint64_t *ret)
 {
     const struct value *answer = NULL;
     struct arena a = {0};
-    struct params more;
-    struct call call;
+    struct call call = STREAM_NEWEST_CALL;
 
-    stream_newest_call(&call, &more);
     call.within_ms = wait_ms;
     uint32_t code = session_call(w->teller.session, &call, &a, &answer);
     if (code == ERROR_SUCCESS)
         *ret = stream_newest(answer);
-    params_release(&more);
     arena_release(&a);
     return code;
 }

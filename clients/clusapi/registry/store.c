@@ -170,14 +170,11 @@ static uint32_t content_get(struct session *s, const char *key, bool with_data, 
                             struct key_content *ret)
 {
     const struct value *answer = NULL;
-    struct params more;
+    const struct value *fields =
+        TREE_OF(TREE_PAIR("key", tree_text(key)), TREE_PAIR("data", tree_bool(with_data)));
 
-    params_init(&more);
-    sink_str(params_add(&more, "key"), key);
-    sink_bool(params_add(&more, "data"), with_data);
     uint32_t code =
-        session_call(s, &(struct call){.method = "registry.get", .more = &more}, a, &answer);
-    params_release(&more);
+        session_call(s, &(struct call){.method = "registry.get", .fields = fields}, a, &answer);
     if (code != ERROR_SUCCESS)
         return session_lacks_level(s, REGISTRY_LEVEL, code) ? ERROR_FILE_NOT_FOUND : code;
 
@@ -215,9 +212,8 @@ uint32_t store_list(struct session *s, const char *key, struct arena *a, struct 
 uint32_t store_read(struct session *s, struct key_step *reads, unsigned count, struct arena *a)
 {
     const struct value *answer = NULL;
-    struct params more;
+    struct call_params more = {0};
 
-    params_init(&more);
     struct sink *list = params_add(&more, "reads");
     sink_array(list, count);
     for (unsigned i = 0; i < count; i++) {
@@ -268,12 +264,11 @@ uint32_t store_write(struct session *s, const struct key_step *steps, unsigned c
     const struct value *answer;
     struct reason reason = {0};
     struct arena a = {0};
-    struct params more;
+    struct call_params more = {0};
     struct call call = {
         .method = "registry.write", .changing = true, .more = &more, .ret_reason = &reason};
     int failed = -1;
 
-    params_init(&more);
     struct sink *list = params_add(&more, "steps");
     sink_array(list, count);
     for (unsigned i = 0; i < count && failed < 0; i++)

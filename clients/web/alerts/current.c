@@ -10,7 +10,6 @@
 #include "clients/common/tree.h"
 #include "clients/web/config.h"
 #include "clients/web/daemon_client.h"
-#include "net/msgpack.h"
 
 #define DAEMON_GONE "daemon-gone"
 #define NO_QUORUM "no-quorum"
@@ -25,17 +24,11 @@ void look_memory_release(struct look_memory *m)
 static uint32_t ask(const struct web *web, const char *method, const char *name, struct arena *a,
                     const struct value **ret, const char **ret_message)
 {
-    struct bytes params = BYTES_INIT;
-    struct msgpack_sink m;
+    struct value params = tree_map_of(a, "stale", tree_bool(true));
 
-    msgpack_sink_init(&m, &params);
-    sink_map(&m.sink, name != NULL ? 2 : 1);
-    sink_kv_bool(&m.sink, "stale", true);
     if (name != NULL)
-        sink_kv_str(&m.sink, "name", name);
-    uint32_t code = link_call(web->link, NULL, method, &params, LINK_READ_MS, a, ret, ret_message);
-    bytes_release(&params);
-    return code;
+        tree_put(a, &params, "name", tree_text(name));
+    return link_call(web->link, NULL, method, &params, LINK_READ_MS, a, ret, ret_message);
 }
 
 /* Get the page's address: `[web] url`, or by `hosts`, `listen` or the machine's name. */

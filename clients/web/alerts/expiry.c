@@ -4,14 +4,13 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "clients/common/tree.h"
+#include "clients/web/alerts/sent.h"
 #include "clients/web/change_feed.h"
 #include "clients/web/http/certificate.h"
-#include "net/msgpack.h"
 
 #define KEY "Holdfast\\Web\\Certificates"
 
 enum {
-    REG_BINARY_TYPE = 3,
     CALL_MS = 2000, /* Alerts wait meanwhile. */
     RETRY_MS = 5000,
     REPEAT_MS = 600 * 1000, /* The value may be deleted, or the node may join another cluster. */
@@ -20,15 +19,9 @@ enum {
 static uint32_t call(const struct web *web, const char *method, struct value params,
                      struct arena *a, const struct value **ret)
 {
-    struct bytes packed = BYTES_INIT;
-    struct msgpack_sink m;
     const char *message;
 
-    msgpack_sink_init(&m, &packed);
-    sink_value(&m.sink, &params);
-    uint32_t code = link_call(web->link, NULL, method, &packed, CALL_MS, a, ret, &message);
-    bytes_release(&packed);
-    return code;
+    return link_call(web->link, NULL, method, &params, CALL_MS, a, ret, &message);
 }
 
 /* Get this node's value; "" if it has none. */
@@ -51,19 +44,12 @@ static uint32_t read_value(const struct web *web, struct arena *a, const char **
 /* Set this node's value; "" deletes it. */
 static uint32_t write_value(const struct web *web, struct arena *a, const char *text)
 {
-    struct value data = {.type = VALUE_BIN, .len = (uint32_t)strlen(text), .str = text};
-    struct value step = TREE_MAP, steps = TREE_ARRAY;
-    const struct value *answer;
+    const char *data = text[0] != '\0' ? text : NULL;
+    struct value steps = TREE_ARRAY;
 
-    tree_put(a, &step, "do", tree_text(data.len > 0 ? "set" : "delete"));
-    tree_put(a, &step, "key", tree_text(KEY));
-    tree_put(a, &step, "value", tree_text(web->config->node));
-    if (data.len > 0) {
-        tree_put(a, &step, "type", tree_number(REG_BINARY_TYPE));
-        tree_put(a, &step, "data", data);
-    }
-    tree_append(a, &steps, step);
-    return call(web, "registry.write", tree_map_of(a, "steps", steps), a, &answer);
+    registry_step_add(a, &steps, data != NULL ? "set" : "delete", KEY, web->config->node, data,
+                      strlen(text));
+    return call(web, "registry.write", tree_map_of(a, "steps", steps), a, NULL);
 }
 
 void expiry_report(const struct web *web, struct expiry_report *last)

@@ -29,17 +29,11 @@ static struct stored_turn turn_store(struct turn t)
 /* Get the values of a registry key; none if it is absent. */
 static uint32_t read_values(struct link *link, const char *key, struct arena *a, struct value *ret)
 {
-    struct bytes params = BYTES_INIT;
-    struct msgpack_sink m;
     const struct value *answer = NULL;
     const char *message;
 
-    msgpack_sink_init(&m, &params);
-    sink_map(&m.sink, 1);
-    sink_kv_str(&m.sink, "key", key);
-    uint32_t code =
-        link_call(link, NULL, "registry.get", &params, LINK_READ_MS, a, &answer, &message);
-    bytes_release(&params);
+    uint32_t code = link_call(link, NULL, "registry.get", TREE_OF(TREE_PAIR("key", tree_text(key))),
+                              LINK_READ_MS, a, &answer, &message);
     *ret = code == 0 ? tree_array_at(answer, "values") : TREE_ARRAY;
     return code == ERROR_FILE_NOT_FOUND ? 0 : code;
 }
@@ -95,28 +89,29 @@ uint32_t ledger_read(struct link *link, struct arena *a, struct turn *ret_turn,
     return code;
 }
 
-/* Write a step of registry.write; `data` is NULL for a verb that takes none. */
-static void write_step(struct sink *s, const char *verb, const char *key, const char *value,
-                       const void *data, size_t len)
+void registry_step_add(struct arena *a, struct value *steps, const char *verb, const char *key,
+                       const char *name, const void *data, size_t len)
 {
-    sink_map(s, data != NULL ? 5 : 3);
-    sink_kv_str(s, "do", verb);
-    sink_kv_str(s, "key", key);
-    sink_kv_str(s, "value", value);
-    if (data == NULL)
-        return;
-    sink_kv_uint(s, "type", REG_BINARY_TYPE);
-    sink_kv_bin(s, "data", data, len);
+    struct value step = tree_map_of(a, "do", tree_text(verb));
+
+    tree_put(a, &step, "key", tree_text(key));
+    tree_put(a, &step, "value", tree_text(name));
+    if (data != NULL) {
+        tree_put(a, &step, "type", tree_uint(REG_BINARY_TYPE));
+        tree_put(a, &step, "data", (struct value){VALUE_BIN, (uint32_t)len, .bin = data});
+    }
+    tree_append(a, steps, step);
 }
 
-static void write_outcome(struct sink *s, const char *key, const struct value *message)
+static void add_outcome(struct arena *a, struct value *steps, const char *key,
+                        const struct value *message)
 {
     if (message == NULL || !value_is_true(message, "failed")) {
-        write_step(s, "delete", FAILED_KEY, key, NULL, 0);
+        registry_step_add(a, steps, "delete", FAILED_KEY, key, NULL, 0);
         return;
     }
     const char *node = tree_text_at(message, "node");
-    write_step(s, "set", FAILED_KEY, key, node, strlen(node));
+    registry_step_add(a, steps, "set", FAILED_KEY, key, node, strlen(node));
 }
 
 uint32_t ledger_write(struct link *link, struct turn *turn, uint64_t hold_ms, const char *key,
@@ -124,7 +119,8 @@ uint32_t ledger_write(struct link *link, struct turn *turn, uint64_t hold_ms, co
 {
     struct turn next = {turn->number + 1, hold_ms};
     struct stored_turn from = turn_store(*turn), to = turn_store(next);
-    struct bytes params = BYTES_INIT, packed = BYTES_INIT;
+    struct value steps = TREE_ARRAY;
+    struct bytes packed = BYTES_INIT;
     struct arena a = {0};
     struct msgpack_sink m;
     const struct value *answer;
@@ -133,24 +129,22 @@ uint32_t ledger_write(struct link *link, struct turn *turn, uint64_t hold_ms, co
     msgpack_sink_init(&m, &packed);
     if (message != NULL)
         sink_value(&m.sink, message);
-    msgpack_sink_init(&m, &params);
-    sink_map(&m.sink, 2);
-    sink_kv_uint(&m.sink, "timeout_ms", LINK_READ_MS / 2);
-    sink_kv_array(&m.sink, "steps", hold_ms == 0 ? 4 : 3);
     if (turn->number == 0)
-        write_step(&m.sink, "absent", ALERTS_KEY, TURN_VALUE, NULL, 0);
+        registry_step_add(&a, &steps, "absent", ALERTS_KEY, TURN_VALUE, NULL, 0);
     else
-        write_step(&m.sink, "equal", ALERTS_KEY, TURN_VALUE, &from, sizeof from);
-    write_step(&m.sink, "set", ALERTS_KEY, TURN_VALUE, &to, sizeof to);
-    write_step(&m.sink, message != NULL ? "set" : "delete", TOLD_KEY, key, packed.data, packed.len);
+        registry_step_add(&a, &steps, "equal", ALERTS_KEY, TURN_VALUE, &from, sizeof from);
+    registry_step_add(&a, &steps, "set", ALERTS_KEY, TURN_VALUE, &to, sizeof to);
+    registry_step_add(&a, &steps, message != NULL ? "set" : "delete", TOLD_KEY, key, packed.data,
+                      packed.len);
     if (hold_ms == 0) /* The outcome is known only when the turn is given back. */
-        write_outcome(&m.sink, key, message);
+        add_outcome(&a, &steps, key, message);
+    const struct value *params =
+        TREE_OF(TREE_PAIR("timeout_ms", tree_uint(LINK_READ_MS / 2)), TREE_PAIR("steps", steps));
     uint32_t code =
-        link_call(link, NULL, "registry.write", &params, LINK_READ_MS, &a, &answer, &why);
+        link_call(link, NULL, "registry.write", params, LINK_READ_MS, &a, &answer, &why);
     if (code == 0)
         *turn = next;
     arena_release(&a);
     bytes_release(&packed);
-    bytes_release(&params);
     return code;
 }

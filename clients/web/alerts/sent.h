@@ -33,4 +33,9 @@ uint32_t ledger_read(struct link *link, struct arena *a, struct turn *ret_turn,
 uint32_t ledger_write(struct link *link, struct turn *turn, uint64_t hold_ms, const char *key,
                       const struct value *message);
 
+/* Append a step of registry.write about the binary value `name`. `data` is borrowed; it is NULL
+ * for a verb that takes none. */
+void registry_step_add(struct arena *a, struct value *steps, const char *verb, const char *key,
+                       const char *name, const void *data, size_t len);
+
 #endif

@@ -62,20 +62,6 @@ uint32_t login_assume(struct client *c, const struct visitor *v, struct arena *a
     return assume(c, v, a, &you, ret_message);
 }
 
-static uint32_t read_stale(struct client *c, const char *method, struct arena *a,
-                           const struct value **ret, const char **ret_message)
-{
-    struct bytes params = BYTES_INIT;
-    struct msgpack_sink m;
-
-    msgpack_sink_init(&m, &params);
-    sink_map(&m.sink, 1);
-    sink_kv_bool(&m.sink, "stale", true);
-    uint32_t code = client_call(c, method, &params, LINK_READ_MS, a, ret, ret_message);
-    bytes_release(&params);
-    return code;
-}
-
 /* Take the visitor's role from `you`. Returns as ask(). */
 static uint32_t take_verdict(const struct value *you, struct visitor *v, const char **ret_message)
 {
@@ -107,9 +93,9 @@ static uint32_t ask(struct client *c, struct visitor *v, bool patient, struct ar
         return code;
     /* A token may have been made on another node a moment ago. The daemon catches up before it
      * refuses a read, and its refusal has the remedy. */
-    code = read_stale(c, "cluster.time", a, &answer, ret_message);
+    code = request_call(c, "cluster.time", STALE_READ, LINK_READ_MS, a, &answer, ret_message);
     if (code == 0)
-        code = read_stale(c, "identity.get", a, &answer, ret_message);
+        code = request_call(c, "identity.get", STALE_READ, LINK_READ_MS, a, &answer, ret_message);
     return code != 0 ? code : take_verdict(value_get(answer, "you"), v, ret_message);
 }
 
@@ -138,7 +124,7 @@ void visitor_judge(struct exchange *x, bool patient)
 
     if (code == 0) {
         code = ask(c, v, patient, x->arena, &message);
-        link_close(x->web->link, c);
+        client_close(c);
     }
     if (code == ERROR_ACCESS_DENIED)
         visitor_refuse(v, v->kind == VISITOR_TOKEN ? 401 : 403, code, message);

@@ -6,7 +6,6 @@
 #include "clients/web/config.h"
 #include "clients/web/daemon_client.h"
 #include "clients/web/metrics/samples.h"
-#include "net/msgpack.h"
 
 /* Prometheus gives up after ten seconds unless it is told otherwise. */
 enum { PATIENCE_MS = 3000, SECOND_LOOK_MS = 1000 };
@@ -19,30 +18,20 @@ struct scrape {
     const char *message; /* Of the last error; in the arena of `x`. */
 };
 
-static void write_params(struct bytes *params, uint64_t after)
-{
-    struct msgpack_sink m;
-
-    msgpack_sink_init(&m, params);
-    sink_map(&m.sink, 1);
-    sink_kv_uint(&m.sink, "after", after);
-}
-
 /* Add the answer with the groups after `*after`, and set that to where the next one begins; to 0
  * after the last one. Returns ERROR_RETRY if the majority was lost since the first answer. */
 static uint32_t add_page(struct scrape *s, uint64_t *after)
 {
     uint64_t now_ms = clock_boot_ms();
     struct arena arena = {0};
-    struct bytes params = BYTES_INIT;
     const struct value *answer;
     const char *message = "";
 
     if (now_ms >= s->end_ms)
         return ERROR_TIMEOUT;
-    write_params(&params, *after);
-    uint32_t code = client_call(s->client, "node.metrics", &params, (unsigned)(s->end_ms - now_ms),
-                                &arena, &answer, &message);
+    uint32_t code =
+        request_call(s->client, "node.metrics", TREE_OF(TREE_PAIR("after", tree_uint(*after))),
+                     (unsigned)(s->end_ms - now_ms), &arena, &answer, &message);
     if (code != 0) {
         s->message = arena_printf(s->x->arena, "%s", message);
     } else if (*after != 0 && !value_is_true(answer, "current")) {
@@ -53,7 +42,6 @@ static uint32_t add_page(struct scrape *s, uint64_t *after)
         samples_of_groups(&s->exposition, answer);
         *after = value_number(answer, "next");
     }
-    bytes_release(&params);
     arena_release(&arena);
     return code;
 }
@@ -78,14 +66,12 @@ static uint32_t add_daemon(struct scrape *s)
  * of the daemon. */
 static bool daemon_answers(struct exchange *x)
 {
-    struct bytes params = BYTES_INIT;
     const struct value *answer;
     const char *message;
 
-    write_params(&params, UINT64_MAX);
-    uint32_t code = link_call(x->web->link, NULL, "node.metrics", &params, SECOND_LOOK_MS, x->arena,
-                              &answer, &message);
-    bytes_release(&params);
+    uint32_t code = link_call(x->web->link, NULL, "node.metrics",
+                              TREE_OF(TREE_PAIR("after", tree_uint(UINT64_MAX))), SECOND_LOOK_MS,
+                              x->arena, &answer, &message);
     return code == 0;
 }
 
@@ -119,7 +105,7 @@ void metrics_handle(struct exchange *x)
         do
             code = add_daemon(&s);
         while (code == ERROR_RETRY);
-        link_close(x->web->link, s.client);
+        client_close(s.client);
     }
     if (code == ERROR_TIMEOUT && daemon_answers(x)) {
         code = RPC_S_SERVER_TOO_BUSY;

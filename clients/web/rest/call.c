@@ -1,13 +1,10 @@
 /* The calls that a request makes to the daemon, all on one connection. */
-#include <time.h>
-
 #include "base/clock.h"
 #include "base/error.h"
 #include "clients/web/daemon_client.h"
 #include "clients/web/http/memory_limit.h"
 #include "clients/web/rest/request.h"
 #include "net/client/exactly_once.h"
-#include "net/msgpack.h"
 
 enum {
     SLOW_CALL_MS = 35000, /* The daemon gives a call up after 30 s. */
@@ -26,22 +23,6 @@ static unsigned patience_ms(const struct method *m)
         if (strcmp(m->name, slow[i]) == 0)
             return SLOW_CALL_MS;
     return m->does == READS ? LINK_READ_MS : SLOW_CALL_MS;
-}
-
-static void encode(const struct value *params, bool stale, struct bytes *out)
-{
-    uint32_t count = params != NULL ? params->len : 0;
-    struct msgpack_sink m;
-
-    stale &= value_get(params, "stale") == NULL;
-    msgpack_sink_init(&m, out);
-    sink_map(&m.sink, count + stale);
-    for (uint32_t i = 0; i < count; i++) {
-        sink_value(&m.sink, &params->pairs[i].key);
-        sink_value(&m.sink, &params->pairs[i].value);
-    }
-    if (stale)
-        sink_kv_bool(&m.sink, "stale", true);
 }
 
 /* Return whether `message` only names an object, as the state machine's refusals often do. */
@@ -93,6 +74,7 @@ uint32_t rest_try(struct rest *r, const char *method, const struct value *params
 {
     const struct method *m = method_find(method, false);
     struct bytes encoded = BYTES_INIT;
+    struct call_params more = {0};
     const char *message = "";
     /* An export keeps thousands of small answers. A plan that is being applied is not broken off.
      */
@@ -103,14 +85,17 @@ uint32_t rest_try(struct rest *r, const char *method, const struct value *params
     r->has_ordered |= m->does == CHANGES;
     if (r->client == NULL)
         code = link_open(r->x->web->link, &r->x->visitor, a, &r->client, &message);
-    encode(params, m->does == READS && value_is_true(&r->options, "stale"), &encoded);
+    if (m->does == READS && value_is_true(&r->options, "stale") && value_get(params, "stale") == NULL)
+        sink_bool(params_add(&more, "stale"), true);
+    params_write(params, &more, &encoded);
+    params_release(&more);
     /* A node rehearses for few callers at once, and a call that it is too busy for has no effect.
      */
     for (unsigned tries = 1; r->client != NULL; tries++) {
         code = client_call(r->client, method, &encoded, patience_ms(m), a, ret, &message);
         if (code != RPC_S_SERVER_TOO_BUSY || tries == BUSY_TRIES)
             break;
-        nanosleep(&(struct timespec){.tv_nsec = BUSY_PAUSE_MS * 1000000L}, NULL);
+        sleep_ms(BUSY_PAUSE_MS);
     }
     bytes_release(&encoded);
     if (code != 0)

@@ -18,7 +18,6 @@ enum {
 };
 
 struct follower {
-    struct link *link;
     struct changes *changes; /* Tells when this process is to end. */
     struct client *client;
     uint64_t epoch;
@@ -93,7 +92,7 @@ static void follower_release(void *state)
 {
     struct follower *f = state;
 
-    link_close(f->link, f->client);
+    client_close(f->client);
     free(f);
 }
 
@@ -123,8 +122,7 @@ static bool choose_beginning(struct rest *r, struct follower *f, struct value *p
 
 static void follow(struct rest *r)
 {
-    struct follower f = {
-        .link = r->x->web->link, .changes = r->x->web->changes, .heard_ms = clock_boot_ms()};
+    struct follower f = {.changes = r->x->web->changes, .heard_ms = clock_boot_ms()};
     struct value params = TREE_MAP;
     const struct value *newest;
 

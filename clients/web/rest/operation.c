@@ -2,12 +2,12 @@
  *
  * A daemon that no longer has the outcome of a drain knows only its moves, of which only the first
  * have the id of the call. The drain's state is then read from its node. */
-#include <time.h>
 
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/format/units.h"
 #include "clients/common/outcome.h"
+#include "clients/common/request.h"
 #include "clients/web/change_feed.h"
 #include "clients/web/rest/request.h"
 
@@ -204,7 +204,7 @@ static bool await_change(struct rest *r, struct change *seen, unsigned ms, uint6
     if (!http_may_wait(r->x))
         return false;
     /* A large failover is thousands of changes in a second, and one look does for many. */
-    nanosleep(&(struct timespec){.tv_nsec = PAUSE_MS * 1000000L}, NULL);
+    sleep_ms(PAUSE_MS);
     return changes_wait(r->x->web->changes,
                         until_ms - now_ms < ms ? (unsigned)(until_ms - now_ms) : ms, seen);
 }

@@ -83,5 +83,5 @@ void rest_handle(struct exchange *x)
         rest_read(&r);
     else
         rest_change(&r);
-    link_close(x->web->link, r.client);
+    client_close(r.client);
 }

@@ -1,0 +1,99 @@
+#include "clients/common/request.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/random.h>
+#include <time.h>
+
+void params_release(struct call_params *p)
+{
+    bytes_release(&p->bytes);
+    p->count = 0;
+}
+
+struct sink *params_add(struct call_params *p, const char *key)
+{
+    msgpack_sink_init(&p->encoder, &p->bytes);
+    p->count++;
+    sink_str(&p->encoder.sink, key);
+    return &p->encoder.sink;
+}
+
+void params_write(const struct value *first, const struct call_params *p, struct bytes *out)
+{
+    uint32_t count = first != NULL ? first->len : 0;
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, out);
+    sink_map(&m.sink, count + (p != NULL ? p->count : 0));
+    for (uint32_t i = 0; i < count; i++) {
+        sink_value(&m.sink, &first->pairs[i].key);
+        sink_value(&m.sink, &first->pairs[i].value);
+    }
+    if (p != NULL)
+        bytes_append(out, p->bytes.data, p->bytes.len);
+}
+
+uint32_t request_call(struct client *c, const char *method, const struct value *params,
+                      unsigned timeout_ms, struct arena *a, const struct value **ret,
+                      const char **ret_message)
+{
+    struct bytes encoded = BYTES_INIT;
+
+    params_write(params, NULL, &encoded);
+    uint32_t code = client_call(c, method, &encoded, timeout_ms, a, ret, ret_message);
+    bytes_release(&encoded);
+    return code;
+}
+
+uint32_t request_attempt(struct client *c, const struct request_attempt *attempt, struct arena *a,
+                         const struct value **ret, const char **ret_message)
+{
+    struct once *once = attempt->once;
+    struct bytes encoded = BYTES_INIT;
+    uint32_t code = once != NULL ? once_ask(once, c, attempt->ask_ms, a, ret_message) : 0;
+
+    if (code != 0)
+        return code;
+    if (once != NULL && once->until_ms != 0)
+        params_write(TREE_OF(TREE_PAIR("until_ms", tree_uint(once->until_ms))), attempt->params,
+                     &encoded);
+    else
+        params_write(NULL, attempt->params, &encoded);
+    code = client_call(c, attempt->method, &encoded, attempt->answer_ms, a, ret, ret_message);
+    bytes_release(&encoded);
+    if (once != NULL)
+        once_note(once, code);
+    return code;
+}
+
+uint64_t request_new_client_id(void)
+{
+    uint64_t id = 0;
+
+    /* Wait until the kernel's random pool is ready: if another client drew the same number, its
+     * calls would be taken for retries of ours. */
+    while (id == 0)
+        if (getrandom(&id, sizeof id, 0) != sizeof id && errno != EINTR)
+            abort();
+    return id;
+}
+
+const char *request_take_page(struct arena *a, struct value *list, const struct value *page)
+{
+    /* A node that knows no pages answers with the whole list. */
+    struct value items = page->type == VALUE_ARRAY ? *page : tree_array_at(page, "items");
+    const char *next = tree_text_at(page, "next");
+
+    for (uint32_t i = 0; i < items.len; i++)
+        tree_append(a, list, items.items[i]);
+    return next[0] != '\0' ? next : NULL;
+}
+
+void sleep_ms(uint64_t ms)
+{
+    struct timespec left = {.tv_sec = (time_t)(ms / 1000), .tv_nsec = (long)(ms % 1000) * 1000000};
+
+    while (nanosleep(&left, &left) != 0 && errno == EINTR)
+        continue;
+}

@@ -1,0 +1,55 @@
+/* Builds and sends the calls of all clients. Which node to ask next, and for how long, is each
+ * client's own policy. The functions that send block, and return as client_call() does. Any thread.
+ */
+#ifndef HOLDFAST_CLIENTS_COMMON_REQUEST_H
+#define HOLDFAST_CLIENTS_COMMON_REQUEST_H
+
+#include "clients/common/tree.h"
+#include "net/client/exactly_once.h"
+#include "net/msgpack.h"
+
+#define SOCKET_DEFAULT "/run/holdfast/api.sock"
+enum { PORT_DEFAULT = 7400 };
+
+/* The parameters of a call, already encoded. A zeroed struct has none. */
+struct call_params {
+    struct bytes bytes;
+    struct msgpack_sink encoder;
+    uint32_t count;
+};
+
+void params_release(struct call_params *p);
+/* Add the parameter `key`. The caller writes exactly one value to the sink that is returned. */
+struct sink *params_add(struct call_params *p, const char *key);
+/* Append one map to `out`, with the fields of the map `first` and those of `p`. Each may be NULL.
+ */
+void params_write(const struct value *first, const struct call_params *p, struct bytes *out);
+
+/* Call `method` on this connection, once. `params` is a map, or NULL. */
+uint32_t request_call(struct client *c, const char *method, const struct value *params,
+                      unsigned timeout_ms, struct arena *a, const struct value **ret,
+                      const char **ret_message);
+/* The parameters of a read that a node answers from its own replica, even without quorum. */
+#define STALE_READ TREE_OF(TREE_PAIR("stale", tree_bool(true)))
+
+/* One attempt at a call that may be repeated, at the same node or at another. */
+struct request_attempt {
+    const char *method;
+    const struct call_params *params; /* For a change, with `client` and `seq`. */
+    struct once *once;                /* Shared by all attempts at one change; NULL for a read. */
+    unsigned ask_ms, answer_ms;       /* Timeouts for once_ask(), and for the call itself. */
+};
+/* Make the attempt so that a change is applied at most once (net/client/exactly_once.h). */
+uint32_t request_attempt(struct client *c, const struct request_attempt *attempt, struct arena *a,
+                         const struct value **ret, const char **ret_message);
+/* Get a random value for `client`; never 0. */
+uint64_t request_new_client_id(void);
+
+/* Append the items of `page`, an answer to group.list or resource.list, to `list` with
+ * tree_append(). Returns the `after` of the next page; NULL after the last one. */
+const char *request_take_page(struct arena *a, struct value *list, const struct value *page);
+
+/* Pause between two attempts or polls. A signal does not shorten the pause. */
+void sleep_ms(uint64_t ms);
+
+#endif
