@@ -182,8 +182,6 @@ extern const unsigned command_count;
 /* Find the command of that name; `verb` NULL for a noun without verbs. NULL if there is none. */
 const struct command *command_find(const char *noun, const char *verb);
 bool command_noun_exists(const char *noun);
-/* Returns whether `noun` needs a verb after it. */
-bool command_noun_has_verbs(const char *noun);
 
 /* -------------------------------------------------------------------- cli */
 

@@ -564,8 +564,3 @@ bool command_noun_exists(const char *noun)
     }
     return false;
 }
-
-bool command_noun_has_verbs(const char *noun)
-{
-    return command_noun_exists(noun) && command_find(noun, NULL) == NULL;
-}

@@ -320,11 +320,3 @@ uint32_t login_connect_with(struct login_choice *choice, const struct address *a
     arena_release(&v.arena);
     return code;
 }
-
-uint32_t login_connect(const struct address *address, unsigned timeout_ms, struct client **ret,
-                       char **ret_why)
-{
-    struct login_choice any = {""};
-
-    return login_connect_with(&any, address, timeout_ms, ret, ret_why);
-}

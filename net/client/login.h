@@ -23,17 +23,15 @@ struct key_id;
 
 #define LOGIN_PREFIX "login:" /* `login:NAME` stands for the addresses of that login's nodes. */
 
-/* Connect as client_open() does. On TCP, use TLS with the login of the cluster that answers there,
- * if the user has one. ERROR_ACCESS_DENIED: somebody else answers at an address of a login. */
-uint32_t login_connect(const struct address *address, unsigned timeout_ms, struct client **ret,
-                       char **ret_why);
-
 /* The login that a series of connections to one cluster uses. */
 struct login_choice {
     char folder[1024]; /* "": none is chosen yet. */
 };
 
-/* Connect as login_connect() does, and note the login in `choice`. Once a login is chosen, each
+/* Connect as client_open() does. On TCP, use TLS with the login of the cluster that answers there,
+ * if the user has one. ERROR_ACCESS_DENIED: somebody else answers at an address of a login.
+ *
+ * The function notes the login in `choice`. Once a login is chosen, each
  * address counts as one of that login's. So a caller that goes on with another node neither falls
  * back to plain TCP nor ends up in another cluster. */
 uint32_t login_connect_with(struct login_choice *choice, const struct address *address,

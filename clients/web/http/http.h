@@ -53,7 +53,6 @@ struct exchange {
 /* Each of these returns NULL if the request has no such thing. */
 const char *http_header(const struct exchange *x, const char *name);
 const char *http_cookie(const struct exchange *x, const char *name);
-const char *http_query(const struct exchange *x, const char *name);
 /* Percent-decode `len` bytes, such as one segment of the path. Returns NULL if an escape is
  * malformed or stands for NUL. */
 char *http_decode(struct arena *a, const char *text, size_t len);

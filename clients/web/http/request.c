@@ -22,14 +22,6 @@ const char *http_cookie(const struct exchange *x, const char *name)
     return look_up(x, MHD_COOKIE_KIND, name);
 }
 
-const char *http_query(const struct exchange *x, const char *name)
-{
-    for (unsigned i = 0; i < x->query_count; i++)
-        if (strcmp(x->query[i].name, name) == 0)
-            return x->query[i].value;
-    return NULL;
-}
-
 char *http_encode(struct arena *a, const char *text)
 {
     char *encoded = arena_alloc(a, 3 * strlen(text) + 1), *end = encoded;
