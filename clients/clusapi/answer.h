@@ -3,23 +3,19 @@
 #ifndef HOLDFAST_CLIENTS_CLUSAPI_ANSWER_H
 #define HOLDFAST_CLIENTS_CLUSAPI_ANSWER_H
 
-#include "base/value.h"
 #include "clients/clusapi/handle.h"
+#include "clients/common/tree.h"
 
 /* Get the number of items of `list`; 0 if it is NULL or no array. */
 static inline uint32_t answer_count(const struct value *list)
 {
     return list != NULL && list->type == VALUE_ARRAY ? list->len : 0;
 }
-/* Get the text under `key`; "" if there is none. */
-const char *answer_text(const struct value *map, const char *key);
 /* Get item `i` of a list of texts; "" if it is no text. */
 const char *answer_text_at(const struct value *list, uint32_t i);
 /* Return whether the text under `key` is `text`. */
 bool answer_is(const struct value *map, const char *key, const char *text);
 /* Get the `id` of an object as the API shows it, in `a`. */
 const char *answer_id(const struct value *object, enum handle_kind kind, struct arena *a);
-/* Find the item of `list` whose `name` is `name`, without regard to case; NULL if there is none. */
-const struct value *answer_find(const struct value *list, const char *name);
 
 #endif

@@ -334,7 +334,7 @@ static uint32_t leaves_delete(const struct object *group, const struct value *re
     uint32_t code = ERROR_SUCCESS;
 
     for (uint32_t i = 0; code == ERROR_SUCCESS && i < resources->len; i++) {
-        const char *name = answer_text(&resources->items[i], "name");
+        const char *name = tree_text_at(&resources->items[i], "name");
         const struct object resource = {.handled.kind = HANDLE_RESOURCE,
                                         .session = group->session,
                                         .name = arena_printf(a, "%s", name),

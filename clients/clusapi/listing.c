@@ -81,7 +81,7 @@ uint32_t listing_possible_owners(struct session *s, const struct value *resource
     for (uint32_t i = 0; i < answer_count(nodes); i++) {
         const struct value *n = &nodes->items[i];
 
-        if (possible != NULL ? value_has_str(possible, answer_text(n, "name"))
+        if (possible != NULL ? value_has_str(possible, tree_text_at(n, "name"))
                              : !value_is_true(n, "witness"))
             tree_append(a, items, *n);
     }
@@ -96,7 +96,7 @@ uint32_t listing_cluster_name(struct session *s, struct arena *a, const char **r
     uint32_t code = session_call(s, &call, a, &status);
 
     if (code == ERROR_SUCCESS)
-        *ret = answer_text(status, "name");
+        *ret = tree_text_at(status, "name");
     return code;
 }
 

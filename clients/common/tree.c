@@ -112,6 +112,14 @@ struct value tree_find(const struct value *map, const char *name)
     return TREE_NIL;
 }
 
+const struct value *tree_find_named(const struct value *list, const char *name)
+{
+    for (uint32_t i = 0; list != NULL && list->type == VALUE_ARRAY && i < list->len; i++)
+        if (name_equal(tree_text_at(&list->items[i], "name"), name))
+            return &list->items[i];
+    return NULL;
+}
+
 const char *tree_text_at(const struct value *map, const char *key)
 {
     const char *text = "";

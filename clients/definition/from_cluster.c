@@ -79,10 +79,7 @@ static bool has_mask(const struct value *v)
 /* Return whether `map` has `key`, even if with nil. */
 static bool has_key(const struct value *map, const char *key)
 {
-    for (uint32_t i = 0; map->type == VALUE_MAP && i < map->len; i++)
-        if (value_is_str(&map->pairs[i].key, key))
-            return true;
-    return false;
+    return value_get(map, key) != NULL;
 }
 
 /* Get `in_force` of `r`, which has no properties yet. */

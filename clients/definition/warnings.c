@@ -142,14 +142,6 @@ void warnings_of_rivals(struct arena *a, struct planned *p, const unsigned parts
     }
 }
 
-static bool is_listed(const struct value *agents, const char *agent)
-{
-    for (uint32_t i = 0; i < agents->len; i++)
-        if (value_is_str(&agents->items[i], agent))
-            return true;
-    return false;
-}
-
 /* A rehearsal does not run an agent, since a reader may ask for it. The list has no paths, and a
  * node without any agent takes each name. */
 bool warnings_of_agents(struct remote *r, struct planned *p)
@@ -168,7 +160,7 @@ bool warnings_of_agents(struct remote *r, struct planned *p)
             tree_put(r->arena, &call.params, "stale", tree_bool(true));
         if (agents == NULL && !r->call(r, &call, r->arena, &agents))
             return false;
-        if (agents->len > 0 && !is_listed(agents, agent.str))
+        if (agents->len > 0 && !value_has_str(agents, agent.str))
             add(r->arena, p, planned_object(r->arena, s->noun, s->name),
                 arena_printf(r->arena,
                              "this node has no fence agent \"%s\": apply is refused unless "

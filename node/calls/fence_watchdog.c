@@ -41,14 +41,6 @@ enum {
     DIAL_LOOK_MS = 50,
 };
 
-static bool flag(const struct value *params, const char *key)
-{
-    bool is_set = false;
-
-    value_get_bool(params, key, &is_set);
-    return is_set;
-}
-
 /* --------------------------------------------------------------- of this node */
 
 /* A test that was asked for, and has neither been refused nor begun. */
@@ -158,7 +150,8 @@ static void on_sign(uint32_t code, const char *message, const struct value *resu
 
     (void)message;
     /* A node whose version does not know the call cannot be under test. */
-    asked->stay += code == ERROR_INVALID_FUNCTION || (code == 0 && !flag(result, "resets"));
+    asked->stay +=
+        code == ERROR_INVALID_FUNCTION || (code == 0 && !value_is_true(result, "resets"));
     if (--asked->waiting == 0)
         go_on(asked);
 }
@@ -254,8 +247,8 @@ static void begin(struct api *a, struct rpc_request *r, bool force)
 
 void serve_watchdog(const struct request *r)
 {
-    if (flag(r->params, "begin"))
-        begin(r->api, r->rpc, flag(r->params, "force"));
+    if (value_is_true(r->params, "begin"))
+        begin(r->api, r->rpc, value_is_true(r->params, "force"));
     else
         reply_sign(r->api, r->rpc);
 }
@@ -284,7 +277,7 @@ static void on_told(uint32_t code, const char *message, const struct value *resu
 static void ask_there(const struct api *a, struct rpc_request *r, const struct node *n,
                       const struct value *params)
 {
-    bool begin = flag(params, "begin"), down = n->state == NODE_DOWN;
+    bool begin = value_is_true(params, "begin"), down = n->state == NODE_DOWN;
     struct rpc_conn *conn = peers_get(a->config.peers, n->id);
     struct bytes asked = BYTES_INIT;
     struct msgpack_sink m;
@@ -297,7 +290,7 @@ static void ask_there(const struct api *a, struct rpc_request *r, const struct n
     msgpack_sink_init(&m, &asked);
     sink_map(&m.sink, 2);
     sink_kv_bool(&m.sink, "begin", begin);
-    sink_kv_bool(&m.sink, "force", flag(params, "force"));
+    sink_kv_bool(&m.sink, "force", value_is_true(params, "force"));
     rpc_call(conn, "peer.watchdog", &asked, begin ? BEGIN_MS : SIGN_MS, on_told, r);
     bytes_release(&asked);
 }

@@ -100,14 +100,13 @@ struct table {
     struct arena *arena; /* Borrowed, like all texts. */
     const struct column *columns;
     unsigned column_count;
-    struct cell *cells; /* Row after row; owned. */
-    unsigned cell_count, cell_size;
+    struct cell *cells; /* Row after row, in the arena. */
+    unsigned cell_count;
     const char *indent; /* Before each line. */
     bool outdated;      /* table_add_state() writes "was Online". */
 };
 
 void table_init(struct table *t, struct arena *a, const struct column *columns, unsigned count);
-void table_release(struct table *t);
 /* Add the next cell; `text` NULL or "" shows as "-". */
 void table_add(struct table *t, const char *text);
 void table_add_styled(struct table *t, const char *text, enum style style);

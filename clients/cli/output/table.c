@@ -1,8 +1,6 @@
 #include <assert.h>
-#include <stdlib.h>
 #include <string.h>
 
-#include "base/memory.h"
 #include "clients/cli/output/output.h"
 
 enum { COLUMNS_MAX = 16 };
@@ -15,19 +13,9 @@ void table_init(struct table *t, struct arena *a, const struct column *columns, 
     *t = (struct table){.arena = a, .columns = columns, .column_count = count, .indent = ""};
 }
 
-void table_release(struct table *t)
-{
-    free(t->cells);
-    t->cells = NULL;
-    t->cell_count = t->cell_size = 0;
-}
-
 void table_add_styled(struct table *t, const char *text, enum style style)
 {
-    if (t->cell_count == t->cell_size) {
-        t->cell_size = t->cell_size == 0 ? 64 : 2 * t->cell_size;
-        t->cells = xrealloc(t->cells, t->cell_size * sizeof *t->cells);
-    }
+    t->cells = tree_grow(t->arena, t->cells, t->cell_count, sizeof *t->cells);
     if (text == NULL || text[0] == '\0')
         text = "-";
     t->cells[t->cell_count++] = (struct cell){.text = text, .style = style};

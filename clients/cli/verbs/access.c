@@ -76,7 +76,6 @@ static void show_entries(const struct cli *cli, struct arena *a, const struct va
         table_add(&t, text_last_seen(a, value_get_map(e, "last_seen")));
     }
     table_print(&t, cli);
-    table_release(&t);
 }
 
 /* Round to the nearest hour or day, so that a new token for 3 h does not read "2 h". */
@@ -118,7 +117,6 @@ static void show_invitations(const struct cli *cli, struct arena *a, const struc
         table_add(&t, text_field(a, one, "by"));
     }
     table_print(&t, cli);
-    table_release(&t);
 }
 
 int run_access_list(struct cli *cli)

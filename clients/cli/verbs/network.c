@@ -51,7 +51,6 @@ int run_network_list(struct cli *cli)
         table_add(&t, text_field(a, n, "carries_cluster"));
     }
     table_print(&t, cli);
-    table_release(&t);
     return CLI_DONE;
 }
 
@@ -77,7 +76,6 @@ void show_interface_table(const struct cli *cli, struct arena *a, const struct v
     }
     fputc('\n', cli->io->out);
     table_print(&t, cli);
-    table_release(&t);
 }
 
 int run_network_show(struct cli *cli)
@@ -103,7 +101,6 @@ int run_network_show(struct cli *cli)
     if (text_is_known(description))
         pairs_add(&t, "description", description);
     table_print(&t, cli);
-    table_release(&t);
     show_interface_table(cli, a, value_get_array(n, "interfaces"));
     return CLI_DONE;
 }

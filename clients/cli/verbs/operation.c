@@ -67,7 +67,6 @@ int run_operation_list(struct cli *cli)
         table_add(&t, text_field(a, op, "wait_text"));
     }
     table_print(&t, cli);
-    table_release(&t);
     tell_drains(cli);
     return CLI_DONE;
 }
@@ -279,7 +278,6 @@ int run_operation_show(struct cli *cli)
     if (value_get_map(op, "by") != NULL)
         pairs_add(&t, "by", text_author(&cli->arena, value_get_map(op, "by")));
     table_print(&t, cli);
-    table_release(&t);
     return CLI_DONE;
 }
 

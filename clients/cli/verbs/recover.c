@@ -12,32 +12,16 @@ enum { POLL_MS = 200, LINE_BYTES_MAX = 600 };
 
 /* --------------------------------------------------------------------- showing */
 
-static uint64_t number_of(const struct value *v, const char *key)
-{
-    uint64_t n = 0;
-
-    value_get_uint(v, key, &n);
-    return n;
-}
-
-static bool flag_of(const struct value *v, const char *key)
-{
-    bool set = false;
-
-    value_get_bool(v, key, &set);
-    return set;
-}
-
 static const char *log_of(struct arena *a, const struct value *survey, const struct value *member)
 {
-    bool self = !flag_of(member, "dropped");
+    bool self = !value_is_true(member, "dropped");
 
-    if (!self && !flag_of(member, "reached"))
+    if (!self && !value_is_true(member, "reached"))
         return "not reached";
     member = self ? survey : member;
     return arena_printf(a, "entry %s of term %s%s", text_field(a, member, "last_index"),
                         text_field(a, member, "last_term"),
-                        flag_of(member, "ahead") ? ", NEWER" : "");
+                        value_is_true(member, "ahead") ? ", NEWER" : "");
 }
 
 static void show_members(const struct cli *cli, struct arena *a, const struct value *survey)
@@ -60,20 +44,20 @@ static void show_members(const struct cli *cli, struct arena *a, const struct va
         table_add(&t, text_field(a, m, "role"));
         table_add(&t, text_field(a, m, "groups"));
         table_add(&t, log_of(a, survey, m));
-        table_add(&t, !flag_of(m, "dropped")  ? "all that is left"
-                      : flag_of(m, "reached") ? "left behind: must rejoin empty"
-                                              : "left behind");
+        table_add(&t, !value_is_true(m, "dropped")  ? "all that is left"
+                      : value_is_true(m, "reached") ? "left behind: must rejoin empty"
+                                                    : "left behind");
     }
     table_print(&t, cli);
-    table_release(&t);
 }
 
 static void show_survey(const struct cli *cli, const struct value *survey, uint64_t epoch)
 {
     struct arena *a = (struct arena *)&cli->arena;
     FILE *out = cli->io->out;
-    uint64_t last = number_of(survey, "last_index"), known = number_of(survey, "committed_index");
-    uint64_t stamp_ms = number_of(survey, "stamp_ms");
+    uint64_t last = value_number(survey, "last_index"),
+             known = value_number(survey, "committed_index");
+    uint64_t stamp_ms = value_number(survey, "stamp_ms");
 
     fprintf(out, "cluster %s would go on with node %s alone, as epoch %llu\n\n",
             style_text(cli, a, STYLE_HEAD, text_field(a, survey, "name")),
@@ -126,7 +110,7 @@ static bool is_ruled_out(const struct value *survey)
 {
     const struct value *refusal = value_get_map(survey, "refusal");
 
-    return refusal != NULL && !flag_of(refusal, "forcible");
+    return refusal != NULL && !value_is_true(refusal, "forcible");
 }
 
 /* Report why the node refuses to recover. With --force, some reasons do not count. */
@@ -140,7 +124,7 @@ static int judge(struct cli *cli, const struct value *survey)
         return CLI_DONE;
     text = text_field(&cli->arena, refusal, "text");
     value_get_u32(refusal, "code", &code);
-    if (flag_of(refusal, "forcible") && cli_has(cli, OPTION_FORCE)) {
+    if (value_is_true(refusal, "forcible") && cli_has(cli, OPTION_FORCE)) {
         if (!cli_has(cli, OPTION_JSON))
             fprintf(cli->io->out, "\n%s\n",
                     style_text(cli, &cli->arena, STYLE_BAD,
@@ -148,8 +132,9 @@ static int judge(struct cli *cli, const struct value *survey)
         return CLI_DONE;
     }
     cli_report(cli, "the cluster", code, text,
-               flag_of(refusal, "forcible") ? "run it there; or --force, which loses what it has"
-                                            : "");
+               value_is_true(refusal, "forcible")
+                   ? "run it there; or --force, which loses what it has"
+                   : "");
     return CLI_FAILED;
 }
 
@@ -165,8 +150,8 @@ static int recover(struct cli *cli, const struct value *survey, const char *name
     call_init(&call, "cluster.recover", false);
     call_str(&call, "name", name);
     call_uint(&call, "epoch", epoch);
-    call_uint(&call, "last_term", number_of(survey, "last_term"));
-    call_uint(&call, "last_index", number_of(survey, "last_index"));
+    call_uint(&call, "last_term", value_number(survey, "last_term"));
+    call_uint(&call, "last_index", value_number(survey, "last_index"));
     if (cli_has(cli, OPTION_FORCE))
         call_true(&call, "force");
     return cli_call(cli, &call, "the cluster", &cli->arena, &answer);
@@ -183,7 +168,8 @@ static bool has_begun(struct cli *cli, uint64_t epoch)
     cli->quiet = true;
     exit = cli_call(cli, &call, NULL, &cli->arena, &status);
     cli->quiet = false;
-    return exit == CLI_DONE && number_of(status, "epoch") >= epoch && flag_of(status, "quorum");
+    return exit == CLI_DONE && value_number(status, "epoch") >= epoch &&
+           value_is_true(status, "quorum");
 }
 
 /* Wait until the node has restarted, waited out a lease, and leads. */
@@ -230,7 +216,7 @@ int run_cluster_recover(struct cli *cli)
     status = cli_read(cli, "cluster.survey", NULL, "the cluster", &survey);
     if (status != CLI_DONE)
         return status;
-    uint64_t epoch = number_of(survey, "epoch") + 1;
+    uint64_t epoch = value_number(survey, "epoch") + 1;
     if (!cli_has(cli, OPTION_JSON) && !is_ruled_out(survey))
         show_survey(cli, survey, epoch);
     status = judge(cli, survey);

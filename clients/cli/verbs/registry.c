@@ -112,7 +112,6 @@ static void print_key(struct cli *cli, const struct value *key)
         table_print(&t, cli);
     else
         fputs("no subkeys and no values\n", cli->io->out);
-    table_release(&t);
 }
 
 static bool explain_missing(struct cli *cli, uint32_t code)

@@ -33,7 +33,6 @@ static void show_callers(const struct cli *cli, struct arena *a, const struct va
         table_add(&t, arena_printf(a, "%s ago", text_duration(a, value_number(caller, "ago_ms"))));
     }
     table_print(&t, cli);
-    table_release(&t);
 }
 
 static void show_never_up(struct cli *cli, const struct value *check, const char *are)

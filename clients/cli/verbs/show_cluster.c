@@ -63,7 +63,6 @@ void show_node_table(const struct cli *cli, struct arena *a, const struct value 
         table_add(&t, text_age(cli, a, node));
     }
     table_print(&t, cli);
-    table_release(&t);
 }
 
 void show_group_table(const struct cli *cli, struct arena *a, const struct value *groups)
@@ -94,7 +93,6 @@ void show_group_table(const struct cli *cli, struct arena *a, const struct value
         table_add(&t, text_age(cli, a, group));
     }
     table_print(&t, cli);
-    table_release(&t);
 }
 
 /* ----------------------------------------------------------------- status */
@@ -211,6 +209,5 @@ int run_cluster_digest(struct cli *cli)
     for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++)
         pairs_add(&t, keys[i], text_field(a, digest, keys[i]));
     table_print(&t, cli);
-    table_release(&t);
     return CLI_DONE;
 }

@@ -145,7 +145,6 @@ static void show_resources(const struct cli *cli, struct arena *a, const struct 
         table_add(&t, text_note(a, r));
     }
     table_print(&t, cli);
-    table_release(&t);
 }
 
 static const char *text_operation(struct arena *a, const struct value *group)
@@ -193,7 +192,6 @@ int run_group_show(struct cli *cli)
     if (strcmp(text_field(a, group, "description"), "-") != 0)
         pairs_add(&t, "description", text_field(a, group, "description"));
     table_print(&t, cli);
-    table_release(&t);
     fputc('\n', cli->io->out);
     show_resources(cli, a, value_get_array(group, "resources"));
     return CLI_DONE;

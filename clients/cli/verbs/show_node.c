@@ -186,7 +186,6 @@ int run_node_show(struct cli *cli)
     if (text_is_known(text_field(a, node, "trouble")))
         pairs_add(&t, "trouble", text_field(a, node, "trouble"));
     table_print(&t, cli);
-    table_release(&t);
     show_interface_table(cli, a, value_get_array(node, "interfaces"));
     return CLI_DONE;
 }

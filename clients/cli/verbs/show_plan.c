@@ -87,7 +87,6 @@ static void print_effects(struct cli *cli, const struct value *effects)
         table_add(&t, text_field(a, e, "wait"));
     }
     table_print(&t, cli);
-    table_release(&t);
 }
 
 static void print_transitions(struct cli *cli, const struct value *transitions)
@@ -110,7 +109,6 @@ static void print_transitions(struct cli *cli, const struct value *transitions)
         table_add(&t, text_field(a, e, "node"));
     }
     table_print(&t, cli);
-    table_release(&t);
 }
 
 void plan_print_warnings(struct cli *cli, const struct planned *p)

@@ -216,7 +216,6 @@ void properties_print(const struct cli *cli, struct arena *a, const char *indent
         table_add(&t, list[i].description);
     }
     table_print(&t, cli);
-    table_release(&t);
     for (unsigned i = 0; i < count; i++)
         if (text_with_lines(&list[i]) != NULL)
             print_lines(cli, a, indent, &list[i]);

@@ -60,7 +60,6 @@ void show_resource_table(const struct cli *cli, struct arena *a, const struct va
         table_add(&t, text_notice(a, r));
     }
     table_print(&t, cli);
-    table_release(&t);
 }
 
 int run_resource_list(struct cli *cli)
@@ -137,7 +136,6 @@ int run_resource_show(struct cli *cli)
     if (strcmp(text_pid(a, r), "-") != 0)
         pairs_add(&t, "pid", text_pid(a, r));
     table_print(&t, cli);
-    table_release(&t);
     show_properties(cli, r);
     return CLI_DONE;
 }

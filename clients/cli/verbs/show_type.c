@@ -96,7 +96,6 @@ int run_type_list(struct cli *cli)
         table_add(&t, text_field(a, type, "description"));
     }
     table_print(&t, cli);
-    table_release(&t);
     list_members(cli, types);
     return CLI_DONE;
 }
@@ -145,7 +144,6 @@ static void show_properties(const struct cli *cli, struct arena *a, const struct
                      known != NULL && property_find("resource", known, info.name, &better) ? &better
                                                                                            : &info);
     table_print(&t, cli);
-    table_release(&t);
 }
 
 static void show_common(const struct cli *cli, struct arena *a, const struct type *type,
@@ -172,7 +170,6 @@ static void show_common(const struct cli *cli, struct arena *a, const struct typ
             table_add(&t, "-");
     }
     table_print(&t, cli);
-    table_release(&t);
 }
 
 static const char *text_instruction(struct arena *a, const struct type *type)
@@ -213,7 +210,6 @@ static void show_facts(const struct cli *cli, struct arena *a, const struct type
                   : arena_printf(a, "%s after its node's lease: the default TerminateBudget",
                                  measure_text(a, &ms, type->ending_ms)));
     table_print(&t, cli);
-    table_release(&t);
 }
 
 int run_type_show(struct cli *cli)

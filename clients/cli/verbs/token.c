@@ -65,7 +65,6 @@ static void show_tokens(const struct cli *cli, struct arena *a, const struct val
         table_add(&t, text_last_seen(a, value_get_map(e, "last_seen")));
     }
     table_print(&t, cli);
-    table_release(&t);
 }
 
 int run_token_list(struct cli *cli)

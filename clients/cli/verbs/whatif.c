@@ -112,7 +112,6 @@ static void show_outcome(const struct cli *cli, struct arena *a, const struct va
         table_add(&t, text_field(a, g, "wait"));
     }
     table_print(&t, cli);
-    table_release(&t);
 }
 
 static void tell_maintenance(const struct cli *cli, struct arena *a, const struct value *answer)

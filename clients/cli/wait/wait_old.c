@@ -9,20 +9,13 @@
 #include "clients/cli/output/output.h"
 #include "clients/cli/wait/wait.h"
 
-static bool waits_turn(const struct value *resource)
-{
-    bool waits = false;
-
-    return value_get_bool(resource, "waits_turn", &waits) && waits;
-}
-
 bool old_is_at_rest(struct arena *a, const struct value *group)
 {
     const struct value *resources = value_get_array(group, "resources");
 
     for (uint32_t i = 0; resources != NULL && i < resources->len; i++)
         if (state_is_pending(text_field(a, &resources->items[i], "state")) &&
-            !waits_turn(&resources->items[i]))
+            !value_is_true(&resources->items[i], "waits_turn"))
             return false;
     return !state_is_pending(text_field(a, group, "state"));
 }

@@ -193,7 +193,6 @@ static void tell_node_groups(const struct story *s)
         table_add(&t, text_field(s->a, value_get_map(g, "placed"), "cause_text"));
     }
     table_print(&t, s->cli);
-    table_release(&t);
 }
 
 static bool drain_has_failed(const struct story *s, const struct value *node)

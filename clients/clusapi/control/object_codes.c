@@ -42,7 +42,7 @@ uint32_t control_get_zero(struct control *c)
 
 uint32_t control_get_name(struct control *c)
 {
-    return text_answer(c, answer_text(c->subject.answer, "name"));
+    return text_answer(c, tree_text_at(c->subject.answer, "name"));
 }
 
 uint32_t control_set_name(struct control *c)
@@ -62,12 +62,12 @@ uint32_t control_get_id(struct control *c)
 
 uint32_t control_get_node(struct control *c)
 {
-    return text_answer(c, answer_text(c->subject.answer, "node"));
+    return text_answer(c, tree_text_at(c->subject.answer, "node"));
 }
 
 uint32_t control_get_network(struct control *c)
 {
-    return text_answer(c, answer_text(c->subject.answer, "network"));
+    return text_answer(c, tree_text_at(c->subject.answer, "network"));
 }
 
 uint32_t control_get_type(struct control *c)
@@ -82,7 +82,7 @@ uint32_t control_get_class(struct control *c)
 {
     const struct subject *of = &c->subject;
     CLUSTER_RESOURCE_CLASS class =
-        type_class(of->kind == HANDLE_RESOURCE ? answer_text(of->answer, "type") : of->type.name);
+        type_class(of->kind == HANDLE_RESOURCE ? tree_text_at(of->answer, "type") : of->type.name);
 
     dword_answer(c, class);
     return dword_answer(c, class != CLUS_RESCLASS_UNKNOWN ? (DWORD)CLUS_RESSUBCLASS_SHARED : 0);
@@ -150,8 +150,8 @@ uint32_t control_get_last_move(struct control *c)
 
     uint32_t code = now_read(of, &now_ms);
     if (code == ERROR_SUCCESS)
-        code = object_look_up(of->session, HANDLE_NODE, answer_text(of->answer, "owner"), of->arena,
-                              &owner);
+        code = object_look_up(of->session, HANDLE_NODE, tree_text_at(of->answer, "owner"),
+                              of->arena, &owner);
     uint64_t ago_ms = now_ms > moved_ms ? now_ms - moved_ms : 0;
     memset(&move, 0, sizeof move);
     move.GetTickCount64 = up_ms > ago_ms ? up_ms - ago_ms : 0;

@@ -30,7 +30,7 @@ static void value_add(struct proplist_builder *list, const char *name, const str
 static void text_add(struct proplist_builder *list, const char *name, const struct value *answer,
                      const char *key)
 {
-    proplist_add_sz(list, name, answer_text(answer, key));
+    proplist_add_sz(list, name, tree_text_at(answer, key));
 }
 
 /* -------------------------------------------------------------- read-only */
@@ -69,7 +69,7 @@ static uint32_t resource_read_only(struct subject *of, struct proplist_builder *
 static uint32_t node_read_only(struct subject *of, struct proplist_builder *list)
 {
     const DWORD version = CLUSTER_MAKE_VERSION(NT10_MAJOR_VERSION, 0);
-    const char *target = answer_text(of->answer, "drain_target");
+    const char *target = tree_text_at(of->answer, "drain_target");
     const struct value *node = NULL;
     uint32_t code =
         target[0] != '\0' ? object_look_up(of->session, HANDLE_NODE, target, of->arena, &node) : 0;
@@ -93,7 +93,7 @@ static uint32_t node_read_only(struct subject *of, struct proplist_builder *list
 /* Append Address, and the lists of addresses of each family. Returns whether it is IPv4. */
 static bool addresses_add(const struct value *answer, struct proplist_builder *list)
 {
-    const char *address = answer_text(answer, "address");
+    const char *address = tree_text_at(answer, "address");
     bool is_v4 = strchr(address, ':') == NULL;
 
     proplist_add_sz(list, "Address", address);
@@ -153,7 +153,7 @@ static uint32_t read_only_get(struct subject *of, struct proplist_builder *list)
 
 static uint32_t resource_type_get(struct subject *of)
 {
-    struct call call = {.method = "type.get", .name = answer_text(of->answer, "type")};
+    struct call call = {.method = "type.get", .name = tree_text_at(of->answer, "type")};
 
     if (of->type.description != NULL)
         return ERROR_SUCCESS;
@@ -170,7 +170,7 @@ static void type_common(struct subject *of, struct proplist_builder *list)
                     key_value_text(key_value_find(&t->key, "Name"), t->name, of->arena));
     proplist_add_sz(list, "Description",
                     key_value_text(key_value_find(&t->key, "Description"),
-                                   answer_text(t->description, "description"), of->arena));
+                                   tree_text_at(t->description, "description"), of->arena));
     for (size_t i = 0; i < ARRAYSIZE(intervals); i++) {
         uint32_t ms = key_value_dword(key_value_find(&t->key, intervals[i][0]), 0);
 
@@ -200,12 +200,12 @@ static uint32_t common_get(struct subject *of, struct proplist_builder *list)
         if (answer_is(wisher, "persistent", "inherited")) {
             code = of->group != NULL
                        ? ERROR_SUCCESS
-                       : object_look_up(of->session, HANDLE_GROUP, answer_text(wisher, "group"),
+                       : object_look_up(of->session, HANDLE_GROUP, tree_text_at(wisher, "group"),
                                         of->arena, &of->group);
             wisher = of->group;
         }
         proplist_add_dword(list, "PersistentState",
-                           name_equal(answer_text(wisher, "persistent"), "online"));
+                           name_equal(tree_text_at(wisher, "persistent"), "online"));
     }
     return code;
 }
@@ -227,7 +227,7 @@ static const struct value *setting_find(const struct value *settings, const char
 static void declared_add(struct proplist_builder *list, const struct value *declared,
                          const struct value *set, struct arena *a)
 {
-    const char *name = answer_text(declared, "name"), *text = answer_text(declared, "default");
+    const char *name = tree_text_at(declared, "name"), *text = tree_text_at(declared, "default");
 
     if (set != NULL && set->type == VALUE_STR && set->len > 0)
         text = set->str;
@@ -253,13 +253,13 @@ static uint32_t resource_private(struct subject *of, struct proplist_builder *li
 
     for (uint32_t i = 0; i < answer_count(declared); i++)
         declared_add(list, &declared->items[i],
-                     setting_find(settings, answer_text(&declared->items[i], "name")), of->arena);
+                     setting_find(settings, tree_text_at(&declared->items[i], "name")), of->arena);
     /* An agent that no node can describe takes any parameter. */
     for (uint32_t i = 0; code == ERROR_SUCCESS && settings != NULL && i < settings->len; i++) {
         const struct value *name = &settings->pairs[i].key;
 
         if (name->type == VALUE_STR && !value_has_str(common, name->str) &&
-            answer_find(declared, name->str) == NULL)
+            tree_find_named(declared, name->str) == NULL)
             value_add(list, name->str, &settings->pairs[i].value, of->arena);
     }
     return code;

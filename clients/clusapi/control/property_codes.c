@@ -59,7 +59,7 @@ uint32_t control_get_resource_formats(struct control *c)
     for (uint32_t i = 0; i < answer_count(declared); i++) {
         const struct value *p = &declared->items[i];
 
-        properties_format_add(&formats, answer_text(p, "name"),
+        properties_format_add(&formats, tree_text_at(p, "name"),
                               answer_is(p, "type", "DWORD")      ? CLUSPROP_FORMAT_DWORD
                               : answer_is(p, "type", "MULTI_SZ") ? CLUSPROP_FORMAT_MULTI_SZ
                                                                  : CLUSPROP_FORMAT_SZ);

@@ -48,7 +48,7 @@ struct item *enumeration_add_object(struct enumeration *e, DWORD type, enum hand
                                     const struct value *object)
 {
     return enumeration_add(e, type, answer_id(object, kind, &e->arena),
-                           answer_text(object, "name"));
+                           tree_text_at(object, "name"));
 }
 
 void enumeration_add_all(struct enumeration *e, DWORD type, enum handle_kind kind,

@@ -102,11 +102,12 @@ static uint32_t dependents_add(struct enumeration *e, const struct object *o,
 {
     const struct value *group = NULL;
     uint32_t code =
-        object_look_up(o->session, HANDLE_GROUP, answer_text(resource, "group"), a, &group);
+        object_look_up(o->session, HANDLE_GROUP, tree_text_at(resource, "group"), a, &group);
     const struct value *others = value_get(group, "resources");
 
     for (uint32_t i = 0; i < answer_count(others); i++)
-        if (value_has_str(value_get(&others->items[i], "providers"), answer_text(resource, "name")))
+        if (value_has_str(value_get(&others->items[i], "providers"),
+                          tree_text_at(resource, "name")))
             enumeration_add_object(e, CLUSTER_RESOURCE_ENUM_PROVIDES, HANDLE_RESOURCE,
                                    &others->items[i]);
     return code;
@@ -173,7 +174,7 @@ static uint32_t node_fill(struct enumeration *e, const struct object *o,
     if (r->more != NULL)
         return ERROR_INVALID_PARAMETER;
     uint32_t code = object_fetch(o, a, &node);
-    const char *name = answer_text(node, "name");
+    const char *name = tree_text_at(node, "name");
     if ((r->types & CLUSTER_NODE_ENUM_NETINTERFACES) != 0)
         enumeration_add_all(e, CLUSTER_NODE_ENUM_NETINTERFACES, HANDLE_INTERFACE,
                             value_get(node, "interfaces"));
@@ -238,7 +239,7 @@ static uint32_t name_resolve(const struct object *o, enum handle_kind kind, LPCW
     uint32_t code = wide_to_utf8(wide, NAME_BYTES_MAX, a, &name);
     if (code == ERROR_SUCCESS)
         code = object_look_up(o->session, kind, name, a, &object);
-    *ret = answer_text(object, "name");
+    *ret = tree_text_at(object, "name");
     return code;
 }
 

@@ -23,7 +23,7 @@ static enum handle_kind kind_of(const struct value *event)
 /* Return whether the text under `key` begins with one of the words of `prefixes`. */
 static bool begins_with_any(const struct value *event, const char *key, const char *prefixes)
 {
-    const char *text = answer_text(event, key);
+    const char *text = tree_text_at(event, key);
 
     for (size_t len; *prefixes != '\0'; prefixes += len + (prefixes[len] == ' ')) {
         len = strcspn(prefixes, " ");
@@ -38,7 +38,7 @@ static uint64_t parent_in(const struct teller *t, enum handle_kind kind, const s
     if (kind == HANDLE_RESOURCE)
         return value_number(event, "group_id");
     const struct mirrored *node =
-        mirror_find_name(&t->mirror, mirror_parent_kind(kind), answer_text(event, "node"));
+        mirror_find_name(&t->mirror, mirror_parent_kind(kind), tree_text_at(event, "node"));
     return node != NULL ? node->id : 0;
 }
 
@@ -76,7 +76,7 @@ static void dependencies_tell(struct teller *t, struct mirrored *o)
     struct bytes providers = BYTES_INIT;
 
     tell_text(t, notice_of(t, o, CLUSTER_CHANGE_RESOURCE_DEPENDENCIES_V2),
-              answer_text(now, "expression"));
+              tree_text_at(now, "expression"));
     mirror_resource_ids(&t->mirror, value_get(now, "providers"), &providers);
     if (now != NULL)
         tell_providers(t, o, &providers);
@@ -134,10 +134,10 @@ static void settings_tell(struct teller *t, const struct mirrored *o, const char
 
 static void configured_tell(struct teller *t, struct mirrored *o, const struct value *event)
 {
-    const char *command = answer_text(event, "command");
+    const char *command = tree_text_at(event, "command");
 
     if (strstr(command, "-set") != NULL)
-        settings_tell(t, o, answer_text(event, "text"));
+        settings_tell(t, o, tree_text_at(event, "text"));
     else if (strstr(command, "depend") != NULL)
         dependencies_tell(t, o);
     else if (strstr(command, "-owner") != NULL)
@@ -154,11 +154,11 @@ static void cluster_event_tell(struct teller *t, const struct value *event)
         tell(t, notice_of_cluster(t, CLUSTER_CHANGE_CLUSTER_UPGRADED_V2),
              &(DWORD){CLUSTER_MAKE_VERSION(NT10_MAJOR_VERSION, 0)}, sizeof(DWORD));
     } else if (answer_is(event, "command", "cluster-set")) {
-        settings_tell(t, NULL, answer_text(event, "text"));
+        settings_tell(t, NULL, tree_text_at(event, "text"));
     } else if (answer_is(event, "command", "cluster-init")) {
         struct notice n = notice_of_cluster(t, CLUSTER_CHANGE_CLUSTER_RENAME_V2);
 
-        n.name = answer_text(event, "name");
+        n.name = tree_text_at(event, "name");
         tell(t, n, NULL, 0);
     }
 }
@@ -172,7 +172,7 @@ static bool is_move(const struct value *event)
 static bool is_new(const struct teller *t, enum handle_kind kind, const struct value *event)
 {
     const struct mirrored *namesake =
-        mirror_find_name(&t->mirror, kind, answer_text(event, "name"));
+        mirror_find_name(&t->mirror, kind, tree_text_at(event, "name"));
 
     /* A resource that changes its group while the mirror is read may be on none of the pages. */
     if (kind == HANDLE_RESOURCE && is_move(event))
@@ -186,12 +186,13 @@ static struct mirrored *new_object_tell(struct teller *t, enum handle_kind kind,
                                         const struct value *event)
 {
     struct mirrored *replaced =
-        kind == HANDLE_NODE ? mirror_find_name(&t->mirror, kind, answer_text(event, "name")) : NULL;
+        kind == HANDLE_NODE ? mirror_find_name(&t->mirror, kind, tree_text_at(event, "name"))
+                            : NULL;
 
     if (replaced != NULL) /* See is_deleted(). */
         tell_deleted(t, replaced);
     struct mirrored *o =
-        mirror_add(&t->mirror, kind, value_number(event, "id"), answer_text(event, "name"));
+        mirror_add(&t->mirror, kind, value_number(event, "id"), tree_text_at(event, "name"));
     const char *type = NULL;
 
     o->parent = parent_in(t, kind, event);
@@ -293,7 +294,7 @@ void tell_event(struct teller *t, const struct value *event)
         o = new_object_tell(t, kind, event);
     if (o == NULL) /* The mirror is newer than the event: the object was deleted later. */
         return;
-    tell_name(t, o, answer_text(event, "name"));
+    tell_name(t, o, tree_text_at(event, "name"));
     if (kind == HANDLE_RESOURCE)
         group_tell(t, o, event);
     else

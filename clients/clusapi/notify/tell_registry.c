@@ -26,7 +26,7 @@ static void subtree_tell(struct teller *t, const char *path)
 /* Tell the change of a value to its key, and that of a key to the key above. */
 static void key_tell(struct teller *t, const struct value *change)
 {
-    const char *path = answer_text(change, "key"), *last = strrchr(path, '\\');
+    const char *path = tree_text_at(change, "key"), *last = strrchr(path, '\\');
     struct notice n = {.topic = {CLUSTER_OBJECT_TYPE_REGISTRY, 0, path},
                        .flag = CLUSTER_CHANGE_REGISTRY_VALUE_V2};
 
@@ -72,14 +72,14 @@ static bool owner_find(struct teller *t, const char *path, struct notice *ret,
 static uint32_t values_tell(struct teller *t, struct notice n, const struct value *changes,
                             uint32_t at)
 {
-    const char *path = answer_text(&changes->items[at], "key");
+    const char *path = tree_text_at(&changes->items[at], "key");
     struct proplist_builder list;
 
     proplist_builder_init(&list, PROPLIST_WCHAR);
     for (; at < changes->len && is_about_value(&changes->items[at]) &&
            answer_is(&changes->items[at], "key", path);
          at++) {
-        struct key_value v = {.name = answer_text(&changes->items[at], "value")};
+        struct key_value v = {.name = tree_text_at(&changes->items[at], "value")};
 
         key_value_decode(&changes->items[at], &t->arena, &v);
         key_value_add_to_list(&v, &list);
@@ -110,7 +110,7 @@ static uint32_t owner_tell(struct teller *t, const struct value *changes, uint32
     const char *rest = "";
     struct notice n;
 
-    if (!owner_find(t, answer_text(change, "key"), &n, &rest))
+    if (!owner_find(t, tree_text_at(change, "key"), &n, &rest))
         return at;
     const struct type_flags *flags = filter_flags(n.topic.type);
     bool is_type = n.topic.type == CLUSTER_OBJECT_TYPE_RESOURCE_TYPE && rest[0] == '\0';
@@ -122,7 +122,7 @@ static uint32_t owner_tell(struct teller *t, const struct value *changes, uint32
         n.flag = flags->deleted;
         tell(t, n, NULL, 0);
     } else if (is_type && is_about_value(change)) {
-        bool is_new = name_equal(answer_text(change, "value"), "DllName");
+        bool is_new = name_equal(tree_text_at(change, "value"), "DllName");
 
         n.flag = is_new ? flags->added : flags->common;
         n.topic.type = is_new ? flags->added_to : n.topic.type;

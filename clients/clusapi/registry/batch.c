@@ -294,19 +294,19 @@ LONG WINAPI ClusterRegCloseReadBatchReply(HREGREADBATCHREPLY hRegReadBatchReply)
 /* Add a change that the cluster has reported, if it is at or below the key `watched`. */
 static void change_add(struct batch *b, const struct value *change, const char *watched)
 {
-    struct key_step step = {.key = key_path_below(answer_text(change, "key"), watched)};
+    struct key_step step = {.key = key_path_below(tree_text_at(change, "key"), watched)};
     CLUSTER_REG_COMMAND kind = CLUSREG_SET_VALUE;
 
     while (kind <= CLUSREG_DELETE_VALUE && !answer_is(change, "do", forms[kind].does))
         kind++;
-    if (kind == CLUSREG_DELETE_KEY && key_path_below(watched, answer_text(change, "key")) != NULL)
+    if (kind == CLUSREG_DELETE_KEY && key_path_below(watched, tree_text_at(change, "key")) != NULL)
         step.key = ""; /* The watched key goes with a key above it. */
     if (step.key == NULL || kind > CLUSREG_DELETE_VALUE)
         return;
     if (forms[kind].form != OF_KEY) {
         if (b->current == NULL || strcmp(b->current, step.key) != 0)
             command_add(b, CLUSREG_CREATE_KEY, step);
-        step.value.name = answer_text(change, "value");
+        step.value.name = tree_text_at(change, "value");
     }
     if (forms[kind].form == WITH_DATA)
         key_value_decode(change, &b->arena, &step.value);

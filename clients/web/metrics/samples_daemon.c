@@ -3,19 +3,13 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "clients/common/tree.h"
 #include "clients/web/metrics/samples.h"
 #include "groupmgr/objects.h"
 
 static const double MS_A_SECOND = 1000;
 
 /* ------------------------------------------------------------------ reading */
-
-static const char *text_of(const struct value *map, const char *key)
-{
-    const char *text;
-
-    return value_get_str(map, key, SIZE_MAX, &text) ? text : "";
-}
 
 /* Get the pair at `index` of `map`, which may be NULL. Returns NULL after the last one. */
 static const struct value_pair *pair_at(const struct value *map, uint32_t index)
@@ -70,10 +64,10 @@ static void add_names(struct exposition *e, const struct value *answer)
     snprintf(level, sizeof level, "%" PRIu64, value_number(answer, "level"));
     snprintf(epoch, sizeof epoch, "%" PRIu64, value_number(answer, "epoch"));
     exposition_add(e, METRIC_BUILD_INFO,
-                   LABELS("version", text_of(answer, "version"), "level", level), 1);
+                   LABELS("version", tree_text_at(answer, "version"), "level", level), 1);
     exposition_add(e, METRIC_CLUSTER_INFO,
-                   LABELS("cluster", text_of(answer, "cluster"), "node", text_of(answer, "node"),
-                          "epoch", epoch),
+                   LABELS("cluster", tree_text_at(answer, "cluster"), "node",
+                          tree_text_at(answer, "node"), "epoch", epoch),
                    1);
 }
 
@@ -133,12 +127,12 @@ static void add_resources(struct exposition *e, const struct value *answer)
     add_counts(e, METRIC_RESTARTS, NULL, NULL, "resource", restarts);
     for (uint32_t i = 0; resources != NULL && i < resources->len; i++) {
         const struct value *r = &resources->items[i];
-        const char *name = text_of(r, "name");
+        const char *name = tree_text_at(r, "name");
 
-        add_field(
-            e, METRIC_RESOURCE_STATE,
-            LABELS("group", text_of(r, "group"), "resource", name, "type", text_of(r, "type")), r,
-            "state_code", 1);
+        add_field(e, METRIC_RESOURCE_STATE,
+                  LABELS("group", tree_text_at(r, "group"), "resource", name, "type",
+                         tree_text_at(r, "type")),
+                  r, "state_code", 1);
         if (value_get(restarts, name) == NULL) /* A query sees a restart only as a rise. */
             exposition_add(e, METRIC_RESTARTS, LABELS("resource", name), 0);
     }
@@ -166,12 +160,12 @@ void samples_of_groups(struct exposition *e, const struct value *answer)
 
     for (uint32_t i = 0; groups != NULL && i < groups->len; i++) {
         const struct value *g = &groups->items[i];
-        const char *name = text_of(g, "name");
+        const char *name = tree_text_at(g, "name");
 
         add_field(e, METRIC_AS_WANTED, LABELS("group", name), g, "as_wanted", 1);
         add_field(e, METRIC_GROUP_STATE, LABELS("group", name), g, "state_code", 1);
-        exposition_add(e, METRIC_GROUP_OWNER, LABELS("group", name, "node", text_of(g, "owner")),
-                       1);
+        exposition_add(e, METRIC_GROUP_OWNER,
+                       LABELS("group", name, "node", tree_text_at(g, "owner")), 1);
         add_field(e, METRIC_FAILOVERS, LABELS("group", name), g, "failovers", 1);
         add_counts(e, METRIC_MOVES, "group", name, "cause", value_get(g, "moves"));
     }

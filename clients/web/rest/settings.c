@@ -131,12 +131,7 @@ bool settings_of_resource(struct rest *r, const char *name, const struct value *
 
 static const struct value *resource_in(const struct value *group, const char *name)
 {
-    struct value resources = tree_array_at(group, "resources");
-
-    for (uint32_t i = 0; i < resources.len; i++)
-        if (name_equal(tree_text_at(&resources.items[i], "name"), name))
-            return &resources.items[i];
-    return NULL;
+    return tree_find_named(value_get(group, "resources"), name);
 }
 
 static bool keeps_states(const struct value *body, const struct value *have)

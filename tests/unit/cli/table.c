@@ -27,7 +27,6 @@ static char *print(const char *const cells[], unsigned count, bool terminal, boo
     for (unsigned i = 0; i < count; i++)
         table_add_styled(&t, cells[i], i % 4 == 0 ? STYLE_GOOD : STYLE_PLAIN);
     table_print(&t, &cli);
-    table_release(&t);
     arena_release(&a);
     fclose(io.out);
     uselocale(LC_GLOBAL_LOCALE);
