@@ -4,6 +4,8 @@
 #include <endian.h>
 #include <string.h>
 
+#include "consensus/storage/raft_files.h"
+
 #define BATCH_MAGIC 0x31424648u /* "HFB1" in memory. */
 enum { HEADER_BYTES = 32, LENGTH_BYTES = 4, ALIGNMENT = 8 };
 
@@ -17,20 +19,6 @@ static void put_u64(uint8_t *at, uint64_t v)
 {
     v = htole64(v);
     memcpy(at, &v, sizeof v);
-}
-
-static uint32_t get_u32(const uint8_t *at)
-{
-    uint32_t v;
-    memcpy(&v, at, sizeof v);
-    return le32toh(v);
-}
-
-static uint64_t get_u64(const uint8_t *at)
-{
-    uint64_t v;
-    memcpy(&v, at, sizeof v);
-    return le64toh(v);
 }
 
 void batch_begin(struct bytes *out)
@@ -74,7 +62,7 @@ static size_t commands_end(const uint8_t *data, size_t len, uint32_t count)
     for (uint32_t i = 0; i < count; i++) {
         if (len - offset < LENGTH_BYTES)
             return 0;
-        size_t command = get_u32(data + offset);
+        size_t command = raft_file_u32(data + offset);
         offset += LENGTH_BYTES;
         if (len - offset < command)
             return 0;
@@ -87,16 +75,16 @@ bool batch_open(struct batch_cursor *c, const void *data, size_t len, struct bat
 {
     const uint8_t *p = data;
 
-    if (len < HEADER_BYTES || len % ALIGNMENT != 0 || get_u32(p) != BATCH_MAGIC)
+    if (len < HEADER_BYTES || len % ALIGNMENT != 0 || raft_file_u32(p) != BATCH_MAGIC)
         return false;
-    uint32_t count = get_u32(p + 4);
+    uint32_t count = raft_file_u32(p + 4);
     size_t end = commands_end(p, len, count);
     if (end == 0 || len - end >= ALIGNMENT)
         return false;
     ret->count = count;
-    ret->stamp_ms = get_u64(p + 8);
-    ret->origin = get_u64(p + 16);
-    ret->tag = get_u64(p + 24);
+    ret->stamp_ms = raft_file_u64(p + 8);
+    ret->origin = raft_file_u64(p + 16);
+    ret->tag = raft_file_u64(p + 24);
     *c = (struct batch_cursor){.data = p, .len = len, .offset = HEADER_BYTES, .left = count};
     return true;
 }
@@ -105,7 +93,7 @@ bool batch_next(struct batch_cursor *c, const uint8_t **ret, size_t *ret_len)
 {
     if (c->left == 0)
         return false;
-    *ret_len = get_u32(c->data + c->offset);
+    *ret_len = raft_file_u32(c->data + c->offset);
     *ret = c->data + c->offset + LENGTH_BYTES;
     c->offset += LENGTH_BYTES + *ret_len;
     c->left--;

@@ -206,23 +206,6 @@ static uint32_t check_file(const char *dir, const char *name, struct raft_file *
     return code;
 }
 
-/* The open segments continue after the last closed segment. If there is no closed segment, they
- * continue after the newest snapshot (uvSegmentLoadAll). */
-static uint64_t first_open_index(struct dirent *const *names, int n)
-{
-    uint64_t closed = 0, snapshot = 0;
-
-    for (int i = 0; i < n; i++) {
-        uint64_t first = 0, last = 0;
-        enum raft_file_kind kind = raft_file_kind(names[i]->d_name, &first, &last);
-        if (kind == RAFT_FILE_CLOSED && last > closed)
-            closed = last;
-        if (kind == RAFT_FILE_SNAPSHOT && last > snapshot)
-            snapshot = last;
-    }
-    return (closed != 0 ? closed : snapshot) + 1;
-}
-
 uint32_t disk_check(const char *dir, uint64_t acked, char **ret_why)
 {
     struct dirent **names = NULL;
@@ -235,7 +218,7 @@ uint32_t disk_check(const char *dir, uint64_t acked, char **ret_why)
         *ret_why = xasprintf("cannot read folder %s: %s", dir, error_text(code));
         return code;
     }
-    struct log_position log = {.next = first_open_index(names, n), .acked = acked};
+    struct log_position log = {.next = raft_files_first_open_index(names, n), .acked = acked};
     for (int i = 0; i < n; i++) {
         if (code == 0)
             code = check_file(dir, names[i]->d_name, &file, &log, ret_why);

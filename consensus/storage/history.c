@@ -173,29 +173,9 @@ static uint32_t read_closed(struct history *h)
     return code;
 }
 
-/* Get the index of the first entry in the open segments; their names do not tell it. The open
- * segments follow the last closed segment or, if there is none, the newest snapshot. The reason is
- * that libraft closes open segments when it takes a snapshot, and begins a new log when it installs
- * one. */
-static uint64_t open_begin(const struct history *h)
-{
-    uint64_t closed = 0, snapshot = 0;
-
-    for (int i = 0; i < h->name_count; i++) {
-        uint64_t first, last = 0;
-        enum raft_file_kind kind = raft_file_kind(h->names[i]->d_name, &first, &last);
-
-        if (kind == RAFT_FILE_CLOSED && last > closed)
-            closed = last;
-        if (kind == RAFT_FILE_SNAPSHOT && last > snapshot)
-            snapshot = last;
-    }
-    return (closed != 0 ? closed : snapshot) + 1;
-}
-
 static uint32_t read_open(struct history *h)
 {
-    uint64_t begins = open_begin(h);
+    uint64_t begins = raft_files_first_open_index(h->names, h->name_count);
     uint32_t code = 0;
 
     for (int i = 0; i < h->name_count && code == 0 && !h->enough; i++) {

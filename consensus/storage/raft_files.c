@@ -133,6 +133,21 @@ void raft_file_free(struct raft_file *f)
     *f = (struct raft_file){0};
 }
 
+uint64_t raft_files_first_open_index(struct dirent *const *names, int n)
+{
+    uint64_t closed = 0, snapshot = 0;
+
+    for (int i = 0; i < n; i++) {
+        uint64_t first = 0, last = 0;
+        enum raft_file_kind kind = raft_file_kind(names[i]->d_name, &first, &last);
+        if (kind == RAFT_FILE_CLOSED && last > closed)
+            closed = last;
+        if (kind == RAFT_FILE_SNAPSHOT && last > snapshot)
+            snapshot = last;
+    }
+    return (closed != 0 ? closed : snapshot) + 1;
+}
+
 uint32_t raft_file_read(const char *path, struct raft_file *f)
 {
     struct stat st;

@@ -3,6 +3,7 @@
 #ifndef HOLDFAST_CONSENSUS_STORAGE_RAFT_FILES_H
 #define HOLDFAST_CONSENSUS_STORAGE_RAFT_FILES_H
 
+#include <dirent.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -21,6 +22,12 @@ enum raft_file_kind {
     RAFT_FILE_SNAPSHOT_META,
 };
 enum raft_file_kind raft_file_kind(const char *name, uint64_t *ret_first, uint64_t *ret_last);
+
+/* Get the index of the first entry in the open segments; their names do not tell it. The open
+ * segments follow the last closed segment or, if there is none, the newest snapshot. The reason is
+ * that libraft closes open segments when it takes a snapshot, and begins a new log when it installs
+ * one (uvSegmentLoadAll). `names` lists the directory. */
+uint64_t raft_files_first_open_index(struct dirent *const *names, int n);
 
 struct raft_file {
     const char *name; /* Borrowed, for messages. */
