@@ -108,7 +108,8 @@ void warden_count_tasks(struct warden *w)
     if (w->plan->any_tasks || w->plan->limits[LIMIT_TASKS] != 0)
         return;
     /* Without a cgroup, threads are not counted. */
-    count = w->cgroup != NULL ? cgroup_count_tasks(w->cgroup) : tree_find(&tree, getpid(), NULL, 0);
+    count =
+        w->cgroup != NULL ? cgroup_count_tasks(w->cgroup) : tree_collect(&tree, getpid(), NULL, 0);
     tree_release(&tree);
     if (count <= w->tasks_max)
         return;

@@ -35,7 +35,7 @@ static void terminate_rest(const struct warden *w)
 
     warden_kill_beside(w, GUARDIAN_READY);
     warden_kill_beside(w, GUARDIAN_CHECK);
-    tree_find(&tree, getpid(), NULL, 0);
+    tree_collect(&tree, getpid(), NULL, 0);
     for (size_t i = 0; i < tree.count; i++) {
         const struct tree_process *p = &tree.processes[i];
         bool told = (w->terminated && p->group == w->main_group) ||
@@ -63,7 +63,7 @@ static pid_t find_behind_shell(pid_t pid)
     pid_t child = 0;
 
     if (is_shell(pid))
-        tree_find(&tree, pid, NULL, 0);
+        tree_collect(&tree, pid, NULL, 0);
     for (size_t i = 0; i < tree.count; i++) {
         if (tree.processes[i].parent != pid)
             continue;

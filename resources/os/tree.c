@@ -150,7 +150,7 @@ static void add_children(struct tree *t, pid_t pid, const pid_t *cut, size_t cut
     closedir(threads);
 }
 
-size_t tree_find(struct tree *t, pid_t root, const pid_t *cut, size_t cut_count)
+size_t tree_collect(struct tree *t, pid_t root, const pid_t *cut, size_t cut_count)
 {
     if (access("/proc/thread-self/children", R_OK) != 0) {
         tree_scan(t);
@@ -180,7 +180,7 @@ size_t tree_kill(struct tree *t, pid_t root, const pid_t *cut, size_t cut_count)
     for (unsigned pass = 0; pass < STOP_PASSES_MAX; pass++) {
         size_t before = found;
 
-        found = tree_find(t, root, cut, cut_count);
+        found = tree_collect(t, root, cut, cut_count);
         signal_marked(t, SIGSTOP);
         if (found <= before)
             break;

@@ -25,16 +25,16 @@ struct tree {
  * `cut` and all below them. Where the kernel lists children (CONFIG_PROC_CHILDREN), the cost grows
  * with the number of descendants, otherwise with the number of all processes. Returns how many were
  * found. */
-size_t tree_find(struct tree *t, pid_t root, const pid_t *cut, size_t cut_count);
+size_t tree_collect(struct tree *t, pid_t root, const pid_t *cut, size_t cut_count);
 
-/* tree_scan() and tree_mark() are the fallback of tree_find(). */
+/* tree_scan() and tree_mark() are the fallback of tree_collect(). */
 
 /* Fill the tree with all running processes. Unreadable ones are left out. */
 void tree_scan(struct tree *t);
 /* Mark all descendants of `root` but not `root`; the processes `cut` and all
  * below them are left out. Returns how many. */
 size_t tree_mark(struct tree *t, pid_t root, const pid_t *cut, size_t cut_count);
-/* Do one round of ending all descendants of `root` (`cut` as in tree_find()): stop each one, so
+/* Do one round of ending all descendants of `root` (`cut` as in tree_collect()): stop each one, so
  * that none can fork meanwhile, then send each SIGKILL. Returns their number, including dead ones
  * that are not yet reaped. */
 size_t tree_kill(struct tree *t, pid_t root, const pid_t *cut, size_t cut_count);

@@ -102,7 +102,7 @@ static void search_below(struct search *s, pid_t root)
     if (root <= 1)
         return;
     hold_if_stray(s, root);
-    tree_find(&tree, root, NULL, 0);
+    tree_collect(&tree, root, NULL, 0);
     for (size_t i = 0; i < tree.count; i++)
         if (tree.processes[i].below)
             hold_if_stray(s, tree.processes[i].pid);

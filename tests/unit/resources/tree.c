@@ -93,14 +93,14 @@ Test(tree, finds_what_a_scan_of_all_processes_finds)
 
     make_family(&child, &grandchild);
     make_family(&other_child, &other_grandchild);
-    cr_assert_eq(tree_find(&t, getpid(), NULL, 0), 4);
+    cr_assert_eq(tree_collect(&t, getpid(), NULL, 0), 4);
     cr_assert(is_marked(&t, child) && is_marked(&t, grandchild));
     cr_assert(is_marked(&t, other_child) && is_marked(&t, other_grandchild));
-    cr_assert_eq(tree_find(&t, getpid(), &child, 1), 2);
+    cr_assert_eq(tree_collect(&t, getpid(), &child, 1), 2);
     cr_assert(!is_marked(&t, child) && !is_marked(&t, grandchild));
-    cr_assert_eq(tree_find(&t, child, NULL, 0), 1);
+    cr_assert_eq(tree_collect(&t, child, NULL, 0), 1);
     cr_assert(is_marked(&t, grandchild));
-    cr_assert_eq(tree_find(&t, grandchild, NULL, 0), 0);
+    cr_assert_eq(tree_collect(&t, grandchild, NULL, 0), 0);
     tree_release(&t);
     prctl(PR_SET_CHILD_SUBREAPER, 1);
     end_all();
@@ -122,7 +122,7 @@ Test(tree, finds_children_of_any_thread)
     cr_assert_eq(pthread_create(&thread, NULL, fork_in_a_thread, (void *)(uintptr_t)pids), 0);
     while (pids[1] == 0)
         usleep(1000);
-    cr_assert_eq(tree_find(&t, getpid(), NULL, 0), 2);
+    cr_assert_eq(tree_collect(&t, getpid(), NULL, 0), 2);
     cr_assert(is_marked(&t, pids[0]) && is_marked(&t, pids[1]));
     tree_release(&t);
     prctl(PR_SET_CHILD_SUBREAPER, 1);
