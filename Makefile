@@ -164,7 +164,7 @@ CLUSAPI    := $(call whole,clients/clusapi)
 DAEMON      := $(NODE) $(API) $(CONSENSUS) $(RESOURCES) $(GROUPMGR) $(NET) $(BASE)
 DAEMON_LIBS := raft ini z uv tls
 CLIENT      := $(DEFINITION) $(COMMON) $(API) $(RESOURCES) $(GROUPMGR) $(NET) $(BASE)
-CLI_LIBS    := json tls
+CLI_LIBS    := tls
 WEB_LIBS    := http ini z tls
 PAGE        := $(BUILD)/clients/web/page.o
 DRIVERS     := $(DRIVER_NAMES:%=$(OUT)/drivers/%)

@@ -17,7 +17,7 @@ $(call unit,groupmgr,$(GROUPMGR) $(NET) $(BASE))
 $(call unit,consensus,$(CONSENSUS) $(NET) $(BASE),$(DAEMON_LIBS))
 $(call unit,resources,$(NODE) $(RESOURCES) $(NET) $(BASE) | $(OUT)/holdfast-monitor $(DRIVERS),uv tls)
 $(call unit,node,$(DAEMON),$(DAEMON_LIBS))
-$(call unit,cli,$(CLI) $(CLIENT),$(CLI_LIBS))
+$(call unit,cli,$(CLI) $(CLIENT),json $(CLI_LIBS))
 $(call unit,clusapi,$(CLUSAPI) $(CLIENT),tls)
 $(call unit,web,$(PAGE) $(WEB) $(CLIENT),$(WEB_LIBS))
 # Criterion's assertions are large macros: optimized, and checked for undefined behaviour, they
