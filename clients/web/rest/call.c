@@ -85,7 +85,8 @@ uint32_t rest_try(struct rest *r, const char *method, const struct value *params
     r->has_ordered |= m->does == CHANGES;
     if (r->client == NULL)
         code = link_open(r->x->web->link, &r->x->visitor, a, &r->client, &message);
-    if (m->does == READS && value_is_true(&r->options, "stale") && value_get(params, "stale") == NULL)
+    if (m->does == READS && value_is_true(&r->options, "stale") &&
+        value_get(params, "stale") == NULL)
         sink_bool(params_add(&more, "stale"), true);
     params_write(params, &more, &encoded);
     params_release(&more);
