@@ -10,7 +10,7 @@
 #include "clients/cli/call.h"
 #include "clients/cli/output/output.h"
 #include "clients/cli/suggest.h"
-#include "clients/cli/verbs/move_blockers_old.h"
+#include "clients/cli/verbs/move_blockers.h"
 
 const char refused_node_remedy[] =
     "correct that on the node where it is wrong, and restart holdfastd there";

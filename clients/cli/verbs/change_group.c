@@ -5,7 +5,7 @@
 #include "base/format/shell_quote.h"
 #include "clients/cli/call.h"
 #include "clients/cli/output/output.h"
-#include "clients/cli/verbs/move_blockers_old.h"
+#include "clients/cli/verbs/move_blockers.h"
 
 int run_group_create(struct cli *cli)
 {

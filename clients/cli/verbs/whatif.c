@@ -6,7 +6,7 @@
 #include "clients/cli/call.h"
 #include "clients/cli/output/output.h"
 #include "clients/cli/suggest.h"
-#include "clients/cli/verbs/move_blockers_old.h"
+#include "clients/cli/verbs/move_blockers.h"
 
 /* The calls to rehearse, each with its parameters. */
 struct steps {

@@ -6,7 +6,7 @@
 #include "base/format/shell_quote.h"
 #include "base/text.h"
 #include "clients/cli/output/output.h"
-#include "clients/cli/verbs/move_blockers_old.h"
+#include "clients/cli/verbs/move_blockers.h"
 #include "clients/cli/wait/wait.h"
 
 struct drain {

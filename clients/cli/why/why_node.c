@@ -7,7 +7,7 @@
 #include "base/text.h"
 #include "clients/cli/call.h"
 #include "clients/cli/output/output.h"
-#include "clients/cli/verbs/move_blockers_old.h"
+#include "clients/cli/verbs/move_blockers.h"
 
 /* "  n1 reports now: its disk is full: ..." */
 void why_tell_trouble(const struct story *s, const struct value *node)

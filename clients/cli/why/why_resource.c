@@ -7,7 +7,7 @@
 #include "clients/cli/call.h"
 #include "clients/cli/output/output.h"
 #include "clients/cli/properties.h"
-#include "clients/cli/verbs/move_blockers_old.h"
+#include "clients/cli/verbs/move_blockers.h"
 
 static const char *wanted_state(const struct story *s, const struct value *resource)
 {

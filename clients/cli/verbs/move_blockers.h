@@ -3,8 +3,8 @@
  * The cluster records its candidates when it places a group, but not when it refuses a move or
  * gives up a drain. So these functions read the present state and rehearse moves. They report no
  * errors; their texts live as long as the run. */
-#ifndef HOLDFAST_CLIENTS_CLI_VERBS_MOVE_BLOCKERS_OLD_H
-#define HOLDFAST_CLIENTS_CLI_VERBS_MOVE_BLOCKERS_OLD_H
+#ifndef HOLDFAST_CLIENTS_CLI_VERBS_MOVE_BLOCKERS_H
+#define HOLDFAST_CLIENTS_CLI_VERBS_MOVE_BLOCKERS_H
 
 #include "clients/cli/cli.h"
 

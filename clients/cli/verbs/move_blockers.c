@@ -1,4 +1,4 @@
-#include "clients/cli/verbs/move_blockers_old.h"
+#include "clients/cli/verbs/move_blockers.h"
 
 #include <string.h>
 
