@@ -180,7 +180,6 @@ $(call program,$(OUT)/holdfast-monitor,$(BUILD)/resources/main.o $(RESOURCES) $(
 $(foreach name,$(DRIVER_NAMES),$(call program,$(OUT)/drivers/$(name), \
     $(call objects,$(call driver_sources,$(name))) $(RESOURCES) $(NET) $(BASE), \
     $(strip $(file <resources/types/$(name)/libs))))
-$(OUT)/drivers/ocf: $(BUILD)/resources/types/filesystem/machine.o
 $(call program,$(OUT)/holdfast,$(BUILD)/clients/cli/main.o $(CLI) $(CLIENT),$(CLI_LIBS))
 $(call program,$(OUT)/holdfast-web,$(BUILD)/clients/web/main.o $(PAGE) $(WEB) $(CLIENT),$(WEB_LIBS))
 

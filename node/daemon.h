@@ -8,12 +8,12 @@
 
 #include "consensus/consensus.h"
 #include "node/config/config.h"
+#include "node/dir_keeper.h"
 #include "node/executor/executor.h"
 #include "node/executor/service_logs.h"
 #include "node/fencing/fence.h"
 #include "node/host/aio_limit.h"
 #include "node/host/data_dir.h"
-#include "node/host/dir_keeper.h"
 #include "node/host/divergence_retry.h"
 #include "node/host/loop_latency.h"
 #include "node/identity/keyring.h"

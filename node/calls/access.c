@@ -15,7 +15,7 @@
 #include "node/commands/build.h"
 #include "node/replica/replica.h"
 #include "node/server/ask_all_nodes.h"
-#include "node/server/private.h"
+#include "node/server/server.h"
 
 const char *api_access_name(enum access access)
 {

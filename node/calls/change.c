@@ -15,12 +15,12 @@
 #include "node/calls/handlers.h"
 #include "node/calls/retry.h"
 #include "node/commands/build.h"
-#include "node/commands/startable.h"
+#include "node/explain/startable.h"
 #include "node/relay/relay.h"
 #include "node/replica/replica.h"
 #include "node/server/connection.h"
-#include "node/server/private.h"
 #include "node/server/rights.h"
+#include "node/server/server.h"
 #include "node/views/move_blockers.h"
 
 /* --------------------------------------------------------------- lent clients */

@@ -24,7 +24,7 @@
 #include "node/relay/relay.h"
 #include "node/replica/replica.h"
 #include "node/server/deferred.h"
-#include "node/server/private.h"
+#include "node/server/server.h"
 #include "resources/link/monitor_protocol.h"
 
 enum {

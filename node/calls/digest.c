@@ -20,9 +20,9 @@
 #include "node/calls/handlers.h"
 #include "node/replica/replica.h"
 #include "node/server/deferred.h"
-#include "node/server/private.h"
 #include "node/server/rights.h"
-#include "node/views/redact.h"
+#include "node/server/server.h"
+#include "node/types/redact.h"
 
 enum { STATE_BYTES_MAX = 1 << 30 };
 

@@ -14,7 +14,7 @@
 #include "node/identity/keyring.h"
 #include "node/relay/relay.h"
 #include "node/replica/replica.h"
-#include "node/server/private.h"
+#include "node/server/server.h"
 
 enum { READ_MS = 4000 };
 

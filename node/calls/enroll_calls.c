@@ -9,7 +9,7 @@
 #include "node/peers/bootstrap_keys.h"
 #include "node/relay/relay.h"
 #include "node/replica/replica.h"
-#include "node/server/private.h"
+#include "node/server/server.h"
 
 /* After `cluster secure --off` no key is refused, so none is noted. The founder opens when it has
  * the state, and then announces its key. */

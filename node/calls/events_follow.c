@@ -17,8 +17,8 @@
 #include "node/replica/replica.h"
 #include "node/server/connection.h"
 #include "node/server/limits.h"
-#include "node/server/private.h"
 #include "node/server/rights.h"
+#include "node/server/server.h"
 
 enum {
     EVENTS_WAITING_MAX = 16 << 20, /* Bytes of events that a follower may leave unread. */

@@ -32,7 +32,7 @@
 #include "node/fencing/fence.h"
 #include "node/peers/peers.h"
 #include "node/replica/replica.h"
-#include "node/server/private.h"
+#include "node/server/server.h"
 
 enum {
     BEGIN_MS = 10000,

@@ -1,6 +1,6 @@
 #include "node/calls/handlers.h"
 
-#include "node/server/private.h"
+#include "node/server/server.h"
 
 #define CALL(name, right, does, handlers, ...) {handlers},
 #define SERVE(handler) .serve = serve_##handler,

@@ -13,7 +13,7 @@
 #include "node/calls/handlers.h"
 #include "node/server/connection.h"
 #include "node/server/limits.h"
-#include "node/server/private.h"
+#include "node/server/server.h"
 
 /* Copy the parameter `key` into `a`; NULL if it is missing, or longer than `max`. */
 static const char *take_text(const struct value *params, const char *key, size_t max,

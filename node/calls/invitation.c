@@ -6,7 +6,7 @@
 #include "base/error.h"
 #include "node/calls/handlers.h"
 #include "node/commands/build.h"
-#include "node/server/private.h"
+#include "node/server/server.h"
 
 enum { ID_DIGITS = 2 * sizeof(struct invitation_id) };
 

@@ -14,7 +14,7 @@
 #include "node/peers/self_report.h"
 #include "node/relay/relay.h"
 #include "node/replica/replica.h"
-#include "node/server/private.h"
+#include "node/server/server.h"
 
 static void sink_member(struct sink *s, uint32_t id, const char *disk)
 {

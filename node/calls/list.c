@@ -12,8 +12,8 @@
 #include "base/text.h"
 #include "net/msgpack.h"
 #include "node/replica/replica.h"
-#include "node/server/private.h"
 #include "node/server/rights.h"
+#include "node/server/server.h"
 
 /* Maximum size of a list. It leaves room for the rest of the answer in a frame to a client. */
 enum { LIST_BYTES_MAX = 60 << 20, PIECE_PAUSE_MS = 1 };

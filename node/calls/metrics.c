@@ -12,9 +12,9 @@
 #include "node/explain/attention.h"
 #include "node/peers/space.h"
 #include "node/replica/replica.h"
-#include "node/server/private.h"
+#include "node/server/server.h"
 #include "node/views/badge.h"
-#include "node/views/private.h"
+#include "node/views/parts.h"
 #include "node/views/quorum.h"
 
 /* With more resources than this, their states are left out: each would be a series on each node. */

@@ -22,7 +22,7 @@
 #include "node/peers/self_report.h"
 #include "node/relay/relay.h"
 #include "node/replica/replica.h"
-#include "node/server/private.h"
+#include "node/server/server.h"
 
 enum { TEXT_BYTES_MAX = 300, REFUSAL_LOGGED_EVERY_MS = 60000 };
 

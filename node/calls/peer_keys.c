@@ -5,7 +5,7 @@
 #include "node/calls/handlers.h"
 #include "node/identity/keyring.h"
 #include "node/server/connection.h"
-#include "node/server/private.h"
+#include "node/server/server.h"
 
 /* peer.keys: a node that does not know this node's key asks what leads to it. */
 void serve_keys(const struct request *r)

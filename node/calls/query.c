@@ -18,8 +18,8 @@
 #include "node/relay/relay.h"
 #include "node/replica/replica.h"
 #include "node/server/limits.h"
-#include "node/server/private.h"
 #include "node/server/rights.h"
+#include "node/server/server.h"
 #include "node/views/quorum.h"
 
 enum { EVENTS_LIMIT = 100 };

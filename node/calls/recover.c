@@ -12,7 +12,7 @@
 #include "node/membership/rollback.h"
 #include "node/membership/survey.h"
 #include "node/replica/replica.h"
-#include "node/server/private.h"
+#include "node/server/server.h"
 
 /* A call that waits for its survey. */
 struct recovering {

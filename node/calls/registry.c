@@ -13,8 +13,8 @@
 #include "node/replica/replica.h"
 #include "node/server/deferred.h"
 #include "node/server/limits.h"
-#include "node/server/private.h"
 #include "node/server/rights.h"
+#include "node/server/server.h"
 
 enum { READ_BYTES_MAX = 4 << 20 }; /* Data in the answer to one registry.read. */
 

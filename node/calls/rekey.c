@@ -15,7 +15,7 @@
 #include "node/identity/keyring.h"
 #include "node/peers/peers.h"
 #include "node/replica/replica.h"
-#include "node/server/private.h"
+#include "node/server/server.h"
 
 enum { REKEY_MS = 20000, TEXT_BYTES_MAX = sizeof(struct key_id_text) };
 

@@ -20,8 +20,8 @@
 #include "node/config/config.h"
 #include "node/peers/peers.h"
 #include "node/replica/replica.h"
-#include "node/server/private.h"
-#include "node/views/redact.h"
+#include "node/server/server.h"
+#include "node/types/redact.h"
 #include "resources/logs/read.h"
 #include "resources/os/secret_files.h"
 

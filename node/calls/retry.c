@@ -8,7 +8,7 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "node/relay/relay.h"
-#include "node/server/private.h"
+#include "node/server/server.h"
 
 static const struct type_found *found_copy(const struct type_found *found, struct arena *a)
 {

@@ -16,7 +16,7 @@
 #include "node/peers/peers.h"
 #include "node/replica/replica.h"
 #include "node/server/ask_all_nodes.h"
-#include "node/server/private.h"
+#include "node/server/server.h"
 
 enum { DAY_MS = 24 * 3600 * 1000, CALLERS_MAX = 1000, DISCORD_BYTES_MAX = 600 };
 

@@ -11,8 +11,8 @@
 #include "node/relay/relay.h"
 #include "node/replica/replica.h"
 #include "node/server/deferred.h"
-#include "node/server/private.h"
-#include "node/views/redact.h"
+#include "node/server/server.h"
+#include "node/types/redact.h"
 #include "resources/schema/types.h"
 
 enum { CATCH_UP_MS = 2000 };

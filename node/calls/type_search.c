@@ -17,7 +17,7 @@
 #include "node/inventory/type_report.h"
 #include "node/peers/peers.h"
 #include "node/replica/replica.h"
-#include "node/server/private.h"
+#include "node/server/server.h"
 
 enum { STEP_MS = 20, DIAL_MS = 1000, LOOK_MS = 4000, DESCRIBE_TRIES = 3 };
 

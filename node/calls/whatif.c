@@ -28,8 +28,8 @@
 #include "node/relay/relay.h"
 #include "node/replica/replica.h"
 #include "node/server/deferred.h"
-#include "node/server/private.h"
 #include "node/server/rights.h"
+#include "node/server/server.h"
 #include "node/server/state_copy.h"
 #include "node/views/quorum.h"
 

@@ -8,8 +8,8 @@
 #include "groupmgr/rehearse.h"
 #include "node/calls/whatif_private.h"
 #include "node/commands/build.h"
-#include "node/commands/startable.h"
 #include "node/explain/settings_warnings.h"
+#include "node/explain/startable.h"
 #include "node/views/move_blockers.h"
 
 enum {

@@ -7,7 +7,7 @@
 #include "net/msgpack.h"
 #include "node/calls/whatif_types.h"
 #include "node/explain/group_traces.h"
-#include "node/server/private.h"
+#include "node/server/server.h"
 #include "node/server/state_copy.h"
 #include "node/views/views.h"
 

@@ -4,7 +4,7 @@
 
 #include "base/clock.h"
 #include "node/replica/replica.h"
-#include "node/server/private.h"
+#include "node/server/server.h"
 #include "resources/schema/types.h"
 
 /* Get the member of a family that `step` creates; NULL if it does something else. */

@@ -10,8 +10,8 @@
 #include "node/explain/settings_warnings.h"
 #include "node/membership/absent_founder.h"
 #include "node/replica/replica.h"
-#include "node/server/private.h"
-#include "node/views/redact.h"
+#include "node/server/server.h"
+#include "node/types/redact.h"
 
 /* Limit for all properties of a call. It leaves room in the frame for the rest of the message. */
 enum { CALL_TEXT_BYTES_MAX = (4 << 20) - (64 << 10) };

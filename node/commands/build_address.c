@@ -8,7 +8,7 @@
 #include "base/error.h"
 #include "node/commands/build.h"
 #include "node/replica/replica.h"
-#include "node/server/private.h"
+#include "node/server/server.h"
 
 /* Get the text that property `name` has once the command is applied. */
 static const char *text_after(const struct building *b, const struct resource *r, const char *name)

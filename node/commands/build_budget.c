@@ -15,7 +15,7 @@
 #include "node/commands/build.h"
 #include "node/executor/stop_timeouts.h"
 #include "node/replica/replica.h"
-#include "node/server/private.h"
+#include "node/server/server.h"
 #include "resources/schema/types.h"
 
 /* The creator of a resource is told of a default budget that is at least this long. */

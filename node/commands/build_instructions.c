@@ -5,7 +5,7 @@
 #include "base/proplist.h"
 #include "node/commands/build.h"
 #include "node/replica/replica.h"
-#include "node/server/private.h"
+#include "node/server/server.h"
 #include "resources/schema/types.h"
 
 enum { TOLD_MAX = 3 }; /* Instructions that one warning names. */

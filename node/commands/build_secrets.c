@@ -7,8 +7,8 @@
 #include "base/text.h"
 #include "node/commands/build.h"
 #include "node/replica/replica.h"
-#include "node/server/private.h"
-#include "node/views/redact.h"
+#include "node/server/server.h"
+#include "node/types/redact.h"
 #include "resources/schema/types.h"
 
 enum { LISTED_BYTES_MAX = 16 << 10 };

@@ -9,8 +9,8 @@
 #include "node/commands/build.h"
 #include "node/explain/settings_warnings.h"
 #include "node/replica/replica.h"
-#include "node/server/private.h"
-#include "node/views/redact.h"
+#include "node/server/server.h"
+#include "node/types/redact.h"
 #include "resources/schema/types.h"
 
 const struct property *build_given_in(const struct command *cmd, const char *name)

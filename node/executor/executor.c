@@ -10,8 +10,8 @@
 #include "base/memory.h"
 #include "groupmgr/next_stop.h"
 #include "node/executor/executor_private.h"
-#include "node/inventory/readiness.h"
 #include "node/relay/relay.h"
+#include "node/types/readiness.h"
 
 /* --------------------------------------------------------------------- locals */
 

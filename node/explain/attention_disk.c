@@ -5,7 +5,7 @@
  * know which nodes are virtual machines. So only FencingRequired counts as a guard. */
 #include "groupmgr/claim.h"
 #include "node/explain/attention_private.h"
-#include "resources/types/filesystem/kinds.h"
+#include "resources/schema/filesystem_kinds.h"
 
 /* The types that mount a file system, with the names of their properties. */
 static const struct mounter {

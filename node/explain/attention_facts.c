@@ -10,7 +10,7 @@
 #include "node/peers/space.h"
 #include "node/replica/replica.h"
 #include "node/stories/renewal_gaps.h"
-#include "node/views/private.h"
+#include "node/views/parts.h"
 #include "node/views/quorum.h"
 
 /* ------------------------------------------------------------------ facts */

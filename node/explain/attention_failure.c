@@ -4,7 +4,7 @@
 #include "base/format/shell_quote.h"
 #include "node/explain/attention_private.h"
 #include "node/views/badge.h"
-#include "node/views/private.h"
+#include "node/views/parts.h"
 
 /* Get "job failed on n2: exited with status 1 (error 5038)". `text` may be NULL. */
 static const char *failure_text(const struct finder *f, const struct resource *r, uint32_t node,

@@ -3,7 +3,7 @@
 #include "base/format/shell_quote.h"
 #include "node/explain/attention_private.h"
 #include "node/views/badge.h"
-#include "node/views/private.h"
+#include "node/views/parts.h"
 
 static const char *owner_name(const struct finder *f, const struct fold *fold)
 {

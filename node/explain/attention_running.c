@@ -1,9 +1,9 @@
 /* The rules for groups that run as wanted, and still need attention. attention_fold.c makes items
  * by them. */
 #include "base/format/shell_quote.h"
-#include "node/commands/startable.h"
 #include "node/explain/attention_private.h"
-#include "node/views/redact.h"
+#include "node/explain/startable.h"
+#include "node/types/redact.h"
 
 enum { CHANGES_KNOWN_LEVEL = 3 }; /* Below this level, `in_force` is always empty. */
 

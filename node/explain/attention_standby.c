@@ -3,7 +3,7 @@
 #include "base/format/shell_quote.h"
 #include "node/explain/attention_private.h"
 #include "node/inventory/lacks.h"
-#include "node/views/private.h"
+#include "node/views/parts.h"
 
 /* A failed group has an item of its own. */
 static bool stands_by(const struct node *n, const struct resource *r)

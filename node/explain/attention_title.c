@@ -5,7 +5,7 @@
 
 #include "node/explain/attention_private.h"
 #include "node/views/badge.h"
-#include "node/views/private.h"
+#include "node/views/parts.h"
 
 /* ----------------------------------------------------------------- titles */
 

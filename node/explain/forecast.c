@@ -5,7 +5,7 @@
 #include "base/memory.h"
 #include "groupmgr/rehearse.h"
 #include "node/explain/settings_warnings.h"
-#include "node/views/private.h"
+#include "node/views/parts.h"
 
 /* A group that ran, was starting or had failed before the loss. */
 struct suspect {

@@ -13,7 +13,7 @@
 #include "node/peers/peers.h"
 #include "node/views/badge.h"
 #include "node/views/crash_loops.h"
-#include "node/views/private.h"
+#include "node/views/parts.h"
 
 /* With more groups, only those that are not as wanted are shown with their resources. */
 enum { DETAILED_GROUPS_MAX = 60 };

@@ -7,8 +7,8 @@
 #include "groupmgr/claim.h"
 #include "groupmgr/double_run.h"
 #include "node/commands/build.h"
-#include "node/commands/startable.h"
 #include "node/executor/stop_timeouts.h"
+#include "node/explain/startable.h"
 #include "resources/schema/types.h"
 #include "resources/types/systemd/given.h"
 

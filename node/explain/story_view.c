@@ -5,7 +5,7 @@
 #include "node/stories/stories.h"
 #include "node/stories/text.h"
 #include "node/views/badge.h"
-#include "node/views/private.h"
+#include "node/views/parts.h"
 
 enum { BRIEF_EFFECTS = 8 };
 

@@ -14,7 +14,7 @@
 #include "node/executor/stop_timeouts.h"
 #include "node/inventory/standby_private.h"
 #include "node/replica/replica.h"
-#include "node/views/redact.h"
+#include "node/types/redact.h"
 #include "resources/handler/driven.h"
 #include "resources/handler/driver_program.h"
 #include "resources/os/foreign_text.h"

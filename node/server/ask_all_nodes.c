@@ -12,8 +12,8 @@
 #include "node/relay/relay.h"
 #include "node/replica/replica.h"
 #include "node/server/limits.h"
-#include "node/server/private.h"
 #include "node/server/rights.h"
+#include "node/server/server.h"
 
 enum { DIAL_MS = 900, DIAL_LOOK_MS = 10, ANSWER_MS = 1000 };
 

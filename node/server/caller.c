@@ -10,8 +10,8 @@
 #include "node/config/config.h"
 #include "node/replica/replica.h"
 #include "node/server/connection.h"
-#include "node/server/private.h"
 #include "node/server/rights.h"
+#include "node/server/server.h"
 
 enum { DISMISS_MS = 1000, DISMISS_LOOK_MS = 10 };
 

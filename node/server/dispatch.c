@@ -6,8 +6,8 @@
 #include "node/replica/metrics.h"
 #include "node/server/connection.h"
 #include "node/server/limits.h"
-#include "node/server/private.h"
 #include "node/server/rights.h"
+#include "node/server/server.h"
 
 static bool is_for_clients(const struct method *m)
 {

@@ -11,8 +11,8 @@
 #include "net/rpc/gate.h"
 #include "node/replica/replica.h"
 #include "node/server/connection.h"
-#include "node/server/private.h"
 #include "node/server/rights.h"
+#include "node/server/server.h"
 
 enum {
     /* Descriptors for the node's own files and programs, and four connections to each node. */

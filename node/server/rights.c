@@ -10,7 +10,7 @@
 #include "node/relay/relay.h"
 #include "node/replica/replica.h"
 #include "node/server/connection.h"
-#include "node/server/private.h"
+#include "node/server/server.h"
 
 static const struct cluster *state_of(const struct api *a)
 {

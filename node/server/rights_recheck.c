@@ -3,7 +3,7 @@
 #include "node/relay/relay.h"
 #include "node/server/connection.h"
 #include "node/server/deferred.h"
-#include "node/server/private.h"
+#include "node/server/server.h"
 
 enum {
     PAUSE_MS = 100,

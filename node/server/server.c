@@ -19,7 +19,7 @@
 #include "node/replica/replica.h"
 #include "node/server/connection.h"
 #include "node/server/limits.h"
-#include "node/server/private.h"
+#include "node/server/server.h"
 
 enum { SOCKET_MODE = 0666 }; /* The socket is open to all: dispatch.c judges each call. */
 

@@ -1,6 +1,6 @@
 #include "node/views/badge.h"
 
-#include "node/views/private.h"
+#include "node/views/parts.h"
 
 /* ----------------------------------------------------------------- groups */
 

@@ -1,7 +1,7 @@
 #include "node/views/crash_loops.h"
 
 #include "base/error.h"
-#include "node/views/private.h"
+#include "node/views/parts.h"
 
 static struct crash_loop *streak_of(const struct crash_loops *all, uint64_t resource)
 {

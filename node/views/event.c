@@ -4,7 +4,7 @@
 #include "groupmgr/double_run.h"
 #include "node/stories/event_reason.h"
 #include "node/stories/stories.h"
-#include "node/views/private.h"
+#include "node/views/parts.h"
 
 enum { EVENT_PAIRS = 23 };
 

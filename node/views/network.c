@@ -1,5 +1,5 @@
 /* Networks and interfaces, as the API shows them. */
-#include "node/views/private.h"
+#include "node/views/parts.h"
 
 void view_interface(const struct view *v, const struct net_interface *i, struct sink *s)
 {

@@ -3,7 +3,7 @@
  * operation leaves an event of its group when it ends, and none after that: see
  * group_update_state(). */
 #include "base/error.h"
-#include "node/views/private.h"
+#include "node/views/parts.h"
 
 /* Find the last event of the operation's group that names it, and return its number; 0: none. The
  * id of an operation is the index of the command that began it, so no earlier event names it. */

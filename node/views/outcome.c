@@ -1,6 +1,6 @@
 /* Outcomes of calls (groupmgr/outcomes.h), as operation.get shows them. */
 #include "base/error.h"
-#include "node/views/private.h"
+#include "node/views/parts.h"
 
 static bool is_drain(const struct outcome *o)
 {

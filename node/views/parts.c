@@ -1,7 +1,7 @@
 /* Parts that views have in common: properties, reasons, candidates, names. */
 #include <string.h>
 
-#include "node/views/private.h"
+#include "node/views/parts.h"
 
 /* ----------------------------------------------------------------- properties */
 

@@ -4,7 +4,7 @@
 #include "consensus/consensus.h"
 #include "node/config/config.h"
 #include "node/executor/executor.h"
-#include "node/views/private.h"
+#include "node/views/parts.h"
 #include "node/views/quorum.h"
 
 static bool has_services(const struct cluster *c, uint32_t node)

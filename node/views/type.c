@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "node/calls/type_search.h"
-#include "node/views/private.h"
+#include "node/views/parts.h"
 #include "resources/schema/types.h"
 
 /* The meaning of a number: its unit, and the words for some numbers. */

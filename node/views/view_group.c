@@ -1,6 +1,6 @@
 /* Groups and their operations, as the API shows them. */
 #include "groupmgr/double_run.h"
-#include "node/views/private.h"
+#include "node/views/parts.h"
 
 #define COUNT(array) ((unsigned)(sizeof(array) / sizeof((array)[0])))
 

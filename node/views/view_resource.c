@@ -4,9 +4,9 @@
 #include "base/bytes.h"
 #include "groupmgr/double_run.h"
 #include "node/executor/executor.h"
-#include "node/inventory/readiness.h"
-#include "node/views/private.h"
-#include "node/views/redact.h"
+#include "node/types/readiness.h"
+#include "node/types/redact.h"
+#include "node/views/parts.h"
 #include "resources/schema/types.h"
 
 #define COUNT(array) ((unsigned)(sizeof(array) / sizeof((array)[0])))

@@ -14,7 +14,7 @@
 #include "node/peers/space.h"
 #include "node/replica/replica.h"
 #include "node/views/move_blockers.h"
-#include "node/views/private.h"
+#include "node/views/parts.h"
 #include "node/views/quorum.h"
 
 #define COUNT(array) ((unsigned)(sizeof(array) / sizeof((array)[0])))

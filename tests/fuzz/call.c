@@ -9,7 +9,7 @@
 #include "node/calls/handlers.h"
 #include "node/config/config.h"
 #include "node/replica/replica.h"
-#include "node/server/private.h"
+#include "node/server/server.h"
 #include "tests/fuzz/fuzz.h"
 
 #define PLANTED "0pen-sesame"

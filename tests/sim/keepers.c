@@ -5,7 +5,7 @@
 #include "consensus/guard/guard.h"
 #include "consensus/storage/acked.h"
 #include "consensus/storage/heap.h"
-#include "node/host/dir_keeper.h"
+#include "node/dir_keeper.h"
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's name. */
 void __wrap_guard_keep_files(struct guard *g, uv_loop_t *loop, size_t segment_bytes);

@@ -6,7 +6,7 @@
 #include <sys/stat.h>
 
 #include "base/error.h"
-#include "resources/types/filesystem/machine.h"
+#include "resources/driver/machine.h"
 
 /* Make the folder and its parents. The caller notices if that has failed. */
 static void make_folders(char *path)

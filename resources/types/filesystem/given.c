@@ -1,6 +1,6 @@
 #include "resources/types/filesystem/given.h"
 
-#include "resources/types/filesystem/kinds.h"
+#include "resources/schema/filesystem_kinds.h"
 
 const char *const given_system_directories[] = {
     "/bin",          "/boot",    "/etc",         "/lib",          "/lib64",

@@ -11,8 +11,8 @@
 #include "base/error.h"
 #include "resources/driver/program.h"
 #include "resources/driver/secrets.h"
+#include "resources/schema/filesystem_kinds.h"
 #include "resources/types/filesystem/block.h"
-#include "resources/types/filesystem/kinds.h"
 
 enum {
     FSCK_REPAIRED = 1 | 2, /* Bits of the exit status: fsck(8). */

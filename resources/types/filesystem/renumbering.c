@@ -4,7 +4,7 @@
 #include <sys/stat.h>
 
 #include "resources/holds/mount.h"
-#include "resources/types/filesystem/kinds.h"
+#include "resources/schema/filesystem_kinds.h"
 #include "resources/types/filesystem/source.h"
 
 static bool is_same_medium(const struct hold *a, const struct hold *b)

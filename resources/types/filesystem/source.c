@@ -15,9 +15,9 @@
 
 #include "base/error.h"
 #include "base/file.h"
+#include "resources/driver/machine.h"
+#include "resources/schema/filesystem_kinds.h"
 #include "resources/types/filesystem/given.h"
-#include "resources/types/filesystem/kinds.h"
-#include "resources/types/filesystem/machine.h"
 
 enum { ATTACH_TRIES = 20 };
 

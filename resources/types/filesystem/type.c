@@ -1,7 +1,7 @@
 /* Describes the type "File System". */
 #include "resources/schema/describe.h"
+#include "resources/schema/filesystem_kinds.h"
 #include "resources/types/filesystem/given.h"
-#include "resources/types/filesystem/kinds.h"
 
 enum {
     /* After a shutdown: for writes that the disk has been given already, and for the unmount. */

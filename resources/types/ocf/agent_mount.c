@@ -7,10 +7,10 @@
 #include <sys/stat.h>
 
 #include "base/clock.h"
+#include "resources/driver/machine.h"
 #include "resources/holds/mount.h"
 #include "resources/schema/describe.h"
-#include "resources/types/filesystem/kinds.h"
-#include "resources/types/filesystem/machine.h"
+#include "resources/schema/filesystem_kinds.h"
 
 enum {
     PAUSE_MS = 10,

@@ -1,6 +1,6 @@
 /* Resources that an earlier release has stored with faults. tests/system/cluster/test_startable.py
  * has the refusals of new faults. */
-#include "node/commands/startable.h"
+#include "node/explain/startable.h"
 
 #include <criterion/criterion.h>
 #include <string.h>

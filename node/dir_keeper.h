@@ -4,8 +4,8 @@
  *
  * A thread looks four times a second, since the disk may hang. A file that is there is not
  * overwritten, so the thread cannot undo what a file's owner writes meanwhile. Loop thread. */
-#ifndef HOLDFAST_NODE_HOST_DIR_KEEPER_H
-#define HOLDFAST_NODE_HOST_DIR_KEEPER_H
+#ifndef HOLDFAST_NODE_DIR_KEEPER_H
+#define HOLDFAST_NODE_DIR_KEEPER_H
 
 #include <uv.h>
 

@@ -1,4 +1,4 @@
-#include "node/host/dir_keeper.h"
+#include "node/dir_keeper.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,4 +1,4 @@
-#include "node/inventory/readiness.h"
+#include "node/types/readiness.h"
 
 #include <string.h>
 

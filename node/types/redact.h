@@ -4,8 +4,8 @@
  * Invariant: no answer depends on the value of a secret, except that a value "file:/path" is shown.
  * Texts of services and agents have their secrets struck out before they get into the state
  * (resources/os/secret_values.h). Any thread that may read the state. */
-#ifndef HOLDFAST_NODE_VIEWS_REDACT_H
-#define HOLDFAST_NODE_VIEWS_REDACT_H
+#ifndef HOLDFAST_NODE_TYPES_REDACT_H
+#define HOLDFAST_NODE_TYPES_REDACT_H
 
 #include "base/value.h"
 #include "groupmgr/groupmgr.h"

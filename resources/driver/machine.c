@@ -1,4 +1,4 @@
-#include "resources/types/filesystem/machine.h"
+#include "resources/driver/machine.h"
 
 #include <blkid/blkid.h>
 #include <limits.h>
@@ -7,8 +7,8 @@
 #include <sys/stat.h>
 
 #include "resources/holds/mount_table.h"
+#include "resources/schema/filesystem_kinds.h"
 #include "resources/types/filesystem/given.h"
-#include "resources/types/filesystem/kinds.h"
 
 static bool would_hide(const char *path, const char *needed)
 {

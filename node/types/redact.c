@@ -1,4 +1,4 @@
-#include "node/views/redact.h"
+#include "node/types/redact.h"
 
 #include <inttypes.h>
 

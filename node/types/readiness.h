@@ -1,6 +1,6 @@
 /* Whether a resource can tell when it is ready. */
-#ifndef HOLDFAST_NODE_INVENTORY_READINESS_H
-#define HOLDFAST_NODE_INVENTORY_READINESS_H
+#ifndef HOLDFAST_NODE_TYPES_READINESS_H
+#define HOLDFAST_NODE_TYPES_READINESS_H
 
 #include "groupmgr/groupmgr.h"
 

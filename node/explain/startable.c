@@ -1,4 +1,4 @@
-#include "node/commands/startable.h"
+#include "node/explain/startable.h"
 
 #include <stdio.h>
 #include <stdlib.h>

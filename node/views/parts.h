@@ -1,8 +1,8 @@
 /* Shared by the files of the views only: views.c (nodes, status), type.c, view_group.c (groups
  * and operations), view_resource.c, event.c, staleness.c, view_fence.c, network.c,
  * operation.c, attention_facts.c, attention_group.c, parts.c (what they have in common). */
-#ifndef HOLDFAST_NODE_VIEWS_PRIVATE_H
-#define HOLDFAST_NODE_VIEWS_PRIVATE_H
+#ifndef HOLDFAST_NODE_VIEWS_PARTS_H
+#define HOLDFAST_NODE_VIEWS_PARTS_H
 
 #include "node/views/views.h"
 

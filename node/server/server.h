@@ -1,6 +1,6 @@
 /* Shared by the files of node/api/ only. */
-#ifndef HOLDFAST_NODE_SERVER_PRIVATE_H
-#define HOLDFAST_NODE_SERVER_PRIVATE_H
+#ifndef HOLDFAST_NODE_SERVER_SERVER_H
+#define HOLDFAST_NODE_SERVER_SERVER_H
 
 #include "base/value.h"
 #include "net/loop_timer.h"
