@@ -226,9 +226,6 @@ const struct histogram *consensus_write_times(const struct consensus *c);
 /* Get the index in raft's log of the last entry that raft has handed over to be applied. */
 uint64_t consensus_applied_index(struct consensus *c);
 
-/* Largest state that fits into a snapshot. With a larger state, no snapshot could ever replace old
- * entries of the log, and a node that lacks these entries could never catch up. */
-#define CONSENSUS_STATE_BYTES_MAX ((uint64_t)256 << 20)
 /* Upper limit of the size of the state: its last snapshot, plus all that was applied since. */
 uint64_t consensus_state_bytes(const struct consensus *c);
 /* Take a snapshot soon, to know the size of the state better. */

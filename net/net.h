@@ -37,12 +37,3 @@
  * session.h, socket.h and resolve.h (what both sides need of the system).
  *
  * Include the header that you use; this one is only for reading. */
-#ifndef HOLDFAST_NET_NET_H
-#define HOLDFAST_NET_NET_H
-
-#include "net/address.h"
-#include "net/client/client.h"
-#include "net/msgpack.h"
-#include "net/rpc/rpc.h"
-
-#endif

@@ -9,7 +9,7 @@
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "base/os/stop_marker.h"
-#include "node/calls/handlers.h"
+#include "node/calls/calls.h"
 #include "node/daemon_private.h"
 #include "node/daemon_sighup.h"
 #include "node/host/loop_priority.h"
@@ -206,7 +206,7 @@ static uint32_t open_api(struct daemon *d, char **ret_why)
                                 .exposure = d->exposure,
                                 .standby = d->standby,
                                 .catalog = d->catalog,
-                                .serve = handlers_serve,
+                                .calls = &node_calls,
                                 .refuse_peer = daemon_refuse_peer,
                                 .recover = on_recover,
                                 .learn = daemon_learn,

@@ -128,4 +128,9 @@ void guard_on_get(struct guard *g, bool (*checking)(const struct raft_buffer *im
                   void *data);
 void guard_has_checked(struct guard *g, bool intact);
 
+void guard_free_snapshot(struct raft_snapshot *s); /* NULL is fine. */
+/* Check whether the cut under way is done; then go on writing. Ends the process if the cut
+ * failed. */
+void guard_watch_cut(struct guard *g);
+
 #endif

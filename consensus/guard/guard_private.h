@@ -126,7 +126,6 @@ int guard_append(struct raft_io *io, struct raft_io_append *req, const struct ra
                  unsigned n, raft_io_append_cb cb);
 int guard_snapshot_put(struct raft_io *io, unsigned trailing, struct raft_io_snapshot_put *req,
                        const struct raft_snapshot *snapshot, raft_io_snapshot_put_cb cb);
-void guard_free_snapshot(struct raft_snapshot *s); /* NULL is fine. */
 /* Drop a snapshot that still waits for its image, since the log is closed. */
 void guard_cancel_put(struct guard *g);
 /* Begin to write the snapshot that waits for note_open_segment(), if the disk has that note. */
@@ -134,9 +133,6 @@ void guard_go_on_putting(struct guard *g);
 /* Finish closing raft, if closing has begun. Do nothing while a thread still reads memory that raft
  * frees when it closes. */
 void guard_go_on_closing(struct guard *g);
-/* Check whether the cut under way is done; then go on writing. Ends the process if the cut
- * failed. */
-void guard_watch_cut(struct guard *g);
 
 /* ---------------------------------------------------------------- snapshot_read.c */
 

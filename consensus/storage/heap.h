@@ -13,7 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "consensus/consensus.h"
+#include "consensus/storage/image.h"
 
 #define HEAP_BYTES_MAX ((size_t)CONSENSUS_STATE_BYTES_MAX) /* The largest snapshot. */
 

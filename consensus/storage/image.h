@@ -27,4 +27,8 @@ bool image_open(const void *data, size_t len, uint64_t *ret_position, const uint
 /* Return whether image_open() would succeed. */
 bool image_is_intact(const void *data, size_t len);
 
+/* Largest state that fits into a snapshot. With a larger state, no snapshot could ever replace old
+ * entries of the log, and a node that lacks these entries could never catch up. */
+#define CONSENSUS_STATE_BYTES_MAX ((uint64_t)256 << 20)
+
 #endif

@@ -4,7 +4,7 @@
 #include <stddef.h>
 #include <string.h>
 
-#include "consensus/consensus.h"
+#include "consensus/storage/image.h"
 #include "net/msgpack.h"
 
 /* ------------------------------------------------------------------- fields */

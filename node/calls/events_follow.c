@@ -46,16 +46,6 @@ static void send_event(struct connection *c, const struct event *e, uint64_t num
     rpc_notify(c->rpc, "event", params);
 }
 
-void follow_end(struct connection *c)
-{
-    if (!c->follows)
-        return;
-    c->follows = false;
-    c->api->follower_count--;
-    /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): a head is alone, or has a next. */
-    DL_DELETE2(c->api->followers, c, prev_follower, next_follower);
-}
-
 /* Send the kept events that `c` has not had, if their index is above `since`; but only the newest,
  * if they are many. */
 static void send_kept(struct connection *c, uint64_t since)

@@ -26,6 +26,11 @@ struct listing {
     struct listing *next;
 };
 
+struct lists {
+    struct listing *first, *last; /* A queue; the first one is being made. */
+    uv_timer_t timer;             /* Starts the next piece of the first list. */
+};
+
 /* ------------------------------------------------------------------ parameters */
 
 static bool cursor_read(struct list_wish *w, const char *text)
@@ -205,7 +210,7 @@ static void listing_reply(struct listing *l, bool whole)
 static void lists_on_timer(uv_timer_t *timer)
 {
     struct api *a = timer->data;
-    struct lists *lists = &a->lists;
+    struct lists *lists = a->lists;
     struct listing *l = lists->first;
     struct listing *next = l->next;
     struct view v = api_view(a, replica_cluster(a->config.replica));
@@ -243,31 +248,37 @@ void list_answer(struct api *a, struct rpc_request *r, const struct list_wish *w
         listing_reply(l, whole);
         return;
     }
-    if (a->lists.last != NULL)
-        a->lists.last->next = l;
+    if (a->lists->last != NULL)
+        a->lists->last->next = l;
     else
-        a->lists.first = l;
-    a->lists.last = l;
-    if (a->lists.first == l)
-        uv_timer_start(&a->lists.timer, lists_on_timer, PIECE_PAUSE_MS, 0);
+        a->lists->first = l;
+    a->lists->last = l;
+    if (a->lists->first == l)
+        uv_timer_start(&a->lists->timer, lists_on_timer, PIECE_PAUSE_MS, 0);
 }
 
 /* ------------------------------------------------------------------------- life */
 
 void lists_open(struct api *a)
 {
-    uv_timer_init(a->config.loop, &a->lists.timer);
-    a->lists.timer.data = a;
+    a->lists = xcalloc(1, sizeof *a->lists);
+    uv_timer_init(a->config.loop, &a->lists->timer);
+    a->lists->timer.data = a;
 }
 
 void lists_close(struct api *a)
 {
     struct listing *l;
 
-    while ((l = a->lists.first) != NULL) {
-        a->lists.first = l->next;
+    while ((l = a->lists->first) != NULL) {
+        a->lists->first = l->next;
         listing_refuse(l, ERROR_CLUSTER_NODE_SHUTTING_DOWN, NULL);
     }
-    a->lists.last = NULL;
-    uv_close((uv_handle_t *)&a->lists.timer, NULL);
+    a->lists->last = NULL;
+    uv_close((uv_handle_t *)&a->lists->timer, NULL);
+}
+
+void lists_free(struct api *a)
+{
+    free(a->lists);
 }

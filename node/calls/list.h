@@ -8,8 +8,6 @@
 #ifndef HOLDFAST_NODE_CALLS_LIST_H
 #define HOLDFAST_NODE_CALLS_LIST_H
 
-#include <uv.h>
-
 #include "groupmgr/groupmgr.h"
 #include "node/views/views.h"
 
@@ -36,13 +34,9 @@ const char *list_wish_read(struct list_wish *w, const struct value *params);
 /* Answer the request, now or later. */
 void list_answer(struct api *a, struct rpc_request *r, const struct list_wish *w);
 
-struct listing;
-struct lists {
-    struct listing *first, *last; /* A queue; the first one is being made. */
-    uv_timer_t timer;             /* Starts the next piece of the first list. */
-};
 void lists_open(struct api *a);
 /* Refuse all lists that are not complete. */
 void lists_close(struct api *a);
+void lists_free(struct api *a); /* Call it once the loop has run. */
 
 #endif

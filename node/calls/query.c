@@ -13,6 +13,7 @@
 #include "consensus/consensus.h"
 #include "net/msgpack.h"
 #include "node/calls/handlers.h"
+#include "node/calls/list.h"
 #include "node/fencing/agents.h"
 #include "node/fencing/fence.h"
 #include "node/relay/relay.h"

@@ -13,6 +13,7 @@
 #include "node/server/deferred.h"
 #include "node/server/server.h"
 #include "node/types/redact.h"
+#include "node/types/type_names.h"
 #include "resources/schema/types.h"
 
 enum { CATCH_UP_MS = 2000 };

@@ -18,6 +18,7 @@
 #include "node/peers/peers.h"
 #include "node/replica/replica.h"
 #include "node/server/server.h"
+#include "node/types/type_names.h"
 
 enum { STEP_MS = 20, DIAL_MS = 1000, LOOK_MS = 4000, DESCRIBE_TRIES = 3 };
 

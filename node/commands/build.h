@@ -55,9 +55,8 @@ uint32_t build_by_present_type(struct building *b);
 /* Return whether the command of a resource.set with `params` depends on the present settings of
  * `r`. `r` is NULL if this copy of the state lacks the resource. */
 bool build_reads_resource(const struct value *params, const struct resource *r);
-/* Get the property `name` of b->cmd, or of `cmd`; NULL if the command does not set it. */
+/* Get the property `name` of b->cmd; NULL if the command does not set it. */
 const struct property *build_given(const struct building *b, const char *name);
-const struct property *build_given_in(const struct command *cmd, const char *name);
 /* Add a property to b->cmd. The command borrows from `p`. */
 void build_add(struct building *b, const struct property *p);
 
@@ -73,5 +72,17 @@ uint32_t build_check_address(struct building *b, const struct resource *r);
 /* build_instructions.c: refuse instructions in b->cmd that a resource cannot read, and warn of
  * those that no resource takes. */
 uint32_t build_check_instructions(struct building *b);
+
+/* ---------------------------------------------------------------- build_secrets.c */
+
+/* Return whether a property in the parameters of a call may be a mask. */
+bool secrets_mask_is_in(const struct value *params);
+/* Let each mask in b->cmd stand for the value that `r` has, and refuse a mask that stands for none.
+ * `r` is NULL for a new resource. */
+uint32_t build_resource_secrets(struct building *b, const struct type *t, const struct resource *r);
+/* Like build_resource_secrets(), for the fence device that b->cmd names. */
+uint32_t build_device_secrets(struct building *b);
+/* Warn of the secrets that the node knows which b->cmd evicts. */
+void build_warn_of_secrets(struct building *b);
 
 #endif

@@ -5,25 +5,17 @@
 #include "base/error.h"
 #include "base/format/reason.h"
 #include "base/text.h"
-#include "node/calls/type_search.h"
 #include "node/commands/build.h"
 #include "node/explain/settings_warnings.h"
 #include "node/replica/replica.h"
 #include "node/server/server.h"
 #include "node/types/redact.h"
+#include "node/types/type_names.h"
 #include "resources/schema/types.h"
-
-const struct property *build_given_in(const struct command *cmd, const char *name)
-{
-    for (unsigned i = 0; i < cmd->settings.properties.count; i++)
-        if (name_equal(cmd->settings.properties.items[i].name, name))
-            return &cmd->settings.properties.items[i];
-    return NULL;
-}
 
 const struct property *build_given(const struct building *b, const char *name)
 {
-    return build_given_in(&b->cmd, name);
+    return settings_property(&b->cmd, name);
 }
 
 void build_add(struct building *b, const struct property *p)

@@ -6,7 +6,6 @@
 #include "base/text.h"
 #include "groupmgr/claim.h"
 #include "groupmgr/double_run.h"
-#include "node/commands/build.h"
 #include "node/executor/stop_timeouts.h"
 #include "node/explain/startable.h"
 #include "resources/schema/types.h"
@@ -40,7 +39,7 @@ static bool is_on_other_link(const struct cluster *c, const struct command *cmd,
                              const struct claim *claim, const struct resource *other)
 {
     const struct resource *r = cluster_resource_by_name(c, cmd->name);
-    const struct property *given = build_given_in(cmd, "Interface");
+    const struct property *given = settings_property(cmd, "Interface");
     const char *own = r != NULL ? resource_private_text(r, "Interface") : "";
     const char *theirs = resource_private_text(other, "Interface");
 
@@ -59,7 +58,7 @@ static const char *rival(const struct cluster *c, const struct command *cmd, con
 {
     const char *property = claim_property(type);
     const struct claim claim =
-        claim_by(type, property != NULL ? build_given_in(cmd, property) : NULL);
+        claim_by(type, property != NULL ? settings_property(cmd, property) : NULL);
     const struct group *g = NULL;
 
     while (claim.len > 0 && (g = cluster_next_group(c, g)) != NULL)
@@ -141,5 +140,13 @@ const char *settings_warning_of_deletion(const struct resource *r, struct arena 
             "it without the cluster, run `rm -f %s && systemctl daemon-reload` there",
             unit, shell_path(path).text);
     }
+    return NULL;
+}
+
+const struct property *settings_property(const struct command *cmd, const char *name)
+{
+    for (unsigned i = 0; i < cmd->settings.properties.count; i++)
+        if (name_equal(cmd->settings.properties.items[i].name, name))
+            return &cmd->settings.properties.items[i];
     return NULL;
 }

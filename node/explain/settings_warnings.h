@@ -18,4 +18,7 @@ const char *settings_warning_of_start(const struct resource *r, struct arena *a)
 /* Get the warning about what a deletion of `r` leaves behind on the nodes. */
 const char *settings_warning_of_deletion(const struct resource *r, struct arena *a);
 
+/* Get the property `name` of `cmd`; NULL if the command does not set it. */
+const struct property *settings_property(const struct command *cmd, const char *name);
+
 #endif

@@ -6,8 +6,8 @@
 
 #include "base/error.h"
 #include "base/text.h"
-#include "node/calls/type_search.h"
 #include "node/executor/stop_timeouts.h"
+#include "node/types/type_names.h"
 #include "resources/monitor/self_fencing.h"
 #include "resources/schema/types.h"
 

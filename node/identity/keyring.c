@@ -382,3 +382,8 @@ void keyring_free(struct keyring *k)
     key_record_release(&k->now);
     free(k);
 }
+
+struct keyring_status keyring_status(const struct keyring *k)
+{
+    return (struct keyring_status){k->config, &k->now.list, k->changes, k->own_is_durable};
+}

@@ -116,4 +116,20 @@ void keyring_write_welcome(const struct keyring *k, uint32_t id, const struct ke
  * 0, or a code with *ret_why (to free). */
 uint32_t keyring_take_welcome(struct keyring *k, const struct value *welcome, char **ret_why);
 
+/* ------------------------------------------------- agreeing with the state */
+
+struct keyring_status {
+    const struct config *config;
+    const struct key_list *list; /* Borrowed; it follows the keyring's changes. */
+    uint64_t changes;            /* How often the keyring has changed. */
+    bool own_is_durable;
+};
+struct keyring_status keyring_status(const struct keyring *k);
+/* Write the keys to the disk, if they have changed or the last write has failed. */
+void keyring_flush(struct keyring *k);
+/* Replace the copy by the list of `c`, although that is not newer. */
+void keyring_yield(struct keyring *k, const struct cluster *c);
+/* Forget the key of the departing node `id`: raft's configuration no longer has it. */
+void keyring_dismiss(struct keyring *k, uint32_t id);
+
 #endif

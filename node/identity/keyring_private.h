@@ -1,5 +1,5 @@
-/* Shared by keyring.c (the copy and its files), keyring_verify.c (connections), keyring_own.c (the
- * node's key) and key_announcer.c (the way into the state). */
+/* Shared by keyring.c (the copy and its files), keyring_verify.c (connections) and keyring_own.c
+ * (the node's key). */
 #ifndef HOLDFAST_NODE_IDENTITY_KEYRING_PRIVATE_H
 #define HOLDFAST_NODE_IDENTITY_KEYRING_PRIVATE_H
 
@@ -37,14 +37,8 @@ struct keyring {
 
 /* keyring.c */
 
-/* Have `now` written, if it has changed or the last write has failed. */
-void keyring_flush(struct keyring *k);
 /* Note that `now` has changed: write it, and tell the watcher. */
 void keyring_changed(struct keyring *k);
-/* Replace the copy by the list of `c`, although that is not newer. */
-void keyring_yield(struct keyring *k, const struct cluster *c);
-/* Forget the key of the departing node `id`: raft's configuration no longer has it. */
-void keyring_dismiss(struct keyring *k, uint32_t id);
 
 /* keyring_verify.c: forget the keys that vouchers no longer lead to. */
 void keyring_review_vouched(struct keyring *k);

@@ -12,7 +12,7 @@
 #include "base/memory.h"
 #include "net/address.h"
 #include "resources/os/netlink.h"
-#include "resources/types/address/lifetime.h"
+#include "resources/types/address/given.h"
 
 enum {
     SETTLE_MS = 200,  /* Changes come in bunches: wait for the rest. */

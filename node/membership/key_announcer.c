@@ -8,7 +8,8 @@
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "node/config/config.h"
-#include "node/identity/keyring_private.h"
+#include "node/identity/key_list.h"
+#include "node/identity/keyring.h"
 #include "node/peers/peers.h"
 #include "node/relay/relay.h"
 #include "node/replica/replica.h"
@@ -84,17 +85,18 @@ static void announce_own(struct key_announcer *a, const struct cluster *c, uint6
         a->two_keys_ms = 0;
     else if (a->two_keys_ms == 0)
         a->two_keys_ms = now;
-    if (!a->keyring->own_is_durable || key_holder_has_left(c, a->self))
+    if (!keyring_status(a->keyring).own_is_durable || key_holder_has_left(c, a->self))
         return;
     if (!is_first)
         propose_keys(a, a->self, own, listed != NULL ? &listed->keys[0] : NULL);
-    else if (a->two_keys_ms != 0 && now - a->two_keys_ms >= a->keyring->config->timing.lease_ms)
+    else if (a->two_keys_ms != 0 &&
+             now - a->two_keys_ms >= keyring_status(a->keyring).config->timing.lease_ms)
         propose_keys(a, a->self, own, NULL);
 }
 
 static void announce_founders(struct key_announcer *a, const struct cluster *c)
 {
-    const struct key_list *l = &a->keyring->now.list;
+    const struct key_list *l = keyring_status(a->keyring).list;
 
     for (const struct key_entry *e = l->entries; e < l->entries + l->count; e++)
         if (e->standing == KEY_FOUNDER && e->node != a->self &&
@@ -117,7 +119,7 @@ static bool is_removed(const struct key_announcer *a, const struct cluster *c, u
 
 static void dismiss_removed(struct key_announcer *a, const struct cluster *c)
 {
-    const struct key_list *l = &a->keyring->now.list;
+    const struct key_list *l = keyring_status(a->keyring).list;
 
     for (unsigned i = l->count; i-- > 0;)
         if (l->entries[i].standing != KEY_MEMBER && is_removed(a, c, l->entries[i].node))
@@ -145,7 +147,7 @@ static void secure_again(struct key_announcer *a, const struct cluster *c)
 static void state_is_current(uint32_t code, void *data)
 {
     struct key_announcer *a = data;
-    const struct key_list *l = &a->keyring->now.list;
+    const struct key_list *l = keyring_status(a->keyring).list;
 
     a->reading = false;
     a->ahead_ms = 0;
@@ -173,7 +175,7 @@ static void look_whether_ahead(struct key_announcer *a, const struct cluster *c,
     if (a->ahead_ms == 0 || now - a->ahead_ms < AHEAD_MS || a->reading)
         return;
     a->reading = true;
-    a->read_version = a->keyring->now.list.version;
+    a->read_version = keyring_status(a->keyring).list->version;
     relay_read(a->relay, CALL_MS, state_is_current, a);
 }
 
@@ -204,7 +206,7 @@ static void tell_laggards(struct key_announcer *a)
         peers_tell_keys(a->peers);
         a->told_changes = a->seen_changes;
     }
-    a->seen_changes = a->keyring->changes;
+    a->seen_changes = keyring_status(a->keyring).changes;
 }
 
 static void on_timer(uv_timer_t *timer)
@@ -226,7 +228,7 @@ struct key_announcer *key_announcer_open(uv_loop_t *loop, struct keyring *keyrin
     a->keyring = keyring;
     a->replica = replica;
     a->relay = relay;
-    a->self = config_self(keyring->config)->id;
+    a->self = config_self(keyring_status(keyring).config)->id;
     uv_timer_init(loop, &a->timer);
     a->timer.data = a;
     return a;

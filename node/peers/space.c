@@ -9,6 +9,7 @@
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "consensus/consensus.h"
+#include "consensus/storage/image.h"
 #include "consensus/storage/room.h"
 #include "net/msgpack.h"
 #include "node/config/config.h"

@@ -33,6 +33,16 @@ struct loop_latency;
 struct replica;
 struct request;
 
+/* How the server reaches the handlers of calls, which are above it: node/calls/calls.h. */
+struct api_calls {
+    /* Called for each request or notification whose permission and parameters are valid. */
+    void (*serve)(const struct request *r);
+    /* Called by api_open(), api_close() and api_free(), for the state that calls keep. */
+    void (*open)(struct api *a);
+    void (*close)(struct api *a);
+    void (*release)(struct api *a);
+};
+
 struct api_config {
     uv_loop_t *loop;
     const char *socket; /* Borrowed, like all texts here. */
@@ -63,8 +73,7 @@ struct api_config {
     struct peers *peers;
     struct rollback *marks;
     bool witness; /* This node's file makes it a witness. */
-    /* Called for each request or notification whose permission and parameters are valid. */
-    void (*serve)(const struct request *r);
+    const struct api_calls *calls;
     const char *(*refuse_peer)(uint32_t id, const char *disk, void *data);
     /* Continue the cluster with this node alone, as `epoch`. `lease_ms` is the longest lease in the
      * state at the end of the log. Returns 0 once the decision is on the disk: the process then

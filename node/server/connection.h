@@ -46,7 +46,7 @@ void connection_admit(struct connection *c);
  * `why`, and close the connection. */
 void connection_dismiss(struct connection *c, uint32_t code, const char *why);
 
-/* events_follow.c: send no more events to `c`, if it follows them. */
+/* server.c: send no more events to `c`, if it follows them. */
 void follow_end(struct connection *c);
 
 /* dispatch.c: the handlers of all connections; `data` is the struct api. */

@@ -52,7 +52,7 @@ static void judge_and_serve(struct connection *c, const struct request *r, bool 
         return;
     if (is_for_clients(r->method))
         connection_admit(c);
-    r->api->config.serve(r);
+    r->api->config.calls->serve(r);
 }
 
 /* Refuse a method that is not served. A caller that may not read does not learn which methods this
@@ -150,5 +150,5 @@ void dispatch_notification(struct rpc_conn *conn, const char *method, const stru
     if (code != 0)
         api_refuse(&r, code, fault);
     else if (check_params(&r, fault) == 0)
-        r.api->config.serve(&r);
+        r.api->config.calls->serve(&r);
 }

@@ -232,3 +232,27 @@ void rights_review(struct api *a)
         connection_dismiss(c, code, fault);
     }
 }
+
+/* Return the reason why this node accepts only marks (rollback.h) from the caller, or NULL. Marks
+ * must always be accepted, because without them there is no leader. Also, a node whose build or
+ * settings do not fit needs the log to learn what is in force. So serve_hello() accepts such a
+ * caller, and each later call checks node_fault(). */
+const char *node_fault(const struct api *a, const struct caller *caller)
+{
+    const struct cluster *c = replica_cluster(a->config.replica);
+
+    if (keyring_is_departing(a->config.keyring, caller->node_id))
+        return "it was evicted: only its vote is taken, until the others can do without it";
+    /* The level is 0 if a node calls only to tell how its daemon ended (farewell.h). It is also 0
+     * for builds that are older than functional levels; these cannot come up
+     * (groupmgr/state/level.h). */
+    if (caller->level != 0 && caller->level < cluster_level(c))
+        return "its build does not know this cluster's functional level: upgrade it";
+    /* At LIFE_FACTS_LEVEL and above, the state holds how long each node's leases last. Below that
+     * level, all configuration files must have the same lease_ms. If this copy of the state has no
+     * cluster name yet, the cluster's level is not known yet. */
+    if (caller->lease_ms == a->config.lease_ms || cluster_name(c)[0] == '\0' ||
+        cluster_level(c) >= LIFE_FACTS_LEVEL)
+        return NULL;
+    return "its lease_ms is not this node's: with different leases a group could run twice";
+}

@@ -6,13 +6,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <utlist.h>
 
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "consensus/consensus.h"
-#include "node/calls/risk.h"
 #include "node/config/config.h"
 #include "node/identity/keyring.h"
 #include "node/peers/peers.h"
@@ -79,6 +79,16 @@ static void on_accepted(struct rpc_conn *conn, void *data)
         c->next->at = &c->next;
     a->connections = c;
     rpc_conn_set_user(conn, c);
+}
+
+void follow_end(struct connection *c)
+{
+    if (!c->follows)
+        return;
+    c->follows = false;
+    c->api->follower_count--;
+    /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): a head is alone, or has a next. */
+    DL_DELETE2(c->api->followers, c, prev_follower, next_follower);
 }
 
 static void connection_end(struct connection *c)
@@ -192,11 +202,10 @@ uint32_t api_open(const struct api_config *config, struct api **ret, char **ret_
     if (code != 0)
         goto failed;
     limits_open(a);
-    lists_open(a);
+    config->calls->open(a);
     a->journal = audit_log_open(config->loop);
     a->seen.complete_ms = clock_boot_ms();
     rights_recheck_open(a);
-    a->risk = risk_open(a);
     loop_timer_init(&a->dismiss_timer, config->loop, a);
     *ret = a;
     return 0;
@@ -214,9 +223,8 @@ void api_start(struct api *a, struct consensus *consensus)
 void api_close(struct api *a)
 {
     a->closing = true;
-    lists_close(a);
+    a->config.calls->close(a);
     rights_recheck_close(a);
-    risk_close(a->risk);
     uv_close((uv_handle_t *)&a->dismiss_timer.handle, NULL);
     audit_log_close(a->journal);
     rpc_server_close(a->unix_server);
@@ -231,8 +239,7 @@ void api_free(struct api *a)
     assert(a->connections == NULL);
     recent_callers_release(&a->seen);
     audit_log_free(a->journal);
-    risk_free(a->risk);
-    logs_free(a);
+    a->config.calls->release(a);
     bytes_release(&a->overview.answer);
     free(a);
 }

@@ -1,11 +1,11 @@
-/* Shared by the files of node/api/ only. */
+/* The state of the API server, and its functions for the handlers of calls. The rest of the daemon
+ * uses api.h. */
 #ifndef HOLDFAST_NODE_SERVER_SERVER_H
 #define HOLDFAST_NODE_SERVER_SERVER_H
 
 #include "base/value.h"
 #include "net/loop_timer.h"
 #include "net/rpc/rpc.h"
-#include "node/calls/list.h"
 #include "node/host/loop_latency.h"
 #include "node/replica/replica.h"
 #include "node/server/api.h"
@@ -54,7 +54,7 @@ struct api {
     uint64_t changes_since_ms;                    /* since this time. */
     struct lent_client to_lend[LENT_CLIENTS_MAX]; /* Not lent at the moment. */
     unsigned to_lend_count;
-    struct lists lists;
+    struct lists *lists;
     struct last_overview overview;
     struct rpc_gate *gate;
     struct work_queue histories, outputs; /* Calls of past.c and of resource_logs.c. */
@@ -120,7 +120,7 @@ uint32_t api_read_failure(const struct api *a, uint32_t code, char *message, siz
  * quorum. If no member refuses this node, write nothing and return false. */
 bool api_tell_refusal(const struct api *a, char *message, size_t size);
 
-/* peer.c: get why peer `c` is incompatible, or NULL. Such a peer may send only marks
+/* rights.c: get why peer `c` is incompatible, or NULL. Such a peer may send only marks
  * (node/membership/rollback.h). */
 const char *node_fault(const struct api *a, const struct caller *c);
 /* peer_keys.c: return 0 if the key of the caller of peer.hello is that of node `id`. Otherwise

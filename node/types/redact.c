@@ -4,7 +4,7 @@
 
 #include "base/bytes.h"
 #include "base/secret.h"
-#include "node/calls/type_search.h"
+#include "node/types/type_names.h"
 #include "resources/schema/types.h"
 
 const struct type *secrets_type_of(const struct cluster *c, const struct resource *r,

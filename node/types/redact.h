@@ -10,7 +10,6 @@
 #include "base/value.h"
 #include "groupmgr/groupmgr.h"
 
-struct building;
 struct type;
 
 /* Get the type by which the properties of `r` are judged; NULL if it is unknown. A member of a
@@ -41,17 +40,5 @@ bool secrets_visit_resource(const struct cluster *c, const struct resource *r, s
 bool secrets_visit(const struct cluster *c, secret_visitor visit, void *data);
 /* Return whether the state has a secret itself, and not only the name of a file. */
 bool secrets_are_in(const struct cluster *c);
-
-/* ---------------------------------------------------------------- build_secrets.c */
-
-/* Return whether a property in the parameters of a call may be a mask. */
-bool secrets_mask_is_in(const struct value *params);
-/* Let each mask in b->cmd stand for the value that `r` has, and refuse a mask that stands for none.
- * `r` is NULL for a new resource. */
-uint32_t build_resource_secrets(struct building *b, const struct type *t, const struct resource *r);
-/* Like build_resource_secrets(), for the fence device that b->cmd names. */
-uint32_t build_device_secrets(struct building *b);
-/* Warn of the secrets that the node knows which b->cmd evicts. */
-void build_warn_of_secrets(struct building *b);
 
 #endif

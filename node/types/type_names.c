@@ -1,6 +1,6 @@
-/* Names and descriptions of the members of families: see type_search.h. */
+#include "node/types/type_names.h"
+
 #include "net/msgpack.h"
-#include "node/calls/type_search.h"
 #include "resources/schema/types.h"
 
 const char *type_spelling_in(const struct type_set *set, const char *name)

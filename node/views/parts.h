@@ -1,6 +1,4 @@
-/* Shared by the files of the views only: views.c (nodes, status), type.c, view_group.c (groups
- * and operations), view_resource.c, event.c, staleness.c, view_fence.c, network.c,
- * operation.c, attention_facts.c, attention_group.c, parts.c (what they have in common). */
+/* The parts that several views have in common, for the files that write views. */
 #ifndef HOLDFAST_NODE_VIEWS_PARTS_H
 #define HOLDFAST_NODE_VIEWS_PARTS_H
 

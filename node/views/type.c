@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "node/calls/type_search.h"
+#include "node/types/type_names.h"
 #include "node/views/parts.h"
 #include "resources/schema/types.h"
 

@@ -26,7 +26,6 @@
 
 #include "base/value.h"
 #include "resources/driver/protocol.h"
-#include "resources/handler/driven.h"
 #include "resources/holds/holds.h"
 #include "resources/schema/types.h"
 

@@ -1,7 +1,7 @@
 /* Tells what the machine needs or mounts by itself, and so must never get a hold on a mount
- * (resources/holds/mount.h). The driver of OCF agents is linked with this file, too. Blocks. */
-#ifndef HOLDFAST_RESOURCES_FILESYSTEM_MACHINE_H
-#define HOLDFAST_RESOURCES_FILESYSTEM_MACHINE_H
+ * (resources/holds/mount.h). A driver that uses this file needs libblkid. Blocks. */
+#ifndef HOLDFAST_RESOURCES_DRIVER_MACHINE_H
+#define HOLDFAST_RESOURCES_DRIVER_MACHINE_H
 
 #include "resources/driver/driver.h"
 

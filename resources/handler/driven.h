@@ -7,14 +7,7 @@
 #ifndef HOLDFAST_RESOURCES_DRIVEN_H
 #define HOLDFAST_RESOURCES_DRIVEN_H
 
-enum {
-    /* A driver that says nothing for this long in a call, beyond what it has announced, hangs. */
-    DRIVER_PATIENCE_MS = 10000,
-    /* After this many drivers in a row have crashed or hung, the resource fails. */
-    DRIVER_TRIES_MAX = 3,
-    /* If a driver sends more messages within a second and one call, the resource fails. */
-    DRIVER_MESSAGES_MAX = 1000,
-};
+#include "resources/driver/protocol.h"
 
 extern const struct handler_ops driven_handler;
 

@@ -165,7 +165,7 @@ struct handler_ops {
     void (*close)(struct handler *h);
 };
 
-/* Get the handler of a type; NULL if this program has none. */
+/* resources/types/handlers.c: get the handler of a type; NULL if this program has none. */
 const struct handler_ops *handler_find(const struct type *type);
 
 #endif

@@ -1,5 +1,4 @@
-/* Facts about the kinds of file systems, by their names for mount(8).
- * Inline, because the description (type.c) is linked without the driver. */
+/* Facts about the kinds of file systems, by their names for mount(8). */
 #ifndef HOLDFAST_RESOURCES_FILESYSTEM_KINDS_H
 #define HOLDFAST_RESOURCES_FILESYSTEM_KINDS_H
 

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <strings.h>
 
-#include "resources/os/probe.h"
+#include "resources/schema/probe_read.h"
 
 static bool is_port(const char *text)
 {

@@ -1,3 +1,4 @@
+/* The list of the handlers that are a part of the monitor. */
 #include "resources/handler/handler.h"
 
 #include <string.h>

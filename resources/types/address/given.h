@@ -24,4 +24,8 @@ const char *given_interface_fault(const char *text, struct arena *a);
 const char *given_address_fault(const struct type *t, const struct value *properties,
                                 struct arena *a);
 
+/* The longest Lifetime of an "IP Address". An address that the kernel keeps for longer belongs to
+ * the machine's own configuration, or to an administrator. */
+enum { LIFETIME_S_MAX = 60 };
+
 #endif

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "resources/holds/address.h"
-#include "resources/types/address/lifetime.h"
+#include "resources/types/address/given.h"
 
 enum { DUMP_TRIES = 100 };
 enum { ROUTE_METRIC = 4096 }; /* Behind the routes of the kernel and of network managers. */

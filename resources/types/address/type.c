@@ -1,7 +1,6 @@
 /* Describes the type "IP Address". */
 #include "resources/schema/describe.h"
 #include "resources/types/address/given.h"
-#include "resources/types/address/lifetime.h"
 
 static const struct type_property properties[] = {
     TEXT("Address", "", "IPv4 or IPv6 address, with or without a prefix length: 10.0.0.80/24",

@@ -4,8 +4,8 @@
 #define HOLDFAST_RESOURCES_OCF_ACTIONS_H
 
 #include "resources/driver/driver.h"
+#include "resources/types/ocf/given.h"
 #include "resources/types/ocf/metadata.h"
-#include "resources/types/ocf/role.h"
 
 /* The exit statuses of OCF 1.1. */
 enum {

@@ -1,4 +1,4 @@
-/* Reads the items of ControlActions. Pure. */
+/* The values of the properties ControlActions and Role. Pure. */
 #ifndef HOLDFAST_RESOURCES_TYPES_OCF_GIVEN_H
 #define HOLDFAST_RESOURCES_TYPES_OCF_GIVEN_H
 
@@ -8,5 +8,8 @@
 const char *given_control_action(const char *item, uint32_t *ret_function);
 /* For `fault` of the property. */
 const char *given_control_action_fault(const char *item, struct arena *a);
+
+/* The values of the property Role of OCF agents. They are stored: never renumber them. */
+enum role { ROLE_NONE, ROLE_PROMOTED, ROLE_UNPROMOTED };
 
 #endif

@@ -4,7 +4,6 @@
 
 #include "resources/schema/describe.h"
 #include "resources/types/ocf/given.h"
-#include "resources/types/ocf/role.h"
 
 static const struct measure_word roles[] = {
     {"none", ROLE_NONE},

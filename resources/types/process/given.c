@@ -3,7 +3,7 @@
 #include <limits.h>
 #include <string.h>
 
-#include "resources/os/probe.h"
+#include "resources/schema/probe_read.h"
 #include "resources/schema/rlimits.h"
 #include "resources/schema/types.h"
 

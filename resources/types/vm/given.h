@@ -1,4 +1,4 @@
-/* The `fault` of each property of a guest: see struct type_property. Pure. */
+/* The values of a guest's properties, and the `fault` of each: see struct type_property. Pure. */
 #ifndef HOLDFAST_RESOURCES_TYPES_VM_GIVEN_H
 #define HOLDFAST_RESOURCES_TYPES_VM_GIVEN_H
 
@@ -8,5 +8,15 @@ const char *given_domain_fault(const char *text, struct arena *a);
 const char *given_local_uri_fault(const char *text, struct arena *a);
 /* For MigrationUri and MigrationDataUri. */
 const char *given_migration_uri_fault(const char *text, struct arena *a);
+
+/* The numbers of OfflineAction and of the instruction "Virtual Machine". Programs written for
+ * Windows know them as VM_RESDLL_CONTEXT. */
+enum action {
+    ACTION_TURN_OFF,
+    ACTION_SAVE,
+    ACTION_SHUT_DOWN,
+    ACTION_SHUT_DOWN_FORCE,
+    ACTION_MIGRATE, /* Only in a move. */
+};
 
 #endif

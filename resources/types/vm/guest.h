@@ -11,7 +11,6 @@
 #include "resources/driver/qemu.h"
 #include "resources/types/vm/connection.h"
 #include "resources/types/vm/state.h"
-#include "resources/types/vm/topics.h"
 
 struct guest {
     struct driver *driver;
@@ -79,5 +78,13 @@ bool guest_find_restarted(struct guest *g);
 enum driver_outcome guest_could_start(struct guest *g);
 /* stop.c: offline(). */
 enum driver_outcome guest_stop(struct guest *g);
+
+/* The topics of the driver's notices: driver_tell_notice(). */
+enum topic {
+    TOPIC_STANDSTILL, /* Why the guest, its start or its stop does not go on. */
+    TOPIC_RISK,       /* What a failover or the next boot would lose. */
+    TOPIC_PENDING,    /* The definition has an edit that the guest lacks. */
+    TOPIC_CHANGES,    /* The guest has changes that the definition lacks. */
+};
 
 #endif

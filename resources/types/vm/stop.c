@@ -11,7 +11,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "resources/types/vm/actions.h"
+#include "resources/types/vm/given.h"
 #include "resources/types/vm/keeper.h"
 #include "resources/types/vm/resumption.h"
 #include "resources/types/vm/transfer.h"

@@ -1,6 +1,5 @@
 /* Describes the type "Virtual Machine". */
 #include "resources/schema/describe.h"
-#include "resources/types/vm/actions.h"
 #include "resources/types/vm/given.h"
 
 #define OFFLINE_WORDS                                                                      \

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "consensus/consensus.h"
+#include "consensus/storage/image.h"
 #include "consensus/transport/snapshot_receive.h"
 #include "net/msgpack.h"
 

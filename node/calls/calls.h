@@ -1,0 +1,9 @@
+/* Connects the handlers of all calls to the API server. */
+#ifndef HOLDFAST_NODE_CALLS_CALLS_H
+#define HOLDFAST_NODE_CALLS_CALLS_H
+
+#include "node/server/api.h"
+
+extern const struct api_calls node_calls;
+
+#endif

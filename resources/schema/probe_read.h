@@ -1,0 +1,19 @@
+/* Parses the TCP and HTTP probes of a service. resources/os/probe.h runs them. */
+#ifndef HOLDFAST_RESOURCES_SCHEMA_PROBE_READ_H
+#define HOLDFAST_RESOURCES_SCHEMA_PROBE_READ_H
+
+#include "base/value.h"
+
+struct probe {
+    const char *text; /* The probe as the user wrote it. */
+    const char *host, *port;
+    const char *request; /* NULL: a connection is enough. */
+};
+
+/* Read PORT, HOST:PORT or [IPV6]:PORT; the host of a bare port is "localhost". Returns NULL, or
+ * what is wrong. `ret` lives in `a`, and borrows `text`. Pure. */
+const char *probe_read_tcp(const char *text, struct arena *a, struct probe *ret);
+/* Like probe_read_tcp(), for http://HOST[:PORT][/PATH]. */
+const char *probe_read_http(const char *text, struct arena *a, struct probe *ret);
+
+#endif
