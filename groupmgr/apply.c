@@ -29,14 +29,6 @@
 #include "groupmgr/state/registry_store.h"
 #include "groupmgr/state/session.h"
 
-/* ------------------------------------------------------------------ apply */
-
-static uint32_t apply_tick(struct cluster *c, const struct command *cmd, struct reply *reply)
-{
-    (void)c, (void)cmd, (void)reply;
-    return 0;
-}
-
 /* ---------------------------------------------------------------- timers */
 
 static void timer_due(struct cluster *c, struct timer *t)
@@ -97,65 +89,8 @@ static void timers_run(struct cluster *c)
 /* --------------------------------------------------------------- dispatch */
 
 static command_handler *const handlers[COMMAND_KIND_END] = {
-    [COMMAND_TICK] = apply_tick,
-    [COMMAND_CLUSTER_INIT] = apply_cluster_init,
-    [COMMAND_NODE_UP] = apply_node_up,
-    [COMMAND_NODE_DOWN] = apply_node_down,
-    [COMMAND_NODE_LEAVING] = apply_node_leaving,
-    [COMMAND_PULSE] = apply_pulse,
-    [COMMAND_REPORT] = apply_report,
-    [COMMAND_GROUP_CREATE] = apply_group_create,
-    [COMMAND_GROUP_DELETE] = apply_group_delete,
-    [COMMAND_GROUP_ONLINE] = apply_group_online,
-    [COMMAND_GROUP_OFFLINE] = apply_group_offline,
-    [COMMAND_GROUP_MOVE] = apply_group_move,
-    [COMMAND_GROUP_SET] = apply_group_set,
-    [COMMAND_RESOURCE_CREATE] = apply_resource_create,
-    [COMMAND_RESOURCE_DELETE] = apply_resource_delete,
-    [COMMAND_RESOURCE_ONLINE] = apply_resource_online,
-    [COMMAND_RESOURCE_OFFLINE] = apply_resource_offline,
-    [COMMAND_RESOURCE_FAIL] = apply_resource_fail,
-    [COMMAND_RESOURCE_DEPEND] = apply_resource_depend,
-    [COMMAND_RESOURCE_UNDEPEND] = apply_resource_undepend,
-    [COMMAND_RESOURCE_SET] = apply_resource_set,
-    [COMMAND_RESOURCE_DEPENDENCIES] = apply_resource_dependencies,
-    [COMMAND_CLUSTER_SET] = apply_cluster_set,
-    [COMMAND_GROUP_CANCEL] = apply_group_cancel,
-    [COMMAND_RESOURCE_RESTART] = apply_resource_restart,
-    [COMMAND_RESOURCE_MOVE] = apply_resource_move,
-    [COMMAND_RESOURCE_MAINTENANCE] = apply_resource_maintenance,
-    [COMMAND_RESOURCE_ADD_OWNER] = apply_resource_add_owner,
-    [COMMAND_RESOURCE_REMOVE_OWNER] = apply_resource_remove_owner,
-    [COMMAND_NODE_SET] = apply_node_set,
-    [COMMAND_NODE_PAUSE] = apply_node_pause,
-    [COMMAND_NODE_RESUME] = apply_node_resume,
-    [COMMAND_NODE_EVICT] = apply_node_evict,
-    [COMMAND_FENCE_CREATE] = apply_fence_create,
-    [COMMAND_FENCE_DELETE] = apply_fence_delete,
-    [COMMAND_FENCE_LEVEL] = apply_fence_level,
-    [COMMAND_FENCE_NODE] = apply_fence_node,
-    [COMMAND_FENCE_CONFIRM] = apply_fence_confirm,
-    [COMMAND_FENCE_ATTEMPT] = apply_fence_attempt,
-    [COMMAND_FENCE_RESULT] = apply_fence_result,
-    [COMMAND_NODE_JOIN] = apply_node_join,
-    [COMMAND_NODE_REMOVED] = apply_node_removed,
-    [COMMAND_NODE_ENDED] = apply_node_ended,
-    [COMMAND_CLUSTER_LEVEL] = apply_cluster_level,
-    [COMMAND_CLUSTER_RECOVER] = apply_cluster_recover,
-    [COMMAND_NODE_LIFE] = apply_node_life,
-    [COMMAND_GROUP_RENAME] = apply_group_rename,
-    [COMMAND_RESOURCE_RENAME] = apply_resource_rename,
-    [COMMAND_NODE_TYPES] = apply_node_types,
-    [COMMAND_ACCESS_SET] = apply_access_set,
-    [COMMAND_INVITATION_CREATE] = apply_invitation_create,
-    [COMMAND_INVITATION_REVOKE] = apply_invitation_revoke,
-    [COMMAND_USER_JOIN] = apply_user_join,
-    [COMMAND_NODE_KEYS] = apply_node_keys,
-    [COMMAND_CLUSTER_SECURE] = apply_cluster_secure,
-    [COMMAND_REGISTRY_WRITE] = apply_registry_write,
-    [COMMAND_NODE_INTERFACES] = apply_node_interfaces,
-    [COMMAND_NETWORK_SET] = apply_network_set,
-    [COMMAND_NETWORK_RENAME] = apply_network_rename,
+#define COMMAND(kind, name, handler, ...) [COMMAND_##kind] = (handler),
+#include "groupmgr/commands.def"
 };
 
 /* Settle groups in the order in which they were touched. Settling touches the group itself again

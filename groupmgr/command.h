@@ -391,6 +391,18 @@ struct command {
     };
 };
 
+/* The columns of commands.def that are plain data. */
+struct command_info {
+    const char *name;
+    enum object_kind object; /* The object whose `changed_index` `expect` refers to; 0: none. */
+    uint32_t level;          /* cluster_level_check() refuses the command below this level, */
+    const char *needs;       /* in a sentence that begins with these words. */
+    const char *changes;     /* For stories: the part of its object that the command changes. */
+    bool lists_settings;     /* For stories: the text of its event lists the changed settings. */
+};
+/* Get the row of `k`. An invalid kind has an empty row with the name "?". */
+const struct command_info *command_info(enum command_kind k);
+
 /* Write the command for the log, as a map with a version. */
 void command_write(const struct command *cmd, struct sink *s);
 /* Read a command. `v` may be anything: ERROR_INVALID_DATA if it is not a valid command. Fills *ret

@@ -254,67 +254,9 @@ bool cause_has_node(enum cause c);
  * Only the kinds: each change says which kind of command led to it. command.h has the commands. */
 
 enum command_kind {
-    COMMAND_TICK = 1,     /* Only its stamp. */
-    COMMAND_CLUSTER_INIT, /* First command of a cluster: its name. */
-    COMMAND_NODE_UP,
-    COMMAND_NODE_DOWN,
-    COMMAND_NODE_LEAVING,
-    COMMAND_PULSE,
-    COMMAND_REPORT,
-    COMMAND_GROUP_CREATE,
-    COMMAND_GROUP_DELETE,
-    COMMAND_GROUP_ONLINE,
-    COMMAND_GROUP_OFFLINE,
-    COMMAND_GROUP_MOVE,
-    COMMAND_GROUP_SET,
-    COMMAND_RESOURCE_CREATE,
-    COMMAND_RESOURCE_DELETE,
-    COMMAND_RESOURCE_ONLINE,
-    COMMAND_RESOURCE_OFFLINE,
-    COMMAND_RESOURCE_FAIL,
-    COMMAND_RESOURCE_DEPEND,
-    COMMAND_RESOURCE_UNDEPEND,
-    COMMAND_RESOURCE_SET,
-    COMMAND_CLUSTER_SET,
-    COMMAND_GROUP_CANCEL,
-    COMMAND_RESOURCE_RESTART,
-    COMMAND_RESOURCE_MOVE, /* To another group, with all that dependencies connect it to. */
-    COMMAND_RESOURCE_MAINTENANCE,
-    COMMAND_RESOURCE_DEPENDENCIES, /* Replace the whole dependency expression. */
-    COMMAND_RESOURCE_ADD_OWNER,
-    COMMAND_RESOURCE_REMOVE_OWNER,
-    COMMAND_NODE_SET,
-    COMMAND_NODE_PAUSE,
-    COMMAND_NODE_RESUME,
-    COMMAND_NODE_EVICT,
-    COMMAND_FENCE_CREATE, /* A fence device. */
-    COMMAND_FENCE_DELETE,
-    COMMAND_FENCE_LEVEL,     /* The devices of one level of a node. */
-    COMMAND_FENCE_NODE,      /* Fence a node: a client asks for it, or the node is silent. */
-    COMMAND_FENCE_CONFIRM,   /* A client confirms that a node is off. */
-    COMMAND_FENCE_ATTEMPT,   /* A node begins to work on a fence level. */
-    COMMAND_FENCE_RESULT,    /* The outcome of a FENCE_ATTEMPT. */
-    COMMAND_NODE_JOIN,       /* A new node asks for an id of its own. */
-    COMMAND_NODE_REMOVED,    /* An evicted node has left the raft configuration. */
-    COMMAND_NODE_ENDED,      /* Tells how long a node that is down has had to end what it ran. */
-    COMMAND_CLUSTER_LEVEL,   /* Raise the functional level: see level.c. */
-    COMMAND_CLUSTER_RECOVER, /* The cluster goes on with one node, in a new epoch: see recover.c. */
-    COMMAND_NODE_LIFE,    /* Facts about an incarnation, told after it began: see former_life.h. */
-    COMMAND_GROUP_RENAME, /* Needs RENAME_LEVEL. */
-    COMMAND_RESOURCE_RENAME,
-    COMMAND_NODE_TYPES, /* The resource types that a node has. Needs TYPES_LEVEL. */
-    /* The next six kinds need ACCESS_LEVEL. */
-    COMMAND_ACCESS_SET,
-    COMMAND_INVITATION_CREATE,
-    COMMAND_INVITATION_REVOKE,
-    COMMAND_USER_JOIN,
-    COMMAND_NODE_KEYS,
-    COMMAND_CLUSTER_SECURE,
-    COMMAND_REGISTRY_WRITE, /* Needs REGISTRY_LEVEL. */
-    /* The next three kinds need NETWORKS_LEVEL. */
-    COMMAND_NODE_INTERFACES, /* The interfaces that a node has. */
-    COMMAND_NETWORK_SET,
-    COMMAND_NETWORK_RENAME,
+    COMMAND_NONE,
+#define COMMAND(kind, ...) COMMAND_##kind,
+#include "groupmgr/commands.def"
     COMMAND_KIND_END
 };
 const char *command_kind_name(enum command_kind k); /* "group-offline" */

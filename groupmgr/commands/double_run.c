@@ -288,93 +288,16 @@ struct rule {
     uint32_t code;
 };
 
-/* The switch has no default, so a new kind of command does not compile until it is listed. A
- * regroup and an eviction keep the codes with which earlier levels refuse them. */
-static struct rule rule_of(enum command_kind kind)
-{
-    enum { ISOLATED = ERROR_CLUSTER_NODE_ISOLATED };
-
-    switch (kind) {
-    case COMMAND_GROUP_DELETE:
-    case COMMAND_GROUP_RENAME:
-        return (struct rule){ask_group, ISOLATED};
-    case COMMAND_RESOURCE_DELETE:
-    case COMMAND_RESOURCE_RENAME:
-        return (struct rule){ask_resource, ISOLATED};
-    case COMMAND_RESOURCE_MOVE:
-        return (struct rule){ask_regroup, ERROR_INVALID_STATE};
-    case COMMAND_NODE_EVICT:
-        return (struct rule){ask_evict, ERROR_CANT_EVICT_ACTIVE_NODE};
-    case COMMAND_RESOURCE_CREATE:
-        return (struct rule){ask_resource_create, ISOLATED};
-    case COMMAND_RESOURCE_SET:
-        return (struct rule){ask_resource_set, ISOLATED};
-    case COMMAND_GROUP_SET:
-        return (struct rule){ask_group_set, ISOLATED};
-    case COMMAND_GROUP_ONLINE:
-        return (struct rule){ask_group_online, ISOLATED};
-    case COMMAND_GROUP_MOVE:
-        return (struct rule){ask_group_move, ISOLATED};
-    case COMMAND_RESOURCE_ONLINE:
-        return (struct rule){ask_resource_online, ISOLATED};
-    case COMMAND_RESOURCE_RESTART:
-        return (struct rule){ask_restart, ISOLATED};
-    case COMMAND_CLUSTER_SET:
-    case COMMAND_NODE_SET:
-        return (struct rule){ask_fencing_required, ISOLATED};
-
-    /* These end a wait on purpose: they say that the node is off, or has ended what it ran. */
-    case COMMAND_FENCE_CONFIRM:
-    case COMMAND_FENCE_RESULT:
-    case COMMAND_NODE_ENDED:
-    case COMMAND_NODE_UP:
-    case COMMAND_NODE_DOWN:
-    case COMMAND_CLUSTER_RECOVER:
-    /* These start only what was wanted online before, and placement keeps a waiting group. */
-    case COMMAND_TICK:
-    case COMMAND_REPORT:
-    case COMMAND_NODE_LEAVING:
-    case COMMAND_NODE_PAUSE:
-    case COMMAND_NODE_RESUME:
-    case COMMAND_NODE_TYPES:
-    case COMMAND_GROUP_OFFLINE:
-    case COMMAND_GROUP_CANCEL:
-    case COMMAND_RESOURCE_OFFLINE:
-    case COMMAND_RESOURCE_FAIL:
-    case COMMAND_RESOURCE_MAINTENANCE:
-    case COMMAND_RESOURCE_DEPEND:
-    case COMMAND_RESOURCE_UNDEPEND:
-    case COMMAND_RESOURCE_DEPENDENCIES:
-    case COMMAND_RESOURCE_ADD_OWNER:
-    case COMMAND_RESOURCE_REMOVE_OWNER:
-    case COMMAND_PULSE:
-    /* These are not about resources. */
-    case COMMAND_CLUSTER_INIT:
-    case COMMAND_CLUSTER_LEVEL:
-    case COMMAND_CLUSTER_SECURE:
-    case COMMAND_GROUP_CREATE:
-    case COMMAND_NODE_JOIN:
-    case COMMAND_NODE_REMOVED:
-    case COMMAND_NODE_LIFE:
-    case COMMAND_NODE_KEYS:
-    case COMMAND_NODE_INTERFACES:
-    case COMMAND_FENCE_CREATE:
-    case COMMAND_FENCE_DELETE:
-    case COMMAND_FENCE_LEVEL:
-    case COMMAND_FENCE_NODE:
-    case COMMAND_FENCE_ATTEMPT:
-    case COMMAND_ACCESS_SET:
-    case COMMAND_INVITATION_CREATE:
-    case COMMAND_INVITATION_REVOKE:
-    case COMMAND_USER_JOIN:
-    case COMMAND_REGISTRY_WRITE:
-    case COMMAND_NETWORK_SET:
-    case COMMAND_NETWORK_RENAME:
-    case COMMAND_KIND_END:
-        break;
-    }
-    return (struct rule){0};
-}
+/* The column `double_run` of commands.def. */
+#define CHECK_AS(function, error) .ask = (function), .code = (error)
+#define CHECK(function) CHECK_AS(function, ERROR_CLUSTER_NODE_ISOLATED)
+#define ENDS_WAIT .ask = NULL
+#define NO_NEW_START .ask = NULL
+#define NO_RESOURCES .ask = NULL
+static const struct rule rules[COMMAND_KIND_END] = {
+#define COMMAND(kind, name, handler, double_run, ...) [COMMAND_##kind] = {double_run},
+#include "groupmgr/commands.def"
+};
 
 /* Get how much of `text` a reply shows: whole characters only. */
 static int shown_len(const char *text, size_t len)
@@ -390,7 +313,7 @@ static int shown_len(const char *text, size_t len)
 
 uint32_t double_run_check(struct cluster *c, const struct command *cmd, struct reply *ret)
 {
-    const struct rule rule = rule_of(cmd->kind);
+    const struct rule rule = rules[cmd->kind < COMMAND_KIND_END ? cmd->kind : COMMAND_NONE];
     struct inquiry q = {.c = c, .cmd = cmd};
 
     if (rule.ask != NULL)

@@ -4,7 +4,7 @@
 
 /* Properties that were added after the first level. Such a property may bring new commands of the
  * cluster itself and new fields of the state. These are used only after a client has set the
- * property. For new kinds of clients' commands see cluster_level_check(). */
+ * property. For new kinds of clients' commands see commands.def. */
 static const struct {
     enum object_kind object;
     const char *property;
@@ -61,18 +61,13 @@ static uint32_t level_need(const struct cluster *c, uint32_t level, const char *
 uint32_t cluster_level_check(const struct cluster *c, const struct command *cmd,
                              struct reply *reply)
 {
+    const struct command_info *info = command_info(cmd->kind);
     enum object_kind object;
 
     if (cmd->expect != 0 && c->level < CHANGED_LEVEL)
         return level_need(c, CHANGED_LEVEL, "`expect` needs", reply);
-    if (cmd->kind == COMMAND_GROUP_RENAME || cmd->kind == COMMAND_RESOURCE_RENAME)
-        return level_need(c, RENAME_LEVEL, "another name needs", reply);
-    if (command_is_of_access(cmd->kind))
-        return level_need(c, ACCESS_LEVEL, "keys and rights need", reply);
-    if (cmd->kind == COMMAND_REGISTRY_WRITE)
-        return level_need(c, REGISTRY_LEVEL, "the registry needs", reply);
-    if (cmd->kind >= COMMAND_NODE_INTERFACES && cmd->kind <= COMMAND_NETWORK_RENAME)
-        return level_need(c, NETWORKS_LEVEL, "networks need", reply);
+    if (c->level < info->level)
+        return level_need(c, info->level, info->needs, reply);
     if ((cmd->kind == COMMAND_GROUP_SET || cmd->kind == COMMAND_RESOURCE_SET) &&
         cmd->settings.persistent != PERSISTENT_KEEP && c->level < PERSISTENT_LEVEL)
         return level_need(c, PERSISTENT_LEVEL, "PersistentState needs", reply);

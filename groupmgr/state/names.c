@@ -218,70 +218,19 @@ bool cause_has_node(enum cause c)
     return strchr(causes[c].text, '@') != NULL;
 }
 
+const struct command_info *command_info(enum command_kind k)
+{
+    static const struct command_info table[COMMAND_KIND_END] = {
+        {.name = "?"},
+#define COMMAND(kind, text, handler, double_run, fields, ...) {.name = (text), __VA_ARGS__},
+#include "groupmgr/commands.def"
+    };
+    return &table[k < COMMAND_KIND_END ? k : COMMAND_NONE];
+}
+
 const char *command_kind_name(enum command_kind k)
 {
-    static const char *const names[COMMAND_KIND_END] = {
-        [COMMAND_TICK] = "tick",
-        [COMMAND_CLUSTER_INIT] = "cluster-init",
-        [COMMAND_NODE_UP] = "node-up",
-        [COMMAND_NODE_DOWN] = "node-down",
-        [COMMAND_NODE_LEAVING] = "node-leaving",
-        [COMMAND_PULSE] = "pulse",
-        [COMMAND_REPORT] = "report",
-        [COMMAND_GROUP_CREATE] = "group-create",
-        [COMMAND_GROUP_DELETE] = "group-delete",
-        [COMMAND_GROUP_ONLINE] = "group-online",
-        [COMMAND_GROUP_OFFLINE] = "group-offline",
-        [COMMAND_GROUP_MOVE] = "group-move",
-        [COMMAND_GROUP_SET] = "group-set",
-        [COMMAND_RESOURCE_CREATE] = "resource-create",
-        [COMMAND_RESOURCE_DELETE] = "resource-delete",
-        [COMMAND_RESOURCE_ONLINE] = "resource-online",
-        [COMMAND_RESOURCE_OFFLINE] = "resource-offline",
-        [COMMAND_RESOURCE_FAIL] = "resource-fail",
-        [COMMAND_RESOURCE_DEPEND] = "resource-depend",
-        [COMMAND_RESOURCE_UNDEPEND] = "resource-undepend",
-        [COMMAND_RESOURCE_SET] = "resource-set",
-        [COMMAND_CLUSTER_SET] = "cluster-set",
-        [COMMAND_GROUP_CANCEL] = "group-cancel",
-        [COMMAND_RESOURCE_RESTART] = "resource-restart",
-        [COMMAND_RESOURCE_MOVE] = "resource-move",
-        [COMMAND_RESOURCE_MAINTENANCE] = "resource-maintenance",
-        [COMMAND_RESOURCE_DEPENDENCIES] = "resource-dependencies",
-        [COMMAND_RESOURCE_ADD_OWNER] = "resource-add-owner",
-        [COMMAND_RESOURCE_REMOVE_OWNER] = "resource-remove-owner",
-        [COMMAND_NODE_SET] = "node-set",
-        [COMMAND_NODE_PAUSE] = "node-pause",
-        [COMMAND_NODE_RESUME] = "node-resume",
-        [COMMAND_NODE_EVICT] = "node-evict",
-        [COMMAND_FENCE_CREATE] = "fence-create",
-        [COMMAND_FENCE_DELETE] = "fence-delete",
-        [COMMAND_FENCE_LEVEL] = "fence-level",
-        [COMMAND_FENCE_NODE] = "fence-node",
-        [COMMAND_FENCE_CONFIRM] = "fence-confirm",
-        [COMMAND_FENCE_ATTEMPT] = "fence-attempt",
-        [COMMAND_FENCE_RESULT] = "fence-result",
-        [COMMAND_NODE_JOIN] = "node-join",
-        [COMMAND_NODE_REMOVED] = "node-removed",
-        [COMMAND_NODE_ENDED] = "node-ended",
-        [COMMAND_CLUSTER_LEVEL] = "cluster-level",
-        [COMMAND_CLUSTER_RECOVER] = "cluster-recover",
-        [COMMAND_NODE_LIFE] = "node-life",
-        [COMMAND_GROUP_RENAME] = "group-rename",
-        [COMMAND_RESOURCE_RENAME] = "resource-rename",
-        [COMMAND_NODE_TYPES] = "node-types",
-        [COMMAND_ACCESS_SET] = "access-set",
-        [COMMAND_INVITATION_CREATE] = "invitation-create",
-        [COMMAND_INVITATION_REVOKE] = "invitation-revoke",
-        [COMMAND_USER_JOIN] = "user-join",
-        [COMMAND_NODE_KEYS] = "node-keys",
-        [COMMAND_CLUSTER_SECURE] = "cluster-secure",
-        [COMMAND_REGISTRY_WRITE] = "registry-write",
-        [COMMAND_NODE_INTERFACES] = "node-interfaces",
-        [COMMAND_NETWORK_SET] = "network-set",
-        [COMMAND_NETWORK_RENAME] = "network-rename",
-    };
-    return NAME_IN(names, k);
+    return command_info(k)->name;
 }
 
 const char *network_state_name(enum network_state s)

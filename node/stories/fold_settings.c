@@ -33,34 +33,11 @@ static bool is_setting(const struct event *e)
 /* Get what the event has changed of its object. The text of a *_SET command lists the settings. */
 static const char *part_changed(const struct event *e)
 {
-    switch (e->command) {
-    case COMMAND_CLUSTER_INIT:
-    case COMMAND_GROUP_RENAME:
-    case COMMAND_RESOURCE_RENAME:
-    case COMMAND_NETWORK_RENAME:
-        return "the name";
-    case COMMAND_RESOURCE_DEPEND:
-    case COMMAND_RESOURCE_UNDEPEND:
-    case COMMAND_RESOURCE_DEPENDENCIES:
-        return "the dependencies";
-    case COMMAND_RESOURCE_ADD_OWNER:
-    case COMMAND_RESOURCE_REMOVE_OWNER:
-        return "possible owners";
-    case COMMAND_RESOURCE_MOVE:
-        return "the group";
-    case COMMAND_FENCE_CREATE:
-    case COMMAND_FENCE_DELETE:
-    case COMMAND_FENCE_LEVEL:
-        return "the fence devices";
-    case COMMAND_CLUSTER_SET:
-    case COMMAND_GROUP_SET:
-    case COMMAND_RESOURCE_SET:
-    case COMMAND_NODE_SET:
-    case COMMAND_NETWORK_SET:
-        return e->text != NULL && e->text[0] != '\0' ? e->text : "settings";
-    default:
-        return "settings";
-    }
+    const struct command_info *info = command_info(e->command);
+
+    if (info->lists_settings && e->text != NULL && e->text[0] != '\0')
+        return e->text;
+    return info->changes != NULL ? info->changes : "settings";
 }
 
 static bool is_before_a_start(const struct story *s)
