@@ -18,8 +18,6 @@
 
 struct cluster;
 
-enum { ACCESS_LEVEL = 3 }; /* The functional level that brings everything in this file. */
-
 enum {
     ACCESS_ENTRIES_MAX = 1024,
     INVITATIONS_MAX = 256,

@@ -21,7 +21,6 @@
 #include "groupmgr/state/authorship.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/event.h"
-#include "groupmgr/state/level.h"
 #include "groupmgr/state/promise.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"

@@ -16,7 +16,6 @@
 #include "groupmgr/state/departed.h"
 #include "groupmgr/state/dependency.h"
 #include "groupmgr/state/fence_device.h"
-#include "groupmgr/state/level.h"
 #include "groupmgr/state/network.h"
 #include "groupmgr/state/node_types.h"
 #include "groupmgr/state/predicates.h"
@@ -296,7 +295,7 @@ static const char *owner_fault(const struct cluster *c, const struct group_recor
     MUST(index > 0 && index <= c->index && g->group.token >> TOKEN_INDEX_BITS < c->epoch);
     /* Below level 3, a group that failed on its owner and was then taken offline counts as parked,
      * too. */
-    if (!node_is_up(g->owner) || (c->level >= 3 && group_is_parked(g)))
+    if (!node_is_up(g->owner) || (c->level >= FAILED_WAITS_LEVEL && group_is_parked(g)))
         MUST(!elsewhere || c->forming_until_ms != 0 || g->group.rescue_at_ms != 0);
     return NULL;
 }

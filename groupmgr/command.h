@@ -51,7 +51,6 @@ enum node_resume_type { /* CLUSTER_NODE_RESUME_FAILBACK_TYPE. */
 enum node_evict_flags {
     NODE_EVICT_FORCE = 0x1,
     NODE_EVICT_REPLACE = 0x2, /* The node comes back with an empty folder: see replace.c. */
-    REPLACE_LEVEL = 3,        /* The functional level that brings NODE_EVICT_REPLACE. */
 };
 enum node_up_flags { NODE_UP_WITNESS = 0x1 }; /* A witness votes and owns no groups. */
 /* A flag of NODE_JOIN, beside those of NODE_UP, since ACCESS_LEVEL. A member of this name that is
@@ -59,7 +58,6 @@ enum node_up_flags { NODE_UP_WITNESS = 0x1 }; /* A witness votes and owns no gro
 enum node_join_flags { NODE_JOIN_REPLACE = 0x2 };
 /* What GROUP_SET and RESOURCE_SET do to the wanted state: see persistent.h. */
 enum persistent_change { PERSISTENT_KEEP, PERSISTENT_OFFLINE, PERSISTENT_ONLINE };
-enum { PERSISTENT_LEVEL = 3 };
 enum fence_action {
     FENCE_AS_CONFIGURED = 0,
     FENCE_TURN_OFF = 1,
@@ -97,13 +95,6 @@ enum report_event {
     REPORT_EVENT_END
 };
 
-/* At this level or higher, a failed start is retried early (rules/retry.h), and a refusal of a
- * node expires (state/refused_nodes.h). */
-enum { EARLY_RETRY_LEVEL = 4 };
-
-enum { OUTCOMES_LEVEL = 3 }; /* Builds that know only earlier levels cannot read these reports. */
-enum { NOTICE_LEVEL = 4 };
-
 /* The code of a REPORT_ONLINE that says only that the service was started: it cannot tell when it
  * is ready. Any other code of that report says that the resource has lost the state that it was to
  * resume. A code of a REPORT_OFFLINE says that the resource did not stop as it was told. Builds
@@ -123,11 +114,7 @@ enum renewal_flags {
     RENEWAL_TELL = 0x2,   /* The node's log may be behind: tell the node if this is accepted. */
     RENEWAL_LOW = 0x4,    /* The node's disk has no room for more of the log. */
     RENEWAL_FLAGS_ALL = 0x7,
-    RENEWAL_FLAGS_LEVEL = 2, /* Builds that know only earlier levels cannot read these flags. */
 };
-
-/* Builds that know only earlier levels cannot read command.until_ms. */
-enum { CALL_UNTIL_LEVEL = 3 };
 
 struct renewal {
     uint32_t node;
@@ -135,18 +122,6 @@ struct renewal {
     uint64_t seq;
     uint32_t flags;
 };
-
-enum { LIFE_FACTS_LEVEL = 3 };     /* Older builds cannot read struct life_facts. */
-enum { RENAME_LEVEL = 3 };         /* First level with GROUP_RENAME and RESOURCE_RENAME. */
-enum { TYPES_LEVEL = 3 };          /* First level with NODE_TYPES, and with drivers. */
-enum { CLUSTER_RENAME_LEVEL = 3 }; /* First level at which CLUSTER_INIT renames a cluster. */
-enum { EPOCH_TOKENS_LEVEL = 3 };   /* First level with the epoch in tokens: group_take_token(). */
-
-enum { CHANGED_LEVEL = 3 }; /* First level with `changed_index` and `expect`. */
-
-/* At this level or higher, the state machine refuses a command that could make a resource run twice
- * (double_run.h). Builds that know only earlier levels cannot read `risk_running_twice`. */
-enum { DOUBLE_RUN_LEVEL = 4 };
 
 /* Lists of a command. */
 struct property_list {

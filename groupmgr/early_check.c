@@ -2,7 +2,6 @@
 
 #include "groupmgr/commands/possible_owners.h"
 #include "groupmgr/double_run.h"
-#include "groupmgr/state/level.h"
 
 uint32_t cluster_early_check(struct cluster *c, const struct command *cmd, struct reply *ret)
 {

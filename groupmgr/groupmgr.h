@@ -26,6 +26,7 @@
 #include "groupmgr/outcomes.h"
 #include "groupmgr/properties.h"
 #include "groupmgr/registry.h"
+#include "groupmgr/state/level.h"
 
 /* The functional levels that this build knows; see level.h. 1: all that there was before levels.
  * 2: TerminateBudget, SelfFencing, and what renewals say of a node's log (RENEWAL_FLAGS_LEVEL).

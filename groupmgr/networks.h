@@ -9,7 +9,6 @@
 #include "groupmgr/objects.h"
 
 enum {
-    NETWORKS_LEVEL = 3,
     NODE_INTERFACES_MAX = 32,
     ADAPTER_BYTES_MAX = 15,  /* As in Linux. */
     HARDWARE_BYTES_MAX = 59, /* The 20 bytes of InfiniBand, as text. */

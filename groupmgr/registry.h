@@ -13,7 +13,6 @@
 struct cluster;
 
 enum {
-    REGISTRY_LEVEL = 3,
     REGISTRY_DEPTH_MAX = 32, /* Names in a path. */
     REGISTRY_PATH_BYTES_MAX = 2048,
     REGISTRY_VALUE_BYTES_MAX = 256 << 10,

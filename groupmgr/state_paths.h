@@ -7,7 +7,7 @@
 
 #include "groupmgr/groupmgr.h"
 
-enum { STATE_PATHS_LEVEL = 4, STATE_PATHS_MAX = 8 };
+enum { STATE_PATHS_MAX = 8 };
 
 /* Get the values of StatePath with which `r` may have run or stopped since it last came online, the
  * oldest first. Returns NULL after the last one. Borrowed until the next command. */

@@ -36,7 +36,6 @@ enum {
     STEP_MS = 20,
     KILL_MS_MAX = 30000,      /* Added to the time that a service may take to stop. */
     EXTEND_EVERY_MS = 5000,   /* How often systemd is told that the stop goes on. */
-    MAJORITY_ENDS_LEVEL = 3,  /* Lowest level at which nodes know peer.majority_ends. */
     LEADERSHIP_MS_MAX = 3000, /* For passing on the lead, and a vote that the others need. */
     GOODBYE_MS_MAX = 2000,
     MAJORITY_MS_MAX = 10000, /* Until the majority that is being lost is gone. */

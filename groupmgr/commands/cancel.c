@@ -9,7 +9,6 @@
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/rules/wanted_state.h"
 #include "groupmgr/state/dependency.h"
-#include "groupmgr/state/level.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"
@@ -138,7 +137,6 @@ static void cancel_running(struct cluster *c, struct group_record *g)
  * true if there was one. */
 static bool cancel_waiting(struct cluster *c, struct group_record *g)
 {
-    enum { PREEMPTED_TOO_LEVEL = 3 }; /* Below it, a preempted group is requeued at once. */
     struct operation *next = &g->group.next;
 
     if (next->kind != OPERATION_NONE) {

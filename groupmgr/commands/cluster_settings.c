@@ -57,7 +57,6 @@ uint32_t apply_cluster_init(struct cluster *c, const struct command *cmd, struct
 
 uint32_t apply_cluster_set(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
-    enum { REPLAN_LEVEL = 3 };
     struct event e = {.object = OBJECT_CLUSTER, .name = c->name, .cause = CAUSE_CONFIGURED};
     struct phrase set;
     uint32_t offset_min = c->settings.utc_offset_min;

@@ -21,7 +21,6 @@
 #include "groupmgr/state/decision.h"
 #include "groupmgr/state/departed.h"
 #include "groupmgr/state/digest.h"
-#include "groupmgr/state/level.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/property.h"
 #include "groupmgr/state/refuse.h"

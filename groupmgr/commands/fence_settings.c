@@ -36,7 +36,6 @@ static const char *value_text(const struct property *p, char number[16])
 static uint32_t values_check(const struct cluster *c, const struct fence_device *d,
                              const struct property_list *values, struct reply *reply)
 {
-    enum { CHANGES_LEVEL = 3 }; /* Below it, each named parameter counts as new. */
     bool has_agent = d != NULL;
     unsigned count = d != NULL ? d->value_count : 0;
     char number[16];
@@ -57,7 +56,7 @@ static uint32_t values_check(const struct cluster *c, const struct fence_device 
             return refuse(reply, ERROR_INVALID_PARAMETER, "%.100s: %s", p->name, fault);
         has_agent |= name_equal(p->name, "agent");
         bool is_there =
-            c->level >= CHANGES_LEVEL && d != NULL && fence_value_find(d, p->name) != NULL;
+            c->level >= FENCE_UPDATE_LEVEL && d != NULL && fence_value_find(d, p->name) != NULL;
         count += !is_there;
     }
     if (!has_agent)

@@ -11,7 +11,6 @@
 #include "groupmgr/commands/replace.h"
 #include "groupmgr/state/changed.h"
 #include "groupmgr/state/departed.h"
-#include "groupmgr/state/level.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"

@@ -16,7 +16,6 @@
 #include "groupmgr/state/access_list.h"
 #include "groupmgr/state/changed.h"
 #include "groupmgr/state/departed.h"
-#include "groupmgr/state/level.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/refused_nodes.h"

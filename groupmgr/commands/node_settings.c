@@ -11,7 +11,6 @@
 
 uint32_t apply_node_set(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
-    enum { WAIT_GOES_ON_LEVEL = 3 }; /* Below it, NODE_SET ends the wait of a cold start. */
     struct node_record *n = find_node_by_name(c, cmd->name);
     uint32_t code;
 

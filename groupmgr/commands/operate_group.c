@@ -214,7 +214,6 @@ static enum cause move_wait(uint32_t code)
 static uint32_t move_queue(struct cluster *c, struct group_record *g, const struct command *cmd,
                            const struct decision *d, enum cause wait)
 {
-    enum { REASONS_KEPT_LEVEL = 3 };
     struct operation running = g->group.operation;
     uint64_t shown = g->shown_operation;
     bool runs = operation_runs(&running), keeps = runs && c->level >= REASONS_KEPT_LEVEL;

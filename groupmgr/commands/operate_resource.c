@@ -8,7 +8,6 @@
 #include "groupmgr/rules/wanted_state.h"
 #include "groupmgr/state/dependency.h"
 #include "groupmgr/state/digest.h"
-#include "groupmgr/state/level.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"

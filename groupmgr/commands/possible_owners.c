@@ -4,7 +4,6 @@
 
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/state/changed.h"
-#include "groupmgr/state/level.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/transition.h"

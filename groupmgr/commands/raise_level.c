@@ -8,7 +8,6 @@
 #include "groupmgr/state/changed.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/event.h"
-#include "groupmgr/state/level.h"
 #include "groupmgr/state/outcome_store.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/property.h"

@@ -7,7 +7,6 @@
 #include "groupmgr/rules/target.h"
 #include "groupmgr/rules/terminate_budget.h"
 #include "groupmgr/state/changed.h"
-#include "groupmgr/state/level.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"

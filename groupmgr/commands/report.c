@@ -14,7 +14,6 @@
 #include "groupmgr/rules/outcome.h"
 #include "groupmgr/rules/retry.h"
 #include "groupmgr/state/digest.h"
-#include "groupmgr/state/level.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/transition.h"

@@ -8,7 +8,6 @@
 #include "groupmgr/rules/failure.h"
 #include "groupmgr/state/changed.h"
 #include "groupmgr/state/in_force.h"
-#include "groupmgr/state/level.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/property.h"
 #include "groupmgr/state/record.h"

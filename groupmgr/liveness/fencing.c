@@ -80,8 +80,6 @@ void fencing_begin(struct cluster *c, struct node_record *n, bool power_on)
 
 void fencing_on_death(struct cluster *c, struct node_record *n, enum cause cause)
 {
-    /* Below SINCE_LEVEL, the groups of a stopped node still wait if an earlier fencing failed. */
-    enum { SINCE_LEVEL = 3 };
     bool under_way = node_is_being_fenced(n);
 
     assert(node_is_up(n));
@@ -89,7 +87,7 @@ void fencing_on_death(struct cluster *c, struct node_record *n, enum cause cause
         /* The node itself confirms that it runs nothing, which is as good as fencing. */
         if (under_way)
             fencing_enter(c, n, FENCING_NONE, CAUSE_FENCING_CANCELLED, NULL);
-        else if (c->level >= SINCE_LEVEL)
+        else if (c->level >= STOP_ENDS_FENCING_LEVEL)
             fencing_forget(n);
     } else if (!under_way && n->node.fence_levels.len > 0) {
         fencing_begin(c, n, n->node.fencing_off == 0);

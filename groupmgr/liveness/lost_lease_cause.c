@@ -2,7 +2,6 @@
 
 #include <stdio.h>
 
-#include "groupmgr/state/level.h"
 #include "groupmgr/state/transition.h"
 
 static void lapse_note(struct cluster *c, struct node_record *n, enum cause cause, uint32_t ms,

@@ -9,7 +9,6 @@
 #include "groupmgr/state/affinity.h"
 #include "groupmgr/state/capacity.h"
 #include "groupmgr/state/decision.h"
-#include "groupmgr/state/level.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
 #include "groupmgr/state/waiting.h"

@@ -5,7 +5,6 @@
 #include "groupmgr/double_run.h"
 #include "groupmgr/rules/terminate_budget.h"
 #include "groupmgr/rules/transfer.h"
-#include "groupmgr/state/level.h"
 #include "groupmgr/state/outcome_store.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"

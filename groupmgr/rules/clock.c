@@ -4,13 +4,13 @@
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/session.h"
 
-enum { TURN_LEVEL = 3, TURN_MS = 1000 };
+enum { TURN_MS = 1000 };
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
 uint64_t cluster_setback_ms(const struct cluster *c)
 {
-    return c->level >= TURN_LEVEL ? TURN_MS : UINT64_MAX;
+    return c->level >= CLOCK_BACK_LEVEL ? TURN_MS : UINT64_MAX;
 }
 
 /* Limit each of `moments` to the present time. Returns whether any of them was in the future. */

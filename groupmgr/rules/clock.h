@@ -11,9 +11,9 @@
  * that never goes back, since a copy of a call that has expired must stay expired. They use
  * cluster_call_ms(): the cluster's time plus all steps by which it ever went back.
  *
- * Below TURN_LEVEL the time never goes back. A leader whose clock is behind then continues counting
- * from the cluster's time (consensus/propose.c). Stamps from its own clock would stop the time
- * until that clock caught up. */
+ * Below CLOCK_BACK_LEVEL the time never goes back. A leader whose clock is behind then continues
+ * counting from the cluster's time (consensus/propose.c). Stamps from its own clock would stop the
+ * time until that clock caught up. */
 #ifndef HOLDFAST_GROUPMGR_RULES_CLOCK_H
 #define HOLDFAST_GROUPMGR_RULES_CLOCK_H
 

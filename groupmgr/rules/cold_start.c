@@ -3,7 +3,6 @@
 #include "groupmgr/rules/failure.h"
 #include "groupmgr/rules/rescue.h"
 #include "groupmgr/state/digest.h"
-#include "groupmgr/state/level.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/waiting.h"
 

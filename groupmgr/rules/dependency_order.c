@@ -7,7 +7,6 @@
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/dependency.h"
 #include "groupmgr/state/digest.h"
-#include "groupmgr/state/level.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
 

@@ -71,10 +71,10 @@ void drain_wake(struct node_record *n)
  * minute. So for a node that stops, the limit grows with the number of its groups. */
 static unsigned drain_moves_max(const struct cluster *c, const struct node_record *n)
 {
-    enum { SINCE_LEVEL = 3, GROUPS_EACH = 256 };
+    enum { GROUPS_EACH = 256 };
     unsigned times = 1;
 
-    if (n->node.leaving && c->level >= SINCE_LEVEL && n->group_count > GROUPS_EACH)
+    if (n->node.leaving && c->level >= FAST_SHUTDOWN_LEVEL && n->group_count > GROUPS_EACH)
         times = (n->group_count + GROUPS_EACH - 1) / GROUPS_EACH;
     return c->settings.parallel_moves * times;
 }

@@ -12,7 +12,6 @@
 #include "groupmgr/state/decision.h"
 #include "groupmgr/state/dependency.h"
 #include "groupmgr/state/digest.h"
-#include "groupmgr/state/level.h"
 #include "groupmgr/state/network.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refused_nodes.h"
@@ -259,9 +258,7 @@ static enum cause owner_leave(struct cluster *c, struct group_record *g)
  * back in time. */
 static bool ended_with_lease(const struct cluster *c, const struct resource *res)
 {
-    enum { SINCE_LEVEL = 3 };
-
-    return c->level >= SINCE_LEVEL && res->why.cause == CAUSE_FAILED &&
+    return c->level >= LEASE_RESTART_LEVEL && res->why.cause == CAUSE_FAILED &&
            res->status_code == ERROR_CLUSTER_NODE_DOWN;
 }
 

@@ -28,9 +28,6 @@ void counters_reset(struct cluster *c, struct group_record *g);
  * type. */
 void failure_look_here(struct cluster *c, struct resource_record *r);
 
-/* At this level or higher, a failover that replaces the offline or restart of a resource takes over
- * its instructions, for the stops that the call has planned. */
-enum { KEPT_INSTRUCTIONS_LEVEL = 4 };
 /* Return whether a client's offline or restart has planned to stop `r`. */
 bool resource_stops_on_request(const struct resource_record *r);
 

@@ -6,7 +6,6 @@
 #include "groupmgr/state/affinity.h"
 #include "groupmgr/state/capacity.h"
 #include "groupmgr/state/decision.h"
-#include "groupmgr/state/level.h"
 #include "groupmgr/state/network.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refused_nodes.h"

@@ -7,7 +7,6 @@
 #include "groupmgr/rules/queue.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/capacity.h"
-#include "groupmgr/state/level.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/promise.h"
 #include "groupmgr/state/refused_nodes.h"

@@ -11,7 +11,6 @@
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/decision.h"
 #include "groupmgr/state/digest.h"
-#include "groupmgr/state/level.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
 
@@ -219,8 +218,6 @@ static struct node_record *parking_place(const struct cluster *c, const struct g
             best = c->nodes[i];
     return best;
 }
-
-enum { FAILED_WAITS_LEVEL = 3 };
 
 static void group_park(struct cluster *c, struct group_record *g)
 {

@@ -6,7 +6,6 @@
 #include "groupmgr/double_run.h"
 #include "groupmgr/rules/rescue.h"
 #include "groupmgr/state/digest.h"
-#include "groupmgr/state/level.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
 #include "groupmgr/state/waiting.h"

@@ -13,7 +13,6 @@
 #include "groupmgr/rules/wanted_state.h"
 #include "groupmgr/state/authorship.h"
 #include "groupmgr/state/digest.h"
-#include "groupmgr/state/level.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refused_nodes.h"
 #include "groupmgr/state/transition.h"

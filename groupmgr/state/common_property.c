@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "groupmgr/state/fields.h"
-#include "groupmgr/state/level.h"
 #include "groupmgr/state/refuse.h"
 
 const struct common *common_find(enum object_kind object, const char *name, uint32_t level)

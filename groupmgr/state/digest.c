@@ -43,10 +43,9 @@ static uint64_t properties_digest(const struct resource *r)
  * death of a node changes all its resources, and their properties may total 200 MB. */
 static void resource_digest(const struct cluster *c, struct resource_record *r, struct sink *s)
 {
-    enum { SINCE_LEVEL = 3 };
     struct resource_record bare = *r;
 
-    if (c->level < SINCE_LEVEL) {
+    if (c->level < PROPERTY_DIGEST_LEVEL) {
         resource_write(r, s);
         return;
     }

@@ -1,6 +1,5 @@
 #include "groupmgr/state/effort.h"
 
-#include "groupmgr/state/level.h"
 #include "groupmgr/state/transition.h"
 
 /* In a phase that comes to an end, a group takes a few steps, and one for each of its timers. The

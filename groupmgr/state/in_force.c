@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "groupmgr/state/common_property.h"
-#include "groupmgr/state/level.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/property.h"
 

@@ -1,5 +1,6 @@
 #include "groupmgr/state/level.h"
 
+#include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"
 
 /* Properties that were added after the first level. Such a property may bring new commands of the

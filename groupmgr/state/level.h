@@ -29,67 +29,111 @@
 #ifndef HOLDFAST_GROUPMGR_STATE_LEVEL_H
 #define HOLDFAST_GROUPMGR_STATE_LEVEL_H
 
-#include "groupmgr/state/record.h"
+#include <stdint.h>
 
-/* Below this level, a running resource can move into a group that a cold start holds back. */
-enum { HELD_MOVE_LEVEL = 3 };
-/* Below this level, a resource that moves into another group may get a lower fencing token. */
-enum { MOVED_TOKEN_LEVEL = 3 };
-/* At this level or higher, an Offline resource has no retry or restart planned. At lower levels, a
- * resource may keep such a timer after its group got another owner. This build ignores the timer
- * when it fires, but builds that do not know this level abort. */
-enum { RETRY_FAILED_LEVEL = 3 };
-/* At this level or higher, the state says which node the cause of a change refers to. */
-enum { CAUSE_NODE_LEVEL = 3 };
-/* Events of resources name the running operation of their group. */
-enum { RESOURCE_EVENT_OPERATION_LEVEL = 3 };
-/* At this level or higher, a refusal says that the node is a witness. The new text needs a level,
- * since replies are part of the state. */
-enum { WITNESS_TOLD_LEVEL = 3 };
-/* At this level or higher, a refusal says "1 group", not "1 groups". */
-enum { SINGULAR_LEVEL = 3 };
-/* At this level or higher, thousands of groups are placed or started a few at a time: rescue.c. */
-enum { TURNS_LEVEL = 3 };
-/* At this level or higher, a node may give CAUSE_LAPSE_MONITOR_KILLED as a reason. */
-enum { MONITOR_KILLED_LEVEL = 3 };
-/* At this level or higher, the state says when a node's lease ran out. */
-enum { LAPSE_TIME_LEVEL = 3 };
-/* At this level or higher, a group shows as Pending while its node is down and may still be ending
- * one of its resources. At lower levels, such a group shows as Offline. */
-enum { ENDING_SHOWN_LEVEL = 3 };
-/* At this level or higher, nothing begins on a node that cannot take it. A resource that has waited
- * for a provider does not start while its node is down. A group does not return to a node that has
- * become a witness. The cluster does not start a resource on a node that is no longer one of its
- * possible owners. */
-enum { ABLE_NODES_LEVEL = 3 };
-/* At this level or higher, a node stays a possible owner of a resource whose start there is
- * planned. If the node loses the resource's type meanwhile, the resource fails instead of starting.
- */
-enum { PLANNED_START_LEVEL = 4 };
-/* At this level or higher, a cold start begins even if the hosts were never declared down. */
-enum { POWER_CUT_LEVEL = 3 };
-/* At this level or higher, a Failed group that found no other node looks again whenever a node may
- * have become able to take it. At lower levels, the group waits for its retry. */
-enum { LOOK_AGAIN_LEVEL = 3 };
-/* At this level or higher, a preempted group leaves the queue even if it has nothing to start. */
-enum { PREEMPTED_ONCE_LEVEL = 3 };
-/* At this level or higher, cancelling a queued online drops the starts that only it wanted. */
-enum { UNWANTED_START_LEVEL = 3 };
-/* At this level or higher, clients may set values above common.former_max. At lower levels, only
- * the rules can store such values. Snapshots may contain them at every level. */
-enum { LATER_MAX_LEVEL = 3 };
-/* At this level or higher, the state has the settings that a resource runs with: in_force.h. */
-enum { IN_FORCE_LEVEL = 3, IN_FORCE_MAX = 2 * PROPERTIES_PER_RESOURCE_MAX + 64 };
-/* At this level or higher, groups that lack room at the same time each get their own victims. At
- * lower levels, all count on the room of the first victim. */
-enum { OWN_VICTIMS_LEVEL = 4 };
-/* At this level or higher, the event of a cut (effort.h) has a cause of its own. */
-enum { CUT_OFF_CAUSE_LEVEL = 4 };
-/* At this level or higher, the state has the outcomes of calls (outcome_store.h), and a resource
- * keeps the code of a start or stop that did not go as it was told. */
-enum { KEPT_OUTCOMES_LEVEL = 4 };
-/* At this level or higher, offline groups count as load only in a tie. */
-enum { ACTIVE_LOAD_LEVEL = 4 };
+struct cluster;
+struct level_range;
+struct node_record;
+struct reply;
+
+/* The first level of each feature or changed rule. The comment says what holds below that level,
+ * and the uses of the constant lead to the code that keeps it so. Even a new text needs a level,
+ * since replies and events are part of the state. */
+enum {
+    RENEWAL_FLAGS_LEVEL = 2, /* COMPAT(level 1): renewals have no flags. */
+
+    ACCESS_LEVEL = 3,          /* COMPAT(level 2): no keys, permissions or authors (access.h). */
+    CALL_UNTIL_LEVEL = 3,      /* COMPAT(level 2): commands have no `until_ms`. */
+    CAUSE_NODE_LEVEL = 3,      /* COMPAT(level 2): a cause does not name its node. */
+    CHANGED_LEVEL = 3,         /* COMPAT(level 2): no `changed_index` and no `expect`. */
+    CLOCK_BACK_LEVEL = 3,      /* COMPAT(level 2): the cluster's time never goes back. */
+    CLUSTER_RENAME_LEVEL = 3,  /* COMPAT(level 2): CLUSTER_INIT does not rename a cluster. */
+    DIGEST_VOTE_LEVEL = 3,     /* COMPAT(level 2): a replica is compared only with the leader's. */
+    EPOCH_TOKENS_LEVEL = 3,    /* COMPAT(level 2): fencing tokens lack the epoch. */
+    FAILED_WAITS_LEVEL = 3,    /* COMPAT(level 2): a group that failed on its owner is parked. */
+    FAST_SHUTDOWN_LEVEL = 3,   /* COMPAT(level 2): a stopping node has a fixed limit of moves. */
+    FENCE_UPDATE_LEVEL = 3,    /* COMPAT(level 2): each given fence parameter counts as new. */
+    GUID_LEVEL = 3,            /* COMPAT(level 2): a GUID does not stand for a name. */
+    LAPSE_TIME_LEVEL = 3,      /* COMPAT(level 2): the time of a lease expiry is not stored. */
+    LEASE_RESTART_LEVEL = 3,   /* COMPAT(level 2): a stop after a lost lease counts as a failure. */
+    LIFE_FACTS_LEVEL = 3,      /* COMPAT(level 2): no struct life_facts. */
+    MAJORITY_ENDS_LEVEL = 3,   /* COMPAT(level 2): nodes do not know peer.majority_ends. */
+    MONITOR_KILLED_LEVEL = 3,  /* COMPAT(level 2): no CAUSE_LAPSE_MONITOR_KILLED. */
+    NETWORKS_LEVEL = 3,        /* COMPAT(level 2): no networks. */
+    OUTCOMES_LEVEL = 3,        /* COMPAT(level 2): no REPORT_STAYS_ONLINE, _ENDED or _OBSTACLE. */
+    PERSISTENT_LEVEL = 3,      /* COMPAT(level 2): *_SET cannot change the desired state. */
+    PREEMPTED_TOO_LEVEL = 3,   /* COMPAT(level 2): a cancel requeues a preempted group at once. */
+    PROPERTY_DIGEST_LEVEL = 3, /* COMPAT(level 2): private properties have no separate digest. */
+    REGISTRY_LEVEL = 3,        /* COMPAT(level 2): no registry. */
+    RENAME_LEVEL = 3,          /* COMPAT(level 2): groups and resources cannot be renamed. */
+    REPLACE_LEVEL = 3,         /* COMPAT(level 2): no NODE_EVICT_REPLACE. */
+    REPLAN_LEVEL = 3,          /* COMPAT(level 2): a new UtcOffset does not reschedule failbacks. */
+    SINGULAR_LEVEL = 3,        /* COMPAT(level 2): a refusal says "1 groups". */
+    TRIED_LEVEL = 3,           /* COMPAT(level 2): placement ignores where a group has failed. */
+    TYPES_LEVEL = 3,           /* COMPAT(level 2): no NODE_TYPES and no drivers. */
+    UNWANTED_START_LEVEL = 3,  /* COMPAT(level 2): a cancelled queued online keeps its starts. */
+    WAIT_GOES_ON_LEVEL = 3,    /* COMPAT(level 2): NODE_SET ends the wait of a cold start. */
+    /* COMPAT(level 2): a resource may start on a node that is down or is no possible owner, and a
+     * group may return to a node that has become a witness. */
+    ABLE_NODES_LEVEL = 3,
+    /* COMPAT(level 2): a group in which only a provider runs is Offline. */
+    ALL_COUNT_LEVEL = 3,
+    /* COMPAT(level 2): a group is Offline, not Pending, while a lost node may still run it. */
+    ENDING_SHOWN_LEVEL = 3,
+    /* COMPAT(level 2): a running resource can move into a group that a cold start holds back. */
+    HELD_MOVE_LEVEL = 3,
+    /* COMPAT(level 2): the running settings are not stored (in_force.h). */
+    IN_FORCE_LEVEL = 3,
+    /* COMPAT(level 2): only the rules, not clients, can store values above common.former_max.
+     * Snapshots may contain such values at every level. */
+    LATER_MAX_LEVEL = 3,
+    /* COMPAT(level 2): a Failed group waits for its retry, even if a node becomes able to take
+     * it. */
+    LOOK_AGAIN_LEVEL = 3,
+    /* COMPAT(level 2): a resource that moves into another group may get a lower fencing token. */
+    MOVED_TOKEN_LEVEL = 3,
+    /* COMPAT(level 2): a cold start needs hosts that were declared down. */
+    POWER_CUT_LEVEL = 3,
+    /* COMPAT(level 2): a preempted group with nothing to start stays in the queue. */
+    PREEMPTED_ONCE_LEVEL = 3,
+    /* COMPAT(level 2): a queued move overwrites the placement reasons of the running operation. */
+    REASONS_KEPT_LEVEL = 3,
+    /* COMPAT(level 2): events of resources name no operation. */
+    RESOURCE_EVENT_OPERATION_LEVEL = 3,
+    /* COMPAT(level 2): an Offline resource may keep its retry or restart timer after a change of
+     * owner. This build ignores the timer; builds of that level abort when it fires. */
+    RETRY_FAILED_LEVEL = 3,
+    /* COMPAT(level 2): the event of a *_SET does not list the settings. */
+    SETTINGS_TEXT_LEVEL = 3,
+    /* COMPAT(level 2): the groups of a stopped node still wait if an earlier fencing failed. */
+    STOP_ENDS_FENCING_LEVEL = 3,
+    /* COMPAT(level 2): every private property waits for the next start. */
+    STOP_PROPERTIES_LEVEL = 3,
+    /* COMPAT(level 2): thousands of groups are placed or started at once. */
+    TURNS_LEVEL = 3,
+    /* COMPAT(level 2): a refusal does not say that a node is a witness. */
+    WITNESS_TOLD_LEVEL = 3,
+
+    CUT_OFF_CAUSE_LEVEL = 4, /* COMPAT(level 3): no CAUSE_RULES_CUT_OFF (effort.h). */
+    NOTICE_LEVEL = 4,        /* COMPAT(level 3): no REPORT_NOTICE. */
+    STATE_PATHS_LEVEL = 4,   /* COMPAT(level 3): former values of StatePath are not stored. */
+    /* COMPAT(level 3): offline groups count as load, not only in a tie. */
+    ACTIVE_LOAD_LEVEL = 4,
+    /* COMPAT(level 3): no `risk_running_twice`; only the called node checks double_run.h. */
+    DOUBLE_RUN_LEVEL = 4,
+    /* COMPAT(level 3): no early retries (retry.h), and refusals never expire (refused_nodes.h). */
+    EARLY_RETRY_LEVEL = 4,
+    /* COMPAT(level 3): a failover that replaces an offline or restart drops its instructions. */
+    KEPT_INSTRUCTIONS_LEVEL = 4,
+    /* COMPAT(level 3): the state has no outcomes of calls (outcome_store.h), and a resource does
+     * not keep the code of a start or stop that deviated from its instructions. */
+    KEPT_OUTCOMES_LEVEL = 4,
+    /* COMPAT(level 3): groups that lack capacity at the same time all count on the first victim. */
+    OWN_VICTIMS_LEVEL = 4,
+    /* COMPAT(level 3): a node can lose its place as a possible owner, or the resource's type, while
+     * a start is planned there, and the resource still starts. */
+    PLANNED_START_LEVEL = 4,
+};
 
 /* For NODE_UP and NODE_JOIN: level_check_node() checks that the node `name` knows the cluster's
  * level. level_note() stores the levels that the node knows. */

@@ -5,7 +5,6 @@
 #include "base/digest.h"
 #include "groupmgr/state/authorship.h"
 #include "groupmgr/state/digest.h"
-#include "groupmgr/state/level.h"
 
 /* The open outcomes of one group. */
 struct open_calls {

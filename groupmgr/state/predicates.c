@@ -1,6 +1,5 @@
 #include "groupmgr/state/predicates.h"
 
-#include "groupmgr/state/level.h"
 
 bool node_can_host(const struct node_record *n)
 {
@@ -165,10 +164,6 @@ struct node_record *failback_target(const struct cluster *c, const struct group_
     }
     return NULL;
 }
-
-/* Below this level, only resources without dependents made a group Online or PartialOnline: if only
- * a provider ran, the group showed as Offline. */
-enum { ALL_COUNT_LEVEL = 3 };
 
 enum group_state group_state_of(const struct group_record *g)
 {

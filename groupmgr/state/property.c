@@ -185,11 +185,9 @@ static bool counts_at_stop(const struct resource *r, const char *name)
 static bool waits_for_online(const struct cluster *c, const struct resource *r,
                              const struct common *common, const char *name)
 {
-    enum { SINCE_LEVEL = 3 }; /* At lower levels, every private property waits. */
-
     if (common != NULL)
         return common->for_handler;
-    return c->level < SINCE_LEVEL || !counts_at_stop(r, name);
+    return c->level < STOP_PROPERTIES_LEVEL || !counts_at_stop(r, name);
 }
 
 bool resource_property_waits(const struct cluster *c, const struct resource *r, const char *name)

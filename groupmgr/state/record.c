@@ -19,10 +19,6 @@
 #include "groupmgr/state/full_table.h" /* Must be the last include. */
 #include "groupmgr/state/state_path_list.h"
 
-/* From this level on, the GUID of a group or resource stands for its name. So a handle of the C API
- * means its own object, whatever is renamed or created meanwhile. */
-enum { GUID_LEVEL = 3 };
-
 /* Tables use the lower-case names as keys, so that look-ups ignore case. */
 char *name_fold(const char *name)
 {
@@ -594,7 +590,8 @@ struct resource_record *find_resource_called(const struct cluster *c, const char
     return r;
 }
 
-/* Get the id that `name` stands for if it is a GUID of this kind; else 0. */
+/* Get the id that `name` stands for if it is a GUID of this kind; else 0. With a GUID, a handle of
+ * the C API means its own object, whatever is renamed or created meanwhile. */
 static uint64_t id_in(const struct cluster *c, const char *name, enum guid_kind kind)
 {
     uint64_t id;

@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "groupmgr/state/level.h"
 
 uint32_t refuse(struct reply *reply, uint32_t code, const char *format, ...)
 {

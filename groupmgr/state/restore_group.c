@@ -8,12 +8,13 @@
 #include "groupmgr/state/common_property.h"
 #include "groupmgr/state/fields.h"
 #include "groupmgr/state/in_force.h"
-#include "groupmgr/state/level.h"
 #include "groupmgr/state/property.h"
 #include "groupmgr/state/refused_nodes.h"
 #include "groupmgr/state/session.h"
 #include "groupmgr/state/state_path_list.h"
 #include "groupmgr/state/waiting.h"
+
+enum { IN_FORCE_MAX = 2 * PROPERTIES_PER_RESOURCE_MAX + 64 };
 
 /* ----------------------------------------------------------------- groups */
 

@@ -5,8 +5,6 @@
 
 #include "base/format/reason.h"
 
-enum { SETTINGS_TEXT_LEVEL = 3 };
-
 /* Append `item` to the list. If it does not fit, end the list with "..." and return false. */
 static bool item_append(struct phrase *list, const char *item)
 {

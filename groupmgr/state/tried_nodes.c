@@ -2,7 +2,7 @@
 
 #include "groupmgr/state/digest.h"
 
-enum { TRIED_LEVEL = 3, HOUR_MS = 3600 * 1000 };
+enum { HOUR_MS = 3600 * 1000 };
 
 /* Return whether the group's failures still count. After the last failure they count for the
  * group's FailoverPeriod, but for at least an hour. */

@@ -5,8 +5,6 @@
 #include "node/explain/startable.h"
 #include "node/types/redact.h"
 
-enum { CHANGES_KNOWN_LEVEL = 3 }; /* Below this level, `in_force` is always empty. */
-
 static const struct resource *warned_resource(const struct group *g)
 {
     for (unsigned i = 0; i < g->resource_count; i++)
@@ -54,7 +52,7 @@ static const struct resource *unstartable_resource(const struct finder *f, const
         struct arena a = {0};
 
         if (r->state != RESOURCE_ONLINE ||
-            (r->in_force_count == 0 && cluster_level(f->facts->cluster) >= CHANGES_KNOWN_LEVEL))
+            (r->in_force_count == 0 && cluster_level(f->facts->cluster) >= IN_FORCE_LEVEL))
             continue;
         bool is_ruled_out = fault_of(f, r, &a) != NULL;
         arena_release(&a);

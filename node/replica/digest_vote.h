@@ -29,11 +29,7 @@
 #include "base/value.h"
 #include "groupmgr/groupmgr.h"
 
-enum {
-    DIGEST_VOTE_LEVEL = 3, /* Lowest functional level that has ballots. Older builds compare their
-                            * copy only with the leader's. */
-    BALLOTS_KEPT = 16,
-};
+enum { BALLOTS_KEPT = 16 };
 
 struct vote {
     uint32_t node;
