@@ -166,7 +166,7 @@ DAEMON_LIBS := raft ini z uv tls
 CLIENT      := $(DEFINITION) $(COMMON) $(API) $(RESOURCES) $(GROUPMGR) $(NET) $(BASE)
 CLI_LIBS    := tls
 WEB_LIBS    := http ini z tls
-PAGE        := $(BUILD)/clients/web/page.o
+PAGE        := $(BUILD)/clients/web/page.o $(BUILD)/clients/web/schemas.o
 DRIVERS     := $(DRIVER_NAMES:%=$(OUT)/drivers/%)
 PROGRAMS    := $(DRIVERS) $(addprefix $(OUT)/,holdfastd holdfast-monitor holdfast holdfast-web \
                    holdfast-web-login libclusapi.so)
@@ -216,7 +216,12 @@ $(SPELLINGS):
 spellings: $(SPELLINGS)
 
 # The files of the page, as a table in C. Directories are listed, too, so that a removal counts.
-$(PAGE): scripts/embed clients/web/assets.h $(shell find clients/web/page 2>/dev/null) $(BUILD)/flags
+$(BUILD)/clients/web/schemas.o: api/generate.py api/reference.txt clients/web/rest/schema.h $(BUILD)/flags
+	@mkdir -p $(@D)
+	$(Q)api/generate.py --schemas > $(@:.o=.c)
+	$(Q)$(COMPILER) -c -o $@ $(@:.o=.c)
+
+$(BUILD)/clients/web/page.o: scripts/embed clients/web/assets.h $(shell find clients/web/page 2>/dev/null) $(BUILD)/flags
 	@mkdir -p $(@D)
 	@$(if $(V),,echo "  EMBED $@")
 	$(Q)scripts/embed clients/web/page > $(@:.o=.c)
@@ -235,12 +240,15 @@ $(BUILD)/manuals/holdfast.1: scripts/manuals docs/reference/configuration.md doc
                              docs/reference/web.md clients/faults/faults/command.py $(PROGRAMS)
 	@scripts/manuals $(OUT) $(@D)
 
-# `make python` regenerates modules of clients/python/holdfast from the tables of calls and of error
-# codes. They are checked in, so that the package works from the tree.
+# `make generate` rewrites the generated files that are checked in: Python modules, the console's
+# types and pages of the manual. Tests fail if one is stale.
 $(call program,$(BUILD)/print-tables,$(call whole,clients/python) $(API) $(BASE))
-.PHONY: python python-build
+.PHONY: generate python-build
 python-build: $(BUILD)/print-tables
-python: python-build
+generate: python-build $(BUILD)/tests/unit-cli
+	$(Q)api/generate.py $(BUILD)/print-tables .
+	$(Q)scripts/clusapi-table --write
+	$(Q)ACCEPT=1 $(BUILD)/tests/unit-cli --filter 'docs/*'
 	$(Q)clients/python/generate.py $(BUILD)/print-tables clients/python/holdfast tests/system/cluster/data/positions.txt
 
 # ----------------------------------------------------------- other targets
@@ -292,7 +300,7 @@ help:
 	@echo "make bench-processes  1,000 processes on one node: running in 10 s, idle at 3 % of a core"
 	@echo "make bench-floods  thousands of callers that misbehave, SECONDS=60 each: no lease lost"
 	@echo "make bench-ending  how long hundreds of services take to be gone"
-	@echo "make python     regenerate the Python package's generated modules"
+	@echo "make generate   rewrite the generated files that are checked in"
 	@echo "make deb        five Debian packages, in build/deb"
 	@echo "make portable   a tarball and .rpm packages for glibc 2.34 and later, in build/portable"
 	@echo "make install    to PREFIX=/usr/local; make uninstall takes it away again"

@@ -3,7 +3,7 @@
 
   clients/python/generate.py PROGRAM FOLDER [POSITIONS]
 
-`make python` runs it. The file POSITIONS has the order in which each call takes its parameters in
+`make generate` runs it. The file POSITIONS has the order in which each call takes its parameters in
 an array. New calls and parameters are added to it. What it has is a promise, and is never changed.
 """
 
@@ -15,7 +15,7 @@ import subprocess
 import sys
 import textwrap
 
-HEAD = "# Written by `make python` from {}. Do not edit.\n"
+HEAD = "# Written by `make generate` from {}. Do not edit.\n"
 # The keys are those of param_type_text().
 TYPES = {"true or false": "bool", "an integer": "int", "a text": "str", "a valid name": "str",
          "bytes": "bytes", "a list of texts": "Texts", "a list": "Sequence[Any]",

@@ -1,4 +1,4 @@
-# Written by `make python` from api/calls.def. Do not edit.
+# Written by `make generate` from api/calls.def. Do not edit.
 """One method for each call. docs/api/calls.md says what they do and answer."""
 
 from collections.abc import Mapping, Sequence

@@ -1,4 +1,4 @@
-# Written by `make python` from base/error_list.h. Do not edit.
+# Written by `make generate` from base/error_list.h. Do not edit.
 """The error codes, which are those of Windows."""
 
 import enum

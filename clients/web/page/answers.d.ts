@@ -1,241 +1,753 @@
-// The answers of holdfast-web, as far as the page reads them; docs/api/calls.md has their meaning.
-// Only the type checker reads this file. Times that are not known or not planned are 0.
-
-/** The page adds `notice`, and `unknown` for what it last heard from a node that is silent. */
-type Mark = 'ok'|'off'|'busy'|'warning'|'critical'|'notice'|'unknown';
-type Role = 'none'|'read'|'operate'|'full';
-type Kind = 'group'|'node'|'resource';
-type Params = {name: string, flags?: number, node?: string, drain?: boolean, on?: boolean};
-type Call = {method: string, params: Params, label?: string};
-type Session = {name?: string, role: Role, kind?: string, node?: string};
-type Author = {name?: string, address?: string, stamp_ms?: number, command?: string};
-type Why = {index: number, stamp_ms: number, cause?: string, cause_text?: string};
-type Candidate = {node: string, rule: string, text?: string, value?: number, best?: number};
-type Placement = {why?: Why, chosen?: string, candidates?: Candidate[]};
-
-interface Overview {
-    name?: string;
-    node?: string;
-    leader?: string;
-    index?: number;
-    now_ms?: number;
-    quorum?: boolean;
-    copy?: {as_of_ms?: number};
-    verdict?: {mark?: Mark, text?: string};
-    counts?: {groups?: number, groups_as_wanted?: number, nodes?: number, nodes_up?: number};
-    attention?: Item[];
-    nodes?: NodeBrief[];
-    unplaced?: GroupBrief[];
-    stories?: Story[];
-}
-
-interface Item {
-    key: string;
-    kind?: string;
-    severity?: string;
-    object?: string;
-    names?: string[];
-    since_ms?: number;
-    title?: string;
-    text?: string;
-    does?: string;
-    advice?: string;
-    resource?: string;
-    actions?: Call[];
-}
-
-interface NodeBrief {
-    name: string;
-    mark?: Mark;
-    word?: string;
-    since_ms?: number;
-    leader?: boolean;
-    witness?: boolean;
-    paused?: boolean;
-    down?: boolean;
-    digest?: string;
-    groups?: GroupBrief[];
-}
-
-interface GroupBrief {
-    name: string;
-    mark?: Mark;
-    word?: string;
-    since_ms?: number;
-    resources?: {name: string, mark?: Mark, maintenance?: boolean}[];
-}
-
-interface Story {
-    id: number;
-    kind?: string;
-    name?: string;
-    index: number;
-    stamp_ms: number;
-    position: number;
-    latest_ms: number;
-    mark?: Mark;
-    title?: string;
-    text?: string;
-    by?: Author;
-    count?: number;
-    effects?: Effect[];
-    events?: ClusterEvent[];
-    more_events?: boolean;
-}
-
-interface Effect {
-    group: string;
-    mark?: Mark;
-    text?: string;
-    away_ms?: number;
-}
-
-interface ClusterEvent {
-    stamp_ms: number;
-    object?: string;
-    name?: string;
-    node?: string;
-    group?: string;
-    from?: string;
-    to?: string;
-    cause_text?: string;
-    text?: string;
-    candidates?: Candidate[];
-}
-
-interface Risk {
-    mark?: Mark;
-    text?: string;
-    nodes?: {name: string, mark?: Mark, text?: string, stops_all?: boolean}[];
-}
-
-interface WhyAnswer {
-    copy?: {quorum?: boolean};
-    asked?: Author;
-    resource?: string;
-    group?: Group;
-    node?: ClusterNode;
-    groups?: {name: string, state?: string, owner?: string, stays?: string, may_still_run?: boolean, placed?: Why}[];
-    stays?: string;
-    failures?: {resource: string, node?: string, text?: string}[];
-}
-
-interface Group {
-    name: string;
-    preferred?: string[];
-    description?: string;
-    state?: string;
-    persistent?: string;
-    owner?: string;
-    since_ms?: number;
-    why?: Why;
-    placement?: Placement;
-    nowhere?: Placement;
-    operation?: Operation;
-    obstacle?: {resource: string, text?: string};
-    may_still_run?: boolean;
-    start_at_ms?: number;
-    rescue_at_ms?: number;
-    cold_start_at_ms?: number;
-    ending_at_ms?: number;
-    failback_at_ms?: number;
-    resources?: Resource[];
-}
-
-interface Resource {
-    name: string;
-    type?: string;
-    state?: string;
-    owner?: string;
-    since_ms?: number;
-    code?: number;
-    text?: string;
-    locked?: boolean;
-    maintenance?: boolean;
-    notice?: {text: string, warning?: boolean};
-    may_still_run?: boolean;
-    providers?: string[];
-    why?: Why;
-    verdict?: Why;
-    restart_at_ms?: number;
-    retry_at_ms?: number;
-    possible?: string[];
-    properties?: Record<string, unknown>;
-    pending_properties?: Record<string, unknown>;
-}
-
-type Property = {name: string, default?: string, unit?: string, words?: Record<string, number>};
-type ResourceType = {alias?: string, properties?: Property[], common_properties?: Property[]};
-
-interface ClusterNode {
-    name: string;
-    address?: string;
-    state?: string;
-    since_ms?: number;
-    why?: Why;
-    witness?: boolean;
-    paused?: boolean;
-    drain?: string;
-    groups?: number;
-    client_address?: string;
-    leader?: boolean;
-    role?: string;
-    leaving?: boolean;
-    status?: string[];
-    properties?: {AvoidPlacement?: number};
-    departures?: number;
-    departures_left?: number;
-    fencing_why?: Why;
-    exposed?: string;
-    trouble?: string;
-    version?: string;
-    fenceable?: boolean;
-    fencing?: string;
-    quarantined_until_ms?: number;
-    lapse?: {down_index?: number, down_ms?: number, unheard_ms?: number, why?: Why};
-}
-
-interface Operation {
-    kind?: string;
-    target?: string;
-    queued?: boolean;
-    cancelled?: boolean;
-    wait_text?: string;
-    ended?: boolean;
-    watched?: boolean;
-    outcome?: string;
-    message?: string;
-    end_text?: string;
-    ended_ms?: number;
-    group?: string;
-    state?: string;
-    owner?: string;
-}
-
-interface Log {
-    node?: string;
-    text?: string;
-    next?: number;
-    failed_on?: {node: string, stamp_ms: number};
-}
-
-interface Rehearsal {
-    quorum?: boolean;
-    replies?: {code: number, message?: string, detail?: string}[];
-    groups?: RehearsedGroup[];
-    changes?: ClusterEvent[];
-}
-
-interface RehearsedGroup {
-    name: string;
-    owner_before?: string;
-    state_before?: string;
-    owner?: string;
-    state?: string;
-    persistent?: string;
-    may_still_run?: boolean;
-    wait?: string;
-    stays?: string;
-    anyway?: boolean;
-    ends_maintenance?: boolean;
+// Generated from api/reference.txt by `make generate`. Most fields are optional here, since
+// they may be null or come from an older daemon.
+declare namespace answers {
+    interface Problem {
+        type?: string;
+        title?: string;
+        detail?: string;
+        status?: number;
+        code?: number;
+        advice?: string;
+        reason?: string;
+        subject?: string;
+    }
+    interface Login {
+        name?: string;
+        password?: string;
+        token?: string;
+    }
+    interface Session {
+        name?: string;
+        node?: string;
+        role: string;
+        kind?: string;
+    }
+    interface Change {
+        changed?: boolean;
+        code?: number;
+        index?: number;
+        detail?: string;
+        warning?: string;
+    }
+    interface Definition {
+        cluster?: Record<string, unknown>;
+        fence?: Record<string, Record<string, unknown>>;
+        node?: Record<string, Record<string, unknown>>;
+        network?: Record<string, Record<string, unknown>>;
+        group?: Record<string, Record<string, unknown>>;
+    }
+    interface Difference {
+        action?: string;
+        object?: string;
+        name?: string;
+        group?: string;
+        settings?: Setting[];
+        at_next_start?: boolean;
+    }
+    interface Setting {
+        name?: string;
+        from?: unknown;
+        to?: unknown;
+    }
+    interface PlannedStep {
+        method?: string;
+        name?: string;
+    }
+    interface PlannedEffect {
+        name?: string;
+        state?: string;
+        owner?: string;
+        state_before?: string;
+        owner_before?: string;
+        wait?: string;
+    }
+    interface PlannedTransition {
+        action?: string;
+        name?: string;
+        group?: string;
+        node?: string;
+    }
+    interface Made {
+        index?: number;
+        changed?: boolean;
+        rehearsed?: boolean;
+        applied?: boolean;
+        differences?: Difference[];
+        steps?: PlannedStep[];
+        groups?: PlannedEffect[];
+        resources?: PlannedTransition[];
+        unmet?: Unmet[];
+        warnings?: string[];
+    }
+    interface Unmet {
+        name?: string;
+        group?: string;
+        state?: string;
+        kind?: string;
+        text?: string;
+    }
+    interface GroupPage {
+        items?: Group[];
+        next?: string;
+    }
+    interface ResourcePage {
+        items?: Resource[];
+        next?: string;
+    }
+    interface GroupSettings {
+        name?: string;
+        properties?: Record<string, unknown>;
+        preferred?: string[];
+        persistent?: string;
+        resources?: ResourceSettings[];
+    }
+    interface ResourceSettings {
+        name?: string;
+        group?: string;
+        type?: string;
+        properties?: Record<string, unknown>;
+        possible?: string[];
+        expression?: string;
+        persistent?: string;
+    }
+    interface Step {
+        method?: string;
+    }
+    interface RegistryRead {
+        key?: string;
+        value?: string;
+    }
+    interface RegistryStep {
+        do?: string;
+        key?: string;
+        value?: string;
+        type?: number;
+        data?: string;
+    }
+    interface Attention {
+        index?: number;
+        quorum?: boolean;
+        copy?: Copy;
+        items?: AttentionItem[];
+    }
+    interface AttentionItem {
+        key: string;
+        kind?: string;
+        severity?: string;
+        object?: string;
+        names?: string[];
+        count?: number;
+        since_ms?: number;
+        until_ms?: number;
+        title?: string;
+        text?: string;
+        detail?: string;
+        does?: string;
+        advice?: string;
+        resource?: string;
+        actions?: Action[];
+    }
+    interface Action {
+        label?: string;
+        method: string;
+        params: ActionParams;
+        destructive?: boolean;
+    }
+    interface ActionParams {
+        name: string;
+        flags?: number;
+    }
+    interface Status {
+        name?: string;
+        node?: string;
+        leader?: string;
+        epoch?: number;
+        term?: number;
+        index?: number;
+        quorum?: boolean;
+        voters?: number;
+        voters_up?: number;
+        secured?: boolean;
+        copy?: Copy;
+        nodes?: Node[];
+        groups?: Group[];
+        certificate_until_ms?: number;
+        level?: number;
+        level_possible?: number;
+        read_only?: string;
+        copies_differ?: string;
+        open_at?: string;
+        refused_by?: Record<string, unknown>[];
+        maintenance?: string[];
+    }
+    interface Cluster {
+        name?: string;
+        epoch?: number;
+        index?: number;
+        level?: number;
+        level_possible?: number;
+        copy?: Copy;
+        properties?: Record<string, unknown>;
+        changed_index?: number;
+        removed_index?: number;
+        voters?: string;
+        timing?: Record<string, unknown>;
+    }
+    interface Copy {
+        cluster?: string;
+        node?: string;
+        quorum?: boolean;
+        as_of_ms?: number;
+        has_data?: boolean;
+        had_services?: boolean;
+        runs_services?: boolean;
+        ended_by_ms?: number;
+    }
+    interface Node {
+        id?: number;
+        name: string;
+        address?: string;
+        state?: string;
+        status?: string[];
+        state_code?: number;
+        status_code?: number;
+        drain_code?: number;
+        since_ms?: number;
+        cause?: string;
+        why?: Why;
+        incarnation?: number;
+        leader?: boolean;
+        leaving?: boolean;
+        witness?: boolean;
+        paused?: boolean;
+        drain?: string;
+        drain_target?: string;
+        level_min?: number;
+        level_max?: number;
+        groups?: number;
+        departures?: number;
+        quarantined_until_ms?: number;
+        site?: string;
+        rack?: string;
+        capacities?: string[];
+        fencing?: string;
+        fencing_level?: number;
+        fencing_by?: string;
+        fencing_why?: Why;
+        interfaces?: Interface[];
+        lapse?: Lapse;
+        properties?: Record<string, unknown>;
+        changed_index?: number;
+        client_address?: string;
+        disk?: string;
+        renewal?: number;
+        lease_ms?: number;
+        lease_next_ms?: number;
+        role?: string;
+        log?: string;
+        disk_low?: boolean;
+        deviant?: boolean;
+        trouble?: string;
+        exposed?: string;
+        types?: number;
+        types_missing?: string[];
+        keys?: string[];
+        tls?: boolean;
+        certificate_until_ms?: number;
+        old_monitor?: boolean;
+        version?: string;
+        refused?: string;
+        groups_isolated?: number;
+        groups_in_turn?: number;
+        departures_left?: number;
+        fencing_required?: boolean;
+        awaits_fencing?: boolean;
+        fenceable?: boolean;
+        loop?: Record<string, unknown>;
+        aio_wanting?: string;
+    }
+    interface Lapse {
+        down_index?: number;
+        down_ms?: number;
+        unheard_ms?: number;
+        why?: Why;
+        ms?: number;
+    }
+    interface Group {
+        id?: number;
+        name: string;
+        state?: string;
+        state_code?: number;
+        status_code?: number;
+        owner?: string;
+        persistent?: string;
+        since_ms?: number;
+        operation?: Operation;
+        preferred?: string[];
+        token?: number;
+        description?: string;
+        Priority?: number;
+        FailoverThreshold?: number;
+        FailoverPeriod?: number;
+        obstacle?: Obstacle;
+        may_still_run?: boolean;
+        ending_at_ms?: number;
+        failovers_used_up?: Record<string, unknown>;
+        why?: Why;
+        placement?: Placement;
+        status?: string[];
+        failovers?: number;
+        failovers_since_ms?: number;
+        preempted?: boolean;
+        drained_from?: string;
+        start_at_ms?: number;
+        failback_at_ms?: number;
+        refusals_until_ms?: number;
+        ending_resource?: string;
+        properties?: Record<string, unknown>;
+        resources?: Resource[];
+        changed_index?: number;
+        wanted_index?: number;
+        cause?: string;
+        next_operation?: Operation;
+        recovers?: boolean;
+        rescue_at_ms?: number;
+        awaits_owner?: boolean;
+        cold_start_at_ms?: number;
+        nowhere?: Placement;
+    }
+    interface Obstacle {
+        resource: string;
+        text?: string;
+    }
+    interface Resource {
+        id?: number;
+        name: string;
+        group?: string;
+        type?: string;
+        state?: string;
+        status?: string[];
+        state_code?: number;
+        status_code?: number;
+        owner?: string;
+        since_ms?: number;
+        why?: Why;
+        locked?: boolean;
+        code?: number;
+        text?: string;
+        operation?: number;
+        persistent?: string;
+        providers?: string[];
+        expression?: string;
+        refused?: string[];
+        maintenance?: boolean;
+        restarts?: number;
+        restarts_since_ms?: number;
+        restart_at_ms?: number;
+        retry_at_ms?: number;
+        retry_early?: boolean;
+        may_still_run?: boolean;
+        ending_at_ms?: number;
+        notice?: Notice;
+        properties?: Record<string, unknown>;
+        type_missing_on?: string[];
+        changed_index?: number;
+        wanted_index?: number;
+        pid?: number;
+        possible?: string[];
+        waits_turn?: boolean;
+        verdict?: Why;
+        recovery?: Record<string, unknown>;
+        tells_ready?: boolean;
+        obstacle?: string;
+        cause?: string;
+        pending_properties?: Record<string, unknown>;
+    }
+    interface Notice {
+        text: string;
+        warning?: boolean;
+    }
+    interface Output {
+        text?: string;
+        next?: number;
+        node?: string;
+        failed_on?: FailedOn;
+    }
+    interface FailedOn {
+        node: string;
+        stamp_ms: number;
+    }
+    interface Network {
+        id?: number;
+        name?: string;
+        address?: string;
+        prefix_length?: number;
+        state?: string;
+        state_code?: number;
+        role?: number;
+        carries_cluster?: boolean;
+        properties?: Record<string, unknown>;
+        interfaces?: Interface[];
+    }
+    interface Interface {
+        id?: number;
+        network_id?: number;
+        name?: string;
+        node?: string;
+        network?: string;
+        adapter?: string;
+        address?: string;
+        prefix_length?: number;
+        state?: string;
+        state_code?: number;
+        carries_cluster?: boolean;
+        hardware_address?: string;
+    }
+    interface Type {
+        name?: string;
+        alias?: string;
+        description?: string;
+        member_of?: string;
+        nodes?: string[];
+        missing_on?: string[];
+        in_use?: boolean;
+        properties?: Property[];
+        common_properties?: Property[];
+        shorthand?: string;
+        shorthand_property?: string;
+        looks_alive_ms?: number;
+        is_alive_ms?: number;
+        common?: string[];
+        family?: string;
+        ending_ms?: number;
+        instruction?: Record<string, unknown>;
+    }
+    interface Property {
+        name: string;
+        type?: string;
+        default?: string;
+        required?: boolean;
+        description?: string;
+        assignments?: boolean;
+        min?: number;
+        max?: number;
+        unit?: string;
+        words?: Record<string, number>;
+        secret?: boolean;
+    }
+    interface RegistryKey {
+        key?: string;
+        written_ms?: number;
+        values?: RegistryValue[];
+        subkeys?: Record<string, unknown>[];
+    }
+    interface RegistryValue {
+        name?: string;
+        type?: number;
+        size?: number;
+        data?: string;
+    }
+    interface Operation {
+        id?: number;
+        kind?: string;
+        since_ms?: number;
+        by?: Author;
+        group?: string;
+        state?: string;
+        owner?: string;
+        node?: string;
+        source?: string;
+        target?: string;
+        resource?: string;
+        cause?: string;
+        cause_text?: string;
+        flags?: number;
+        queued?: boolean;
+        wait?: string;
+        wait_text?: string;
+        returning?: boolean;
+        cancelled?: boolean;
+        watched?: boolean;
+        ended?: boolean;
+        outcome?: string;
+        code?: number;
+        message?: string;
+        end_cause?: string;
+        end_text?: string;
+        ended_ms?: number;
+        decided_ms?: number;
+        fault?: string;
+        fault_node?: string;
+        text?: string;
+    }
+    interface Event {
+        number?: number;
+        index?: number;
+        stamp_ms: number;
+        command?: string;
+        object?: string;
+        name?: string;
+        id?: number;
+        node?: string;
+        from?: string;
+        to?: string;
+        from_code?: number;
+        to_code?: number;
+        cause?: string;
+        cause_text?: string;
+        code?: number;
+        by?: Author;
+        reason?: string;
+        subject?: string;
+        text?: string;
+        may_still_run?: boolean;
+        group?: string;
+        type?: string;
+        group_id?: number;
+        operation?: number;
+        candidates?: Candidate[];
+    }
+    interface Author {
+        name?: string;
+        command?: string;
+        index?: number;
+        stamp_ms?: number;
+        kind?: string;
+        key?: string;
+        address?: string;
+        node?: string;
+    }
+    interface Why {
+        index: number;
+        stamp_ms: number;
+        command?: string;
+        cause?: string;
+        cause_text?: string;
+    }
+    interface Placement {
+        why?: Why;
+        chosen?: string;
+        candidates?: Candidate[];
+    }
+    interface Candidate {
+        node: string;
+        text?: string;
+        rule: string;
+        value?: number;
+        best?: number;
+        until_ms?: number;
+    }
+    interface Explanation {
+        kind?: string;
+        index?: number;
+        now_ms?: number;
+        copy?: Copy;
+        group?: Group;
+        resource?: string;
+        former?: Record<string, unknown>;
+        failures?: Failure[];
+        groups?: NodeGroup[];
+        node?: Node;
+        asked?: Author;
+        stays?: string;
+    }
+    interface Failure {
+        resource: string;
+        node?: string;
+        code?: number;
+        text?: string;
+    }
+    interface NodeGroup {
+        name: string;
+        state?: string;
+        may_still_run?: boolean;
+        recovers?: boolean;
+        owner?: string;
+        drained_from?: string;
+        why?: Why;
+        placed?: Why;
+        stays?: string;
+    }
+    interface History {
+        index?: number;
+        time_ms?: number;
+        quorum?: boolean;
+        nodes?: Node[];
+        groups?: Group[];
+        resources?: Resource[];
+        events?: Event[];
+    }
+    interface Rehearsal {
+        index?: number;
+        began_ms?: number;
+        horizon_ms?: number;
+        after_ms?: number;
+        next_ms?: number;
+        replies?: StepReply[];
+        groups?: Effect[];
+        changes?: RehearsedEvent[];
+        dropped?: number;
+        end?: string;
+        quorum?: boolean;
+        outdated?: boolean;
+    }
+    interface RehearsedEvent {
+        after_ms?: number;
+        index?: number;
+        stamp_ms: number;
+        command?: string;
+        object?: string;
+        name?: string;
+        id?: number;
+        node?: string;
+        from?: string;
+        to?: string;
+        from_code?: number;
+        to_code?: number;
+        cause?: string;
+        cause_text?: string;
+        code?: number;
+        by?: Author;
+        reason?: string;
+        subject?: string;
+        text?: string;
+        may_still_run?: boolean;
+        group?: string;
+        type?: string;
+        group_id?: number;
+        operation?: number;
+        candidates?: Candidate[];
+    }
+    interface StepReply {
+        code: number;
+        name?: string;
+        detail?: string;
+        reason?: string;
+        subject?: string;
+        message?: string;
+        warning?: string;
+    }
+    interface Effect {
+        name: string;
+        state?: string;
+        persistent?: string;
+        cause?: string;
+        owner?: string;
+        wait?: string;
+        may_still_run?: boolean;
+        owner_before?: string;
+        state_before?: string;
+        stays?: string;
+        anyway?: boolean;
+        ends_maintenance?: boolean;
+    }
+    interface Risk {
+        index?: number;
+        quorum?: boolean;
+        nodes?: NodeRisk[];
+        text?: string;
+        mark?: Mark;
+        current?: boolean;
+    }
+    interface NodeRisk {
+        name: string;
+        text?: string;
+        move_count?: number;
+        wait_count?: number;
+        stranded_count?: number;
+        failing_count?: number;
+        unwanted_count?: number;
+        unstarted_count?: number;
+        retried_count?: number;
+        preempted_count?: number;
+        mark?: Mark;
+        stops_all?: boolean;
+        fencing?: string;
+        moves?: Record<string, unknown>[];
+        waits?: Record<string, unknown>[];
+        stranded?: string[];
+        failing?: string[];
+        unwanted?: string[];
+        unstarted?: string[];
+        retried?: string[];
+        preempted?: string[];
+    }
+    interface Overview {
+        name?: string;
+        node?: string;
+        leader?: string;
+        index?: number;
+        now_ms?: number;
+        quorum?: boolean;
+        past?: boolean;
+        copy?: Copy;
+        verdict?: Verdict;
+        counts?: Counts;
+        attention?: AttentionItem[];
+        nodes?: NodeBrief[];
+        unplaced?: GroupBrief[];
+        stories?: Story[];
+    }
+    interface Verdict {
+        mark?: Mark;
+        text?: string;
+    }
+    interface Counts {
+        groups?: number;
+        groups_as_wanted?: number;
+        nodes?: number;
+        nodes_up?: number;
+    }
+    interface NodeBrief {
+        name: string;
+        mark?: Mark;
+        word?: string;
+        since_ms?: number;
+        leader?: boolean;
+        witness?: boolean;
+        paused?: boolean;
+        down?: boolean;
+        groups?: GroupBrief[];
+        digest?: string;
+    }
+    interface GroupBrief {
+        name: string;
+        since_ms?: number;
+        word?: string;
+        mark?: Mark;
+        resources?: ResourceBrief[];
+    }
+    interface ResourceBrief {
+        name: string;
+        mark?: Mark;
+        maintenance?: boolean;
+    }
+    interface Story {
+        id: number;
+        index: number;
+        stamp_ms: number;
+        position: number;
+        latest_ms: number;
+        kind?: string;
+        mark?: Mark;
+        title?: string;
+        object?: string;
+        by?: Author;
+        incomplete?: boolean;
+        more_events?: boolean;
+        text?: string;
+        name?: string;
+        count?: number;
+        effects?: StoryEffect[];
+        events?: Event[];
+    }
+    interface StoryEffect {
+        group: string;
+        from?: string;
+        to?: string;
+        text?: string;
+        away_text?: string;
+        away_ms?: number;
+        mark?: Mark;
+    }
 }

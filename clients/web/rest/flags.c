@@ -10,35 +10,35 @@ static const struct measure_word fence_actions[] = {{"off", 1}, {"reboot", 2}, {
         call, name, bit, NULL, text   \
     }
 #define IGNORE_LOCKED(call) \
-    SWITCH(call, "ignore_locked", 0x1, "Go on although a resource is locked.")
+    SWITCH(call, "ignore_locked", 0x1, "Proceed even if a resource is locked.")
 #define IGNORE_AFFINITY(call, bit) \
-    SWITCH(call, "ignore_affinity", bit, "Also on a node with a group that it keeps away from.")
-#define BEST_NODE(call, bit) SWITCH(call, "best_node", bit, "On the best node, not on its owner.")
-#define TEMPORARY(call, bit) SWITCH(call, "temporary", bit, "Do not keep this as the wanted state.")
+    SWITCH(call, "ignore_affinity", bit, "Ignore anti-affinity rules.")
+#define BEST_NODE(call, bit) SWITCH(call, "best_node", bit, "Let placement choose the node.")
+#define TEMPORARY(call, bit) SWITCH(call, "temporary", bit, "Do not change the desired state.")
 
 static const struct named_flag flags_of_calls[] = {
-    SWITCH("node.pause", "remain", 0x1, "With `drain`: groups that cannot move stay, and run on."),
+    SWITCH("node.pause", "remain", 0x1, "With `drain`: groups that cannot move keep running."),
     SWITCH("node.pause", "avoid", 0x2, "Place groups there only if no other node can take them."),
-    SWITCH("node.pause", "retry", 0x4, "With `drain`: try again to move what could not move."),
+    SWITCH("node.pause", "retry", 0x4, "With `drain`: retry moves that fail."),
     {"node.resume", "failback", 0, failbacks,
      "Which groups come back: none (the default), all that were drained, or by AutoFailbackType."},
-    SWITCH("node.evict", "force", 0x1, "Although it owns groups, unless it is up and runs one."),
-    {"fence.node", "action", 0, fence_actions, "Left out: as it is configured."},
+    SWITCH("node.evict", "force", 0x1, "Evict a node that owns groups, unless it is running one."),
+    {"fence.node", "action", 0, fence_actions, "Overrides the configured fence action."},
     IGNORE_LOCKED("group.online"),
     BEST_NODE("group.online", 0x4),
     IGNORE_AFFINITY("group.online", 0x8),
     IGNORE_LOCKED("group.offline"),
     IGNORE_LOCKED("group.move"),
     SWITCH("group.move", "return_on_error", 0x2, "Move it back if it fails before it is Online."),
-    SWITCH("group.move", "queue", 0x4, "If it cannot move now, move it as soon as it can."),
-    SWITCH("group.move", "high_priority", 0x8, "Before all others in the queue."),
+    SWITCH("group.move", "queue", 0x4, "Queue the move if it cannot start now."),
+    SWITCH("group.move", "high_priority", 0x8, "Put the move first in the queue."),
     IGNORE_AFFINITY("group.move", 0x20),
     IGNORE_LOCKED("resource.online"),
     TEMPORARY("resource.online", 0x2),
     BEST_NODE("resource.online", 0x8),
     IGNORE_AFFINITY("resource.online", 0x20),
     IGNORE_LOCKED("resource.offline"),
-    SWITCH("resource.offline", "force", 0x2, "Terminate it at once."),
+    SWITCH("resource.offline", "force", 0x2, "Terminate the resource without a graceful stop."),
     TEMPORARY("resource.offline", 0x4),
     IGNORE_LOCKED("resource.restart"),
     {0},

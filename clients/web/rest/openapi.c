@@ -58,13 +58,13 @@ static struct value parameters(struct arena *a, const struct endpoint *e)
         for (const struct param *p = options[i]; p->type != PARAM_END; p++)
             tree_append(a, &list, parameter(a, p->name, "query", false, schema_of_param(a, e, p)));
     if (endpoint_takes_if_match(e))
-        add_header(a, &list, "If-Match", "Only if the settings still have this ETag.");
+        add_header(a, &list, "If-Match", "Apply only if the settings still have this ETag.");
     if (e->body != NULL && (e->traits & ENDPOINT_CREATES) != 0)
-        add_header(a, &list, "If-None-Match", "`*`: only if there is no such object yet.");
+        add_header(a, &list, "If-None-Match", "With `*`, apply only if the object does not exist.");
     if (e->body == NULL && m->does == CHANGES)
-        add_header(a, &list, "Idempotency-Key", "Repeated with this key, it is applied once.");
+        add_header(a, &list, "Idempotency-Key", "Retries with the same key are applied once.");
     if ((e->traits & ENDPOINT_STREAMS) != 0)
-        add_header(a, &list, "Last-Event-ID", "Go on after this event of an earlier stream.");
+        add_header(a, &list, "Last-Event-ID", "Resume an earlier stream after this event.");
     return list;
 }
 
@@ -151,12 +151,12 @@ static struct value response_of_change(struct arena *a, const struct endpoint *e
     struct value either = TREE_ARRAY;
 
     if (e->body != NULL)
-        return response(a, "Done, or with `dry_run` planned.", json_of(a, e->answer), NULL, NULL);
+        return response(a, "Done, or the plan of a dry run.", json_of(a, e->answer), NULL, NULL);
     if ((e->traits & ENDPOINT_CREATES) != 0 || strcmp(e->verb, "DELETE") == 0)
-        return response(a, "With `dry_run`: rehearsed.", json_of(a, "Rehearsal"), NULL, NULL);
+        return response(a, "The result of a dry run.", json_of(a, "Rehearsal"), NULL, NULL);
     tree_append(a, &either, schema_of_type(a, e->answer));
     tree_append(a, &either, schema_of_type(a, "Rehearsal"));
-    return response(a, "Done, or with `dry_run` rehearsed.",
+    return response(a, "Done, or the result of a dry run.",
                     content(a, "application/json", tree_map_of(a, "oneOf", either)), NULL, NULL);
 }
 
@@ -178,7 +178,7 @@ static struct value responses(struct arena *a, const struct endpoint *e)
                           "The path of the new object."));
     if ((e->traits & ENDPOINT_OPERATES) != 0)
         tree_put(a, &all, "202",
-                 response(a, "Accepted, and going on.", json_of(a, e->answer), "Location",
+                 response(a, "Accepted and in progress.", json_of(a, e->answer), "Location",
                           "The path of the operation."));
     if (strcmp(e->verb, "DELETE") == 0)
         tree_put(a, &all, "204", response(a, "Deleted.", TREE_NIL, NULL, NULL));
@@ -243,16 +243,16 @@ static struct value own_operation(struct arena *a, const struct own_request *r)
 static struct value own_paths(struct arena *a)
 {
     static const struct own_request of_session[] = {
-        {"get", "getSession", "Who calls, and in which role", ROLE_READ, NULL, "200",
+        {"get", "getSession", "Get the caller's name and role", ROLE_READ, NULL, "200",
          "application/json", "Session"},
-        {"post", "logIn", "Log in, and get the cookie of a session", ROLE_NONE, "Login", "200",
+        {"post", "logIn", "Log in and get a session cookie", ROLE_NONE, "Login", "200",
          "application/json", "Session"},
-        {"delete", "logOut", "End the session of the cookie", ROLE_NONE, .status = "204"},
+        {"delete", "logOut", "Log out", ROLE_NONE, .status = "204"},
     };
     static const struct own_request changes = {
         "get",
         "followChanges",
-        "An event {index, daemon, quorum} at once, and for each change",
+        "Stream {index, daemon, quorum}, now and after each change",
         ROLE_READ,
         NULL,
         "200",
@@ -308,12 +308,8 @@ static struct value components(struct arena *a)
     struct value all = TREE_MAP, named = TREE_MAP;
     struct value problem = content(a, "application/problem+json", schema_of_type(a, "Problem"));
 
-    for (const struct schema *s = schemas; s->name != NULL; s++) {
-        struct value schema = schema_of_fields(a, s->fields);
-
-        put_text(a, &schema, "description", s->description);
-        tree_put(a, &named, s->name, schema);
-    }
+    for (const struct schema *s = schemas; s->name != NULL; s++)
+        tree_put(a, &named, s->name, schema_of_object(a, s));
     tree_put(a, &all, "schemas", named);
     tree_put(a, &all, "responses",
              tree_map_of(a, "Problem", response(a, "Refused.", problem, NULL, NULL)));
@@ -331,7 +327,7 @@ static struct value document(struct arena *a, const char *server)
     put_text(
         a, &info, "description",
         "The REST API of a Holdfast cluster. Any node serves it. In Holdfast's manual, rest.md "
-        "has the rules, and api.md the meaning of each field. Later versions may add fields. "
+        "has the conventions, and calls.md the underlying calls. Later versions may add fields. "
         "/health, /ready and /metrics are outside of " REST_PREFIX ": see web.md.");
     tree_append(a, &servers, tree_map_of(a, "url", tree_text(server)));
     for (uint32_t i = 0; i < schemes.len; i++)

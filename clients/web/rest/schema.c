@@ -100,27 +100,21 @@ struct value schema_of_type(struct arena *a, const char *type)
     return reference(a, type, nullable);
 }
 
-struct value schema_of_fields(struct arena *a, const char *fields)
+struct value schema_of_object(struct arena *a, const struct schema *s)
 {
     struct value schema = typed(a, "object", false), properties = TREE_MAP, required = TREE_ARRAY;
-    struct value items = words_of(a, fields, " ");
 
-    for (uint32_t i = 0; i < items.len; i++) {
-        if (value_is_str(&items.items[i], "...")) {
-            tree_put(a, &schema, "additionalProperties", tree_bool(true));
-            continue;
-        }
-        bool optional = items.items[i].str[0] == '~';
-        struct value halves = words_of(a, items.items[i].str + optional, ":");
-        struct value names = words_of(a, halves.items[0].str, ",");
+    for (const struct schema_field *f = s->fields; f->name != NULL; f++) {
+        struct value property = schema_of_type(a, f->type);
 
-        assert(halves.len == 2);
-        for (uint32_t k = 0; k < names.len; k++) {
-            tree_put(a, &properties, names.items[k].str, schema_of_type(a, halves.items[1].str));
-            if (!optional)
-                tree_append(a, &required, names.items[k]);
-        }
+        tree_put(a, &property, "description", tree_text(f->description));
+        tree_put(a, &properties, f->name, property);
+        if (!f->optional)
+            tree_append(a, &required, tree_text(f->name));
     }
+    tree_put(a, &schema, "description", tree_text(s->description));
+    if (s->is_open)
+        tree_put(a, &schema, "additionalProperties", tree_bool(true));
     tree_put(a, &schema, "properties", properties);
     if (required.len > 0)
         tree_put(a, &schema, "required", required);

@@ -1,9 +1,7 @@
-/* The shapes of the bodies and answers of /api/v1, in a short notation, and as JSON Schema.
+/* The bodies and answers of /api/v1 as JSON Schema.
  *
- *     type     int, text, bool, bytes, map or any; the name of a schema; [type], a list;
- *              {type}, a map from names; a|b, one of these words; `?` after any of them: or null
- *     fields   items such as "name,name:type ~name:type"; `~`: the fields of that item may be
- *              missing; the item `...`: there are other fields, too
+ * A type is int, text, bool, bytes, map or any; the name of a schema; [type], a list; {type}, a map
+ * from names; or a|b, one of these words. A `?` after it also allows null.
  *
  * Results are in the arena. Any thread. */
 #ifndef HOLDFAST_CLIENTS_WEB_REST_SCHEMA_H
@@ -11,15 +9,22 @@
 
 #include "base/value.h"
 
-struct schema {
-    const char *name, *description, *fields;
+struct schema_field {
+    const char *name, *type, *description;
+    bool optional;
 };
 
-extern const struct schema schemas[]; /* Ends with a NULL name. (schemas.c) */
+struct schema {
+    const char *name, *description;
+    bool is_open;                      /* The object has further fields. */
+    const struct schema_field *fields; /* Ends with a NULL name. */
+};
+
+/* The build generates this table from api/reference.txt. It ends with a NULL name. */
+extern const struct schema schemas[];
 
 /* Get the JSON Schema of a type. The map may be added to with tree_put(). */
 struct value schema_of_type(struct arena *a, const char *type);
-/* Get the JSON Schema of an object with `fields`. */
-struct value schema_of_fields(struct arena *a, const char *fields);
+struct value schema_of_object(struct arena *a, const struct schema *s);
 
 #endif

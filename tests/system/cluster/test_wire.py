@@ -46,7 +46,7 @@ def test_no_position_has_changed():
     lines = POSITIONS.read_text().splitlines()
     promised = {name: params for name, *params in map(str.split, lines)}
     assert {name: now[name][:len(params)] for name, params in promised.items()} == promised
-    assert now == promised, "`make python` adds new calls and parameters to the promise"
+    assert now == promised, "`make generate` adds new calls and parameters to the promise"
 
 
 def test_the_manual_lists_parameters_in_the_order_of_their_positions():

@@ -250,4 +250,12 @@ def test_the_generated_modules_are_up_to_date(tmp_path):
                     tmp_path], check=True)
     for name in ("calls.py", "codes.py"):
         kept = harness.TOP / "clients/python/holdfast" / name
-        assert kept.read_text() == (tmp_path / name).read_text(), "run `make python`"
+        assert kept.read_text() == (tmp_path / name).read_text(), "run `make generate`"
+
+
+def test_the_generated_pages_and_types_are_up_to_date(tmp_path):
+    subprocess.run([harness.TOP / "api/generate.py", harness.BIN / "print-tables", tmp_path],
+                   check=True)
+    for name in ("docs/api/calls.md", "docs/api/overview.md", "clients/web/page/answers.d.ts"):
+        assert (harness.TOP / name).read_text() == (tmp_path / name).read_text(), \
+            "edit api/reference.txt, and run `make generate`"

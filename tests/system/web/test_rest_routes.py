@@ -139,7 +139,7 @@ def walk_groups(api, change):
     for name, answer in (("Group", api.get("/groups/g")), ("Resource", api.get("/resources/c")),
                          ("Node", api.get("/nodes/n1"))):
         assert sorted(answer) == sorted(schemas[name]["properties"]), \
-            "see clients/web/rest/schemas.c"
+            "see api/reference.txt"
     change("PATCH", "/resources/c", {"properties": {"RestartAction": 0}})
     change("POST", "/resources/c/fail")
     wait_for(lambda: api.get("/resources/c")["state"] == "Failed")
