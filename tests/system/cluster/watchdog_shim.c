@@ -1,11 +1,11 @@
 /* The driver of a watchdog, preloaded into a node's processes (LD_PRELOAD): the device is a pipe
  * that the test reads, and has one time-out, WATCHDOG_S. And the boot that the node's machine is
  * in, which stands in the file WATCHDOG_BOOT. */
-#undef _FILE_OFFSET_BITS /* It would make one of fopen() and fopen64(). */
-#include <dlfcn.h>
+#undef _FILE_OFFSET_BITS /* It would make one of open() and open64(). */
+#undef _FORTIFY_SOURCE   /* It would define open() itself. */
+#include <fcntl.h>
 #include <linux/watchdog.h>
 #include <stdarg.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -38,22 +38,18 @@ int ioctl(int fd, unsigned long request, ...)
     return (int)syscall(SYS_ioctl, fd, request, argument);
 }
 
-static FILE *open_with(const char *name, const char *path, const char *mode)
+int open64(const char *path, int flags, ...)
 {
-    FILE *(*next)(const char *, const char *);
+    mode_t mode = 0;
+    va_list rest;
 
-    *(void **)&next = dlsym(RTLD_NEXT, name);
-    return next(strcmp(path, "/proc/sys/kernel/random/boot_id") == 0 ? setting("WATCHDOG_BOOT")
-                                                                     : path,
-                mode);
+    va_start(rest, flags);
+    if ((flags & O_CREAT) != 0 || (flags & O_TMPFILE) == O_TMPFILE)
+        mode = va_arg(rest, mode_t);
+    va_end(rest);
+    if (strcmp(path, "/proc/sys/kernel/random/boot_id") == 0)
+        path = setting("WATCHDOG_BOOT");
+    return openat64(AT_FDCWD, path, flags, mode);
 }
 
-FILE *fopen(const char *path, const char *mode)
-{
-    return open_with("fopen", path, mode);
-}
-
-FILE *fopen64(const char *path, const char *mode)
-{
-    return open_with("fopen64", path, mode);
-}
+int open(const char *path, int flags, ...) __attribute__((alias("open64")));
