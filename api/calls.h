@@ -43,7 +43,8 @@ enum param_type {
 struct param {
     const char *name;
     enum param_type type;
-    /* UNUSED: the call ignores it. Old clients may send it, and messages do not mention it. */
+    /* UNUSED: the call ignores it. COMPAT(level 2): old clients may send it, and messages do not
+     * mention it. */
     enum { OPTIONAL, REQUIRED, UNUSED } need;
 };
 

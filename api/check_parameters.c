@@ -97,7 +97,8 @@ static uint32_t check_value(const struct method *m, const struct param *p, const
         return 0;
     snprintf(fault, PARAMS_FAULT_BYTES, "the parameter `%s` of %s must be %s", p->name, m->name,
              param_type_text(p->type));
-    /* For a bad name, changing calls have answered ERROR_INVALID_NAME since the first release. */
+    /* COMPAT(level 2): for a bad name, changing calls have answered ERROR_INVALID_NAME since the
+     * first release. */
     return p->type == PARAM_NAME && m->does == CHANGES ? ERROR_INVALID_NAME
                                                        : ERROR_INVALID_PARAMETER;
 }
@@ -111,8 +112,8 @@ uint32_t method_check(const struct method *m, const struct value *params, const 
         const struct param *p = param_named(m->params, key);
         uint32_t code;
 
-        /* Accept common parameters of any type: clients of the first release may send a
-         * `timeout_ms` of 5000.0, which is ignored. */
+        /* COMPAT(level 2): accept common parameters of any type: clients of the first release may
+         * send a `timeout_ms` of 5000.0, which is ignored. */
         if (p == NULL && param_named(common_params, key) != NULL)
             continue;
         if (p == NULL && (method_is_internal(m) || (beside != NULL && value_is_str(key, beside))))

@@ -59,7 +59,7 @@ uint32_t access_grant(struct session *s, uint32_t desired, uint32_t *ret_granted
     uint32_t code = session_call(s, &call, &a, &identity);
     if (code == ERROR_SUCCESS) {
         code = grant_by(identity, needs_change, ret_granted);
-    } else if (code == ERROR_INVALID_FUNCTION) { /* A node without identities. */
+    } else if (code == ERROR_INVALID_FUNCTION) { /* COMPAT(level 2): a node without identities. */
         *ret_granted = CLUSAPI_ALL_ACCESS;
         code = ERROR_SUCCESS;
     }

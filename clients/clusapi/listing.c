@@ -2,8 +2,9 @@
 
 #include "clients/clusapi/answer.h"
 #include "clients/clusapi/session.h"
+#include "groupmgr/state/level.h"
 
-enum { PAGE_ITEMS = 1000, NETWORKS_LEVEL = 3 };
+enum { PAGE_ITEMS = 1000 };
 
 static struct value *array_new(struct arena *a)
 {

@@ -11,9 +11,8 @@
 #include "clients/clusapi/call_encode.h"
 #include "clients/clusapi/handle.h"
 
+#include "groupmgr/state/level.h"
 #include <windows.h>
-
-enum { GUID_LEVEL = 3 }; /* From this functional level on, calls take a GUID for a name. */
 
 /* What a handle of these kinds stands for. Constant once it has a handle. */
 struct object {

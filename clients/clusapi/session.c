@@ -190,7 +190,8 @@ void session_note_level(struct session *s, uint32_t level)
 
 bool session_lacks_level(const struct session *s, uint32_t level, uint32_t code)
 {
-    /* A node of an older release does not know the call; a newer one refuses it. */
+    /* COMPAT(level 2): a node of an older release does not know the call; a newer one refuses
+     * it. */
     return session_level(s) < level &&
            (code == ERROR_INVALID_FUNCTION || code == ERROR_CLUSTER_INCOMPATIBLE_VERSIONS);
 }

@@ -4,7 +4,7 @@
 
 bool outcome_is_missing(uint32_t code)
 {
-    /* 0.1.0 (level 2) does not know the parameter `ended`. */
+    /* COMPAT(level 2): that release does not know the parameter `ended`. */
     return code == ERROR_NOT_FOUND || code == ERROR_INVALID_PARAMETER;
 }
 

@@ -81,7 +81,7 @@ uint64_t request_new_client_id(void)
 
 const char *request_take_page(struct arena *a, struct value *list, const struct value *page)
 {
-    /* A node that knows no pages answers with the whole list. */
+    /* COMPAT(level 2): a node that knows no pages answers with the whole list. */
     struct value items = page->type == VALUE_ARRAY ? *page : tree_array_at(page, "items");
     const char *next = tree_text_at(page, "next");
 

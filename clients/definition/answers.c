@@ -3,8 +3,9 @@
 #include "clients/common/request.h"
 #include "clients/definition/calls.h"
 #include "groupmgr/names.h"
+#include "groupmgr/state/level.h"
 
-enum { NETWORKS_SINCE_LEVEL = 3, PAGE_ITEMS = 1000 };
+enum { PAGE_ITEMS = 1000 };
 
 /* Get a call that reads the object `name`; `noun` NULL: a call without a name. */
 static struct remote_call reading(struct remote *r, const char *method, const char *noun,
@@ -70,7 +71,7 @@ static bool read_settings(struct remote *r, struct cluster_answers *all)
 {
     return read_into(r, "cluster.get", &all->cluster) && read_into(r, "node.list", &all->nodes) &&
            read_into(r, "fence.list", &all->fencing) &&
-           (value_number(&all->cluster, "level") < NETWORKS_SINCE_LEVEL ||
+           (value_number(&all->cluster, "level") < NETWORKS_LEVEL ||
             read_into(r, "network.list", &all->networks));
 }
 

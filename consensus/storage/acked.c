@@ -25,7 +25,8 @@ static const char magic[8] = {'H', 'F', 'A', 'C', 'K', 'E', 'D', '1'};
 struct acked_page {
     char magic[8];
     uint64_t index;
-    uint64_t cut; /* This and the next field are zero in files of older versions. */
+    /* COMPAT(level 2): this and the next field are zero in files of older versions. */
+    uint64_t cut;
     struct acked_open open;
 };
 

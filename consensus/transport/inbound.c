@@ -113,7 +113,7 @@ static void on_closed(struct rpc_conn *conn, uint32_t code, void *data)
     inlet_free(data);
 }
 
-/* --------------------------------------------------------------------- wire 1 */
+/* ---------------------------------------------------- COMPAT(level 2): wire 1 */
 
 static void on_detached(uv_stream_t *stream, void *data)
 {

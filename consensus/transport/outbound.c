@@ -30,7 +30,7 @@ struct outlet {
     struct channel *coming;  /* Being made. */
     struct channel *serving; /* Wire 2, */
     struct rpc_conn *conn;   /* and its connection. */
-    struct wire1_outbound loan;     /* Wire 1. */
+    struct wire1_outbound loan;     /* COMPAT(level 2): wire 1. */
     struct snapshot_chunks *pieces; /* The snapshot on its way, */
     struct letter snapshot;  /* and its message. */
     struct inflight underway;

@@ -44,7 +44,7 @@ struct transport_config {
     void (*receive)(struct raft_message *message, void *data);
     /* Return whether a snapshot that begins to come should be taken. It has no data yet. */
     bool (*wants_snapshot)(const struct raft_install_snapshot *head, void *data);
-    /* raft_uv's own send(), for wire 1. */
+    /* COMPAT(level 2): raft_uv's own send(), for wire 1. */
     int (*send_detached)(struct raft_io_send *req, const struct raft_message *message,
                          raft_io_send_cb cb, void *data);
     const char *(*refuse_peer)(uint32_t id, const char *disk, void *data);

@@ -1,4 +1,4 @@
-/* A dialled connection that raft_uv writes to: wire 1 of transport.h.
+/* COMPAT(level 2): a dialled connection that raft_uv writes to: wire 1 of transport.h.
  *
  * raft_uv asks for a stream when it has none, and keeps its messages until it is answered. Here it
  * is given messages only while there is a stream for it, and its question waits until there is one.

@@ -140,8 +140,9 @@ static void proof_begin(struct cluster *c, struct outcome_record *o)
     o->proof_ms = now_ms < UINT64_MAX - ms ? now_ms + ms : UINT64_MAX;
 }
 
-/* Return whether the owner of `r` runs 0.1.0, and would report REPORT_CODE_UNPROVED if it knew that
- * code. The names are those of that release, so they never change. */
+/* COMPAT(level 3): return whether the owner of `r` runs 0.1.0, and would report
+ * REPORT_CODE_UNPROVED if it knew that code. The names are those of that release, so they never
+ * change. */
 static bool is_unproved_on_old_node(const struct resource *r)
 {
     static const char *const signs[] = {"ReadyCommand", "ReadyTcp", "ReadyHttp",

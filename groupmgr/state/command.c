@@ -342,8 +342,8 @@ static bool has_field(enum command_kind kind, const char *key)
     return f->key != NULL;
 }
 
-/* Read and drop the fields that belong to other kinds of command: earlier builds wrote some fields
- * that this kind does not use. */
+/* COMPAT(level 2): read and drop the fields that belong to other kinds of command: earlier builds
+ * wrote some fields that this kind does not use. */
 static bool foreign_read(struct field_reader *r, enum command_kind kind, struct arena *a)
 {
     for (uint32_t i = 0; i < r->map->len; i++) {

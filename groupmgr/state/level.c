@@ -89,7 +89,8 @@ uint32_t cluster_level_check(const struct cluster *c, const struct command *cmd,
 
 /* ------------------------------------------------------------------ nodes */
 
-/* A build from before functional levels existed reports no levels: it knows only level 1. */
+/* COMPAT(level 2): a build from before functional levels existed reports no levels: it knows only
+ * level 1. */
 static uint32_t said_or_first(uint32_t level)
 {
     return level != 0 ? level : LEVEL_MIN;

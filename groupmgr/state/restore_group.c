@@ -140,7 +140,7 @@ bool group_read(struct cluster *c, const struct value *v)
     group->ending_ms = read_u32(&r, "ending_ms");
     group->ending_resource = read_uint(&r, "ending_resource", UINT64_MAX);
     group->ending_since_ms = read_uint(&r, "ending_since_ms", UINT64_MAX);
-    /* Older builds wrote Offline here, whatever the level. */
+    /* COMPAT(level 2): older builds wrote Offline here, whatever the level. */
     if (group->ending_ms != 0 && c->level >= ENDING_SHOWN_LEVEL)
         group->state = GROUP_PENDING;
     group_set_state(c, g, group->state);

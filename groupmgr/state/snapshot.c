@@ -365,7 +365,8 @@ static void cluster_fields(const void *object, struct field_writer *w)
     field_uint(w, "forming_until_ms", c->forming_until_ms);
     field_uint(w, "leased_ms", c->leased_ms);
     field_uint(w, "cold_start_index", c->cold_start_index);
-    field_number(w, "epoch", c->epoch, 1); /* Epoch 1 is left out: older builds know none. */
+    /* COMPAT(level 2): epoch 1 is left out: older builds know none. */
+    field_number(w, "epoch", c->epoch, 1);
     settings_fields(&c->settings, w);
     if (field_array(w, "fence_devices", c->fence_device_count))
         for (unsigned i = 0; i < c->fence_device_count; i++)

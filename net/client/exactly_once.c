@@ -25,7 +25,8 @@ uint32_t once_ask(struct once *o, struct client *c, unsigned timeout_ms, struct 
     if (code == 0) {
         value_get_uint(result, "until_ms", &until_ms);
         value_get_uint(result, "for_ms", &for_ms);
-    } else if (code == ERROR_INVALID_FUNCTION) { /* An older node without this method. */
+    } else if (code == ERROR_INVALID_FUNCTION) {
+        /* COMPAT(level 2): an older node without this method. */
         code = 0;
     }
     o->until_ms = until_ms;
@@ -44,7 +45,8 @@ static bool is_open(const struct once *o, uint32_t code)
     case ERROR_CLUSTER_NODE_SHUTTING_DOWN:
         return true;
     case ERROR_CLUSTER_NO_QUORUM:
-        return o->until_ms == 0; /* Older nodes also return this for a call that may be in a log. */
+        /* COMPAT(level 2): older nodes also return this for a call that may be in a log. */
+        return o->until_ms == 0;
     default:
         return false;
     }

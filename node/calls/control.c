@@ -146,7 +146,7 @@ static void on_told(uint32_t code, const char *message, const struct value *resu
 {
     struct control_answer answer;
 
-    if (code == ERROR_INVALID_FUNCTION)
+    if (code == ERROR_INVALID_FUNCTION) /* COMPAT(level 2) */
         fail_for_owner(data, ERROR_CLUSTER_INCOMPATIBLE_VERSIONS,
                        "has an older version of Holdfast, which takes no controls");
     else if (code == ERROR_TIMEOUT)

@@ -260,7 +260,7 @@ static void on_told(uint32_t code, const char *message, const struct value *resu
     struct bytes answer = BYTES_INIT;
     struct msgpack_sink m;
 
-    if (code == ERROR_INVALID_FUNCTION) {
+    if (code == ERROR_INVALID_FUNCTION) { /* COMPAT(level 2) */
         code = ERROR_NOT_SUPPORTED;
         message = "its programs are too old for this: upgrade them";
     }

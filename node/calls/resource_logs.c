@@ -252,7 +252,7 @@ static void on_told(uint32_t code, const char *message, const struct value *resu
     struct bytes answer = BYTES_INIT;
     struct msgpack_sink m;
 
-    if (code == ERROR_INVALID_FUNCTION)
+    if (code == ERROR_INVALID_FUNCTION) /* COMPAT(level 2) */
         message = "the node where it runs has an older version of Holdfast, which cannot send logs";
     if (code != 0) {
         rpc_reply_error(asked->request, code, message);

@@ -144,10 +144,10 @@ uint64_t pulse_life(const struct pulse *p)
     return p->incarnation != 0 ? p->incarnation : p->joining ? p->wanted : 0;
 }
 
-/* Ask the leader to renew the lease. The number of a renewal is the boot time at which it is sent,
- * by the clock that daemons of the first release use for this. A reboot begins a new incarnation,
- * so within one incarnation the numbers rise, even across restarts of the daemon. The number also
- * shows the leader how old the last renewal is. */
+/* Ask the leader to renew the lease. COMPAT(level 2): the number of a renewal is the boot time at
+ * which it is sent, by the clock that daemons of the first release use for this. A reboot begins a
+ * new incarnation, so within one incarnation the numbers rise, even across restarts of the daemon.
+ * The number also shows the leader how old the last renewal is. */
 static void renew(struct pulse *p, uint64_t now)
 {
     uint32_t leader = consensus_leader(p->consensus);

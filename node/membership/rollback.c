@@ -165,7 +165,7 @@ static bool take_answer(struct other *o, uint32_t code, const struct value *resu
 {
     const char *refused;
 
-    o->is_old = code == ERROR_INVALID_FUNCTION;
+    o->is_old = code == ERROR_INVALID_FUNCTION; /* COMPAT(level 2) */
     if (code != 0)
         return o->is_old;
     if (value_get_str(result, "refused", REFUSAL_BYTES_MAX, &refused)) {

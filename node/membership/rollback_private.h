@@ -21,7 +21,7 @@ struct other {
     bool is_silent;               /* Connected, but "who" was not answered in time. */
     bool agrees;                  /* Asked, and has agreed. */
     bool keeps;                   /* Has kept this node's mark, on the present connection. */
-    bool is_old;                  /* Has programs that know no marks. */
+    bool is_old;                  /* COMPAT(level 2): has programs that know no marks. */
     uint64_t spoken_ms;           /* When it was last asked or told. */
     uint64_t log_term, log_index; /* Where its log ended when it last answered; 0: not known. */
     struct reach committed;       /* The last entry that it knew to be committed then. */

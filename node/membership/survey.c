@@ -78,7 +78,8 @@ static void answered(uint32_t code, const char *message, const struct value *res
     m->reached = code == 0 && value_get_uint(result, "term", &m->end.term) &&
                  value_get_uint(result, "index", &m->end.index) &&
                  value_get_u32(result, "leader", &m->leader);
-    value_get_bool(result, "waiting", &m->waiting); /* Older programs do not send it. */
+    /* COMPAT(level 2): older programs do not send it. */
+    value_get_bool(result, "waiting", &m->waiting);
 }
 
 /* Ask all members that are connected. Returns true if every member was asked and no answer is

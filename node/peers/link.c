@@ -90,7 +90,7 @@ static void link_refuse(struct link *l, const char *fault)
     link_close(l);
 }
 
-/* A plain connection tells nothing: its other end may be an older program. */
+/* COMPAT(level 2): a plain connection tells nothing: its other end may be an older program. */
 static uint64_t expiry_to_tell(const struct link *l)
 {
     const struct peers *ps = l->peer->peers;

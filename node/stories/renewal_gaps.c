@@ -2,7 +2,7 @@
 
 /* The monitor's reports follow the end of a silence within this time. */
 enum { RECENT_MS = 30000 };
-/* Below level 3 the state does not know how long leases last. */
+/* COMPAT(level 2): below level 3 the state does not know how long leases last. */
 enum { USUAL_LEASE_MS = 2000 };
 
 /* Get the position of `node`; NODES_MAX: it has none. */

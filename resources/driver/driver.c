@@ -416,7 +416,8 @@ static int serve(struct driver *d, const struct driver_ops *ops)
             continue;
         answer = (struct driver_message){.number = answer.number};
         if (watched[0].revents != 0) {
-            call = (struct driver_call){0}; /* An older monitor sends fewer members. */
+            /* COMPAT(level 3): an older monitor sends fewer members. */
+            call = (struct driver_call){0};
             if (recv(GUARDIAN_DRIVER_LINK, &call, sizeof call, 0) <= 0)
                 return 0; /* The monitor is gone, and the guardian ends everything. */
             note_maintenance(call.in_maintenance != 0);

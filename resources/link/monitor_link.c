@@ -143,7 +143,8 @@ struct monitor_clocks *monitor_clocks(struct monitor *m)
     return &m->clocks;
 }
 
-/* Any answer is a sign of life, even the error from an older monitor that does not know `ping`. */
+/* COMPAT(level 2): any answer is a sign of life, even the error from an older monitor that does not
+ * know `ping`. */
 static void monitor_on_pong(uint32_t code, const char *message, const struct value *result,
                             void *data)
 {
@@ -334,7 +335,8 @@ static int spawn_process(struct monitor *m, int log_fd)
     char *const args[] = {m->program, (char[]){"--dir"}, m->dir, (char[]){"--node"}, m->node_name,
                           (char[]){"--detach"}, (char[]){"--self-fence"}, m->self_fence,
                           (char[]){"--watchdog"}, m->watchdog,
-                          /* Monitors of the first release do not know this option. */
+                          /* COMPAT(level 2): monitors of the first release do not know this
+                           * option. */
                           m->log_format != NULL ? (char[]){"--log-format"} : NULL, m->log_format,
                           NULL};
     uv_stdio_container_t stdio[] = {

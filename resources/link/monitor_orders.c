@@ -217,9 +217,9 @@ void monitor_terminate(struct monitor *m, uint64_t id)
     message_order(m, "terminate", &message);
 }
 
-/* Convert the deadline to CLOCK_BOOTTIME, the only clock that a monitor of the first release knows.
- * The result is exact if, until the deadline, that clock keeps the rate that it has had since the
- * last renewal. */
+/* COMPAT(level 2): convert the deadline to CLOCK_BOOTTIME, the only clock that a monitor of the
+ * first release knows. The result is exact if, until the deadline, that clock keeps the rate that
+ * it has had since the last renewal. */
 static uint64_t slewed_deadline(struct monitor_clocks *last, uint64_t deadline_ms)
 {
     struct monitor_clocks now = {.boot_ms = clock_boot_ms(), .slewed_ms = clock_slewed_ms()};

@@ -121,7 +121,8 @@ uint32_t monitor_stop_read(const struct value *v, struct bytes *ret_bytes, struc
         !value_get_u32(v, "pending_timeout_ms", &o.pending_timeout_ms) ||
         !value_get_bin(v, "instructions", &o.instructions, &o.instructions_len))
         return ERROR_INVALID_PARAMETER;
-    if (value_get_bin(v, "properties", &properties, &len)) { /* Older daemons do not send it. */
+    /* COMPAT(level 2): older daemons do not send it. */
+    if (value_get_bin(v, "properties", &properties, &len)) {
         *ret_bytes = (struct bytes){(uint8_t *)(uintptr_t)properties, len, len};
         o.properties = ret_bytes;
     }

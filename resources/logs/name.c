@@ -130,7 +130,7 @@ const char *log_find(struct arena *a, const char *folder, const char *service)
 
     if (is_unique(p.file, service, LOG_ENDING) || is_owner(p.link, service))
         return p.path;
-    /* A file without a link is from an older version, and belongs to the service that starts
-     * next. */
+    /* COMPAT(level 2): a file without a link is from an older version, and belongs to the service
+     * that starts next. */
     return access(p.own, F_OK) != 0 && readlink(p.link, owner, sizeof owner) < 0 ? p.path : p.own;
 }

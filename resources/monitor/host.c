@@ -390,7 +390,7 @@ static void host_on_notification(struct rpc_conn *c, const char *method, const s
         !value_get_uint(params, "deadline_ms", &deadline_ms))
         return;
     if (!value_get_uint(params, "until_ms", &until_ms))
-        until_ms = from_slewed(deadline_ms); /* A daemon of the first release. */
+        until_ms = from_slewed(deadline_ms); /* COMPAT(level 2): a daemon of the first release. */
     if (!value_get_uint(params, "asked_ms", &asked_ms))
         asked_ms = until_ms > length_ms ? until_ms - length_ms : 0;
     h->after_crash = false;

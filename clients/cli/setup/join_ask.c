@@ -13,6 +13,7 @@
 #include "clients/cli/output/output.h"
 #include "clients/cli/setup/join.h"
 #include "clients/common/request.h"
+#include "groupmgr/state/level.h"
 #include "net/client/client.h"
 #include "net/resolve.h"
 #include "net/socket.h"
@@ -26,7 +27,6 @@ enum {
     POLL_MS = 100,
     NODE_EVICT_FORCE = 0x1,
     NODE_EVICT_REPLACE = 0x2, /* Needs functional level REPLACE_LEVEL. */
-    REPLACE_LEVEL = 3,
 };
 
 /* -------------------------------------------------------------- the own address */

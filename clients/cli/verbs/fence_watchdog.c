@@ -41,7 +41,7 @@ static int begin(struct cli *cli, struct trial *t)
     int status;
 
     call_init(&call, "fence.watchdog", false);
-    call.explain = explain_old;
+    call.explain = explain_old; /* COMPAT(level 2) */
     call.begins = true;
     call_str(&call, "name", cli->operand);
     call_true(&call, "begin");

@@ -16,7 +16,8 @@ static const char *text_count(struct arena *a, const struct value *v, const char
 
 bool node_log_waits(const struct value *node)
 {
-    const struct value *log = value_get(node, "log"); /* Nodes of older versions do not send it. */
+    /* COMPAT(level 2): nodes of older versions do not send it. */
+    const struct value *log = value_get(node, "log");
 
     return log != NULL && !value_is_str(log, "current");
 }
@@ -124,7 +125,8 @@ static const char *text_secured(const struct value *status)
 {
     bool secured;
 
-    if (!value_get_bool(status, "secured", &secured)) /* Nodes of older versions do not send it. */
+    /* COMPAT(level 2): nodes of older versions do not send it. */
+    if (!value_get_bool(status, "secured", &secured))
         return "";
     return secured ? ", secured" : ", open";
 }

@@ -77,8 +77,8 @@ static const char *text_gap(struct arena *a, const struct value *gap)
         queued_ms, strcmp(work, "-") != 0 ? ": " : "", strcmp(work, "-") != 0 ? work : "");
 }
 
-/* Add the longest times in which the node's event loop was blocked. Only the node itself knows
- * them, and older versions do not tell them in full. */
+/* Add the longest times in which the node's event loop was blocked. COMPAT(level 2): only the node
+ * itself knows them, and older versions do not tell them in full. */
 static void add_gaps(struct table *t, struct arena *a, const struct value *node)
 {
     const struct value *loop = value_get_map(node, "loop");

@@ -229,7 +229,8 @@ int run_type_show(struct cli *cli)
     if (type->alias[0] != '\0' && strcmp(type->alias, type->name) != 0)
         fprintf(cli->io->out, " (alias %s)", type->alias);
     fprintf(cli->io->out, ": %s\n", type->description);
-    /* An older node tells only the properties, and less about them than this command knows. */
+    /* COMPAT(level 2): an older node tells only the properties, and less about them than this
+     * command knows. */
     bool is_whole = value_get(answer, "ending_ms") != NULL;
     if (is_whole)
         show_facts(cli, a, type, answer);

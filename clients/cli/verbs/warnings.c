@@ -53,7 +53,7 @@ static void add_item(struct warnings *w, struct cli *cli, const struct value *st
 void warnings_read(struct warnings *w, struct cli *cli, const struct value *status)
 {
     const struct value *items = read_items(cli);
-    bool lacks_call = cli->refused == ERROR_INVALID_FUNCTION;
+    bool lacks_call = cli->refused == ERROR_INVALID_FUNCTION; /* COMPAT(level 2) */
 
     *w = (struct warnings){0};
     if (items != NULL) {

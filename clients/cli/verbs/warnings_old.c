@@ -1,5 +1,5 @@
-/* Warnings for a node of 0.1.0 (level 2), which lacks cluster.attention: those that its own
- * command gave. Add no new ones here, but in node/explain/attention.h. */
+/* COMPAT(level 2): warnings for a node of that release, which lacks cluster.attention: those
+ * that its own command gave. Add no new ones here, but in node/explain/attention.h. */
 #include <string.h>
 
 #include "base/clock.h"

@@ -34,8 +34,8 @@ static bool is_failed(const struct value *group)
     return value_is_str(value_get(group, "state"), "Failed");
 }
 
-/* Returns whether the group is still Pending, or will soon be started again by itself. Nodes of
- * older versions do not send `recovers`. */
+/* Returns whether the group is still Pending, or will soon be started again by itself.
+ * COMPAT(level 2): nodes of older versions do not send `recovers`. */
 static bool is_on_its_way(const struct value *group)
 {
     bool recovers = false;

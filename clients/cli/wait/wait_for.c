@@ -184,8 +184,8 @@ static bool needs_life(const struct goal *g)
             strcmp(g->state, "Up") == 0 || strcmp(g->state, "Paused") == 0);
 }
 
-/* Returns whether `node` has the same lease as in the list `first`. Returns false for nodes of
- * older versions, which do not report their renewals. */
+/* Returns whether `node` has the same lease as in the list `first`. COMPAT(level 2): returns false
+ * for nodes of older versions, which do not report their renewals. */
 static bool has_same_lease(const struct value *node, const struct value *first)
 {
     for (uint32_t i = 0; value_get(node, "renewal") != NULL && i < first->len; i++) {

@@ -1,4 +1,5 @@
-/* Judges a call by the present state, if the node has no outcome of it: nodes of 0.1.0 have none.
+/* COMPAT(level 3): judges a call by the present state, if the node has no outcome of it: nodes of
+ * 0.1.0 have none.
  *
  * A service that cannot tell when it is ready is Online as soon as it has been started, even if it
  * ends a moment later. So it must stay Online for as long as newer nodes would watch it. */

@@ -178,7 +178,7 @@ static const char *failure_text(struct feed *f, uint32_t code)
     char address[300];
     const char *why = f->why[0] != '\0' ? f->why : error_text(code);
 
-    if (code == ERROR_INVALID_FUNCTION)
+    if (code == ERROR_INVALID_FUNCTION) /* COMPAT(level 2) */
         why = feed_too_old;
     else if (code == ERROR_TIMEOUT)
         why = "it does not answer in time";

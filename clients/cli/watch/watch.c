@@ -15,7 +15,7 @@ enum {
     PRINTED_ROWS = 200,    /* A printed page gives up details only beyond this length. */
 };
 
-/* Version 0.1.0 (level 2) knows history.get, but not its `detail`. */
+/* COMPAT(level 2): that release knows history.get, but not its `detail`. */
 static bool explain_old(struct cli *cli, uint32_t code)
 {
     if (code != ERROR_INVALID_FUNCTION && code != ERROR_INVALID_PARAMETER)

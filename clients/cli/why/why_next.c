@@ -56,8 +56,8 @@ static void plan_owner(struct story *s)
                           "%s has had its time to come back after a start of the whole cluster "
                           "(ClusterGroupWaitDelay), and another node takes the group",
                           owner));
-    /* The group may wait only for its turn, since few groups go at a time. Older daemons know no
-     * turns, and send no `awaits_owner`. */
+    /* The group may wait only for its turn, since few groups go at a time. COMPAT(level 2): older
+     * daemons know no turns, and send no `awaits_owner`. */
     bool in_turn =
         value_get(s->group, "awaits_owner") != NULL && !value_is_true(s->group, "awaits_owner");
     plan_add(

@@ -4,8 +4,7 @@
 #include "clients/clusapi/answer.h"
 #include "clients/clusapi/session.h"
 #include "clients/clusapi/wide.h"
-
-enum { REGISTRY_LEVEL = 3 };
+#include "groupmgr/state/level.h"
 
 /* ------------------------------------------------------------------ paths */
 

@@ -34,7 +34,8 @@ class Once:
             try:
                 time = yield from link.call("cluster.time", {"timeout_ms": timeout_ms}, deadline)
             except Error as error:
-                if error.code != Code.ERROR_INVALID_FUNCTION:  # An older node lacks the method.
+                # COMPAT(level 2): an older node lacks the method.
+                if error.code != Code.ERROR_INVALID_FUNCTION:
                     raise
                 time = {}
             self._until_ms = time.get("until_ms")
@@ -43,7 +44,7 @@ class Once:
 
     def note(self, code: int) -> None:
         """Notes how a copy has failed."""
-        # Older nodes also answer "no quorum" for a call that may be in a log.
+        # COMPAT(level 2): older nodes also answer "no quorum" for a call that may be in a log.
         is_open = code in OPEN or (code == Code.ERROR_CLUSTER_NO_QUORUM and not self._until_ms)
         self.uncertain |= is_open and self._kind is not Kind.READS
 

@@ -1,4 +1,7 @@
-"""Judges a call by the present state, if the node has no outcome of it. Core: see steps.py."""
+"""Judges a call by the present state, if the node has no outcome of it. Core: see steps.py.
+
+COMPAT(level 3): nodes of 0.1.0 keep no outcomes.
+"""
 
 from typing import Any
 

@@ -43,7 +43,7 @@ static uint32_t assume(struct client *c, const struct visitor *v, struct arena *
     if (code == 0 || code == ERROR_NOT_READY)
         return code;
     /* Any other error of the daemon is a fault of this node, and no refusal of the visitor. */
-    if (code == ERROR_INVALID_FUNCTION)
+    if (code == ERROR_INVALID_FUNCTION) /* COMPAT(level 2) */
         *ret_message = "holdfastd is older than holdfast-web: restart it";
     else if (code == ERROR_ACCESS_DENIED)
         *ret_message = "holdfastd does not trust holdfast-web: name its user as web_user in "

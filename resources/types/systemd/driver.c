@@ -194,7 +194,8 @@ static void reclaim(struct driver *d, const struct service *s)
     seen.since_ms = 0;
     unit_cgroup_hold(d, s, CGROUP_OF_UNIT);
     gate_allow_commands(d, s->id);
-    /* An earlier version of the driver has ordered the unit before Holdfast itself. */
+    /* COMPAT(level 3): an earlier version of the driver has ordered the unit before Holdfast
+     * itself. */
     if (!seen.is_ordered) {
         struct service copy = *s;
 

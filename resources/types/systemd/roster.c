@@ -14,7 +14,8 @@ enum { ANSWER_S = 3, PAGE_ITEMS = 200, PIECE_BYTES = 65536, ANSWER_BYTES_MAX = 6
 /* net/client/client.h would link the TLS library into the driver of each unit. */
 static int connect_to_daemon(void)
 {
-    const char *path = getenv("HOLDFAST_NODE_SOCKET"); /* An older monitor does not pass it on. */
+    /* COMPAT(level 3): an older monitor does not pass it on. */
+    const char *path = getenv("HOLDFAST_NODE_SOCKET");
     const struct timeval limit = {.tv_sec = ANSWER_S};
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);

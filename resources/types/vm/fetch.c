@@ -61,7 +61,8 @@ enum driver_outcome fetch_migrated(struct resumption *r)
     if (files[STATE_SAVED].path != NULL || files[STATE_MOVED].path == NULL)
         return DRIVER_DONE;
     copy.uri = state_note(s, files[STATE_MOVED].path);
-    if (copy.uri[0] == '\0') /* A driver of 0.1.0 (level 3) has not noted the target. */
+    /* COMPAT(level 3): a driver of that release has not noted the target. */
+    if (copy.uri[0] == '\0')
         return DRIVER_DONE;
     if (find_copy(&copy, files[STATE_MOVED].ticket, error)) {
         saving = state_path(s, STATE_SAVING, 0);

@@ -47,7 +47,7 @@ struct kept kept_find(const struct resumption *r)
     search(r->guest, d->dir, &n);
     for (unsigned i = 0; i < r->folder_count; i++)
         search(r->guest, r->folders[i].folder, &n);
-    /* An old monitor does not number the runs. */
+    /* COMPAT(level 3): an old monitor does not number the runs. */
     return (struct kept){.path = n.path,
                          .has_gap = n.token < r->ran_token ||
                                     (n.run != 0 ? n.run < d->last_run : n.parent == d->dir)};
