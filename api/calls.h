@@ -9,7 +9,7 @@
 #include <stdint.h>
 
 #include "base/value.h"
-#include "groupmgr/groupmgr.h"
+#include "groupmgr/names.h"
 
 /* The right that a call needs. cluster_access() says who has which (groupmgr/access.h). */
 enum right {

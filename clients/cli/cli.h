@@ -267,6 +267,9 @@ int cli_usage(struct cli *cli, const char *format, ...) __attribute__((format(pr
 
 /* ------------------------------------------------------------ run functions */
 
+/* Make the call NOUN.VERB. The operand and the words after it are its first parameters, which must
+ * be strings. */
+int run_plain_change(struct cli *cli);
 int run_cluster_status(struct cli *cli);
 int run_cluster_digest(struct cli *cli);
 int run_wait_group(struct cli *cli);
@@ -301,13 +304,11 @@ int run_group_list(struct cli *cli);
 int run_group_show(struct cli *cli);
 int run_group_get(struct cli *cli);
 int run_group_create(struct cli *cli);
-int run_group_delete(struct cli *cli);
 int run_group_online(struct cli *cli);
 int run_group_offline(struct cli *cli);
 int run_group_move(struct cli *cli);
 int run_group_set(struct cli *cli);
 int run_group_cancel(struct cli *cli);
-int run_group_rename(struct cli *cli);
 int run_resource_list(struct cli *cli);
 int run_resource_show(struct cli *cli);
 int run_resource_get(struct cli *cli);
@@ -348,7 +349,6 @@ int run_whoami(struct cli *cli);
 int run_network_list(struct cli *cli);
 int run_network_show(struct cli *cli);
 int run_network_set(struct cli *cli);
-int run_network_rename(struct cli *cli);
 int run_registry_get(struct cli *cli);
 int run_registry_set(struct cli *cli);
 int run_registry_delete(struct cli *cli);

@@ -341,7 +341,7 @@ const struct command commands[] = {
     {"group", "create", "a new, empty group", WORD_NEW_GROUP, REST_SETTINGS, OPTION_BIT(PREFERRED),
      0, setting_notes, run_group_create},
     {"group", "delete", "remove an empty group", WORD_GROUP, REST_NONE, OPTION_BIT(RISK_TWICE), 0,
-     NULL, run_group_delete},
+     NULL, run_plain_change},
     {"group", "online", "start a group's resources", WORD_GROUP, REST_NONE,
      CHANGES | OPTION_BIT(NODE) | OPTION_BIT(BEST_NODE) | OPTION_BIT(IGNORE_AFFINITY) |
          OPTION_BIT(RISK_TWICE),
@@ -355,7 +355,7 @@ const struct command commands[] = {
     {"group", "cancel", "end the operation of a group that is queued or under way", WORD_GROUP,
      REST_NONE, 0, 0, NULL, run_group_cancel},
     {"group", "rename", "give a group another name", WORD_GROUP, REST_ONE_NAME,
-     OPTION_BIT(RISK_TWICE), 0, NULL, run_group_rename},
+     OPTION_BIT(RISK_TWICE), 0, NULL, run_plain_change},
     {"group", "set", "change properties of a group", WORD_GROUP, REST_SETTINGS,
      OPTION_BIT(PREFERRED) | OPTION_BIT(EXPECT), 0, setting_notes, run_group_set},
     {"group", "get", "print properties of a group", WORD_GROUP, REST_NAMES, OPTION_BIT(STALE), 0,
@@ -475,7 +475,7 @@ const struct command commands[] = {
     {"network", "set", "change properties of a network", WORD_NETWORK, REST_SETTINGS, 0, 0, NULL,
      run_network_set},
     {"network", "rename", "give a network another name", WORD_NETWORK, REST_ONE_NAME, 0, 0, NULL,
-     run_network_rename},
+     run_plain_change},
 
     {"registry", "get", "subkeys and values of a key of the cluster registry", WORD_NONE, REST_KEY,
      OPTION_BIT(STALE), 0, registry_notes, run_registry_get},

@@ -1,6 +1,8 @@
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/calls.h"
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/format/shell_quote.h"
@@ -128,4 +130,29 @@ int cli_change(struct cli *cli, struct call *call, int status, const struct chan
         return CLI_DONE;
     return cli_has(cli, OPTION_JSON) ? say_json(cli, change, answer)
                                      : say(cli, change, answer, code);
+}
+
+int run_plain_change(struct cli *cli)
+{
+    const char *noun = cli->command->noun, *verb = cli->command->verb;
+    const struct method *m = method_find(arena_printf(&cli->arena, "%s.%s", noun, verb), false);
+    struct change change = {
+        .kind = noun, .name = cli->operand, .doing = "being changed", .done = "changed"};
+    struct call call;
+
+    assert(m != NULL);
+    call_init(&call, m->name, true);
+    call_str(&call, m->params[0].name, cli->operand);
+    for (unsigned i = 0; i < cli->rest_count; i++) {
+        assert(m->params[i + 1].type != PARAM_END);
+        call_str(&call, m->params[i + 1].name, cli->rest[i]);
+    }
+    if (strcmp(verb, "delete") == 0) {
+        change.doing = "being deleted";
+        change.done = "deleted";
+    } else if (strcmp(verb, "rename") == 0) {
+        change.doing = "being renamed";
+        change.done = arena_printf(&cli->arena, "is %s now", cli->rest[0]);
+    }
+    return cli_change(cli, &call, CLI_DONE, &change);
 }

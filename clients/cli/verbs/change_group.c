@@ -35,18 +35,6 @@ int run_group_set(struct cli *cli)
             .kind = "group", .name = cli->operand, .doing = "being changed", .done = "changed"});
 }
 
-int run_group_delete(struct cli *cli)
-{
-    struct call call;
-
-    call_init(&call, "group.delete", true);
-    call_str(&call, "name", cli->operand);
-    return cli_change(
-        cli, &call, CLI_DONE,
-        &(struct change){
-            .kind = "group", .name = cli->operand, .doing = "being deleted", .done = "deleted"});
-}
-
 /* Explain that no other node can take the group yet, because its owner is down and may still run
  * it. */
 static bool explain_held(struct cli *cli, uint32_t code)
@@ -209,19 +197,4 @@ int run_group_cancel(struct cli *cli)
                                        .name = cli->operand,
                                        .doing = "its operation is being cancelled",
                                        .done = "its operation is cancelled"});
-}
-
-int run_group_rename(struct cli *cli)
-{
-    struct call call;
-
-    call_init(&call, "group.rename", true);
-    call_str(&call, "name", cli->operand);
-    call_str(&call, "new_name", cli->rest[0]);
-    return cli_change(
-        cli, &call, CLI_DONE,
-        &(struct change){.kind = "group",
-                         .name = cli->operand,
-                         .doing = "being renamed",
-                         .done = arena_printf(&cli->arena, "is %s now", cli->rest[0])});
 }

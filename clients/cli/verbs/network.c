@@ -109,18 +109,3 @@ int run_network_set(struct cli *cli)
 {
     return cli_set_properties(cli, "network.set", "network", cli->operand);
 }
-
-int run_network_rename(struct cli *cli)
-{
-    struct call call;
-
-    call_init(&call, "network.rename", true);
-    call_str(&call, "name", cli->operand);
-    call_str(&call, "new_name", cli->rest[0]);
-    return cli_change(
-        cli, &call, CLI_DONE,
-        &(struct change){.kind = "network",
-                         .name = cli->operand,
-                         .doing = "being renamed",
-                         .done = arena_printf(&cli->arena, "is %s now", cli->rest[0])});
-}
