@@ -1,5 +1,5 @@
 /* Generates the tables of docs/reference/properties.md and the list of commands in
- * docs/reference/cli.md, and fails if a page is stale. `make unit-cli ACCEPT=1` rewrites them. */
+ * docs/reference/cli.md, and fails if a page is stale. `make generate` rewrites them. */
 #include <criterion/criterion.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -56,7 +56,7 @@ void docs_expect(struct arena *a, const char *path, const struct bytes *page)
         cr_assert_eq(fwrite(page->data, 1, page->len, f), page->len);
         cr_assert_eq(fclose(f), 0);
     }
-    cr_expect_str_eq(docs_read(a, path), text, "`make unit-cli ACCEPT=1` writes %s", path);
+    cr_expect_str_eq(docs_read(a, path), text, "`make generate` writes %s", path);
 }
 
 static void add_table(struct arena *a, struct bytes *page, const char *noun, const char *title)
