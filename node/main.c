@@ -41,7 +41,7 @@ static const char usage[] =
     "                  (also without it where systemd started this program)\n"
     "  --log-format FORMAT  text, json or journal, instead of log_format of the file\n"
     "  --salvage       find the entry of the log that crashes the daemon, and show what\n"
-    "                  is lost without it; see docs/how-to/troubleshooting.md\n"
+    "                  is lost without it; see docs/how-to/recover-quorum.md\n"
     "  --before ENTRY  with --salvage: drop this entry, too, and all after it\n"
     "  --yes           with --salvage: copy the data, and cut the log off\n"
     "  --help          this text\n"

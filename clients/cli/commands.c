@@ -216,7 +216,7 @@ static const char recover_notes[] =
     "the\n"
     "node is then started again and goes on alone, in a new epoch. All others are left behind, "
     "and\n"
-    "come back only empty: holdfast node join --replace. See docs/how-to/troubleshooting.md.\n";
+    "come back only empty: holdfast node join --replace. See docs/how-to/recover-quorum.md.\n";
 
 static const char depend_notes[] =
     "OTHER is added to what it needs. An expression, with each name in brackets, replaces it:\n"

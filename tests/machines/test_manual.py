@@ -2,6 +2,7 @@
 import concurrent.futures
 import pathlib
 import re
+import textwrap
 from collections.abc import Callable, Iterator
 
 import pytest
@@ -20,9 +21,10 @@ WRITER = "yes 'INSERT INTO t DEFAULT VALUES RETURNING n;' | runuser -u postgres 
 
 def example(page: str, words: str) -> str:
     """The example of a page that has these words, for the network of these machines."""
-    blocks = re.findall(r"(?:^    .+\n)+", (TOP / "docs" / page).read_text(), re.M)
-    found, = (block for block in blocks if words in block)
-    return re.sub("^    ", "", found, flags=re.M).replace("10.0.0.80", ADDRESS)
+    text = (TOP / "docs" / page).read_text()
+    blocks = re.findall(r"```sh\n([^`]*)```|((?:^    .+\n)+)", text, re.M)
+    found, = (block for block in map("".join, blocks) if words in block)
+    return textwrap.dedent(found).replace("10.0.0.80", ADDRESS)
 
 
 @pytest.fixture(scope="module")
@@ -170,7 +172,7 @@ def test_a_database_keeps_its_rows(machines: list[Machine]) -> None:
 
 def test_a_group_with_a_place_is_there_again_after_a_shutdown(machines: list[Machine]) -> None:
     n1 = machines[0]
-    n1.run("sh", "-ec", example("reference/membership.md", "AutoFailbackType=on"))
+    n1.run("sh", "-ec", example("how-to/placement.md", "AutoFailbackType=on"))
     n1.run("holdfast", "group", "move", "web", "--to", "n1", "--wait")
     for machine in machines:
         machine.run("systemctl", "stop", "holdfastd")

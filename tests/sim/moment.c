@@ -12,7 +12,7 @@
  *
  * After silent-leaders there are no other faults for a while, so that an election can be judged.
  * After rewind-leader there are none until that node is a member again, or refused:
- * docs/how-to/troubleshooting.md says that an image is found only if one of those who know better
+ * docs/reference/membership.md says that an image is found only if one of those who know better
  * is there. */
 #include <string.h>
 

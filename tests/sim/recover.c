@@ -1,5 +1,5 @@
 /* An operator who goes on without a majority that is lost for good, as
- * docs/how-to/troubleshooting.md says: `holdfast cluster recover` on a machine that is left.
+ * docs/how-to/recover-quorum.md says: `holdfast cluster recover` on a machine that is left.
  *
  * What he must know, and no program can: that the others are off, or see nobody, and stay so
  * until the cluster goes on; that nothing which may outlive its lease runs there; and that he

@@ -517,7 +517,7 @@ def test_the_guide_takes_running_services_over_and_all_its_commands_work(site):
     assert "n1" in n3.sh("holdfast group list | grep web")
     n3.sh("holdfast resource set web-ip ip=10.99.0.81\n" + hand_over.splitlines()[-1])
     assert n1.pids("^nginx: master") == server
-    for block in others:
+    for block in others + commands_of("reference/pacemaker.md"):
         n3.sh(block)
     assert n3.succeeds(serves(80, "10.99.0.81"))
     n3.sh("holdfast group offline web --wait; holdfast cluster set FencingRequired=off")

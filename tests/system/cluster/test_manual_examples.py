@@ -24,8 +24,8 @@ def test_a_script_in_python():
 
 
 def test_a_monitoring_system_hears_of_what_is_urgent():
-    text = (TOP / "docs/reference/membership.md").read_text()
-    line, = re.findall(r"^    (holdfast --json cluster status \| jq .*)$", text, re.M)
+    text = (TOP / "docs/how-to/monitoring.md").read_text()
+    line, = re.findall(r"^(holdfast --json cluster status \| jq .*)$", text, re.M)
     with Cluster(3) as c:
         env = dict(os.environ, PATH=f"{BIN}:{os.environ['PATH']}",
                    HOLDFAST_SOCKET=str(c.socket("n1")))

@@ -63,11 +63,9 @@ def shell(cluster, *lines):
 
 
 def test_all_groups_are_where_they_were():
-    """By the lines that docs/reference/membership.md has for it, as they stand there."""
-    text = (TOP / "docs/reference/membership.md").read_text()
-    text = text.split("**All groups where they were**")[1]
-    lines = [line.strip() for line in text.split("\nEach service has")[0].splitlines()
-             if line.startswith("    ")]
+    """Runs the commands of docs/how-to/maintenance.md."""
+    text = (TOP / "docs/how-to/maintenance.md").read_text()
+    lines = [line.strip() for line in text.splitlines() if "groups.json" in line]
     with Cluster(3, profile="fast", lease_ms=ROOMY_LEASE_MS) as c:
         places = {"web": "n1", "the db": "n2", "it's": "n3"}
         for name, node in places.items():

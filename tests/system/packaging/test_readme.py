@@ -1,19 +1,44 @@
-"""The README is short, its tour and the tutorial work when pasted, and no link is broken."""
+"""The manual is short and complete, its links resolve, and its commands work."""
 import os
 import re
+import shlex
 import subprocess
 import sys
 import tempfile
 import urllib.parse
 
 import pytest
-from paths import TOP
+from paths import BIN, TOP
 
-PAGES = [TOP / "README.md", TOP / "CHANGELOG.md", *sorted((TOP / "docs").rglob("*.md"))]
+DOCS = TOP / "docs"
+MANUAL = sorted(DOCS.rglob("*.md"))
+PAGES = [TOP / "README.md", TOP / "CHANGELOG.md", *MANUAL]
+HOW_TOS = sorted(DOCS.glob("how-to/*.md"))
+GUIDE = [TOP / "README.md", *sorted(DOCS.glob("*.md")), *HOW_TOS]
+SOURCES = "api base clients consensus groupmgr net node packaging resources scripts".split()
+
+
+def word_count(*pages):
+    return sum(len(page.read_text().split()) for page in pages)
 
 
 def test_the_readme_has_at_most_700_words():
-    assert len((TOP / "README.md").read_text().split()) <= 700
+    assert word_count(TOP / "README.md") <= 700
+
+
+def test_the_guide_has_at_most_16000_words():
+    assert word_count(*GUIDE) <= 16_000
+
+
+def test_the_manual_has_at_most_80000_words():
+    assert word_count(*MANUAL) <= 80_000
+
+
+@pytest.mark.parametrize("page", HOW_TOS, ids=lambda page: page.stem)
+def test_a_how_to_is_short_and_has_steps_and_a_check(page):
+    assert word_count(page) <= 800 or page.stem == "troubleshooting"
+    assert re.search(r"(?m)^(## )?1\. ", page.read_text())
+    assert "**Check:**" in page.read_text()
 
 
 def prose(page):
@@ -58,9 +83,45 @@ def test_no_link_is_broken():
 
 
 def test_the_index_lists_every_page():
-    index = (TOP / "docs/README.md").read_text()
-    assert [page.name for page in (TOP / "docs").glob("*.md")
-            if page.name != "README.md" and f"]({page.name})" not in index] == []
+    index = (DOCS / "README.md").read_text()
+    names = [str(page.relative_to(DOCS)) for page in MANUAL]
+    assert [name for name in names if name != "README.md" and f"]({name})" not in index] == []
+
+
+def test_every_page_named_in_the_sources_exists():
+    files = [TOP / "Makefile", *PAGES,
+             *(path for part in SOURCES for path in (TOP / part).rglob("*")
+               if path.is_file() and "__pycache__" not in path.parts)]
+    named = [(file, name) for file in files
+             for name in re.findall(r"\bdocs/[-\w/]+\.\w+", file.read_text(errors="replace"))]
+    assert [f"{file.relative_to(TOP)}: {name}" for file, name in named
+            if not (TOP / name).exists()] == []
+
+
+def holdfast_commands(page):
+    """Yields the arguments of each `holdfast` command in a page's code blocks and inline code."""
+    text = page.read_text().replace("\\\n", " ")
+    for block, inline in re.findall(r"(?m)(?:^ *|&& )holdfast ([^\n|&<>]+)|`holdfast ([^`|<>]+)",
+                                    text):
+        yield shlex.split(block or inline, comments=True)
+
+
+def is_accepted(arguments):
+    """Parses a command without running it. The parser checks --timeout after the command, options
+    and operands, so it reports an invalid timeout only if those are valid."""
+    done = subprocess.run([BIN / "holdfast", *arguments, "--timeout", "do-not-run"], text=True,
+                          stdin=subprocess.DEVNULL, capture_output=True, check=False)
+    return done.returncode == 2 and "do-not-run" in done.stderr
+
+
+@pytest.mark.parametrize("line", ["group fly web", "group online", "group online web --drain"])
+def test_an_invalid_command_is_found(line):
+    assert not is_accepted(line.split())
+
+
+@pytest.mark.parametrize("page", HOW_TOS, ids=lambda page: page.stem)
+def test_the_cli_accepts_every_command(page):
+    assert [line for line in holdfast_commands(page) if not is_accepted(line)] == []
 
 
 def paste(text):
@@ -98,8 +159,8 @@ def test_the_first_tour_works_as_pasted():
     assert "n1 lost its lease" in failed_over
 
 
-def test_the_tutorial_works_as_pasted():
-    said = paste((TOP / "docs/tutorial.md").read_text())
+def test_the_trial_on_one_machine_works_as_pasted():
+    said = paste((DOCS / "how-to/try-on-one-machine.md").read_text())
 
     def printed_by(command):
         return re.split(r"(?m)^(?:holdfast|scripts/cluster) ", said.partition(command)[2])[0]
