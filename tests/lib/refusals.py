@@ -12,8 +12,8 @@ Refusal = collections.namedtuple("Refusal", "command reason subject advice")
 REFUSALS = [
     Refusal("group show wbe", "group-not-found", "wbe", "did you mean `web`"),
     Refusal("group online wbe", "group-not-found", "wbe", "did you mean `web`"),
-    Refusal("resource online ap", "resource-not-found", "ap", "did you mean `app`"),
-    Refusal("group move web --to n11", "cluster-node-not-found", "n11", "did you mean `n1`"),
+    Refusal("resource online appp", "resource-not-found", "appp", "did you mean `app`"),
+    Refusal("group move web --to n11", "cluster-node-not-found", "n11", "no such node: n11"),
     Refusal("type show dumy", "cluster-resource-type-not-found", "dumy", "did you mean"),
     Refusal("resource create web/r --type dumy", "cluster-resource-type-not-found", "dumy",
             "did you mean"),

@@ -28,6 +28,8 @@ def check(cluster, refusal, node="n1"):
     new, old = (error_of(top, cluster, node, refusal) for top in (NEW, OLD))
     assert new["reason"] == refusal.reason and refusal.subject in (None, new["subject"]), new
     assert old["error"] == new["error"]
+    if refusal.advice.startswith("did you mean"):
+        assert refusal.advice in new["message"], new
     # The command of level 2 parses only the refusal for a lock, and the meaning of a code.
     if OLD_LEVEL > 2 or refusal.reason == "cluster-resource-locked-status":
         assert refusal.advice in old["message"] + old["advice"], old
@@ -42,7 +44,9 @@ def test_refusals(daemon):
         for node in ("n2", "n3"):
             assert client.change("node.pause", name=node) == 0
         for refusal in (*REFUSALS, RUNS):
-            check(c, refusal)
+            # A daemon of level 2 accepts every fence agent.
+            if refusal.reason != "unknown-fence-agent" or daemon == NEW or OLD_LEVEL > 2:
+                check(c, refusal)
         assert client.change("fence.level", name="n2", level=1, devices=["pdu"]) == 0
         client.change("fence.node", name="n2")
         check(c, FENCED)
