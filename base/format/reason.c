@@ -128,9 +128,10 @@ static bool sentence_matches(const struct sentence *s, const char *text, struct 
         m.rest = text;
         text = end;
     }
-    if (*text == '\0')
-        *ret = m;
-    return *text == '\0';
+    if (*text != '\0')
+        return false;
+    *ret = m;
+    return true;
 }
 
 /* Fill in `r` if `text` is the sentence `s`. A subject that is too long for a name is left out. */
