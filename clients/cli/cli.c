@@ -1,12 +1,12 @@
+#include "clients/cli/call/connect.h"
 #include "clients/cli/cli.h"
-#include "clients/cli/connect.h"
 
 #include <locale.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/version.h"
-#include "clients/cli/call.h"
+#include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
 
 /* Returns whether the command itself tells how old its answer is, as `cluster status` and `why`

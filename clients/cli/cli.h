@@ -18,7 +18,7 @@
 #include <stdio.h>
 
 #include "base/value.h"
-#include "clients/cli/exit_status.h"
+#include "clients/cli/call/exit_status.h"
 #include "net/address.h"
 #include "net/client/login.h"
 

@@ -2,8 +2,8 @@
  * errors during typing is worse than one that offers nothing. */
 #include <string.h>
 
-#include "clients/cli/candidates.h"
-#include "clients/cli/properties.h"
+#include "clients/cli/call/candidates.h"
+#include "clients/cli/call/properties.h"
 
 struct completion {
     struct cli *cli;

@@ -2,8 +2,8 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "clients/cli/call/properties.h"
 #include "clients/cli/output/output.h"
-#include "clients/cli/properties.h"
 
 enum { OPTION_WIDTH = 24 };
 

@@ -7,9 +7,9 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "clients/cli/aliases.h"
-#include "clients/cli/call.h"
-#include "clients/cli/connect.h"
-#include "clients/cli/suggest.h"
+#include "clients/cli/call/call.h"
+#include "clients/cli/call/connect.h"
+#include "clients/cli/call/suggest.h"
 
 enum { TIMEOUT_S_MAX = 30 * 86400 };
 

@@ -3,7 +3,7 @@
 #include "clients/clusapi/answer.h"
 #include "clients/clusapi/moment.h"
 #include "clients/clusapi/operation.h"
-#include "clients/clusapi/registry/store.h"
+#include "clients/clusapi/registry_store.h"
 #include "clients/clusapi/wide.h"
 
 #include <ClusAPI.h>

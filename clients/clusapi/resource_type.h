@@ -5,7 +5,7 @@
 #ifndef HOLDFAST_CLIENTS_CLUSAPI_RESOURCE_TYPE_H
 #define HOLDFAST_CLIENTS_CLUSAPI_RESOURCE_TYPE_H
 
-#include "clients/clusapi/registry/store.h"
+#include "clients/clusapi/registry_store.h"
 
 #include <ClusAPI.h>
 

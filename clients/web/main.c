@@ -13,8 +13,8 @@
 #include "base/log/log.h"
 #include "base/version.h"
 #include "clients/web/alerts/alerts.h"
-#include "clients/web/change_feed.h"
-#include "clients/web/daemon_client.h"
+#include "clients/web/daemon/change_feed.h"
+#include "clients/web/daemon/daemon_client.h"
 #include "clients/web/http/listener.h"
 
 enum { EXIT_USAGE = 2, SWEEP_MS = 500, STOP_MS = 5000, STOP_LOOK_MS = 10 };

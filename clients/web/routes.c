@@ -2,7 +2,7 @@
 
 #include "base/error.h"
 #include "clients/web/assets.h"
-#include "clients/web/change_feed.h"
+#include "clients/web/daemon/change_feed.h"
 #include "clients/web/http/origin_check.h"
 #include "clients/web/metrics/metrics.h"
 #include "clients/web/rest/rest.h"

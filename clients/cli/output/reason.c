@@ -3,7 +3,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
-#include "clients/cli/accounts.h"
+#include "clients/cli/output/accounts.h"
 #include "clients/cli/output/output.h"
 
 /* Get `between` and then `text`; "" if `text` is empty or "-". */

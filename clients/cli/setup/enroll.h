@@ -4,7 +4,7 @@
 #ifndef HOLDFAST_CLIENTS_CLI_SETUP_ENROLL_H
 #define HOLDFAST_CLIENTS_CLI_SETUP_ENROLL_H
 
-#include "clients/cli/call.h"
+#include "clients/cli/call/call.h"
 #include "net/auth/join_token.h"
 #include "net/auth/proof.h"
 

@@ -28,7 +28,7 @@
 
 #include <sys/types.h>
 
-#include "clients/cli/call.h"
+#include "clients/cli/call/call.h"
 #include "clients/cli/setup/enroll.h"
 
 enum { SEEDS_MAX = 64, MEMBERS_MAX = 64, PORT_USUAL = 7400 };

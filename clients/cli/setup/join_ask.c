@@ -9,7 +9,7 @@
 #include "base/error.h"
 #include "base/format/config_text.h"
 #include "base/text.h"
-#include "clients/cli/connect.h"
+#include "clients/cli/call/connect.h"
 #include "clients/cli/output/output.h"
 #include "clients/cli/setup/join.h"
 #include "clients/common/request.h"

@@ -11,7 +11,7 @@
 #include "base/error.h"
 #include "base/file.h"
 #include "base/format/shell_quote.h"
-#include "clients/cli/connect.h"
+#include "clients/cli/call/connect.h"
 #include "clients/cli/output/output.h"
 #include "clients/cli/setup/join.h"
 

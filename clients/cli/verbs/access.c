@@ -4,8 +4,8 @@
 #include "base/error.h"
 #include "base/key_id.h"
 #include "base/text.h"
-#include "clients/cli/accounts.h"
-#include "clients/cli/call.h"
+#include "clients/cli/call/call.h"
+#include "clients/cli/output/accounts.h"
 #include "clients/cli/output/output.h"
 
 /* Get the beginning of the key that `v` has under "key". */

@@ -6,7 +6,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/format/shell_quote.h"
-#include "clients/cli/call.h"
+#include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
 #include "clients/cli/wait/wait.h"
 

@@ -3,9 +3,9 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/format/shell_quote.h"
-#include "clients/cli/call.h"
+#include "clients/cli/call/call.h"
+#include "clients/cli/call/move_blockers.h"
 #include "clients/cli/output/output.h"
-#include "clients/cli/verbs/move_blockers.h"
 
 int run_group_create(struct cli *cli)
 {

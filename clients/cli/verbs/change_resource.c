@@ -6,9 +6,9 @@
 #include "base/error.h"
 #include "base/format/shell_quote.h"
 #include "base/text.h"
-#include "clients/cli/call.h"
+#include "clients/cli/call/call.h"
+#include "clients/cli/call/settings.h"
 #include "clients/cli/output/output.h"
-#include "clients/cli/settings.h"
 
 /* Add the name of the resource to `call`, and make the change. Check only here that the resource is
  * in the given GROUP: that check asks the cluster, and a wrong command line must be refused first,

@@ -3,8 +3,8 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "clients/cli/call.h"
-#include "clients/cli/connect.h"
+#include "clients/cli/call/call.h"
+#include "clients/cli/call/connect.h"
 #include "clients/cli/output/output.h"
 #include "groupmgr/names.h"
 #include "net/client/client.h"

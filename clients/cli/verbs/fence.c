@@ -4,9 +4,9 @@
 #include <strings.h>
 
 #include "base/format/shell_quote.h"
-#include "clients/cli/call.h"
+#include "clients/cli/call/call.h"
+#include "clients/cli/call/properties.h"
 #include "clients/cli/output/output.h"
-#include "clients/cli/properties.h"
 
 /* ----------------------------------------------------------------- changes */
 

@@ -6,10 +6,10 @@
 #include "base/error.h"
 #include "base/format/shell_quote.h"
 #include "base/text.h"
-#include "clients/cli/call.h"
+#include "clients/cli/call/call.h"
+#include "clients/cli/call/properties.h"
+#include "clients/cli/call/suggest.h"
 #include "clients/cli/output/output.h"
-#include "clients/cli/properties.h"
-#include "clients/cli/suggest.h"
 
 static int print_json(struct cli *cli, const struct value *object,
                       const struct property_shown *list, unsigned count)

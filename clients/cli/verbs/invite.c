@@ -5,7 +5,7 @@
 
 #include "base/error.h"
 #include "base/text.h"
-#include "clients/cli/call.h"
+#include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
 #include "groupmgr/access.h"
 #include "net/auth/join_token.h"

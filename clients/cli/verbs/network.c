@@ -1,5 +1,5 @@
 /* `holdfast network`: shows the networks that the nodes see, and changes their settings. */
-#include "clients/cli/call.h"
+#include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
 
 static const char *text_prefixed(struct arena *a, const struct value *v)

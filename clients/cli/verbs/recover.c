@@ -4,8 +4,8 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "clients/cli/call.h"
-#include "clients/cli/connect.h"
+#include "clients/cli/call/call.h"
+#include "clients/cli/call/connect.h"
 #include "clients/cli/output/output.h"
 
 enum { POLL_MS = 200, LINE_BYTES_MAX = 600 };

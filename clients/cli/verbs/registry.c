@@ -6,7 +6,7 @@
 
 #include "base/error.h"
 #include "base/proplist_text.h"
-#include "clients/cli/call.h"
+#include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
 
 /* The types of values that the command reads or writes, by their numbers on Windows. */

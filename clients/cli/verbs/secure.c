@@ -1,6 +1,6 @@
 /* `holdfast cluster secure`: shows who would be refused, secures the cluster, or opens it. */
 #include "base/error.h"
-#include "clients/cli/call.h"
+#include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
 
 enum { DAY_MS = 24 * 3600 * 1000 }; /* Nodes remember their callers for this long. */

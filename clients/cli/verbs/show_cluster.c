@@ -1,7 +1,7 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "clients/cli/call.h"
+#include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
 #include "clients/cli/verbs/warnings.h"
 

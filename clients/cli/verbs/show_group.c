@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "clients/cli/call.h"
+#include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
 
 int run_group_list(struct cli *cli)

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "clients/cli/call.h"
+#include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
 
 int run_node_list(struct cli *cli)

@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "clients/cli/call/properties.h"
 #include "clients/cli/output/output.h"
-#include "clients/cli/properties.h"
 #include "resources/schema/types.h"
 
 enum { VALUE_WIDTH = 28 }; /* Wide enough for all values except command lines. */

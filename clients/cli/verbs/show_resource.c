@@ -1,8 +1,8 @@
 #include <string.h>
 
-#include "clients/cli/call.h"
+#include "clients/cli/call/call.h"
+#include "clients/cli/call/properties.h"
 #include "clients/cli/output/output.h"
-#include "clients/cli/properties.h"
 
 static int read_list(struct cli *cli, const struct value **ret)
 {

@@ -2,9 +2,9 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "clients/cli/call.h"
+#include "clients/cli/call/call.h"
+#include "clients/cli/call/properties.h"
 #include "clients/cli/output/output.h"
-#include "clients/cli/properties.h"
 #include "resources/schema/types.h"
 
 enum { LINE_COLUMNS = 100 };

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "clients/cli/call.h"
+#include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
 #include "net/auth/api_token.h"
 

@@ -2,7 +2,7 @@
  * rest of its output is. */
 #include <string.h>
 
-#include "clients/cli/call.h"
+#include "clients/cli/call/call.h"
 #include "clients/cli/verbs/warnings.h"
 
 /* Ask which voters are missing. NULL if the node does not tell: users who may only read are

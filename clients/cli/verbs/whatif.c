@@ -3,10 +3,10 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "clients/cli/call.h"
+#include "clients/cli/call/call.h"
+#include "clients/cli/call/move_blockers.h"
+#include "clients/cli/call/suggest.h"
 #include "clients/cli/output/output.h"
-#include "clients/cli/suggest.h"
-#include "clients/cli/verbs/move_blockers.h"
 
 /* The calls to rehearse, each with its parameters. */
 struct steps {

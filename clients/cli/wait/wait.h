@@ -2,7 +2,7 @@
 #ifndef HOLDFAST_CLIENTS_CLI_WAIT_WAIT_H
 #define HOLDFAST_CLIENTS_CLI_WAIT_WAIT_H
 
-#include "clients/cli/call.h"
+#include "clients/cli/call/call.h"
 #include "clients/common/outcome.h"
 
 enum { WAIT_POLL_MS = 75 };

@@ -5,8 +5,8 @@
 #include "base/error.h"
 #include "base/format/shell_quote.h"
 #include "base/text.h"
+#include "clients/cli/call/move_blockers.h"
 #include "clients/cli/output/output.h"
-#include "clients/cli/verbs/move_blockers.h"
 #include "clients/cli/wait/wait.h"
 
 struct drain {

@@ -7,7 +7,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "clients/cli/connect.h"
+#include "clients/cli/call/connect.h"
 #include "clients/cli/output/output.h"
 #include "clients/cli/watch/asker.h"
 #include "clients/cli/watch/feed.h"

@@ -4,7 +4,7 @@
  *
  * This file gets the first answer, and prints the page once where it cannot or need not be live. */
 #include "base/error.h"
-#include "clients/cli/call.h"
+#include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
 #include "clients/cli/watch/feed.h"
 #include "clients/cli/watch/live.h"

@@ -4,9 +4,9 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "clients/cli/call.h"
+#include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
-#include "clients/cli/properties.h"
+#include "clients/cli/call/properties.h"
 
 static void tell_operation(const struct story *s)
 {

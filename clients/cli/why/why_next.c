@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "clients/cli/call.h"
+#include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
 
 static void plan_add(struct story *s, const struct value *of, const char *key, const char *text)

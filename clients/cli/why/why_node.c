@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "clients/cli/call.h"
+#include "clients/cli/call/call.h"
+#include "clients/cli/call/move_blockers.h"
 #include "clients/cli/output/output.h"
-#include "clients/cli/verbs/move_blockers.h"
 
 /* "  n1 reports now: its disk is full: ..." */
 void why_tell_trouble(const struct story *s, const struct value *node)

@@ -4,10 +4,10 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "clients/cli/call.h"
+#include "clients/cli/call/call.h"
+#include "clients/cli/call/move_blockers.h"
+#include "clients/cli/call/properties.h"
 #include "clients/cli/output/output.h"
-#include "clients/cli/properties.h"
-#include "clients/cli/verbs/move_blockers.h"
 
 static const char *wanted_state(const struct story *s, const struct value *resource)
 {

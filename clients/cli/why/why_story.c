@@ -1,6 +1,6 @@
 #include "clients/cli/why/why.h"
 
-#include "clients/cli/call.h"
+#include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
 
 const char *story_state(const struct story *s, const char *state)

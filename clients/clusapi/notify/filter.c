@@ -1,7 +1,7 @@
 #include "clients/clusapi/notify/filter.h"
 
 #include "base/text.h"
-#include "clients/clusapi/registry/store.h"
+#include "clients/clusapi/registry_store.h"
 
 #define TYPE(name) CLUSTER_OBJECT_TYPE_##name
 #define V1(name) CLUSTER_CHANGE_##name

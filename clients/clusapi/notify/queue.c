@@ -6,7 +6,7 @@
 #include "base/memory.h"
 #include "clients/clusapi/deadline.h"
 #include "clients/clusapi/notify/filter.h"
-#include "clients/clusapi/registry/store.h"
+#include "clients/clusapi/registry_store.h"
 
 /* The loss of a node of the largest cluster makes a few hundred thousand notifications. */
 enum { QUEUE_BYTES_MAX = 128 << 20 };

@@ -10,7 +10,7 @@
 #ifndef HOLDFAST_CLIENTS_CLUSAPI_REGISTRY_VIEW_H
 #define HOLDFAST_CLIENTS_CLUSAPI_REGISTRY_VIEW_H
 
-#include "clients/clusapi/registry/store.h"
+#include "clients/clusapi/registry_store.h"
 
 /* Return whether `path` has the form of a built-in key. */
 bool key_is_built_in(const char *path);

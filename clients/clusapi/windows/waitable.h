@@ -8,7 +8,7 @@
 
 #include <stdbool.h>
 
-#include "clients/clusapi/handle.h"
+#include "clients/clusapi/windows/handle.h"
 
 #include <windows.h>
 

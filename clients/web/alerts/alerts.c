@@ -18,9 +18,9 @@
 #include "clients/web/alerts/schedule.h"
 #include "clients/web/alerts/sent.h"
 #include "clients/web/alerts/sent_local.h"
-#include "clients/web/change_feed.h"
-#include "clients/web/config.h"
-#include "clients/web/file.h"
+#include "clients/web/core/config.h"
+#include "clients/web/core/file.h"
+#include "clients/web/daemon/change_feed.h"
 
 enum {
     LOOK_MS_MIN = 50,

@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "clients/web/web.h"
+#include "clients/web/core/web.h"
 
 /* Start the thread. `web` is borrowed until alerts_free(), which ends a program that runs. */
 struct alerts *alerts_new(const struct web *web);

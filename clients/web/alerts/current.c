@@ -8,8 +8,8 @@
 #include "base/memory.h"
 #include "base/os/stop_marker.h"
 #include "clients/common/tree.h"
-#include "clients/web/config.h"
-#include "clients/web/daemon_client.h"
+#include "clients/web/core/config.h"
+#include "clients/web/daemon/daemon_client.h"
 
 #define DAEMON_GONE "daemon-gone"
 #define NO_QUORUM "no-quorum"

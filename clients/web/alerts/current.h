@@ -3,7 +3,7 @@
 #define HOLDFAST_CLIENTS_WEB_ALERTS_CURRENT_H
 
 #include "clients/web/alerts/message.h"
-#include "clients/web/web.h"
+#include "clients/web/core/web.h"
 
 struct look {
     struct teller teller;

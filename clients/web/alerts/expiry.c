@@ -5,7 +5,7 @@
 #include "base/text.h"
 #include "clients/common/tree.h"
 #include "clients/web/alerts/sent.h"
-#include "clients/web/change_feed.h"
+#include "clients/web/daemon/change_feed.h"
 #include "clients/web/http/certificate.h"
 
 #define KEY "Holdfast\\Web\\Certificates"

@@ -8,7 +8,7 @@
 #include <stdint.h>
 #include <time.h>
 
-#include "clients/web/web.h"
+#include "clients/web/core/web.h"
 
 /* The last attempt to report. Begin with a zeroed struct. */
 struct expiry_report {

@@ -15,7 +15,7 @@
 #ifndef HOLDFAST_CLIENTS_WEB_ALERTS_SENT_H
 #define HOLDFAST_CLIENTS_WEB_ALERTS_SENT_H
 
-#include "clients/web/daemon_client.h"
+#include "clients/web/daemon/daemon_client.h"
 
 struct turn {
     uint64_t number;  /* Rises with each write; 0: nothing was ever written. */

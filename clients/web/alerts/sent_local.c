@@ -5,7 +5,7 @@
 #include "base/file.h"
 #include "base/memory.h"
 #include "clients/common/tree.h"
-#include "clients/web/file.h"
+#include "clients/web/core/file.h"
 #include "net/msgpack.h"
 
 void own_ledger_init(struct own_ledger *l, const char *folder)

@@ -5,7 +5,7 @@
 
 #include <gnutls/gnutls.h>
 
-#include "clients/web/config.h"
+#include "clients/web/core/config.h"
 #include "clients/web/http/host_names.h"
 
 struct certificate;

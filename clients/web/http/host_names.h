@@ -4,7 +4,7 @@
 #define HOLDFAST_CLIENTS_WEB_HTTP_HOST_NAMES_H
 
 #include "base/value.h"
-#include "clients/web/config.h"
+#include "clients/web/core/config.h"
 
 enum { NAMES_MAX = 128 };
 

@@ -4,7 +4,7 @@
 #ifndef HOLDFAST_CLIENTS_WEB_HTTP_LISTENER_H
 #define HOLDFAST_CLIENTS_WEB_HTTP_LISTENER_H
 
-#include "clients/web/config.h"
+#include "clients/web/core/config.h"
 #include "clients/web/http/server.h"
 
 struct http_listener;

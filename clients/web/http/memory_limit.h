@@ -2,7 +2,7 @@
  * eight times the bytes that the daemon sent, so many large answers at once would not fit into
  * memory. Handlers with little data never wait.
  *
- * clients/web/daemon_client.h claims for each answer that a handler receives. A handler that
+ * clients/web/daemon/daemon_client.h claims for each answer that a handler receives. A handler that
  * gathers many answers, or makes much of a small body, claims for that itself. */
 #ifndef HOLDFAST_CLIENTS_WEB_HTTP_MEMORY_LIMIT_H
 #define HOLDFAST_CLIENTS_WEB_HTTP_MEMORY_LIMIT_H

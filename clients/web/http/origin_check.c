@@ -3,7 +3,7 @@
 #include <strings.h>
 
 #include "base/error.h"
-#include "clients/web/config.h"
+#include "clients/web/core/config.h"
 #include "clients/web/http/host_names.h"
 
 static bool host_is_ours(struct exchange *x, const char *host)

@@ -13,7 +13,7 @@
 #include "base/bytes.h"
 #include "base/log/log.h"
 #include "base/memory.h"
-#include "clients/web/file.h"
+#include "clients/web/core/file.h"
 #include "clients/web/http/certificate.h"
 
 #define DAY_S ((time_t)24 * 3600)

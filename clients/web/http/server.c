@@ -7,7 +7,7 @@
 
 #include "base/error.h"
 #include "base/memory.h"
-#include "clients/web/config.h"
+#include "clients/web/core/config.h"
 #include "clients/web/http/memory_limit.h"
 #include "clients/web/http/origin_check.h"
 #include "clients/web/http/private.h"

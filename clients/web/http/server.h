@@ -3,9 +3,9 @@
 #ifndef HOLDFAST_CLIENTS_WEB_HTTP_SERVER_H
 #define HOLDFAST_CLIENTS_WEB_HTTP_SERVER_H
 
+#include "clients/web/core/web.h"
 #include "clients/web/http/certificate.h"
 #include "clients/web/http/connection_limits.h"
-#include "clients/web/web.h"
 
 enum http_kind {
     HTTP_TLS,

@@ -1,7 +1,7 @@
 /* Names a visitor to the daemon, and learns its role from that. */
 #include "base/clock.h"
 #include "base/error.h"
-#include "clients/web/daemon_client.h"
+#include "clients/web/daemon/daemon_client.h"
 #include "clients/web/login/private.h"
 #include "clients/web/login/role_cache.h"
 #include "net/msgpack.h"

@@ -15,7 +15,7 @@
 #include "base/memory.h"
 #include "base/os/process.h"
 #include "base/value.h"
-#include "clients/web/deadline.h"
+#include "clients/web/core/deadline.h"
 
 /* A check of a session waits so long for room. A login does not wait: it would hold a handler. */
 enum { ROOM_MS = 5000 };

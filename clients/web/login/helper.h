@@ -4,7 +4,7 @@
 #ifndef HOLDFAST_CLIENTS_WEB_LOGIN_HELPER_H
 #define HOLDFAST_CLIENTS_WEB_LOGIN_HELPER_H
 
-#include "clients/web/login/account.h"
+#include "clients/web/core/account.h"
 
 /* The limit of checks at once, counted apart for passwords and for sessions: strangers who try
  * passwords cannot keep a session from being checked. */

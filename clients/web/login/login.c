@@ -7,7 +7,7 @@
 #include "base/error.h"
 #include "base/log/log.h"
 #include "base/memory.h"
-#include "clients/web/config.h"
+#include "clients/web/core/config.h"
 #include "clients/web/login/helper.h"
 #include "clients/web/login/private.h"
 #include "clients/web/login/role_cache.h"

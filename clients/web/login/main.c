@@ -1,5 +1,5 @@
 /* holdfast-web-login: asks PAM about one account for holdfast-web, and ends
- * (clients/web/login/account.h).
+ * (clients/web/core/account.h).
  *
  * Only root can check another user's password, and holdfast-web, which reads strangers' input, is
  * not to be root. The question comes on standard input, which is a socket. */
@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 #include "base/digest.h"
-#include "clients/web/login/account.h"
+#include "clients/web/core/account.h"
 #include "clients/web/login/recheck.h"
 
 static const char SERVICE[] = "holdfast";

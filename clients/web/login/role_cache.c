@@ -12,7 +12,7 @@
 #include "base/file.h"
 #include "base/log/log.h"
 #include "base/memory.h"
-#include "clients/web/login/account.h"
+#include "clients/web/core/account.h"
 
 enum { REFRESH_S = 600 }; /* A verdict that stays the same is written again after this time. */
 

@@ -3,7 +3,7 @@
 #ifndef HOLDFAST_CLIENTS_WEB_LOGIN_SESSIONS_H
 #define HOLDFAST_CLIENTS_WEB_LOGIN_SESSIONS_H
 
-#include "clients/web/login/account.h"
+#include "clients/web/core/account.h"
 
 enum {
     SESSION_S = 12 * 3600,

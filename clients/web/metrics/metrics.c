@@ -3,8 +3,8 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "clients/web/alerts/alerts.h"
-#include "clients/web/config.h"
-#include "clients/web/daemon_client.h"
+#include "clients/web/core/config.h"
+#include "clients/web/daemon/daemon_client.h"
 #include "clients/web/metrics/samples.h"
 
 /* Prometheus gives up after ten seconds unless it is told otherwise. */

@@ -1,7 +1,7 @@
 /* The calls that a request makes to the daemon, all on one connection. */
 #include "base/clock.h"
 #include "base/error.h"
-#include "clients/web/daemon_client.h"
+#include "clients/web/daemon/daemon_client.h"
 #include "clients/web/http/memory_limit.h"
 #include "clients/web/rest/request.h"
 #include "net/client/exactly_once.h"

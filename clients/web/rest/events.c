@@ -7,8 +7,8 @@
 #include "base/format/json.h"
 #include "base/format/scan.h"
 #include "base/memory.h"
-#include "clients/web/change_feed.h"
-#include "clients/web/daemon_client.h"
+#include "clients/web/daemon/change_feed.h"
+#include "clients/web/daemon/daemon_client.h"
 #include "clients/web/rest/request.h"
 
 enum {

@@ -8,7 +8,7 @@
 #include "base/format/units.h"
 #include "clients/common/outcome.h"
 #include "clients/common/request.h"
-#include "clients/web/change_feed.h"
+#include "clients/web/daemon/change_feed.h"
 #include "clients/web/rest/request.h"
 
 enum {

@@ -2,7 +2,7 @@
 #include "clients/web/rest/rest.h"
 
 #include "base/error.h"
-#include "clients/web/daemon_client.h"
+#include "clients/web/daemon/daemon_client.h"
 #include "clients/web/rest/request.h"
 
 /* Get the name that `len` bytes of a path stand for. Clients resolve the segments "." and ".." by

@@ -21,7 +21,7 @@ CONVERSION = re.compile(r"%[-#0-9.*]*[a-z]*?[sduxXcfgo%]")
 OWN_WORDS = re.compile(
     rf'.*\? {STRING} : {STRING}|[A-Z_]+|.*(noun|verb|kind|_word|nouns\[.*|verbs\[.*|"id"\))')
 # These put commands together from the table of commands.
-SYNOPSES = {"clients/cli/help.c", "clients/cli/properties.c"}
+SYNOPSES = {"clients/cli/help.c", "clients/cli/call/properties.c"}
 
 
 def arguments(source, at):

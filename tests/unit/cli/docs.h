@@ -3,7 +3,7 @@
 #define HOLDFAST_TESTS_UNIT_CLI_DOCS_H
 
 #include "base/bytes.h"
-#include "clients/cli/properties.h"
+#include "clients/cli/call/properties.h"
 
 const char *docs_read(struct arena *a, const char *path);
 /* Get the values of a number: "0 `none`, 1 `restart`", and what other numbers it may be. */

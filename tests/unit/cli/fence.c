@@ -4,8 +4,8 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "clients/cli/call/connect.h"
 #include "clients/cli/cli.h"
-#include "clients/cli/connect.h"
 #include "net/msgpack.h"
 #include "tests/lib/under_valgrind.h"
 #include "tests/unit/cli/fake.h"

@@ -11,7 +11,7 @@
 
 #include "base/clock.h"
 #include "base/os/reset_mark.h"
-#include "clients/cli/connect.h"
+#include "clients/cli/call/connect.h"
 #include "clients/cli/setup/join.h"
 #include "tests/lib/under_valgrind.h"
 #include "tests/unit/cli/fake.h"

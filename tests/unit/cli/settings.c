@@ -1,7 +1,7 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
-#include "clients/cli/properties.h"
+#include "clients/cli/call/properties.h"
 #include "resources/schema/types.h"
 #include "tests/unit/cli/fake.h"
 

@@ -1,4 +1,4 @@
-#include "clients/cli/suggest.h"
+#include "clients/cli/call/suggest.h"
 
 #include <criterion/criterion.h>
 #include <string.h>

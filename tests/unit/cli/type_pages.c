@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "base/bytes.h"
-#include "clients/cli/properties.h"
+#include "clients/cli/call/properties.h"
 #include "resources/schema/types.h"
 #include "tests/unit/cli/docs.h"
 

@@ -1,0 +1,235 @@
+#include "clients/cli/call/candidates.h"
+
+#include <string.h>
+
+#include "base/clock.h"
+#include "clients/cli/call/call.h"
+#include "clients/cli/call/properties.h"
+#include "clients/cli/output/output.h"
+
+enum { PATIENCE_MS = 500 };
+
+static void limit_time(struct cli *cli)
+{
+    uint64_t now_ms = clock_boot_ms();
+
+    if (cli->deadline_ms == 0 || cli->deadline_ms > now_ms + PATIENCE_MS)
+        cli->deadline_ms = now_ms + PATIENCE_MS;
+    cli->timeout_ms = PATIENCE_MS;
+}
+
+static const struct value *ask(const struct candidates *c, const char *method, const char *name)
+{
+    const struct value *result = NULL;
+    struct call call;
+
+    limit_time(c->cli);
+    call_init(&call, method, false);
+    call_str(&call, "name", name);
+    call_true(&call, "stale");
+    return cli_call(c->cli, &call, NULL, &c->cli->arena, &result) == CLI_DONE ? result : NULL;
+}
+
+/* Read only names, and only those that begin with `prefix`: fast enough for completion even with
+ * tens of thousands of objects. */
+static const struct value *ask_list(const struct candidates *c, const char *method,
+                                    const char *prefix)
+{
+    const struct value *list = NULL;
+    struct list_call call = {.method = method, .prefix = prefix, .detail = "name", .stale = true};
+
+    limit_time(c->cli);
+    return cli_read_list(c->cli, &call, &list) == CLI_DONE ? list : NULL;
+}
+
+/* Offer the text that each item of `list` has under `key`. */
+static void take_each(const struct candidates *c, const struct value *list, const char *key)
+{
+    for (uint32_t i = 0; list != NULL && list->type == VALUE_ARRAY && i < list->len; i++) {
+        const char *word;
+        if (value_get_str(&list->items[i], key, SIZE_MAX, &word))
+            c->take(word, c->data);
+    }
+}
+
+/* Offer resources as NAME, or as GROUP/NAME once a slash has been typed. */
+static void take_resources(const struct candidates *c)
+{
+    const char *slash = strrchr(c->prefix, '/'); /* The last slash: GROUP may contain some, too. */
+    const struct value *list = ask_list(c, "resource.list", slash != NULL ? slash + 1 : c->prefix);
+
+    if (slash == NULL)
+        take_each(c, list, "name");
+    for (uint32_t i = 0; slash != NULL && list != NULL && i < list->len; i++) {
+        const char *name, *group;
+        if (value_get_str(&list->items[i], "name", SIZE_MAX, &name) &&
+            value_get_str(&list->items[i], "group", SIZE_MAX, &group))
+            c->take(arena_printf(&c->cli->arena, "%s/%s", group, name), c->data);
+    }
+}
+
+static void take_operations(const struct candidates *c)
+{
+    const struct value *list = ask(c, "operation.list", NULL);
+
+    for (uint32_t i = 0; list != NULL && list->type == VALUE_ARRAY && i < list->len; i++)
+        c->take(text_field(&c->cli->arena, &list->items[i], "id"), c->data);
+}
+
+void candidates_of_kind(const struct candidates *c, enum word_kind kind)
+{
+    const struct value *list;
+
+    switch (kind) {
+    case WORD_GROUP:
+    case WORD_NEW_RESOURCE:
+        take_each(c, ask_list(c, "group.list", c->prefix), "name");
+        break;
+    case WORD_RESOURCE:
+        take_resources(c);
+        break;
+    case WORD_NODE:
+        take_each(c, ask(c, "node.list", NULL), "name");
+        break;
+    case WORD_NETWORK:
+        take_each(c, ask(c, "network.list", NULL), "name");
+        break;
+    case WORD_TYPE:
+        list = ask(c, "type.list", NULL);
+        take_each(c, list, "name");
+        take_each(c, list, "alias");
+        break;
+    case WORD_OPERATION:
+        take_operations(c);
+        break;
+    case WORD_ACCESS:
+        take_each(c, value_get_array(ask(c, "access.list", NULL), "entries"), "name");
+        break;
+    case WORD_INVITATION:
+        take_each(c, ask(c, "invitation.list", NULL), "id");
+        break;
+    case WORD_ANYTHING:
+        candidates_of_kind(c, WORD_GROUP);
+        candidates_of_kind(c, WORD_NODE);
+        candidates_of_kind(c, WORD_RESOURCE);
+        break;
+    case WORD_NONE:
+    case WORD_FILE: /* The shell completes files itself. */
+    case WORD_NEW_GROUP:
+        break;
+    }
+}
+
+void candidates_fence_devices(const struct candidates *c)
+{
+    take_each(c, value_get_array(ask(c, "fence.list", NULL), "devices"), "name");
+}
+
+/* Offer the fence agents of the node that the command talks to. */
+void candidates_fence_agents(const struct candidates *c)
+{
+    take_each(c, ask(c, "fence.agents", NULL), "name");
+}
+
+/* ------------------------------------------------------------------- registry */
+
+static const struct value *ask_key(const struct candidates *c, const char *key)
+{
+    const struct value *result = NULL;
+    struct call call;
+
+    limit_time(c->cli);
+    call_init(&call, "registry.get", false);
+    call_str(&call, "key", key);
+    sink_bool(call_value(&call, "data"), false);
+    call_true(&call, "stale");
+    return cli_call(c->cli, &call, NULL, &c->cli->arena, &result) == CLI_DONE ? result : NULL;
+}
+
+void candidates_registry_keys(const struct candidates *c)
+{
+    struct arena *a = &c->cli->arena;
+    const char *last = strrchr(c->prefix, '\\'), *name;
+    const char *parent = arena_strndup(a, c->prefix, last != NULL ? (size_t)(last - c->prefix) : 0);
+    const struct value *subkeys = value_get_array(ask_key(c, parent), "subkeys");
+
+    for (uint32_t i = 0; subkeys != NULL && i < subkeys->len; i++)
+        if (value_get_str(&subkeys->items[i], "name", SIZE_MAX, &name))
+            c->take(arena_printf(a, "%s%s%s", parent, last != NULL ? "\\" : "", name), c->data);
+}
+
+void candidates_registry_values(const struct candidates *c, const char *key)
+{
+    take_each(c, value_get_array(ask_key(c, key), "values"), "name");
+}
+
+/* ----------------------------------------------------------------- properties */
+
+/* Offer the properties of a type, except those in `set`. If `set` is NULL, also offer the
+ * properties that all resources have. */
+static void take_type(const struct candidates *c, const char *type, const struct value *set)
+{
+    const struct value *answer = ask(c, "type.get", type);
+    const struct value *own = value_get_array(answer, "properties");
+    const struct value *common = value_get_array(answer, "common");
+
+    for (uint32_t i = 0; own != NULL && i < own->len; i++) {
+        const char *name;
+        if (value_get_str(&own->items[i], "name", SIZE_MAX, &name) && value_get(set, name) == NULL)
+            c->take(name, c->data);
+    }
+    for (uint32_t i = 0; set == NULL && common != NULL && i < common->len; i++)
+        c->take(text_value(&c->cli->arena, &common->items[i]), c->data);
+}
+
+static void take_known(const struct candidates *c)
+{
+    struct property_info info;
+
+    for (unsigned i = 0; property_at(properties_noun(c->cli), NULL, i, &info); i++)
+        c->take(info.name, c->data);
+}
+
+void candidates_properties(const struct candidates *c)
+{
+    const struct cli *cli = c->cli;
+    const struct value *object, *properties;
+    const char *type;
+
+    if (cli_has(cli, OPTION_TYPE)) {
+        take_type(c, cli->options[OPTION_TYPE], NULL);
+        return;
+    }
+    if (strcmp(cli->noun, "cluster") == 0)
+        object = ask(c, "cluster.get", NULL);
+    else if (strcmp(cli->noun, "node") == 0)
+        object = ask(c, "node.get", cli->operand);
+    else if (strcmp(cli->noun, "network") == 0)
+        object = ask(c, "network.get", cli->operand);
+    else if (strcmp(cli->noun, "resource") == 0)
+        object = ask(c, "resource.get", resource_plain_name(cli->operand));
+    else
+        object = ask(c, "group.get", cli->operand);
+    properties = value_get_map(object, "properties");
+    if (properties == NULL)
+        take_known(c);
+    for (uint32_t i = 0; properties != NULL && i < properties->len; i++)
+        c->take(text_value(&c->cli->arena, &properties->pairs[i].key), c->data);
+    if (properties != NULL && strcmp(cli->noun, "resource") == 0 &&
+        value_get_str(object, "type", SIZE_MAX, &type))
+        take_type(c, type, properties);
+}
+
+const struct measure *candidates_words(const struct candidates *c, const char *property)
+{
+    const char *noun = properties_noun(c->cli);
+    struct property_info *info = arena_alloc(&c->cli->arena, sizeof *info);
+
+    if (!property_find(noun, NULL, property, info)) {
+        limit_time(c->cli);
+        if (!property_may_need_type(property) ||
+            !property_find(noun, properties_type(c->cli), property, info))
+            return NULL;
+    }
+    return info->measure.words != NULL ? &info->measure : NULL;
+}

@@ -1,0 +1,32 @@
+/* The words that the cluster knows for a place on the command line: for completing a word, and for
+ * suggesting a correction of a wrong one. */
+#ifndef HOLDFAST_CLIENTS_CLI_CALL_CANDIDATES_H
+#define HOLDFAST_CLIENTS_CLI_CALL_CANDIDATES_H
+
+#include "base/format/units.h"
+#include "clients/cli/cli.h"
+
+/* The receiver of the words. All calls to the cluster together take at most half a second. If the
+ * cluster does not answer, there are no words. The caller sets cli->quiet, so that no error is
+ * reported. The words live as long as the run. */
+struct candidates {
+    struct cli *cli;
+    const char *prefix; /* Words without this prefix may be skipped; "" asks for all. */
+    void (*take)(const char *word, void *data);
+    void *data;
+};
+
+/* Find the names of `kind`: none if the cluster does not know such names. */
+void candidates_of_kind(const struct candidates *c, enum word_kind kind);
+void candidates_fence_devices(const struct candidates *c);
+void candidates_fence_agents(const struct candidates *c);
+/* Find the subkeys, as paths, of the key that the prefix names up to its last backslash. */
+void candidates_registry_keys(const struct candidates *c);
+void candidates_registry_values(const struct candidates *c, const char *key);
+/* Find the properties of the object that the command line is about. If the object does not exist
+ * yet, find the properties that it will have. */
+void candidates_properties(const struct candidates *c);
+/* Get the words that this property may have instead of a number; NULL if it has none. */
+const struct measure *candidates_words(const struct candidates *c, const char *property);
+
+#endif

@@ -1,0 +1,23 @@
+/* Which nodes the command asks, and its connection to one of them. */
+#ifndef HOLDFAST_CLIENTS_CLI_CALL_CONNECT_H
+#define HOLDFAST_CLIENTS_CLI_CALL_CONNECT_H
+
+#include <stdint.h>
+
+#include "clients/cli/cli.h"
+
+/* Take the addresses from --connect, --socket or $HOLDFAST_SOCKET. If none of them is given, use
+ * the socket of this machine's node; on a machine that is no node, the user's only login. Returns
+ * an exit status. */
+int connect_take_address(struct cli *cli);
+/* Connect to the first node that can be reached, beginning with the one asked last. Skips the nodes
+ * whose bits are set in `besides`. If several nodes are known, each gets only a short time in a
+ * first round, so that a node that is gone costs little. */
+uint32_t connect_to_node(struct cli *cli, unsigned timeout_ms, unsigned besides, struct arena *a,
+                         const char **ret_why);
+void cli_disconnect(struct cli *cli);
+/* Let the next call begin with the first of cli->addresses, and set cli->where to all addresses as
+ * text. */
+void cli_begin_with_first(struct cli *cli);
+
+#endif

@@ -1,0 +1,170 @@
+#include "clients/cli/call/exit_status.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#include "base/error.h"
+#include "base/format/config_text.h"
+#include "base/format/shell_quote.h"
+#include "base/text.h"
+#include "clients/cli/call/call.h"
+#include "clients/cli/call/move_blockers.h"
+#include "clients/cli/call/suggest.h"
+#include "clients/cli/output/output.h"
+
+const char refused_node_remedy[] =
+    "correct that on the node where it is wrong, and restart holdfastd there";
+
+/* Get the text of a refusal. The node's message only names the subject ("db", "Demo has 2
+ * resources"), which says little by itself. So put the meaning of the code before the message,
+ * unless the message already begins with it. Leave the message out if it only repeats the name in
+ * `about` ("group Demo"). */
+static const char *refusal_text(struct arena *a, const char *about, const struct call_outcome *o)
+{
+    const char *text = error_text(o->code);
+    const char *name = about == NULL || strchr(about, ' ') == NULL ? "" : strchr(about, ' ') + 1;
+    const char *detail = message_without_meaning(o->code, o->message);
+
+    if (o->code == ERROR_CLUSTER_RESOURCE_LOCKED_STATUS && o->reason.subject[0] != '\0')
+        return arena_printf(a, "resource %s is locked", o->reason.subject);
+    if (detail[0] == '\0' || name_equal(detail, name))
+        return text;
+    return arena_printf(a, "%s: %s", text, detail);
+}
+
+/* Returns whether neither the command line nor the environment names a node to ask. */
+static bool asks_default_socket(const struct cli *cli)
+{
+    const char *socket = cli->io->socket;
+
+    return !cli_has(cli, OPTION_SOCKET) && !cli_has(cli, OPTION_CONNECT) &&
+           (socket == NULL || socket[0] == '\0');
+}
+
+static const char *advice_if_unreached(const struct cli *cli, uint32_t code)
+{
+    if (code == ERROR_ACCESS_DENIED && !cli->addresses.items[0].is_unix)
+        return ""; /* A login has refused the node, and its message has the remedy. */
+    if (code != RPC_S_SERVER_UNAVAILABLE && code != RPC_S_CALL_FAILED)
+        return NULL;
+    if (!asks_default_socket(cli) || cli->login.folder[0] != '\0')
+        return error_advice(RPC_S_SERVER_UNAVAILABLE);
+    if (cli->no_login != NULL)
+        return "";
+    if (access(CONFIG_DEFAULT, F_OK) != 0)
+        return "this machine is not a node yet: `holdfast cluster create` on the first one, then "
+               "`holdfast node invite NAME` there for each other. For a cluster elsewhere: "
+               "`holdfast login TOKEN`, or --connect HOST";
+    return "check that holdfastd runs: `systemctl status holdfastd` tells why it has ended; "
+           "--connect HOST asks another node";
+}
+
+static const struct {
+    const char *reason, *advice;
+} advice_by_reason[] = {
+    {"refused-by-peer", refused_node_remedy},
+    {"runs-on-node", "first move its group to another node: holdfast group move GROUP"},
+    {"awaits-fencing", "repeat this when the wait is over: `holdfast cluster status` tells for "
+                       "what the node's groups wait"},
+    {"node-cant-host-resource", "choose another node: this one is a witness, or has a group with "
+                                "the same AntiAffinityClassNames"},
+};
+
+static bool has_verb(const struct command *c, const char *verb)
+{
+    return c->verb != NULL && strcmp(c->verb, verb) == 0;
+}
+
+/* Get advice that fits the command. Returns NULL to use the general advice from the table of
+ * codes. */
+static const char *advice_for_command(struct cli *cli, const struct call_outcome *o)
+{
+    const struct command *c = cli->command;
+    struct arena *a = &cli->arena;
+
+    if (c == NULL)
+        return NULL;
+    switch (o->code) {
+    case ERROR_CLUSTER_NO_QUORUM:
+        return arena_printf(a,
+                            "start nodes, or mend the network, until a majority is up; "
+                            "`holdfast cluster status --stale` names the missing nodes%s",
+                            (c->options & OPTION_BIT(STALE)) != 0
+                                ? "; `--stale` shows what this node last knew"
+                                : "");
+    case ERROR_INVALID_PARAMETER:
+        if (c->verb == NULL || (strcmp(c->noun, "resource") == 0 && c->rest == REST_SETTINGS))
+            return NULL;
+        return arena_printf(a, "holdfast %s %s --help", c->noun, c->verb);
+    case ERROR_NOT_ENOUGH_QUOTA: /* The general advice is about resources. */
+        return strcmp(c->noun, "registry") == 0 ? "" : NULL;
+    case ERROR_ACCESS_DENIED:
+        /* The general advice is to be root. That helps only on a Unix socket. */
+        return cli->addresses.items[0].is_unix ? NULL : "";
+    case ERROR_INVALID_STATE:
+        /* The general advice is to wait until the state is no longer Pending. That fits only groups
+         * and resources, and it does not fit a cancel, which needs the state Pending. */
+        if (strcmp(c->noun, "fence") == 0)
+            return "holdfast fence list";
+        if (strcmp(c->noun, "access") == 0 || strcmp(c->noun, "user") == 0 || has_verb(c, "secure"))
+            return ""; /* The message has the remedy. */
+        if (has_verb(c, "cancel"))
+            return "holdfast operation list";
+        return c->operand == WORD_NODE
+                   ? arena_printf(a, "holdfast why %s", shell_operand(cli->operand).text)
+                   : NULL;
+    case ERROR_RESOURCE_NOT_ONLINE:
+        return has_verb(c, "restart") ? arena_printf(a, "holdfast resource online %s",
+                                                     shell_operand(cli->operand).text)
+                                      : NULL;
+    default:
+        return NULL;
+    }
+}
+
+static const char *advice_if_refused(struct cli *cli, const struct call_outcome *o)
+{
+    for (size_t i = 0; i < sizeof advice_by_reason / sizeof advice_by_reason[0]; i++)
+        if (reason_is(&o->reason, advice_by_reason[i].reason))
+            return advice_by_reason[i].advice;
+    return advice_for_command(cli, o);
+}
+
+static void tell_refusal(struct cli *cli, const char *about, const struct call_outcome *o)
+{
+    struct arena *a = &cli->arena;
+    const char *text, *advice;
+
+    if (cli->quiet || !obstacles_explain(cli, &o->reason, &text, &advice)) {
+        text = arena_printf(a, "%s%s", refusal_text(a, about, o),
+                            suggest_after(cli, about, o->code, &o->reason));
+        advice = advice_if_refused(cli, o);
+    }
+    cli_report_refusal(cli, about, o, text, advice);
+}
+
+int exit_status_tell(struct cli *cli, const char *about, const struct call_outcome *o)
+{
+    struct arena *a = &cli->arena;
+
+    if (o->from_node) {
+        tell_refusal(cli, about, o);
+        return o->code == ERROR_TIMEOUT ? CLI_TIMED_OUT : CLI_FAILED;
+    }
+    if (o->maybe_done || o->code == ERROR_TIMEOUT) {
+        const char *message = arena_printf(a, "no answer from %s within %s%s", cli->where,
+                                           text_duration(a, cli->timeout_ms),
+                                           o->maybe_done ? "; it may still be done" : "");
+        cli_report(cli, about, ERROR_TIMEOUT, message,
+                   o->maybe_done ? "look at the state before repeating it, or give more time with "
+                                   "--timeout"
+                                 : "give more time with --timeout, or ask another node");
+        return CLI_TIMED_OUT;
+    }
+    const char *why = cli->no_login != NULL ? cli->no_login : o->message;
+    cli_report(cli, NULL, o->code,
+               why[0] == '\0' ? arena_printf(a, "no cluster reached at %s", cli->where)
+                              : arena_printf(a, "no cluster reached: %s", why),
+               advice_if_unreached(cli, o->code));
+    return CLI_NO_CLUSTER;
+}

@@ -1,0 +1,264 @@
+#include "clients/cli/call/move_blockers.h"
+
+#include <string.h>
+
+#include "base/error.h"
+#include "base/format/shell_quote.h"
+#include "base/text.h"
+#include "clients/cli/call/call.h"
+#include "clients/cli/output/output.h"
+
+/* Why one node cannot take a group. */
+struct obstacle {
+    const char *node;
+    const char *text;   /* "is paused"; NULL: there is no obstacle. */
+    const char *remedy; /* NULL: none is known. */
+};
+
+/* One obstacle for each node but the group's owner. */
+struct obstacles {
+    struct obstacle *items;
+    unsigned count;
+};
+
+/* ------------------------------------------------------------------- finding */
+
+/* Find what keeps the node from taking any group. */
+static bool find_in_node(struct arena *a, const struct value *node, struct obstacle *o)
+{
+    const char *resume = arena_printf(a, "`holdfast node resume %s`", shell_operand(o->node).text);
+
+    if (value_is_str(value_get(node, "state"), "Paused"))
+        *o = (struct obstacle){o->node, "is paused", resume};
+    else if (!value_is_str(value_get(node, "state"), "Up"))
+        *o = (struct obstacle){o->node, "is down",
+                               arena_printf(a, "start holdfastd on %s", o->node)};
+    else if (value_is_true(node, "leaving"))
+        o->text = "is about to stop";
+    else if (value_number(node, "quarantined_until_ms") != 0)
+        *o = (struct obstacle){o->node, "is in quarantine", resume};
+    else if (value_is_str(value_get(node, "fencing"), "under-way"))
+        o->text = "is being switched off";
+    else if (node_log_waits(node))
+        o->text = "has a log that waits for its disk";
+    return o->text != NULL;
+}
+
+const char *obstacles_refusal_remedy(struct arena *a, const char *group, const char *resource,
+                                     const char *nodes)
+{
+    return arena_printf(a,
+                        "mend what keeps %s from starting on %s, then `holdfast group online %s` "
+                        "forgets that failure",
+                        resource, nodes, shell_operand(group).text);
+}
+
+/* Find a resource of `group`, which may be NULL, that must not or cannot run on the node.
+ * `refusals`: count a failed start, too. */
+static bool find_in_resources(struct arena *a, const struct value *group, bool refusals,
+                              struct obstacle *o)
+{
+    const struct value *resources = value_get_array(group, "resources");
+
+    for (uint32_t i = 0; resources != NULL && i < resources->len && o->text == NULL; i++) {
+        const struct value *r = &resources->items[i], *possible = value_get_array(r, "possible");
+        const char *name = text_field(a, r, "name");
+
+        if (possible != NULL && !value_has_str(possible, o->node)) {
+            o->text = arena_printf(a, "is no possible owner of %s", name);
+            /* A second "--" would be an operand. */
+            o->remedy = arena_printf(
+                a, "`holdfast resource owners %s add %s`", shell_operand(name).text,
+                name[0] == '-' ? shell_word(o->node).text : shell_operand(o->node).text);
+        } else if (refusals && value_has_str(value_get_array(r, "refused"), o->node)) {
+            o->text = arena_printf(a, "is where %s could not come online", name);
+            o->remedy = obstacles_refusal_remedy(a, text_field(a, group, "name"), name, o->node);
+        }
+    }
+    return o->text != NULL;
+}
+
+/* Rehearse a move that ignores locks. Returns the cluster's reply; NULL: no answer. */
+static const struct value *rehearse_move(struct cli *cli, const char *group, const char *node)
+{
+    enum { IGNORE_LOCKED = 0x1 };
+    const struct value *replies;
+    struct call call;
+    struct sink *s;
+
+    call_init(&call, "whatif.run", false);
+    call_uint(&call, "horizon_ms", 0);
+    s = call_value(&call, "steps");
+    sink_array(s, 1);
+    sink_map(s, 4);
+    sink_kv_str(s, "method", "group.move");
+    sink_kv_str(s, "name", group);
+    sink_kv_str(s, "node", node);
+    sink_kv_uint(s, "flags", IGNORE_LOCKED);
+    replies = value_get_array(cli_call_quietly(cli, &call), "replies");
+    return replies != NULL && replies->len > 0 ? &replies->items[0] : NULL;
+}
+
+/* Find obstacles that depend on other groups or on the owner. Only the cluster's rules know these
+ * obstacles, so rehearse the move. */
+static void find_by_rehearsal(struct cli *cli, const struct value *group, struct obstacle *o)
+{
+    struct arena *a = &cli->arena;
+    const struct value *reply = rehearse_move(cli, text_field(a, group, "name"), o->node);
+    uint32_t code = 0;
+
+    if (!value_get_u32(reply, "code", &code))
+        o->text = "could not be checked";
+    else if (code == ERROR_CLUSTER_RESOURCE_VETOED_MOVE_NOT_ENOUGH_RESOURCES_ON_DESTINATION)
+        o->text = "has not enough room";
+    else if (code == ERROR_NODE_CANT_HOST_RESOURCE)
+        o->text = "has a group that it must not be together with";
+    else if (code == ERROR_HOST_NODE_NOT_AVAILABLE && value_is_true(group, "may_still_run"))
+        o->text = arena_printf(a, "has to wait, since %s may still run it",
+                               text_field(a, group, "owner"));
+    else if (code == ERROR_INVALID_STATE)
+        o->text = "has to wait, since the group is busy";
+    /* A refusal comes last: from functional level 4 on it only explains a move that has returned.
+     */
+    else if (!find_in_resources(a, group, true, o) && code != 0 && code != ERROR_IO_PENDING)
+        o->text = arena_printf(a, "is refused: %s", text_field(a, reply, "message"));
+}
+
+/* Find the first obstacle. Check for lasting obstacles first: resuming a node does not help if the
+ * node is not a possible owner. */
+static struct obstacle find_one(struct cli *cli, const struct value *group,
+                                const struct value *node)
+{
+    struct arena *a = &cli->arena;
+    struct obstacle o = {.node = text_field(a, node, "name")};
+
+    if (value_is_true(node, "witness"))
+        o.text = "is a witness";
+    else if (!find_in_resources(a, group, false, &o) && !find_in_node(a, node, &o) && group != NULL)
+        find_by_rehearsal(cli, group, &o);
+    return o;
+}
+
+/* For each node except `owner`, find what keeps it from taking `group`. If `group` is NULL, find
+ * what keeps it from taking any group. Returns false if the nodes cannot be read. */
+static bool find_all(struct cli *cli, const struct value *group, const char *owner,
+                     struct obstacles *ret)
+{
+    const struct value *nodes = cli_read_quietly(cli, "node.list", NULL);
+
+    if (nodes == NULL || nodes->type != VALUE_ARRAY || nodes->len == 0)
+        return false;
+    *ret = (struct obstacles){.items = arena_alloc(&cli->arena, nodes->len * sizeof *ret->items)};
+    for (uint32_t i = 0; i < nodes->len; i++)
+        if (!name_equal(text_field(&cli->arena, &nodes->items[i], "name"), owner))
+            ret->items[ret->count++] = find_one(cli, group, &nodes->items[i]);
+    return true;
+}
+
+/* ------------------------------------------------------------------- telling */
+
+static const char *obstacle_text(const struct obstacle *o)
+{
+    return o->text != NULL ? o->text : "could take it now";
+}
+
+/* "n1 is paused; n2 is down" */
+static const char *list_texts(struct arena *a, const struct obstacles *all)
+{
+    const char *list = all->count == 0 ? "there is no other node" : "";
+
+    for (unsigned i = 0; i < all->count; i++)
+        list = arena_printf(a, "%s%s%s %s", list, i == 0 ? "" : "; ", all->items[i].node,
+                            obstacle_text(&all->items[i]));
+    return list;
+}
+
+/* "`holdfast node resume n1`, or start holdfastd on n2"; NULL: no remedy is known. */
+static const char *list_remedies(struct arena *a, const struct obstacles *all)
+{
+    enum { REMEDIES_MAX = 3 };
+    const char *list =
+        all->count == 0 ? "add a node: `holdfast node invite NAME`, then `holdfast node join` there"
+                        : NULL;
+
+    for (unsigned i = 0, listed = 0; i < all->count && listed < REMEDIES_MAX; i++) {
+        const char *remedy = all->items[i].remedy;
+
+        if (remedy != NULL)
+            list = listed++ == 0 ? remedy : arena_printf(a, "%s, or %s", list, remedy);
+    }
+    return list;
+}
+
+static bool find_for_group(struct cli *cli, const char *name, struct obstacles *ret)
+{
+    const struct value *group = cli_read_quietly(cli, "group.get", name);
+
+    return group != NULL && find_all(cli, group, text_field(&cli->arena, group, "owner"), ret);
+}
+
+bool obstacles_explain(struct cli *cli, const struct reason *reason, const char **ret_text,
+                       const char **ret_advice)
+{
+    bool is_drain = reason_is(reason, "no-drain-target");
+    const char *name = reason->subject, *remedies = NULL;
+    struct obstacles all;
+
+    if (!is_drain && !reason_is(reason, "no-other-node"))
+        return false;
+    const char *said = arena_printf(
+        &cli->arena, is_drain ? "no other node can take what %s has" : "no other node can take %s",
+        text_clean(&cli->arena, name, strlen(name)));
+    *ret_text = said;
+    if (is_drain ? find_all(cli, NULL, name, &all) : find_for_group(cli, name, &all)) {
+        *ret_text = arena_printf(&cli->arena, "%s: %s", said, list_texts(&cli->arena, &all));
+        remedies = list_remedies(&cli->arena, &all);
+    }
+    *ret_advice = remedies != NULL ? remedies : "holdfast cluster status";
+    return true;
+}
+
+bool obstacles_of_target(struct cli *cli, const char *name, const char *node, const char **ret_text,
+                         const char **ret_remedy)
+{
+    const struct value *target = cli_read_quietly(cli, "node.get", node);
+    struct obstacle o = {.node = text_field(&cli->arena, target, "name")};
+
+    if (target == NULL ||
+        !find_in_resources(&cli->arena, cli_read_quietly(cli, "group.get", name), true, &o))
+        return false;
+    *ret_text = arena_printf(&cli->arena, "%s %s", o.node, o.text);
+    *ret_remedy = o.remedy;
+    return true;
+}
+
+/* Get the reason why a drain leaves the group in place even if another node could
+ * take it: "app is locked; ", or "". */
+static const char *text_held(struct arena *a, const struct value *group)
+{
+    const struct value *resources = value_get_array(group, "resources");
+    const struct value *placed = value_get_map(value_get_map(group, "placement"), "why");
+
+    if (outcome_stayed(group) != NULL)
+        return arena_printf(a, "%s; ", text_stayed(a, outcome_stayed(group)));
+    for (uint32_t i = 0; resources != NULL && i < resources->len; i++)
+        if (value_is_true(&resources->items[i], "locked"))
+            return arena_printf(a, "%s is locked; ", text_field(a, &resources->items[i], "name"));
+    return value_is_str(value_get(placed, "cause"), "returned")
+               ? "its last move failed, and it came back; "
+               : "";
+}
+
+bool obstacles_of_drain(struct cli *cli, const char *name, const char **ret_text,
+                        const char **ret_remedy)
+{
+    struct arena *a = &cli->arena;
+    const struct value *group = cli_read_quietly(cli, "group.get", name);
+    struct obstacles all;
+
+    if (group == NULL || !find_all(cli, group, text_field(a, group, "owner"), &all))
+        return false;
+    *ret_text = arena_printf(a, "%s%s", text_held(a, group), list_texts(a, &all));
+    *ret_remedy = list_remedies(a, &all);
+    return true;
+}

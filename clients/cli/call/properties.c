@@ -1,0 +1,146 @@
+#include "clients/cli/call/properties.h"
+
+#include <string.h>
+
+#include "base/text.h"
+#include "resources/schema/types.h"
+
+/* ----------------------------------------------------------------- tables */
+
+bool property_may_need_type(const char *name)
+{
+    for (unsigned i = 0; i < type_count(); i++) {
+        const struct type_property *p = type_find_property(type_at(i), name);
+        if (p != NULL && p->kind != TYPE_SZ && !p->assignments)
+            return true;
+    }
+    return false;
+}
+
+/* Get the short names of the types that have a property `name`: "dummy or process"; NULL: none. */
+static const char *types_with(struct arena *a, const char *name)
+{
+    const char *list = NULL;
+
+    for (unsigned i = 0; i < type_count(); i++)
+        if (type_find_property(type_at(i), name) != NULL)
+            list = list == NULL ? type_at(i)->alias
+                                : arena_printf(a, "%s or %s", list, type_at(i)->alias);
+    return list;
+}
+
+const char *property_elsewhere(struct arena *a, const char *noun, const char *verb,
+                               const char *name)
+{
+    static const struct {
+        const char *noun, *whose, *operand;
+    } owners[] = {{"resource", "resources", " RESOURCE"},
+                  {"group", "groups", " GROUP"},
+                  {"node", "nodes", " NODE"},
+                  {"cluster", "the cluster", ""}};
+    const char *types = types_with(a, name), *list = NULL;
+    struct property_info info;
+
+    if (property_find(noun, NULL, name, &info)) /* The node or its functional level is too old. */
+        return "";
+    if (types != NULL && strcmp(noun, "resource") == 0)
+        list = arena_printf(a, "resources of type %s", types);
+    else if (types != NULL)
+        list =
+            arena_printf(a, "resources of type %s (`holdfast resource %s RESOURCE`)", types, verb);
+    for (size_t i = 0; i < sizeof owners / sizeof owners[0]; i++)
+        if (property_find(owners[i].noun, NULL, name, &info))
+            list = arena_printf(a, "%s%s%s (`holdfast %s %s%s`)", list != NULL ? list : "",
+                                list != NULL ? " and of " : "", owners[i].whose, owners[i].noun,
+                                verb, owners[i].operand);
+    return list == NULL ? "" : arena_printf(a, "; %s is a property of %s", name, list);
+}
+
+const struct measure *property_instruction(const char *type)
+{
+    const struct type *t = type_find(type);
+
+    return t != NULL ? &t->instruction : NULL;
+}
+
+/* -------------------------------------------------------- their values */
+
+/* Returns whether every number that the property may have has a word. */
+static bool is_choice(const struct property_info *info)
+{
+    uint64_t number = info->min;
+
+    while (number <= info->max && measure_word_of(&info->measure, (uint32_t)number) != NULL)
+        number++;
+    return number > info->max;
+}
+
+const char *property_values(struct arena *a, const struct property_info *info)
+{
+    const char *words = measure_words(a, &info->measure, "|");
+
+    if (info->kind == SETTING_SZ)
+        return "TEXT";
+    if (info->kind == SETTING_MULTI_SZ)
+        return info->assignments ? "NAME=VALUE" : "TEXT,...";
+    if (is_choice(info))
+        return words;
+    return arena_printf(a, "%s%s%s", words, words[0] != '\0' ? "|" : "",
+                        info->measure.unit != UNIT_NONE ? "TIME" : "N");
+}
+
+const char *property_preset(struct arena *a, const struct property_info *info)
+{
+    if (info->preset_text[0] != '\0')
+        return info->preset_text;
+    return info->kind == SETTING_DWORD ? measure_text(a, &info->measure, info->preset) : "-";
+}
+
+/* -------------------------------------------------------- the command line */
+
+const char *properties_noun(const struct cli *cli)
+{
+    /* `what-if set` is about a group. */
+    return strcmp(cli->noun, "what-if") == 0 ? "group" : cli->noun;
+}
+
+/* Read from the node's own copy of the state, even if it is old: a resource's type never
+ * changes. */
+const struct type *properties_type(struct cli *cli)
+{
+    const struct value *resource;
+    const char *type = NULL;
+    bool quiet = cli->quiet;
+    struct call call;
+
+    if (cli_has(cli, OPTION_TYPE))
+        return type_find(cli->options[OPTION_TYPE]);
+    if (strcmp(cli->noun, "resource") != 0 || cli->operand == NULL)
+        return NULL;
+    call_init(&call, "resource.get", false);
+    call_str(&call, "name", resource_plain_name(cli->operand));
+    call_true(&call, "stale");
+    cli->quiet = true;
+    if (cli_call(cli, &call, NULL, &cli->arena, &resource) == CLI_DONE)
+        value_get_str(resource, "type", SIZE_MAX, &type);
+    cli->quiet = quiet;
+    return type != NULL ? type_find(type) : NULL;
+}
+
+const struct type *type_of_resource(struct cli *cli, const struct value *resource)
+{
+    const struct value *answer;
+    const char *name;
+    struct call call;
+
+    if (!value_get_str(resource, "type", SIZE_MAX, &name))
+        return NULL;
+    if (!type_is_member(name))
+        return type_find(name);
+    call_init(&call, "type.get", false);
+    call_str(&call, "name", name);
+    if (!cli_has(cli, OPTION_STALE)) /* Otherwise cli_call_quietly() adds it. */
+        call_true(&call, "stale");
+    answer = cli_call_quietly(cli, &call);
+    return answer != NULL ? type_of_answer(&cli->arena, answer) : type_find(name);
+}

@@ -1,0 +1,69 @@
+/* Metadata of properties, for help, completion, input and output. The metadata is built into the
+ * command, from the same tables that the state machine and the resource types use. A newer node may
+ * have more properties, which are then shown and taken as they are. */
+#ifndef HOLDFAST_CLIENTS_CLI_CALL_PROPERTIES_H
+#define HOLDFAST_CLIENTS_CLI_CALL_PROPERTIES_H
+
+#include "clients/cli/call/call.h"
+#include "clients/definition/property.h"
+
+/* Returns whether `name` is a number or a list in some resource type. The value of such a property
+ * can be parsed only if the type is known. */
+bool property_may_need_type(const char *name);
+/* Get a hint that says which other objects have the property `name`, which `noun` lacks:
+ * "; Priority is a property of groups (`holdfast group set GROUP`)". `verb` is "set" or "get".
+ * Returns "" if no other object has it. */
+const char *property_elsewhere(struct arena *a, const char *noun, const char *verb,
+                               const char *name);
+/* Get the words for the values that --set takes for resources of `type`. NULL if the type is
+ * unknown. */
+const struct measure *property_instruction(const char *type);
+
+/* Get the values allowed after PROP=, for help: "none|restart|failover", "never|TIME", "TEXT". */
+const char *property_values(struct arena *a, const struct property_info *info);
+/* Get the default, for people; "-" if there is none. */
+const char *property_preset(struct arena *a, const struct property_info *info);
+
+/* ------------------------------------------------------- of one object */
+
+/* One property of an object, as it is shown to people. */
+struct property_shown {
+    const struct value_pair *pair;
+    bool missing;       /* Not in the node's answer: `pair` has the default. */
+    const char *value;  /* "180000 ms (3 min)" */
+    const char *origin; /* "set", "default", "needed", "pending"; "": none of these. */
+    const char *description;
+};
+
+/* A field of the answer to NOUN.get, other than `properties`. A list of fields ends with a NULL
+ * name. */
+struct property_field {
+    const char *name, *description;
+};
+
+/* List all properties of `object`, an answer to NOUN.get, in the run's arena. Returns their
+ * number. */
+unsigned properties_of(struct cli *cli, const char *noun, const struct value *object,
+                       const struct property_field *fields, struct property_shown **ret);
+/* Print a line for each property. */
+void properties_print(const struct cli *cli, struct arena *a, const char *indent,
+                      const struct property_shown *list, unsigned count);
+
+/* Print the properties that were changed since the resource was started. Show their old values,
+ * which the resource still uses. If there are none, print nothing and return false. */
+bool properties_print_pending(struct cli *cli, struct arena *a, const char *indent,
+                              const struct value *resource);
+
+/* -------------------------------------------------------- the command line */
+
+/* Get the noun whose properties the command line is about. */
+const char *properties_noun(const struct cli *cli);
+/* Get the type of the resource that the command line is about; NULL if it is about no resource, or
+ * the type is unknown. A member of a family is taken as its family. */
+const struct type *properties_type(struct cli *cli);
+
+/* Get the type of `resource`, an answer to resource.get; NULL if it is unknown. For a member of a
+ * family, the node is asked; if it has no description, the result is the family. */
+const struct type *type_of_resource(struct cli *cli, const struct value *resource);
+
+#endif

@@ -1,0 +1,108 @@
+#include "clients/cli/call/secret_items.h"
+
+#include <string.h>
+
+#include "base/error.h"
+#include "base/text.h"
+
+static bool is_item(const struct setting *s)
+{
+    return name_equal(s->name, SECRETS_PROPERTY) && strchr(s->text, '=') != NULL;
+}
+
+static const char *value_of(const struct setting *item)
+{
+    return strchr(item->text, '=') + 1;
+}
+
+static bool has_name_of(const struct value *shown, const struct setting *item)
+{
+    return shown->type == VALUE_STR &&
+           strncmp(shown->str, item->text, (size_t)(value_of(item) - item->text)) == 0;
+}
+
+static bool changes_single_items(const struct cli *cli, const struct setting *all, unsigned count)
+{
+    bool some = false;
+
+    for (const struct setting *s = all; s < all + count; s++) {
+        if (name_equal(s->name, SECRETS_PROPERTY) && (!is_item(s) || s->kind == SETTING_MULTI_SZ))
+            return false;
+        some |= is_item(s);
+    }
+    return some && cli->command->run == run_resource_set;
+}
+
+static bool is_conflict(uint32_t code)
+{
+    return code == ERROR_REVISION_MISMATCH;
+}
+
+/* Get the items that the resource has, masked, as an array. */
+static int read_present(struct cli *cli, struct call *call, struct value *ret)
+{
+    const struct value *resource, *v;
+    int status = cli_read_resource(cli, cli->operand, &resource);
+
+    if (status != CLI_DONE)
+        return status;
+    if (!cli_has(cli, OPTION_EXPECT) && value_number(resource, "changed_index") != 0) {
+        call_uint(call, "expect", value_number(resource, "changed_index"));
+        call->tolerates = is_conflict;
+    }
+    v = value_get(value_get_map(resource, "properties"), SECRETS_PROPERTY);
+    if (v != NULL && v->type == VALUE_ARRAY)
+        *ret = *v;
+    else if (v != NULL && v->type == VALUE_STR && v->len > 0)
+        *ret = (struct value){.type = VALUE_ARRAY, .len = 1, .items = v};
+    return CLI_DONE;
+}
+
+/* Returns whether `s` may be a password in base64 that has lost its NAME: those end in = or ==. */
+static bool lacks_name(const struct setting *s, const struct value *present)
+{
+    for (uint32_t i = 0; i < present->len; i++)
+        if (has_name_of(&present->items[i], s))
+            return false;
+    return strcmp(value_of(s), "") == 0 || strcmp(value_of(s), "=") == 0;
+}
+
+static bool is_named(const struct value *shown, const struct setting *all, unsigned count)
+{
+    for (const struct setting *s = all; s < all + count; s++)
+        if (is_item(s) && has_name_of(shown, s))
+            return true;
+    return false;
+}
+
+int secret_items_complete(struct cli *cli, struct call *call, struct setting **all, unsigned *count)
+{
+    bool merges = changes_single_items(cli, *all, *count);
+    struct value present = {.type = VALUE_ARRAY};
+    int status = merges ? read_present(cli, call, &present) : CLI_DONE;
+    struct setting *list = arena_alloc(&cli->arena, (*count + present.len + 1) * sizeof *list);
+    unsigned len = 0, items = 0;
+
+    if (status != CLI_DONE)
+        return status;
+    for (const struct setting *s = *all; s < *all + *count; s++) {
+        if (is_item(s) && lacks_name(s, &present))
+            return cli_usage(cli, "an item of Secrets is NAME=VALUE; NAME= alone removes an item "
+                                  "that the resource has");
+        if (is_item(s) && value_of(s)[0] == '\0')
+            continue;
+        items += is_item(s);
+        list[len++] = *s;
+    }
+    for (uint32_t i = 0; i < present.len; i++) {
+        if (present.items[i].type != VALUE_STR || is_named(&present.items[i], *all, *count))
+            continue;
+        items++;
+        list[len++] = (struct setting){.name = SECRETS_PROPERTY, .text = present.items[i].str};
+    }
+    if (merges && items == 0)
+        list[len++] = (struct setting){.name = SECRETS_PROPERTY, .text = ""};
+    *all = list;
+    *count = len;
+    return CLI_DONE;
+}

@@ -1,0 +1,131 @@
+#include "clients/cli/call/suggest.h"
+
+#include <string.h>
+
+#include "base/error.h"
+#include "base/text.h"
+#include "clients/cli/aliases.h"
+#include "clients/cli/call/candidates.h"
+#include "clients/cli/call/properties.h"
+#include "clients/cli/output/output.h"
+
+/* Get the unknown word of a refusal: its subject, or else the name in `about`. */
+static const char *wrong_word(const char *about, uint32_t code, const struct reason *r)
+{
+    if (r->subject[0] != '\0' || about == NULL || code == ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND)
+        return r->subject;
+    return strchr(about, ' ') == NULL ? about : strchr(about, ' ') + 1;
+}
+
+/* Take a type. An agent also matches by the last part of its name: IPaddr2. */
+static void take_type(const char *candidate, void *nearest)
+{
+    struct nearest *n = nearest;
+    const char *colon = strrchr(candidate, ':');
+
+    if (colon != NULL && n->word[0] != '\0' && name_equal(colon + 1, n->word))
+        *n = (struct nearest){.word = n->word, .best = candidate};
+    else
+        nearest_take(candidate, n);
+}
+
+static void take_all(const struct candidates *c, uint32_t code, const struct reason *r)
+{
+    const struct command *command = c->cli->command;
+
+    if (code == ERROR_GROUP_NOT_FOUND)
+        candidates_of_kind(c, WORD_GROUP);
+    else if (code == ERROR_RESOURCE_NOT_FOUND)
+        candidates_of_kind(c, WORD_RESOURCE);
+    else if (code == ERROR_CLUSTER_NODE_NOT_FOUND)
+        candidates_of_kind(c, WORD_NODE);
+    else if (code == ERROR_CLUSTER_NETWORK_NOT_FOUND)
+        candidates_of_kind(c, WORD_NETWORK);
+    else if (code == ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND)
+        candidates_of_kind(c, WORD_TYPE);
+    else if (reason_is(r, "unknown-property"))
+        candidates_properties(c);
+    else if (code == ERROR_NOT_FOUND && command->operand == WORD_ANYTHING)
+        candidates_of_kind(c, WORD_ANYTHING);
+    else if (reason_is(r, "unknown-fence-agent"))
+        candidates_fence_agents(c);
+    else if (code == ERROR_NOT_FOUND && strcmp(command->noun, "fence") == 0)
+        candidates_fence_devices(c);
+}
+
+/* Get a hint on how to rename the object, for a user who tried to set a property called "name".
+ * Returns "" if `word` is another property. */
+static const char *text_renaming(const struct cli *cli, const char *word)
+{
+    static const struct {
+        const char *noun, *text;
+    } names[] = {
+        {"cluster",
+         "; its name is `[cluster] name` in the files of all nodes, and a text for people "
+         "is Description"},
+        {"node", "; its name is `[node] name` in its file, and a text for people is Description"},
+        {"group", "; `holdfast group rename` gives it another name"},
+        {"resource", "; `holdfast resource rename` gives it another name"},
+    };
+
+    for (size_t i = 0; i < sizeof names / sizeof names[0] && name_equal(word, "name"); i++)
+        if (strcmp(cli->command->noun, names[i].noun) == 0)
+            return names[i].text;
+    return "";
+}
+
+/* Get a hint if `word`, which was refused as a property, is set in another way; else "". */
+static const char *text_set_otherwise(struct cli *cli, const char *word)
+{
+    const char *renaming = text_renaming(cli, word), *habit = habit_of_property(word);
+
+    if (habit[0] != '\0')
+        return habit;
+    return renaming[0] != '\0' ? renaming
+                               : property_elsewhere(&cli->arena, properties_noun(cli), "set", word);
+}
+
+/* Get a hint if `word` was given as a group but names a resource, or the other way round; else
+ * "". */
+static const char *text_other_kind(struct cli *cli, uint32_t code, const char *word)
+{
+    struct nearest n = {.word = word};
+    const struct candidates c = {.cli = cli, .prefix = "", .take = nearest_take, .data = &n};
+    bool is_group = code == ERROR_RESOURCE_NOT_FOUND;
+
+    if (!is_group && code != ERROR_GROUP_NOT_FOUND)
+        return "";
+    candidates_of_kind(&c, is_group ? WORD_GROUP : WORD_RESOURCE);
+    if (n.word[0] != '\0') /* nearest_take() empties a word that exists. */
+        return "";
+    return arena_printf(&cli->arena, "; %s is a %s", word, is_group ? "group" : "resource");
+}
+
+const char *suggest_after(struct cli *cli, const char *about, uint32_t code, const struct reason *r)
+{
+    struct nearest n = {.word = wrong_word(about, code, r)};
+    bool is_type = code == ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND;
+    const struct candidates c = {
+        .cli = cli, .prefix = "", .take = is_type ? take_type : nearest_take, .data = &n};
+    const char *habit = is_type ? habit_of_type(&cli->arena, n.word) : "";
+    uint64_t deadline_ms = cli->deadline_ms;
+    unsigned timeout_ms = cli->timeout_ms;
+    const char *other_kind;
+
+    if (cli->quiet || cli->command == NULL || n.word[0] == '\0')
+        return "";
+    if (habit[0] != '\0')
+        return habit;
+    if (reason_is(r, "unknown-property")) {
+        const char *hint = text_set_otherwise(cli, n.word);
+        if (hint[0] != '\0')
+            return hint;
+    }
+    cli->quiet = true;
+    take_all(&c, code, r);
+    other_kind = n.word[0] == '\0' ? "" : text_other_kind(cli, code, n.word);
+    cli->quiet = false;
+    cli->deadline_ms = deadline_ms;
+    cli->timeout_ms = timeout_ms;
+    return other_kind[0] != '\0' ? other_kind : nearest_text(&cli->arena, &n);
+}

@@ -1,0 +1,63 @@
+#include "clients/cli/output/accounts.h"
+
+#include <grp.h>
+#include <pwd.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "clients/cli/output/output.h"
+
+/* Get what follows "uid:" or "gid:"; NULL if `name` has another form. */
+static const char *rest_of(const char *name)
+{
+    return strncmp(name, "uid:", 4) == 0 || strncmp(name, "gid:", 4) == 0 ? name + 4 : NULL;
+}
+
+static bool is_digits(const char *text)
+{
+    return text[strspn(text, "0123456789")] == '\0';
+}
+
+int account_number(struct cli *cli, const char *name, const char **ret)
+{
+    const char *rest = rest_of(name);
+    const struct passwd *user;
+    const struct group *group;
+
+    if (rest == NULL || is_digits(rest))
+        *ret = name;
+    else if (!cli->addresses.items[0].is_unix)
+        return cli_usage(cli, "%s: names are looked up only on a node; here, give the number",
+                         name);
+    else if (name[0] == 'u' && (user = getpwnam(rest)) != NULL)
+        *ret = arena_printf(&cli->arena, "uid:%u", (unsigned)user->pw_uid);
+    else if (name[0] == 'g' && (group = getgrnam(rest)) != NULL)
+        *ret = arena_printf(&cli->arena, "gid:%u", (unsigned)group->gr_gid);
+    else
+        return cli_usage(cli, "this machine has no %s %s", name[0] == 'u' ? "account" : "group",
+                         rest);
+    return CLI_DONE;
+}
+
+const char *account_name(const struct cli *cli, struct arena *a, const char *name)
+{
+    const char *rest = rest_of(name), *found = NULL;
+    const struct passwd *user;
+    const struct group *group;
+
+    if (rest == NULL || rest[0] == '\0' || !is_digits(rest) || !cli->addresses.items[0].is_unix)
+        return NULL;
+    id_t id = (id_t)strtoul(rest, NULL, 10);
+    if (name[0] == 'u' && (user = getpwuid(id)) != NULL)
+        found = user->pw_name;
+    if (name[0] == 'g' && (group = getgrgid(id)) != NULL)
+        found = group->gr_name;
+    return found != NULL ? text_clean(a, found, strlen(found)) : NULL;
+}
+
+const char *account_text(const struct cli *cli, struct arena *a, const char *name)
+{
+    const char *found = account_name(cli, a, name);
+
+    return found != NULL ? arena_printf(a, "%s (%s)", name, found) : name;
+}

@@ -1,0 +1,65 @@
+/* `holdfast stories`: what happened and why, a story for each cause. */
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "base/format/scan.h"
+#include "clients/cli/call/call.h"
+#include "clients/cli/output/output.h"
+#include "clients/cli/watch/page_private.h"
+
+enum { STORIES_SHOWN = 20 };
+
+static void show_story(const struct cli *cli, struct arena *a, const struct value *story)
+{
+    const struct value *effects = field_list(story, "effects");
+    const struct value *events = field_list(story, "events");
+    uint64_t id = value_number(story, "id"), count = value_number(story, "count");
+    FILE *out = cli->io->out;
+
+    fprintf(out, "%s  %s %s  (story %" PRIu64 ")\n", text_time(a, value_number(story, "latest_ms")),
+            mark_sign(field_mark(story)), text_field(a, story, "title"), id);
+    if (field_text(story, "text")[0] != '\0')
+        fprintf(out, "    %s\n", text_field(a, story, "text"));
+    for (uint32_t i = 0; i < effects->len; i++)
+        fprintf(out, "    %s %s  %s\n", mark_sign(field_mark(&effects->items[i])),
+                text_field(a, &effects->items[i], "group"),
+                text_field(a, &effects->items[i], "text"));
+    if (count > effects->len)
+        fprintf(out, "    and %" PRIu64 " more: `holdfast stories %" PRIu64 "`\n",
+                count - effects->len, id);
+    if (events->len > 0)
+        fprintf(out, "\nIts %sevents\n", value_is_true(story, "more_events") ? "first " : "");
+    for (uint32_t i = 0; i < events->len; i++)
+        show_event(cli, a, &events->items[i]);
+}
+
+int run_stories(struct cli *cli)
+{
+    const char *limit = cli->options[OPTION_LIMIT];
+    const char *word = cli->rest_count > 0 ? cli->rest[0] : NULL;
+    const struct value *answer;
+    struct call call;
+    uint64_t id = 0;
+
+    if (cli->rest_count > 1)
+        return cli_usage(cli, "`%s` is too much after `%s`", cli->rest[1], cli->rest[0]);
+    if (word != NULL && (!scan_u64(&word, &id) || *word != '\0'))
+        return cli_usage(cli, "`%s` is no number of a story", cli->rest[0]);
+    call_init(&call, word != NULL ? "stories.get" : "stories.list", false);
+    if (word != NULL)
+        call_uint(&call, "id", id);
+    else
+        call_uint(&call, "limit", limit != NULL ? strtoull(limit, NULL, 10) : STORIES_SHOWN);
+    if (cli_has(cli, OPTION_STALE))
+        call_true(&call, "stale");
+    int status = cli_call(cli, &call, NULL, &cli->arena, &answer);
+    if (status != CLI_DONE)
+        return status;
+    if (cli_has(cli, OPTION_JSON))
+        return json_print_value(cli, answer);
+    if (answer->type != VALUE_ARRAY)
+        show_story(cli, &cli->arena, answer);
+    for (uint32_t i = answer->type == VALUE_ARRAY ? answer->len : 0; i-- > 0;)
+        show_story(cli, &cli->arena, &answer->items[i]);
+    return CLI_DONE;
+}

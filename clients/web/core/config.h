@@ -1,0 +1,45 @@
+/* The settings of holdfast-web: the section [web] of holdfast.conf, and the name and the socket of
+ * the node. holdfastd judges the other sections. docs/reference/web.md describes the keys. */
+#ifndef HOLDFAST_CLIENTS_WEB_CORE_CONFIG_H
+#define HOLDFAST_CLIENTS_WEB_CORE_CONFIG_H
+
+#include <stdio.h>
+
+#include "base/log/log.h"
+#include "clients/web/login/login.h"
+#include "net/address.h"
+
+enum { WEB_PORT = 7443 };
+
+/* For messages: how root runs the program as the unit does. */
+#define WEB_AS_SERVICE "runuser -u holdfast-web -- holdfast-web OPTION... --config - <FILE"
+
+/* All texts are owned. */
+struct web_config {
+    char *node;                 /* [node] name. */
+    char *socket;               /* [node] socket. */
+    enum log_format log_format; /* [node] log_format. */
+    char *data;                 /* The folder of holdfast-web itself. */
+    struct address listen;      /* For HTTPS. */
+    struct address plain;       /* For plain HTTP, on loopback; port 0: none. */
+    char *certificate;          /* NULL, as `key` is then: an own certificate, kept in `data`. */
+    char *key;
+    char *hosts;              /* More names of this server, between blanks or commas; or NULL. */
+    char *url;                /* Of the console, for links in alerts; or NULL. */
+    bool client_certificates; /* The TLS handshake asks the caller for a certificate. */
+    char *authority;          /* [tls] authority, which vouches for such certificates; or NULL. */
+    char *login_socket;       /* Where a holdfast-web that is not root finds its helper. */
+    unsigned recheck_s;       /* The account of a session is checked again after this time. */
+    bool metrics_open;        /* /metrics needs no login. */
+    enum role anonymous;      /* The role of a visitor who is not logged in. */
+    char *alert_folder;
+    char *alert_severity; /* The least that is told: critical, warning or notice. */
+    uint32_t alert_delay_ms, alert_timeout_ms;
+};
+
+/* Read the file; "-" is standard input. Returns 0 with a configuration to release, or an error code
+ * after writing each fault to `errors` as "PATH:LINE: text". */
+uint32_t web_config_load(const char *path, FILE *errors, struct web_config *ret);
+void web_config_release(struct web_config *c);
+
+#endif

@@ -1,0 +1,195 @@
+#include "clients/web/daemon/change_feed.h"
+
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/log/log.h"
+#include "base/memory.h"
+#include "clients/common/request.h"
+#include "clients/web/core/deadline.h"
+
+enum {
+    /* No event tells that the majority is lost, or that the daemon hangs: the follower asks. */
+    ASK_EVERY_MS = 250,
+    HANGS_MS = 5000,
+    RETRY_MS = 200,
+};
+
+struct changes {
+    struct link *link;
+    pthread_t thread;
+    pthread_mutex_t lock;
+    pthread_cond_t changed;
+    struct change now;     /* Written only by the follower, which may read it without the lock. */
+    struct client *client; /* The follower's, for changes_stop() to interrupt; or NULL. */
+    bool stopped;
+};
+
+/* ------------------------------------------------------------- the follower */
+
+static void publish(struct changes *c, struct change next)
+{
+    pthread_mutex_lock(&c->lock);
+    bool news = !c->stopped && (next.daemon != c->now.daemon || c->now.serial == 0);
+    next.serial = c->now.serial + 1;
+    next.losses = c->now.losses + (c->now.daemon && !next.daemon);
+    c->now = next;
+    pthread_cond_broadcast(&c->changed);
+    pthread_mutex_unlock(&c->lock);
+    if (news && next.daemon)
+        log_info("web", "holdfastd answers");
+    else if (news)
+        log_warn("web", "%s", next.why);
+}
+
+static uint32_t ask_quorum(struct changes *c, struct arena *a, const char **ret_message)
+{
+    const struct value *v;
+    uint32_t code =
+        request_call(c->client, "cluster.get", STALE_READ, HANGS_MS, a, &v, ret_message);
+
+    if (code != 0)
+        return code;
+    if (value_get(v, "copy") == NULL) {
+        *ret_message = "it is older than holdfast-web: restart it";
+        return ERROR_INVALID_FUNCTION;
+    }
+    bool quorum = value_is_true(value_get(v, "copy"), "quorum");
+    link_set_hanging(c->link, false);
+    if (!c->now.daemon || quorum != c->now.quorum)
+        publish(c, (struct change){
+                       .index = value_number(v, "index"), .daemon = true, .quorum = quorum});
+    return 0;
+}
+
+/* Pass events on until it is time to ask again, or the connection is broken. */
+static void pass_events(struct changes *c)
+{
+    uint64_t end_ms = clock_boot_ms() + ASK_EVERY_MS;
+    uint32_t code = 0;
+
+    for (uint64_t now_ms; code == 0 && (now_ms = clock_boot_ms()) < end_ms;) {
+        struct change next = c->now;
+        struct arena a = {0};
+        const struct value *event;
+        const char *method;
+
+        code =
+            client_wait_notification(c->client, (unsigned)(end_ms - now_ms), &a, &method, &event);
+        if (code == 0 && value_number(event, "index") > next.index) {
+            next.index = value_number(event, "index");
+            publish(c, next);
+        }
+        arena_release(&a);
+    }
+}
+
+static bool set_client(struct changes *c, struct client *client)
+{
+    pthread_mutex_lock(&c->lock);
+    c->client = client;
+    bool goes_on = !c->stopped;
+    pthread_mutex_unlock(&c->lock);
+    return goes_on;
+}
+
+/* Follow one connection until it fails. Returns the code that it failed with. */
+static uint32_t follow(struct changes *c, struct client *client, struct arena *a,
+                       const char **ret_message)
+{
+    uint32_t code = RPC_S_CALL_FAILED;
+
+    if (set_client(c, client))
+        code = request_call(client, "events.follow", STALE_READ, HANGS_MS, a, NULL, ret_message);
+    while (code == 0 && (code = ask_quorum(c, a, ret_message)) == 0) {
+        arena_release(a);
+        pass_events(c);
+    }
+    set_client(c, NULL);
+    return code;
+}
+
+static void follow_once(struct changes *c)
+{
+    struct change gone = {.index = c->now.index};
+    const char *message = "";
+    struct arena a = {0};
+    struct client *client;
+    uint32_t code = link_probe(c->link, &a, &client, &message);
+
+    if (code == 0) {
+        code = follow(c, client, &a, &message);
+        client_close(client);
+        message = arena_printf(&a, "holdfastd %s: %s",
+                               code == ERROR_TIMEOUT ? "hangs" : "cannot be followed", message);
+        gone.index = c->now.index;
+    }
+    link_set_hanging(c->link, code == ERROR_TIMEOUT);
+    snprintf(gone.why, sizeof gone.why, "%s", message);
+    if (c->now.daemon || strcmp(gone.why, c->now.why) != 0)
+        publish(c, gone);
+    arena_release(&a);
+}
+
+static void *follower(void *user)
+{
+    struct changes *c = user;
+    struct change seen;
+
+    do {
+        follow_once(c);
+        seen = c->now;
+    } while (changes_wait(c, RETRY_MS, &seen));
+    return NULL;
+}
+
+/* --------------------------------------------------------------- the others */
+
+struct changes *changes_new(struct link *link)
+{
+    struct changes *c = xcalloc(1, sizeof *c);
+
+    c->link = link;
+    pthread_mutex_init(&c->lock, NULL);
+    pthread_cond_init(&c->changed, NULL);
+    if (pthread_create(&c->thread, NULL, follower, c) != 0) {
+        log_error("web", "no thread can be started");
+        log_exit(EXIT_FAILURE);
+    }
+    return c;
+}
+
+void changes_stop(struct changes *c)
+{
+    pthread_mutex_lock(&c->lock);
+    c->stopped = true;
+    if (c->client != NULL)
+        client_interrupt(c->client);
+    pthread_cond_broadcast(&c->changed);
+    pthread_mutex_unlock(&c->lock);
+    pthread_join(c->thread, NULL);
+}
+
+void changes_free(struct changes *c)
+{
+    pthread_cond_destroy(&c->changed);
+    pthread_mutex_destroy(&c->lock);
+    free(c);
+}
+
+bool changes_wait(struct changes *c, unsigned timeout_ms, struct change *ret)
+{
+    struct timespec end = deadline_in(timeout_ms);
+
+    pthread_mutex_lock(&c->lock);
+    while (!c->stopped && c->now.serial == ret->serial &&
+           pthread_cond_clockwait(&c->changed, &c->lock, CLOCK_MONOTONIC, &end) == 0)
+        continue;
+    *ret = c->now;
+    bool goes_on = !c->stopped;
+    pthread_mutex_unlock(&c->lock);
+    return goes_on;
+}

@@ -1,0 +1,34 @@
+/* Calls to the daemon of this node (docs/api/calls.md), over its Unix socket. Any thread; all
+ * functions block. */
+#ifndef HOLDFAST_CLIENTS_WEB_DAEMON_DAEMON_CLIENT_H
+#define HOLDFAST_CLIENTS_WEB_DAEMON_DAEMON_CLIENT_H
+
+#include "clients/common/request.h"
+#include "clients/web/login/login.h"
+
+struct link;
+
+/* Long enough for a read without a majority, which the daemon refuses after five seconds. */
+enum { LINK_READ_MS = 10000 };
+
+struct link *link_new(const char *socket);
+void link_free(struct link *l);
+
+/* Connect to the daemon for `visitor`, or as holdfast-web itself if `visitor` is NULL. Returns 0
+ * with a client that the caller closes; or an error code with its text in *ret_message
+ * (in `a`): RPC_S_SERVER_UNAVAILABLE (1722) if the daemon is gone or hangs. */
+uint32_t link_open(struct link *l, const struct visitor *visitor, struct arena *a,
+                   struct client **ret, const char **ret_message);
+
+/* For the follower of clients/web/daemon/change_feed.h. While the daemon is said to hang, link_open()
+ * fails at once. link_probe() connects as holdfast-web itself even then. */
+void link_set_hanging(struct link *l, bool hanging);
+uint32_t link_probe(struct link *l, struct arena *a, struct client **ret, const char **ret_message);
+
+/* Make one call on a connection of its own. The arguments are those of link_open() and
+ * request_call(). */
+uint32_t link_call(struct link *l, const struct visitor *visitor, const char *method,
+                   const struct value *params, unsigned timeout_ms, struct arena *a,
+                   const struct value **ret_result, const char **ret_message);
+
+#endif
