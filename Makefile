@@ -61,11 +61,12 @@ LIB_pam       ?= $(shell $(PKG_CONFIG) --silence-errors --libs pam || echo -lpam
 LIB_criterion ?= $(call libs,criterion)
 # The flags of a library: its LIB_ variable, or else what pkg-config has for that name.
 library = $(if $(filter undefined,$(origin LIB_$(1))),$(call libs,$(1)),$(LIB_$(1)))
+TYPE_LIBS := $(foreach list,$(wildcard resources/types/*/libs),$(file <$(list)))
 # The libraries' headers are system headers: the inline functions of libraft and msgpack-c do not
 # compile without warnings under -Wconversion. Of msgpack-c and xxHash only the headers are used;
 # the module of msgpack-c was renamed in its version 6.
 MODULES := raft libuv inih jansson gnutls libmicrohttpd zlib pam libxxhash msgpack-c msgpack criterion \
-    $(foreach list,$(wildcard resources/types/*/libs),$(file <$(list)))
+    $(TYPE_LIBS)
 LIB_CPPFLAGS := $(shell for module in $(sort $(MODULES)); do \
     $(PKG_CONFIG) --silence-errors --cflags-only-I $$module; done 2>/dev/null)
 OWN_CPPFLAGS += $(patsubst -I%,-isystem %,$(sort $(filter-out -I/usr/include,$(LIB_CPPFLAGS))))
@@ -243,7 +244,8 @@ $(BUILD)/manuals/holdfast.1: scripts/manuals docs/reference/configuration.md doc
 # `make generate` rewrites the generated files that are checked in: Python modules, the console's
 # types and pages of the manual. Tests fail if one is stale.
 $(call program,$(BUILD)/print-tables,$(call whole,clients/python) $(API) $(BASE))
-.PHONY: generate python-build
+.PHONY: generate python python-build
+python: generate
 python-build: $(BUILD)/print-tables
 generate: python-build $(BUILD)/tests/unit-cli
 	$(Q)api/generate.py $(BUILD)/print-tables .
@@ -281,6 +283,7 @@ help:
 	@echo "make test-kernel  out-of-memory killer, watchdogs, frozen disks, on Debian's kernel, emulated"
 	@echo "make pictures   retake the pictures of docs/how-to/console.md"
 	@echo "make lint       the linters, on what has changed"
+	@echo "make layers     check that each directory includes and calls only what layers.txt allows"
 	@echo "make unit-PART  one part's unit tests: $(PARTS)"
 	@echo "make sim        SEEDS=200 histories of simulated clusters, FROM=1"
 	@echo "make log-lives  SEEDS=200 histories of a log on real files and a failing disk, FROM=1"

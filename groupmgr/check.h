@@ -3,7 +3,7 @@
 #ifndef HOLDFAST_GROUPMGR_CHECK_H
 #define HOLDFAST_GROUPMGR_CHECK_H
 
-#include "groupmgr/state/record.h"
+struct cluster;
 
 /* Check what must hold between the objects of `c`: returns what is wrong, NULL if nothing is.
  * Works on whatever a snapshot may contain. */

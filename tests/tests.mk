@@ -32,6 +32,15 @@ $(PARTS:%=unit-%):
 	LSAN_OPTIONS=suppressions=tests/lib/lsan.supp:print_suppressions=0 \
 	    build/debug/tests/$@
 
+# ------------------------------------------------------------------ layers
+# `make layers` checks the includes of each directory, and links it with only what is below it.
+LAYER_LIBS = $(sort $(DAEMON_LIBS) $(CLI_LIBS) $(WEB_LIBS) pam $(TYPE_LIBS))
+.PHONY: layers layers-build
+layers-build: objects faults-build $(PAGE)
+layers: layers-build
+	$(Q)tests/tools/layers $(BUILD) $(CC) $(OWN_LDFLAGS) $(CFLAGS) $(LDFLAGS) $(PAGE) \
+	    $(foreach name,$(LAYER_LIBS),$(call library,$(name))) -lm $(LDLIBS)
+
 # --------------------------------------------------------------- scenarios
 # `make scenarios` plays the golden scenarios (docs/internals/testing.md). ACCEPT=1 rewrites their
 # transcripts, and ONLY=name selects some.

@@ -1,6 +1,5 @@
 /* Finds the command that is meant when the noun was left out, or the verb is that of another tool:
- * `holdfast status`, `holdfast group stop`. Also knows Pacemaker's words for properties and
- * types. */
+ * `holdfast status`, `holdfast group stop`. */
 #ifndef HOLDFAST_CLIENTS_CLI_ALIASES_H
 #define HOLDFAST_CLIENTS_CLI_ALIASES_H
 
@@ -10,10 +9,5 @@
  * command has the verb `word` or a verb that means the same. If `noun` is NULL, search the commands
  * of all nouns. */
 const char *habit_text(struct arena *a, const char *noun, const char *word);
-
-/* Get what takes the place of Pacemaker's meta attribute `word`, or of its type `word` such as
- * "lsb:nginx", for the end of a message. Both return "" for any other word. */
-const char *habit_of_property(const char *word);
-const char *habit_of_type(struct arena *a, const char *word);
 
 #endif

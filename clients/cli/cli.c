@@ -1,5 +1,5 @@
-#include "clients/cli/call/connect.h"
 #include "clients/cli/cli.h"
+#include "clients/cli/call/connect.h"
 
 #include <locale.h>
 #include <stdlib.h>

@@ -17,10 +17,29 @@
 #include <stdint.h>
 #include <stdio.h>
 
+#include "base/format/reason.h"
 #include "base/value.h"
-#include "clients/cli/call/exit_status.h"
 #include "net/address.h"
 #include "net/client/login.h"
+
+/* Exit statuses, a contract with scripts: see docs/reference/cli.md. */
+enum cli_exit {
+    CLI_DONE = 0,
+    CLI_FAILED = 1, /* Refused, or the result is not the one asked for. */
+    CLI_USAGE = 2,
+    CLI_NO_CLUSTER = 3,
+    CLI_TIMED_OUT = 4,
+    CLI_DIFFERS = 5, /* `plan` has found differences. */
+};
+
+/* How a call to the cluster ended. */
+struct call_outcome {
+    uint32_t code;       /* 0: done. */
+    bool from_node;      /* The code is a node's answer. */
+    bool maybe_done;     /* A changing call was sent and not answered. */
+    const char *message; /* In the arena; "" if none. */
+    struct reason reason;
+};
 
 /* The surroundings of a run: its streams, terminal and environment. All borrowed. */
 struct cli_io {
@@ -196,6 +215,7 @@ struct cli {
     /* Filled by cli_parse(); words borrow from argv. */
     const struct command *command;
     const char *noun, *verb;           /* As typed; NULL if not given. */
+    bool noun_exists;                  /* Some command has that noun. */
     const char *options[OPTION_COUNT]; /* NULL: not given; a switch: "". */
     const char **sets;                 /* Every --set, in order. */
     unsigned set_count;

@@ -46,6 +46,7 @@ static void take_word(struct cli *cli, const char *word)
         cli->options[OPTION_HELP] = "";
     } else if (cli->noun == NULL) {
         cli->noun = word;
+        cli->noun_exists = command_noun_exists(word);
         cli->command = command_find(word, NULL);
     } else if (cli->command == NULL && cli->verb == NULL) {
         cli->verb = word;

@@ -76,17 +76,3 @@ CLUSTER_NETINTERFACE_STATE WINAPI GetClusterNetInterfaceState(HNETINTERFACE hNet
 {
     return (CLUSTER_NETINTERFACE_STATE)object_read_state(hNetInterface, HANDLE_INTERFACE);
 }
-
-DWORD WINAPI GetClusterNetInterface(HCLUSTER hCluster, LPCWSTR lpszNodeName,
-                                    LPCWSTR lpszNetworkName, LPWSTR lpszInterfaceName,
-                                    LPDWORD lpcchInterfaceName)
-{
-    if (lpszNodeName == NULL || lpszNetworkName == NULL)
-        return ERROR_INVALID_PARAMETER;
-    HNETINTERFACEENUM found = ClusterNetInterfaceOpenEnum(hCluster, lpszNodeName, lpszNetworkName);
-    if (found == NULL)
-        return GetLastError();
-    DWORD code = ClusterNetInterfaceEnum(found, 0, lpszInterfaceName, lpcchInterfaceName);
-    ClusterNetInterfaceCloseEnum(found);
-    return code == ERROR_NO_MORE_ITEMS ? ERROR_CLUSTER_NETINTERFACE_NOT_FOUND : code;
-}

@@ -8,7 +8,6 @@
 #include "base/text.h"
 #include "clients/clusapi/access.h"
 #include "clients/clusapi/answer.h"
-#include "clients/clusapi/notify/port.h"
 #include "clients/clusapi/session.h"
 #include "clients/clusapi/wide.h"
 
@@ -124,6 +123,13 @@ uint32_t object_create(const struct object *via, enum handle_kind kind, LPCWSTR 
     return code;
 }
 
+static void (*_Atomic on_close)(const void *handle);
+
+void objects_on_close(void (*closed)(const void *handle))
+{
+    on_close = closed;
+}
+
 BOOL object_close(void *handle, enum handle_kind kind)
 {
     struct object *o = handle_take(handle, kind);
@@ -132,7 +138,8 @@ BOOL object_close(void *handle, enum handle_kind kind)
         SetLastError(ERROR_INVALID_HANDLE);
         return FALSE;
     }
-    ports_forget_handle(handle);
+    if (on_close != NULL)
+        on_close(handle);
     handled_release(o);
     return TRUE;
 }

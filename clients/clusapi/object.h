@@ -34,6 +34,8 @@ void *object_open(void *cluster, enum handle_kind kind, LPCWSTR name, DWORD desi
  * `via` is any object of that cluster. */
 uint32_t object_create(const struct object *via, enum handle_kind kind, LPCWSTR name,
                        struct call *create, void **ret);
+/* From now on, call `closed` for each handle that is closed. Notification ports need that. */
+void objects_on_close(void (*closed)(const void *handle));
 /* Close a handle, as the API's close functions do. */
 BOOL object_close(void *handle, enum handle_kind kind);
 /* Get a new handle of the cluster that `handle` belongs to. On failure, returns NULL and sets the

@@ -16,6 +16,8 @@
 #include "clients/web/daemon/change_feed.h"
 #include "clients/web/daemon/daemon_client.h"
 #include "clients/web/http/listener.h"
+#include "clients/web/login/login.h"
+#include "clients/web/routes.h"
 
 enum { EXIT_USAGE = 2, SWEEP_MS = 500, STOP_MS = 5000, STOP_LOOK_MS = 10 };
 enum { MAPPED_FROM_BYTES = 128 << 10 };
@@ -69,7 +71,8 @@ static void finish_requests(struct connection_slots *seats)
 static int serve(const struct web *web, struct http_listener *door, int signals)
 {
     struct connection_slots *seats = connection_slots_new();
-    struct http_server *server = http_server_new(web, seats, web->certificate);
+    struct router router = {routes_is_health_check, routes_admit};
+    struct http_server *server = http_server_new(web, router, seats, web->certificate);
     struct signalfd_siginfo got;
 
     if (server == NULL) {

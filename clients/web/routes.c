@@ -4,6 +4,7 @@
 #include "clients/web/assets.h"
 #include "clients/web/daemon/change_feed.h"
 #include "clients/web/http/origin_check.h"
+#include "clients/web/login/login.h"
 #include "clients/web/metrics/metrics.h"
 #include "clients/web/rest/rest.h"
 

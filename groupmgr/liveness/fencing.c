@@ -7,19 +7,6 @@
 #include "groupmgr/state/transition.h"
 #include "groupmgr/state/waiting.h"
 
-static bool is_required(const struct cluster *c, const struct node *n)
-{
-    return n->fencing_required != 0 || c->settings.fencing_required != 0;
-}
-
-bool node_awaits_fencing(const struct cluster *c, const struct node *n)
-{
-    if (n->state != NODE_DOWN)
-        return false;
-    return n->fencing.state == FENCING_UNDER_WAY ||
-           (n->fencing.state == FENCING_FAILED && is_required(c, n));
-}
-
 const char *fencing_fault(const struct cluster *c, const struct node_record *n)
 {
     const struct fencing *f = &n->node.fencing;
@@ -91,7 +78,7 @@ void fencing_on_death(struct cluster *c, struct node_record *n, enum cause cause
             fencing_forget(n);
     } else if (!under_way && n->node.fence_levels.len > 0) {
         fencing_begin(c, n, n->node.fencing_off == 0);
-    } else if (!under_way && is_required(c, &n->node)) {
+    } else if (!under_way && node_requires_fencing(c, &n->node)) {
         fencing_enter(c, n, FENCING_FAILED, CAUSE_FENCING_FAILED, "it has no fence devices");
     }
 }

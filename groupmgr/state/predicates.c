@@ -193,3 +193,16 @@ enum group_state group_state_of(const struct group_record *g)
         return GROUP_OFFLINE;
     return online == counted ? GROUP_ONLINE : GROUP_PARTIAL_ONLINE;
 }
+
+bool node_requires_fencing(const struct cluster *c, const struct node *n)
+{
+    return n->fencing_required != 0 || c->settings.fencing_required != 0;
+}
+
+bool node_awaits_fencing(const struct cluster *c, const struct node *n)
+{
+    if (n->state != NODE_DOWN)
+        return false;
+    return n->fencing.state == FENCING_UNDER_WAY ||
+           (n->fencing.state == FENCING_FAILED && node_requires_fencing(c, n));
+}

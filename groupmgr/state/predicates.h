@@ -76,4 +76,7 @@ bool resource_is_excluded_here(const struct resource_record *r);
 /* Return whether `r` is starting for an early retry, which nothing else has taken over. */
 bool resource_is_retried_early(const struct resource_record *r);
 
+/* Return whether FencingRequired is set for `n` or for the cluster. */
+bool node_requires_fencing(const struct cluster *c, const struct node *n);
+
 #endif

@@ -30,7 +30,8 @@ static bool changes_single_items(const struct cli *cli, const struct setting *al
             return false;
         some |= is_item(s);
     }
-    return some && cli->command->run == run_resource_set;
+    return some && strcmp(cli->command->noun, "resource") == 0 &&
+           strcmp(cli->command->verb, "set") == 0;
 }
 
 static bool is_conflict(uint32_t code)

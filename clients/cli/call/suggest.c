@@ -4,10 +4,49 @@
 
 #include "base/error.h"
 #include "base/text.h"
-#include "clients/cli/aliases.h"
 #include "clients/cli/call/candidates.h"
 #include "clients/cli/call/properties.h"
 #include "clients/cli/output/output.h"
+
+/* Get what takes the place of Pacemaker's meta attribute `word`, or of its type `word` such as
+ * "lsb:nginx", for the end of a message. Both return "" for any other word. */
+static const char *habit_of_property(const char *word)
+{
+    static const struct {
+        const char *there, *text;
+    } attributes[] = {
+        {"allow-migrate", "; agents do not migrate here, but the type `vm` does, with "
+                          "LiveMigration=on"},
+        {"migration-threshold", "; a resource's RestartThreshold counts the restarts before its "
+                                "group moves, so it is one less"},
+        {"resource-stickiness", "; a group stays where it is, unless it has AutoFailbackType=on"},
+        {"maintenance-mode", "; there is none for the whole cluster, but `holdfast resource "
+                             "maintenance RESOURCE on`"},
+        {"stonith-enabled", "; the cluster's FencingRequired makes failovers wait for fencing"},
+        {"target-role",
+         "; `holdfast group online` and `holdfast group offline` say what is wanted"},
+    };
+
+    for (size_t i = 0; i < sizeof attributes / sizeof attributes[0]; i++)
+        if (name_equal(word, attributes[i].there))
+            return attributes[i].text;
+    return "";
+}
+
+static const char *habit_of_type(struct arena *a, const char *word)
+{
+    static const char *const classes[] = {"lsb:", "service:"};
+
+    if (strncmp(word, "stonith:", strlen("stonith:")) == 0)
+        return "; fence devices are no resources: see `holdfast fence create --help`";
+    for (size_t i = 0; i < sizeof classes / sizeof classes[0]; i++) {
+        size_t len = strlen(classes[i]);
+
+        if (strncmp(word, classes[i], len) == 0 && word[len] != '\0')
+            return arena_printf(a, "; did you mean `systemd:%s`?", word + len);
+    }
+    return "";
+}
 
 /* Get the unknown word of a refusal: its subject, or else the name in `about`. */
 static const char *wrong_word(const char *about, uint32_t code, const struct reason *r)

@@ -84,7 +84,7 @@ void cli_report_refusal(struct cli *cli, const char *about, const struct call_ou
 int cli_usage(struct cli *cli, const char *format, ...)
 {
     struct arena *a = &cli->arena;
-    const char *noun = cli->noun != NULL && command_noun_exists(cli->noun) ? cli->noun : NULL;
+    const char *noun = cli->noun_exists ? cli->noun : NULL;
     const char *help = "holdfast --help";
     char words[512];
     va_list args;

@@ -1,4 +1,4 @@
-/* The sections of the page, and what they share. Only page*.c include this file. */
+/* The sections of the page, and what they share. */
 #ifndef HOLDFAST_CLIENTS_CLI_WATCH_PAGE_PRIVATE_H
 #define HOLDFAST_CLIENTS_CLI_WATCH_PAGE_PRIVATE_H
 

@@ -5,8 +5,8 @@
 
 #include "base/text.h"
 #include "clients/cli/call/call.h"
-#include "clients/cli/output/output.h"
 #include "clients/cli/call/properties.h"
+#include "clients/cli/output/output.h"
 
 static void tell_operation(const struct story *s)
 {

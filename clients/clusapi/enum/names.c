@@ -272,3 +272,17 @@ HNETINTERFACEENUM WINAPI ClusterNetInterfaceOpenEnum(HCLUSTER hCluster, LPCWSTR 
         &(struct enumeration_request){hCluster, HANDLE_CLUSTER, CLUSTER_ENUM_NETINTERFACE,
                                       CLUSTER_ENUM_ALL, names, interfaces_fill});
 }
+
+DWORD WINAPI GetClusterNetInterface(HCLUSTER hCluster, LPCWSTR lpszNodeName,
+                                    LPCWSTR lpszNetworkName, LPWSTR lpszInterfaceName,
+                                    LPDWORD lpcchInterfaceName)
+{
+    if (lpszNodeName == NULL || lpszNetworkName == NULL)
+        return ERROR_INVALID_PARAMETER;
+    HNETINTERFACEENUM found = ClusterNetInterfaceOpenEnum(hCluster, lpszNodeName, lpszNetworkName);
+    if (found == NULL)
+        return GetLastError();
+    DWORD code = ClusterNetInterfaceEnum(found, 0, lpszInterfaceName, lpcchInterfaceName);
+    ClusterNetInterfaceCloseEnum(found);
+    return code == ERROR_NO_MORE_ITEMS ? ERROR_CLUSTER_NETINTERFACE_NOT_FOUND : code;
+}

@@ -58,6 +58,7 @@ void *port_open(enum port_version version)
                        .version = version,
                        .queue = queue_new(version),
                        .mutex = PTHREAD_MUTEX_INITIALIZER};
+    objects_on_close(ports_forget_handle);
     pthread_mutex_lock(&ports.mutex);
     LL_PREPEND(ports.first, p);
     void *handle = handle_new(&p->handled);

@@ -7,7 +7,7 @@
 
 #include <stddef.h>
 
-#include "clients/web/login/login.h"
+#include "clients/web/core/visitor.h"
 
 enum {
     ACCOUNT_NAME_BYTES_MAX = 64,

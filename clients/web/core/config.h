@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 #include "base/log/log.h"
-#include "clients/web/login/login.h"
+#include "clients/web/core/visitor.h"
 #include "net/address.h"
 
 enum { WEB_PORT = 7443 };

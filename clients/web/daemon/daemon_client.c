@@ -6,7 +6,9 @@
 
 #include "base/error.h"
 #include "base/memory.h"
+#include "clients/web/core/account.h"
 #include "clients/web/http/memory_limit.h"
+#include "net/msgpack.h"
 
 enum { CONNECT_MS = 2000 };
 
@@ -61,13 +63,14 @@ static uint32_t connect_daemon(struct link *l, struct arena *a, struct client **
 uint32_t link_open(struct link *l, const struct visitor *visitor, struct arena *a,
                    struct client **ret, const char **ret_message)
 {
+    const struct value *you;
     struct client *c;
     uint32_t code = connect_daemon(l, a, &c, ret_message);
 
     if (code != 0)
         return code;
     if (visitor != NULL)
-        code = login_assume(c, visitor, a, ret_message);
+        code = link_assume(c, visitor, a, &you, ret_message);
     if (code == 0)
         *ret = c;
     else
@@ -87,4 +90,51 @@ uint32_t link_call(struct link *l, const struct visitor *visitor, const char *me
     code = request_call(c, method, params, timeout_ms, a, ret_result, ret_message);
     client_close(c);
     return code;
+}
+
+static void visitor_write(const struct visitor *v, struct arena *a, struct sink *s)
+{
+    const struct account *account = v->account;
+
+    sink_map(s, v->kind == VISITOR_PASSWORD ? 6 : v->kind == VISITOR_ANONYMOUS ? 3 : 4);
+    sink_kv_str(s, "kind", visitor_kind_name(v->kind));
+    sink_kv_str(s, "address", v->address);
+    if (v->kind == VISITOR_ANONYMOUS) {
+        sink_kv_str(s, "role", role_name(v->role));
+    } else if (v->kind == VISITOR_PASSWORD) {
+        sink_kv_str(s, "role", role_name(account->role));
+        sink_kv_str(s, "name", account->name);
+        sink_kv_uint(s, "uid", account->uid);
+        sink_kv_array(s, "gids", account->gid_count);
+        for (unsigned i = 0; i < account->gid_count; i++)
+            sink_str(s, arena_printf(a, "%u", account->gids[i]));
+    } else {
+        sink_kv_str(s, "key", key_id_text(&v->key).text);
+        sink_kv_str(s, "subject", v->subject);
+    }
+}
+
+uint32_t link_assume(struct client *c, const struct visitor *v, struct arena *a,
+                     const struct value **ret_you, const char **ret_message)
+{
+    struct bytes params = BYTES_INIT;
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &params);
+    visitor_write(v, a, &m.sink);
+    uint32_t code =
+        client_call(c, "identity.assume", &params, LINK_READ_MS, a, ret_you, ret_message);
+    bytes_release(&params);
+    if (code == 0 || code == ERROR_NOT_READY)
+        return code;
+    /* Any other error of the daemon is a fault of this node, and no refusal of the visitor. */
+    if (code == ERROR_INVALID_FUNCTION) /* COMPAT(level 2) */
+        *ret_message = "holdfastd is older than holdfast-web: restart it";
+    else if (code == ERROR_ACCESS_DENIED)
+        *ret_message = "holdfastd does not trust holdfast-web: name its user as web_user in "
+                       "section [node] of holdfast.conf, and restart holdfastd";
+    else
+        *ret_message = arena_printf(a, "holdfastd does not serve this visitor: %s",
+                                    **ret_message != '\0' ? *ret_message : error_text(code));
+    return RPC_S_SERVER_UNAVAILABLE;
 }

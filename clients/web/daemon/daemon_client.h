@@ -4,7 +4,7 @@
 #define HOLDFAST_CLIENTS_WEB_DAEMON_DAEMON_CLIENT_H
 
 #include "clients/common/request.h"
-#include "clients/web/login/login.h"
+#include "clients/web/core/visitor.h"
 
 struct link;
 
@@ -20,8 +20,8 @@ void link_free(struct link *l);
 uint32_t link_open(struct link *l, const struct visitor *visitor, struct arena *a,
                    struct client **ret, const char **ret_message);
 
-/* For the follower of clients/web/daemon/change_feed.h. While the daemon is said to hang, link_open()
- * fails at once. link_probe() connects as holdfast-web itself even then. */
+/* For the follower of clients/web/daemon/change_feed.h. While the daemon is said to hang,
+ * link_open() fails at once. link_probe() connects as holdfast-web itself even then. */
 void link_set_hanging(struct link *l, bool hanging);
 uint32_t link_probe(struct link *l, struct arena *a, struct client **ret, const char **ret_message);
 
@@ -30,5 +30,11 @@ uint32_t link_probe(struct link *l, struct arena *a, struct client **ret, const 
 uint32_t link_call(struct link *l, const struct visitor *visitor, const char *method,
                    const struct value *params, unsigned timeout_ms, struct arena *a,
                    const struct value **ret_result, const char **ret_message);
+
+/* Make the new connection `c` speak for `v`. Returns 0, with {name, kind, access} in *ret_you.
+ * Otherwise returns a code with its text in *ret_message (in `a`), and then `c` must be closed,
+ * since it still has the permissions of holdfast-web. */
+uint32_t link_assume(struct client *c, const struct visitor *v, struct arena *a,
+                     const struct value **ret_you, const char **ret_message);
 
 #endif

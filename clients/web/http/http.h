@@ -15,8 +15,8 @@
 #include "base/bytes.h"
 #include "base/format/reason.h"
 #include "base/value.h"
+#include "clients/web/core/visitor.h"
 #include "clients/web/core/web.h"
-#include "clients/web/login/login.h"
 
 struct http_pair {
     const char *name, *value;

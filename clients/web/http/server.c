@@ -12,7 +12,6 @@
 #include "clients/web/http/origin_check.h"
 #include "clients/web/http/private.h"
 #include "clients/web/http/tls_input_limit.h"
-#include "clients/web/routes.h"
 
 /* Finite-field groups are left out: a stranger could choose one that costs 100 ms a handshake. */
 #define PRIORITIES                                                                         \
@@ -37,6 +36,7 @@ struct speaker {
 
 struct http_server {
     const struct web *web;
+    struct router router;
     struct connection_slots *seats;
     struct certificate *certificate;
     struct memory_slots *turns;
@@ -161,11 +161,11 @@ static bool begin_work(struct request *r)
     return false;
 }
 
-static void on_headers(struct request *r, enum http_kind kind)
+static void on_headers(struct request *r, const struct router *router, enum http_kind kind)
 {
     const char *length = http_header(&r->x, "Content-Length");
 
-    if (kind == HTTP_MISDIRECTED && !routes_is_health_check(&r->x)) {
+    if (kind == HTTP_MISDIRECTED && !router->is_health_check(&r->x)) {
         if (guard_admit(&r->x))
             tell_the_way(&r->x);
         return;
@@ -173,7 +173,7 @@ static void on_headers(struct request *r, enum http_kind kind)
     request_read_query(r);
     /* The daemon and PAM may take long to tell who asks. That time is not the caller's. */
     if (r->x.status == 0 && begin_work(r)) {
-        r->route = routes_admit(&r->x);
+        r->route = router->admit(&r->x);
         connection_slot_enter(r->seat, CONNECTION_SLOT_READING);
     }
     if (r->x.status == 0 && length != NULL && strtoull(length, NULL, 10) > body_bytes_max(r))
@@ -234,7 +234,7 @@ static enum MHD_Result on_request(void *user, struct MHD_Connection *c, const ch
     tls_input_limit_renew();
     if (r == NULL) {
         *context = r = request_new(speaker, c, path, method);
-        on_headers(r, speaker->kind);
+        on_headers(r, &speaker->server->router, speaker->kind);
         /* An answer before the body closes the connection, and a caller that is still sending may
          * then miss it. A caller that has asked first is not sending. */
         return r->x.status != 0 && http_header(&r->x, "Expect") != NULL ? finish(r) : MHD_YES;
@@ -294,12 +294,13 @@ static struct MHD_Daemon *daemon_start(struct speaker *speaker)
                             MHD_OPTION_END);
 }
 
-struct http_server *http_server_new(const struct web *web, struct connection_slots *seats,
-                                    struct certificate *certificate)
+struct http_server *http_server_new(const struct web *web, struct router router,
+                                    struct connection_slots *seats, struct certificate *certificate)
 {
     struct http_server *s = xmalloc(sizeof *s);
 
-    *s = (struct http_server){.web = web, .seats = seats, .certificate = certificate};
+    *s = (struct http_server){
+        .web = web, .router = router, .seats = seats, .certificate = certificate};
     s->turns = memory_slots_new();
     for (enum http_kind kind = 0; kind < HTTP_KIND_COUNT; kind++) {
         struct speaker *speaker = &s->speakers[kind];

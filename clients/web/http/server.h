@@ -3,9 +3,9 @@
 #ifndef HOLDFAST_CLIENTS_WEB_HTTP_SERVER_H
 #define HOLDFAST_CLIENTS_WEB_HTTP_SERVER_H
 
-#include "clients/web/core/web.h"
 #include "clients/web/http/certificate.h"
 #include "clients/web/http/connection_limits.h"
+#include "clients/web/http/http.h"
 
 enum http_kind {
     HTTP_TLS,
@@ -14,11 +14,25 @@ enum http_kind {
     HTTP_KIND_COUNT,
 };
 
+struct route {
+    const char *path; /* A path that ends with a slash stands for all that begin with it. */
+    enum role needed; /* The least role; a handler may ask for more with login_require(). */
+    void (*handle)(struct exchange *x);
+    /* The answer is the same for all, and must not wait for the daemon or PAM to tell who asks. */
+    bool is_public;
+};
+
+struct router { /* The functions of clients/web/routes.h. */
+    bool (*is_health_check)(const struct exchange *x);
+    const struct route *(*admit)(struct exchange *x);
+};
+
 struct http_server;
 
 /* All arguments are borrowed until http_server_free(). Returns NULL if threads or descriptors are
  * lacking. */
-struct http_server *http_server_new(const struct web *web, struct connection_slots *seats,
+struct http_server *http_server_new(const struct web *web, struct router router,
+                                    struct connection_slots *seats,
                                     struct certificate *certificate);
 /* End all connections, and wait for their handlers. */
 void http_server_free(struct http_server *s);

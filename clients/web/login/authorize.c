@@ -4,63 +4,6 @@
 #include "clients/web/daemon/daemon_client.h"
 #include "clients/web/login/private.h"
 #include "clients/web/login/role_cache.h"
-#include "net/msgpack.h"
-
-static void visitor_write(const struct visitor *v, struct arena *a, struct sink *s)
-{
-    const struct account *account = v->account;
-
-    sink_map(s, v->kind == VISITOR_PASSWORD ? 6 : v->kind == VISITOR_ANONYMOUS ? 3 : 4);
-    sink_kv_str(s, "kind", visitor_kind_name(v->kind));
-    sink_kv_str(s, "address", v->address);
-    if (v->kind == VISITOR_ANONYMOUS) {
-        sink_kv_str(s, "role", role_name(v->role));
-    } else if (v->kind == VISITOR_PASSWORD) {
-        sink_kv_str(s, "role", role_name(account->role));
-        sink_kv_str(s, "name", account->name);
-        sink_kv_uint(s, "uid", account->uid);
-        sink_kv_array(s, "gids", account->gid_count);
-        for (unsigned i = 0; i < account->gid_count; i++)
-            sink_str(s, arena_printf(a, "%u", account->gids[i]));
-    } else {
-        sink_kv_str(s, "key", key_id_text(&v->key).text);
-        sink_kv_str(s, "subject", v->subject);
-    }
-}
-
-/* Do as login_assume() does. *ret_you gets the answer: {name, kind, access}. */
-static uint32_t assume(struct client *c, const struct visitor *v, struct arena *a,
-                       const struct value **ret_you, const char **ret_message)
-{
-    struct bytes params = BYTES_INIT;
-    struct msgpack_sink m;
-
-    msgpack_sink_init(&m, &params);
-    visitor_write(v, a, &m.sink);
-    uint32_t code =
-        client_call(c, "identity.assume", &params, LINK_READ_MS, a, ret_you, ret_message);
-    bytes_release(&params);
-    if (code == 0 || code == ERROR_NOT_READY)
-        return code;
-    /* Any other error of the daemon is a fault of this node, and no refusal of the visitor. */
-    if (code == ERROR_INVALID_FUNCTION) /* COMPAT(level 2) */
-        *ret_message = "holdfastd is older than holdfast-web: restart it";
-    else if (code == ERROR_ACCESS_DENIED)
-        *ret_message = "holdfastd does not trust holdfast-web: name its user as web_user in "
-                       "section [node] of holdfast.conf, and restart holdfastd";
-    else
-        *ret_message = arena_printf(a, "holdfastd does not serve this visitor: %s",
-                                    **ret_message != '\0' ? *ret_message : error_text(code));
-    return RPC_S_SERVER_UNAVAILABLE;
-}
-
-uint32_t login_assume(struct client *c, const struct visitor *v, struct arena *a,
-                      const char **ret_message)
-{
-    const struct value *you;
-
-    return assume(c, v, a, &you, ret_message);
-}
 
 /* Take the visitor's role from `you`. Returns as ask(). */
 static uint32_t take_verdict(const struct value *you, struct visitor *v, const char **ret_message)
@@ -84,7 +27,7 @@ static uint32_t ask(struct client *c, struct visitor *v, bool patient, struct ar
                     const char **ret_message)
 {
     const struct value *answer;
-    uint32_t code = assume(c, v, a, &answer, ret_message);
+    uint32_t code = link_assume(c, v, a, &answer, ret_message);
 
     if (code != 0)
         return code;

@@ -4,6 +4,7 @@
 #ifndef HOLDFAST_CLIENTS_WEB_LOGIN_HELPER_H
 #define HOLDFAST_CLIENTS_WEB_LOGIN_HELPER_H
 
+#include "base/value.h"
 #include "clients/web/core/account.h"
 
 /* The limit of checks at once, counted apart for passwords and for sessions: strangers who try

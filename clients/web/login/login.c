@@ -15,30 +15,6 @@
 #include "net/auth/api_token.h"
 #include "net/tls/check_client_certificate.h"
 
-static const char *const role_names[] = {"none", "read", "operate", "full"};
-
-const char *role_name(enum role role)
-{
-    return role_names[role];
-}
-
-bool role_parse(const char *name, enum role *ret)
-{
-    for (enum role role = ROLE_NONE; role <= ROLE_FULL; role++)
-        if (strcmp(name, role_names[role]) == 0) {
-            *ret = role;
-            return true;
-        }
-    return false;
-}
-
-const char *visitor_kind_name(enum visitor_kind kind)
-{
-    static const char *const names[] = {"anonymous", "password", "token", "certificate"};
-
-    return names[kind];
-}
-
 const char *login_result_name(enum login_result result)
 {
     static const char *const names[] = {"accepted", "refused", "throttled", "error"};

@@ -2,49 +2,16 @@
  * thread.
  *
  * holdfast-web only proves who a visitor is. The daemon says which role that gives, and enforces it
- * on each call: see login_assume(). The role here lets a request be refused before it is read, and
+ * on each call: see link_assume(). The role here lets a request be refused before it is read, and
  * guards the answers that holdfast-web makes without a call for the visitor. */
 #ifndef HOLDFAST_CLIENTS_WEB_LOGIN_LOGIN_H
 #define HOLDFAST_CLIENTS_WEB_LOGIN_LOGIN_H
 
-#include <stdbool.h>
-#include <stdint.h>
+#include "clients/web/core/visitor.h"
 
-#include "base/key_id.h"
-
-struct account;
-struct arena;
-struct client;
 struct exchange;
 struct web_login;
 struct web_config;
-
-/* Each role may do all that the ones before it may. */
-enum role { ROLE_NONE, ROLE_READ, ROLE_OPERATE, ROLE_FULL };
-
-const char *role_name(enum role role);
-bool role_parse(const char *name, enum role *ret);
-
-enum visitor_kind { VISITOR_ANONYMOUS, VISITOR_PASSWORD, VISITOR_TOKEN, VISITOR_CERTIFICATE };
-
-const char *visitor_kind_name(enum visitor_kind kind);
-
-/* All pointers live as long as the exchange. */
-struct visitor {
-    const char *name;
-    enum role role;
-    enum visitor_kind kind;
-    const char *address;
-    const struct account *account; /* VISITOR_PASSWORD. */
-    struct key_id key;             /* Of the certificate, or the digest of the token. */
-    const char *subject;           /* Of the certificate, if the authority vouches for it. */
-    /* Why the role is ROLE_NONE; status 0: the visitor has not tried to log in. */
-    struct visitor_refusal {
-        unsigned status;
-        uint32_t code;
-        const char *why;
-    } refusal;
-};
 
 /* `config` is borrowed. Returns NULL, and logs why, if the authority cannot be read. */
 struct web_login *web_login_new(const struct web_config *config);
@@ -58,11 +25,6 @@ void login_identify(struct exchange *x);
 bool login_require(struct exchange *x, enum role needed);
 /* The handler of /api/v1/session. */
 void login_handle_session(struct exchange *x);
-
-/* Make the new connection `c` speak for `v`. Returns 0; or a code with its text in *ret_message (in
- * `a`), and then `c` must be closed, since it still has the rights of holdfast-web. */
-uint32_t login_assume(struct client *c, const struct visitor *v, struct arena *a,
-                      const char **ret_message);
 
 enum login_result {
     LOGIN_ACCEPTED,  /* A session has begun. */

@@ -5,6 +5,7 @@
 #include <stdatomic.h>
 
 #include "clients/web/http/http.h"
+#include "clients/web/login/login.h"
 #include "clients/web/login/sessions.h"
 
 struct web_login {

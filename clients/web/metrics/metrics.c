@@ -5,6 +5,7 @@
 #include "clients/web/alerts/alerts.h"
 #include "clients/web/core/config.h"
 #include "clients/web/daemon/daemon_client.h"
+#include "clients/web/login/login.h"
 #include "clients/web/metrics/samples.h"
 
 /* Prometheus gives up after ten seconds unless it is told otherwise. */

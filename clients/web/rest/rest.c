@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "clients/web/daemon/daemon_client.h"
+#include "clients/web/login/login.h"
 #include "clients/web/rest/request.h"
 
 /* Get the name that `len` bytes of a path stand for. Clients resolve the segments "." and ".." by

@@ -1,0 +1,39 @@
+/* Who sends a request, and with which role. clients/web/login/login.h finds that out. */
+#ifndef HOLDFAST_CLIENTS_WEB_CORE_VISITOR_H
+#define HOLDFAST_CLIENTS_WEB_CORE_VISITOR_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/key_id.h"
+
+struct account;
+
+/* Each role may do all that the ones before it may. */
+enum role { ROLE_NONE, ROLE_READ, ROLE_OPERATE, ROLE_FULL };
+
+const char *role_name(enum role role);
+bool role_parse(const char *name, enum role *ret);
+
+enum visitor_kind { VISITOR_ANONYMOUS, VISITOR_PASSWORD, VISITOR_TOKEN, VISITOR_CERTIFICATE };
+
+const char *visitor_kind_name(enum visitor_kind kind);
+
+/* All pointers live as long as the exchange. */
+struct visitor {
+    const char *name;
+    enum role role;
+    enum visitor_kind kind;
+    const char *address;
+    const struct account *account; /* VISITOR_PASSWORD. */
+    struct key_id key;             /* Of the certificate, or the digest of the token. */
+    const char *subject;           /* Of the certificate, if the authority vouches for it. */
+    /* Why the role is ROLE_NONE; status 0: the visitor has not tried to log in. */
+    struct visitor_refusal {
+        unsigned status;
+        uint32_t code;
+        const char *why;
+    } refusal;
+};
+
+#endif
