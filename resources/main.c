@@ -31,11 +31,11 @@ static const char usage[] =
     "\n"
     "Runs the resources of node NAME. Its socket, lock and pid file are in DIR.\n"
     "\n"
-    "  --dir DIR     folder of this node's monitor; must exist\n"
+    "  --dir DIR     directory of this node's monitor; must exist\n"
     "  --node NAME   the node's name; services get it as HOLDFAST_NODE\n"
     "  --log FILE    append the log to FILE, not to standard error\n"
     "  --log-format FORMAT  lines of text, lines of JSON, or entries of the journal\n"
-    "  --detach      run in the background; return as soon as it serves\n"
+    "  --detach      run in the background; return as soon as it is ready\n"
     "  --self-fence HOW   how to reset this machine if a service outlives the lease\n"
     "  --watchdog DEVICE  for --self-fence watchdog; default: /dev/watchdog\n"
     "  --help        this text\n";
@@ -137,8 +137,9 @@ static void end_leftovers(const char *dir)
     unsigned count = orphans_end(dir);
 
     if (count > 0)
-        log_warn("monitor", "ended %u process%s of services that outlived an earlier monitor",
-                 count, count == 1 ? "" : "es");
+        log_warn("monitor",
+                 "killed %u service process%s left running by a previous monitor process", count,
+                 count == 1 ? "" : "es");
 }
 
 /* Go to the background. The child becomes the monitor. The parent waits until the child writes a
@@ -219,7 +220,8 @@ static int serve(const struct options *o, struct monitor_files *files, int ready
     log_info("monitor", "serving node %s in %s, process %d", o->node, o->dir, (int)getpid());
     if (ready_fd >= 0) {
         if (write(ready_fd, "", 1) != 1)
-            log_warn("monitor", "the process that started this monitor did not wait for it");
+            log_warn("monitor", "cannot report readiness: the process that started this monitor is "
+                                "no longer waiting");
         close(ready_fd);
     }
     host_run(host);
@@ -248,7 +250,7 @@ int main(int argc, char **argv)
         return rc;
     dir = realpath(o.dir, NULL);
     if (dir == NULL) {
-        fprintf(stderr, "holdfast-monitor: folder %s: %s\n", o.dir, strerror(errno));
+        fprintf(stderr, "holdfast-monitor: directory %s: %s\n", o.dir, strerror(errno));
         return 1;
     }
     /* Use the path as given: with symbolic links resolved it may be too long for a socket. */

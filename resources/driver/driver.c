@@ -361,7 +361,8 @@ static enum driver_outcome stop(struct driver *d, const struct driver_ops *ops, 
     enum driver_outcome outcome;
 
     if (!read_order(d, order))
-        return driver_fail(ERROR_INVALID_DATA, "its driver cannot read the order to stop");
+        return driver_fail(ERROR_INVALID_DATA,
+                           "the resource's driver cannot read the stop request");
     outcome = ops->offline(d);
     if (outcome == DRIVER_STAYS_ONLINE)
         read_order(d, HOLDS_FIRST_ORDER);
@@ -382,7 +383,8 @@ static enum driver_outcome carry_out(struct driver *d, const struct driver_ops *
     case DRIVER_IS_ALIVE:
         return ops->check(d, call->verb == DRIVER_IS_ALIVE);
     default:
-        return driver_fail(ERROR_INVALID_FUNCTION, "its driver is older than the monitor");
+        return driver_fail(ERROR_INVALID_FUNCTION,
+                           "the resource's driver is older than the monitor");
     }
 }
 
@@ -489,7 +491,7 @@ int driver_main(int argc, char **argv, const struct driver_ops *ops)
     fcntl(GUARDIAN_DRIVER_HOLDS, F_SETFD, FD_CLOEXEC);
     signal(SIGPIPE, SIG_IGN);
     if (!read_order(&d, HOLDS_FIRST_ORDER)) {
-        fprintf(stderr, "%s: there is no order from holdfast-monitor\n", argv[0]);
+        fprintf(stderr, "%s: received no request from holdfast-monitor\n", argv[0]);
         return 2;
     }
     driver_secrets_recall(&d);

@@ -191,9 +191,10 @@ const char *program_describe(const struct program_result *r, struct arena *a)
     if (r->error != 0)
         return arena_printf(a, "cannot be run: %s", strerror(r->error));
     if (r->overtaken)
-        return "was ended, since the lease has ended and the TerminateBudget leaves it less time";
+        return "was killed: the node's lease expired, and too little of the TerminateBudget "
+               "remains";
     if (r->timed_out)
-        return "did not end in time";
+        return "timed out";
     if (r->signal != 0)
         return arena_printf(a, "was killed by signal %d", r->signal);
     return arena_printf(a, "exited with status %d", r->status);

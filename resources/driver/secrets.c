@@ -33,7 +33,7 @@ void driver_secrets_recall(struct driver *d)
 static void tell_reading(const char *value)
 {
     if (secret_path(value) != NULL)
-        driver_progress(0, "the file %s of a secret", secret_path(value));
+        driver_progress(0, "the secret file %s", secret_path(value));
 }
 
 static bool read_property(struct driver *d, const struct type *t, const struct type_property *p)

@@ -91,10 +91,10 @@ void warden_look_at_log(struct warden *w)
         o->look_ms = now_ms + LOOK_MS_SURPLUS;
     if (o->surplus >> 20 < burst_mib)
         return;
-    snprintf(
-        m.text, sizeof m.text,
-        "it floods its log: %" PRIu64 " MiB more than the %" PRIu32 " MiB/s that it may write%s",
-        o->surplus >> 20, w->plan->output_mib_s, w->plan->driver == NULL ? " (OutputMax)" : "");
+    snprintf(m.text, sizeof m.text,
+             "the service floods its log: %" PRIu64 " MiB over its limit of %" PRIu32 " MiB/s%s",
+             o->surplus >> 20, w->plan->output_mib_s,
+             w->plan->driver == NULL ? " (OutputMax)" : "");
     o->surplus = 0;
     exceed(w, &m);
 }
@@ -113,9 +113,11 @@ void warden_count_tasks(struct warden *w)
     tree_release(&tree);
     if (count <= w->tasks_max)
         return;
-    snprintf(m.text, sizeof m.text,
-             "it forks without end: %zu processes and threads, and it may have %" PRIu32 "%s",
-             count, w->tasks_max, w->plan->driver == NULL ? " (TasksMax)" : "");
+    snprintf(
+        m.text, sizeof m.text,
+        "the service forks too much: it has %zu processes and threads, and the limit is %" PRIu32
+        "%s",
+        count, w->tasks_max, w->plan->driver == NULL ? " (TasksMax)" : "");
     exceed(w, &m);
 }
 
@@ -124,11 +126,12 @@ void warden_remark_limits(const struct warden *w)
     struct guardian_message m = {.news = GUARDIAN_REMARK};
 
     if (cgroup_limits_were_hit(&w->limits, LIMIT_MEMORY))
-        snprintf(m.text, sizeof m.text, "it ran out of memory (MemoryMax is %" PRIu32 " MiB)",
+        snprintf(m.text, sizeof m.text,
+                 "the service ran out of memory (MemoryMax is %" PRIu32 " MiB)",
                  w->plan->limits[LIMIT_MEMORY]);
     else if (cgroup_limits_were_hit(&w->limits, LIMIT_TASKS))
         snprintf(m.text, sizeof m.text,
-                 "it was refused a process or thread (TasksMax is %" PRIu32 ")",
+                 "the service was refused a process or thread (TasksMax is %" PRIu32 ")",
                  w->plan->limits[LIMIT_TASKS]);
     else
         return;

@@ -23,7 +23,8 @@ static void hear_about_service(struct guardian *g, const struct guardian_message
     const struct guardian_notice notice = {m->value != 0, (uint32_t)m->detail, m->text};
 
     if (m->news == GUARDIAN_EXCEEDED)
-        log_warn("guardian", "guardian %d ends its service: %s", (int)g->pid, m->text);
+        log_warn("guardian", "guardian process %d is killing its service: %s", (int)g->pid,
+                 m->text);
     if (m->news == GUARDIAN_EXCEEDED && events->exceeded != NULL)
         events->exceeded(m->text, g->data);
     else if (m->news == GUARDIAN_REMARK && events->remark != NULL)
@@ -65,9 +66,8 @@ static void hear(struct guardian *g, const struct guardian_message *m)
         return;
     case GUARDIAN_EXPIRED:
         log_error("guardian",
-                  "guardian %d ended its service: the lease was over, and the monitor "
-                  "%s",
-                  (int)g->pid, m->value != 0 ? "had not stopped it in time" : "did nothing");
+                  "guardian process %d killed its service: the lease expired, and the monitor %s",
+                  (int)g->pid, m->value != 0 ? "had not stopped it in time" : "did not react");
         guardian_discharge(g);
         if (g->events->expired != NULL)
             g->events->expired(g->data);

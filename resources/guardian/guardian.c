@@ -145,7 +145,7 @@ static void guardian_on_turn(struct turn *t)
         rc = guardian_launch(g, why, sizeof why);
         if (rc == 0)
             return;
-        snprintf(text, sizeof text, "its guardian process could not be made: %s", why);
+        snprintf(text, sizeof text, "cannot start the resource's guardian process: %s", why);
         if (g->events->not_started != NULL)
             g->events->not_started(rc, text, g->data);
     }
@@ -183,7 +183,10 @@ static void guardian_send(struct guardian *g, const struct guardian_request *r)
     }
     /* A guardian that cannot be reached is dying: its end will be noticed. */
     if (send(g->fd, r, sizeof *r, MSG_DONTWAIT | MSG_NOSIGNAL) < 0 && errno == EAGAIN)
-        log_warn("guardian", "guardian %d does not read its orders: one was lost", (int)g->pid);
+        log_warn(
+            "guardian",
+            "guardian process %d is not reading requests from the monitor; a request was dropped",
+            (int)g->pid);
 }
 
 void guardian_say(struct guardian *g, enum guardian_order order, int command)

@@ -366,18 +366,18 @@ static _Noreturn void init_live(int report, int proc, unsigned numbers)
 /* Write why PID 1 could not be started, with a remedy. Returns the error code. */
 static uint32_t explain(const struct init_report *w, char *why, size_t size)
 {
-    static const char root[] = "run holdfastd as root, and services with User";
+    static const char root[] =
+        "run holdfastd as root, and set the User property for unprivileged services";
     static const struct {
         const char *tried, *remedy;
     } stages[] = {
-        [STAGE_CLONE] = {"make a PID namespace", root},
+        [STAGE_CLONE] = {"create a PID namespace", root},
         [STAGE_PROC] = {"mount /proc for a PID namespace", root},
         [STAGE_NUMBERS] = {"choose process ids", "Linux 5.5 and root are needed"},
     };
 
     if (w->stage == STAGE_ROOT) {
-        snprintf(why, size,
-                 "holdfastd runs in a root folder of its own (chroot): start it outside");
+        snprintf(why, size, "holdfastd runs in a chroot: start it outside the chroot");
         return ERROR_NOT_SUPPORTED;
     }
     if (w->error == EPERM || w->error == EACCES || w->error == E2BIG) /* E2BIG: an older Linux. */
@@ -385,7 +385,7 @@ static uint32_t explain(const struct init_report *w, char *why, size_t size)
                  strerror(w->error), stages[w->stage].remedy);
     else if (w->error == ENOSPC)
         snprintf(why, size,
-                 "this machine has as many namespaces as it allows: raise user.max_pid_namespaces "
+                 "this machine has reached its limit of namespaces: raise user.max_pid_namespaces "
                  "and user.max_mnt_namespaces with sysctl");
     else
         snprintf(why, size, "holdfastd cannot %s: %s", stages[w->stage].tried, strerror(w->error));
@@ -452,10 +452,9 @@ static uint32_t check_machine(char *why, size_t size)
     int error;
 
     if (prctl(PR_CAPBSET_READ, CAP_SYS_ADMIN) == 0) {
-        snprintf(
-            why, size,
-            "services get no PID namespace in a container without CAP_SYS_ADMIN, which most lack: "
-            "add it, or let the container end with holdfastd, as tini does");
+        snprintf(why, size,
+                 "services get no PID namespace in a container without CAP_SYS_ADMIN: add that "
+                 "capability, or make the container exit when holdfastd exits, as tini does");
         return ERROR_NOT_SUPPORTED;
     }
     error = look_at_root(&shared);
@@ -468,12 +467,14 @@ static uint32_t check_machine(char *why, size_t size)
     if (geteuid() != 0) {
         snprintf(why, size,
                  "holdfastd does not run as root, and this machine's mounts are private: run "
-                 "holdfastd as root, and services with User, after `mount --make-rshared /`");
+                 "`mount --make-rshared /`, run holdfastd as root, and set the User property for "
+                 "unprivileged services");
         return ERROR_NOT_SUPPORTED;
     }
-    snprintf(why, size,
-             "this machine's mounts are private, so it would not see what a service in a namespace "
-             "mounts: run `mount --make-rshared /` before holdfastd starts, as systemd does");
+    snprintf(
+        why, size,
+        "this machine's mounts are private, so the host would not see mounts that services make in "
+        "their namespace: run `mount --make-rshared /` before holdfastd starts, as systemd does");
     return ERROR_NOT_SUPPORTED;
 }
 
@@ -500,7 +501,7 @@ uint32_t pid_namespace_open(const char *dir, int lock_fd, struct pid_namespace *
     ns->fds[MOUNTS] = open_of(ns, "mnt");
     if (ns->fds[OWN_PIDS] < 0 || ns->fds[PIDS] < 0 || ns->fds[MOUNTS] < 0) {
         code = error_from_errno(errno);
-        snprintf(why, size, "its PID namespace cannot be opened: %s", strerror(errno));
+        snprintf(why, size, "the services' PID namespace cannot be opened: %s", strerror(errno));
         goto close;
     }
     code = init_marker_set(dir, ns->init);
@@ -508,7 +509,7 @@ uint32_t pid_namespace_open(const char *dir, int lock_fd, struct pid_namespace *
         *ret = ns;
         return 0;
     }
-    snprintf(why, size, "%s/monitor.init cannot be made: %s", dir, error_text(code));
+    snprintf(why, size, "%s/monitor.init cannot be created: %s", dir, error_text(code));
 
 close:
     pid_namespace_close(ns);

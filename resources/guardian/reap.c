@@ -113,7 +113,8 @@ static void guardian_died(struct guardian *g, int status)
         guardian_end(g);
         return;
     }
-    log_error("guardian", "guardian %d ended before its service did (%s %d): ending the service",
+    log_error("guardian",
+              "guardian process %d died before its service (%s %d); killing the service",
               (int)g->pid, WIFSIGNALED(status) ? "signal" : "status",
               WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status));
     g->lost = true;
@@ -126,7 +127,8 @@ static void guardian_died(struct guardian *g, int status)
  * the next start makes a new namespace. */
 static void space_died(struct guardians *gs)
 {
-    log_error("guardian", "PID 1 of the services' namespace was killed, and all services in it");
+    log_error("guardian",
+              "PID 1 of the services' namespace was killed, which killed all services in it");
     pid_namespace_reaped(gs->space);
 }
 

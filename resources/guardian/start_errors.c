@@ -13,8 +13,8 @@ static void describe_cgroup(const struct guardian_message *m, char *text, size_t
 
     if (m->detail == ENOTSUP)
         snprintf(text, size,
-                 "%s needs the cgroup controller %s, which this node's monitor is not given: run "
-                 "holdfastd as root with Delegate=yes, or unset the property",
+                 "%s needs the cgroup controller %s, which is not delegated to this node's "
+                 "monitor: run holdfastd as root with Delegate=yes, or unset the property",
                  properties[m->item], controller);
     else
         snprintf(text, size, "%s cannot be set with the cgroup controller %s: %s",
@@ -42,7 +42,7 @@ void guardian_describe_stage(const struct guardian_plan *plan, const struct guar
         snprintf(text, size, "%.300s cannot be run: %s",
                  plan->driver != NULL ? plan->commands[GUARDIAN_MAIN] : "/bin/sh", why);
     else if (stage == STAGE_LOG)
-        snprintf(text, size, "the file for its output cannot be opened%s%.300s: %s",
+        snprintf(text, size, "the service's log file cannot be opened%s%.300s: %s",
                  plan->log_folder != NULL ? " in " : "",
                  plan->log_folder != NULL ? plan->log_folder : "", why);
     else if (stage == STAGE_RLIMIT)
@@ -53,5 +53,5 @@ void guardian_describe_stage(const struct guardian_plan *plan, const struct guar
     else if (stage == STAGE_CGROUP)
         describe_cgroup(m, text, size);
     else
-        snprintf(text, size, "no process could be made: %s", why);
+        snprintf(text, size, "cannot create a process: %s", why);
 }

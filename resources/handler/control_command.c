@@ -49,12 +49,12 @@ struct control_answer control_command_answer(int wait_status, const struct bytes
     uint32_t code;
 
     if (wait_status == GUARDIAN_NOT_RUN)
-        return control_refusal(ERROR_NOT_READY, "the control's program was not started");
+        return control_refusal(ERROR_NOT_READY, "the program for the control code was not started");
     if (wait_status == 0)
         return (struct control_answer){.output = output->data, .len = output->len};
     if (WIFEXITED(wait_status) && WEXITSTATUS(wait_status) == CONTROL_STATUS_UNKNOWN)
         return (struct control_answer){.code = ERROR_INVALID_FUNCTION,
-                                       .text = "the resource does not know this control code"};
+                                       .text = "the resource does not support this control code"};
     if (len > 0)
         memcpy(said, output->data, len);
     foreign_text_mend(said, sizeof said);
@@ -64,10 +64,10 @@ struct control_answer control_command_answer(int wait_status, const struct bytes
     if (code != 0)
         snprintf(text, CONTROL_TEXT_BYTES_MAX, "%s", words);
     else if (WIFEXITED(wait_status))
-        snprintf(text, CONTROL_TEXT_BYTES_MAX, "the control exited with status %d%s%s",
+        snprintf(text, CONTROL_TEXT_BYTES_MAX, "the control command exited with status %d%s%s",
                  WEXITSTATUS(wait_status), len > 0 ? ": " : "", said);
     else
-        snprintf(text, CONTROL_TEXT_BYTES_MAX, "the control was killed by signal %d",
+        snprintf(text, CONTROL_TEXT_BYTES_MAX, "the control command was killed by signal %d",
                  WTERMSIG(wait_status));
     return (struct control_answer){.code = code != 0 ? code : ERROR_GEN_FAILURE, .text = text};
 }
@@ -101,7 +101,8 @@ void control_command_cancel(struct control_command *c, struct guardian *g)
 static bool read_output(struct control_run *run)
 {
     static const struct control_answer too_long = {
-        .code = ERROR_INVALID_DATA, .text = "the control wrote more than 64 KiB, and was killed"};
+        .code = ERROR_INVALID_DATA,
+        .text = "the control command wrote more than 64 KiB, and was killed"};
     size_t room = CONTROL_BYTES_MAX + 1 - run->output.len;
     ssize_t n = read(run->fd, bytes_reserve(&run->output, room), room);
 
@@ -158,7 +159,8 @@ static int hand_over(struct guardian *g, const struct control *control, struct c
     int input = open_input(control), output[2];
 
     if (input < 0 || pipe2(output, O_CLOEXEC) != 0) {
-        *ret = control_refusal(error_from_errno(errno), "the monitor cannot pass the data on");
+        *ret = control_refusal(error_from_errno(errno),
+                               "the monitor cannot pass the input data to the control command");
         if (input >= 0)
             close(input);
         return -1;
@@ -166,7 +168,8 @@ static int hand_over(struct guardian *g, const struct control *control, struct c
     fchmod(output[1], 0622); /* A program with another User may open /dev/stdout. */
     if (!guardian_control(
             g, &(struct guardian_control){control->code, control->until_ms, input, output[1]})) {
-        *ret = control_refusal(RPC_S_SERVER_TOO_BUSY, "the resource's guardian is behind");
+        *ret = control_refusal(RPC_S_SERVER_TOO_BUSY,
+                               "the resource's guardian process is busy; try again");
         close(output[0]);
         output[0] = -1;
     }

@@ -70,7 +70,7 @@ static void on_slow_end(uv_timer_t *timer)
     char held[256], text[400];
 
     holds_describe(h->driver.holds_fd, held, sizeof held);
-    snprintf(text, sizeof text, "waits for %s",
+    snprintf(text, sizeof text, "waiting for %s",
              held[0] != '\0' ? held : "a process that hangs in the kernel");
     h->context->events->note(text, h->context->data);
 }
@@ -145,7 +145,9 @@ static void on_expired(void *data)
         return;
     }
     h->end_code = ERROR_CLUSTER_NODE_DOWN;
-    driven_end(h, true, "killed: it had not stopped when the time after its lease was over");
+    driven_end(
+        h, true,
+        "killed: the resource did not stop within its TerminateBudget after the lease expired");
 }
 
 static void on_lost(void *data)
@@ -154,7 +156,8 @@ static void on_lost(void *data)
 
     /* Do not wait for the next guardian: the lease may be ending just now. */
     holds_end_quickly(h->driver.holds_fd);
-    driven_fail(h, HANDLER_FAILED, ERROR_RESOURCE_FAILED, "its guardian process was killed");
+    driven_fail(h, HANDLER_FAILED, ERROR_RESOURCE_FAILED,
+                "the resource's guardian process was killed");
 }
 
 static void on_gone(void *data)
@@ -166,7 +169,8 @@ static void on_gone(void *data)
     if (h->state == DRIVEN_ENDING)
         end_step(h);
     else
-        driven_fail(h, HANDLER_FAILED, ERROR_RESOURCE_FAILED, "its guardian has ended it");
+        driven_fail(h, HANDLER_FAILED, ERROR_RESOURCE_FAILED,
+                    "the resource was killed by its guardian process");
 }
 
 static const struct guardian_events driven_guardian_events = {
@@ -236,8 +240,8 @@ static void driven_online(struct handler *h, const uint8_t *instructions, size_t
 
         fail_later(h, HANDLER_CANNOT_ONLINE_HERE, error_from_errno(error),
                    arena_printf(&h->arena,
-                                "cannot note what it holds in /run/holdfast-holds (without root: "
-                                "in /dev/shm): %s",
+                                "cannot write the resource's cleanup record in /run/holdfast-holds "
+                                "(without root: in /dev/shm): %s",
                                 strerror(error)));
         return;
     }
@@ -296,7 +300,7 @@ static uint64_t driven_stop_ms(const struct handler *h)
 
 static const char *driven_waits_for(const struct handler *h, struct arena *a)
 {
-    return h->text[0] != '\0' ? arena_printf(a, "it waits for %s", h->text) : NULL;
+    return h->text[0] != '\0' ? arena_printf(a, "waiting for %s", h->text) : NULL;
 }
 
 static void driven_terminate(struct handler *h)

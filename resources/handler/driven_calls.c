@@ -77,12 +77,12 @@ static bool may_try_again(struct handler *h, uint32_t code, const char *what)
     const char *between = h->text[0] != '\0' ? " while it waited for " : "";
 
     if (driven_is_in_maintenance(h) || ++h->tries < DRIVER_TRIES_MAX) {
-        log_warn("driver", "%s: its driver %s%s%s: replacing it", h->context->resource, what,
-                 between, h->text);
+        log_warn("driver", "%s: its driver %s%s%s; restarting the driver", h->context->resource,
+                 what, between, h->text);
         return true;
     }
-    snprintf(text, sizeof text, "its driver %s, %d times in a row%s%s", what, DRIVER_TRIES_MAX,
-             between, h->text);
+    snprintf(text, sizeof text, "the resource's driver %s, %d times in a row%s%s", what,
+             DRIVER_TRIES_MAX, between, h->text);
     driven_fail(h, HANDLER_FAILED, code, text);
     return false;
 }
@@ -213,10 +213,11 @@ void driven_on_readable(uv_poll_t *poll, int error, int events)
     if (driven_is_over(h)) {
         uv_poll_stop(poll);
     } else if (n <= 0) {
-        driven_fail(h, HANDLER_FAILED, ERROR_RESOURCE_FAILED, "its driver has shut its link down");
+        driven_fail(h, HANDLER_FAILED, ERROR_RESOURCE_FAILED,
+                    "the resource's driver closed its connection to the monitor");
     } else if (babbles(h)) {
         driven_fail(h, HANDLER_FAILED, ERROR_RESOURCE_FAILED,
-                    "its driver floods the monitor with messages");
+                    "the resource's driver floods the monitor with messages");
     } else if (n == sizeof m && !h->replacing) {
         foreign_text_mend(m.text, sizeof m.text);
         hear(h, &m);

@@ -23,7 +23,8 @@ static struct control_answer set_next_instruction(struct handler *h, const struc
         instruction > h->context->type->next_instruction_max)
         return (struct control_answer){
             .code = ERROR_INVALID_PARAMETER,
-            .text = "the data must be one DWORD, a way in which the resource can go offline"};
+            .text =
+                "the data must be one DWORD that selects one of the resource's offline actions"};
     h->next_instruction = (struct value){.type = VALUE_UINT, .uint = instruction};
     return (struct control_answer){0};
 }
@@ -37,10 +38,12 @@ bool driven_control(struct handler *h, const struct control *control, struct con
     else if (h->plan.commands[GUARDIAN_CONTROL] != NULL)
         return control_command_start(&h->control, h->context, h->guardian, control, ret);
     else if (type->control_property != NULL)
-        *ret = control_refusal(ERROR_INVALID_FUNCTION,
-                               "the resource came online without the property for control codes");
+        *ret = control_refusal(
+            ERROR_INVALID_FUNCTION,
+            "the resource came online without the property that enables control codes");
     else
-        *ret = control_refusal(ERROR_INVALID_FUNCTION, "its type does not know this control code");
+        *ret = control_refusal(ERROR_INVALID_FUNCTION,
+                               "the resource type does not support this control code");
     return true;
 }
 

@@ -57,8 +57,9 @@ static void leftover_init(struct leftover *l, const char *path, const char *dir,
     l->driver = (struct guardian_driver){
         .link_fd = -1, .holds_fd = open(path, O_RDWR | O_CLOEXEC), .holds_path = path};
     if (l->driver.holds_fd < 0 && errno != ENOENT) {
-        log_error("monitor", "cannot tell what an earlier monitor has left: %s: %s", path,
-                  strerror(errno));
+        log_error("monitor",
+                  "cannot check for resources left running by a previous monitor process: %s: %s",
+                  path, strerror(errno));
         log_exit(1);
     }
     if (holds_read_order(l->driver.holds_fd, HOLDS_FIRST_ORDER, &encoded))
@@ -112,7 +113,9 @@ static unsigned end_round(uv_loop_t *loop, struct guardians *guardians, struct l
         if (held[0] == '\0')
             continue;
         if (warn)
-            log_warn("monitor", "%s has outlived an earlier monitor: ending %s first",
+            log_warn("monitor",
+                     "%s was left running by a previous monitor process; stopping it first "
+                     "(waiting for %s)",
                      l->context.resource, held);
         l->running = &running;
         running++;
@@ -131,7 +134,8 @@ static void end_all(struct leftover *all, size_t count, int lock_fd)
 
     uv_loop_init(&loop);
     if (guardians_open(&loop, lock_fd, NULL, &guardians) != 0) {
-        log_error("monitor", "cannot end what an earlier monitor has left");
+        log_error("monitor",
+                  "cannot clean up the resources left running by a previous monitor process");
         log_exit(1);
     }
     for (unsigned round = 0;

@@ -31,7 +31,7 @@ void driven_ail(struct handler *h, const char *text)
     uint64_t now_ms = uv_now(h->context->loop);
 
     if (h->ailment == NULL) {
-        h->ailment = xasprintf("failed in maintenance, and is left as it is: %s", text);
+        h->ailment = xasprintf("failed in maintenance mode, so no recovery is attempted: %s", text);
         h->ailing_since_ms = now_ms;
     }
     h->knows = false;

@@ -103,15 +103,18 @@ uint32_t driver_order_stop(int fd, uint64_t offset, const struct handler_context
 
     if (!find_instruction(c, instructions, len, &a, &instruction)) {
         code = ERROR_INVALID_DATA;
-        *ret_why = "it was stopped without its instruction, which cannot be read";
+        *ret_why = "the resource was stopped in the default way, because its stop instruction "
+                   "cannot be read";
     } else if (instruction.type == VALUE_NIL && preset != NULL) {
         instruction = *preset;
     }
     if (!write_stop(fd, offset, c, c->newest, &instruction)) {
         code = ERROR_DISK_FULL;
-        *ret_why = "it was stopped with the properties of its start, because /run is full";
+        *ret_why = "the resource was stopped with the property values that it was started with, "
+                   "because /run is full";
         if (!write_stop(fd, offset, c, c->properties, &instruction)) {
-            *ret_why = "it was stopped without its instruction, because /run is full";
+            *ret_why =
+                "the resource was stopped without its stop instruction, because /run is full";
             /* This one fits into the reserved room. */
             write_stop(fd, offset, c, c->properties, &(struct value){.type = VALUE_NIL});
         }

@@ -283,16 +283,16 @@ void holds_describe(int fd, char *text, size_t size)
     static const char *const names[HOLD_KIND_COUNT] = {
         [HOLD_PERMIT] = "the file ",
         [HOLD_CGROUP] = "the processes of cgroup ",
-        [HOLD_ADDRESS] = "its address",
+        [HOLD_ADDRESS] = "the resource's IP address",
         [HOLD_MOUNT] = "the file system at ",
-        [HOLD_UNDO] = "what its stop has to undo",
+        [HOLD_UNDO] = "a successful stop action",
     };
     struct hold hold;
 
     if (!find_any(fd, &hold))
         text[0] = '\0';
     else if (hold.kind >= HOLD_KIND_COUNT)
-        snprintf(text, size, "something that only its newer driver knows");
+        snprintf(text, size, "an object recorded by a newer version of the driver");
     else if (hold.kind == HOLD_PROCESS)
         snprintf(text, size, "process %d", (int)hold.process.pid);
     else

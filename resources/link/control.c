@@ -18,11 +18,11 @@ static struct control_answer answer_for(uint32_t code, const char *message)
 {
     if (code == ERROR_TIMEOUT)
         return (struct control_answer){.code = ERROR_RESOURCE_CALL_TIMED_OUT,
-                                       .text = "the owner's monitor does not answer"};
+                                       .text = "the monitor on the owner node does not answer"};
     if (code == ERROR_CONNECTION_ABORTED)
-        return (struct control_answer){
-            .code = ERROR_OPERATION_ABORTED,
-            .text = "the owner has lost the link to its monitor: the control may have run"};
+        return (struct control_answer){.code = ERROR_OPERATION_ABORTED,
+                                       .text = "the owner node lost the connection to its monitor; "
+                                               "the control code may or may not have run"};
     return control_refusal(code, message);
 }
 
@@ -30,8 +30,9 @@ static void monitor_on_controlled(uint32_t code, const char *message, const stru
                                   void *data)
 {
     struct sent_control *sent = data;
-    struct control_answer answer = {.code = ERROR_INVALID_DATA,
-                                    .text = "the answer of the owner's monitor cannot be read"};
+    struct control_answer answer = {
+        .code = ERROR_INVALID_DATA,
+        .text = "the answer of the monitor on the owner node cannot be read"};
 
     if (code != 0)
         answer = answer_for(code, message);
@@ -47,14 +48,15 @@ static struct control_answer judge(const struct monitor *m)
     const struct rpc_conn *conn = monitor_conn(m);
 
     if (conn == NULL)
-        return control_refusal(ERROR_NOT_READY, "the owner's monitor is not ready");
+        return control_refusal(ERROR_NOT_READY, "the monitor on the owner node is not ready");
     if (!monitor_runs_controls(m))
         return control_refusal(ERROR_CLUSTER_INCOMPATIBLE_VERSIONS,
-                               "the owner's monitor is older than its holdfastd: drain the node, "
-                               "and restart holdfastd");
+                               "the monitor on the owner node is older than its holdfastd: drain "
+                               "the node, and restart holdfastd");
     /* Renewals of the lease take the same connection, and would wait behind the input. */
     if (rpc_conn_waiting(conn) > MONITOR_CONTROL_BACKLOG_BYTES_MAX)
-        return control_refusal(RPC_S_SERVER_TOO_BUSY, "the owner's monitor is behind");
+        return control_refusal(RPC_S_SERVER_TOO_BUSY,
+                               "the monitor on the owner node is busy; try again");
     return (struct control_answer){0};
 }
 

@@ -111,7 +111,8 @@ static int keep(struct monitor_files *f, struct path_watch *w, const char *name,
     int error = make(f, path);
     if (error == 0)
         log_warn("monitor",
-                 "%s has vanished: made it again. Do not delete the files of a running node", path);
+                 "%s has vanished and was recreated. Do not delete the files of a running node",
+                 path);
     if (error == 0 || error == EEXIST)
         path_watch_set(w, path);
     free(path);

@@ -209,8 +209,8 @@ static bool take_inventory(struct monitor *m, const struct value *result)
     value_get_u32(result, "revision", &m->revision);
     if (!value_get_str(result, "exposed", EXPOSED_BYTES_MAX, &exposed))
         exposed = m->revision >= 4 ? NULL
-                                   : "its monitor is older than holdfastd: drain the node, and "
-                                     "restart holdfastd";
+                                   : "the node's monitor is older than holdfastd: drain the node, "
+                                     "and restart holdfastd";
     free(m->exposed);
     m->exposed = xstrdup(exposed);
     if (!value_get_bool(result, "after_crash", &m->after_crash))
@@ -278,7 +278,7 @@ static void monitor_on_notification(struct rpc_conn *c, const char *method,
     if (monitor_resource_read(params, &r) == 0)
         m->callbacks.changed(&r, m->data);
     else
-        log_warn("monitor", "a report of the monitor cannot be read");
+        log_warn("monitor", "cannot decode a status report from the monitor");
 }
 
 /* ----------------------------------------------------------------- no connection */
@@ -365,8 +365,8 @@ static void monitor_on_slow_spawn(uv_timer_t *timer)
 
     if (m->state != LINK_SPAWNING || m->callbacks.failed == NULL)
         return;
-    message = xasprintf("the new one must first end what an earlier one has left running; "
-                        "%s/monitor.log says what: mend that, or reboot the node",
+    message = xasprintf("the new monitor must first stop the resources left running by the "
+                        "previous one; see %s/monitor.log and fix the cause, or reboot the node",
                         m->dir);
     m->callbacks.failed(ERROR_NOT_READY, message, m->data);
     free(message);
@@ -433,7 +433,7 @@ static void unreached(struct monitor *m)
         if (m->known) {
             m->known = false;
             m->silent_since_ms = now_ms;
-            log_warn("monitor", "the monitor's process is gone");
+            log_warn("monitor", "the monitor process has exited");
             if (m->callbacks.gone != NULL)
                 m->callbacks.gone(m->data);
             if (m->state == LINK_CLOSED)
@@ -446,8 +446,8 @@ static void unreached(struct monitor *m)
         fail(m, code, "the lock file of the monitor cannot be opened");
     } else if (m->trying_since_ms != 0 && now_ms - m->trying_since_ms > PATIENCE_MS) {
         fail(m, ERROR_RESMON_ONLINE_FAILED,
-             "no monitor answers, but one is alive, or services of a dead one still end. Its "
-             "resources may not be as shown: see its hf-guardian processes, or reboot it");
+             "no monitor answers: it hangs, or it died and its services are still stopping. "
+             "Resource states may be stale. Check the node's hf-guardian processes, or reboot it");
     } else {
         if (m->trying_since_ms == 0)
             m->trying_since_ms = now_ms;
@@ -461,7 +461,7 @@ static void monitor_broke(struct monitor *m)
     bool settled = now_ms - m->ready_since_ms >= SETTLED_MS;
 
     if (m->shutdown_done == NULL)
-        log_info("monitor", "the link to the monitor broke");
+        log_info("monitor", "lost the connection to the monitor process");
     m->trying_since_ms = 0;
     m->pause_until_ms = settled || m->shutdown_done != NULL ? 0 : now_ms + SETTLED_MS;
     try_again(m, 0);

@@ -70,7 +70,7 @@ static void monitor_on_answer(uint32_t code, const char *message, const struct v
     if (code == ERROR_CONNECTION_ABORTED)
         return; /* All unanswered orders fail like this, then closed() is called. */
     if (code != 0)
-        log_warn("monitor", "the monitor refused an order: %s (%u)", message, code);
+        log_warn("monitor", "the monitor refused a request: %s (%u)", message, code);
     orders_send(m);
 }
 
@@ -109,7 +109,8 @@ static void monitor_on_shutdown_answered(uint32_t code, const char *message,
     (void)result;
     (void)data;
     if (code != 0 && code != ERROR_CONNECTION_ABORTED)
-        log_warn("monitor", "the monitor does not shut down: %s (%u)", message, code);
+        log_warn("monitor", "the monitor did not accept the shutdown request: %s (%u)", message,
+                 code);
 }
 
 void monitor_send_shutdown(struct rpc_conn *conn)
@@ -266,7 +267,8 @@ static void monitor_on_trying(uint32_t code, const char *message, const struct v
     struct monitor_trial trial = {0};
 
     if (code == ERROR_CALL_NOT_IMPLEMENTED)
-        message = "its monitor is older than its holdfastd: drain the node, and restart holdfastd";
+        message =
+            "the node's monitor is older than its holdfastd: drain the node, and restart holdfastd";
     if (code == 0 && (!value_get_u32(result, "timeout_ms", &trial.timeout_ms) ||
                       !value_get_u32(result, "lasts_ms", &trial.lasts_ms)))
         code = ERROR_INVALID_DATA;
@@ -281,7 +283,7 @@ void monitor_try_watchdog(struct monitor *m, monitor_trial_done done, void *data
     struct message message;
 
     if (conn == NULL) {
-        done(ERROR_NOT_READY, "its monitor does not answer", NULL, data);
+        done(ERROR_NOT_READY, "the node's monitor does not answer", NULL, data);
         return;
     }
     order = xcalloc(1, sizeof *order);

@@ -102,7 +102,7 @@ static void finish_if_idle(struct host *h)
     if (!h->shutting_down || h->finished || h->entries != NULL)
         return;
     h->finished = true;
-    log_info("monitor", "nothing runs any more: ending");
+    log_info("monitor", "all resources have stopped; the monitor is exiting");
     rpc_server_close(h->server);
     lease_close(h->lease);
     guardians_close(h->guardians);
@@ -305,14 +305,14 @@ static void attach(struct host *h, struct rpc_conn *c, struct rpc_request *r,
 
     if (!value_get_u32(params, "version", &version) || version != MONITOR_PROTOCOL_VERSION) {
         rpc_reply_error(r, ERROR_CLUSTER_INCOMPATIBLE_VERSIONS,
-                        "the monitor speaks another version of its protocol");
+                        "the monitor uses a different protocol version");
         return;
     }
-    log_info("monitor", "attached to a daemon");
+    log_info("monitor", "holdfastd connected to this monitor");
     h->daemon = c;
     reply_inventory(h, r);
     if (older != NULL && older != c) {
-        log_warn("monitor", "closed the connection of the daemon that was attached before");
+        log_warn("monitor", "closed the connection to the previous holdfastd process");
         rpc_close(older);
     }
 }
@@ -352,7 +352,8 @@ static void host_on_request(struct rpc_conn *c, struct rpc_request *r, const cha
     if (i == sizeof orders / sizeof orders[0]) {
         rpc_reply_error(r, ERROR_CALL_NOT_IMPLEMENTED, NULL);
     } else if (c != h->daemon) {
-        rpc_reply_error(r, ERROR_INVALID_STATE, "attach first");
+        rpc_reply_error(r, ERROR_INVALID_STATE,
+                        "the daemon must attach to the monitor before it sends other requests");
     } else if (strcmp(method, "control") == 0) {
         host_control(h, r, params);
     } else if (orders[i].obey == NULL) {
@@ -404,7 +405,7 @@ static void host_on_closed(struct rpc_conn *c, uint32_t code, void *data)
     (void)code;
     if (c != h->daemon)
         return;
-    log_info("monitor", "the daemon is gone; its resources go on");
+    log_info("monitor", "holdfastd disconnected; resources keep running while the lease is valid");
     h->daemon = NULL;
 }
 
@@ -423,7 +424,7 @@ static void prepare_cgroups(struct host *h)
     unsigned left;
 
     if (own == NULL) {
-        log_info("monitor", "cannot make cgroups here: resources run without them");
+        log_info("monitor", "cannot create cgroups on this node: resources run without them");
         return;
     }
     /* Monitors of other folders may share this monitor's cgroup. */
@@ -431,7 +432,7 @@ static void prepare_cgroups(struct host *h)
              digest_bytes(h->dir, strlen(h->dir)));
     left = cgroup_sweep(own, prefix);
     if (left > 0)
-        log_warn("monitor", "ended %u resource%s that an earlier monitor left behind", left,
+        log_warn("monitor", "killed %u resource%s left running by a previous monitor process", left,
                  plural_s(left));
     h->cgroup_prefix = xasprintf("%s/%s", own, prefix);
     free(own);
@@ -440,11 +441,12 @@ static void prepare_cgroups(struct host *h)
 static void enclose_services(struct host *h)
 {
     if (guardians_use_pid_namespace(h->guardians, h->dir, h->exposed, sizeof h->exposed))
-        log_info("monitor", "services run in a PID namespace: none outlives this monitor");
+        log_info("monitor", "services run in a PID namespace, so the kernel kills them if all "
+                            "Holdfast processes die");
     else
         log_warn("monitor",
-                 "services run on if every process of Holdfast here is killed at once, and may "
-                 "then run twice: %s",
+                 "services could run twice: they would survive if all Holdfast processes on this "
+                 "node were killed at once: %s",
                  h->exposed);
 }
 

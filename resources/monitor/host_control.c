@@ -30,7 +30,7 @@ void host_control(struct host *h, struct rpc_request *r, const struct value *par
         return;
     }
     if (!lease_check(h->lease)) {
-        rpc_reply_error(r, ERROR_RESOURCE_NOT_ONLINE, "the owner has no lease");
+        rpc_reply_error(r, ERROR_RESOURCE_NOT_ONLINE, "the owner node has no valid lease");
         return;
     }
     HASH_FIND(hh, h->entries, &id, sizeof id, e);

@@ -99,7 +99,9 @@ static void look_for_pause(struct lease *l)
 
     if (ms == 0)
         return;
-    log_warn("lease", "this machine was paused for %" PRIu64 " ms, and its clocks with it", ms);
+    log_warn("lease",
+             "this machine was paused for %" PRIu64 " ms, and its clocks stopped during the pause",
+             ms);
     if (l->noticed_ms == 0 || now_ms - l->noticed_ms > SERIES_MS)
         l->before_ms = l->missed_ms;
     l->missed_ms += ms;
@@ -126,7 +128,7 @@ bool lease_check(struct lease *l)
     if (!l->over && l->end_ms != 0 && now_ms >= l->end_ms) {
         l->over = true;
         lease_arm(l);
-        log_error("lease", "lease of incarnation %" PRIu64 " expired %" PRIu64 " ms ago",
+        log_error("lease", "this node's lease (incarnation %" PRIu64 ") expired %" PRIu64 " ms ago",
                   l->incarnation, now_ms - l->end_ms);
         l->expired(l->data);
     }
@@ -184,8 +186,8 @@ void lease_set(struct lease *l, uint64_t incarnation, uint64_t asked_ms, uint64_
     if (incarnation == l->incarnation && deadline_ms != 0 && deadline_ms <= l->deadline_ms)
         return;
     if (incarnation != l->incarnation || l->over)
-        log_info("lease", "lease of incarnation %" PRIu64 " begins%s", incarnation,
-                 deadline_ms == 0 ? ", not enforced" : "");
+        log_info("lease", "this node acquired a lease to run resources (incarnation %" PRIu64 ")%s",
+                 incarnation, deadline_ms == 0 ? ", not enforced" : "");
     if (incarnation != l->incarnation)
         l->length_ms = 0;
     now_ms = lease_now_ms(l);

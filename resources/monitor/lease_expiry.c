@@ -14,10 +14,10 @@ bool host_may_start(const struct life *life, struct unit_refusal *ret, void *dat
         return false;
     }
     if (self_fencing_is_trying(&h->fencing)) {
-        *ret = (struct unit_refusal){.refusal = MONITOR_REFUSES_NODE,
-                                     .code = ERROR_CLUSTER_NODE_SHUTTING_DOWN,
-                                     .text = "not started: its watchdog is about to reset this "
-                                             "node, for a trial"};
+        *ret = (struct unit_refusal){
+            .refusal = MONITOR_REFUSES_NODE,
+            .code = ERROR_CLUSTER_NODE_SHUTTING_DOWN,
+            .text = "not started: a watchdog test is about to reset this node"};
         return false;
     }
     if (!lease_check(h->lease)) {

@@ -50,7 +50,7 @@ static void check(struct life *l, const struct monitor_order *order)
         rc = msgpack_read(order->properties->data, order->properties->len, &l->arena,
                           &c->properties);
     if (rc != 0) {
-        refuse(l, rc, "the properties cannot be read");
+        refuse(l, rc, "the resource's properties cannot be read");
         return;
     }
     rc = type_check_properties(c->type, c->properties, message, sizeof message);

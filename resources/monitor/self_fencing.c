@@ -23,8 +23,8 @@ static void on_overdue(void *data)
 {
     struct self_fencing *v = data;
 
-    log_error("fence", "the lease is over and something runs that cannot be ended: this node "
-                       "ends itself");
+    log_error("fence",
+              "the lease expired and a resource cannot be stopped: this node is fencing itself");
     uv_timer_stop(&v->feed); /* A watchdog that is held resets the node if it is not fed. */
     watchdog_arm(&v->watchdog);
 }
@@ -71,9 +71,8 @@ static void tell_starving(struct self_fencing *v)
 {
     if (!v->starving)
         log_warn("fence",
-                 "the lease runs out: the watchdog is not fed, and resets this node in "
-                 "%u s, unless the lease is renewed or all resources that need the watchdog have "
-                 "ended",
+                 "the lease is expiring: the watchdog is not fed, and will reset this node in %u s "
+                 "unless the lease is renewed or all resources with SelfFencing stop",
                  v->watchdog.timeout_s);
     v->starving = true;
 }
@@ -122,17 +121,18 @@ static uint32_t refuse(const struct self_fencing *v, unsigned seconds, uint32_t 
 
     if (takes_ms > ms) {
         if (expiries > 1)
-            snprintf(how, sizeof how, " (its timer has to run out %u times, %u s each)", expiries,
+            snprintf(how, sizeof how, " (its timer has to expire %u times, %u s each)", expiries,
                      seconds / expiries);
         snprintf(message, size,
-                 "the watchdog %s takes %u s at least%s, and half a lease and the TerminateBudget "
-                 "are %llu ms: raise the TerminateBudget to %llu ms",
+                 "the watchdog %s needs at least %u s to reset the node%s, but half a lease plus "
+                 "the TerminateBudget is only %llu ms: raise the TerminateBudget to %llu ms",
                  v->watchdog.device, seconds, how, (unsigned long long)ms, enough_ms);
         return ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR;
     }
-    snprintf(message, size,
-             "the node's lease runs out: the watchdog %s would reset it too late from now on",
-             v->watchdog.device);
+    snprintf(
+        message, size,
+        "the node's lease is about to expire: the watchdog %s could not reset the node in time",
+        v->watchdog.device);
     return ERROR_RETRY;
 }
 
@@ -144,11 +144,12 @@ static uint32_t mark(struct self_fencing *v, char *message, size_t size)
     v->marked = true;
     if (rc == ERROR_IO_PENDING) {
         snprintf(message, size,
-                 "cannot make %s/monitor.reset yet, which SelfFencing needs: the disk hangs", dir);
+                 "cannot create %s/monitor.reset yet, which SelfFencing needs: the disk hangs",
+                 dir);
         return ERROR_RETRY;
     }
     if (rc != 0)
-        snprintf(message, size, "cannot make %s/monitor.reset, which SelfFencing needs: %s", dir,
+        snprintf(message, size, "cannot create %s/monitor.reset, which SelfFencing needs: %s", dir,
                  error_text(rc));
     return rc;
 }
@@ -199,18 +200,18 @@ uint32_t self_fencing_admit(struct self_fencing *v, uint32_t budget_ms, char *me
     uint32_t rc;
 
     if (v->watchdog.how != SELF_FENCE_WATCHDOG) {
-        snprintf(message, size,
-                 "SelfFencing is set, and this node's configuration has no [fencing] self = "
-                 "watchdog");
+        snprintf(
+            message, size,
+            "SelfFencing is set, but this node's configuration has no [fencing] self = watchdog");
         return ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR;
     }
     if (budget_ms < SELF_FENCING_BUDGET_MS_MIN) {
-        snprintf(message, size, "SelfFencing needs a TerminateBudget of %u ms at least",
+        snprintf(message, size, "SelfFencing needs a TerminateBudget of at least %u ms",
                  (unsigned)SELF_FENCING_BUDGET_MS_MIN);
         return ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR;
     }
     if (watchdog_is_armed(&v->watchdog) && !v->watchdog.held) {
-        snprintf(message, size, "this node is about to end itself");
+        snprintf(message, size, "this node is about to fence itself");
         return ERROR_INVALID_STATE;
     }
     rc = mark(v, message, size);
@@ -253,7 +254,8 @@ static uint32_t feed_last(struct self_fencing *v, char *message, size_t size)
     rc = watchdog_feed(&v->watchdog, latest_ms(v, v->facts.budget_ms));
     if (rc != 0)
         snprintf(message, size, "the watchdog %s cannot be fed: %s", v->watchdog.device,
-                 rc == ERROR_INVALID_STATE ? "the node's lease runs out" : error_text(rc));
+                 rc == ERROR_INVALID_STATE ? "the node's lease is about to expire"
+                                           : error_text(rc));
     return rc;
 }
 
@@ -264,12 +266,12 @@ uint32_t self_fencing_try(struct self_fencing *v, unsigned *ret_timeout_s, uint3
 
     if (v->watchdog.how != SELF_FENCE_WATCHDOG) {
         snprintf(message, size,
-                 "it uses no watchdog: set [fencing] self = watchdog in its configuration, drain "
-                 "it, and restart its holdfastd");
+                 "the node uses no watchdog: set [fencing] self = watchdog in its configuration, "
+                 "drain it, and restart its holdfastd");
         return ERROR_NOT_SUPPORTED;
     }
     if (self_fencing_is_trying(v) || (watchdog_is_armed(&v->watchdog) && !v->watchdog.held)) {
-        snprintf(message, size, "it is about to be reset already");
+        snprintf(message, size, "the node is already about to be reset");
         return ERROR_INVALID_STATE;
     }
     rc = feed_last(v, message, size);
@@ -309,7 +311,8 @@ static void stand_down(struct self_fencing *v)
         return;
     }
     if (watchdog_disarm(&v->watchdog) == 0)
-        log_info("fence", "all has ended: the watchdog is disarmed");
+        log_info("fence",
+                 "all resources that need the watchdog have stopped: the watchdog is disarmed");
 }
 
 void self_fencing_update(struct self_fencing *v, const struct self_fencing_facts *facts)

@@ -369,7 +369,7 @@ void unit_online(struct unit *u, const struct monitor_order *order)
     u->waiting = life;
     u->forget = false;
     if (u->state != MONITOR_TERMINATING)
-        unit_end(u, MONITOR_OFFLINE, 0, "a newer order to come online");
+        unit_end(u, MONITOR_OFFLINE, 0, "superseded by a newer start request");
 }
 
 /* Answer an order to go offline that has come too late: the life is ending, or has failed. */
@@ -381,7 +381,7 @@ static void unit_miss_stop(struct unit *u, bool has_ended_itself)
 
     if (u->was_online && !has_ended_itself) {
         code = code != 0 ? code : ERROR_PROCESS_ABORTED;
-        text = xasprintf("it was ended before it could stop in order: %s",
+        text = xasprintf("the resource was terminated before it could stop gracefully: %s",
                          is_ending ? u->end_text : u->text);
     } else {
         code = 0;
@@ -491,7 +491,8 @@ void unit_watch(struct unit *u, uint64_t operation, bool watched)
 {
     if (operation != u->operation || u->state != MONITOR_ONLINE || u->unwatched == !watched)
         return;
-    log_info("resource", "%s: %s", u->name, watched ? "watched again" : "no longer watched");
+    log_info("resource", "%s: %s", u->name,
+             watched ? "health checks resumed" : "health checks suspended");
     if (watched)
         unit_resume_checks(u);
     else

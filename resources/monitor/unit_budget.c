@@ -34,7 +34,7 @@ void unit_kill_overdue(struct unit *u)
 {
     if (u->hard_ms == 0)
         return;
-    log_warn("resource", "%s: has not stopped in order: ending it at once", u->name);
+    log_warn("resource", "%s: graceful stop did not finish; killing the resource", u->name);
     u->hard_ms = 0;
     u->expired = true;
     if (!u->terminated)

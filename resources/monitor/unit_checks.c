@@ -92,6 +92,6 @@ void unit_on_alive(bool alive, const char *text, void *data)
         unit_begin_check(u, CHECK_IS_ALIVE);
     } else {
         unit_end(u, MONITOR_FAILED, ERROR_RESOURCE_FAILED,
-                 text[0] == '\0' ? "no longer alive" : text);
+                 text[0] == '\0' ? "health check failed: no longer alive" : text);
     }
 }

@@ -46,8 +46,8 @@ static void give_up(struct unit_control *c, uint32_t code, const char *text)
 static void time_out(struct unit_control *c)
 {
     give_up(c, ERROR_RESOURCE_CALL_TIMED_OUT,
-            c->runs ? "the control did not end in time, and was killed"
-                    : "the control was not run: its time was over before its turn came");
+            c->runs ? "the control command timed out and was killed"
+                    : "the control code was not run: it timed out in the queue");
 }
 
 bool unit_runs_control(const struct unit *u)
@@ -99,7 +99,7 @@ void unit_end_controls(struct unit *u)
 {
     if (unit_runs_control(u))
         give_up(u->controls, ERROR_OPERATION_ABORTED,
-                "the control was killed, since the resource is no longer online");
+                "the control command was killed, since the resource is no longer online");
     while (u->controls != NULL)
         give_up(u->controls, ERROR_RESOURCE_NOT_ONLINE, NULL);
 }
@@ -113,10 +113,11 @@ static struct control_answer judge(const struct unit *u)
     if (u->state != MONITOR_ONLINE)
         return control_refusal(ERROR_RESOURCE_NOT_ONLINE, NULL);
     if (u->life->ops->control == NULL)
-        return control_refusal(ERROR_INVALID_FUNCTION, "its type has no control codes");
+        return control_refusal(ERROR_INVALID_FUNCTION, "the resource type has no control codes");
     LL_COUNT(u->controls, c, count);
     if (count >= CONTROLS_PER_RESOURCE_MAX)
-        return control_refusal(RPC_S_SERVER_TOO_BUSY, "too many controls wait for the resource");
+        return control_refusal(RPC_S_SERVER_TOO_BUSY,
+                               "too many control requests are queued for the resource");
     return (struct control_answer){0};
 }
 

@@ -49,7 +49,7 @@ void unit_on_notice(unsigned topic, bool warns, const char *text, void *data)
     if (text[0] != '\0')
         log_info("resource", "%s: %s: %s", u->name, warns ? "warning" : "notice", text);
     else
-        log_info("resource", "%s: no longer true: %s", u->name, n->text);
+        log_info("resource", "%s: notice cleared: %s", u->name, n->text);
     set_notice(n, warns, text);
     join_topics(u);
     u->env->changed(u, u->env->data);

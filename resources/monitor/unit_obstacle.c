@@ -16,7 +16,7 @@ void unit_on_note(const char *text, void *data)
     struct unit *u = data;
     bool failed = u->state == MONITOR_TERMINATING && u->code != 0 && u->text[0] != '\0';
     char *obstacle =
-        failed ? xasprintf("%s (it is ended because: %s)", text, u->text) : xstrdup(text);
+        failed ? xasprintf("%s (reason for the stop: %s)", text, u->text) : xstrdup(text);
     size_t len = strnlen(obstacle, MONITOR_OBSTACLE_BYTES_MAX);
 
     while (!utf8_is_valid(obstacle, len))
@@ -26,7 +26,7 @@ void unit_on_note(const char *text, void *data)
         free(obstacle);
         return;
     }
-    log_warn("resource", "%s: cannot be ended yet: %s", u->name, obstacle);
+    log_warn("resource", "%s: cannot be stopped yet: %s", u->name, obstacle);
     free(u->obstacle);
     u->obstacle = obstacle;
     u->env->changed(u, u->env->data);
@@ -37,7 +37,7 @@ static void unit_on_slow_end(uv_timer_t *timer)
     struct unit *u = timer->data;
 
     if (u->obstacle == NULL)
-        unit_on_note("waits for its processes to end", u);
+        unit_on_note("waiting for the resource's processes to exit", u);
 }
 
 void unit_limit_end(struct unit *u)

@@ -12,13 +12,13 @@ static void unit_on_limit(uv_timer_t *timer)
     struct arena a = {0};
     const char *doing = u->state == MONITOR_ONLINE_PENDING    ? "coming online"
                         : u->state == MONITOR_OFFLINE_PENDING ? "going offline"
-                                                              : "an alive check";
+                                                              : "running a health check";
     const struct handler_ops *ops = u->life->ops;
     const char *awaited = ops->waits_for != NULL ? ops->waits_for(u->handler, &a) : NULL;
 
     unit_end(u, MONITOR_FAILED, ERROR_RESOURCE_CALL_TIMED_OUT,
-             arena_printf(&a, "%s: no sign of life for %" PRId64 " ms in %s%s%s", u->name,
-                          u->pending_ms, doing, awaited != NULL ? ": " : "",
+             arena_printf(&a, "%s: timed out after %" PRId64 " ms without progress while %s%s%s",
+                          u->name, u->pending_ms, doing, awaited != NULL ? ": " : "",
                           awaited != NULL ? awaited : ""));
     arena_release(&a);
 }

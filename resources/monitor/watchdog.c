@@ -174,8 +174,9 @@ static uint32_t device_arm(struct watchdog *w)
     }
     errnum = device_set(w, TIMEOUT_S, latest_ms);
     if (errnum > 0)
-        log_warn("fence", "the watchdog %s keeps its own time-out: %s", w->device,
-                 strerror(errnum));
+        log_warn("fence",
+                 "cannot set the timeout of the watchdog %s, so its current timeout applies: %s",
+                 w->device, strerror(errnum));
     if (errnum != 0 && counts)
         return 0;
     /* Start the count with the time-out just set. */
@@ -260,7 +261,7 @@ static int device_hold(struct watchdog *w, unsigned *seconds, unsigned most_s, u
     int errnum = w->timeout_s == 0 ? device_take_first(w, *seconds, most_s, seconds)
                                    : device_take(w, *seconds, latest_ms, seconds);
 
-    *ret_doing = "does not tell its time-out";
+    *ret_doing = "does not report its timeout";
     if (errnum != 0)
         return errnum;
     if (*seconds > most_s)

@@ -152,8 +152,8 @@ static void take_quoted(struct parser *p)
 
 static void check_backslash(struct parser *p)
 {
-    static const char joins[] = "the backslash at its end makes the next variable a part of this "
-                                "value. Double the backslash, or indent the next line";
+    static const char joins[] = "the backslash at the end of the line makes the next variable a "
+                                "part of this value. Double the backslash, or indent the next line";
 
     if (isalnum((unsigned char)p->at[1]))
         warn(p, "a backslash is dropped. Put the value in single quotes to keep it");

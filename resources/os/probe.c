@@ -72,7 +72,9 @@ static int ask(int fd, const char *request, uint64_t end_ms, const char **ret_wh
         n = await(fd, POLLOUT, end_ms) ? send(fd, request, strlen(request), MSG_NOSIGNAL) : -1;
     for (; len < sizeof line - 1 && n > 0; len += n > 0 ? (size_t)n : 0)
         n = await(fd, POLLIN, end_ms) ? recv(fd, line + len, sizeof line - 1 - len, 0) : -1;
-    *ret_why = n < 0 ? strerror(errno) : len == 0 ? "closed without an answer" : "answers no HTTP";
+    *ret_why = n < 0      ? strerror(errno)
+               : len == 0 ? "connection closed without an answer"
+                          : "the response is not HTTP";
     if (strncmp(line, "HTTP/1.", 7) != 0 || line[8] != ' ' || strspn(line + 9, DIGITS) != 3)
         return 0;
     /* Closing with unread data resets the connection, and servers log that. But the answer may be

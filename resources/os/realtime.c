@@ -128,8 +128,8 @@ void realtime_enter(void)
     if (memory == 0 && priority == 0) {
         if (all_cpus_count != 0)
             log_info("monitor",
-                     "memory locked, real-time priority on %d of %d CPUs, guardians on "
-                     "the others",
+                     "memory locked, real-time priority on %d of %d CPUs, guardian processes on "
+                     "the other CPUs",
                      all_cpus_count / 2, all_cpus_count);
         else
             log_info("monitor", "memory locked, real-time priority");
@@ -138,14 +138,14 @@ void realtime_enter(void)
     if (memory == 0 && has_highest_ordinary_priority()) {
         log_warn("monitor",
                  "memory locked, nice %d, but no real-time priority (%s): on a busy machine, the "
-                 "monitor may end services too late when the lease ends; give its cgroup "
+                 "monitor may stop services too late when the lease expires; give its cgroup "
                  "real-time runtime (docker --cpu-rt-runtime)",
                  PRIO_MIN, strerror(priority));
         return;
     }
     log_warn("monitor",
-             "%s%s%s%s%s%s: on a busy machine, the monitor may end services too late when the "
-             "lease ends; grant %s%s%s",
+             "%s%s%s%s%s%s: on a busy machine, the monitor may stop services too late when the "
+             "lease expires; grant %s%s%s",
              memory != 0 ? "memory is not locked (" : "", memory != 0 ? strerror(memory) : "",
              memory != 0 ? ")" : "",
              priority != 0 ? (memory != 0 ? ", no real-time priority (" : "no real-time priority (")

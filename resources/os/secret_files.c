@@ -156,9 +156,9 @@ bool credentials_write(const char *folder, struct secrets *s, const struct crede
     int error = errno;
 
     if (!written)
-        snprintf(s->why, sizeof s->why, "its secrets cannot be written to %s: %s",
+        snprintf(s->why, sizeof s->why, "the resource's secrets cannot be written to %s: %s",
                  top_folder(&s->arena),
-                 error == EPERM ? "that is not a folder of Holdfast's user alone; remove it"
+                 error == EPERM ? "that is not a private directory of Holdfast's user; remove it"
                                 : strerror(error));
     errno = error;
     return written;

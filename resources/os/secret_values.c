@@ -52,7 +52,7 @@ static const char *explain(int error)
     case EINVAL:
         return "it is not a regular file";
     case EFBIG:
-        return "it has more than 1 MiB";
+        return "it is larger than 1 MiB";
     default:
         return strerror(error);
     }

@@ -41,15 +41,15 @@ const char *probe_read_tcp(const char *text, struct arena *a, struct probe *ret)
     struct probe p = {.text = text, .host = "localhost", .port = text};
 
     if (!is_port(text) && (!is_plain(text) || !read_place(text, a, &p)))
-        return "give PORT, HOST:PORT or [IPV6]:PORT";
+        return "expected PORT, HOST:PORT or [IPV6]:PORT";
     *ret = p;
     return NULL;
 }
 
 const char *probe_read_http(const char *text, struct arena *a, struct probe *ret)
 {
-    static const char wrong[] = "give http://HOST[:PORT][/PATH]; for https or a password, run curl "
-                                "in ReadyCommand or CheckCommand";
+    static const char wrong[] = "expected http://HOST[:PORT][/PATH]; for https or a password, run "
+                                "curl in ReadyCommand or CheckCommand";
     struct probe p = {.text = text, .port = "80"};
     const char *place, *path;
 

@@ -74,8 +74,9 @@ static uint32_t check_dword(const struct type_property *p, const struct value *v
         return ERROR_INVALID_PARAMETER;
     }
     if (number < p->min || number > p->max) {
-        snprintf(message, size, "property %s is %" PRIu32 "; allowed are %" PRIu32 " to %" PRIu32,
-                 p->name, number, p->min, p->max);
+        snprintf(message, size,
+                 "property %s is %" PRIu32 "; the valid range is %" PRIu32 " to %" PRIu32, p->name,
+                 number, p->min, p->max);
         return ERROR_INVALID_PARAMETER;
     }
     return 0;
@@ -122,12 +123,12 @@ static uint32_t check_strings(const struct type_property *p, const struct value 
     uint32_t count = v->type == VALUE_ARRAY ? v->len : 1;
 
     if (p->secret && count > SECRETS_MAX) {
-        snprintf(message, size, "property %s has at most %d items", p->name, SECRETS_MAX);
+        snprintf(message, size, "property %s can have at most %d items", p->name, SECRETS_MAX);
         return ERROR_INVALID_PARAMETER;
     }
     for (uint32_t i = 0; i < count; i++) {
         if (!is_text(&items[i])) {
-            snprintf(message, size, "property %s must be a list of texts", p->name);
+            snprintf(message, size, "property %s must be a list of strings", p->name);
             return ERROR_INVALID_PARAMETER;
         }
         if (p->secret && p->assignments && items[i].len > 0 &&
@@ -168,7 +169,7 @@ uint32_t type_check_property(const struct type *t, const char *name, const struc
     if (p->kind == TYPE_MULTI_SZ)
         return check_strings(p, value, message, size);
     if (!is_text(value) && value->type != VALUE_UINT) {
-        snprintf(message, size, "property %s must be a text", p->name);
+        snprintf(message, size, "property %s must be a string", p->name);
         return ERROR_INVALID_PARAMETER;
     }
     if (p->secret && is_text(value))
@@ -190,7 +191,7 @@ uint32_t type_check_properties(const struct type *t, const struct value *propert
         uint32_t rc;
 
         if (!is_text(&pair->key)) {
-            snprintf(message, size, "the name of a property is not text");
+            snprintf(message, size, "the name of a property is not a string");
             return ERROR_INVALID_PARAMETER;
         }
         rc = type_check_property(t, pair->key.str, &pair->value, message, size);

@@ -64,14 +64,15 @@ const char *rlimit_read(const char *text, struct rlimit_setting *ret)
     const char *soft, *hard;
 
     if (resource < 0 || text[name_len] != '=')
-        return "the names are those of prlimit(1), such as nofile, nproc, core and memlock";
+        return "use a limit name from prlimit(1), such as nofile, nproc, core and memlock";
     soft = text + name_len + 1;
     hard = strchr(soft, ':') != NULL ? strchr(soft, ':') + 1 : soft;
     if (!read_value(soft, strcspn(soft, ":"), &s.limit.rlim_cur) ||
         !read_value(hard, strlen(hard), &s.limit.rlim_max))
-        return "give a number, perhaps with K, M or G, or unlimited, or two of them as SOFT:HARD";
+        return "give a number, optionally with K, M or G, or unlimited, or two of them as "
+               "SOFT:HARD";
     if (s.limit.rlim_cur > s.limit.rlim_max)
-        return "the soft limit is above the hard one";
+        return "the soft limit is above the hard limit";
     *ret = s;
     return NULL;
 }

@@ -127,9 +127,10 @@ uint32_t type_check_instructions(const struct type *t, const uint8_t *list, size
     if (rc != 0)
         snprintf(message, size, "the instructions are not a property list");
     else if (t->instruction_is_text)
-        snprintf(message, size, "the instruction \"%s\" is a DWORD or an SZ", t->name);
+        snprintf(message, size, "the instruction \"%s\" must be a number (DWORD) or a string (SZ)",
+                 t->name);
     else
-        snprintf(message, size, "the instruction \"%s\" is a DWORD from 0 to %" PRIu32, t->name,
-                 t->instruction_max);
+        snprintf(message, size, "the instruction \"%s\" must be a DWORD from 0 to %" PRIu32,
+                 t->name, t->instruction_max);
     return ERROR_INVALID_DATA;
 }

@@ -54,7 +54,7 @@ static enum driver_outcome check_interface(enum driver_outcome outcome, struct i
     int error = interface_get(hold.address.interface, ret);
 
     if (error != 0 && error != ENODEV)
-        return cannot("look at", error);
+        return cannot("check the link for", error);
     if (error == 0 && ret->up && ret->carrier)
         return DRIVER_DONE;
     return driver_say(outcome, ERROR_NETWORK_NOT_AVAILABLE, "interface %s %s", interface_name,
@@ -99,8 +99,8 @@ static void report_conflict(struct driver *d)
         return;
     probes_left = PROBES_AFTER_CONFLICT + 1;
     driver_tell_notice(TOPIC_CONFLICT, NOTICE_WARNING,
-                       "the machine with the hardware address %s has %s, too, and clients may "
-                       "reach it instead: remove the address there",
+                       "duplicate IP address: the host with MAC address %s also has %s, and "
+                       "clients may reach it instead: remove the address there",
                        neighbours_format(mac, &d->call), address_text);
 }
 
@@ -166,7 +166,8 @@ static enum driver_outcome put_back(struct driver *d)
     int error = 0;
 
     if (clock_boot_ms() >= expiry_ms)
-        return fail_as_gone("it was removed, or Holdfast stood still for its Lifetime");
+        return fail_as_gone(
+            "it was removed, or Holdfast stalled for longer than the address's Lifetime");
     if (driver_in_maintenance())
         return fail_as_gone("another program has removed it");
     if (count_removal() > PUT_BACKS_MAX)
@@ -175,8 +176,7 @@ static enum driver_outcome put_back(struct driver *d)
     if (detects_conflicts(d))
         error = neighbours_probe(&neighbours, probe_ms, mac);
     if (error == EADDRINUSE)
-        return fail_as_gone(arena_printf(&d->call,
-                                         "the machine with the hardware address %s has it",
+        return fail_as_gone(arena_printf(&d->call, "the host with MAC address %s now uses it",
                                          neighbours_format(mac, &d->call)));
     if (check_interface(DRIVER_FAILED, &interface) != DRIVER_DONE)
         return DRIVER_FAILED;
@@ -185,7 +185,7 @@ static enum driver_outcome put_back(struct driver *d)
     if (error == 0)
         error = interfaces_list_addresses(hold.address.family, &d->call, &list);
     if (error != 0 || (error = protect_secondaries()) != 0 || (error = renew(d, &list)) != 0)
-        return cannot("put back", error);
+        return cannot("restore", error);
     restart_announcements();
     driver_tell_notice(TOPIC_REMOVED, NOTICE_INFO,
                        "another program removed %s from %s, and Holdfast put it back", address_text,
@@ -283,23 +283,24 @@ static enum driver_outcome wait_until_free(struct driver *d)
 
     if (!detects_conflicts(d))
         return DRIVER_DONE;
-    driver_progress(probe_ms, "answers for %s", address_text);
+    driver_progress(probe_ms, "the duplicate address check of %s", address_text);
     while ((error = neighbours_probe(&neighbours, probe_ms, mac)) == EADDRINUSE) {
         bool is_first = other == NULL;
 
         other = neighbours_format(mac, &d->call);
         if (clock_boot_ms() >= end_ms)
             return driver_fail(ERROR_CLUSTER_IPADDR_IN_USE,
-                               "the machine with the hardware address %s has %s: choose another "
-                               "address, or remove it there if that machine does not need it",
+                               "the host with MAC address %s already has %s: choose another "
+                               "address, or remove it from that host if it is not needed there",
                                other, address_text);
         if (is_first) {
-            driver_progress(timeout_ms + probe_ms, "%s to give %s up", other, address_text);
-            driver_log("%s has %s: waiting for it to give the address up", other, address_text);
+            driver_progress(timeout_ms + probe_ms, "%s to release %s", other, address_text);
+            driver_log("%s has %s: waiting for that host to release the address", other,
+                       address_text);
         }
         poll(NULL, 0, CONFLICT_PAUSE_MS);
     }
-    return error == 0 ? DRIVER_DONE : cannot("ask for", error);
+    return error == 0 ? DRIVER_DONE : cannot("check for duplicates of", error);
 }
 
 /* Take the hold, and add the address or take it over. */
@@ -313,7 +314,7 @@ static enum driver_outcome add(struct driver *d, bool *ret_found)
     if ((error = protect_secondaries()) != 0)
         return cannot("set promote_secondaries for", error);
     if (!holds_take(d->holds, &hold))
-        return cannot("note the hold on", errno);
+        return cannot("write the cleanup record for", errno);
     const struct assigned *found = place_find(&list, &hold);
     if (found != NULL && found->tentative) /* A renewal would not make it usable. */
         hold_address_end(&hold);
@@ -324,8 +325,8 @@ static enum driver_outcome add(struct driver *d, bool *ret_found)
     }
     if (driver_text(d, "Interface")[0] == '\0' && place_is_ambiguous(&list, &hold))
         driver_tell_notice(TOPIC_AMBIGUOUS, NOTICE_WARNING,
-                           "the link-local address %s fits several links, and was put on %s: set "
-                           "Interface",
+                           "the link-local address %s matches several interfaces, and was put on "
+                           "%s: set Interface",
                            address_text, interface_name);
     *ret_found = found != NULL;
     return DRIVER_DONE;
@@ -356,7 +357,8 @@ static enum driver_outcome address_online(struct driver *d)
 static enum driver_outcome address_find(struct driver *d)
 {
     if (!holds_find(d->holds, HOLD_ADDRESS, &hold))
-        return driver_fail(ERROR_RESOURCE_FAILED, "the hold on its address is gone");
+        return driver_fail(ERROR_RESOURCE_FAILED,
+                           "the cleanup record of the IP address is missing");
     probes_left = PROBES_AFTER_CONFLICT; /* The former driver may have reported a conflict. */
     enum driver_outcome outcome = prepare(DRIVER_FAILED, &d->call);
     return outcome == DRIVER_DONE ? begin_keeping(d) : outcome;

@@ -48,13 +48,13 @@ const char *given_address_read(const struct type *t, const struct value *propert
     if (inet_pton(given.family, alone, given.bytes) != 1 || !is_unicast(&given) ||
         (*slash != '\0' && (given.prefix_len = read_prefix_len(slash + 1, &given)) == 0))
         return arena_printf(a,
-                            "Address %s is no address that a machine can have: give one such as "
-                            "10.0.0.80/24 or 2001:db8::80/64",
+                            "Address %s is not a valid host address: give one such as 10.0.0.80/24 "
+                            "or 2001:db8::80/64",
                             text);
     uint8_t len = mask[0] != '\0' ? read_prefix_len(mask, &given) : given.prefix_len;
     if (mask[0] != '\0' && (len == 0 || (*slash != '\0' && len != given.prefix_len)))
         return arena_printf(a,
-                            "SubnetMask %s does not fit Address %s: give one such as "
+                            "SubnetMask %s does not match Address %s: give one such as "
                             "255.255.255.0 or 24, or none",
                             mask, text);
     given.prefix_len = len;
@@ -74,8 +74,8 @@ const char *given_address_edge(const char *text, const uint8_t bytes[4], uint8_t
     if (host != 0 && host != host_bits)
         return NULL;
     return arena_printf(a,
-                        "%s is the first or last address of its subnet, which no machine can "
-                        "have: choose another one",
+                        "%s is the first or last address of its subnet, which a host cannot use: "
+                        "choose another one",
                         text);
 }
 

@@ -152,7 +152,7 @@ static enum driver_outcome check_found(struct driver *d, const struct assigned_l
         if (is_machines_own(list, one, hold))
             return driver_say(DRIVER_NOT_HERE, ERROR_ADDRESS_IN_USE,
                               "%s is this machine's own address on %s, and moving it would cut the "
-                              "machine off: choose an address that no machine has",
+                              "machine off: choose an unused address",
                               driver_text(d, "Address"), name);
         if (hold->address.interface != 0 && one != place_find(list, hold))
             return driver_say(DRIVER_NOT_HERE, ERROR_ADDRESS_IN_USE,
@@ -189,8 +189,8 @@ enum driver_outcome place_choose(struct driver *d, struct hold *ret)
         return outcome;
     if (ret->address.interface == 0 || ret->address.prefix_len == 0)
         return driver_say(DRIVER_NOT_HERE, ERROR_CLUSTER_NETWORK_NOT_FOUND_FOR_IP,
-                          "%s is in no subnet of %s: correct Address, or give both Interface and a "
-                          "prefix length",
+                          "%s is not in any subnet of %s: correct Address, or give both Interface "
+                          "and a prefix length",
                           text, name[0] != '\0' ? name : "this node");
     const char *fault =
         ret->address.family != AF_INET

@@ -18,7 +18,8 @@ enum { CLEAN_UP_MS = 30000 };
 
 static enum driver_outcome cannot_hold(void)
 {
-    return driver_fail(error_from_errno(errno), "cannot note its hold: %s", strerror(errno));
+    return driver_fail(error_from_errno(errno), "cannot write the resource's cleanup record: %s",
+                       strerror(errno));
 }
 
 /* Copy `text` into the arena, and free it. */
@@ -153,8 +154,8 @@ static bool has_own_processes(const json_t *container)
 static enum driver_outcome needs_cgroup(void)
 {
     return driver_say(DRIVER_NOT_HERE, ERROR_NOT_SUPPORTED,
-                      "a container with PidMode can be ended only through a cgroup of version 2, "
-                      "with Linux 5.14 or later, and it has none here; leave PidMode out");
+                      "killing a container with PidMode requires cgroup v2 and Linux 5.14 or "
+                      "later, and this container has no such cgroup; leave PidMode out");
 }
 
 /* Get the folder of the cgroups; NULL if the kernel cannot kill one. The guardian would then wait
@@ -217,8 +218,9 @@ enum driver_outcome custody_take(struct driver *d, const json_t *container, bool
         return DRIVER_DONE;
     }
     if (kill(pid, 0) != 0 && errno == EPERM)
-        return driver_say(DRIVER_NOT_HERE, ERROR_ACCESS_DENIED,
-                          "Holdfast may not kill the container's process; run Holdfast as root");
+        return driver_say(
+            DRIVER_NOT_HERE, ERROR_ACCESS_DENIED,
+            "Holdfast is not permitted to kill the container's process; run Holdfast as root");
     if (!holds_take(d->holds, &process) || !note_facts(d, container))
         return cannot_hold();
     cgroup = keep(cgroup_path_of(pid), &d->call);

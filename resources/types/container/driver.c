@@ -30,7 +30,7 @@ static enum driver_outcome watch(struct driver *d, uint64_t since_ms)
 
     if (!custody_recall(d, &facts) || !holds_find(d->holds, HOLD_PROCESS, &process))
         return driver_fail(ERROR_RESOURCE_FAILED,
-                           "the container's permit in /run/holdfast-holds was removed");
+                           "the container's start permit file in /run/holdfast-holds was removed");
     output_follow(d, &facts, since_ms);
     fd = hold_process_open(&process);
     if (fd < 0 && errno == ESRCH)
@@ -168,7 +168,7 @@ static enum driver_outcome container_offline(struct driver *d)
     signaled = !at_once && (facts.id[0] != '\0' || custody_recall(d, &facts));
     unwarned = !at_once && !signaled && !state_ends_within(d, 0);
     overdue = signaled && !stop(d, limit_ms);
-    driver_progress(KILL_MS + 5 * ENGINE_GLANCE_MS, "the container to end");
+    driver_progress(KILL_MS + 5 * ENGINE_GLANCE_MS, "the container to exit");
     holds_end(d->holds, false);
     if (state_ends_within(d, KILL_MS)) {
         output_finish(d);
@@ -181,12 +181,12 @@ static enum driver_outcome container_offline(struct driver *d)
                           "killed: the container did not stop within StopTimeout");
     if (unwarned)
         return driver_deviate(ERROR_PROCESS_ABORTED,
-                              "killed: the container's stop signal is unknown, since its permit in "
-                              "/run/holdfast-holds cannot be read");
+                              "killed: the container's stop signal is unknown, since its start "
+                              "permit file in /run/holdfast-holds cannot be read");
     if (crash != 0 && crash != facts.stop_signal)
-        return driver_deviate(ERROR_PROCESS_ABORTED,
-                              "its stop was cut short: the container was killed by signal %d",
-                              crash);
+        return driver_deviate(
+            ERROR_PROCESS_ABORTED,
+            "the graceful stop was interrupted: the container was killed by signal %d", crash);
     return DRIVER_DONE;
 }
 

@@ -95,13 +95,16 @@ static const char *reason(struct driver *d, const struct engine_answer *a, CURLc
     const char *message = text_of(json_object_get(a->body, "message"));
 
     if (a->timed_out)
-        return arena_printf(&d->call, "the engine at %s does not answer in time; see its log",
+        return arena_printf(&d->call,
+                            "the container engine at %s does not answer in time; see its log",
                             driver_text(d, "Socket"));
     if (rc != CURLE_OK)
-        return arena_printf(&d->call, "the engine at %s does not answer (%s); see its log",
+        return arena_printf(&d->call,
+                            "the container engine at %s does not answer (%s); see its log",
                             driver_text(d, "Socket"), curl_easy_strerror(rc));
     if (message[0] == '\0')
-        return arena_printf(&d->call, "the engine answers with HTTP status %ld", a->status);
+        return arena_printf(&d->call, "the container engine answers with HTTP status %ld",
+                            a->status);
     return arena_printf(&d->call, "%s", message);
 }
 
@@ -191,14 +194,15 @@ enum driver_outcome engine_check(struct driver *d)
 
     if (error != 0)
         return driver_say(DRIVER_NOT_HERE, error_from_errno(error),
-                          "cannot reach the engine at %s: %s; start it (systemctl enable --now "
-                          "%s), or set Socket",
+                          "cannot reach the container engine at %s: %s; start it (systemctl enable "
+                          "--now %s), or set Socket",
                           path, strerror(error), engine_is_podman(d) ? "podman.socket" : "docker");
     if (engine.pid == 0)
-        return driver_say(DRIVER_NOT_HERE, ERROR_NOT_SUPPORTED,
-                          "the engine at %s runs outside Holdfast's PID namespace, so Holdfast "
-                          "could not kill its containers; run Holdfast beside the engine",
-                          path);
+        return driver_say(
+            DRIVER_NOT_HERE, ERROR_NOT_SUPPORTED,
+            "the engine at %s runs outside Holdfast's PID namespace, so Holdfast could not kill "
+            "its containers; run Holdfast in the engine's PID namespace",
+            path);
     if (geteuid() != 0 && engine.uid != geteuid())
         return driver_say(DRIVER_NOT_HERE, ERROR_ACCESS_DENIED,
                           "the engine at %s runs as another user, so Holdfast could not kill its "

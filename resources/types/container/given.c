@@ -55,7 +55,8 @@ const char **given_command_words(const char *text, struct arena *a)
 
 const char *given_command_fault(const char *text, struct arena *a)
 {
-    return given_command_words(text, a) == NULL ? "it has a quote that is not closed" : NULL;
+    return given_command_words(text, a) == NULL ? "the command has a quote that is not closed"
+                                                : NULL;
 }
 
 /* --------------------------------------------------------------------- ports */
@@ -109,10 +110,10 @@ const char *given_ports_read(const char *text, struct arena *a, struct given_por
 
     ports.count = read_range(outside != NULL ? outside : rest, &ports.outside);
     if (ports.count == 0 || inside_count == 0 || !is_protocol(ports.protocol))
-        return "give [ADDRESS:]OUTSIDE:INSIDE[/udp], with ports from 1 to 65535 or ranges such as "
-               "8000-8010";
+        return "expected [ADDRESS:]OUTSIDE:INSIDE[/udp], with ports from 1 to 65535 or ranges such "
+               "as 8000-8010";
     if (ports.count != inside_count)
-        return "give as many ports outside as inside";
+        return "the host and container port ranges must have the same size";
     if (outside != NULL && rest[0] != '\0') {
         if (rest[0] == '[')
             cut_last(++rest, ']');
@@ -137,7 +138,7 @@ const char *given_volume_fault(const char *text, struct arena *a)
 
     (void)a;
     if (len == 0 || text[len] != ':' || text[len + 1] != '/')
-        return "give SOURCE:TARGET[:OPTIONS] with an absolute TARGET";
+        return "expected SOURCE:TARGET[:OPTIONS] with an absolute TARGET";
     if (text[0] != '/' && !isalnum((unsigned char)text[0]))
         return "give an absolute path or the name of a volume as SOURCE";
     return NULL;
@@ -163,7 +164,7 @@ const char *given_image_fault(const char *text, struct arena *a)
     (void)a;
     for (const char *c = slash != NULL ? slash : text; strchr(":@", *c) == NULL; c++)
         valid &= !isupper((unsigned char)*c);
-    return valid ? NULL : "give [REGISTRY/]NAME[:TAG], with NAME in lower case";
+    return valid ? NULL : "expected [REGISTRY/]NAME[:TAG], with NAME in lower case";
 }
 
 const char *given_socket_fault(const char *text, struct arena *a)

@@ -84,11 +84,12 @@ static const char *member_fault(const struct scanner *s, enum scope scope, const
 
     for (size_t i = 0; scope != SCOPE_OTHER && i < sizeof own / sizeof own[0]; i++)
         if (strcasecmp(key, own[i]) == 0 && strcmp(key, own[i]) != 0)
-            return arena_printf(s->arena, "it has %s in another case; write it exactly so", own[i]);
+            return arena_printf(s->arena, "the key %s is case-sensitive; spell it exactly as shown",
+                                own[i]);
     if (scope == SCOPE_RESTART && strcmp(key, "Name") == 0 && *s->at == '"' &&
         !starts_with(s->at, "\"\"") && !starts_with(s->at, "\"no\""))
-        return "it has a RestartPolicy, but only the cluster may start the container; use the "
-               "resource's RestartAction";
+        return "RestartPolicy is not allowed, because only the cluster may start the container; "
+               "use the resource's RestartAction";
     if (scope == SCOPE_HOST && strcmp(key, "AutoRemove") == 0 && starts_with(s->at, "true"))
         return "AutoRemove would lose the exit status; leave it out, Holdfast removes the "
                "container";
@@ -161,5 +162,6 @@ const char *given_container_options_fault(const char *text, struct arena *a)
         return NULL;
     if (s.fault != NULL)
         return s.fault;
-    return arena_printf(a, "it is no JSON object; the error is at byte %td", s.at - text + 1);
+    return arena_printf(a, "the value is not a JSON object; the error is at byte %td",
+                        s.at - text + 1);
 }

@@ -104,7 +104,7 @@ static const char *pull(struct driver *d, const char *image)
     tell_progress(&p);
     answer = engine_ask(d, &request);
     if (answer.timed_out)
-        return "PullTimeout is over";
+        return "PullTimeout expired";
     return answer.ok ? p.error : answer.text;
 }
 
@@ -119,7 +119,7 @@ enum driver_outcome image_provide(struct driver *d)
     };
     struct engine_answer found;
 
-    driver_progress(look.limit_ms, "the engine to look for the image");
+    driver_progress(look.limit_ms, "the container engine to look for the image");
     found = engine_ask(d, &look);
     if (!found.ok && found.status != HTTP_NOT_FOUND)
         return engine_fail(&found, "look for the image");

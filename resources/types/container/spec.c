@@ -123,7 +123,7 @@ static enum driver_outcome read_options(struct driver *d, json_t **ret)
 
     *ret = json_loads(text[0] != '\0' ? text : "{}", JSON_REJECT_DUPLICATES, &error);
     if (!json_is_object(*ret))
-        return INVALID("Options is no JSON object%s%s", *ret == NULL ? ": " : "",
+        return INVALID("Options is not a JSON object%s%s", *ret == NULL ? ": " : "",
                        *ret == NULL ? error.text : "");
     /* Check it again with the escapes in its keys resolved. */
     char *plain = json_dumps(*ret, JSON_COMPACT);

@@ -36,7 +36,7 @@ static const char *path_of(struct driver *d, const char *container, const char *
 
 static struct engine_answer inspect(struct driver *d, const char *container)
 {
-    return step(d, "describe the container", "GET", path_of(d, container, "/json"), NULL);
+    return step(d, "inspect the container", "GET", path_of(d, container, "/json"), NULL);
 }
 
 static const char *id_in(struct driver *d, const json_t *container)
@@ -90,8 +90,8 @@ static void remove_orphaned_storage(struct driver *d)
     if (driver_text(d, "ContainerName")[0] != '\0' ||
         inspect(d, spec_name(d)).status != HTTP_NOT_FOUND)
         return;
-    if (step(d, "remove the former container", "DELETE", path_of(d, spec_name(d), ""), NULL).ok)
-        driver_log("removed the storage of a former container, which the engine had forgotten");
+    if (step(d, "remove the previous container", "DELETE", path_of(d, spec_name(d), ""), NULL).ok)
+        driver_log("removed the orphaned storage of a previous container");
 }
 
 static struct engine_answer create(struct driver *d, const json_t *spec)
@@ -123,11 +123,11 @@ static enum driver_outcome create_and_run(struct driver *d, const json_t *spec)
     if (!a.ok)
         return engine_fail(&a, "create the container");
     if (id[0] == '\0') /* Holds on cgroups are made from it. */
-        return driver_fail(ERROR_INVALID_DATA, "what listens at %s is no container engine",
+        return driver_fail(ERROR_INVALID_DATA, "the service at %s is not a container engine",
                            driver_text(d, "Socket"));
     warnings = json_object_get(a.body, "Warnings");
     for (size_t i = 0; i < json_array_size(warnings); i++)
-        driver_log("the engine warns: %s", text_of(json_array_get(warnings, i)));
+        driver_log("the container engine warns: %s", text_of(json_array_get(warnings, i)));
     return run(d, id);
 }
 
@@ -139,7 +139,7 @@ static enum driver_outcome take_over(struct driver *d, const char *id)
         outcome = take(d, id);
     if (outcome != DRIVER_DONE)
         return outcome;
-    return driver_say(DRIVER_DONE, 0, "taken over: the container ran already");
+    return driver_say(DRIVER_DONE, 0, "taken over: the container was already running");
 }
 
 /* The engine may still be at a removal that the last stop has not waited for. */
@@ -148,7 +148,7 @@ static struct engine_answer remove_former(struct driver *d, const char *id)
     uint32_t limit_ms = driver_number(d, "StartTimeout");
     uint64_t end_ms = clock_boot_ms() + limit_ms;
     struct engine_answer a =
-        step(d, "remove the former container", "DELETE", path_of(d, id, REMOVAL), NULL);
+        step(d, "remove the previous container", "DELETE", path_of(d, id, REMOVAL), NULL);
 
     while (a.status == HTTP_CONFLICT && clock_boot_ms() < end_ms) {
         poll(NULL, 0, REMOVE_AGAIN_MS);
@@ -173,8 +173,8 @@ static enum driver_outcome start_with(struct driver *d, const json_t *spec)
     if (match == SPEC_FOREIGN || (runs && match == SPEC_SAME_RESOURCE))
         /* A running container may be the same service, started by hand on the same data. */
         return driver_say(runs ? DRIVER_NOWHERE : DRIVER_NOT_HERE, ERROR_ALREADY_EXISTS,
-                          "there is a container %s that this node has not made for this resource; "
-                          "remove it, or set ContainerName",
+                          "there is a container %s that this node did not create for this "
+                          "resource; remove it, or set ContainerName",
                           name);
     id = id_in(d, a.body);
     if (runs && match == SPEC_SAME)
@@ -183,7 +183,7 @@ static enum driver_outcome start_with(struct driver *d, const json_t *spec)
         driver_log("replacing the container %s, which runs with another configuration", name);
     a = remove_former(d, id);
     if (!a.ok && a.status != HTTP_NOT_FOUND)
-        return engine_fail(&a, "remove the former container");
+        return engine_fail(&a, "remove the previous container");
     return create_and_run(d, spec);
 }
 
@@ -194,7 +194,8 @@ enum driver_outcome start_container(struct driver *d)
     json_t *spec = NULL;
 
     if (permit == NULL)
-        return driver_fail(error_from_errno(errno), "cannot note its hold: %s", strerror(errno));
+        return driver_fail(error_from_errno(errno),
+                           "cannot write the resource's cleanup record: %s", strerror(errno));
     outcome = spec_make(d, permit, &spec);
     if (outcome == DRIVER_DONE)
         outcome = engine_check(d);

@@ -68,10 +68,9 @@ static enum driver_outcome fail_with_status(const json_t *container)
     bool had_oom_kill = json_is_true(member_of(container, "State", "OOMKilled"));
 
     if (had_oom_kill && status == SIGNAL_BASE + SIGKILL)
-        return driver_fail(ERROR_NOT_ENOUGH_MEMORY,
-                           "the container ran out of memory and ended with status %d; raise "
-                           "MemoryLimit",
-                           status);
+        return driver_fail(
+            ERROR_NOT_ENOUGH_MEMORY,
+            "the container ran out of memory and exited with status %d; raise MemoryLimit", status);
     /* The engines give one number for both, as a shell does. */
     if (status > SIGNAL_BASE && status <= SIGNAL_BASE + SIGNAL_MAX)
         return driver_fail(ERROR_RESOURCE_FAILED,
@@ -112,13 +111,14 @@ enum driver_outcome state_fail_ended(struct driver *d, const char *id)
 {
     struct engine_answer a;
 
-    driver_progress(3 * ENGINE_GLANCE_MS, "the engine to tell how the container has ended");
+    driver_progress(3 * ENGINE_GLANCE_MS,
+                    "the container engine to report the container's exit status");
     output_finish(d);
     a = inspect_exited(d, id);
     if (shows_exit(&a))
         return fail_with_status(a.body);
-    return driver_fail(ERROR_RESOURCE_FAILED, "the container's process is gone, and %s",
-                       a.ok ? "the engine has not noticed that, or counts processes in another "
-                              "PID namespace"
-                            : a.text);
+    return driver_fail(
+        ERROR_RESOURCE_FAILED, "the container's process is gone, and %s",
+        a.ok ? "the engine has not noticed that, or reports PIDs from another PID namespace"
+             : a.text);
 }

@@ -10,33 +10,37 @@ static const struct measure_word pulls[] = {{"never", 0}, {"missing", 1}, {"alwa
     TEXT("Image", "", "image to run, such as docker.io/library/nginx:1.27", .required = true,      \
          .fault = given_image_fault),                                                              \
         TEXT("Command", "",                                                                        \
-             "words to run, with quotes as in a shell but no expansion; empty: the image's own",   \
+             "command to run, with shell quoting but no expansion; empty: the image's default",    \
              .fault = given_command_fault),                                                        \
-        TEXTS("Environment", "more environment, each NAME=VALUE", .assignments = true),            \
+        TEXTS("Environment", "extra environment variables, each NAME=VALUE", .assignments = true), \
         CREDENTIALS,                                                                               \
-        TEXTS("Volumes", "each SOURCE:TARGET[:OPTIONS]; SOURCE is a path or the name of a volume", \
+        TEXTS("Volumes",                                                                           \
+              "volumes to mount, each SOURCE:TARGET[:OPTIONS]; SOURCE is a path or the name of a " \
+              "volume",                                                                            \
               .fault = given_volume_fault),                                                        \
         SWITCH("ScratchVolumes", 0,                                                                \
-               "its volumes may start empty: create missing ones, and do not warn", .level = 4),   \
+               "the volumes hold only scratch data: create missing volumes, and do not warn",      \
+               .level = 4),                                                                        \
         TEXTS("Ports", "ports or ranges to publish, each [ADDRESS:]OUTSIDE:INSIDE[/udp]",          \
               .fault = given_ports_fault),                                                         \
         TEXT("Network", "", "host, none, or the name of a network; empty: the engine's default"),  \
-        TEXT("User", "", "USER[:GROUP] in the container; empty: the image's own"),                 \
-        NUMBER("MemoryLimit", 0, UINT32_MAX, "MiB of memory that it may use; 0: no limit"),        \
+        TEXT("User", "", "USER[:GROUP] in the container; empty: the image's default"),             \
+        NUMBER("MemoryLimit", 0, UINT32_MAX, "memory limit of the container in MiB; 0: no limit"), \
         TEXT("Options", "", "JSON object that is merged into the request to create a container",   \
              .fault = given_container_options_fault),                                              \
-        TEXT("ContainerName", "", "name in the engine; empty: holdfast- and the resource's name",  \
+        TEXT("ContainerName", "", "container name; empty: holdfast- and the resource's name",      \
              .fault = given_container_name_fault),                                                 \
-        NUMBER("Pull", 1, 2, "when to fetch the image from its registry",                          \
+        NUMBER("Pull", 1, 2, "when to pull the image from its registry",                           \
                .measure = {.words = pulls}),                                                       \
         TEXT("RegistryLogin", "", "USER:PASSWORD for the registry", .secret = true),               \
-        NUMBER("PullTimeout", 600000, UINT32_MAX, "time to fetch the image", MS, .min = 1),        \
-        SWITCH("WaitUntilHealthy", 0, "1: online only once its health check has succeeded"),       \
+        NUMBER("PullTimeout", 600000, UINT32_MAX, "timeout for pulling the image", MS, .min = 1),  \
+        SWITCH("WaitUntilHealthy", 0,                                                              \
+               "1: online only once the container's health check has succeeded"),                  \
         NUMBER("StartTimeout", 60000, UINT32_MAX,                                                  \
-               "time for each answer of the engine during the start, and to become healthy", MS,   \
+               "timeout for each engine request during the start, and for becoming healthy", MS,   \
                .min = 1),                                                                          \
         NUMBER("StopTimeout", 10000, UINT32_MAX,                                                   \
-               "time that it has after its stop signal, then it is killed", MS),                   \
+               "time between the stop signal and killing the container", MS),                      \
         TEXT("Socket", socket_, "Unix socket of the engine's API", .fault = given_socket_fault)
 
 #define COMMON(properties_)                                                       \

@@ -58,7 +58,7 @@ static struct engine_answer inspect_volume(struct driver *d, const char *name)
         .limit_ms = driver_number(d, "StartTimeout"),
     };
 
-    driver_progress(r.limit_ms, "the engine to describe the volume %s", name);
+    driver_progress(r.limit_ms, "the container engine to describe the volume %s", name);
     return engine_ask(d, &r);
 }
 
@@ -68,8 +68,8 @@ static enum driver_outcome check_path(const struct driver *d, const char *path)
         (d->question != NULL && driver_may_be_provided(d, path)))
         return DRIVER_DONE;
     return driver_say(DRIVER_NOT_HERE, ERROR_PATH_NOT_FOUND,
-                      "%s of Volumes does not exist here; make it, or let the resource depend "
-                      "on the file system that has it",
+                      "%s in Volumes does not exist on this node; create it, or make the resource "
+                      "depend on the file system that contains it",
                       path);
 }
 
@@ -131,7 +131,7 @@ void volumes_warn(struct driver *d, const json_t *spec)
 
     if (driver_number(d, "ScratchVolumes") != 0)
         return;
-    driver_progress(limit_ms, "the engine to list the container's volumes");
+    driver_progress(limit_ms, "the container engine to list the container's volumes");
     struct engine_answer a = engine_ask_about(d, "GET", spec_name(d), "/json", limit_ms);
     json_t *mounts = json_incref(json_object_get(a.body, "Mounts"));
     for (size_t i = 0; i < json_array_size(mounts); i++) {

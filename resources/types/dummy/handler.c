@@ -102,12 +102,12 @@ static struct handler *dummy_open(const struct handler_context *context)
 
 static void on_fail_after(uv_timer_t *timer)
 {
-    status(timer->data, HANDLER_FAILED, ERROR_RESOURCE_FAILED, "failed as FailAfter says");
+    status(timer->data, HANDLER_FAILED, ERROR_RESOURCE_FAILED, "simulated failure (FailAfter)");
 }
 
 static void on_end_after(uv_timer_t *timer)
 {
-    status(timer->data, HANDLER_ENDED, 0, "ended as EndAfter says");
+    status(timer->data, HANDLER_ENDED, 0, "simulated exit (EndAfter)");
 }
 
 /* Enter DUMMY_ONLINE, and plan the failure or the end that comes first. */
@@ -124,7 +124,7 @@ static void run(struct handler *h)
 
 static void guest_is_well(const struct handler *h, bool well)
 {
-    h->context->events->embedded(!well, well ? "the guest is well again" : "the guest failed",
+    h->context->events->embedded(!well, well ? "the guest has recovered" : "the guest failed",
                                  h->context->data);
 }
 
@@ -153,12 +153,12 @@ static bool may_come_online(struct handler *h)
     for (; *nodes != NULL; nodes++) {
         if (strcmp(*nodes, "*") == 0) {
             status(h, HANDLER_CANNOT_ONLINE_ANYWHERE, ERROR_RESOURCE_FAILED,
-                   "cannot come online on any node, as CannotOnlineOn says");
+                   "cannot come online on any node (simulated by CannotOnlineOn)");
             return false;
         }
         if (name_equal(*nodes, h->context->node)) {
             status(h, HANDLER_CANNOT_ONLINE_HERE, ERROR_RESOURCE_FAILED,
-                   "cannot come online on this node, as CannotOnlineOn says");
+                   "cannot come online on this node (simulated by CannotOnlineOn)");
             return false;
         }
     }
@@ -174,7 +174,7 @@ static void on_online(uv_timer_t *timer)
     if (!may_come_online(h))
         return;
     if (code != 0) {
-        status(h, HANDLER_FAILED, code, "failed as FailOnline says");
+        status(h, HANDLER_FAILED, code, "simulated start failure (FailOnline)");
         return;
     }
     run(h);
@@ -238,19 +238,20 @@ static void on_offline(uv_timer_t *timer)
 
     stop_timers(h);
     if (h->offline_code != 0) {
-        status(h, HANDLER_FAILED, h->offline_code, "the instructions cannot be read");
+        status(h, HANDLER_FAILED, h->offline_code, "the stop instructions cannot be read");
         return;
     }
     if (stay != 0) {
         run(h);
         status(h, HANDLER_STAYS_ONLINE, stay,
-               to == NULL ? "stays as StayOnline says"
-                          : arena_printf(&h->arena, "does not go to %s at %s, as StayOnline says",
-                                         to, h->context->destination_host));
+               to == NULL
+                   ? "simulated refusal to stop (StayOnline)"
+                   : arena_printf(&h->arena, "simulated refusal to move to %s at %s (StayOnline)",
+                                  to, h->context->destination_host));
         return;
     }
     if (code != 0) {
-        status(h, HANDLER_FAILED, code, "failed as FailOffline says");
+        status(h, HANDLER_FAILED, code, "simulated stop failure (FailOffline)");
         return;
     }
     status(h, HANDLER_OFFLINE, 0,
@@ -297,7 +298,7 @@ static void on_check(uv_timer_t *timer)
 {
     struct handler *h = timer->data;
 
-    h->context->events->alive(!h->sick, h->sick ? "no longer alive, as SickAfter says" : "",
+    h->context->events->alive(!h->sick, h->sick ? "no longer alive (simulated by SickAfter)" : "",
                               h->context->data);
 }
 
@@ -340,7 +341,7 @@ static void serve(struct handler *h, const struct control *control, struct contr
         ret->len = control->len;
         break;
     case DUMMY_FUNCTION_FAIL:
-        ret->text = "failed as the control's data says";
+        ret->text = "simulated failure, requested by the control code's data";
         if (!control_read_dword(control, &ret->code))
             *ret = (struct control_answer){.code = ERROR_INVALID_PARAMETER,
                                            .text = "the data must be one DWORD"};
@@ -353,7 +354,7 @@ static void serve(struct handler *h, const struct control *control, struct contr
         break;
     default:
         ret->code = ERROR_INVALID_FUNCTION;
-        ret->text = "its type does not know this control code";
+        ret->text = "the resource type does not support this control code";
         return;
     }
     h->served++;

@@ -26,17 +26,18 @@ enum driver_outcome directory_prepare(struct driver *d, const char **ret)
 
     if (type_path_fault(given, &d->call) != NULL)
         return driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
-                          "Directory %s is no absolute path: give one such as /srv/data", given);
+                          "Directory %s is not an absolute path: give one such as /srv/data",
+                          given);
     if (realpath(given, path) == NULL) {
         make_folders(given);
         if (realpath(given, path) == NULL)
-            return driver_fail(error_from_errno(errno), "Directory %s cannot be made: %s", given,
+            return driver_fail(error_from_errno(errno), "Directory %s cannot be created: %s", given,
                                strerror(errno));
     }
     if (machine_needs(d, path))
         return driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
-                          "the machine or Holdfast needs what is in %s: give a Directory of its "
-                          "own, such as /srv/data",
+                          "a mount at %s would hide files that the system or Holdfast needs: use a "
+                          "dedicated Directory, such as /srv/data",
                           path);
     *ret = path;
     return DRIVER_DONE;

@@ -45,8 +45,8 @@ static enum driver_outcome claim(struct driver *d, const char *name, const char 
     if (claim_take(name))
         return DRIVER_DONE;
     if (errno != EWOULDBLOCK)
-        return driver_fail(error_from_errno(errno), "cannot claim its %s: %s", property,
-                           strerror(errno));
+        return driver_fail(error_from_errno(errno), "cannot reserve the resource's %s: %s",
+                           property, strerror(errno));
     /* No other node may try, even if the device is not mounted yet. */
     return driver_say(DRIVER_NOWHERE, ERROR_BUSY,
                       "another resource has %s on this node: give each its own %s",
@@ -93,7 +93,7 @@ static enum driver_outcome filesystem_check(struct driver *d, bool thorough)
 static enum driver_outcome filesystem_find(struct driver *d)
 {
     if (!holds_find(d->holds, HOLD_MOUNT, &hold))
-        return driver_fail(ERROR_RESOURCE_FAILED, "the hold on its mount is gone");
+        return driver_fail(ERROR_RESOURCE_FAILED, "the cleanup record of the mount is missing");
     renumbering_follow(d, &hold);
     if (driver_in_maintenance())
         renumbering_vacate(d, &hold);
@@ -125,8 +125,8 @@ static enum driver_outcome check_others(struct driver *d, const struct mount_tab
 
     if (machine_mounts(s->device, driver_text(d, "Device"), &d->call))
         return driver_say(DRIVER_NOT_HERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
-                          "%s is in /etc/fstab, so a boot would mount it beside the cluster's "
-                          "mount: correct Device, or take it out there on every node",
+                          "%s is in /etc/fstab, so it would also be mounted at boot, outside the "
+                          "cluster's control: correct Device, or remove the entry on every node",
                           driver_text(d, "Device"));
     if (found != NULL && !source_is_mounted_as(s, found))
         return driver_say(DRIVER_NOT_HERE, ERROR_BUSY,
@@ -164,7 +164,8 @@ static enum driver_outcome describe_hold(const struct source *s, const char *poi
         flags |= HOLD_MOUNT_NETWORK;
     if (hold_mount_init(&hold, point, s->device != 0 ? s->name : NULL, flags))
         return DRIVER_DONE;
-    return driver_fail(error_from_errno(errno), "cannot hold %s: %s", point, strerror(errno));
+    return driver_fail(error_from_errno(errno), "cannot take control of the mount point %s: %s",
+                       point, strerror(errno));
 }
 
 static enum driver_outcome take_hold(struct driver *d, const struct source *s, const char *point)
@@ -173,7 +174,8 @@ static enum driver_outcome take_hold(struct driver *d, const struct source *s, c
 
     if (outcome != DRIVER_DONE || holds_take(d->holds, &hold))
         return outcome;
-    return driver_fail(error_from_errno(errno), "cannot note its hold: %s", strerror(errno));
+    return driver_fail(error_from_errno(errno), "cannot write the resource's cleanup record: %s",
+                       strerror(errno));
 }
 
 /* Return whether the device of `hold` is free, or becomes so within `ms`. */
@@ -204,13 +206,14 @@ static enum driver_outcome mount_device(struct driver *d, const struct source *s
     if (outcome != DRIVER_DONE)
         return outcome;
     if (!holds_take(d->holds, &bare))
-        return driver_fail(error_from_errno(errno), "cannot note its hold: %s", strerror(errno));
+        return driver_fail(error_from_errno(errno),
+                           "cannot write the resource's cleanup record: %s", strerror(errno));
     if ((outcome = mounting_mount(d, s, point)) != DRIVER_DONE)
         return outcome;
     if (mount_table_read(AT_FDCWD, "/proc/self/mountinfo", &d->call, &mounts) &&
         mount_table_at(&mounts, point) != NULL && mount_table_find(&mounts, &hold) == NULL)
         return driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
-                          "mount has put another device than %s at %s: correct Type, or leave "
+                          "mount has mounted a device other than %s at %s: correct Type, or leave "
                           "options such as offset and sizelimit out",
                           s->name, point);
     return DRIVER_DONE;
@@ -234,8 +237,8 @@ static enum driver_outcome mount_anew(struct driver *d, struct source *s, const 
 
     if (outcome == DRIVER_DONE && !becomes_free(CLAIM_WAIT_MS))
         return driver_say(DRIVER_NOWHERE, ERROR_BUSY,
-                          "%s is in use on this node, as by a container, a lazy unmount, fsck, LVM "
-                          "or multipath: end that use, or correct Device",
+                          "%s is in use on this node, for example by a container, a lazy unmount, "
+                          "fsck, LVM or multipath: release the device, or correct Device",
                           driver_text(d, "Device"));
     if (outcome == DRIVER_DONE && s->device != 0)
         outcome = prepare_device(d, s);
@@ -269,7 +272,7 @@ static void wait_for_former(struct driver *d)
     struct mount_table mounts;
     bool mounted = false;
 
-    driver_progress(UNLIMITED_MS, "the fsck or mount of a former driver");
+    driver_progress(UNLIMITED_MS, "an fsck or mount started by a previous driver process");
     while (!mounted && !becomes_free(PAUSE_MS_MAX)) {
         struct arena a = {0};
 

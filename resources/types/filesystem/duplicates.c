@@ -140,7 +140,7 @@ enum driver_outcome duplicates_check(struct driver *d, const struct source *s)
     if (other == NULL)
         return DRIVER_DONE;
     return driver_say(DRIVER_NOT_HERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
-                      "%s fits both %s and %s, and one may be an old copy: detach or relabel the "
-                      "copy, or name the disk by its path in /dev/disk/by-id",
+                      "%s matches both %s and %s, and one may be an old copy: detach or relabel "
+                      "the copy, or name the disk by its path in /dev/disk/by-id",
                       device, s->name, other);
 }

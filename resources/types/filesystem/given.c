@@ -27,7 +27,8 @@ const char *given_directory_fault(const char *text, struct arena *a)
         needed |= contains(text, *one);
     for (const char *const *one = given_kernel_directories; *one != NULL; one++)
         needed |= contains(*one, text);
-    return needed ? "the machine needs what is in this directory; give one such as /srv/data"
+    return needed ? "a mount here would hide files that the system needs; use a directory such as "
+                    "/srv/data"
                   : type_path_fault(text, a);
 }
 
@@ -56,12 +57,12 @@ const char *given_device_fault(const struct type *t, const struct value *propert
     const char *options = type_get_text(t, properties, "Options", a);
 
     if (kind_is_nfs(type, device) && !options_bind(options) && strchr(device, ':') == NULL)
-        return arena_printf(a, "Device %s is no export of an NFS server: give HOST:/PATH", device);
+        return arena_printf(a, "Device %s is not an NFS export: give HOST:/PATH", device);
     if (given_device_is_opaque(device, type, options) || device[0] == '/' ||
         (device_is_tag(device) && device[strcspn(device, "=") + 1] != '\0'))
         return NULL;
     return arena_printf(a,
-                        "Device %s is no absolute path, LABEL=..., UUID=... or HOST:/PATH: "
-                        "correct it, or give the Type that knows this name",
+                        "Device %s is not an absolute path, LABEL=..., UUID=... or HOST:/PATH: "
+                        "correct it, or set Type to a file system that accepts this name",
                         device);
 }

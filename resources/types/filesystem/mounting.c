@@ -165,7 +165,7 @@ enum driver_outcome mounting_fsck(struct driver *d, const struct source *s)
             s->type, driver_text(d, "Device"), program_describe(&r, &d->call));
     return driver_fail(ERROR_FILE_CORRUPT,
                        "fsck.%s -p of %s %s: see the resource's log, take the group offline, and "
-                       "run fsck by hand",
+                       "run fsck manually",
                        s->type, driver_text(d, "Device"), program_describe(&r, &d->call));
 }
 

@@ -19,7 +19,8 @@ void pause_longer(int *pause_ms)
 static enum driver_outcome say_busy(struct driver *d, const struct hold *hold,
                                     const struct mount_users *users)
 {
-    return driver_fail(ERROR_BUSY, "%s cannot be unmounted: %s; end that use, or reboot the node",
+    return driver_fail(ERROR_BUSY,
+                       "%s cannot be unmounted: %s; release the file system, or reboot the node",
                        hold->path, mount_users_explain(users, &d->call));
 }
 

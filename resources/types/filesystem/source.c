@@ -127,7 +127,7 @@ enum driver_outcome source_locate(struct driver *d, struct source *ret)
     else if (strncmp(ret->type, "fuse", 4) != 0)
         return driver_say(DRIVER_NOT_HERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
                           "%s is neither a block device nor an image file: correct Device, or give "
-                          "Options=bind for a folder",
+                          "Options=bind for a directory",
                           device);
     return DRIVER_DONE;
 }

@@ -13,17 +13,20 @@ static const struct type_property properties[] = {
     TEXT("Device", "",
          "block device, LABEL=..., UUID=..., image file, or a source such as HOST:/PATH",
          .required = true),
-    TEXT("Directory", "", "where it is mounted; made if it is missing", .required = true,
+    TEXT("Directory", "", "mount point; created if it is missing", .required = true,
          .fault = given_directory_fault),
-    TEXT("Type", "", "such as ext4, xfs or nfs; empty: found out, with a long TerminateBudget"),
+    TEXT(
+        "Type", "",
+        "file system type, such as ext4, xfs or nfs; empty: detected, with a long TerminateBudget"),
     TEXT("Options", "", "options for mount, separated by commas",
          .fault = given_mount_options_fault),
-    SECRETS("files that Options names as {secrets}/NAME, each NAME=VALUE or NAME=file:/PATH"),
+    SECRETS("secret files that Options refers to as {secrets}/NAME, each NAME=VALUE or "
+            "NAME=file:/PATH"),
     SWITCH("Fsck", 1, "run fsck -p before mounting, for the types that need it"),
-    SWITCH("WriteCheck", 1, "the thorough check writes a file and reads it back"),
-    NUMBER("CheckTimeout", 20000, UINT32_MAX, "time for the thorough check", MS, .min = 1),
+    SWITCH("WriteCheck", 1, "the is-alive check writes a file and reads it back"),
+    NUMBER("CheckTimeout", 20000, UINT32_MAX, "timeout of the is-alive check", MS, .min = 1),
     NUMBER("StopTimeout", 5000, UINT32_MAX,
-           "time between SIGTERM and SIGKILL for processes that still use it at an offline", MS),
+           "time between SIGTERM and SIGKILL for processes that block the unmount", MS),
 };
 
 static uint32_t ending_ms_for(const struct type *t, const struct value *set)

@@ -249,7 +249,7 @@ int action_become(const struct instance *in, const char *name, uint32_t time_ms)
 {
     /* An agent's output is no answer, and may hold a secret: it goes to the log, as always. */
     dup2(STDERR_FILENO, STDOUT_FILENO);
-    driver_log("a control runs the agent's %s", name);
+    driver_log("running the agent's %s action for a control code", name);
     return program_become(&(struct program){
         .argv = (const char *const[]){in->agent.path, name, NULL},
         .environment = environment(in, &(struct request){.name = name, .limit_ms = time_ms}),

@@ -175,7 +175,7 @@ const char *agent_mount_release(const struct instance *in)
     if (!holds_find(in->d->holds, HOLD_UNDO, &undo) || !read_mounts(in, &mounts) ||
         !find_claimed(in, &mounts, &undo, &hold))
         return NULL;
-    driver_progress(in->d->budget_ms, "the unmount of the copies of %s", hold.path);
+    driver_progress(in->d->budget_ms, "the unmount of other mounts of %s", hold.path);
     while (holds_lease_end_ms(in->d->holds) == 0 && clock_boot_ms() < end_ms) {
         if (hold_mount_unmount(&hold))
             return NULL;
@@ -183,8 +183,8 @@ const char *agent_mount_release(const struct instance *in)
     }
     users = hold_mount_signal_users(&hold, 0);
     return arena_printf(a,
-                        "the agent calls %s stopped, but %s is not released: %s; end that use, or "
-                        "reboot the node",
+                        "the agent reports %s as stopped, but %s is not released: %s; release the "
+                        "device, or reboot the node",
                         hold.path, node_of(&undo),
                         users.one != 0 ? arena_printf(a, "process %d uses it", (int)users.one)
                                        : mount_users_explain(&users, a));
@@ -194,8 +194,8 @@ static void say_busy(const struct instance *in, const struct hold *hold)
 {
     struct mount_users users = hold_mount_signal_users(hold, 0);
 
-    driver_log("%s is not released yet: %s; Holdfast keeps trying: end that use, or reboot the "
-               "node before the group starts elsewhere",
+    driver_log("%s is not released yet: %s; Holdfast keeps trying: release the file system, or "
+               "reboot the node before the group starts elsewhere",
                hold->path, mount_users_explain(&users, &in->d->call));
 }
 
@@ -212,7 +212,7 @@ void agent_mount_end(const struct instance *in)
         (read_mounts(in, &mounts) && mount_table_find(&mounts, &hold) == NULL &&
          !hold_mount_is_claimed(&hold)))
         return;
-    driver_log("the lease has ended, and the agent has not released %s: ending it by force",
+    driver_log("the lease expired, and the agent has not released %s: unmounting it by force",
                hold.path);
     driver_progress(in->d->budget_ms, "the unmount of %s", hold.path);
     while (!holds_end(in->d->holds, false)) {
@@ -222,5 +222,5 @@ void agent_mount_end(const struct instance *in)
         }
         poll(NULL, 0, is_slow ? SLOW_PAUSE_MS : PAUSE_MS);
     }
-    driver_log("%s was ended by force, and is released", hold.path);
+    driver_log("%s was unmounted by force, and is released", hold.path);
 }

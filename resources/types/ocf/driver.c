@@ -56,7 +56,7 @@ static enum driver_outcome load(struct driver *d, bool for_start)
     resource.tools = tools_install(&d->arena);
     if (resource.tools == NULL && for_start)
         return driver_fail(error_from_errno(errno),
-                           "cannot make the substitutes for Pacemaker's tools: %s",
+                           "cannot create the substitutes for Pacemaker's tools: %s",
                            strerror(errno));
     resource.type = metadata_describe(&resource.metadata, &resource.agent, &d->arena);
     resource.role = (enum role)driver_number(d, "Role");
@@ -203,8 +203,8 @@ static const char *why_not_gone(struct stop s)
         return s.stop.text;
     if (s.left != NULL)
         return s.left;
-    return arena_printf(&resource.d->call, "it still runs after a stop that succeeded: %s",
-                        s.probe.text);
+    return arena_printf(&resource.d->call,
+                        "the resource is still running after a successful stop: %s", s.probe.text);
 }
 
 static enum driver_outcome ocf_offline(struct driver *d)
@@ -236,7 +236,7 @@ static void ocf_clean_up(struct driver *d)
     if (!holds_find(d->holds, HOLD_UNDO, NULL))
         return;
     if (load(d, false) != DRIVER_DONE) {
-        driver_log("cannot stop it: install the agent %s again", d->type_name);
+        driver_log("cannot stop the resource: reinstall the agent %s", d->type_name);
         return;
     }
     end_ms += stop_ms();
@@ -277,7 +277,7 @@ static enum driver_outcome ocf_check(struct driver *d, bool thorough)
     if (!runs(e))
         return say(DRIVER_FAILED, e);
     if (runs_promoted(e) != (resource.role == ROLE_PROMOTED))
-        return driver_fail(e.code, "it should %sbe promoted (Role), but %s",
+        return driver_fail(e.code, "the resource should %sbe promoted (Role), but %s",
                            runs_promoted(e) ? "not " : "", e.text);
     if (is_degraded != (e.status >= OCF_DEGRADED)) {
         is_degraded = !is_degraded;
@@ -316,11 +316,12 @@ static enum driver_outcome check_properties(struct driver *d)
         return driver_say(DRIVER_NOWHERE, ERROR_NOT_SUPPORTED,
                           "%s cannot promote and demote: set Role=none", resource.type.name);
     if (m->has[ACTION_NOTIFY] && setting("WithoutNotify") == 0)
-        return driver_say(DRIVER_NOWHERE, ERROR_NOT_SUPPORTED,
-                          "%s keeps its copies in step through notifications, and Holdfast has "
-                          "neither clones nor notifications: set Role=none, or WithoutNotify=on "
-                          "if the service itself refuses to promote an outdated copy",
-                          resource.type.name);
+        return driver_say(
+            DRIVER_NOWHERE, ERROR_NOT_SUPPORTED,
+            "%s synchronizes its replicas through clone notifications, and Holdfast has neither "
+            "clones nor notifications: set Role=none, or WithoutNotify=on if the service itself "
+            "refuses to promote an outdated replica",
+            resource.type.name);
     return DRIVER_DONE;
 }
 
@@ -348,8 +349,10 @@ static enum driver_outcome look(struct ending *ret_found)
     struct ending found = probe();
 
     if (!valid && (runs(found) || is_promoted(found)))
-        return driver_say(DRIVER_NOWHERE, validation.code,
-                          "it runs here already, and is left alone, since %s", validation.text);
+        return driver_say(
+            DRIVER_NOWHERE, validation.code,
+            "the service is already running on this node, but is left unmanaged because %s",
+            validation.text);
     if (!valid)
         return say(validation.outcome, validation);
     if (is_refusal(found))
@@ -359,7 +362,8 @@ static enum driver_outcome look(struct ending *ret_found)
 
         if (!is_gone(s))
             return driver_say(DRIVER_NOWHERE, s.stop.code,
-                              "it was found failed here, and may still run: stop it by hand; %s",
+                              "the service was found failed on this node, and may still run: stop "
+                              "it manually; %s",
                               why_not_gone(s));
         found = s.probe;
     }
@@ -419,7 +423,8 @@ static enum driver_outcome ocf_online(struct driver *d)
 
     /* Processes of the former start may be at work: only the guardian can put an end to them. */
     if (holds_find(d->holds, HOLD_UNDO, NULL))
-        return driver_fail(ERROR_PROCESS_ABORTED, "its driver ended while the agent started it");
+        return driver_fail(ERROR_PROCESS_ABORTED,
+                           "the resource's driver exited during the agent's start action");
     outcome = load(d, true);
     if (outcome == DRIVER_DONE)
         outcome = driver_secrets_provide(d, &resource.type, &(struct credentials_reader){0});
@@ -430,11 +435,13 @@ static enum driver_outcome ocf_online(struct driver *d)
     if (outcome != DRIVER_DONE)
         return outcome;
     if (!hold(d))
-        return driver_fail(error_from_errno(errno), "cannot note its hold: %s", strerror(errno));
+        return driver_fail(error_from_errno(errno),
+                           "cannot write the resource's cleanup record: %s", strerror(errno));
     outcome = bring_up(d, found);
     has_started = outcome == DRIVER_DONE;
     if (has_started && runs(found))
-        return driver_say(DRIVER_DONE, 0, "taken over: the agent found it running");
+        return driver_say(DRIVER_DONE, 0,
+                          "taken over: the agent found the service already running");
     return outcome;
 }
 

@@ -37,6 +37,6 @@ const char *given_control_action_fault(const char *item, struct arena *a)
 
     (void)a;
     if (action == NULL)
-        return "give FUNCTION:ACTION, as in 1:reload";
+        return "expected FUNCTION:ACTION, as in 1:reload";
     return is_reserved(action) ? "only the cluster may run this action" : NULL;
 }

@@ -139,9 +139,9 @@ void last_resort_hold(const struct instance *in)
     if (!find(in, &hold) || !holds_take(in->d->holds, &hold) || hold.kind != HOLD_MOUNT)
         return;
     if (is_first) /* The guardian cannot tell it, should the driver hang from here on. */
-        driver_log("the lease has ended: %s will be ended by force unless it is released in time",
+        driver_log("the lease expired: %s will be unmounted by force unless it is released in time",
                    hold.path);
-    driver_progress(in->d->budget_ms, "%s to write what it has in memory", hold.path);
+    driver_progress(in->d->budget_ms, "%s to flush its cached writes", hold.path);
     hold_mount_flush(&hold);
 }
 
@@ -154,7 +154,7 @@ void last_resort_end(const struct instance *in)
     if (!found || hold.kind == HOLD_MOUNT)
         return;
     holds_end_quickly(in->d->holds);
-    driver_log("the lease has ended, and the agent has not stopped it: %s",
+    driver_log("the lease expired, and the agent has not stopped the resource: %s",
                hold.kind == HOLD_PROCESS ? "killing the guest's QEMU" : "removing the address");
 }
 

@@ -220,7 +220,7 @@ const char *metadata_parse(const char *xml, size_t len, struct arena *a, struct 
     XML_SetElementHandler(parser, on_start, on_end);
     XML_SetCharacterDataHandler(parser, on_text);
     if (XML_Parse(parser, xml, (int)len, XML_TRUE) != XML_STATUS_OK)
-        wrong = arena_printf(a, "is no XML: %s in line %llu",
+        wrong = arena_printf(a, "is not valid XML: %s in line %llu",
                              XML_ErrorString(XML_GetErrorCode(parser)), xml_line(parser));
     else if (!r.is_agent)
         wrong = "has no element resource-agent";

@@ -96,7 +96,7 @@ static int access_attribute(const struct call *c, const struct access *x)
     const char *path, *value;
 
     if (!name_is_valid(x->name))
-        return refuse(c, "it needs the name of an attribute");
+        return refuse(c, "an attribute name is required");
     if (!is_this_node(x->node))
         return refuse(c, "attributes of other nodes cannot be reached");
     path = attribute_path(x->name, x->lasting, c->a);
@@ -131,7 +131,7 @@ static int crm_attribute(struct call *c)
     struct access x;
 
     if (!read_options(c, "n:v:GDN:U:l:t:d:qQs:p::r:z", words))
-        return refuse(c, "one of its options is not supported");
+        return refuse(c, "one of the given options is not supported");
     x = (struct access){.name = o['n'],
                         .node = either(o['N'], o['U']),
                         .deletes = o['D'] != NULL,
@@ -147,7 +147,7 @@ static int crm_attribute(struct call *c)
     scope = either(scope, x.node != NULL || o['z'] != NULL ? "nodes" : "crm_config");
     x.lasting = strcmp(scope, "forever") == 0 || strcmp(scope, "nodes") == 0;
     if (!x.lasting && strcmp(scope, "reboot") != 0 && strcmp(scope, "status") != 0)
-        return refuse(c, "there are no attributes of the whole cluster");
+        return refuse(c, "cluster-wide attributes are not supported");
     x.before = o['q'] != NULL || o['Q'] != NULL
                    ? ""
                    : arena_printf(c->a, "scope=%s  name=%s value=", x.lasting ? "nodes" : "status",
@@ -170,7 +170,7 @@ static int attrd_updater(struct call *c)
     struct access x;
 
     if (!read_options(c, "n:U:v:B:QDN:d:s:S:pl:q", words))
-        return refuse(c, "one of its options is not supported");
+        return refuse(c, "one of the given options is not supported");
     x = (struct access){.name = o['n'],
                         .node = o['N'],
                         .deletes = o['D'] != NULL,
@@ -199,7 +199,7 @@ static int crm_resource(struct call *c)
     const char *name = either(o['g'], either(o['p'], o['d']));
 
     if (!known || o['z'] == NULL || o['r'] == NULL || name == NULL)
-        return refuse(c, "agents can neither look at resources nor change them");
+        return refuse(c, "agents cannot query or change resources");
     return access_attribute(
         c, &(struct access){.name = arena_printf(c->a, "utilization %s %s", o['r'], name),
                             .deletes = o['d'] != NULL,
@@ -215,7 +215,7 @@ static int crm_node(struct call *c)
         {"name", 0, NULL, 'n'}, {"quorum", 0, NULL, 'q'}, {NULL, 0, NULL, 0}};
 
     if (!read_options(c, "nq", words) || c->argc != 2)
-        return refuse(c, "agents learn only this node's name (-n) and its quorum (-q)");
+        return refuse(c, "agents can query only this node's name (-n) and its quorum (-q)");
     /* A node runs resources only with a lease, and gets a lease only from a quorum. */
     puts(c->option['n'] != NULL ? variable("HOLDFAST_NODE") : "1");
     return 0;
@@ -226,7 +226,7 @@ static int ha_logger(struct call *c)
     static const struct option no_words[] = {{NULL, 0, NULL, 0}};
 
     if (!read_options(c, "+t:D:", no_words))
-        return refuse(c, "one of its options is not supported");
+        return refuse(c, "one of the given options is not supported");
     fprintf(stderr, "%s:", either(c->option['t'], c->tool));
     for (int i = optind; i < c->argc; i++)
         fprintf(stderr, " %s", c->argv[i]);

@@ -165,7 +165,7 @@ static void on_exited(int wait_status, void *data)
                             text);
     if (has_crashed(h, wait_status))
         note_cut(h, ERROR_PROCESS_ABORTED,
-                 arena_printf(&h->arena, "its stop was cut short: %s", text));
+                 arena_printf(&h->arena, "the graceful stop was interrupted: %s", text));
     if (h->state != PROCESS_STOPPING)
         fail(h, ERROR_RESOURCE_FAILED, process_with_status(h, text, &h->arena));
 }
@@ -176,7 +176,7 @@ static void on_exited_behind_shell(int wait_status, void *data)
 
     if (has_crashed(h, wait_status))
         note_cut(h, ERROR_PROCESS_ABORTED,
-                 process_describe(&h->arena, "its stop was cut short: ", wait_status));
+                 process_describe(&h->arena, "the graceful stop was interrupted: ", wait_status));
 }
 
 static void on_ready_again(uv_timer_t *timer)
@@ -193,7 +193,7 @@ static void answer_check(struct handler *h, int wait_status, const char *remark)
     struct arena a = {0};
 
     if (wait_status != 0 && remark[0] != '\0') {
-        text = arena_printf(&a, "its check failed: %s", remark);
+        text = arena_printf(&a, "the health check failed: %s", remark);
     } else if (wait_status != 0) {
         text = process_describe_command(h, GUARDIAN_CHECK, "CheckCommand ", wait_status, &a);
         text = with_warning(h, text, &a);
@@ -250,7 +250,7 @@ static void on_ran(enum guardian_command command, int wait_status, void *data)
     } else if (command == GUARDIAN_STOP && !good) {
         /* The service has ended, so StopCommand may have found nothing to stop. */
         log_info("process", "%s: %s", h->context->resource,
-                 process_describe(&h->arena, "the service had already ended; StopCommand ",
+                 process_describe(&h->arena, "the service had already exited; StopCommand ",
                                   wait_status));
     }
 }
@@ -316,7 +316,8 @@ static void on_stalled(void *data)
 
     if (h->state != PROCESS_ONLINE || h->context->unwatched)
         return;
-    snprintf(text, sizeof text, "it hangs: no WATCHDOG=1 in WatchdogTimeout (%" PRIu32 " ms)",
+    snprintf(text, sizeof text,
+             "the service hangs: no WATCHDOG=1 in WatchdogTimeout (%" PRIu32 " ms)",
              h->plan.watchdog_ms);
     fail(h, ERROR_RESOURCE_FAILED, process_with_status(h, text, &h->arena));
 }
@@ -328,8 +329,9 @@ static void on_exceeded(const char *text, void *data)
 
 static void on_expired(void *data)
 {
-    note_cut(data, ERROR_CLUSTER_NODE_DOWN,
-             "killed: it had not stopped when the time after its lease was over");
+    note_cut(
+        data, ERROR_CLUSTER_NODE_DOWN,
+        "killed: the resource did not stop within its TerminateBudget after the lease expired");
 }
 
 static void on_lost(void *data)
@@ -338,7 +340,7 @@ static void on_lost(void *data)
 
     h->context->events->pid(0, h->context->data);
     h->lost = true;
-    fail(h, ERROR_RESOURCE_FAILED, "its guardian process was killed");
+    fail(h, ERROR_RESOURCE_FAILED, "the resource's guardian process was killed");
 }
 
 static void report_gone(struct handler *h)
@@ -349,10 +351,12 @@ static void report_gone(struct handler *h)
     h->state = PROCESS_GONE;
     if (is_left)
         status(h, HANDLER_FAILED, ERROR_RESOURCE_FAILED,
-               process_describe(&h->arena, "it may not be undone: StopCommand ", h->stop_status));
+               process_describe(&h->arena, "the service may still be active: StopCommand ",
+                                h->stop_status));
     else if (h->misinstructed)
         status(h, HANDLER_FAILED, ERROR_INVALID_DATA,
-               "the instructions cannot be read; it was stopped the usual way instead");
+               "the stop instructions cannot be read; the service was stopped in the default way "
+               "instead");
     else if (h->killed) /* A StopTimeout of 0 asks for the kill. */
         status(h, HANDLER_OFFLINE,
                process_stop_timeout_ms(h) != 0 ? ERROR_RESOURCE_CALL_TIMED_OUT : 0,
@@ -400,7 +404,7 @@ static void on_gone(void *data)
     if (h->state == PROCESS_STOPPING || h->state == PROCESS_TERMINATING)
         report_gone(h);
     else
-        fail(h, ERROR_RESOURCE_FAILED, "its processes are gone");
+        fail(h, ERROR_RESOURCE_FAILED, "the service's processes are gone");
 }
 
 const struct guardian_events process_guardian_events = {

@@ -42,11 +42,11 @@ const char *given_shell_command_fault(const char *text, struct arena *a)
         else if (!in_quotes)
             depth += (*at == '(') - (*at == ')');
         if (at == NULL)
-            return "the shell cannot read it: a ' is not closed";
+            return "shell syntax error: a ' is not closed";
     }
     if (in_quotes)
-        return "the shell cannot read it: a \" is not closed";
+        return "shell syntax error: a \" is not closed";
     if (depth > 0)
-        return "the shell cannot read it: a ( is not closed";
-    return awaits_command ? "the shell cannot read it: a command must follow | and &&" : NULL;
+        return "shell syntax error: a ( is not closed";
+    return awaits_command ? "shell syntax error: a command must follow | and &&" : NULL;
 }

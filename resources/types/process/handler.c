@@ -195,25 +195,26 @@ static const char *awaited(const struct handler *h, struct arena *a)
     const char *const *commands = h->plan.commands;
 
     if (h->state == PROCESS_STARTING && h->started_ms == 0 && h->plan.secrets != NULL)
-        return "its command has not begun: the file of a secret may hang";
+        return "the command has not started: reading a secret file may be blocked";
     if (h->state == PROCESS_STARTING && h->plan.one_shot)
-        return arena_printf(a, "CommandLine has not ended: %s", commands[GUARDIAN_MAIN]);
+        return arena_printf(a, "CommandLine has not finished: %s", commands[GUARDIAN_MAIN]);
     if (h->state == PROCESS_WAITING && h->awaits_notice)
-        return "it has not sent READY=1";
+        return "the service has not sent READY=1";
     if (h->state == PROCESS_WAITING && h->last_probe[0] != '\0')
-        return arena_printf(a, "it is not ready: %s", h->last_probe);
+        return arena_printf(a, "the service is not ready: %s", h->last_probe);
     if ((h->state == PROCESS_WAITING || h->state == PROCESS_ONLINE) && only_probes(h))
-        return "its probe has not ended";
+        return "the TCP or HTTP probe has not finished";
     if (h->state == PROCESS_WAITING && h->ready_failed)
         return arena_printf(a, "ReadyCommand has not succeeded (last: %s): %s",
                             process_describe_command(h, GUARDIAN_READY, "", h->ready_status, a),
                             commands[GUARDIAN_READY]);
     if (h->state == PROCESS_WAITING)
-        return arena_printf(a, "ReadyCommand has not ended: %s", commands[GUARDIAN_READY]);
+        return arena_printf(a, "ReadyCommand has not finished: %s", commands[GUARDIAN_READY]);
     if (h->state == PROCESS_ONLINE && commands[GUARDIAN_CHECK] != NULL)
-        return arena_printf(a, "CheckCommand has not ended: %s", commands[GUARDIAN_CHECK]);
+        return arena_printf(a, "CheckCommand has not finished: %s", commands[GUARDIAN_CHECK]);
     if (h->state == PROCESS_STOPPING && commands[GUARDIAN_STOP] != NULL)
-        return arena_printf(a, "StopCommand has not ended%s: %s", h->stop_ran ? " the service" : "",
+        return arena_printf(a, "StopCommand has not %s: %s",
+                            h->stop_ran ? "stopped the service" : "finished",
                             commands[GUARDIAN_STOP]);
     return NULL;
 }
@@ -223,7 +224,7 @@ static const char *process_waits_for(const struct handler *h, struct arena *a)
     const char *text = awaited(h, a);
 
     if (text == NULL && h->status[0] != '\0')
-        text = "it has not ended";
+        text = "the service has not exited";
     return text != NULL ? process_with_status(h, text, a) : NULL;
 }
 

@@ -128,8 +128,8 @@ static enum driver_outcome script_online(struct driver *d)
 
     if (is_on_resource(d))
         return driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
-                          "%s is on a File System resource, which may end before the script has "
-                          "undone its work: put the script on each node's own disk",
+                          "%s is on a File System resource, which may be unmounted before the "
+                          "script has stopped its service: put the script on each node's own disk",
                           driver_text(d, "ScriptFilepath"));
     if (driver_secrets_provide(d, d->type, &reader) != DRIVER_DONE)
         return DRIVER_FAILED;
@@ -146,7 +146,8 @@ static enum driver_outcome script_online(struct driver *d)
     undo.undo.limit_ms = limit_ms < UINT32_MAX ? (uint32_t)limit_ms : UINT32_MAX;
     undo.undo.note = (uint32_t)r.status;
     if (!holds_find(d->holds, HOLD_UNDO, NULL) && !holds_take(d->holds, &undo))
-        return driver_fail(error_from_errno(errno), "cannot note its hold: %s", strerror(errno));
+        return driver_fail(error_from_errno(errno),
+                           "cannot write the resource's cleanup record: %s", strerror(errno));
     if (runs)
         return driver_say(DRIVER_DONE, 0, "taken over: is-alive succeeded before online was run");
     return run(d, "online", "StartTimeout", &r) ? DRIVER_DONE : say(d, DRIVER_FAILED, "online", &r);
@@ -175,8 +176,9 @@ static enum driver_outcome script_offline(struct driver *d)
     if (!run(d, "offline", "StopTimeout", &r))
         return say(d, r.status == EX_TEMPFAIL ? DRIVER_STAYS_ONLINE : DRIVER_FAILED, "offline", &r);
     if (run(d, "is-alive", "CheckTimeout", &r))
-        return driver_fail(ERROR_RESOURCE_FAILED,
-                           "the script's offline succeeded, but so does its is-alive afterwards");
+        return driver_fail(
+            ERROR_RESOURCE_FAILED,
+            "the script's offline succeeded, but is-alive still reports the service as running");
     if (r.status > 0)
         holds_drop(d->holds, HOLD_UNDO);
     return DRIVER_DONE;

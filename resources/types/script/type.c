@@ -6,13 +6,14 @@ static const struct type_property properties[] = {
     TEXT("ScriptFilepath", "",
          "program that is called with online, offline, terminate, looks-alive or is-alive",
          .required = true, .fault = given_literal_path_fault),
-    TEXTS("Environment", "more environment, each NAME=VALUE", .assignments = true),
+    TEXTS("Environment", "extra environment variables, each NAME=VALUE", .assignments = true),
     CREDENTIALS,
-    TEXT("User", "", "account to run as; empty: the monitor's own", .fault = given_account_fault),
-    NUMBER("StartTimeout", 60000, UINT32_MAX, "time for online", MS, .min = 1),
-    NUMBER("CheckTimeout", 10000, UINT32_MAX, "time for looks-alive and for is-alive", MS,
+    TEXT("User", "", "user to run as; empty: the monitor's user", .fault = given_account_fault),
+    NUMBER("StartTimeout", 60000, UINT32_MAX, "timeout of the online action", MS, .min = 1),
+    NUMBER("CheckTimeout", 10000, UINT32_MAX, "timeout of the looks-alive and is-alive actions", MS,
            .min = 1),
-    NUMBER("StopTimeout", 10000, UINT32_MAX, "time for offline and for terminate", MS, .min = 1),
+    NUMBER("StopTimeout", 10000, UINT32_MAX, "timeout of the offline and terminate actions", MS,
+           .min = 1),
     SWITCH("Controls", 0, "1: the program is also called with control, for control codes"),
 };
 
@@ -24,7 +25,7 @@ static uint32_t ending_ms_for(const struct type *t, const struct value *set)
 const struct type script_type = {
     .name = "Generic Script",
     .alias = "script",
-    .description = "calls a program of yours to start, check and stop something",
+    .description = "calls your script to start, check and stop a service",
     .level = 3,
     .looks_alive_ms = 5000,
     .is_alive_ms = 60000,

@@ -279,8 +279,8 @@ static enum driver_outcome prepare(struct driver *d, struct service *s)
     if (!seen.reserved || !unit_cgroup_hold(d, s, CGROUP_OF_UNIT) ||
         (inherits_undo && !holds_take(d->holds, &undo)) || !gate_open(d, s->id))
         return driver_say(service_is_down(s) ? DRIVER_NOT_HERE : DRIVER_NOWHERE,
-                          error_from_errno(errno), "cannot take charge of %s: %s", s->id,
-                          errno == ENOTSUP ? "that needs cgroups of version 2, and Linux 5.14"
+                          error_from_errno(errno), "cannot take control of %s: %s", s->id,
+                          errno == ENOTSUP ? "cgroup v2 and Linux 5.14 are required"
                                            : strerror(errno));
     rc = gate_load(d, &manager, s, GATE_OWN);
     if (rc < 0)
@@ -292,13 +292,14 @@ static enum driver_outcome prepare(struct driver *d, struct service *s)
     /* The reload may have brought another slice. */
     if (!unit_cgroup_hold(d, s, CGROUP_OF_UNIT) ||
         (service_needs_undo(s) && !holds_take(d->holds, &undo)))
-        return driver_fail(error_from_errno(errno), "cannot note its hold: %s", strerror(errno));
+        return driver_fail(error_from_errno(errno),
+                           "cannot write the resource's cleanup record: %s", strerror(errno));
     return DRIVER_DONE;
 }
 
 static enum driver_outcome fail_start(struct driver *d, const struct service *s)
 {
-    const char *why = "one of its conditions does not hold, or it has ended at once";
+    const char *why = "one of the unit's conditions is not met, or it exited immediately";
 
     if (strcmp(manager.job_result, "dependency") == 0)
         why = "a unit that it requires has failed";
@@ -328,7 +329,8 @@ static enum driver_outcome start(struct driver *d, struct service *s)
                                s->id, s->active_state, s->sub_state);
     }
     if (rc == 0 && !gate_close(d, manager.unit))
-        return driver_fail(error_from_errno(errno), "cannot remove a permit: %s", strerror(errno));
+        return driver_fail(error_from_errno(errno),
+                           "cannot remove the unit's start permit file: %s", strerror(errno));
     /* Look again: a restart by hand may have slipped through before the gate closed. */
     rc = rc < 0 ? rc : read_unit(d, s);
     if (rc < 0)
@@ -337,7 +339,8 @@ static enum driver_outcome start(struct driver *d, struct service *s)
     if (!service_is_up(s))
         return fail_start(d, s);
     if (!unit_cgroup_hold(d, s, CGROUP_OF_UNIT))
-        return driver_fail(error_from_errno(errno), "cannot note its hold: %s", strerror(errno));
+        return driver_fail(error_from_errno(errno),
+                           "cannot write the resource's cleanup record: %s", strerror(errno));
     holds_drop(d->holds, HOLD_PERMIT);
     return DRIVER_DONE;
 }
@@ -363,8 +366,9 @@ static enum driver_outcome check_machine(void)
 {
     if (sd_booted() > 0 && geteuid() == 0)
         return DRIVER_DONE;
-    return driver_say(DRIVER_NOT_HERE, ERROR_NOT_SUPPORTED,
-                      "units need a machine that runs systemd, and a node that runs as root");
+    return driver_say(
+        DRIVER_NOT_HERE, ERROR_NOT_SUPPORTED,
+        "systemd resources need a machine that runs systemd, and holdfastd must run as root");
 }
 
 static enum driver_outcome systemd_could_start(struct driver *d)
@@ -448,8 +452,8 @@ static int stop(struct driver *d, bool patient, struct service *s)
         if (patient)
             extend_stop(s, began_ms);
         if (!manager_wait(&manager, LOOK_MS)) {
-            snprintf(manager.error, sizeof manager.error, "it is still %s (%s) after StopTimeout",
-                     s->active_state, s->sub_state);
+            snprintf(manager.error, sizeof manager.error,
+                     "the unit is still %s (%s) after StopTimeout", s->active_state, s->sub_state);
             return -ETIMEDOUT;
         }
     }
@@ -464,10 +468,10 @@ static enum driver_outcome report_stop(struct driver *d, const struct service *s
     if (strcmp(s->result, "success") == 0)
         return DRIVER_DONE;
     if (service_was_cut_short(s))
-        return driver_deviate(ERROR_PROCESS_ABORTED, "its stop was cut short: %s", end);
+        return driver_deviate(ERROR_PROCESS_ABORTED, "the graceful stop was interrupted: %s", end);
     if (s->exec_stop.failed)
         return driver_deviate(ERROR_RESOURCE_FAILED,
-                              "its ExecStop has failed: %s; see `journalctl -u %s`", end,
+                              "the unit's ExecStop has failed: %s; see `journalctl -u %s`", end,
                               shell_word(s->id).text);
     return driver_say(DRIVER_DONE, 0, "stopped: %s", end);
 }
@@ -483,7 +487,7 @@ static enum driver_outcome undo(struct driver *d, bool patient)
     if (rc == 0 && service_is_up(&s) && !service_has_stop_command(&s)) {
         snprintf(manager.error, sizeof manager.error,
                  "%.80s has lost its ExecStop: restore its file and run `systemctl daemon-reload`, "
-                 "or undo its start by hand and run `systemctl stop`",
+                 "or undo its start manually and run `systemctl stop`",
                  s.id);
         return driver_fail(ERROR_RESOURCE_FAILED, "%s", manager.error);
     }
@@ -493,8 +497,8 @@ static enum driver_outcome undo(struct driver *d, bool patient)
     if (strcmp(s.type, "oneshot") == 0 && strcmp(s.active_state, "failed") == 0 &&
         s.active_enter_us >= s.inactive_exit_us) {
         const char *text = arena_printf(&d->call,
-                                        "the stop of %s has failed (result %s): undo its start by "
-                                        "hand, then run `systemctl reset-failed %s`",
+                                        "the stop of %s has failed (result %s): undo its start "
+                                        "manually, then run `systemctl reset-failed %s`",
                                         s.id, s.result, shell_word(s.id).text);
 
         snprintf(manager.error, sizeof manager.error, "%s", text);

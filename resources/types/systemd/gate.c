@@ -100,14 +100,14 @@ int gate_load(struct driver *d, struct manager *m, struct service *s, enum gate_
     if (rc < 0)
         return rc;
     if (!install(d, unit, kind)) {
-        snprintf(m->error, sizeof m->error, "cannot write its drop-in: %s", strerror(errno));
+        snprintf(m->error, sizeof m->error, "cannot write the unit's drop-in: %s", strerror(errno));
         return -EIO;
     }
     /* systemd forgets a stopped unit that nothing refers to, and then reads its files again. */
     rc = service_read(m, unit, &d->call, s);
     if (rc < 0 || (!s->need_daemon_reload && gate_is_loaded(s, &d->call)))
         return rc;
-    driver_log("having systemd reload its units, for the drop-in of %s", unit);
+    driver_log("reloading systemd to apply the drop-in of %s", unit);
     rc = manager_order(m, "Reload", "");
     return rc < 0 ? rc : service_read(m, unit, &d->call, s);
 }

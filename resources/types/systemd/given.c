@@ -26,7 +26,7 @@ const char *given_unit_fault(const char *text, struct arena *a)
         return "give the name of one unit, without a directory: up to 255 letters, digits and "
                ":-_.\\@";
     if (strcmp(suffix, ".service") != 0)
-        return "the unit is no service: name the service behind it, or use the type File System "
+        return "the unit is not a service: name the service behind it, or use the type File System "
                "for a mount";
     if (strchr(name, '@') == suffix - 1)
         return "the unit is a template: name an instance after the @";

@@ -79,7 +79,7 @@ static void judge(struct walk *w, struct driver *d, const struct roster *roster,
     else if (roster_state_is(r, "OfflinePending"))
         forbid(p, PULLED_LATER, "is stopping");
     else if (!is_due)
-        forbid(p, PULLED_OFFLINE, "is not to start: bring the whole group online");
+        forbid(p, PULLED_OFFLINE, "is set to stay offline: bring the whole group online");
     else if (*type_get_strings(d->type, value_get(r, "properties"), "Secrets", w->arena) != NULL)
         forbid(p, PULLED_LATER, "has Secrets, so it must start first: depend on it");
 }
@@ -118,7 +118,7 @@ static bool postpone_one(struct walk *w, const struct roster *roster)
             continue;
         const char *provider = missing_provider(w, roster, p);
         if (provider != NULL) {
-            forbid(p, PULLED_LATER, arena_printf(w->arena, "waits for %s", provider));
+            forbid(p, PULLED_LATER, arena_printf(w->arena, "waiting for %s", provider));
             return true;
         }
     }

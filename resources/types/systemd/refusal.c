@@ -15,18 +15,18 @@ static const char *fault_of_kind(struct driver *d, const struct service *s)
     bool oneshot = strcmp(s->type, "oneshot") == 0;
 
     if (kind == NULL || strcmp(kind, ".service") != 0)
-        return "is no service, so it cannot be ended without systemd: name the service behind it, "
-               "or use the type File System for a mount";
+        return "is not a service, so it cannot be killed without systemd: name the service behind "
+               "it, or use the type File System for a mount";
     if (strcmp(s->id, handover_node_unit(&d->call)) == 0)
         return "is Holdfast itself";
     if (oneshot && !service_has_stop_command(s) && s->consists_of[0] != NULL)
-        return arena_printf(&d->call, "only stands for other units: name one of those, such as %s",
+        return arena_printf(&d->call, "only groups other units: name one of those, such as %s",
                             s->consists_of[0]);
     if (oneshot && !service_needs_undo(s))
         return "has Type=oneshot, so it needs RemainAfterExit=yes and an ExecStop that undoes it";
     if (service_needs_undo(s) && d->budget_ms == 0)
-        return "has RemainAfterExit=yes, so only its ExecStop ends it: set the resource's "
-               "TerminateBudget to the time which that takes";
+        return "has RemainAfterExit=yes, so only its ExecStop stops it: set the resource's "
+               "TerminateBudget to the time that ExecStop needs";
     if (s->pam_name[0] != '\0')
         return "has PAMName=, which moves its processes out of its cgroup: remove that setting";
     if (strcmp(s->standard_input, "null") != 0 && !gate_is_loaded(s, &d->call))
@@ -103,14 +103,14 @@ static enum driver_outcome check_starter(const struct service *s, struct starter
 {
     if (starter.unit != NULL && starter.is_enabled)
         return driver_say(here, code,
-                          "after a boot %s would run beside the cluster's copy, because %s is "
-                          "enabled: run `systemctl disable --now %s` on every node",
+                          "%s would also start at boot, outside the cluster's control, because %s "
+                          "is enabled: run `systemctl disable --now %s` on every node",
                           s->id, starter.unit, shell_word(starter.unit).text);
     if (starter.unit != NULL)
         return driver_say(here, code,
-                          "after a boot %s would run beside the cluster's copy, because %s pulls "
-                          "it in: see `systemctl list-dependencies --reverse --all %s`, and remove "
-                          "that link on every node",
+                          "%s would also start at boot, outside the cluster's control, because %s "
+                          "pulls it in: see `systemctl list-dependencies --reverse --all %s`, and "
+                          "remove that link on every node",
                           s->id, starter.unit, shell_word(s->id).text);
     return DRIVER_DONE;
 }

@@ -89,8 +89,9 @@ static void hold_if_stray(struct search *s, pid_t pid)
         return;
     const char *scope = has_joined(&hold, path, &d->call) ? NULL : new_scope(s, path);
     if (scope != NULL && unit_cgroup_hold_path(d, scope, CGROUP_OF_STRAYS))
-        driver_log("process %d has left the unit's cgroup for %s, which will be killed with it",
-                   (int)pid, strrchr(scope, '/') + 1);
+        driver_log(
+            "process %d has left the unit's cgroup for %s, which will be killed with the unit",
+            (int)pid, strrchr(scope, '/') + 1);
     else if (!holds_take(d->holds, &hold))
         s->unheld = pid;
 }

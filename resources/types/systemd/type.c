@@ -5,16 +5,16 @@
 static const struct type_property properties[] = {
     TEXT("ServiceName", "", "the service unit, such as nginx or postgresql@15-main.service",
          .required = true, .fault = given_unit_fault),
-    NUMBER("StartTimeout", 100000, UINT32_MAX, "time for systemd to start it", MS, .min = 1),
+    NUMBER("StartTimeout", 100000, UINT32_MAX, "timeout for starting the unit", MS, .min = 1),
     NUMBER("StopTimeout", 100000, UINT32_MAX,
-           "time for systemd to stop it; then all its processes are killed", MS, .min = 1),
+           "timeout for stopping the unit; then all its processes are killed", MS, .min = 1),
     CREDENTIALS,
 };
 
 const struct type systemd_type = {
     .name = "Generic Service",
     .alias = "systemd",
-    .description = "has systemd start and stop a service unit",
+    .description = "starts and stops a systemd service unit",
     .level = 3,
     .looks_alive_ms = 5000,
     .is_alive_ms = 60000,

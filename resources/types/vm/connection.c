@@ -93,7 +93,7 @@ static void *keep_connected(void *unused)
             driver_log("libvirtd answers again");
         offer(connection);
         virConnectClose(connection);
-        driver_log("libvirtd has ended or hangs; that does not stop the guest");
+        driver_log("libvirtd has exited or hangs; that does not stop the guest");
         again = true;
     }
     return unused;

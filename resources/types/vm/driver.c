@@ -73,7 +73,7 @@ static enum driver_outcome tell_ending(struct guest *g)
 {
     static const char *const failures[] = {
         [ENDING_SHUT_DOWN] = "the guest has shut itself down, and ShutdownAction is fail",
-        [ENDING_SIGNALLED] = "qemu was ended by a signal from the host, such as SIGTERM",
+        [ENDING_SIGNALLED] = "qemu was terminated by a signal from the host, such as SIGTERM",
         [ENDING_DESTROYED] = "the guest was destroyed through libvirt, not by the cluster",
         [ENDING_PANICKED] = "the guest has panicked; see its console",
         [ENDING_SAVED] = "the guest was saved through libvirt, not by the cluster",
@@ -82,7 +82,7 @@ static enum driver_outcome tell_ending(struct guest *g)
     const char *unkept = keeper_finish(g);
 
     if (unkept != NULL)
-        driver_log("the guest has ended; %s", unkept);
+        driver_log("the guest has stopped; %s", unkept);
     if (ending == ENDING_MIGRATED && driver_in_maintenance())
         file_write(migration_file(g->driver), "");
     if (ending == ENDING_UNKNOWN && access(migration_file(g->driver), F_OK) == 0)
@@ -94,7 +94,7 @@ static enum driver_outcome tell_ending(struct guest *g)
     /* A guest that somebody has migrated away runs elsewhere: a restart would double it. */
     if (ending == ENDING_MIGRATED)
         return driver_say(DRIVER_ENDED, 0,
-                          "the guest was migrated through libvirt, not by the cluster; end it on "
+                          "the guest was migrated through libvirt, not by the cluster; stop it on "
                           "the other host before it comes online here");
     if (ending == ENDING_SHUT_DOWN && driver_number(g->driver, "ShutdownAction") == 0)
         return driver_say(DRIVER_ENDED, 0, "the guest has shut itself down");
@@ -104,9 +104,9 @@ static enum driver_outcome tell_ending(struct guest *g)
 static void tell_standstill(enum standstill standstill)
 {
     if (standstill == STANDSTILL_PAUSED)
-        driver_tell_notice(TOPIC_STANDSTILL, NOTICE_WARNING,
-                           "the guest is paused; virsh resume lets it run, and so does a move or a "
-                           "restart");
+        driver_tell_notice(
+            TOPIC_STANDSTILL, NOTICE_WARNING,
+            "the guest is paused; virsh resume resumes it, as does a move or a restart");
     else if (standstill == STANDSTILL_ASLEEP)
         driver_tell_notice(TOPIC_STANDSTILL, NOTICE_WARNING,
                            "the guest is asleep (suspended to memory); virsh dompmwakeup wakes it");
@@ -137,10 +137,10 @@ static enum driver_outcome vm_look(struct driver *d)
     if (health == HEALTH_SILENT)
         driver_tell_embedded(true, "the guest agent has not answered within HeartbeatTimeout");
     else if (health == HEALTH_NO_DISK)
-        driver_tell_embedded(true, "the guest is paused after an error of a disk; mend the "
-                                   "storage, then run virsh resume");
+        driver_tell_embedded(
+            true, "the guest is paused after a disk error; fix the storage, then run virsh resume");
     else
-        driver_tell_embedded(false, "the guest is well again");
+        driver_tell_embedded(false, "the guest has recovered");
     return DRIVER_DONE;
 }
 

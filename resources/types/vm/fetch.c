@@ -20,7 +20,7 @@ static bool find_copy(struct guest *copy, uint64_t ticket, char error[CONNECTION
     await.domain = copy->domain = virDomainLookupByName(copy->connection, copy->name);
     if (copy->domain != NULL)
         transfer_run(&await, error);
-    snprintf(error, CONNECTION_ERROR_BYTES, "it is no longer there");
+    snprintf(error, CONNECTION_ERROR_BYTES, "the guest is no longer there");
     return copy->domain != NULL && guest_has_ticket(copy, ticket);
 }
 
@@ -41,10 +41,11 @@ static enum driver_outcome save_copy(struct guest *copy, const char *saving,
     guest_activate_disks(copy);
     if (transfer_run(&save, error) == TRANSFER_DONE || guest_state(copy, NULL) != VIR_DOMAIN_PAUSED)
         return DRIVER_DONE;
-    return driver_say(DRIVER_NOT_HERE, ERROR_RESOURCE_FAILED,
-                      "cannot save the migrated guest at %s: %s; its memory is kept there: bring "
-                      "the group online on that node, or run virsh destroy there to boot anew",
-                      copy->uri, error);
+    return driver_say(
+        DRIVER_NOT_HERE, ERROR_RESOURCE_FAILED,
+        "cannot save the migrated guest at %s: %s; its memory is kept there: bring the group "
+        "online on that node, or run virsh destroy there to cold boot the guest",
+        copy->uri, error);
 }
 
 /* A complete `saving` file beside a `moved` one is the guest's last state, whichever driver has
@@ -81,6 +82,6 @@ enum driver_outcome fetch_migrated(struct resumption *r)
     if (!state_commit(s, saving, files[STATE_SAVED].path))
         return driver_fail(error_from_errno(errno), "cannot complete %s: %s; the state is kept",
                            saving, strerror(errno));
-    driver_log("saved the paused guest at %s, where its live migration had ended", copy.uri);
+    driver_log("saved the paused guest at %s, the destination of its live migration", copy.uri);
     return DRIVER_DONE;
 }

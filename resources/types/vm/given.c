@@ -8,7 +8,7 @@ const char *given_domain_fault(const char *text, struct arena *a)
 {
     if (text[0] == '/')
         return type_path_fault(text, a);
-    return strchr(text, '/') != NULL ? "give a name, a UUID or an absolute path" : NULL;
+    return strchr(text, '/') != NULL ? "expected a name, a UUID or an absolute path" : NULL;
 }
 
 const char *given_local_uri_fault(const char *text, struct arena *a)
@@ -16,7 +16,7 @@ const char *given_local_uri_fault(const char *text, struct arena *a)
     (void)a;
     if (strncmp(text, "qemu:///system", 14) == 0 || strncmp(text, "qemu+unix:///system", 19) == 0)
         return NULL;
-    return "give qemu:///system or qemu+unix:///system?socket=PATH: a node can end only its own "
+    return "give qemu:///system or qemu+unix:///system?socket=PATH: a node can stop only local "
            "guests in time";
 }
 

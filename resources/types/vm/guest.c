@@ -87,7 +87,8 @@ enum driver_outcome guest_hold(struct guest *g, struct qemu *q)
         int error = errno;
 
         qemu_close(q);
-        return driver_fail(error_from_errno(error), "cannot note its hold: %s", strerror(error));
+        return driver_fail(error_from_errno(error),
+                           "cannot write the resource's cleanup record: %s", strerror(error));
     }
     g->qemu = *q;
     watch(g);

@@ -109,8 +109,8 @@ static void find_firmware(struct keeper *k, const struct xml *live, struct xml *
         f->firmware[part] = arena_printf(&f->arena, "%s%s", root, path);
         if (k->state_path[0] == '\0' && !is_on_nfs(f->firmware[part]))
             f->risk = arena_printf(&f->arena,
-                                   "the guest's %s cannot be taken to another node; set StatePath, "
-                                   "and restart the resource",
+                                   "the guest's %s cannot be transferred to another node; set "
+                                   "StatePath, and restart the resource",
                                    firmware_words(part));
     }
 }
@@ -322,7 +322,8 @@ void keeper_tell_notices(void)
         driver_drop_notice(TOPIC_RISK);
     if (r.changes[0] != '\0')
         driver_tell_notice(TOPIC_CHANGES, NOTICE_INFO,
-                           "the guest keeps changes that its definition lacks: %s", r.changes);
+                           "the guest has device changes that are not in its definition: %s",
+                           r.changes);
     else
         driver_drop_notice(TOPIC_CHANGES);
     if (r.is_pending)
@@ -340,7 +341,7 @@ static bool await_step(const struct driver *d, uint32_t limit_ms, const char *to
     uint64_t until_ms = clock_boot_ms() + (part_ms < limit_ms ? part_ms : limit_ms);
     bool is_done;
 
-    driver_progress(limit_ms, "the record of the guest's devices");
+    driver_progress(limit_ms, "the guest's devices to be recorded");
     pthread_mutex_lock(&lock);
     asked++;
     new_path = to;

@@ -121,8 +121,8 @@ static enum driver_outcome fail_to_create(const struct launch *l, enum transfer_
     if (saved != NULL)
         return driver_fail(
             ERROR_RESOURCE_FAILED,
-            "cannot restore the guest: %s; its state is kept: remove %s to boot anew", error,
-            saved);
+            "cannot restore the guest: %s; its state is kept: remove %s to cold boot the guest",
+            error, saved);
     if (result == TRANSFER_LOCKED)
         return driver_fail(
             ERROR_RESOURCE_FAILED,
@@ -186,14 +186,15 @@ enum driver_outcome launch_paused(const struct launch *l, const char *saved)
     }
     if (l->unread != NULL)
         return driver_say(DRIVER_NOT_HERE, ERROR_INVALID_DATA,
-                          "%s; remove it if the definition names the guest's present disks",
+                          "%s; remove it if the definition lists the guest's current disks",
                           l->unread);
     domain = devices_apply(&l->devices, &changes);
     if (domain == NULL)
         return driver_say(DRIVER_NOT_HERE, ERROR_NOT_FOUND,
                           "cannot read the definition of guest %s on this node", g->name);
     if (changes[0] != '\0')
-        driver_log("booting with changes that the definition lacks: %s", changes);
+        driver_log("booting with device changes that are not in the guest's definition: %s",
+                   changes);
     identity_restore(domain, l->devices.record);
     return create(l, domain, NULL);
 }

@@ -97,7 +97,7 @@ bool ownership_grant(const struct ownership *o, const char *path)
     if (lstat(path, &s) != 0 || (S_ISLNK(s.st_mode) && s.st_uid != 0) ||
         (S_ISLNK(s.st_mode) ? chown : lchown)(path, o->user, (gid_t)-1) != 0)
         return false;
-    driver_log("gave %s to the guest's user, %u", path, (unsigned)o->user);
+    driver_log("changed the owner of %s to the guest's user, %u", path, (unsigned)o->user);
     return true;
 }
 

@@ -72,11 +72,11 @@ static const char *loss_in(const struct state *s, const struct state_files *file
         enum state_kind kind;
         const char *loss;
     } signs[] = {
-        {STATE_MOVED, "the copy that its live migration made is gone"},
-        {STATE_MOVING, "its live migration was cut short"},
-        {STATE_STOPPING, "it was ended before its state was saved or migrated"},
-        {STATE_SAVING, "its save was cut short"},
-        {STATE_RESUMING, "it was ended while it was being resumed"},
+        {STATE_MOVED, "the paused guest on the live migration's destination is gone"},
+        {STATE_MOVING, "its live migration was interrupted"},
+        {STATE_STOPPING, "the guest was killed before its state was saved or migrated"},
+        {STATE_SAVING, "its save was interrupted"},
+        {STATE_RESUMING, "the guest was killed while it was being resumed"},
         {STATE_ASIDE, "its state was set aside when Domain named another guest"},
     };
     const struct state_file *of = files->newest;
@@ -112,7 +112,7 @@ static bool read_folder(struct resumption *r, struct search *search, const struc
 {
     struct state_files *files = &search->files[r->folder_count];
 
-    driver_progress(CONNECTION_CALL_MS, "the folder %s", s->folder);
+    driver_progress(CONNECTION_CALL_MS, "the directory %s", s->folder);
     if (!state_read(s, files))
         return false;
     if (files->newest[STATE_RAN].token > search->ran)
@@ -130,14 +130,15 @@ static void read_former_folders(struct resumption *r, struct search *search, str
         struct state s = present;
 
         s.folder = paths->items[i].str;
-        driver_progress(CONNECTION_CALL_MS, "the folder %s", s.folder);
+        driver_progress(CONNECTION_CALL_MS, "the directory %s", s.folder);
         if (is_same_folder(s.folder, present.folder)) {
             search->is_new = false;
         } else if (s.folder[0] == '/') {
             search->former = s.folder;
             if (!read_folder(r, search, &s))
-                search->unread = arena_printf(s.arena, "cannot read its former StatePath %s: %s",
-                                              s.folder, strerror(errno));
+                search->unread =
+                    arena_printf(s.arena, "cannot read the guest's former StatePath %s: %s",
+                                 s.folder, strerror(errno));
         }
     }
 }
@@ -187,7 +188,7 @@ static enum driver_outcome judge_change(struct resumption *r, const struct searc
         if (search->files[i].newest[STATE_RAN].token >= resumable(&r->files)->token)
             return driver_say(DRIVER_NOWHERE, ERROR_INVALID_STATE,
                               "%s may be older than the guest's last run with StatePath %s; remove "
-                              "it to boot anew, or, if it is the last state, remove %s",
+                              "it to cold boot the guest, or, if it is the last state, remove %s",
                               resumable(&r->files)->path, r->folders[i].folder,
                               search->files[i].newest[STATE_RAN].path);
     if (r->source != NULL || r->loss != NULL)
@@ -199,8 +200,8 @@ static enum driver_outcome judge_change(struct resumption *r, const struct searc
      * which must not wait for an operator. */
     if (search->unread != NULL && search->is_new)
         return driver_say(DRIVER_NOT_HERE, ERROR_NOT_FOUND,
-                          "%s; the guest may have a saved state there: mount the folder, or make "
-                          "it empty to boot anew",
+                          "%s; the guest may have a saved state there: mount the directory, or "
+                          "create it empty to cold boot the guest",
                           search->unread);
     r->loss = search->unread;
     return DRIVER_DONE;
@@ -234,8 +235,8 @@ static void miss_last_run(struct resumption *r)
     if (d->last_run != 0 && paths != NULL && paths->len > 0 && paths->items[0].str[0] == '/' &&
         !had_other_guest(r))
         r->loss = arena_printf(&d->call,
-                               "%s has no files of its last run; check that the directory is "
-                               "mounted, and that all nodes share it",
+                               "%s has no files from the guest's last run; check that the "
+                               "directory is mounted, and that all nodes share it",
                                paths->items[0].str);
 }
 
@@ -253,7 +254,7 @@ enum driver_outcome resumption_find(struct guest *g, struct resumption *ret)
     if (present.folder[0] != '\0' && !read_folder(ret, &search, &present))
         return driver_say(DRIVER_NOT_HERE, error_from_errno(errno),
                           "cannot read StatePath %s: %s; the guest may have a saved state there: "
-                          "mount or make the folder",
+                          "mount or create the directory",
                           present.folder, strerror(errno));
     for (unsigned i = 0; outcome == DRIVER_DONE && i < ret->folder_count; i++)
         outcome = consider(ret, &search, i);
@@ -270,7 +271,7 @@ enum driver_outcome resumption_find(struct guest *g, struct resumption *ret)
 static enum driver_outcome fail_to_note(const struct state *s)
 {
     return driver_say(DRIVER_NOT_HERE, error_from_errno(errno),
-                      "cannot note in StatePath %s that the guest runs: %s; make it writable",
+                      "cannot record in StatePath %s that the guest runs: %s; make it writable",
                       s->folder, strerror(errno));
 }
 
@@ -307,7 +308,7 @@ enum driver_outcome resumption_set_aside(const struct resumption *r, const char 
         struct state s = r->folders[i];
         const struct state_guest *other;
 
-        driver_progress(CONNECTION_CALL_MS, "the folder %s", s.folder);
+        driver_progress(CONNECTION_CALL_MS, "the directory %s", s.folder);
         if (!state_other_guests(&s, &other))
             return fail_to_note(&s);
         for (; other != NULL; other = other->next) {
@@ -328,12 +329,12 @@ enum driver_outcome resumption_use_up(const struct resumption *r, const char *lo
     for (unsigned i = r->folder_count; i-- > 0;) {
         const struct state *s = &r->folders[i];
 
-        driver_progress(CONNECTION_CALL_MS, "the folder %s", s->folder);
+        driver_progress(CONNECTION_CALL_MS, "the directory %s", s->folder);
         if (state_use_up(s, resumption_note(r->guest, loss)) && state_unmark(s, STATE_STOPPING))
             continue;
         if (s == r->source || strcmp(s->folder, present) == 0)
             return fail_to_note(s);
-        driver_log("cannot tidy up the former StatePath %s: %s", s->folder, strerror(errno));
+        driver_log("cannot clean up the former StatePath %s: %s", s->folder, strerror(errno));
     }
     return DRIVER_DONE;
 }

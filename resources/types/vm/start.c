@@ -40,15 +40,16 @@ static enum driver_outcome fail_in_libvirt(const char *doing)
 static enum driver_outcome fail_to_see(const struct guest *g)
 {
     return driver_say(DRIVER_NOT_HERE, ERROR_NOT_SUPPORTED,
-                      "cannot find the process of guest %s, so could not end it in time; run "
-                      "Holdfast as root where it sees libvirt's processes and /run/libvirt",
+                      "cannot find the process of guest %s, so Holdfast could not kill it in time; "
+                      "run Holdfast as root where it sees libvirt's processes and /run/libvirt",
                       g->name);
 }
 
 static enum driver_outcome fail_to_claim(const struct guest *g)
 {
     if (errno != EWOULDBLOCK)
-        return driver_fail(error_from_errno(errno), "cannot claim the guest: %s", strerror(errno));
+        return driver_fail(error_from_errno(errno),
+                           "cannot reserve the guest for this resource: %s", strerror(errno));
     return driver_say(DRIVER_NOWHERE, ERROR_ALREADY_EXISTS,
                       "another resource runs guest %s on this node: give each its own Domain",
                       g->name);
@@ -113,7 +114,7 @@ static enum driver_outcome meet(struct start *s)
     if (state == VIR_DOMAIN_SHUTOFF)
         return DRIVER_DONE;
     if (state == VIR_DOMAIN_NOSTATE)
-        return fail_in_libvirt("tell the state of");
+        return fail_in_libvirt("report the state of");
     if (state != VIR_DOMAIN_PAUSED && state != VIR_DOMAIN_CRASHED)
         return take_over(s, true);
     if (is_migrated_copy(s))
@@ -121,9 +122,11 @@ static enum driver_outcome meet(struct start *s)
     /* If this resource has run or begun to start the guest, the copy is a leftover of that. */
     if (state == VIR_DOMAIN_PAUSED && s->from.loss == NULL && !s->from.is_known &&
         !holds_find(g->driver->holds, HOLD_UNDO, NULL))
-        s->from.loss = "it was found paused, and may have been older than its disks";
-    driver_log("destroying a paused copy of the guest: it may be older than the guest's disks");
-    return destroy(g) ? DRIVER_DONE : fail_in_libvirt("destroy a paused copy of");
+        s->from.loss =
+            "the guest was found paused, and its memory may have been older than its disks";
+    driver_log("destroying a paused instance of the guest: its memory may be older than the "
+               "guest's disks");
+    return destroy(g) ? DRIVER_DONE : fail_in_libvirt("destroy a paused instance of");
 }
 
 /* ---------------------------------------------------------------- a new guest */
@@ -141,7 +144,8 @@ static enum driver_outcome create_paused(struct start *s)
         s->from.loss = "libvirt's managed save image may have been older than its disks";
     snprintf(undo.path, sizeof undo.path, UNDO_WORDS "%s", g->name);
     if (!holds_take(d->holds, &undo))
-        return driver_fail(error_from_errno(errno), "cannot note its hold: %s", strerror(errno));
+        return driver_fail(error_from_errno(errno),
+                           "cannot write the resource's cleanup record: %s", strerror(errno));
     outcome = launch_paused(&s->launch, saved);
     if (outcome != DRIVER_DONE)
         return outcome;
@@ -189,7 +193,7 @@ static const char *loss_of(const struct start *s)
         return from->noted_loss;
     if (from->loss != NULL)
         return arena_printf(&s->guest->driver->call,
-                            "the guest has booted anew, and its memory is lost: %s", from->loss);
+                            "the guest was cold booted, and its memory is lost: %s", from->loss);
     return s->is_repeated ? from->noted_loss : NULL;
 }
 
@@ -226,8 +230,8 @@ static enum driver_outcome release(struct start *s)
         return driver_fail(ERROR_SERVICE_NOT_ACTIVE, "%s; start or restart libvirtd", error);
     state = guest_state(g, NULL);
     if (state == VIR_DOMAIN_SHUTOFF)
-        return driver_fail(ERROR_RESOURCE_FAILED, "qemu ended at once; see libvirt's log of %s",
-                           g->name);
+        return driver_fail(ERROR_RESOURCE_FAILED,
+                           "qemu exited immediately; see libvirt's log of %s", g->name);
     if (state == VIR_DOMAIN_NOSTATE ||
         (state == VIR_DOMAIN_PAUSED && virDomainResume(g->domain) != 0))
         return fail_in_libvirt("resume");
@@ -276,7 +280,7 @@ enum driver_outcome guest_start(struct guest *g)
     if (g->uri == NULL)
         return driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
                           "Uri must be qemu:///system or qemu+unix:///system?socket=PATH: a node "
-                          "can end only its own guests in time");
+                          "can stop only local guests in time");
     if (g->qemu.fd < 0)
         holds_drop(d->holds, HOLD_PROCESS); /* A former driver's guest has ended. */
     outcome = guest_identify(g);

@@ -58,7 +58,7 @@ static uint32_t newest_number(const struct guest *g, const char *name)
 
 static enum driver_outcome turn_off(struct stop *s)
 {
-    driver_progress(EXIT_MS, "qemu to end");
+    driver_progress(EXIT_MS, "qemu to exit");
     qemu_turn_off(&s->guest->qemu); /* If it is still there, the guardian waits for it. */
     return done(s, "turned off");
 }
@@ -70,7 +70,7 @@ static const char *shutdown_interruption(const void *guest)
     const struct guest *g = guest;
 
     if (qemu_has_ended(&g->qemu, 0))
-        return "its process has ended";
+        return "the guest's QEMU process has exited";
     return driver_time_left_ms(g->driver) > STEP_MS ? NULL : "its TerminateBudget is used up";
 }
 
@@ -111,7 +111,7 @@ static enum driver_outcome judge_shutdown(struct stop *s)
     if (ending == ENDING_SHUT_DOWN || ending == ENDING_UNKNOWN)
         return done(s, "shut down");
     return driver_fail(ERROR_PROCESS_ABORTED,
-                       "the guest ended before it had shut down; see libvirt's log of the guest");
+                       "the guest stopped before it had shut down; see libvirt's log of the guest");
 }
 
 static enum driver_outcome shut_down(struct stop *s)
@@ -136,13 +136,13 @@ static enum driver_outcome shut_down(struct stop *s)
     if (!asked)
         return stays(s, ERROR_RESOURCE_FAILED,
                      words(s, "cannot ask the guest to shut down: %s", error),
-                     "it runs on: see to libvirtd, or use shut-down-force");
+                     "the guest keeps running: check libvirtd, or use shut-down-force");
     return stays(
         s, ERROR_TIMEOUT,
         has_time ? words(s, "the guest has not shut down within %" PRIu32 " ms, its StopTimeout",
                          limit_ms)
                  : "the guest has not shut down within its TerminateBudget",
-        "it runs on: raise StopTimeout, or use shut-down-force");
+        "the guest keeps running: raise StopTimeout, or use shut-down-force");
 }
 
 static enum driver_outcome shut_down_by_force(struct stop *s)
@@ -186,7 +186,7 @@ static bool prepare(struct stop *s, struct transfer *t, char error[CONNECTION_ER
     struct transfer await = *t;
     struct state_files files;
 
-    snprintf(error, CONNECTION_ERROR_BYTES, "its process has ended");
+    snprintf(error, CONNECTION_ERROR_BYTES, "the guest's QEMU process has exited");
     if (qemu_has_ended(&g->qemu, 0) || !guest_look_up(g, error) || g->domain == NULL)
         return false;
     await.kind = TRANSFER_AWAIT;
@@ -218,7 +218,7 @@ static enum driver_outcome commit(const struct state *s, const char *from, const
     driver_progress(STATE_SYNC_MS, "the disk of %s", s->folder);
     if (state_commit(s, from, to))
         return DRIVER_DONE;
-    return driver_fail(error_from_errno(errno), "cannot complete %s: %s; the guest will boot anew",
+    return driver_fail(error_from_errno(errno), "cannot complete %s: %s; the guest will cold boot",
                        from, strerror(errno));
 }
 
@@ -245,9 +245,10 @@ static enum driver_outcome stay_unsaved(struct stop *s, const char *error)
             s, ERROR_DISK_FULL,
             words(s, "cannot save the guest: %s has only %" PRIu64 " KiB free", s->state.folder,
                   free_kib),
-            words(s, "the guest runs on: make room, or use shut-down (libvirt: %s)", error));
+            words(s, "the guest keeps running: free disk space, or use shut-down (libvirt: %s)",
+                  error));
     return stays(s, ERROR_RESOURCE_FAILED, words(s, "cannot save the guest: %s", error),
-                 "it runs on: mend that, or use shut-down or turn-off");
+                 "the guest keeps running: fix the cause, or use shut-down or turn-off");
 }
 
 static enum driver_outcome save(struct stop *s)
@@ -277,7 +278,7 @@ static enum driver_outcome save(struct stop *s)
         /* The guest may have run on after the save of an earlier call. */
         if ((g->has_answered && !has_begun) || !state_is_complete(saving))
             return driver_fail(ERROR_RESOURCE_FAILED,
-                               "the guest ended before it was saved, and will boot anew: %s",
+                               "the guest stopped before it was saved, and will cold boot: %s",
                                error);
         if (commit(&s->state, saving, saved) != DRIVER_DONE)
             return DRIVER_FAILED;
@@ -344,10 +345,11 @@ static enum driver_outcome stay_unmigrated(struct stop *s, enum transfer_result 
     if (driver_stop_is_withdrawn())
         return stays(s, ERROR_CANCELLED,
                      words(s, "the live migration to %s was aborted", d->destination),
-                     "the guest runs on");
-    return stays(s, ERROR_RESOURCE_FAILED,
-                 words(s, "cannot migrate the guest to %s: %s", d->destination, error),
-                 "it runs on: check MigrationUri and libvirt there, or move with save");
+                     "the guest keeps running");
+    return stays(
+        s, ERROR_RESOURCE_FAILED,
+        words(s, "cannot migrate the guest to %s: %s", d->destination, error),
+        "the guest keeps running: check MigrationUri and libvirt there, or move with save");
 }
 
 static enum driver_outcome migrate(struct stop *s)
@@ -366,11 +368,11 @@ static enum driver_outcome migrate(struct stop *s)
     state_read(&s->state, &files);
     if (files.newest[STATE_MOVED].path == NULL) { /* Otherwise a former driver has done all. */
         if (moving->path == NULL && !sent)        /* A former driver may have saved it instead. */
-            return stays(s, ERROR_RESOURCE_FAILED, "its live migration was given up",
-                         "it has ended");
+            return stays(s, ERROR_RESOURCE_FAILED, "its live migration was abandoned",
+                         "the guest has stopped");
         if (moving->path == NULL || !(sent || has_left(g)))
             return driver_fail(ERROR_RESOURCE_FAILED,
-                               "the guest ended before it had migrated, and will boot anew: %s",
+                               "the guest stopped before it had migrated, and will cold boot: %s",
                                sent ? "StatePath cannot be read" : error);
         if (commit(&s->state, moving->path, state_path(&s->state, STATE_MOVED, moving->ticket)) !=
             DRIVER_DONE)
@@ -399,7 +401,7 @@ static bool open_folder(struct stop *s)
     if (guest_identify(s->guest) != DRIVER_DONE) /* Only a guest that has ended is not known. */
         return false;
     s->state = guest_state_folder(s->guest, s->guest->driver->newest);
-    driver_progress(CONNECTION_CALL_MS, "the folder %s", s->state.folder);
+    driver_progress(CONNECTION_CALL_MS, "the directory %s", s->state.folder);
     state_mark(&s->state, STATE_STOPPING);
     return true;
 }
@@ -416,15 +418,15 @@ static enum driver_outcome take(struct stop *s, enum action way)
         return shut_down_by_force(s);
     if (way == ACTION_MIGRATE && d->destination == NULL)
         return stays(s, ERROR_INVALID_PARAMETER,
-                     "live-migrate is an instruction for a move, and the group does not move",
-                     "the guest runs on");
+                     "live-migrate applies only to a move, and the group is not moving",
+                     "the guest keeps running");
     /* A state on this node's own disk would grow old unseen while the guest runs elsewhere. */
     if (newest_folder(d)[0] != '/')
-        return stays(
-            s, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
-            words(s, "cannot %s the guest without StatePath",
-                  way == ACTION_SAVE ? "save" : "migrate"),
-            "it runs on: set StatePath to a folder that all nodes share, or use shut-down");
+        return stays(s, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
+                     words(s, "cannot %s the guest without StatePath",
+                           way == ACTION_SAVE ? "save" : "migrate"),
+                     "the guest keeps running: set StatePath to a directory that all nodes share, "
+                     "or use shut-down");
     if (!open_folder(s))
         return DRIVER_FAILED;
     return way == ACTION_SAVE ? save(s) : migrate(s);
@@ -512,9 +514,9 @@ static void use_up_new_folder(const struct stop *s)
     if (state.folder[0] != '/' || g->name == NULL ||
         strcmp(state.folder, driver_text(g->driver, "StatePath")) == 0)
         return;
-    driver_progress(CONNECTION_CALL_MS, "the folder %s", state.folder);
+    driver_progress(CONNECTION_CALL_MS, "the directory %s", state.folder);
     if (!state_use_up(&state, resumption_note(g, NULL)))
-        driver_log("cannot note in StatePath %s that the guest has run: %s", state.folder,
+        driver_log("cannot record in StatePath %s that the guest has run: %s", state.folder,
                    strerror(errno));
 }
 
@@ -528,7 +530,7 @@ static enum driver_outcome answer_done(const struct stop *s, const struct attemp
         /* The cluster may never hear this answer, so the next start repeats it. */
         if (s->state.folder[0] != '\0')
             state_set_note(state_path(&s->state, STATE_STOPPING, 0),
-                           words(s, "at its last stop it was %s", text));
+                           words(s, "at its last stop the guest was %s", text));
         use_up_new_folder(s);
         if (unkept != NULL)
             return driver_deviate(ERROR_RESOURCE_FAILED, "the guest was %s; %s", text, unkept);
@@ -551,7 +553,7 @@ enum driver_outcome guest_stop(struct guest *g)
     if (holds_find(d->holds, HOLD_UNDO, NULL) && !guest_restart_is_expected(g) &&
         !guest_complete_resumption(g)) {
         turn_off(&s);
-        return driver_say(DRIVER_DONE, 0, "ended before it had run");
+        return driver_say(DRIVER_DONE, 0, "the guest was stopped before it had run");
     }
     watch_resume(false);
     keeper_start(g);

@@ -79,7 +79,7 @@ static const char *name_other_job(int operation)
 {
     switch (operation) {
     case VIR_DOMAIN_JOB_OPERATION_BACKUP:
-        return "libvirt's backup job of the guest, which virsh domjobabort ends";
+        return "libvirt's backup job of the guest, which virsh domjobabort cancels";
     case VIR_DOMAIN_JOB_OPERATION_SNAPSHOT:
     case VIR_DOMAIN_JOB_OPERATION_SNAPSHOT_REVERT:
         return "libvirt's snapshot job of the guest";
@@ -216,7 +216,7 @@ static const char *wait_for(const struct running *r, uint64_t until_ms, bool may
     static const char *const doing[] = {
         [TRANSFER_SHUT_DOWN] = "shut down", [TRANSFER_CREATE] = "start",
         [TRANSFER_RESTORE] = "restore",     [TRANSFER_SAVE] = "save",
-        [TRANSFER_MIGRATE] = "migrate",     [TRANSFER_AWAIT] = "finish its present job with",
+        [TRANSFER_MIGRATE] = "migrate",     [TRANSFER_AWAIT] = "finish its current job on",
     };
     uint64_t progress_ms = 0;
 

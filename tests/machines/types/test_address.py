@@ -162,7 +162,7 @@ def test_the_first_of_a_subnet_does_not_take_the_second_along(node):
 
 @pytest.mark.parametrize("ip, more, text", [
     ("10.99.0.255", "", "last address"),
-    ("10.99.0.70", "Interface=eth9", "no interface"), ("10.97.0.70", "", "in no subnet")])
+    ("10.99.0.70", "Interface=eth9", "no interface"), ("10.97.0.70", "", "not in any subnet")])
 def test_wrong_properties_are_explained(node, ip, more, text):
     assert text in Address(node, ip, more).do("online", "Failed")
 
@@ -279,7 +279,7 @@ def test_a_link_local_address_without_its_link_is_warned_of(node, lan):
 def test_a_standby_tells_what_it_lacks(node, lan):
     node.sh("ip link set lan down")
     assert lack(node, "address", "address", Address="10.99.0.2") == ""  # The owner has it.
-    assert "in no subnet" in lack(node, "address", "address", Address="10.90.0.2")
+    assert "not in any subnet" in lack(node, "address", "address", Address="10.90.0.2")
     assert "is down" in lack(node, "address", "address", Address="10.90.0.2/24", Interface="lan")
 
 

@@ -54,7 +54,7 @@ def test_a_guest_is_gone_before_its_group_leaves_although_libvirt(fault):
             signal_libvirt(n1, "STOP")
         if fault == "hangs in an earlier stop":
             n1.holdfast("resource", "offline", resource.name)
-            wait_for(lambda: "stop did not end" in n1.holdfast("resource", "logs", resource.name),
+            wait_for(lambda: "stop timed out" in n1.holdfast("resource", "logs", resource.name),
                      "the stop has timed out", 30)
         assert guest.pids(n1), "a node that has its lease kills no guest"
         n1.cut()
@@ -152,7 +152,7 @@ def test_a_disk_is_released_before_its_group_leaves_and_never_while_the_lease_la
         resource = mounted_on(n1, "device=/dev/sdx", "directory=/srv/x", "fstype=ext4")
         frozen_user(n1, "/srv/x")
         n1.holdfast("resource", "offline", resource.name)
-        wait_for(lambda: "has to undo" in str(n1.ask("resource", "show", resource.name)),
+        wait_for(lambda: "successful stop action" in str(n1.ask("resource", "show", resource.name)),
                  "the stop has failed and is repeated", 60)
         n1.sh("touch /srv/x/still")
         n1.cut()
@@ -202,8 +202,9 @@ def test_the_log_tells_whether_a_forced_ending_has_succeeded():
             lose_lease(n1)
             wait_for(lambda: "is not released yet: the kernel uses it" in log.read_text(),
                      "it says what it waits for", 30)
-            assert "ending it by force" in log.read_text() and "was ended" not in log.read_text()
-        wait_for(lambda: "/srv/x was ended by force" in log.read_text(), "it says so", 30)
+            assert "unmounting it by force" in log.read_text()
+            assert "was unmounted" not in log.read_text()
+        wait_for(lambda: "/srv/x was unmounted by force" in log.read_text(), "it says so", 30)
 
 
 def private_copy(node):

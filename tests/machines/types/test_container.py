@@ -144,7 +144,7 @@ def test_a_kill_during_its_stop_fails_the_operation(engine):
     box.do("offline")
     wait_for((box.folder / "stopping").exists, "it has got its signal")
     box.node.sh(f"kill -KILL {engine.inspect(box.container)['State']['Pid']}")
-    assert "its stop was cut short" in box.wait("Offline")
+    assert "the graceful stop was interrupted" in box.wait("Offline")
 
 
 def test_it_gets_its_stop_signal_although_its_permit_was_removed(engine):
@@ -204,10 +204,10 @@ def test_its_health_check_delays_online_and_is_an_embedded_failure(engine):
 
 
 @pytest.mark.parametrize(("wrong", "told"), [
-    (r'Options={"\u0068ostconfig": {}}', "HostConfig in another case"),
+    (r'Options={"\u0068ostconfig": {}}', "HostConfig is case-sensitive"),
     ('Options={"HostConfig": {"Binds": ["/not/mounted:/data"]}}', "does not exist"),
-    ("Volumes=/not/mounted:/data", "/not/mounted of Volumes does not exist"),
-    ("Socket=/tmp/none", "cannot reach the engine at /tmp/none"),
+    ("Volumes=/not/mounted:/data", "/not/mounted in Volumes does not exist"),
+    ("Socket=/tmp/none", "cannot reach the container engine at /tmp/none"),
     pytest.param("Command=/nonesuch", "/nonesuch", marks=long),
 ])
 def test_a_wrong_property_is_named(engine, wrong, told):
@@ -247,14 +247,14 @@ def test_a_standby_tells_what_it_lacks(engine):
     assert "does not exist" in lack_for(Volumes="/srv/disk/a:/a")
     assert "does not exist" in lack_for(Volumes="absent:/a")
     assert "is not on this node" in lack_for(Image="localhost/absent", Pull=0)
-    assert "cannot reach the engine" in lack_for(Socket="/tmp/none")
+    assert "cannot reach the container engine" in lack_for(Socket="/tmp/none")
 
 
 def test_a_container_just_started_by_hand_gets_its_stop_signal(engine):
     box = Box(engine, script="trap 'echo >/box/stopped; exit' TERM; sleep NUMBER & wait").online()
     box.do("maintenance", "on")
     wait_for(lambda: box.node.succeeds(
-        f"grep '{box.name}: no longer watched' /var/lib/holdfast/monitor.log"), "it is unwatched")
+        f"grep '{box.name}: health checks suspended' /var/lib/holdfast/monitor.log"), "it is unwatched")
     engine.api("POST", f"/containers/{box.container}/kill")
     wait_for(lambda: "failed in maintenance" in box.shown(), "the failure is noted")
     engine.api("POST", f"/containers/{box.container}/restart")
@@ -266,7 +266,7 @@ def test_a_container_just_started_by_hand_gets_its_stop_signal(engine):
 def test_a_restart_by_hand_in_maintenance_is_taken_over(engine):
     box = Box(engine).online()
     box.do("maintenance", "on")
-    box.node.wait_for_monitor_log(f"{box.name}: no longer watched")
+    box.node.wait_for_monitor_log(f"{box.name}: health checks suspended")
     engine.api("POST", f"/containers/{box.container}/restart")
     pid = engine.inspect(box.container)["State"]["Pid"]
     wait_for(lambda: box.node.ask("resource", "show", box.name)["pid"] == pid, "it is found")
@@ -330,7 +330,7 @@ def run_by_hand(box, labels):
 def test_a_container_of_somebody_else_is_refused_and_left_alone(engine):
     box = Box(engine)
     pid = run_by_hand(box, {})
-    assert "has not made for this resource" in box.failure()
+    assert "did not create for this resource" in box.failure()
     assert box.node.ask("resource", "show", box.name)["cause"] == "cannot-online-anywhere"
     assert engine.inspect(box.container)["State"]["Pid"] == pid and box.starts() == 0
 

@@ -119,14 +119,14 @@ def cause(node, name):
 
 
 @pytest.mark.parametrize("name, settings, words", [
-    ("driver-hangs-online", ["PendingTimeout=500"], "no sign of life for 500 ms in coming online"),
+    ("driver-hangs-online", ["PendingTimeout=500"], "500 ms without progress while coming online"),
     pytest.param("driver-hangs-checking", [], "its driver hung, 3 times in a row", marks=long),
     pytest.param("driver-hangs-for-good", [], "its driver hung, 3 times in a row", marks=long),
     ("driver-crashes", [], "its driver was killed by signal 11, 3 times in a row"),
-    ("driver-babbles", [], "its driver floods the monitor with messages"),
-    ("script-hangs", ["CheckTimeout=200"], "the script's is-alive did not end in time"),
+    ("driver-babbles", [], "the resource's driver floods the monitor with messages"),
+    ("script-hangs", ["CheckTimeout=200"], "the script's is-alive timed out"),
     ("script-crashes", [], "the script's online was killed by signal 11"),
-    ("script-forks", [], "it forks without end"),
+    ("script-forks", [], "the service forks too much"),
     ("script-lies-online", [], "the script's is-alive exited with status 1"),
 ])
 def test_the_cause_says_what_it_did(node, name, settings, words):
@@ -136,7 +136,7 @@ def test_the_cause_says_what_it_did(node, name, settings, words):
 
 def test_a_process_that_forks_without_end_is_ended(node):
     start(node, "forks", "process", f"CommandLine={BOMB}")
-    assert "it may have 512 (TasksMax)" in cause(node, "forks")
+    assert "the limit is 512 (TasksMax)" in cause(node, "forks")
     assert not node.pids("^perl")
 
 
@@ -145,7 +145,7 @@ def test_a_process_that_forks_without_end_is_ended(node):
     ("floods", "process", ["CommandLine=echo calm; sleep 0.3; exec yes", "OutputMax=1"])])
 def test_a_flood_of_output_is_ended(node, name, kind, settings):
     start(node, name, kind, *settings)
-    assert "it floods its log" in cause(node, name)
+    assert "the service floods its log" in cause(node, name)
     log = node.path(f"{DATA}/resources/{name}.log")
     print(f" its log has {log.stat().st_size >> 20} MiB")
     log.write_text("")
@@ -156,7 +156,7 @@ def test_a_driver_that_hangs_in_its_stop(node):
     node.wait("resource", "driver-hangs-offline", "Online")
     node.holdfast("resource", "set", "driver-hangs-offline", "PendingTimeout=500")
     node.holdfast("resource", "offline", "driver-hangs-offline")
-    assert "no sign of life for 500 ms in going offline" in cause(node, "driver-hangs-offline")
+    assert "500 ms without progress while going offline" in cause(node, "driver-hangs-offline")
 
 
 def test_what_a_driver_says_is_offline_is_ended_all_the_same(node):
@@ -176,7 +176,7 @@ def test_a_script_that_lies_about_its_stop_keeps_its_group_here(node):
     wait_for(lambda: log.read_text().count("lied") >= 2, "terminate is tried again")
     assert node.ask("resource", "show", name)["state"] not in ("Offline", "Failed")
     node.path(f"/tmp/{name}.up.honest").touch()
-    assert "offline succeeded, but so does its is-alive" in cause(node, name)
+    assert "offline succeeded, but is-alive still reports" in cause(node, name)
 
 
 def test_a_hold_that_only_a_newer_driver_knows_is_waited_for(node):
@@ -184,7 +184,7 @@ def test_a_hold_that_only_a_newer_driver_knows_is_waited_for(node):
     node.wait("resource", "driver-is-newer", "Online")
     node.holdfast("resource", "offline", "driver-is-newer")
     log = node.path(f"{DATA}/monitor.log")
-    wait_for(lambda: "only its newer driver knows" in log.read_text(), "the monitor says why")
+    wait_for(lambda: "newer version of the driver" in log.read_text(), "the monitor says why")
     assert node.ask("resource", "show", "driver-is-newer")["state"] == "OfflinePending"
     node.path("/tmp/is-newer.may-end").touch()
     node.wait("resource", "driver-is-newer", "Offline")
@@ -197,7 +197,7 @@ def test_with_a_full_run_nothing_starts_and_what_runs_can_stop(node):
     node.wait("resource", "early", "Online")
     node.sh("! head -c 1M /dev/zero >/run/holdfast-holds/filling")
     start(node, "late", "script")
-    assert "cannot note what it holds" in cause(node, "late")
+    assert "cannot write the resource's cleanup record" in cause(node, "late")
     node.holdfast("resource", "offline", "early", "--wait")
     assert not node.path("/tmp/early.up").exists() and not node.path("/tmp/late.up").exists()
     node.sh("umount /run/holdfast-holds")

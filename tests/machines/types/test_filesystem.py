@@ -160,7 +160,7 @@ def test_its_group_tells_that_it_cannot_be_ended_after_the_monitor_was_killed(no
     mount.do("online", "Online")
     with open(node.path(f"{mount.dir}/file"), "w"):
         node.sh("kill -KILL $(cat /var/lib/holdfast/monitor.pid)")
-        wait_for(lambda: "may not be as shown" in node.holdfast("why", f"g{mount.name}"),
+        wait_for(lambda: "states may be stale" in node.holdfast("why", f"g{mount.name}"),
                  "it says so")
     wait_for(lambda: (node.ask("node", "show", "n1") or {}).get("trouble", "") is None,
              "it has a monitor")
@@ -277,7 +277,7 @@ def test_an_image_file(node):
         # For these options mount(8) attaches a loop device of its own.
         node.holdfast("resource", "set", mount.name, "Options=sizelimit=16M")
         said = mount.do("online", "Failed")
-        assert not mount.is_mounted() and "another device" in said
+        assert not mount.is_mounted() and "a device other than" in said
         wait_for(lambda: not node.sh("grep -lx /tmp/image /sys/block/*/loop/backing_file || :"),
                  "the image is detached")
     finally:
@@ -327,7 +327,7 @@ def test_no_other_node_is_to_try_a_device_that_is_mounted_here(node, disk, mount
 
 
 @pytest.mark.parametrize("device, directory, text", [
-    ("/dev/none", "/var/lib/../lib", "needs what is in"),
+    ("/dev/none", "/var/lib/../lib", "would hide files"),
     ("LABEL=nowhere", None, "this node has no"),
     ("/srv", None, "neither a block device")])
 def test_wrong_properties_are_explained(node, device, directory, text):
@@ -373,7 +373,7 @@ def test_fsck_repairs_or_refuses(node, disk, mount):
     assert "check forced" in node.holdfast("resource", "logs", mount.name)
     mount.do("offline", "Offline")
     node.sh(f"printf 'ssv state 2\\nclri <2>\\n' | debugfs -w -f - {disk.path}")
-    assert "run fsck by hand" in mount.do("online", "Failed")
+    assert "run fsck manually" in mount.do("online", "Failed")
     assert not mount.is_mounted()
 
 

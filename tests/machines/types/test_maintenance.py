@@ -19,7 +19,7 @@ def shown(mount):
 
 
 def maintain(mount, switch):
-    line = f"{mount.name}: " + {"on": "no longer watched", "off": "watched again"}[switch]
+    line = f"{mount.name}: health checks " + {"on": "suspended", "off": "resumed"}[switch]
     mount.node.holdfast("resource", "maintenance", mount.name, switch)
     wait_for(lambda: mount.node.succeeds(
         f"{{ journalctl; cat /var/lib/holdfast/monitor.log; true; }} | grep '{line}'"), line)

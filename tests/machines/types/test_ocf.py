@@ -111,7 +111,7 @@ def test_no_name_leads_out_of_the_agents_folder(root, name):
 
 @pytest.mark.parametrize("script, reason", [
     ("echo no python >&2; exit 5", "exited with status 5: no python"),
-    ("echo '<resource-agent>'", "is no XML"),
+    ("echo '<resource-agent>'", "is not valid XML"),
     ("echo '<html/>'", "has no element resource-agent"),
     ("exec yes", "was killed by signal"),
 ])
@@ -233,7 +233,7 @@ def test_an_action_that_hangs_is_killed_and_the_rest_undone(node, puppet, action
     puppet.before(action, "touch $me.up; rm $me.$action; sleep 9$OCF_RESKEY_Number")
     node.succeeds(f"holdfast resource online {puppet.name} --wait && "
                   f"holdfast resource offline {puppet.name}")
-    assert f"{action} did not end in time (2500 ms; see {limit})" in puppet.failure()
+    assert f"{action} timed out (2500 ms; see {limit})" in puppet.failure()
     assert not puppet.daemons() and not puppet.file("up").exists()
 
 

@@ -122,7 +122,7 @@ def test_http_waits_for_a_good_status_and_fails_on_a_bad_one(service):
     service.answer("204")
     service.wait("Online")
     service.answer("500")
-    assert f"its check failed: {service.url}: HTTP status 500" in service.cause()
+    assert f"the health check failed: {service.url}: HTTP status 500" in service.cause()
 
 
 def test_a_server_that_hangs_fails_its_check(service):
@@ -175,7 +175,7 @@ def test_the_watchdog_fails_it_but_not_in_maintenance(node, service):
                   "sleep 2; echo hung; exec sleep 1000", "WatchdogTimeout=1500")
     wait_for(lambda: service.log().count("fed") >= 9, "it outlives the time-out")
     node.holdfast("resource", "maintenance", service.name, "on")
-    node.wait_for_monitor_log(f"{service.name}: no longer watched")
+    node.wait_for_monitor_log(f"{service.name}: health checks suspended")
     service.file("hang").touch()
     wait_for(lambda: "hung" in service.log(), "the time-out has passed")
     assert service.show()["state"] == "Online" and service.log().startswith("1500000\n")

@@ -247,7 +247,7 @@ def test_a_node_whose_new_monitor_cannot_end_a_leftover_says_so(node, service):
     service.file("terminate").write_text("exit 1")
     pids = " ".join(str(pid) for pid in node.pids("holdfast-monitor|hf-guardian|drivers/script"))
     node.sh(f"kill -STOP {pids} || :; kill -KILL {pids} || :")  # Some end by themselves.
-    wait_for(lambda: "must first end" in node.machine.try_run("holdfast", "why", "n1").stdout,
+    wait_for(lambda: "must first stop" in node.machine.try_run("holdfast", "why", "n1").stdout,
              "it says why it has no monitor")
     service.file("terminate").unlink()
     wait_for(lambda: (node.ask("node", "show", "n1") or {}).get("trouble", "") is None,

@@ -103,7 +103,7 @@ def test_a_unit_that_the_boot_starts_without_being_enabled_is_left_alone(node, b
              wants=$(systemctl get-default).wants; mkdir -p $wants; mv /etc/systemd/system/NAME.* .
              ln -s ../{wanted} $wants; systemctl daemon-reload; systemctl start NAME""")
     assert u.node.ask("resource", "online", u.name, "--wait") is None
-    assert "after a boot" in u.wait("Failed") and u.pids()
+    assert "also start at boot" in u.wait("Failed") and u.pids()
 
 
 def test_its_secrets_are_credentials_of_the_unit(node):

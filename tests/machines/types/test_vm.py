@@ -197,7 +197,7 @@ def test_a_saved_guest_goes_on_elsewhere_but_never_from_an_old_state(nodes, vm):
     vm.offline("turn-off")
     saved.write_bytes(old)  # As a former owner would that was frozen just before its rename.
     vm.file("*.ran").with_suffix(".saving").write_bytes(old)  # Whole, but never committed.
-    assert "its save was cut short" in vm.loses_its_memory()
+    assert "its save was interrupted" in vm.loses_its_memory()
     assert vm.boots() == 2 and vm.states() == []
 
 
@@ -259,9 +259,9 @@ def test_a_guest_that_cannot_be_stopped_as_asked_runs_on(nodes, new_vm):
     vm.n1.sh("nsenter -m -t $(systemctl show -P MainPID guests) "
              f"mount -n -t tmpfs -o size=64k tmpfs {vm.state_path}")
     vm.online()
-    assert "KiB free; the guest runs on: make room" in vm.refuses("offline")
+    assert "KiB free; the guest keeps running: free disk space" in vm.refuses("offline")
     vm.wait_until_it_counts()
-    assert "instruction for a move" in vm.refuses("offline", instruction="live-migrate")
+    assert "applies only to a move" in vm.refuses("offline", instruction="live-migrate")
     vm.set("MigrationUri=qemu+unix:///system?socket=/tmp/nobody")
     said = vm.refuses("move", "--to=n2", instruction="live-migrate")
     assert "cannot migrate the guest to n2" in said
@@ -471,7 +471,7 @@ def test_a_guest_keeps_its_memory_when_state_path_is_changed(nodes, vm):
     vm.offline()
     vm.set(f"StatePath={vm.state_path}")
     vm.n1.sh(f"mv {other} {other}.away")
-    assert "cannot read its former StatePath" in vm.refuses("online")
+    assert "cannot read the guest's former StatePath" in vm.refuses("online")
     vm.offline()
     vm.n1.sh(f"mv {other}.away {other}")
     vm.online()
@@ -482,10 +482,10 @@ def test_a_state_that_a_start_did_not_see_is_reported_and_never_resumed(vm):
     vm.online()
     vm.offline()
     vm.n1.sh(f"mv {vm.state_path} {vm.state_path}.away; mkdir {vm.state_path}")
-    assert "has no files of its last run" in vm.loses_its_memory()
+    assert "has no files from the guest's last run" in vm.loses_its_memory()
     vm.offline("turn-off")
     vm.n1.sh(f"rm -r {vm.state_path}; mv {vm.state_path}.away {vm.state_path}")
-    assert "has no files of its last run" in vm.loses_its_memory()
+    assert "has no files from the guest's last run" in vm.loses_its_memory()
     assert vm.states() == []
 
 
@@ -581,7 +581,7 @@ def test_maintenance_takes_over_a_restarted_guest_and_never_doubles_a_migrated_o
     vm = new_vm(disk="hidden")
     vm.online()
     vm.n1.holdfast("resource", "maintenance", vm.name, "on")
-    wait_for(lambda: f"{vm.name}: no longer watched" in vm.n1.sh(f"cat {DATA}/monitor.log"),
+    wait_for(lambda: f"{vm.name}: health checks suspended" in vm.n1.sh(f"cat {DATA}/monitor.log"),
              "the monitor knows of the maintenance")
     vm.virsh(f"destroy {vm.name}")
     wait_for(vm.notice, "the failure is shown", 60)
@@ -600,7 +600,7 @@ def test_maintenance_takes_over_a_restarted_guest_and_never_doubles_a_migrated_o
 def test_a_guest_started_in_maintenance_does_not_outlive_its_resource(vm, verb):
     vm.online()
     vm.n1.holdfast("resource", "maintenance", vm.name, "on")
-    wait_for(lambda: f"{vm.name}: no longer watched" in vm.n1.sh(f"cat {DATA}/monitor.log"),
+    wait_for(lambda: f"{vm.name}: health checks suspended" in vm.n1.sh(f"cat {DATA}/monitor.log"),
              "the monitor knows of the maintenance")
     vm.virsh(f"destroy {vm.name}")
     vm.wait_for_notice("failed in maintenance")
@@ -718,7 +718,7 @@ def test_a_reboot_saves_the_guest_before_libvirtd_is_stopped():
 def test_a_save_while_libvirtd_hangs_leaves_the_guest_running(vm):
     vm.online()
     with libvirt_hangs(vm.n1):
-        assert "it runs on" in vm.refuses("offline")
+        assert "the guest keeps running" in vm.refuses("offline")
     vm.wait_until_it_counts()
     vm.offline()
     vm.online()

@@ -74,7 +74,7 @@ def test_any_node_brings_data_and_errors_of_the_handler(cluster, at):
     assert r.control(at, ECHO) == {"node": "n1", "data": b""}
     for code in (1, 1460, 0x80070057):  # The way to the owner has errors with such codes, too.
         refused = r.refusal(at, FAIL, data=struct.pack("<I", code))
-        assert refused.code == code and "as the control's data says" in str(refused)
+        assert refused.code == code and "by the control code's data" in str(refused)
     assert r.refusal(at, 4).code == 1
     assert r.served(at) == 5
 

@@ -39,7 +39,7 @@ def test_a_frozen_monitor_does_not_keep_its_services_past_the_lease(tmp_path):
                 os.kill(pid, signal.SIGCONT)
         c.wait_daemon(owner)
         assert not strays(beats(journal), owner)
-        wait_for_log(folder / "monitor.log", "the monitor did nothing")
+        wait_for_log(folder / "monitor.log", "the monitor did not react")
         c.assert_equal_copies()
 
 

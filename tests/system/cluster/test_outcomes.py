@@ -36,15 +36,15 @@ def test_calls_fail_with_the_words_of_a_resource_that_stays(c):
     make(c, "a", "n2", "StayOnline=112")
     before = c.json("n1", "group", "show", "a")
     said = failure_of(c, "group", "move", "a", "--to", "n3", "--wait")
-    assert "does not go to n3 at 127." in said and "ERROR_DISK_FULL" in said
-    assert "does not go to n3" in failure_of(c, "wait", "group", "a", "--node", "n3")
-    assert "does not go to" in failure_of(c, "node", "pause", "n2", "--drain", "--wait")
+    assert "refusal to move to n3 at 127." in said and "ERROR_DISK_FULL" in said
+    assert "refusal to move to n3" in failure_of(c, "wait", "group", "a", "--node", "n3")
+    assert "refusal to move to" in failure_of(c, "node", "pause", "n2", "--drain", "--wait")
     c.cli("n1", "node", "resume", "n2")
     for words in (["resource", "offline", "a-disk"], ["resource", "restart", "a-vm"],
                   ["group", "offline", "a"]):
         assert "a-vm could not be stopped, and runs on: stays" in failure_of(c, *words, "--wait")
     for words in (["why", "a"], ["group", "show", "a"], ["events"]):
-        assert "stays as StayOnline says" in c.cli("n1", *words).stdout
+        assert "refusal to stop (StayOnline)" in c.cli("n1", *words).stdout
     after = c.json("n1", "group", "show", "a")
     for key in ("state", "owner", "token", "persistent", "failovers"):
         assert after[key] == before[key]
@@ -75,7 +75,7 @@ def test_a_resource_that_stops_by_itself_has_not_failed(c):
     vm = c.json("n1", "resource", "show", "e-vm")
     assert (vm["state"], vm["persistent"], vm["verdict"]) == ("Offline", "Offline", None)
     said = c.cli("n1", "why", "e").stdout
-    assert "ended as EndAfter says" in said and "holdfast group online e" in said
+    assert "simulated exit (EndAfter)" in said and "holdfast group online e" in said
     c.cli("n1", "resource", "set", "e-vm", "EndAfter=0")
     c.cli("n1", "group", "online", "e", "--wait")
 

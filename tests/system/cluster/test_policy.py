@@ -219,7 +219,7 @@ def test_a_resource_in_maintenance_is_not_asked_whether_it_is_alive():
         assert client.change("resource.maintenance", name="web-b", on=True) == 0
         life = next(r for r in client.group("web")["resources"] if r["name"] == "web-b")
         log = c.dir / "n1" / "monitor.log"
-        wait_for(lambda: "no longer watched" in log.read_text(errors="replace"))
+        wait_for(lambda: "health checks suspended" in log.read_text(errors="replace"))
         # Sick by now, if anybody asked.
         resource = wait_for(lambda: (r := client.ask("resource.get", name="web-b"))["state"] ==
                             "Online" and sick_for(c, life) and r, 20)

@@ -192,7 +192,7 @@ def test_a_file_that_cannot_be_read_is_named(site, kind):
     name = f"lacks-{kind}"
     site.create(name, kind, **{"CommandLine" if kind == "process" else "ScriptFilepath": "true"})
     for file, words in [("missing", "no such file"), (f"pipe-{kind}", "not a regular file"),
-                        ("large", "more than 1 MiB")]:
+                        ("large", "larger than 1 MiB")]:
         site.set(name, Secrets=f"A=file:{site.folder / file}")
         text = site.start(name, "Failed")["text"]
         assert f"the secret A cannot be read from {site.folder / file}" in text and words in text

@@ -212,10 +212,10 @@ Test(show, a_type_has_its_own_properties_and_the_common_ones)
     struct fake *f = fake_start(type_answer, NULL);
     struct run r = RUN(f, "type", "show", "process");
 
-    expect_line(r.out, "  StopTimeout  DWORD  10000 ms (10 s)  TIME    milliseconds that it has");
+    expect_line(r.out, "  StopTimeout  DWORD  10000 ms (10 s)  TIME    milliseconds to wait for");
     expect_line(r.out, "  Newer        SZ     z                TEXT    what is new\n");
-    expect_line(r.out, "  StopCommand  SZ     -                TEXT    run to stop it, and after a "
-                       "failure to undo what is left of it; ");
+    expect_line(r.out, "  StopCommand  SZ     -                TEXT    command that stops the "
+                       "service, and cleans up after a failure; ");
     expect_line(r.out, "  RestartAction  DWORD  2 (failover)  none|restart|failover  what is done");
     expect_line(r.out, "  New            -      -             -                      -\n");
     run_release(&r);

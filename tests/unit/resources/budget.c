@@ -211,7 +211,7 @@ static uint64_t time_of_line(const char *line)
 static void read_line(struct ending *e, const char *line)
 {
     e->in_real_time |= strstr(line, "real-time priority on ") != NULL;
-    e->starved |= strstr(line, "the monitor did nothing") != NULL;
+    e->starved |= strstr(line, "the monitor did not react") != NULL;
     if (strstr(line, " -> Terminating") != NULL) {
         e->begun_ms = e->begun++ == 0 ? time_of_line(line) : e->begun_ms;
         e->begun_together += e->ended == 0;

@@ -182,7 +182,7 @@ FOR_BOTH(passes_the_largest_data_unchanged)
 FOR_BOTH(fails_without_failing_the_resource)
 {
     begin(kind);
-    expect(send_text(99, ""), ERROR_INVALID_FUNCTION, "does not know");
+    expect(send_text(99, ""), ERROR_INVALID_FUNCTION, "does not support");
     expect(send_text(SOURCE, "echo 87 too big; exit 1"), ERROR_INVALID_PARAMETER, "too big");
     expect(send_text(SOURCE, "echo 8x; exit 9"), ERROR_GEN_FAILURE, "status 9: 8x");
     expect(send_text(SOURCE, "echo 1722 down; exit 1"), ERROR_GEN_FAILURE, "status 1: 1722 down");

@@ -189,7 +189,7 @@ Test(deviations, an_order_that_comes_after_a_failure_has_its_code)
     world_setup(&w);
     world_online(&w, RES, "dummy", "FailAfter", "1", NULL);
     world_wait_state(&w, RES, MONITOR_FAILED);
-    expect_offline(&w, world_offline(&w, RES), ERROR_RESOURCE_FAILED, "as FailAfter says");
+    expect_offline(&w, world_offline(&w, RES), ERROR_RESOURCE_FAILED, "failure (FailAfter)");
     world_online(&w, RES, "dummy", "FailOnline", "5", NULL); /* A start has nothing to lose. */
     world_wait_state(&w, RES, MONITOR_FAILED);
     expect_offline(&w, world_offline(&w, RES), 0, "was not running");
@@ -202,7 +202,7 @@ Test(deviations, an_instruction_that_cannot_be_read_has_a_code)
 
     begin_script(&w, ":", 0);
     expect_offline(&w, world_offline_bytes(&w, RES, script_9()->data, 10), ERROR_INVALID_DATA,
-                   "without its instruction");
+                   "its stop instruction cannot be read");
     expect_file(&w, "told", "[/1]\n");
     world_teardown(&w);
 }

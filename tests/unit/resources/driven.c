@@ -81,7 +81,7 @@ Test(driven, a_stop_that_hangs_leaves_a_part_of_the_budget_for_the_clean_up)
     cr_expect_not(is_up(&w));
     world_wait_file(&w, "monitor.log", "had not stopped it in time");
     char *log = world_read(&w, "monitor.log");
-    cr_expect_null(strstr(log, "has not stopped in order"), "the budget was used up");
+    cr_expect_null(strstr(log, "graceful stop did not finish"), "the budget was used up");
     free(log);
     world_teardown(&w);
 }

@@ -245,7 +245,7 @@ Test(pending, silence_for_the_time_out_is_failure_with_a_text_that_says_so)
     world_order(&w, order, "HangOnline", "1", NULL);
     world_wait_life(&w, RES, order.operation, MONITOR_FAILED);
     cr_assert_eq(world_resource(&w, RES)->code, ERROR_RESOURCE_CALL_TIMED_OUT);
-    assert_text(&w, "res: no sign of life for 120 ms");
+    assert_text(&w, "res: timed out after 120 ms");
     cr_assert(was(&w, order.operation, MONITOR_TERMINATING));
     world_teardown(&w);
 }

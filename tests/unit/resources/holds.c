@@ -107,7 +107,7 @@ Test(holds, one_of_a_newer_driver_counts)
     cr_expect(holds_end(fd, true));
     cr_expect_not(holds_are_empty(fd));
     holds_describe(fd, text, sizeof text);
-    cr_expect_not_null(strstr(text, "newer driver"));
+    cr_expect_not_null(strstr(text, "newer version of the driver"));
 }
 
 Test(holds, orders_are_read_back_unless_they_are_cut_short)

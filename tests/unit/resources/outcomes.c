@@ -32,7 +32,7 @@ Test(outcomes, a_life_that_stays_goes_on_under_the_number_of_the_stop)
     world_wait_life(&w, RES, stop.next, MONITOR_ONLINE);
     cr_assert_eq(world_resource(&w, RES)->code, ERROR_DISK_FULL);
     cr_assert_str_eq(world_resource(&w, RES)->text,
-                     "does not go to n2 at 10.0.0.2, as StayOnline says");
+                     "simulated refusal to move to n2 at 10.0.0.2 (StayOnline)");
 
     stop.may_stay = false; /* A repeated order would end it now, if it counted. */
     monitor_offline(w.link.monitor, &stop);
@@ -45,7 +45,7 @@ Test(outcomes, a_life_that_stays_goes_on_under_the_number_of_the_stop)
     stop = wish(&w);
     monitor_offline(w.link.monitor, &stop);
     world_wait_life(&w, RES, stop.next, MONITOR_ONLINE);
-    cr_assert_str_eq(world_resource(&w, RES)->text, "stays as StayOnline says");
+    cr_assert_str_eq(world_resource(&w, RES)->text, "simulated refusal to stop (StayOnline)");
     world_teardown(&w);
 }
 
@@ -121,7 +121,7 @@ Test(outcomes, an_end_by_itself_is_told_apart_from_a_stop)
     world_wait_life(&w, RES, world_online(&w, RES, "dummy", "EndAfter", "1", NULL),
                     MONITOR_OFFLINE);
     cr_assert(world_resource(&w, RES)->ended);
-    cr_assert_str_eq(world_resource(&w, RES)->text, "ended as EndAfter says");
+    cr_assert_str_eq(world_resource(&w, RES)->text, "simulated exit (EndAfter)");
     world_wait_life(&w, RES, world_online(&w, RES, "dummy", NULL), MONITOR_ONLINE);
     world_wait_life(&w, RES, world_offline(&w, RES), MONITOR_OFFLINE);
     cr_assert_not(world_resource(&w, RES)->ended);

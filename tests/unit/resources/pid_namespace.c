@@ -269,7 +269,7 @@ Test(pid_namespace, a_lack_of_files_is_not_taken_for_a_lack_of_rights)
     cr_assert_eq(setrlimit(RLIMIT_NOFILE, &limit), 0);
     cr_expect_eq(pid_namespace_open("/nowhere", -1, &space, why, sizeof why),
                  ERROR_TOO_MANY_OPEN_FILES);
-    cr_expect_str_eq(why, "holdfastd cannot make a PID namespace: Too many open files");
+    cr_expect_str_eq(why, "holdfastd cannot create a PID namespace: Too many open files");
 }
 
 Test(pid_namespace, what_a_killed_guardian_leaves_is_ended_and_nothing_else)

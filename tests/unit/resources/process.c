@@ -409,8 +409,9 @@ Test(process, a_time_out_names_the_ready_command_and_its_last_status)
 
 Test(process, a_time_out_names_the_command_that_hangs)
 {
-    expect_time_out("ReadyCommand", "sleep 999", "online: ReadyCommand has not ended: sleep 999");
-    expect_time_out("CheckCommand", "sleep 999", "check: CheckCommand has not ended: sleep 999");
+    expect_time_out("ReadyCommand", "sleep 999",
+                    "online: ReadyCommand has not finished: sleep 999");
+    expect_time_out("CheckCommand", "sleep 999", "check: CheckCommand has not finished: sleep 999");
 }
 
 Test(process, a_check_command_that_fails_is_a_failure)

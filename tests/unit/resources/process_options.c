@@ -206,7 +206,7 @@ Test(process_options, memory_max_is_named_as_the_cause)
     world_setup(&w);
     expect_failure(&w,
                    SERVICE(&w, "head -c 200M /dev/zero | tail -n 1 >/dev/null", "MemoryMax", "16"),
-                   "it ran out of memory (MemoryMax is 16 MiB)");
+                   "the service ran out of memory (MemoryMax is 16 MiB)");
     world_teardown(&w);
 }
 
@@ -340,7 +340,8 @@ Test(one_shot, fails_if_it_cannot_be_undone)
     one_shot(&w, "true", UNDO "; exit 5");
     world_wait_state(&w, RES, MONITOR_ONLINE);
     world_offline(&w, RES);
-    expect_end(&w, MONITOR_FAILED, "it may not be undone: StopCommand exited with status 5");
+    expect_end(&w, MONITOR_FAILED,
+               "the service may still be active: StopCommand exited with status 5");
     expect_file(&w, "did", "undone\nundone\n");
     world_teardown(&w);
 }

@@ -86,7 +86,7 @@ Test(program, is_killed_with_its_children_at_its_limit)
 
     /* On a busy machine the shell may not get as far as its child. */
     for (uint32_t limit_ms = 100; atoi(r.tail) == 0; limit_ms *= 2)
-        cr_assert_str_eq(run("sleep 1000 & echo $!; wait", limit_ms, &r), "did not end in time");
+        cr_assert_str_eq(run("sleep 1000 & echo $!; wait", limit_ms, &r), "timed out");
     while (process_lives(atoi(r.tail)))
         usleep(1000);
 }

@@ -325,7 +325,7 @@ Test(self_fencing, does_not_admit_what_it_cannot_make_sure_of)
     cr_assert_eq(w.fed, 0);
     least_s = 60; /* It has one time only. */
     cr_assert_eq(admit(&w, 5000), ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR);
-    cr_assert_not_null(strstr(w.message, "takes 60 s at least"));
+    cr_assert_not_null(strstr(w.message, "needs at least 60 s"));
     hear(&w);
     cr_assert(w.closed);
     cr_assert_eq(admit(&w, 60000), 0, "with that much time it will do: %s", w.message);
@@ -349,8 +349,9 @@ Test(self_fencing, allows_for_a_timer_that_runs_out_twice)
     device_s = 30;
     cr_assert_eq(admit(&w, 3500), ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR, "%u", device_s);
     cr_assert_not_null(
-        strstr(w.message, "takes 6 s at least (its timer has to run out 2 times, 3 s each)"), "%s",
-        w.message);
+        strstr(w.message,
+               "at least 6 s to reset the node (its timer has to expire 2 times, 3 s each)"),
+        "%s", w.message);
     cr_assert_not_null(strstr(w.message, "raise the TerminateBudget to 4"), "%s", w.message);
     cr_assert_eq(admit(&w, 5000), 0, "%s", w.message);
     cr_assert_eq(device_s, 3);
@@ -504,7 +505,7 @@ Test(self_fencing, does_not_admit_what_would_put_off_a_reset)
     run_until(&w, end_ms + 600 - 1000 + SELF_FENCING_FEED_MS);
     unsigned fed = w.fed, sets = device_sets;
     cr_assert_eq(admit(&w, 600), ERROR_RETRY);
-    cr_assert_not_null(strstr(w.message, "lease runs out"));
+    cr_assert_not_null(strstr(w.message, "lease is about to expire"));
     cr_assert_eq(admit(&w, 60000), ERROR_RETRY);
     run_until(&w, clock_boot_ms() + 2 * SELF_FENCING_FEED_MS);
     cr_assert_eq(w.fed, fed);

@@ -321,7 +321,7 @@ Test(watchdog, what_cannot_be_held_is_left_alone_and_told)
     d.watchdog.control = fake_control;
     device_refuses = EOPNOTSUPP;
     cr_assert_neq(watchdog_hold(&d.watchdog, &seconds, 60, UINT64_MAX, message, sizeof message), 0);
-    cr_assert_not_null(strstr(message, "does not tell its time-out"));
+    cr_assert_not_null(strstr(message, "does not report its timeout"));
     cr_assert_eq(device_read(&d, text, &open), 1);
     cr_assert_eq(text[0], 'V', "opened it was, so it counts: it must be told that nobody means it");
     cr_assert_not(open);
