@@ -220,8 +220,8 @@ static int serve(const struct options *o, struct monitor_files *files, int ready
     log_info("monitor", "serving node %s in %s, process %d", o->node, o->dir, (int)getpid());
     if (ready_fd >= 0) {
         if (write(ready_fd, "", 1) != 1)
-            log_warn("monitor", "cannot report readiness: the process that started this monitor is "
-                                "no longer waiting");
+            log_warn("monitor",
+                     "cannot report readiness: the monitor's parent is no longer waiting");
         close(ready_fd);
     }
     host_run(host);

@@ -125,8 +125,8 @@ static void find_files(uv_work_t *work)
 
         f->programs[k] = t->driver != NULL ? driver_program(t->driver, &f->arena) : NULL;
         f->stamps[k] = f->programs[k] != NULL ? file_stamp(f->programs[k]) + libraries : 0;
-        if (f->programs[k] != NULL && t->members_folder != NULL)
-            f->stamp += folder_stamp(AT_FDCWD, t->members_folder(), FOLDER_DEPTH);
+        if (f->programs[k] != NULL && t->members_dir != NULL)
+            f->stamp += folder_stamp(AT_FDCWD, t->members_dir(), FOLDER_DEPTH);
     }
 }
 

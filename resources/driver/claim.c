@@ -22,15 +22,15 @@ static off_t byte_of(const char *name)
 
 static int open_claims(void)
 {
-    char *folder = holds_folder(), *path;
+    char *dir = holds_dir(), *path;
     int fd;
 
-    if (folder == NULL)
+    if (dir == NULL)
         return -1;
-    path = xasprintf("%s/claims", folder);
+    path = xasprintf("%s/claims", dir);
     fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     free(path);
-    free(folder);
+    free(dir);
     return fd;
 }
 

@@ -97,12 +97,12 @@ void driver_progress(uint32_t wait_ms, const char *format, ...)
     tell(DRIVER_PROGRESS, wait_ms, 0, text);
 }
 
-void driver_tell_pid(pid_t pid)
+void driver_report_pid(pid_t pid)
 {
     tell(DRIVER_PID, (uint32_t)pid, 0, "");
 }
 
-void driver_tell_embedded(bool failed, const char *text)
+void driver_report_embedded(bool failed, const char *text)
 {
     char *struck = driver_secrets_struck(text, false);
 
@@ -110,12 +110,12 @@ void driver_tell_embedded(bool failed, const char *text)
     free(struck);
 }
 
-void driver_tell_locked(bool locked)
+void driver_report_locked(bool locked)
 {
     tell(DRIVER_LOCKED, locked, 0, "");
 }
 
-void driver_tell_notice(unsigned topic, enum notice_level level, const char *format, ...)
+void driver_report_notice(unsigned topic, enum notice_level level, const char *format, ...)
 {
     struct driver_message m = {.news = DRIVER_NOTICE, .code = level};
     va_list arguments;
@@ -131,7 +131,7 @@ void driver_tell_notice(unsigned topic, enum notice_level level, const char *for
 
 void driver_drop_notice(unsigned topic)
 {
-    driver_tell_notice(topic, NOTICE_INFO, "%s", "");
+    driver_report_notice(topic, NOTICE_INFO, "%s", "");
 }
 
 void driver_log(const char *format, ...)

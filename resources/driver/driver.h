@@ -1,11 +1,11 @@
-/* Drivers: programs that look after one resource each, for types that have to wait for somebody
- * else (libvirt, systemd, an agent, a disk). A driver may block, hang or crash: it holds up nothing
- * but its own resource. Each folder resources/types/NAME/ makes the program drivers/NAME, whose
- * main() calls driver_main().
+/* Drivers: programs that manage one resource each, for types that have to wait for something
+ * external (libvirt, systemd, an agent, a disk). A driver may block, hang or crash: it holds up
+ * nothing but its own resource. Each directory resources/types/NAME/ makes the program
+ * drivers/NAME, whose main() calls driver_main().
  *
  * A driver is plain sequential code. Three rules make that safe:
  *
- * 1. Hold first (resources/holds/holds.h). The driver is killed when the lease ends, between any
+ * 1. Hold first (resources/holds/holds.h). The driver is killed when the lease expires, between any
  * two instructions. Its guardian then ends what the holds name, and all that the driver has forked.
  * 2. Any call may be the first of its process, and may find the work of a former process half done.
  *    A driver that crashes or stays silent for too long is replaced, and the call is repeated. So
@@ -33,7 +33,7 @@ struct driver {
     const struct type *type;
     const char *type_name; /* As the resource has it, such as "ocf:heartbeat:IPaddr2". */
     const char *node, *group, *resource;
-    const char *dir; /* The monitor's folder. */
+    const char *dir; /* The monitor's directory. */
     uint64_t id;
     uint64_t token;                 /* Fencing token of the group. */
     uint64_t run, last_run;         /* As in struct handler_context; 0 from an old monitor. */
@@ -61,7 +61,7 @@ struct driver_ops {
     /* Go on looking after a resource that a former driver has brought online. Starts nothing. Takes
      * over and holds what an administrator has restarted or mounted again in maintenance. */
     enum driver_outcome (*find)(struct driver *d);
-    /* Stop in good order, and drop the holds. The resource may be in any state. */
+    /* Stop gracefully, and drop the holds. The resource may be in any state. */
     enum driver_outcome (*offline)(struct driver *d);
     /* Check the resource. If the cheap check fails, the thorough one follows, and decides. */
     enum driver_outcome (*check)(struct driver *d, bool thorough);
@@ -70,7 +70,7 @@ struct driver_ops {
     enum driver_outcome (*wake)(struct driver *d);
     /* Tidy up, in a new process, after the guardian has ended everything. With a HOLD_UNDO it is
      * repeated until it drops that hold. Without one it gets two seconds, and is left out when the
-     * lease has ended. Starts nothing. May be NULL. */
+     * lease has expired. Starts nothing. May be NULL. */
     void (*clean_up)(struct driver *d);
     /* Carry out a control, in a process of its own beside the one that serves the resource: see
      * resources/handler/control_command.h for input, output and the exit status, which this
@@ -94,7 +94,7 @@ int driver_main(int argc, char **argv, const struct driver_ops *ops);
 enum driver_outcome driver_say(enum driver_outcome outcome, uint32_t code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 #define driver_fail(code, ...) driver_say(DRIVER_FAILED, code, __VA_ARGS__)
-/* End online() or offline() with success, but not as it was told: the resource runs but has lost
+/* Finish online() or offline() with success, but not as requested: the resource runs but has lost
  * state that it was to resume, or it has ended in another way than the chosen one. The operation
  * fails with `code`, which is not 0. The text says what happened instead, and why. A monitor of
  * 0.1.0 (level 3) passes on only the text. */
@@ -109,15 +109,15 @@ void driver_say_more(const char *format, ...) __attribute__((format(printf, 1, 2
  * in a loop that may never end. */
 void driver_progress(uint32_t wait_ms, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
-void driver_tell_pid(pid_t pid); /* The process to show to people; 0: none. */
+void driver_report_pid(pid_t pid); /* The process to show to people; 0: none. */
 /* Report that something within the resource has failed, or is well again. */
-void driver_tell_embedded(bool failed, const char *text);
-void driver_tell_locked(bool locked);
+void driver_report_embedded(bool failed, const char *text);
+void driver_report_locked(bool locked);
 /* Show operators a fact about the running resource, such as "the guest is paused". A warning needs
  * attention; no notice fails the resource. Each type numbers its topics, below DRIVER_TOPICS. A
  * notice lasts until it is replaced or dropped, or the resource stops. Repeats cost nothing, but
  * each new text is replicated. */
-void driver_tell_notice(unsigned topic, enum notice_level level, const char *format, ...)
+void driver_report_notice(unsigned topic, enum notice_level level, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 void driver_drop_notice(unsigned topic);
 /* Write a line, with the time, to the resource's log. */
@@ -131,18 +131,18 @@ void driver_wake_in(uint32_t ms);
 
 /* Get the time for a stop in clean_up(): `stop_ms`, or more once driver_undo_timed_out() has said
  * that this is too little. A StopTimeout that is far too short cannot be corrected for a resource
- * that is ending, and would keep it for ever. Both need a HOLD_UNDO. */
+ * that is ending, and would keep it forever. Both need a HOLD_UNDO. */
 uint32_t driver_undo_ms(const struct driver *d, uint32_t stop_ms);
 void driver_undo_timed_out(const struct driver *d, uint32_t stop_ms);
 
 /* In offline(): return whether the stop is unavoidable, so that DRIVER_STAYS_ONLINE would get the
- * resource killed. That is so when the node stops, the group fails over, or the lease has ended. If
- * the chosen way fails then, take the gentlest one that driver_time_left_ms() allows, and answer
+ * resource killed. That is so when the node stops, the group fails over, or the lease has expired.
+ * If the chosen way fails then, take the gentlest one that driver_time_left_ms() allows, and answer
  * with driver_deviate(). The result may become true during the call. If the driver misses that and
  * answers DRIVER_STAYS_ONLINE, offline() comes again with the same instruction. */
 bool driver_must_stop(const struct driver *d);
 /* In offline(): get the time until the resource is killed, less a little for the answer. UINT32_MAX
- * until the lease ends: only the resource's own time-outs count then. The lease may end during a
+ * until the lease expires: only the resource's own timeouts count then. The lease may end during a
  * long step, so ask again every 100 ms or so. */
 uint32_t driver_time_left_ms(const struct driver *d);
 
@@ -164,15 +164,15 @@ bool driver_may_be_provided(const struct driver *d, const char *path);
  * no budget, or it is too late to keep it. */
 uint64_t driver_due_ms(const struct driver *d);
 /* Get the time for a stop that begins now: `stop_ms`, or less if the budget ends before that. A
- * little of the budget is kept for killing what a stop leaves that runs into its time-out. */
+ * little of the budget is kept for killing what a stop leaves that runs into its timeout. */
 uint32_t driver_stop_ms(const struct driver *d, uint32_t stop_ms);
-/* Return whether the lease has ended and it is too late to keep the budget: the group may run
+/* Return whether the lease has expired and it is too late to keep the budget: the group may run
  * elsewhere. A stop is then told DRIVER_HURRY_MS at most, so that it waits for nothing. It is not
  * killed at that time, or a slow stop would never succeed. The time is not 0: the agent Filesystem
  * does not even try to unmount in less than 2 s. */
 enum { DRIVER_HURRY_MS = 2000 };
 bool driver_is_overdue(const struct driver *d);
-/* Return whether the lease has ended, and the budget is over before `at_ms` (clock_boot_ms()). */
+/* Return whether the lease has expired, and the budget is over before `at_ms` (clock_boot_ms()). */
 bool driver_budget_ends_before(const struct driver *d, uint64_t at_ms);
 
 /* Read a property that the resource came online with; see type_get_text(). The text lives as long

@@ -1,4 +1,4 @@
-/* Tells what the machine needs or mounts by itself, and so must never get a hold on a mount
+/* Finds the paths that the system needs or mounts itself, and so must never get a hold on a mount
  * (resources/holds/mount.h). A driver that uses this file needs libblkid. Blocks. */
 #ifndef HOLDFAST_RESOURCES_DRIVER_MACHINE_H
 #define HOLDFAST_RESOURCES_DRIVER_MACHINE_H

@@ -191,8 +191,7 @@ const char *program_describe(const struct program_result *r, struct arena *a)
     if (r->error != 0)
         return arena_printf(a, "cannot be run: %s", strerror(r->error));
     if (r->overtaken)
-        return "was killed: the node's lease expired, and too little of the TerminateBudget "
-               "remains";
+        return "was killed: the lease expired, and too little TerminateBudget remains";
     if (r->timed_out)
         return "timed out";
     if (r->signal != 0)

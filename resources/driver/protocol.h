@@ -39,7 +39,7 @@ struct driver_call {
 };
 
 enum driver_outcome {
-    DRIVER_DONE = 1, /* With a code: not as it was told; see driver_deviate(). */
+    DRIVER_DONE = 1, /* With a code: not as requested; see driver_deviate(). */
     DRIVER_FAILED,
     DRIVER_NOT_HERE,     /* online(): it is useless to try again on this node. */
     DRIVER_NOWHERE,      /* online(): it is useless to try again on any node. */

@@ -66,21 +66,21 @@ void qemu_close(struct qemu *q)
     q->fd = -1;
 }
 
-/* Open the guest's pid file, which libvirtd keeps in a folder beside its socket. */
+/* Open the guest's pid file, which libvirtd keeps in a directory beside its socket. */
 static int open_pid_file(const char *uri, const char *name)
 {
-    const char *socket = strstr(uri, "socket="), *folder = "/run/libvirt";
-    size_t len = strlen(folder);
+    const char *socket = strstr(uri, "socket="), *dir = "/run/libvirt";
+    size_t len = strlen(dir);
     char path[PATH_MAX];
 
     if (socket != NULL) {
         const char *slash;
 
-        folder = socket + strlen("socket=");
-        slash = memrchr(folder, '/', strcspn(folder, "&"));
-        len = slash != NULL ? (size_t)(slash - folder) : 0;
+        dir = socket + strlen("socket=");
+        slash = memrchr(dir, '/', strcspn(dir, "&"));
+        len = slash != NULL ? (size_t)(slash - dir) : 0;
     }
-    snprintf(path, sizeof path, "%.*s/qemu/%s.pid", (int)len, folder, name);
+    snprintf(path, sizeof path, "%.*s/qemu/%s.pid", (int)len, dir, name);
     return open(path, O_RDONLY | O_CLOEXEC);
 }
 

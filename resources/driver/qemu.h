@@ -21,9 +21,9 @@ enum qemu_found {
 
 /* Find and open the process that the libvirtd at `uri` has started for the guest `name`.
  *
- * The process is the one that has locked the guest's pid file. The kernel tells its id as this PID
- * namespace counts, and only while it lives. The number inside the file may be old or of another
- * namespace, and any user can start a process with a guest's command line. */
+ * The process is the one that has locked the guest's pid file. The kernel reports its id as this
+ * PID namespace counts, and only while it lives. The number inside the file may be old or of
+ * another namespace, and any user can start a process with a guest's command line. */
 enum qemu_found qemu_find(const char *uri, const char *name, struct qemu *ret);
 /* Open the process of a HOLD_PROCESS. False if it has ended; then `ret` is not open. */
 bool qemu_open(const struct hold *hold, struct qemu *ret);
@@ -31,8 +31,8 @@ void qemu_close(struct qemu *q);
 
 /* Wait up to `limit_ms` for the end of the process; return whether it has ended or is not open. */
 bool qemu_has_ended(const struct qemu *q, uint32_t limit_ms);
-/* End the process, and return whether it has ended. It gets a moment to write what it has cached of
- * the guest's disks. The guest is not told. */
+/* Kill the process, and return whether it has ended. It gets a moment to write what it has cached
+ * of the guest's disks. The guest is not told. */
 bool qemu_turn_off(const struct qemu *q);
 /* Get the status of waitpid() for a process that has ended. False before Linux 6.15. */
 bool qemu_wait_status(const struct qemu *q, int *ret);

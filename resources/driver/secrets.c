@@ -12,21 +12,21 @@
 static struct secrets secrets;
 static const char *directory;
 
-static void announce(struct driver *d, const char *folder)
+static void announce(struct driver *d, const char *dir)
 {
     for (const struct secret *s = secrets.first; s != NULL && directory == NULL; s = s->next)
         if (s->is_credential)
-            directory = credentials_directory(folder, &d->arena);
+            directory = credentials_directory(dir, &d->arena);
     if (directory != NULL)
         setenv("CREDENTIALS_DIRECTORY", directory, 1);
 }
 
 void driver_secrets_recall(struct driver *d)
 {
-    const char *folder = credentials_folder(d->dir, d->id, &d->arena);
+    const char *dir = credentials_folder(d->dir, d->id, &d->arena);
 
-    if (credentials_recall(folder, &secrets))
-        announce(d, folder);
+    if (credentials_recall(dir, &secrets))
+        announce(d, dir);
 }
 
 /* Name the file to the monitor first: it may be on a file system that hangs. */
@@ -56,7 +56,7 @@ static bool read_property(struct driver *d, const struct type *t, const struct t
 enum driver_outcome driver_secrets_provide(struct driver *d, const struct type *t,
                                            const struct credentials_reader *reader)
 {
-    const char *folder = credentials_folder(d->dir, d->id, &d->call);
+    const char *dir = credentials_folder(d->dir, d->id, &d->call);
     bool done = true;
 
     if (secrets.first != NULL) /* A former driver has begun the start with these. */
@@ -70,9 +70,9 @@ enum driver_outcome driver_secrets_provide(struct driver *d, const struct type *
         log_secrets_note(
             log_find(&d->call, arena_printf(&d->call, "%s/resources", d->dir), d->resource),
             &secrets);
-    if (!done || (secrets.first != NULL && !credentials_write(folder, &secrets, reader)))
+    if (!done || (secrets.first != NULL && !credentials_write(dir, &secrets, reader)))
         return driver_fail(error_from_errno(errno), "%s", secrets.why);
-    announce(d, folder);
+    announce(d, dir);
     return DRIVER_DONE;
 }
 

@@ -1,5 +1,5 @@
 /* The secrets of a driver's resource. They are read once, at the start, and kept for later drivers
- * of the same life (resources/os/secret_files.h). Whatever the driver tells the monitor or logs has
+ * of the same run (resources/os/secret_files.h). Whatever the driver tells the monitor or logs has
  * them struck out. */
 #ifndef HOLDFAST_RESOURCES_DRIVER_SECRETS_H
 #define HOLDFAST_RESOURCES_DRIVER_SECRETS_H

@@ -1,4 +1,4 @@
-/* Tells a driver in the middle of a stop that the stop is no longer wanted. */
+/* Notifies a driver that the stop in progress has been cancelled. */
 #include <sys/socket.h>
 
 #include "resources/driver/driver.h"

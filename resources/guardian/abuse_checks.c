@@ -1,12 +1,12 @@
-/* Tells guardians when to look whether their service harms the node (child_abuse.c). A guardian
- * does not poll: a node has a thousand of them.
+/* Schedules the guardians' checks of whether their service harms the node (child_abuse.c). A
+ * guardian does not poll: a node has a thousand of them.
  *
  * Output: each guardian adds a watch on its log, for one write, to the monitor's inotify(7). The
  * monitor thus never touches the file.
  *
  * Tasks: the controller pids is often not to be had (cgroup_limits.h). So the monitor follows the
  * number of all tasks of the machine. Whenever that has grown by much, each guardian counts its
- * own. A service that forks without end gets further than its limit, by what it forks meanwhile. */
+ * own. A service that forks too much gets further than its limit, by what it forks meanwhile. */
 #include <linux/sockios.h>
 #include <sys/inotify.h>
 #include <sys/ioctl.h>
@@ -51,7 +51,7 @@ static uint16_t machine_tasks(void)
     return info.procs;
 }
 
-/* Any order cancels a start, and a guardian that reads nothing must keep room for the order to
+/* Any order cancels a start, and a guardian that reads nothing must keep space for the order to
  * kill. */
 static bool may_be_asked(const struct guardian *g)
 {

@@ -19,17 +19,17 @@
 
 enum { WAIT_MS_MAX = 3600000 }; /* Longest wait in one poll(); longer ones continue. */
 
-void warden_send(const struct warden *w, const struct guardian_message *m)
+void child_send(const struct child *w, const struct guardian_message *m)
 {
     /* A monitor that is stopped must not block the guardian. The socket holds far more than the few
      * messages of one guardian; one that does not fit is lost. */
     send(w->link, m, sizeof *m, MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
-void warden_tell(const struct warden *w, enum guardian_news news, int value, int detail)
+void child_send_event(const struct child *w, enum guardian_news news, int value, int detail)
 {
-    warden_send(
-        w, &(struct guardian_message){.news = (int32_t)news, .value = value, .detail = detail});
+    child_send(w,
+               &(struct guardian_message){.news = (int32_t)news, .value = value, .detail = detail});
 }
 
 static int signals_open(void)
@@ -42,20 +42,20 @@ static int signals_open(void)
     return signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
 }
 
-static void obey(struct warden *w, const struct guardian_request *r, const int fds[2])
+static void obey(struct child *w, const struct guardian_request *r, const int fds[2])
 {
     switch (r->order) {
     case GUARDIAN_RUN:
         if (r->command > GUARDIAN_MAIN && r->command < GUARDIAN_COMMAND_COUNT)
-            warden_run_beside(w, (enum guardian_command)r->command);
+            child_run_beside(w, (enum guardian_command)r->command);
         else if (w->plan->driver != NULL && w->main == 0)
-            warden_start_main(w);
+            child_start_main(w);
         return;
     case GUARDIAN_RUN_CONTROL:
-        warden_run_control(w, r, fds);
+        child_run_control(w, r, fds);
         return;
     case GUARDIAN_KILL_CONTROL:
-        warden_kill_control(w);
+        child_kill_control(w);
         return;
     case GUARDIAN_KILL_DRIVER:
         if (w->main != 0)
@@ -67,7 +67,7 @@ static void obey(struct warden *w, const struct guardian_request *r, const int f
         return;
     case GUARDIAN_TERMINATE:
         w->stopping = true;
-        warden_terminate(w);
+        child_terminate(w);
         return;
     case GUARDIAN_KILL: /* While STOP runs after a kill, nothing else is left to kill. */
         w->killing |= w->undo_ms == 0;
@@ -76,10 +76,10 @@ static void obey(struct warden *w, const struct guardian_request *r, const int f
         w->undo_limit_ms = r->undo_ms;
         return;
     case GUARDIAN_COUNT_TASKS:
-        warden_count_tasks(w);
+        child_count_tasks(w);
         return;
     case GUARDIAN_LOOK_AT_LOG:
-        warden_look_at_log(w);
+        child_look_at_log(w);
         return;
     case GUARDIAN_REST:
     case GUARDIAN_LOOK_OUT:
@@ -95,11 +95,11 @@ static void obey(struct warden *w, const struct guardian_request *r, const int f
 
 /* Handle one order of the monitor; start a command for it only with `may_run`. Returns false if no
  * order was waiting. */
-static bool listen_to_monitor(struct warden *w, bool may_run)
+static bool listen_to_monitor(struct child *w, bool may_run)
 {
     struct guardian_request r;
     int fds[2];
-    ssize_t n = warden_receive(w, &r, fds);
+    ssize_t n = child_receive(w, &r, fds);
 
     if (n == sizeof r) {
         if (may_run || (r.order != GUARDIAN_RUN && r.order != GUARDIAN_RUN_CONTROL))
@@ -120,7 +120,7 @@ static bool listen_to_monitor(struct warden *w, bool may_run)
 /* Handle signals: SIGTERM ends the service. The kernel sends SIGTERM when the monitor dies, but an
  * operator may send it, too. So the signal does not cancel STOP; only a closed link says that there
  * is no time for STOP. */
-static void take_signals(struct warden *w)
+static void take_signals(struct child *w)
 {
     struct signalfd_siginfo info;
 
@@ -130,8 +130,8 @@ static void take_signals(struct warden *w)
     }
 }
 
-/* Get the time-out for poll(). */
-static int patience_ms(const struct warden *w)
+/* Get the timeout for poll(). */
+static int patience_ms(const struct child *w)
 {
     const uint64_t times[] = {w->undo_ms, w->output.look_ms, w->notify.tell_ms, w->notify.stall_ms};
     uint64_t now_ms = clock_boot_ms(), first_ms = UINT64_MAX;
@@ -146,12 +146,12 @@ static int patience_ms(const struct warden *w)
     return first_ms - now_ms < WAIT_MS_MAX ? (int)(first_ms - now_ms) : WAIT_MS_MAX;
 }
 
-bool warden_has_undone(const struct warden *w)
+bool child_has_undone(const struct child *w)
 {
     return w->undo_ms != 0 && (w->beside[GUARDIAN_STOP] == 0 || clock_boot_ms() >= w->undo_ms);
 }
 
-static void serve(struct warden *w)
+static void serve(struct child *w)
 {
     while (!w->killing) {
         struct pollfd fds[] = {
@@ -159,7 +159,7 @@ static void serve(struct warden *w)
             {.fd = w->signals, .events = POLLIN},
             {.fd = w->exec, .events = POLLIN},
             {.fd = w->timer, .events = POLLIN},
-            {.fd = warden_watch_lease(w), .events = POLLIN},
+            {.fd = child_watch_lease(w), .events = POLLIN},
             {.fd = w->exec < 0 ? w->notify.socket : -1, .events = POLLIN},
         };
         uint64_t times;
@@ -168,35 +168,35 @@ static void serve(struct warden *w)
             break;
         /* Check the lease before anything else: the guardian may have been frozen for longer than
          * the lease, and then its service must not run a moment longer. */
-        if (warden_lease_is_over(w)) {
+        if (child_lease_is_over(w)) {
             w->killing = true;
             w->at_once |= !w->plan->one_shot;
-            warden_kill_known(w); /* Kill first: once told, the monitor may take the CPU. */
-            warden_tell(w, GUARDIAN_EXPIRED, w->stopping, 0);
+            child_kill_known(w); /* Kill first: once told, the monitor may take the CPU. */
+            child_send_event(w, GUARDIAN_EXPIRED, w->stopping, 0);
             break;
         }
-        warden_note_lease_end(w);
+        child_note_lease_end(w);
         if (fds[3].revents != 0 && read(w->timer, &times, sizeof times) == sizeof times)
             w->armed_ms = 0; /* The timer fired early, or for an outdated deadline. */
         take_signals(w);
         if (w->exec >= 0 && fds[2].revents != 0)
-            warden_main_told(w);
+            child_main_told(w);
         if (w->exec < 0)
-            warden_hear_service(w, false);
-        if ((!warden_reap(w) && w->plan->driver == NULL && !w->remains) || warden_has_undone(w))
+            child_hear_service(w, false);
+        if ((!child_reap(w) && w->plan->driver == NULL && !w->remains) || child_has_undone(w))
             break;
         if (w->output.look_ms != 0 && clock_boot_ms() >= w->output.look_ms)
-            warden_look_at_log(w);
+            child_look_at_log(w);
         if (fds[0].revents != 0)
             listen_to_monitor(w, true);
     }
 }
 
-/* Run STOP after a service that did not end in order, to undo what it has left in the machine. The
- * service's processes are gone, so STOP finds the same situation as after a service that has ended
- * by itself. If STOP has run before, it may have relied on the service to clean up, or was killed
- * with it. The end of the lease ends this STOP, too. */
-static void undo(struct warden *w)
+/* Run STOP after a service that did not stop gracefully, to undo what it has left in the machine.
+ * The service's processes are gone, so STOP finds the same situation as after a service that has
+ * ended by itself. If STOP has run before, it may have relied on the service to clean up, or was
+ * killed with it. The end of the lease expires this STOP, too. */
+static void undo(struct child *w)
 {
     bool in_order = w->stop_ran && !w->killing;
     bool has_run = w->main_group != 0 || w->plan->only_undo;
@@ -206,19 +206,19 @@ static void undo(struct warden *w)
     while (listen_to_monitor(w, false)) /* The lease may have ended during the killing. */
         continue;
     if (in_order || w->at_once || !has_run || w->undo_limit_ms == 0 ||
-        w->plan->commands[GUARDIAN_STOP] == NULL || warden_lease_is_over(w))
+        w->plan->commands[GUARDIAN_STOP] == NULL || child_lease_is_over(w))
         return;
     w->killing = false;
     w->undo_ms = clock_boot_ms() + w->undo_limit_ms;
-    warden_run_beside(w, GUARDIAN_STOP);
+    child_run_beside(w, GUARDIAN_STOP);
     serve(w);
-    warden_kill_everything(w);
+    child_kill_everything(w);
 }
 
-/* Return whether the monitor lives. It may have died before prctl() asked for the signal. Inside a
- * namespace the monitor has no process id, so a guardian in a namespace checks whether the
+/* Return whether the monitor is alive. It may have died before prctl() asked for the signal. Inside
+ * a namespace the monitor has no process id, so a guardian in a namespace checks whether the
  * monitor's end of the link is closed. */
-static bool monitor_lives(const struct warden *w, pid_t monitor)
+static bool monitor_lives(const struct child *w, pid_t monitor)
 {
     struct pollfd link = {.fd = w->link};
 
@@ -229,7 +229,7 @@ static bool monitor_lives(const struct warden *w, pid_t monitor)
 
 /* True if the monitor has sent an order. Before the service has begun, every order means not to
  * start it. */
-static bool is_cancelled(const struct warden *w)
+static bool is_cancelled(const struct child *w)
 {
     struct pollfd order = {.fd = w->link, .events = POLLIN};
 
@@ -238,38 +238,38 @@ static bool is_cancelled(const struct warden *w)
 
 /* Prepare signals, timer and namespace. False, with errno, if that fails: then no service may
  * start, because the guardian could not end it. */
-static bool prepare(struct warden *w)
+static bool prepare(struct child *w)
 {
     w->signals = signals_open();
     if (w->deadline != NULL)
         w->timer = timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC | TFD_NONBLOCK);
     if (w->signals < 0 || (w->deadline != NULL && w->timer < 0))
         return false;
-    if (w->plan->notify && !warden_open_notify(w))
+    if (w->plan->notify && !child_open_notify(w))
         return false;
     return w->space == NULL || pid_namespace_enter(w->space) == 0;
 }
 
 /* Open the log and start the service, or tell the monitor why that is not possible. */
-static void begin(struct warden *w)
+static void begin(struct child *w)
 {
-    w->log = warden_open_log(w->plan);
+    w->log = child_open_log(w->plan);
     bool has_log = w->log >= 0;
     if (!has_log) {
-        warden_tell(w, GUARDIAN_NOT_STARTED, STAGE_LOG, errno);
+        child_send_event(w, GUARDIAN_NOT_STARTED, STAGE_LOG, errno);
         w->log = open("/dev/null", O_WRONLY | O_CLOEXEC);
     }
-    warden_watch_log(w);
+    child_watch_log(w);
     if (w->plan->only_undo) {
         w->at_once = !prepare(w);
-        warden_look_at_log(w);
-    } else if (has_log && warden_is_too_late(w)) {
-        warden_tell(w, GUARDIAN_NOT_STARTED, STAGE_FORK, ECANCELED);
+        child_look_at_log(w);
+    } else if (has_log && child_is_too_late(w)) {
+        child_send_event(w, GUARDIAN_NOT_STARTED, STAGE_FORK, ECANCELED);
     } else if (has_log && !is_cancelled(w)) {
         if (prepare(w))
-            warden_start_main(w);
+            child_start_main(w);
         else
-            warden_tell(w, GUARDIAN_NOT_STARTED, STAGE_FORK, errno);
+            child_send_event(w, GUARDIAN_NOT_STARTED, STAGE_FORK, errno);
     }
 }
 
@@ -294,17 +294,17 @@ static void close_inherited(const struct guardian_plan *plan, const struct guard
 
 _Noreturn void guardian_live(const struct guardian_plan *plan, const struct guardian_birth *b)
 {
-    struct warden w = {.plan = plan,
-                       .deadline = b->deadline,
-                       .space = b->space,
-                       .link = b->link_fd,
-                       .log = -1,
-                       .timer = -1,
-                       .undo_limit_ms = plan->undo_ms,
-                       .tasks_max = b->tasks_max,
-                       .notify.socket = -1,
-                       .output.watcher = b->logs_fd,
-                       .exec = -1};
+    struct child w = {.plan = plan,
+                      .deadline = b->deadline,
+                      .space = b->space,
+                      .link = b->link_fd,
+                      .log = -1,
+                      .timer = -1,
+                      .undo_limit_ms = plan->undo_ms,
+                      .tasks_max = b->tasks_max,
+                      .notify.socket = -1,
+                      .output.watcher = b->logs_fd,
+                      .exec = -1};
 
     close_inherited(plan, b);
     setsid();
@@ -319,14 +319,14 @@ _Noreturn void guardian_live(const struct guardian_plan *plan, const struct guar
     realtime_follow();
     if (w.main != 0)
         serve(&w);
-    warden_kill_everything(&w);
+    child_kill_everything(&w);
     if (plan->driver != NULL)
-        warden_undo_driven(&w);
+        child_undo_driven(&w);
     else
         undo(&w);
     if (plan->driver == NULL || holds_are_empty(plan->driver->holds_fd))
-        credentials_remove(plan->secrets_folder);
-    warden_remove_cgroups(&w);
-    warden_tell(&w, GUARDIAN_GONE, 0, 0);
+        credentials_remove(plan->secrets_dir);
+    child_remove_cgroups(&w);
+    child_send_event(&w, GUARDIAN_GONE, 0, 0);
     _exit(0);
 }

@@ -1,7 +1,7 @@
 /* The state of a guardian process, as that process has it. Private to child.c and
- * warden_*.c. No libuv, and nothing that waits for a disk once the service runs. */
-#ifndef HOLDFAST_RESOURCES_WARDEN_H
-#define HOLDFAST_RESOURCES_WARDEN_H
+ * child_*.c. No libuv, and nothing that waits for a disk once the service runs. */
+#ifndef HOLDFAST_RESOURCES_GUARDIAN_CHILD_H
+#define HOLDFAST_RESOURCES_GUARDIAN_CHILD_H
 
 #include "resources/guardian/protocol.h"
 #include "resources/os/secret_values.h"
@@ -10,7 +10,7 @@
 enum { KILL_ROUND_MS = 20, KILL_ROUND_MS_MAX = 500 };
 
 /* The service's messages by sd_notify(3). Times are of clock_boot_ms(); 0: none. */
-struct warden_notify {
+struct child_notify {
     int socket; /* -1: none. */
     char address[16];
     bool ready;
@@ -21,7 +21,7 @@ struct warden_notify {
     uint64_t stall_ms; /* When WATCHDOG=1 is overdue. */
 };
 
-struct warden_output {
+struct child_output {
     int watcher;      /* The monitor's inotify(7); -1: none. */
     uint64_t size;    /* Of the log, at the last look. */
     uint64_t surplus; /* Bytes beyond the allowed rate. */
@@ -29,7 +29,7 @@ struct warden_output {
     uint64_t look_ms; /* When to look again; 0: when the monitor says so. */
 };
 
-struct warden {
+struct child {
     const struct guardian_plan *plan;
     const struct lease_end *deadline;  /* NULL: none. */
     const struct pid_namespace *space; /* The namespace that the guardian runs in; NULL: none. */
@@ -37,7 +37,8 @@ struct warden {
     int timer; /* -1: none. */
     uint64_t armed_ms;
     bool rests; /* The guardian is no lookout: lease_end.h. */
-    int exec;   /* Pipe that tells whether the main process became the shell; -1: that is known. */
+    int exec;   /* Pipe that reports whether the main process became the shell; -1: that is
+                 * known. */
     pid_t main; /* 0 once it has ended. */
     pid_t main_group;
     /* The program for which the shell waited when it got the stop signal; 0: none. */
@@ -46,8 +47,8 @@ struct warden {
     uint64_t control_number;              /* Of the last request to run CONTROL. */
     const char *cgroup; /* Of version 2, with all processes of the service; NULL: none. */
     struct cgroup_limits limits;
-    struct warden_notify notify;
-    struct warden_output output;
+    struct child_notify notify;
+    struct child_output output;
     struct secrets secrets; /* Struck out of the service's STATUS. */
     uint32_t tasks_max;
     bool remains;    /* A one-shot command has succeeded, and is not undone yet. */
@@ -62,48 +63,48 @@ struct warden {
 
 /* child.c */
 
-void warden_tell(const struct warden *w, enum guardian_news news, int value, int detail);
-void warden_send(const struct warden *w, const struct guardian_message *m);
+void child_send_event(const struct child *w, enum guardian_news news, int value, int detail);
+void child_send(const struct child *w, const struct guardian_message *m);
 /* Return whether the STOP that runs after a kill has ended or has had its time. */
-bool warden_has_undone(const struct warden *w);
+bool child_has_undone(const struct child *w);
 
 /* child_start.c */
 
 /* Open the file for the service's output. Returns the descriptor, or -1 with errno. */
-int warden_open_log(const struct guardian_plan *plan);
-void warden_start_main(struct warden *w);
-/* Remove the cgroups that warden_start_main() has made. No process may be left. */
-void warden_remove_cgroups(struct warden *w);
+int child_open_log(const struct guardian_plan *plan);
+void child_start_main(struct child *w);
+/* Remove the cgroups that child_start_main() has made. No process may be left. */
+void child_remove_cgroups(struct child *w);
 /* Read from the pipe whether the main process has become the shell, or why it could not. */
-void warden_main_told(struct warden *w);
-void warden_run_beside(struct warden *w, enum guardian_command command);
+void child_main_told(struct child *w);
+void child_run_beside(struct child *w, enum guardian_command command);
 /* Returns the process id, or -1 with errno. */
-pid_t warden_spawn_control(const struct warden *w, const struct guardian_control *control);
+pid_t child_spawn_control(const struct child *w, const struct guardian_control *control);
 
 /* child_control.c */
 
 /* Read an order as recv() does, with the descriptors that come with it; -1: none. The caller closes
  * them. */
-ssize_t warden_receive(const struct warden *w, struct guardian_request *ret, int ret_fds[2]);
-void warden_run_control(struct warden *w, const struct guardian_request *r, const int fds[2]);
-void warden_kill_control(struct warden *w);
+ssize_t child_receive(const struct child *w, struct guardian_request *ret, int ret_fds[2]);
+void child_run_control(struct child *w, const struct guardian_request *r, const int fds[2]);
+void child_kill_control(struct child *w);
 
 /* child_kill.c */
 
 /* Reap children that have ended. False once there are none: the guardian is the reaper of all
  * descendants, so then there are no descendants either. */
-bool warden_reap(struct warden *w);
+bool child_reap(struct child *w);
 /* Send the stop signal, as soon as the main process can take it. */
-void warden_terminate(struct warden *w);
+void child_terminate(struct child *w);
 /* Kill the process group of a command, if it runs. */
-void warden_kill_beside(const struct warden *w, enum guardian_command command);
-bool warden_wait_for_child(int timeout_ms);
+void child_kill_beside(const struct child *w, enum guardian_command command);
+bool child_wait_for_child(int timeout_ms);
 /* Kill the process groups that this guardian has started, and the cgroup, each with one call.
  * Nearly always, these are all processes of the service. */
-void warden_kill_known(const struct warden *w);
-/* Kill all descendants. The walk over /proc, which costs far more, finds what warden_kill_known()
+void child_kill_known(const struct child *w);
+/* Kill all descendants. The walk over /proc, which costs far more, finds what child_kill_known()
  * does not. */
-void warden_kill_everything(struct warden *w);
+void child_kill_everything(struct child *w);
 
 /* child_lease.c */
 
@@ -111,34 +112,34 @@ void warden_kill_everything(struct warden *w);
  * must wait for, too; -1 if it rings already. A renewal moves the deadline without a message, so
  * the timer may fire for an outdated one. It uses CLOCK_BOOTTIME, and so fires at once when a
  * suspended machine wakes up. */
-int warden_watch_lease(struct warden *w);
-bool warden_lease_is_over(const struct warden *w);
-/* If the lease has ended, tell the driver when: holds_note_lease_end(). */
-void warden_note_lease_end(const struct warden *w);
-/* True if the lease has ended before the service began, because the disk held up the guardian. A
+int child_watch_lease(struct child *w);
+bool child_lease_is_over(const struct child *w);
+/* If the lease has expired, tell the driver when: holds_note_lease_end(). */
+void child_note_lease_end(const struct child *w);
+/* True if the lease has expired before the service began, because the disk held up the guardian. A
  * budget is for ending a service, not for starting one. */
-bool warden_is_too_late(const struct warden *w);
+bool child_is_too_late(const struct child *w);
 
 /* child_holds.c */
 
 /* Like undo(), for a driven resource whose processes are gone. */
-void warden_undo_driven(struct warden *w);
+void child_undo_driven(struct child *w);
 
-/* child_abuse.c: each may tell GUARDIAN_EXCEEDED and set `killing`. */
+/* child_abuse.c: each may send GUARDIAN_EXCEEDED and set `killing`. */
 
 /* Begin to watch the log, which is open now. */
-void warden_watch_log(struct warden *w);
-void warden_look_at_log(struct warden *w);
-void warden_count_tasks(struct warden *w);
+void child_watch_log(struct child *w);
+void child_look_at_log(struct child *w);
+void child_count_tasks(struct child *w);
 /* Tell the monitor if the service has hit a limit of its cgroups. */
-void warden_remark_limits(const struct warden *w);
+void child_remark_limits(const struct child *w);
 
 /* child_sd_notify.c */
 
 /* Open the socket for sd_notify(3); false with errno. */
-bool warden_open_notify(struct warden *w);
+bool child_open_notify(struct child *w);
 /* Read some of the service's messages, and tell the monitor what is due; with `now`, all that is
  * new. */
-void warden_hear_service(struct warden *w, bool now);
+void child_hear_service(struct child *w, bool now);
 
 #endif

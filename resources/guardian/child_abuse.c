@@ -1,4 +1,4 @@
-/* Ends a service that harms its node: it floods its log, or forks without end. The monitor says
+/* Kills a service that harms its node: it floods its log, or forks too much. The monitor says
  * when to look (abuse_checks.c). */
 #include <fcntl.h>
 #include <inttypes.h>
@@ -21,16 +21,16 @@ enum {
     LOOK_MS_UNWATCHED = 500,
 };
 
-static void exceed(struct warden *w, struct guardian_message *m)
+static void exceed(struct child *w, struct guardian_message *m)
 {
     m->news = GUARDIAN_EXCEEDED;
     w->killing = true;
-    warden_kill_known(w);
-    warden_send(w, m);
+    child_kill_known(w);
+    child_send(w, m);
 }
 
 /* Take the size from memory: the guardian must not wait for the log's disk. */
-static uint64_t log_size(const struct warden *w)
+static uint64_t log_size(const struct child *w)
 {
     struct statx s;
 
@@ -39,14 +39,14 @@ static uint64_t log_size(const struct warden *w)
     return s.stx_size;
 }
 
-void warden_watch_log(struct warden *w)
+void child_watch_log(struct child *w)
 {
     w->output.size = log_size(w);
     w->output.looked_ms = clock_boot_ms() - LOOK_MS;
 }
 
 /* Have the monitor woken by the next write, once; false if that cannot be. */
-static bool await_write(struct warden *w)
+static bool await_write(struct child *w)
 {
     char path[32];
     int watch;
@@ -54,15 +54,15 @@ static bool await_write(struct warden *w)
     snprintf(path, sizeof path, "/proc/self/fd/%d", w->log);
     watch = inotify_add_watch(w->output.watcher, path, IN_MODIFY | IN_ONESHOT);
     if (watch >= 0)
-        warden_tell(w, GUARDIAN_WATCHES, watch, 0);
+        child_send_event(w, GUARDIAN_WATCHES, watch, 0);
     return watch >= 0;
 }
 
 /* Take from the surplus what the rate has allowed since the last look, and add what was written.
  * In this order, so that a long silence earns nothing. */
-static void reckon(struct warden *w, uint64_t now_ms)
+static void reckon(struct child *w, uint64_t now_ms)
 {
-    struct warden_output *o = &w->output;
+    struct child_output *o = &w->output;
     uint64_t per_ms = ((uint64_t)w->plan->output_mib_s << 20) / 1000, size = log_size(w);
     uint64_t past_ms = now_ms - o->looked_ms;
 
@@ -72,9 +72,9 @@ static void reckon(struct warden *w, uint64_t now_ms)
     o->looked_ms = now_ms;
 }
 
-void warden_look_at_log(struct warden *w)
+void child_look_at_log(struct child *w)
 {
-    struct warden_output *o = &w->output;
+    struct child_output *o = &w->output;
     uint64_t now_ms = clock_boot_ms(), burst_mib = (uint64_t)w->plan->output_mib_s * BURST_S;
     bool is_soon = now_ms - o->looked_ms < LOOK_MS;
     struct guardian_message m = {0};
@@ -99,7 +99,7 @@ void warden_look_at_log(struct warden *w)
     exceed(w, &m);
 }
 
-void warden_count_tasks(struct warden *w)
+void child_count_tasks(struct child *w)
 {
     struct guardian_message m = {0};
     struct tree tree = {0};
@@ -113,15 +113,13 @@ void warden_count_tasks(struct warden *w)
     tree_release(&tree);
     if (count <= w->tasks_max)
         return;
-    snprintf(
-        m.text, sizeof m.text,
-        "the service forks too much: it has %zu processes and threads, and the limit is %" PRIu32
-        "%s",
-        count, w->tasks_max, w->plan->driver == NULL ? " (TasksMax)" : "");
+    snprintf(m.text, sizeof m.text,
+             "the service forks too much: %zu processes and threads; the limit is %" PRIu32 "%s",
+             count, w->tasks_max, w->plan->driver == NULL ? " (TasksMax)" : "");
     exceed(w, &m);
 }
 
-void warden_remark_limits(const struct warden *w)
+void child_remark_limits(const struct child *w)
 {
     struct guardian_message m = {.news = GUARDIAN_REMARK};
 
@@ -135,5 +133,5 @@ void warden_remark_limits(const struct warden *w)
                  w->plan->limits[LIMIT_TASKS]);
     else
         return;
-    warden_send(w, &m);
+    child_send(w, &m);
 }

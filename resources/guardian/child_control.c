@@ -5,7 +5,7 @@
 #include "base/clock.h"
 #include "resources/guardian/child.h"
 
-ssize_t warden_receive(const struct warden *w, struct guardian_request *ret, int ret_fds[2])
+ssize_t child_receive(const struct child *w, struct guardian_request *ret, int ret_fds[2])
 {
     _Alignas(struct cmsghdr) char room[CMSG_SPACE(2 * sizeof(int))];
     struct iovec body = {ret, sizeof *ret};
@@ -22,27 +22,27 @@ ssize_t warden_receive(const struct warden *w, struct guardian_request *ret, int
 
 /* The order may have waited in the socket while this process was frozen. Also, a service with a
  * budget outlives the lease, but only in order to stop. */
-static bool may_begin(const struct warden *w, const struct guardian_control *c)
+static bool may_begin(const struct child *w, const struct guardian_control *c)
 {
-    return c->output >= 0 && clock_boot_ms() < c->until_ms && !warden_is_too_late(w) && !w->killing;
+    return c->output >= 0 && clock_boot_ms() < c->until_ms && !child_is_too_late(w) && !w->killing;
 }
 
-void warden_run_control(struct warden *w, const struct guardian_request *r, const int fds[2])
+void child_run_control(struct child *w, const struct guardian_request *r, const int fds[2])
 {
     const struct guardian_control control = {r->code, r->until_ms, fds[0], fds[1]};
-    pid_t pid = may_begin(w, &control) ? warden_spawn_control(w, &control) : -1;
+    pid_t pid = may_begin(w, &control) ? child_spawn_control(w, &control) : -1;
 
     w->control_number = r->number;
     if (pid > 0)
         w->beside[GUARDIAN_CONTROL] = pid;
     else
-        warden_tell(w, GUARDIAN_CONTROLLED, GUARDIAN_NOT_RUN, (int)r->number);
+        child_send_event(w, GUARDIAN_CONTROLLED, GUARDIAN_NOT_RUN, (int)r->number);
 }
 
 /* The process is forgotten at once: it runs no more code of its own, but may hang in the kernel,
  * and the next control must not wait for that. */
-void warden_kill_control(struct warden *w)
+void child_kill_control(struct child *w)
 {
-    warden_kill_beside(w, GUARDIAN_CONTROL);
+    child_kill_beside(w, GUARDIAN_CONTROL);
     w->beside[GUARDIAN_CONTROL] = 0;
 }

@@ -1,4 +1,4 @@
-/* Ends what a driven resource holds (holds.h), after its guardian has killed its processes. */
+/* Releases a driven resource's holds (holds.h), after its guardian has killed its processes. */
 #include <poll.h>
 #include <unistd.h>
 
@@ -12,8 +12,8 @@ enum {
     CLEAN_UP_LOOK_MS = 50,
 };
 
-/* End all that the driver holds, however long that takes. No driver may run. */
-static void end_holds(const struct warden *w)
+/* Release all that the driver holds, however long that takes. No driver may run. */
+static void end_holds(const struct child *w)
 {
     int fd = w->plan->driver->holds_fd;
     struct hold mount;
@@ -26,9 +26,9 @@ static void end_holds(const struct warden *w)
     }
 }
 
-/* End a mount that the clean-up has come to hold, once its share of the budget is over. The
+/* Release a mount that the clean-up has come to hold, once its share of the budget is over. The
  * clean-up may be frozen, or wait for that very file system. */
-static void end_late_mount(const struct warden *w)
+static void end_late_mount(const struct child *w)
 {
     int fd = w->plan->driver->holds_fd;
     uint64_t end_ms = holds_lease_end_ms(fd);
@@ -42,24 +42,24 @@ static void end_late_mount(const struct warden *w)
 /* Run the driver's clean-up once, for `limit_ms` at most. Neither the monitor nor the end of the
  * lease cuts it short: it only takes things away. The guardian reads no orders meanwhile, so it
  * looks for excess by itself. */
-static void clean_up(struct warden *w, uint32_t limit_ms)
+static void clean_up(struct child *w, uint32_t limit_ms)
 {
     w->killing = false;
     w->undo_ms = clock_boot_ms() + limit_ms;
-    warden_note_lease_end(w);
-    warden_run_beside(w, GUARDIAN_STOP);
-    while (!w->killing && warden_reap(w) && !warden_has_undone(w)) {
-        warden_wait_for_child(CLEAN_UP_LOOK_MS);
-        warden_note_lease_end(w);
+    child_note_lease_end(w);
+    child_run_beside(w, GUARDIAN_STOP);
+    while (!w->killing && child_reap(w) && !child_has_undone(w)) {
+        child_wait_for_child(CLEAN_UP_LOOK_MS);
+        child_note_lease_end(w);
         end_late_mount(w);
-        warden_look_at_log(w);
-        warden_count_tasks(w);
+        child_look_at_log(w);
+        child_count_tasks(w);
     }
-    warden_kill_everything(w);
+    child_kill_everything(w);
     end_holds(w);
 }
 
-void warden_undo_driven(struct warden *w)
+void child_undo_driven(struct child *w)
 {
     const struct guardian_driver *driver = w->plan->driver;
     bool has_run = w->main_group != 0 || w->plan->only_undo;

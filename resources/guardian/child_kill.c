@@ -1,4 +1,4 @@
-/* Reaps and ends the processes of a guardian's service. */
+/* Reaps and kills the processes of a guardian's service. */
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>
@@ -18,7 +18,7 @@
  * for processes anyway: while a service keeps forking, its processes keep dying, too. */
 enum { KILL_ROUNDS_BLIND = 8 };
 
-void warden_kill_beside(const struct warden *w, enum guardian_command command)
+void child_kill_beside(const struct child *w, enum guardian_command command)
 {
     if (w->beside[command] != 0) {
         kill(-w->beside[command], SIGKILL);
@@ -26,15 +26,15 @@ void warden_kill_beside(const struct warden *w, enum guardian_command command)
     }
 }
 
-/* End what the main process left behind when it stopped in good order, but spare STOP. READY and
+/* Kill what the main process left behind when it stopped gracefully, but spare STOP. READY and
  * CHECK have nothing to look at any more, and may never end by themselves. Other processes get
  * SIGTERM, but never twice: many programs treat a second SIGTERM as a request to hurry. */
-static void terminate_rest(const struct warden *w)
+static void terminate_rest(const struct child *w)
 {
     struct tree tree = {0};
 
-    warden_kill_beside(w, GUARDIAN_READY);
-    warden_kill_beside(w, GUARDIAN_CHECK);
+    child_kill_beside(w, GUARDIAN_READY);
+    child_kill_beside(w, GUARDIAN_CHECK);
     tree_collect(&tree, getpid(), NULL, 0);
     for (size_t i = 0; i < tree.count; i++) {
         const struct tree_process *p = &tree.processes[i];
@@ -74,7 +74,7 @@ static pid_t find_behind_shell(pid_t pid)
     return count == 1 ? child : 0;
 }
 
-void warden_terminate(struct warden *w)
+void child_terminate(struct child *w)
 {
     if (w->remains) {
         w->remains = false;
@@ -83,21 +83,21 @@ void warden_terminate(struct warden *w)
     }
     w->terminated = true;
     /* Before the main process runs the shell, it may have no group yet, and the signal would be
-     * lost: warden_main_told() sends it later. */
+     * lost: child_main_told() sends it later. */
     if (w->main == 0 || w->exec >= 0)
         return;
     w->behind_shell = find_behind_shell(w->main);
     kill(-w->main_group, w->plan->stop_signal != 0 ? w->plan->stop_signal : SIGTERM);
 }
 
-static void main_ended(struct warden *w, int status)
+static void main_ended(struct child *w, int status)
 {
     if (w->exec >= 0)
-        warden_main_told(w);
+        child_main_told(w);
     w->main = 0;
-    warden_hear_service(w, true);
-    warden_remark_limits(w);
-    warden_tell(w, GUARDIAN_EXITED, status, 0);
+    child_hear_service(w, true);
+    child_remark_limits(w);
+    child_send_event(w, GUARDIAN_EXITED, status, 0);
     if (w->plan->driver != NULL)
         return; /* The monitor decides whether another driver follows. */
     if (w->stopping && !w->killing)
@@ -108,7 +108,7 @@ static void main_ended(struct warden *w, int status)
         w->killing = true;
 }
 
-static void ended(struct warden *w, pid_t pid, int status)
+static void ended(struct child *w, pid_t pid, int status)
 {
     if (pid == w->main) {
         main_ended(w, status);
@@ -116,32 +116,32 @@ static void ended(struct warden *w, pid_t pid, int status)
     }
     if (pid == w->behind_shell) {
         w->behind_shell = 0;
-        warden_tell(w, GUARDIAN_BEHIND_SHELL, status, 0);
+        child_send_event(w, GUARDIAN_BEHIND_SHELL, status, 0);
     }
     for (unsigned i = 0; i < GUARDIAN_COMMAND_COUNT; i++) {
         if (w->beside[i] != pid)
             continue;
         w->beside[i] = 0;
         if (i == GUARDIAN_CONTROL)
-            warden_tell(w, GUARDIAN_CONTROLLED, status, (int)w->control_number);
+            child_send_event(w, GUARDIAN_CONTROLLED, status, (int)w->control_number);
         else
-            warden_tell(w, GUARDIAN_RAN, status, (int)i);
+            child_send_event(w, GUARDIAN_RAN, status, (int)i);
         if (i == GUARDIAN_STOP && w->remains && status == 0)
-            warden_terminate(w);
+            child_terminate(w);
         else if (i == GUARDIAN_STOP && w->remains)
             w->killing = true; /* STOP gets a second try, with no process in its way. */
     }
 }
 
 /* Return whether the main process's group ends with it. */
-static bool takes_its_group_along(const struct warden *w, const siginfo_t *end)
+static bool takes_its_group_along(const struct child *w, const siginfo_t *end)
 {
     if (w->plan->one_shot && end->si_code == CLD_EXITED && end->si_status == 0)
         return false;
     return !w->stopping || w->plan->driver != NULL;
 }
 
-bool warden_reap(struct warden *w)
+bool child_reap(struct child *w)
 {
     for (;;) {
         siginfo_t info = {0};
@@ -164,7 +164,7 @@ bool warden_reap(struct warden *w)
     }
 }
 
-bool warden_wait_for_child(int timeout_ms)
+bool child_wait_for_child(int timeout_ms)
 {
     struct timespec limit = {timeout_ms / 1000, timeout_ms % 1000 * 1000000L};
     sigset_t set;
@@ -174,7 +174,7 @@ bool warden_wait_for_child(int timeout_ms)
     return sigtimedwait(&set, NULL, &limit) > 0;
 }
 
-void warden_kill_known(const struct warden *w)
+void child_kill_known(const struct child *w)
 {
     if (w->main != 0) {
         kill(-w->main_group, SIGKILL);
@@ -182,7 +182,7 @@ void warden_kill_known(const struct warden *w)
         realtime_hasten(w->main);
     }
     for (unsigned i = 0; i < GUARDIAN_COMMAND_COUNT; i++)
-        warden_kill_beside(w, (enum guardian_command)i);
+        child_kill_beside(w, (enum guardian_command)i);
     if (w->cgroup != NULL)
         cgroup_kill(w->cgroup);
     cgroup_limits_lift_cpu(&w->limits);
@@ -191,18 +191,18 @@ void warden_kill_known(const struct warden *w)
         holds_end(w->plan->driver->holds_fd, false);
 }
 
-void warden_kill_everything(struct warden *w)
+void child_kill_everything(struct child *w)
 {
     struct tree tree = {0};
     unsigned blind = 0;
     int wait_ms = KILL_ROUND_MS;
-    /* If the main process was reaped, warden_kill_known() spares its group, whose number may belong
+    /* If the main process was reaped, child_kill_known() spares its group, whose number may belong
      * to another group now. So look for processes at once. */
     bool look = w->main == 0;
 
-    warden_kill_known(w);
-    while (warden_reap(w)) {
-        if (!look && warden_wait_for_child(wait_ms) && ++blind < KILL_ROUNDS_BLIND)
+    child_kill_known(w);
+    while (child_reap(w)) {
+        if (!look && child_wait_for_child(wait_ms) && ++blind < KILL_ROUNDS_BLIND)
             continue;
         look = false;
         blind = 0;

@@ -1,13 +1,13 @@
-/* Tells a guardian when the lease is over, without help from its monitor (lease_end.h). */
+/* Lets a guardian detect lease expiry, without help from its monitor (lease_end.h). */
 #include "base/clock.h"
 #include "resources/guardian/child.h"
 #include "resources/guardian/lease_end.h"
 #include "resources/holds/holds.h"
 
 enum {
-    /* When the lease ends, the guardian acts this much later than the monitor, which can report
+    /* When the lease expires, the guardian acts this much later than the monitor, which can report
      * more. This is well below the smallest guard_ms, so the guardian, too, acts before the lease
-     * ends for the other nodes. */
+     * expires for the other nodes. */
     LEASE_GRACE_MS = 8,
     /* The guardian wakes up this long before the deadline, to check whether the deadline was moved
      * to an earlier time. That happens when more services run (lease.h). */
@@ -21,7 +21,7 @@ enum {
 };
 
 /* Get how long after the end of the lease the guardian leaves the service to the monitor. */
-static uint32_t leeway_ms(const struct warden *w)
+static uint32_t leeway_ms(const struct child *w)
 {
     const struct guardian_driver *driver = w->plan->driver;
     uint32_t budget_ms = w->plan->budget_ms;
@@ -39,16 +39,16 @@ static uint32_t leeway_ms(const struct warden *w)
 }
 
 /* Get when the guardian must end everything without an order of the monitor; 0: never. A service
- * with a budget is not stopped in order then: that would be the task of the monitor, which is
- * frozen or not given the processor. */
-static uint64_t own_deadline(const struct warden *w)
+ * with a budget is not stopped gracefully then: that would be the task of the monitor, which is
+ * frozen or not given the CPU. */
+static uint64_t own_deadline(const struct child *w)
 {
     uint64_t at_ms = w->deadline == NULL ? 0 : atomic_load(&w->deadline->at_ms);
 
     return at_ms == 0 ? 0 : at_ms + leeway_ms(w) + LEASE_GRACE_MS;
 }
 
-int warden_watch_lease(struct warden *w)
+int child_watch_lease(struct child *w)
 {
     uint64_t end_ms, at_ms = 0;
     bool rings;
@@ -78,14 +78,14 @@ int warden_watch_lease(struct warden *w)
     return rings ? -1 : w->deadline->alarm;
 }
 
-bool warden_lease_is_over(const struct warden *w)
+bool child_lease_is_over(const struct child *w)
 {
     uint64_t at_ms = own_deadline(w);
 
     return at_ms != 0 && clock_boot_ms() >= at_ms;
 }
 
-void warden_note_lease_end(const struct warden *w)
+void child_note_lease_end(const struct child *w)
 {
     uint64_t at_ms = w->deadline != NULL ? atomic_load(&w->deadline->at_ms) : 0;
 
@@ -93,7 +93,7 @@ void warden_note_lease_end(const struct warden *w)
         holds_note_lease_end(w->plan->driver->holds_fd, at_ms);
 }
 
-bool warden_is_too_late(const struct warden *w)
+bool child_is_too_late(const struct child *w)
 {
     uint64_t at_ms = w->deadline != NULL ? atomic_load(&w->deadline->at_ms) : 0;
 

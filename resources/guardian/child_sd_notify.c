@@ -19,16 +19,16 @@
 enum {
     TELL_MS = 50,
     MESSAGES_A_TURN = 64, /* Then the guardian looks at the lease again. */
-    /* Tell nothing while the monitor has left this much unread: the room is for the service's end.
-     */
+    /* Send nothing while the monitor has left this much unread: the space is for the service's
+     * end. */
     UNREAD_BYTES_MAX = 16384,
     GENERATIONS_MAX = 32,
 };
 
 /* The kernel picks an abstract name: no disk is involved, and any user can reach it. */
-bool warden_open_notify(struct warden *w)
+bool child_open_notify(struct child *w)
 {
-    struct warden_notify *n = &w->notify;
+    struct child_notify *n = &w->notify;
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     socklen_t len = sizeof address;
     const int on = 1;
@@ -44,7 +44,7 @@ bool warden_open_notify(struct warden *w)
 
 /* Believe the service's processes, and users who could signal its main process anyway: a
  * short-lived sender may be gone by now. */
-static bool is_believed(const struct warden *w, const struct ucred *sender)
+static bool is_believed(const struct child *w, const struct ucred *sender)
 {
     pid_t pid = sender->pid;
     char path[32];
@@ -59,10 +59,10 @@ static bool is_believed(const struct warden *w, const struct ucred *sender)
     return pid == getpid();
 }
 
-static void hear_line(struct warden *w, char *line, uint64_t now_ms)
+static void hear_line(struct child *w, char *line, uint64_t now_ms)
 {
     static const char extend[] = "EXTEND_TIMEOUT_USEC=";
-    struct warden_notify *n = &w->notify;
+    struct child_notify *n = &w->notify;
     uint64_t fed_ms = w->plan->watchdog_ms != 0 ? now_ms + w->plan->watchdog_ms : 0;
 
     if (strcmp(line, "WATCHDOG=1") == 0) {
@@ -89,9 +89,9 @@ static void hear_line(struct warden *w, char *line, uint64_t now_ms)
     n->tell_ms = n->told_ms + TELL_MS;
 }
 
-/* Returns false if no message was waiting. There is room for the credentials alone, so the kernel
+/* Returns false if no message was waiting. There is space for the credentials alone, so the kernel
  * closes descriptors that come along; that also answers BARRIER=1. */
-static bool hear_one(struct warden *w)
+static bool hear_one(struct child *w)
 {
     char text[4096], *rest = text;
     union {
@@ -119,16 +119,16 @@ static bool hear_one(struct warden *w)
     return true;
 }
 
-static bool monitor_keeps_up(const struct warden *w)
+static bool monitor_keeps_up(const struct child *w)
 {
     int unread;
 
     return ioctl(w->link, SIOCOUTQ, &unread) != 0 || unread < UNREAD_BYTES_MAX;
 }
 
-static void tell(struct warden *w, uint64_t now_ms)
+static void tell(struct child *w, uint64_t now_ms)
 {
-    struct warden_notify *n = &w->notify;
+    struct child_notify *n = &w->notify;
     struct guardian_message m = {.news = GUARDIAN_NOTIFIED, .value = n->ready};
 
     n->told_ms = now_ms;
@@ -138,13 +138,13 @@ static void tell(struct warden *w, uint64_t now_ms)
     }
     m.detail = n->extended_ms > now_ms ? (int32_t)(n->extended_ms - now_ms) : 0;
     memcpy(m.text, n->status, sizeof m.text);
-    warden_send(w, &m);
+    child_send(w, &m);
     n->tell_ms = n->extended_ms = 0;
 }
 
-void warden_hear_service(struct warden *w, bool now)
+void child_hear_service(struct child *w, bool now)
 {
-    struct warden_notify *n = &w->notify;
+    struct child_notify *n = &w->notify;
     uint64_t now_ms;
 
     if (n->socket < 0)
@@ -158,5 +158,5 @@ void warden_hear_service(struct warden *w, bool now)
         return;
     n->stall_ms = now_ms + w->plan->watchdog_ms;
     if (monitor_keeps_up(w))
-        warden_tell(w, GUARDIAN_STALLED, 0, 0);
+        child_send_event(w, GUARDIAN_STALLED, 0, 0);
 }

@@ -15,23 +15,23 @@
 #include "resources/os/cgroup.h"
 #include "resources/os/secret_files.h"
 
-int warden_open_log(const struct guardian_plan *plan)
+int child_open_log(const struct guardian_plan *plan)
 {
     const char *path = plan->log_path;
     struct arena a = {0};
 
-    int folder = -1;
-    if (plan->log_folder != NULL) {
-        mkdir(plan->log_folder, 0750); /* If this fails, opening the file reports it. */
-        folder = open(plan->log_folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-        flock(folder, LOCK_EX); /* Lets only one service at a time choose a name. */
-        path = log_name(&a, plan->log_folder, plan->name);
+    int dir = -1;
+    if (plan->log_dir != NULL) {
+        mkdir(plan->log_dir, 0750); /* If this fails, opening the file reports it. */
+        dir = open(plan->log_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+        flock(dir, LOCK_EX); /* Lets only one service at a time choose a name. */
+        path = log_name(&a, plan->log_dir, plan->name);
         log_take(path, plan->id);
     }
     int fd = open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0640);
     int errnum = errno;
-    if (folder >= 0)
-        close(folder);
+    if (dir >= 0)
+        close(dir);
     arena_release(&a);
     errno = errnum;
     return fd;
@@ -40,7 +40,7 @@ int warden_open_log(const struct guardian_plan *plan)
 /* Fork a process for `command`. Do not use fork(): it runs the handler that libuv registered with
  * pthread_atfork(), and that handler closes descriptors whose numbers are in use for other things
  * here. */
-static pid_t spawn(const struct warden *w, enum guardian_command command, int report,
+static pid_t spawn(const struct child *w, enum guardian_command command, int report,
                    const struct guardian_control *control)
 {
     const struct exec_order order = {.plan = w->plan,
@@ -65,7 +65,7 @@ static pid_t spawn(const struct warden *w, enum guardian_command command, int re
 }
 
 /* Returns false, and tells the monitor, if a limit cannot be set. */
-static bool make_cgroups(struct warden *w)
+static bool make_cgroups(struct child *w)
 {
     const struct guardian_plan *plan = w->plan;
     struct guardian_message m = {.news = GUARDIAN_NOT_STARTED, .value = STAGE_CGROUP};
@@ -76,7 +76,7 @@ static bool make_cgroups(struct warden *w)
                               plan->limits[m.item]))
             continue;
         m.detail = errno;
-        warden_send(w, &m);
+        child_send(w, &m);
         return false;
     }
     w->cgroup = w->limits.unified;
@@ -85,7 +85,7 @@ static bool make_cgroups(struct warden *w)
     return true;
 }
 
-static bool remove_cgroups(struct warden *w)
+static bool remove_cgroups(struct child *w)
 {
     if (w->cgroup != NULL && !cgroup_remove(w->cgroup))
         return false;
@@ -93,7 +93,7 @@ static bool remove_cgroups(struct warden *w)
     return cgroup_limits_remove(&w->limits);
 }
 
-void warden_remove_cgroups(struct warden *w)
+void child_remove_cgroups(struct child *w)
 {
     if (remove_cgroups(w))
         return;
@@ -101,7 +101,7 @@ void warden_remove_cgroups(struct warden *w)
     remove_cgroups(w);
 }
 
-void warden_start_main(struct warden *w)
+void child_start_main(struct child *w)
 {
     int report[2];
 
@@ -110,7 +110,7 @@ void warden_start_main(struct warden *w)
         return;
     }
     if (pipe2(report, O_CLOEXEC) != 0) {
-        warden_tell(w, GUARDIAN_NOT_STARTED, STAGE_FORK, errno);
+        child_send_event(w, GUARDIAN_NOT_STARTED, STAGE_FORK, errno);
         w->killing = true;
         return;
     }
@@ -121,14 +121,14 @@ void warden_start_main(struct warden *w)
         w->main_group = w->main;
         return;
     }
-    warden_tell(w, GUARDIAN_NOT_STARTED, STAGE_FORK, errno);
+    child_send_event(w, GUARDIAN_NOT_STARTED, STAGE_FORK, errno);
     w->main = 0;
     close(w->exec);
     w->exec = -1;
     w->killing = true;
 }
 
-void warden_main_told(struct warden *w)
+void child_main_told(struct child *w)
 {
     struct guardian_message m;
     ssize_t n = read(w->exec, &m, sizeof m);
@@ -137,23 +137,23 @@ void warden_main_told(struct warden *w)
     w->exec = -1;
     if (n == 0) {
         if (w->plan->secrets != NULL && w->plan->notify)
-            credentials_recall(w->plan->secrets_folder, &w->secrets);
-        warden_tell(w, GUARDIAN_STARTED, w->main_group, 0);
+            credentials_recall(w->plan->secrets_dir, &w->secrets);
+        child_send_event(w, GUARDIAN_STARTED, w->main_group, 0);
         if (w->terminated)
-            warden_terminate(w);
+            child_terminate(w);
         if (w->plan->watchdog_ms != 0)
             w->notify.stall_ms = clock_boot_ms() + w->plan->watchdog_ms;
-        warden_look_at_log(w);
+        child_look_at_log(w);
         return;
     }
     if (n == sizeof m)
-        warden_send(w, &m);
+        child_send(w, &m);
     else
-        warden_tell(w, GUARDIAN_NOT_STARTED, STAGE_FORK, EIO);
+        child_send_event(w, GUARDIAN_NOT_STARTED, STAGE_FORK, EIO);
     w->killing = w->at_once = true;
 }
 
-void warden_run_beside(struct warden *w, enum guardian_command command)
+void child_run_beside(struct child *w, enum guardian_command command)
 {
     pid_t pid;
 
@@ -164,10 +164,10 @@ void warden_run_beside(struct warden *w, enum guardian_command command)
     if (pid > 0)
         w->beside[command] = pid;
     else
-        warden_tell(w, GUARDIAN_RAN, 127 << 8, (int)command);
+        child_send_event(w, GUARDIAN_RAN, 127 << 8, (int)command);
 }
 
-pid_t warden_spawn_control(const struct warden *w, const struct guardian_control *control)
+pid_t child_spawn_control(const struct child *w, const struct guardian_control *control)
 {
     return spawn(w, GUARDIAN_CONTROL, -1, control);
 }

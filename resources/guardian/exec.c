@@ -228,8 +228,8 @@ static void child_check_scripts(const struct exec_order *o)
     }
 }
 
-/* Only the main process reads the secrets, so all commands of a life find the same ones. A file
- * that hangs holds up this process alone. */
+/* Only the main process reads the secrets, so all commands of a run find the same ones. A file that
+ * hangs holds up this process alone. */
 static void child_provide_secrets(const struct exec_order *o)
 {
     const struct guardian_plan *plan = o->plan;
@@ -240,16 +240,16 @@ static void child_provide_secrets(const struct exec_order *o)
 
     if (plan->secrets == NULL)
         return;
-    setenv("CREDENTIALS_DIRECTORY", credentials_directory(plan->secrets_folder, &s.arena), 1);
+    setenv("CREDENTIALS_DIRECTORY", credentials_directory(plan->secrets_dir, &s.arena), 1);
     if (o->command != GUARDIAN_MAIN)
         return;
     if (plan->group != NULL && exec_find_group(plan->group, &group))
         reader.gid = &group;
     if (secrets_read_credentials(&s, plan->secrets) &&
-        credentials_write(plan->secrets_folder, &s, &reader)) {
+        credentials_write(plan->secrets_dir, &s, &reader)) {
         /* A full disk must not keep the service from starting; it takes no output either. */
-        if (plan->log_folder != NULL)
-            log_secrets_note(log_find(&s.arena, plan->log_folder, plan->name), &s);
+        if (plan->log_dir != NULL)
+            log_secrets_note(log_find(&s.arena, plan->log_dir, plan->name), &s);
         return;
     }
     m.detail = errno;

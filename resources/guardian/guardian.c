@@ -183,10 +183,7 @@ static void guardian_send(struct guardian *g, const struct guardian_request *r)
     }
     /* A guardian that cannot be reached is dying: its end will be noticed. */
     if (send(g->fd, r, sizeof *r, MSG_DONTWAIT | MSG_NOSIGNAL) < 0 && errno == EAGAIN)
-        log_warn(
-            "guardian",
-            "guardian process %d is not reading requests from the monitor; a request was dropped",
-            (int)g->pid);
+        log_warn("guardian", "guardian process %d is stalled; dropped a request", (int)g->pid);
 }
 
 void guardian_say(struct guardian *g, enum guardian_order order, int command)

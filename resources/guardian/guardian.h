@@ -10,24 +10,24 @@
  *
  * A service may leave things in the machine that are not processes (an address, a mount). Only its
  * own STOP command can undo them. So STOP runs when the service is to stop, and again after
- * everything was killed (but not after guardian_kill_at_once(), nor when the lease has ended). Only
- * then does the guardian report that nothing is left.
+ * everything was killed (but not after guardian_kill_at_once(), nor when the lease has expired).
+ * Only then does the guardian report that nothing is left.
  *
- * The guardian also ends the service when the lease has ended and the monitor does not act, because
- * it is frozen or not given the processor (lease_end.h).
+ * The guardian also ends the service when the lease has expired and the monitor does not act,
+ * because it is frozen or not given the CPU (lease_end.h).
  *
  * If guardians and monitor are killed at the same moment, the kernel ends the services, on machines
  * that allow them a PID namespace (pid_namespace.h).
  *
  * A resource whose type has a driver (resources/driver/driver.h) has a guardian, too, with three
  * differences. The main process is the driver, which may end and be started again while the rest
- * runs on. The guardian also ends what the driver holds (holds.h). And STOP, the driver's clean-up,
- * runs even after the end of the lease if a hold asks for it.
+ * keeps running. The guardian also ends what the driver holds (holds.h). And STOP, the driver's
+ * clean-up, runs even after the end of the lease if a hold asks for it.
  *
  * A one-shot command is a service that goes on when its main process has exited with 0. Only STOP
- * can end it. So its guardian runs STOP also if the monitor is dead, or frozen when the lease ends.
+ * can end it. So its guardian runs STOP also if the monitor is dead, or frozen at lease expiry.
  *
- * A guardian ends a service that harms the node: one that floods its log, or forks without end
+ * A guardian ends a service that harms the node: one that floods its log, or forks too much
  * (abuse_checks.c).
  *
  * A guardian keeps the monitor's lock file open: that lock is free only when the monitor and all
@@ -83,9 +83,9 @@ struct guardian_plan {
     const char *directory;
     const char *user;               /* NULL: the monitor's own. */
     const char *const *environment; /* The whole environment, NULL after the last. */
-    const char *log_folder;         /* Folder for the output; log_name() names the file. */
+    const char *log_dir;            /* Directory for the output; log_name() names the file. */
     uint64_t id;                    /* The resource's id, written beside its log: owner.h. */
-    const char *log_path; /* File for the output if `log_folder` is NULL. The guardian opens it:
+    const char *log_path; /* File for the output if `log_dir` is NULL. The guardian opens it:
                            * a disk that hangs must not hold up the monitor. */
     const char *cgroup;   /* Path of a cgroup to make; NULL: none. */
     bool host_processes;  /* Run it outside the PID namespace, so that it sees all processes. */
@@ -99,16 +99,16 @@ struct guardian_plan {
     /* Read for each command, after `environment`. One with "-" before its path may be missing; for
      * STOP any may. NULL after the last; NULL: none. */
     const char *const *environment_files;
-    /* The folder of secret_files.h, which the guardian removes at the end; NULL: none. */
-    const char *secrets_folder;
-    /* The items of the property Secrets, NULL after the last. MAIN reads them and fills the folder
-     * before its command begins. NULL: none, or the driver does that. */
+    /* The directory of secret_files.h, which the guardian removes at the end; NULL: none. */
+    const char *secrets_dir;
+    /* The items of the property Secrets, NULL after the last. MAIN reads them and fills the
+     * directory before its command begins. NULL: none, or the driver does that. */
     const char *const *secrets;
     const struct rlimit_setting *rlimits;
     unsigned rlimit_count;
     uint32_t limits[LIMIT_COUNT]; /* 0: none. If one cannot be set, the service does not start. */
     bool any_tasks;               /* Do not end the service for the number of its tasks. */
-    uint32_t output_mib_s; /* End the service if it keeps writing more to its log; 0: never. */
+    uint32_t output_mib_s; /* Kill the service if it keeps writing more to its log; 0: never. */
     /* Probes must succeed before their command runs, which may be "". NULL: none. */
     const struct probe *probes[GUARDIAN_COMMAND_COUNT][GUARDIAN_PROBES_MAX];
     uint32_t probe_ms; /* The longest time for one probe. */
@@ -160,7 +160,7 @@ struct guardian_events {
     void (*stalled)(void *data);
     /* The service harms the node, and the guardian has begun to end it as by guardian_kill(). */
     void (*exceeded)(const char *text, void *data);
-    /* The lease is over, and the guardian has begun to kill everything by itself. */
+    /* The lease has expired, and the guardian has begun to kill everything by itself. */
     void (*expired)(void *data);
     /* The guardian itself was killed; the monitor is ending the service. */
     void (*lost)(void *data);
@@ -174,7 +174,7 @@ uint32_t guardians_open(uv_loop_t *loop, int lock_fd, const struct lease_end *de
                         struct guardians **ret);
 /* Run all services that are started from now on in a PID namespace, unless their plan says
  * otherwise. Call it before the first start. Returns false if this machine allows no PID namespace,
- * with cause and remedy in `why`. `dir`, the monitor's folder, is borrowed. */
+ * with cause and remedy in `why`. `dir`, the monitor's directory, is borrowed. */
 bool guardians_use_pid_namespace(struct guardians *gs, const char *dir, char *why, size_t size);
 /* Call it only when all guardians are gone. `gs` is freed once the loop has run. */
 void guardians_close(struct guardians *gs);
@@ -198,10 +198,10 @@ void guardian_kill_driver(struct guardian *g);
 /* Replace the plan's undo_ms. If STOP is already running after a kill, it keeps its old time
  * limit. */
 void guardian_set_undo(struct guardian *g, uint32_t undo_ms);
-/* Stop in good order: processes that outlive the main process may go on until guardian_kill(). With
+/* Stop gracefully: processes that outlive the main process may go on until guardian_kill(). With
  * `terminate`, send the stop signal to the main process's group now. */
 void guardian_stop(struct guardian *g, bool terminate);
-/* Take back guardian_stop(g, false), because the service runs on. Otherwise the guardian of a
+/* Take back guardian_stop(g, false), because the service keeps running. Otherwise the guardian of a
  * frozen monitor would begin to end the service only when its budget is used up. */
 void guardian_go_on(struct guardian *g);
 /* Kill everything, and then run STOP, even if it has run before: that run may have relied on the
@@ -210,7 +210,7 @@ void guardian_kill(struct guardian *g);
 /* Kill everything, STOP included, and run no STOP after it. */
 void guardian_kill_at_once(struct guardian *g);
 /* Call guardian_kill_at_once() for all guardians without a budget. This is the first thing to do
- * when a lease ends, before anything is logged or reported. */
+ * when a lease expires, before anything is logged or reported. */
 void guardians_kill(struct guardians *gs);
 /* Count the guardians that were forked and are not gone. */
 unsigned guardians_count(const struct guardians *gs);

@@ -30,7 +30,7 @@ static void on_relief(uv_timer_t *timer)
     }
 }
 
-/* Relieve it from the loop: when the lease ends, all guardians are discharged in a row. */
+/* Relieve it from the loop: when the lease expires, all guardians are discharged in a row. */
 void guardian_discharge(struct guardian *g)
 {
     if (g->duty == DUTY_LOOKS_OUT) {

@@ -33,10 +33,10 @@ static void read_environment(const char *pid, struct bytes *ret)
     file_load(path, 0, SIZE_MAX, ret);
 }
 
-/* Return whether `dir` is the same folder for process `pid` as for this one. In a container the
- * same path leads to the folder of another node. A service may have changed its root to one that
+/* Return whether `dir` is the same directory for process `pid` as for this one. In a container the
+ * same path leads to the directory of another node. A service may have changed its root to one that
  * lacks the path: in that case, use the nearest ancestor process that sees the path. */
-static bool shares_folder(pid_t pid, const char *dir)
+static bool shares_dir(pid_t pid, const char *dir)
 {
     struct stat own, other;
 
@@ -54,7 +54,7 @@ static bool shares_folder(pid_t pid, const char *dir)
     return true;
 }
 
-/* Kill all processes that have the mark in their environment and share the folder. Returns how
+/* Kill all processes that have the mark in their environment and share the directory. Returns how
  * many. `mark` is the variable's text between two 0 bytes: the first ends the previous variable,
  * and the second ends this variable. */
 static unsigned kill_marked(const char *mark, size_t len, const char *dir)
@@ -69,7 +69,7 @@ static unsigned kill_marked(const char *mark, size_t len, const char *dir)
             continue;
         read_environment(entry->d_name, &environment);
         if (memmem(environment.data, environment.len, mark, len) == NULL ||
-            !shares_folder(atoi(entry->d_name), dir))
+            !shares_dir(atoi(entry->d_name), dir))
             continue;
         kill(atoi(entry->d_name), SIGKILL);
         count++;

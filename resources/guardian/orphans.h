@@ -1,14 +1,14 @@
-/* Ends services that an earlier monitor of the same folder started and that still run. Such
+/* Kills services that an earlier monitor of the same directory started and that still run. Such
  * services exist only if that monitor and its guardians were killed at once on a machine that
  * allows no PID namespace (pid_namespace.h).
  *
  * Services are recognized by a mark in their environment, which their children inherit. A process
  * that clears its environment is not found. Services of nodes in containers are spared, even if
- * their folder has the same path. Any thread. */
+ * their directory has the same path. Any thread. */
 #ifndef HOLDFAST_RESOURCES_LEFTOVER_H
 #define HOLDFAST_RESOURCES_LEFTOVER_H
 
-/* Environment variable that holds the monitor's folder. */
+/* Environment variable that holds the monitor's directory. */
 #define ORPHANS_MARK "HOLDFAST_FOLDER"
 
 /* Kill all processes that have the mark of `dir`, an absolute path without symbolic links. Call it

@@ -2,12 +2,11 @@
  * the limit wait in order.
  *
  * A monitor may be told to start hundreds of services. Without the limit, its loop would be too
- * busy to see the renewals of its lease, and the new processes would keep the daemon from the
- * processor.
+ * busy to see the renewals of its lease, and the new processes would keep the daemon from the CPU.
  *
- * A turn that takes longer than `patience_ms` is waiting for something other than the processor (a
- * name service, a disk). Such a turn no longer counts towards the limit, so that the others do not
- * wait for it. Loop thread only. */
+ * A turn that takes longer than `patience_ms` is waiting for something other than the CPU (a name
+ * service, a disk). Such a turn no longer counts towards the limit, so that the others do not wait
+ * for it. Loop thread only. */
 #ifndef HOLDFAST_RESOURCES_PACE_H
 #define HOLDFAST_RESOURCES_PACE_H
 

@@ -258,7 +258,7 @@ static void choose_numbers(int proc, unsigned numbers)
 }
 
 /* Test what guardians will do: fork with a chosen id, and enter the mount namespace. Entering a
- * mount namespace changes the root folder to that of the namespace, which must be the monitor's. */
+ * mount namespace switches to the namespace's root directory, which must be the monitor's. */
 static struct init_report try_it(int proc, unsigned numbers)
 {
     struct stat before, after;

@@ -38,7 +38,7 @@ struct pid_namespace;
  * base/os/init_marker.h goes there. */
 uint32_t pid_namespace_open(const char *dir, int lock_fd, struct pid_namespace **ret, char *why,
                             size_t size);
-/* End all processes left in the namespace, and free `ns`. NULL is fine. */
+/* Kill all processes left in the namespace, and free `ns`. NULL is fine. */
 void pid_namespace_close(struct pid_namespace *ns);
 
 /* PID 1 of the namespace, which inherits services whose guardian was killed; 0 once reaped. */
@@ -60,7 +60,7 @@ void pid_namespace_reaped(struct pid_namespace *ns);
 int pid_namespace_aim(struct pid_namespace *ns, bool inside);
 
 /* Enter the mount namespace, to see the mounts and /proc of the services. A guardian that was
- * forked inside calls this once. Afterwards the working folder is /. On failure, returns -1 with
+ * forked inside calls this once. Afterwards the working directory is /. On failure, returns -1 with
  * errno. */
 int pid_namespace_enter(const struct pid_namespace *ns);
 /* Like _Fork(), for guardians; the child has the same process id inside and outside. */

@@ -37,14 +37,14 @@ struct guardians_watch {
     unsigned grown; /* How far that number is above its lowest since the last count. */
     int logs;       /* inotify(7); -1: not open. */
     uv_poll_t poll; /* Initialized if `logs` is open. */
-    int unclaimed;  /* The newest watch whose event came before a guardian had told of it. */
+    int unclaimed;  /* The newest watch whose event came before a guardian had reported it. */
 };
 
 struct guardians {
     uv_loop_t *loop;
     int lock_fd;
     const struct lease_end *deadline; /* NULL: none. */
-    const char *dir;                  /* The monitor's folder, if services run in a PID
+    const char *dir;                  /* The monitor's directory, if services run in a PID
                                        * namespace; else NULL. */
     struct pid_namespace *space;      /* NULL: none; if `dir` is set, the next start opens one. */
     uv_signal_t child;

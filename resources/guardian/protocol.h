@@ -1,5 +1,5 @@
 /* Messages between a guardian and its monitor, over a socket of packets, and the main function of
- * the guardian. Private to the guardian*.c and warden*.c files. */
+ * the guardian. Private to the guardian*.c and child*.c files. */
 #ifndef HOLDFAST_RESOURCES_GUARDIAN_LINK_H
 #define HOLDFAST_RESOURCES_GUARDIAN_LINK_H
 
@@ -16,7 +16,7 @@ enum guardian_order {
     GUARDIAN_SET_UNDO, /* Replace the plan's undo_ms. */
     GUARDIAN_KILL_DRIVER,
     GUARDIAN_GO_ON,       /* Take back GUARDIAN_STOP_SOFTLY. */
-    GUARDIAN_COUNT_TASKS, /* End the service if it has too many. */
+    GUARDIAN_COUNT_TASKS, /* Kill the service if it has too many. */
     GUARDIAN_LOOK_AT_LOG, /* The log that the guardian watches was written to. */
     GUARDIAN_REST,        /* Rely on the alarm (lease_end.h). A guardian begins as a lookout. */
     GUARDIAN_LOOK_OUT,    /* Be a lookout again. */
@@ -30,7 +30,7 @@ struct guardian_request {
     uint32_t undo_ms; /* For GUARDIAN_SET_UNDO. */
     uint32_t code;    /* The rest is for GUARDIAN_RUN_CONTROL. */
     uint64_t until_ms;
-    uint64_t number; /* Tells this run from earlier ones. */
+    uint64_t number; /* Distinguishes this run from earlier ones. */
 };
 
 enum guardian_news {
@@ -75,7 +75,7 @@ struct guardian_message {
     char text[GUARDIAN_TEXT_BYTES];
 };
 
-/* Describe a GUARDIAN_NOT_STARTED, and name what has to be mended: the operator reads this text,
+/* Describe a GUARDIAN_NOT_STARTED, and name what has to be fixed: the operator reads this text,
  * not the log. */
 void guardian_describe_stage(const struct guardian_plan *plan, const struct guardian_message *m,
                              char *text, size_t size);

@@ -1,4 +1,4 @@
-/* Reaps guardians in the monitor, and ends the services of those that were killed. */
+/* Reaps guardians in the monitor, and kills the services of those that were killed. */
 #include <assert.h>
 #include <stdlib.h>
 #include <sys/wait.h>

@@ -43,8 +43,8 @@ void guardian_describe_stage(const struct guardian_plan *plan, const struct guar
                  plan->driver != NULL ? plan->commands[GUARDIAN_MAIN] : "/bin/sh", why);
     else if (stage == STAGE_LOG)
         snprintf(text, size, "the service's log file cannot be opened%s%.300s: %s",
-                 plan->log_folder != NULL ? " in " : "",
-                 plan->log_folder != NULL ? plan->log_folder : "", why);
+                 plan->log_dir != NULL ? " in " : "", plan->log_dir != NULL ? plan->log_dir : "",
+                 why);
     else if (stage == STAGE_RLIMIT)
         snprintf(text, size, "the limit %.100s cannot be set: %s%s", plan->rlimits[m->item].text,
                  why, m->detail == EPERM ? "; raise the hard limit of holdfastd" : "");

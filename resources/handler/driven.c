@@ -145,9 +145,7 @@ static void on_expired(void *data)
         return;
     }
     h->end_code = ERROR_CLUSTER_NODE_DOWN;
-    driven_end(
-        h, true,
-        "killed: the resource did not stop within its TerminateBudget after the lease expired");
+    driven_end(h, true, "killed: still running when the lease and TerminateBudget expired");
 }
 
 static void on_lost(void *data)
@@ -253,12 +251,12 @@ static void driven_online(struct handler *h, const uint8_t *instructions, size_t
         .directory = "/",
         .environment = environment_make(c, (const char *const[]){NULL}, &h->arena),
         .id = c->id,
-        .log_folder = arena_printf(&h->arena, "%s/resources", c->dir),
+        .log_dir = arena_printf(&h->arena, "%s/resources", c->dir),
         .cgroup = c->cgroup,
         .host_processes = true,
         .budget_ms = c->type->ends_at_once ? 0 : c->budget_ms,
         .driver = &h->driver,
-        .secrets_folder = credentials_folder(c->dir, c->id, &h->arena),
+        .secrets_dir = credentials_folder(c->dir, c->id, &h->arena),
         .output_mib_s = GUARDIAN_OUTPUT_MIB_S,
     };
     h->guardian = guardian_start(c->guardians, &h->plan, &driven_guardian_events, h);
@@ -345,7 +343,7 @@ static void on_closed(uv_handle_t *handle)
 static void driven_close(struct handler *h)
 {
     assert(h->guardian == NULL);
-    credentials_remove(h->plan.secrets_folder);
+    credentials_remove(h->plan.secrets_dir);
     if (h->driver.holds_fd >= 0) {
         unlink(h->driver.holds_path);
         close(h->driver.holds_fd);

@@ -1,5 +1,5 @@
-/* Ends what driven resources still hold after their monitor and their guardians were all killed:
- * driven_end_leftovers() of driven.h. */
+/* Releases what driven resources still hold after their monitor and their guardians were all
+ * killed: driven_end_leftovers() of driven.h. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -83,7 +83,7 @@ static void leftover_init(struct leftover *l, const char *path, const char *dir,
         .directory = "/",
         .environment = environment_make(c, (const char *const[]){NULL}, a),
         .id = c->id,
-        .log_folder = arena_printf(a, "%s/resources", dir),
+        .log_dir = arena_printf(a, "%s/resources", dir),
         .host_processes = true,
         .only_undo = true,
         .driver = &l->driver,

@@ -1,4 +1,4 @@
-/* One life of a resource that has a driver. Private to the files driven*.c. */
+/* One run of a resource that has a driver. Private to the files driven*.c. */
 #ifndef HOLDFAST_RESOURCES_DRIVEN_PRIVATE_H
 #define HOLDFAST_RESOURCES_DRIVEN_PRIVATE_H
 
@@ -37,7 +37,7 @@ struct handler {
     struct driver_call call; /* The call that the driver works on; verb 0: none. */
     enum driver_verb check;  /* The check that the monitor waits for; 0: none. */
     uint64_t order;          /* Offset of the newest order. */
-    uint64_t stop_order;     /* Offset of the room for the order to stop. */
+    uint64_t stop_order;     /* Offset of the space for the order to stop. */
     uint32_t order_code;     /* Not 0: the order to stop lacks something, */
     const char *order_lack;  /* and this static text says what. */
     struct control_command control;
@@ -47,7 +47,7 @@ struct handler {
     uint64_t ailing_since_ms;
     enum handler_status failure; /* A failure that is reported from the loop, with `code`. */
     uint32_t code;
-    uint32_t end_code; /* Is reported with OFFLINE: the resource has not ended as it was told. */
+    uint32_t end_code; /* Is reported with OFFLINE: the resource has not ended as requested. */
     char text[DRIVER_TEXT_BYTES + 128]; /* The driver's present step, or its last answer. */
 };
 

@@ -4,7 +4,7 @@
 #include "net/msgpack.h"
 #include "resources/holds/holds.h"
 
-/* Room by which the order to stop may be longer than the first one. The destination needs a part
+/* Bytes by which the order to stop may be longer than the first one. The destination needs a part
  * of it; the rest is for the instruction, and for properties that have grown. */
 enum { STOP_MORE_BYTES = 4096 };
 
@@ -103,8 +103,7 @@ uint32_t driver_order_stop(int fd, uint64_t offset, const struct handler_context
 
     if (!find_instruction(c, instructions, len, &a, &instruction)) {
         code = ERROR_INVALID_DATA;
-        *ret_why = "the resource was stopped in the default way, because its stop instruction "
-                   "cannot be read";
+        *ret_why = "the resource got a default stop: its stop instruction cannot be read";
     } else if (instruction.type == VALUE_NIL && preset != NULL) {
         instruction = *preset;
     }
@@ -113,9 +112,8 @@ uint32_t driver_order_stop(int fd, uint64_t offset, const struct handler_context
         *ret_why = "the resource was stopped with the property values that it was started with, "
                    "because /run is full";
         if (!write_stop(fd, offset, c, c->properties, &instruction)) {
-            *ret_why =
-                "the resource was stopped without its stop instruction, because /run is full";
-            /* This one fits into the reserved room. */
+            *ret_why = "the resource was stopped without its stop instruction: /run is full";
+            /* This one fits into the reserved space. */
             write_stop(fd, offset, c, c->properties, &(struct value){.type = VALUE_NIL});
         }
     }

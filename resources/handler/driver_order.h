@@ -4,8 +4,8 @@
 
 #include "resources/handler/handler.h"
 
-/* Write the order to come online to the new file of holds `fd`, and reserve room for the order to
- * stop: /run may be full by then. Returns the offset of that room, or 0 with errno. */
+/* Write the order to come online to the new file of holds `fd`, and reserve space for the order to
+ * stop: /run may be full by then. Returns the offset of that space, or 0 with errno. */
 uint64_t driver_order_start(int fd, const struct handler_context *c, const uint8_t *instructions,
                             size_t len);
 

@@ -1,7 +1,7 @@
 /* Handlers of resource types: the interface between the monitor and the code for each type, the
  * counterpart of a Windows resource DLL.
  *
- * One struct handler is one life of a resource, which is one run of it: open, online, perhaps
+ * One struct handler is one run of a resource, which is one run of it: open, online, perhaps
  * offline, perhaps terminate, close. No call blocks: each returns at once, and the handler reports
  * by the callbacks of struct handler_events, on the monitor's loop and never from inside a call
  * (only locked() may come from inside control()). The monitor may call terminate() or close() from
@@ -27,8 +27,8 @@ enum handler_status {
      * The operation then fails with that code and `text`. */
     HANDLER_ONLINE,
     /* Answers offline() and terminate(): no process of the resource is left. With a `code` in
-     * answer to offline(), the resource has not ended as it was told: it was killed, or a harder
-     * way was taken. `text` says what happened instead, and the operation fails with both. */
+     * answer to offline(), the resource has not ended as requested: it was killed, or a harder way
+     * was taken. `text` says what happened instead, and the operation fails with both. */
     HANDLER_OFFLINE,
     HANDLER_FAILED, /* May come at any time: the resource failed, `code` and `text` say how. Its
                      * processes may still run: the monitor always answers with terminate(). */
@@ -38,7 +38,7 @@ enum handler_status {
     HANDLER_CANNOT_ONLINE_ANYWHERE, /* It is useless to try again on any node (...OnAnyNode). */
     /* Only in answer to offline(): the resource could not be stopped as asked, and works on. `code`
      * and `text` say why. If offline() came with `must_stop`, the monitor answers with terminate().
-     * Otherwise the life goes on as after HANDLER_ONLINE, and offline() may come again. */
+     * Otherwise the run goes on as after HANDLER_ONLINE, and offline() may come again. */
     HANDLER_STAYS_ONLINE,
     /* Only while online: the resource has stopped by itself, and that is no failure. The monitor
      * answers with terminate(). */
@@ -72,11 +72,11 @@ struct handler_events {
     void (*notice)(unsigned topic, bool warns, const char *text, void *data);
 };
 
-/* The context of one life. Borrowed until close() returns. */
+/* The context of one run. Borrowed until close() returns. */
 struct handler_context {
     uv_loop_t *loop;
     struct guardians *guardians; /* For types that run processes. */
-    const char *dir;             /* The monitor's folder. */
+    const char *dir;             /* The monitor's directory. */
     const char *node;
     const char *group;
     const char *resource;
@@ -84,13 +84,13 @@ struct handler_context {
     uint64_t token;     /* Fencing token of the group. */
     uint64_t run;       /* A number that rises with each start of the resource. */
     uint64_t last_run;  /* Of a guest: the last `run` that came online; 0: none is known. */
-    const char *cgroup; /* Path of a cgroup that this life may make; NULL: none. */
+    const char *cgroup; /* Path of a cgroup that this run may make; NULL: none. */
     uint32_t budget_ms; /* Time to end the resource after the end of the lease; 0: at once. */
     /* When the monitor kills the resource, counted from the end of the lease; at most `budget_ms`.
      */
     uint32_t kill_after_ms;
     /* During offline(): the stop is unavoidable, for example because the node stops or the lease
-     * has ended. If the chosen way fails, take the gentlest one that is left, and report OFFLINE
+     * has expired. If the chosen way fails, take the gentlest one that is left, and report OFFLINE
      * with a code. If this becomes true during a stop that ends with STAYS_ONLINE, offline() comes
      * again from inside that callback, with the same instructions. */
     bool must_stop;
@@ -126,7 +126,7 @@ struct handler_ops {
     void (*configured)(struct handler *h);
     /* The context's `unwatched` has changed. May be NULL. */
     void (*watch_changed)(struct handler *h);
-    /* Stop in good order. Ends with OFFLINE, FAILED or STAYS_ONLINE. May come while online() is
+    /* Stop gracefully. Ends with OFFLINE, FAILED or STAYS_ONLINE. May come while online() is
      * still going on: then report nothing for online() any more. If the instructions are malformed,
      * ends with FAILED and ERROR_INVALID_DATA. */
     void (*offline)(struct handler *h, const uint8_t *instructions, size_t len);
@@ -137,16 +137,16 @@ struct handler_ops {
      * monitor expects no progress during this time. NULL: 0. */
     uint64_t (*stop_ms)(const struct handler *h);
     /* Describe what the pending online(), offline() or check is waiting for. The text is allocated
-     * in `a`, and goes into the message about a time-out. The function, or its result, is NULL if
+     * in `a`, and goes into the message about a timeout. The function, or its result, is NULL if
      * there is nothing to say. */
     const char *(*waits_for)(const struct handler *h, struct arena *a);
-    /* End everything at once. Cannot fail. Comes at most once, at any time after online(). One
+    /* Kill everything at once. Cannot fail. Comes at most once, at any time after online(). One
      * OFFLINE follows when no process is left; other events are ignored. */
     void (*terminate)(struct handler *h);
     /* Stop undoing what the resource has left in the machine, because there is no time. Comes only
      * after terminate(). NULL: terminate() undoes nothing. */
     void (*hurry)(struct handler *h);
-    /* A cheap and a thorough check of an online resource, one at a time; NULL for types that notice
+    /* A cheap and a is-alive check of an online resource, one at a time; NULL for types that notice
      * failures by themselves. */
     void (*looks_alive)(struct handler *h);
     void (*is_alive)(struct handler *h);
@@ -158,7 +158,7 @@ struct handler_ops {
      * controlled() follows. The answer to an unknown code is ERROR_INVALID_FUNCTION. NULL: the type
      * has none. */
     bool (*control)(struct handler *h, const struct control *control, struct control_answer *ret);
-    /* End the control that is under way, at once; controlled() does not follow. May come from
+    /* Kill the control that is under way, at once; controlled() does not follow. May come from
      * inside any callback. NULL if control() always returns true. */
     void (*cancel_control)(struct handler *h);
     /* Free the handler: before online(), or after OFFLINE. No event follows. */

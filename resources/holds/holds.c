@@ -30,25 +30,25 @@ enum {
 
 /* --------------------------------------------------------------------- files */
 
-static char *folder_name(void)
+static char *dir_name(void)
 {
     return geteuid() == 0 ? xstrdup("/run/holdfast-holds")
                           : xasprintf("/dev/shm/holdfast-holds-%u", (unsigned)geteuid());
 }
 
-/* The folder must be private: a forged hold in it would get any process of this user killed. */
-static bool is_own_folder(const char *folder)
+/* The directory must be private: a forged hold in it would get any process of this user killed. */
+static bool is_own_dir(const char *dir)
 {
-    return file_is_private_directory(folder);
+    return file_is_private_directory(dir);
 }
 
-char *holds_folder(void)
+char *holds_dir(void)
 {
-    char *folder = folder_name();
+    char *dir = dir_name();
 
-    if ((mkdir(folder, 0700) == 0 || errno == EEXIST) && is_own_folder(folder))
-        return folder;
-    free(folder);
+    if ((mkdir(dir, 0700) == 0 || errno == EEXIST) && is_own_dir(dir))
+        return dir;
+    free(dir);
     return NULL;
 }
 
@@ -68,21 +68,21 @@ static char *name_prefix(const char *dir)
 
 char *holds_path(const char *dir, uint64_t id)
 {
-    char *folder = holds_folder(), *prefix, *path;
+    char *top = holds_dir(), *prefix, *path;
 
-    if (folder == NULL)
+    if (top == NULL)
         return NULL;
     prefix = name_prefix(dir);
-    path = xasprintf("%s/%s%" PRIu64 ".holds", folder, prefix, id);
+    path = xasprintf("%s/%s%" PRIu64 ".holds", top, prefix, id);
     free(prefix);
-    free(folder);
+    free(top);
     return path;
 }
 
 int holds_create(const char *path)
 {
     int fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    /* Allocate the table now, so that dropping a hold cannot fail for lack of room. */
+    /* Allocate the table now, so that dropping a hold cannot fail for lack of space. */
     int error = fd < 0 ? errno : posix_fallocate(fd, 0, HOLDS_FIRST_ORDER);
 
     if (error == 0)
@@ -97,8 +97,8 @@ int holds_create(const char *path)
 
 char **holds_left(const char *dir)
 {
-    char *folder = folder_name(), *prefix = name_prefix(dir);
-    DIR *list = is_own_folder(folder) ? opendir(folder) : NULL;
+    char *top = dir_name(), *prefix = name_prefix(dir);
+    DIR *list = is_own_dir(top) ? opendir(top) : NULL;
     struct bytes paths = BYTES_INIT;
     const struct dirent *entry;
     char *path;
@@ -109,7 +109,7 @@ char **holds_left(const char *dir)
         if (strncmp(entry->d_name, prefix, strlen(prefix)) != 0 || ending == NULL ||
             strcmp(ending, ".holds") != 0)
             continue;
-        path = xasprintf("%s/%s", folder, entry->d_name);
+        path = xasprintf("%s/%s", top, entry->d_name);
         bytes_append(&paths, &path, sizeof path);
     }
     path = NULL;
@@ -117,7 +117,7 @@ char **holds_left(const char *dir)
     if (list != NULL)
         closedir(list);
     free(prefix);
-    free(folder);
+    free(top);
     return (char **)(void *)paths.data;
 }
 
@@ -248,7 +248,7 @@ static bool hold_end(const struct hold *hold)
     }
 }
 
-/* End the things of all kinds before `until`, but for HOLD_UNDO. */
+/* Release the objects of all kinds before `until`, but for HOLD_UNDO. */
 static bool end_kinds(int fd, enum hold_kind until, bool drop)
 {
     struct hold table[HOLDS_MAX];

@@ -2,7 +2,7 @@
  * runs, an address or a mount. A driver (resources/driver/driver.h) makes these things. Its
  * guardian ends them, without the driver and without asking any daemon.
  *
- * Each life of a driven resource has a file, which monitor, guardian and driver all have open. The
+ * Each run of a driven resource has a file, which monitor, guardian and driver all have open. The
  * file is in memory (/run), so it never waits for a disk, outlives all processes, and is gone after
  * a reboot, like the things that it names. It begins with the table of holds and two notes about
  * the ending. The monitor appends its orders for the driver.
@@ -45,7 +45,7 @@ struct hold {
     union {
         struct {
             int32_t pid;
-            uint64_t start_ticks; /* Tells the process from a later one with the same id. */
+            uint64_t start_ticks; /* Distinguishes the process from a later one with the same id. */
         } process;
         struct {
             uint32_t interface; /* Its index. */
@@ -70,11 +70,11 @@ struct hold {
     char path[HOLD_PATH_BYTES]; /* PERMIT, CGROUP and MOUNT. UNDO: for the driver's own use. */
 };
 
-/* Get the folder of the files, and make it if it is missing. To free. NULL with errno if it cannot
- * be made or belongs to another user. */
-char *holds_folder(void);
-/* Get the path of the file for resource `id` of the monitor whose folder is `dir`. To free; NULL
- * with errno, as holds_folder(). */
+/* Get the directory of the files, and make it if it is missing. To free. NULL with errno if it
+ * cannot be made or belongs to another user. */
+char *holds_dir(void);
+/* Get the path of the file for resource `id` of the monitor whose directory is `dir`. To free; NULL
+ * with errno, as holds_dir(). */
 char *holds_path(const char *dir, uint64_t id);
 /* Make the file, with an empty table. Returns its descriptor, or -1 with errno. */
 int holds_create(const char *path);
@@ -110,7 +110,7 @@ void holds_describe(int fd, char *text, size_t size);
 void holds_note_program(int fd, pid_t group);
 void holds_end_program(int fd);
 
-/* Note when the lease has ended, by clock_boot_ms(): the TerminateBudget counts from then. The
+/* Note when the lease has expired, by clock_boot_ms(): the TerminateBudget counts from then. The
  * first note stays, also if the node gets a new lease. Monitor and guardian write it. */
 void holds_note_lease_end(int fd, uint64_t at_ms);
 uint64_t holds_lease_end_ms(int fd); /* 0: the lease has not ended. */
@@ -127,10 +127,10 @@ static inline uint32_t holds_stop_share_ms(uint32_t budget_ms)
 /* Append an order. Returns its offset, or 0 with errno. The first is at HOLDS_FIRST_ORDER. */
 enum { HOLDS_FIRST_ORDER = HOLDS_MAX * sizeof(struct hold) + 2 * sizeof(uint64_t) };
 uint64_t holds_append_order(int fd, const struct bytes *order);
-/* Allocate room for an order of `len` bytes at the end, so that holds_write_order() succeeds there
+/* Allocate space for an order of `len` bytes at the end, so that holds_write_order() succeeds there
  * when the file system is full. Returns its offset, or 0 with errno. */
 uint64_t holds_reserve_order(int fd, size_t len);
-/* Write an order over the last one, or into the reserved room. False with errno. */
+/* Write an order over the last one, or into the reserved space. False with errno. */
 bool holds_write_order(int fd, uint64_t offset, const struct bytes *order);
 /* Append the order at `offset` to `ret`; false if there is none. */
 bool holds_read_order(int fd, uint64_t offset, struct bytes *ret);

@@ -320,11 +320,11 @@ static bool unmount_all(struct survey *s, int held_flags)
 }
 
 /* Shut the file system down; returns a descriptor of it, or -1. Compare the device of the open
- * folder: the request must never reach another file system. */
+ * directory: the request must never reach another file system. */
 static int shut_down(const struct survey *s)
 {
     uint32_t how = SHUTDOWN_WITHOUT_FLUSH;
-    struct stat folder;
+    struct stat dir;
 
     for (size_t i = 0; i < s->own.count; i++) {
         const struct mount_entry *m = &s->own.entries[i];
@@ -334,7 +334,7 @@ static int shut_down(const struct survey *s)
 
         if (fd < 0)
             continue;
-        if (fstat(fd, &folder) == 0 && folder.st_dev == s->hold->mount.device &&
+        if (fstat(fd, &dir) == 0 && dir.st_dev == s->hold->mount.device &&
             ioctl(fd, FILE_SYSTEM_SHUTDOWN, &how) == 0)
             return fd;
         close(fd);
@@ -344,7 +344,7 @@ static int shut_down(const struct survey *s)
 
 /* ------------------------------------------------------------------- barrier */
 
-/* Only a hold with a device gets one: on a bind mount it would propagate to the source folder. */
+/* Only a hold with a device gets one: on a bind mount it would propagate to the source. */
 static bool barrier_add(const struct hold *hold)
 {
     struct survey s;

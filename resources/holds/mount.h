@@ -38,10 +38,10 @@ bool hold_mount_is_claimed(const struct hold *hold);
 /* Send `signal` (0: none) to the processes that use what the hold covers. */
 struct mount_users hold_mount_signal_users(const struct hold *hold, int signal);
 /* Write what is in memory while the file system is still mounted, where the guardian can shut it
- * down if the lease ends. An unmount would write it out of the guardian's reach. Blocks. */
+ * down if the lease expires. An unmount would write it out of the guardian's reach. Blocks. */
 void hold_mount_flush(const struct hold *hold);
 /* Try once to unmount all that the hold covers. Returns whether all is gone. Blocks while the file
- * system writes what it has in memory. */
+ * system flushes its cache. */
 bool hold_mount_unmount(const struct hold *hold);
 /* Try once to unmount although killed users are replaced at once, as by a supervisor. The mount
  * point of a device looks empty while they are killed. Does nothing if there are no users. Returns

@@ -11,7 +11,7 @@
 
 /* ------------------------------------------------------------------- reading */
 
-/* Take the next word off `line`, and undo the kernel's escapes, such as \040 for a blank. */
+/* Take the next word off `line`, and undo the kernel's escapes, such as \040 for a space. */
 static const char *next_word(char **line, struct arena *a)
 {
     const char *from = strsep(line, " \n");
@@ -104,11 +104,11 @@ int mount_id_at(int at, const char *path)
 
 /* ----------------------------------------------------------------- searching */
 
-bool path_is_within(const char *path, const char *folder)
+bool path_is_within(const char *path, const char *dir)
 {
-    size_t len = strcmp(folder, "/") == 0 ? 0 : strlen(folder);
+    size_t len = strcmp(dir, "/") == 0 ? 0 : strlen(dir);
 
-    return strncmp(path, folder, len) == 0 && (path[len] == '\0' || path[len] == '/');
+    return strncmp(path, dir, len) == 0 && (path[len] == '\0' || path[len] == '/');
 }
 
 /* The superblock of a btrfs has a number of its own, not that of its device. */

@@ -15,7 +15,7 @@ enum mount_role {
 struct mount_entry {
     int id, parent;
     dev_t device;     /* Of its superblock. */
-    const char *root; /* The folder of the file system that is seen at `point`. */
+    const char *root; /* The directory of the file system that is seen at `point`. */
     const char *point;
     const char *type, *source;
     bool read_only;
@@ -28,10 +28,10 @@ struct mount_table {
     size_t count;
 };
 
-/* Read a mountinfo file of proc(5), at `path` below the folder `at` as for openat(). The table
+/* Read a mountinfo file of proc(5), at `path` below the directory `at` as for openat(). The table
  * lives in `a`. False with errno. */
 bool mount_table_read(int at, const char *path, struct arena *a, struct mount_table *ret);
-/* Get the mount that is seen at the folder `point`; NULL if that is no mount point. */
+/* Get the mount that is seen at the directory `point`; NULL if that is no mount point. */
 const struct mount_entry *mount_table_at(const struct mount_table *t, const char *point);
 /* Find the mount that the driver has made for `hold`, in the table of the driver's namespace. */
 const struct mount_entry *mount_table_find(const struct mount_table *t, const struct hold *hold);
@@ -45,7 +45,7 @@ bool mount_is_of(const struct mount_entry *m, dev_t device);
 /* Get the id of the mount that `path` (below `at`) leads to, without asking its file system; -1 if
  * the path leads nowhere. */
 int mount_id_at(int at, const char *path);
-/* Return whether `path` is `folder` or lies below it. Both are absolute and canonical. */
-bool path_is_within(const char *path, const char *folder);
+/* Return whether `path` is `dir` or lies below it. Both are absolute and canonical. */
+bool path_is_within(const char *path, const char *dir);
 
 #endif

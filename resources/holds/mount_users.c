@@ -22,8 +22,8 @@
 #endif
 
 /* Paths in /proc only name suspects: the same path may lead elsewhere in another namespace, or to a
- * file that the mount hides. Invariant: the id of a file's mount decides, wherever the kernel tells
- * it. Otherwise a sandbox with a bind mount of /usr would make a user of every process. */
+ * file that the mount hides. Invariant: the id of a file's mount decides, wherever the kernel
+ * reports it. Otherwise a sandbox with a bind mount of /usr would make a user of every process. */
 struct search {
     const struct mount_table *mounts;
     dev_t device;

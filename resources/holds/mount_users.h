@@ -1,6 +1,6 @@
-/* Finds the processes that keep mounts busy: by an open or mapped file, a working or root folder,
- * their program, or a bound socket. Asks no file system, so one that hangs does not block it. Any
- * process of root. */
+/* Finds the processes that keep mounts busy: by an open or mapped file, a working or root
+ * directory, their program, or a bound socket. Asks no file system, so one that hangs does not
+ * block it. Any process of root. */
 #ifndef HOLDFAST_RESOURCES_HOLD_MOUNT_USERS_H
 #define HOLDFAST_RESOURCES_HOLD_MOUNT_USERS_H
 
@@ -15,7 +15,7 @@ struct mount_users {
 /* Send `signal` (0: none) to the users of `mounts`, which may be of several namespaces, and to
  * those of `device` (0: none), whose mount may be detached already. Spares PID 1 and Holdfast. */
 struct mount_users mount_users_signal(const struct mount_table *mounts, dev_t device, int signal);
-/* Tell people why a file system stays busy although `users` were killed. */
+/* Explain why a file system stays busy although `users` were killed. */
 const char *mount_users_explain(const struct mount_users *users, struct arena *a);
 
 #endif

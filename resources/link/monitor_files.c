@@ -14,7 +14,7 @@
 #include "base/memory.h"
 #include "base/os/init_marker.h"
 
-/* Retry the lock: daemons take it for an instant to see whether a monitor lives. */
+/* Retry the lock: daemons take it for an instant to see whether a monitor is alive. */
 enum { LOCK_TRIES = 20, LOCK_RETRY_US = 25000 };
 enum { CHECK_MS = 500, CONFLICTS_MAX = 4 };
 

@@ -10,7 +10,7 @@
 
 /* Where each block of a file ends in the masked text. Working that out takes a pass over the whole
  * file, so a caller may keep the index for its next read. An index that no longer fits the file or
- * the secrets is made anew. A zeroed struct is empty. */
+ * the secrets is recreated. A zeroed struct is empty. */
 struct log_index {
     uint64_t digest;   /* Of what it was made from. */
     struct bytes ends; /* Of uint64_t. */

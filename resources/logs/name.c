@@ -27,7 +27,7 @@ const char *log_file_name(struct arena *a, const char *name, const char *ending)
         if (strchr(allowed, *c) == NULL)
             *c = '_';
     }
-    /* The file must be neither hidden nor outside the folder. */
+    /* The file must be neither hidden nor outside the directory. */
     if (copy[0] == '.')
         copy[0] = '_';
     if (strlen(copy) <= room)

@@ -1,4 +1,4 @@
-/* Tells which resource a log belongs to, since a deleted resource may have had the same name. A
+/* Records which resource a log belongs to, since a deleted resource may have had the same name. A
  * link beside the log, `.FILE.id`, holds the id of the resource that writes there. A log without
  * this link is from an older version, and belongs to any resource with the matching name. Blocks
  * for as long as the disk takes. */

@@ -19,8 +19,8 @@ struct log_source {
      * is not read. */
     uint64_t id;
     /* COMPAT(level 3): these secrets are masked besides those of secrets.h, which an older monitor
-     * does not note: the ones that are set, and the ones in the resource's folder of secret_files.h
-     * (NULL: not known). */
+     * does not note: the ones that are set, and the ones in the resource's directory of
+     * secret_files.h (NULL: not known). */
     struct secrets present;
     const char *credentials;
     struct log_index index, rotated_index; /* The caller releases them. */

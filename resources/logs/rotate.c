@@ -38,8 +38,9 @@ static int copy(int from, uint64_t at, uint64_t most, int to)
     return error;
 }
 
-/* Return whether the file takes much room. After the log was emptied, a service that writes without
- * O_APPEND goes on at its old position. That leaves a hole in the file, which takes no room. */
+/* Return whether the file takes much space. After the log was emptied, a service that writes
+ * without O_APPEND goes on at its old position. That leaves a hole in the file, which takes no
+ * space. */
 static bool is_large(const struct stat *st, uint64_t most)
 {
     return S_ISREG(st->st_mode) && (uint64_t)st->st_size > most &&
@@ -50,7 +51,7 @@ static void note_cut(const char *path)
 {
     char *link = log_beside(path, LOG_CUT);
 
-    /* After a failure, the rotated file still tells of the cut. */
+    /* After a failure, the rotated file still records the truncation. */
     if (log_has_beside(path, LOG_FINGERPRINTS))
         (void)!symlink("cut", link);
     free(link);
@@ -74,7 +75,7 @@ int log_rotate(const char *path, uint64_t most)
     note_cut(path);
     if (ftruncate(fd, 0) != 0 && error == 0)
         error = errno;
-    /* An empty file takes no room, and still tells readers that the log begins at a cut. */
+    /* An empty file takes no space, and still tells readers that the log begins at a cut. */
     if (to >= 0 && error != 0 && ftruncate(to, 0) != 0)
         unlink(old);
     if (to >= 0)

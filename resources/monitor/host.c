@@ -427,7 +427,7 @@ static void prepare_cgroups(struct host *h)
         log_info("monitor", "cannot create cgroups on this node: resources run without them");
         return;
     }
-    /* Monitors of other folders may share this monitor's cgroup. */
+    /* Monitors of other directories may share this monitor's cgroup. */
     snprintf(prefix, sizeof prefix, "holdfast-%016" PRIx64 "-",
              digest_bytes(h->dir, strlen(h->dir)));
     left = cgroup_sweep(own, prefix);

@@ -17,13 +17,13 @@ struct host_config {
                          * for a socket. */
     const char *node;
     int lock_fd; /* Holds the lock of DIR/monitor.lock; borrowed. */
-    bool after_crash; /* The last monitor of this folder did not exit cleanly. */
+    bool after_crash; /* The last monitor of this directory did not exit cleanly. */
     /* How to end a resource that does not end with the lease (watchdog.h). */
     enum self_fence self_fence;
     const char *watchdog; /* Borrowed. */
 };
 
-/* Listen on DIR/monitor.sock. Ends what an earlier monitor of this folder may
+/* Listen on DIR/monitor.sock. Ends what an earlier monitor of this directory may
  * have left behind in cgroups. Returns 0 or an error code with a message. */
 uint32_t host_open(uv_loop_t *loop, const struct host_config *config, struct host **ret,
                    char *message, size_t size);

@@ -1,5 +1,5 @@
 /* Private to host.c (the table, orders, reports, the loop), host_control.c and lease_expiry.c
- * (decides what may run, and ends it). */
+ * (decides what may run, and stops it). */
 #ifndef HOLDFAST_RESOURCES_HOST_PRIVATE_H
 #define HOLDFAST_RESOURCES_HOST_PRIVATE_H
 

@@ -77,7 +77,7 @@ static void lease_share(struct lease *l)
 }
 
 /* Compute the end of the lease from its deadline and the number of running services. Once the lease
- * is over, its end no longer changes. */
+ * has expired, its end no longer changes. */
 static void lease_follow(struct lease *l)
 {
     uint64_t allowance_ms = (uint64_t)l->running * ALLOWANCE_US / 1000;
@@ -99,9 +99,7 @@ static void look_for_pause(struct lease *l)
 
     if (ms == 0)
         return;
-    log_warn("lease",
-             "this machine was paused for %" PRIu64 " ms, and its clocks stopped during the pause",
-             ms);
+    log_warn("lease", "this machine was paused for %" PRIu64 " ms with its clocks stopped", ms);
     if (l->noticed_ms == 0 || now_ms - l->noticed_ms > SERIES_MS)
         l->before_ms = l->missed_ms;
     l->missed_ms += ms;
@@ -179,7 +177,7 @@ void lease_set(struct lease *l, uint64_t incarnation, uint64_t asked_ms, uint64_
 {
     uint64_t now_ms;
 
-    /* If the old lease has ended, end the services first: see lease.h. */
+    /* If the old lease has expired, end the services first: see lease.h. */
     lease_check(l);
     if (deadline_ms != 0)
         deadline_ms += missed_by(l, asked_ms);

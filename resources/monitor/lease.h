@@ -11,8 +11,7 @@
  * the lease may have ended meanwhile. A renewal that is read only after the previous deadline has
  * passed does not undo the end.
  *
- * While this process is frozen or gets no processor, guardians enforce the same deadline
- * (lease_end.h).
+ * While this process is frozen or gets no CPU, guardians enforce the same deadline (lease_end.h).
  *
  * When a virtual machine is paused, its clocks stand still, but the other nodes go on counting.
  * Therefore a lease has a clock of its own, lease_now_ms(): clock_boot_ms() plus the time that
@@ -45,7 +44,7 @@ enum {
     LOOK_MS_IDLE = 1000, /* How soon it is noticed while no service runs: it is harmless then. */
 };
 
-/* `expired` is called once when the lease ends. `late` is called at the time set with
+/* `expired` is called once when the lease expires. `late` is called at the time set with
  * lease_remind(). */
 uint32_t lease_open(uv_loop_t *loop, void (*expired)(void *data), void (*late)(void *data),
                     void *data, struct lease **ret);
@@ -63,7 +62,7 @@ void lease_set_running(struct lease *l, unsigned running);
 /* Time on the lease's clock. */
 uint64_t lease_now_ms(const struct lease *l);
 /* Get the time, on the lease's clock, at which the monitor begins to end the services. If the lease
- * is over, this time is in the past. 0: the lease is not enforced. */
+ * has expired, this time is in the past. 0: the lease is not enforced. */
 uint64_t lease_end_ms(const struct lease *l);
 /* Get how far the lease's clock is ahead of clock_boot_ms(). */
 uint64_t lease_missed_ms(const struct lease *l);

@@ -1,4 +1,4 @@
-/* Decides what the monitor may run, and ends all of it when the lease is over. */
+/* Decides what the monitor may run, and stops all of it when the lease has expired. */
 #include "base/error.h"
 #include "net/msgpack.h"
 #include "resources/monitor/host_private.h"
@@ -137,7 +137,7 @@ void host_on_late(void *data)
 }
 
 /* Kill all services first, before anything is logged or reported: each has the same short time to
- * end. Resources with a budget are stopped in order instead. */
+ * end. Resources with a budget are stopped gracefully instead. */
 void host_on_lease_expired(void *data)
 {
     struct host *h = data;

@@ -1,4 +1,4 @@
-/* An online order, copied and checked: everything that a handler needs for one life of a resource,
+/* An online order, copied and checked: everything that a handler needs for one run of a resource,
  * from this order until none of its processes is left. Loop thread only. */
 #ifndef HOLDFAST_RESOURCES_LIFE_H
 #define HOLDFAST_RESOURCES_LIFE_H

@@ -1,4 +1,4 @@
-/* A separate process that sets and clears the mark of base/os/reset_mark.h, so that a disk that
+/* A separate process that sets and clears the marker of base/os/reset_mark.h, so that a disk that
  * hangs does not hold up the monitor. A thread could not do this: the monitor must have only one.
  *
  * Invariant: while the monitor's lock is free the mark does not change, and it is set if a resource

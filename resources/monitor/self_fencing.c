@@ -16,8 +16,8 @@ enum { LAST_READ_MS = 10 }; /* The last part of OVERDUE_MS: see on_almost_overdu
 
 /* --------------------------------------------------------------- any resource */
 
-/* Arm the watchdog, because the lease is over and something still runs. It stays armed only until
- * everything has ended: if it were always armed, a fault of the monitor alone would reset the
+/* Arm the watchdog, because the lease has expired and something still runs. It stays armed only
+ * until everything has ended: if it were always armed, a fault of the monitor alone would reset the
  * machine. */
 static void on_overdue(void *data)
 {
@@ -41,7 +41,7 @@ static void on_almost_overdue(void *data)
 
 /* ---------------------------------------------------------------- SelfFencing */
 
-/* Get the longest time-out that resources with this budget allow: see self_fencing.h. The length of
+/* Get the longest timeout that resources with this budget allow: see self_fencing.h. The length of
  * a lease that is not enforced is 0. */
 static uint64_t room_ms(const struct self_fencing *v, uint32_t budget_ms)
 {
@@ -57,7 +57,7 @@ static uint64_t latest_ms(const struct self_fencing *v, uint32_t budget_ms)
     return end_ms == 0 ? UINT64_MAX : end_ms + budget_ms - lease_missed_ms(v->lease);
 }
 
-/* Get the longest time-out, in seconds, that would still reset the node in time if the countdown
+/* Get the longest timeout, in seconds, that would still reset the node in time if the countdown
  * began now. */
 static unsigned most_s(const struct self_fencing *v, uint32_t budget_ms)
 {
@@ -100,7 +100,7 @@ static void on_feed(uv_timer_t *timer)
     v->broken(text, v->data);
 }
 
-/* Get the longest time-out that leaves three quarters of a lease for renewals: a monitor that is
+/* Get the longest timeout that leaves three quarters of a lease for renewals: a monitor that is
  * slow for a moment must not get its node reset. */
 static unsigned wanted_timeout_s(const struct self_fencing *v, uint32_t budget_ms)
 {
@@ -109,7 +109,7 @@ static unsigned wanted_timeout_s(const struct self_fencing *v, uint32_t budget_m
     return seconds < 1 ? 1 : seconds > TIMEOUT_S_MAX ? TIMEOUT_S_MAX : (unsigned)seconds;
 }
 
-/* Write to `message` that a time-out of `seconds` is too long, either for any lease or for what is
+/* Write to `message` that a timeout of `seconds` is too long, either for any lease or for what is
  * left of the current one. Returns the error code. */
 static uint32_t refuse(const struct self_fencing *v, unsigned seconds, uint32_t budget_ms,
                        char *message, size_t size)
@@ -167,7 +167,7 @@ static void unmark(struct self_fencing *v)
     v->marked = rc != 0;
 }
 
-/* Hold the watchdog with a time-out of `seconds`. Whatever this returns, the node is still reset in
+/* Hold the watchdog with a timeout of `seconds`. Whatever this returns, the node is still reset in
  * time for the resources that run already. If it returns 0, this also holds for a resource with a
  * budget of `budget_ms`. */
 static uint32_t hold(struct self_fencing *v, unsigned seconds, uint32_t budget_ms, char *message,
@@ -243,7 +243,7 @@ static void on_trial_over(void *data)
 }
 
 /* If the watchdog is held, feed it for the last time. Otherwise open it with its shortest
- * time-out. */
+ * timeout. */
 static uint32_t feed_last(struct self_fencing *v, char *message, size_t size)
 {
     unsigned seconds = 1;
@@ -289,7 +289,7 @@ uint32_t self_fencing_try(struct self_fencing *v, unsigned *ret_timeout_s, uint3
 
 /* ----------------------------------------------- any resource and SelfFencing */
 
-/* Hold an armed watchdog again. Use the usual time-out, or the shortest one if the usual one would
+/* Hold an armed watchdog again. Use the usual timeout, or the shortest one if the usual one would
  * end too late. If even the shortest one would end too late, the present countdown goes on: the
  * resources that still run have no more time than that anyway. */
 static void hold_again(struct self_fencing *v)

@@ -1,7 +1,7 @@
 /* Decides when this node resets itself, and keeps the watchdog ready for it.
  *
- * For all resources: suppose that a resource is killed because the lease is over. If it still runs
- * half a second later, the watchdog is armed, or the machine is rebooted, as configured
+ * For all resources: suppose that a resource is killed because the lease has expired. If it still
+ * runs half a second later, the watchdog is armed, or the machine is rebooted, as configured
  * (watchdog.h).
  *
  * For resources with SelfFencing, the watchdog is held from their start. Such a resource may go on
@@ -11,7 +11,7 @@
  *
  * Invariant: if such a resource does not end, its node is reset before a limit: the end of the
  * lease plus the resource's budget. This holds whatever happens to the monitor or the kernel,
- * because the watchdog is fed at time t only if t + its time-out is not later than that limit. The
+ * because the watchdog is fed at time t only if t + its timeout is not later than that limit. The
  * end of the lease is the one that the monitor was told; the other nodes assume the same one or a
  * later one. Only a feed restarts the countdown. All feeds go through device_restart() in
  * watchdog.c, which refuses those that come too late. The effect of a refusal depends on the
@@ -20,7 +20,7 @@
  *   the timer's usual feed  the watchdog is not fed until the lease is renewed;
  *   to arm the watchdog     the present countdown goes on: arming never makes the reset later;
  *   to admit a resource     that resource does not start, and is tried again later;
- *   to hold an armed one    the watchdog gets the shortest time-out, or stays armed if that is too
+ *   to hold an armed one    the watchdog gets the shortest timeout, or stays armed if that is too
  *                           late as well.
  *
  * A countdown that was in time when it began stays in time. Renewals move the end of the lease
@@ -28,9 +28,9 @@
  * wait for as long as before. The smallest budget becomes smaller only when a resource is admitted,
  * and that resource starts only if the new countdown is in time for it, too.
  *
- * The time-out may be at most the budget plus half of a lease: just before the next renewal, it is
+ * The timeout may be at most the budget plus half of a lease: just before the next renewal, it is
  * possible that only half of the lease is left. A budget is required: the end of a lease alone must
- * not reset a node whose resource can be stopped in order. The resource is killed
+ * not reset a node whose resource can be stopped gracefully. The resource is killed
  * SELF_FENCING_MARGIN_MS before the reset, so that the watchdog can be closed in time.
  *
  * If the monitor dies, the watchdog goes on counting, because resources may still run. No other
@@ -57,15 +57,15 @@ enum {
     SELF_FENCING_MARGIN_MS = 300,
     SELF_FENCING_FEED_MS = 100,
     SELF_FENCING_TRIAL_MS =
-        5000, /* Added to twice the time-out: some drivers reset only after two time-outs. */
+        5000, /* Added to twice the timeout: some drivers reset only after two timeouts. */
 };
 
 struct lease;
 struct mark_writer;
 
-/* Needs of this node's resources, told to self_fencing_update(). */
+/* Needs of this node's resources, passed to self_fencing_update(). */
 struct self_fencing_facts {
-    bool overdue;       /* A resource is being killed because the lease is over. */
+    bool overdue;       /* A resource is being killed because the lease has expired. */
     bool guarded;       /* A resource with SelfFencing may run. */
     uint32_t budget_ms; /* The least budget of all such resources. */
 };

@@ -183,7 +183,7 @@ static void unit_on_offline(struct unit *u, uint32_t code, const char *text)
     if (u->state == MONITOR_OFFLINE_PENDING) {
         unit_over(u, MONITOR_OFFLINE, code, text);
     } else {
-        /* A stop within the budget says so if it has taken another way than it was told. */
+        /* A stop within the budget says so if it has taken another way than requested. */
         char *end_text = code != 0 && code != u->end_code && !u->terminated
                              ? xasprintf("%s; %s", u->end_text, text)
                              : xstrdup(u->end_text);
@@ -199,7 +199,7 @@ static void unit_on_failure(struct unit *u, uint32_t code, const char *text)
     if (u->state != MONITOR_TERMINATING)
         unit_end(u, MONITOR_FAILED, code == 0 ? ERROR_RESOURCE_FAILED : code, text);
     else
-        unit_kill_overdue(u); /* The resource could not be stopped in order. */
+        unit_kill_overdue(u); /* The resource could not be stopped gracefully. */
 }
 
 static void unit_on_stays(struct unit *u, uint32_t code, const char *text)
@@ -219,8 +219,8 @@ static void unit_on_stays(struct unit *u, uint32_t code, const char *text)
     stop_timers(u);
     u->must_end = u->may_retry = false;
     life_set_destination(u->life, NULL, NULL);
-    /* If the lease ends before the cluster has heard of this answer, the call still holds. So keep
-     * its instructions, unless the daemon is too old to take them back. */
+    /* If the lease expires before the cluster has heard of this answer, the call still holds. So
+     * keep its instructions, unless the daemon is too old to take them back. */
     if (!u->life->is_instructed)
         life_instruct(u->life, NULL, 0);
     unit_limit_start(u, u->life->pending_timeout_ms); /* The limit of its checks. */

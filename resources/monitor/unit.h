@@ -7,7 +7,7 @@
  * under the number of that order.
  *
  * Invariant: a life that has been online answers an order to go offline with OFFLINE and code 0
- * only if its handler has said so, or if it has ended by itself in good order. Loop thread only. */
+ * only if its handler has said so, or if it has exited cleanly on its own. Loop thread only. */
 #ifndef HOLDFAST_RESOURCES_UNIT_H
 #define HOLDFAST_RESOURCES_UNIT_H
 
@@ -62,8 +62,8 @@ void unit_withdraw(struct unit *u, uint64_t operation);
 /* Terminate the resource, then report FAILED. Does nothing if `operation` is not the present
  * one. */
 void unit_fail(struct unit *u, uint64_t operation, uint32_t code, const char *text);
-/* End the resource because the lease ended at `end_ms` (lease_now_ms()), and drop an order that
- * waits. A resource with a budget (TerminateBudget) is stopped in order, and has until
+/* Stop the resource because the lease ended at `end_ms` (lease_now_ms()), and drop an order that
+ * waits. A resource with a budget (TerminateBudget) is stopped gracefully, and has until
  * unit_hard_ms() for that. Any other is killed at once. */
 void unit_expire(struct unit *u, uint64_t end_ms, uint32_t code, const char *text);
 /* Get when unit_kill_overdue() is due, on the clock of lease_now_ms(); 0: the resource is not being
@@ -71,8 +71,8 @@ void unit_expire(struct unit *u, uint64_t end_ms, uint32_t code, const char *tex
 uint64_t unit_hard_ms(const struct unit *u);
 /* Kill the resource if it is still being stopped within its budget. */
 void unit_kill_overdue(struct unit *u);
-/* Return whether the resource is being killed because the lease is over: it should have ended by
- * now. */
+/* Return whether the resource is being killed because the lease has expired: it should have ended
+ * by now. */
 bool unit_is_expired(const struct unit *u);
 /* Return whether the resource has SelfFencing and may run: then only a reset of the node is sure to
  * end it. If so, also get its budget. */

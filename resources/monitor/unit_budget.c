@@ -1,5 +1,5 @@
-/* Ends a resource when its node's lease is over: at once, or, if it has a budget (TerminateBudget),
- * after trying to stop it in order. */
+/* Stops a resource when its node's lease has expired: at once, or, if it has a budget
+ * (TerminateBudget), after trying to stop it gracefully. */
 #include <assert.h>
 
 #include "base/log/log.h"

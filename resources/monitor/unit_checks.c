@@ -1,5 +1,5 @@
-/* The alive checks of an online resource: the cheap check runs often, the thorough check seldom. If
- * the cheap check fails, the thorough check runs at once. */
+/* The alive checks of an online resource: the cheap check runs often, the is-alive check seldom. If
+ * the cheap check fails, the is-alive check runs at once. */
 #include "base/error.h"
 #include "resources/monitor/unit_private.h"
 

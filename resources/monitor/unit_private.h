@@ -6,7 +6,7 @@
 #include "resources/monitor/life.h"
 #include "resources/monitor/unit.h"
 
-#define NEVER INT64_C(-1) /* No limit: the resource may be pending for ever. */
+#define NEVER INT64_C(-1) /* No limit: the resource may be pending forever. */
 
 enum unit_check { CHECK_NONE, CHECK_LOOKS_ALIVE, CHECK_IS_ALIVE };
 
@@ -33,7 +33,7 @@ struct unit {
     bool may_retry;               /* The handler's offline() came without `must_stop`. */
     bool was_online;              /* The present or last life has come online. */
     bool must_end;  /* `operation` is an order to go offline, and the life has not stayed. */
-    bool ended;     /* In TERMINATING and OFFLINE: it has stopped by itself, in good order. */
+    bool ended;     /* In TERMINATING and OFFLINE: it has stopped on its own, cleanly. */
     char *obstacle; /* Reason why the resource cannot end yet; NULL: none is known. */
     long pid;
     uint32_t checkpoint;
@@ -45,7 +45,7 @@ struct unit {
     struct life *waiting;    /* Begins when the present life is over; NULL: none. */
     bool forget;             /* Free the unit when its life is over. */
     uint64_t hard_ms;        /* In TERMINATING: see unit_hard_ms(). */
-    bool expired;            /* In TERMINATING: killed because the lease is over. */
+    bool expired;            /* In TERMINATING: killed because the lease has expired. */
     bool terminated;         /* The handler's terminate() was called. */
     /* The state after TERMINATING. */
     enum monitor_resource_state end_state;
@@ -70,7 +70,7 @@ void unit_end(struct unit *u, enum monitor_resource_state state, uint32_t code, 
 void unit_begin_end(struct unit *u, enum monitor_resource_state state, uint32_t code,
                     const char *text);
 
-/* Have the handler stop the resource in order, with the life's `stop_instructions`. */
+/* Have the handler stop the resource gracefully, with the life's `stop_instructions`. */
 void unit_tell_stop(struct unit *u);
 
 /* Note what the end of the resource waits for. Logs and reports only a new text. */

@@ -1,4 +1,4 @@
-/* Limits how long a resource may give no sign of life while it comes online, goes offline, or
+/* Limits how long a resource may report no progress while it comes online, goes offline, or
  * answers an alive check. A resource that takes longer is terminated, and becomes Failed. */
 #include <inttypes.h>
 

@@ -14,8 +14,8 @@
 #include "base/error.h"
 #include "base/log/log.h"
 
-enum { TIMEOUT_S = 1 }; /* The shortest time-out: the resource has outlived its lease already. */
-enum { TRIES_S = 60 };  /* Longest time-out to try if the driver does not tell its present one. */
+enum { TIMEOUT_S = 1 }; /* The shortest timeout: the resource has outlived its lease already. */
+enum { TRIES_S = 60 };  /* Longest timeout to try if the driver does not report its current one. */
 enum { TOO_LATE = -1 }; /* Differs from every errno. */
 
 bool self_fence_parse(const char *name, enum self_fence *ret)
@@ -88,11 +88,11 @@ static int device_open(struct watchdog *w)
     return 0;
 }
 
-/* Set the time-out to `seconds`; with many drivers this also feeds the watchdog. If `seconds` is 0,
- * only feed it. No other function sets the time-out or feeds the watchdog, so this one can keep the
+/* Set the timeout to `seconds`; with many drivers this also feeds the watchdog. If `seconds` is 0,
+ * only feed it. No other function sets the timeout or feeds the watchdog, so this one can keep the
  * invariant of watchdog.h.
  *
- * `most_s` is the longest time-out that the driver may have afterwards; 0: not known, which is
+ * `most_s` is the longest timeout that the driver may have afterwards; 0: not known, which is
  * allowed only while no resource depends on the watchdog. Returns 0, an errno, or TOO_LATE. With
  * TOO_LATE the device was not touched. If this process is frozen between reading the clock and
  * writing to the device, the feed is late by that time; only the kernel could prevent this. */
@@ -117,9 +117,9 @@ static uint32_t code_of(int errnum)
     return errnum == TOO_LATE ? ERROR_INVALID_STATE : errnum == 0 ? 0 : error_from_errno(errnum);
 }
 
-/* Get the longest time-out that the driver may have after it was asked for `seconds`. `seconds`
- * must not be more than the time-out that the watchdog was last held with. A driver does not round
- * a request up beyond its present time-out, and if it refuses the request, the present time-out
+/* Get the longest timeout that the driver may have after it was asked for `seconds`. `seconds`
+ * must not be more than the timeout that the watchdog was last held with. A driver does not round
+ * a request up beyond its present timeout, and if it refuses the request, the present timeout
  * stays. */
 static unsigned device_most_s(const struct watchdog *w, unsigned seconds)
 {
@@ -138,8 +138,8 @@ static int device_tell(const struct watchdog *w, unsigned *ret_seconds)
     return 0;
 }
 
-/* Set the shortest time-out of at least `seconds` that the driver accepts. If the driver refuses
- * all time-outs shorter than its present one, the present one stays, and this function returns
+/* Set the shortest timeout of at least `seconds` that the driver accepts. If the driver refuses
+ * all timeouts shorter than its present one, the present one stays, and this function returns
  * EINVAL. A refused request does not feed the watchdog. */
 static int device_set(struct watchdog *w, unsigned seconds, uint64_t latest_ms)
 {
@@ -157,7 +157,7 @@ static int device_set(struct watchdog *w, unsigned seconds, uint64_t latest_ms)
 }
 
 /* Let the watchdog reset the node as soon as it can. If it is already counting down, the reset
- * comes no later than without this call. So if the driver keeps its own time-out, the watchdog is
+ * comes no later than without this call. So if the driver keeps its own timeout, the watchdog is
  * not fed: a feed would only delay the reset. */
 static uint32_t device_arm(struct watchdog *w)
 {
@@ -179,7 +179,7 @@ static uint32_t device_arm(struct watchdog *w)
                  w->device, strerror(errnum));
     if (errnum != 0 && counts)
         return 0;
-    /* Start the count with the time-out just set. */
+    /* Start the count with the timeout just set. */
     errnum = device_restart(w, 0, most_s, latest_ms);
     if (errnum == 0 || errnum == TOO_LATE)
         return 0;
@@ -216,7 +216,7 @@ uint32_t watchdog_arm(struct watchdog *w)
     return device_arm(w);
 }
 
-/* Set a time-out and return the one that the driver then has: many drivers round, and some have
+/* Set a timeout and return the one that the driver then has: many drivers round, and some have
  * only one. */
 static int device_take(struct watchdog *w, unsigned seconds, uint64_t latest_ms,
                        unsigned *ret_seconds)
@@ -228,7 +228,7 @@ static int device_take(struct watchdog *w, unsigned seconds, uint64_t latest_ms,
     return device_tell(w, ret_seconds);
 }
 
-/* Set the time-out for the first time since opening. Also finds out the shortest one that the
+/* Set the timeout for the first time since opening. Also finds out the shortest one that the
  * driver takes, while nothing depends on the watchdog yet. */
 static int device_take_first(struct watchdog *w, unsigned wanted, unsigned most_s,
                              unsigned *ret_seconds)
@@ -244,7 +244,7 @@ static int device_take_first(struct watchdog *w, unsigned wanted, unsigned most_
     return device_take(w, *ret_seconds > most_s ? least_s : *ret_seconds, UINT64_MAX, ret_seconds);
 }
 
-/* Set the time-out back to the one that the watchdog was held with. If that fails, the time-out
+/* Set the timeout back to the one that the watchdog was held with. If that fails, the timeout
  * stays shorter, and the next feed reports the error. */
 static void device_restore(struct watchdog *w, uint64_t latest_ms)
 {
@@ -254,7 +254,7 @@ static void device_restore(struct watchdog *w, uint64_t latest_ms)
         device_restart(w, 0, w->timeout_s, latest_ms);
 }
 
-/* Set the time-out of an open device, and feed it. */
+/* Set the timeout of an open device, and feed it. */
 static int device_hold(struct watchdog *w, unsigned *seconds, unsigned most_s, uint64_t latest_ms,
                        const char **ret_doing)
 {

@@ -1,11 +1,11 @@
-/* The last resort of a node that cannot end what it runs: it resets itself.
+/* The last resort of a node that cannot stop its resources: it resets itself.
  *
- * When the lease is over and something still runs (a process that the kernel does not let go), no
- * signal helps, and another node is about to start the same service. Therefore the monitor arms the
- * node's hardware watchdog: it opens the device and does not feed it. The machine is then reset. If
- * everything ends before the reset, the monitor disarms the watchdog: it writes the magic 'V' and
- * closes the device. If a reboot is configured instead of the watchdog, the machine is rebooted at
- * once, without syncing anything: a sync may hang on the very disk that the process hangs on.
+ * When the lease has expired and something still runs (a process that the kernel does not let go),
+ * no signal helps, and another node is about to start the same service. Therefore the monitor arms
+ * the node's hardware watchdog: it opens the device and does not feed it. The machine is then
+ * reset. If everything ends before the reset, the monitor disarms the watchdog: it writes the magic
+ * 'V' and closes the device. If a reboot is configured instead of the watchdog, the machine is
+ * rebooted at once, without syncing anything: a sync may hang on the same disk as the process.
  *
  * The watchdog is armed at no other time, so a monitor that dies or is upgraded causes no reset.
  * But a resource with SelfFencing may go on when all its processes are gone. While such a resource
@@ -14,10 +14,10 @@
  * Invariant: once the watchdog is held, no countdown begins that might end later than `latest_ms`
  * (clock_boot_ms(); UINT64_MAX: no limit), and arming the watchdog never makes the reset later.
  *
- * All time-outs here are the seconds from the last feed to the reset. A driver's time-out may be
+ * All timeouts here are the seconds from the last feed to the reset. A driver's timeout may be
  * less: the timer of Intel's chipsets resets the machine only when it has run out twice. A driver
- * may also refuse a short time-out, or round it. So the functions below look for the shortest
- * time-out that the driver accepts, and rely on the value that the driver then reports.
+ * may also refuse a short timeout, or round it. So the functions below look for the shortest
+ * timeout that the driver accepts, and rely on the value that the driver then reports.
  *
  * A driver that was loaded with `nowayout` ignores the 'V': then the node is reset in any case.
  * Loop thread only. */
@@ -40,7 +40,7 @@ struct watchdog {
     bool held;
     unsigned expiries;  /* How often its timer runs out before the reset. */
     unsigned timeout_s; /* Time-out of the last hold; 0: not held since it was opened. */
-    unsigned least_s;   /* The shortest time-out that the driver takes; 0: not known. */
+    unsigned least_s;   /* The shortest timeout that the driver takes; 0: not known. */
     uint64_t fed_ms;    /* Time of the last feed, or slightly before. */
     /* ioctl(), or a test's replacement. */
     int (*control)(int fd, unsigned long request, void *argument);
@@ -49,16 +49,16 @@ struct watchdog {
 void watchdog_init(struct watchdog *w, enum self_fence how, const char *device, const char *sysrq);
 /* Reset this node: at once, or when the watchdog's time is over, unless it is disarmed before.
  * Calling it again changes nothing. A watchdog that was held is fed no more, and gets the shortest
- * time-out only if that brings the reset forward. Returns 0, or why the node cannot be reset. */
+ * timeout only if that brings the reset forward. Returns 0, or why the node cannot be reset. */
 uint32_t watchdog_arm(struct watchdog *w);
 bool watchdog_is_armed(const struct watchdog *w);
-/* Open the watchdog and hold it. Set the shortest time-out of at least `*seconds` that the driver
- * accepts. If that is more than `most_s`, set the driver's shortest time-out instead. *seconds
- * receives the time-out that was set. From now on, call watchdog_feed() at intervals shorter than
- * this time-out.
+/* Open the watchdog and hold it. Set the shortest timeout of at least `*seconds` that the driver
+ * accepts. If that is more than `most_s`, set the driver's shortest timeout instead. *seconds
+ * receives the timeout that was set. From now on, call watchdog_feed() at intervals shorter than
+ * this timeout.
  *
- * If the watchdog is held already, its time-out may change, but never to a longer one. If it is
- * armed, it is held from now on. Returns ERROR_INVALID_STATE if the time-out would be more than
+ * If the watchdog is held already, its timeout may change, but never to a longer one. If it is
+ * armed, it is held from now on. Returns ERROR_INVALID_STATE if the timeout would be more than
  * `most_s`, or the reset might come after `latest_ms`. Any other error code comes with a message.
  * After an error the watchdog is unchanged. */
 uint32_t watchdog_hold(struct watchdog *w, unsigned *seconds, unsigned most_s, uint64_t latest_ms,

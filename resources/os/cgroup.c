@@ -40,19 +40,19 @@ char *cgroup_mount_point(void)
     return point;
 }
 
-static bool path_of(const char *folder, const char *name, char path[PATH_MAX])
+static bool path_of(const char *dir, const char *name, char path[PATH_MAX])
 {
-    int len = snprintf(path, PATH_MAX, "%s/%s", folder, name);
+    int len = snprintf(path, PATH_MAX, "%s/%s", dir, name);
 
     errno = ENAMETOOLONG;
     return len >= 0 && len < PATH_MAX;
 }
 
-bool cgroup_read(const char *folder, const char *name, char *text, size_t size)
+bool cgroup_read(const char *dir, const char *name, char *text, size_t size)
 {
     char path[PATH_MAX];
 
-    return path_of(folder, name, path) && file_read_start(path, text, size) >= 0;
+    return path_of(dir, name, path) && file_read_start(path, text, size) >= 0;
 }
 
 size_t cgroup_count_tasks(const char *path)
@@ -71,11 +71,11 @@ size_t cgroup_count_tasks(const char *path)
     return count;
 }
 
-bool cgroup_write(const char *folder, const char *name, const char *text)
+bool cgroup_write(const char *dir, const char *name, const char *text)
 {
     char path[PATH_MAX];
 
-    return path_of(folder, name, path) && file_write_setting(path, text);
+    return path_of(dir, name, path) && file_write_setting(path, text);
 }
 
 /* Test by making a cgroup: only that shows whether permissions, delegation and
@@ -137,13 +137,13 @@ static void remove_patiently(const char *path)
 
 static unsigned sweep_in(const char *home, const char *prefix)
 {
-    DIR *folder = opendir(home);
+    DIR *dir = opendir(home);
     const struct dirent *entry;
     unsigned count = 0;
 
-    if (folder == NULL)
+    if (dir == NULL)
         return 0;
-    while ((entry = readdir(folder)) != NULL) {
+    while ((entry = readdir(dir)) != NULL) {
         char *path;
 
         if (strncmp(entry->d_name, prefix, strlen(prefix)) != 0)
@@ -154,7 +154,7 @@ static unsigned sweep_in(const char *home, const char *prefix)
         free(path);
         count++;
     }
-    closedir(folder);
+    closedir(dir);
     return count;
 }
 

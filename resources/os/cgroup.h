@@ -7,20 +7,20 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-/* Get the folder where version 2 is mounted; NULL if it is not. The caller frees it. */
+/* Get the directory where version 2 is mounted; NULL if it is not. The caller frees it. */
 char *cgroup_mount_point(void);
-/* Get the cgroup of process `pid` (0: this one), as a path below that folder, with "/" first. NULL
- * if the process is gone or has none. The caller frees it. */
+/* Get the cgroup of process `pid` (0: this one), as a path below that directory, with "/" first.
+ * NULL if the process is gone or has none. The caller frees it. */
 char *cgroup_path_of(pid_t pid);
 
-/* Get the folder of this process's own cgroup, if cgroups can be made in it and ended with
+/* Get the directory of this process's own cgroup, if cgroups can be made in it and ended with
  * cgroup.kill (Linux 5.14); else NULL. The caller frees it. */
 char *cgroup_own(void);
 
 bool cgroup_make(const char *path);
-/* Read the beginning of the file `name` in `folder`, or write to it. False with errno. */
-bool cgroup_read(const char *folder, const char *name, char *text, size_t size);
-bool cgroup_write(const char *folder, const char *name, const char *text);
+/* Read the beginning of the file `name` in `dir`, or write to it. False with errno. */
+bool cgroup_read(const char *dir, const char *name, char *text, size_t size);
+bool cgroup_write(const char *dir, const char *name, const char *text);
 /* Count the processes and threads in the cgroup itself; 0 if that cannot be read. */
 size_t cgroup_count_tasks(const char *path);
 /* Move the calling process into the cgroup. */
@@ -29,7 +29,7 @@ bool cgroup_enter(const char *path);
 void cgroup_kill(const char *path);
 /* Remove the cgroup. Fails while something runs in it. A missing one counts as removed. */
 bool cgroup_remove(const char *path);
-/* Kill and remove all cgroups in folder `own` whose names begin with `prefix`: earlier monitors
+/* Kill and remove all cgroups in directory `own` whose names begin with `prefix`: earlier monitors
  * have left them behind. Returns how many there were. Does the same where the cgroups of
  * limits are (cgroup_limits.h). */
 unsigned cgroup_sweep(const char *own, const char *prefix);

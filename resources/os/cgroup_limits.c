@@ -33,12 +33,11 @@ static bool lists(const char *list, const char *word)
     return false;
 }
 
-static bool passes_on(const char *folder, const char *controller)
+static bool passes_on(const char *dir, const char *controller)
 {
     char text[256];
 
-    return cgroup_read(folder, "cgroup.subtree_control", text, sizeof text) &&
-           lists(text, controller);
+    return cgroup_read(dir, "cgroup.subtree_control", text, sizeof text) && lists(text, controller);
 }
 
 /* Get this process's path in the hierarchy of version 1 that has the controller. To free. */
@@ -93,24 +92,24 @@ char *cgroup_limits_home(const char *own, enum cgroup_limit limit)
 }
 
 /* Get the service's cgroup for a limit, to free; NULL if there can be none. */
-static char *folder_for(const char *cgroup, enum cgroup_limit limit)
+static char *dir_for(const char *cgroup, enum cgroup_limit limit)
 {
     char *own = parent_of(cgroup), *home = cgroup_limits_home(own, limit);
-    char *folder = home != NULL ? xasprintf("%s%s", home, strrchr(cgroup, '/')) : NULL;
+    char *dir = home != NULL ? xasprintf("%s%s", home, strrchr(cgroup, '/')) : NULL;
 
     free(home);
     free(own);
-    return folder;
+    return dir;
 }
 
-static bool is_unified(const char *folder)
+static bool is_unified(const char *dir)
 {
     char text[256];
 
-    return cgroup_read(folder, "cgroup.controllers", text, sizeof text);
+    return cgroup_read(dir, "cgroup.controllers", text, sizeof text);
 }
 
-static bool set(const char *folder, enum cgroup_limit limit, uint32_t value)
+static bool set(const char *dir, enum cgroup_limit limit, uint32_t value)
 {
     static const struct {
         const char *unified, *legacy;
@@ -123,59 +122,58 @@ static bool set(const char *folder, enum cgroup_limit limit, uint32_t value)
     char text[32];
 
     snprintf(text, sizeof text, "%" PRIu64, value * files[limit].factor);
-    return cgroup_write(folder, is_unified(folder) ? files[limit].unified : files[limit].legacy,
-                        text);
+    return cgroup_write(dir, is_unified(dir) ? files[limit].unified : files[limit].legacy, text);
 }
 
 bool cgroup_limits_add(struct cgroup_limits *l, const char *cgroup, enum cgroup_limit limit,
                        uint32_t value)
 {
-    char *folder = cgroup != NULL ? folder_for(cgroup, limit) : NULL;
+    char *dir = cgroup != NULL ? dir_for(cgroup, limit) : NULL;
 
-    l->folders[limit] = folder;
+    l->dirs[limit] = dir;
     errno = ENOTSUP;
-    if (folder == NULL || !cgroup_make(folder))
+    if (dir == NULL || !cgroup_make(dir))
         return false;
-    if (is_unified(folder))
-        l->unified = folder;
-    return set(folder, limit, value);
+    if (is_unified(dir))
+        l->unified = dir;
+    return set(dir, limit, value);
 }
 
 bool cgroup_limits_enter(const struct cgroup_limits *l, enum cgroup_limit limit)
 {
-    return l->folders[limit] == NULL || cgroup_enter(l->folders[limit]);
+    return l->dirs[limit] == NULL || cgroup_enter(l->dirs[limit]);
 }
 
 bool cgroup_limits_were_hit(const struct cgroup_limits *l, enum cgroup_limit limit)
 {
-    const char *folder = l->folders[limit], *file = "pids.events", *key = "max ", *at;
+    const char *dir = l->dirs[limit], *file = "pids.events", *key = "max ", *at;
     char text[512];
 
-    if (folder == NULL || limit == LIMIT_CPU)
+    if (dir == NULL || limit == LIMIT_CPU)
         return false;
     if (limit == LIMIT_MEMORY) {
-        file = is_unified(folder) ? "memory.events" : "memory.oom_control";
+        file = is_unified(dir) ? "memory.events" : "memory.oom_control";
         key = "oom_kill ";
     }
-    at = cgroup_read(folder, file, text, sizeof text) ? strstr(text, key) : NULL;
+    at = cgroup_read(dir, file, text, sizeof text) ? strstr(text, key) : NULL;
     return at != NULL && at[strlen(key)] != '0';
 }
 
 void cgroup_limits_lift_cpu(const struct cgroup_limits *l)
 {
-    const char *folder = l->folders[LIMIT_CPU];
+    const char *dir = l->dirs[LIMIT_CPU];
 
-    if (folder != NULL && !cgroup_write(folder, "cpu.max", "max"))
-        cgroup_write(folder, "cpu.cfs_quota_us", "-1");
+    if (dir != NULL && !cgroup_write(dir, "cpu.max", "max"))
+        cgroup_write(dir, "cpu.cfs_quota_us", "-1");
 }
 
 bool cgroup_limits_remove(struct cgroup_limits *l)
 {
     for (unsigned i = 0; i < LIMIT_COUNT; i++)
-        if (l->folders[i] != NULL && !cgroup_remove(l->folders[i]))
+        if (l->dirs[i] != NULL && !cgroup_remove(l->dirs[i]))
             return false;
     for (unsigned i = 0; i < LIMIT_COUNT; i++)
-        free(l->folders[i]);
+        free(l->dirs[i]);
     *l = (struct cgroup_limits){0};
     return true;
 }
@@ -183,10 +181,10 @@ bool cgroup_limits_remove(struct cgroup_limits *l)
 void cgroup_limits_forget(const char *cgroup)
 {
     for (unsigned i = 0; i < LIMIT_COUNT; i++) {
-        char *folder = folder_for(cgroup, (enum cgroup_limit)i);
+        char *dir = dir_for(cgroup, (enum cgroup_limit)i);
 
-        if (folder != NULL)
-            cgroup_remove(folder);
-        free(folder);
+        if (dir != NULL)
+            cgroup_remove(dir);
+        free(dir);
     }
 }

@@ -1,4 +1,4 @@
-/* Limits a service's memory, tasks and processor time with the kernel's controllers.
+/* Limits a service's memory, tasks and CPU time with the kernel's controllers.
  *
  * A controller of version 1 has a hierarchy of its own, in which the service gets a cgroup below
  * the monitor's. With version 2 the service's cgroup must be in one that passes the controller on.
@@ -16,13 +16,13 @@
 enum cgroup_limit {
     LIMIT_MEMORY, /* MiB. */
     LIMIT_TASKS,  /* Processes and threads. */
-    LIMIT_CPU,    /* Percent of one processor. */
+    LIMIT_CPU,    /* Percent of one CPU. */
     LIMIT_COUNT
 };
 
 /* A zeroed struct limits nothing. */
 struct cgroup_limits {
-    char *folders[LIMIT_COUNT]; /* Owned; NULL: no such limit. */
+    char *dirs[LIMIT_COUNT];    /* Owned; NULL: no such limit. */
     const char *unified;        /* The cgroup of version 2 among these, if there is one. */
 };
 
@@ -37,13 +37,13 @@ bool cgroup_limits_add(struct cgroup_limits *l, const char *cgroup, enum cgroup_
 bool cgroup_limits_enter(const struct cgroup_limits *l, enum cgroup_limit limit);
 /* Return whether the kernel has killed a process for memory, or refused a task. */
 bool cgroup_limits_were_hit(const struct cgroup_limits *l, enum cgroup_limit limit);
-/* Take the limit off the processor time: killed processes need that time to end. */
+/* Take the limit off the CPU time: killed processes need that time to end. */
 void cgroup_limits_lift_cpu(const struct cgroup_limits *l);
 /* Remove the cgroups, and free. Returns false, and keeps the rest, while something runs in one. */
 bool cgroup_limits_remove(struct cgroup_limits *l);
 
-/* Get the folder in which cgroups with that limit are made, for a monitor whose cgroup of version 2
- * is `own`; NULL if there is none. The caller frees it. */
+/* Get the directory in which cgroups with that limit are made, for a monitor whose cgroup of
+ * version 2 is `own`; NULL if there is none. The caller frees it. */
 char *cgroup_limits_home(const char *own, enum cgroup_limit limit);
 /* Remove what cgroup_limits_add() has made for `cgroup`, after its guardian was killed. */
 void cgroup_limits_forget(const char *cgroup);

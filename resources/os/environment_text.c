@@ -18,7 +18,7 @@ struct parser {
     char *value; /* As large as the text. */
     /* The rest is about the present line. */
     size_t len;          /* Of `value`. */
-    size_t kept;         /* `len` without the unquoted blanks at its end. */
+    size_t kept;         /* `len` without the unquoted spaces at its end. */
     const char *warning; /* The first one; NULL: none. */
     const char *error;
 };

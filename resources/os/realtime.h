@@ -1,7 +1,7 @@
-/* Keeps the monitor and its guardians able to act in time when the lease ends: the monitor's memory
- * is locked, so that none of it has to be read back from a disk that hangs, and real-time priority
- * lets it run before others on a busy machine. Where only that priority is refused, the highest
- * ordinary one takes its place.
+/* Keeps the monitor and its guardians able to act in time when the lease expires: the monitor's
+ * memory is locked, so that none of it has to be read back from a disk that hangs, and real-time
+ * priority lets it run before others on a busy machine. Where only that priority is refused, the
+ * highest ordinary one takes its place.
  *
  * Priority does not help a process on a CPU that a hypervisor has taken away for a moment: the
  * kernel does not notice this, and the service may keep running on another CPU. Therefore, with
@@ -25,14 +25,14 @@ void realtime_enter(void);
 /* Give up real-time priority: no service is left whose end could be late. */
 void realtime_end(void);
 /* For a guardian: take the monitor's priority if permitted, and the other half of the CPUs. When a
- * lease ends with hundreds of services, hundreds of guardians have to run in time, before the
+ * lease expires with hundreds of services, hundreds of guardians have to run in time, before the
  * processes that keep the machine busy. Logs nothing if the priority is not permitted: the monitor
  * has already logged that. */
 void realtime_follow(void);
 /* Allow this process all CPUs that the monitor had. Call it between fork() and exec(). */
 void realtime_leave(void);
 /* Give real-time priority to `pid`, which has been killed. It may first have to finish a system
- * call, and on a busy machine it would wait long for the processor. */
+ * call, and on a busy machine it would wait long for the CPU. */
 void realtime_hasten(pid_t pid);
 
 #endif

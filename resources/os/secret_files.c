@@ -34,7 +34,7 @@ static bool is_in_memory(const char *path)
            (system.f_type == TMPFS_MAGIC || system.f_type == RAMFS_MAGIC);
 }
 
-static const char *top_folder(struct arena *a)
+static const char *top_dir(struct arena *a)
 {
     if (geteuid() == 0 && (is_in_memory("/run") || !is_in_memory("/dev/shm")))
         return "/run/holdfast-secrets";
@@ -48,15 +48,15 @@ static const char *name_prefix(const char *dir, struct arena *a)
 
 const char *credentials_folder(const char *dir, uint64_t id, struct arena *a)
 {
-    return arena_printf(a, "%s/%s%" PRIu64, top_folder(a), name_prefix(dir, a), id);
+    return arena_printf(a, "%s/%s%" PRIu64, top_dir(a), name_prefix(dir, a), id);
 }
 
-const char *credentials_directory(const char *folder, struct arena *a)
+const char *credentials_directory(const char *dir, struct arena *a)
 {
-    return arena_printf(a, "%s/" DIRECTORY, folder);
+    return arena_printf(a, "%s/" DIRECTORY, dir);
 }
 
-/* Return whether the top folder is the monitor's alone: any user can make names in /dev/shm. */
+/* Return whether the top directory is the monitor's alone: any user can make names in /dev/shm. */
 static bool top_is_own(const char *top)
 {
     return file_is_private_directory(top);
@@ -102,16 +102,16 @@ static bool write_file(const char *path, const void *bytes, size_t len, const st
     return written;
 }
 
-static bool make_folder(const char *path, mode_t mode, gid_t gid)
+static bool make_dir(const char *path, mode_t mode, gid_t gid)
 {
     return (mkdir(path, 0700) == 0 || errno == EEXIST) && chown(path, (uid_t)-1, gid) == 0 &&
            chmod(path, mode) == 0;
 }
 
-/* Write the file under another name first: its presence says that the folder is complete. */
-static bool write_values(const char *folder, const struct secrets *s, struct arena *a)
+/* Write the file under another name first: its presence says that the directory is complete. */
+static bool write_values(const char *dir, const struct secrets *s, struct arena *a)
 {
-    const char *draft = arena_printf(a, "%s/" VALUES ".new", folder);
+    const char *draft = arena_printf(a, "%s/" VALUES ".new", dir);
     struct bytes all = BYTES_INIT;
     bool written;
 
@@ -125,39 +125,39 @@ static bool write_values(const char *folder, const struct secrets *s, struct are
         bytes_append(&all, one->bytes, one->len);
     }
     written = write_file(draft, all.data, all.len, &monitor_alone) &&
-              rename(draft, arena_printf(a, "%s/" VALUES, folder)) == 0;
+              rename(draft, arena_printf(a, "%s/" VALUES, dir)) == 0;
     explicit_bzero(all.data, all.len);
     bytes_release(&all);
     return written;
 }
 
-static bool write_all(const char *folder, const struct secrets *s, const struct owner *o,
+static bool write_all(const char *dir, const struct secrets *s, const struct owner *o,
                       struct arena *a)
 {
-    const char *top = top_folder(a), *directory = credentials_directory(folder, a);
+    const char *top = top_dir(a), *directory = credentials_directory(dir, a);
 
     if ((mkdir(top, 0700) != 0 && errno != EEXIST) || !top_is_own(top) || chmod(top, 0711) != 0)
         return false;
-    credentials_remove(folder);
-    if (!make_folder(folder, o->gid != (gid_t)-1 ? 0710 : 0700, o->gid) ||
-        !make_folder(directory, 0755, (gid_t)-1))
+    credentials_remove(dir);
+    if (!make_dir(dir, o->gid != (gid_t)-1 ? 0710 : 0700, o->gid) ||
+        !make_dir(directory, 0755, (gid_t)-1))
         return false;
     for (const struct secret *one = s->first; one != NULL; one = one->next)
         if (one->is_credential &&
             !write_file(arena_printf(a, "%s/%s", directory, one->name), one->bytes, one->len, o))
             return false;
-    return write_values(folder, s, a);
+    return write_values(dir, s, a);
 }
 
-bool credentials_write(const char *folder, struct secrets *s, const struct credentials_reader *r)
+bool credentials_write(const char *dir, struct secrets *s, const struct credentials_reader *r)
 {
     const struct owner o = owner_of(r);
-    bool written = write_all(folder, s, &o, &s->arena);
+    bool written = write_all(dir, s, &o, &s->arena);
     int error = errno;
 
     if (!written)
         snprintf(s->why, sizeof s->why, "the resource's secrets cannot be written to %s: %s",
-                 top_folder(&s->arena),
+                 top_dir(&s->arena),
                  error == EPERM ? "that is not a private directory of Holdfast's user; remove it"
                                 : strerror(error));
     errno = error;
@@ -185,11 +185,11 @@ static void take_values(const struct bytes *all, struct secrets *s)
     }
 }
 
-bool credentials_recall(const char *folder, struct secrets *s)
+bool credentials_recall(const char *dir, struct secrets *s)
 {
-    const char *path = arena_printf(&s->arena, "%s/" VALUES, folder);
+    const char *path = arena_printf(&s->arena, "%s/" VALUES, dir);
     struct bytes all = BYTES_INIT;
-    bool loaded = top_is_own(top_folder(&s->arena)) && file_load(path, 0, SIZE_MAX, &all);
+    bool loaded = top_is_own(top_dir(&s->arena)) && file_load(path, 0, SIZE_MAX, &all);
 
     if (all.data == NULL)
         return false;
@@ -214,14 +214,14 @@ static void remove_with_files(const char *path)
     rmdir(path);
 }
 
-void credentials_remove(const char *folder)
+void credentials_remove(const char *dir)
 {
     struct arena a = {0};
 
-    if (folder != NULL && top_is_own(top_folder(&a))) {
-        unlink(arena_printf(&a, "%s/" VALUES, folder)); /* First: it says that all is there. */
-        remove_with_files(credentials_directory(folder, &a));
-        remove_with_files(folder);
+    if (dir != NULL && top_is_own(top_dir(&a))) {
+        unlink(arena_printf(&a, "%s/" VALUES, dir)); /* First: it says that all is there. */
+        remove_with_files(credentials_directory(dir, &a));
+        remove_with_files(dir);
     }
     arena_release(&a);
 }
@@ -229,7 +229,7 @@ void credentials_remove(const char *folder)
 void credentials_remove_all(const char *dir)
 {
     struct arena a = {0};
-    const char *top = top_folder(&a), *prefix = name_prefix(dir, &a);
+    const char *top = top_dir(&a), *prefix = name_prefix(dir, &a);
     DIR *list = top_is_own(top) ? opendir(top) : NULL;
     const struct dirent *entry;
 

@@ -1,13 +1,13 @@
-/* The folder in which a resource's secrets lie while it runs.
+/* The directory in which a resource's secrets lie while it runs.
  *
  *   FOLDER/credentials/NAME  an item of the property Secrets: the service's $CREDENTIALS_DIRECTORY
  *   FOLDER/values            all secrets as they were read at the start, for Holdfast alone
  *
- * The folder is in memory: below /run, or below /dev/shm if the monitor is not root or /run is on a
- * disk. Both folders stay the monitor's, so a service cannot put anything there that the monitor
- * would read or remove.
+ * The directory is in memory: below /run, or below /dev/shm if the monitor is not root or /run is
+ * on a disk. Both directories stay the monitor's, so a service cannot put anything there that the
+ * monitor would read or remove.
  *
- * Invariant: the folder is there for each command of a life, the clean-up included, and gone when
+ * Invariant: the directory is there for each command of a run, the clean-up included, and gone when
  * the life is over. The guardian removes it when nothing is left to undo. If the guardian is
  * killed, the monitor does; if both are killed, the next monitor does.
  *
@@ -19,26 +19,26 @@
 
 #include "resources/os/secret_values.h"
 
-/* Get the folder of resource `id` of the monitor whose folder is `dir`, in `a`. Makes nothing. */
+/* Get the directory of resource `id` of the monitor in `dir`, allocated in `a`. Creates nothing. */
 const char *credentials_folder(const char *dir, uint64_t id, struct arena *a);
-/* Get the $CREDENTIALS_DIRECTORY in `folder`, in `a`. */
-const char *credentials_directory(const char *folder, struct arena *a);
+/* Get the $CREDENTIALS_DIRECTORY in `dir`, in `a`. */
+const char *credentials_directory(const char *dir, struct arena *a);
 
 /* The user that reads the files. */
 struct credentials_reader {
     const char *user; /* NULL: the monitor's own. */
     const gid_t *gid; /* NULL: the user's. */
     /* The user is not known, and gets the directory as a mount. The files may be read by all, but
-     * only the monitor's user can get to them through `folder`. */
+     * only the monitor's user can get to them through `dir`. */
     bool through_mount;
 };
 
-/* Make the folder with `s` in it. May wait for name services. Returns false with errno and
+/* Make the directory with `s` in it. May wait for name services. Returns false with errno and
  * s->why. */
-bool credentials_write(const char *folder, struct secrets *s, const struct credentials_reader *r);
+bool credentials_write(const char *dir, struct secrets *s, const struct credentials_reader *r);
 /* Add to `s` what credentials_write() was given. Returns false if that has not been completed. */
-bool credentials_recall(const char *folder, struct secrets *s);
-void credentials_remove(const char *folder); /* NULL is fine. */
+bool credentials_recall(const char *dir, struct secrets *s);
+void credentials_remove(const char *dir); /* NULL is fine. */
 /* Remove what earlier monitors of `dir` have left. */
 void credentials_remove_all(const char *dir);
 

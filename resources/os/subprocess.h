@@ -1,5 +1,5 @@
-/* Runs a program to its end, within a time limit, and passes on what it prints. For short programs
- * that answer a question or do one thing: fence agents, and drivers that describe their types.
+/* Runs a program to completion, within a time limit, and relays its output. For short programs that
+ * answer a question or do one thing: fence agents, and drivers that describe their types.
  *
  * The program is a child of this process in a session of its own. Its process group is killed when
  * the program has ended or its time is over. Feeding it and reading it never block the loop.

@@ -109,7 +109,7 @@ static bool is_known(const struct tree *t, pid_t pid)
     return false;
 }
 
-/* Add the children of one thread: a file of numbers with blanks between them. */
+/* Add the children of one thread: a file of numbers with spaces between them. */
 static void add_children_of(struct tree *t, pid_t pid, const char *thread, const pid_t *cut,
                             size_t cut_count)
 {

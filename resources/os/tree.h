@@ -1,4 +1,4 @@
-/* Finds and ends all descendants of a process, by a walk over /proc.
+/* Finds and kills all descendants of a process, by a walk over /proc.
  *
  * A walk is not a snapshot: processes come and go meanwhile. To be sure that nothing is left, a
  * caller makes itself the descendants' reaper (PR_SET_CHILD_SUBREAPER) and repeats until it has no

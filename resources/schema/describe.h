@@ -27,10 +27,9 @@
     NUMBER(name_, default_, 1, description_, .measure = {.words = measure_switch}, __VA_ARGS__)
 #define SECRETS(description_, ...) \
     TEXTS("Secrets", description_, .secret = true, .assignments = true, __VA_ARGS__)
-#define CREDENTIALS_WITH(...)                                                                     \
-    SECRETS(                                                                                      \
-        "secrets, passed as files in $CREDENTIALS_DIRECTORY, each NAME=VALUE or NAME=file:/PATH", \
-        __VA_ARGS__)
+#define CREDENTIALS_WITH(...)                                                             \
+    SECRETS("secret files in $CREDENTIALS_DIRECTORY, each NAME=VALUE or NAME=file:/PATH", \
+            __VA_ARGS__)
 #define CREDENTIALS CREDENTIALS_WITH()
 #define MS .measure = {.unit = UNIT_MS}
 

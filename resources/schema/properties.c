@@ -19,7 +19,7 @@ static bool is_text(const struct value *v)
     return v->type == VALUE_STR && memchr(v->str, '\0', v->len) == NULL;
 }
 
-/* Accept only digits: strtoul() would also take signs, blanks and more than 32 bits. */
+/* Accept only digits: strtoul() would also take signs, spaces and more than 32 bits. */
 static bool digits_to_dword(const char *s, uint32_t *ret)
 {
     uint64_t number = 0;

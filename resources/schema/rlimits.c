@@ -69,8 +69,7 @@ const char *rlimit_read(const char *text, struct rlimit_setting *ret)
     hard = strchr(soft, ':') != NULL ? strchr(soft, ':') + 1 : soft;
     if (!read_value(soft, strcspn(soft, ":"), &s.limit.rlim_cur) ||
         !read_value(hard, strlen(hard), &s.limit.rlim_max))
-        return "give a number, optionally with K, M or G, or unlimited, or two of them as "
-               "SOFT:HARD";
+        return "give a number, optionally with K, M or G, or unlimited, or a pair as SOFT:HARD";
     if (s.limit.rlim_cur > s.limit.rlim_max)
         return "the soft limit is above the hard limit";
     *ret = s;

@@ -1,4 +1,4 @@
-/* The built-in types, by the names of their folders, in the order in which they are shown. */
+/* The built-in types, by the names of their directories, in the order in which they are shown. */
 TYPE(dummy)
 TYPE(process)
 TYPE(script)

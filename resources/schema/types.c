@@ -8,7 +8,7 @@
 #include "base/text.h"
 #include "resources/schema/describe.h"
 
-/* Each is described in the file type.c of its folder. */
+/* Each is described in the file type.c of its directory. */
 #define TYPE(name) extern const struct type name##_type;
 #include "resources/schema/type_list.h"
 #undef TYPE

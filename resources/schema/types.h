@@ -46,7 +46,7 @@ struct type {
     uint32_t instruction_max; /* The offline instruction may be a DWORD of at most this. */
     bool instruction_is_text; /* It may also be an SZ. */
     struct measure instruction;
-    /* Names of properties such as ReadyCommand, with blanks between them. If one is neither empty
+    /* Names of properties such as ReadyCommand, with spaces between them. If one is neither empty
      * nor 0, Online means that the resource does its work, otherwise only that it was started.
      * NULL: Online always means that it works. */
     const char *ready_property;
@@ -61,9 +61,9 @@ struct type {
     /* The type is a family: each name that begins with this text, such as "ocf:", is one of its
      * members, and may have more properties than the family. NULL: it is no family. */
     const char *family;
-    /* Get the folder below which a family's members are installed. Nodes list the members again
+    /* Get the directory below which a family's members are installed. Nodes list the members again
      * when a file comes or goes there. */
-    const char *(*members_folder)(void);
+    const char *(*members_dir)(void);
     /* A type may be given as this text and a value for `shorthand_property`, as in
      * "systemd:nginx". NULL: it has no such shorthand. */
     const char *shorthand, *shorthand_property;
@@ -71,9 +71,8 @@ struct type {
      * gives one. If `ending_ms_for` is set, that tells it from the resource's properties. */
     uint32_t ending_ms;
     uint32_t (*ending_ms_for)(const struct type *t, const struct value *properties);
-    /* When the lease ends, such a resource is not stopped in order first: its guardian ends its
-     * holds at once, and its TerminateBudget is the time that this takes. For types with a driver.
-     */
+    /* When the lease expires, such a resource is not stopped gracefully first: its guardian
+     * releases its holds at once, within the TerminateBudget. For types with a driver. */
     bool ends_at_once;
     /* Name of the property that lets the driver's control() be called, if it is neither empty nor
      * 0. NULL: the driver has no control(). */

@@ -1,8 +1,8 @@
 /* The driver of "IP Address". Three things keep the address from being on two machines:
  *
- * 1. The hold is taken before the address is added, so the guardian removes it when the lease ends.
+ * 1. The hold is taken before the address is added, so the guardian removes it at lease expiry.
  * 2. The kernel keeps the address only for its Lifetime, which this driver renews. So it also goes
- *    when all of Holdfast is killed or frozen, though later than the lease ends.
+ *    when all of Holdfast is killed or frozen, though later than the lease expires.
  * 3. The next node asks the network, and waits until no other machine answers for the address.
  *
  * Invariant: an address that is gone is neither renewed nor announced, because another node may
@@ -98,10 +98,10 @@ static void report_conflict(struct driver *d)
     if (!detects_conflicts(d) || !neighbours_hear_claim(&neighbours, mac))
         return;
     probes_left = PROBES_AFTER_CONFLICT + 1;
-    driver_tell_notice(TOPIC_CONFLICT, NOTICE_WARNING,
-                       "duplicate IP address: the host with MAC address %s also has %s, and "
-                       "clients may reach it instead: remove the address there",
-                       neighbours_format(mac, &d->call), address_text);
+    driver_report_notice(TOPIC_CONFLICT, NOTICE_WARNING,
+                         "duplicate IP address: the host with MAC address %s also has %s, and "
+                         "clients may reach it instead: remove the address there",
+                         neighbours_format(mac, &d->call), address_text);
 }
 
 static int renew(struct driver *d, const struct assigned_list *list)
@@ -187,9 +187,9 @@ static enum driver_outcome put_back(struct driver *d)
     if (error != 0 || (error = protect_secondaries()) != 0 || (error = renew(d, &list)) != 0)
         return cannot("restore", error);
     restart_announcements();
-    driver_tell_notice(TOPIC_REMOVED, NOTICE_INFO,
-                       "another program removed %s from %s, and Holdfast put it back", address_text,
-                       interface_name);
+    driver_report_notice(TOPIC_REMOVED, NOTICE_INFO,
+                         "another program removed %s from %s, and Holdfast put it back",
+                         address_text, interface_name);
     return DRIVER_DONE;
 }
 
@@ -220,8 +220,8 @@ static enum driver_outcome keep(struct driver *d)
     if (outcome == DRIVER_DONE)
         driver_drop_notice(TOPIC_CARRIER);
     else if (interface.up && driver_in_maintenance()) /* A failure would let the address expire. */
-        driver_tell_notice(TOPIC_CARRIER, NOTICE_WARNING, "interface %s has no carrier",
-                           interface_name);
+        driver_report_notice(TOPIC_CARRIER, NOTICE_WARNING, "interface %s has no carrier",
+                             interface_name);
     else
         return outcome;
     if ((outcome = keep_assigned(d)) != DRIVER_DONE)
@@ -234,7 +234,7 @@ static enum driver_outcome keep(struct driver *d)
     return DRIVER_DONE;
 }
 
-/* Begin to keep the address. A renewal must wait neither for the processor nor for a disk, so take
+/* Begin to keep the address. A renewal must wait neither for the CPU nor for a disk, so take
  * real-time priority and lock the pages in use, as far as that is permitted. */
 static enum driver_outcome begin_keeping(struct driver *d)
 {
@@ -319,15 +319,15 @@ static enum driver_outcome add(struct driver *d, bool *ret_found)
     if (found != NULL && found->tentative) /* A renewal would not make it usable. */
         hold_address_end(&hold);
     if ((error = renew(d, &list)) != 0) {
-        if (error == EPERM) /* The guardian would try for ever to remove the address. */
+        if (error == EPERM) /* The guardian would try forever to remove the address. */
             holds_drop(d->holds, HOLD_ADDRESS);
         return cannot("add", error);
     }
     if (driver_text(d, "Interface")[0] == '\0' && place_is_ambiguous(&list, &hold))
-        driver_tell_notice(TOPIC_AMBIGUOUS, NOTICE_WARNING,
-                           "the link-local address %s matches several interfaces, and was put on "
-                           "%s: set Interface",
-                           address_text, interface_name);
+        driver_report_notice(TOPIC_AMBIGUOUS, NOTICE_WARNING,
+                             "the link-local address %s matches several interfaces, and was put on "
+                             "%s: set Interface",
+                             address_text, interface_name);
     *ret_found = found != NULL;
     return DRIVER_DONE;
 }
@@ -353,7 +353,7 @@ static enum driver_outcome address_online(struct driver *d)
                       hold.address.prefix_len, interface_name);
 }
 
-/* The announcements begin anew: the former driver may not have sent them all. */
+/* The announcements begin again: the former driver may not have sent them all. */
 static enum driver_outcome address_find(struct driver *d)
 {
     if (!holds_find(d->holds, HOLD_ADDRESS, &hold))

@@ -1,5 +1,5 @@
-/* The address that the properties of an address resource give, as far as that can be told without a
- * machine. Pure. A fault is a sentence in `a`; NULL: there is none. */
+/* The address that the properties of an address resource give, as far as that can be checked
+ * without a machine. Pure. A fault is a sentence in `a`; NULL: there is none. */
 #ifndef HOLDFAST_RESOURCES_TYPES_ADDRESS_GIVEN_H
 #define HOLDFAST_RESOURCES_TYPES_ADDRESS_GIVEN_H
 

@@ -6,8 +6,7 @@ static const struct type_property properties[] = {
     TEXT("Address", "", "IPv4 or IPv6 address, with or without a prefix length: 10.0.0.80/24",
          .required = true),
     TEXT("SubnetMask", "",
-         "subnet mask (255.255.255.0 or 24) if Address has no prefix length; empty: the node's "
-         "mask"),
+         "netmask (255.255.255.0 or 24) if Address has no prefix length; empty: the node's"),
     TEXT("Interface", "", "network interface; empty: the one whose subnet contains the address",
          .fault = given_interface_fault),
     TEXT("Network", "", "name of the cluster's network that must contain the address; empty: any"),

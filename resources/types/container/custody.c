@@ -18,8 +18,7 @@ enum { CLEAN_UP_MS = 30000 };
 
 static enum driver_outcome cannot_hold(void)
 {
-    return driver_fail(error_from_errno(errno), "cannot write the resource's cleanup record: %s",
-                       strerror(errno));
+    return driver_fail(error_from_errno(errno), "cannot write cleanup record: %s", strerror(errno));
 }
 
 /* Copy `text` into the arena, and free it. */
@@ -137,11 +136,11 @@ static bool hold_docker_cgroups(struct driver *d, const char *top, const json_t 
     const char *id = text_of(json_object_get(container, "Id"));
     const char *parent = text_of(member_of(container, "HostConfig", "CgroupParent"));
     const char *slice = slice_path(parent[0] != '\0' ? parent : "system.slice", &d->call);
-    const char *folder = parent[0] != '\0' ? parent + (parent[0] == '/') : "docker";
+    const char *dir = parent[0] != '\0' ? parent + (parent[0] == '/') : "docker";
 
     return hold_path(d, HOLD_CGROUP,
                      arena_printf(&d->call, "%s%s/docker-%s.scope", top, slice, id)) &&
-           hold_path(d, HOLD_CGROUP, arena_printf(&d->call, "%s/%s/%s", top, folder, id));
+           hold_path(d, HOLD_CGROUP, arena_printf(&d->call, "%s/%s/%s", top, dir, id));
 }
 
 static bool has_own_processes(const json_t *container)
@@ -158,8 +157,8 @@ static enum driver_outcome needs_cgroup(void)
                       "later, and this container has no such cgroup; leave PidMode out");
 }
 
-/* Get the folder of the cgroups; NULL if the kernel cannot kill one. The guardian would then wait
- * for ever for a held cgroup to become empty. The topmost cgroup never has cgroup.kill. */
+/* Get the directory of the cgroups; NULL if the kernel cannot kill one. The guardian would then
+ * wait forever for a held cgroup to become empty. The topmost cgroup never has cgroup.kill. */
 static const char *killable_top(struct arena *a)
 {
     const char *top = keep(cgroup_mount_point(), a);

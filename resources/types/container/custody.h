@@ -1,10 +1,10 @@
-/* The holds (resources/holds/holds.h) with which a guardian ends a container without its engine.
+/* The holds (resources/holds/holds.h) with which a guardian kills a container without its engine.
  *
  * Invariant: once the guardian has ended the holds, the container does not run and cannot begin to,
  * wherever the engine stood in a request to start it, and however late it goes on.
  *
  * - The container mounts a file, its permit. The guardian removes the permit first. A start that
- *   has not made that mount yet fails; so does any later one, by hand or by a restart policy.
+ *   has not made that mount yet fails; so does any later one, manual or by a restart policy.
  * - A start that has made the mount has a process already, which waits to run the command. Podman
  *   makes that process in a request of its own, so it is held before the request to start is sent.
  *   Docker has one request for both. So the cgroups in which Docker puts such a process are held

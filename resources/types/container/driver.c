@@ -19,7 +19,7 @@ enum { HEALTH_EVERY_MS = 250, KILL_MS = 2000, UNDO_MS = 10000 };
 
 /* A process is the driver of one resource, so these are the state of the process. */
 static struct custody_facts facts;
-static enum health told_health = HEALTH_UNKNOWN; /* As last told to the monitor. */
+static enum health told_health = HEALTH_UNKNOWN; /* As last sent to the monitor. */
 static bool engine_is_silent;
 
 /* Have wake() called when the container's process ends. Its output counts from `since_ms`. */
@@ -39,7 +39,7 @@ static enum driver_outcome watch(struct driver *d, uint64_t since_ms)
         return driver_fail(error_from_errno(errno), "cannot watch the container's process: %s",
                            strerror(errno));
     driver_watch(fd);
-    driver_tell_pid(process.process.pid);
+    driver_report_pid(process.process.pid);
     return DRIVER_DONE;
 }
 
@@ -121,7 +121,7 @@ static enum driver_outcome container_check(struct driver *d, bool thorough)
     if (state_ends_within(d, 0))
         return state_fail_ended(d, facts.id);
     output_follow(d, &facts, clock_wall_ms());
-    /* Spare the engine: without a health check it can only tell of a pause. */
+    /* Spare the engine: without a health check it can only report a pause. */
     if (!thorough && told_health == HEALTH_UNCHECKED)
         return DRIVER_DONE;
     health = state_health(d, facts.id, &text);
@@ -133,7 +133,7 @@ static enum driver_outcome container_check(struct driver *d, bool thorough)
     if (health == HEALTH_BAD && told_health != HEALTH_BAD)
         driver_log("%s", text);
     if (told_health == HEALTH_UNKNOWN || (health == HEALTH_BAD) != (told_health == HEALTH_BAD))
-        driver_tell_embedded(health == HEALTH_BAD, text);
+        driver_report_embedded(health == HEALTH_BAD, text);
     told_health = health;
     return DRIVER_DONE;
 }

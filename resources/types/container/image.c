@@ -60,7 +60,7 @@ static void tell_progress(struct pull *p)
     driver_progress(p->limit_ms, "the image %s from its registry", p->image);
 }
 
-/* The engine reports in lines of JSON, and tells a failure there although the status was 200. */
+/* The engine reports in lines of JSON, and reports a failure there although the status was 200. */
 static void on_report(struct bytes *arrived, void *data)
 {
     struct pull *p = data;

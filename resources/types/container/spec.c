@@ -10,7 +10,7 @@
 #include "resources/types/container/given.h"
 
 #define LABEL_RESOURCE "holdfast.resource"
-#define LABEL_FOLDER "holdfast.folder"
+#define LABEL_DIR "holdfast.folder"
 #define LABEL_DIGEST "holdfast.configuration"
 #define CREDENTIALS_TARGET "/run/secrets"
 #define INVALID(...) \
@@ -160,7 +160,7 @@ static void add_safeguards(struct driver *d, json_t *spec, const char *permit)
                                     SPEC_PERMIT_TARGET, "ReadOnly", true));
     json_object_set_new(host, "RestartPolicy", json_pack("{ss}", "Name", "no"));
     set_text(labels, LABEL_RESOURCE, d->resource);
-    set_text(labels, LABEL_FOLDER, d->dir);
+    set_text(labels, LABEL_DIR, d->dir);
     all = json_dumps(spec, JSON_SORT_KEYS);
     json_object_set_new(labels, LABEL_DIGEST,
                         json_sprintf("%016" PRIx64, digest_bytes(all, strlen(all))));
@@ -189,7 +189,7 @@ enum spec_match spec_match(const struct driver *d, const json_t *spec, const jso
 
     if (strcmp(text_of(json_object_get(labels, LABEL_RESOURCE)), d->resource) != 0)
         return SPEC_FOREIGN;
-    if (strcmp(text_of(json_object_get(labels, LABEL_FOLDER)), d->dir) != 0)
+    if (strcmp(text_of(json_object_get(labels, LABEL_DIR)), d->dir) != 0)
         return SPEC_SAME_RESOURCE;
     if (!json_equal(json_object_get(labels, LABEL_DIGEST), member_of(spec, "Labels", LABEL_DIGEST)))
         return SPEC_SAME_NODE;

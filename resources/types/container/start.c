@@ -171,7 +171,7 @@ static enum driver_outcome start_with(struct driver *d, const json_t *spec)
     if (!a.ok)
         return engine_fail(&a, "look for the container");
     if (match == SPEC_FOREIGN || (runs && match == SPEC_SAME_RESOURCE))
-        /* A running container may be the same service, started by hand on the same data. */
+        /* A running container may be the same service, started manually on the same data. */
         return driver_say(runs ? DRIVER_NOWHERE : DRIVER_NOT_HERE, ERROR_ALREADY_EXISTS,
                           "there is a container %s that this node did not create for this "
                           "resource; remove it, or set ContainerName",
@@ -194,8 +194,8 @@ enum driver_outcome start_container(struct driver *d)
     json_t *spec = NULL;
 
     if (permit == NULL)
-        return driver_fail(error_from_errno(errno),
-                           "cannot write the resource's cleanup record: %s", strerror(errno));
+        return driver_fail(error_from_errno(errno), "cannot write cleanup record: %s",
+                           strerror(errno));
     outcome = spec_make(d, permit, &spec);
     if (outcome == DRIVER_DONE)
         outcome = engine_check(d);

@@ -14,9 +14,7 @@ static const struct measure_word pulls[] = {{"never", 0}, {"missing", 1}, {"alwa
              .fault = given_command_fault),                                                        \
         TEXTS("Environment", "extra environment variables, each NAME=VALUE", .assignments = true), \
         CREDENTIALS,                                                                               \
-        TEXTS("Volumes",                                                                           \
-              "volumes to mount, each SOURCE:TARGET[:OPTIONS]; SOURCE is a path or the name of a " \
-              "volume",                                                                            \
+        TEXTS("Volumes", "mounts, each SOURCE:TARGET[:OPTIONS]; SOURCE is a path or volume name",  \
               .fault = given_volume_fault),                                                        \
         SWITCH("ScratchVolumes", 0,                                                                \
                "the volumes hold only scratch data: create missing volumes, and do not warn",      \

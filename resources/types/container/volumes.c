@@ -147,12 +147,12 @@ void volumes_warn(struct driver *d, const json_t *spec)
             local = joined(local, name, &d->call);
     }
     if (local != NULL)
-        driver_tell_notice(TOPIC_LOCAL, NOTICE_WARNING,
-                           "data in local volumes (%s) do not follow the group to another node: "
-                           "use shared storage, or set ScratchVolumes=on",
-                           local);
+        driver_report_notice(TOPIC_LOCAL, NOTICE_WARNING,
+                             "data in local volumes (%s) do not follow the group to another node: "
+                             "use shared storage, or set ScratchVolumes=on",
+                             local);
     if (anonymous != NULL)
-        driver_tell_notice(
+        driver_report_notice(
             TOPIC_ANONYMOUS, NOTICE_WARNING,
             "data in anonymous volumes (%s) are deleted when the container stops: "
             "copy them to shared storage and add that to Volumes, or set ScratchVolumes=on",

@@ -3,7 +3,7 @@
  *
  * Its offline instruction, named "Dummy" (or "dummy", its alias), is a DWORD or an SZ. To show that
  * it was read, the resource quotes it in its last report and appends it to the file RecordFile (if
- * RecordFile is not set, to a file in the monitor's folder). */
+ * RecordFile is not set, to a file in the monitor's directory). */
 #ifndef HOLDFAST_RESOURCES_DUMMY_HANDLER_H
 #define HOLDFAST_RESOURCES_DUMMY_HANDLER_H
 
@@ -16,7 +16,7 @@ enum dummy_function {
     DUMMY_FUNCTION_ECHO = 1,  /* Answer with the input. */
     DUMMY_FUNCTION_FAIL = 2,  /* Answer with the error code in the input, a DWORD. */
     DUMMY_FUNCTION_COUNT = 3, /* Answer with a DWORD: the earlier controls of these three functions
-                               * in this life. */
+                               * in this run. */
 };
 
 /* Whole codes for tests of the monitor, which programs cannot send. The input is ignored. */

@@ -8,7 +8,7 @@
 #include "base/error.h"
 #include "resources/driver/machine.h"
 
-/* Make the folder and its parents. The caller notices if that has failed. */
+/* Make the directory and its parents. The caller notices if that has failed. */
 static void make_folders(char *path)
 {
     for (char *slash = path; (slash = strchr(slash + 1, '/')) != NULL;) {

@@ -4,9 +4,9 @@
 
 #include "resources/driver/driver.h"
 
-/* Get the canonical path of Directory, which lives as long as the call, and make the folder if it
- * is missing. Refuses a folder that the machine or Holdfast needs: ending its users would end the
- * machine, and Holdfast's own files would keep it busy. */
+/* Get the canonical path of Directory, which lives as long as the call, and make the directory if
+ * it is missing. Refuses a directory that the machine or Holdfast needs: ending its users would end
+ * the machine, and Holdfast's own files would keep it busy. */
 enum driver_outcome directory_prepare(struct driver *d, const char **ret);
 
 #endif

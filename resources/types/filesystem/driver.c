@@ -6,7 +6,7 @@
  * it are gone.
  *
  * Invariant: a hold is taken only on a device that is unused, or mounted at Directory and nowhere
- * else. So ending it never shuts down or unmounts a file system that was somebody else's.
+ * else. So ending it never shuts down or unmounts a foreign file system.
  *
  * mount(8) may put another device at Directory than the held one: a loop device of its own, or that
  * of a helper. So a second hold, on the bare path, stands until the mount was seen to be right. */
@@ -174,8 +174,7 @@ static enum driver_outcome take_hold(struct driver *d, const struct source *s, c
 
     if (outcome != DRIVER_DONE || holds_take(d->holds, &hold))
         return outcome;
-    return driver_fail(error_from_errno(errno), "cannot write the resource's cleanup record: %s",
-                       strerror(errno));
+    return driver_fail(error_from_errno(errno), "cannot write cleanup record: %s", strerror(errno));
 }
 
 /* Return whether the device of `hold` is free, or becomes so within `ms`. */
@@ -206,8 +205,8 @@ static enum driver_outcome mount_device(struct driver *d, const struct source *s
     if (outcome != DRIVER_DONE)
         return outcome;
     if (!holds_take(d->holds, &bare))
-        return driver_fail(error_from_errno(errno),
-                           "cannot write the resource's cleanup record: %s", strerror(errno));
+        return driver_fail(error_from_errno(errno), "cannot write cleanup record: %s",
+                           strerror(errno));
     if ((outcome = mounting_mount(d, s, point)) != DRIVER_DONE)
         return outcome;
     if (mount_table_read(AT_FDCWD, "/proc/self/mountinfo", &d->call, &mounts) &&
@@ -231,7 +230,7 @@ static enum driver_outcome prepare_device(struct driver *d, struct source *s)
     return outcome == DRIVER_DONE ? size_check(d, s) : outcome;
 }
 
-static enum driver_outcome mount_anew(struct driver *d, struct source *s, const char *point)
+static enum driver_outcome mount_fresh(struct driver *d, struct source *s, const char *point)
 {
     enum driver_outcome outcome = describe_hold(s, point);
 
@@ -323,7 +322,7 @@ static enum driver_outcome start(struct driver *d)
         outcome = check_others(d, &mounts, &s, point);
     if (outcome == DRIVER_DONE) {
         found = mount_table_at(&mounts, point);
-        outcome = found != NULL ? take_over(d, &s, found) : mount_anew(d, &s, point);
+        outcome = found != NULL ? take_over(d, &s, found) : mount_fresh(d, &s, point);
     }
     if (s.loop >= 0)
         close(s.loop);

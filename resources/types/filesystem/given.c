@@ -27,8 +27,7 @@ const char *given_directory_fault(const char *text, struct arena *a)
         needed |= contains(text, *one);
     for (const char *const *one = given_kernel_directories; *one != NULL; one++)
         needed |= contains(*one, text);
-    return needed ? "a mount here would hide files that the system needs; use a directory such as "
-                    "/srv/data"
+    return needed ? "a mount here would hide system files; use a directory such as /srv/data"
                   : type_path_fault(text, a);
 }
 

@@ -20,7 +20,7 @@ enum {
     PROGRESS_PAUSE_MS = 250,
 };
 
-/* A daemon's PATH may lack the folders of administrators' programs. */
+/* A daemon's PATH may lack the directories of administrators' programs. */
 static char *search_path(struct driver *d)
 {
     const char *path = getenv("PATH");
@@ -169,7 +169,7 @@ enum driver_outcome mounting_fsck(struct driver *d, const struct source *s)
                        s->type, driver_text(d, "Device"), program_describe(&r, &d->call));
 }
 
-/* Get Options with the folder of the secrets in the place of "{secrets}". */
+/* Get Options with the directory of the secrets in the place of "{secrets}". */
 static char *options_with_secrets(struct driver *d)
 {
     static const char word[] = "{secrets}";

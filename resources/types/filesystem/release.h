@@ -1,4 +1,4 @@
-/* Takes a mounted "File System" offline in good order. Blocks. */
+/* Takes a mounted "File System" offline gracefully. Blocks. */
 #ifndef HOLDFAST_RESOURCES_FILESYSTEM_RELEASE_H
 #define HOLDFAST_RESOURCES_FILESYSTEM_RELEASE_H
 
@@ -8,7 +8,7 @@ enum { PAUSE_MS = 10, PAUSE_MS_MAX = 200 };
 
 /* Sleep for `*pause_ms`, which begins at PAUSE_MS, and make the next pause longer. */
 void pause_longer(int *pause_ms);
-/* End the users, with SIGKILL after `grace_ms`, and unmount. Does not drop the hold. */
+/* Kill the users, with SIGKILL after `grace_ms`, and unmount. Does not drop the hold. */
 enum driver_outcome release_mount(struct driver *d, const struct hold *hold, uint32_t grace_ms);
 
 #endif

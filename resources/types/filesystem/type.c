@@ -15,13 +15,10 @@ static const struct type_property properties[] = {
          .required = true),
     TEXT("Directory", "", "mount point; created if it is missing", .required = true,
          .fault = given_directory_fault),
-    TEXT(
-        "Type", "",
-        "file system type, such as ext4, xfs or nfs; empty: detected, with a long TerminateBudget"),
+    TEXT("Type", "", "ext4, xfs, nfs, ...; empty: autodetected, with a long TerminateBudget"),
     TEXT("Options", "", "options for mount, separated by commas",
          .fault = given_mount_options_fault),
-    SECRETS("secret files that Options refers to as {secrets}/NAME, each NAME=VALUE or "
-            "NAME=file:/PATH"),
+    SECRETS("secret files ({secrets}/NAME in Options), each NAME=VALUE or NAME=file:/PATH"),
     SWITCH("Fsck", 1, "run fsck -p before mounting, for the types that need it"),
     SWITCH("WriteCheck", 1, "the is-alive check writes a file and reads it back"),
     NUMBER("CheckTimeout", 20000, UINT32_MAX, "timeout of the is-alive check", MS, .min = 1),

@@ -14,7 +14,7 @@
 
 #define REASON_PREFIX "ocf-exit-reason:"
 #define META "OCF_RESKEY_CRM_meta_"
-#define STATE_FOLDER "/run/resource-agents"
+#define STATE_DIR "/run/resource-agents"
 
 enum { FIXED_VARIABLES_MAX = 40 };
 
@@ -42,17 +42,17 @@ static const char *instance_name(struct driver *d)
     return changed ? arena_printf(&d->call, "%.200s-%" PRIu64, name, d->id) : name;
 }
 
-/* Get the folder in which agents keep their state until the next reboot. On a machine without
+/* Get the directory in which agents keep their state until the next reboot. On a machine without
  * Pacemaker nobody else may have made it. */
-static const char *state_folder(struct arena *a)
+static const char *state_dir(struct arena *a)
 {
-    const char *own = geteuid() != 0 ? files_folder("ocf-state", a) : NULL;
+    const char *own = geteuid() != 0 ? files_dir("ocf-state", a) : NULL;
 
     if (own != NULL)
         return own;
-    if (mkdir(STATE_FOLDER, 0755) == 0)
-        chmod(STATE_FOLDER, 0755); /* Agents run parts of their work as other users. */
-    return STATE_FOLDER;
+    if (mkdir(STATE_DIR, 0755) == 0)
+        chmod(STATE_DIR, 0755); /* Agents run parts of their work as other users. */
+    return STATE_DIR;
 }
 
 static void add_standard(struct variables *v, const struct instance *in)
@@ -70,7 +70,7 @@ static void add_standard(struct variables *v, const struct instance *in)
     add(v, "OCF_RESKEY_crm_feature_set=3.16.2"); /* As Pacemaker 2.1.5 sets it. */
     add(v, "HA_debug=0");
     add(v, "HA_logfacility=none");
-    add(v, arena_printf(a, "HA_RSCTMP=%s", state_folder(a)));
+    add(v, arena_printf(a, "HA_RSCTMP=%s", state_dir(a)));
     add(v, arena_printf(a, "HA_SBIN_DIR=%s", tools));
     add(v, arena_printf(a, "PATH=%s:%s:/usr/sbin:/sbin", tools, path != NULL ? path : "/usr/bin"));
     /* Agents match the English output of programs, and most of them unset LC_ALL. */

@@ -1,5 +1,5 @@
 /* Runs the actions of a resource's OCF agent, with the environment that agents know from Pacemaker,
- * and tells what their exit statuses mean. Blocks. */
+ * and interprets their exit statuses. Blocks. */
 #ifndef HOLDFAST_RESOURCES_OCF_ACTIONS_H
 #define HOLDFAST_RESOURCES_OCF_ACTIONS_H
 
@@ -30,14 +30,14 @@ struct instance {
     struct metadata metadata;
     struct type type; /* The agent's description. */
     enum role role;
-    const char *tools; /* Folder of the substitutes for Pacemaker's tools; NULL: none. */
+    const char *tools; /* Directory of the substitutes for Pacemaker's tools; NULL: none. */
 };
 
 struct request {
     enum action action;
     const char *name; /* Not NULL: the action has this name, and `action` does not count. */
     uint32_t limit_ms;
-    uint32_t told_ms;   /* The time-out that the agent is told; 0: `limit_ms`. */
+    uint32_t told_ms;   /* The timeout that the agent is told; 0: `limit_ms`. */
     bool within_budget; /* See program.h. */
     bool recurring; /* A monitor of something that should run. Any other monitor is a probe. */
     uint32_t level; /* OCF_CHECK_LEVEL; 0: not set. */

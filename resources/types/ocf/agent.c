@@ -17,7 +17,7 @@ enum { PART_BYTES_MAX = 120 }; /* Two parts and the family fit into NAME_BYTES_M
 
 const char *agent_root(void)
 {
-    return type_find(FAMILY)->members_folder();
+    return type_find(FAMILY)->members_dir();
 }
 
 /* Return whether `part` may name a provider or an agent. It has no slash, and is not "..". */
@@ -33,11 +33,11 @@ static int is_part_entry(const struct dirent *entry)
     return is_part(entry->d_name);
 }
 
-/* Get the sorted names in `folder` that may be providers or agents, NULL after the last. */
-static const char **parts_in(const char *folder, struct arena *a)
+/* Get the sorted names in `dir` that may be providers or agents, NULL after the last. */
+static const char **parts_in(const char *dir, struct arena *a)
 {
     struct dirent **entries = NULL;
-    int count = scandir(folder, &entries, is_part_entry, alphasort);
+    int count = scandir(dir, &entries, is_part_entry, alphasort);
     const char **names = arena_alloc(a, (count > 0 ? (size_t)count + 1 : 1) * sizeof *names);
 
     for (int i = 0; i < count; i++) {
@@ -48,12 +48,12 @@ static const char **parts_in(const char *folder, struct arena *a)
     return names;
 }
 
-/* Get `part` as it is spelled in `folder`; `part` itself if it is not there. */
-static const char *spelling(const char *folder, const char *part, struct arena *a)
+/* Get `part` as it is spelled in `dir`; `part` itself if it is not there. */
+static const char *spelling(const char *dir, const char *part, struct arena *a)
 {
-    if (access(arena_printf(a, "%s/%s", folder, part), F_OK) == 0)
+    if (access(arena_printf(a, "%s/%s", dir, part), F_OK) == 0)
         return part;
-    for (const char **name = parts_in(folder, a); *name != NULL; name++)
+    for (const char **name = parts_in(dir, a); *name != NULL; name++)
         if (name_equal(*name, part))
             return *name;
     return part;
@@ -84,7 +84,7 @@ static bool split(const char *type_name, struct arena *a, struct agent *ret)
 enum agent_search agent_find(const char *type_name, struct arena *a, struct agent *ret,
                              const char **ret_why)
 {
-    const char *folder = arena_printf(a, "%s/resource.d", agent_root());
+    const char *dir = arena_printf(a, "%s/resource.d", agent_root());
     struct agent found;
 
     if (!split(type_name, a, &found)) {
@@ -94,10 +94,10 @@ enum agent_search agent_find(const char *type_name, struct arena *a, struct agen
                                 type_name);
         return AGENT_MISNAMED;
     }
-    found.provider = spelling(folder, found.provider, a);
-    folder = arena_printf(a, "%s/%s", folder, found.provider);
-    found.name = spelling(folder, found.name, a);
-    found.path = arena_printf(a, "%s/%s", folder, found.name);
+    found.provider = spelling(dir, found.provider, a);
+    dir = arena_printf(a, "%s/%s", dir, found.provider);
+    found.name = spelling(dir, found.name, a);
+    found.path = arena_printf(a, "%s/%s", dir, found.name);
     if (!is_program(found.path)) {
         *ret_why = arena_printf(a, "this node has no program %s: install the agent", found.path);
         return AGENT_MISSING;
@@ -112,10 +112,10 @@ void agents_list(FILE *out)
     const char *top = arena_printf(&a, "%s/resource.d", agent_root());
 
     for (const char **provider = parts_in(top, &a); *provider != NULL; provider++) {
-        const char *folder = arena_printf(&a, "%s/%s", top, *provider);
+        const char *dir = arena_printf(&a, "%s/%s", top, *provider);
 
-        for (const char **name = parts_in(folder, &a); *name != NULL; name++)
-            if (is_program(arena_printf(&a, "%s/%s", folder, *name)))
+        for (const char **name = parts_in(dir, &a); *name != NULL; name++)
+            if (is_program(arena_printf(&a, "%s/%s", dir, *name)))
                 fprintf(out, FAMILY "%s:%s\n", *provider, *name);
     }
     arena_release(&a);

@@ -1,5 +1,5 @@
-/* Finds the OCF agents of this node, in $OCF_ROOT/resource.d/PROVIDER/AGENT. Only reads folders:
- * no agent is run here. */
+/* Finds the OCF agents of this node, in $OCF_ROOT/resource.d/PROVIDER/AGENT. Only reads
+ * directories: no agent is run here. */
 #ifndef HOLDFAST_RESOURCES_OCF_AGENT_H
 #define HOLDFAST_RESOURCES_OCF_AGENT_H
 
@@ -17,7 +17,7 @@ enum agent_search { AGENT_FOUND, AGENT_MISSING, AGENT_MISNAMED };
 /* Get $OCF_ROOT, or /usr/lib/ocf. */
 const char *agent_root(void);
 /* Find the agent of a type such as "ocf:heartbeat:Dummy". Case counts only between files whose
- * names differ in nothing else. No name leads out of the agents' folder. Unless the agent is found,
+ * names differ in nothing else. No name escapes the agents' directory. Unless the agent is found,
  * `*ret_why` gives cause and remedy. Texts are in `a`. */
 enum agent_search agent_find(const char *type_name, struct arena *a, struct agent *ret,
                              const char **ret_why);

@@ -19,7 +19,7 @@ enum {
     CLAIM_WAIT_MS = 1000, /* Programs such as udev's claim a device for a moment. */
 };
 
-/* Get the canonical path that the absolute `path` will have once the agent has made the folder. */
+/* Get the canonical path that the absolute `path` will have once the agent has created it. */
 static const char *canonical(const char *path, struct arena *a)
 {
     char *real = arena_alloc(a, PATH_MAX);
@@ -199,8 +199,8 @@ static void say_busy(const struct instance *in, const struct hold *hold)
                hold->path, mount_users_explain(&users, &in->d->call));
 }
 
-/* Never return to the agent while the guardian may unmount beside it: a stop that finds the folder
- * unmounted between two of its steps kills the users of the file system below, which may be /. */
+/* Never call the agent while the guardian may unmount: a stop that finds the directory unmounted
+ * between two of its steps kills the users of the file system below, which may be /. */
 void agent_mount_end(const struct instance *in)
 {
     uint64_t slow_ms = clock_boot_ms() + SLOW_AFTER_MS;

@@ -9,19 +9,19 @@
 #include "resources/guardian/orphans.h"
 #include "resources/types/ocf/files.h"
 
-static const char *folder_of(bool lasting, struct arena *a)
+static const char *dir_of(bool lasting, struct arena *a)
 {
-    const char *own = getenv(ORPHANS_MARK), *folder;
+    const char *own = getenv(ORPHANS_MARK), *dir;
 
     if (own == NULL) {
         errno = EINVAL;
         return NULL;
     }
     if (!lasting) /* A machine may run several nodes. */
-        return files_folder(
+        return files_dir(
             arena_printf(a, "ocf-attributes-%016" PRIx64, digest_bytes(own, strlen(own))), a);
-    folder = arena_printf(a, "%s/ocf-attributes", own);
-    return mkdir(folder, 0700) == 0 || errno == EEXIST ? folder : NULL;
+    dir = arena_printf(a, "%s/ocf-attributes", own);
+    return mkdir(dir, 0700) == 0 || errno == EEXIST ? dir : NULL;
 }
 
 /* Make a file's name of `name`: other characters, and a dot at the beginning, become %XX. */
@@ -40,7 +40,7 @@ static const char *file_name(const char *name, struct arena *a)
 
 const char *attribute_path(const char *name, bool lasting, struct arena *a)
 {
-    const char *folder = folder_of(lasting, a);
+    const char *dir = dir_of(lasting, a);
 
-    return folder != NULL ? arena_printf(a, "%s/%s", folder, file_name(name, a)) : NULL;
+    return dir != NULL ? arena_printf(a, "%s/%s", dir, file_name(name, a)) : NULL;
 }

@@ -167,9 +167,9 @@ static struct ending probe_after_stop(struct ending stop)
 /* Demote and stop within one StopTimeout, which is the default TerminateBudget; then probe. The
  * stop follows a demote that has failed, too.
  *
- * Invariant: a stop that ends within the time-out that it is told ends within the budget. Agents
+ * Invariant: a stop that ends within the timeout that it is told ends within the budget. Agents
  * plan with that time: VirtualDomain destroys its guest only 5 s before the end. So a stop is told
- * no more than the budget leaves, and is begun anew if the end of the lease makes its time untrue.
+ * no more than the budget leaves, and is restarted if the end of the lease makes its time untrue.
  */
 static struct stop stop(bool promoted)
 {
@@ -349,10 +349,9 @@ static enum driver_outcome look(struct ending *ret_found)
     struct ending found = probe();
 
     if (!valid && (runs(found) || is_promoted(found)))
-        return driver_say(
-            DRIVER_NOWHERE, validation.code,
-            "the service is already running on this node, but is left unmanaged because %s",
-            validation.text);
+        return driver_say(DRIVER_NOWHERE, validation.code,
+                          "the service already runs here, but is left unmanaged: %s",
+                          validation.text);
     if (!valid)
         return say(validation.outcome, validation);
     if (is_refusal(found))
@@ -435,8 +434,8 @@ static enum driver_outcome ocf_online(struct driver *d)
     if (outcome != DRIVER_DONE)
         return outcome;
     if (!hold(d))
-        return driver_fail(error_from_errno(errno),
-                           "cannot write the resource's cleanup record: %s", strerror(errno));
+        return driver_fail(error_from_errno(errno), "cannot write cleanup record: %s",
+                           strerror(errno));
     outcome = bring_up(d, found);
     has_started = outcome == DRIVER_DONE;
     if (has_started && runs(found))

@@ -8,16 +8,16 @@
 
 #include "resources/holds/holds.h"
 
-const char *files_folder(const char *name, struct arena *a)
+const char *files_dir(const char *name, struct arena *a)
 {
-    char *top = holds_folder();
-    const char *folder;
+    char *top = holds_dir();
+    const char *dir;
 
     if (top == NULL)
         return NULL;
-    folder = arena_printf(a, "%s/%s", top, name);
+    dir = arena_printf(a, "%s/%s", top, name);
     free(top);
-    return mkdir(folder, 0700) == 0 || errno == EEXIST ? folder : NULL;
+    return mkdir(dir, 0700) == 0 || errno == EEXIST ? dir : NULL;
 }
 
 const char *file_read_fd(int fd, struct arena *a)

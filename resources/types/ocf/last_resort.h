@@ -1,10 +1,10 @@
-/* Ends what a well-known agent has made without that agent: the QEMU of VirtualDomain, the
+/* Cleans up after a well-known agent without its help: the QEMU of VirtualDomain, the
  * address of IPaddr2, and the mount of Filesystem. These get the holds that the native types have
  * (resources/holds/holds.h).
  *
  * A guardian ends all holds after any failure. So these holds are taken only once the lease has
- * ended: until then the group waits on the node, and the agent may go on trying to stop in order.
- * Nothing here asks a daemon. */
+ * expired: until then the group waits on the node, and the agent may go on trying to stop
+ * gracefully. Nothing here asks a daemon. */
 #ifndef HOLDFAST_RESOURCES_OCF_LAST_RESORT_H
 #define HOLDFAST_RESOURCES_OCF_LAST_RESORT_H
 
@@ -20,8 +20,7 @@ void last_resort_prepare(const struct instance *in, struct hold *undo);
 /* Add to that note after a start or a taking over that has succeeded. */
 void last_resort_note_start(const struct instance *in);
 /* Hold what the agent has in the machine now, so that the guardian ends it. Does nothing unless the
- * lease has ended and a HOLD_UNDO stands. Blocks while a file system writes what it has in memory.
- */
+ * lease has expired and a HOLD_UNDO stands. Blocks while a file system flushes its cache. */
 void last_resort_hold(const struct instance *in);
 /* Hold it likewise, and end it at once, writing nothing. Blocks while a mount ends. */
 void last_resort_end(const struct instance *in);

@@ -105,11 +105,11 @@ static const char *cached(const char *path, const char *identity, struct arena *
 const char *metadata_load(const struct agent *agent, bool may_be_old, struct arena *a,
                           struct metadata *ret)
 {
-    const char *identity = identity_of(agent->path, a), *folder = files_folder("ocf-metadata", a);
+    const char *identity = identity_of(agent->path, a), *dir = files_dir("ocf-metadata", a);
     const char *path = NULL, *xml = NULL, *wrong;
 
-    if (folder != NULL) {
-        path = arena_printf(a, "%s/%s-%016" PRIx64, folder, agent->name,
+    if (dir != NULL) {
+        path = arena_printf(a, "%s/%s-%016" PRIx64, dir, agent->name,
                             digest_bytes(agent->path, strlen(agent->path)));
         xml = cached(path, may_be_old ? "" : identity, a);
     }

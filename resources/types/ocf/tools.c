@@ -278,9 +278,9 @@ int tools_run(int argc, char **argv)
     return status;
 }
 
-static bool link_in(const char *folder, const char *name, const char *target, struct arena *a)
+static bool link_in(const char *dir, const char *name, const char *target, struct arena *a)
 {
-    return symlink(target, arena_printf(a, "%s/%s", folder, name)) == 0 || errno == EEXIST;
+    return symlink(target, arena_printf(a, "%s/%s", dir, name)) == 0 || errno == EEXIST;
 }
 
 const char *tools_install(struct arena *a)
@@ -288,18 +288,17 @@ const char *tools_install(struct arena *a)
     /* The agents nfsnotify and clvm look for these programs in HA_SBIN_DIR, too. */
     static const char *const others[] = {"sm-notify", "clvmd", "cmirrord", "lvmconf"};
     char own[PATH_MAX] = "";
-    const char *folder;
+    const char *dir;
 
     if (readlink("/proc/self/exe", own, sizeof own - 1) < 0)
         return NULL;
-    /* The folder is named after the driver's path, so its links never have to change. */
-    folder =
-        files_folder(arena_printf(a, "ocf-tools-%016" PRIx64, digest_bytes(own, strlen(own))), a);
-    for (unsigned i = 0; folder != NULL && i < COUNT(tools); i++)
-        if (!link_in(folder, tools[i].name, own, a))
+    /* The directory is named after the driver's path, so its links never have to change. */
+    dir = files_dir(arena_printf(a, "ocf-tools-%016" PRIx64, digest_bytes(own, strlen(own))), a);
+    for (unsigned i = 0; dir != NULL && i < COUNT(tools); i++)
+        if (!link_in(dir, tools[i].name, own, a))
             return NULL;
-    for (unsigned i = 0; folder != NULL && i < COUNT(others); i++)
-        if (!link_in(folder, others[i], arena_printf(a, "/usr/sbin/%s", others[i]), a))
+    for (unsigned i = 0; dir != NULL && i < COUNT(others); i++)
+        if (!link_in(dir, others[i], arena_printf(a, "/usr/sbin/%s", others[i]), a))
             return NULL;
-    return folder;
+    return dir;
 }

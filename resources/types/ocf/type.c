@@ -1,5 +1,5 @@
 /* Describes the family of OCF agents. A member has its agent's parameters, too, and the agent's
- * time-outs as defaults (describe.c). */
+ * timeouts as defaults (describe.c). */
 #include <stdlib.h>
 
 #include "resources/schema/describe.h"
@@ -36,7 +36,7 @@ static uint32_t ending_ms_for(const struct type *t, const struct value *set)
     return type_get_dword(t, set, "StopTimeout");
 }
 
-static const char *members_folder(void)
+static const char *members_dir(void)
 {
     const char *root = getenv("OCF_ROOT");
 
@@ -55,7 +55,7 @@ const struct type ocf_type = {
     .driver = "ocf",
     .control_property = "ControlActions",
     .family = "ocf:",
-    .members_folder = members_folder,
+    .members_dir = members_dir,
     .ending_ms = 20000,
     .ending_ms_for = ending_ms_for,
 };

@@ -117,7 +117,7 @@ static bool is_backgrounded(const struct handler *h, int wait_status)
            clock_boot_ms() - h->started_ms < SOON_MS;
 }
 
-/* Note the first reason why the stop that is under way does not go as it was told. */
+/* Note the first reason why the stop that is under way does not go as requested. */
 static void note_cut(struct handler *h, uint32_t code, const char *text)
 {
     if (h->state != PROCESS_STOPPING || h->kills || h->cut_code != 0)
@@ -329,9 +329,8 @@ static void on_exceeded(const char *text, void *data)
 
 static void on_expired(void *data)
 {
-    note_cut(
-        data, ERROR_CLUSTER_NODE_DOWN,
-        "killed: the resource did not stop within its TerminateBudget after the lease expired");
+    note_cut(data, ERROR_CLUSTER_NODE_DOWN,
+             "killed: still running when the lease and TerminateBudget expired");
 }
 
 static void on_lost(void *data)
@@ -355,8 +354,7 @@ static void report_gone(struct handler *h)
                                 h->stop_status));
     else if (h->misinstructed)
         status(h, HANDLER_FAILED, ERROR_INVALID_DATA,
-               "the stop instructions cannot be read; the service was stopped in the default way "
-               "instead");
+               "the stop instructions cannot be read; the service was stopped in the default way");
     else if (h->killed) /* A StopTimeout of 0 asks for the kill. */
         status(h, HANDLER_OFFLINE,
                process_stop_timeout_ms(h) != 0 ? ERROR_RESOURCE_CALL_TIMED_OUT : 0,

@@ -49,7 +49,6 @@ const char *given_account_fault(const char *text, struct arena *a)
 const char *given_literal_path_fault(const char *text, struct arena *a)
 {
     if (strchr("~$\"'", text[0]) != NULL)
-        return "this path is not expanded by a shell: give it in full, without ~, variables or "
-               "quotes";
+        return "the path is not expanded: give it in full, without ~, variables or quotes";
     return text[0] == '/' ? type_path_fault(text, a) : NULL;
 }

@@ -96,7 +96,7 @@ static void process_offline(struct handler *h, const uint8_t *instructions, size
     h->extended_ms = 0;
     if (rc == 0)
         rc = proplist_value_dword(&found.value, &orderly);
-    /* The API refuses invalid instructions; if one gets here anyway, stop in good order, so that
+    /* The API refuses invalid instructions; if one gets here anyway, stop gracefully, so that
      * the service loses no data. */
     h->misinstructed = (rc != 0 && rc != ERROR_FILE_NOT_FOUND) || orderly > 1;
     h->state = PROCESS_STOPPING;
@@ -241,7 +241,7 @@ static void on_closed(uv_handle_t *handle)
 static void process_close(struct handler *h)
 {
     assert(h->guardian == NULL);
-    credentials_remove(h->plan.secrets_folder);
+    credentials_remove(h->plan.secrets_dir);
     uv_close((uv_handle_t *)&h->timer, on_closed);
     uv_close((uv_handle_t *)&h->extension, on_closed);
 }

@@ -2,7 +2,7 @@
  * guardian (resources/guardian/guardian.h) of its own.
  *
  * Its offline instruction, a DWORD named "Generic Application" or "process": 0 kills at once; 1, or
- * no instruction, stops in good order. */
+ * no instruction, stops gracefully. */
 #ifndef HOLDFAST_RESOURCES_PROCESS_HANDLER_H
 #define HOLDFAST_RESOURCES_PROCESS_HANDLER_H
 

@@ -117,7 +117,7 @@ static void plan_secrets(struct handler *h)
     if (items[0] == NULL)
         return;
     h->plan.secrets = items;
-    h->plan.secrets_folder = credentials_folder(h->context->dir, h->context->id, &h->arena);
+    h->plan.secrets_dir = credentials_folder(h->context->dir, h->context->id, &h->arena);
 }
 
 const char *process_make_plan(struct handler *h)
@@ -142,7 +142,7 @@ const char *process_make_plan(struct handler *h)
         .group = optional(h, "Group"),
         .environment = environment_make(c, own_environment(h), &h->arena),
         .id = c->id,
-        .log_folder = arena_printf(&h->arena, "%s/resources", c->dir),
+        .log_dir = arena_printf(&h->arena, "%s/resources", c->dir),
         .cgroup = c->cgroup,
         .host_processes = number(h, "HostProcesses") != 0,
         .budget_ms = c->budget_ms,

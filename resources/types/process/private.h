@@ -1,4 +1,4 @@
-/* One life of a process. Private to this folder. */
+/* One run of a process. Private to this directory. */
 #ifndef HOLDFAST_RESOURCES_PROCESS_PRIVATE_H
 #define HOLDFAST_RESOURCES_PROCESS_PRIVATE_H
 
@@ -8,7 +8,7 @@
 enum process_state {
     PROCESS_IDLE,
     PROCESS_STARTING, /* Until the shell runs; with OneShot, until it has exited. */
-    PROCESS_WAITING,  /* Until all that tells its readiness has succeeded. */
+    PROCESS_WAITING,  /* Until every readiness check has succeeded. */
     PROCESS_ONLINE,
     PROCESS_STOPPING,
     PROCESS_TERMINATING,
@@ -42,7 +42,7 @@ struct handler {
     bool was_ready;     /* It has come online, so StopCommand has something to talk to. */
     bool exited;        /* The main process has ended. */
     bool kills;         /* The instruction has asked for a kill. */
-    uint32_t cut_code;  /* Not 0: the stop has not gone as it was told, */
+    uint32_t cut_code;  /* Not 0: the stop has not gone as requested, */
     const char *cut;    /* and this text in `arena` says how. */
     bool misinstructed; /* The offline instruction was not valid. */
     bool lost;          /* The guardian was killed, so it has not run StopCommand. */

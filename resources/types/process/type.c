@@ -98,8 +98,7 @@ static const struct type_property properties[] = {
     NUMBER("CpuMax", 0, 1000000, "CPU limit of the service, in percent of one CPU",
            .measure = {.words = unlimited}, .level = 3),
     NUMBER("TasksMax", 0, UINT32_MAX,
-           "limit on processes and threads; auto: the service fails at a quarter of the machine's "
-           "limit",
+           "maximum processes and threads; auto: fail at a quarter of the machine's limit",
            .measure = {.words = tasks}, .level = 3),
     NUMBER("OutputMax", 8, 65536,
            "limit on sustained log output in MiB/s; the service fails above it",

@@ -92,7 +92,7 @@ static enum driver_outcome say(struct driver *d, enum driver_outcome outcome, co
 
 /* Return whether is-alive has said that nothing runs. A script that was broken by an edit fails,
  * too, with a status that shells keep for their own errors. Such a status counts only if is-alive
- * gave it before the start: a script that never worked must not keep its group for ever. */
+ * gave it before the start: a script that never worked must not keep its group forever. */
 static bool says_gone(const struct driver *d, const struct program_result *r)
 {
     enum { SYNTAX_ERROR = 2, NOT_EXECUTABLE = 126, NOT_FOUND = 127 };
@@ -104,7 +104,7 @@ static bool says_gone(const struct driver *d, const struct program_result *r)
 }
 
 /* Return whether the script is on a file system that another resource has mounted. When the lease
- * ends, that goes first; terminate could then never run, and the group would wait for ever. */
+ * expires, that goes first; terminate could then never run, and the group would wait forever. */
 static bool is_on_resource(struct driver *d)
 {
     char *path = realpath(driver_text(d, "ScriptFilepath"), NULL), *slash;
@@ -146,8 +146,8 @@ static enum driver_outcome script_online(struct driver *d)
     undo.undo.limit_ms = limit_ms < UINT32_MAX ? (uint32_t)limit_ms : UINT32_MAX;
     undo.undo.note = (uint32_t)r.status;
     if (!holds_find(d->holds, HOLD_UNDO, NULL) && !holds_take(d->holds, &undo))
-        return driver_fail(error_from_errno(errno),
-                           "cannot write the resource's cleanup record: %s", strerror(errno));
+        return driver_fail(error_from_errno(errno), "cannot write cleanup record: %s",
+                           strerror(errno));
     if (runs)
         return driver_say(DRIVER_DONE, 0, "taken over: is-alive succeeded before online was run");
     return run(d, "online", "StartTimeout", &r) ? DRIVER_DONE : say(d, DRIVER_FAILED, "online", &r);

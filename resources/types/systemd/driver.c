@@ -101,10 +101,11 @@ static void hold_strays(struct driver *d, const struct service *s, bool orphans)
     if (unheld == 0)
         driver_drop_notice(TOPIC_STRAY);
     else
-        driver_tell_notice(TOPIC_STRAY, NOTICE_WARNING,
-                           "%s could run twice: too many of its processes have left its cgroup to "
-                           "be killed with it. Use User= or setpriv instead of su or sudo",
-                           s->id);
+        driver_report_notice(
+            TOPIC_STRAY, NOTICE_WARNING,
+            "%s could run twice: too many of its processes have left its cgroup to "
+            "be killed with it. Use User= or setpriv instead of su or sudo",
+            s->id);
 }
 
 /* Keep the gate open in maintenance, so that `systemctl restart` works. Returns whether it has
@@ -131,7 +132,7 @@ static void follow(struct driver *d, const struct service *s)
         return;
     forget_main_process();
     seen.pid = s->main_pid;
-    driver_tell_pid((pid_t)seen.pid);
+    driver_report_pid((pid_t)seen.pid);
     seen.pid_fd = seen.pid != 0 ? pidfd_of((pid_t)seen.pid) : -1;
     if (seen.pid_fd >= 0)
         driver_watch(seen.pid_fd);
@@ -292,8 +293,8 @@ static enum driver_outcome prepare(struct driver *d, struct service *s)
     /* The reload may have brought another slice. */
     if (!unit_cgroup_hold(d, s, CGROUP_OF_UNIT) ||
         (service_needs_undo(s) && !holds_take(d->holds, &undo)))
-        return driver_fail(error_from_errno(errno),
-                           "cannot write the resource's cleanup record: %s", strerror(errno));
+        return driver_fail(error_from_errno(errno), "cannot write cleanup record: %s",
+                           strerror(errno));
     return DRIVER_DONE;
 }
 
@@ -331,7 +332,7 @@ static enum driver_outcome start(struct driver *d, struct service *s)
     if (rc == 0 && !gate_close(d, manager.unit))
         return driver_fail(error_from_errno(errno),
                            "cannot remove the unit's start permit file: %s", strerror(errno));
-    /* Look again: a restart by hand may have slipped through before the gate closed. */
+    /* Check again: a manual restart may have slipped through before the gate closed. */
     rc = rc < 0 ? rc : read_unit(d, s);
     if (rc < 0)
         return fail_call(d, rc, "start");
@@ -339,8 +340,8 @@ static enum driver_outcome start(struct driver *d, struct service *s)
     if (!service_is_up(s))
         return fail_start(d, s);
     if (!unit_cgroup_hold(d, s, CGROUP_OF_UNIT))
-        return driver_fail(error_from_errno(errno),
-                           "cannot write the resource's cleanup record: %s", strerror(errno));
+        return driver_fail(error_from_errno(errno), "cannot write cleanup record: %s",
+                           strerror(errno));
     holds_drop(d->holds, HOLD_PERMIT);
     return DRIVER_DONE;
 }

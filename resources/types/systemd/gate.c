@@ -21,14 +21,14 @@ static const char *permit_path(struct driver *d, const char *unit, const char *e
     return arena_printf(&d->call, PERMITS "/%s.%s", unit, ending);
 }
 
-static const char *drop_in_folder(const char *unit, struct arena *a)
+static const char *drop_in_dir(const char *unit, struct arena *a)
 {
     return arena_printf(a, RUNTIME_UNITS "/%s.d", unit);
 }
 
 static const char *drop_in_path(const char *unit, struct arena *a)
 {
-    return arena_printf(a, "%s/" DROP_IN, drop_in_folder(unit, a));
+    return arena_printf(a, "%s/" DROP_IN, drop_in_dir(unit, a));
 }
 
 static int lock_file(const char *path)
@@ -88,7 +88,7 @@ static bool install(struct driver *d, const char *unit, enum gate_drop_in kind)
 
     if (kind == GATE_ANY && access(path, F_OK) == 0)
         return true;
-    return (mkdir(drop_in_folder(unit, &d->call), 0755) == 0 || errno == EEXIST) &&
+    return (mkdir(drop_in_dir(unit, &d->call), 0755) == 0 || errno == EEXIST) &&
            runtime_file_write(path, text, &d->call);
 }
 

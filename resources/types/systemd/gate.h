@@ -4,7 +4,7 @@
  * A drop-in in /run turns Restart= off, and ties the unit to two files in /run/holdfast-permits:
  *
  *   UNIT.start  is asserted by each start job. It exists only while the gate is open. So a job that
- *               a hung systemd carries out later fails, as does a start by hand, socket or timer.
+ *               a hung systemd carries out later fails, as does a manual, socket or timer start.
  *   UNIT.exec   is a link to /dev/null, and the standard input of each command of the unit. It
  *               stops a start that has passed the assertion, and is between two of its commands.
  *               It stays after a complete start, since ExecStop and ExecReload need it.

@@ -79,7 +79,7 @@ static void begin_connecting(struct manager *m)
     driver_watch(m->socket);
 }
 
-/* Wait for the handshake here: sd_bus_call() would wait for it without regard to its time-out. */
+/* Wait for the handshake here: sd_bus_call() would wait for it without regard to its timeout. */
 static bool connect_in_time(struct manager *m)
 {
     while (left_us(m) > 0) {
@@ -109,7 +109,7 @@ int manager_call(struct manager *m, const char *path, const char *interface, con
         if (rc >= 0)
             rc = sd_bus_message_appendv(call, types, arguments);
         va_end(arguments);
-        if (rc >= 0) /* A time-out of 0 would mean the library's default. */
+        if (rc >= 0) /* A timeout of 0 would mean the library's default. */
             rc = sd_bus_call(m->bus, call, left_us(m) + 1, &error, ret_reply);
         snprintf(m->error, sizeof m->error, "%s",
                  error.message != NULL ? error.message : strerror(rc < 0 ? -rc : 0));

@@ -32,7 +32,7 @@ static bool leads_on(const struct pulled *p)
     return service_is_named(p->unit.id, ".service") || !service_is_up(&p->unit);
 }
 
-/* Leave only services in the list, and find their resources. False if there is nothing to judge. */
+/* Leave only services in the list, and find their resources. False if there is nothing to check. */
 static bool identify(struct walk *w, struct driver *d, struct roster *roster)
 {
     for (struct pulled *p = &w->first; p->next != NULL;) {

@@ -38,7 +38,7 @@ static const char *mount_point(const char *root, struct arena *a)
     return NULL;
 }
 
-/* Append a unit's folder. systemd puts "_" before a name that might be one of the kernel's. */
+/* Append a unit's directory. systemd puts "_" before a name that might be one of the kernel's. */
 static const char *below(const char *path, const char *unit, struct arena *a)
 {
     static const char controllers[] = " cpu cpuacct cpuset io blkio memory devices pids "

@@ -1,4 +1,4 @@
-/* The cgroup of a unit, by which the guardian ends the unit without systemd. */
+/* The cgroup of a unit, by which the guardian kills the unit without systemd. */
 #ifndef HOLDFAST_RESOURCES_SYSTEMD_UNIT_CGROUP_H
 #define HOLDFAST_RESOURCES_SYSTEMD_UNIT_CGROUP_H
 

@@ -16,7 +16,7 @@ enum {
     CONNECTION_ERROR_BYTES = 256,
 };
 
-/* Begin to connect, once in a process. `uri` is borrowed for ever. `on_event` is called, in a
+/* Begin to connect, once in a process. `uri` is borrowed forever. `on_event` is called, in a
  * thread of its own, for the life cycle events of all guests. */
 void connection_start(const char *uri, virConnectDomainEventCallback on_event);
 /* Get the connection, waiting for it up to `limit_ms`; NULL if there is none. The caller gives it

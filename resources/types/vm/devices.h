@@ -21,7 +21,7 @@
 struct devices {
     struct xml *record;
     const struct xml *definition; /* NULL: it cannot be read now. */
-    const char *place;            /* Tells this definition from those of other nodes. */
+    const char *place;            /* Distinguishes this definition from those of other nodes. */
     bool has_gap;                 /* The guest has run since, and that run is not in the record. */
 };
 

@@ -104,12 +104,13 @@ static enum driver_outcome tell_ending(struct guest *g)
 static void tell_standstill(enum standstill standstill)
 {
     if (standstill == STANDSTILL_PAUSED)
-        driver_tell_notice(
+        driver_report_notice(
             TOPIC_STANDSTILL, NOTICE_WARNING,
             "the guest is paused; virsh resume resumes it, as does a move or a restart");
     else if (standstill == STANDSTILL_ASLEEP)
-        driver_tell_notice(TOPIC_STANDSTILL, NOTICE_WARNING,
-                           "the guest is asleep (suspended to memory); virsh dompmwakeup wakes it");
+        driver_report_notice(
+            TOPIC_STANDSTILL, NOTICE_WARNING,
+            "the guest is asleep (suspended to memory); virsh dompmwakeup wakes it");
     else if (standstill == STANDSTILL_NONE)
         driver_drop_notice(TOPIC_STANDSTILL);
 }
@@ -135,12 +136,12 @@ static enum driver_outcome vm_look(struct driver *d)
         return DRIVER_DONE;
     told = health;
     if (health == HEALTH_SILENT)
-        driver_tell_embedded(true, "the guest agent has not answered within HeartbeatTimeout");
+        driver_report_embedded(true, "the guest agent has not answered within HeartbeatTimeout");
     else if (health == HEALTH_NO_DISK)
-        driver_tell_embedded(
+        driver_report_embedded(
             true, "the guest is paused after a disk error; fix the storage, then run virsh resume");
     else
-        driver_tell_embedded(false, "the guest has recovered");
+        driver_report_embedded(false, "the guest has recovered");
     return DRIVER_DONE;
 }
 

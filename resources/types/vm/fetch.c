@@ -78,7 +78,7 @@ enum driver_outcome fetch_migrated(struct resumption *r)
         return DRIVER_DONE;
     }
     files[STATE_SAVED].path = state_path(s, STATE_SAVED, 0);
-    driver_progress(STATE_SYNC_MS, "the disk of %s", s->folder);
+    driver_progress(STATE_SYNC_MS, "the disk of %s", s->dir);
     if (!state_commit(s, saving, files[STATE_SAVED].path))
         return driver_fail(error_from_errno(errno), "cannot complete %s: %s; the state is kept",
                            saving, strerror(errno));

@@ -1,4 +1,4 @@
-/* Whole files, read and replaced. The functions set errno when they fail, and block while the
+/* Reads and replaces whole files. The functions set errno when they fail, and block while the
  * storage hangs. Any thread. */
 #ifndef HOLDFAST_RESOURCES_VM_FILE_H
 #define HOLDFAST_RESOURCES_VM_FILE_H

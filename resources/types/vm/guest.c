@@ -44,7 +44,7 @@ static void watch(struct guest *g)
     g->name = g->qemu.name;
     watch_guest(g->qemu.uuid, heartbeat ? driver_number(d, "HeartbeatTimeout") : 0);
     driver_watch(g->qemu.fd);
-    driver_tell_pid(g->qemu.hold.process.pid);
+    driver_report_pid(g->qemu.hold.process.pid);
 }
 
 void guest_init(struct guest *g, struct driver *d)
@@ -87,19 +87,19 @@ enum driver_outcome guest_hold(struct guest *g, struct qemu *q)
         int error = errno;
 
         qemu_close(q);
-        return driver_fail(error_from_errno(error),
-                           "cannot write the resource's cleanup record: %s", strerror(error));
+        return driver_fail(error_from_errno(error), "cannot write cleanup record: %s",
+                           strerror(error));
     }
     g->qemu = *q;
     watch(g);
     return DRIVER_DONE;
 }
 
-struct state guest_state_folder(const struct guest *g, const struct value *properties)
+struct state guest_state_dir(const struct guest *g, const struct value *properties)
 {
     struct driver *d = g->driver;
 
-    return (struct state){.folder = type_get_text(d->type, properties, "StatePath", &d->call),
+    return (struct state){.dir = type_get_text(d->type, properties, "StatePath", &d->call),
                           .guest = g->name,
                           .token = d->token,
                           .arena = &d->call};

@@ -54,8 +54,8 @@ void guest_wake(const struct guest *g);
 const char *guest_libvirt_root(const char *uri, struct arena *a);
 /* Hold the open process `q`, which is taken, and watch the guest. */
 enum driver_outcome guest_hold(struct guest *g, struct qemu *q);
-/* Get the guest's part of StatePath as `properties` have it; its folder is "" if none is set. */
-struct state guest_state_folder(const struct guest *g, const struct value *properties);
+/* Get the guest's part of StatePath as `properties` have it; its directory is "" if none is set. */
+struct state guest_state_dir(const struct guest *g, const struct value *properties);
 
 /* The ticket of a migration is a note in the running guest's XML, and so travels with it. */
 bool guest_set_ticket(const struct guest *g, uint64_t ticket);
@@ -79,7 +79,7 @@ enum driver_outcome guest_could_start(struct guest *g);
 /* stop.c: offline(). */
 enum driver_outcome guest_stop(struct guest *g);
 
-/* The topics of the driver's notices: driver_tell_notice(). */
+/* The topics of the driver's notices: driver_report_notice(). */
 enum topic {
     TOPIC_STANDSTILL, /* Why the guest, its start or its stop does not go on. */
     TOPIC_RISK,       /* What a failover or the next boot would lose. */

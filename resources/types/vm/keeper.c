@@ -316,20 +316,21 @@ void keeper_tell_notices(void)
     if (!r.is_valid)
         return;
     if (r.failure[0] != '\0' || r.risk[0] != '\0')
-        driver_tell_notice(TOPIC_RISK, NOTICE_WARNING, "%s",
-                           r.failure[0] != '\0' ? r.failure : r.risk);
+        driver_report_notice(TOPIC_RISK, NOTICE_WARNING, "%s",
+                             r.failure[0] != '\0' ? r.failure : r.risk);
     else
         driver_drop_notice(TOPIC_RISK);
     if (r.changes[0] != '\0')
-        driver_tell_notice(TOPIC_CHANGES, NOTICE_INFO,
-                           "the guest has device changes that are not in its definition: %s",
-                           r.changes);
+        driver_report_notice(TOPIC_CHANGES, NOTICE_INFO,
+                             "the guest has device changes that are not in its definition: %s",
+                             r.changes);
     else
         driver_drop_notice(TOPIC_CHANGES);
     if (r.is_pending)
-        driver_tell_notice(TOPIC_PENDING, NOTICE_INFO,
-                           "an edit of the guest's definition is pending until the next boot: take "
-                           "it offline with --set vm=shut-down, then bring it online");
+        driver_report_notice(
+            TOPIC_PENDING, NOTICE_INFO,
+            "an edit of the guest's definition is pending until the next boot: take "
+            "it offline with --set vm=shut-down, then bring it online");
     else
         driver_drop_notice(TOPIC_PENDING);
 }

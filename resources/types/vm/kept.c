@@ -45,8 +45,8 @@ struct kept kept_find(const struct resumption *r)
     struct newest n = {0};
 
     search(r->guest, d->dir, &n);
-    for (unsigned i = 0; i < r->folder_count; i++)
-        search(r->guest, r->folders[i].folder, &n);
+    for (unsigned i = 0; i < r->dir_count; i++)
+        search(r->guest, r->dirs[i].dir, &n);
     /* COMPAT(level 3): an old monitor does not number the runs. */
     return (struct kept){.path = n.path,
                          .has_gap = n.token < r->ran_token ||
@@ -56,7 +56,7 @@ struct kept kept_find(const struct resumption *r)
 const char *kept_path(const struct guest *g, const struct value *properties)
 {
     struct driver *d = g->driver;
-    const char *parent = guest_state_folder(g, properties).folder;
+    const char *parent = guest_state_dir(g, properties).dir;
 
     return arena_printf(&d->call, "%s/%s.kept-%" PRIu64 "-%" PRIu64,
                         parent[0] == '/' ? parent : d->dir, g->name, d->token, d->run);

@@ -100,7 +100,7 @@ static enum transfer_result run_when_unlocked(const struct transfer *t,
     if (result != TRANSFER_LOCKED || t->kind == TRANSFER_RESTORE)
         return result;
     driver_log("waiting for the lock on a disk of the guest: %s", error);
-    driver_tell_notice(
+    driver_report_notice(
         TOPIC_STANDSTILL, NOTICE_WARNING,
         "waiting for the lock on a disk of the guest; another process uses the disk, "
         "or the file server still keeps the lock of a dead node");

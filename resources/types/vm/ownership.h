@@ -1,4 +1,4 @@
-/* Who owns the image files that a guest writes.
+/* Manages the ownership of the image files that a guest writes.
  *
  * libvirt gives them to the guest's user at a start, and to root when it finds the guest gone. A
  * former owner may find that long after the failover, and NFS checks the permission of each write.

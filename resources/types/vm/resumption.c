@@ -27,7 +27,7 @@ static const char *note_line(const struct state *s, const char *note, enum note_
 }
 
 /* Return whether this resource has made the `ran` among `files`. Another cluster may use the same
- * folder and the same id, so one of the two names must match as well. */
+ * directory and the same id, so one of the two names must match as well. */
 static bool is_own(const struct driver *d, const struct state *s, const struct state_files *files)
 {
     const char *note = state_note(s, files->newest[STATE_RAN].path);
@@ -90,7 +90,7 @@ static const char *loss_in(const struct state *s, const struct state_files *file
     return NULL;
 }
 
-static bool is_same_folder(const char *a, const char *b)
+static bool is_same_dir(const char *a, const char *b)
 {
     struct stat x, y;
 
@@ -100,7 +100,7 @@ static bool is_same_folder(const char *a, const char *b)
 
 /* What resumption_find() knows while it reads. */
 struct search {
-    struct state_files files[RESUMPTION_FOLDERS_MAX]; /* For each of resumption.folders. */
+    struct state_files files[RESUMPTION_DIRS_MAX];    /* For each of resumption.directories. */
     uint64_t ran;                                     /* The highest token of a `ran`; 0: none. */
     const char *former;                               /* A former StatePath; NULL: none. */
     const char *unread;                               /* Why one cannot be read; NULL: all can. */
@@ -108,45 +108,45 @@ struct search {
     bool has_last_run; /* There is a `ran` that may be from the last run of the guest. */
 };
 
-static bool read_folder(struct resumption *r, struct search *search, const struct state *s)
+static bool read_dir(struct resumption *r, struct search *search, const struct state *s)
 {
-    struct state_files *files = &search->files[r->folder_count];
+    struct state_files *files = &search->files[r->dir_count];
 
-    driver_progress(CONNECTION_CALL_MS, "the directory %s", s->folder);
+    driver_progress(CONNECTION_CALL_MS, "the directory %s", s->dir);
     if (!state_read(s, files))
         return false;
     if (files->newest[STATE_RAN].token > search->ran)
         search->ran = files->newest[STATE_RAN].token;
-    r->folders[r->folder_count++] = *s;
+    r->dirs[r->dir_count++] = *s;
     return true;
 }
 
-static void read_former_folders(struct resumption *r, struct search *search, struct state present)
+static void read_former_dirs(struct resumption *r, struct search *search, struct state present)
 {
     const struct value *paths = r->guest->driver->state_paths;
 
     search->is_new = true;
-    for (unsigned i = 0; paths != NULL && i < paths->len && i < RESUMPTION_FOLDERS_MAX - 1; i++) {
+    for (unsigned i = 0; paths != NULL && i < paths->len && i < RESUMPTION_DIRS_MAX - 1; i++) {
         struct state s = present;
 
-        s.folder = paths->items[i].str;
-        driver_progress(CONNECTION_CALL_MS, "the directory %s", s.folder);
-        if (is_same_folder(s.folder, present.folder)) {
+        s.dir = paths->items[i].str;
+        driver_progress(CONNECTION_CALL_MS, "the directory %s", s.dir);
+        if (is_same_dir(s.dir, present.dir)) {
             search->is_new = false;
-        } else if (s.folder[0] == '/') {
-            search->former = s.folder;
-            if (!read_folder(r, search, &s))
+        } else if (s.dir[0] == '/') {
+            search->former = s.dir;
+            if (!read_dir(r, search, &s))
                 search->unread =
-                    arena_printf(s.arena, "cannot read the guest's former StatePath %s: %s",
-                                 s.folder, strerror(errno));
+                    arena_printf(s.arena, "cannot read the guest's former StatePath %s: %s", s.dir,
+                                 strerror(errno));
         }
     }
 }
 
-/* Take what the folder at `position` says. Rule 3 of state.h holds across the folders. */
+/* Take what the directory at `position` says. Rule 3 of state.h holds across the directories. */
 static enum driver_outcome consider(struct resumption *r, struct search *search, unsigned position)
 {
-    const struct state *s = &r->folders[position];
+    const struct state *s = &r->dirs[position];
     const struct state_files *files = &search->files[position];
     const struct state_file *ran = &files->newest[STATE_RAN], *state = resumable(files);
     const char *noted = note_line(s, state_note(s, ran->path), NOTE_LOSS);
@@ -179,23 +179,22 @@ static enum driver_outcome consider(struct resumption *r, struct search *search,
 static enum driver_outcome judge_change(struct resumption *r, const struct search *search,
                                         const struct state *present)
 {
-    /* Without the number of its run, is_superseded() could not judge the state. */
-    bool is_doubtful = search->is_new && r->source != NULL &&
-                       r->source->folder == present->folder &&
+    /* Without the number of its run, is_superseded() could not check the state. */
+    bool is_doubtful = search->is_new && r->source != NULL && r->source->dir == present->dir &&
                        run_of(r->guest->driver, r->source, &r->files) == 0;
 
-    for (unsigned i = 0; is_doubtful && &r->folders[i] != r->source; i++)
+    for (unsigned i = 0; is_doubtful && &r->dirs[i] != r->source; i++)
         if (search->files[i].newest[STATE_RAN].token >= resumable(&r->files)->token)
             return driver_say(DRIVER_NOWHERE, ERROR_INVALID_STATE,
                               "%s may be older than the guest's last run with StatePath %s; remove "
                               "it to cold boot the guest, or, if it is the last state, remove %s",
-                              resumable(&r->files)->path, r->folders[i].folder,
+                              resumable(&r->files)->path, r->dirs[i].dir,
                               search->files[i].newest[STATE_RAN].path);
     if (r->source != NULL || r->loss != NULL)
         return DRIVER_DONE;
     if (!search->is_new && r->is_known &&
-        search->files[r->folder_count - 1].newest[STATE_RAN].token == search->ran)
-        return DRIVER_DONE; /* The guest's last stop has used the present folder. */
+        search->files[r->dir_count - 1].newest[STATE_RAN].token == search->ran)
+        return DRIVER_DONE; /* The guest's last stop has used the present directory. */
     /* If StatePath was changed while the guest ran, this may be a failover away from dead storage,
      * which must not wait for an operator. */
     if (search->unread != NULL && search->is_new)
@@ -210,12 +209,12 @@ static enum driver_outcome judge_change(struct resumption *r, const struct searc
 /* Return whether this resource last ran another guest, because Domain was changed since. */
 static bool had_other_guest(const struct resumption *r)
 {
-    for (unsigned i = 0; i < r->folder_count; i++) {
-        struct state s = r->folders[i];
+    for (unsigned i = 0; i < r->dir_count; i++) {
+        struct state s = r->dirs[i];
         const struct state_guest *other = NULL;
         struct state_files files;
 
-        driver_progress(CONNECTION_CALL_MS, "the directory %s", s.folder);
+        driver_progress(CONNECTION_CALL_MS, "the directory %s", s.dir);
         for (state_other_guests(&s, &other); other != NULL; other = other->next) {
             s.guest = other->name;
             if (state_read(&s, &files) && is_own(r->guest->driver, &s, &files))
@@ -242,21 +241,21 @@ static void miss_last_run(struct resumption *r)
 
 enum driver_outcome resumption_find(struct guest *g, struct resumption *ret)
 {
-    const struct state present = guest_state_folder(g, g->driver->properties);
+    const struct state present = guest_state_dir(g, g->driver->properties);
     enum driver_outcome outcome = DRIVER_DONE;
     struct search search = {0};
 
     *ret = (struct resumption){.guest = g};
-    if (present.folder[0] != '\0' && present.folder[0] != '/')
+    if (present.dir[0] != '\0' && present.dir[0] != '/')
         return driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
-                          "StatePath must be an absolute path, not %s", present.folder);
-    read_former_folders(ret, &search, present);
-    if (present.folder[0] != '\0' && !read_folder(ret, &search, &present))
+                          "StatePath must be an absolute path, not %s", present.dir);
+    read_former_dirs(ret, &search, present);
+    if (present.dir[0] != '\0' && !read_dir(ret, &search, &present))
         return driver_say(DRIVER_NOT_HERE, error_from_errno(errno),
                           "cannot read StatePath %s: %s; the guest may have a saved state there: "
                           "mount or create the directory",
-                          present.folder, strerror(errno));
-    for (unsigned i = 0; outcome == DRIVER_DONE && i < ret->folder_count; i++)
+                          present.dir, strerror(errno));
+    for (unsigned i = 0; outcome == DRIVER_DONE && i < ret->dir_count; i++)
         outcome = consider(ret, &search, i);
     if (outcome == DRIVER_DONE && search.former != NULL)
         outcome = judge_change(ret, &search, &present);
@@ -272,7 +271,7 @@ static enum driver_outcome fail_to_note(const struct state *s)
 {
     return driver_say(DRIVER_NOT_HERE, error_from_errno(errno),
                       "cannot record in StatePath %s that the guest runs: %s; make it writable",
-                      s->folder, strerror(errno));
+                      s->dir, strerror(errno));
 }
 
 /* Set aside what the guest of `s` has left, if this resource ran it last. */
@@ -304,11 +303,11 @@ enum driver_outcome resumption_set_aside(const struct resumption *r, const char 
 {
     const char *loss = NULL;
 
-    for (unsigned i = 0; !r->is_known && i < r->folder_count; i++) {
-        struct state s = r->folders[i];
+    for (unsigned i = 0; !r->is_known && i < r->dir_count; i++) {
+        struct state s = r->dirs[i];
         const struct state_guest *other;
 
-        driver_progress(CONNECTION_CALL_MS, "the directory %s", s.folder);
+        driver_progress(CONNECTION_CALL_MS, "the directory %s", s.dir);
         if (!state_other_guests(&s, &other))
             return fail_to_note(&s);
         for (; other != NULL; other = other->next) {
@@ -321,20 +320,20 @@ enum driver_outcome resumption_set_aside(const struct resumption *r, const char 
     return DRIVER_DONE;
 }
 
-/* The present folder comes first: if it cannot be written, a state in a former one is kept. */
+/* The present directory comes first: if it cannot be written, a state in a former one is kept. */
 enum driver_outcome resumption_use_up(const struct resumption *r, const char *loss)
 {
     const char *present = driver_text(r->guest->driver, "StatePath");
 
-    for (unsigned i = r->folder_count; i-- > 0;) {
-        const struct state *s = &r->folders[i];
+    for (unsigned i = r->dir_count; i-- > 0;) {
+        const struct state *s = &r->dirs[i];
 
-        driver_progress(CONNECTION_CALL_MS, "the directory %s", s->folder);
+        driver_progress(CONNECTION_CALL_MS, "the directory %s", s->dir);
         if (state_use_up(s, resumption_note(r->guest, loss)) && state_unmark(s, STATE_STOPPING))
             continue;
-        if (s == r->source || strcmp(s->folder, present) == 0)
+        if (s == r->source || strcmp(s->dir, present) == 0)
             return fail_to_note(s);
-        driver_log("cannot clean up the former StatePath %s: %s", s->folder, strerror(errno));
+        driver_log("cannot clean up the former StatePath %s: %s", s->dir, strerror(errno));
     }
     return DRIVER_DONE;
 }
@@ -350,6 +349,6 @@ enum driver_outcome resumption_begin(const struct resumption *r)
 
 void resumption_end(const struct resumption *r)
 {
-    for (unsigned i = 0; i < r->folder_count; i++)
-        state_unmark(&r->folders[i], STATE_RESUMING);
+    for (unsigned i = 0; i < r->dir_count; i++)
+        state_unmark(&r->dirs[i], STATE_RESUMING);
 }

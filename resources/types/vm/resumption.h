@@ -1,23 +1,22 @@
-/* What a start is to resume: the files that the guest has left in StatePath (state.h), also in a
+/* Finds the state to resume: the files that the guest has left in StatePath (state.h), also in a
  * former StatePath, and the files of a guest that Domain named before. Valid for one call.
  *
  * Invariant: before a guest runs, nothing is left that its resource could resume later, whatever
- * StatePath and Domain will be then. The cluster names the former folders until the guest is
+ * StatePath and Domain will be then. The cluster names the former directories until the guest is
  * online. Each `ran` names its resource, so a start finds the former guest. */
 #ifndef HOLDFAST_RESOURCES_VM_RESUMPTION_H
 #define HOLDFAST_RESOURCES_VM_RESUMPTION_H
 
 #include "resources/types/vm/guest.h"
 
-enum { RESUMPTION_FOLDERS_MAX = 9 }; /* The cluster names up to eight former ones. */
+enum { RESUMPTION_DIRS_MAX = 9 }; /* The cluster names up to eight former ones. */
 
 struct resumption {
     struct guest *guest;
-    struct state
-        folders[RESUMPTION_FOLDERS_MAX]; /* Those that can be read, the present one last. */
-    unsigned folder_count;
+    struct state dirs[RESUMPTION_DIRS_MAX]; /* Those that can be read, the present one last. */
+    unsigned dir_count;
     uint64_t ran_token;         /* The highest token of a `ran`; 0: none. */
-    const struct state *source; /* The folder with a `saved` or `moved` file; NULL: none. */
+    const struct state *source; /* The directory with a `saved` or `moved` file; NULL: none. */
     struct state_files files;   /* The files of `source`. */
     /* Why the guest's memory is lost unless `source` brings it back; NULL: none was to be kept. */
     const char *loss;
@@ -26,16 +25,16 @@ struct resumption {
     bool is_known;          /* This resource is the last one that has run the guest. */
 };
 
-/* Read the folders. Changes nothing. */
+/* Read the directories. Changes nothing. */
 enum driver_outcome resumption_find(struct guest *g, struct resumption *ret);
 /* Keep the states of this resource's former guests from being resumed: they may have the same disks
  * as this guest. `*ret_loss` then says what was set aside, or is NULL. */
 enum driver_outcome resumption_set_aside(const struct resumption *r, const char **ret_loss);
-/* Note in all folders that the guest runs. `loss` is what the start reports, or NULL; a driver that
- * repeats the call finds it as `noted_loss`. */
+/* Note in all directories that the guest runs. `loss` is what the start reports, or NULL; a driver
+ * that repeats the call finds it as `noted_loss`. */
 enum driver_outcome resumption_use_up(const struct resumption *r, const char *loss);
 /* Mark the time in which only the held guest has its memory: from before resumption_use_up() until
- * the guest runs. If the guest is killed meanwhile, the next start tells of the loss. */
+ * the guest runs. If the guest is killed meanwhile, the next start reports the loss. */
 enum driver_outcome resumption_begin(const struct resumption *r);
 void resumption_end(const struct resumption *r);
 /* Get the note for a `ran` of this resource; `loss` may be NULL. */

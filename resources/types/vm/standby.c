@@ -70,7 +70,7 @@ static bool lacks_device(const struct guest *g, const struct xml *domain)
 
 static enum driver_outcome check_definition(struct guest *g)
 {
-    struct resumption from = {.guest = g, .folder_count = 1};
+    struct resumption from = {.guest = g, .dir_count = 1};
     char error[CONNECTION_ERROR_BYTES];
     struct launch l;
 
@@ -80,7 +80,7 @@ static enum driver_outcome check_definition(struct guest *g)
         return DRIVER_DONE;
     if (g->domain == NULL && !g->is_from_file)
         return driver_may_be_provided(g->driver, NULL) ? DRIVER_DONE : guest_fail_undefined(g);
-    from.folders[0] = guest_state_folder(g, g->driver->properties);
+    from.dirs[0] = guest_state_dir(g, g->driver->properties);
     l = launch_read(&from);
     return lacks_device(g, devices_apply(&l.devices, NULL)) ? DRIVER_NOT_HERE : DRIVER_DONE;
 }

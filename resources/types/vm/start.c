@@ -87,7 +87,7 @@ static enum driver_outcome take_over(struct start *s, bool is_running)
         return found == QEMU_NONE ? DRIVER_DONE : fail_to_see(s->guest);
     s->how = is_running ? "taken over: the guest was running already" : "migrated live";
     /* A running guest has made each saved state old. If that cannot be noted, the guest is refused
-     * and runs on; with a hold it would be killed. */
+     * and keeps running; with a hold it would be killed. */
     s->is_taken_over = is_running;
     outcome = is_running ? launch_adopt(&s->launch, false) : DRIVER_DONE;
     if (outcome == DRIVER_DONE && is_running)
@@ -122,10 +122,8 @@ static enum driver_outcome meet(struct start *s)
     /* If this resource has run or begun to start the guest, the copy is a leftover of that. */
     if (state == VIR_DOMAIN_PAUSED && s->from.loss == NULL && !s->from.is_known &&
         !holds_find(g->driver->holds, HOLD_UNDO, NULL))
-        s->from.loss =
-            "the guest was found paused, and its memory may have been older than its disks";
-    driver_log("destroying a paused instance of the guest: its memory may be older than the "
-               "guest's disks");
+        s->from.loss = "the guest was found paused, with possibly stale memory";
+    driver_log("destroying a paused instance of the guest: its memory may be stale");
     return destroy(g) ? DRIVER_DONE : fail_in_libvirt("destroy a paused instance of");
 }
 
@@ -144,8 +142,8 @@ static enum driver_outcome create_paused(struct start *s)
         s->from.loss = "libvirt's managed save image may have been older than its disks";
     snprintf(undo.path, sizeof undo.path, UNDO_WORDS "%s", g->name);
     if (!holds_take(d->holds, &undo))
-        return driver_fail(error_from_errno(errno),
-                           "cannot write the resource's cleanup record: %s", strerror(errno));
+        return driver_fail(error_from_errno(errno), "cannot write cleanup record: %s",
+                           strerror(errno));
     outcome = launch_paused(&s->launch, saved);
     if (outcome != DRIVER_DONE)
         return outcome;

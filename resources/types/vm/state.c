@@ -49,23 +49,23 @@ static bool parse(const struct state *s, const char *name, struct entry *ret)
 
 static bool list(const struct state *s, struct entry **ret)
 {
-    DIR *folder = opendir(s->folder);
+    DIR *dir = opendir(s->dir);
     struct entry *first = NULL, parsed;
     const struct dirent *found;
     int error;
 
-    if (folder == NULL)
+    if (dir == NULL)
         return false;
-    while (errno = 0, (found = readdir(folder)) != NULL) {
+    while (errno = 0, (found = readdir(dir)) != NULL) {
         if (!parse(s, found->d_name, &parsed))
             continue;
-        parsed.file.path = arena_printf(s->arena, "%s/%s", s->folder, found->d_name);
+        parsed.file.path = arena_printf(s->arena, "%s/%s", s->dir, found->d_name);
         parsed.next = first;
         first = arena_alloc(s->arena, sizeof *first);
         *first = parsed;
     }
     error = errno;
-    closedir(folder);
+    closedir(dir);
     errno = error;
     *ret = first;
     return error == 0;
@@ -118,14 +118,14 @@ static const char *guest_of_ran(const struct state *s, const char *name)
 
 bool state_other_guests(const struct state *s, const struct state_guest **ret)
 {
-    DIR *folder = opendir(s->folder);
+    DIR *dir = opendir(s->dir);
     const struct state_guest *first = NULL;
     const struct dirent *found;
     int error;
 
-    if (folder == NULL)
+    if (dir == NULL)
         return false;
-    while (errno = 0, (found = readdir(folder)) != NULL) {
+    while (errno = 0, (found = readdir(dir)) != NULL) {
         const char *name = guest_of_ran(s, found->d_name);
         struct state_guest *guest;
 
@@ -136,7 +136,7 @@ bool state_other_guests(const struct state *s, const struct state_guest **ret)
         first = guest;
     }
     error = errno;
-    closedir(folder);
+    closedir(dir);
     errno = error;
     *ret = first;
     return error == 0;
@@ -149,7 +149,7 @@ bool state_use_up(const struct state *s, const char *note)
     const char *ran = state_path(s, STATE_RAN, 0);
     struct entry *entries;
 
-    if (!mark(ran) || !file_sync(s->folder) || !list(s, &entries))
+    if (!mark(ran) || !file_sync(s->dir) || !list(s, &entries))
         return false;
     for (const struct entry *e = entries; e != NULL; e = e->next) {
         errno = ESTALE;
@@ -165,12 +165,12 @@ bool state_use_up(const struct state *s, const char *note)
         if (!stays && !remove_file(e->file.path))
             return false;
     }
-    return file_sync(s->folder);
+    return file_sync(s->dir);
 }
 
 bool state_mark(const struct state *s, enum state_kind kind)
 {
-    return mark(state_path(s, kind, 0)) && file_sync(s->folder);
+    return mark(state_path(s, kind, 0)) && file_sync(s->dir);
 }
 
 bool state_unmark(const struct state *s, enum state_kind kind)
@@ -180,7 +180,7 @@ bool state_unmark(const struct state *s, enum state_kind kind)
 
 const char *state_path(const struct state *s, enum state_kind kind, uint64_t ticket)
 {
-    return arena_printf(s->arena, "%s/%s.%" PRIu64 ".%s%s", s->folder, s->guest, s->token,
+    return arena_printf(s->arena, "%s/%s.%" PRIu64 ".%s%s", s->dir, s->guest, s->token,
                         kind_names[kind],
                         ticket != 0 ? arena_printf(s->arena, "-%" PRIu64, ticket) : "");
 }
@@ -217,7 +217,7 @@ bool state_is_complete(const char *path)
 
 bool state_commit(const struct state *s, const char *from, const char *to)
 {
-    return file_sync(from) && rename(from, to) == 0 && file_sync(s->folder);
+    return file_sync(from) && rename(from, to) == 0 && file_sync(s->dir);
 }
 
 bool state_abandon(const struct state *s)

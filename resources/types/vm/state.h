@@ -1,4 +1,4 @@
-/* The folder StatePath, which all nodes share. Its files are named GUEST.TOKEN.KIND, after the
+/* The directory StatePath, which all nodes share. Its files are named GUEST.TOKEN.KIND, after the
  * fencing token of the owner that made them:
  *
  *   ran             the guest may have run under this token; its note: resumption.c
@@ -40,9 +40,9 @@ enum state_kind {
     STATE_KINDS
 };
 
-/* One guest's part of the folder, as the owner with `token` sees it. All members are borrowed. */
+/* One guest's part of the directory, as the owner with `token` sees it. Members are borrowed. */
 struct state {
-    const char *folder, *guest;
+    const char *dir, *guest;
     uint64_t token;
     struct arena *arena; /* For the paths that the functions return. */
 };
@@ -63,10 +63,10 @@ struct state_guest {
 };
 
 bool state_read(const struct state *s, struct state_files *ret);
-/* List the other guests that have a `ran` in the folder. */
+/* List the other guests that have a `ran` in the directory. */
 bool state_other_guests(const struct state *s, const struct state_guest **ret);
 /* Carry out rule 2, but keep this owner's `stopping` and `resuming`. The `ran` gets `note` if the
- * disk has room. Fails with ESTALE if there is a file of a later owner. */
+ * disk has space. Fails with ESTALE if there is a file of a later owner. */
 bool state_use_up(const struct state *s, const char *note);
 /* Make this owner's `stopping` or `resuming`, durably, or remove it. */
 bool state_mark(const struct state *s, enum state_kind kind);

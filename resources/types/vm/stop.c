@@ -1,5 +1,5 @@
-/* Takes the guest offline in one of the five ways of actions.h. If that way fails, the guest runs
- * on; where the stop is unavoidable, the gentlest way that is left follows.
+/* Takes the guest offline in one of the five ways of actions.h. If that way fails, the guest keeps
+ * running; where the stop is unavoidable, the gentlest way that is left follows.
  *
  * A save or migration goes on in libvirtd when the driver is replaced or the connection is lost. So
  * each is judged by what it has left: the guest's process, and the files in StatePath. */
@@ -28,7 +28,7 @@ enum {
 
 struct stop {
     struct guest *guest;
-    struct state state; /* Its folder is "" until open_folder() has found one. */
+    struct state state; /* Its directory is "" until open_dir() has found one. */
     const char *how;    /* After DRIVER_DONE: how the guest has ended. */
     /* After DRIVER_STAYS_ONLINE: why the way has failed, and what the operator can do. */
     uint32_t code;
@@ -205,29 +205,29 @@ static bool prepare(struct stop *s, struct transfer *t, char error[CONNECTION_ER
     /* The stop may have interrupted the start that was to resume a migrated guest. */
     if (state_read(&s->state, &files) && files.newest[STATE_MOVED].path != NULL)
         guest_activate_disks(g);
-    /* StatePath may have been changed to a folder with old files. */
+    /* StatePath may have been changed to a directory with old files. */
     if (state_use_up(&s->state, resumption_note(g, NULL)))
         return true;
-    snprintf(error, CONNECTION_ERROR_BYTES, "%s: %s", s->state.folder, strerror(errno));
+    snprintf(error, CONNECTION_ERROR_BYTES, "%s: %s", s->state.dir, strerror(errno));
     return false;
 }
 
 /* Rename the file of a transfer that has ended the guest's process; see rule 1 of state.h. */
 static enum driver_outcome commit(const struct state *s, const char *from, const char *to)
 {
-    driver_progress(STATE_SYNC_MS, "the disk of %s", s->folder);
+    driver_progress(STATE_SYNC_MS, "the disk of %s", s->dir);
     if (state_commit(s, from, to))
         return DRIVER_DONE;
     return driver_fail(error_from_errno(errno), "cannot complete %s: %s; the guest will cold boot",
                        from, strerror(errno));
 }
 
-/* Return whether the folder has less room than the guest has memory. */
-static bool lacks_room(const struct guest *g, const char *folder, uint64_t *ret_free_kib)
+/* Return whether the directory has less space than the guest has memory. */
+static bool lacks_room(const struct guest *g, const char *dir, uint64_t *ret_free_kib)
 {
     struct statvfs room;
 
-    if (g->domain == NULL || statvfs(folder, &room) != 0)
+    if (g->domain == NULL || statvfs(dir, &room) != 0)
         return false;
     *ret_free_kib = (uint64_t)room.f_bavail * room.f_frsize / 1024;
     return *ret_free_kib < virDomainGetMaxMemory(g->domain);
@@ -240,10 +240,10 @@ static enum driver_outcome stay_unsaved(struct stop *s, const char *error)
     /* First: a later driver could take the file for the guest's last state. */
     state_abandon(&s->state);
     watch_resume(true);
-    if (lacks_room(s->guest, s->state.folder, &free_kib))
+    if (lacks_room(s->guest, s->state.dir, &free_kib))
         return stays(
             s, ERROR_DISK_FULL,
-            words(s, "cannot save the guest: %s has only %" PRIu64 " KiB free", s->state.folder,
+            words(s, "cannot save the guest: %s has only %" PRIu64 " KiB free", s->state.dir,
                   free_kib),
             words(s, "the guest keeps running: free disk space, or use shut-down (libvirt: %s)",
                   error));
@@ -312,7 +312,7 @@ static enum transfer_result send_guest(struct stop *s, char error[CONNECTION_ERR
     if (!prepare(s, &t, error))
         return TRANSFER_FAILED;
     if (!state_set_note(state_path(&s->state, STATE_MOVING, ticket), t.text))
-        snprintf(error, CONNECTION_ERROR_BYTES, "%s: %s", s->state.folder, strerror(errno));
+        snprintf(error, CONNECTION_ERROR_BYTES, "%s: %s", s->state.dir, strerror(errno));
     else if (!guest_set_ticket(g, ticket))
         snprintf(error, CONNECTION_ERROR_BYTES, "%s", virGetLastErrorMessage());
     else
@@ -389,19 +389,19 @@ static bool is_instructed(const struct driver *d)
     return d->instruction != NULL && d->instruction->type == VALUE_UINT;
 }
 
-static const char *newest_folder(struct driver *d)
+static const char *newest_dir(struct driver *d)
 {
     return type_get_text(d->type, d->newest, "StatePath", &d->call);
 }
 
 /* Note in StatePath that the guest is to keep its memory, so that the next start knows it if this
  * stop is cut short. If that fails, so will the transfer, which tells why. */
-static bool open_folder(struct stop *s)
+static bool open_dir(struct stop *s)
 {
     if (guest_identify(s->guest) != DRIVER_DONE) /* Only a guest that has ended is not known. */
         return false;
-    s->state = guest_state_folder(s->guest, s->guest->driver->newest);
-    driver_progress(CONNECTION_CALL_MS, "the directory %s", s->state.folder);
+    s->state = guest_state_dir(s->guest, s->guest->driver->newest);
+    driver_progress(CONNECTION_CALL_MS, "the directory %s", s->state.dir);
     state_mark(&s->state, STATE_STOPPING);
     return true;
 }
@@ -421,13 +421,13 @@ static enum driver_outcome take(struct stop *s, enum action way)
                      "live-migrate applies only to a move, and the group is not moving",
                      "the guest keeps running");
     /* A state on this node's own disk would grow old unseen while the guest runs elsewhere. */
-    if (newest_folder(d)[0] != '/')
+    if (newest_dir(d)[0] != '/')
         return stays(s, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
                      words(s, "cannot %s the guest without StatePath",
                            way == ACTION_SAVE ? "save" : "migrate"),
                      "the guest keeps running: set StatePath to a directory that all nodes share, "
                      "or use shut-down");
-    if (!open_folder(s))
+    if (!open_dir(s))
         return DRIVER_FAILED;
     return way == ACTION_SAVE ? save(s) : migrate(s);
 }
@@ -459,7 +459,7 @@ static enum driver_outcome attempt_offline_action(struct stop *s, struct attempt
     enum action way = (enum action)newest_number(s->guest, "OfflineAction");
     enum driver_outcome outcome;
 
-    if (way != ACTION_SAVE || newest_folder(s->guest->driver)[0] == '/')
+    if (way != ACTION_SAVE || newest_dir(s->guest->driver)[0] == '/')
         return attempt(s, a, way);
     outcome = attempt(s, a, ACTION_SHUT_DOWN_FORCE);
     a->code = a->code != 0 ? a->code : s->code; /* Nobody has asked for the force. */
@@ -496,7 +496,7 @@ static enum driver_outcome attempt_others(struct stop *s, struct attempts *a)
     enum driver_outcome outcome = DRIVER_STAYS_ONLINE;
     struct driver *d = s->guest->driver;
 
-    if ((a->ways & 1U << ACTION_SAVE) == 0 && newest_folder(d)[0] == '/' &&
+    if ((a->ways & 1U << ACTION_SAVE) == 0 && newest_dir(d)[0] == '/' &&
         save_interruption(d) == NULL)
         outcome = attempt(s, a, ACTION_SAVE);
     if (outcome == DRIVER_STAYS_ONLINE && (a->ways & 1U << ACTION_SHUT_DOWN) == 0)
@@ -504,19 +504,19 @@ static enum driver_outcome attempt_others(struct stop *s, struct attempts *a)
     return outcome == DRIVER_STAYS_ONLINE ? attempt(s, a, ACTION_TURN_OFF) : outcome;
 }
 
-/* A folder that became StatePath while the guest ran may have an old state, which the next start
+/* A directory that became StatePath while the guest ran may have an old state, which the next start
  * must not find. */
-static void use_up_new_folder(const struct stop *s)
+static void use_up_new_dir(const struct stop *s)
 {
     struct guest *g = s->guest;
-    const struct state state = guest_state_folder(g, g->driver->newest);
+    const struct state state = guest_state_dir(g, g->driver->newest);
 
-    if (state.folder[0] != '/' || g->name == NULL ||
-        strcmp(state.folder, driver_text(g->driver, "StatePath")) == 0)
+    if (state.dir[0] != '/' || g->name == NULL ||
+        strcmp(state.dir, driver_text(g->driver, "StatePath")) == 0)
         return;
-    driver_progress(CONNECTION_CALL_MS, "the directory %s", state.folder);
+    driver_progress(CONNECTION_CALL_MS, "the directory %s", state.dir);
     if (!state_use_up(&state, resumption_note(g, NULL)))
-        driver_log("cannot record in StatePath %s that the guest has run: %s", state.folder,
+        driver_log("cannot record in StatePath %s that the guest has run: %s", state.dir,
                    strerror(errno));
 }
 
@@ -528,10 +528,10 @@ static enum driver_outcome answer_done(const struct stop *s, const struct attemp
 
     if (a->last != ACTION_SAVE && a->last != ACTION_MIGRATE) {
         /* The cluster may never hear this answer, so the next start repeats it. */
-        if (s->state.folder[0] != '\0')
+        if (s->state.dir[0] != '\0')
             state_set_note(state_path(&s->state, STATE_STOPPING, 0),
                            words(s, "at its last stop the guest was %s", text));
-        use_up_new_folder(s);
+        use_up_new_dir(s);
         if (unkept != NULL)
             return driver_deviate(ERROR_RESOURCE_FAILED, "the guest was %s; %s", text, unkept);
     }
@@ -542,7 +542,7 @@ static enum driver_outcome answer_done(const struct stop *s, const struct attemp
 enum driver_outcome guest_stop(struct guest *g)
 {
     struct driver *d = g->driver;
-    struct stop s = {.guest = g, .state.folder = ""};
+    struct stop s = {.guest = g, .state.dir = ""};
     struct attempts a = {.failures = ""};
     enum driver_outcome outcome;
 
@@ -566,7 +566,7 @@ enum driver_outcome guest_stop(struct guest *g)
         return answer_done(&s, &a);
     if (outcome != DRIVER_STAYS_ONLINE)
         return outcome;
-    if (s.state.folder[0] != '\0')
+    if (s.state.dir[0] != '\0')
         state_unmark(&s.state, STATE_STOPPING);
     return driver_say(DRIVER_STAYS_ONLINE, s.code, "%s; %s", s.why, s.remedy);
 }

@@ -228,7 +228,7 @@ static const char *wait_for(const struct running *r, uint64_t until_ms, bool may
             return why != NULL ? why : "libvirt has not finished within TransferTimeout";
         if (now_ms >= progress_ms) {
             if (r->other_job != NULL)
-                driver_tell_notice(TOPIC_STANDSTILL, NOTICE_INFO, "waiting for %s", r->other_job);
+                driver_report_notice(TOPIC_STANDSTILL, NOTICE_INFO, "waiting for %s", r->other_job);
             driver_progress(PROGRESS_MS, "libvirt to %s the guest", doing[r->transfer.kind]);
             progress_ms = now_ms + PROGRESS_MS;
         }

@@ -29,10 +29,10 @@ enum ending {
     ENDING_MIGRATED,
 };
 
-/* Connect to the libvirtd at `uri`, which is borrowed for ever. Returns a descriptor that is
+/* Connect to the libvirtd at `uri`, which is borrowed forever. Returns a descriptor that is
  * readable when the health or the standstill has changed. Once in a process. */
 int watch_start(const char *uri);
-/* Watch this guest from now on. `heartbeat_ms`: how long its agent may be silent; 0: for ever. */
+/* Watch this guest from now on. `heartbeat_ms`: how long its agent may be silent; 0: forever. */
 void watch_guest(const char *uuid, uint32_t heartbeat_ms);
 enum health watch_health(void);
 enum standstill watch_standstill(void);

@@ -268,8 +268,8 @@ Test(process_options, a_limit_goes_beside_a_cgroup_that_does_not_pass_its_contro
     cr_expect_str_eq(limits.unified, world_path(&w, "s"));
     expect_file(&w, "s/memory.max", "4294967296");
     expect_file(&w, "s/cpu.max", "150000");
-    free(limits.folders[LIMIT_MEMORY]);
-    free(limits.folders[LIMIT_CPU]);
+    free(limits.dirs[LIMIT_MEMORY]);
+    free(limits.dirs[LIMIT_CPU]);
     free(cgroup);
     world_teardown(&w);
 }
