@@ -220,7 +220,7 @@ Test(control, of_a_dummy_echoes_fails_and_counts)
     world_online(&w, RES, "dummy", NULL);
     world_wait_state(&w, RES, MONITOR_ONLINE);
     expect(send_text(DUMMY_FUNCTION_ECHO, "hello"), 0, "hello");
-    expect(send_bytes(DUMMY_FUNCTION_FAIL, "\x01\x02\x03\x84", 4, LONG_MS), 0x84030201, "says");
+    expect(send_bytes(DUMMY_FUNCTION_FAIL, "\x01\x02\x03\x84", 4, LONG_MS), 0x84030201, "requested by");
     expect(send_text(DUMMY_FUNCTION_FAIL, "abc"), ERROR_INVALID_PARAMETER, "one DWORD");
     expect(send_text(4, ""), ERROR_INVALID_FUNCTION, "");
     expect(send_text(DUMMY_FUNCTION_COUNT, ""), 0, "\x03");
@@ -441,7 +441,7 @@ Test(control, does_not_fill_the_link_to_a_frozen_monitor_and_does_not_run_late)
     first = send_bytes(COPY, input, sizeof input, SHORT_MS);
     while (!(s = send_bytes(COPY, input, sizeof input, SHORT_MS))->answered)
         cr_assert_lt(++count, 2 * MONITOR_CONTROL_BACKLOG_BYTES_MAX / CONTROL_BYTES_MAX);
-    expect(s, RPC_S_SERVER_TOO_BUSY, "behind");
+    expect(s, RPC_S_SERVER_TOO_BUSY, "is busy");
     expect(first, ERROR_RESOURCE_CALL_TIMED_OUT, "does not answer");
     kill((pid_t)world_monitor_pid(&w), SIGCONT);
     world_offline(&w, RES);
