@@ -38,8 +38,8 @@ FILES_programs = \
     $(call as,644,$(OUT)/libclusapi.so,$(LIBDIR)/libclusapi.so.0) \
     $(call as,644,packaging/completion/holdfast.bash-completion,$(COMPLETION)/holdfast)
 FILES_faults = \
-    $(call as,755,scripts/faults,$(PREFIX)/bin/holdfast-faults) \
-    $(call into,755,scripts/cluster,$(PRIVATEDIR)) \
+    $(call into,755,clients/faults/holdfast-faults,$(PREFIX)/bin) \
+    $(call into,755,clients/faults/cluster,$(PRIVATEDIR)) \
     $(call into,644,$(SHIM) docker-compose.yml,$(PRIVATEDIR)) \
     $(call below,clients/faults,$(wildcard clients/faults/*/*.py),$(PRIVATEDIR)) \
     $(call as,644,packaging/completion/holdfast-faults.bash-completion,$(COMPLETION)/holdfast-faults)

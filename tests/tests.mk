@@ -200,7 +200,7 @@ notifications:
 chaos:
 	@scripts/deps --check --test-all
 	@+$(SUBMAKE) MODE=release build faults-build chaos-build
-	@$(if $(filter containers,$(BACKEND)),HOLDFAST_NO_INSTALL=1 tests/tools/docker-engine) tests/tools/chaos $(if $(SEED),--seed $(SEED)) --minutes $(or $(MINUTES),2) \
+	@$(if $(filter containers,$(BACKEND)),HOLDFAST_NO_INSTALL=1 scripts/docker-engine) tests/tools/chaos $(if $(SEED),--seed $(SEED)) --minutes $(or $(MINUTES),2) \
 	    $(if $(BACKEND),--backend $(BACKEND)) --nodes $(or $(NODES),3) \
 	    $(if $(PROFILE),--profile $(PROFILE))
 

@@ -84,7 +84,7 @@ class Containers(Backend):
             run("docker", "version")
         except FaultError as e:
             raise Impossible(f"no container engine answers ({e}); start it: systemctl start "
-                             f"docker{', or tests/tools/docker-engine' * bool(places.TREE)}") from e
+                             f"docker{', or scripts/docker-engine' * bool(places.TREE)}") from e
         if not shutil.which("nft"):
             raise Impossible("there is no nft; install it: apt-get install nftables")
 

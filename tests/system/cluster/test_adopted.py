@@ -1,6 +1,6 @@
 """scripts/faults on containers that others started, with names and an image of their own:
 
-    tests/tools/docker-engine /usr/bin/python3 -m pytest -q -rs tests/system/cluster/test_adopted.py
+    scripts/docker-engine /usr/bin/python3 -m pytest -q -rs tests/system/cluster/test_adopted.py
 """
 
 import json
