@@ -79,7 +79,8 @@ def test_a_target_names_what_is_missing_and_installs_nothing(tmp_path, lacking, 
 
 def test_only_three_targets_install():
     target, installing = "", set()
-    for line in (TOP / "Makefile").read_text().split("\n"):
+    files = [TOP / "Makefile", *TOP.glob("packaging/*.mk"), *TOP.glob("tests/**/*.mk")]
+    for line in "".join(file.read_text() for file in files).split("\n"):
         target = line.split(":")[0] if re.match(r"[a-z-]+:", line) else target
         if line.startswith("\t") and re.search(r"scripts/deps(?! --check)", line):
             installing.add(target)
@@ -134,8 +135,9 @@ def test_clean_removes_no_header_that_another_spelling_leads_to(tmp_path):
     """The link stands for a file system that ignores case."""
     include = tmp_path / "clients/clusapi/include"
     include.mkdir(parents=True)
-    shutil.copy(TOP / "Makefile", tmp_path)
-    shutil.copy(TOP / "clients/clusapi/spellings", include.parent)
+    (tmp_path / "packaging").mkdir()
+    for name in ("Makefile", "packaging/install.mk", "clients/clusapi/spellings"):
+        shutil.copy(TOP / name, tmp_path / name)
     (include / "ClusAPI.h").write_text("the header\n")
     (include / "clusapi.h").symlink_to("ClusAPI.h")
     assert run("make", "spellings", cwd=tmp_path).returncode == 0
@@ -156,3 +158,16 @@ def test_every_place_names_the_same_version():
     version = re.search(r'HOLDFAST_VERSION "(.*)"', (TOP / "base/version.h").read_text())[1]
     assert f"ARG VERSION={version}\n" in (TOP / "Dockerfile").read_text()
     assert re.search(r"(?m)^## (\S+)", (TOP / "CHANGELOG.md").read_text())[1] == version
+
+
+def test_a_deleted_file_leaves_its_archive(tmp_path):
+    for name in ("Makefile", "packaging/install.mk", "base/kept.c", "base/deleted.c"):
+        (tmp_path / name).parent.mkdir(exist_ok=True)
+        (tmp_path / name).write_text("" if name.endswith(".c") else (TOP / name).read_text())
+    archive = "build/release/base.a"
+    assert run("make", archive, cwd=tmp_path).returncode == 0
+    for path in tmp_path.rglob("*"):
+        os.utime(path, (1e9, 1e9))
+    (tmp_path / "base/deleted.c").unlink()
+    assert run("make", archive, cwd=tmp_path).returncode == 0
+    assert run("ar", "t", archive, cwd=tmp_path).stdout == "build/release/base/kept.o\n"

@@ -7,7 +7,8 @@ import subprocess
 import pytest
 from paths import TOP
 
-NEEDED = ["Makefile", "scripts/lint", ".clang-format", ".clang-tidy", ".flake8"]
+NEEDED = ["Makefile", "packaging/install.mk", "scripts/lint", ".clang-format", ".clang-tidy",
+          ".flake8"]
 
 OLD_C = """int old(int *p);
 
