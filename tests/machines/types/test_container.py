@@ -254,7 +254,8 @@ def test_a_container_just_started_by_hand_gets_its_stop_signal(engine):
     box = Box(engine, script="trap 'echo >/box/stopped; exit' TERM; sleep NUMBER & wait").online()
     box.do("maintenance", "on")
     wait_for(lambda: box.node.succeeds(
-        f"grep '{box.name}: health checks suspended' /var/lib/holdfast/monitor.log"), "it is unwatched")
+        f"grep '{box.name}: health checks suspended' /var/lib/holdfast/monitor.log"),
+        "it is unwatched")
     engine.api("POST", f"/containers/{box.container}/kill")
     wait_for(lambda: "failed in maintenance" in box.shown(), "the failure is noted")
     engine.api("POST", f"/containers/{box.container}/restart")

@@ -120,9 +120,9 @@ def cause(node, name):
 
 @pytest.mark.parametrize("name, settings, words", [
     ("driver-hangs-online", ["PendingTimeout=500"], "500 ms without progress while coming online"),
-    pytest.param("driver-hangs-checking", [], "its driver hung, 3 times in a row", marks=long),
-    pytest.param("driver-hangs-for-good", [], "its driver hung, 3 times in a row", marks=long),
-    ("driver-crashes", [], "its driver was killed by signal 11, 3 times in a row"),
+    pytest.param("driver-hangs-checking", [], "driver hung, 3 times in a row", marks=long),
+    pytest.param("driver-hangs-for-good", [], "driver hung, 3 times in a row", marks=long),
+    ("driver-crashes", [], "driver was killed by signal 11, 3 times in a row"),
     ("driver-babbles", [], "the resource's driver floods the monitor with messages"),
     ("script-hangs", ["CheckTimeout=200"], "the script's is-alive timed out"),
     ("script-crashes", [], "the script's online was killed by signal 11"),

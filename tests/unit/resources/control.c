@@ -220,7 +220,8 @@ Test(control, of_a_dummy_echoes_fails_and_counts)
     world_online(&w, RES, "dummy", NULL);
     world_wait_state(&w, RES, MONITOR_ONLINE);
     expect(send_text(DUMMY_FUNCTION_ECHO, "hello"), 0, "hello");
-    expect(send_bytes(DUMMY_FUNCTION_FAIL, "\x01\x02\x03\x84", 4, LONG_MS), 0x84030201, "requested by");
+    expect(send_bytes(DUMMY_FUNCTION_FAIL, "\x01\x02\x03\x84", 4, LONG_MS), 0x84030201,
+           "requested by");
     expect(send_text(DUMMY_FUNCTION_FAIL, "abc"), ERROR_INVALID_PARAMETER, "one DWORD");
     expect(send_text(4, ""), ERROR_INVALID_FUNCTION, "");
     expect(send_text(DUMMY_FUNCTION_COUNT, ""), 0, "\x03");
