@@ -30,7 +30,8 @@ static const struct {
     {ERROR_NOT_FOUND, {"fence device %s", 1, "unknown-fence-device"}},
     {ERROR_INVALID_PARAMETER, {FORMAT_UNKNOWN_PROPERTY, 2, "unknown-property"}},
     {ERROR_INVALID_PARAMETER, {"%s cannot be set here", 1, "unknown-property"}},
-    {ERROR_INVALID_STATE, {"%s runs on %w", 1, "runs-on-node"}},
+    {ERROR_INVALID_STATE, {"%s is pending", 0, NULL}}, /* The name may contain " runs on ". */
+    {ERROR_INVALID_STATE, {"%s runs on %s", 1, "runs-on-node"}},
     {ERROR_HOST_NODE_NOT_AVAILABLE, {"%sno other node can take %s", 2, "no-other-node"}},
     {ERROR_CLUSTER_NODE_DOWN, {"%sno other node can take what %s has", 2, "no-drain-target"}},
     {ERROR_CANT_EVICT_ACTIVE_NODE, {"%s runs on %s: drain it first", 2, "owns-groups"}},
@@ -43,6 +44,7 @@ static const struct {
      {"%s could not be fenced: switch it off, and say so with %s", 1, "awaits-fencing"}},
     {ERROR_CANT_EVICT_ACTIVE_NODE, {"%s is being fenced", 1, "awaits-fencing"}},
     {ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND, {FORMAT_UNKNOWN_TYPE, 1, NULL}},
+    {ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND, {FORMAT_TYPE_ON_NO_NODE, 1, NULL}},
     {ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND, {"%s" FORMAT_BAD_AGENT_NAME "%s", 2, NULL}},
     {ERROR_CLUSTER_NODE_NOT_FOUND, {FORMAT_UNKNOWN_NODE, 0, NULL}},
     {ERROR_CLUSTER_NODE_NOT_FOUND, {"%s is no possible owner of %s", 1, NULL}},

@@ -20,6 +20,7 @@
 #define FORMAT_KEY_REQUIRED "this cluster is secured, and "
 #define FORMAT_UNKNOWN_PROPERTY "type %s has no property \"%.100s\""
 #define FORMAT_UNKNOWN_TYPE "there is no resource type \"%.100s\""
+#define FORMAT_TYPE_ON_NO_NODE "no node has the resource type \"%.200s\""
 #define FORMAT_BAD_AGENT_NAME "\"%s\" names no OCF agent"
 #define FORMAT_UNKNOWN_NODE "there is no such node"
 #define FORMAT_UNKNOWN_FENCE_AGENT "no fence agent \"%.200s\" on "

@@ -198,7 +198,7 @@ static uint32_t take_name(struct building *b, const struct type *type, const cha
     if (b->cmd.settings.type != NULL)
         return 0;
     if (type_is_member(name))
-        snprintf(b->fault, sizeof b->fault, "no node has the resource type \"%.200s\"", name);
+        snprintf(b->fault, sizeof b->fault, FORMAT_TYPE_ON_NO_NODE, name);
     else
         snprintf(b->fault, sizeof b->fault,
                  "%s is a family of types: name one of its members, which begin with \"%s\"",

@@ -35,6 +35,18 @@ Test(reason, a_name_does_not_pass_for_a_reason)
     expect_error(ERROR_ACCESS_DENIED, "step father has no access", "access-denied", "");
 }
 
+Test(reason, the_name_of_a_node_may_contain_spaces)
+{
+    expect_error(ERROR_INVALID_STATE, "my app runs on rack 2", "runs-on-node", "my app");
+}
+
+Test(reason, an_agent_that_no_node_has_is_the_subject)
+{
+    expect_error(ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND,
+                 "no node has the resource type \"ocf:heartbeat:Dumy\"",
+                 "cluster-resource-type-not-found", "ocf:heartbeat:Dumy");
+}
+
 Test(reason, a_node_that_cannot_serve_says_why)
 {
     expect_error(ERROR_TIMEOUT,
