@@ -43,6 +43,7 @@ int come(int *p)
     return unset + *p; // clang-analyzer-core.UndefinedBinaryOperatorResult
 }
 """,
+    "words.h": "// A folder. // words\n",
     "user.c": '#include "fault.h"\n',
     "silenced.c": """\
 #include <string.h>
@@ -133,7 +134,7 @@ def test_unchanged_faults_are_left_alone(repository):
 
 def test_a_changed_comment_is_not_analyzed(repository):
     """Not even where its line has a fault."""
-    for text, code in (("return unset + *p; /* Said anew. */", 0), ("return *p + unset;", 1)):
+    for text, code in (("return unset + *p; /* Reworded. */", 0), ("return *p + unset;", 1)):
         write(repository, {"old.c": OLD_C.replace("return unset + *p;", text)})
         done = lint(repository, "--base", "HEAD")
         assert done.returncode == code, done.stdout + done.stderr
@@ -147,6 +148,30 @@ def test_format_mends_changed_lines_only(repository):
     assert lint(repository, "--base", "HEAD", "--format").returncode == 0
     assert (repository / "old.c").read_text() == "int  kept;\nint come;\n"
     assert (repository / "less.c").read_text() == "int  kept;\n"
+
+
+def test_dialect_is_refused_in_new_prose_and_in_the_whole_manual(repository):
+    """Exactly the lines with BAD have a finding."""
+    old = {"old.c": "/* An old folder. */\n", "README.md": "It needs care. BAD\n",
+           "docs/page.md": "`a folder`, --folder, amend\nBAD: gone for\ngood.\n"}
+    new = {
+        "old.c": old["old.c"] + '/* BAD: in good\n * order. */\nint folder = f("folder");\n'
+                 'f("BAD:\\nMend it");\n/* COMPAT(level 3) */\nf("no folder");\n',
+        "groupmgr/rule.c": 'refuse("lost for good");\n/* BAD: what helps */\n',
+        "tool.py": 'print(f"in {folder}", folder)\n"""BAD: start anew."""\n',
+        "tool.sh": 'echo "in $folder"\n# BAD folders\n',
+        "page.js": "f(`in ${folder}`);\nf(`BAD folder`);\n",
+        "tests/case.c": "/* A folder. */\n",
+    }
+    write(repository, old)
+    git(repository, "add", ".")
+    git(repository, "commit", "-q", "-m", "dialect")
+    write(repository, new)
+    done = lint(repository, "--base", "HEAD", "--words")
+    assert done.returncode == 1, done.stderr
+    assert set(re.findall(r"(?m)^(\S+): .*\[words\]$", done.stdout)) == {
+        f"{name}:{number}" for name, text in (old | new).items()
+        for number, line in enumerate(text.split("\n"), 1) if "BAD" in line}
 
 
 def test_without_the_base_it_says_that_nothing_is_checked(repository):
