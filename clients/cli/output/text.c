@@ -248,3 +248,11 @@ const char *text_group_count(struct arena *a, const struct value *v)
 
     return arena_printf(a, "%s group%s", count, strcmp(count, "1") == 0 ? "" : "s");
 }
+
+bool node_log_waits(const struct value *node)
+{
+    /* COMPAT(level 2): nodes of older versions do not send it. */
+    const struct value *log = value_get(node, "log");
+
+    return log != NULL && !value_is_str(log, "current");
+}

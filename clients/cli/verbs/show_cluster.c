@@ -14,14 +14,6 @@ static const char *text_count(struct arena *a, const struct value *v, const char
     return list == NULL ? text_field(a, v, key) : arena_printf(a, "%u", list->len);
 }
 
-bool node_log_waits(const struct value *node)
-{
-    /* COMPAT(level 2): nodes of older versions do not send it. */
-    const struct value *log = value_get(node, "log");
-
-    return log != NULL && !value_is_str(log, "current");
-}
-
 /* "voter, leader" */
 static const char *node_role(struct arena *a, const struct value *node)
 {
