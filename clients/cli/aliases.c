@@ -8,7 +8,7 @@
  * verb has several rows, take the first row with a `here` that is a verb of the noun. */
 static const struct {
     const char *there, *here;
-} habits[] = {
+} aliases[] = {
     {"start", "online"},    {"enable", "online"}, {"up", "online"},      {"stop", "offline"},
     {"disable", "offline"}, {"down", "offline"},  {"status", "show"},    {"info", "show"},
     {"describe", "show"},   {"ls", "list"},       {"rm", "delete"},      {"remove", "delete"},
@@ -46,20 +46,20 @@ static void find_verb(struct arena *a, const char *noun, const char *verb, struc
     }
 }
 
-const char *habit_text(struct arena *a, const char *noun, const char *word)
+const char *alias_text(struct arena *a, const char *noun, const char *word)
 {
     struct found f = {.list = "",
                       .drains = strcmp(word, "drain") == 0 || strcmp(word, "standby") == 0};
 
     if (strcmp(word, "cleanup") == 0)
-        return "; `holdfast group online GROUP` forgets failures and starts what has failed";
+        return "; `holdfast group online GROUP` clears failures and starts the failed resources";
     if (strcmp(word, "ban") == 0)
         return "; `holdfast resource owners RESOURCE remove NODE` keeps its group off a node";
     if (noun != NULL && strcmp(noun, "user") == 0) /* Users are entries of the list of access. */
         noun = strcmp(word, "add") == 0 || strcmp(word, "create") == 0 ? noun : "access";
     find_verb(a, noun, word, &f);
-    for (size_t i = 0; i < sizeof habits / sizeof habits[0] && f.count == 0; i++)
-        if (strcmp(habits[i].there, word) == 0)
-            find_verb(a, noun, habits[i].here, &f);
+    for (size_t i = 0; i < sizeof aliases / sizeof aliases[0] && f.count == 0; i++)
+        if (strcmp(aliases[i].there, word) == 0)
+            find_verb(a, noun, aliases[i].here, &f);
     return f.count == 0 ? "" : arena_printf(a, "; did you mean %s?", f.list);
 }

@@ -43,7 +43,7 @@ static int run_words(struct cli *cli, int argc, char *const argv[])
     status = cli->command->run(cli);
     if (cli_has(cli, OPTION_STALE) && !cli_has(cli, OPTION_JSON) &&
         (status == CLI_FAILED || (status == CLI_DONE && !tells_age(cli))))
-        cli_tell_copy(cli);
+        cli_print_staleness(cli);
     return status;
 }
 

@@ -153,7 +153,7 @@ static inline uint64_t option_bit(unsigned id)
 struct option_spec {
     const char *name;     /* Without the dashes. */
     const char *argument; /* NULL: a switch. */
-    const char *help;
+    const char *help;     /* NULL: each command has its own; see option_help(). */
     enum word_kind kind; /* Kind of the argument. */
     bool everywhere;     /* Allowed with every command. */
 };
@@ -201,6 +201,8 @@ extern const unsigned command_count;
 /* Find the command of that name; `verb` NULL for a noun without verbs. NULL if there is none. */
 const struct command *command_find(const char *noun, const char *verb);
 bool command_noun_exists(const char *noun);
+/* Get the help text of an option that command `c` takes. `c` may be NULL for a global option. */
+const char *option_help(const struct command *c, enum option_id id);
 
 /* -------------------------------------------------------------------- cli */
 
@@ -381,7 +383,7 @@ int run_events(struct cli *cli);
 int run_stories(struct cli *cli);
 int run_why(struct cli *cli);
 /* Print what `why` does, of the `kind` ("group", "node", "resource"; NULL: any) called `name`. */
-int why_tell(struct cli *cli, const char *kind, const char *name);
+int why_print(struct cli *cli, const char *kind, const char *name);
 int run_watch(struct cli *cli);
 int run_replay(struct cli *cli);
 int run_whatif_node_down(struct cli *cli);

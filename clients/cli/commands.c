@@ -6,129 +6,123 @@
 #define CHANGES (OPTION_BIT(IGNORE_LOCKED) | OPTION_BIT(SET) | OPTION_BIT(WAIT))
 
 static const char export_notes[] =
-    "Prints TOML, without defaults, and with secrets masked. With GROUPs, only those.\n"
+    "Prints TOML, omitting defaults and masking secrets. Name groups to export only those.\n"
     "  holdfast export >cluster.toml\n";
 
 static const char definition_notes[] =
-    "FILE is a definition such as `holdfast export` writes; - is standard input. What it does not\n"
-    "name stays as it is. A property that it leaves out of an object goes back to its default.\n"
-    "`plan` changes nothing, and ends with status 5 if there are differences. `apply` goes on\n"
-    "where an earlier one was broken off.\n"
+    "FILE has the format of `holdfast export`; - is standard input. Objects that the file omits\n"
+    "are unchanged. Omitted properties of a listed object revert to their defaults. `plan` is a\n"
+    "dry run, and exits with 5 if there are differences. Repeat an interrupted `apply` to\n"
+    "finish.\n"
     "  holdfast plan cluster.toml\n"
     "  holdfast apply cluster.toml --wait\n";
 
 static const char instruction_notes[] =
-    "An instruction tells the resources of one type how to do it. VALUE is a number if it looks\n"
-    "like one (2, 0x1f), otherwise text; PROP:sz=VALUE and PROP:dword=VALUE force it. A type may\n"
-    "have words for its numbers.\n"
+    "An instruction (--set) selects how resources of one type perform this operation; `holdfast\n"
+    "type show TYPE` lists the values. VALUE is a number if it looks like one (2, 0x1f),\n"
+    "otherwise a string. PROP:sz=VALUE forces a string, and PROP:dword=VALUE a number.\n"
     "  holdfast group offline DemoGroup --set process=kill\n"
     "  holdfast group offline DemoGroup --set \"Virtual Machine=2\" --wait\n";
 
 static const char wait_notes[] =
-    "Waits as long as it takes, or for --timeout: then the status is 4. Nodes that do not\n"
-    "answer, or have no quorum, are waited for, too.\n";
+    "Waits indefinitely, even while nodes are unreachable or lack quorum. If --timeout expires\n"
+    "first, the exit status is 4.\n";
 
 static const char setting_notes[] =
-    "VALUE is a number if it looks like one (2, 0x1f), otherwise text; PROP:sz=VALUE,\n"
-    "PROP:dword=VALUE and PROP:multi=VALUE force it. A PROP given more than once is a list.\n"
+    "VALUE is a number if it looks like one (2, 0x1f), otherwise a string. PROP:sz=,\n"
+    "PROP:dword= and PROP:multi= force a string, number or list. Repeating a PROP makes a list.\n"
     "PROP:stdin=TEXT appends standard input to TEXT, for secrets: Secrets:stdin=DB_PASSWORD=\n"
     "Secrets=NAME=VALUE keeps a resource's other secrets; Secrets=NAME= removes one.\n"
-    "Choices have words, times may have a unit: RestartAction=failover, PendingTimeout=3min.\n";
+    "Choices have names, and durations take units: RestartAction=failover, PendingTimeout=3min.\n";
 
 static const char create_notes[] =
     "The group must exist. `holdfast type show TYPE` lists the properties of a type. The\n"
-    "CommandLine of a process must stay in the foreground: when it ends, the resource has failed.\n"
+    "CommandLine of a process must stay in the foreground: if it exits, the resource fails.\n"
     "  holdfast resource create DemoGroup/web --type process CommandLine=\"exec myserver\"\n";
 
 static const char get_notes[] =
-    "With one PROP only its value is printed; a list, one item a line. Otherwise also whether it\n"
-    "was set or is the default, and what it is for. `set` takes values as they are printed here.\n";
+    "With one PROP, prints only the value, or one list item per line. Otherwise also describes\n"
+    "each property, and shows whether it has its default. `set` accepts the printed values.\n";
 
 static const char pause_notes[] =
-    "A paused node receives no groups, and keeps those that it has. With --drain they move away,\n"
-    "a few at a time, the most important first; --wait waits until that has ended.\n";
+    "A paused node keeps its groups but receives no new ones. With --drain, the groups move\n"
+    "away a few at a time, highest priority first.\n";
 
 static const char found_notes[] =
-    "Run on the machine that is to be the first node; it ends with the command that adds others.\n"
-    "NAME is the cluster's (default: the host name with -cluster after it). The address is that "
-    "of\n"
-    "the device with the default route, and port 7400. --socket is that of the new node.\n"
+    "Run this on the first machine. It prints the command that adds more nodes. The operand\n"
+    "NAME is the cluster's name (default: HOSTNAME-cluster).\n"
     "  holdfast cluster create production\n";
 
 static const char join_notes[] =
-    "Run on the machine that is to be a member. TOKEN is from `holdfast node invite NAME`; `-`\n"
-    "reads it from standard input. In an open cluster HOST:PORT of a node will do. That node "
-    "tells\n"
-    "the settings for the new file. Without --address, the address is that of the device that\n"
-    "reaches this node, with the same port. --socket is that of the new node.\n"
+    "Run this on the new machine. TOKEN comes from `holdfast node invite NAME`; `-` reads it\n"
+    "from standard input. For an open cluster, the HOST:PORT of a member is enough. The member\n"
+    "supplies the settings for the new configuration file.\n"
     "  holdfast node join TOKEN --wait\n"
-    "With --replace a node comes back empty, under its name: after status 71, with a new disk, or\n"
-    "evicted. In an open cluster it needs no HOST:PORT, if its file is still there.\n"
+    "Use --replace to rejoin from scratch under the same name: after a disk replacement, an\n"
+    "eviction, or exit status 71 of holdfastd. In an open cluster, HOST:PORT is then optional\n"
+    "if the configuration file still exists.\n"
     "  holdfast node join TOKEN --replace --wait\n";
 
 static const char invite_notes[] =
-    "Prints the command for the guest, with a token that is good once and is shown only here.\n"
-    "It ends an open invitation for NAME, as `holdfast access revoke NAME` does. A user has one\n"
-    "key: an existing user gets a new one, and keeps its level unless an option says otherwise.\n";
+    "Prints the command to run on the invited machine, with a single-use token that is shown\n"
+    "only once. Any pending invitation for NAME is revoked. An existing user gets a new key in\n"
+    "place of the old one, and keeps the same permissions unless an option changes them.\n";
 
 static const char token_notes[] =
     "Prints the token, which is shown only here. It works on every node until it is revoked:\n"
     "  curl -H \"Authorization: Bearer $TOKEN\" https://n1:7443/api/v1/overview\n";
 
 static const char login_notes[] =
-    "TOKEN is from `holdfast user invite NAME`; `-` reads it from standard input. The new key is\n"
-    "kept in ~/.config/holdfast/CLUSTER, and used by all commands from then on.\n";
+    "TOKEN comes from `holdfast user invite NAME`; `-` reads it from standard input. The new\n"
+    "key is saved in ~/.config/holdfast/CLUSTER, where later commands find it.\n";
 
 static const char recover_notes[] =
-    "Only when a majority of the voters is gone and never comes back: on the node that is left, "
-    "or\n"
-    "of several on the one with the newest log, as root. It shows what would be lost and asks; "
-    "the\n"
-    "node is then started again and goes on alone, in a new epoch. All others are left behind, "
-    "and\n"
-    "come back only empty: holdfast node join --replace. See docs/how-to/recover-quorum.md.\n";
+    "Use this only if a majority of the voters is permanently lost. Run it as root on the\n"
+    "surviving node with the newest Raft log. It shows what would be lost and asks for\n"
+    "confirmation. The daemon then restarts as a one-node cluster. Other nodes must rejoin with\n"
+    "`holdfast node join --replace`. See docs/how-to/troubleshooting.md.\n";
 
 static const char depend_notes[] =
-    "OTHER is added to what it needs. An expression, with each name in brackets, replaces it:\n"
+    "A name adds one dependency. An expression, with names in brackets, replaces them all:\n"
     "  holdfast resource depend web --on \"([disk1] and [ip]) or [disk2]\"\n"
-    "An empty expression (\"[]\") takes everything away.\n";
+    "The empty expression \"[]\" removes all dependencies.\n";
 
 static const char owners_notes[] =
-    "Without more words, prints them. `set` without nodes allows all nodes again.\n";
+    "Without an action, lists the possible owners. `set` without nodes allows all nodes.\n";
 
 static const char why_notes[] =
-    "Where it is, since when, by which command and rule; which nodes were considered; what is\n"
-    "not as wanted, and why; what is waiting; what comes next.\n";
+    "Shows which command and rule led to the current state and placement, which nodes were\n"
+    "considered, what differs from the desired state, and what the cluster will do next.\n";
 
 static const char whatif_notes[] =
-    "Nothing is changed: the real rules run on a copy of the state, where every start and stop\n"
-    "succeeds at once, unless the properties rule it out.\n";
+    "This is a dry run of the real rules on a copy of the cluster state. Every start and stop\n"
+    "is assumed to succeed immediately, unless the resource's properties rule that out.\n";
 
 static const char watch_notes[] =
-    "Keys: arrows select, Enter tells why, / finds, Esc goes back, PgUp and PgDn scroll, q ends.\n"
-    "Without a terminal, and with --at, the page is printed once. --at takes a time like "
-    "`replay`.\n"
+    "Keys: arrows select, Enter explains, / searches, Esc goes back, PgUp and PgDn scroll, q\n"
+    "quits. Without a terminal, the overview is printed once. For TIME, see `replay --help`.\n"
     "  holdfast watch --at -10m\n";
 
 static const char replay_notes[] =
-    "TIME is 2026-01-31T15:04:05.123, with a Z at its end in UTC and otherwise local; 15:04 or\n"
-    "15:04:05, today; or -90s, -10m, -2h, -1d, so long ago. It is found as far back as this node\n"
-    "keeps its log.\n"
+    "TIME is a timestamp (2026-01-31T15:04:05.123, local, or UTC with a final Z), a time today\n"
+    "(15:04, 15:04:05), or relative to now (-90s, -10m, -2h, -1d). The history reaches back as\n"
+    "far as this node's Raft log.\n"
     "  holdfast replay --at -10m\n";
 
 static const char level_up_notes[] =
-    "Without --level, to the highest that all nodes know. It never goes down. `holdfast cluster\n"
-    "get` tells the level and the highest possible one, `holdfast node show` what a node knows.\n";
+    "The functional level is the cluster's feature set, and cannot be lowered. `holdfast\n"
+    "cluster get` shows the current and highest level; `holdfast node show` what a node\n"
+    "supports.\n";
 
 static const char fence_notes[] =
-    "`agent` is a program of Debian's package fence-agents, or an absolute path; FenceTimeout,\n"
-    "FenceRetries and FenceDelay are ours; all else is given to the agent. One that exists is\n"
-    "changed: NAME= takes a parameter away. Passwords are never shown again.\n"
+    "`agent` is a program from the fence-agents package, or an absolute path. All parameters\n"
+    "except FenceTimeout, FenceRetries and FenceDelay are passed to the agent. An existing\n"
+    "device is updated; PROP= removes a parameter. Passwords are never shown again.\n"
     "  holdfast fence create ipmi-a agent=fence_ipmilan ip=10.0.0.9 username=op password=...\n";
 
 static const char test_notes[] =
-    "With --watchdog the machine is reset at once: drain it first, and call this on another node.\n"
-    "It ends when the node is back; status 0 if it was reset as soon as SelfFencing relies on.\n"
+    "--watchdog resets the machine: drain it first, and run this on another node. The command\n"
+    "waits for the node's return, and exits with 0 if the reset was in time for SelfFencing.\n"
     "  holdfast node pause n2 --drain --wait && holdfast fence test n2 --watchdog\n";
 
 static const char level_notes[] =
@@ -138,30 +132,29 @@ static const char level_notes[] =
     "  holdfast fence level n1 2 pdu-left:7,pdu-right:7\n";
 
 static const char access_notes[] =
-    "NAME is a user (`holdfast user invite` makes one); uid:1000, gid:27, uid:carol or gid:adm\n"
-    "for accounts on a node's own socket; or subject:CN=ops for a certificate of the company's\n"
-    "authority, as `holdfast whoami` shows it to its holder. A denial wins over every grant,\n"
-    "also through a group, until `access undeny`. Root on a node is never refused.\n";
+    "NAME is a user (see `holdfast user invite`); a local account on the nodes (uid:1000,\n"
+    "gid:27, uid:carol, gid:adm); or the subject of a certificate from your CA, as `holdfast\n"
+    "whoami` shows it (subject:CN=ops). A denial, even of a Unix group, overrides every grant\n"
+    "until `access undeny`. Root on a node is never refused.\n";
 
 static const char secure_notes[] =
-    "In an open cluster, whoever reaches a node's port may do everything. A secured cluster "
-    "serves\n"
-    "only the nodes and users that it lists, and root on a node. Services keep running.\n"
+    "In an open cluster, anyone who can reach a node's port has full access. A secured cluster\n"
+    "accepts only known nodes and users, and root on a node. Services keep running.\n"
     "  holdfast cluster secure --check\n";
 
-static const char registry_notes[] = "KEY is a path with backslashes, in quotes for the shell; '' "
-                                     "is the root. Whoever may read the\n"
-                                     "cluster can read the registry: it is no place for secrets.\n"
-                                     "  holdfast registry set 'Backup\\Jobs' Keep 14 --dword\n";
+static const char registry_notes[] =
+    "KEY is a path with backslashes, quoted for the shell; '' is the root. Do not store secrets\n"
+    "in the registry: anyone with read access can see them.\n"
+    "  holdfast registry set 'Backup\\Jobs' Keep 14 --dword\n";
 
 static const char follow_notes[] =
-    "With --follow and --json each event is one line of JSON. --since takes a time like `replay`.\n"
+    "With --follow and --json, each event is one line of JSON. For TIME, see `replay --help`.\n"
     "  holdfast events --since -10m\n";
 
 const struct command commands[] = {
-    {"cluster", "status", "nodes, groups, and what needs care", WORD_NONE, REST_NONE,
+    {"cluster", "status", "show nodes, groups and current problems", WORD_NONE, REST_NONE,
      OPTION_BIT(STALE), 0, NULL, run_cluster_status},
-    {"cluster", "digest", "digest of this node's copy of the state, to compare nodes", WORD_NONE,
+    {"cluster", "digest", "print a checksum of this node's replica, to compare nodes", WORD_NONE,
      REST_NONE, 0, 0, NULL, run_cluster_digest},
     {"cluster", "get", "print properties of the cluster", WORD_NONE, REST_NAMES, OPTION_BIT(STALE),
      0, get_notes, run_cluster_get},
@@ -172,29 +165,30 @@ const struct command commands[] = {
      OPTION_BIT(NAME) | OPTION_BIT(ADDRESS) | OPTION_BIT(DATA) | OPTION_BIT(CONFIG) |
          OPTION_BIT(NO_START) | OPTION_BIT(OPEN),
      0, found_notes, run_cluster_create},
-    {"cluster", "secure", "refuse every caller that has not been given access", WORD_NONE,
-     REST_NONE, OPTION_BIT(CHECK) | OPTION_BIT(OFF), 0, secure_notes, run_cluster_secure},
-    {"cluster", "recover", "go on without a majority that is lost for good", WORD_NONE, REST_NONE,
-     OPTION_BIT(YES) | OPTION_BIT(FORCE), 0, recover_notes, run_cluster_recover},
+    {"cluster", "secure", "require all clients and nodes to authenticate", WORD_NONE, REST_NONE,
+     OPTION_BIT(CHECK) | OPTION_BIT(OFF), 0, secure_notes, run_cluster_secure},
+    {"cluster", "recover", "force quorum after most voters are permanently lost", WORD_NONE,
+     REST_NONE, OPTION_BIT(YES) | OPTION_BIT(FORCE), 0, recover_notes, run_cluster_recover},
 
-    {"cluster", "update-level", "raise the functional level, when all nodes are upgraded",
-     WORD_NONE, REST_NONE, OPTION_BIT(LEVEL), 0, level_up_notes, run_cluster_update_level},
+    {"cluster", "update-level", "raise the functional level after upgrading all nodes", WORD_NONE,
+     REST_NONE, OPTION_BIT(LEVEL), 0, level_up_notes, run_cluster_update_level},
 
-    {"node", "list", "all nodes", WORD_NONE, REST_NONE, OPTION_BIT(STALE), 0, NULL, run_node_list},
-    {"node", "show", "one node", WORD_NODE, REST_NONE, 0, 0, NULL, run_node_show},
-    {"node", "pause", "let a node receive no groups, or drain it", WORD_NODE, REST_NONE,
+    {"node", "list", "list the nodes", WORD_NONE, REST_NONE, OPTION_BIT(STALE), 0, NULL,
+     run_node_list},
+    {"node", "show", "show a node's details", WORD_NODE, REST_NONE, 0, 0, NULL, run_node_show},
+    {"node", "pause", "stop placing groups on a node, and optionally drain it", WORD_NODE,
+     REST_NONE,
      OPTION_BIT(DRAIN) | OPTION_BIT(TARGET) | OPTION_BIT(REMAIN) | OPTION_BIT(RETRY) |
          OPTION_BIT(AVOID) | OPTION_BIT(WAIT),
      0, pause_notes, run_node_pause},
-    {"node", "resume", "end the pause of a node", WORD_NODE, REST_NONE, OPTION_BIT(FAILBACK), 0,
-     NULL, run_node_resume},
-    {"node", "evict", "take a node out of the cluster", WORD_NODE, REST_NONE,
+    {"node", "resume", "let a paused or quarantined node receive groups again", WORD_NODE,
+     REST_NONE, OPTION_BIT(FAILBACK), 0, NULL, run_node_resume},
+    {"node", "evict", "remove a node from the cluster", WORD_NODE, REST_NONE,
      OPTION_BIT(FORCE) | OPTION_BIT(RISK_TWICE), 0, NULL, run_node_evict},
-    {"node", "invite", "make a token with which a machine becomes a node", WORD_NEW_GROUP,
-     REST_NONE, OPTION_BIT(VALID), 0, invite_notes, run_node_invite},
-    {"node", "rekey", "give a node a new key, and end its old one", WORD_NODE, REST_NONE, 0, 0,
-     NULL, run_node_rekey},
-    {"node", "join", "make this machine a node of a cluster", WORD_NONE, REST_ADDRESSES,
+    {"node", "invite", "create a token for joining a new node", WORD_NEW_GROUP, REST_NONE,
+     OPTION_BIT(VALID), 0, invite_notes, run_node_invite},
+    {"node", "rekey", "rotate a node's key", WORD_NODE, REST_NONE, 0, 0, NULL, run_node_rekey},
+    {"node", "join", "join this machine to a cluster", WORD_NONE, REST_ADDRESSES,
      OPTION_BIT(NAME) | OPTION_BIT(ADDRESS) | OPTION_BIT(DATA) | OPTION_BIT(CONFIG) |
          OPTION_BIT(WITNESS) | OPTION_BIT(REPLACE) | OPTION_BIT(NO_START) | OPTION_BIT(WAIT) |
          OPTION_BIT(TOKEN_FILE),
@@ -204,12 +198,12 @@ const struct command commands[] = {
     {"node", "get", "print properties of a node", WORD_NODE, REST_NAMES, OPTION_BIT(STALE), 0,
      get_notes, run_node_get},
 
-    {"group", "list", "all groups", WORD_NONE, REST_NONE, OPTION_BIT(STALE), 0, NULL,
+    {"group", "list", "list the groups", WORD_NONE, REST_NONE, OPTION_BIT(STALE), 0, NULL,
      run_group_list},
-    {"group", "show", "one group with its resources, in order of start", WORD_GROUP, REST_NONE,
+    {"group", "show", "show a group and its resources, in start order", WORD_GROUP, REST_NONE,
      OPTION_BIT(STALE), 0, NULL, run_group_show},
-    {"group", "create", "a new, empty group", WORD_NEW_GROUP, REST_SETTINGS, OPTION_BIT(PREFERRED),
-     0, setting_notes, run_group_create},
+    {"group", "create", "create an empty group", WORD_NEW_GROUP, REST_SETTINGS,
+     OPTION_BIT(PREFERRED), 0, setting_notes, run_group_create},
     {"group", "delete", "remove an empty group", WORD_GROUP, REST_NONE, OPTION_BIT(RISK_TWICE), 0,
      NULL, run_plain_change},
     {"group", "online", "start a group's resources", WORD_GROUP, REST_NONE,
@@ -222,193 +216,189 @@ const struct command commands[] = {
      CHANGES | OPTION_BIT(TO) | OPTION_BIT(QUEUE) | OPTION_BIT(RETURN_ON_ERROR) |
          OPTION_BIT(HIGH_PRIORITY) | OPTION_BIT(IGNORE_AFFINITY) | OPTION_BIT(RISK_TWICE),
      0, instruction_notes, run_group_move},
-    {"group", "cancel", "end the operation of a group that is queued or under way", WORD_GROUP,
-     REST_NONE, 0, 0, NULL, run_group_cancel},
-    {"group", "rename", "give a group another name", WORD_GROUP, REST_ONE_NAME,
-     OPTION_BIT(RISK_TWICE), 0, NULL, run_plain_change},
+    {"group", "cancel", "cancel a group's queued or running operation", WORD_GROUP, REST_NONE, 0, 0,
+     NULL, run_group_cancel},
+    {"group", "rename", "rename a group", WORD_GROUP, REST_ONE_NAME, OPTION_BIT(RISK_TWICE), 0,
+     NULL, run_plain_change},
     {"group", "set", "change properties of a group", WORD_GROUP, REST_SETTINGS,
      OPTION_BIT(PREFERRED) | OPTION_BIT(EXPECT), 0, setting_notes, run_group_set},
     {"group", "get", "print properties of a group", WORD_GROUP, REST_NAMES, OPTION_BIT(STALE), 0,
      get_notes, run_group_get},
 
-    {"resource", "list", "all resources", WORD_NONE, REST_NONE,
+    {"resource", "list", "list the resources", WORD_NONE, REST_NONE,
      OPTION_BIT(STALE) | OPTION_BIT(GROUP), 0, NULL, run_resource_list},
-    {"resource", "show", "one resource with its properties", WORD_RESOURCE, REST_NONE,
+    {"resource", "show", "show a resource and its properties", WORD_RESOURCE, REST_NONE,
      OPTION_BIT(STALE), 0, NULL, run_resource_show},
-    {"resource", "logs", "what it wrote last, where it runs or ran", WORD_RESOURCE, REST_NONE,
+    {"resource", "logs", "show a resource's recent output", WORD_RESOURCE, REST_NONE,
      OPTION_BIT(FOLLOW) | OPTION_BIT(LINES) | OPTION_BIT(NODE) | OPTION_BIT(STALE), 0, NULL,
      run_resource_logs},
-    {"resource", "create", "a new resource in a group", WORD_NEW_RESOURCE, REST_SETTINGS,
+    {"resource", "create", "create a resource in a group", WORD_NEW_RESOURCE, REST_SETTINGS,
      OPTION_BIT(TYPE) | OPTION_BIT(RISK_TWICE), OPTION_BIT(TYPE), create_notes,
      run_resource_create},
     {"resource", "delete", "remove a resource, and its logs on all nodes", WORD_RESOURCE, REST_NONE,
      OPTION_BIT(RISK_TWICE), 0, NULL, run_resource_delete},
-    {"resource", "online", "start a resource and what it needs", WORD_RESOURCE, REST_NONE,
+    {"resource", "online", "start a resource and its dependencies", WORD_RESOURCE, REST_NONE,
      CHANGES | OPTION_BIT(BEST_NODE) | OPTION_BIT(IGNORE_AFFINITY) | OPTION_BIT(TEMPORARY) |
          OPTION_BIT(RISK_TWICE),
      0, instruction_notes, run_resource_online},
-    {"resource", "offline", "stop a resource and what needs it", WORD_RESOURCE, REST_NONE,
+    {"resource", "offline", "stop a resource and its dependents", WORD_RESOURCE, REST_NONE,
      CHANGES | OPTION_BIT(FORCE) | OPTION_BIT(TEMPORARY), 0, instruction_notes,
      run_resource_offline},
-    {"resource", "restart", "stop a resource and start it again", WORD_RESOURCE, REST_NONE,
+    {"resource", "restart", "restart a resource and its dependents", WORD_RESOURCE, REST_NONE,
      CHANGES | OPTION_BIT(RISK_TWICE), 0, instruction_notes, run_resource_restart},
-    {"resource", "move", "move it, and all that dependencies connect, to another group",
-     WORD_RESOURCE, REST_NONE, OPTION_BIT(TO) | OPTION_BIT(RISK_TWICE), OPTION_BIT(TO), NULL,
-     run_resource_move},
-    {"resource", "maintenance", "while on, its failures are noted and not acted upon",
+    {"resource", "move", "move a resource and its dependency graph to another group", WORD_RESOURCE,
+     REST_NONE, OPTION_BIT(TO) | OPTION_BIT(RISK_TWICE), OPTION_BIT(TO), NULL, run_resource_move},
+    {"resource", "maintenance", "suspend or resume a resource's monitoring and recovery",
      WORD_RESOURCE, REST_SWITCH, 0, 0, NULL, run_resource_maintenance},
-    {"resource", "owners", "the nodes on which a resource may run", WORD_RESOURCE, REST_OWNERS,
+    {"resource", "owners", "show or change where a resource may run", WORD_RESOURCE, REST_OWNERS,
      OPTION_BIT(STALE), 0, owners_notes, run_resource_owners},
-    {"resource", "fail", "treat a resource as failed, to try its failover policy", WORD_RESOURCE,
-     REST_NONE, 0, 0, NULL, run_resource_fail},
-    {"resource", "rename", "give a resource that is offline another name", WORD_RESOURCE,
-     REST_ONE_NAME, OPTION_BIT(RISK_TWICE), 0, NULL, run_resource_rename},
-    {"resource", "depend", "make a resource need another", WORD_RESOURCE, REST_NONE, OPTION_BIT(ON),
-     OPTION_BIT(ON), depend_notes, run_resource_depend},
-    {"resource", "undepend", "make a resource no longer need another", WORD_RESOURCE, REST_NONE,
+    {"resource", "fail", "fail a resource, to test its failover policy", WORD_RESOURCE, REST_NONE,
+     0, 0, NULL, run_resource_fail},
+    {"resource", "rename", "rename an offline resource", WORD_RESOURCE, REST_ONE_NAME,
+     OPTION_BIT(RISK_TWICE), 0, NULL, run_resource_rename},
+    {"resource", "depend", "add a dependency to a resource", WORD_RESOURCE, REST_NONE,
+     OPTION_BIT(ON), OPTION_BIT(ON), depend_notes, run_resource_depend},
+    {"resource", "undepend", "remove a dependency from a resource", WORD_RESOURCE, REST_NONE,
      OPTION_BIT(ON), OPTION_BIT(ON), NULL, run_resource_undepend},
     {"resource", "set", "change properties of a resource", WORD_RESOURCE, REST_SETTINGS,
      OPTION_BIT(EXPECT) | OPTION_BIT(RISK_TWICE), 0, setting_notes, run_resource_set},
     {"resource", "get", "print properties of a resource", WORD_RESOURCE, REST_NAMES,
      OPTION_BIT(STALE), 0, get_notes, run_resource_get},
 
-    {"operation", "list", "what is under way, and what waits", WORD_NONE, REST_NONE,
+    {"operation", "list", "list running and queued operations", WORD_NONE, REST_NONE,
      OPTION_BIT(STALE), 0, NULL, run_operation_list},
-    {"operation", "show", "one operation", WORD_OPERATION, REST_NONE, OPTION_BIT(STALE), 0, NULL,
-     run_operation_show},
-    {"operation", "cancel", "end an operation that is queued or under way", WORD_OPERATION,
-     REST_NONE, 0, 0, NULL, run_operation_cancel},
-    {"operation", "wait", "wait for the end of an operation", WORD_OPERATION, REST_NONE, 0, 0, NULL,
+    {"operation", "show", "show an operation's status", WORD_OPERATION, REST_NONE,
+     OPTION_BIT(STALE), 0, NULL, run_operation_show},
+    {"operation", "cancel", "cancel a queued or running operation", WORD_OPERATION, REST_NONE, 0, 0,
+     NULL, run_operation_cancel},
+    {"operation", "wait", "wait until an operation finishes", WORD_OPERATION, REST_NONE, 0, 0, NULL,
      run_operation_wait},
 
-    {"wait", "group", "until a group is Online, or in the state given", WORD_GROUP, REST_STATE,
+    {"wait", "group", "wait until a group is Online, or in STATE", WORD_GROUP, REST_STATE,
      OPTION_BIT(NODE) | OPTION_BIT(NOT_NODE), 0, wait_notes, run_wait_group},
-    {"wait", "resource", "until a resource is Online, or in the state given", WORD_RESOURCE,
-     REST_STATE, OPTION_BIT(NODE) | OPTION_BIT(NOT_NODE), 0, wait_notes, run_wait_resource},
-    {"wait", "node", "until a node is Up, or in the state given", WORD_NODE, REST_STATE, 0, 0,
+    {"wait", "resource", "wait until a resource is Online, or in STATE", WORD_RESOURCE, REST_STATE,
+     OPTION_BIT(NODE) | OPTION_BIT(NOT_NODE), 0, wait_notes, run_wait_resource},
+    {"wait", "node", "wait until a node is Up, or in STATE", WORD_NODE, REST_STATE, 0, 0,
      wait_notes, run_wait_node},
-    {"wait", "nodes", "until all nodes are Up, or in the state given", WORD_NONE, REST_STATE, 0, 0,
+    {"wait", "nodes", "wait until all nodes are Up, or in STATE", WORD_NONE, REST_STATE, 0, 0,
      wait_notes, run_wait_nodes},
-    {"wait", "idle", "until no operation is under way or waits", WORD_NONE, REST_NONE, 0, 0,
+    {"wait", "idle", "wait until no operation is running or queued", WORD_NONE, REST_NONE, 0, 0,
      wait_notes, run_wait_idle},
 
-    {"fence", "create", "set what a fence device is: its agent and parameters", WORD_NEW_GROUP,
-     REST_SETTINGS, OPTION_BIT(FORCE), 0, fence_notes, run_fence_create},
+    {"fence", "create", "create or update a fence device", WORD_NEW_GROUP, REST_SETTINGS,
+     OPTION_BIT(FORCE), 0, fence_notes, run_fence_create},
     {"fence", "delete", "remove a fence device", WORD_NEW_GROUP, REST_NONE, 0, 0, NULL,
      run_fence_delete},
-    {"fence", "level", "NODE LEVEL [DEVICE[:OUTLET],...]: what switches it off", WORD_NODE,
-     REST_NAMES, 0, 0, level_notes, run_fence_level},
-    {"fence", "list", "fence devices, and where the fencing of each node stands", WORD_NONE,
-     REST_NONE, OPTION_BIT(STALE), 0, NULL, run_fence_list},
+    {"fence", "level", "assign fence devices to a node's fencing level", WORD_NODE, REST_NAMES, 0,
+     0, level_notes, run_fence_level},
+    {"fence", "list", "list fence devices and each node's fencing status", WORD_NONE, REST_NONE,
+     OPTION_BIT(STALE), 0, NULL, run_fence_list},
     {"fence", "test", "ask a node's fence devices for their status", WORD_NODE, REST_NONE,
      OPTION_BIT(WATCHDOG) | OPTION_BIT(FORCE), 0, test_notes, run_fence_test},
-    {"fence", "node", "NODE [off|reboot]: have a node fenced now", WORD_NODE, REST_NAMES, 0, 0,
-     NULL, run_fence_node},
-    {"fence", "confirm", "say that a node is off, having seen it", WORD_NODE, REST_NONE, 0, 0, NULL,
-     run_fence_confirm},
+    {"fence", "node", "fence a node now", WORD_NODE, REST_NAMES, 0, 0, NULL, run_fence_node},
+    {"fence", "confirm", "confirm manually that a node is powered off", WORD_NODE, REST_NONE, 0, 0,
+     NULL, run_fence_confirm},
 
-    {"access", "list", "who may do what", WORD_NONE, REST_NONE, OPTION_BIT(INVITATIONS), 0, NULL,
-     run_access_list},
-    {"access", "grant", "let somebody read, or do everything", WORD_ACCESS, REST_NONE,
+    {"access", "list", "list users and their permissions", WORD_NONE, REST_NONE,
+     OPTION_BIT(INVITATIONS), 0, NULL, run_access_list},
+    {"access", "grant", "grant read-only or full access", WORD_ACCESS, REST_NONE,
      OPTION_BIT(READ) | OPTION_BIT(FULL), 0, access_notes, run_access_grant},
-    {"access", "deny", "refuse somebody, whatever is granted", WORD_ACCESS, REST_NONE, 0, 0,
+    {"access", "deny", "deny access, overriding all grants", WORD_ACCESS, REST_NONE, 0, 0,
      access_notes, run_access_deny},
-    {"access", "undeny", "lift a denial; the grant and the key count again", WORD_ACCESS, REST_NONE,
-     0, 0, access_notes, run_access_undeny},
-    {"access", "remove", "forget a grant or a denial, and a user's key", WORD_ACCESS, REST_NONE, 0,
+    {"access", "undeny", "lift a denial, restoring earlier access", WORD_ACCESS, REST_NONE, 0, 0,
+     access_notes, run_access_undeny},
+    {"access", "remove", "remove a grant or denial, and the user's key", WORD_ACCESS, REST_NONE, 0,
      0, access_notes, run_access_remove},
-    {"access", "revoke", "take back an invitation that was not used", WORD_INVITATION, REST_NONE, 0,
-     0, "Give the invited name, or an id from `holdfast access list --invitations`.\n",
+    {"access", "revoke", "revoke an unused invitation", WORD_INVITATION, REST_NONE, 0, 0,
+     "Give the invited name, or an id from `holdfast access list --invitations`.\n",
      run_access_revoke},
 
-    {"token", "create", "make a token with which a program calls holdfast-web", WORD_NEW_GROUP,
-     REST_NONE, OPTION_BIT(READ) | OPTION_BIT(OPERATE) | OPTION_BIT(FULL), 0, token_notes,
-     run_token_create},
-    {"token", "list", "the tokens for holdfast-web", WORD_NONE, REST_NONE, 0, 0, NULL,
-     run_token_list},
-    {"token", "revoke", "end a token at once", WORD_NEW_GROUP, REST_NONE, 0, 0, NULL,
+    {"token", "create", "create a REST API token", WORD_NEW_GROUP, REST_NONE,
+     OPTION_BIT(READ) | OPTION_BIT(OPERATE) | OPTION_BIT(FULL), 0, token_notes, run_token_create},
+    {"token", "list", "list the REST API tokens", WORD_NONE, REST_NONE, 0, 0, NULL, run_token_list},
+    {"token", "revoke", "revoke a REST API token", WORD_NEW_GROUP, REST_NONE, 0, 0, NULL,
      run_token_revoke},
 
-    {"whoami", NULL, "as whom the cluster knows this caller, and what it may do", WORD_NONE,
-     REST_NONE, 0, 0, NULL, run_whoami},
-    {"user", "invite", "make a token with which somebody logs in", WORD_NEW_GROUP, REST_NONE,
+    {"whoami", NULL, "show your identity and permissions", WORD_NONE, REST_NONE, 0, 0, NULL,
+     run_whoami},
+    {"user", "invite", "create a login token for a user", WORD_NEW_GROUP, REST_NONE,
      OPTION_BIT(READ) | OPTION_BIT(FULL) | OPTION_BIT(VALID), 0, invite_notes, run_user_invite},
-    {"login", NULL, "become the user that a token invites", WORD_NONE, REST_TOKEN,
+    {"login", NULL, "log in with an invitation token", WORD_NONE, REST_TOKEN,
      OPTION_BIT(TOKEN_FILE) | OPTION_BIT(FOLDER), 0, login_notes, run_login},
     {"logout", NULL, "remove a login's key from this machine", WORD_NONE, REST_NEW_NAME, 0, 0, NULL,
      run_logout},
 
-    {"network", "list", "the networks that the nodes are in", WORD_NONE, REST_NONE,
-     OPTION_BIT(STALE), 0, NULL, run_network_list},
-    {"network", "show", "one network with its interfaces", WORD_NETWORK, REST_NONE,
+    {"network", "list", "list the cluster's networks", WORD_NONE, REST_NONE, OPTION_BIT(STALE), 0,
+     NULL, run_network_list},
+    {"network", "show", "show a network and its interfaces", WORD_NETWORK, REST_NONE,
      OPTION_BIT(STALE), 0, NULL, run_network_show},
     {"network", "set", "change properties of a network", WORD_NETWORK, REST_SETTINGS, 0, 0, NULL,
      run_network_set},
-    {"network", "rename", "give a network another name", WORD_NETWORK, REST_ONE_NAME, 0, 0, NULL,
+    {"network", "rename", "rename a network", WORD_NETWORK, REST_ONE_NAME, 0, 0, NULL,
      run_plain_change},
 
-    {"registry", "get", "subkeys and values of a key of the cluster registry", WORD_NONE, REST_KEY,
+    {"registry", "get", "show a cluster registry key's subkeys and values", WORD_NONE, REST_KEY,
      OPTION_BIT(STALE), 0, registry_notes, run_registry_get},
-    {"registry", "set", "store a text or a number, and create its key", WORD_NONE, REST_KEY_VALUE,
-     OPTION_BIT(DWORD) | OPTION_BIT(QWORD), 0, registry_notes, run_registry_set},
-    {"registry", "delete", "remove a value, or a key with all below it", WORD_NONE, REST_KEY_NAME,
-     0, 0, registry_notes, run_registry_delete},
+    {"registry", "set", "store a registry value, creating its key if necessary", WORD_NONE,
+     REST_KEY_VALUE, OPTION_BIT(DWORD) | OPTION_BIT(QWORD), 0, registry_notes, run_registry_set},
+    {"registry", "delete", "remove a registry value, or a key and its subkeys", WORD_NONE,
+     REST_KEY_NAME, 0, 0, registry_notes, run_registry_delete},
 
-    {"type", "list", "the kinds of resources", WORD_NONE, REST_NONE, 0, 0, NULL, run_type_list},
-    {"type", "show", "one kind of resource and its properties", WORD_TYPE, REST_NONE, 0, 0, NULL,
+    {"type", "list", "list the resource types", WORD_NONE, REST_NONE, 0, 0, NULL, run_type_list},
+    {"type", "show", "show a resource type and its properties", WORD_TYPE, REST_NONE, 0, 0, NULL,
      run_type_show},
 
-    {"export", NULL, "print the definition of the cluster, or of groups", WORD_NONE, REST_GROUPS,
+    {"export", NULL, "print the configuration as a definition file", WORD_NONE, REST_GROUPS,
      OPTION_BIT(STALE), 0, export_notes, run_export},
-    {"plan", NULL, "what applying a definition would change", WORD_FILE, REST_NONE,
+    {"plan", NULL, "show what applying a definition file would change", WORD_FILE, REST_NONE,
      OPTION_BIT(DELETE) | OPTION_BIT(RISK_TWICE), 0, definition_notes, run_plan},
-    {"apply", NULL, "make the cluster as a definition says", WORD_FILE, REST_NONE,
+    {"apply", NULL, "change the cluster to match a definition file", WORD_FILE, REST_NONE,
      OPTION_BIT(DELETE) | OPTION_BIT(INDEX) | OPTION_BIT(YES) | OPTION_BIT(WAIT) |
          OPTION_BIT(RISK_TWICE),
      0, definition_notes, run_apply},
 
-    {"watch", NULL, "the whole cluster at one look, live", WORD_NONE, REST_NONE,
+    {"watch", NULL, "show a live overview of the cluster", WORD_NONE, REST_NONE,
      OPTION_BIT(ONCE) | OPTION_BIT(AT), 0, watch_notes, run_watch},
 
-    {"events", NULL, "what happened, oldest first", WORD_NONE, REST_NONE,
+    {"events", NULL, "list cluster events, oldest first", WORD_NONE, REST_NONE,
      OPTION_BIT(FOLLOW) | OPTION_BIT(SINCE) | OPTION_BIT(LIMIT) | OPTION_BIT(VERBOSE) |
          OPTION_BIT(STALE),
      0, follow_notes, run_events},
-    {"stories", NULL, "what happened and why, a story for each cause", WORD_NONE, REST_STORY,
+    {"stories", NULL, "summarize recent events, grouped by cause", WORD_NONE, REST_STORY,
      OPTION_BIT(LIMIT) | OPTION_BIT(STALE), 0, NULL, run_stories},
 
-    {"why", NULL, "why something is where it is and as it is", WORD_ANYTHING, REST_NONE,
+    {"why", NULL, "explain an object's state and placement", WORD_ANYTHING, REST_NONE,
      OPTION_BIT(STALE), 0, why_notes, run_why},
 
-    {"replay", NULL, "the state as it was at an index or time", WORD_NONE, REST_NONE,
+    {"replay", NULL, "show a past cluster state", WORD_NONE, REST_NONE,
      OPTION_BIT(AT) | OPTION_BIT(VERBOSE), OPTION_BIT(AT), replay_notes, run_replay},
 
-    {"what-if", "node-down", "what would happen if these nodes died", WORD_NODE, REST_NODES, WHATIF,
-     0, whatif_notes, run_whatif_node_down},
-    {"what-if", "pause", "what would happen if a node were paused", WORD_NODE, REST_NONE,
+    {"what-if", "node-down", "simulate the failure of nodes", WORD_NODE, REST_NODES, WHATIF, 0,
+     whatif_notes, run_whatif_node_down},
+    {"what-if", "pause", "simulate pausing a node", WORD_NODE, REST_NONE,
      WHATIF | OPTION_BIT(DRAIN) | OPTION_BIT(TARGET) | OPTION_BIT(REMAIN) | OPTION_BIT(RETRY) |
          OPTION_BIT(AVOID),
      0, whatif_notes, run_whatif_pause},
-    {"what-if", "resume", "what would happen if a node were resumed", WORD_NODE, REST_NONE,
+    {"what-if", "resume", "simulate resuming a node", WORD_NODE, REST_NONE,
      WHATIF | OPTION_BIT(FAILBACK), 0, whatif_notes, run_whatif_resume},
-    {"what-if", "evict", "what would happen if a node were evicted", WORD_NODE, REST_NONE,
+    {"what-if", "evict", "simulate evicting a node", WORD_NODE, REST_NONE,
      WHATIF | OPTION_BIT(FORCE), 0, whatif_notes, run_whatif_evict},
-    {"what-if", "online", "what would happen if a group were brought online", WORD_GROUP, REST_NONE,
+    {"what-if", "online", "simulate starting a group", WORD_GROUP, REST_NONE,
      WHATIF | OPTION_BIT(NODE) | OPTION_BIT(BEST_NODE) | OPTION_BIT(IGNORE_AFFINITY) |
          OPTION_BIT(IGNORE_LOCKED),
      0, whatif_notes, run_whatif_online},
-    {"what-if", "offline", "what would happen if a group were taken offline", WORD_GROUP, REST_NONE,
+    {"what-if", "offline", "simulate stopping a group", WORD_GROUP, REST_NONE,
      WHATIF | OPTION_BIT(IGNORE_LOCKED), 0, whatif_notes, run_whatif_offline},
-    {"what-if", "move", "what would happen if a group were moved", WORD_GROUP, REST_NODE,
+    {"what-if", "move", "simulate moving a group", WORD_GROUP, REST_NODE,
      WHATIF | OPTION_BIT(TO) | OPTION_BIT(QUEUE) | OPTION_BIT(RETURN_ON_ERROR) |
          OPTION_BIT(HIGH_PRIORITY) | OPTION_BIT(IGNORE_AFFINITY) | OPTION_BIT(IGNORE_LOCKED),
      0, whatif_notes, run_whatif_move},
-    {"what-if", "fail", "what would happen if a resource failed", WORD_RESOURCE, REST_NONE, WHATIF,
-     0, whatif_notes, run_whatif_fail},
-    {"what-if", "restart", "what would happen if a resource were restarted", WORD_RESOURCE,
-     REST_NONE, WHATIF, 0, whatif_notes, run_whatif_restart},
-    {"what-if", "set", "what would happen if properties of a group were changed", WORD_GROUP,
-     REST_SETTINGS, WHATIF | OPTION_BIT(PREFERRED), 0, whatif_notes, run_whatif_set},
+    {"what-if", "fail", "simulate the failure of a resource", WORD_RESOURCE, REST_NONE, WHATIF, 0,
+     whatif_notes, run_whatif_fail},
+    {"what-if", "restart", "simulate restarting a resource", WORD_RESOURCE, REST_NONE, WHATIF, 0,
+     whatif_notes, run_whatif_restart},
+    {"what-if", "set", "simulate changing a group's properties", WORD_GROUP, REST_SETTINGS,
+     WHATIF | OPTION_BIT(PREFERRED), 0, whatif_notes, run_whatif_set},
 };
 const unsigned command_count = sizeof commands / sizeof commands[0];
 

@@ -5,7 +5,7 @@
 #include "clients/cli/call/properties.h"
 #include "clients/cli/output/output.h"
 
-enum { OPTION_WIDTH = 24 };
+enum { OPTION_WIDTH = 26, HELP_WIDTH = 70 };
 
 static const char *operand_text(enum word_kind kind)
 {
@@ -35,9 +35,13 @@ static const char *operand_text(enum word_kind kind)
     return "";
 }
 
-static const char *rest_text(enum rest_kind kind)
+static const char *rest_text(const struct command *c)
 {
-    switch (kind) {
+    if (c->run == run_fence_level)
+        return " LEVEL [DEVICE[:OUTLET],...]";
+    if (c->run == run_fence_node)
+        return " [off|reboot]";
+    switch (c->rest) {
     case REST_SETTINGS:
         return " [PROP=VALUE]...";
     case REST_NAMES:
@@ -76,22 +80,38 @@ static const char *rest_text(enum rest_kind kind)
     return "";
 }
 
-static void print_option(FILE *to, enum option_id id)
+static const char *argument_text(const struct command *c, unsigned id)
 {
-    const struct option_spec *o = &option_specs[id];
+    bool is_group = id == OPTION_TO && c != NULL && c->run == run_resource_move;
+
+    return is_group ? "GROUP" : option_specs[id].argument;
+}
+
+/* Print an option of `c` (NULL: a global option) with its help, wrapped at spaces. */
+static void print_option(FILE *to, const struct command *c, enum option_id id)
+{
+    const char *argument = argument_text(c, id), *help = option_help(c, id);
     char words[64];
 
-    snprintf(words, sizeof words, "--%s%s%s", o->name, o->argument == NULL ? "" : " ",
-             o->argument == NULL ? "" : o->argument);
-    fprintf(to, "  %-*s  %s\n", OPTION_WIDTH, words, o->help);
+    snprintf(words, sizeof words, "--%s %s", option_specs[id].name,
+             argument == NULL ? "" : argument);
+    while (*help != '\0') {
+        size_t len = strnlen(help, HELP_WIDTH);
+
+        while (len > 1 && help[len] != '\0' && help[len] != ' ')
+            len--;
+        fprintf(to, "  %-*s  %.*s\n", OPTION_WIDTH, words, (int)len, help);
+        help += len + (help[len] == ' ');
+        words[0] = '\0';
+    }
 }
 
 static void print_common_options(FILE *to)
 {
-    fputs("\nWith every command, anywhere on the line:\n", to);
+    fputs("\nGlobal options, accepted anywhere on the command line:\n", to);
     for (unsigned id = 0; id < OPTION_COUNT; id++) {
         if (option_specs[id].everywhere)
-            print_option(to, (enum option_id)id);
+            print_option(to, NULL, (enum option_id)id);
     }
 }
 
@@ -102,15 +122,14 @@ static void print_usage(FILE *to, const struct command *c)
             c->verb == NULL ? "" : c->verb, operand_text(c->operand));
     for (unsigned id = 0; id < OPTION_COUNT; id++) {
         const struct option_spec *o = &option_specs[id];
-        const char *argument =
-            id == OPTION_TO && c->run == run_resource_move ? "GROUP" : o->argument;
+        const char *argument = argument_text(c, id);
         bool needed = c->needed & option_bit(id);
         if (!(c->options & option_bit(id)))
             continue;
         fprintf(to, " %s--%s%s%s%s%s", needed ? "" : "[", o->name, argument == NULL ? "" : " ",
                 argument == NULL ? "" : argument, needed ? "" : "]", id == OPTION_SET ? "..." : "");
     }
-    fprintf(to, "%s\n", rest_text(c->rest));
+    fprintf(to, "%s\n", rest_text(c));
 }
 
 static void print_commands(FILE *to, const char *noun)
@@ -147,7 +166,7 @@ static void print_properties(FILE *to, const struct command *c)
                 info.description, info.kind == SETTING_DWORD ? "; default " : "",
                 info.kind == SETTING_DWORD ? property_preset(&a, &info) : "");
     if (strcmp(noun, "resource") == 0)
-        fputs("Its type has others: `holdfast type show TYPE`.\n", to);
+        fputs("For type-specific properties, see `holdfast type show TYPE`.\n", to);
     arena_release(&a);
 }
 
@@ -158,8 +177,10 @@ static void help_command(const struct command *c, FILE *to)
     if (c->options != 0)
         fputs("\nOptions:\n", to);
     for (unsigned id = 0; id < OPTION_COUNT; id++) {
-        if (c->options & option_bit(id))
-            print_option(to, (enum option_id)id);
+        bool redefined = option_help(c, (enum option_id)id) != option_specs[id].help;
+
+        if ((c->options & option_bit(id)) || (option_specs[id].everywhere && redefined))
+            print_option(to, c, (enum option_id)id);
     }
     if (c->notes != NULL)
         fprintf(to, "\n%s", c->notes);
@@ -170,7 +191,7 @@ static void help_command(const struct command *c, FILE *to)
 static void help_all(FILE *to)
 {
     fputs("Usage: holdfast [OPTION]... NOUN VERB ...\n"
-          "The command of Holdfast, the failover cluster manager.\n\n",
+          "Manage a Holdfast high-availability cluster.\n\n",
           to);
     print_commands(to, NULL);
     print_common_options(to);
@@ -187,7 +208,7 @@ void cli_help(const struct cli *cli, FILE *to)
     } else if (cli->noun != NULL) {
         fprintf(to, "Usage: holdfast %s VERB ...\n\n", cli->noun);
         print_commands(to, cli->noun);
-        fprintf(to, "\nOptions of each: holdfast %s VERB --help\n", cli->noun);
+        fprintf(to, "\nOptions of a command: holdfast %s VERB --help\n", cli->noun);
     } else {
         help_all(to);
     }

@@ -123,11 +123,11 @@ static int take_words(struct cli *cli, int argc, char *const argv[], bool strict
  * to `word`. `noun` NULL: suggest a noun. */
 static const char *suggestion(struct cli *cli, const char *noun, const char *word)
 {
-    const char *habit = habit_text(&cli->arena, noun, word);
+    const char *alias = alias_text(&cli->arena, noun, word);
     struct nearest n = {.word = word};
 
-    if (habit[0] != '\0')
-        return habit;
+    if (alias[0] != '\0')
+        return alias;
 
     for (unsigned i = 0; i < command_count; i++) {
         const char *name = noun == NULL ? commands[i].noun : commands[i].verb;
@@ -144,8 +144,8 @@ static int check_command(struct cli *cli)
     if (cli->command != NULL)
         return CLI_DONE;
     if (cli->noun == NULL)
-        return cli_usage(cli, "nothing to do: name a noun and a verb, as in `holdfast cluster "
-                              "status`");
+        return cli_usage(
+            cli, "no command given: name a noun and a verb, as in `holdfast cluster status`");
     if (!command_noun_exists(cli->noun))
         return cli_usage(cli, "unknown noun `%s`%s", cli->noun, suggestion(cli, NULL, cli->noun));
     if (cli->verb != NULL)
@@ -212,24 +212,25 @@ static int check_operand(struct cli *cli)
     const char *what = command->operand == WORD_NEW_RESOURCE ? "GROUP/NAME"
                        : command->operand == WORD_INVITATION ? "an invited name, or an id"
                        : command->operand == WORD_FILE       ? "a file, or - for standard input"
-                       : command->operand == WORD_OPERATION  ? "the number of an operation"
+                       : command->operand == WORD_OPERATION  ? "an operation id"
                                                              : "a name";
     const char *slash;
 
     if (command->operand == WORD_NONE) {
         if (cli->rest_count > 0 && command->rest == REST_NONE)
-            return cli_usage(cli, "`%s` is too much here", cli->rest[0]);
+            return cli_usage(cli, "unexpected argument `%s`", cli->rest[0]);
         if (cli->rest_count > 1 && command->rest == REST_NEW_NAME)
-            return cli_usage(cli, "`%s` is too much after `%s`", cli->rest[1], cli->rest[0]);
+            return cli_usage(cli, "unexpected argument `%s` after `%s`", cli->rest[1],
+                             cli->rest[0]);
         return CLI_DONE;
     }
     if (cli->operand == NULL || cli->operand[0] == '\0')
         return cli_usage(cli, "`%s` needs %s", command_words(cli), what);
     if (command->rest == REST_NONE && cli->rest_count > 0)
-        return cli_usage(cli, "`%s` is too much after `%s`%s", cli->rest[0], cli->operand,
+        return cli_usage(cli, "unexpected argument `%s` after `%s`%s", cli->rest[0], cli->operand,
                          option_meant(cli, cli->rest[0]));
     if (command->rest == REST_NODE && cli->rest_count > 1)
-        return cli_usage(cli, "`%s` is too much after `%s`", cli->rest[1], cli->rest[0]);
+        return cli_usage(cli, "unexpected argument `%s` after `%s`", cli->rest[1], cli->rest[0]);
     if (command->rest == REST_SWITCH &&
         (cli->rest_count != 1 ||
          (strcmp(cli->rest[0], "on") != 0 && strcmp(cli->rest[0], "off") != 0)))
@@ -239,16 +240,16 @@ static int check_operand(struct cli *cli)
                          cli->operand);
     if (command->operand == WORD_OPERATION &&
         cli->operand[strspn(cli->operand, "0123456789")] != '\0')
-        return cli_usage(cli, "`%s` is no number of an operation", cli->operand);
+        return cli_usage(cli, "`%s` is not an operation id", cli->operand);
     if (command->operand != WORD_RESOURCE && command->operand != WORD_NEW_RESOURCE)
         return CLI_DONE;
     slash = strchr(cli->operand, '/');
     if (slash == NULL && command->operand == WORD_NEW_RESOURCE)
-        return cli_usage(cli, "`%s` does not say in which group: write GROUP/%s", cli->operand,
+        return cli_usage(cli, "`%s` lacks the group name: write GROUP/%s", cli->operand,
                          cli->operand);
     if (slash != NULL && ((slash == cli->operand && strchr(slash + 1, '/') == NULL) ||
                           cli->operand[strlen(cli->operand) - 1] == '/'))
-        return cli_usage(cli, "`%s` is no GROUP/NAME", cli->operand);
+        return cli_usage(cli, "`%s` is not of the form GROUP/NAME", cli->operand);
     return CLI_DONE;
 }
 

@@ -33,7 +33,7 @@ struct value tree_bool(bool b)
     return (struct value){.type = VALUE_BOOL, .boolean = b};
 }
 
-/* The room is always a power of two, so `count` tells when it is used up. */
+/* The capacity is always a power of two, so `count` shows when it is used up. */
 void *tree_grow(struct arena *a, const void *items, size_t count, size_t size)
 {
     void *larger;

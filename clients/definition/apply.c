@@ -24,8 +24,8 @@ static struct value groups_of_turns(struct arena *a, const struct plan *plan, un
     return groups;
 }
 
-/* Find one of `groups` with an operation under way. A queued one may wait for ever: it counts only
- * while another operation runs, which may be making room for it. */
+/* Find one of `groups` with an operation in progress. A queued one may wait for ever: it counts
+ * only while another operation runs, which may be freeing capacity for it. */
 static bool find_busy(struct remote *r, const struct value *groups, struct arena *a,
                       const char **ret)
 {
@@ -59,7 +59,7 @@ bool remote_pause(struct remote *r, const char *group, const char *cause, const 
     return true;
 }
 
-/* Wait until none of `groups` has an operation under way. */
+/* Wait until none of `groups` has an operation in progress. */
 static bool await_rest(struct remote *r, const struct value *groups)
 {
     for (long pause_ms = POLL_MS_MIN;;) {
@@ -68,7 +68,7 @@ static bool await_rest(struct remote *r, const struct value *groups)
         bool ok = find_busy(r, groups, &a, &busy);
 
         if (busy != NULL)
-            ok = remote_pause(r, busy, "its operation is still under way",
+            ok = remote_pause(r, busy, "the group's operation is still in progress",
                               "holdfast operation list", &pause_ms);
         arena_release(&a);
         if (!ok || busy == NULL)
@@ -92,7 +92,7 @@ static bool await_turn(struct remote *r, const struct planned *p)
         if (step_is_stop(&steps[i]))
             ok = step_await(r, p, i, &failure);
     if (failure.code != 0)
-        step_failure_tell(r, &failure);
+        step_failure_report(r, &failure);
     return ok && failure.code == 0;
 }
 
@@ -133,7 +133,8 @@ static bool take_step(struct remote *r, struct planned *p, const struct step *st
         tree_put(&a, &call.params, "expect", tree_number((int64_t)expect));
     bool ok = r->call(r, &call, &a, &answer);
     if (!ok && call.refused != 0)
-        r->refuse(r, call.about, call.refused, "somebody has created it since the plan was made",
+        r->refuse(r, call.about, call.refused,
+                  "another client has created this object since the plan was made",
                   CREATED_MEANWHILE_REMEDY);
     if (ok) {
         p->indexes[p->steps_done] = value_number(answer, "index");
@@ -189,7 +190,9 @@ static void miss(struct remote *r, struct misses *m, const char *group, const ch
     struct step_failure f = {
         .code = ERROR_INVALID_STATE,
         .about = arena_printf(r->arena, "%s", about),
-        .cause = arena_printf(r->arena, "all is set, but it is %s and not %s", state, wanted),
+        .cause =
+            arena_printf(r->arena, "the configuration was applied, but the state is %s and not %s",
+                         state, wanted),
         .remedy = arena_printf(r->arena, "%s", remedy)};
 
     misses_add(r, m, group, &f);
@@ -202,10 +205,11 @@ static void tell_misses(struct remote *r, const struct misses *m)
 
     bytes_printf(&cause, "%s", f.cause);
     for (uint32_t i = 1; i < m->groups.len; i++)
-        bytes_printf(&cause, "%s%s", i > 1 ? ", " : "; other groups that are not as defined: ",
+        bytes_printf(&cause, "%s%s",
+                     i > 1 ? ", " : "; other groups that are not in their defined state: ",
                      m->groups.pairs[i].key.str);
     f.cause = arena_strndup(r->arena, (const char *)cause.data, cause.len);
-    step_failure_tell(r, &f);
+    step_failure_report(r, &f);
     bytes_release(&cause);
 }
 
@@ -272,7 +276,7 @@ static bool await_goals(struct remote *r, const struct goal goals[], unsigned co
         waits = unmet != NULL && tree_find(&m->groups, goals->group).type == VALUE_NIL &&
                 (value_is_true(group, "recovers") || strstr(state, "Pending"));
         if (waits) {
-            ok = remote_pause(r, goals->group, "it is still on its way",
+            ok = remote_pause(r, goals->group, "the group has not reached its desired state yet",
                               why_remedy(&a, goals->group), &pause_ms);
         } else if (unmet != NULL) {
             bool is_left = unmet->shortfall == SHORTFALL_NOT_STARTED ||

@@ -5,7 +5,7 @@
 #include "clients/common/outcome.h"
 #include "clients/definition/calls.h"
 
-void step_failure_tell(struct remote *r, const struct step_failure *f)
+void step_failure_report(struct remote *r, const struct step_failure *f)
 {
     r->outcome = f->outcome;
     /* The message of an outcome names its object. */
@@ -15,7 +15,7 @@ void step_failure_tell(struct remote *r, const struct step_failure *f)
 static void fail_unconfirmed(struct arena *a, const struct value *object, struct step_failure *f)
 {
     f->code = ERROR_CLUSTER_NODE_ISOLATED;
-    f->cause = arena_printf(a, "it is to be offline, but may still run on %s, which is down",
+    f->cause = arena_printf(a, "declared offline, but may still run on %s, which is down",
                             tree_text_at(object, "owner"));
     f->remedy = "apply again when that node is fenced or back, or add --risk-running-twice";
 }
@@ -65,8 +65,8 @@ static bool step_look(struct remote *r, const struct planned *p, unsigned i, str
             *ret_stage = stage;
     } else if (step_is_stop(step) && !value_is_str(value_get(object, "state"), "Offline")) {
         f->code = ERROR_INVALID_STATE;
-        f->cause =
-            arena_printf(r->arena, "it is %s and not Offline", tree_text_at(object, "state"));
+        f->cause = arena_printf(r->arena, "the state is %s and not Offline",
+                                tree_text_at(object, "state"));
     }
     return true;
 }
@@ -91,7 +91,8 @@ bool step_await(struct remote *r, const struct planned *p, unsigned i, struct st
             r->deadline_ms = clock_boot_ms() + WATCHED_MS_MAX;
             extended = true;
         }
-        if (!remote_pause(r, step->group, "it is still on its way", ret->remedy, &pause_ms))
+        if (!remote_pause(r, step->group, "the group has not reached its desired state yet",
+                          ret->remedy, &pause_ms))
             return false;
     }
 }
@@ -136,6 +137,6 @@ bool earlier_stops_check(struct remote *r, const struct planned *p)
     }
     arena_release(&a);
     if (f.code != 0)
-        step_failure_tell(r, &f);
+        step_failure_report(r, &f);
     return ok && f.code == 0;
 }

@@ -19,7 +19,8 @@ bool remote_get(struct remote *r, const char *noun, const char *name, struct are
  * is that of cluster.get, which is read first. (answers.c) */
 uint64_t answers_index(const struct cluster_answers *answers);
 
-#define CREATED_MEANWHILE_REMEDY "apply the file again; somebody else may be applying it just now"
+#define CREATED_MEANWHILE_REMEDY \
+    "apply the file again; another client may be applying it at the same time"
 
 /* (apply.c) */
 bool step_is_creation(const struct step *step); /* Of a group or resource. */
@@ -46,7 +47,7 @@ bool step_await(struct remote *r, const struct planned *p, unsigned i, struct st
 /* Fail if a resource that is to be offline may still run after an earlier attempt to stop it. The
  * plan has no step for that resource, but its starts may rely on the stop. */
 bool earlier_stops_check(struct remote *r, const struct planned *p);
-void step_failure_tell(struct remote *r, const struct step_failure *f);
+void step_failure_report(struct remote *r, const struct step_failure *f);
 
 /* Rehearse the steps, and fill in what comes of them. (rehearsal.c) */
 bool planned_rehearse(struct remote *r, struct planned *p, const struct cluster_answers *answers);
@@ -66,8 +67,8 @@ const char *shortfall_remedy(struct arena *a, const struct goal *goal);
 /* Add the warning that `step` would be answered with. */
 void warnings_foresee(struct arena *a, struct planned *p, const struct step *step,
                       const char *text);
-/* Add one for each start that fails in `answer` of whatif.run, unless one from `first` on tells the
- * cause. `effects` must have the answer's groups. */
+/* Add one for each start that fails in `answer` of whatif.run, unless one from `first` on reports
+ * the cause. `effects` must have the answer's groups. */
 void warnings_of_starts(struct arena *a, struct planned *p, const struct value *answer,
                         uint32_t first);
 /* Add to `stopped` the resources that are stopped in `answer` of whatif.run. */
@@ -79,7 +80,7 @@ void warnings_of_stops(struct arena *a, struct planned *p);
 void warnings_of_rivals(struct arena *a, struct planned *p, const unsigned parts[]);
 /* Add one for each fence agent that the answering node lacks. */
 bool warnings_of_agents(struct remote *r, struct planned *p);
-/* Add and tell the warning that a step was answered with, unless it was foreseen. */
+/* Add and report the warning that a step was answered with, unless it was foreseen. */
 void warnings_take(struct remote *r, struct planned *p, const char *about, const char *text);
 
 /* -------------------------------------------------------------- condition.c */

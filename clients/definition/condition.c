@@ -82,7 +82,7 @@ static bool refuse_changed(struct remote *r, const struct planned *p, const char
     r->refuse(r, planned_place(r->arena, p, key), ERROR_REVISION_MISMATCH,
               arena_printf(r->arena, "%s at index %" PRIu64 ", after the plan of index %" PRIu64,
                            what, index, p->approved_index),
-              "make the plan again, and look at it");
+              "run `holdfast plan` again, and review the changes");
     return false;
 }
 
@@ -157,7 +157,7 @@ bool conditions_check(struct remote *r, const struct planned *p,
         return true;
     if (p->index == 0) {
         r->refuse(r, NULL, ERROR_CLUSTER_INCOMPATIBLE_VERSIONS,
-                  "the index of a plan needs functional level 3",
+                  "applying with a plan index needs functional level 3",
                   "`holdfast cluster update-level` once all nodes are upgraded");
         return false;
     }
@@ -166,7 +166,7 @@ bool conditions_check(struct remote *r, const struct planned *p,
                   arena_printf(r->arena,
                                "no plan has index %" PRIu64 ": the cluster is at %" PRIu64,
                                p->approved_index, p->index),
-                  "make the plan again, with this cluster");
+                  "run `holdfast plan` again, against this cluster");
         return false;
     }
     return check_tables(r, p) && check_steps(r, p, answers);
@@ -198,13 +198,13 @@ bool condition_holds(struct remote *r, const struct planned *p, const struct ste
     const char *cause = NULL;
 
     if (ok && value_number(object, "changed_index") > find(p, noun, name)->index)
-        cause = "somebody has changed it since the plan was made";
+        cause = "another client has changed this object since the plan was made";
     else if (ok &&
              value_number(object, "wanted_index") > find(p, "group", step->group)->wanted_index)
-        cause = "its group has been started or stopped since the plan was made";
+        cause = "the group has been started or stopped since the plan was made";
     if (cause != NULL)
         r->refuse(r, planned_object(&a, noun, name), ERROR_REVISION_MISMATCH, cause,
-                  "make the plan again, and look at it");
+                  "run `holdfast plan` again, and review the changes");
     arena_release(&a);
     return ok && cause == NULL;
 }

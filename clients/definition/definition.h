@@ -59,15 +59,15 @@ struct step {
     const char *group;   /* The group concerned, or NULL. Equal groups have equal pointers. */
     const char *type;    /* Of the resource that the call is about, or NULL. */
     /* A step may be taken when the operations that steps of lower turns began have ended. From turn
-     * 1 on, its group must have no other operation under way either. */
+     * 1 on, its group must have no other operation in progress either. */
     unsigned turn;
 };
 
 /* The cause for which a resource is not as the tree says, although no step is about that. */
 enum shortfall {
     SHORTFALL_NONE,
-    SHORTFALL_NOT_STARTED,   /* It is wanted online already, and has failed or waits. */
-    SHORTFALL_NOT_STOPPED,   /* It is wanted offline already, and runs. */
+    SHORTFALL_NOT_STARTED,   /* Desired state is online, but it has failed or waits. */
+    SHORTFALL_NOT_STOPPED,   /* Desired state is offline, but it runs. */
     SHORTFALL_NOT_RESTARTED, /* It runs with former properties. */
 };
 
@@ -98,11 +98,11 @@ struct definition_fault {
     const char *cause, *remedy;
 };
 
-/* Find how the cluster differs from the map `tree`, and the calls that end that. Nothing is deleted
+/* Find how the cluster differs from the map `tree`, and the calls that fix that. Nothing is deleted
  * unless `deletes`. Returns false and fills `fault` if the tree is invalid for this cluster. The
- * cluster may still refuse a step, which whatif.run tells beforehand.
+ * cluster may still refuse a step, which whatif.run reports beforehand.
  *
- * If the steps are broken off anywhere, a new plan has the rest. */
+ * If the steps are interrupted anywhere, a new plan has the rest. */
 bool definition_plan(struct arena *a, const struct value *tree,
                      const struct cluster_answers *answers, bool deletes, struct plan *ret,
                      struct definition_fault *fault);

@@ -37,7 +37,7 @@ struct entry {
 
     /* Of a group. */
     struct entries resources;
-    bool start_is_coming;    /* The cluster may be about to start all that is wanted of it. */
+    bool start_is_coming;    /* The cluster may be about to start its resources. */
     struct entry **in_order; /* The resources, each after those that it needs. */
 
     /* Of a resource. */
@@ -51,7 +51,7 @@ struct entry {
     const uint32_t *tokens; /* As in groupmgr/state/expression.h. */
     unsigned token_count;
     enum { UNSEEN, ON_THE_WAY, ORDERED } visit; /* For needs.c. */
-    bool is_blocked;                            /* A provider is wanted offline. */
+    bool is_blocked;                            /* A provider should be offline. */
     bool runs;
     const char *present_state; /* As the cluster names it: "Failed". */
     bool has_pending;          /* It runs with properties that have been changed since. */

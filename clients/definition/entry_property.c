@@ -67,7 +67,7 @@ static const char *take_text(struct arena *a, const struct property_info *info, 
     if (v->type == VALUE_UINT)
         *v = tree_text(arena_printf(a, "%" PRIu64, v->uint));
     if (v->type != VALUE_STR)
-        return arena_printf(a, "%s must be a text in quotes", info->name);
+        return arena_printf(a, "%s must be a quoted string", info->name);
     if (v->len == 0)
         *v = TREE_NIL;
     return NULL;
@@ -81,7 +81,8 @@ static const char *take_list(struct arena *a, const struct property_info *info, 
 
     for (uint32_t i = 0; i < count; i++) {
         if (items[i].type != VALUE_STR)
-            return arena_printf(a, "%s must be a list of texts, as in [\"a\", \"b\"]", info->name);
+            return arena_printf(a, "%s must be a list of strings, as in [\"a\", \"b\"]",
+                                info->name);
         if (items[i].len > 0)
             tree_append(a, &list, items[i]);
     }

@@ -131,7 +131,7 @@ static void add_resource(struct arena *a, const struct cluster_answers *answers,
     take_properties(a, r, value_get_map(answer, "properties"));
 }
 
-/* A resource that is created in an online group is wanted online, but nothing starts it. Count it
+/* A resource that is created in an online group should be online, but nothing starts it. Count it
  * as offline: then a plan still has its start if the steps were broken off before that. */
 static void count_unstarted_as_offline(struct entry *group)
 {
@@ -143,7 +143,7 @@ static void count_unstarted_as_offline(struct entry *group)
     }
 }
 
-/* Return whether the cluster may be about to start all that is wanted of the group. */
+/* Return whether the cluster may be about to start the group's resources. */
 static bool start_is_coming(const struct value *group)
 {
     const struct value *operation = value_get_map(group, "operation");

@@ -42,12 +42,12 @@ static bool refuse_property(struct reading *r, const struct entry *e, const stru
     struct property_info info;
 
     if (e->kind == ENTRY_GROUP && name_equal(name, "DefaultOwner"))
-        return REFUSE(r, name, "say where the group belongs with preferred = [\"NODE\"]",
-                      "DefaultOwner is no part of a definition: the cluster changes it");
+        return REFUSE(r, name, "set the group's preferred nodes with preferred = [\"NODE\"]",
+                      "DefaultOwner cannot be set in a definition: the cluster changes it");
     for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++)
         if (entry_key_is_reserved(e->kind, keys[i]) && name_equal(name, keys[i]))
-            return REFUSE(r, name, "only properties may have capitals", "`%s` is written `%s`",
-                          name, keys[i]);
+            return REFUSE(r, name, "only property names may contain uppercase letters",
+                          "`%s` must be written `%s`", name, keys[i]);
     for (unsigned i = 0; property_at(entry_nouns[e->kind], e->type, i, &info); i++)
         nearest_take(info.name, &n);
     for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++)
@@ -72,7 +72,7 @@ static bool read_property(struct reading *r, struct entry *e, const struct value
     for (const struct value_pair *earlier = table->pairs; earlier < p; earlier++)
         if (name_equal(earlier->key.str, p->key.str) &&
             !entry_key_is_reserved(e->kind, earlier->key.str))
-            return REFUSE(r, p->key.str, "remove one of them", "%s is given twice", info.name);
+            return REFUSE(r, p->key.str, "remove the duplicate", "%s is given twice", info.name);
     wrong = entry_property_take(r->arena, e, &info, &p->value);
     return wrong == NULL || REFUSE(r, p->key.str, help_on(r, e), "%s", wrong);
 }
@@ -100,8 +100,9 @@ static bool read_state(struct reading *r, struct entry *e, const struct value_pa
         if (name_equal(p->value.str, wanted_words[e->state]))
             return true;
     return REFUSE(r, p->key.str,
-                  e->kind == ENTRY_GROUP ? "leave it out to let the state be as it is"
-                                         : "an agent's own `state` is written parameters.state",
+                  e->kind == ENTRY_GROUP
+                      ? "omit `state` to keep the current state"
+                      : "write an agent's own `state` parameter as parameters.state",
                   "state must be %s", allowed[e->kind]);
 }
 
@@ -143,7 +144,7 @@ static bool read_levels(struct reading *r, struct entry *node, const struct valu
 
         if (level->key.len != 1 || key[0] < '1' || key[0] > '0' + FENCE_LEVELS_MAX)
             return REFUSE(r, key, "write a level as in 1 = [\"DEVICE:OUTLET\"]",
-                          "`%s` is no fence level from 1 to %d", key, FENCE_LEVELS_MAX);
+                          "`%s` is not a fence level from 1 to %d", key, FENCE_LEVELS_MAX);
         if (!check_names(r, level))
             return false;
         if (level->value.len > 0)
@@ -158,13 +159,13 @@ static bool read_needs(struct reading *r, struct entry *e, const struct value_pa
     e->needs = p->value.type == VALUE_STR ? p->value.str : needs_all(r->arena, &p->value);
     return e->needs != NULL ||
            REFUSE(r, p->key.str, "write it as in \"[disk] and [ip]\"",
-                  "needs must be an expression, or a list of up to %d names", PROVIDERS_MAX);
+                  "`needs` must be an expression, or a list of up to %d names", PROVIDERS_MAX);
 }
 
 static bool read_subnet(struct reading *r, struct entry *e, const struct value_pair *p)
 {
     if (p->value.type != VALUE_STR)
-        return REFUSE(r, p->key.str, "write it as in \"10.0.0.0/24\"", "subnet must be a text");
+        return REFUSE(r, p->key.str, "write it as in \"10.0.0.0/24\"", "subnet must be a string");
     e->subnet = p->value.str;
     return true;
 }
@@ -182,7 +183,7 @@ static bool read_type(struct reading *r, struct entry *e, const struct value *ta
     if (name[0] == '\0')
         return REFUSE(r, key,
                       tree_find(table, "type").type == VALUE_STR
-                          ? "write `type` without capitals, as in type = \"process\""
+                          ? "write `type` in lowercase, as in type = \"process\""
                           : "add a line such as type = \"process\"; quote a name that has a dot",
                       "resource %s has no type", e->name);
     e->type = entry_type_find(r->arena, r->answers, name);
@@ -196,7 +197,8 @@ static bool read_type(struct reading *r, struct entry *e, const struct value *ta
     if (value == NULL || !entry_property_info(e, e->type->shorthand_property, &info))
         return true;
     if (tree_find(table, info.name).type != VALUE_NIL)
-        return REFUSE(r, key, "give only one of them", "type %s sets %s already", name, info.name);
+        return REFUSE(r, key, "give the value in the type or in the property, not both",
+                      "type %s sets %s already", name, info.name);
     if (value[0] != '\0')
         tree_put(r->arena, &e->properties, info.name, tree_text(value));
     return true;
@@ -232,8 +234,8 @@ static bool read_key(struct reading *r, struct entry *e, const struct value *tab
 static bool finish_group(struct reading *r, struct entry *group)
 {
     if (group->state == WANTED_ABSENT && group->resources.count > 0)
-        return REFUSE(r, group->name, "remove its resources from the definition",
-                      "group %s is to be absent, but has resources", group->name);
+        return REFUSE(r, group->name, "remove the group's resources from the definition",
+                      "group %s is declared absent, but has resources", group->name);
     for (unsigned i = 0; i < group->resources.count; i++)
         if (group->resources.items[i].state == WANTED_AS_IS)
             group->resources.items[i].state = group->state;
@@ -275,13 +277,14 @@ static bool read_entries(struct reading *r, enum entry_kind kind, const struct v
         const struct value_pair *named = &p->value.pairs[i];
 
         if (!name_is_valid(named->key.str))
-            return REFUSE(r, named->key.str,
-                          "give it 1 to 255 bytes, not only blanks, and no control character",
-                          "the name of a %s is not valid", entry_nouns[kind]);
+            return REFUSE(
+                r, named->key.str,
+                "use a name of 1 to 255 bytes, not only spaces, without control characters",
+                "the name of a %s is not valid", entry_nouns[kind]);
         if (!read_entry(r, entries_add(r->arena, list, kind, named->key.str), named))
             return false;
     }
-    return check_unique(r, list, "spell the name alike everywhere: its case makes no difference");
+    return check_unique(r, list, "use the same spelling everywhere: names are case-insensitive");
 }
 
 static bool check_resources_unique(struct reading *r, const struct entries *groups)
@@ -292,7 +295,8 @@ static bool check_resources_unique(struct reading *r, const struct entries *grou
     for (unsigned i = 0; i < groups->count; i++)
         for (unsigned k = 0; k < groups->items[i].resources.count; k++)
             entries_add(&scratch, &all, ENTRY_RESOURCE, groups->items[i].resources.items[k].name);
-    bool ok = check_unique(r, &all, "rename one: resources of all groups share their names");
+    bool ok = check_unique(
+        r, &all, "rename one of the resources: resource names must be unique across all groups");
     arena_release(&scratch);
     return ok;
 }
@@ -307,7 +311,7 @@ static bool read_section(struct reading *r, const struct value_pair *p, struct d
     return REFUSE(r, p->key.str,
                   "the tables are [cluster], [fence.NAME], [node.NAME], [network.NAME], "
                   "[group.NAME] and [group.NAME.resource.NAME]",
-                  "a definition has no `%s`", p->key.str);
+                  "unknown top-level key `%s`", p->key.str);
 }
 
 bool definition_from_tree(struct arena *a, const struct value *tree,

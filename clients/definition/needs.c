@@ -49,7 +49,8 @@ static bool find_providers(struct arena *a, const struct entry *group, struct en
         if (r->providers[i] == NULL)
             return definition_refuse(
                 fault, r->needs_key,
-                arena_printf(a, "%s needs %s, which is no resource of group %s in this definition",
+                arena_printf(a,
+                             "%s needs %s, which is not a resource of group %s in this definition",
                              r->name, names[i], group->name),
                 "correct the name, or add the resource to the group");
         names[i] = r->providers[i]->name;
@@ -86,13 +87,14 @@ static bool order(struct ordering *o, struct entry *r, unsigned depth)
     if (r->visit == ON_THE_WAY)
         return definition_refuse(
             o->fault, r->needs_key,
-            arena_printf(o->arena, "%s needs itself, directly or through others", r->name),
-            "remove one dependency of the circle");
+            arena_printf(o->arena, "%s depends on itself, directly or indirectly", r->name),
+            "remove one dependency of the cycle");
     if (depth > DEPENDENCY_DEPTH_MAX)
         return definition_refuse(o->fault, r->name,
-                                 arena_printf(o->arena, "more than %d resources need %s in a chain",
+                                 arena_printf(o->arena,
+                                              "more than %d resources depend on %s in a chain",
                                               DEPENDENCY_DEPTH_MAX, r->name),
-                                 "shorten the chain");
+                                 "shorten the dependency chain");
     r->visit = ON_THE_WAY;
     for (unsigned i = 0; i < r->provider_count; i++)
         if (!order(o, r->providers[i], depth + 1))

@@ -1,4 +1,4 @@
-/* Makes the plan of a definition, and tells it as a tree. */
+/* Makes the plan of a definition, and returns it as a tree. */
 #include <string.h>
 
 #include "base/error.h"
@@ -51,7 +51,7 @@ bool planned_make(struct remote *r, struct planned *p, bool deletes)
 
     if (p->toml.root.type != VALUE_MAP || p->toml.root.len == 0) {
         /* Most likely the command that was to write the text has failed. */
-        r->refuse(r, p->path, ERROR_INVALID_DATA, "it defines nothing",
+        r->refuse(r, p->path, ERROR_INVALID_DATA, "the file defines nothing",
                   "`holdfast export` writes a definition to begin with");
         return false;
     }

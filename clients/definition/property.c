@@ -72,7 +72,7 @@ bool property_at(const char *noun, const struct type *type, unsigned position,
             from_common(p, fence_meaning(p->name), ret);
         /* `preset` is only the minimum: node/fencing/agents.h. */
         if (p != NULL && name_equal(p->name, "FenceTimeout"))
-            ret->preset_text = "what its agent says, 20 s at least";
+            ret->preset_text = "the agent's own timeout, at least 20 s";
         return p != NULL;
     }
     if (!object_of(noun, &object))

@@ -59,7 +59,7 @@ static bool is_busy_or_about_a_step(uint32_t code)
 }
 
 /* Rehearse the first `count` items. If `about` is NULL, the refusal of a step is no failure to
- * tell: its code is then in `part->refused`. */
+ * report: its code is then in `part->refused`. */
 static bool run(struct remote *r, struct part *part, unsigned count, const char *about,
                 struct arena *a, const struct value **ret)
 {
@@ -81,7 +81,7 @@ static bool run(struct remote *r, struct part *part, unsigned count, const char 
         sleep_ms(BUSY_PAUSE_MS);
     }
     part->refused = 0;
-    r->refuse(r, NULL, RPC_S_SERVER_TOO_BUSY, "the node is busy with other rehearsals",
+    r->refuse(r, NULL, RPC_S_SERVER_TOO_BUSY, "the node is busy with other dry runs",
               "try again, or ask another node");
     return false;
 }
@@ -124,11 +124,12 @@ static const char *way_round(const struct step *step, uint32_t code)
         return CREATED_MEANWHILE_REMEDY;
     if (code == ERROR_INVALID_STATE && (value_get(&step->params, "possible") != NULL ||
                                         strcmp(step->method, "resource.remove_owner") == 0))
-        return "`possible` leaves out the node on which it runs: first `holdfast group move` its "
-               "group to one of those nodes, or take it offline";
+        return "`possible` omits the node on which the resource runs: first `holdfast group move` "
+               "its group to a listed node, or take the resource offline";
     if (code != ERROR_RESOURCE_ONLINE || strcmp(step->method, "resource.dependencies") != 0)
         return NULL;
-    return "give what it needs `state = \"online\"`, or take the resource offline first";
+    return "give the resource's dependencies `state = \"online\"`, or take the resource offline "
+           "first";
 }
 
 static bool take_replies(struct remote *r, struct planned *p, const struct part *part,

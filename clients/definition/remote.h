@@ -1,8 +1,8 @@
 /* Exports, plans and applies definitions by calls to a cluster, around the pure definition.h. How a
- * call travels and how a failure is told is up to the program: it fills in a struct remote.
+ * call travels and how a failure is reported is up to the program: it fills in a struct remote.
  *
- * The functions block. One that returns false has told its failure exactly once: by `call`, or by
- * `refuse`. Any thread. */
+ * The functions block. One that returns false has reported its failure exactly once: by `call`, or
+ * by `refuse`. Any thread. */
 #ifndef HOLDFAST_CLIENTS_DEFINITION_REMOTE_H
 #define HOLDFAST_CLIENTS_DEFINITION_REMOTE_H
 
@@ -25,17 +25,18 @@ struct remote {
      * telling any other failure. */
     bool (*call)(struct remote *r, struct remote_call *call, struct arena *a,
                  const struct value **ret);
-    /* Tell a failure. `about` may be NULL; `remedy` NULL: the usual advice for the code. Texts may
-     * hold control characters, and are valid during the call only. */
+    /* Report a failure. `about` may be NULL; `remedy` NULL: the usual advice for the code. Texts
+     * may hold control characters, and are valid during the call only. */
     void (*refuse)(struct remote *r, const char *about, uint32_t code, const char *cause,
                    const char *remedy);
-    /* Tell a warning that a step was answered with, and that the plan did not have. May be NULL. */
+    /* Report a warning that a step was answered with, and that the plan did not have. May be NULL.
+     */
     void (*warn)(struct remote *r, const char *line);
     void *data;           /* For the three functions. */
     struct arena *arena;  /* Gets all results. */
     uint64_t deadline_ms; /* Waits for operations end by then (clock_boot_ms()); 0: never. */
-    const char *outcome;  /* For `refuse`: how the operation has ended that it tells of, or NULL. */
-    bool stale;           /* A node without a majority may answer the reads. */
+    const char *outcome;  /* For `refuse`: the outcome of the failed operation, or NULL. */
+    bool stale;           /* A node without quorum may answer the reads. */
 };
 
 /* A definition and its plan. The caller sets the first four members; planned_read() may set
@@ -49,7 +50,7 @@ struct planned {
     bool risk_running_twice; /* The steps get this parameter: docs/api/calls.md. */
     uint64_t index; /* At which this plan was made; 0 below functional level 3. */
     struct plan plan;
-    struct value effects;  /* A sorted map of the groups that change, as whatif.run tells them. */
+    struct value effects; /* A sorted map of the groups that change, as whatif.run reports them. */
     /* An array of {action, name, group, node}: the starts and stops of resources, in order. */
     struct value transitions;
     bool lacks_transitions; /* Private to transitions.c. */
@@ -82,7 +83,7 @@ bool planned_apply(struct remote *r, struct planned *p);
 /* Note that the caller itself has changed the object of `about`, and so its group, by the command
  * `index`, so that this change refuses no step. */
 void planned_note_change(struct planned *p, const struct step *about, uint64_t index);
-/* Return whether `step` starts or stops something, or sets whether that is wanted online. */
+/* Return whether `step` starts or stops something, or sets its desired state. */
 bool step_is_about_state(const struct step *step);
 /* Wait for the end of the operations. Fails unless all resources are then online or offline as the
  * definition says, whether or not a step was about them. The failure names each group that is not.

@@ -1,4 +1,4 @@
-/* Recognises what was probably renamed in a definition. A plan never renames by itself: a wrong
+/* Recognises what was probably renamed in a definition. A plan never renames automatically: a wrong
  * guess would give one service the identity of another. */
 #include "base/format/shell_quote.h"
 #include "base/text.h"
@@ -118,12 +118,13 @@ const char *renames_remedy(const struct planner *p, const struct entry *want, co
                                     shell_operand_with(resource, "--to", want->name).text);
 
     if (entries_find(&p->present.of[ENTRY_GROUP], want->name) != NULL)
-        return arena_printf(a, "give it another name, or first run `%s`", move);
+        return arena_printf(a, "give the resource another name, or first run `%s`", move);
     if (replaces(p, want, group))
         return arena_printf(a,
                             "if you have renamed the group in the file, first run `%s`; otherwise "
                             "give the resource another name",
                             rename_command(a, "group", group, want->name));
-    return arena_printf(a, "give it another name, or first run `holdfast group create %s` and `%s`",
-                        shell_operand(want->name).text, move);
+    return arena_printf(
+        a, "give the resource another name, or first run `holdfast group create %s` and `%s`",
+        shell_operand(want->name).text, move);
 }

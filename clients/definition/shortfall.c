@@ -1,5 +1,5 @@
-/* Tells where the steps of a plan leave a resource short of the definition. A definition says what
- * is wanted, so a plan has no step for a resource that is wanted online and has failed. */
+/* Reports where the steps of a plan leave a resource short of the definition. A definition gives
+ * desired states, so a plan has no step for a resource that should be online and has failed. */
 #include <string.h>
 
 #include "base/format/shell_quote.h"

@@ -126,8 +126,8 @@ static bool plan_network(struct planner *p, const struct entry *want)
         return definition_refuse(p->fault, want->name,
                                  arena_printf(p->arena, "no node is in a network %s",
                                               want->subnet != NULL ? want->subnet : want->name),
-                                 "give it a subnet that `holdfast network list` has, or take it "
-                                 "out of the definition");
+                                 "give the network a subnet from `holdfast network list`, or "
+                                 "remove it from the definition");
     if (!name_equal(have->name, want->name)) {
         planner_note(p, &settings, "name", tree_text(have->name), tree_text(want->name));
         plan_rename(p, gives_way(p, have) ? have->subnet : have->name, want->name);
@@ -165,7 +165,7 @@ static bool check_limit(const struct planner *p, const char *noun, uint64_t coun
                p->fault, first_beyond,
                arena_printf(p->arena, "the cluster would have %" PRIu64 " %ss, and its limit is %u",
                             count, noun, max),
-               "define fewer, or first delete others in an apply of their own");
+               "define fewer objects, or first delete others in a separate apply");
 }
 
 bool definition_plan(struct arena *a, const struct value *tree,

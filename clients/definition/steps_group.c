@@ -1,4 +1,4 @@
-/* Plans a group with its resources: settings, dependencies, wanted states, deletions. */
+/* Plans a group with its resources: settings, dependencies, desired states, deletions. */
 #include "base/text.h"
 #include "clients/definition/planner.h"
 
@@ -26,7 +26,7 @@ static bool must_stop(const struct entry *want, const struct entry *have)
            (want->state == WANTED_ONLINE && want->is_blocked && !have->is_blocked);
 }
 
-/* The start of a blocked resource would start a provider that is wanted offline. */
+/* The start of a blocked resource would start a provider that should be offline. */
 static bool must_start(const struct entry *want, const struct entry *have)
 {
     return want->state == WANTED_ONLINE && !want->is_blocked &&
@@ -50,7 +50,7 @@ static bool check_resource(const struct group_plan *g, const struct entry *want,
         return definition_refuse(g->p->fault, want->name,
                                  arena_printf(a, "resource %s has the type %s, which cannot change",
                                               want->name, have->type_name),
-                                 "give it another name: then it is a new resource");
+                                 "give the resource another name, to create a new resource");
     return true;
 }
 
@@ -122,10 +122,10 @@ static void plan_needs(struct group_plan *g, const struct entry *want, const str
     tree_put(g->p->arena, params, "expression", tree_text(want->needs));
 }
 
-/* ---------------------------------------------------------- wanted states */
+/* --------------------------------------------------------- desired states */
 
-/* A resource that is new, or was never started, is wanted as its group is. The start of another one
- * may move the group, and a group that arrives starts all that is wanted. */
+/* A resource that is new, or was never started, has its group's desired state. The start of another
+ * one may move the group, and a group that arrives starts all that should be online. */
 static bool must_hold_back(const struct group_plan *g, const struct entry *want,
                            const struct entry *have)
 {

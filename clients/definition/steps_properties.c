@@ -23,9 +23,10 @@ static bool refuse_mask(const struct comparison *c, const char *name, size_t len
     return definition_refuse(
         c->planner->fault, c->want->name,
         arena_printf(c->planner->arena,
-                     "%s %s: " SECRET_MASK " keeps the secret %.*s as it is, but there is none",
+                     "%s %s: " SECRET_MASK
+                     " keeps the stored value of secret %.*s, but none is stored",
                      entry_nouns[c->want->kind], c->want->name, (int)len, name),
-        "write file:/PATH or the secret itself in the place of the asterisks");
+        "write file:/PATH or the secret itself instead of the asterisks");
 }
 
 /* Get the item of `list` that begins with the `len` bytes "NAME=" of `name`; NULL: none. */

@@ -91,7 +91,7 @@ static struct toml_node *node_open(struct reader *r, struct toml_node *parent, c
     if (!may_reopen(n, as)) {
         toml_refuse(&r->s,
                     arena_printf(r->s.arena, "`%s` is given twice, first in line %u", key, n->line),
-                    "remove one of them, or join them");
+                    "remove the duplicate, or merge the two");
         return NULL;
     }
     if (as != ORIGIN_PASSED)
@@ -142,9 +142,11 @@ static bool read_array(struct reader *r, struct toml_node *array)
             return false;
         toml_skip_lines(&r->s);
         if (!toml_take(&r->s, ",") && *r->s.at != ']')
-            return toml_refuse(
-                &r->s, arena_printf(r->s.arena, "the list of line %u does not end", array->line),
-                "put a comma between its items, and ] after the last");
+            return toml_refuse(&r->s,
+                               arena_printf(r->s.arena,
+                                            "the list that begins in line %u is not closed",
+                                            array->line),
+                               "put a comma between the items, and ] after the last");
     }
     return true;
 }
@@ -160,8 +162,8 @@ static bool read_inline_table(struct reader *r, struct toml_node *table)
         toml_skip_blanks(&r->s);
     } while (toml_take(&r->s, ","));
     return toml_take(&r->s, "}") ||
-           toml_refuse(&r->s, "a table in braces does not end",
-                       "put a comma between its items, and } on the same line");
+           toml_refuse(&r->s, "an inline table is not closed",
+                       "put a comma between the items, and } on the same line");
 }
 
 static bool read_value(struct reader *r, struct toml_node *n)
@@ -179,7 +181,7 @@ static bool read_lines(struct reader *r, struct toml_node *root)
 
     for (toml_skip_lines(&r->s); *r->s.at != '\0'; toml_skip_lines(&r->s)) {
         if (toml_take(&r->s, "[["))
-            return toml_refuse(&r->s, "a definition has no [[lists of tables]]",
+            return toml_refuse(&r->s, "[[arrays of tables]] are not supported in a definition",
                                "give each table a name, as in [group.NAME]");
         if (toml_take(&r->s, "["))
             table = read_key(r, root, ORIGIN_PASSED, ORIGIN_HEADER, "]");
@@ -189,8 +191,8 @@ static bool read_lines(struct reader *r, struct toml_node *root)
             return false;
         toml_skip_comment(&r->s);
         if (*r->s.at != '\n' && *r->s.at != '\0')
-            return toml_refuse(&r->s, "the line goes on after its end",
-                               "write one setting a line, and \\\" for a quote within quotes");
+            return toml_refuse(&r->s, "unexpected text at the end of the line",
+                               "write one setting per line, and \\\" for a quote within quotes");
     }
     return true;
 }

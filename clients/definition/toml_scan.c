@@ -4,7 +4,7 @@
 
 #include "base/text.h"
 
-static const char quote_remedy[] = "put a text in quotes, as in \"30s\"";
+static const char quote_remedy[] = "put a string in quotes, as in \"30s\"";
 
 /* Characters that word processors and web pages put in place of those of TOML. */
 static const struct look_alike {
@@ -127,7 +127,7 @@ static bool scan_code_point(struct toml_scanner *s, unsigned digits, struct byte
     for (; digits > 0 && digit_of(*s->at) < 16; digits--)
         code = code << 4 | digit_of(*s->at++);
     if (digits > 0 || code == 0 || code > 0x10FFFF || (code >= 0xD800 && code <= 0xDFFF))
-        return toml_refuse(s, "the digits after \\u or \\U name no character",
+        return toml_refuse(s, "the digits after \\u or \\U are not a valid Unicode code point",
                            "write the character itself, or \\\\ for a backslash");
     bytes_append(text, encoded, utf8_encode_one(code, encoded));
     return true;
@@ -150,7 +150,7 @@ static bool scan_escape(struct toml_scanner *s, bool multiline, struct bytes *te
         return scan_code_point(s, 8, text);
     toml_skip_blanks(s);
     if (!multiline || *s->at != '\n')
-        return toml_refuse(s, "a backslash begins no escape of TOML",
+        return toml_refuse(s, "invalid escape sequence after a backslash",
                            "write \\\\ for a backslash, or put the text in single quotes");
     while (toml_take(s, "\n"))
         toml_skip_blanks(s);
@@ -168,8 +168,9 @@ static bool scan_until(struct toml_scanner *s, const char *end, struct bytes *te
     while (!toml_take(s, end)) {
         if (*s->at == '\0' || (*s->at == '\n' && !multiline)) {
             s->line = first_line;
-            return toml_refuse(s, "a text in quotes does not end",
-                               arena_printf(s->arena, "close it with %s, a straight quote", end));
+            return toml_refuse(
+                s, "a quoted string is not closed",
+                arena_printf(s->arena, "close the string with %s, a straight quote", end));
         }
         if (end[0] == '"' && toml_take(s, "\\")) {
             if (!scan_escape(s, multiline, text))
@@ -260,7 +261,7 @@ static bool scan_integer(struct toml_scanner *s, struct value *ret)
         s->at += s->at[0] == '_' && digit_of(s->at[1]) < base;
     }
     if (toml_bare_len(s->at) > 0 || *s->at == '.' || *s->at == ':')
-        return toml_refuse(s, "the value is no whole number", quote_remedy);
+        return toml_refuse(s, "the value is not an integer", quote_remedy);
     if (negative && number > 0)
         *ret = (struct value){.type = VALUE_INT, .integer = -(int64_t)(number - 1) - 1};
     else

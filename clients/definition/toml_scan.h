@@ -1,4 +1,4 @@
-/* The words of TOML: blanks, comments, strings, numbers. Private to the reader. */
+/* The tokens of TOML: spaces, comments, strings, numbers. Private to the reader. */
 #ifndef HOLDFAST_CLIENTS_DEFINITION_TOML_SCAN_H
 #define HOLDFAST_CLIENTS_DEFINITION_TOML_SCAN_H
 
@@ -20,9 +20,9 @@ bool toml_refuse(struct toml_scanner *s, const char *cause, const char *remedy);
 /* Pass `word` if it comes next, and return whether it did. */
 bool toml_take(struct toml_scanner *s, const char *word);
 void toml_skip_blanks(struct toml_scanner *s);
-/* Pass blanks and a comment, up to the end of the line. */
+/* Skip spaces and a comment, up to the end of the line. */
 void toml_skip_comment(struct toml_scanner *s);
-/* Pass blanks, comments and ends of lines. */
+/* Skip spaces, comments and ends of lines. */
 void toml_skip_lines(struct toml_scanner *s);
 
 /* Read one part of a key, bare or in quotes. */

@@ -76,5 +76,5 @@ void transitions_finish(struct arena *a, struct planned *p)
     arena_release(&scratch);
     if (p->lacks_transitions)
         tree_append(a, &p->warnings,
-                    tree_text("more resources start or stop than a rehearsal can list"));
+                    tree_text("more resources start or stop than a dry run can list"));
 }

@@ -1,6 +1,6 @@
 /* The warnings of a plan: those that its steps would be answered with, of starts that cannot
- * succeed, and of stops that the definition does not ask for. Each is told once, before the first
- * step if it can be foreseen. */
+ * succeed, and of stops that the definition does not ask for. Each is reported once, before the
+ * first step if it can be foreseen. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -52,7 +52,8 @@ void warnings_of_starts(struct arena *a, struct planned *p, const struct value *
             continue;
         const char *about = planned_object(a, "resource", tree_text_at(e, "name"));
         if (!is_told(p, first, about, tree_text_at(e, "text")))
-            add(a, p, about, arena_printf(a, "it cannot come online: %s", tree_text_at(e, "text")));
+            add(a, p, about,
+                arena_printf(a, "the resource cannot come online: %s", tree_text_at(e, "text")));
     }
 }
 
@@ -95,7 +96,8 @@ void warnings_of_stops(struct arena *a, struct planned *p)
         if (tree_find_sorted(&meant, name).type == VALUE_NIL &&
             !value_is_str(value_get(&effect, "state"), "Offline"))
             add(a, p, planned_object(a, "resource", name),
-                "it runs, and is stopped: it needs one that is to be offline");
+                "the running resource will be stopped, because it depends on a resource that is "
+                "declared offline");
     }
 }
 

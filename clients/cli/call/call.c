@@ -192,7 +192,7 @@ static struct call_outcome call_until(struct cli *cli, struct call *call, uint64
             answered = outcome;
         if (!once.uncertain && ends_always(cli, &outcome, begun_ms)) {
             outcome.message = arena_printf(
-                a, "holdfastd at %s ends before it answers, again and again; its log says why",
+                a, "holdfastd at %s keeps closing the connection before it answers; check its log",
                 cli->where);
             break;
         }
@@ -230,7 +230,7 @@ int cli_call(struct cli *cli, struct call *call, const char *about, struct arena
     if (cli->refused != 0 && ((call->tolerates != NULL && call->tolerates(outcome.code)) ||
                               (call->explain != NULL && call->explain(cli, outcome.code))))
         return CLI_FAILED;
-    return outcome.code == 0 ? CLI_DONE : exit_status_tell(cli, about, &outcome);
+    return outcome.code == 0 ? CLI_DONE : exit_status_report(cli, about, &outcome);
 }
 
 void cli_tell_silent(const struct cli *cli)
@@ -347,10 +347,10 @@ int cli_check_group(struct cli *cli, const char *about, const char *group,
         (value_get_str(resource, "group", SIZE_MAX, &is_in) && name_equal(is_in, group)))
         return CLI_DONE;
     cli->refused = ERROR_RESOURCE_NOT_FOUND;
-    cli_report(
-        cli, about, ERROR_RESOURCE_NOT_FOUND,
-        arena_printf(a, "it is not in group %s but in %s", group, text_field(a, resource, "group")),
-        NULL);
+    cli_report(cli, about, ERROR_RESOURCE_NOT_FOUND,
+               arena_printf(a, "the resource is not in group %s but in %s", group,
+                            text_field(a, resource, "group")),
+               NULL);
     return CLI_FAILED;
 }
 

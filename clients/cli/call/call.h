@@ -94,7 +94,7 @@ const struct value *cli_read_events_quietly(struct cli *cli, uint64_t index);
 
 /* For a command with --stale: if there is no majority, say on standard error how old the answer
  * is. */
-void cli_tell_copy(struct cli *cli);
+void cli_print_staleness(struct cli *cli);
 /* Set cli->outdated, before states are shown. Asks the node only with --stale. */
 void cli_note_outdated(struct cli *cli);
 

@@ -41,7 +41,7 @@ static bool environment_has_hosts(struct cli *cli, const char *path)
 }
 
 /* Take the addresses of the login `name`, or (NULL) of the user's only one. Returns whether there
- * is such a login; if not, cli->no_login tells why. */
+ * is such a login; if not, cli->no_login says why. */
 static bool take_login(struct cli *cli, const char *name)
 {
     char *why = NULL;
@@ -62,7 +62,7 @@ int connect_take_address(struct cli *cli)
     const char *named = connect != NULL || path != NULL ? connect : cli->io->socket;
 
     if (path != NULL && connect != NULL)
-        return cli_usage(cli, "--socket and --connect exclude each other");
+        return cli_usage(cli, "--socket and --connect cannot be used together");
     if (named != NULL && login_named_in(named) != NULL)
         return take_login(cli, login_named_in(named))
                    ? CLI_DONE
@@ -77,8 +77,8 @@ int connect_take_address(struct cli *cli)
     if (connect != NULL) {
         if (address_list_parse(connect, PORT_DEFAULT, &cli->addresses) != 0)
             return cli_usage(cli,
-                             "--connect %s: not an address like HOST:PORT or [::1]:7400, nor "
-                             "several with commas",
+                             "--connect %s: not an address like HOST:PORT or [::1]:7400, or a "
+                             "comma-separated list of them",
                              connect);
     } else if (!environment_has_hosts(cli, path)) {
         struct address *local = &cli->addresses.items[0];
@@ -106,7 +106,7 @@ static unsigned at_most(unsigned ms, unsigned most)
 }
 
 /* Try to connect to the node cli->asked. On failure, append the reason to *ret_why (in `a`).
- * *ret_late tells whether `timeout_ms` ran out. It is false if the node refuses the connection,
+ * *ret_late says whether `timeout_ms` ran out. It is false if the node refuses the connection,
  * since a refusal comes at once. */
 static uint32_t connect_to_one(struct cli *cli, unsigned timeout_ms, struct arena *a,
                                const char **ret_why, bool *ret_late)

@@ -13,7 +13,7 @@
 #include "clients/cli/output/output.h"
 
 const char refused_node_remedy[] =
-    "correct that on the node where it is wrong, and restart holdfastd there";
+    "correct the configuration of the misconfigured node, and restart holdfastd there";
 
 /* Get the text of a refusal. The node's message only names the subject ("db", "Demo has 2
  * resources"), which says little by itself. So put the meaning of the code before the message,
@@ -52,11 +52,11 @@ static const char *advice_if_unreached(const struct cli *cli, uint32_t code)
     if (cli->no_login != NULL)
         return "";
     if (access(CONFIG_DEFAULT, F_OK) != 0)
-        return "this machine is not a node yet: `holdfast cluster create` on the first one, then "
-               "`holdfast node invite NAME` there for each other. For a cluster elsewhere: "
-               "`holdfast login TOKEN`, or --connect HOST";
-    return "check that holdfastd runs: `systemctl status holdfastd` tells why it has ended; "
-           "--connect HOST asks another node";
+        return "this machine is not a node yet: `holdfast cluster create` on the first machine, "
+               "then `holdfast node invite NAME` there for each additional node. For a remote "
+               "cluster: `holdfast login TOKEN`, or --connect HOST";
+    return "check that holdfastd runs: `systemctl status holdfastd` shows why it exited; --connect "
+           "HOST asks another node";
 }
 
 static const struct {
@@ -64,8 +64,8 @@ static const struct {
 } advice_by_reason[] = {
     {"refused-by-peer", refused_node_remedy},
     {"runs-on-node", "first move its group to another node: holdfast group move GROUP"},
-    {"awaits-fencing", "repeat this when the wait is over: `holdfast cluster status` tells for "
-                       "what the node's groups wait"},
+    {"awaits-fencing", "repeat this when the wait is over: `holdfast cluster status` shows what "
+                       "the node's groups are waiting for"},
     {"node-cant-host-resource", "choose another node: this one is a witness, or has a group with "
                                 "the same AntiAffinityClassNames"},
 };
@@ -87,8 +87,8 @@ static const char *advice_for_command(struct cli *cli, const struct call_outcome
     switch (o->code) {
     case ERROR_CLUSTER_NO_QUORUM:
         return arena_printf(a,
-                            "start nodes, or mend the network, until a majority is up; "
-                            "`holdfast cluster status --stale` names the missing nodes%s",
+                            "start nodes or fix the network to restore quorum; `holdfast cluster "
+                            "status --stale` names the missing nodes%s",
                             (c->options & OPTION_BIT(STALE)) != 0
                                 ? "; `--stale` shows what this node last knew"
                                 : "");
@@ -135,7 +135,7 @@ static void tell_refusal(struct cli *cli, const char *about, const struct call_o
     struct arena *a = &cli->arena;
     const char *text, *advice;
 
-    if (cli->quiet || !obstacles_explain(cli, &o->reason, &text, &advice)) {
+    if (cli->quiet || !blockers_explain(cli, &o->reason, &text, &advice)) {
         text = arena_printf(a, "%s%s", refusal_text(a, about, o),
                             suggest_after(cli, about, o->code, &o->reason));
         advice = advice_if_refused(cli, o);
@@ -143,7 +143,7 @@ static void tell_refusal(struct cli *cli, const char *about, const struct call_o
     cli_report_refusal(cli, about, o, text, advice);
 }
 
-int exit_status_tell(struct cli *cli, const char *about, const struct call_outcome *o)
+int exit_status_report(struct cli *cli, const char *about, const struct call_outcome *o)
 {
     struct arena *a = &cli->arena;
 
@@ -152,13 +152,14 @@ int exit_status_tell(struct cli *cli, const char *about, const struct call_outco
         return o->code == ERROR_TIMEOUT ? CLI_TIMED_OUT : CLI_FAILED;
     }
     if (o->maybe_done || o->code == ERROR_TIMEOUT) {
-        const char *message = arena_printf(a, "no answer from %s within %s%s", cli->where,
-                                           text_duration(a, cli->timeout_ms),
-                                           o->maybe_done ? "; it may still be done" : "");
-        cli_report(cli, about, ERROR_TIMEOUT, message,
-                   o->maybe_done ? "look at the state before repeating it, or give more time with "
-                                   "--timeout"
-                                 : "give more time with --timeout, or ask another node");
+        const char *message = arena_printf(
+            a, "no answer from %s within %s%s", cli->where, text_duration(a, cli->timeout_ms),
+            o->maybe_done ? "; the change may still be applied" : "");
+        cli_report(
+            cli, about, ERROR_TIMEOUT, message,
+            o->maybe_done
+                ? "check the state before you repeat the command, or give more time with --timeout"
+                : "give more time with --timeout, or ask another node");
         return CLI_TIMED_OUT;
     }
     const char *why = cli->no_login != NULL ? cli->no_login : o->message;

@@ -8,6 +8,6 @@
 extern const char refused_node_remedy[];
 
 /* Report why the call that concerns `about` failed. Returns an enum cli_exit. */
-int exit_status_tell(struct cli *cli, const char *about, const struct call_outcome *o);
+int exit_status_report(struct cli *cli, const char *about, const struct call_outcome *o);
 
 #endif

@@ -34,22 +34,22 @@ static bool find_in_node(struct arena *a, const struct value *node, struct obsta
         *o = (struct obstacle){o->node, "is down",
                                arena_printf(a, "start holdfastd on %s", o->node)};
     else if (value_is_true(node, "leaving"))
-        o->text = "is about to stop";
+        o->text = "is shutting down";
     else if (value_number(node, "quarantined_until_ms") != 0)
         *o = (struct obstacle){o->node, "is in quarantine", resume};
     else if (value_is_str(value_get(node, "fencing"), "under-way"))
-        o->text = "is being switched off";
+        o->text = "is being fenced";
     else if (node_log_waits(node))
-        o->text = "has a log that waits for its disk";
+        o->text = "cannot write its Raft log (disk full or slow)";
     return o->text != NULL;
 }
 
-const char *obstacles_refusal_remedy(struct arena *a, const char *group, const char *resource,
-                                     const char *nodes)
+const char *blockers_refusal_remedy(struct arena *a, const char *group, const char *resource,
+                                    const char *nodes)
 {
     return arena_printf(a,
-                        "mend what keeps %s from starting on %s, then `holdfast group online %s` "
-                        "forgets that failure",
+                        "fix what keeps %s from starting on %s, then `holdfast group online %s` "
+                        "clears that failure",
                         resource, nodes, shell_operand(group).text);
 }
 
@@ -65,14 +65,14 @@ static bool find_in_resources(struct arena *a, const struct value *group, bool r
         const char *name = text_field(a, r, "name");
 
         if (possible != NULL && !value_has_str(possible, o->node)) {
-            o->text = arena_printf(a, "is no possible owner of %s", name);
+            o->text = arena_printf(a, "is not a possible owner of %s", name);
             /* A second "--" would be an operand. */
             o->remedy = arena_printf(
                 a, "`holdfast resource owners %s add %s`", shell_operand(name).text,
                 name[0] == '-' ? shell_word(o->node).text : shell_operand(o->node).text);
         } else if (refusals && value_has_str(value_get_array(r, "refused"), o->node)) {
             o->text = arena_printf(a, "is where %s could not come online", name);
-            o->remedy = obstacles_refusal_remedy(a, text_field(a, group, "name"), name, o->node);
+            o->remedy = blockers_refusal_remedy(a, text_field(a, group, "name"), name, o->node);
         }
     }
     return o->text != NULL;
@@ -110,11 +110,11 @@ static void find_by_rehearsal(struct cli *cli, const struct value *group, struct
     if (!value_get_u32(reply, "code", &code))
         o->text = "could not be checked";
     else if (code == ERROR_CLUSTER_RESOURCE_VETOED_MOVE_NOT_ENOUGH_RESOURCES_ON_DESTINATION)
-        o->text = "has not enough room";
+        o->text = "lacks capacity";
     else if (code == ERROR_NODE_CANT_HOST_RESOURCE)
-        o->text = "has a group that it must not be together with";
+        o->text = "hosts a group that conflicts by anti-affinity";
     else if (code == ERROR_HOST_NODE_NOT_AVAILABLE && value_is_true(group, "may_still_run"))
-        o->text = arena_printf(a, "has to wait, since %s may still run it",
+        o->text = arena_printf(a, "has to wait, since %s may still run the group",
                                text_field(a, group, "owner"));
     else if (code == ERROR_INVALID_STATE)
         o->text = "has to wait, since the group is busy";
@@ -159,7 +159,7 @@ static bool find_all(struct cli *cli, const struct value *group, const char *own
 
 static const char *obstacle_text(const struct obstacle *o)
 {
-    return o->text != NULL ? o->text : "could take it now";
+    return o->text != NULL ? o->text : "could take the group now";
 }
 
 /* "n1 is paused; n2 is down" */
@@ -197,8 +197,8 @@ static bool find_for_group(struct cli *cli, const char *name, struct obstacles *
     return group != NULL && find_all(cli, group, text_field(&cli->arena, group, "owner"), ret);
 }
 
-bool obstacles_explain(struct cli *cli, const struct reason *reason, const char **ret_text,
-                       const char **ret_advice)
+bool blockers_explain(struct cli *cli, const struct reason *reason, const char **ret_text,
+                      const char **ret_advice)
 {
     bool is_drain = reason_is(reason, "no-drain-target");
     const char *name = reason->subject, *remedies = NULL;
@@ -206,9 +206,10 @@ bool obstacles_explain(struct cli *cli, const struct reason *reason, const char 
 
     if (!is_drain && !reason_is(reason, "no-other-node"))
         return false;
-    const char *said = arena_printf(
-        &cli->arena, is_drain ? "no other node can take what %s has" : "no other node can take %s",
-        text_clean(&cli->arena, name, strlen(name)));
+    const char *said = arena_printf(&cli->arena,
+                                    is_drain ? "no other node can take the groups of %s"
+                                             : "no other node can take %s",
+                                    text_clean(&cli->arena, name, strlen(name)));
     *ret_text = said;
     if (is_drain ? find_all(cli, NULL, name, &all) : find_for_group(cli, name, &all)) {
         *ret_text = arena_printf(&cli->arena, "%s: %s", said, list_texts(&cli->arena, &all));
@@ -218,8 +219,8 @@ bool obstacles_explain(struct cli *cli, const struct reason *reason, const char 
     return true;
 }
 
-bool obstacles_of_target(struct cli *cli, const char *name, const char *node, const char **ret_text,
-                         const char **ret_remedy)
+bool blockers_of_target(struct cli *cli, const char *name, const char *node, const char **ret_text,
+                        const char **ret_remedy)
 {
     const struct value *target = cli_read_quietly(cli, "node.get", node);
     struct obstacle o = {.node = text_field(&cli->arena, target, "name")};
@@ -245,12 +246,12 @@ static const char *text_held(struct arena *a, const struct value *group)
         if (value_is_true(&resources->items[i], "locked"))
             return arena_printf(a, "%s is locked; ", text_field(a, &resources->items[i], "name"));
     return value_is_str(value_get(placed, "cause"), "returned")
-               ? "its last move failed, and it came back; "
+               ? "its last move failed, and was rolled back; "
                : "";
 }
 
-bool obstacles_of_drain(struct cli *cli, const char *name, const char **ret_text,
-                        const char **ret_remedy)
+bool blockers_of_drain(struct cli *cli, const char *name, const char **ret_text,
+                       const char **ret_remedy)
 {
     struct arena *a = &cli->arena;
     const struct value *group = cli_read_quietly(cli, "group.get", name);

@@ -1,7 +1,7 @@
-/* Obstacles: why the other nodes cannot take a group now.
+/* Explains why the other nodes cannot take a group now.
  *
  * The cluster records its candidates when it places a group, but not when it refuses a move or
- * gives up a drain. So these functions read the present state and rehearse moves. They report no
+ * gives up a drain. So these functions read the present state and simulate moves. They report no
  * errors; their texts live as long as the run. */
 #ifndef HOLDFAST_CLIENTS_CLI_CALL_MOVE_BLOCKERS_H
 #define HOLDFAST_CLIENTS_CLI_CALL_MOVE_BLOCKERS_H
@@ -11,22 +11,22 @@
 /* Explain a refusal whose `reason` is that no other node can take a group, or the groups of the
  * node on the command line. *ret_text: "no other node can take web: n1 is paused; n2 is down".
  * Returns false for any other refusal. */
-bool obstacles_explain(struct cli *cli, const struct reason *reason, const char **ret_text,
-                       const char **ret_advice);
+bool blockers_explain(struct cli *cli, const struct reason *reason, const char **ret_text,
+                      const char **ret_advice);
 
 /* Get why the group called `name` stays on a node whose drain has failed: "n1 is paused; n2 has not
  * enough room". *ret_remedy is NULL if none is known. Returns false if the cluster does not
  * answer. */
-bool obstacles_of_drain(struct cli *cli, const char *name, const char **ret_text,
-                        const char **ret_remedy);
+bool blockers_of_drain(struct cli *cli, const char *name, const char **ret_text,
+                       const char **ret_remedy);
 
 /* Get which resource keeps the group called `name` off `node`: "n2 is no possible owner of db".
  * Returns false if none does, or the cluster does not answer. */
-bool obstacles_of_target(struct cli *cli, const char *name, const char *node, const char **ret_text,
-                         const char **ret_remedy);
+bool blockers_of_target(struct cli *cli, const char *name, const char *node, const char **ret_text,
+                        const char **ret_remedy);
 
 /* Get how `nodes` become candidates again after the handler of `resource` has refused them. */
-const char *obstacles_refusal_remedy(struct arena *a, const char *group, const char *resource,
-                                     const char *nodes);
+const char *blockers_refusal_remedy(struct arena *a, const char *group, const char *resource,
+                                    const char *nodes);
 
 #endif

@@ -40,8 +40,7 @@ int params_node_pause(struct cli *cli, struct call *call)
 
     for (unsigned i = 0; i < COUNT(of_drain) && !cli_has(cli, OPTION_DRAIN); i++)
         if (cli_has(cli, of_drain[i]))
-            return cli_usage(cli, "--%s says how to drain: give --drain, too",
-                             option_specs[of_drain[i]].name);
+            return cli_usage(cli, "--%s requires --drain", option_specs[of_drain[i]].name);
     call_str(call, "name", cli->operand);
     if (cli_has(cli, OPTION_DRAIN))
         call_true(call, "drain");
@@ -83,7 +82,7 @@ int params_group_online(struct cli *cli, struct call *call)
                                                {OPTION_IGNORE_AFFINITY, 0x8}};
 
     if (cli_has(cli, OPTION_NODE) && cli_has(cli, OPTION_BEST_NODE))
-        return cli_usage(cli, "--node and --best-node exclude each other");
+        return cli_usage(cli, "--node and --best-node cannot be used together");
     call_str(call, "name", cli->operand);
     call_str(call, "node", cli->options[OPTION_NODE]);
     return cli_add_instructions(cli, call, flags_of(cli, flags, COUNT(flags)));
@@ -103,8 +102,7 @@ int params_group_move(struct cli *cli, struct call *call, const char *to)
                                                {OPTION_IGNORE_AFFINITY, 0x20}};
 
     if (cli_has(cli, OPTION_QUEUE) && cli_has(cli, OPTION_IGNORE_LOCKED))
-        return cli_usage(cli,
-                         "--queue waits for what --ignore-locked passes over: give one of them");
+        return cli_usage(cli, "--queue and --ignore-locked cannot be used together");
     call_str(call, "name", cli->operand);
     call_str(call, "node", to);
     return cli_add_instructions(cli, call, flags_of(cli, flags, COUNT(flags)));

@@ -88,8 +88,9 @@ int secret_items_complete(struct cli *cli, struct call *call, struct setting **a
         return status;
     for (const struct setting *s = *all; s < *all + *count; s++) {
         if (is_item(s) && lacks_name(s, &present))
-            return cli_usage(cli, "an item of Secrets is NAME=VALUE; NAME= alone removes an item "
-                                  "that the resource has");
+            return cli_usage(
+                cli,
+                "write a secret as Secrets=NAME=VALUE; Secrets=NAME= removes an existing secret");
         if (is_item(s) && value_of(s)[0] == '\0')
             continue;
         items += is_item(s);

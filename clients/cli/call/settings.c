@@ -67,7 +67,7 @@ const char *setting_parse(struct arena *a, const char *text, struct setting *ret
     char *name;
 
     if (equals == NULL)
-        return arena_printf(a, "`%s` is no PROP=VALUE", text);
+        return arena_printf(a, "`%s` is not of the form PROP=VALUE", text);
     name = arena_strndup(a, text, (size_t)(equals - text));
     take_kind(name, &s);
     if (name[0] == '\0')
@@ -75,7 +75,7 @@ const char *setting_parse(struct arena *a, const char *text, struct setting *ret
     s.name = name;
     s.text = equals + 1;
     if (s.forced && s.kind == SETTING_DWORD && !parse_dword(s.text, true, &s.dword))
-        return arena_printf(a, "`%s`: the value is no number from 0 to 4294967295", text);
+        return arena_printf(a, "`%s`: the value is not a number from 0 to 4294967295", text);
     if (!s.forced && parse_dword(s.text, false, &s.dword))
         s.kind = SETTING_DWORD;
     *ret = s;
@@ -98,14 +98,14 @@ static const char *take_input(struct cli *cli, struct setting *s, bool *is_read)
         return "only one PROP:stdin= can be given";
     const char *name = arena_strndup(&cli->arena, s->name, (size_t)(colon - s->name));
     if (name_equal(name, SECRETS_PROPERTY) && strchr(s->text, '=') == NULL)
-        return "Secrets:stdin= needs the name of the item and an =, as in Secrets:stdin=db=";
+        return "Secrets:stdin= needs the name of the secret and an =, as in Secrets:stdin=db=";
     *is_read = true;
     input = arena_alloc(&cli->arena, INPUT_BYTES_MAX + 1);
     len = cli->io->in != NULL ? fread(input, 1, INPUT_BYTES_MAX, cli->io->in) : 0;
     if (len > 0 && input[len - 1] == '\n')
         input[--len] = '\0';
     if (len == 0 || len >= INPUT_BYTES_MAX - 1 || strlen(input) != len)
-        return "PROP:stdin= needs a text on standard input; for other bytes use file:/PATH";
+        return "PROP:stdin= needs text on standard input; for binary data use file:/PATH";
     *s = (struct setting){.name = name,
                           .text = arena_printf(&cli->arena, "%s%s", s->text, input),
                           .kind = SETTING_SZ};
@@ -183,8 +183,8 @@ static void doubt_unit(struct cli *cli, const struct setting *s, const struct ty
     if (s->forced || s->kind != SETTING_DWORD || s->dword == 0 || s->dword >= 1000 ||
         !find_info(cli, s->name, type, &info) || info.measure.unit != UNIT_MS || info.preset < 1000)
         return;
-    fprintf(cli->io->err, "! %s=%s is %s ms: for seconds say %s=%ss\n", info.name, s->text, s->text,
-            info.name, s->text);
+    fprintf(cli->io->err, "! %s=%s is %s ms: for seconds write %s=%ss\n", info.name, s->text,
+            s->text, info.name, s->text);
 }
 
 static bool take_measures(struct cli *cli, struct setting *all, unsigned count)
@@ -290,8 +290,9 @@ int settings_add(struct cli *cli, struct call *call, struct setting *all)
     for (unsigned i = 0; i < count; i++) {
         unsigned n = occurrences(all, count, i);
         if (n > 1 && all[i].forced && all[i].kind != SETTING_MULTI_SZ)
-            return cli_usage(cli, "`%s` is given %u times, which makes a list of texts",
-                             all[i].name, n);
+            return cli_usage(
+                cli, "`%s` is given %u times, which makes a list of strings: remove :sz or :dword",
+                all[i].name, n);
         names += n > 0;
     }
     s = call_value(call, "properties");
@@ -349,7 +350,7 @@ static void warn_unknown_type(struct cli *cli, const char *type)
     property_types(nearest_take, &n);
     if (nearest_text(&cli->arena, &n)[0] == '\0')
         return;
-    fprintf(cli->io->err, "! --set %s: no type of resource is called that%s\n", type,
+    fprintf(cli->io->err, "! --set %s: unknown resource type%s\n", type,
             nearest_text(&cli->arena, &n));
 }
 
@@ -372,7 +373,7 @@ int cli_add_instructions(struct cli *cli, struct call *call, uint32_t flags)
         if (!take_instruction(cli, &all[i]))
             status = CLI_USAGE;
         else if (add_instruction(&list, &all[i]) != 0)
-            status = cli_usage(cli, "--set %s: not text in UTF-8, or too long", cli->sets[i]);
+            status = cli_usage(cli, "--set %s: not valid UTF-8, or too long", cli->sets[i]);
         else
             warn_unknown_type(cli, all[i].name);
     }

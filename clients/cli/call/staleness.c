@@ -1,72 +1,72 @@
-/* Tells how far a node's copy of the state can be trusted while there is no majority. */
+/* Reports how far a node's replica can be trusted while there is no quorum. */
 #include <string.h>
 
 #include "base/clock.h"
 #include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
 
-bool copy_is_old(const struct value *copy)
+bool replica_is_old(const struct value *copy)
 {
     return value_get_bool(copy, "quorum", &(bool){false}) && !value_is_true(copy, "quorum");
 }
 
-bool copy_runs_services(const struct value *copy)
+bool replica_runs_services(const struct value *copy)
 {
     return value_is_true(copy, "runs_services");
 }
 
-bool copy_is_unread(const struct value *copy)
+bool replica_is_unread(const struct value *copy)
 {
-    return copy_is_old(copy) && value_number(copy, "as_of_ms") == 0;
+    return replica_is_old(copy) && value_number(copy, "as_of_ms") == 0;
 }
 
-const char *copy_age(struct arena *a, const struct value *copy)
+const char *replica_age(struct arena *a, const struct value *copy)
 {
     uint64_t ms = value_number(copy, "as_of_ms");
 
     return arena_printf(a, "%s, at %s", text_ago(a, clock_wall_ms(), ms), text_time(a, ms));
 }
 
-const char *copy_services(struct arena *a, const struct value *copy)
+const char *replica_services(struct arena *a, const struct value *copy)
 {
     const char *node = text_field(a, copy, "node");
     uint64_t ended_ms = value_number(copy, "ended_by_ms");
 
-    if (copy_runs_services(copy))
+    if (replica_runs_services(copy))
         return arena_printf(a,
-                            "node %s itself still runs services: it stops them once its lease is "
-                            "over, which may take their TerminateBudget",
+                            "node %s itself still runs services: it stops them when its lease "
+                            "expires, which may take their TerminateBudget",
                             node);
     if (!value_is_true(copy, "had_services"))
         return arena_printf(a, "node %s itself runs no services", node);
-    return ended_ms == 0 ? arena_printf(a, "node %s itself has ended its services", node)
-                         : arena_printf(a, "node %s itself ended its services by %s", node,
+    return ended_ms == 0 ? arena_printf(a, "node %s itself has stopped its services", node)
+                         : arena_printf(a, "node %s itself stopped its services by %s", node,
                                         text_time(a, ended_ms));
 }
 
-void copy_tell(const struct cli *cli, struct arena *a, const struct value *copy, FILE *to)
+void replica_print(const struct cli *cli, struct arena *a, const struct value *copy, FILE *to)
 {
-    if (!copy_is_old(copy))
+    if (!replica_is_old(copy))
         return;
-    if (copy_is_unread(copy)) {
+    if (replica_is_unread(copy)) {
         fprintf(to,
-                "! no quorum: node %s was started and has yet to read its data: see `holdfast "
-                "cluster status --stale`\n",
+                "! no quorum: node %s has not loaded the cluster state since it started: see "
+                "`holdfast cluster status --stale`\n",
                 text_field(a, copy, "node"));
         return;
     }
     fprintf(to, "%s\n",
             style_text(cli, a, to == cli->io->out ? STYLE_BAD : STYLE_PLAIN,
                        arena_printf(a, "! no quorum: this is what node %s knew %s",
-                                    text_field(a, copy, "node"), copy_age(a, copy))));
-    fprintf(to, "! %s\n", copy_services(a, copy));
+                                    text_field(a, copy, "node"), replica_age(a, copy))));
+    fprintf(to, "! %s\n", replica_services(a, copy));
 }
 
-void cli_tell_copy(struct cli *cli)
+void cli_print_staleness(struct cli *cli)
 {
     const struct value *settings = cli_read_quietly(cli, "cluster.get", NULL);
 
-    copy_tell(cli, &cli->arena, value_get_map(settings, "copy"), cli->io->err);
+    replica_print(cli, &cli->arena, value_get_map(settings, "copy"), cli->io->err);
 }
 
 void cli_note_outdated(struct cli *cli)
@@ -74,5 +74,5 @@ void cli_note_outdated(struct cli *cli)
     if (!cli_has(cli, OPTION_STALE))
         return;
     const struct value *settings = cli_read_quietly(cli, "cluster.get", NULL);
-    cli->outdated = copy_is_old(value_get_map(settings, "copy"));
+    cli->outdated = replica_is_old(value_get_map(settings, "copy"));
 }

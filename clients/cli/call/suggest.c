@@ -10,21 +10,21 @@
 
 /* Get what takes the place of Pacemaker's meta attribute `word`, or of its type `word` such as
  * "lsb:nginx", for the end of a message. Both return "" for any other word. */
-static const char *habit_of_property(const char *word)
+static const char *alias_of_property(const char *word)
 {
     static const struct {
         const char *there, *text;
     } attributes[] = {
-        {"allow-migrate", "; agents do not migrate here, but the type `vm` does, with "
-                          "LiveMigration=on"},
+        {"allow-migrate",
+         "; OCF agents cannot live-migrate in Holdfast; use the type `vm` with LiveMigration=on"},
         {"migration-threshold", "; a resource's RestartThreshold counts the restarts before its "
-                                "group moves, so it is one less"},
+                                "group moves, so set it to migration-threshold minus 1"},
         {"resource-stickiness", "; a group stays where it is, unless it has AutoFailbackType=on"},
-        {"maintenance-mode", "; there is none for the whole cluster, but `holdfast resource "
+        {"maintenance-mode", "; there is no cluster-wide maintenance mode; use `holdfast resource "
                              "maintenance RESOURCE on`"},
         {"stonith-enabled", "; the cluster's FencingRequired makes failovers wait for fencing"},
         {"target-role",
-         "; `holdfast group online` and `holdfast group offline` say what is wanted"},
+         "; `holdfast group online` and `holdfast group offline` set the desired state"},
     };
 
     for (size_t i = 0; i < sizeof attributes / sizeof attributes[0]; i++)
@@ -33,12 +33,12 @@ static const char *habit_of_property(const char *word)
     return "";
 }
 
-static const char *habit_of_type(struct arena *a, const char *word)
+static const char *alias_of_type(struct arena *a, const char *word)
 {
     static const char *const classes[] = {"lsb:", "service:"};
 
     if (strncmp(word, "stonith:", strlen("stonith:")) == 0)
-        return "; fence devices are no resources: see `holdfast fence create --help`";
+        return "; fence devices are not resources: see `holdfast fence create --help`";
     for (size_t i = 0; i < sizeof classes / sizeof classes[0]; i++) {
         size_t len = strlen(classes[i]);
 
@@ -99,12 +99,12 @@ static const char *text_renaming(const struct cli *cli, const char *word)
     static const struct {
         const char *noun, *text;
     } names[] = {
-        {"cluster",
-         "; its name is `[cluster] name` in the files of all nodes, and a text for people "
-         "is Description"},
-        {"node", "; its name is `[node] name` in its file, and a text for people is Description"},
-        {"group", "; `holdfast group rename` gives it another name"},
-        {"resource", "; `holdfast resource rename` gives it another name"},
+        {"cluster", "; the cluster's name is `[cluster] name` in each node's configuration file; "
+                    "for a label, set Description"},
+        {"node", "; a node's name is `[node] name` in its configuration file; for a label, set "
+                 "Description"},
+        {"group", "; `holdfast group rename` renames a group"},
+        {"resource", "; `holdfast resource rename` renames a resource"},
     };
 
     for (size_t i = 0; i < sizeof names / sizeof names[0] && name_equal(word, "name"); i++)
@@ -116,10 +116,10 @@ static const char *text_renaming(const struct cli *cli, const char *word)
 /* Get a hint if `word`, which was refused as a property, is set in another way; else "". */
 static const char *text_set_otherwise(struct cli *cli, const char *word)
 {
-    const char *renaming = text_renaming(cli, word), *habit = habit_of_property(word);
+    const char *renaming = text_renaming(cli, word), *alias = alias_of_property(word);
 
-    if (habit[0] != '\0')
-        return habit;
+    if (alias[0] != '\0')
+        return alias;
     return renaming[0] != '\0' ? renaming
                                : property_elsewhere(&cli->arena, properties_noun(cli), "set", word);
 }
@@ -146,15 +146,15 @@ const char *suggest_after(struct cli *cli, const char *about, uint32_t code, con
     bool is_type = code == ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND;
     const struct candidates c = {
         .cli = cli, .prefix = "", .take = is_type ? take_type : nearest_take, .data = &n};
-    const char *habit = is_type ? habit_of_type(&cli->arena, n.word) : "";
+    const char *alias = is_type ? alias_of_type(&cli->arena, n.word) : "";
     uint64_t deadline_ms = cli->deadline_ms;
     unsigned timeout_ms = cli->timeout_ms;
     const char *other_kind;
 
     if (cli->quiet || cli->command == NULL || n.word[0] == '\0')
         return "";
-    if (habit[0] != '\0')
-        return habit;
+    if (alias[0] != '\0')
+        return alias;
     if (reason_is(r, "unknown-property")) {
         const char *hint = text_set_otherwise(cli, n.word);
         if (hint[0] != '\0')

@@ -27,8 +27,9 @@ int account_number(struct cli *cli, const char *name, const char **ret)
     if (rest == NULL || is_digits(rest))
         *ret = name;
     else if (!cli->addresses.items[0].is_unix)
-        return cli_usage(cli, "%s: names are looked up only on a node; here, give the number",
-                         name);
+        return cli_usage(
+            cli, "%s: account names can be resolved only on a cluster node; give the numeric id",
+            name);
     else if (name[0] == 'u' && (user = getpwnam(rest)) != NULL)
         *ret = arena_printf(&cli->arena, "uid:%u", (unsigned)user->pw_uid);
     else if (name[0] == 'g' && (group = getgrnam(rest)) != NULL)

@@ -31,7 +31,7 @@ const char *text_stayed(struct arena *a, const struct value *resource)
 {
     const char *text = text_field(a, resource, "text");
 
-    return arena_printf(a, "resource %s could not be stopped, and runs on%s%s",
+    return arena_printf(a, "resource %s could not be stopped, and is still running%s%s",
                         text_field(a, resource, "name"), text_is_known(text) ? ": " : "",
                         text_is_known(text) ? text : "");
 }
@@ -44,8 +44,8 @@ bool outcome_has_ended(const struct value *resource)
 const char *text_obstacle_remedy(struct arena *a, const char *resource, const char *node)
 {
     return arena_printf(a,
-                        "read `holdfast resource logs %s` and mend the cause on %s, which keeps "
-                        "trying; if nothing helps, reboot %s",
+                        "read `holdfast resource logs %s` and fix the cause on %s, which keeps "
+                        "retrying the stop; as a last resort, reboot %s",
                         shell_operand(resource).text, node, node);
 }
 

@@ -51,7 +51,7 @@ const char *text_failure(struct arena *a, const struct value *v);
 /* Get the resource that stayed online and so made the last operation of `object` fail. `object` is
  * a group or that resource itself. NULL: the last operation did not fail in this way. */
 const struct value *outcome_stayed(const struct value *object);
-/* Get "resource vm could not be stopped, and runs on: no room for its state". */
+/* Get "resource vm could not be stopped, and is still running: no space for its state". */
 const char *text_stayed(struct arena *a, const struct value *resource);
 /* Returns whether the resource is Offline because it has stopped by itself. */
 bool outcome_has_ended(const struct value *resource);
@@ -161,17 +161,17 @@ const char *text_failovers(struct arena *a, const struct value *group);
 
 /* A node answers from its copy of the state. `copy` tells how old that copy is. It is a field in
  * the answers to cluster.status, cluster.get and why.get; nodes of older versions do not send it.
- * copy_is_old(): the copy is from before the majority was lost. copy_is_unread(): the copy is old,
- * and the node was restarted and has not read its log to the end. */
-bool copy_is_old(const struct value *copy);
-bool copy_is_unread(const struct value *copy);
-bool copy_runs_services(const struct value *copy); /* The answering node runs services now. */
+ * replica_is_old(): the copy is from before the majority was lost. replica_is_unread(): the copy is
+ * old, and the node was restarted and has not read its log to the end. */
+bool replica_is_old(const struct value *copy);
+bool replica_is_unread(const struct value *copy);
+bool replica_runs_services(const struct value *copy); /* The answering node runs services now. */
 /* Get how old the copy is: "25 s ago, at 2026-01-31 12:00:00.123". */
-const char *copy_age(struct arena *a, const struct value *copy);
+const char *replica_age(struct arena *a, const struct value *copy);
 /* Get what the node itself runs: "node n1 itself ended its services by 2026-01-31 12:00:02.123". */
-const char *copy_services(struct arena *a, const struct value *copy);
+const char *replica_services(struct arena *a, const struct value *copy);
 /* Print age and services, a line each, if the copy is old. */
-void copy_tell(const struct cli *cli, struct arena *a, const struct value *copy, FILE *to);
+void replica_print(const struct cli *cli, struct arena *a, const struct value *copy, FILE *to);
 
 /* ------------------------------------------------------------------ status */
 

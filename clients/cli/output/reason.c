@@ -81,21 +81,21 @@ const char *text_departures(struct arena *a, const struct value *node)
     if (!value_get_u32(node, "departures_left", &left) || left > 1)
         return NULL;
     return arena_printf(a,
-                        "was lost without notice %u time%s within an hour: %s it is in quarantine, "
-                        "and takes no groups for a while",
+                        "went down unexpectedly %u time%s within an hour: %s it will be "
+                        "quarantined, and receive no groups for a while",
                         count, plural_s(count),
                         left == 0 ? "when it comes up again" : "after the next time");
 }
 
 const char deviant_remedy[] =
-    "if it does not come back by itself, run `holdfast node join --replace` there";
+    "if the node does not rejoin automatically, run `holdfast node join --replace` there";
 
 const char *text_deviant(const struct value *node)
 {
     bool deviant = false;
 
     return value_get_bool(node, "deviant", &deviant) && deviant
-               ? "had another copy of the state than the majority, and ended"
+               ? "exited because its replica of the cluster state diverged from the majority's"
                : NULL;
 }
 
@@ -105,7 +105,7 @@ const char *text_refused(struct arena *a, const struct value *node)
     const char *refused;
 
     return value_get_str(node, "refused", REFUSED_BYTES_MAX, &refused)
-               ? arena_printf(a, "a start on its data folder was refused: %s",
+               ? arena_printf(a, "holdfastd refused to start on the node's data directory: %s",
                               text_clean(a, refused, strlen(refused)))
                : NULL;
 }

@@ -1,9 +1,9 @@
 /* `holdfast cluster create`: this machine becomes the first node of a new cluster.
  *
- *     check file, folder, address -> write file -> start daemon -> wait for its answer
+ *     check file, directory, address -> write file -> start daemon -> wait for its answer
  *
  * Everything that can be refused is refused before anything is changed. If a later step fails (the
- * data folder cannot be made, or the daemon does not answer), the command undoes its changes, so
+ * data directory cannot be made, or the daemon does not answer), the command undoes its changes, so
  * that it can be run again. Once the daemon has answered, nothing is undone: other nodes may have
  * joined the cluster. */
 #include <string.h>
@@ -41,7 +41,7 @@ static int check_file(struct join *j)
         return status;
     cli_report(
         j->cli, j->about, ERROR_ALREADY_EXISTS,
-        arena_printf(a, "%s is of cluster %s already, with this machine as node %s", j->config,
+        arena_printf(a, "%s already configures cluster %s, with this machine as node %s", j->config,
                      j->cluster, j->name),
         join_is_running(j)
             ? arena_printf(a, "holdfast --socket %s cluster status", shell_path(j->socket).text)
@@ -66,28 +66,31 @@ static int take_name(struct join *j)
     if (!name_is_valid(j->cluster) ||
         strcmp(config_text_value(arena_strndup(a, j->cluster, strlen(j->cluster))), j->cluster) !=
             0)
-        return cli_usage(j->cli, "`%s` cannot be the name of a cluster", j->cluster);
+        return cli_usage(j->cli, "`%s` is not a valid cluster name", j->cluster);
     j->about = arena_printf(a, "cluster %s", j->cluster);
     return CLI_DONE;
 }
 
-static int check_folder(struct join *j)
+static int check_dir(struct join *j)
 {
     struct arena *a = &j->cli->arena;
 
     join_read_folder(j);
     if (join_is_running(j)) {
-        cli_report(j->cli, j->about, ERROR_BUSY,
-                   arena_printf(a, "holdfastd runs on %s with another configuration file", j->data),
-                   "another --data, or stop that one first");
+        cli_report(
+            j->cli, j->about, ERROR_BUSY,
+            arena_printf(a, "holdfastd already uses %s with another configuration file", j->data),
+            "use another --data directory, or stop the running holdfastd first");
         return CLI_FAILED;
     }
     if (!j->begun && !j->rejoins)
         return CLI_DONE;
-    cli_report(j->cli, j->about, ERROR_ALREADY_EXISTS,
-               arena_printf(a, "%s has data of a node of another cluster", j->data),
-               arena_printf(a, "another --data; or, if that cluster no longer exists, mv %s %s.old",
-                            shell_path(j->data).text, shell_path(j->data).text));
+    cli_report(
+        j->cli, j->about, ERROR_ALREADY_EXISTS,
+        arena_printf(a, "%s has data of a node of another cluster", j->data),
+        arena_printf(
+            a, "use another --data directory; or, if that cluster no longer exists, mv %s %s.old",
+            shell_path(j->data).text, shell_path(j->data).text));
     return CLI_FAILED;
 }
 
@@ -118,8 +121,8 @@ static int take_address(struct join *j, struct choice *c)
         return cli_usage(j->cli, "--address %s: not HOST:PORT", given);
     if (given == NULL && c->count == 0) {
         cli_report(j->cli, j->about, ERROR_NETWORK_UNREACHABLE,
-                   "this machine has no address at which others could reach it",
-                   "connect it to their network, or --address HOST:PORT");
+                   "this machine has no address at which other nodes could reach it",
+                   "connect this machine to the cluster's network, or give --address HOST:PORT");
         return CLI_FAILED;
     }
     if (given == NULL) {
@@ -152,7 +155,7 @@ static int wait_for_answer(struct join *j)
             cli_report(cli, j->about, ERROR_TIMEOUT,
                        arena_printf(a, "holdfastd does not answer: %s; it was stopped again",
                                     words[0] != '\0' ? words : why),
-                       "mend that, or give it longer with --timeout S");
+                       "fix the cause, or allow more time with --timeout");
             return CLI_TIMED_OUT;
         }
         why = "";
@@ -176,9 +179,9 @@ static void take_back(struct join *j)
     }
 }
 
-/* Allow the daemon to found the cluster. If the folder cannot be prepared, remove the configuration
- * file. Otherwise the command could not be run again, and the next boot would start a daemon with
- * that file. */
+/* Allow the daemon to bootstrap the cluster. If the directory cannot be prepared, remove the
+ * configuration file. Otherwise the command could not be run again, and the next boot would start a
+ * daemon with that file. */
 static int let_found(struct join *j)
 {
     int status = join_let_found(j);
@@ -221,7 +224,7 @@ static int show_json(const struct join *j, const struct choice *c, const char *n
                 TREE_PAIR("next", tree_text(next))));
 }
 
-/* Tell why this address was chosen, and how to choose another. */
+/* Explain why this address was chosen, and how to choose another. */
 static void show_choice(const struct join *j, const struct choice *c)
 {
     FILE *out = j->cli->io->out;
@@ -230,10 +233,11 @@ static void show_choice(const struct join *j, const struct choice *c)
         return;
     fprintf(out, "%s: %s is the address of %s, %s; this machine also has", j->about, j->address,
             c->all[0].device,
-            c->all[0].has_default_route ? "which has the default route" : "its first device");
+            c->all[0].has_default_route ? "which has the default route" : "the first interface");
     for (unsigned i = 1; i < c->count; i++)
         fprintf(out, "%s %s (%s)", i > 1 ? "," : "", c->all[i].address.host, c->all[i].device);
-    fprintf(out, ".\n  To take another, change it in %s and restart holdfastd.\n", j->config);
+    fprintf(out, ".\n  To use another address, change it in %s and restart holdfastd.\n",
+            j->config);
 }
 
 static const char *next_command(const struct join *j)
@@ -261,16 +265,16 @@ static int show(struct join *j, const struct choice *c)
     if (started)
         fprintf(out, "%s: Up, with node %s at %s\n", j->about, j->name, j->address);
     else
-        fprintf(out, "%s: %s is written; the cluster begins when holdfastd starts\n", j->about,
+        fprintf(out, "%s: %s is written; the cluster is created when holdfastd starts\n", j->about,
                 j->config);
     show_choice(j, c);
     if (is_open)
-        fprintf(out, "%s: open: whoever reaches %s may do everything\n", j->about, j->address);
+        fprintf(out, "%s: open: anyone who can reach %s has full access\n", j->about, j->address);
     fprintf(out, "%s:\n  %s\n",
             address_parse(j->address, 0, &own) == 0 && address_is_loopback(&own)
-                ? "At this address only other nodes on this machine can join it"
+                ? "With this address, only nodes on this same machine can join"
             : is_open ? "Next, on each other machine"
-                      : "Next, here, for each other machine",
+                      : "Next, run this here for each additional node",
             next);
     return CLI_DONE;
 }
@@ -289,7 +293,7 @@ int run_cluster_create(struct cli *cli)
     join_fill_in(&j);
     status = take_name(&j);
     if (status == CLI_DONE)
-        status = check_folder(&j);
+        status = check_dir(&j);
     if (status == CLI_DONE)
         status = take_address(&j, &c);
     if (status == CLI_DONE)

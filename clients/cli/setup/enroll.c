@@ -55,7 +55,7 @@ int visit_read_token(struct visit *v, struct token *ret)
     const char *path = cli->options[OPTION_TOKEN_FILE], *text = "";
 
     if (path != NULL && cli->rest_count > 0)
-        return cli_usage(cli, "--token-file stands in the place of the token: give only one");
+        return cli_usage(cli, "give either a token or --token-file, not both");
     if (path != NULL) {
         FILE *file = fopen(path, "re");
         if (file == NULL) {
@@ -148,9 +148,9 @@ static int report(const struct visit *v, uint32_t code, const char *why)
     }
     cli_report(v->cli, v->about, code, arena_printf(a, "no member answers: %s", why),
                v->credential.kind == PROOF_TOKEN
-                   ? "check that a majority is up; if this machine reaches the nodes at other "
-                     "addresses, put these after the @ of the token"
-                   : "HOST:PORT of a node that is up and has a quorum");
+                   ? "check that the cluster has quorum; if this machine reaches the nodes at "
+                     "other addresses, put these after the @ of the token"
+                   : "give the HOST:PORT of a node that is up and has quorum");
     return CLI_NO_CLUSTER;
 }
 
@@ -191,7 +191,7 @@ static int ask_all(struct visit *v, const struct call *call, struct arena *a,
 int visit_call(struct visit *v, struct call *call, struct arena *a, const struct value **ret)
 {
     uint32_t code = v->key == NULL ? tls_key_make("guest", "holdfast", &v->key) : 0;
-    int status = code == 0 ? ask_all(v, call, a, ret) : report(v, code, "cannot make a key");
+    int status = code == 0 ? ask_all(v, call, a, ret) : report(v, code, "cannot generate a key");
 
     call_release(call);
     return status;

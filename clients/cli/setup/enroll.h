@@ -1,6 +1,6 @@
-/* The command as a guest (net/client/enroll.h): `holdfast login`, and `holdfast node join` in a
- * secured cluster. Functions that return an int return CLI_DONE, or the exit status after reporting
- * why. No report quotes a token. */
+/* The command as an enrolling client (net/client/enroll.h): `holdfast login`, and `holdfast node
+ * join` in a secured cluster. Functions that return an int return CLI_DONE, or the exit status
+ * after reporting why. No report quotes a token. */
 #ifndef HOLDFAST_CLIENTS_CLI_SETUP_ENROLL_H
 #define HOLDFAST_CLIENTS_CLI_SETUP_ENROLL_H
 
@@ -11,7 +11,7 @@
 struct visit {
     struct cli *cli;
     const char *about;
-    struct credential credential; /* PROOF_NONE: the command is no guest. */
+    struct credential credential; /* PROOF_NONE: the command is not enrolling. */
     struct address_list members;
     struct tls_key *key;   /* Owned; NULL: made for the first call. */
     struct client *client; /* Owned; NULL: not connected. */
@@ -23,8 +23,8 @@ bool visit_has_token(const struct cli *cli);
 /* Read that token, and take credential and members from it. */
 int visit_read_token(struct visit *v, struct token *ret);
 int visit_take_token(struct visit *v, const struct token *token);
-/* Make `call` with the guest's proof, and release it. Asks one member after the other. If an answer
- * is lost, the call is repeated until --timeout. *ret is in `a`. */
+/* Make `call` with the enrollment proof, and release it. Asks one member after the other. If an
+ * answer is lost, the call is repeated until --timeout. *ret is in `a`. */
 int visit_call(struct visit *v, struct call *call, struct arena *a, const struct value **ret);
 void visit_release(struct visit *v);
 

@@ -29,27 +29,27 @@ static int check_new(struct join *j)
         return CLI_DONE;
     if (j->member != NULL) {
         cli_report(j->cli, j->about, ERROR_CLUSTER_NODE_EXISTS,
-                   arena_printf(a,
-                                "cluster %s has a member of this name, node %s, with another "
-                                "data folder",
-                                j->cluster, text_field(a, j->member, "id")),
-                   "another --name; or, if that one is gone for good and this machine is to take "
-                   "its place, --replace");
+                   arena_printf(
+                       a,
+                       "cluster %s has a member of this name, node %s, with another data directory",
+                       j->cluster, text_field(a, j->member, "id")),
+                   "use another --name; or --replace, if the old node is permanently lost and this "
+                   "machine replaces it");
         return CLI_FAILED;
     }
     if (j->begun) {
-        cli_report(
-            j->cli, j->about, ERROR_CLUSTER_INSTANCE_ID_MISMATCH,
-            arena_printf(a, "%s has data of a node that is no member of cluster %s", j->data,
-                         j->cluster),
-            "another --data; or --replace, which sets it aside and lets the node join empty");
+        cli_report(j->cli, j->about, ERROR_CLUSTER_INSTANCE_ID_MISMATCH,
+                   arena_printf(a, "%s has data of a node that is not a member of cluster %s",
+                                j->data, j->cluster),
+                   "use another --data directory; or --replace, which moves the old data aside and "
+                   "joins from scratch");
         return CLI_FAILED;
     }
     if (j->file_exists && !j->file_joins) {
-        cli_report(
-            j->cli, j->about, ERROR_ALREADY_EXISTS,
-            arena_printf(a, "%s is of a node that founded the cluster (it has `peers`)", j->config),
-            "another --config; or --replace, if that node lost its data");
+        cli_report(j->cli, j->about, ERROR_ALREADY_EXISTS,
+                   arena_printf(a, "%s configures an initial member of a cluster (it has `peers`)",
+                                j->config),
+                   "use another --config file; or --replace, if that node lost its data");
         return CLI_FAILED;
     }
     return CLI_DONE;
@@ -85,13 +85,13 @@ static int check_running(struct join *j)
     }
     cli_report(
         j->cli, j->about, ERROR_BUSY,
-        replaces ? arena_printf(a,
-                                "holdfastd runs on %s, or is about to be started again "
-                                "(pid %ld): nothing was changed",
-                                j->data, (long)join_supervisor(j))
-                 : arena_printf(a, "holdfastd runs on %s with another configuration file", j->data),
-        replaces ? "stop it first: systemctl stop holdfastd, docker stop, or SIGTERM"
-                 : "another --data, or the --config that it runs with");
+        replaces
+            ? arena_printf(
+                  a, "holdfastd is using %s, or is about to restart (pid %ld): nothing was changed",
+                  j->data, (long)join_supervisor(j))
+            : arena_printf(a, "holdfastd already uses %s with another configuration file", j->data),
+        replaces ? "stop holdfastd first: systemctl stop holdfastd, docker stop, or SIGTERM"
+                 : "use another --data directory, or the --config file of the running holdfastd");
     return CLI_FAILED;
 }
 
@@ -141,7 +141,7 @@ static int show(struct join *j, const char *what)
                             TREE_PAIR("data", tree_text(j->data)),
                             TREE_PAIR("set_aside", tree_text(j->set_aside))));
     if (j->set_aside != NULL)
-        fprintf(out, "%s: its old data is in %s\n", j->about, j->set_aside);
+        fprintf(out, "%s: the old data was moved to %s\n", j->about, j->set_aside);
     fprintf(out, "%s: %s\n", j->about, text_clean(a, what, strlen(what)));
     return CLI_DONE;
 }
@@ -162,7 +162,7 @@ static int finish(struct join *j)
     if (!cli_has(j->cli, OPTION_WAIT)) {
         j->member = NULL;
         return show(j, arena_printf(a, "%s; --wait waits until it is up in cluster %s",
-                                    j->running ? "runs already" : "started", j->cluster));
+                                    j->running ? "already running" : "started", j->cluster));
     }
     status = join_wait(j);
     if (status != CLI_DONE)

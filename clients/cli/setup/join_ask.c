@@ -43,7 +43,7 @@ static int find_address(struct join *j)
     if (!source_address_find(member, CONNECT_MS, &own) || strcmp(own.host, member->host) == 0 ||
         (address_is_loopback(member) && strncmp(own.host, "127.", 4) == 0)) {
         cli_report(j->cli, j->about, ERROR_INVALID_PARAMETER,
-                   "cannot find out at which address the other nodes reach it",
+                   "cannot determine the address at which other nodes can reach this machine",
                    "--address HOST:PORT");
         return CLI_FAILED;
     }
@@ -79,10 +79,10 @@ int join_check_address(struct join *j)
     if (error == EADDRINUSE)
         cli_report(j->cli, j->about, ERROR_BUSY,
                    arena_printf(a, "%s is in use by another program", plain),
-                   "--address HOST:PORT with another port, or end that program");
+                   "--address HOST:PORT with another port, or stop that program");
     else
         cli_report(j->cli, j->about, error_from_errno(error),
-                   arena_printf(a, "nothing can listen on %s here: %s", plain, strerror(error)),
+                   arena_printf(a, "cannot listen on %s: %s", plain, strerror(error)),
                    "--address HOST:PORT with an address of this machine");
     return CLI_FAILED;
 }
@@ -153,22 +153,21 @@ static int check_cluster(struct join *j)
         value_get_map(j->settings, "timing") == NULL) {
         cli_report(j->cli, j->about, ERROR_INVALID_DATA,
                    arena_printf(a,
-                                "%s does not say what a new node must know: it is older than this "
-                                "program, or no node of a cluster",
+                                "%s did not send the settings for a new node: it runs an older "
+                                "version, or is not a cluster node",
                                 j->seed),
                    "name a member that is upgraded already");
         return CLI_FAILED;
     }
     if (j->cluster != NULL && !name_equal(j->cluster, cluster) &&
         !config_text_equal(j->cluster, cluster)) {
-        cli_report(
-            j->cli, j->about, ERROR_ALREADY_EXISTS,
-            arena_printf(a, "%s says cluster %s, but %s is of cluster %s", j->config, j->cluster,
-                         j->seed, cluster),
-            arena_printf(a,
-                         "name a member of the right cluster; or, if this machine is to leave "
-                         "its own, stop holdfastd and move %s and %s away",
-                         j->config, j->data));
+        cli_report(j->cli, j->about, ERROR_ALREADY_EXISTS,
+                   arena_printf(a, "%s belongs to cluster %s, but %s configures cluster %s",
+                                j->config, j->cluster, j->seed, cluster),
+                   arena_printf(a,
+                                "name a member of the right cluster; or, if this machine should "
+                                "leave its current cluster, stop holdfastd and move %s and %s away",
+                                j->config, j->data));
         return CLI_FAILED;
     }
     j->cluster = cluster;
@@ -184,7 +183,7 @@ static int check_room(struct join *j)
     cli_report(j->cli, j->about, ERROR_CLUSTER_TOO_MANY_NODES,
                arena_printf(&j->cli->arena, "cluster %s has %u nodes, and cannot have more",
                             j->cluster, (unsigned)j->nodes->len),
-               "evict one that is gone for good: holdfast node evict NODE");
+               "evict a node that is permanently lost: holdfast node evict NODE");
     return CLI_FAILED;
 }
 
@@ -206,10 +205,10 @@ static int find_member(struct join *j)
         int status = join_become_guest(j);
         return status == CLI_DONE ? join_ask_as_guest(j) : status;
     }
-    cli_report(j->cli, j->about, RPC_S_SERVER_UNAVAILABLE,
-               arena_printf(a, "no member answers: %s", why),
-               "HOST:PORT of a node that is up and has a quorum (holdfast node list, there); if "
-               "there is no cluster yet, `holdfast cluster create` on the first machine");
+    cli_report(
+        j->cli, j->about, RPC_S_SERVER_UNAVAILABLE, arena_printf(a, "no member answers: %s", why),
+        "give the HOST:PORT of a node that is up and has quorum (see `holdfast node list` on a "
+        "member); if there is no cluster yet, `holdfast cluster create` on the first machine");
     return CLI_NO_CLUSTER;
 }
 
@@ -245,15 +244,18 @@ static int wait_until_down(struct join *j)
     while (status == CLI_DONE && j->member != NULL &&
            !value_is_str(value_get(j->member, "state"), "Down")) {
         if (clock_boot_ms() + POLL_MS >= until_ms) {
-            cli_report(j->cli, j->about, ERROR_CANT_EVICT_ACTIVE_NODE,
-                       arena_printf(&j->cli->arena, "it is %s, at %s: nothing was changed",
-                                    text_field(&j->cli->arena, j->member, "state"),
-                                    text_field(&j->cli->arena, j->member, "address")),
-                       "is this the machine that was meant? If so, stop holdfastd where it runs");
+            cli_report(
+                j->cli, j->about, ERROR_CANT_EVICT_ACTIVE_NODE,
+                arena_printf(&j->cli->arena,
+                             "the node to be replaced is still %s, at %s: nothing was changed",
+                             text_field(&j->cli->arena, j->member, "state"),
+                             text_field(&j->cli->arena, j->member, "address")),
+                "check the node name; if it is right, stop holdfastd on the old machine");
             return is_cut_short ? CLI_TIMED_OUT : CLI_FAILED;
         }
         if (!told && clock_boot_ms() - began_ms >= TELL_MS && !cli_has(j->cli, OPTION_JSON)) {
-            fprintf(j->cli->io->err, "%s: waiting until the cluster sees it as Down\n", j->about);
+            fprintf(j->cli->io->err, "%s: waiting until the cluster sees the old node as Down\n",
+                    j->about);
             told = true;
         }
         sleep_ms(POLL_MS);

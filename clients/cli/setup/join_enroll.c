@@ -1,6 +1,6 @@
-/* `holdfast node join` in a secured cluster. This machine has no rights there, so it asks as a
- * guest (clients/cli/setup/enroll.h): with a token, or with the secret or the certificate that its
- * file names. */
+/* `holdfast node join` in a secured cluster. This machine has no permissions there, so it enrolls
+ * (clients/cli/setup/enroll.h): with a token, or with the secret or the certificate that its file
+ * names. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -71,7 +71,7 @@ static bool lacks_tls(const struct join *j)
     if (j->tls.key != NULL || cli_has(j->cli, OPTION_NO_START))
         return false;
     cli_report(j->cli, j->about, ERROR_ACCESS_DENIED,
-               "the nodes of this cluster need a certificate of its authority: nothing was changed",
+               "the nodes of this cluster need a certificate from its CA: nothing was changed",
                arena_printf(&j->cli->arena,
                             "repeat this with --no-start, add [tls] to %s, and start holdfastd",
                             j->config));
@@ -162,6 +162,6 @@ int join_leave_token(struct join *j)
     int error = errno;
     cli_report(j->cli, j->about, error_from_errno(error),
                arena_printf(&j->cli->arena, "cannot write %s: %s", path, strerror(error)),
-               error == EACCES ? "run it as root, or as the user of holdfastd" : NULL);
+               error == EACCES ? "run the command as root, or as the user of holdfastd" : NULL);
     return CLI_FAILED;
 }

@@ -187,8 +187,9 @@ static int cannot(struct join *j, const char *what, const char *path)
 
     cli_report(j->cli, j->about, error_from_errno(error),
                arena_printf(&j->cli->arena, "cannot %s %s: %s", what, path, strerror(error)),
-               error == EACCES || error == EPERM ? "run it as root, or as the user of holdfastd"
-                                                 : NULL);
+               error == EACCES || error == EPERM
+                   ? "run the command as root, or as the user of holdfastd"
+                   : NULL);
     return CLI_FAILED;
 }
 
@@ -207,7 +208,7 @@ int join_print_file(struct join *j)
         cli_report(j->cli, j->about, status < 0 ? ERROR_FILE_NOT_FOUND : ERROR_INVALID_DATA,
                    status < 0 ? arena_printf(a, "%s cannot be run", j->holdfastd) : output,
                    status < 0 ? "install holdfastd beside this program, or in PATH"
-                              : arena_printf(a, "put %s right, or move it away", j->config));
+                              : arena_printf(a, "correct %s, or move it away", j->config));
         return CLI_FAILED;
     }
     while (*output != '\0') {
@@ -248,7 +249,7 @@ static int differs(struct join *j, const char *key, const char *is, const char *
 
     cli_report(j->cli, "node join", ERROR_ALREADY_EXISTS,
                arena_printf(a, "%s says %s = %s, not %s", j->config, key, is, wanted),
-               "leave the option out, take another --config, or change the file by hand");
+               "omit the option, use another --config file, or edit the file");
     return CLI_FAILED;
 }
 
@@ -322,15 +323,15 @@ static int no_seed(const struct join *j)
 {
     if (cli_has(j->cli, OPTION_REPLACE) && !j->file_exists)
         return cli_usage(j->cli,
-                         "there is no %s: give --config FILE, the file of the node that is to come "
-                         "back; if that is lost, HOST:PORT of a member, --name and --data",
+                         "there is no %s: give --config FILE, the configuration of the node to be "
+                         "replaced; if that is lost, give HOST:PORT of a member, --name and --data",
                          j->config);
     return cli_usage(
         j->cli,
-        "who is in the cluster? Give the token of `holdfast node invite`, or HOST:PORT of a "
+        "no cluster to join: give the token from `holdfast node invite`, or HOST:PORT of a "
         "member%s",
         j->file_exists ? ": the file names no other node"
-                       : "; if there is no cluster yet, begin one with `holdfast cluster create`");
+                       : "; if there is no cluster yet, create one with `holdfast cluster create`");
 }
 
 static int take_token(struct join *j)
@@ -589,7 +590,7 @@ int join_write_file(struct join *j)
     int status;
 
     if (mkdir(folder, 0755) != 0 && errno != EEXIST)
-        return cannot(j, "make folder", folder);
+        return cannot(j, "create directory", folder);
     if (!write_text(j, path)) {
         status = cannot(j, "write", path);
         unlink(path);
@@ -599,8 +600,9 @@ int join_write_file(struct join *j)
     if (status != 0) {
         unlink(path);
         cli_report(j->cli, j->about, status < 0 ? ERROR_FILE_NOT_FOUND : ERROR_INVALID_DATA,
-                   status < 0 ? arena_printf(a, "%s cannot be run", j->holdfastd)
-                              : arena_printf(a, "the new %s would be wrong: %s", j->config, output),
+                   status < 0
+                       ? arena_printf(a, "%s cannot be run", j->holdfastd)
+                       : arena_printf(a, "the new %s would be invalid: %s", j->config, output),
                    NULL);
         return CLI_FAILED;
     }

@@ -117,13 +117,14 @@ static int cannot(struct join *j, const char *what, const char *path)
 {
     int error = errno;
 
-    cli_report(j->cli, j->about, error_from_errno(error),
-               arena_printf(&j->cli->arena, "cannot %s %s: %s", what, path, strerror(error)),
-               error == EACCES || error == EPERM ? "run it as root, or as the user of holdfastd"
-               : error == ENOENT                 ? "make the folder that it is to be in first"
-               : error == EBUSY || error == EXDEV
-                   ? "it is a mount of its own: move its content away by hand, and repeat"
-                   : NULL);
+    cli_report(
+        j->cli, j->about, error_from_errno(error),
+        arena_printf(&j->cli->arena, "cannot %s %s: %s", what, path, strerror(error)),
+        error == EACCES || error == EPERM ? "run the command as root, or as the user of holdfastd"
+        : error == ENOENT                 ? "create the parent directory first"
+        : error == EBUSY || error == EXDEV
+            ? "the directory is a mount point: move its contents away manually, and try again"
+            : NULL);
     return CLI_FAILED;
 }
 
@@ -142,10 +143,10 @@ static int take_lock(struct join *j, const char *name, uint64_t until_ms, int *r
     while (flock(fd, LOCK_EX | LOCK_NB) != 0 || (of_monitor && init_marker_holds(j->data))) {
         if (clock_boot_ms() >= until_ms) {
             close(fd);
-            cli_report(
-                j->cli, j->about, ERROR_BUSY,
-                arena_printf(&j->cli->arena, "%s is held: processes of this node still run", path),
-                "stop it first: systemctl stop holdfastd, docker stop, or SIGTERM");
+            cli_report(j->cli, j->about, ERROR_BUSY,
+                       arena_printf(&j->cli->arena,
+                                    "%s is locked: processes of this node still run", path),
+                       "stop holdfastd first: systemctl stop holdfastd, docker stop, or SIGTERM");
             return CLI_FAILED;
         }
         sleep_ms(POLL_MS);
@@ -160,12 +161,13 @@ static int check_reset(struct join *j)
 {
     if (!reset_mark_is_set(j->data))
         return CLI_DONE;
-    cli_report(j->cli, j->about, ERROR_BUSY,
-               arena_printf(&j->cli->arena,
-                            "%s is set: a service that only a reset of this machine is sure to "
-                            "end may still run",
-                            path_in(j, "monitor.reset")),
-               "reboot this machine first");
+    cli_report(
+        j->cli, j->about, ERROR_BUSY,
+        arena_printf(
+            &j->cli->arena,
+            "%s is set: a service may still be running, and only a reboot is sure to stop it",
+            path_in(j, "monitor.reset")),
+        "reboot this machine first");
     return CLI_FAILED;
 }
 
@@ -184,7 +186,7 @@ static int check_mounts(struct join *j)
 int join_make_folder(struct join *j)
 {
     if (mkdir(j->data, 0700) != 0 && errno != EEXIST)
-        return cannot(j, "make folder", j->data);
+        return cannot(j, "create directory", j->data);
     return CLI_DONE;
 }
 
@@ -243,7 +245,7 @@ static int make_aside(struct join *j)
     j->set_aside = arena_printf(a, "%s/old-%s", j->data, stamp);
     for (unsigned n = 2; mkdir(j->set_aside, 0700) != 0; n++) {
         if (errno != EEXIST || n > 1000)
-            return cannot(j, "make folder", j->set_aside);
+            return cannot(j, "create directory", j->set_aside);
         j->set_aside = arena_printf(a, "%s/old-%s-%u", j->data, stamp, n);
     }
     return CLI_DONE;

@@ -135,8 +135,8 @@ static bool former_has_ended(struct join *j)
     if (now < j->seen_ms + AGAIN_MS)
         return false;
     cli_report(j->cli, j->about, ERROR_GEN_FAILURE,
-               "the holdfastd that was already running has ended",
-               "give the command again; the log of holdfastd says why");
+               "the holdfastd that was already running has exited",
+               "check the log of holdfastd, then repeat the command");
     return true;
 }
 
@@ -152,16 +152,16 @@ bool join_has_ended(struct join *j)
         return false;
     const char *words = join_last_words(j);
     if (words[0] != '\0')
-        words = arena_printf(a, "holdfastd ended: %s", words);
+        words = arena_printf(a, "holdfastd exited: %s", words);
     else if (j->systemd)
         words = "the unit holdfastd has failed";
     else
-        words = arena_printf(a, "holdfastd ended with status %d",
+        words = arena_printf(a, "holdfastd exited with status %d",
                              WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status));
     cli_report(j->cli, j->about, ERROR_GEN_FAILURE, words,
                arena_printf(a, "%s; docs/how-to/troubleshooting.md explains the exit statuses",
                             j->systemd ? "journalctl -u holdfastd"
-                                       : arena_printf(a, "the end of %s", log_of(j))));
+                                       : arena_printf(a, "read the end of %s", log_of(j))));
     j->child = 0;
     return true;
 }
@@ -269,7 +269,7 @@ int join_wait(struct join *j)
     }
     const char *words = join_last_words(j);
     cli_report(cli, j->about, ERROR_TIMEOUT,
-               arena_printf(&cli->arena, "it is not up yet%s%s; holdfastd goes on trying",
+               arena_printf(&cli->arena, "the node is not up yet%s%s; holdfastd keeps trying",
                             words[0] != '\0' ? ": " : "", words),
                join_is_guest(j) ? "on a member: holdfast node list"
                                 : arena_printf(&cli->arena, "holdfast --connect %s node list",

@@ -41,7 +41,7 @@ void show_unanswered(const struct cli *cli, struct arena *a, const struct value 
     const struct value *nodes = value_get_array(answer, "unanswered");
 
     if (nodes != NULL && nodes->len > 0)
-        fprintf(cli->io->err, "! no answer from %s: calls that came in there are not shown\n",
+        fprintf(cli->io->err, "! no answer from %s: API calls received there are not shown\n",
                 text_value(a, nodes));
 }
 
@@ -138,7 +138,7 @@ int run_access_list(struct cli *cli)
     show_entries(cli, a, value_get_array(answer, "entries"));
     show_unanswered(cli, a, answer);
     if (!value_is_true(answer, "secured"))
-        fputs("! the cluster is open: a caller on TCP without a key may do everything: `holdfast "
+        fputs("! the cluster is open: unauthenticated TCP clients have full access: `holdfast "
               "cluster secure --check`\n",
               cli->io->err);
     return CLI_DONE;
@@ -164,8 +164,9 @@ static int change_entry(struct cli *cli, const char *method, const char *access,
     if (status != CLI_DONE)
         return status;
     if (is_foreign_subject(name) && cli->command->run != run_access_remove)
-        return cli_usage(cli, "no certificate has a subject of this form: `holdfast whoami` with "
-                              "the certificate shows it, as in subject:EMAIL=o@x,CN=ops,O=Example");
+        return cli_usage(cli,
+                         "invalid certificate subject: run `holdfast whoami` with the certificate "
+                         "to see its subject, as in subject:EMAIL=o@x,CN=ops,O=Example");
     change.name = cli_has(cli, OPTION_JSON) ? name : account_text(cli, &cli->arena, name);
     call_init(&call, method, true);
     call_str(&call, "name", name);
@@ -206,7 +207,7 @@ static void tell_given_by(struct cli *cli, const struct value *list, const char 
             names = arena_printf(a, "%s%s%s", names, names[0] != '\0' ? ", " : "", given);
     }
     if (names[0] != '\0')
-        fprintf(cli->io->err, "! these keep the access that %s gave them: %s\n",
+        fprintf(cli->io->err, "! these accounts keep the access that %s gave them: %s\n",
                 text_clean(a, name, strlen(name)), names);
 }
 
@@ -250,7 +251,7 @@ static int find_invitation(struct cli *cli, const char **ret)
         return CLI_DONE;
     cli_report(cli, arena_printf(a, "invitation %s", cli->operand),
                found == 0 ? ERROR_NOT_FOUND : ERROR_INVALID_PARAMETER,
-               found == 0 ? "no invitation has this id, and none is open for this name"
+               found == 0 ? "no invitation has this id, and none is pending for this name"
                           : "a node and a user are invited under this name: give the id",
                "holdfast access list --invitations");
     return CLI_FAILED;
@@ -274,11 +275,11 @@ int run_access_revoke(struct cli *cli)
 static const char *text_may(const struct value *access)
 {
     if (value_is_str(access, "full"))
-        return "may do everything";
+        return "has full access";
     if (value_is_str(access, "read"))
-        return "may read, not change";
-    return value_is_str(access, "none") ? "may do nothing"
-                                        : "has rights that this node cannot tell yet";
+        return "has read-only access";
+    return value_is_str(access, "none") ? "has no access"
+                                        : "has permissions that this node cannot determine yet";
 }
 
 int run_whoami(struct cli *cli)

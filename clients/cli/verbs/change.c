@@ -37,7 +37,7 @@ static int say(struct cli *cli, const struct change *change, const struct value 
     else
         fputs(text_clean(a, done, strlen(done)), out);
     if (code == ERROR_RESOURCE_PROPERTIES_STORED)
-        fputs(", in force when it is next brought online", out);
+        fputs(", takes effect when it is next brought online", out);
     if (strcmp(detail, "-") != 0)
         fprintf(out, ": %s", detail);
     fputc('\n', out);
@@ -52,7 +52,7 @@ const char *change_find_offline(struct cli *cli, const struct change *change, ui
 
     (void)index;
     return value_is_true(object, "may_still_run")
-               ? arena_printf(a, "wanted offline; it may still run on %s, which is down",
+               ? arena_printf(a, "desired state is offline; it may still run on %s, which is down",
                               text_field(a, object, "owner"))
                : change->done;
 }
@@ -84,15 +84,16 @@ bool explain_busy(struct cli *cli, uint32_t code)
     value_get_bool(operation, "cancelled", &cancelled);
     if (operation == NULL || queued || (cli->verb != NULL && strcmp(cli->verb, "cancel") == 0))
         return false;
-    cli_report(cli, arena_printf(a, "group %s", name), code,
-               arena_printf(a, "its %s %s, begun %s: %s", text_field(a, operation, "kind"),
-                            cancelled ? "was cancelled but has not ended yet" : "is under way",
-                            text_since(a, operation), text_field(a, operation, "cause_text")),
-               arena_printf(a,
-                            cancelled ? "holdfast operation wait %s"
-                                      : "holdfast operation wait %s; or holdfast group cancel "
-                                        "%s to end it",
-                            text_field(a, operation, "id"), shell_operand(name).text));
+    cli_report(
+        cli, arena_printf(a, "group %s", name), code,
+        arena_printf(a, "its %s %s, begun %s: %s", text_field(a, operation, "kind"),
+                     cancelled ? "was cancelled but has not finished yet" : "is in progress",
+                     text_since(a, operation), text_field(a, operation, "cause_text")),
+        arena_printf(a,
+                     cancelled
+                         ? "holdfast operation wait %s"
+                         : "holdfast operation wait %s; or holdfast group cancel %s to cancel it",
+                     text_field(a, operation, "id"), shell_operand(name).text));
     return true;
 }
 

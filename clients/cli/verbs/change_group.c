@@ -57,11 +57,13 @@ static bool explain_held(struct cli *cli, uint32_t code)
         return false;
     cli_report(
         cli, arena_printf(a, "group %s", cli->operand), code,
-        awaits_fencing ? arena_printf(a, "it has to wait until %s is known to be off", owner)
-                       : arena_printf(a, "it has to wait until %s has ended it for certain, %s",
-                                      owner, text_in(a, clock_wall_ms(), ending_at_ms)),
-        arena_printf(a, "wait; or holdfast fence confirm %s, if you have seen that %s is off",
-                     shell_operand(owner).text, owner));
+        awaits_fencing
+            ? arena_printf(a, "the group must wait until %s is known to be off", owner)
+            : arena_printf(a, "the group must wait until %s is certain to have stopped it, %s",
+                           owner, text_in(a, clock_wall_ms(), ending_at_ms)),
+        arena_printf(
+            a, "wait; or holdfast fence confirm %s, if you have verified that %s is powered off",
+            shell_operand(owner).text, owner));
     return true;
 }
 
@@ -142,11 +144,11 @@ static void tell_unready(struct cli *cli)
         value_get_bool(&resources->items[i], "tells_ready", &tells_ready);
         if (tells_ready)
             continue;
-        fprintf(cli->io->err,
-                "! --return-on-error sees only failures before the group is Online, and %s is "
-                "Online as soon as it is started: give it a ReadyCommand, or another "
-                "sign of readiness that its type has\n",
-                text_field(&cli->arena, &resources->items[i], "name"));
+        fprintf(
+            cli->io->err,
+            "! --return-on-error sees only failures before the group is Online, and %s is Online "
+            "as soon as it is started: give it a ReadyCommand, or another readiness check\n",
+            text_field(&cli->arena, &resources->items[i], "name"));
         return;
     }
 }
@@ -157,7 +159,7 @@ static bool explain_move(struct cli *cli, uint32_t code)
     const char *to = cli->options[OPTION_TO], *text, *remedy;
 
     if (code != ERROR_HOST_NODE_NOT_RESOURCE_OWNER || to == NULL ||
-        !obstacles_of_target(cli, cli->operand, to, &text, &remedy))
+        !blockers_of_target(cli, cli->operand, to, &text, &remedy))
         return explain_held(cli, code);
     cli_report(cli, arena_printf(&cli->arena, "group %s", cli->operand), code, text, remedy);
     return true;

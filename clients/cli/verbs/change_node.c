@@ -109,8 +109,7 @@ int run_cluster_update_level(struct cli *cli)
                          .find_done = find_level,
                          .done = level != NULL
                                      ? arena_printf(&cli->arena, "at functional level %s", level)
-                                     : "at the highest functional level that all "
-                                       "nodes know"});
+                                     : "at the highest functional level that all nodes support"});
 }
 
 int run_cluster_set(struct cli *cli)

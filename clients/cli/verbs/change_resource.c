@@ -176,8 +176,8 @@ static bool explain_other_group(struct cli *cli, uint32_t code)
             continue;
         cli_report(cli, arena_printf(a, "resource %s", name), code,
                    arena_printf(a,
-                                "it is in group %s, and %s in group %s: resources that depend on "
-                                "each other must be in one group",
+                                "the resource is in group %s, and %s in group %s: resources that "
+                                "depend on each other must be in one group",
                                 group, other, there),
                    arena_printf(a, "holdfast resource move %s",
                                 shell_operand_with(name, "--to", there).text));
@@ -206,7 +206,7 @@ static int change_expression(struct cli *cli)
 {
     const char *text = cli->options[OPTION_ON];
     bool empty = strcmp(text, "[]") == 0;
-    struct change change = {.doing = "being changed", .done = "needs nothing"};
+    struct change change = {.doing = "being changed", .done = "has no dependencies"};
     struct call call;
 
     call_init(&call, "resource.dependencies", true);

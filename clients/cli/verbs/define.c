@@ -115,7 +115,7 @@ static int read_text(struct cli *cli, const char *path, struct bytes *text)
         return CLI_DONE;
     cli_report(cli, path, error == ENOENT ? ERROR_FILE_NOT_FOUND : ERROR_INVALID_DATA,
                arena_printf(&cli->arena, "cannot be read: %s", strerror(error)),
-               "name a file such as `holdfast export` writes, or - for standard input");
+               "give a file in the format of `holdfast export`, or - for standard input");
     return CLI_FAILED;
 }
 
@@ -157,8 +157,8 @@ int run_plan(struct cli *cli)
     else
         plan_print(cli, &p);
     if (!cli_has(cli, OPTION_JSON) && p.plan.step_count > 0 && p.index != 0)
-        fprintf(cli->io->out, "to apply it only if nothing has changed: --index %" PRIu64 "\n",
-                p.index);
+        fprintf(cli->io->out,
+                "to apply this plan only if nothing has changed: --index %" PRIu64 "\n", p.index);
     if (!cli_has(cli, OPTION_JSON))
         plan_print_warnings(cli, &p);
     return p.plan.difference_count > 0 ? CLI_DIFFERS : CLI_DONE;
@@ -195,7 +195,7 @@ static int take_steps(struct connection *c, struct planned *p)
     if (planned_apply(&c->remote, p))
         return !cli_has(cli, OPTION_WAIT) || planned_await(&c->remote, p) ? CLI_DONE : c->status;
     if (!cli_has(cli, OPTION_JSON))
-        fprintf(cli->io->err, "! %u of %u steps are done: `holdfast apply` goes on from there\n",
+        fprintf(cli->io->err, "! %u of %u steps are done: run `holdfast apply` again to continue\n",
                 p->steps_done, p->plan.step_count);
     return c->status;
 }

@@ -259,7 +259,7 @@ int run_events(struct cli *cli)
             value_number(&events->items[0], "number") != 1)
             fprintf(cli->io->err,
                     "! older events are gone: this node keeps its last %u; `holdfast replay --at "
-                    "TIME` shows how it was\n",
+                    "TIME` shows an earlier state\n",
                     kept);
     }
     if (cli_has(cli, OPTION_JSON) && !cli_has(cli, OPTION_FOLLOW))

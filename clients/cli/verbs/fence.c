@@ -42,7 +42,7 @@ static int add_parameters(struct cli *cli, struct call *call)
 
     for (unsigned i = 0; i < cli->rest_count; i++)
         if (strchr(cli->rest[i], '=') == NULL || cli->rest[i][0] == '=')
-            return cli_usage(cli, "parameter %u is no NAME=VALUE", i + 1);
+            return cli_usage(cli, "parameter %u is not of the form NAME=VALUE", i + 1);
     s = call_value(call, "properties");
     sink_map(s, cli->rest_count);
     for (unsigned i = 0; i < cli->rest_count; i++) {
@@ -76,7 +76,7 @@ static void tell_missing_agent(struct cli *cli)
         if (value_is_str(value_get(&agents->items[i], "name"), agent))
             return;
     fprintf(cli->io->err,
-            "! the node that was asked has no %s: install it on every node that is to fence "
+            "! the node that was asked has no %s: install it on every node that may run fencing "
             "(Debian: apt install fence-agents)\n",
             text_clean(&cli->arena, agent, strlen(agent)));
 }
@@ -87,7 +87,7 @@ static void tell_of_pacemaker_parameter(struct cli *cli)
     for (unsigned i = 0; i < cli->rest_count; i++) {
         if (strncasecmp(cli->rest[i], "pcmk_", 5) == 0) {
             fputs("! pcmk_ parameters have no effect: `holdfast fence level NODE 1 DEVICE:OUTLET` "
-                  "says which outlet is whose\n",
+                  "maps a node to its outlet\n",
                   cli->io->err);
             return;
         }
@@ -163,7 +163,7 @@ int run_fence_node(struct cli *cli)
     struct call call;
 
     if (cli->rest_count > 1 || (how[0] != '\0' && !off && !reboot))
-        return cli_usage(cli, "after the node: off, or reboot, or nothing");
+        return cli_usage(cli, "the action after the node name must be off or reboot");
     call_init(&call, "fence.node", true);
     call_str(&call, "name", cli->operand);
     if (off || reboot)
@@ -244,7 +244,7 @@ int run_fence_test(struct cli *cli)
     if (cli_has(cli, OPTION_WATCHDOG))
         return run_fence_test_watchdog(cli);
     if (cli_has(cli, OPTION_FORCE))
-        return cli_usage(cli, "--force goes with --watchdog only");
+        return cli_usage(cli, "--force requires --watchdog");
     status = cli_read(cli, "fence.test", cli->operand, about, &rows);
     if (status != CLI_DONE)
         return status;
@@ -263,8 +263,9 @@ int run_fence_test(struct cli *cli)
         show_tested(cli, &rows->items[i]);
     if (rows->len > 0 && !fine) {
         fflush(cli->io->out); /* Keep the advice after the rows if both share a pipe. */
-        fputs("  try: check the parameters in `holdfast fence list`; run the agent by hand, with "
-              "them and action=status as lines on its input: it must exit with 0 (on) or 2 (off)\n",
+        fputs("  try: check the parameters in `holdfast fence list`; run the agent manually, with "
+              "the parameters and action=status as lines on standard input: it must exit with 0 "
+              "(on) or 2 (off)\n",
               cli->io->err);
     }
     return fine ? CLI_DONE : CLI_FAILED;

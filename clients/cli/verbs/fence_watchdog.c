@@ -28,9 +28,10 @@ static bool explain_old(struct cli *cli, uint32_t code)
     if (code != ERROR_INVALID_FUNCTION)
         return false;
     cli_report(cli, NULL, ERROR_NOT_SUPPORTED,
-               arena_printf(&cli->arena, "the programs of the node at %s are too old for this",
+               arena_printf(&cli->arena,
+                            "the Holdfast version at %s is too old for the watchdog test",
                             cli->where),
-               "upgrade them, or ask another node");
+               "upgrade that node, or connect to another one");
     return true;
 }
 
@@ -85,13 +86,12 @@ static int follow(struct cli *cli, struct trial *t)
 
     while (t->back_ms == 0 && t->alive_ms <= t->lasts_ms) {
         if (clock_boot_ms() >= end_ms) {
-            cli_report(
-                cli, t->about, ERROR_TIMEOUT,
-                arena_printf(&cli->arena,
-                             "its last sign of life came %s after its watchdog was fed last, "
-                             "and it is not back",
-                             text_duration(&cli->arena, t->alive_ms)),
-                "look at its console");
+            cli_report(cli, t->about, ERROR_TIMEOUT,
+                       arena_printf(&cli->arena,
+                                    "the node last responded %s after the last watchdog keepalive, "
+                                    "and it is not back",
+                                    text_duration(&cli->arena, t->alive_ms)),
+                       "check the machine's console");
             return CLI_TIMED_OUT;
         }
         sleep_ms(LOOK_MS);
@@ -117,23 +117,23 @@ static void print_text(struct cli *cli, const struct trial *t, bool in_time)
     FILE *out = cli->io->out;
 
     if (t->back_ms == 0)
-        fprintf(out,
-                "%s: NOT reset: it is still there %s after its watchdog was fed last, and "
-                "SelfFencing counts on %s\n"
-                "  try: see that `[fencing] watchdog` names the device of the machine's own timer, "
-                "and that the firmware lets it reset the machine; until then use no SelfFencing "
-                "there\n",
-                t->about, alive, counted);
+        fprintf(
+            out,
+            "%s: NOT reset: the node still responds %s after the last watchdog keepalive, and "
+            "SelfFencing assumes a reset within %s\n"
+            "  try: check that `[fencing] watchdog` names the hardware watchdog, and that the "
+            "firmware lets it reset the machine; until then, do not use SelfFencing on this node\n",
+            t->about, alive, counted);
     else
         fprintf(out,
-                "%s: reset %s: its last sign of life came %s after its watchdog was fed last, and "
-                "SelfFencing counts on %s; back after %s\n",
+                "%s: reset %s: the node last responded %s after the last watchdog keepalive, and "
+                "SelfFencing assumes a reset within %s; back after %s\n",
                 t->about, in_time ? "in time" : "TOO LATE", alive, counted,
                 text_duration(&cli->arena, t->back_ms));
     if (t->back_ms != 0 && !in_time)
-        fputs(
-            "  try: another device as `[fencing] watchdog`; until then use no SelfFencing there\n",
-            out);
+        fputs("  try: another device as `[fencing] watchdog`; until then, do not use SelfFencing "
+              "on this node\n",
+              out);
 }
 
 int run_fence_test_watchdog(struct cli *cli)
@@ -147,8 +147,8 @@ int run_fence_test_watchdog(struct cli *cli)
         return status;
     if (cli->io->err_is_terminal && !cli_has(cli, OPTION_JSON))
         fprintf(cli->io->err,
-                "%s: its watchdog is to reset it within %s; waiting until it is back\n", t.about,
-                text_duration(&cli->arena, t.timeout_ms));
+                "%s: the watchdog should reset the node within %s; waiting until it is back\n",
+                t.about, text_duration(&cli->arena, t.timeout_ms));
     status = follow(cli, &t);
     if (status != CLI_DONE)
         return status;

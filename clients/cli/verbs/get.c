@@ -74,7 +74,7 @@ static int refuse_property(struct cli *cli, const char *kind, const struct prope
     if (hint[0] == '\0')
         hint = nearest_text(a, &nearest);
     cli_report(cli, arena_printf(a, "%s%s%s", kind, blank, name), ERROR_FILE_NOT_FOUND,
-               arena_printf(a, "it has no property %s%s", wrong, hint),
+               arena_printf(a, "there is no property %s%s", wrong, hint),
                cli->operand == NULL
                    ? arena_printf(a, "holdfast %s get", kind)
                    : arena_printf(a, "holdfast %s get %s", kind, shell_operand(name).text));
@@ -91,11 +91,11 @@ static struct property_shown *with_changed_index(struct cli *cli, const struct v
         struct property_shown *more = arena_alloc(&cli->arena, (*count + 1) * sizeof *more);
 
         memcpy(more, all, *count * sizeof *more);
-        more[(*count)++] =
-            (struct property_shown){.pair = &object->pairs[i],
-                                    .value = text_value(&cli->arena, &object->pairs[i].value),
-                                    .origin = "",
-                                    .description = "the last change of its settings, for --expect"};
+        more[(*count)++] = (struct property_shown){
+            .pair = &object->pairs[i],
+            .value = text_value(&cli->arena, &object->pairs[i].value),
+            .origin = "",
+            .description = "index of the last configuration change, for --expect"};
         return more;
     }
     return all;
@@ -126,9 +126,9 @@ static int get_properties(struct cli *cli, const char *kind, const struct value 
 int run_group_get(struct cli *cli)
 {
     static const struct property_field fields[] = {
-        {"description", "for people"},
-        {"preferred", "nodes that it prefers, best first; set by --preferred"},
-        {"persistent", "what is wanted of it; set by online and offline"},
+        {"description", "free-form description"},
+        {"preferred", "preferred nodes, best first; set by --preferred"},
+        {"persistent", "desired state; set by online and offline"},
         {NULL, NULL}};
     const char *about = arena_printf(&cli->arena, "group %s", cli->operand);
     const struct value *group;
@@ -149,9 +149,9 @@ int run_node_get(struct cli *cli)
 int run_cluster_get(struct cli *cli)
 {
     static const struct property_field fields[] = {
-        {"epoch", "how often it went on without a majority"},
-        {"level", "its functional level"},
-        {"level_possible", "what update-level can raise that to"},
+        {"epoch", "increases with each forced quorum recovery"},
+        {"level", "current functional level"},
+        {"level_possible", "highest functional level that all nodes support"},
         {NULL, NULL}};
     const struct value *cluster;
     int status = cli_read(cli, "cluster.get", NULL, NULL, &cluster);

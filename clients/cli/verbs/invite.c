@@ -85,7 +85,8 @@ static int choose_members(struct invite *v)
     if (status != CLI_DONE || v->token.members.count > 0)
         return status;
     cli_report(v->cli, v->about, ERROR_CLUSTER_NODE_NOT_FOUND,
-               "there is no other member that it could ask", "holdfast node list");
+               "the cluster has no other member that the invited node could contact",
+               "holdfast node list");
     return CLI_FAILED;
 }
 
@@ -131,7 +132,7 @@ static void tell_what_ends(const struct invite *v)
     const char *name = text_clean(a, v->name, strlen(v->name));
 
     if (v->ends_open)
-        fprintf(v->cli->io->err, "! the earlier token for %s is void now\n", name);
+        fprintf(v->cli->io->err, "! the earlier token for %s is no longer valid\n", name);
     if (v->user != NULL)
         fprintf(v->cli->io->err,
                 "! %s exists, with %s access: the login replaces that user's key. For a second "
@@ -172,12 +173,15 @@ static int show(const struct invite *v, const char *token)
                     TREE_PAIR("valid_s", tree_uint(v->valid_ms / 1000)),
                     TREE_PAIR("token", tree_text(token)), TREE_PAIR("next", tree_text(next))));
     if (is_for_node(v))
-        fprintf(v->cli->io->out, "On the machine that is to %s %s", v->replaces ? "replace" : "be",
+        fprintf(v->cli->io->out, "On the machine that will %s %s", v->replaces ? "replace" : "be",
                 name);
     else
         fprintf(v->cli->io->out, "For %s, who may then %s", name,
                 strcmp(v->role, "full") == 0 ? "do everything" : "read");
-    fprintf(v->cli->io->out, ", once, within %s:\n  %s\n", text_duration(a, v->valid_ms), next);
+    fprintf(v->cli->io->out,
+            ", run this single-use command within %s:\n"
+            "  %s\n",
+            text_duration(a, v->valid_ms), next);
     return CLI_DONE;
 }
 
@@ -198,7 +202,7 @@ static int invite(struct cli *cli, const char *noun, const char *role)
     if (code == 0)
         code = proof_derive(v.token.secret, sizeof v.token.secret, &v.keys);
     if (code != 0) {
-        cli_report(cli, v.about, code, "cannot make a token", NULL);
+        cli_report(cli, v.about, code, "cannot generate a token", NULL);
         return CLI_FAILED;
     }
     int status = choose_members(&v);
@@ -225,7 +229,7 @@ int run_node_invite(struct cli *cli)
 int run_user_invite(struct cli *cli)
 {
     if (cli_has(cli, OPTION_READ) && cli_has(cli, OPTION_FULL))
-        return cli_usage(cli, "--read and --full exclude each other");
+        return cli_usage(cli, "--read and --full cannot be used together");
     return invite(cli, "user",
                   cli_has(cli, OPTION_FULL)   ? "full"
                   : cli_has(cli, OPTION_READ) ? "read"

@@ -14,8 +14,8 @@
 #include "clients/cli/setup/enroll.h"
 #include "net/client/login_file.h"
 
-/* Refuse before the token is used up if the login could not be kept. The folder may not exist yet,
- * so look at the nearest one above it that does. */
+/* Refuse before the token is used up if the login could not be kept. The directory may not exist
+ * yet, so look at the nearest one above it that does. */
 static int check_place(struct cli *cli)
 {
     struct arena *a = &cli->arena;
@@ -32,9 +32,9 @@ static int check_place(struct cli *cli)
         return CLI_DONE;
     cli_report(cli, "login", error_from_errno(error),
                folder != NULL
-                   ? arena_printf(a, "cannot keep a login in %s: %s", folder, strerror(error))
-                   : "this user has no home for a login",
-               "the token is still good: repeat this with --folder DIR");
+                   ? arena_printf(a, "cannot save the login in %s: %s", folder, strerror(error))
+                   : "this user has no home directory to save the login in",
+               "the token is still valid: repeat this with --folder DIR");
     return CLI_FAILED;
 }
 
@@ -52,8 +52,8 @@ static int check_vacancy(struct cli *cli)
             continue;
         cli_report(cli, "login", ERROR_ALREADY_EXISTS,
                    arena_printf(a, "the login would overwrite %s", paths[i]),
-                   "the token is still good: choose another folder; if this one has an earlier "
-                   "login, `holdfast logout FOLDER` removes that");
+                   "the token is still valid: choose another directory, or remove an earlier login "
+                   "there with `holdfast logout DIR`");
         return CLI_FAILED;
     }
     return CLI_DONE;
@@ -120,7 +120,7 @@ static int keep(const struct visit *v, const struct value *identity)
 
     if (code != 0)
         cli_report(v->cli, v->about, code, text,
-                   "the token is used up: mend that, and ask for a new one");
+                   "the token is used up: fix the cause, and ask for a new one");
     free(text);
     return status;
 }
@@ -147,7 +147,7 @@ int run_login(struct cli *cli)
     return status;
 }
 
-/* Remove `nodes` first: without that file, the folder is no login. */
+/* Remove `nodes` first: without that file, the directory is not a login. */
 static int remove_login(struct cli *cli, const struct login *l)
 {
     struct arena *a = &cli->arena;
@@ -160,7 +160,7 @@ static int remove_login(struct cli *cli, const struct login *l)
         int error = errno;
         cli_report(cli, "logout", error_from_errno(error),
                    arena_printf(a, "cannot remove %s: %s", paths[i], strerror(error)),
-                   "run it as the owner of the login");
+                   "run the command as the owner of the login");
         return CLI_FAILED;
     }
     (void)rmdir(l->folder); /* Unless it holds other files. */
@@ -168,7 +168,8 @@ static int remove_login(struct cli *cli, const struct login *l)
         return json_print_value(cli, TREE_OF(TREE_PAIR("cluster", tree_text(l->cluster)),
                                              TREE_PAIR("folder", tree_text(l->folder))));
     fprintf(cli->io->out,
-            "cluster %s: logged out; it lists the user until `holdfast access remove NAME`\n",
+            "cluster %s: logged out; the user keeps its access entry until `holdfast access remove "
+            "NAME`\n",
             text_clean(a, l->cluster, strlen(l->cluster)));
     return CLI_DONE;
 }
@@ -185,14 +186,15 @@ int run_logout(struct cli *cli)
 
     if (l != NULL && !l->has_authority)
         return remove_login(cli, l);
-    if (l != NULL) /* An authority's key cannot be made anew. */
+    if (l != NULL) /* A key that a CA has certified cannot be regenerated. */
         cli_report(cli, "logout", ERROR_NOT_SUPPORTED,
-                   arena_printf(a, "the key in %s is from an authority, and stays", l->folder),
-                   "move that folder away");
+                   arena_printf(a, "the key in %s has a certificate from a CA, and was not removed",
+                                l->folder),
+                   "move that directory away manually");
     else
         cli_report(cli, "logout", code != 0 ? code : ERROR_FILE_NOT_FOUND,
                    why != NULL ? why : "there is no such login",
-                   "holdfast logout NAME, with the name or the path of a login's folder");
+                   "holdfast logout NAME, with the name or the path of a login's directory");
     free(why);
     return CLI_FAILED;
 }

@@ -67,7 +67,7 @@ static void print_logs(const struct cli *cli, struct arena *a, const struct valu
     fflush(cli->io->out);
 }
 
-/* After a failover, tell where the reason is: in the log of the node on which the service
+/* After a failover, report where the reason is: in the log of the node on which the service
  * failed. */
 static void tell_elsewhere(const struct cli *cli, struct arena *a, const char *name,
                            const struct value *logs)
@@ -80,7 +80,7 @@ static void tell_elsewhere(const struct cli *cli, struct arena *a, const char *n
         return;
     value_get_uint(failed, "stamp_ms", &stamp_ms);
     fprintf(cli->io->err,
-            "! this is from %s; the resource failed on %s %s: `holdfast resource logs %s`\n",
+            "! this log is from %s; the resource failed on %s %s: `holdfast resource logs %s`\n",
             text_field(a, logs, "node"), node, text_ago(a, clock_wall_ms(), stamp_ms),
             shell_operand_with(text_clean(a, name, strlen(name)), "--node", node).text);
 }

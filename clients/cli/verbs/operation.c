@@ -49,7 +49,7 @@ int run_operation_list(struct cli *cli)
         return json_print_value(cli, list);
     if (list->type != VALUE_ARRAY || list->len == 0) {
         if (!tell_drains(cli))
-            fputs("nothing is under way\n", cli->io->out);
+            fputs("no operations in progress\n", cli->io->out);
         return CLI_DONE;
     }
     table_init(&t, a, columns, 10);
@@ -174,10 +174,10 @@ static int tell_outcome(struct cli *cli, const struct value *outcome, const stru
     } else if (end != NULL && drops_queued(end)) {
         fprintf(cli->io->out, "%s was cancelled before it began\n", about_of(cli));
     } else if (outcome_is_of_drain(outcome)) {
-        fprintf(cli->io->out, "%s has ended. %s\n", about_of(cli),
+        fprintf(cli->io->out, "%s has finished. %s\n", about_of(cli),
                 text_field(a, outcome, "message"));
     } else {
-        fprintf(cli->io->out, "%s has ended: group %s: %s on %s. %s\n", about_of(cli),
+        fprintf(cli->io->out, "%s has finished: group %s: %s on %s. %s\n", about_of(cli),
                 text_field(a, outcome, "group"), text_field(a, outcome, "state"),
                 text_field(a, outcome, "owner"), text_field(a, outcome, "message"));
     }
@@ -204,8 +204,10 @@ static int tell_ended(struct cli *cli, const struct value *outcome)
     if (outcome != NULL)
         return tell_outcome(cli, outcome, end);
     if (end == NULL) {
-        cli_report(cli, about_of(cli), ERROR_NOT_FOUND,
-                   "it was cancelled before it began, ended too long ago, or never existed", NULL);
+        cli_report(
+            cli, about_of(cli), ERROR_NOT_FOUND,
+            "the operation was cancelled before it began, finished too long ago, or never existed",
+            NULL);
         return CLI_FAILED;
     }
     if (cli_has(cli, OPTION_JSON))
@@ -213,7 +215,7 @@ static int tell_ended(struct cli *cli, const struct value *outcome)
     else if (drops_queued(end))
         fprintf(cli->io->out, "%s was cancelled before it began\n", about_of(cli));
     else
-        fprintf(cli->io->out, "%s has ended: group %s: %s on %s, %s\n", about_of(cli),
+        fprintf(cli->io->out, "%s has finished: group %s: %s on %s, %s\n", about_of(cli),
                 text_field(a, end, "name"), text_field(a, end, "to"), text_field(a, end, "node"),
                 text_field(a, end, "cause_text"));
     return ended_as_wanted(begun, end) ? CLI_DONE : CLI_FAILED;

@@ -44,9 +44,9 @@ static void show_members(const struct cli *cli, struct arena *a, const struct va
         table_add(&t, text_field(a, m, "role"));
         table_add(&t, text_field(a, m, "groups"));
         table_add(&t, log_of(a, survey, m));
-        table_add(&t, !value_is_true(m, "dropped")  ? "all that is left"
-                      : value_is_true(m, "reached") ? "left behind: must rejoin empty"
-                                                    : "left behind");
+        table_add(&t, !value_is_true(m, "dropped")  ? "the only member"
+                      : value_is_true(m, "reached") ? "excluded: must rejoin with --replace"
+                                                    : "excluded");
     }
     table_print(&t, cli);
 }
@@ -59,31 +59,32 @@ static void show_survey(const struct cli *cli, const struct value *survey, uint6
              known = value_number(survey, "committed_index");
     uint64_t stamp_ms = value_number(survey, "stamp_ms");
 
-    fprintf(out, "cluster %s would go on with node %s alone, as epoch %llu\n\n",
+    fprintf(out, "cluster %s would continue with node %s alone, as epoch %llu\n\n",
             style_text(cli, a, STYLE_HEAD, text_field(a, survey, "name")),
             text_field(a, survey, "node"), (unsigned long long)epoch);
-    fprintf(out, "the log here ends with entry %llu of term %s\n", (unsigned long long)last,
+    fprintf(out, "this node's Raft log ends with entry %llu of term %s\n", (unsigned long long)last,
             text_field(a, survey, "last_term"));
-    fprintf(out, "the last command in it is %s, of %s (%s), with %s\n",
+    fprintf(out, "the last command in the Raft log is %s, from %s (%s), with %s\n",
             text_field(a, survey, "index"), text_time(a, stamp_ms),
             text_ago(a, clock_wall_ms(), stamp_ms), text_group_count(a, survey));
     if (last == known + 1)
-        fputs("1 entry of it is not known to be committed: it is kept, and counts\n", out);
+        fputs("1 Raft log entry is not known to be committed: it will be kept and applied\n", out);
     else if (last > known)
-        fprintf(out, "%llu entries of it are not known to be committed: they are kept, and count\n",
-                (unsigned long long)(last - known));
+        fprintf(
+            out,
+            "%llu Raft log entries are not known to be committed: they will be kept and applied\n",
+            (unsigned long long)(last - known));
     fputc('\n', out);
     show_members(cli, a, survey);
     fprintf(
         out,
-        "\nLOST is whatever the others acknowledged after the end of this log: nobody can know\n"
-        "what it was.\n"
-        "If another node still runs or comes back, it is refused and ends by itself;\n"
-        "`holdfast node join --replace` there brings it back, empty.\n"
-        "Its settings are kept until it is back under its name (below functional level 3 they are\n"
-        "lost); `holdfast node evict` is for a node that never comes back.\n"
-        "Make sure that the nodes that cannot be reached are off, or will never run again: if a\n"
-        "majority of them still runs, it goes on as a cluster of its own, and groups run twice.\n");
+        "\nChanges that other nodes committed after the end of this log will be LOST.\n"
+        "Any other node that still runs or comes back is rejected, and its daemon exits;\n"
+        "`holdfast node join --replace` there makes it rejoin from scratch.\n"
+        "Its settings are kept until it rejoins under its name (below functional level 3 they are\n"
+        "lost). Use `holdfast node evict` for a node that will never return.\n"
+        "Make sure that the unreachable nodes are powered off. If a majority of the voters still\n"
+        "runs, it continues as a separate cluster, and groups run twice (split brain).\n");
 }
 
 /* ---------------------------------------------------------------------- asking */
@@ -92,14 +93,15 @@ static int ask(struct cli *cli, const char *name)
 {
     char line[LINE_BYTES_MAX];
 
-    fputs("\nType the name of the cluster to go on: ", cli->io->out);
+    fputs("\nType the name of the cluster to continue: ", cli->io->out);
     fflush(cli->io->out);
     if (cli->io->in == NULL || fgets(line, sizeof line, cli->io->in) == NULL)
         line[0] = '\0';
     line[strcspn(line, "\r\n")] = '\0';
     if (strcmp(line, name) == 0)
         return CLI_DONE;
-    cli_report(cli, "the cluster", ERROR_CANCELLED, "that is not its name: nothing was done",
+    cli_report(cli, "the cluster", ERROR_CANCELLED,
+               "that is not the cluster's name: nothing was done",
                arena_printf(&cli->arena, "type %s; in a script, give --yes",
                             text_clean(&cli->arena, name, strlen(name))));
     return CLI_FAILED;
@@ -126,15 +128,18 @@ static int judge(struct cli *cli, const struct value *survey)
     value_get_u32(refusal, "code", &code);
     if (value_is_true(refusal, "forcible") && cli_has(cli, OPTION_FORCE)) {
         if (!cli_has(cli, OPTION_JSON))
-            fprintf(cli->io->out, "\n%s\n",
-                    style_text(cli, &cli->arena, STYLE_BAD,
-                               arena_printf(&cli->arena, "! %s; --force goes on here", text)));
+            fprintf(
+                cli->io->out, "\n%s\n",
+                style_text(cli, &cli->arena, STYLE_BAD,
+                           arena_printf(&cli->arena,
+                                        "! %s; recovering on this node anyway because of --force",
+                                        text)));
         return CLI_DONE;
     }
     cli_report(cli, "the cluster", code, text,
-               value_is_true(refusal, "forcible")
-                   ? "run it there; or --force, which loses what it has"
-                   : "");
+               value_is_true(refusal, "forcible") ? "recover on the node with the newer Raft log; "
+                                                    "or use --force, which loses its newer changes"
+                                                  : "");
     return CLI_FAILED;
 }
 
@@ -180,9 +185,9 @@ static int wait_for_epoch(struct cli *cli, uint64_t epoch)
     while (!has_begun(cli, epoch)) {
         if (clock_boot_ms() >= until_ms) {
             cli_report(cli, "the cluster", ERROR_TIMEOUT,
-                       "the node has not begun the new epoch yet; it does so within a minute, or "
-                       "not at all",
-                       "read the log of the node; holdfast cluster status");
+                       "the node has not completed the recovery yet; if it does not within a "
+                       "minute, the recovery has failed",
+                       "read the node's daemon log; holdfast cluster status");
             return CLI_TIMED_OUT;
         }
         cli_disconnect(cli);
@@ -197,11 +202,10 @@ static int tell(struct cli *cli, const struct value *survey, const char *name, u
         return json_print_value(cli, TREE_OF(TREE_PAIR("name", tree_text(name)),
                                              TREE_PAIR("epoch", tree_uint(epoch)),
                                              TREE_PAIR("survey", tree_or_nil(survey))));
-    fprintf(
-        cli->io->out,
-        "the cluster %s: goes on with this node, as epoch %llu; bring others back with `holdfast "
-        "node join --replace` there\n",
-        text_clean(&cli->arena, name, strlen(name)), (unsigned long long)epoch);
+    fprintf(cli->io->out,
+            "the cluster %s: continues with this node, as epoch %llu; to bring another node back, "
+            "run `holdfast node join --replace` there\n",
+            text_clean(&cli->arena, name, strlen(name)), (unsigned long long)epoch);
     return CLI_DONE;
 }
 
@@ -212,7 +216,7 @@ int run_cluster_recover(struct cli *cli)
     int status;
 
     if (cli_has(cli, OPTION_JSON) && !cli_has(cli, OPTION_YES))
-        return cli_usage(cli, "--json cannot ask: give --yes");
+        return cli_usage(cli, "--json cannot ask for confirmation: give --yes");
     status = cli_read(cli, "cluster.survey", NULL, "the cluster", &survey);
     if (status != CLI_DONE)
         return status;

@@ -135,7 +135,7 @@ int run_registry_get(struct cli *cli)
     struct call call;
 
     if (cli->rest_count > 1)
-        return cli_usage(cli, "`%s` is too much after `%s`", cli->rest[1], path);
+        return cli_usage(cli, "unexpected argument `%s` after `%s`", cli->rest[1], path);
     call_init(&call, "registry.get", false);
     call.explain = explain_missing;
     call_str(&call, "key", path);
@@ -213,9 +213,9 @@ int run_registry_set(struct cli *cli)
     if (!data_encode(cli->rest[2], type, &data)) {
         bytes_release(&data);
         return cli_usage(cli, "`%s` is not %s", cli->rest[2],
-                         type == SZ      ? "text in UTF-8"
-                         : type == DWORD ? "a number of 32 bits"
-                                         : "a number of 64 bits");
+                         type == SZ      ? "valid UTF-8"
+                         : type == DWORD ? "a 32-bit number"
+                                         : "a 64-bit number");
     }
     call_init(&call, "registry.write", true);
     struct sink *s = call_value(&call, "steps");
@@ -236,7 +236,7 @@ int run_registry_delete(struct cli *cli)
     if (cli->rest_count != 1 && !of_value)
         return cli_usage(cli, "`registry delete` needs KEY, or KEY NAME");
     if (!of_value && cli->rest[0][0] == '\0')
-        return cli_usage(cli, "the root cannot be deleted: name a key");
+        return cli_usage(cli, "the root key cannot be deleted: name a key");
     call_init(&call, "registry.write", true);
     call.explain = explain_missing;
     struct sink *s = call_value(&call, "steps");

@@ -36,8 +36,9 @@ static int wait_for_key(struct cli *cli, const char *about, const char *key)
             break;
         usleep(LOOK_US);
     }
-    cli_report(cli, about, ERROR_TIMEOUT, "it has a new key, but the old one is still listed",
-               "the node goes on by itself while it runs: `holdfast node show` tells its keys");
+    cli_report(
+        cli, about, ERROR_TIMEOUT, "the node has a new key, but the old one is not revoked yet",
+        "the node completes the key rotation automatically; `holdfast node show` lists its keys");
     return CLI_TIMED_OUT;
 }
 
@@ -64,10 +65,8 @@ int run_node_rekey(struct cli *cli)
     if (cli_has(cli, OPTION_JSON))
         return json_print_value(cli, answer);
     if (old != NULL && strcmp(old, key) == 0)
-        fprintf(cli->io->out, "%s: has read the files of [tls] again; its key is still %s\n", about,
-                key);
+        fprintf(cli->io->out, "%s: reloaded the [tls] files; its key is still %s\n", about, key);
     else
-        fprintf(cli->io->out, "%s: its key is %s; the old one opens nothing any more\n", about,
-                key);
+        fprintf(cli->io->out, "%s: its key is %s; the old key is revoked\n", about, key);
     return CLI_DONE;
 }

@@ -136,7 +136,8 @@ int run_replay(struct cli *cli)
     /* COMPAT(level 2): older nodes do not tell `quorum`. */
     cli->outdated = value_get(past, "quorum") != NULL && !value_is_true(past, "quorum");
     if (cli->outdated)
-        fputs("NO MAJORITY at the time asked for, so nothing ran: this is the last state before\n",
+        fputs("NO QUORUM at the requested time, so no services ran: this is the last state before "
+              "the loss\n",
               out);
     fputc('\n', out);
     show_node_table(cli, a, value_get_array(past, "nodes"));

@@ -5,7 +5,8 @@
 
 enum { DAY_MS = 24 * 3600 * 1000 }; /* Nodes remember their callers for this long. */
 
-static const char DISCORD_REMEDY[] = "give all nodes certificates of one authority, or none [tls]";
+static const char DISCORD_REMEDY[] =
+    "give all nodes certificates from the same CA, or remove [tls] from all nodes";
 
 static void show_callers(const struct cli *cli, struct arena *a, const struct value *callers)
 {
@@ -42,12 +43,12 @@ static void show_never_up(struct cli *cli, const struct value *check, const char
     if (addresses == NULL || addresses->len == 0)
         return;
     fprintf(cli->io->out,
-            "These founders have never been up: %s\n"
-            "They %s refused, unless they have a listed key, the founders' secret or a company's "
-            "certificate.\n"
+            "These initial members have never been up: %s\n"
+            "They %s refused, unless they have a registered key, the bootstrap secret or a "
+            "certificate from your CA.\n"
             "Their votes count, so the cluster survives fewer failures until they are up.\n"
-            "To let one in:   holdfast node invite NAME\n"
-            "To give one up:  holdfast node evict ADDRESS\n",
+            "To admit one:   holdfast node invite NAME\n"
+            "To remove one:  holdfast node evict ADDRESS\n",
             text_value(&cli->arena, addresses), are);
 }
 
@@ -63,16 +64,16 @@ static void show_refused(struct cli *cli, const struct value *check, const char 
     show_unanswered(cli, a, check);
     show_never_up(cli, check, are);
     if (callers == NULL || callers->len == 0) {
-        fprintf(out, "No callers of the last %s %s refused.\n", period, are);
+        fprintf(out, "No clients seen in the last %s %s refused.\n", period, are);
         return;
     }
-    fprintf(out, "These callers of the last %s %s refused:\n", period, are);
+    fprintf(out, "These clients seen in the last %s %s refused:\n", period, are);
     show_callers(cli, a, callers);
     if (value_number(check, "more") > 0)
         fprintf(out, "  and %s more\n", text_field(a, check, "more"));
-    fputs("For a caller on TCP:  holdfast user invite NAME --full   (or --read)\n"
-          "For a local user:     holdfast access grant uid:NUMBER\n"
-          "A node's `holdfast node join` is listed as a caller, too; that node needs nothing.\n",
+    fputs("To allow a TCP client:  holdfast user invite NAME --full   (or --read)\n"
+          "To allow a local user:  holdfast access grant uid:NUMBER\n"
+          "A past `holdfast node join` is also listed as a client; it needs no action.\n",
           out);
 }
 
@@ -100,8 +101,8 @@ static int secure_check(struct cli *cli)
     without_key = value_get_array(check, "without_key");
     if (without_key != NULL && without_key->len > 0)
         fprintf(cli->io->out,
-                "The cluster cannot be secured yet. No key is listed for %s: a node announces its "
-                "key when it is up at functional level 3.\n",
+                "The cluster cannot be secured yet. No key is registered for %s: a node announces "
+                "its key when it is up at functional level 3.\n",
                 text_value(a, without_key));
     else if (value_get_str(check, "discord", SIZE_MAX, &discord))
         fprintf(cli->io->out, "The cluster cannot be secured yet. Node %s: %s.\n", discord,
@@ -135,7 +136,7 @@ int run_cluster_secure(struct cli *cli)
         return CLI_FAILED;
     }
     change.doing = change.done =
-        off ? "open; a caller on TCP without a key may do everything" : "secured";
+        off ? "open; unauthenticated TCP clients have full access" : "secured";
     call_init(&call, "cluster.secure", true);
     if (off)
         call_true(&call, "off");

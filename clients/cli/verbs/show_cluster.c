@@ -26,7 +26,7 @@ static const char *node_role(struct arena *a, const struct value *node)
             role = strcmp(role, "-") == 0 ? flags[i] : arena_printf(a, "%s, %s", role, flags[i]);
     }
     if (node_log_waits(node))
-        role = arena_printf(a, "%s, log waits", role);
+        role = arena_printf(a, "%s, Raft log stalled", role);
     return role;
 }
 
@@ -135,7 +135,8 @@ static void status_print_json(struct cli *cli, const struct value *status,
  * tables show which nodes were Up and which services were Online at that time. */
 static const char *text_tables(struct arena *a, const struct value *copy)
 {
-    return copy_is_old(copy) ? arena_printf(a, "\nAs it was %s:\n\n", copy_age(a, copy)) : "\n";
+    return replica_is_old(copy) ? arena_printf(a, "\nAs it was %s:\n\n", replica_age(a, copy))
+                                : "\n";
 }
 
 static void status_print(struct cli *cli, const struct value *status,
@@ -145,7 +146,7 @@ static void status_print(struct cli *cli, const struct value *status,
     const struct value *copy = value_get_map(status, "copy");
     FILE *out = cli->io->out;
 
-    if (copy_is_unread(copy)) {
+    if (replica_is_unread(copy)) {
         fprintf(out, "cluster %s: node %s waits for a quorum\n",
                 style_text(cli, a, STYLE_HEAD, text_field(a, copy, "cluster")),
                 text_field(a, copy, "node"));

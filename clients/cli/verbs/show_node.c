@@ -46,7 +46,7 @@ static const char *text_levels(struct arena *a, const struct value *node)
     value_get_u32(node, "level_min", &least);
     value_get_u32(node, "level_max", &most);
     if (most == 0)
-        return "not said yet";
+        return "not reported yet";
     return least == most ? arena_printf(a, "%u", most) : arena_printf(a, "%u to %u", least, most);
 }
 
@@ -60,7 +60,8 @@ static const char *text_lease(struct arena *a, const struct value *node)
     value_get_u32(node, "lease_next_ms", &next_ms);
     if (next_ms == 0 || next_ms == lease_ms)
         return arena_printf(a, "%u ms", lease_ms);
-    return arena_printf(a, "%u ms; %u ms, as its file says, once it was stopped and started again",
+    return arena_printf(a,
+                        "%u ms; the configured %u ms applies after the node is stopped and started",
                         lease_ms, next_ms);
 }
 
@@ -72,9 +73,9 @@ static const char *text_gap(struct arena *a, const struct value *gap)
     value_get_uint(gap, "ms", &ms);
     value_get_uint(gap, "cpu_ms", &cpu_ms);
     value_get_uint(gap, "queued_ms", &queued_ms);
-    return arena_printf(
-        a, "%" PRIu64 " ms (%" PRIu64 " at work, %" PRIu64 " without a processor%s%s)", ms, cpu_ms,
-        queued_ms, strcmp(work, "-") != 0 ? ": " : "", strcmp(work, "-") != 0 ? work : "");
+    return arena_printf(a, "%" PRIu64 " ms (%" PRIu64 " on CPU, %" PRIu64 " waiting for CPU%s%s)",
+                        ms, cpu_ms, queued_ms, strcmp(work, "-") != 0 ? ": " : "",
+                        strcmp(work, "-") != 0 ? work : "");
 }
 
 /* Add the longest times in which the node's event loop was blocked. COMPAT(level 2): only the node
@@ -87,7 +88,7 @@ static void add_gaps(struct table *t, struct arena *a, const struct value *node)
 
     if (value_get(longest, "cpu_ms") == NULL || value_get(recent, "cpu_ms") == NULL)
         return;
-    pairs_add(t, "did not listen",
+    pairs_add(t, "unresponsive",
               arena_printf(a, "at most %s in the last minute, %s since its start",
                            text_gap(a, recent), text_gap(a, longest)));
 }
@@ -101,8 +102,7 @@ static const char *text_groups(struct arena *a, const struct value *node)
     if (value_get_uint(node, "groups_isolated", &isolated) && isolated > 0)
         text = arena_printf(a, "%s; %" PRIu64 " wait for the node to come back", text, isolated);
     if (value_get_uint(node, "groups_in_turn", &in_turn) && in_turn > 0)
-        text =
-            arena_printf(a, "%s; %" PRIu64 " wait for their turn to go elsewhere", text, in_turn);
+        text = arena_printf(a, "%s; %" PRIu64 " are queued for failover", text, in_turn);
     return text;
 }
 
@@ -171,7 +171,9 @@ int run_node_show(struct cli *cli)
         pairs_add(&t, "version", text_field(a, node, "version"));
     add_keys(&t, node);
     if (value_get_bool(node, "old_monitor", &old_monitor) && old_monitor)
-        pairs_add(&t, "monitor", "from before an upgrade: drain the node, and restart holdfastd");
+        pairs_add(
+            &t, "monitor",
+            "still runs the version from before an upgrade: drain the node, and restart holdfastd");
     if (value_get(node, "level_max") != NULL)
         pairs_add(&t, "levels", text_levels(a, node));
     if (strcmp(text_field(a, node, "exposed"), "-") != 0)

@@ -29,8 +29,8 @@ static const char *remark(const struct planned *p, const struct difference *d)
     if (d->kind == DIFFERENCE_KEPT)
         return ": kept; --delete would delete it";
     if (d->kind == DIFFERENCE_DELETED && d->runs)
-        return ": it runs, and is stopped first";
-    return planned_defers(p, d) ? ": in force when it is next started" : "";
+        return ": running, will be stopped first";
+    return planned_defers(p, d) ? ": takes effect at the next start" : "";
 }
 
 static void print_difference(struct cli *cli, const struct planned *p, const struct difference *d)
@@ -142,5 +142,5 @@ void plan_print(struct cli *cli, const struct planned *p)
         fprintf(out, ", %u kept", counts[DIFFERENCE_KEPT]);
     fputc('\n', out);
     if (!p->is_rehearsed)
-        fputs("! not all steps could be rehearsed: the cluster may still refuse one\n", out);
+        fputs("! the dry run could not check all steps: the cluster may still refuse one\n", out);
 }

@@ -1,4 +1,4 @@
-/* Shows the plan of a definition to people. */
+/* Prints the plan of a definition as text. */
 #ifndef HOLDFAST_CLIENTS_CLI_VERBS_SHOW_PLAN_H
 #define HOLDFAST_CLIENTS_CLI_VERBS_SHOW_PLAN_H
 

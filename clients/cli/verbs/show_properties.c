@@ -181,7 +181,8 @@ bool properties_print_pending(struct cli *cli, struct arena *a, const char *inde
     if (pending == NULL || pending->len == 0)
         return false;
     type = type_of_resource(cli, resource);
-    fprintf(cli->io->out, "%spending until it is next brought online; it runs with:\n", indent);
+    fprintf(cli->io->out,
+            "%schanges are pending until the next start; the resource now runs with:\n", indent);
     for (uint32_t i = 0; i < pending->len; i++) {
         struct property_shown p = {.pair = &pending->pairs[i]};
         struct property_info info;

@@ -120,8 +120,8 @@ int run_resource_show(struct cli *cli)
     if (text_failure(a, r)[0] != '\0')
         pairs_add(&t, "last result", text_failure(a, r));
     if (text_is_known(text_field(a, r, "obstacle"))) {
-        pairs_add(&t, "being ended", text_field(a, r, "obstacle"));
-        pairs_add(&t, "what helps",
+        pairs_add(&t, "being terminated", text_field(a, r, "obstacle"));
+        pairs_add(&t, "to fix",
                   text_obstacle_remedy(a, text_field(a, r, "name"), text_field(a, r, "owner")));
     }
     if (text_notice(a, r)[0] != '\0')

@@ -135,7 +135,7 @@ static void show_properties(const struct cli *cli, struct arena *a, const struct
     struct table t;
 
     if (type->property_count == 0) {
-        fputs("  no properties of its own\n", cli->io->out);
+        fputs("  no type-specific properties\n", cli->io->out);
         return;
     }
     properties_table(&t, a);
@@ -154,7 +154,7 @@ static void show_common(const struct cli *cli, struct arena *a, const struct typ
 
     if (names == NULL || names->len == 0)
         return;
-    fputs("\nand what all resources have:\n\n", cli->io->out);
+    fputs("\nProperties common to all resources:\n\n", cli->io->out);
     properties_table(&t, a);
     for (uint32_t i = 0; i < names->len; i++) {
         const char *name = text_value(a, &names->items[i]);
@@ -206,8 +206,9 @@ static void show_facts(const struct cli *cli, struct arena *a, const struct type
                            text_duration(a, type->looks_alive_ms)));
     pairs_add(&t, "ending",
               type->ending_ms == 0
-                  ? "within its node's lease"
-                  : arena_printf(a, "%s after its node's lease: the default TerminateBudget",
+                  ? "before the node's lease expires"
+                  : arena_printf(a,
+                                 "%s after the node's lease expires: the default TerminateBudget",
                                  measure_text(a, &ms, type->ending_ms)));
     table_print(&t, cli);
 }

@@ -31,7 +31,7 @@ int run_token_create(struct cli *cli)
     if (full + operate + cli_has(cli, OPTION_READ) > 1)
         return cli_usage(cli, "give one of --read, --operate and --full");
     if (bearer_make(&token) != 0 || !bearer_digest(token.text, &digest)) {
-        cli_report(cli, about, ERROR_GEN_FAILURE, "cannot make a token", NULL);
+        cli_report(cli, about, ERROR_GEN_FAILURE, "cannot generate a token", NULL);
         return CLI_FAILED;
     }
     call_init(&call, "token.create", true);

@@ -63,9 +63,12 @@ void warnings_read(struct warnings *w, struct cli *cli, const struct value *stat
     }
     warnings_add_from_status(w, cli, status);
     if (!lacks_call)
-        warnings_add(w, (struct warning){.text = "the node did not say what needs care, so there "
-                                                 "may be more",
-                                         .remedy = "ask again"});
+        warnings_add(
+            w,
+            (struct warning){
+                .text =
+                    "the node did not send its list of problems, so some warnings may be missing",
+                .remedy = "repeat the command"});
 }
 
 void warnings_release(struct warnings *w)

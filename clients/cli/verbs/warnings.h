@@ -1,5 +1,5 @@
-/* The lines of `cluster status` that say what needs care. The node judges that (cluster.attention,
- * docs/reference/attention.md), and the command prints it. */
+/* The lines of `cluster status` that say what needs attention. The node decides that
+ * (cluster.attention, docs/reference/attention.md), and the command prints it. */
 #ifndef HOLDFAST_CLIENTS_CLI_VERBS_WARNINGS_H
 #define HOLDFAST_CLIENTS_CLI_VERBS_WARNINGS_H
 
@@ -16,7 +16,7 @@ struct warnings {
     unsigned count, size;
 };
 
-/* Ask the node what needs care. `status` is its answer to cluster.status. */
+/* Ask the node what needs attention. `status` is its answer to cluster.status. */
 void warnings_read(struct warnings *w, struct cli *cli, const struct value *status);
 void warnings_release(struct warnings *w);
 void warnings_print(const struct warnings *w, const struct cli *cli, struct arena *a);
@@ -24,7 +24,7 @@ struct value warnings_json(const struct warnings *w, struct arena *a);
 
 void warnings_add(struct warnings *w, struct warning one);
 /* Add `lost`, the warning that there is no quorum. Its remedy names the voters that do not answer,
- * if the node tells them. Further lines say how old `status` is. */
+ * if the node reports them. Further lines say how old `status` is. */
 void warnings_add_no_quorum(struct warnings *w, struct cli *cli, const struct value *status,
                             struct warning lost);
 /* Add what `status` itself shows, for a node that does not answer cluster.attention. */

@@ -30,8 +30,8 @@ static void find_node(struct warnings *w, struct arena *a, const struct value *n
     if (is_down(node))
         urge(w, arena_printf(a, "node %s has been Down%s", name, text_for(a, node)), why);
     if (node_log_waits(node) || value_is_true(node, "disk_low"))
-        urge(w, arena_printf(a, "node %s: its disk is full or too slow for the log", name),
-             "free some space in its data folder");
+        urge(w, arena_printf(a, "node %s: its disk is full or too slow for the Raft log", name),
+             "free some space in its data directory");
     if (value_is_str(value_get(node, "drain"), "in-progress"))
         note(w, arena_printf(a, "node %s is being drained", name), NULL);
     if (value_is_str(value_get(node, "drain"), "failed"))
@@ -55,9 +55,9 @@ static void find_votes(struct warnings *w, struct arena *a, const struct value *
     }
     if (up == voters / 2 + 1 && up < voters)
         note(w,
-             arena_printf(a, "%u of %u voters are up: one more lost and the quorum is lost", up,
+             arena_printf(a, "%u of %u voters are up: one more failure would lose quorum", up,
                           voters),
-             "bring those back that are Down");
+             "bring back the nodes that are Down");
 }
 
 static void find_group(struct warnings *w, struct arena *a, const struct value *group)
@@ -81,7 +81,7 @@ void warnings_add_from_status(struct warnings *w, struct cli *cli, const struct 
     static const struct warning lost = {
         .urgent = true,
         .text = "no quorum: nothing can be changed until a majority is up",
-        .remedy = "if it is gone for good, see `holdfast cluster recover --help`"};
+        .remedy = "if most voters are permanently lost, see `holdfast cluster recover --help`"};
     struct arena *a = &cli->arena;
     const struct value *nodes = value_get_array(status, "nodes");
     const struct value *groups = value_get_array(status, "groups");
@@ -99,7 +99,7 @@ void warnings_add_from_status(struct warnings *w, struct cli *cli, const struct 
         find_votes(w, a, nodes);
     if (value_number(status, "level_possible") > value_number(status, "level"))
         note(w,
-             arena_printf(a, "functional level %s: all nodes know %s",
+             arena_printf(a, "functional level %s: all nodes support %s",
                           text_field(a, status, "level"), text_field(a, status, "level_possible")),
-             "once none is to go back to an older version: `holdfast cluster update-level`");
+             "when you no longer need to downgrade any node: `holdfast cluster update-level`");
 }

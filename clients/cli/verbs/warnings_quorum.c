@@ -5,7 +5,7 @@
 #include "clients/cli/call/call.h"
 #include "clients/cli/verbs/warnings.h"
 
-/* Ask which voters are missing. NULL if the node does not tell: users who may only read are
+/* Ask which voters are missing. NULL if the node does not report: users who may only read are
  * refused. The answer takes a second or two, because the node asks the others; so do not ask with
  * --json, which programs use often. */
 static const struct value *survey_lost(struct cli *cli)
@@ -66,10 +66,10 @@ static const char *remedy_for_missing(struct cli *cli, const struct value *statu
     if (missing == NULL)
         return otherwise;
     if (missing[0] == '\0')
-        return refused ? NULL : "enough of them answer, and will elect a leader in a moment";
+        return refused ? NULL : "enough voters answer, and will elect a leader in a moment";
     return arena_printf(&cli->arena,
-                        "start holdfastd on %s, which %s not answer; if it runs there, mend the "
-                        "network between the nodes; only if too many are gone for good, see "
+                        "start holdfastd on %s, which %s not answer; if it is running, check the "
+                        "network between the nodes; only if most voters are permanently lost, see "
                         "`holdfast cluster recover --help`",
                         missing, strchr(missing, ',') != NULL ? "do" : "does");
 }
@@ -82,14 +82,14 @@ void warnings_add_no_quorum(struct warnings *w, struct cli *cli, const struct va
 
     lost.remedy = remedy_for_missing(cli, status, lost.remedy);
     warnings_add(w, lost);
-    if (!copy_is_old(copy))
+    if (!replica_is_old(copy))
         return;
-    if (!copy_is_unread(copy)) {
-        const char *text =
-            arena_printf(a, "what follows is what node %s knew %s; the others may have gone on",
-                         text_field(a, copy, "node"), copy_age(a, copy));
+    if (!replica_is_unread(copy)) {
+        const char *text = arena_printf(
+            a, "what follows is what node %s knew %s; the cluster state may have changed since",
+            text_field(a, copy, "node"), replica_age(a, copy));
         warnings_add(w, (struct warning){.urgent = true, .text = text});
     }
-    if (!copy_is_unread(copy) || copy_runs_services(copy))
-        warnings_add(w, (struct warning){.urgent = true, .text = copy_services(a, copy)});
+    if (!replica_is_unread(copy) || replica_runs_services(copy))
+        warnings_add(w, (struct warning){.urgent = true, .text = replica_services(a, copy)});
 }

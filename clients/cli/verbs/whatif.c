@@ -43,14 +43,15 @@ static void show_reply(struct cli *cli, struct arena *a, const struct value *rep
     FILE *out = cli->io->out;
     const char *text, *advice;
 
-    if (obstacles_explain(cli, &reason, &text, &advice)) {
-        fprintf(out, "it would be refused: %s (%u %s)\n", text, code, text_field(a, reply, "name"));
+    if (blockers_explain(cli, &reason, &text, &advice)) {
+        fprintf(out, "the operation would be refused: %s (%u %s)\n", text, code,
+                text_field(a, reply, "name"));
         return;
     }
     if (code == ERROR_CLUSTER_GROUP_QUEUED)
-        fputs("it would be queued", out);
+        fputs("the operation would be queued", out);
     else
-        fprintf(out, "it would be refused: %s", text_field(a, reply, "message"));
+        fprintf(out, "the operation would be refused: %s", text_field(a, reply, "message"));
     if (has_detail)
         fprintf(out, ": %s", detail);
     fprintf(out, "%s (%u %s)\n", suggest_after(cli, NULL, code, &reason), code,
@@ -98,7 +99,7 @@ static void show_outcome(const struct cli *cli, struct arena *a, const struct va
 
     if (groups == NULL || groups->len == 0)
         return;
-    fprintf(cli->io->out, "\nin the end (%s)\n", text_after(a, answer));
+    fprintf(cli->io->out, "\nfinal state (%s)\n", text_after(a, answer));
     table_init(&t, a, columns, 4);
     t.indent = "  ";
     for (uint32_t i = 0; i < groups->len; i++) {
@@ -121,7 +122,8 @@ static void tell_maintenance(const struct cli *cli, struct arena *a, const struc
     for (uint32_t i = 0; groups != NULL && i < groups->len; i++)
         if (value_is_true(&groups->items[i], "ends_maintenance"))
             fprintf(cli->io->out,
-                    "! the maintenance in group %s would end, also if somebody still works there\n",
+                    "! maintenance mode in group %s would end, even if the maintenance work is "
+                    "unfinished\n",
                     text_field(a, &groups->items[i], "name"));
 }
 
@@ -133,10 +135,9 @@ static bool tell_standstill(const struct cli *cli, const struct value *answer)
 
     value_get_bool(answer, "quorum", &quorum);
     if (!quorum)
-        fputs(
-            "! the majority would be lost: each node that is left would end all its services when "
-            "its lease is over, and nothing would start anywhere before a majority is back\n",
-            cli->io->out);
+        fputs("! quorum would be lost: each remaining node would stop all its services when its "
+              "lease expires, and nothing would start until quorum is restored\n",
+              cli->io->out);
     return !quorum;
 }
 
@@ -147,8 +148,8 @@ static void tell_when(struct cli *cli)
     const struct value *settings =
         cli_has(cli, OPTION_STALE) ? cli_read_quietly(cli, "cluster.get", NULL) : NULL;
 
-    if (copy_is_old(value_get_map(settings, "copy")))
-        fputs("! there is no majority now: this is what would happen once there is one again\n",
+    if (replica_is_old(value_get_map(settings, "copy")))
+        fputs("! there is no quorum now: this is what would happen once quorum is restored\n",
               cli->io->out);
 }
 
@@ -162,9 +163,10 @@ static void show_end(const struct cli *cli, struct arena *a, const struct value 
         fprintf(out, "%llu more %s left out\n", (unsigned long long)dropped,
                 dropped == 1 ? "change is" : "changes are");
     if (value_is_str(value_get(answer, "end"), "limit"))
-        fputs("more would follow: the simulation reached its limit of commands\n", out);
+        fputs("more changes would follow: the simulation reached its limit of commands\n", out);
     else if (value_get_uint(answer, "next_ms", &next_ms))
-        fprintf(out, "the next thing would fall due after %s\n", text_duration(a, next_ms));
+        fprintf(out, "the next scheduled action would be due after %s\n",
+                text_duration(a, next_ms));
 }
 
 static int rehearse(struct cli *cli, struct steps *steps, int status)
@@ -269,7 +271,8 @@ static int params_move(struct cli *cli, struct call *call)
     const char *to = cli->options[OPTION_TO];
 
     if (to != NULL && cli->rest_count > 0)
-        return cli_usage(cli, "`%s` is too much beside --to %s", cli->rest[0], to);
+        return cli_usage(cli, "unexpected argument `%s`: the target is already given by --to %s",
+                         cli->rest[0], to);
     return params_group_move(cli, call, to == NULL && cli->rest_count > 0 ? cli->rest[0] : to);
 }
 

@@ -232,7 +232,7 @@ static const char *list_failures(struct arena *a, const struct value *object, ui
         if (count == 1)
             value_get_u32(r, "code", ret_code);
         list = arena_printf(a, "%s%sresource %s %s%s%s", list, count == 1 ? "" : "; ",
-                            text_field(a, r, "name"), ended ? "stopped by itself" : "failed",
+                            text_field(a, r, "name"), ended ? "shut itself down" : "failed",
                             failure[0] == '\0' ? "" : ": ", failure);
     }
     return count <= FAILURES_SHOWN
@@ -309,7 +309,7 @@ static int end_badly(const struct wait *w, struct arena *a, const struct value *
     const struct value *past;
 
     if (resources != NULL && resources->len == 0 && strcmp(change->want, "Online") == 0)
-        failures = "it has no resources";
+        failures = "the group has no resources";
     if (stayed != NULL) {
         failures = text_stayed(a, stayed);
         value_get_u32(stayed, "code", &code);
@@ -371,7 +371,7 @@ static int end_late(const struct wait *w, struct arena *a, const struct value *o
     const char *state = text_state(a, object, "state");
 
     cli_report(w->cli, w->about, ERROR_TIMEOUT,
-               arena_printf(a, "%s%s after %s; operation %llu goes on",
+               arena_printf(a, "%s%s after %s; operation %llu continues",
                             restless ? "its group is still busy, it is " : "still ", state,
                             wait_elapsed(w, a), (unsigned long long)w->operation),
                arena_printf(a, "holdfast %s show %s", w->change->kind,

@@ -1,4 +1,4 @@
-/* What the commands share that wait for the outcome of a call. */
+/* Code shared by the commands that wait for the outcome of a call. */
 #ifndef HOLDFAST_CLIENTS_CLI_WAIT_WAIT_H
 #define HOLDFAST_CLIENTS_CLI_WAIT_WAIT_H
 

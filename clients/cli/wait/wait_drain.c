@@ -19,7 +19,7 @@ struct drain {
     /* The rest is used only with STAGE_MISSING. */
     uint64_t changed; /* Index of the last change of a group that has left. */
     uint64_t rest_ms; /* When all groups were first seen at rest after `changed`; 0: not yet. */
-    bool needs_proof; /* A group that left has a service that cannot tell when it is ready. */
+    bool needs_proof; /* A group that left has a service that cannot report when it is ready. */
 };
 
 static bool is_elsewhere(const struct drain *d, const struct value *group)
@@ -34,7 +34,7 @@ static bool is_failed(const struct value *group)
     return value_is_str(value_get(group, "state"), "Failed");
 }
 
-/* Returns whether the group is still Pending, or will soon be started again by itself.
+/* Returns whether the group is still Pending, or will soon be started again automatically.
  * COMPAT(level 2): nodes of older versions do not send `recovers`. */
 static bool is_on_its_way(const struct value *group)
 {
@@ -62,7 +62,7 @@ static bool has_left(const struct drain *d, const char *group)
     return false;
 }
 
-/* Returns whether a group that has left runs a service that cannot tell when it is ready. */
+/* Returns whether a group that has left runs a service that cannot report when it is ready. */
 static bool has_unready(const struct drain *d)
 {
     struct list_call call = {.method = "resource.list", .detail = "state"};
@@ -152,7 +152,7 @@ static const char *text_staying(const struct drain *d)
         const char *name = text_field(&cli->arena, &groups->items[i], "name"), *text, *remedy;
 
         if (!is_elsewhere(d, &groups->items[i]))
-            return obstacles_of_drain(cli, name, &text, &remedy)
+            return blockers_of_drain(cli, name, &text, &remedy)
                        ? arena_printf(&cli->arena, "; %s stays: %s", name, text)
                        : "";
     }
@@ -229,12 +229,15 @@ static int drain_late(const struct drain *d)
     const char *name = text_field(a, group, "name");
 
     if (group == NULL)
-        cli_report(cli, d->wait.about, ERROR_TIMEOUT, "still draining; that goes on",
+        cli_report(cli, d->wait.about, ERROR_TIMEOUT,
+                   "still draining; the drain continues in the background",
                    arena_printf(a, "holdfast node show %s", shell_operand(d->name).text));
     else
         cli_report(cli, d->wait.about, ERROR_TIMEOUT,
-                   arena_printf(a, "drained, but group %s is still %s on %s; that goes on", name,
-                                text_field(a, group, "state"), text_field(a, group, "owner")),
+                   arena_printf(a,
+                                "drained, but group %s is still %s on %s; its operation continues "
+                                "in the background",
+                                name, text_field(a, group, "state"), text_field(a, group, "owner")),
                    arena_printf(a, "holdfast why %s", shell_operand(name).text));
     return CLI_TIMED_OUT;
 }

@@ -1,6 +1,6 @@
 /* `wait`: waits until a group, a resource or nodes have the requested state, or until no operation
- * is under way. Scripts that break a cluster use it to find out when all is well again. So the wait
- * goes on while no node can be reached, or none has a quorum.
+ * is in progress. Scripts that break a cluster use it to find out when all is well again. So the
+ * wait continues while no node can be reached, or none has a quorum.
  *
  * A dead node still shows as Up, and its groups as Online, until its lease is over. After a power
  * cut of all nodes, this lasts until one lease period after a new leader is elected. So if the
@@ -29,9 +29,10 @@ enum {
 struct goal {
     const char *method;
     const char *about; /* "group web"; "all nodes" */
-    const char *state; /* As the cluster writes it; NULL: nothing under way. */
+    const char *state; /* As the cluster writes it; NULL: nothing in progress. */
     const char *node, *not_node;
-    const char *words; /* GROUP/NAME, until a node has told where the name begins; NULL: none. */
+    const char
+        *words; /* GROUP/NAME, until a node has reported where the name begins; NULL: none. */
     const char *group; /* The group that the resource must be in; NULL: any. */
 };
 
@@ -65,7 +66,7 @@ static int take_state(struct cli *cli, const char **ret)
         if (i > 0)
             all = arena_printf(&cli->arena, "%s, %s", all, states[i]);
     }
-    return cli_usage(cli, "`%s` is no state to wait for; there are: %s",
+    return cli_usage(cli, "`%s` is not a state to wait for; choose from: %s",
                      cli->rest[cli->rest_count - 1], all);
 }
 
@@ -88,7 +89,7 @@ static bool is_reached(const struct goal *g, struct arena *a, const struct value
 }
 
 /* Describe the present state: "Online on n2". If `v` is a list, name the objects that do not have
- * the wanted state yet. */
+ * the desired state yet. */
 static const char *how_it_is(const struct goal *g, struct arena *a, const struct value *v)
 {
     const char *text = "";
@@ -96,7 +97,7 @@ static const char *how_it_is(const struct goal *g, struct arena *a, const struct
     if (v == NULL)
         return "not known";
     if (g->state == NULL)
-        return arena_printf(a, "%u under way", v->len);
+        return arena_printf(a, "%u in progress", v->len);
     if (v->type != VALUE_ARRAY)
         return value_get(v, "owner") == NULL
                    ? text_field(a, v, "state")
@@ -113,7 +114,7 @@ static const char *how_it_is(const struct goal *g, struct arena *a, const struct
 
 static const char *goal_text(const struct goal *g, struct arena *a)
 {
-    return arena_printf(a, "%s%s%s%s%s", g->state != NULL ? g->state : "nothing under way",
+    return arena_printf(a, "%s%s%s%s%s", g->state != NULL ? g->state : "no operations in progress",
                         g->node != NULL ? " on " : "", g->node != NULL ? g->node : "",
                         g->not_node != NULL ? ", not on " : "",
                         g->not_node != NULL ? g->not_node : "");
@@ -225,7 +226,7 @@ static void prove(struct cli *cli, struct proof *p, struct arena *a, const struc
     p->given = p->silent == NULL;
 }
 
-/* Returns whether to believe `v`, which has the wanted state. After a renewal, believe only the
+/* Returns whether to believe `v`, which has the desired state. After a renewal, believe only the
  * next look(), not the present `v`: a node that has restarted has lost what it ran. If --timeout is
  * too short to see a renewal, do not fail: accept `v` with a warning. */
 static bool is_believed(struct cli *cli, const struct goal *g, struct proof *p, struct arena *a,
@@ -256,7 +257,7 @@ static int tell_reached(struct cli *cli, const struct goal *g, struct arena *a,
     if (cli_has(cli, OPTION_JSON))
         return json_print_value(cli, v);
     fprintf(cli->io->out, "%s: %s after %s\n", g->about,
-            g->state != NULL ? how_it_is(g, a, v) : "nothing under way",
+            g->state != NULL ? how_it_is(g, a, v) : "no operations in progress",
             text_duration(a, clock_boot_ms() - begun_ms));
     return CLI_DONE;
 }

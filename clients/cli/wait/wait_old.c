@@ -1,8 +1,8 @@
-/* COMPAT(level 3): judges a call by the present state, if the node has no outcome of it: nodes of
- * 0.1.0 have none.
+/* COMPAT(level 3): evaluates a call by the present state, if the node has no outcome of it: nodes
+ * of 0.1.0 have none.
  *
- * A service that cannot tell when it is ready is Online as soon as it has been started, even if it
- * ends a moment later. So it must stay Online for as long as newer nodes would watch it. */
+ * A service that cannot report when it is ready is Online as soon as it has been started, even if
+ * it exits a moment later. So it must stay Online for as long as newer nodes would watch it. */
 #include <string.h>
 
 #include "base/clock.h"
@@ -30,8 +30,8 @@ static bool recovers(const struct value *object)
     return group || value_get_map(object, "recovery") != NULL;
 }
 
-/* Get the life of a resource that must stay Online for a while; otherwise 0. A resource must do so
- * if this operation or a later one brought it Online, and it cannot tell when it is ready. A life
+/* Get the run of a resource that must stay Online for a while; otherwise 0. A resource must do so
+ * if this operation or a later one brought it Online, and it cannot report when it is ready. A run
  * lasts from one start to the next; its number is the index at which the resource last began to
  * start or stop. */
 static uint64_t unproved_life(const struct wait *w, const struct value *resource)

@@ -1,6 +1,6 @@
 /* A child process that asks the cluster, and sends what it learns through a pipe. Calls block for
  * seconds while a node hangs, and the keys must work meanwhile; a process, unlike a thread, can be
- * ended at any point. A zeroed struct is an asker that does not run. */
+ * killed at any point. A zeroed struct is an asker that does not run. */
 #ifndef HOLDFAST_CLIENTS_CLI_WATCH_ASKER_H
 #define HOLDFAST_CLIENTS_CLI_WATCH_ASKER_H
 

@@ -14,13 +14,14 @@
 
 enum {
     ELECTION_MS = 2500, /* A node without a leader may be electing one for so long. */
-    /* No event tells of a majority that is lost, or of a node that hangs. So in quiet times a small
+    /* No event reports a loss of quorum, or a node that hangs. So in quiet times a small
      * call is made this often, and must be answered within PULSE_TIMEOUT_MS. */
     PULSE_MS = 1000,
     PULSE_TIMEOUT_MS = 3000,
     ANSWER_TIMEOUT_MS = 10000,
-    REFRESH_MS = 10000,  /* Answers have durations in their texts, and facts that no event tells. */
-    UNSETTLED_MS = 2000, /* Replaces REFRESH_MS without a majority, or with an old forecast. */
+    REFRESH_MS =
+        10000, /* Answers have durations in their texts, and facts that no event reports. */
+    UNSETTLED_MS = 2000, /* Replaces REFRESH_MS without quorum, or with an old forecast. */
     PAUSE_MS_MIN = 100,  /* Between two answers; a large one gets twice the time that it took. */
     RECONNECT_MS = 500,
 };
@@ -92,7 +93,7 @@ static uint32_t ask(struct feed *f, const char *method, unsigned timeout_ms, str
     return code;
 }
 
-/* Look for a majority on a connection of its own. If another node has it, *ret_leave is set, and
+/* Look for quorum on a connection of its own. If another node has it, *ret_leave is set, and
  * the next connection goes there. */
 static bool majority_is_near(struct feed *f, bool *ret_leave)
 {
@@ -155,7 +156,7 @@ static uint32_t follow_node(struct feed *f)
         struct arena a = {0};
 
         code = ask(f, f->method, ANSWER_TIMEOUT_MS, &a, &answer);
-        /* An election is no loss of the majority: look for one before telling that. */
+        /* An election is not a loss of quorum: look for a quorum before reporting a loss. */
         if (code != 0 || (!value_is_true(answer, "quorum") && !sought)) {
             arena_release(&a);
             sought = code == 0;
@@ -181,9 +182,9 @@ static const char *failure_text(struct feed *f, uint32_t code)
     if (code == ERROR_INVALID_FUNCTION) /* COMPAT(level 2) */
         why = feed_too_old;
     else if (code == ERROR_TIMEOUT)
-        why = "it does not answer in time";
+        why = "the node does not answer in time";
     else if (code == RPC_S_CALL_FAILED)
-        why = "the connection has ended";
+        why = "the connection was closed";
     address_format(&f->cli->addresses.items[f->cli->asked], address, sizeof address);
     return arena_printf(&f->scratch, "%s: %s", address, why);
 }
@@ -229,7 +230,7 @@ void feed_why(struct cli *cli, int fd, const void *question)
     asking.deadline_ms = 0;
     asking.operand = q->name;
     asking.options[OPTION_STALE] = "";
-    why_tell(&asking, q->kind, q->name);
+    why_print(&asking, q->kind, q->name);
     fclose(to);
     msgpack_sink_init(&m, &message);
     sink_str(&m.sink, text);

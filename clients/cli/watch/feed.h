@@ -7,12 +7,12 @@
 /* Why a node that refuses cluster.overview with ERROR_INVALID_FUNCTION cannot be watched. */
 extern const char feed_too_old[];
 
-/* Wait a moment for a node that has a majority; `cli` is then connected to it, and its copy of the
+/* Wait a moment for a node that has quorum; `cli` is then connected to it, and its copy of the
  * state is current. Returns false if there is none. Reports nothing. */
 bool feed_seek_majority(struct cli *cli);
 
 /* For asker_start(): make the read `method`, a string, again whenever an event has happened or the
- * majority has come or gone, for ever and at whichever node answers. Each message is
+ * quorum has come or gone, for ever and at whichever node answers. Each message is
  *
  *     {answer, lost, age_ms, changed, address}
  *

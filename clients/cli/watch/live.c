@@ -85,7 +85,7 @@ static void ask_why(struct live *l)
     l->why_is_old = false;
     l->why_asked_ms = clock_boot_ms();
     if (!asker_start(&l->askers[ASKER_WHY], l->cli, feed_why, &q))
-        l->screen.why.text = "No process could be started to ask.";
+        l->screen.why.text = "Cannot start a process to query the cluster.";
 }
 
 /* Act on the keys that are whole; with `final`, on all that was typed. */
@@ -214,7 +214,7 @@ int live_run(struct cli *cli, struct terminal *t, const struct value *overview)
         return CLI_DONE;
     if (l.ending == ENDING_NO_PROCESS) {
         cli_report(cli, NULL, ERROR_NOT_ENOUGH_MEMORY,
-                   "the process that asks the cluster has ended, or could not be started", "");
+                   "the process that queries the cluster has exited, or could not be started", "");
         return CLI_FAILED;
     }
     cli_report(

@@ -54,7 +54,7 @@ static void put_facts(const struct page *p, struct sheet *s)
 
     sheet_wrap(s, 2, INK_PLAIN,
                arena_printf(s->arena,
-                            "%" PRIu64 " of %" PRIu64 " group%s as wanted · %" PRIu64 " of %" PRIu64
+                            "%" PRIu64 " of %" PRIu64 " group%s healthy · %" PRIu64 " of %" PRIu64
                             " node%s up",
                             value_number(counts, "groups_as_wanted"), groups, plural_s(groups),
                             value_number(counts, "nodes_up"), nodes, plural_s(nodes)));
@@ -88,16 +88,17 @@ void page_head(const struct page *p, struct sheet *s)
         sheet_wrap(s, 2, INK_PLAIN, p->lost);
         sheet_line(s, 2);
         sheet_wrap(s, 2, INK_PLAIN,
-                   arena_printf(s->arena, "Below is what %s told %s ago.", field_text(o, "node"),
-                                page_age(p, s->arena, o, "now_ms")));
+                   arena_printf(s->arena, "Below is what %s reported %s ago.",
+                                field_text(o, "node"), page_age(p, s->arena, o, "now_ms")));
         return;
     }
     put_verdict(p, field_mark(verdict), field_text(verdict, "text"), s);
     if (value_is_true(o, "quorum"))
         put_facts(p, s);
     else if (value_is_true(o, "past"))
-        sheet_wrap(s, 2, INK_PLAIN,
-                   "The log does not tell which nodes ran then. Below is the last state before.");
+        sheet_wrap(
+            s, 2, INK_PLAIN,
+            "The Raft log does not show which nodes were up then. Below is the last known state.");
     else
         put_last_known(p, s);
 }
@@ -106,14 +107,14 @@ void page_head(const struct page *p, struct sheet *s)
 
 struct plan {
     enum density density;
-    unsigned open; /* Items of care that are told in full. */
+    unsigned open; /* Attention items shown in full. */
 };
 
 static struct sheet main_column(const struct page *p, struct plan plan, const struct sheet *like)
 {
     struct sheet s = sheet_like(like, like->width);
 
-    page_care(p, plan.open, &s);
+    page_attention(p, plan.open, &s);
     sheet_line(&s, 0);
     page_places(p, plan.density, &s);
     return s;

@@ -1,4 +1,4 @@
-/* The section of care: each item, what Holdfast does about it, and what the operator can type. */
+/* The attention section: each item, what Holdfast does about it, and what the operator can type. */
 #include "base/format/shell_quote.h"
 #include "clients/cli/watch/page_private.h"
 
@@ -38,7 +38,7 @@ static void put_details(const struct value *item, struct sheet *s)
         sheet_wrap(s, 2, INK_PLAIN, arena_printf(s->arena, " Holdfast %s.", does));
     if (advice[0] != '\0') {
         sheet_line(s, 2);
-        sheet_put(s, INK_STRONG, "You: ");
+        sheet_put(s, INK_STRONG, "To fix: ");
         sheet_wrap(s, 2, INK_PLAIN, advice);
     }
     for (uint32_t i = 0; i < actions->len; i++) {
@@ -76,11 +76,11 @@ static void put_item(const struct page *p, const struct value *item, bool open, 
         put_details(item, s);
 }
 
-void page_care(const struct page *p, unsigned open, struct sheet *s)
+void page_attention(const struct page *p, unsigned open, struct sheet *s)
 {
     const struct value *items = field_list(p->overview, "attention");
 
-    page_put_heading("What needs care", s);
+    page_put_heading("Needs attention", s);
     for (uint32_t i = 0; i < items->len; i++)
         put_item(p, &items->items[i], i < open, s);
     if (items->len == 0) {

@@ -33,7 +33,7 @@ enum mark field_mark(const struct value *v)
     for (enum mark mark = 0; mark < MARK_COUNT; mark++)
         if (value_is_str(name, marks[mark].name))
             return mark;
-    return MARK_WARNING; /* A mark of a later version must not pass for good. */
+    return MARK_WARNING; /* An unknown badge of a later version must not look healthy. */
 }
 
 const char *mark_sign(enum mark mark)

@@ -149,7 +149,7 @@ static void put_risk(const struct value *risk, const char *lead, struct sheet *s
 
 /* ------------------------------------------------------------------ cards */
 
-/* `all`: also the resources that are as wanted. */
+/* `all`: also the resources that are healthy. */
 static void put_resources(const struct value *group, bool all, struct sheet *s)
 {
     const struct value *resources = field_list(group, "resources");
@@ -190,7 +190,7 @@ static void put_group(const struct page *p, const struct place *at, const struct
     put_resources(group, density == DENSITY_RESOURCES, s);
 }
 
-/* Add the groups of `at` that are as wanted, without their names. */
+/* Add the groups of `at` that are healthy, without their names. */
 static void put_tiles(const struct page *p, const struct place *at, struct sheet *s)
 {
     unsigned online = at->marks[MARK_OK], offline = at->marks[MARK_OFF];
@@ -200,7 +200,7 @@ static void put_tiles(const struct page *p, const struct place *at, struct sheet
     sheet_line(s, 2);
     if (online + offline > TILE_ROWS_MAX * sheet_room(s)) {
         page_put_mark(p, MARK_OK, s);
-        sheet_put(s, INK_PLAIN, arena_printf(s->arena, "%u as wanted", online + offline));
+        sheet_put(s, INK_PLAIN, arena_printf(s->arena, "%u healthy", online + offline));
         return;
     }
     for (unsigned i = 0; i < online + offline; i++) {
@@ -236,7 +236,7 @@ static void put_card(const struct page *p, const struct place *at, enum density 
         for (uint32_t i = 0; at->marks[mark] > 0 && i < at->groups->len; i++)
             if (field_mark(&at->groups->items[i]) == mark && count++ < most)
                 put_group(p, at, &at->groups->items[i], density, s);
-    put_more(count - at_most(count, most), " such", s);
+    put_more(count - at_most(count, most), " unhealthy", s);
     if (density == DENSITY_TILES)
         put_tiles(p, at, s);
     if (at->risk != NULL)
@@ -275,7 +275,7 @@ static const char *count_text(struct arena *a, const struct place *at, enum ink 
     return arena_printf(a, "%s%u/%u", mark_sign(worst), at->marks[worst], at->groups->len);
 }
 
-/* Add a line for each group that is not as wanted, the worst first. */
+/* Add a line for each group that is not healthy, the worst first. */
 static void put_troubles(const struct page *p, struct places places, struct sheet *s)
 {
     unsigned count = 0;
@@ -285,7 +285,7 @@ static void put_troubles(const struct page *p, struct places places, struct shee
             for (uint32_t i = 0; at->marks[mark] > 0 && i < at->groups->len; i++)
                 if (field_mark(&at->groups->items[i]) == mark && count++ < GRID_TROUBLES_MAX)
                     put_group_row(p, at, &at->groups->items[i], s);
-    put_more(count - at_most(count, GRID_TROUBLES_MAX), " groups that are not as wanted", s);
+    put_more(count - at_most(count, GRID_TROUBLES_MAX), " unhealthy groups", s);
 }
 
 static void put_grid(const struct page *p, struct places places, struct sheet *s)
@@ -313,7 +313,7 @@ static void put_grid(const struct page *p, struct places places, struct sheet *s
         sheet_put_right(&cell, ink, count);
         sheet_paste(s, top + i / columns, i % columns * (width + GAP), &cell);
     }
-    /* The head of the page names the nodes that the majority needs. */
+    /* The head of the page names the nodes that quorum needs. */
     for (const struct place *at = places.all; at < places.all + places.count; at++)
         if (at->risk != NULL && field_mark(at->risk) < MARK_BUSY &&
             !value_is_true(at->risk, "stops_all"))

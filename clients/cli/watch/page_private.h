@@ -7,7 +7,7 @@
 /* The worst comes first. */
 enum mark { MARK_CRITICAL, MARK_WARNING, MARK_BUSY, MARK_OK, MARK_OFF, MARK_COUNT };
 
-/* How groups that are as wanted are shown. The others always have their names. */
+/* How groups that are healthy are shown. The others always have their names. */
 enum density {
     DENSITY_RESOURCES, /* A card for each node, with groups and their resources. */
     DENSITY_NAMES,     /* No resources. */
@@ -24,7 +24,7 @@ enum mark field_mark(const struct value *v);
 const char *mark_sign(enum mark mark); /* "✓" */
 enum ink mark_ink(enum mark mark);
 
-/* Add a mark of the present state, and a blank. While the page is lost, nothing is called well. */
+/* Add a badge of the present state, and a space. While the page is lost, nothing looks healthy. */
 void page_put_mark(const struct page *p, enum mark mark, struct sheet *s);
 void page_put_heading(const char *text, struct sheet *s);
 /* Add the name of something that can be selected. `place` tells targets of equal names apart. */
@@ -35,8 +35,9 @@ const char *page_age(const struct page *p, struct arena *a, const struct value *
 /* Get the answer of cluster.risk if it is to be shown; else NULL. */
 const struct value *page_risk(const struct page *p);
 
-/* The first `open` items are told in full, and so is the selected one; of others only the title. */
-void page_care(const struct page *p, unsigned open, struct sheet *s);
+/* The first `open` items are shown in full, and so is the selected one; of others only the title.
+ */
+void page_attention(const struct page *p, unsigned open, struct sheet *s);
 void page_places(const struct page *p, enum density density, struct sheet *s);
 void page_found(const struct page *p, struct sheet *s);
 void page_stories(const struct page *p, struct sheet *s);

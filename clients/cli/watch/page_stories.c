@@ -4,7 +4,7 @@
 #include "base/format/duration.h"
 #include "clients/cli/watch/page_private.h"
 
-/* The marks of a story tell how it went then, so a lost page leaves them as they are. */
+/* The badges of a story show how it went then, so a lost page leaves them as they are. */
 static void put_mark(const struct value *v, struct sheet *s)
 {
     sheet_put(s, mark_ink(field_mark(v)), mark_sign(field_mark(v)));
@@ -54,11 +54,11 @@ void page_stories(const struct page *p, struct sheet *s)
 {
     const struct value *stories = field_list(p->overview, "stories");
 
-    page_put_heading("What happened last, and why", s);
+    page_put_heading("Recent events", s);
     for (uint32_t i = 0; i < stories->len; i++)
         put_story(p, &stories->items[i], s);
     if (stories->len == 0) {
         sheet_line(s, 2);
-        sheet_put(s, INK_PLAIN, "Nothing lately.");
+        sheet_put(s, INK_PLAIN, "No recent events.");
     }
 }

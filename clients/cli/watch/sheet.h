@@ -24,7 +24,7 @@ struct span {
 };
 
 struct line {
-    struct span *spans; /* From left to right, with blanks between them. */
+    struct span *spans; /* From left to right, with spaces between them. */
     unsigned count, size;
     unsigned width; /* The column at which the next text begins. */
 };
@@ -50,9 +50,9 @@ unsigned sheet_measure(const struct sheet *s, const char *text);
 /* Add `text`, cut with an ellipsis if it takes more than the room, or than `most` columns. */
 void sheet_put(struct sheet *s, enum ink ink, const char *text);
 void sheet_put_within(struct sheet *s, enum ink ink, const char *text, unsigned most);
-/* Add `text` at the right edge, and at least one blank before it. */
+/* Add `text` at the right edge, and at least one space before it. */
 void sheet_put_right(struct sheet *s, enum ink ink, const char *text);
-/* Add all of `text`, breaking it at blanks into further lines, which begin at `indent`. */
+/* Add all of `text`, breaking it at spaces into further lines, which begin at `indent`. */
 void sheet_wrap(struct sheet *s, unsigned indent, enum ink ink, const char *text);
 /* Add the lines of `part` to those of `s` from `row` on, at `column`. The lines must not reach that
  * column yet, and `part` must fit. Lines are added to `s` as needed. */

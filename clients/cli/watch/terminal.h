@@ -24,7 +24,7 @@ void terminal_close(struct terminal *t, int signal);
 /* Act on a signal: take a new size, or stop the process until it is continued. Returns the signal
  * if it asks for the end, else 0. */
 int terminal_take_signal(struct terminal *t);
-/* Take the size anew, and let the next frame be written in full. */
+/* Take the size again, and let the next frame be written in full. */
 void terminal_refresh(struct terminal *t);
 /* Write the lines of `frame` that differ from those shown. It has `rows` lines. */
 void terminal_show(struct terminal *t, const struct sheet *frame, enum paint paint,

@@ -21,7 +21,7 @@ static bool explain_old(struct cli *cli, uint32_t code)
     if (code != ERROR_INVALID_FUNCTION && code != ERROR_INVALID_PARAMETER)
         return false;
     cli_report(cli, NULL, ERROR_INVALID_FUNCTION, feed_too_old,
-               "upgrade it, or ask another node; until then: `holdfast cluster status`, "
+               "upgrade the node, or ask another node; until then: `holdfast cluster status`, "
                "`holdfast events --follow`, `holdfast replay`");
     return true;
 }

@@ -22,9 +22,9 @@ static void tell_operation(const struct story *s)
             text_is_known(target) ? target : "", value_is_true(op, "queued") ? "queued " : "began ",
             text_since(s->a, op), text_field(s->a, op, "cause_text"));
     if (value_is_true(op, "queued"))
-        fprintf(s->out, "  It waits: %s.\n", text_field(s->a, op, "wait_text"));
+        fprintf(s->out, "  The operation is waiting: %s.\n", text_field(s->a, op, "wait_text"));
     if (value_is_true(op, "returning"))
-        fputs("  It failed at its target, and goes back.\n", s->out);
+        fputs("  The group failed on the target node, and is moving back.\n", s->out);
 }
 
 static void tell_status(const struct story *s)
@@ -32,13 +32,14 @@ static void tell_status(const struct story *s)
     static const struct {
         const char *name, *text;
     } texts[] = {
-        {"locked-mode", "A resource of it is locked: what changes its state is refused, or waits."},
-        {"preempted", "It was taken offline to make room for a group of higher priority."},
-        {"physical-resources-lacking", "No node has the room that it needs."},
-        {"embedded-failure", "Something within one of its resources failed."},
+        {"locked-mode",
+         "A resource of the group is locked: operations on the group are refused or queued."},
+        {"preempted",
+         "The group was taken offline to free capacity for a group of higher priority."},
+        {"physical-resources-lacking", "No node has enough free capacity for the group."},
+        {"embedded-failure", "A resource of the group reports an internal failure."},
         {"offline-due-to-antiaffinity-conflict",
-         "It is offline because the nodes that could run it have a group that it must keep away "
-         "from."},
+         "The group is offline because anti-affinity excludes every node that could run it."},
     };
     const struct value *status = value_get_array(s->group, "status");
     const char *drained_from = text_field(s->a, s->group, "drained_from");
@@ -48,16 +49,16 @@ static void tell_status(const struct story *s)
         if (value_has_str(status, texts[i].name))
             fprintf(s->out, "%s\n", texts[i].text);
     if (failovers != NULL)
-        fprintf(s->out,
-                "It has had %s.\n"
-                "  Once the cause is mended, `holdfast group online %s` gives it all failovers "
-                "again.\n",
-                failovers, shell_operand(text_field(s->a, s->group, "name")).text);
-    if (text_is_known(drained_from))
         fprintf(
             s->out,
-            "It left %s when that node was drained, and may go back when the node is resumed.\n",
-            drained_from);
+            "The group has had %s.\n"
+            "  After you fix the cause, `holdfast group online %s` resets the failover count.\n",
+            failovers, shell_operand(text_field(s->a, s->group, "name")).text);
+    if (text_is_known(drained_from))
+        fprintf(s->out,
+                "The group left %s when that node was drained, and may go back when the node is "
+                "resumed.\n",
+                drained_from);
 }
 
 /* Get why no other node takes the group: either the nodes wait for something, or none can run
@@ -75,7 +76,7 @@ static const char *nowhere_text(const struct story *s, const struct value *candi
             return arena_printf(s->a, "Other nodes wait until %s is known to be off",
                                 text_field(s->a, s->group, "owner"));
     }
-    return "No other node can take it";
+    return "No other node can take the group";
 }
 
 /* If the group's owner cannot run it, tell why no other node does. */
@@ -99,23 +100,23 @@ static void tell_place(const struct story *s)
     const struct value *former = value_get_map(s->answer, "former");
     const char *owner = text_field(s->a, s->group, "owner");
 
-    fprintf(s->out, "\nIt %s on %s", s->is, owner);
-    story_tell_why(s, value_get(placement, "why"), "  ");
+    fprintf(s->out, "\nThe group %s on %s", s->is, owner);
+    story_print_why(s, value_get(placement, "why"), "  ");
     if (former != NULL) {
-        why_tell_lapse(s, former);
-        why_tell_trouble(s, former);
+        why_print_lapse(s, former);
+        why_print_trouble(s, former);
     }
     if (!value_is_str(value_get(node, "state"), "Up"))
         fprintf(s->out, "  %s is %s%s.\n", owner, text_field(s->a, node, "state"),
                 text_for(s->a, node));
     if (former == NULL || strcmp(text_field(s->a, former, "name"), owner) != 0)
-        why_tell_trouble(s, node);
+        why_print_trouble(s, node);
     if (candidates != NULL && candidates->len > 0) {
-        fputs("  The nodes at that time:\n", s->out);
+        fputs("  Candidate nodes at that time:\n", s->out);
         show_candidates(s->cli, s->a, candidates, "    ");
     }
     tell_nowhere(s);
-    why_tell_staying(s, node, text_field(s->a, s->group, "name"));
+    why_print_staying(s, node, text_field(s->a, s->group, "name"));
 }
 
 /* Tell about the resource that was asked for. */
@@ -125,7 +126,7 @@ static void tell_named(struct story *s, const char *name)
 
     fprintf(s->out, "resource %s of group %s\n", name, text_field(s->a, s->group, "name"));
     if (r != NULL)
-        why_tell_resource(s, r);
+        why_print_resource(s, r);
     fputc('\n', s->out);
 }
 
@@ -137,18 +138,18 @@ static void tell_group(struct story *s)
 
     if (text_is_known(resource))
         tell_named(s, resource);
-    fprintf(s->out, "group %s: %s%s on %s%s; wanted %s\n", text_field(s->a, s->group, "name"),
-            story_is_past(s) ? "was " : "", story_state(s, state),
-            text_field(s->a, s->group, "owner"), story_is_past(s) ? "" : text_for(s->a, s->group),
-            wanted);
+    fprintf(s->out, "group %s: %s%s on %s%s; desired state %s\n",
+            text_field(s->a, s->group, "name"), story_is_past(s) ? "was " : "",
+            story_state(s, state), text_field(s->a, s->group, "owner"),
+            story_is_past(s) ? "" : text_for(s->a, s->group), wanted);
     tell_place(s);
-    fprintf(s->out, "\nIt %s %s", s->is, state);
-    story_tell_why(s, value_get(s->group, "why"), "  ");
-    story_tell_asked(s);
+    fprintf(s->out, "\nThe group %s %s", s->is, state);
+    story_print_why(s, value_get(s->group, "why"), "  ");
+    story_print_asked(s);
     tell_status(s);
     tell_operation(s);
-    why_tell_resources(s, resource);
-    why_tell_next(s);
+    why_print_resources(s, resource);
+    why_print_next(s);
 }
 
 /* Split the operand, which is NAME or GROUP/RESOURCE. A group's NAME may itself contain a slash. */
@@ -169,7 +170,7 @@ static int find_subject(struct cli *cli, const char **ret_group, const char **re
     return CLI_DONE;
 }
 
-int why_tell(struct cli *cli, const char *kind, const char *name)
+int why_print(struct cli *cli, const char *kind, const char *name)
 {
     struct story s = {.cli = cli, .a = &cli->arena, .out = cli->io->out};
     struct call call;
@@ -188,12 +189,12 @@ int why_tell(struct cli *cli, const char *kind, const char *name)
     value_get_uint(s.answer, "now_ms", &s.now_ms);
     s.group = value_get_map(s.answer, "group");
     s.is = story_is_past(&s) ? "was" : "is";
-    copy_tell(cli, s.a, value_get_map(s.answer, "copy"), s.out);
+    replica_print(cli, s.a, value_get_map(s.answer, "copy"), s.out);
     if (s.group != NULL)
         tell_group(&s);
     else
-        why_tell_node(&s);
-    why_tell_exposed(&s, value_get_map(s.answer, "node"));
+        why_print_node(&s);
+    why_print_exposed(&s, value_get_map(s.answer, "node"));
     return CLI_DONE;
 }
 
@@ -217,7 +218,7 @@ static int tell_namesakes(struct cli *cli, const char *name)
 
     if (is_group && node != NULL) {
         fputs("\nA node has that name, too.\n\n", cli->io->out);
-        status = why_tell(cli, "node", name);
+        status = why_print(cli, "node", name);
     }
     if (is_elsewhere && (is_group || node != NULL))
         fprintf(cli->io->out, "\nA resource has that name, too: `holdfast why %s`\n",
@@ -231,7 +232,7 @@ int run_why(struct cli *cli)
     int status = find_subject(cli, &group, &name);
 
     if (status == CLI_DONE)
-        status = why_tell(cli, group != NULL ? "resource" : NULL, name);
+        status = why_print(cli, group != NULL ? "resource" : NULL, name);
     if (status != CLI_DONE || group != NULL || cli_has(cli, OPTION_JSON))
         return status;
     return tell_namesakes(cli, name);

@@ -1,7 +1,8 @@
-/* The parts of `holdfast why`, which tells in sentences why a group, resource or node is where it
- * is and does what it does. Nearly all facts come from the node's answer; this code judges nothing.
+/* The parts of `holdfast why`, which explains in sentences why a group, resource or node is where
+ * it is and does what it does. Nearly all facts come from the node's answer; this code decides
+ * nothing.
  *
- * why.c tells of the group, and calls the other parts. Only why*.c include this file. */
+ * why.c covers the group, and calls the other parts. Only why*.c include this file. */
 #ifndef HOLDFAST_CLIENTS_CLI_WHY_WHY_H
 #define HOLDFAST_CLIENTS_CLI_WHY_WHY_H
 
@@ -16,13 +17,13 @@ struct cli;
 
 enum { PLANS_MAX = 64 };
 
-/* Something that will happen by itself at a known time. */
+/* Something that will happen automatically at a known time. */
 struct plan {
     uint64_t at_ms;
     const char *text;
 };
 
-/* The node's answer, and how it is told. */
+/* The node's answer, and how it is printed. */
 struct story {
     struct cli *cli;
     struct arena *a;
@@ -30,7 +31,7 @@ struct story {
     const struct value *answer;
     const struct value *group;
     uint64_t now_ms; /* The cluster's time. */
-    const char *is;  /* "is"; "was" without a majority: the state may have changed. */
+    const char *is;  /* "is"; "was" without quorum: the state may have changed. */
     bool no_logs;    /* Logs cannot be read: the node is silent, or refuses this user. */
     struct plan plans[PLANS_MAX];
     unsigned plan_count;
@@ -38,32 +39,32 @@ struct story {
 
 /* Colour the name of a state. */
 const char *story_state(const struct story *s, const char *state);
-/* Tell the cause and the command behind a change, with a full stop: " because a client asked for a
- * move,\n  by command 42 (group-move) at ..., 3 s ago.\n" */
-void story_tell_why(const struct story *s, const struct value *why, const char *indent);
-/* Tell which client last asked something of the group or node, if that is known. */
-void story_tell_asked(const struct story *s);
-/* Returns whether the answer comes from a node without a majority. */
+/* Report the cause and the command behind a change, with a full stop: " because a client asked for
+ * a move,\n  by command 42 (group-move) at ..., 3 s ago.\n" */
+void story_print_why(const struct story *s, const struct value *why, const char *indent);
+/* Report which client last asked something of the group or node, if that is known. */
+void story_print_asked(const struct story *s);
+/* Returns whether the answer comes from a node without quorum. */
 bool story_is_past(const struct story *s);
 
-/* Tell what happens to the group by itself, and when. */
-void why_tell_next(struct story *s);
+/* Report what happens to the group automatically, and when. */
+void why_print_next(struct story *s);
 
 /* Find the group's resource called `name`; NULL if there is none. */
 const struct value *why_find_resource(const struct story *s, const char *name);
-void why_tell_resource(struct story *s, const struct value *r);
-/* Tell about the resources that are not as usual or failed lately, except the one called `but`. */
-void why_tell_resources(struct story *s, const char *but);
+void why_print_resource(struct story *s, const struct value *r);
+/* Describe the resources that are not as usual or failed lately, except the one called `but`. */
+void why_print_resources(struct story *s, const char *but);
 
-/* Tell about the node that was asked for. */
-void why_tell_node(const struct story *s);
-/* Tell one fact about a node; the story of a group uses these functions, too. why_tell_trouble():
- * the trouble that the node reports. why_tell_lapse(): why the node lost its last lease.
- * why_tell_exposed(): why its services could outlive Holdfast. */
-void why_tell_trouble(const struct story *s, const struct value *node);
-void why_tell_lapse(const struct story *s, const struct value *node);
-void why_tell_exposed(const struct story *s, const struct value *node);
-/* Tell why the group called `group` stays on `node`, if the drain of that node has failed. */
-void why_tell_staying(const struct story *s, const struct value *node, const char *group);
+/* Describe the node that was asked for. */
+void why_print_node(const struct story *s);
+/* Report one fact about a node; the story of a group uses these functions, too.
+ * why_print_trouble(): the trouble that the node reports. why_print_lapse(): why the node lost its
+ * last lease. why_print_exposed(): why its services could outlive Holdfast. */
+void why_print_trouble(const struct story *s, const struct value *node);
+void why_print_lapse(const struct story *s, const struct value *node);
+void why_print_exposed(const struct story *s, const struct value *node);
+/* Explain why the group called `group` stays on `node`, if the drain of that node has failed. */
+void why_print_staying(const struct story *s, const struct value *node, const char *group);
 
 #endif

@@ -53,21 +53,23 @@ static void plan_owner(struct story *s)
 
     plan_add(s, s->group, "cold_start_at_ms",
              arena_printf(s->a,
-                          "%s has had its time to come back after a start of the whole cluster "
-                          "(ClusterGroupWaitDelay), and another node takes the group",
+                          "the wait for %s after a cold start of the cluster "
+                          "(ClusterGroupWaitDelay) expires, and another node takes the group",
                           owner));
     /* The group may wait only for its turn, since few groups go at a time. COMPAT(level 2): older
      * daemons know no turns, and send no `awaits_owner`. */
     bool in_turn =
         value_get(s->group, "awaits_owner") != NULL && !value_is_true(s->group, "awaits_owner");
-    plan_add(
-        s, s->group, "rescue_at_ms",
-        in_turn ? "it is its turn among many, and it goes to another node"
-                : arena_printf(s->a, "it waits no longer for %s, and goes to another node", owner));
+    plan_add(s, s->group, "rescue_at_ms",
+             in_turn
+                 ? "the group reaches the front of the failover queue, and moves to another node"
+                 : arena_printf(s->a, "the group stops waiting for %s, and moves to another node",
+                                owner));
     plan_add(s, s->group, "ending_at_ms",
-             arena_printf(s->a,
-                          "the TerminateBudget of %s on %s is over, and another node may start it",
-                          text_field(s->a, s->group, "ending_resource"), owner));
+             arena_printf(
+                 s->a,
+                 "the TerminateBudget of %s on %s expires, and another node may start the group",
+                 text_field(s->a, s->group, "ending_resource"), owner));
     plan_quarantines(s);
 }
 
@@ -79,11 +81,11 @@ static void plan_group(struct story *s)
 
     plan_owner(s);
     plan_add(s, s->group, "start_at_ms",
-             delayed ? "its GroupStartDelay is over, and it is started"
-                     : "it is its turn among many, and it is started");
-    plan_add(s, s->group, "failback_at_ms", "it may go back to a node that it prefers");
+             delayed ? "GroupStartDelay expires, and the group starts"
+                     : "the group reaches the front of the start queue, and starts");
+    plan_add(s, s->group, "failback_at_ms", "the group may fail back to a preferred node");
     plan_add(s, s->group, "refusals_until_ms",
-             "nodes where it could not come online no longer come last");
+             "nodes where the group failed to start are no longer ranked last");
     for (uint32_t i = 0; resources != NULL && i < resources->len; i++) {
         const struct value *r = &resources->items[i];
         const char *name = text_field(s->a, r, "name");
@@ -92,13 +94,13 @@ static void plan_group(struct story *s)
         plan_add(s, r, "retry_at_ms",
                  arena_printf(s->a, "resource %s is tried again%s", name,
                               value_is_true(r, "retry_early")
-                                  ? ", or sooner if a node gets what it lacks"
+                                  ? ", or sooner if a node gains the missing prerequisite"
                                   : " (RetryPeriodOnFailure)"));
     }
 }
 
-/* Tell which resources are pending: they go on when their handler has answered. */
-static unsigned tell_pending(const struct story *s)
+/* Report which resources are pending: they go on when their handler has answered. */
+static unsigned print_pending(const struct story *s)
 {
     const struct value *resources = value_get_array(s->group, "resources");
     unsigned count = 0;
@@ -122,8 +124,8 @@ static unsigned tell_pending(const struct story *s)
     return count;
 }
 
-/* Tell that a group waits until its owner, which is down, is known to be off. */
-static unsigned tell_fencing(const struct story *s)
+/* Report that a group waits until its owner, which is down, is known to be off. */
+static unsigned print_fencing(const struct story *s)
 {
     const struct value *node = value_get_map(s->answer, "node");
     const char *owner = text_field(s->a, s->group, "owner"),
@@ -134,24 +136,26 @@ static unsigned tell_fencing(const struct story *s)
         fprintf(s->out, "  when %s is known to be off%s\n", owner,
                 strcmp(fencing, "under-way") == 0 ? ": it is being fenced" : "");
     if (waits || value_number(s->group, "ending_at_ms") != 0)
-        fprintf(s->out, "  at once if you have seen that %s is off: `holdfast fence confirm %s`\n",
+        fprintf(s->out,
+                "  immediately, if you have verified that %s is powered off: `holdfast fence "
+                "confirm %s`\n",
                 owner, shell_operand(owner).text);
     if (!waits && value_number(s->group, "ending_at_ms") != 0)
         fprintf(s->out,
-                "  sooner in future with a fence device for %s (`holdfast fence --help`), or if "
-                "you lower the budget: `holdfast resource set %s TerminateBudget=TIME`\n"
-                "    (never below the time that it needs to stop; of an agent or a script, lower "
-                "StopTimeout instead)\n",
+                "  to fail over sooner in future, add a fence device for %s (`holdfast fence "
+                "--help`), or lower the budget: `holdfast resource set %s TerminateBudget=TIME`\n"
+                "    (never below the time that the resource needs to stop; for an agent or a "
+                "script, lower StopTimeout instead)\n",
                 owner, shell_operand(text_field(s->a, s->group, "ending_resource")).text);
     return waits;
 }
 
-static unsigned tell_obstacle(const struct story *s)
+static unsigned print_obstacle(const struct story *s)
 {
     const struct value *obstacle = value_get_map(s->group, "obstacle");
 
     if (obstacle != NULL)
-        fprintf(s->out, "  it goes on when %s has ended resource %s\n",
+        fprintf(s->out, "  the group proceeds when %s has terminated resource %s\n",
                 text_field(s->a, s->group, "owner"), text_field(s->a, obstacle, "resource"));
     return obstacle != NULL;
 }
@@ -172,28 +176,28 @@ static bool helps_to_try(const struct story *s)
            (s->plan_count == 0 || s->plans[0].at_ms > s->now_ms + SOON_MS);
 }
 
-void why_tell_next(struct story *s)
+void why_print_next(struct story *s)
 {
     const struct value *operation = value_get_map(s->group, "operation");
     unsigned told = 0;
 
     if (story_is_past(s)) {
-        fputs("\nWhat comes next:\n  nothing is decided here before a majority is up again: "
-              "`holdfast cluster status --stale`\n",
+        fputs("\nWhat comes next:\n"
+              "  nothing happens until quorum is restored: `holdfast cluster status --stale`\n",
               s->out);
         return;
     }
     plan_group(s);
     qsort(s->plans, s->plan_count, sizeof s->plans[0], compare_plans);
     fputs("\nWhat comes next:\n", s->out);
-    told += tell_pending(s);
+    told += print_pending(s);
     for (unsigned i = 0; i < s->plan_count; i++, told++)
         fprintf(s->out, "  %s: %s\n", text_in(s->a, s->now_ms, s->plans[i].at_ms),
                 s->plans[i].text);
-    told += tell_fencing(s);
-    told += tell_obstacle(s);
+    told += print_fencing(s);
+    told += print_obstacle(s);
     if (operation != NULL && value_is_true(operation, "queued")) {
-        fprintf(s->out, "  the %s that waits begins when that has changed: %s\n",
+        fprintf(s->out, "  the queued %s begins when this no longer applies: %s\n",
                 text_field(s->a, operation, "kind"), text_field(s->a, operation, "wait_text"));
         told++;
     }
@@ -208,7 +212,8 @@ void why_tell_next(struct story *s)
         told++;
     }
     if (told == 0)
-        fputs("  nothing by itself: it stays so until something happens to it or somebody acts\n",
+        fputs("  nothing is scheduled: the group stays as it is until a failure or a command "
+              "changes it\n",
               s->out);
     if (helps_to_try(s))
         fprintf(s->out, "  to try now: `holdfast group online %s`\n",

@@ -10,7 +10,7 @@
 #include "clients/cli/output/output.h"
 
 /* "  n1 reports now: its disk is full: ..." */
-void why_tell_trouble(const struct story *s, const struct value *node)
+void why_print_trouble(const struct story *s, const struct value *node)
 {
     const char *trouble = text_field(s->a, node, "trouble");
 
@@ -18,12 +18,12 @@ void why_tell_trouble(const struct story *s, const struct value *node)
         fprintf(s->out, "  %s reports now: %s.\n", text_field(s->a, node, "name"), trouble);
 }
 
-static void tell_data(const struct story *s, const struct value *node)
+static void print_data(const struct story *s, const struct value *node)
 {
     const char *deviant = text_deviant(node), *refused = text_refused(s->a, node);
 
     if (deviant != NULL)
-        fprintf(s->out, "  It %s: %s.\n", deviant, deviant_remedy);
+        fprintf(s->out, "  The node %s: %s.\n", deviant, deviant_remedy);
     if (refused != NULL)
         fprintf(s->out, "  Since then %s.\n", refused);
 }
@@ -42,10 +42,10 @@ static const char *lapse_time(const struct story *s, const struct value *lapse)
                         text_ago(s->a, s->now_ms, ms));
 }
 
-/* " n1 lost its lease: it was not heard of for 2021 ms. n1 reports that its daemon or monitor was
- * frozen, for 5200 ms." A node tells the reason when it comes back; if it is back and has told
- * none, it does not know the reason. */
-void why_tell_lapse(const struct story *s, const struct value *node)
+/* " n1 lost its lease: no renewal arrived for 2021 ms. n1 reports that its daemon or monitor was
+ * frozen, for 5200 ms." A node reports the reason when it comes back; if it is back and has
+ * reported none, it does not know the reason. */
+void why_print_lapse(const struct story *s, const struct value *node)
 {
     const struct value *lapse = value_get_map(node, "lapse");
     const char *name = text_field(s->a, node, "name"), *state = text_field(s->a, node, "state");
@@ -59,7 +59,7 @@ void why_tell_lapse(const struct story *s, const struct value *node)
     value_get_uint(lapse, "ms", &ms);
     fprintf(s->out, "  %s lost its lease", name);
     if (unheard_ms != 0)
-        fprintf(s->out, ": it was not heard of for %" PRIu64 " ms", unheard_ms);
+        fprintf(s->out, ": no renewal arrived for %" PRIu64 " ms", unheard_ms);
     fputs(".\n", s->out);
     if (why != NULL)
         fprintf(s->out, "  %s reports that %s, for %" PRIu64 " ms.\n", name,
@@ -70,10 +70,12 @@ void why_tell_lapse(const struct story *s, const struct value *node)
         fprintf(s->out, "  The cause is not known: %s can report it only when it is back.\n", name);
     if (!back && text_is_known(text_field(s->a, node, "exposed")))
         fprintf(s->out,
-                "  Unless %s is off, look there: its services may have outlived Holdfast.\n", name);
+                "  Unless %s is off, check that machine: its services may still be running without "
+                "Holdfast.\n",
+                name);
 }
 
-void why_tell_exposed(const struct story *s, const struct value *node)
+void why_print_exposed(const struct story *s, const struct value *node)
 {
     const char *exposed = text_field(s->a, node, "exposed");
 
@@ -110,21 +112,24 @@ static const char *fencing_failures(const struct story *s, const struct value *n
     return lines;
 }
 
-static void tell_fencing_failed(const struct story *s, const struct value *node)
+static void print_fencing_failed(const struct story *s, const struct value *node)
 {
     const char *name = text_field(s->a, node, "name");
 
     if (value_is_true(node, "awaits_fencing"))
         fprintf(s->out,
-                "  Its groups wait: see that it is off, then `holdfast fence confirm %s`.\n",
+                "  The node's groups wait for fencing: verify that it is powered off, then run "
+                "`holdfast fence confirm %s`.\n",
                 shell_operand(name).text);
     else if (value_is_str(value_get(node, "state"), "Down"))
-        fputs("  Its groups do not wait for that, since FencingRequired is off.\n", s->out);
+        fputs("  The node's groups do not wait for fencing, since FencingRequired is off.\n",
+              s->out);
     if (value_is_true(node, "fenceable"))
-        fprintf(s->out, "  `holdfast fence test %s` asks its devices.\n", shell_operand(name).text);
+        fprintf(s->out, "  `holdfast fence test %s` checks the node's fence devices.\n",
+                shell_operand(name).text);
 }
 
-static void tell_fencing(const struct story *s, const struct value *node)
+static void print_fencing(const struct story *s, const struct value *node)
 {
     const struct value *why = value_get_map(node, "fencing_why");
 
@@ -133,45 +138,46 @@ static void tell_fencing(const struct story *s, const struct value *node)
     fprintf(s->out, "\nFencing: %s,\n  %s.\n%s", text_field(s->a, why, "cause_text"),
             text_command(s->a, why), fencing_failures(s, node));
     if (value_is_str(value_get(node, "fencing"), "failed"))
-        tell_fencing_failed(s, node);
+        print_fencing_failed(s, node);
 }
 
-static void tell_node_status(const struct story *s, const struct value *node)
+static void print_node_status(const struct story *s, const struct value *node)
 {
     const struct value *status = value_get_array(node, "status");
     const char *drain = text_field(s->a, node, "drain");
     uint64_t until_ms = 0;
 
     if (value_is_true(node, "leader"))
-        fputs("It leads the cluster.\n", s->out);
+        fputs("The node is the Raft leader.\n", s->out);
     if (value_is_true(node, "paused") && value_is_str(value_get(node, "cause"), "node-stopped"))
-        fputs("It is off for maintenance.\n", s->out);
+        fputs("The node is shut down for maintenance.\n", s->out);
     if (value_is_true(node, "paused"))
-        fputs("It receives no groups until it is resumed.\n", s->out);
+        fputs("The node receives no groups until it is resumed.\n", s->out);
     if (text_is_known(drain) && strcmp(drain, "not-initiated") != 0)
-        fprintf(s->out, "Its drain is %s%s; it owns %s.\n",
-                strcmp(drain, "in-progress") == 0 ? "under way" : drain,
+        fprintf(s->out, "Drain %s%s; the node owns %s.\n",
+                strcmp(drain, "in-progress") == 0 ? "in progress" : drain,
                 strcmp(drain, "failed") == 0 ? ": some groups could not move away" : "",
                 text_group_count(s->a, node));
     if (value_is_true(node, "leaving"))
-        fputs("It is about to stop: its groups move away.\n", s->out);
+        fputs("The node is shutting down: its groups are moving away.\n", s->out);
     if (value_has_str(status, "isolated"))
-        fputs("Its groups wait for it to come back (ResiliencyPeriod).\n", s->out);
+        fputs("The node's groups wait for it to come back (ResiliencyPeriod).\n", s->out);
     if (value_get_uint(node, "quarantined_until_ms", &until_ms) && until_ms != 0)
         fprintf(s->out,
-                "It left %s time%s, and is in quarantine: that ends %s, or by `holdfast node "
-                "resume %s`.\n",
+                "The node left the cluster %s time%s, and is in quarantine: that ends %s, or with "
+                "`holdfast node resume %s`.\n",
                 text_field(s->a, node, "departures"), plural_s(value_number(node, "departures")),
                 text_in(s->a, s->now_ms, until_ms),
                 shell_operand(text_field(s->a, node, "name")).text);
     if (text_departures(s->a, node) != NULL)
-        fprintf(s->out, "It %s.\n", text_departures(s->a, node));
+        fprintf(s->out, "The node %s.\n", text_departures(s->a, node));
     if (strcmp(text_field(s->a, value_get_map(node, "properties"), "AvoidPlacement"), "1") == 0)
-        fputs("It is to be avoided: groups come here only if no other node can take them.\n",
+        fputs("AvoidPlacement is on: groups are placed on this node only if no other node can take "
+              "them.\n",
               s->out);
 }
 
-static void tell_node_groups(const struct story *s)
+static void print_node_groups(const struct story *s)
 {
     static const struct column columns[] = {
         {.title = "GROUP"}, {.title = "STATE"}, {.title = "ON"}, {.title = "CAME THERE"}};
@@ -179,10 +185,10 @@ static void tell_node_groups(const struct story *s)
     struct table t;
 
     if (groups == NULL || groups->len == 0) {
-        fputs("\nIt owns no groups.\n", s->out);
+        fputs("\nThe node owns no groups.\n", s->out);
         return;
     }
-    fputs("\nGroups that it owns, or that left it by a drain:\n", s->out);
+    fputs("\nGroups that the node owns, or that were drained from it:\n", s->out);
     table_init(&t, s->a, columns, 4);
     t.indent = "  ";
     for (uint32_t i = 0; i < groups->len; i++) {
@@ -200,20 +206,20 @@ static bool drain_has_failed(const struct story *s, const struct value *node)
     return value_is_str(value_get(node, "drain"), "failed") && !story_is_past(s);
 }
 
-void why_tell_staying(const struct story *s, const struct value *node, const char *group)
+void why_print_staying(const struct story *s, const struct value *node, const char *group)
 {
     const char *text, *remedy;
 
-    if (!drain_has_failed(s, node) || !obstacles_of_drain(s->cli, group, &text, &remedy))
+    if (!drain_has_failed(s, node) || !blockers_of_drain(s->cli, group, &text, &remedy))
         return;
-    fprintf(s->out, "\nThe drain of %s has left %s there. As things are now: %s.\n",
+    fprintf(s->out, "\nThe drain of %s could not move %s. Currently: %s.\n",
             text_field(s->a, node, "name"), group, text);
     if (remedy != NULL)
-        fprintf(s->out, "  What helps: %s; then drain again.\n", remedy);
+        fprintf(s->out, "  To fix: %s; then drain again.\n", remedy);
 }
 
-/* Tell why groups stay after a failed drain. Only the first few: each takes several calls. */
-static void tell_staying_groups(const struct story *s, const struct value *node)
+/* Explain why groups stay after a failed drain. Only the first few: each takes several calls. */
+static void print_staying_groups(const struct story *s, const struct value *node)
 {
     enum { TOLD_MAX = 5 };
     const struct value *groups = value_get_array(s->answer, "groups");
@@ -224,30 +230,30 @@ static void tell_staying_groups(const struct story *s, const struct value *node)
         return;
     for (uint32_t i = 0; i < groups->len; i++)
         if (name_equal(text_field(s->a, &groups->items[i], "owner"), name) && ++count <= TOLD_MAX)
-            why_tell_staying(s, node, text_field(s->a, &groups->items[i], "name"));
+            why_print_staying(s, node, text_field(s->a, &groups->items[i], "name"));
     if (count > TOLD_MAX)
-        fprintf(s->out, "\nIt has left %u more: `holdfast why GROUP` tells of each.\n",
+        fprintf(s->out, "\n%u more groups could not be moved: see `holdfast why GROUP` for each.\n",
                 count - TOLD_MAX);
 }
 
-void why_tell_node(const struct story *s)
+void why_print_node(const struct story *s)
 {
     const struct value *node = value_get_map(s->answer, "node");
     const char *state = text_field(s->a, node, "state");
 
-    fprintf(s->out, "node %s: %s%s%s\n\nIt %s %s", text_field(s->a, node, "name"),
+    fprintf(s->out, "node %s: %s%s%s\n\nThe node %s %s", text_field(s->a, node, "name"),
             story_is_past(s) ? "was " : "", story_state(s, state),
             story_is_past(s) ? "" : text_for(s->a, node), s->is, state);
-    story_tell_why(s, value_get(node, "why"), "  ");
-    story_tell_asked(s);
-    why_tell_trouble(s, node);
-    tell_data(s, node);
+    story_print_why(s, value_get(node, "why"), "  ");
+    story_print_asked(s);
+    why_print_trouble(s, node);
+    print_data(s, node);
     if (value_get_map(node, "lapse") != NULL) {
-        fprintf(s->out, "\nThe last time%s:\n", lapse_time(s, value_get_map(node, "lapse")));
-        why_tell_lapse(s, node);
+        fprintf(s->out, "\nLast lease expiry%s:\n", lapse_time(s, value_get_map(node, "lapse")));
+        why_print_lapse(s, node);
     }
-    tell_node_status(s, node);
-    tell_fencing(s, node);
-    tell_node_groups(s);
-    tell_staying_groups(s, node);
+    print_node_status(s, node);
+    print_fencing(s, node);
+    print_node_groups(s);
+    print_staying_groups(s, node);
 }

@@ -35,7 +35,7 @@ static bool has_pending(const struct value *r)
     return pending != NULL && pending->len > 0;
 }
 
-/* Returns whether a client has taken this resource offline while its group is wanted Online. */
+/* Returns whether a client has taken this resource offline while its group should be Online. */
 static bool is_kept_offline(const struct story *s, const struct value *r)
 {
     return strcmp(text_persistent(s->a, r), "Offline") == 0 &&
@@ -53,8 +53,8 @@ static bool is_remarkable(const struct story *s, const struct value *r)
            value_get_map(r, "notice") != NULL || text_is_known(text_field(s->a, r, "obstacle"));
 }
 
-/* "It failed before, on n1: disk is gone (1117 ERROR_IO_DEVICE)." */
-static void tell_former_failure(const struct story *s, const struct value *r)
+/* "The resource failed before, on n1: disk is gone (1117 ERROR_IO_DEVICE)." */
+static void print_former_failure(const struct story *s, const struct value *r)
 {
     const struct value *failures = value_get_array(s->answer, "failures");
     const char *name = text_field(s->a, r, "name");
@@ -65,14 +65,16 @@ static void tell_former_failure(const struct story *s, const struct value *r)
         if (!name_equal(text_field(s->a, f, "resource"), name) || text[0] == '\0')
             continue;
         const char *node = text_field(s->a, f, "node"); /* No name: it is no longer a member. */
-        fprintf(s->out, "    It failed before%s%s: %s.\n    ", text_is_known(node) ? ", on " : "",
-                text_is_known(node) ? node : "", text);
+        fprintf(s->out,
+                "    The resource failed before%s%s: %s.\n"
+                "    ",
+                text_is_known(node) ? ", on " : "", text_is_known(node) ? node : "", text);
         return;
     }
-    fputs("    It has failed before. ", s->out);
+    fputs("    The resource has failed before. ", s->out);
 }
 
-static void tell_verdict(const struct story *s, const struct value *r)
+static void print_verdict(const struct story *s, const struct value *r)
 {
     const struct value *verdict = value_get_map(r, "verdict");
     uint64_t restarts = 0;
@@ -83,8 +85,8 @@ static void tell_verdict(const struct story *s, const struct value *r)
     if (value_is_str(value_get(r, "state"), "Failed"))
         fputs("    ", s->out);
     else
-        tell_former_failure(s, r);
-    fprintf(s->out, "What was done about it: %s", text_field(s->a, verdict, "cause_text"));
+        print_former_failure(s, r);
+    fprintf(s->out, "Recovery action: %s", text_field(s->a, verdict, "cause_text"));
     if (restarts > 0)
         fprintf(s->out, " (%llu restart%s in this period)", (unsigned long long)restarts,
                 plural_s(restarts));
@@ -101,8 +103,8 @@ const struct value *why_find_resource(const struct story *s, const char *name)
     return NULL;
 }
 
-/* If a dependency is part of the reason, print "It needs a, b: a is Failed." */
-static void tell_needs(const struct story *s, const struct value *r)
+/* If a dependency is a cause, print "The resource depends on a, b: a is Failed." */
+static void print_needs(const struct story *s, const struct value *r)
 {
     const struct value *providers = value_get_array(r, "providers");
     const char *list = "";
@@ -115,11 +117,11 @@ static void tell_needs(const struct story *s, const struct value *r)
                 arena_printf(s->a, "%s%s%s is %s", list, list[0] == '\0' ? "" : ", ", name, state);
     }
     if (list[0] != '\0')
-        fprintf(s->out, "    It needs %s: %s.\n", text_needs(s->a, r), list);
+        fprintf(s->out, "    The resource depends on %s: %s.\n", text_needs(s->a, r), list);
 }
 
-/* "db: Failed for 12 s, wanted Online: disk is gone (1117 ERROR_IO_DEVICE)" */
-static void tell_resource_state(const struct story *s, const struct value *r)
+/* "db: Failed for 12 s, desired state Online: disk is gone (1117 ERROR_IO_DEVICE)" */
+static void print_resource_state(const struct story *s, const struct value *r)
 {
     const char *state = text_state(s->a, r, "state"), *wanted = wanted_state(s, r);
     const char *failure = text_failure(s->a, r);
@@ -132,16 +134,16 @@ static void tell_resource_state(const struct story *s, const struct value *r)
     }
     fprintf(s->out, "%s%s", story_state(s, state), text_for(s->a, r));
     if (strcmp(state, wanted) != 0)
-        fprintf(s->out, ", wanted %s", wanted);
+        fprintf(s->out, ", desired state %s", wanted);
     if (strcmp(state, "Failed") == 0 && failure[0] != '\0')
         fprintf(s->out, ": %s", failure);
     fputs("\n   ", s->out);
-    story_tell_why(s, value_get(r, "why"), "    ");
+    story_print_why(s, value_get(r, "why"), "    ");
 }
 
 /* Show the last lines that the resource wrote; nothing if this user may not read them, or the node
  * does not answer. */
-static void tell_output(struct story *s, const struct value *r)
+static void print_output(struct story *s, const struct value *r)
 {
     enum { LINES_TOLD = 5 };
     const struct value *logs;
@@ -155,7 +157,7 @@ static void tell_output(struct story *s, const struct value *r)
     s->cli->quiet = false;
     if (s->no_logs || !value_get_str(logs, "text", SIZE_MAX, &text) || text[0] == '\0')
         return;
-    fprintf(s->out, "    The last it wrote (holdfast resource logs %s):\n",
+    fprintf(s->out, "    Recent output (holdfast resource logs %s):\n",
             shell_operand(text_field(s->a, r, "name")).text);
     for (size_t len; *text != '\0'; text += len + (text[len] == '\n')) {
         len = strcspn(text, "\n");
@@ -168,7 +170,7 @@ static bool is_starting(const struct value *r)
     return value_is_str(value_get(r, "state"), "OnlinePending") && !value_is_true(r, "waits_turn");
 }
 
-static void tell_readiness(const struct story *s, const struct value *r)
+static void print_readiness(const struct story *s, const struct value *r)
 {
     static const struct {
         const char *property, *condition;
@@ -176,7 +178,7 @@ static void tell_readiness(const struct story *s, const struct value *r)
     } ways[] = {
         {"OneShot", "its CommandLine exits with 0", true},
         {"ReadyNotify", "it sends READY=1 by sd_notify", true},
-        {"ReadyTcp", "its ReadyTcp takes connections", false},
+        {"ReadyTcp", "its ReadyTcp port accepts connections", false},
         {"ReadyHttp", "its ReadyHttp answers with a status from 200 to 399", false},
         {"ReadyCommand", "its ReadyCommand exits with 0", false},
     };
@@ -186,106 +188,111 @@ static void tell_readiness(const struct story *s, const struct value *r)
         const char *text = text_field(s->a, properties, ways[i].property);
 
         if (ways[i].is_switch && strcmp(text, "1") == 0)
-            fprintf(s->out, "    It is Online once %s\n", ways[i].condition);
+            fprintf(s->out, "    The resource is Online once %s\n", ways[i].condition);
         else if (!ways[i].is_switch && text_is_known(text))
-            fprintf(s->out, "    It is Online once %s: %s\n", ways[i].condition, text);
+            fprintf(s->out, "    The resource is Online once %s: %s\n", ways[i].condition, text);
     }
 }
 
 /* If the resource's node is down and may still be stopping the resource, say so. */
-static void tell_ending(const struct story *s, const struct value *r)
+static void print_ending(const struct story *s, const struct value *r)
 {
     uint64_t until_ms = value_number(r, "ending_at_ms");
 
     if (until_ms != 0)
-        fprintf(s->out, "    It may still run on %s: its TerminateBudget is over %s.\n",
+        fprintf(s->out, "    The resource may still run on %s: its TerminateBudget expires %s.\n",
                 text_field(s->a, s->group, "owner"), text_in(s->a, s->now_ms, until_ms));
     else if (value_is_true(r, "may_still_run"))
-        fprintf(s->out, "    It may still run on %s, which is not known to be off.\n",
+        fprintf(s->out, "    The resource may still run on %s, which is not known to be off.\n",
                 text_field(s->a, s->group, "owner"));
 }
 
-/* Tell if the resource stayed online, has stopped by itself, or cannot be ended. */
-static void tell_outcome(const struct story *s, const struct value *r)
+/* Report if the resource stayed online, has shut itself down, or cannot be terminated. */
+static void print_outcome(const struct story *s, const struct value *r)
 {
     const char *name = text_field(s->a, r, "name"), *failure = text_failure(s->a, r);
     const char *obstacle = text_field(s->a, r, "obstacle"), *owner = text_field(s->a, r, "owner");
 
     if (outcome_stayed(r) != NULL)
-        fprintf(s->out,
-                "    It could not be stopped: %s.\n"
-                "    Mend that and ask again, or end it at once: `holdfast resource offline %s"
-                "`.\n",
-                failure, shell_operand_with(name, "--force", NULL).text);
+        fprintf(
+            s->out,
+            "    The resource could not be stopped: %s.\n"
+            "    Fix the cause and try again, or terminate it: `holdfast resource offline %s`.\n",
+            failure, shell_operand_with(name, "--force", NULL).text);
     if (outcome_has_ended(r) && failure[0] != '\0')
-        fprintf(s->out, "    Its handler says: %s.\n", failure);
+        fprintf(s->out, "    The resource's driver reports: %s.\n", failure);
     if (outcome_has_ended(r) && strcmp(wanted_state(s, r), "Offline") == 0)
-        fprintf(s->out, "    That is no failure: `holdfast group online %s` starts it again.\n",
+        fprintf(s->out, "    This is not a failure: `holdfast group online %s` starts it again.\n",
                 shell_operand(text_field(s->a, s->group, "name")).text);
     if (text_is_known(obstacle))
         fprintf(s->out,
-                "    It is being ended on %s, and %s.\n"
-                "    Until it has ended it starts nowhere. What helps: %s.\n",
+                "    The resource is being terminated on %s, and %s.\n"
+                "    It cannot start anywhere until it has stopped. To fix: %s.\n",
                 owner, obstacle, text_obstacle_remedy(s->a, name, owner));
 }
 
-static void tell_refusals(const struct story *s, const struct value *r)
+static void print_refusals(const struct story *s, const struct value *r)
 {
     const char *refused = text_field(s->a, r, "refused");
 
     if (!text_is_known(refused))
         return;
     fprintf(s->out,
-            "    It cannot come online on %s: its handler said so at its last start there.\n",
+            "    The resource cannot come online on %s: its driver reported that at the last start "
+            "there.\n",
             refused);
     if (value_number(s->group, "refusals_until_ms") != 0)
-        fputs("    It is still tried there if no other node is left.\n", s->out);
-    fprintf(s->out, "    What helps: %s.\n",
-            obstacles_refusal_remedy(s->a, text_field(s->a, s->group, "name"),
-                                     text_field(s->a, r, "name"), refused));
+        fputs("    A start is still tried there if no other node is left.\n", s->out);
+    fprintf(s->out, "    To fix: %s.\n",
+            blockers_refusal_remedy(s->a, text_field(s->a, s->group, "name"),
+                                    text_field(s->a, r, "name"), refused));
 }
 
-void why_tell_resource(struct story *s, const struct value *r)
+void why_print_resource(struct story *s, const struct value *r)
 {
     const char *failure = text_failure(s->a, r);
 
-    tell_resource_state(s, r);
-    tell_outcome(s, r);
+    print_resource_state(s, r);
+    print_outcome(s, r);
     if (is_kept_offline(s, r) && !outcome_has_ended(r))
         fprintf(s->out,
-                "    It is wanted Offline, since a client has asked for that: `holdfast resource "
-                "online %s` ends it.\n",
+                "    The resource was taken offline on request: `holdfast resource online %s` "
+                "starts it again.\n",
                 shell_operand(text_field(s->a, r, "name")).text);
-    tell_ending(s, r);
-    tell_verdict(s, r);
+    print_ending(s, r);
+    print_verdict(s, r);
     if (is_starting(r))
-        tell_readiness(s, r);
+        print_readiness(s, r);
     if (is_starting(r) || value_is_str(value_get(r, "state"), "Failed") ||
         text_is_known(text_field(s->a, r, "obstacle")))
-        tell_output(s, r);
+        print_output(s, r);
     if (strcmp(wanted_state(s, r), "Online") == 0 && !value_is_str(value_get(r, "state"), "Online"))
-        tell_needs(s, r);
+        print_needs(s, r);
     if (value_get_map(r, "notice") != NULL)
-        fprintf(s->out, "    Its handler reports: %s.\n", text_notice(s->a, r));
+        fprintf(s->out, "    The resource's driver reports: %s.\n", text_notice(s->a, r));
     properties_print_pending(s->cli, s->a, "    ", r);
     if (value_is_true(r, "locked"))
-        fputs("    It is locked: its handler says that its state must not be changed now.\n",
-              s->out);
+        fputs(
+            "    The resource is locked: its driver reports that it must not be interrupted now.\n",
+            s->out);
     if (value_is_true(r, "maintenance"))
-        fputs("    It is in maintenance: its failures are noted, not acted upon.\n", s->out);
+        fputs("    The resource is in maintenance mode: failures are recorded, but trigger no "
+              "recovery.\n",
+              s->out);
     if (value_has_str(value_get_array(r, "status"), "embedded-failure"))
-        fprintf(s->out, "    Something within it failed%s%s.\n", failure[0] == '\0' ? "" : ": ",
-                failure);
-    tell_refusals(s, r);
+        fprintf(s->out, "    The resource reports an internal failure%s%s.\n",
+                failure[0] == '\0' ? "" : ": ", failure);
+    print_refusals(s, r);
     if (text_is_known(text_field(s->a, r, "type_missing_on")))
-        fprintf(s->out, "    It does not start on %s: its type %s is not installed there.\n",
+        fprintf(s->out,
+                "    The resource cannot start on %s: its type %s is not installed there.\n",
                 text_field(s->a, r, "type_missing_on"), text_field(s->a, r, "type"));
 }
 
-/* Tell about the resources that are in an unusual state now. If `past`, tell instead about those
+/* Describe the resources that are in an unusual state now. If `past`, describe instead those
  * that are back to normal but failed within the last day. Leave out the one called `but`. Returns
  * how many there are. */
-static unsigned tell_some_resources(struct story *s, const char *but, bool past)
+static unsigned print_some_resources(struct story *s, const char *but, bool past)
 {
     const struct value *resources = value_get_array(s->group, "resources");
     unsigned told = 0;
@@ -297,27 +304,27 @@ static unsigned tell_some_resources(struct story *s, const char *but, bool past)
             (past ? now || !has_failed_lately(s, r) : !now))
             continue;
         if (told++ == 0)
-            fputs(past ? "\nResources that failed within a day, and are as wanted again:\n"
-                       : "\nResources that are not as usual:\n",
+            fputs(past ? "\nResources that failed in the last day, and have recovered:\n"
+                       : "\nResources that may need attention:\n",
                   s->out);
-        why_tell_resource(s, r);
+        why_print_resource(s, r);
     }
     return told;
 }
 
-void why_tell_resources(struct story *s, const char *but)
+void why_print_resources(struct story *s, const char *but)
 {
     const struct value *resources = value_get_array(s->group, "resources");
     uint32_t count = resources == NULL ? 0 : resources->len;
-    unsigned told = tell_some_resources(s, but, false);
+    unsigned told = print_some_resources(s, but, false);
 
-    told += tell_some_resources(s, but, true);
+    told += print_some_resources(s, but, true);
     if (told > 0 || text_is_known(but))
         return;
     if (count == 0)
-        fputs("\nIt has no resources.\n", s->out);
+        fputs("\nThe group has no resources.\n", s->out);
     else
-        fprintf(s->out, "\nIts %s %s as wanted.\n",
+        fprintf(s->out, "\nThe group's %s %s in the desired state.\n",
                 count == 1 ? "resource" : arena_printf(s->a, "%u resources", count),
                 count == 1         ? s->is
                 : story_is_past(s) ? "were"

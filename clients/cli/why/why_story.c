@@ -9,7 +9,7 @@ const char *story_state(const struct story *s, const char *state)
 }
 
 /* " because a client asked for a move,\n  by command 42 (group-move) at ..., 3 s ago.\n" */
-void story_tell_why(const struct story *s, const struct value *why, const char *indent)
+void story_print_why(const struct story *s, const struct value *why, const char *indent)
 {
     const char *cause = text_field(s->a, why, "cause_text");
 
@@ -21,7 +21,7 @@ void story_tell_why(const struct story *s, const struct value *why, const char *
             text_is_known(cause) ? cause : "", indent, text_command(s->a, why));
 }
 
-void story_tell_asked(const struct story *s)
+void story_print_asked(const struct story *s)
 {
     const struct value *by = value_get_map(s->answer, "asked");
 
@@ -32,5 +32,5 @@ void story_tell_asked(const struct story *s)
 
 bool story_is_past(const struct story *s)
 {
-    return copy_is_old(value_get_map(s->answer, "copy"));
+    return replica_is_old(value_get_map(s->answer, "copy"));
 }

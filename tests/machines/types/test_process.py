@@ -108,7 +108,7 @@ def test_a_command_that_empties_its_log_gets_a_warning(service):
 def test_tcp_waits_for_the_port(node, service):
     service.start(service.server, f"ReadyTcp={service.port}")
     assert service.wait("OnlinePending")["tells_ready"]
-    wait_for(lambda: "ReadyTcp takes connections" in node.holdfast("why", service.name), "why")
+    wait_for(lambda: "ReadyTcp port accepts" in node.holdfast("why", service.name), "why")
     service.answer("500")
     service.wait("Online")
 

@@ -50,7 +50,7 @@ def test_a_cut_off_owner_uses_its_budget_up_and_the_others_wait_for_it(tmp_path)
             shown = c.json(other, "group", "show", "g")
             assert (shown["owner"], shown["state"]) == (owner, "Pending"), shown
             assert shown["resources"][0]["state"] == "OfflinePending", shown
-            assert f"It may still run on {owner}: its TerminateBudget is over in" in why, why
+            assert f"may still run on {owner}: its TerminateBudget expires in" in why, why
             assert f"group g may still run on {owner}" in c.cli(other, "cluster", "status").stdout
             wait_for(lambda: beats(journal)[-1][1] != owner)
         finally:
@@ -81,7 +81,7 @@ def test_a_killed_machine_that_comes_back_ends_the_wait(tmp_path):
         assert c.json(other, "group", "show", "g")["owner"] == owner
         for words in (["online", "g"], ["move", "g", "--to", other]):
             refused = c.cli(other, "group", *words, check=False)
-            assert f"until {owner} has ended it for certain, in " in refused.stderr, refused
+            assert f"until {owner} is certain to have stopped it, in " in refused.stderr, refused
             assert f"holdfast fence confirm {owner}" in refused.stderr, refused
         c.script("start", owner)
         c.wait_daemon(owner)

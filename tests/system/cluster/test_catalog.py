@@ -185,7 +185,7 @@ def test_a_node_without_the_type_is_no_candidate(site):
     group, name, _ = site.create("n1", kind)
     refused = site.run("n1", "group", "online", group, "--node", "n3")
     assert f"n3 lacks {kind}, the type of {name}" in refused.stderr
-    assert f"It does not start on n1, n3: its type {kind}" in site.run("n1", "why", group).stdout
+    assert f"cannot start on n1, n3: its type {kind}" in site.run("n1", "why", group).stdout
     site.json("n1", "group", "move", group, "--wait")
     assert site.json("n1", "group", "show", group)["owner"] == "n2"
     assert "some lack the type" in site.run("n1", "what-if", "node-down", "n2").stdout
@@ -200,7 +200,7 @@ def test_an_instruction_that_nothing_takes_is_told(site):
     assert warning("Dummy=1") == ""
     assert "has no resource of that type" in warning("process=1")
     assert "takes none" in warning("ocf:test:Agent=1")
-    assert "no type of resource is called that" in warning("Saving=1")
+    assert "unknown resource type" in warning("Saving=1")
     assert "is ignored" in site.run("n1", "group", "offline", group, "--set", "script=1").stderr
 
 

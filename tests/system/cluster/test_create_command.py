@@ -52,13 +52,13 @@ def test_a_cluster_from_nothing():
         # What exists is not overwritten.
         conf = c.dir / "n1" / "holdfast.conf"
         text = conf.read_text()
-        assert "is of cluster production already" in refused(183, "other", *words)
-        assert "runs on" in refused(170, *words_for(c, "n1"), "--config", str(c.dir / "other.conf"))
+        assert "already configures cluster production" in refused(183, "other", *words)
+        assert "uses" in refused(170, *words_for(c, "n1"), "--config", str(c.dir / "other.conf"))
         assert conf.read_text() == text and not (c.dir / "other.conf").exists()
 
         # Another address after all.
         c.script("stop", "n1")
-        assert "is of cluster production already" in refused(183, *words)
+        assert "already configures cluster production" in refused(183, *words)
         conf.write_text(text.replace(words[-1], f"127.0.0.1:{free_port()}"))
         c.script("start", "n1")
 
@@ -140,11 +140,11 @@ def test_what_is_refused_and_why():
         words = words_for(other, "n2")
         assert "is in use" in refused(170, *words[:-1], f"127.0.0.1:{other.port('n1')}")
         # An address for documentation: no machine has it.
-        assert "nothing can listen" in refused(1241, *words[:-1], "198.51.100.1:7400")
+        assert "cannot listen" in refused(1241, *words[:-1], "198.51.100.1:7400")
         other.script("stop", "n1")
         assert "another cluster" in refused(183, *words, "--data", str(other.dir / "n1"))
         # The file is written before the data folder is made, and does not stay.
         conf = other.dir / "n2.conf"
         said = refused(2, *words, "--data", str(folder / "data"), "--config", str(conf))
-        assert "cannot make folder" in said and not conf.exists(), said
+        assert "cannot create directory" in said and not conf.exists(), said
         assert not folder.exists()

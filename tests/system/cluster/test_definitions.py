@@ -185,11 +185,12 @@ def test_a_plan_tells_differences_and_effects_and_changes_nothing(site):
     out = site.run("plan", "-", text=second, status=5)
     assert site.objects() == before
     assert '~ group low\n    Priority = "low" -> "medium"\n' in out
-    assert "~ resource low/l: in force when it is next started\n" in out
+    assert "~ resource low/l: takes effect at the next start\n" in out
     assert re.search(r"\nlow +Online on n1 +Offline on n1", out), out
     assert re.search(r"\nhigh +- +Online on n1", out), out
-    assert "resource l: all is set, but it is Offline and not Online" in site.run(
-        "apply", "-", "--wait", text=second, status=1)
+    out = site.run("apply", "-", "--wait", text=second, status=1)
+    assert ("resource l: the configuration was applied, "
+            "but the state is Offline and not Online") in out
     assert site.states("high") == {"h": "Online"} and site.states("low") == {"l": "Offline"}
     assert site.run("plan", "-", text=site.run("export")) == ""
 
@@ -238,7 +239,7 @@ def test_what_a_running_resource_comes_to_need_is_started_if_it_is_new(site):
     text = """[group.grown]\nresource.grown = {type = "dummy", needs = "%s"}
         resource.shelved.type = "dummy"\nresource.added.type = "dummy" """
     refusal = site.run("plan", "-", text=text % "[shelved]", status=1)
-    assert "5019" in refusal and 'give what it needs `state = "online"`' in refusal, refusal
+    assert "5019" in refusal and 'dependencies `state = "online"`' in refusal, refusal
     site.apply(text % "[added]")
     assert site.states("grown") == {"grown": "Online", "shelved": "Offline", "added": "Online"}
 
@@ -300,7 +301,7 @@ def test_a_mask_keeps_its_secret(site, tmp_path):
     exported = site.run("export", "s")
     assert "hunter2" not in shown + exported and '["a=********", "b=********"]' in exported
     assert site.run("plan", "-", text=exported) == ""
-    assert "keeps the secret c as it is, but there is none" in site.run(
+    assert "keeps the stored value of secret c, but none is stored" in site.run(
         "apply", "-", text=exported.replace('"b=', '"c='), status=1)
     site.run("apply", "-", "--wait",
              text=exported.replace("b=********", "b=second").replace('"offline"', '"online"'))
@@ -311,21 +312,21 @@ GOOD = '[cluster]\nDescription = "x"\n[group.good.resource.fine]\ntype = "dummy"
 
 
 @pytest.mark.parametrize("wrong, words", [
-    ("RestartDelay = 30s", "put a text in quotes"),
+    ("RestartDelay = 30s", "put a string in quotes"),
     ("RestartDelay\u00a0= 1", "a no-break space (U+00A0)"),
     ("RestartDelay = 1\u200b", "an invisible character"),
     ("Description = \u201cshop\u201d", "a curly quote"),
     ("RestartDelai = 1", "did you mean `RestartDelay`?"),
-    ('State = "online"', "`State` is written `state`"),
-    ('[group.a]\nresource.r.Type = "dummy"', "write `type` without capitals"),
+    ('State = "online"', "`State` must be written `state`"),
+    ('[group.a]\nresource.r.Type = "dummy"', "write `type` in lowercase"),
     ("PendingTimeout = 1", "PendingTimeout must be from 10"),
-    ('needs = "[gone]"', "fine needs gone, which is no resource"),
-    ('needs = "[fine]"', "fine needs itself"),
+    ('needs = "[gone]"', "fine needs gone, which is not a resource"),
+    ('needs = "[fine]"', "fine depends on itself"),
     ('possible = ["n9"]', "the cluster has no node n9"),
     ('state = "absent"', 'state must be "online" or "offline"'),
     ("[group.GOOD]", "is defined twice"),
     ("[group.a.b]", "put a name in quotes if it has a dot"),
-    ("[groups.a]", "a definition has no `groups`"),
+    ("[groups.a]", "unknown top-level key `groups`"),
     ("[group.a.resource.r]", "resource r has no type"),
     ('[group.a]\nresource.r.type = "ocf:test:None"', "there is no resource type"),
     ('[group.a]\nresource.r = {type = "ocf:test:Thing", prot = 1}', 'no property "prot"'),
@@ -347,7 +348,7 @@ def test_an_invalid_file_changes_nothing(site, tmp_path, wrong, words):
 
 
 def test_no_text_is_no_definition(site, tmp_path):
-    assert "it defines nothing" in site.run("apply", "-", status=1)
+    assert "the file defines nothing" in site.run("apply", "-", status=1)
     assert "cannot be read: Is a directory" in site.run("plan", tmp_path, status=1)
     assert "this is JSON" in site.run("plan", "-", text='{"cluster": {}}', status=1)
     assert "not UTF-8" in site.run("plan", "-", text=GOOD.encode("utf-16"), status=1)
@@ -377,10 +378,12 @@ def test_waiting_tells_of_a_start_that_fails(site):
     mended = text.replace("FailOnline = 1, ", "")
     warning = "! resource f/f is Failed, and apply does not start it: `holdfast group online f`\n"
     out = site.run("plan", "-", status=5, text=mended)
-    assert "~ resource f/f: in force when it is next started\n" in out and warning in out
+    assert "~ resource f/f: takes effect at the next start\n" in out and warning in out
     for _ in "with a step", "without one":
         out = site.run("apply", "-", "--wait", status=1, text=mended)
-        assert warning in out and "resource f: all is set, but it is Failed and not Online" in out
+        assert warning in out
+        assert ("resource f: the configuration was applied, "
+                "but the state is Failed and not Online") in out
     site.run("group", "online", "f", "--wait")
     site.apply(mended)
 
@@ -400,8 +403,9 @@ def test_a_plan_names_what_is_stopped_only_for_want_of_another(site):
     text = group + """resource.root = {type = "dummy", state = "offline"}
         resource.named = {type = "dummy", needs = ["root"], OnlineDelay = 1}"""
     plan = site.plan(text)
-    assert plan["warnings"] == [f"resource {name}: it runs, and is stopped: it needs one that is "
-                                "to be offline" for name in ("kept", "named")]
+    assert plan["warnings"] == [f"resource {name}: the running resource will be stopped, because "
+                                "it depends on a resource that is declared offline"
+                                for name in ("kept", "named")]
     assert not plan["unmet"]
     site.run("apply", "-", "--wait", text=text)
     assert [name for name, state in site.states("tree").items() if state == "Online"] == ["apart"]
@@ -438,12 +442,12 @@ def test_a_plan_foresees_starts_that_cannot_succeed_and_waiting_names_all(site):
         [group.u2]\nstate = "online"\nresource.u2.type = "process" """
     plan = site.plan(text)
     assert [(g["name"], g["state"]) for g in plan["groups"]] == [("u1", "Failed"), ("u2", "Failed")]
-    assert [w[:56] for w in plan["warnings"]] == [
-        "resource u1: it cannot come online: property Address is ",
-        "resource u2: it cannot come online: property CommandLine"]
+    assert [w[:66] for w in plan["warnings"]] == [
+        "resource u1: the resource cannot come online: property Address is ",
+        "resource u2: the resource cannot come online: property CommandLine"]
     out = site.run("apply", "-", "--wait", text=text, status=1)
-    assert "The online of group u1 failed" in out and "not as defined: u2 " in out, out
-    assert out.count("it cannot come online") == 2
+    assert "The online of group u1 failed" in out and "defined state: u2 " in out, out
+    assert out.count("the resource cannot come online") == 2
 
 
 def test_what_happens_anyway_is_no_effect_of_a_step(site):
@@ -463,7 +467,7 @@ def test_what_happens_anyway_is_no_effect_of_a_step(site):
 
 def test_a_rehearsal_tells_that_a_maintenance_would_end(site):
     site.apply('group.tended = {state = "online", resource.tended.type = "dummy"}')
-    owner, warning = site.client.group("tended")["owner"], "! the maintenance in group tended"
+    owner, warning = site.client.group("tended")["owner"], "! maintenance mode in group tended"
     assert warning not in site.run("what-if", "pause", owner, "--drain")
     site.run("resource", "maintenance", "tended", "on")
     site.run("resource", "fail", "tended")
@@ -498,7 +502,7 @@ def refusal_after_asking(site, path, meanwhile):
 
 @pytest.mark.parametrize("meanwhile, words", [
     ([("group", "online", "--wait"), ("group", "offline", "--wait")], "started or stopped since"),
-    ([("group", "set", "Priority=low")], "somebody has changed it"),
+    ([("group", "set", "Priority=low")], "another client has changed this object"),
 ])
 def test_a_start_does_not_undo_what_others_did_while_apply_asked(site, tmp_path, meanwhile, words):
     path = tmp_path / "asked.toml"
@@ -515,7 +519,7 @@ def test_a_stop_does_not_take_along_what_has_come_to_need_it_while_apply_asked(s
         resource.above-it.type = "dummy"\nresource.below-it.type = "dummy"\n"""
     site.apply(text)
     path.write_text(text + 'resource.below-it.state = "offline"')
-    assert "group needed: somebody has changed it" in refusal_after_asking(
+    assert "group needed: another client has changed this object" in refusal_after_asking(
         site, path, [("resource", "depend", "above-it", "--on", "below-it")])
     assert set(site.states("needed").values()) == {"Online"}
 

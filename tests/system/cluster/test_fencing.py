@@ -137,7 +137,7 @@ def test_a_group_that_waits_for_fencing_is_not_told_as_stopped():
         assert client.change("group.create", name="idle", preferred=[owner]) == 0
         assert client.change("resource.create", name="never", group="idle", type="dummy") == 0
         make_service(c, client, owner)
-        end = c.cli(here, "what-if", "node-down", owner).stdout.partition("in the end")[2]
+        end = c.cli(here, "what-if", "node-down", owner).stdout.partition("final state")[2]
         assert f"Offline (unconfirmed) on {owner}" in end, end
         c.script("kill", owner)
         wait_for(lambda: fencing_of(client, owner) == "failed"

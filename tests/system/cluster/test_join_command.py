@@ -87,7 +87,7 @@ def test_what_is_refused_and_why():
 
         assert "no member answers" in refused(c, 1722, f"127.0.0.1:{free_port()}", *words)
         # Whose name is whose.
-        assert "with another data folder" in refused(
+        assert "with another data directory" in refused(
             c, 5040, seed(c), *words_for(c, "n2"), "--name", "n1")
         # On one machine nobody can guess a port.
         assert "address" in refused(c, 87, seed(c), *words[:-2])
@@ -96,7 +96,7 @@ def test_what_is_refused_and_why():
         with Cluster(1, profile="fast", secured=False) as other:
             other.script("stop")
             data = other.dir / "n1"
-            assert "no member of cluster" in refused(
+            assert "not a member of cluster" in refused(
                 c, 5893, seed(c), "--name", "n2", "--data", str(data), "--config", str(conf),
                 "--address", f"127.0.0.1:{free_port()}")
             # A file that says otherwise, and one of a node that forms a cluster.
@@ -104,8 +104,8 @@ def test_what_is_refused_and_why():
                                                str(data / "holdfast.conf"))
         assert not conf.exists() and not (folder / "raft").exists()
         # A folder in which a daemon lives.
-        assert "holdfastd runs on" in refused(c, 170, "127.0.0.1:1", "--replace", "--config",
-                                              str(c.dir / "n1" / "holdfast.conf"))
+        assert "holdfastd is using" in refused(c, 170, "127.0.0.1:1", "--replace", "--config",
+                                               str(c.dir / "n1" / "holdfast.conf"))
         # A file that is none.
         conf.write_text("[node]\nname = n2\nnonsense\n")
         assert "holdfast.conf:3" in refused(c, 13, seed(c), "--config", str(conf))
@@ -210,7 +210,7 @@ def test_a_new_disk_and_steps_that_were_broken_off():
         copy.write_text(copy.read_text().replace(f"n3=127.0.0.1:{c.port('n3')}",
                                                  f"n3=127.0.0.1:{free_port()}"))
         done = join(c, "--replace", "--config", str(copy), check=False)
-        assert done.returncode == 1 and "it is Up" in done.stderr, done.stderr
+        assert done.returncode == 1 and "is still Up" in done.stderr, done.stderr
         assert member(c, "n3")["id"] == 3 and not list(elsewhere.glob("old-*"))
 
         # Evicted, and nothing more.
@@ -245,7 +245,7 @@ def test_replacing_a_node_that_runs_elsewhere_ends_with_the_timeout(tmp_path):
                     "--config", str(tmp_path / "holdfast.conf"), "--timeout", "5",
                     "--address", f"127.0.0.1:{free_port()}", check=False)
         assert done.returncode == 4 and "nothing was changed" in done.stderr, done.stderr
-        assert "waiting until the cluster sees it as Down" in done.stderr
+        assert "waiting until the cluster sees the old node as Down" in done.stderr
 
 
 def test_who_waits_for_a_parent_that_would_start_it_again():

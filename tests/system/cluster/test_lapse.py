@@ -42,7 +42,7 @@ def test_a_frozen_node_and_one_whose_daemon_was_dead_say_so():
         assert lapse["ms"] >= LEASE_MS * 3 / 4, lapse
         for what in ("g", owner):
             text = c.cli(other, "why", what).stdout
-            assert f"{owner} lost its lease: it was not heard of for" in text, text
+            assert f"{owner} lost its lease: no renewal arrived for" in text, text
             assert f"its daemon or monitor was frozen, for {lapse['ms']} ms" in text, text
         events = c.cli(other, "--json", "events").stdout
         assert "lapse-frozen" in events

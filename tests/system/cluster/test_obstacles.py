@@ -36,7 +36,7 @@ def test_a_refusal_names_the_other_nodes_and_not_this_one_as_down():
         c.script("stop", "n3")
         wait_for(lambda: c.json("n1", "node", "show", "n3")["state"] == "Down")
         said = refused(c, "group", "move", "g")
-        assert "n2 is no possible owner of app" in said and "n3 is down" in said, said
+        assert "n2 is not a possible owner of app" in said and "n3 is down" in said, said
         assert "start holdfastd on n3" in said and "resume" not in said, said
         assert "the node is down" in refused(c, "node", "pause", "n3", "--drain")
 
@@ -78,14 +78,14 @@ def test_a_failed_drain_tells_the_obstacle_of_each_node():
         check_the_daemons_words_after_a_drain(rpc)
         whys = [c.cli("n1", "why", name).stdout for name in ("n1", "g")]
         for text in (said, *whys):
-            assert "n2 is no possible owner of app" in text, text
-            assert "n3 has a group that it must not be together with" in text, text
+            assert "n2 is not a possible owner of app" in text, text
+            assert "n3 hosts a group that conflicts by anti-affinity" in text, text
         assert all("`holdfast resource owners app add n2`" in text for text in whys), whys
 
         c.cli("n1", "resource", "owners", "app", "add", "n2")
-        assert "n2 could take it now" in c.cli("n1", "why", "n1").stdout
+        assert "n2 could take the group now" in c.cli("n1", "why", "n1").stdout
         c.cli("n1", "node", "pause", "n1", "--drain", "--wait")
-        assert "has left" not in c.cli("n1", "why", "n1").stdout
+        assert "The drain of n1 could not move" not in c.cli("n1", "why", "n1").stdout
 
 
 def test_a_failed_drain_tells_of_a_group_that_came_back():
@@ -96,4 +96,4 @@ def test_a_failed_drain_tells_of_a_group_that_came_back():
               "ReadyCommand=[ $HOLDFAST_NODE = n1 ]")
         c.cli("n1", "group", "online", "g", "--node", "n1", "--wait")
         said = refused(c, "node", "pause", "n1", "--drain", "--remain", "--wait")
-        assert "g stays: its last move failed, and it came back" in said, said
+        assert "g stays: its last move failed, and was rolled back" in said, said

@@ -42,7 +42,7 @@ def test_calls_fail_with_the_words_of_a_resource_that_stays(c):
     c.cli("n1", "node", "resume", "n2")
     for words in (["resource", "offline", "a-disk"], ["resource", "restart", "a-vm"],
                   ["group", "offline", "a"]):
-        assert "a-vm could not be stopped, and runs on: simulated refusal" in failure_of(
+        assert "a-vm could not be stopped, and is still running: simulated refusal" in failure_of(
             c, *words, "--wait")
     for words in (["why", "a"], ["group", "show", "a"], ["events"]):
         assert "refusal to stop (StayOnline)" in c.cli("n1", *words).stdout

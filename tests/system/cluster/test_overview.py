@@ -175,7 +175,7 @@ def test_a_time_without_a_majority_has_a_story_and_shows_in_the_past():
         utc = datetime.fromtimestamp(during_ms / 1000, timezone.utc)
         at = f"{utc:%Y-%m-%dT%H:%M:%S}.{during_ms % 1000:03}Z"
         replayed = c.cli("n1", "replay", "--at", at).stdout
-        assert "NO MAJORITY" in replayed and re.search(r"^web +was ", replayed, re.M), replayed
+        assert "NO QUORUM" in replayed and re.search(r"^web +was ", replayed, re.M), replayed
         watched = c.cli("n1", "watch", "--at", at).stdout
         assert "no majority" in watched and "nodes up" not in watched, watched
         with pytest.raises(Refused, match="has not come yet"):

@@ -175,7 +175,7 @@ def test_a_queued_move_waits_for_the_lock_and_can_be_cancelled():
         assert operation["queued"] and operation["wait"] == "waits-for-lock", operation
         assert client.group("web")["state"] == "Online"
         said = c.cli("n1", "why", "web").stdout
-        assert "It waits" in said and "unlocked" in said, said
+        assert "The operation is waiting" in said and "unlocked" in said, said
         c.cli("n1", "operation", "cancel", str(operation["id"]))
         wait_for(lambda: c.json("n1", "operation", "list") == [])
         assert client.group("web")["owner"] == "n1"
@@ -261,9 +261,9 @@ def test_what_cannot_come_online_here_goes_elsewhere():
         assert group["owner"] != "n1"
         refused = client.ask("resource.get", name="web-b")["refused"]
         assert refused == ["n1"], refused
-        why, cure = c.cli("n1", "why", "web").stdout, "`holdfast group online web` forgets"
+        why, cure = c.cli("n1", "why", "web").stdout, "`holdfast group online web` clears"
         assert "cannot come online" in why and cure in why
-        assert "still tried there" in why and "no longer come last" in why
+        assert "still tried there" in why and "no longer ranked last" in why
         foreseen = c.cli("n1", "what-if", "move", "web", "--to", "n1").stdout
         assert "its last start on this node has failed" in foreseen, foreseen
         moved = c.cli("n1", "group", "move", "web", "--to", "N1", "--wait", check=False)

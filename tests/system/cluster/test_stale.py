@@ -18,15 +18,15 @@ def test_one_that_lost_the_others_does_not_say_that_all_is_well():
         assert "was Online" not in c.cli("n1", "group", "list", "--stale").stdout
         c.script("kill", "n2")
         c.script("kill", "n3")
-        text = wait_for(lambda: "n1 itself ended its services by" in (t := status(c, "n1")) and t)
+        text = wait_for(lambda: "n1 itself stopped its services by" in (t := status(c, "n1")) and t)
         for other in ("n2", "n3"):
             assert f"{other} (127.0.0.1:{c.port(other)})" in text, text
         assert "As it was " in text, text
         copy = c.json("n1", "cluster", "status", "--stale")["copy"]
         assert copy["runs_services"] is False and copy["had_services"] is True, copy
         why = c.cli("n1", "why", "web", "--stale").stdout
-        assert "group web: was Online on n1" in why and "stays so" not in why, why
-        assert "n1 itself ended" in c.cli("n1", "group", "list", "--stale").stderr
+        assert "group web: was Online on n1" in why and "stays as it is" not in why, why
+        assert "n1 itself stopped" in c.cli("n1", "group", "list", "--stale").stderr
         for words in ("cluster status", "group list", "group show web", "resource list",
                       "resource show r"):
             shown = c.cli("n1", *words.split(), "--stale").stdout

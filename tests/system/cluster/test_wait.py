@@ -96,7 +96,7 @@ def test_an_operation_that_has_ended_is_told_of():
             for verb in ("wait", "show"):
                 done = c.cli("n1", "operation", verb, str(begun), check=False)
                 assert done.returncode == status, done
-                assert f"has ended: group {name}: {state}" in done.stdout, done
+                assert f"has finished: group {name}: {state}" in done.stdout, done
         assert "or never existed" in c.cli("n1", "operation", "show", "9999", check=False).stderr
 
 
@@ -166,7 +166,7 @@ def test_why_names_the_resource_that_was_taken_offline():
         c.cli("n1", "group", "online", "g", "--wait")
         c.cli("n1", "resource", "offline", "ip", "--wait")
         for name in ("g", "ip"):
-            assert "`holdfast resource online ip` ends it" in c.cli("n1", "why", name).stdout
+            assert "`holdfast resource online ip` starts it" in c.cli("n1", "why", name).stdout
 
 
 def test_a_move_that_came_back_names_the_failure_at_its_target():

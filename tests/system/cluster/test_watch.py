@@ -104,7 +104,7 @@ def test_the_page_follows_a_failover_though_its_own_node_is_the_one_killed():
             w.shows(r"Found: 1")
             w.press("\033")
             c.cli("n2", "group", "online", "web", "--wait")
-            w.shows(r"1 of 1 group as wanted(.|\n)*✓ web")
+            w.shows(r"1 of 1 group healthy(.|\n)*✓ web")
 
             c.script("kill", "n3")
             w.shows(r"as n2 sees it(.|\n)*reaches no majority(.|\n)*✖ web +was Online")
@@ -166,12 +166,12 @@ def test_the_page_is_printed_once_without_a_terminal_on_request_and_for_the_past
     then = c.json("n1", "watch")["overview"]["index"]
     c.cli("n1", "group", "create", "later")
     text = c.cli("n1", "watch").stdout
-    assert "2 of 2 groups as wanted" in text and "later" in text and "\033" not in text
+    assert "2 of 2 groups healthy" in text and "later" in text and "\033" not in text
     assert "If n1 fails now, everything stops." in text
 
     text = c.cli("n1", "watch", "--at", str(then)).stdout
     assert "as it was at" in text and "web" in text and "later" not in text
 
     with watch("--socket", c.socket("n1"), "--once") as w:
-        wait_for(lambda: b"What happened last" in w.read() and w.process.poll() is not None)
+        wait_for(lambda: b"Recent events" in w.read() and w.process.poll() is not None)
         assert w.process.returncode == 0 and ENTERS not in w.written

@@ -74,4 +74,4 @@ def test_check_lists_the_caller_that_securing_shuts_out(cluster):
     assert "are now refused" in cluster.cli("n1", "cluster", "secure").stdout
     assert ", secured\n" in cluster.cli("n2", "cluster", "status").stdout
     assert "holdfast user invite" in over_tcp(cluster, "group", "list").stderr
-    assert "may do nothing" in over_tcp(cluster, "whoami").stdout
+    assert "has no access" in over_tcp(cluster, "whoami").stdout

@@ -217,7 +217,7 @@ def test_a_node_whose_answer_was_lost_asks_again(s):
 def test_a_second_invitation_ends_the_first_and_keeps_the_level(s):
     lost = s.token("n1", "user", "lisa", "--full")
     again = s.run("--socket", s.dir / "n1" / "api.sock", "user", "invite", "lisa", "--full")
-    assert "earlier token for lisa is void" in again.stderr
+    assert "earlier token for lisa is no longer valid" in again.stderr
     s.run("login", again.stdout.split()[-1], user="lisa")
     assert "it was revoked" in refused(s, "login", lost, user="finder")
     events = s.on("n1", "events").splitlines()
@@ -227,7 +227,7 @@ def test_a_second_invitation_ends_the_first_and_keeps_the_level(s):
     assert "may then do everything" in said and "replaces that user's key" in said
     assert " 3 h " in s.on("n1", "access", "list", "--invitations").splitlines()[-1]
     s.on("n1", "access", "revoke", "lisa")
-    assert "none is open" in s.on("n1", "access", "revoke", "lisa", status=1)
+    assert "none is pending" in s.on("n1", "access", "revoke", "lisa", status=1)
 
 
 def test_a_denial_is_lifted_and_a_removal_names_what_stays(s):

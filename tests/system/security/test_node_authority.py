@@ -74,7 +74,7 @@ def test_founders_are_known_by_their_names_and_renew_their_certificates():
 
         assert "the certificate of n1 expires in 4" in c.cli("n2", "cluster", "status").stdout
         issue(c.dir, "n1", new_key=False, more=["-days", "90"])
-        assert "read the files" in c.cli("n2", "node", "rekey", "n1").stdout
+        assert "reloaded the [tls] files" in c.cli("n2", "node", "rekey", "n1").stdout
         rpc = Rpc(("127.0.0.1", c.port("n1")), tls=Tls())
         shown = rpc.socket.getpeercert(binary_form=True)
         rpc.close()

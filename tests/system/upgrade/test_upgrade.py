@@ -117,4 +117,4 @@ def test_todays_command_warns_of_a_cluster_of_the_last_release():
         c.of(OLD, "stop", "n3")
         text = wait_for(lambda: "! node n3 has been Down"
                         in (t := c.cli("n1", "cluster", "status").stdout) and t)
-        assert "! 2 of 3 voters are up" in text and "there may be more" not in text, text
+        assert "! 2 of 3 voters are up" in text and "warnings may be missing" not in text, text

@@ -236,7 +236,7 @@ def test_planned_maintenance_is_one_warning_and_no_lost_daemon(cluster, box):
             off = box.wait(kind="node-off", severity="warning")
             assert off["text"].startswith("node n2 is off for maintenance (drained by ")
             wait_for(lambda: 'off_for_maintenance{node="n2"} 1' in webs["n1"].get("/metrics").text)
-            assert "It is off for maintenance" in cluster.cli("n1", "why", "n2").stdout
+            assert "The node is shut down for maintenance" in cluster.cli("n1", "why", "n2").stdout
         finally:
             cluster.script("start", "n2")
             since_after_reboot = wait_for(drained_since)

@@ -67,10 +67,10 @@ Test(access, check_tells_who_would_be_refused_and_for_how_long_it_has_watched)
     const char *check = "{\"watched_ms\":7200000,\"more\":3,\"without_key\":[\"n3\"],\"callers\":[{"
                         "\"name\":\"anonymous\",\"kind\":\"plain\",\"address\":\"10.0.0.7\"}]}";
 
-    SAYS(check, "of the last 2 h would be refused", "cluster", "secure", "--check");
+    SAYS(check, "seen in the last 2 h would be refused", "cluster", "secure", "--check");
     SAYS(check, "10.0.0.7", "cluster", "secure", "--check");
     SAYS(check, "and 3 more", "cluster", "secure", "--check");
-    SAYS(check, "No key is listed for n3", "cluster", "secure", "--check");
+    SAYS(check, "No key is registered for n3", "cluster", "secure", "--check");
     SAYS(check, "are now refused", "cluster", "secure");
 }
 
@@ -82,7 +82,7 @@ Test(access, status_says_that_the_cluster_is_secured)
 Test(access, whoami_does_not_guess_rights)
 {
     SAYS("{\"cluster\":\"demo\",\"you\":{\"name\":\"ops\",\"kind\":\"key\",\"access\":null}}",
-         "ops (key) has rights that this node cannot tell yet", "whoami");
+         "ops (key) has permissions that this node cannot determine yet", "whoami");
 }
 
 Test(access, events_and_operations_name_their_author)

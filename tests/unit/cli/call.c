@@ -68,7 +68,7 @@ Test(call, a_busy_cluster_does_not_tell_the_fate_of_an_earlier_copy)
     struct run r = RUN(f, "group", "offline", "g", "--timeout", "2");
 
     cr_expect_eq(r.status, CLI_TIMED_OUT, "%s", r.err);
-    cr_expect(strstr(r.err, "it may still be done"), "%s", r.err);
+    cr_expect(strstr(r.err, "the change may still be applied"), "%s", r.err);
     run_release(&r);
     fake_stop(f);
 }
@@ -135,7 +135,7 @@ Test(call, a_change_without_an_answer_is_status_4_and_may_be_done)
     struct run r = RUN(f, "group", "offline", "g", "--timeout", "0.05");
 
     cr_expect_eq(r.status, CLI_TIMED_OUT);
-    cr_expect(strstr(r.err, "it may still be done"), "%s", r.err);
+    cr_expect(strstr(r.err, "the change may still be applied"), "%s", r.err);
     cr_expect(strstr(r.err, fake_socket(f)), "%s", r.err);
     cr_expect(strstr(r.err, "1460 ERROR_TIMEOUT"), "%s", r.err);
     run_release(&r);
@@ -155,7 +155,7 @@ Test(call, a_change_whose_connection_stays_broken_is_status_4)
 
     cr_expect_eq(r.status, CLI_TIMED_OUT, "%d %s", r.status, r.err);
     cr_expect_geq(fake_connections(f), 2);
-    cr_expect(strstr(r.err, "it may still be done"), "%s", r.err);
+    cr_expect(strstr(r.err, "the change may still be applied"), "%s", r.err);
     run_release(&r);
     fake_stop(f);
 }
@@ -244,7 +244,7 @@ Test(call, a_wait_for_a_resource_looks_at_its_group_too)
     run_release(&r);
     r = RUN(f, "wait", "resource", "eu/server", "--timeout", "5");
     cr_expect_eq(r.status, CLI_FAILED, "%s", r.err);
-    cr_expect(strstr(r.err, "it is not in group eu but in eu/web (5007 "), "%s", r.err);
+    cr_expect(strstr(r.err, "the resource is not in group eu but in eu/web (5007 "), "%s", r.err);
     run_release(&r);
     fake_stop(f);
 }
@@ -316,7 +316,7 @@ Test(call, a_node_that_always_ends_is_given_up)
     struct run r = RUN(f, "cluster", "status", "--timeout", "60");
 
     cr_expect_eq(r.status, 3);
-    cr_expect(strstr(r.err, "ends before it answers, again and again; its log says why"), "%s",
+    cr_expect(strstr(r.err, "keeps closing the connection before it answers; check its log"), "%s",
               r.err);
     run_release(&r);
     fake_stop(f);

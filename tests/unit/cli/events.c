@@ -91,7 +91,7 @@ Test(events, of_one_index_on_come_all_that_are_kept)
     run_release(&r);
     r = RUN(f, "operation", "show", "1");
     cr_expect_eq(r.status, CLI_DONE, "%s", r.err);
-    cr_expect(strstr(r.out, "operation 1 has ended: group web: Online"), "%s", r.out);
+    cr_expect(strstr(r.out, "operation 1 has finished: group web: Online"), "%s", r.out);
     run_release(&r);
     free(list);
     fake_stop(f);

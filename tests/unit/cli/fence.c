@@ -114,7 +114,7 @@ Test(fence, an_agent_that_the_node_does_not_have_is_taken_and_told)
         struct run r = RUN(f, "fence", "create", "ipmi", cases[i].agent);
 
         cr_expect_eq(r.status, 0, "%s", r.err);
-        cr_expect_eq(strstr(r.err, "has no fence_x: install it on every node that is to fence "
+        cr_expect_eq(strstr(r.err, "has no fence_x: install it on every node that may run fencing "
                                    "(Debian: apt install fence-agents)\n") != NULL,
                      cases[i].told, "%zu: %s", i, r.err);
         run_release(&r);
@@ -173,7 +173,7 @@ Test(fence, a_watchdog_that_is_late_is_a_failure)
 
     cr_expect_eq(r.status, 1, "%s", r.err);
     cr_expect(strstr(r.out, "node n2: reset TOO LATE: "), "%s", r.out);
-    cr_expect(strstr(r.out, "use no SelfFencing"), "%s", r.out);
+    cr_expect(strstr(r.out, "do not use SelfFencing"), "%s", r.out);
     run_release(&r);
 }
 
@@ -192,7 +192,7 @@ Test(fence, programs_too_old_to_try_a_watchdog_are_told_in_plain_words)
     struct run r = try_machine((struct machine){0});
 
     cr_expect_eq(r.status, 1);
-    cr_expect(strstr(r.err, "are too old for this"), "%s", r.err);
+    cr_expect(strstr(r.err, "is too old for the watchdog test"), "%s", r.err);
     run_release(&r);
     r = run_words(NULL, (const char *const[]){"fence", "test", "n2", "--force", NULL});
     cr_expect_eq(r.status, 2);

@@ -26,6 +26,45 @@ Test(help, every_command_has_help_that_names_its_options)
     }
 }
 
+Test(help, every_option_of_every_command_is_explained_in_sentences)
+{
+    for (const struct command *c = commands; c < commands + command_count; c++) {
+        for (unsigned id = 0; id < OPTION_COUNT; id++) {
+            const char *help = option_help(c, (enum option_id)id);
+
+            if (!option_specs[id].everywhere && !(c->options & option_bit(id)))
+                continue;
+            cr_assert_not_null(help, "%s: --%s", c->summary, option_specs[id].name);
+            cr_expect(help[0] >= 'A' && help[0] <= 'Z' && help[strlen(help) - 1] == '.', "%s",
+                      help);
+        }
+    }
+}
+
+Test(help, an_option_is_explained_for_the_command_at_hand)
+{
+    static const struct {
+        const char *noun, *verb, *has, *lacks;
+    } cases[] = {
+        {"node", "evict", "Evict the node even if it owns groups.", "Terminate"},
+        {"resource", "offline", "Terminate the resource", "Evict"},
+        {"group", "move", "\n  --to NODE ", "GROUP"},
+        {"resource", "move", "\n  --to GROUP ", "NODE"},
+        {"stories", NULL, "last N stories", "last N events"},
+        {"what-if", "fail", "for each placement", "author"},
+        {"node", "join", "the new node's Unix socket", "default route"},
+        {"fence", "node", "NAME [off|reboot]\n", "PROP"},
+    };
+
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct run r = RUN(NULL, "--help", cases[i].noun, cases[i].verb);
+
+        cr_expect(strstr(r.out, cases[i].has), "%s", r.out);
+        cr_expect_null(strstr(r.out, cases[i].lacks), "%s", r.out);
+        run_release(&r);
+    }
+}
+
 Test(help, is_there_before_the_line_is_right)
 {
     static const char *const lines[][6] = {{"--help"},
@@ -63,7 +102,8 @@ Test(help, set_lists_the_properties_with_their_words)
     cr_expect(strstr(r.out, "\n  Description=TEXT\n"));
     run_release(&r);
     r = RUN(NULL, "fence", "create", "--help");
-    cr_expect(strstr(r.out, "may take; default what its agent says, 20 s at least\n"), "%s", r.out);
+    cr_expect(strstr(r.out, "may take; default the agent's own timeout, at least 20 s\n"), "%s",
+              r.out);
     run_release(&r);
     r = RUN(NULL, "group", "create", "--help");
     cr_expect(strstr(r.out, "`holdfast group set --help` lists the properties."), "%s", r.out);

@@ -260,7 +260,7 @@ Test(policy, an_empty_expression_takes_all_away)
     struct arena a = {0};
 
     cr_expect(value_is_str(value_get(asked(f, "resource.dependencies", &a), "expression"), ""));
-    cr_expect_str_eq(r.out, "resource web: needs nothing\n");
+    cr_expect_str_eq(r.out, "resource web: has no dependencies\n");
     run_release(&r);
     arena_release(&a);
     fake_stop(f);
@@ -358,28 +358,29 @@ static void expect_lines(const char *out, const char *const lines[])
 Test(policy, why_tells_the_command_the_rule_the_nodes_and_what_comes)
 {
     static const char *const lines[] = {
-        "group DemoGroup: Failed on n1; wanted Online\n",
-        "It is on n1 because its node was not heard of for a lease,\n  by command 42 (node-down) "
+        "group DemoGroup: Failed on n1; desired state Online\n",
+        "The group is on n1 because its node was not heard of for a lease,\n  by command 42 "
+        "(node-down) "
         "at ",
         "    n22  was chosen\n",
         "    n1   has more groups (5 against 3)\n",
         "    n3   is down\n",
-        "  No other node can take it, by command 42 (tick) at ",
+        "  No other node can take the group, by command 42 (tick) at ",
         "    n3   is down\n",
-        "It is Failed because it failed,\n  by command 42 (report) at ",
-        "A resource of it is locked",
+        "The group is Failed because it failed,\n  by command 42 (report) at ",
+        "A resource of the group is locked",
         "Operation 43, move to n2, queued ",
-        "  It waits: it waits until a resource is unlocked.\n",
-        "  db: Failed, wanted Online: disk is gone (1117 ERROR_IO_DEVICE)\n    because it "
+        "  The operation is waiting: it waits until a resource is unlocked.\n",
+        "  db: Failed, desired state Online: disk is gone (1117 ERROR_IO_DEVICE)\n    because it "
         "failed,\n",
-        "What was done about it: its restarts are used up (3 restarts in this period),\n",
-        "It cannot come online on n3",
+        "Recovery action: its restarts are used up (3 restarts in this period),\n",
+        "The resource cannot come online on n3",
         "What comes next:\n",
         "in 30 s, at ",
         "resource db is tried again",
         "in 60 s, at ",
-        "it may go back to a node that it prefers\n",
-        "the move that waits begins when that has changed",
+        "the group may fail back to a preferred node\n",
+        "the queued move begins when this no longer applies",
         NULL};
     struct fake *f = fake_start(NULL, NULL);
     struct run r = RUN(f, "why", "DemoGroup");
@@ -411,13 +412,13 @@ Test(policy, why_of_a_resource_may_name_its_group)
 Test(policy, what_if_tells_changes_refusals_and_the_end)
 {
     static const char *const lines[] = {
-        "it would be refused: it cannot: n9 (5071 ERROR_NODE_CANT_HOST_RESOURCE)\n",
+        "the operation would be refused: it cannot: n9 (5071 ERROR_NODE_CANT_HOST_RESOURCE)\n",
         "at once\n  group DemoGroup  Online on n22  its node is about to stop\n",
         "      n22  was chosen\n",
         "+0.5 s\n  group DemoGroup  Online -> Failed on n22  it failed",
-        "in the end (+0.5 s)\n",
+        "final state (+0.5 s)\n",
         "DemoGroup  Online on n1  Failed on n22\n",
-        "the next thing would fall due after 60 min\n",
+        "the next scheduled action would be due after 60 min\n",
         NULL};
     struct fake *f = fake_start(NULL, NULL);
     struct run r = RUN(f, "what-if", "node-down", "n1", "n2", "--verbose", "--horizon", "1.5s");
@@ -453,7 +454,7 @@ Test(policy, what_if_tells_what_would_be_queued)
     struct run r = RUN(f, "what-if", "move", "g", "--queue");
 
     cr_expect_eq(r.status, CLI_DONE, "%s", r.err);
-    cr_expect(strstr(r.out, "it would be queued: g: offline under way "
+    cr_expect(strstr(r.out, "the operation would be queued: g: offline under way "
                             "(5959 ERROR_CLUSTER_GROUP_QUEUED)\n"),
               "%s", r.out);
     run_release(&r);
@@ -477,13 +478,13 @@ Test(policy, what_if_says_what_happens_without_a_majority)
     struct fake *f = fake_start(without_majority, NULL);
     struct run r = RUN(f, "what-if", "node-down", "n1", "n2");
 
-    cr_expect(strstr(r.out, "! the majority would be lost: each node that is left would end all "
+    cr_expect(strstr(r.out, "! quorum would be lost: each remaining node would stop all "
                             "its services"),
               "%s", r.out);
     cr_expect_null(strstr(r.out, "at once"), "nothing of that happens: %s", r.out);
     run_release(&r);
     r = RUN(f, "what-if", "move", "web", "--stale");
-    cr_expect(strstr(r.out, "! there is no majority now: "), "%s", r.out);
+    cr_expect(strstr(r.out, "! there is no quorum now: "), "%s", r.out);
     run_release(&r);
     fake_stop(f);
 }
@@ -575,17 +576,17 @@ static void a_paused_node(const struct fake_request *request, struct fake_answer
 
 Test(policy, why_of_a_node_tells_its_drain_and_its_groups)
 {
-    static const char *const lines[] = {"node n1: Paused\n",
-                                        "It is Paused because a client paused the node,\n",
-                                        "by command 7 (node-pause) at ",
-                                        "It receives no groups until it is resumed.\n",
-                                        "Its drain is failed: some groups could not move away; it "
-                                        "owns 1 group.\n",
-                                        "It left 4 times, and is in quarantine: that ends in 60 s",
-                                        ", or by `holdfast node resume n1`.\n",
-                                        "  web    Online  n1  -\n",
-                                        "  db     Online  n2  its node is being drained\n",
-                                        NULL};
+    static const char *const lines[] = {
+        "node n1: Paused\n",
+        "The node is Paused because a client paused the node,\n",
+        "by command 7 (node-pause) at ",
+        "The node receives no groups until it is resumed.\n",
+        "Drain failed: some groups could not move away; the node owns 1 group.\n",
+        "The node left the cluster 4 times, and is in quarantine: that ends in 60 s",
+        ", or with `holdfast node resume n1`.\n",
+        "  web    Online  n1  -\n",
+        "  db     Online  n2  its node is being drained\n",
+        NULL};
     struct fake *f = fake_start(a_paused_node, NULL);
     struct run r = RUN(f, "why", "n1");
 
@@ -618,12 +619,13 @@ Test(policy, why_tells_the_last_failure_of_what_runs_again_for_a_day)
     struct fake *f = fake_start(a_restarted_resource, &hours);
     struct run r = RUN(f, "why", "web");
 
-    cr_expect(strstr(r.out, "It has failed before. What was done about it: it is restarted after a "
-                            "failure (1 restart in this period),\n"),
+    cr_expect(strstr(r.out,
+                     "The resource has failed before. Recovery action: it is restarted after a "
+                     "failure (1 restart in this period),\n"),
               "%s", r.out);
-    cr_expect(strstr(r.out, "\nResources that failed within a day, and are as wanted again:\n"),
-              "%s", r.out);
-    cr_expect_null(strstr(r.out, "not as usual"), "%s", r.out);
+    cr_expect(strstr(r.out, "\nResources that failed in the last day, and have recovered:\n"), "%s",
+              r.out);
+    cr_expect_null(strstr(r.out, "may need attention"), "%s", r.out);
     run_release(&r);
     hours = 25;
     r = RUN(f, "why", "web");
@@ -673,11 +675,12 @@ Test(policy, why_says_how_to_try_now_what_failed)
 
 Test(policy, why_says_how_it_had_failed_what_runs_again)
 {
-    expect_why(WEB_IS("Online", "\"state\":\"Online\",\"verdict\":{\"index\":7,\"stamp_ms\":"
-                                "1700099999000,\"cause_text\":\"it is restarted\"}"),
-               "    It failed before, on n3: exited with 3 (1067 ERROR_PROCESS_ABORTED).\n"
-               "    What was done about it: it is restarted,\n",
-               true);
+    expect_why(
+        WEB_IS("Online", "\"state\":\"Online\",\"verdict\":{\"index\":7,\"stamp_ms\":"
+                         "1700099999000,\"cause_text\":\"it is restarted\"}"),
+        "    The resource failed before, on n3: exited with 3 (1067 ERROR_PROCESS_ABORTED).\n"
+        "    Recovery action: it is restarted,\n",
+        true);
 }
 
 Test(policy, why_says_what_a_start_waits_for)
@@ -685,7 +688,8 @@ Test(policy, why_says_what_a_start_waits_for)
     const char *starting = WEB_IS("Pending", "\"state\":\"OnlinePending\",\"properties\":{"
                                              "\"ReadyCommand\":\"test -e /run/up\"}");
 
-    expect_why(starting, "It is Online once its ReadyCommand exits with 0: test -e /run/up\n",
+    expect_why(starting,
+               "The resource is Online once its ReadyCommand exits with 0: test -e /run/up\n",
                true);
     expect_why(starting, "      reading the journal\n", true);
 }
@@ -702,37 +706,36 @@ Test(policy, why_says_what_is_waited_for_and_until_when)
         const char *json, *text;
     } waits[] = {
         {WEB_WAITS("\"state\":\"Offline\",\"cold_start_at_ms\":1700100004000", ""),
-         ": n1 has had its time to come back after a start of the whole cluster "
-         "(ClusterGroupWaitDelay)"},
+         ": the wait for n1 after a cold start of the cluster (ClusterGroupWaitDelay) expires"},
         {WEB_WAITS("\"state\":\"Offline\",\"rescue_at_ms\":1700100004000", ""),
-         ": it waits no longer for n1, and goes to another node"},
+         ": the group stops waiting for n1, and moves to another node"},
         {WEB_WAITS("\"state\":\"Offline\",\"rescue_at_ms\":1700100004000,\"awaits_owner\":true",
                    ""),
-         ": it waits no longer for n1, and goes to another node"},
+         ": the group stops waiting for n1, and moves to another node"},
         {WEB_WAITS("\"state\":\"Offline\",\"rescue_at_ms\":1700100004000,\"awaits_owner\":false",
                    ""),
-         ": it is its turn among many, and it goes to another node"},
+         ": the group reaches the front of the failover queue, and moves to another node"},
         {WEB_WAITS("\"state\":\"Offline\",\"start_at_ms\":1700100004000,\"properties\":{"
                    "\"GroupStartDelay\":4000}",
                    ""),
-         ": its GroupStartDelay is over, and it is started"},
+         ": GroupStartDelay expires, and the group starts"},
         {WEB_WAITS("\"state\":\"Offline\",\"start_at_ms\":1700100004000,\"properties\":{"
                    "\"GroupStartDelay\":0}",
                    ""),
-         ": it is its turn among many, and it is started"},
+         ": the group reaches the front of the start queue, and starts"},
         {WEB_WAITS("\"state\":\"Offline\",\"nowhere\":{\"candidates\":[{\"node\":\"n2\",\"rule\":"
                    "\"quarantined\",\"until_ms\":1700100004000}]}",
                    ""),
          ": the quarantine of n2 is over, and the group may go there"},
         {WEB_WAITS(
              "\"state\":\"Pending\",\"ending_at_ms\":1700100004000,\"ending_resource\":\"db\"", ""),
-         ": the TerminateBudget of db on n1 is over, and another node may start it"},
+         ": the TerminateBudget of db on n1 expires, and another node may start the group"},
     };
 
     for (size_t i = 0; i < sizeof waits / sizeof waits[0]; i++) {
         expect_why(waits[i].json, "  in 4.0 s, at ", true);
         expect_why(waits[i].json, waits[i].text, true);
-        expect_why(waits[i].json, "nothing by itself", false);
+        expect_why(waits[i].json, "nothing is scheduled", false);
     }
     expect_why(
         WEB_WAITS("\"state\":\"Offline\"", ",\"awaits_fencing\":true,\"fencing\":\"under-way\""),
@@ -746,7 +749,7 @@ Test(policy, why_says_what_may_still_run_on_a_node_that_is_down)
                   "\"name\":\"db\",\"persistent\":\"inherited\",\"state\":\"OfflinePending\","
                   "\"ending_at_ms\":1700100003000}]",
                   ""),
-        "    It may still run on n1: its TerminateBudget is over in 3.0 s, at ", true);
+        "    The resource may still run on n1: its TerminateBudget expires in 3.0 s, at ", true);
 }
 
 /* Both values are seen: the one that is set and the one that it runs with. */
@@ -757,8 +760,8 @@ Test(policy, settings_that_are_not_in_force_are_told)
                  "\"pending_properties\":{\"CommandLine\":\"old\",\"PendingTimeout\":180000,"
                  "\"User\":null}}";
     static const char *const texts[] = {
-        "pending until it is next brought online; it runs with:\n", "  CommandLine  old\n",
-        "  PendingTimeout  180000 ms (3 min)\n", "  User  (not set)\n"};
+        "changes are pending until the next start; the resource now runs with:\n",
+        "  CommandLine  old\n", "  PendingTimeout  180000 ms (3 min)\n", "  User  (not set)\n"};
     struct fake *f = fake_start(tell_answer, app);
     struct run r = RUN(f, "resource", "get", "web/db");
 
@@ -775,7 +778,7 @@ Test(policy, settings_that_are_not_in_force_are_told)
     fake_stop(f);
     expect_why(WEB_IS("Online", "\"state\":\"Online\",\"type\":\"process\","
                                 "\"pending_properties\":{\"CommandLine\":\"old\"}"),
-               "    pending until it is next brought online; it runs with:\n"
+               "    changes are pending until the next start; the resource now runs with:\n"
                "      CommandLine  old\n",
                true);
 }
@@ -799,7 +802,7 @@ Test(policy, why_sends_to_the_former_owner_whose_services_may_run_on)
     char up[] = "{\"kind\":\"node\",\"node\":{\"name\":\"n1\",\"state\":\"Up\"," LAPSE;
 #undef LAPSE
 
-    expect_why(down, "Unless n1 is off, look there", true);
+    expect_why(down, "Unless n1 is off, check that machine", true);
     expect_why(up, "Unless n1 is off", false);
 }
 
@@ -810,7 +813,7 @@ Test(policy, why_warns_of_running_twice_after_the_story)
                    "\"exposed\":\"it is not root\"},\"group\":{\"name\":\"web\",\"owner\":\"n2\","
                    "\"state\":\"Online\",\"persistent\":\"Online\"}}";
 
-    expect_why(group, "when it is back.\n\nIt is Online", true);
+    expect_why(group, "when it is back.\n\nThe group is Online", true);
     expect_why(group, "\n\n! Services on n2 could run twice: ", true);
     expect_why(group, "\n  The reason: it is not root.\n", true);
 }
@@ -824,9 +827,9 @@ Test(policy, why_says_when_a_node_lost_its_lease)
                         "\"state\":\"Up\",\"lapse\":{\"unheard_ms\":2000,\"down_ms\":0,\"why\":"
                         "{\"stamp_ms\":1700099940000,\"cause_text\":\"it was frozen\"}}}}";
 
-    expect_why(known, "\nThe last time, at 2023-11-1", true);
+    expect_why(known, "\nLast lease expiry, at 2023-11-1", true);
     expect_why(known, ", 5 min ago:\n  n1 lost its lease: ", true);
-    expect_why(told_later, "\nThe last time, before 2023-11-1", true);
+    expect_why(told_later, "\nLast lease expiry, before 2023-11-1", true);
     expect_why(told_later, ", 60 s ago:\n  n1 lost its lease: ", true);
 }
 
@@ -876,8 +879,9 @@ Test(policy, what_depends_on_each_other_is_to_be_in_one_group)
         struct run r = RUN(f, "resource", "depend", "x", "--on", needed[i]);
 
         cr_expect_eq(r.status, CLI_FAILED);
-        cr_expect(strstr(r.err, "resource x: it is in group test, and address in group web: "
-                                "resources that depend on each other must be in one group (87 "),
+        cr_expect(strstr(r.err,
+                         "resource x: the resource is in group test, and address in group web: "
+                         "resources that depend on each other must be in one group (87 "),
                   "%s", r.err);
         cr_expect(strstr(r.err, "  try: holdfast resource move x --to web\n"), "%s", r.err);
         run_release(&r);
@@ -908,7 +912,7 @@ Test(policy, what_is_refused_because_something_is_under_way_can_be_cancelled)
         struct run r = run_words(f, calls[i]);
 
         cr_expect_eq(r.status, CLI_FAILED);
-        cr_expect(strstr(r.err, "group web: its failover is under way"), "%s", r.err);
+        cr_expect(strstr(r.err, "group web: its failover is in progress"), "%s", r.err);
         cr_expect(strstr(r.err, "holdfast operation wait 42; or holdfast group cancel web"), "%s",
                   r.err);
         run_release(&r);
@@ -929,7 +933,8 @@ Test(policy, what_was_cancelled_is_only_waited_for)
     struct run r = RUN(f, "group", "online", "web");
 
     cr_expect_eq(r.status, CLI_FAILED);
-    cr_expect(strstr(r.err, "its move was cancelled but has not ended yet, begun "), "%s", r.err);
+    cr_expect(strstr(r.err, "its move was cancelled but has not finished yet, begun "), "%s",
+              r.err);
     cr_expect(strstr(r.err, "holdfast operation wait 42\n"), "%s", r.err);
     cr_expect_null(strstr(r.err, "group cancel"), "%s", r.err);
     run_release(&r);

@@ -177,7 +177,7 @@ Test(report, an_empty_group_says_why_it_is_not_online)
     struct fake *f = fake_start(answer_json, group);
     struct run r = RUN(f, "group", "online", "g", "--wait", "--timeout", "10");
 
-    cr_expect(strstr(r.err, "not Online: it has no resources"), "%s", r.err);
+    cr_expect(strstr(r.err, "not Online: the group has no resources"), "%s", r.err);
     run_release(&r);
     fake_stop(f);
 }

@@ -315,12 +315,11 @@ Test(settings, an_instruction_to_a_type_that_does_not_exist_is_told)
     struct fake *f = fake_start(NULL, NULL);
     struct run r = RUN(f, "group", "offline", "g", "--set", "proces=kill");
 
-    cr_expect(strstr(r.err, "no type of resource is called that; did you mean `process`?"), "%s",
-              r.err);
+    cr_expect(strstr(r.err, "unknown resource type; did you mean `process`?"), "%s", r.err);
     cr_expect_not_null(fake_seen(f, "group.offline", 0));
     run_release(&r);
     r = RUN(f, "group", "offline", "g", "--set", "process=kill");
-    cr_expect_null(strstr(r.err, "no type"), "%s", r.err);
+    cr_expect_null(strstr(r.err, "unknown resource type"), "%s", r.err);
     run_release(&r);
     fake_stop(f);
 }
@@ -330,7 +329,7 @@ Test(settings, a_small_number_is_said_not_to_be_seconds)
     static const struct {
         const char *word, *said;
     } cases[] = {
-        {"PendingTimeout=5", "! PendingTimeout=5 is 5 ms: for seconds say PendingTimeout=5s\n"},
+        {"PendingTimeout=5", "! PendingTimeout=5 is 5 ms: for seconds write PendingTimeout=5s\n"},
         {"PendingTimeout=5s", ""},
         {"PendingTimeout=5000", ""},
         {"PendingTimeout=0", ""},

@@ -124,8 +124,10 @@ Test(show, why_tells_that_a_start_was_refused)
                             "{\"name\":\"n3\",\"state\":\"Down\",\"refused\":\"it is old\"}}");
     struct run r = RUN(f, "why", "n3");
 
-    cr_expect(strstr(r.out, "  Since then a start on its data folder was refused: it is old"), "%s",
-              r.out);
+    cr_expect(
+        strstr(r.out,
+               "  Since then holdfastd refused to start on the node's data directory: it is old"),
+        "%s", r.out);
     run_release(&r);
     fake_stop(f);
 }
@@ -173,7 +175,7 @@ Test(show, one_property_is_printed_bare_for_scripts)
     run_release(&r);
     r = RUN(f, "resource", "get", "db", "nope");
     cr_expect_eq(r.status, CLI_FAILED);
-    cr_expect(strstr(r.err, "it has no property nope (2 ERROR_FILE_NOT_FOUND)"), "%s", r.err);
+    cr_expect(strstr(r.err, "there is no property nope (2 ERROR_FILE_NOT_FOUND)"), "%s", r.err);
     run_release(&r);
     fake_stop(f);
 }
@@ -289,8 +291,8 @@ Test(show, a_node_tells_for_how_long_it_did_not_listen)
     struct fake *f = fake_start(answer_json, (void *)(uintptr_t)node);
     struct run r = RUN(f, "node", "show", "n1");
 
-    cr_expect(strstr(r.out, "at most 7 ms (6 at work, 0 without a processor) in the last minute, "
-                            "90 ms (30 at work, 55 without a processor: applying commands) since "
+    cr_expect(strstr(r.out, "at most 7 ms (6 on CPU, 0 waiting for CPU) in the last minute, "
+                            "90 ms (30 on CPU, 55 waiting for CPU: applying commands) since "
                             "its start"),
               "%s", r.out);
     run_release(&r);
@@ -316,10 +318,10 @@ Test(show, without_a_majority_the_status_says_how_old_it_is_and_who_is_missing)
     struct run r = RUN(f, "cluster", "status", "--stale");
 
     cr_expect(
-        strstr(r.out, "start holdfastd on n2 (h2:7400), which does not answer; if it runs there"),
+        strstr(r.out, "start holdfastd on n2 (h2:7400), which does not answer; if it is running"),
         "%s", r.out);
     cr_expect(strstr(r.out, "! what follows is what node n1 knew "), "%s", r.out);
-    cr_expect(strstr(r.out, "! node n1 itself ended its services by 2023-11-1"), "%s", r.out);
+    cr_expect(strstr(r.out, "! node n1 itself stopped its services by 2023-11-1"), "%s", r.out);
     cr_expect_lt(strstr(r.out, "\nAs it was "), strstr(r.out, "\nNODE"), "%s", r.out);
     cr_expect_str_empty(r.err);
     run_release(&r);
@@ -332,10 +334,10 @@ Test(show, without_a_majority_nothing_stays_as_it_is)
     struct run r = RUN(f, "why", "web", "--stale");
 
     cr_expect(strstr(r.out, "! no quorum: this is what node n1 knew "), "%s", r.out);
-    cr_expect(strstr(r.out, "! node n1 itself ended its services by "), "%s", r.out);
-    cr_expect(strstr(r.out, "group web: was Online on n1; wanted Online\n"), "%s", r.out);
-    cr_expect_null(strstr(r.out, "it stays so"), "%s", r.out);
-    cr_expect_null(strstr(r.out, "It is"), "%s", r.out);
+    cr_expect(strstr(r.out, "! node n1 itself stopped its services by "), "%s", r.out);
+    cr_expect(strstr(r.out, "group web: was Online on n1; desired state Online\n"), "%s", r.out);
+    cr_expect_null(strstr(r.out, "stays as it is"), "%s", r.out);
+    cr_expect_null(strstr(r.out, "The group is"), "%s", r.out);
     run_release(&r);
     r = RUN(f, "group", "list", "--stale");
     cr_expect(strstr(r.err, "! no quorum: this is what node n1 knew "), "%s", r.err);
@@ -366,9 +368,8 @@ Test(show, a_node_says_what_its_groups_wait_for)
                                          "\"groups_isolated\":2,\"groups_in_turn\":4}");
     struct run r = RUN(f, "node", "show", "n1");
 
-    cr_expect(strstr(r.out, "9; 2 wait for the node to come back; 4 wait for their turn to go "
-                            "elsewhere"),
-              "%s", r.out);
+    cr_expect(strstr(r.out, "9; 2 wait for the node to come back; 4 are queued for failover"), "%s",
+              r.out);
     run_release(&r);
     fake_stop(f);
 }

@@ -101,7 +101,7 @@ Test(suggest, a_name_that_is_no_property_is_changed_elsewhere)
     struct fake *f = fake_start(refuse, &common);
     struct run r = RUN(f, "cluster", "set", "Name=x");
 
-    cr_expect(strstr(r.err, "`[cluster] name` in the files of all nodes"), "%s", r.err);
+    cr_expect(strstr(r.err, "`[cluster] name` in each node's configuration file"), "%s", r.err);
     run_release(&r);
     r = RUN(f, "group", "set", "web", "Name=x");
     cr_expect(strstr(r.err, "`holdfast group rename`"), "%s", r.err);

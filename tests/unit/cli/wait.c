@@ -237,7 +237,7 @@ Test(wait, a_timeout_is_status_4_and_says_that_it_goes_on)
     cr_expect_eq(r.status, CLI_TIMED_OUT, "%d %s", r.status, r.err);
     cr_expect_str_empty(r.out);
     cr_expect(strstr(r.err, "still Pending after"), "%s", r.err);
-    cr_expect(strstr(r.err, "operation 42 goes on"), "%s", r.err);
+    cr_expect(strstr(r.err, "operation 42 continues"), "%s", r.err);
     run_release(&r);
     fake_stop(f);
 }

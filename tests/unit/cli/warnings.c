@@ -86,15 +86,15 @@ Test(warnings, a_node_of_the_last_release_is_judged_by_its_status)
         "! node n2 is being drained\n",
         "! node n2 is in quarantine, which ends in ",
         "! node n3 has been Down",
-        "! 2 of 3 voters are up: one more lost and the quorum is lost: ",
-        "! functional level 1: all nodes know 2: ",
+        "! 2 of 3 voters are up: one more failure would lose quorum: ",
+        "! functional level 1: all nodes support 2: ",
     };
     struct run r = status_of((struct said){troubled, NULL, ERROR_INVALID_FUNCTION}, NULL);
 
     for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++)
         cr_expect(strstr(r.out, lines[i]), "%s\n%s", lines[i], r.out);
     cr_expect_null(strstr(r.out, "! group c"), "%s", r.out);
-    cr_expect_null(strstr(r.out, "there may be more"), "%s", r.out);
+    cr_expect_null(strstr(r.out, "warnings may be missing"), "%s", r.out);
     run_release(&r);
 }
 
@@ -116,6 +116,6 @@ Test(warnings, no_answer_does_not_pass_for_all_being_well)
 {
     struct run r = status_of((struct said){"{\"quorum\":true}", NULL, ERROR_NOT_READY}, NULL);
 
-    cr_expect(strstr(r.out, "! the node did not say what needs care"), "%s", r.out);
+    cr_expect(strstr(r.out, "! the node did not send its list of problems"), "%s", r.out);
     run_release(&r);
 }

@@ -52,7 +52,7 @@ static struct page small(void)
             "'resources':[{'name':'nginx','mark':'ok'}]},"
             "{'name':'-it`s','mark':'critical','word':'Failed'}]},"
             "{'name':'n3','mark':'ok','word':'Up','groups':["
-            "{'name':'backup','mark':'off','word':'Offline, as wanted'}]}],"
+            "{'name':'backup','mark':'off','word':'Offline, healthy'}]}],"
             "'stories':[{'id':7,'latest_ms':95000,'mark':'ok','title':'web was moved','count':1,"
             "'text':'ops asked.','effects':[{'group':'web','mark':'ok','text':'n1 → n2'}]}]}"),
         .risk = tree("{'quorum':true,'mark':'ok','text':'Any one node may fail.','nodes':["
@@ -126,9 +126,9 @@ Test(watch, a_small_cluster_fits_80_by_24)
         shown(&s, &p),
         "local  as n2 sees it · n2 leads · index 506                                 live\n"
         "✖ 1 group has failed\n"
-        "  3 of 4 groups as wanted · 3 of 3 nodes up · ✓ Any one node may fail.\n"
+        "  3 of 4 groups healthy · 3 of 3 nodes up · ✓ Any one node may fail.\n"
         "\n"
-        "What needs care ────────────────────────────────────────────────────────────────\n"
+        "Needs attention ────────────────────────────────────────────────────────────────\n"
         "✖ -it's has failed  for 14 s\n"
         "  No disk. Holdfast tries again.\n"
         "  Start it: holdfast group online -- '-it'\\''s'\n"
@@ -141,7 +141,7 @@ Test(watch, a_small_cluster_fits_80_by_24)
         "                             If it fails now:\n"
         "                             web → n3\n"
         "\n"
-        "What happened last, and why ────────────────────────────────────────────────────\n"
+        "Recent events ──────────────────────────────────────────────────────────────────\n"
         "✓ web was moved  5 s ago\n"
         "  ops asked.\n"
         "  ✓ web n1 → n2\n"
@@ -181,7 +181,7 @@ Test(watch, thousands_of_groups_are_counted_and_trouble_keeps_its_name)
     s = (struct screen){240, 90, .ascii = false};
     text = shown(&s, &p);
     HAS(text, "g5000");
-    HAS(text, "✓ 124 as wanted");
+    HAS(text, "✓ 124 healthy");
     HAS(text, "node63");
 
     cr_expect_eq(press(&s, &p, "/G4999\r\r"), SCREEN_ASKS_WHY);
@@ -218,7 +218,7 @@ Test(watch, what_is_selected_is_scrolled_into_sight)
     press(&s, &p, DOWN DOWN DOWN DOWN DOWN DOWN DOWN DOWN);
     HAS(shown(&s, &p), "– backup");
     press(&s, &p, "\033[H");
-    HAS(shown(&s, &p), "What needs care");
+    HAS(shown(&s, &p), "Needs attention");
     press(&s, &p, "\033[6~\033[F");
     HAS(shown(&s, &p), "n1 → n2");
 }
@@ -275,7 +275,7 @@ Test(watch, a_page_without_a_node_calls_nothing_well)
     p.since_answer_ms = 12000;
     const char *text = shown(&s, &p);
     HAS(text, "not live");
-    HAS(text, "what n2 told 12 s ago");
+    HAS(text, "what n2 reported 12 s ago");
     HAS(text, "? web");
     LACKS(text, "may fail");
     LACKS(text, "✓ n");
