@@ -200,7 +200,7 @@ def test_an_instruction_that_nothing_takes_is_told(site):
     assert warning("Dummy=1") == ""
     assert "has no resource of that type" in warning("process=1")
     assert "takes none" in warning("ocf:test:Agent=1")
-    assert "unknown resource type" in warning("Saving=1")
+    assert "no type of resource is called that" in warning("Saving=1")
     assert "is ignored" in site.run("n1", "group", "offline", group, "--set", "script=1").stderr
 
 

@@ -67,7 +67,7 @@ def test_the_second_editor_of_a_group_is_refused(web):
 @pytest.mark.parametrize("body, words", [
     (b"[group.e]\n\nPriorty = 1", "the body:3: group e has no property `Priorty`"),
     (b"[group.e", "the body:1: "),
-    (b"", "the file defines nothing"),
+    (b"", "it defines nothing"),
     ({}, "the file defines nothing"),
     ([], "must be a JSON object"),
     ({"group": 1}, "must be a table"),
