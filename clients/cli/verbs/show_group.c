@@ -94,7 +94,7 @@ static const char *text_note(struct arena *a, const struct value *resource)
     static const char *const flags[] = {"maintenance", "locked"};
 
     if (text_is_known(text_field(a, resource, "obstacle")))
-        note = arena_printf(a, "being terminated: %s", text_field(a, resource, "obstacle"));
+        note = arena_printf(a, "being stopped: %s", text_field(a, resource, "obstacle"));
     else if (outcome_stayed(resource) != NULL)
         note = arena_printf(a, "could not be stopped: %s", note);
     if (text_notice(a, resource)[0] != '\0')

@@ -120,7 +120,7 @@ int run_resource_show(struct cli *cli)
     if (text_failure(a, r)[0] != '\0')
         pairs_add(&t, "last result", text_failure(a, r));
     if (text_is_known(text_field(a, r, "obstacle"))) {
-        pairs_add(&t, "being terminated", text_field(a, r, "obstacle"));
+        pairs_add(&t, "being stopped", text_field(a, r, "obstacle"));
         pairs_add(&t, "to fix",
                   text_obstacle_remedy(a, text_field(a, r, "name"), text_field(a, r, "owner")));
     }

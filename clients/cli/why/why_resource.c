@@ -226,7 +226,7 @@ static void print_outcome(const struct story *s, const struct value *r)
                 shell_operand(text_field(s->a, s->group, "name")).text);
     if (text_is_known(obstacle))
         fprintf(s->out,
-                "    The resource is being terminated on %s, and %s.\n"
+                "    The resource is being stopped on %s, and %s.\n"
                 "    It cannot start anywhere until it has stopped. To fix: %s.\n",
                 owner, obstacle, text_obstacle_remedy(s->a, name, owner));
 }

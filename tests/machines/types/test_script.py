@@ -162,7 +162,7 @@ def test_it_is_not_failed_before_its_terminate_has_worked(node, service):
     for words in (["resource", "show", service.name], ["why", f"g{service.name}"],
                   ["cluster", "status"]):
         said = node.holdfast(*words)
-        assert "being terminated" in said and f"resource logs {service.name}" in said
+        assert "being stopped" in said and f"resource logs {service.name}" in said
     service.file("terminate").unlink()
     assert service.wait("Failed")["obstacle"] is None
     assert not service.file("up").exists()
