@@ -216,12 +216,13 @@ $(SPELLINGS):
 .PHONY: spellings
 spellings: $(SPELLINGS)
 
-# The files of the page, as a table in C. Directories are listed, too, so that a removal counts.
+# The schemas of REST's answers.
 $(BUILD)/clients/web/schemas.o: api/generate.py api/reference.txt clients/web/rest/schema.h $(BUILD)/flags
 	@mkdir -p $(@D)
 	$(Q)api/generate.py --schemas > $(@:.o=.c)
 	$(Q)$(COMPILER) -c -o $@ $(@:.o=.c)
 
+# The files of the page, as a table in C. Directories are listed, too, so that a removal counts.
 $(BUILD)/clients/web/page.o: scripts/embed clients/web/assets.h $(shell find clients/web/page 2>/dev/null) $(BUILD)/flags
 	@mkdir -p $(@D)
 	@$(if $(V),,echo "  EMBED $@")
