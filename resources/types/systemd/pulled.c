@@ -118,7 +118,7 @@ static bool postpone_one(struct walk *w, const struct roster *roster)
             continue;
         const char *provider = missing_provider(w, roster, p);
         if (provider != NULL) {
-            forbid(p, PULLED_LATER, arena_printf(w->arena, "waiting for %s", provider));
+            forbid(p, PULLED_LATER, arena_printf(w->arena, "waits for %s", provider));
             return true;
         }
     }
