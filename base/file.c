@@ -67,9 +67,10 @@ bool file_find_line(const char *path, const char *prefix, char *text, size_t siz
         found = at_start && strncmp(text, prefix, len) == 0;
         at_start = strchr(text, '\n') != NULL;
     }
+    int error = ferror(file) ? errno : ENODATA;
     fclose(file);
     if (!found)
-        return fail_with(ENODATA);
+        return fail_with(error);
     text[strcspn(text, "\n")] = '\0';
     memmove(text, text + len, strlen(text + len) + 1);
     return true;

@@ -130,7 +130,9 @@ static uint32_t read_identity(struct data_dir *d, char **ret_why)
 
     if (text == NULL)
         return make_identity(d, ret_why);
-    if (is_identity(text)) {
+    if (errno != 0) {
+        code = small_file_read_error(d->dir, "identity", ret_why);
+    } else if (is_identity(text)) {
         memcpy(d->disk, text, DISK_DIGITS + 1);
     } else {
         code = ERROR_FILE_CORRUPT;
@@ -146,6 +148,12 @@ static uint32_t refuse_condemned(const struct data_dir *d, char **ret_why)
 
     if (why == NULL)
         return 0;
+    if (errno != 0) { /* The file may not even exist. */
+        uint32_t code = small_file_read_error(d->dir, "diverged", ret_why);
+
+        free(why);
+        return code;
+    }
     *ret_why = xasprintf("%s must not be used any more: %s", d->dir,
                          why[0] != '\0' ? why : "it was found to differ from the other nodes");
     free(why);
@@ -159,7 +167,9 @@ static uint32_t read_epoch(struct data_dir *d, char **ret_why)
     uint32_t code = 0;
 
     d->epoch = EPOCH_FIRST;
-    if (text != NULL && !scan_u32(&at, &d->epoch)) {
+    if (text != NULL && errno != 0) {
+        code = small_file_read_error(d->dir, "epoch", ret_why);
+    } else if (text != NULL && !scan_u32(&at, &d->epoch)) {
         code = ERROR_FILE_CORRUPT;
         *ret_why = xasprintf("%s/epoch is damaged", d->dir);
     }

@@ -48,11 +48,12 @@ char *small_file_read(const char *dir, const char *name)
 {
     char *path = xasprintf("%s/%s", dir, name);
     char line[1024] = "";
-    /* Through stdio, where holdfast-faults injects no errors: callers take "" for damage. */
-    bool missing = !file_find_line(path, "", line, sizeof line) && errno == ENOENT;
+    int error = file_find_line(path, "", line, sizeof line) || errno == ENODATA ? 0 : errno;
+    char *text = error == ENOENT ? NULL : xstrdup(error == 0 ? line : "");
 
     free(path);
-    return missing ? NULL : xstrdup(line);
+    errno = error;
+    return text;
 }
 
 uint32_t small_file_remove(const char *dir, const char *name)

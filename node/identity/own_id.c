@@ -37,13 +37,14 @@ bool own_id_recall(const char *data_dir, struct joined *ret)
 {
     char *path = xasprintf("%s/%s", data_dir, record_name);
     FILE *f = fopen(path, "re");
-    bool missing = f == NULL && errno == ENOENT;
+    int error = errno;
     uint32_t id;
 
     free(path);
     *ret = (struct joined){0};
+    errno = error;
     if (f == NULL)
-        return !missing;
+        return error != ENOENT;
     if (fscanf(f, "id %" SCNu32 "\n", &ret->id) != 1)
         ret->id = 0;
     if (fscanf(f, "founders %" SCNx64 "\n", &ret->founders) != 1)
@@ -51,7 +52,9 @@ bool own_id_recall(const char *data_dir, struct joined *ret)
     while (ret->count < NODES_MAX &&
            fscanf(f, "member %" SCNu32 " %32s\n", &id, ret->members[ret->count].disk) == 2)
         ret->members[ret->count++].id = id;
+    error = ferror(f) ? EIO : 0;
     fclose(f);
+    errno = error;
     return true;
 }
 
@@ -172,7 +175,9 @@ uint32_t own_id_find(struct config *config, struct data_dir *folder, const struc
 
     assert(self != NULL);
     if (own_id_recall(config->data_dir, &j)) {
-        if (j.id == 0) {
+        if (errno != 0) {
+            code = small_file_read_error(config->data_dir, record_name, ret_why);
+        } else if (j.id == 0) {
             code = ERROR_FILE_CORRUPT;
             *ret_why = xasprintf("%s/%s is damaged: it should say which node this is",
                                  config->data_dir, record_name);

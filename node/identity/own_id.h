@@ -72,7 +72,8 @@ uint32_t own_id_find(struct config *config, struct data_dir *folder, const struc
 void own_id_note_log(const struct config *config);
 
 /* Read the id from the data folder, without asking other nodes. Returns false if it has none yet.
- * `ret->id` is 0 if the file is there and cannot be read. */
+ * `ret->id` is 0 if the file is there and cannot be read.
+ * With true, errno is the read error, or 0. */
 bool own_id_recall(const char *data_dir, struct joined *ret);
 
 /* Return whether node `id` with the data folder `disk` is one of the members in `j`. */

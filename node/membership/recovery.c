@@ -127,9 +127,11 @@ static uint32_t read_file(struct recovery *r, char **ret_why)
 
     if (text == NULL)
         return 0;
-    if (!scan_text(&at, "epoch ") || !scan_u32(&at, &epoch) || !scan_text(&at, " highest ") ||
-        !scan_u32(&at, &r->highest) || !scan_text(&at, " ") ||
-        !read_rest(at, &valid, &r->lease_ms)) {
+    if (errno != 0) {
+        code = small_file_read_error(r->data_dir, FILE_NAME, ret_why);
+    } else if (!scan_text(&at, "epoch ") || !scan_u32(&at, &epoch) ||
+               !scan_text(&at, " highest ") || !scan_u32(&at, &r->highest) ||
+               !scan_text(&at, " ") || !read_rest(at, &valid, &r->lease_ms)) {
         code = ERROR_INVALID_DATA;
         *ret_why =
             xasprintf("%s/%s is damaged: remove it, and call `holdfast cluster recover` again",

@@ -98,7 +98,9 @@ char *small_file_read(const char *dir, const char *name)
     (void)dir;
     if (strcmp(name, "monitor.pid") == 0)
         return sim.current->machine->monitor_pid_file ? xstrdup("") : NULL;
-    return f != NULL ? xstrndup(f->text, strcspn(f->text, "\n")) : NULL;
+    char *text = f != NULL ? xstrndup(f->text, strcspn(f->text, "\n")) : NULL;
+    errno = 0;
+    return text;
 }
 
 uint32_t small_file_sync(const char *dir)

@@ -141,6 +141,21 @@ Test(data_dir, a_damaged_one_is_refused_and_not_made_anew)
     data_dir_close(id);
 }
 
+Test(data_dir, a_read_error_is_not_taken_for_damage)
+{
+    static const char *const names[] = {"diverged", "epoch", "identity"};
+    char path[96];
+
+    data_dir_close(open_good());
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        snprintf(path, sizeof path, "%s/%s", dir, names[i]);
+        unlink(path);
+        cr_assert_eq(mkdir(path, 0700), 0); /* It can be opened, but not read. */
+        expect_refused(ERROR_IO_DEVICE, "cannot read");
+        cr_assert_eq(rmdir(path), 0);
+    }
+}
+
 Test(data_dir, a_condemned_folder_is_not_used_again)
 {
     struct data_dir *id = open_good();
