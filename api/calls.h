@@ -17,7 +17,7 @@ enum right {
     RIGHT_READ,
     RIGHT_OPERATE, /* Starts, stops and moves what is defined, and changes no definition. */
     RIGHT_FULL,
-    RIGHT_DIRECT, /* Full access, but not as a visitor of holdfast-web. */
+    RIGHT_DIRECT, /* Full access, but not as a web user of holdfast-web. */
     RIGHT_WEB,    /* The user of holdfast-web, and those of RIGHT_LOCAL. */
     RIGHT_LOCAL,  /* Root and the daemon's user, on the Unix socket. */
     /* Calls between nodes. In a secured cluster, no access that a user has gives any of them. */
@@ -33,7 +33,7 @@ enum param_type {
     PARAM_BOOL,
     PARAM_INTEGER, /* The handler checks its range. */
     PARAM_TEXT,
-    PARAM_NAME, /* A text that may be the name of a node, group or resource. */
+    PARAM_NAME, /* A string that may be the name of a node, group or resource. */
     PARAM_BYTES,
     PARAM_TEXTS, /* A list of texts. */
     PARAM_LIST,

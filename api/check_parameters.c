@@ -11,8 +11,8 @@ const char *param_type_text(enum param_type type)
 {
     static const char *const texts[] = {
         [PARAM_BOOL] = "true or false", [PARAM_INTEGER] = "an integer",
-        [PARAM_TEXT] = "a text",        [PARAM_NAME] = "a valid name",
-        [PARAM_BYTES] = "bytes",        [PARAM_TEXTS] = "a list of texts",
+        [PARAM_TEXT] = "a string",      [PARAM_NAME] = "a valid name",
+        [PARAM_BYTES] = "bytes",        [PARAM_TEXTS] = "a list of strings",
         [PARAM_LIST] = "a list",        [PARAM_MAP] = "a map",
     };
 
@@ -80,7 +80,7 @@ static uint32_t refuse_unknown(const struct method *m, const struct value *key, 
     const struct param *const lists[] = {m->params, common_params};
     size_t len = (size_t)snprintf(fault, PARAMS_FAULT_BYTES,
                                   "%s has no parameter `%.80s`; it takes:", m->name,
-                                  key->type == VALUE_STR ? key->str : "(not a text)");
+                                  key->type == VALUE_STR ? key->str : "(not a string)");
 
     for (unsigned i = 0; i < 2; i++)
         for (const struct param *p = lists[i]; p->type != PARAM_END; p++)

@@ -19,8 +19,8 @@ import textwrap
 SOURCE = pathlib.Path(__file__).with_name("reference.txt")
 NOTICE = "Generated from api/reference.txt by `make generate`."
 # The keys are those of param_type_text().
-PARAMETER_TYPES = {"true or false": ": bool", "an integer": ": int", "a text": "",
-                   "a valid name": "", "bytes": ": bytes", "a list of texts": ": [text…]",
+PARAMETER_TYPES = {"true or false": ": bool", "an integer": ": int", "a string": "",
+                   "a valid name": "", "bytes": ": bytes", "a list of strings": ": [text…]",
                    "a list": ": [map…]", "a map": ": map"}
 TYPESCRIPT = {"int": "number", "text": "string", "bytes": "string", "bool": "boolean",
               "any": "unknown", "map": "Record<string, unknown>",

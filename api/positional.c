@@ -23,7 +23,7 @@ static bool takes_bytes(const struct method *m, const struct value *key)
     return false;
 }
 
-/* Copy a step of registry.write, with a text in `data` as bytes. */
+/* Copy a step of registry.write, with a string in `data` as bytes. */
 static struct value step_with_bytes(const struct value *step, struct arena *a)
 {
     if (step->type != VALUE_MAP || step->len == 0)

@@ -1,5 +1,5 @@
-/* Counts by a key, such as a cause or a code, in a fixed room. Keys that come when all places are
- * taken are counted together. No allocation and no I/O. Not thread-safe. */
+/* Counts by a key, such as a cause or a code, in a table of fixed size. Keys that come when all
+ * places are taken are counted together. No allocation and no I/O. Not thread-safe. */
 #ifndef HOLDFAST_BASE_COUNTERS_H
 #define HOLDFAST_BASE_COUNTERS_H
 

@@ -4,12 +4,12 @@
 ERROR_ENTRY(0, ERROR_SUCCESS, "success", "")
 ERROR_ENTRY(1, ERROR_INVALID_FUNCTION, "the control code is not handled here", "")
 ERROR_ENTRY(2, ERROR_FILE_NOT_FOUND, "no such property, key or file",
-            "check the name; properties are listed by `get` of the object")
+            "check the name; the object's `get` command lists its properties")
 ERROR_ENTRY(3, ERROR_PATH_NOT_FOUND, "a folder of the path does not exist", "check the path")
 ERROR_ENTRY(4, ERROR_TOO_MANY_OPEN_FILES, "too many open files",
             "raise the limit of open files (LimitNOFILE, ulimit -n)")
 ERROR_ENTRY(5, ERROR_ACCESS_DENIED, "access denied",
-            "run it as root, or as the user of holdfastd")
+            "run the command as root, or as the user of holdfastd")
 ERROR_ENTRY(6, ERROR_INVALID_HANDLE, "the handle is closed or not one of this kind", "")
 ERROR_ENTRY(8, ERROR_NOT_ENOUGH_MEMORY, "not enough memory", "")
 ERROR_ENTRY(9, ERROR_INVALID_BLOCK, "the address of the memory is not valid", "")
@@ -23,45 +23,45 @@ ERROR_ENTRY(15, ERROR_INVALID_DRIVE, "there is no such drive", "")
 ERROR_ENTRY(18, ERROR_NO_MORE_FILES, "there are no more files", "")
 ERROR_ENTRY(21, ERROR_NOT_READY, "not ready yet", "wait a moment and try again")
 ERROR_ENTRY(23, ERROR_CRC, "a checksum does not match: the data has rotted",
-            "replace this node's copy from the other nodes")
+            "rejoin this node, so that it gets a new replica from the other nodes")
 ERROR_ENTRY(24, ERROR_BAD_LENGTH, "the length is wrong", "")
-ERROR_ENTRY(31, ERROR_GEN_FAILURE, "a call to the system failed", "read the log of the node")
+ERROR_ENTRY(31, ERROR_GEN_FAILURE, "a call to the system failed", "read the node's log")
 ERROR_ENTRY(32, ERROR_SHARING_VIOLATION, "another process uses the file", "")
 ERROR_ENTRY(38, ERROR_HANDLE_EOF, "the end of the file was reached", "")
 ERROR_ENTRY(50, ERROR_NOT_SUPPORTED, "not supported", "")
 ERROR_ENTRY(53, ERROR_BAD_NETPATH, "the network path was not found", "")
 ERROR_ENTRY(70, ERROR_SHARING_PAUSED,
             "the node is paused, or cannot read and write the cluster's state now",
-            "resume it with `holdfast node resume`, or wait until it has joined a quorum")
+            "run `holdfast node resume`, or wait until the node has quorum")
 ERROR_ENTRY(80, ERROR_FILE_EXISTS, "the file exists already", "")
 ERROR_ENTRY(87, ERROR_INVALID_PARAMETER, "a parameter is wrong",
             "check flags, property names and sizes; `holdfast type show TYPE` lists what a "
             "type takes")
 ERROR_ENTRY(109, ERROR_BROKEN_PIPE, "the other end of the pipe is closed", "")
 ERROR_ENTRY(110, ERROR_OPEN_FAILED, "a file could not be opened",
-            "read the log of the node for its path")
+            "the node's daemon log names the file")
 ERROR_ENTRY(111, ERROR_BUFFER_OVERFLOW, "the name is too long for the buffer", "")
 ERROR_ENTRY(112, ERROR_DISK_FULL, "the disk is full",
-            "free space where the node keeps its data; it goes on by itself")
+            "free space in the data directory; the node then resumes automatically")
 ERROR_ENTRY(114, ERROR_INVALID_TARGET_HANDLE, "the target is the node itself", "name another node")
 ERROR_ENTRY(120, ERROR_CALL_NOT_IMPLEMENTED, "this call is not implemented", "")
-ERROR_ENTRY(121, ERROR_SEM_TIMEOUT, "the wait took longer than it may", "")
+ERROR_ENTRY(121, ERROR_SEM_TIMEOUT, "the wait timed out", "")
 ERROR_ENTRY(122, ERROR_INSUFFICIENT_BUFFER, "the buffer is too small", "")
 ERROR_ENTRY(123, ERROR_INVALID_NAME, "the name is not valid",
-            "choose another name; none may be blank, have control characters or exceed 255 bytes")
+            "choose another name: not empty, without control characters, at most 255 bytes")
 ERROR_ENTRY(126, ERROR_MOD_NOT_FOUND, "the library was not found", "")
 ERROR_ENTRY(127, ERROR_PROC_NOT_FOUND, "the function was not found", "")
 ERROR_ENTRY(145, ERROR_DIR_NOT_EMPTY, "it is not empty",
             "delete its resources first (`holdfast resource delete`)")
 ERROR_ENTRY(160, ERROR_BAD_ARGUMENTS, "an argument is wrong", "")
 ERROR_ENTRY(161, ERROR_BAD_PATHNAME, "the path is not valid", "")
-ERROR_ENTRY(170, ERROR_BUSY, "it is in use", "wait until the operation under way has ended")
+ERROR_ENTRY(170, ERROR_BUSY, "it is in use", "wait until the current operation finishes")
 ERROR_ENTRY(183, ERROR_ALREADY_EXISTS, "it exists already", "choose another name")
 ERROR_ENTRY(203, ERROR_ENVVAR_NOT_FOUND, "there is no such environment variable", "")
 ERROR_ENTRY(206, ERROR_FILENAME_EXCED_RANGE, "a file name is too long", "choose a shorter path")
 ERROR_ENTRY(232, ERROR_NO_DATA, "there is no data", "")
 ERROR_ENTRY(234, ERROR_MORE_DATA, "there is more data than the buffer holds", "")
-ERROR_ENTRY(258, WAIT_TIMEOUT, "nothing happened in the time given", "")
+ERROR_ENTRY(258, WAIT_TIMEOUT, "the wait timed out", "")
 ERROR_ENTRY(259, ERROR_NO_MORE_ITEMS, "there are no more items", "")
 ERROR_ENTRY(288, ERROR_NOT_OWNER, "the caller does not own the mutex", "")
 ERROR_ENTRY(298, ERROR_TOO_MANY_POSTS, "the semaphore would exceed its maximum", "")
@@ -69,7 +69,7 @@ ERROR_ENTRY(317, ERROR_MR_MID_NOT_FOUND, "there is no text for this message numb
 ERROR_ENTRY(487, ERROR_INVALID_ADDRESS, "the address is not valid", "")
 ERROR_ENTRY(534, ERROR_ARITHMETIC_OVERFLOW, "the result is too large for its type", "")
 ERROR_ENTRY(995, ERROR_OPERATION_ABORTED, "the operation was ended before it was done", "")
-ERROR_ENTRY(996, ERROR_IO_INCOMPLETE, "the operation has not ended yet", "")
+ERROR_ENTRY(996, ERROR_IO_INCOMPLETE, "the operation has not finished yet", "")
 ERROR_ENTRY(997, ERROR_IO_PENDING, "accepted and going on", "watch the state, or use --wait")
 ERROR_ENTRY(998, ERROR_NOACCESS, "the memory cannot be accessed", "")
 ERROR_ENTRY(1003, ERROR_CAN_NOT_COMPLETE, "the function cannot be completed", "")
@@ -86,13 +86,13 @@ ERROR_ENTRY(1053, ERROR_SERVICE_REQUEST_TIMEOUT, "the service did not answer in 
 ERROR_ENTRY(1056, ERROR_SERVICE_ALREADY_RUNNING, "the service is running already", "")
 ERROR_ENTRY(1058, ERROR_SERVICE_DISABLED, "the service is disabled", "")
 ERROR_ENTRY(1059, ERROR_CIRCULAR_DEPENDENCY, "the dependency would close a circle",
-            "list the dependencies with `holdfast resource show` and remove one of the circle")
+            "list the dependencies with `holdfast resource show`, and break the cycle")
 ERROR_ENTRY(1060, ERROR_SERVICE_DOES_NOT_EXIST, "there is no such service", "")
 ERROR_ENTRY(1062, ERROR_SERVICE_NOT_ACTIVE, "the service is not running", "start it")
 ERROR_ENTRY(1064, ERROR_EXCEPTION_IN_SERVICE, "the service failed while it handled a request", "")
 ERROR_ENTRY(1066, ERROR_SERVICE_SPECIFIC_ERROR, "the service returned an error code of its own", "")
 ERROR_ENTRY(1067, ERROR_PROCESS_ABORTED, "the process ended unexpectedly",
-            "read the output of the resource for the reason")
+            "read the resource's service log for the reason")
 ERROR_ENTRY(1077, ERROR_SERVICE_NEVER_STARTED, "the service has not been started", "")
 ERROR_ENTRY(1113, ERROR_NO_UNICODE_TRANSLATION, "a character is not valid in the encoding", "")
 ERROR_ENTRY(1115, ERROR_SHUTDOWN_IN_PROGRESS, "it is shutting down", "")
@@ -110,30 +110,30 @@ ERROR_ENTRY(1227, ERROR_ADDRESS_ALREADY_ASSOCIATED,
 ERROR_ENTRY(1231, ERROR_NETWORK_UNREACHABLE, "the network cannot be reached",
             "check routes and interfaces")
 ERROR_ENTRY(1232, ERROR_HOST_UNREACHABLE, "the host cannot be reached",
-            "check that the host is up, and the network between")
+            "check that the host is up, and check the network")
 ERROR_ENTRY(1235, ERROR_REQUEST_ABORTED, "the request was aborted", "")
 ERROR_ENTRY(1236, ERROR_CONNECTION_ABORTED, "the connection broke",
-            "the call may have happened: look at the state before repeating it")
+            "the call may have taken effect: check the state before you retry")
 ERROR_ENTRY(1237, ERROR_RETRY, "it did not work now and may later", "try again")
 ERROR_ENTRY(1241, ERROR_INCORRECT_ADDRESS, "this machine does not have that address",
-            "`ip address` shows which it has; correct the address in the configuration file")
+            "`ip address` lists this machine's addresses; correct the configuration file")
 ERROR_ENTRY(1244, ERROR_NOT_AUTHENTICATED, "the user is not authenticated", "")
 ERROR_ENTRY(1247, ERROR_ALREADY_INITIALIZED, "it is initialized already", "")
 ERROR_ENTRY(1306, ERROR_REVISION_MISMATCH, "the settings have been changed meanwhile",
-            "read them again, and make the change anew")
+            "read the settings again, and repeat the change")
 ERROR_ENTRY(1314, ERROR_PRIVILEGE_NOT_HELD, "the caller lacks a privilege", "")
 ERROR_ENTRY(1326, ERROR_LOGON_FAILURE, "the user name or the password is wrong", "")
 ERROR_ENTRY(1332, ERROR_NONE_MAPPED, "there is no such account", "")
 ERROR_ENTRY(1338, ERROR_INVALID_SECURITY_DESCR, "the security descriptor is not valid", "")
 ERROR_ENTRY(1359, ERROR_INTERNAL_ERROR, "an error inside Holdfast",
-            "read the log of the node and report it")
+            "report this bug with the node's daemon log")
 ERROR_ENTRY(1372, ERROR_SPECIAL_GROUP, "not allowed on a group of the system", "")
 ERROR_ENTRY(1392, ERROR_FILE_CORRUPT, "a file is corrupt",
-            "the log names it; rejoin this node from the others")
+            "the daemon log names the file; rejoin this node to the cluster")
 ERROR_ENTRY(1413, ERROR_INVALID_INDEX, "the index is not valid", "")
 ERROR_ENTRY(1450, ERROR_NO_SYSTEM_RESOURCES, "the system lacks resources", "")
 ERROR_ENTRY(1460, ERROR_TIMEOUT, "it took longer than it may",
-            "it may still be going on: look at the state, or give more time with --timeout")
+            "the operation may still be running: check the state, or raise --timeout")
 ERROR_ENTRY(1629, ERROR_DATATYPE_MISMATCH, "the data has the wrong type", "")
 ERROR_ENTRY(1630, ERROR_UNSUPPORTED_TYPE, "data of this type is not supported", "")
 ERROR_ENTRY(1702, RPC_S_INVALID_BINDING, "the connection is no longer valid", "")
@@ -143,10 +143,10 @@ ERROR_ENTRY(1722, RPC_S_SERVER_UNAVAILABLE, "no node answers",
             "HOLDFAST_SOCKET)")
 ERROR_ENTRY(1723, RPC_S_SERVER_TOO_BUSY, "the server is too busy", "try again in a moment")
 ERROR_ENTRY(1726, RPC_S_CALL_FAILED, "the call failed on its way",
-            "it may have happened: look at the state before repeating it")
+            "the call may have taken effect: check the state before you retry")
 ERROR_ENTRY(1727, RPC_S_CALL_FAILED_DNE, "the call failed and did not happen", "repeat it")
 ERROR_ENTRY(1745, RPC_S_PROCNUM_OUT_OF_RANGE, "the server is too old for this call", "")
-ERROR_ENTRY(1747, RPC_S_UNKNOWN_AUTHN_SERVICE, "the way of authentication is unknown", "")
+ERROR_ENTRY(1747, RPC_S_UNKNOWN_AUTHN_SERVICE, "unknown authentication method", "")
 ERROR_ENTRY(1753, EPT_S_NOT_REGISTERED, "the cluster service does not run there", "start holdfastd")
 ERROR_ENTRY(1775, RPC_X_SS_IN_NULL_CONTEXT, "the server does not know the handle", "open it again")
 ERROR_ENTRY(1784, ERROR_INVALID_USER_BUFFER, "the buffer is not valid", "")
@@ -159,4 +159,4 @@ ERROR_ENTRY(4316, ERROR_RESOURCE_NOT_PRESENT, "there is no such resource", "")
 ERROR_ENTRY(4317, ERROR_INVALID_OPERATION, "the operation is not valid", "")
 #include "base/error_list_cluster.h"
 ERROR_ENTRY(10048, ERROR_ADDRESS_IN_USE, "the address is in use already",
-            "end what listens on it, or choose another port")
+            "stop the program that listens on it, or choose another port")

@@ -1,8 +1,7 @@
 /* The codes 5001 to 5999, which Windows keeps for clusters: a part of base/error_list.h. */
 /* clang-format off */
 ERROR_ENTRY(5001, ERROR_DEPENDENT_RESOURCE_EXISTS, "other resources depend on it",
-            "remove their dependencies, or delete them, first (`holdfast resource list` "
-            "shows them)")
+            "first delete those resources or their dependencies (see `holdfast resource list`)")
 ERROR_ENTRY(5002, ERROR_DEPENDENCY_NOT_FOUND, "no such dependency", "")
 ERROR_ENTRY(5003, ERROR_DEPENDENCY_ALREADY_EXISTS, "the dependency exists already", "")
 ERROR_ENTRY(5004, ERROR_RESOURCE_NOT_ONLINE, "the resource is not online", "")
@@ -15,55 +14,53 @@ ERROR_ENTRY(5008, ERROR_SHUTDOWN_CLUSTER, "the cluster is being shut down", "")
 ERROR_ENTRY(5009, ERROR_CANT_EVICT_ACTIVE_NODE, "the node is active and cannot be evicted",
             "move its groups away: `holdfast node pause NODE --drain --wait`")
 ERROR_ENTRY(5010, ERROR_OBJECT_ALREADY_EXISTS, "the name is taken",
-            "choose another: a name must differ from every name and id, whatever its case")
+            "choose another name: it must differ from every name and id, ignoring case")
 ERROR_ENTRY(5011, ERROR_OBJECT_IN_LIST, "it is in the list already", "")
 ERROR_ENTRY(5012, ERROR_GROUP_NOT_AVAILABLE, "the group is not available",
-            "look at it with `holdfast group show`; it may just have been deleted")
+            "check the group with `holdfast group show`; it may just have been deleted")
 ERROR_ENTRY(5013, ERROR_GROUP_NOT_FOUND, "no such group",
             "check the name with `holdfast group list`")
 ERROR_ENTRY(5014, ERROR_GROUP_NOT_ONLINE, "the group is not online", "")
 ERROR_ENTRY(5015, ERROR_HOST_NODE_NOT_RESOURCE_OWNER,
             "the node addressed does not own the resource",
-            "address its owner, or leave the node out")
+            "send the call to the owner, or omit the node")
 ERROR_ENTRY(5016, ERROR_HOST_NODE_NOT_GROUP_OWNER, "the node addressed does not own the group",
-            "address its owner, or leave the node out")
+            "send the call to the owner, or omit the node")
 ERROR_ENTRY(5017, ERROR_RESMON_CREATE_FAILED, "the monitor process could not be started",
-            "read the log of the node")
+            "read the node's daemon log")
 ERROR_ENTRY(5018, ERROR_RESMON_ONLINE_FAILED, "the monitor process did not come up",
-            "read the log of the node")
+            "read the node's daemon log")
 ERROR_ENTRY(5019, ERROR_RESOURCE_ONLINE, "the resource is online", "bring it offline first")
 ERROR_ENTRY(5020, ERROR_QUORUM_RESOURCE, "not allowed on the quorum resource", "")
-ERROR_ENTRY(5021, ERROR_NOT_QUORUM_CAPABLE, "the resource cannot be the quorum", "")
+ERROR_ENTRY(5021, ERROR_NOT_QUORUM_CAPABLE, "the resource cannot provide quorum", "")
 ERROR_ENTRY(5022, ERROR_CLUSTER_SHUTTING_DOWN, "the cluster is shutting down", "")
 ERROR_ENTRY(5023, ERROR_INVALID_STATE, "the state does not allow this now",
-            "`holdfast resource offline NAME --force` ends a start or stop that hangs; otherwise "
-            "try again when it no longer reads Pending")
+            "`holdfast resource offline NAME --force` aborts a hung start or stop; otherwise retry"
+            " when the state is no longer Pending")
 ERROR_ENTRY(5024, ERROR_RESOURCE_PROPERTIES_STORED,
             "stored; takes effect the next time it comes online",
-            "bring it offline and online again")
-ERROR_ENTRY(5025, ERROR_NOT_QUORUM_CLASS, "the class of the resource cannot be the quorum", "")
+            "restart the resource to apply the change")
+ERROR_ENTRY(5025, ERROR_NOT_QUORUM_CLASS, "this resource class cannot provide quorum", "")
 ERROR_ENTRY(5026, ERROR_CORE_RESOURCE, "not allowed on a core resource or group", "")
 ERROR_ENTRY(5027, ERROR_QUORUM_RESOURCE_ONLINE_FAILED, "the quorum resource did not come online",
             "")
 ERROR_ENTRY(5028, ERROR_QUORUMLOG_OPEN_FAILED, "the log of the quorum could not be opened", "")
 ERROR_ENTRY(5029, ERROR_CLUSTERLOG_CORRUPT, "the log of the cluster is corrupt",
-            "rejoin this node from the others")
-ERROR_ENTRY(5030, ERROR_CLUSTERLOG_RECORD_EXCEEDS_MAXSIZE,
-            "a record of the log is longer than it may be", "")
-ERROR_ENTRY(5031, ERROR_CLUSTERLOG_EXCEEDS_MAXSIZE,
-            "the log of the cluster is longer than it may be", "")
+            "rejoin this node to the cluster")
+ERROR_ENTRY(5030, ERROR_CLUSTERLOG_RECORD_EXCEEDS_MAXSIZE, "a cluster log record is too large", "")
+ERROR_ENTRY(5031, ERROR_CLUSTERLOG_EXCEEDS_MAXSIZE, "the cluster log is too large", "")
 ERROR_ENTRY(5032, ERROR_CLUSTERLOG_CHKPOINT_NOT_FOUND, "the log of the cluster has no checkpoint",
             "")
 ERROR_ENTRY(5033, ERROR_CLUSTERLOG_NOT_ENOUGH_SPACE,
             "not enough disk space for the log of the cluster",
-            "free space where the node keeps its data")
+            "free space in the node's data directory")
 ERROR_ENTRY(5034, ERROR_QUORUM_OWNER_ALIVE, "the owner of the quorum is alive", "")
 ERROR_ENTRY(5035, ERROR_NETWORK_NOT_AVAILABLE, "the network is not available", "")
 ERROR_ENTRY(5036, ERROR_NODE_NOT_AVAILABLE, "the node is not available", "")
 ERROR_ENTRY(5037, ERROR_ALL_NODES_NOT_AVAILABLE, "all nodes must be up for this",
             "start the nodes that are down")
 ERROR_ENTRY(5038, ERROR_RESOURCE_FAILED, "the resource failed",
-            "look at its cause with `holdfast resource show`")
+            "`holdfast resource show` shows the cause")
 ERROR_ENTRY(5039, ERROR_CLUSTER_INVALID_NODE, "not a valid node", "")
 ERROR_ENTRY(5040, ERROR_CLUSTER_NODE_EXISTS, "the node exists already", "")
 ERROR_ENTRY(5041, ERROR_CLUSTER_JOIN_IN_PROGRESS, "a node is joining", "wait until it has joined")
@@ -77,12 +74,12 @@ ERROR_ENTRY(5047, ERROR_CLUSTER_NETINTERFACE_NOT_FOUND, "no such network interfa
 ERROR_ENTRY(5048, ERROR_CLUSTER_INVALID_REQUEST, "not a valid request for this object", "")
 ERROR_ENTRY(5049, ERROR_CLUSTER_INVALID_NETWORK_PROVIDER, "not a valid network provider", "")
 ERROR_ENTRY(5050, ERROR_CLUSTER_NODE_DOWN, "the node is down",
-            "start holdfastd on it, or address another node")
+            "start holdfastd on the node, or use another node")
 ERROR_ENTRY(5051, ERROR_CLUSTER_NODE_UNREACHABLE, "the node cannot be reached",
             "check the network between the nodes")
 ERROR_ENTRY(5052, ERROR_CLUSTER_NODE_NOT_MEMBER, "the node is not a member of the cluster",
             "join it with `holdfast node join`")
-ERROR_ENTRY(5053, ERROR_CLUSTER_JOIN_NOT_IN_PROGRESS, "no join is going on", "")
+ERROR_ENTRY(5053, ERROR_CLUSTER_JOIN_NOT_IN_PROGRESS, "no join is in progress", "")
 ERROR_ENTRY(5054, ERROR_CLUSTER_INVALID_NETWORK, "not a valid network", "")
 ERROR_ENTRY(5056, ERROR_CLUSTER_NODE_UP, "the node is up", "")
 ERROR_ENTRY(5057, ERROR_CLUSTER_IPADDR_IN_USE, "the IP address is in use", "choose another address")
@@ -105,9 +102,8 @@ ERROR_ENTRY(5070, ERROR_CLUSTER_NODE_PAUSED, "the node is paused",
 ERROR_ENTRY(5071, ERROR_NODE_CANT_HOST_RESOURCE, "the node cannot host the resource",
             "choose another node")
 ERROR_ENTRY(5072, ERROR_CLUSTER_NODE_NOT_READY, "the node is not ready to serve yet",
-            "wait a moment, or address another node")
-ERROR_ENTRY(5073, ERROR_CLUSTER_NODE_SHUTTING_DOWN, "the node is shutting down",
-            "address another node")
+            "wait a moment, or use another node")
+ERROR_ENTRY(5073, ERROR_CLUSTER_NODE_SHUTTING_DOWN, "the node is shutting down", "use another node")
 ERROR_ENTRY(5074, ERROR_CLUSTER_JOIN_ABORTED, "the join was aborted", "")
 ERROR_ENTRY(5075, ERROR_CLUSTER_INCOMPATIBLE_VERSIONS,
             "the versions of the nodes do not go together", "install the same version everywhere")
@@ -118,7 +114,7 @@ ERROR_ENTRY(5078, ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND, "no such resource type"
             "list the types with `holdfast type list`")
 ERROR_ENTRY(5079, ERROR_CLUSTER_RESTYPE_NOT_SUPPORTED,
             "the node does not support this resource type",
-            "install it there; `holdfast type list` says which nodes lack which types")
+            "install the type on the node; `holdfast type list` says which nodes lack which types")
 ERROR_ENTRY(5080, ERROR_CLUSTER_RESNAME_NOT_FOUND, "the handler does not know this resource type",
             "")
 ERROR_ENTRY(5081, ERROR_CLUSTER_NO_RPC_PACKAGES_REGISTERED, "no security package is registered", "")
@@ -144,7 +140,7 @@ ERROR_ENTRY(5894, ERROR_CLUSTER_NETWORK_NOT_FOUND_FOR_IP, "no network was found 
 ERROR_ENTRY(5895, ERROR_CLUSTER_PROPERTY_DATA_TYPE_MISMATCH, "the property has another data type",
             "")
 ERROR_ENTRY(5896, ERROR_CLUSTER_EVICT_WITHOUT_CLEANUP,
-            "the node is evicted, but was not cleaned up", "remove its data folder by hand")
+            "the node is evicted, but was not cleaned up", "remove its data directory manually")
 ERROR_ENTRY(5897, ERROR_CLUSTER_PARAMETER_MISMATCH, "the parameters do not agree", "")
 ERROR_ENTRY(5898, ERROR_NODE_CANNOT_BE_CLUSTERED, "the node cannot be part of a cluster", "")
 ERROR_ENTRY(5899, ERROR_CLUSTER_WRONG_OS_VERSION, "the operating system has the wrong version", "")
@@ -161,7 +157,7 @@ ERROR_ENTRY(5906, ERROR_CLUSTER_NO_NET_ADAPTERS, "there are no network adapters"
 ERROR_ENTRY(5907, ERROR_CLUSTER_POISONED,
             "the node has been stopped as it could no longer be trusted", "")
 ERROR_ENTRY(5908, ERROR_CLUSTER_GROUP_MOVING, "the group is being moved",
-            "wait until the move has ended (`holdfast group show`)")
+            "wait until the move finishes (`holdfast group show`)")
 ERROR_ENTRY(5909, ERROR_CLUSTER_RESOURCE_TYPE_BUSY, "the resource type is in use",
             "delete its resources first")
 ERROR_ENTRY(5910, ERROR_RESOURCE_CALL_TIMED_OUT, "the call to the handler took too long", "")
@@ -173,9 +169,9 @@ ERROR_ENTRY(5915, ERROR_CLUSTER_REGISTRY_INVALID_FUNCTION, "not a valid call on 
 ERROR_ENTRY(5916, ERROR_CLUSTER_INVALID_STRING_TERMINATION, "a string is not terminated", "")
 ERROR_ENTRY(5917, ERROR_CLUSTER_INVALID_STRING_FORMAT, "a string is malformed", "")
 ERROR_ENTRY(5918, ERROR_CLUSTER_DATABASE_TRANSACTION_IN_PROGRESS,
-            "a transaction on the database is going on", "")
+            "a database transaction is in progress", "")
 ERROR_ENTRY(5919, ERROR_CLUSTER_DATABASE_TRANSACTION_NOT_IN_PROGRESS,
-            "no transaction on the database is going on", "")
+            "no database transaction is in progress", "")
 ERROR_ENTRY(5920, ERROR_CLUSTER_NULL_DATA, "there is no data", "")
 ERROR_ENTRY(5921, ERROR_CLUSTER_PARTIAL_READ, "only a part was read", "")
 ERROR_ENTRY(5922, ERROR_CLUSTER_PARTIAL_WRITE, "only a part was written", "")
@@ -183,7 +179,7 @@ ERROR_ENTRY(5923, ERROR_CLUSTER_CANT_DESERIALIZE_DATA, "the data could not be de
 ERROR_ENTRY(5924, ERROR_DEPENDENT_RESOURCE_PROPERTY_CONFLICT,
             "a property conflicts with one of a dependent resource", "")
 ERROR_ENTRY(5925, ERROR_CLUSTER_NO_QUORUM, "the cluster has no quorum",
-            "start nodes until a majority is up; `--stale` shows what this node last knew")
+            "start nodes until a majority is up; `--stale` shows this node's last known state")
 ERROR_ENTRY(5926, ERROR_CLUSTER_INVALID_IPV6_NETWORK, "not a valid IPv6 network", "")
 ERROR_ENTRY(5927, ERROR_CLUSTER_INVALID_IPV6_TUNNEL_NETWORK, "not a valid IPv6 tunnel network", "")
 ERROR_ENTRY(5928, ERROR_QUORUM_NOT_ALLOWED_IN_THIS_GROUP, "the quorum is not allowed in this group",
@@ -208,25 +204,25 @@ ERROR_ENTRY(5940, ERROR_CLUSTER_SINGLETON_RESOURCE,
 ERROR_ENTRY(5941, ERROR_CLUSTER_GROUP_SINGLETON_RESOURCE,
             "there may be one resource of this type in a group", "")
 ERROR_ENTRY(5942, ERROR_CLUSTER_RESOURCE_PROVIDER_FAILED, "a resource that it depends on failed",
-            "bring that one online first (`holdfast resource show` names it)")
+            "bring that dependency online first (`holdfast resource show` names it)")
 ERROR_ENTRY(5943, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR, "the resource is configured wrongly",
             "compare its properties with `holdfast type show`")
 ERROR_ENTRY(5944, ERROR_CLUSTER_GROUP_BUSY, "the group is busy",
-            "wait until the operation under way has ended (`holdfast group show`)")
+            "wait until the current operation finishes (`holdfast group show`)")
 ERROR_ENTRY(5945, ERROR_CLUSTER_NOT_SHARED_VOLUME, "it is not a shared volume", "")
 ERROR_ENTRY(5946, ERROR_CLUSTER_INVALID_SECURITY_DESCRIPTOR, "not a valid security descriptor", "")
 ERROR_ENTRY(5947, ERROR_CLUSTER_SHARED_VOLUMES_IN_USE, "shared volumes are in use", "")
 ERROR_ENTRY(5948, ERROR_CLUSTER_USE_SHARED_VOLUMES_API, "shared volumes have calls of their own",
             "")
-ERROR_ENTRY(5949, ERROR_CLUSTER_BACKUP_IN_PROGRESS, "a backup is going on", "")
+ERROR_ENTRY(5949, ERROR_CLUSTER_BACKUP_IN_PROGRESS, "a backup is in progress", "")
 ERROR_ENTRY(5950, ERROR_NON_CSV_PATH, "the path is not on a shared volume", "")
 ERROR_ENTRY(5951, ERROR_CSV_VOLUME_NOT_LOCAL, "the shared volume is not local", "")
-ERROR_ENTRY(5952, ERROR_CLUSTER_WATCHDOG_TERMINATING, "the watchdog is ending the node", "")
+ERROR_ENTRY(5952, ERROR_CLUSTER_WATCHDOG_TERMINATING, "the watchdog is stopping the node", "")
 ERROR_ENTRY(5953, ERROR_CLUSTER_RESOURCE_VETOED_MOVE_INCOMPATIBLE_NODES,
-            "a resource forbids the move: the nodes do not go together", "")
+            "a resource forbids the move: the nodes are incompatible", "")
 ERROR_ENTRY(5954, ERROR_CLUSTER_INVALID_NODE_WEIGHT, "not a valid weight of a node", "")
 ERROR_ENTRY(5955, ERROR_CLUSTER_RESOURCE_VETOED_CALL, "a resource forbids this",
-            "look at it with `holdfast resource show`")
+            "check the resource with `holdfast resource show`")
 ERROR_ENTRY(5956, ERROR_RESMON_SYSTEM_RESOURCES_LACKING,
             "the system lacks what a monitor process needs", "")
 ERROR_ENTRY(5957, ERROR_CLUSTER_RESOURCE_VETOED_MOVE_NOT_ENOUGH_RESOURCES_ON_DESTINATION,
@@ -236,11 +232,11 @@ ERROR_ENTRY(5958, ERROR_CLUSTER_RESOURCE_VETOED_MOVE_NOT_ENOUGH_RESOURCES_ON_SOU
 ERROR_ENTRY(5959, ERROR_CLUSTER_GROUP_QUEUED, "the operation on the group is queued", "")
 ERROR_ENTRY(5960, ERROR_CLUSTER_RESOURCE_LOCKED_STATUS,
             "a resource of the group is locked in its state",
-            "wait until it unlocks, or repeat with --ignore-locked")
+            "wait until the resource unlocks, or retry with --ignore-locked")
 ERROR_ENTRY(5961, ERROR_CLUSTER_SHARED_VOLUME_FAILOVER_NOT_ALLOWED,
             "the shared volume cannot fail over", "")
 ERROR_ENTRY(5962, ERROR_CLUSTER_NODE_DRAIN_IN_PROGRESS, "the node is being drained",
-            "wait until the drain has ended")
+            "wait until the drain finishes")
 ERROR_ENTRY(5963, ERROR_CLUSTER_DISK_NOT_CONNECTED, "the disk is not connected", "")
 ERROR_ENTRY(5964, ERROR_DISK_NOT_CSV_CAPABLE, "the disk cannot hold a shared volume", "")
 ERROR_ENTRY(5965, ERROR_RESOURCE_NOT_IN_AVAILABLE_STORAGE,
@@ -250,7 +246,7 @@ ERROR_ENTRY(5967, ERROR_CLUSTER_SHARED_VOLUME_NOT_REDIRECTED, "the shared volume
             "")
 ERROR_ENTRY(5968, ERROR_CLUSTER_CANNOT_RETURN_PROPERTIES, "the properties cannot be returned", "")
 ERROR_ENTRY(5969, ERROR_CLUSTER_RESOURCE_CONTAINS_UNSUPPORTED_DIFF_AREA_FOR_SHARED_VOLUMES,
-            "the differences of shared volumes are kept where that is not supported", "")
+            "the diff area of a shared volume is in an unsupported location", "")
 ERROR_ENTRY(5970, ERROR_CLUSTER_RESOURCE_IS_IN_MAINTENANCE_MODE,
             "the resource is in maintenance mode", "")
 ERROR_ENTRY(5971, ERROR_CLUSTER_AFFINITY_CONFLICT, "the placement rules of the groups conflict", "")
@@ -261,7 +257,7 @@ ERROR_ENTRY(5973, ERROR_CLUSTER_UPGRADE_INCOMPATIBLE_VERSIONS,
 ERROR_ENTRY(5974, ERROR_CLUSTER_UPGRADE_FIX_QUORUM_NOT_SUPPORTED,
             "the upgrade does not support repairing the quorum", "")
 ERROR_ENTRY(5975, ERROR_CLUSTER_UPGRADE_RESTART_REQUIRED, "the upgrade needs a restart", "")
-ERROR_ENTRY(5976, ERROR_CLUSTER_UPGRADE_IN_PROGRESS, "an upgrade is going on", "")
+ERROR_ENTRY(5976, ERROR_CLUSTER_UPGRADE_IN_PROGRESS, "an upgrade is in progress", "")
 ERROR_ENTRY(5977, ERROR_CLUSTER_UPGRADE_INCOMPLETE, "the upgrade is not complete", "")
 ERROR_ENTRY(5978, ERROR_CLUSTER_NODE_IN_GRACE_PERIOD, "the node is in its grace period", "")
 ERROR_ENTRY(5979, ERROR_CLUSTER_CSV_IO_PAUSE_TIMEOUT, "the shared volume paused for too long", "")
@@ -271,9 +267,9 @@ ERROR_ENTRY(5982, ERROR_CLUSTER_RESOURCE_DOES_NOT_SUPPORT_UNMONITORED,
             "the resource does not support going unmonitored", "")
 ERROR_ENTRY(5983, ERROR_CLUSTER_RESOURCE_IS_REPLICATED, "the resource is replicated", "")
 ERROR_ENTRY(5984, ERROR_CLUSTER_NODE_ISOLATED, "a node is isolated",
-            "`holdfast cluster status` tells what its groups wait for")
+            "`holdfast cluster status` shows what the node's groups are waiting for")
 ERROR_ENTRY(5985, ERROR_CLUSTER_NODE_QUARANTINED, "the node is in quarantine",
-            "end it with holdfast node resume NODE, or choose another node")
+            "lift the quarantine with holdfast node resume NODE, or choose another node")
 ERROR_ENTRY(5986, ERROR_CLUSTER_DATABASE_UPDATE_CONDITION_FAILED,
             "a condition of the update did not hold", "")
 ERROR_ENTRY(5987, ERROR_CLUSTER_SPACE_DEGRADED, "the storage is degraded", "")

@@ -1,4 +1,4 @@
-/* Tells which build of the program runs. Any thread. */
+/* Identifies the build of the running program. Any thread. */
 #ifndef HOLDFAST_BASE_VERSION_H
 #define HOLDFAST_BASE_VERSION_H
 

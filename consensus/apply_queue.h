@@ -1,4 +1,4 @@
-/* Holds committed entries that are applied in later turns of the loop.
+/* Holds committed entries that are applied in later loop iterations.
  *
  * libraft applies in one go all entries that become committed. commit.c reports commits to
  * libraft in small steps, with one exception. A new leader may have entries of former terms in its

@@ -204,8 +204,8 @@ static uint32_t finish_cut(struct acked *acked, const char *dir, char **ret_why)
     if (cut == 0)
         return 0;
     if (acked_index(acked) >= cut) { /* The mark is lowered before a cut begins. */
-        *ret_why = xasprintf("%s/acknowledged is corrupt: it says that the log was to be cut off "
-                             "at entry %llu, and also that this node has acknowledged that entry",
+        *ret_why = xasprintf("%s/acknowledged is corrupt: it records both a truncation of the Raft "
+                             "log at entry %llu and an acknowledgement of that entry",
                              dir, (unsigned long long)cut);
         return ERROR_FILE_CORRUPT;
     }
@@ -218,7 +218,7 @@ static uint32_t finish_cut(struct acked *acked, const char *dir, char **ret_why)
     return code;
 }
 
-uint32_t consensus_open_folder(const char *dir, struct acked **acked, char **ret_why)
+uint32_t consensus_open_dir(const char *dir, struct acked **acked, char **ret_why)
 {
     uint32_t code = acked_open(dir, acked);
 
@@ -252,7 +252,7 @@ static uint32_t open_raft(struct consensus *c, const struct consensus_config *co
     connections_replace_send(c);
     c->guard = guard_open(&c->io, c->acked, refuse_fatal, c);
     guard_ask_room(c->guard, has_room, c);
-    guard_set_folder(c->guard, config->dir);
+    guard_set_dir(c->guard, config->dir);
     guard_hold(c->guard, config->held);
     if (c->callbacks.reached != NULL)
         guard_on_reach(c->guard, on_reach, c);
@@ -315,11 +315,11 @@ uint32_t consensus_open(uv_loop_t *loop, const struct consensus_config *config,
     /* Tags must not repeat those of this node's earlier processes, whose entries may still be
      * applied. */
     if (getrandom(&c->tag, sizeof c->tag, 0) != (ssize_t)sizeof c->tag)
-        callbacks->fatal("no random numbers", data);
+        callbacks->fatal("cannot get random numbers from the kernel", data);
     c->io.version = 2;
     state_machine_init(&c->fsm, c);
     heap_bound();
-    uint32_t code = consensus_open_folder(config->dir, &c->acked, ret_why);
+    uint32_t code = consensus_open_dir(config->dir, &c->acked, ret_why);
     if (code != 0)
         goto free_all;
     c->transport = connections_open(c, config);

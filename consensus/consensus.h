@@ -104,7 +104,7 @@ struct consensus_callbacks {
     /* Reports how far the log of server `id` reaches. The server is this node or one of its
      * followers: see guard_on_reach(). May be NULL. */
     void (*reached)(uint32_t id, uint64_t term, uint64_t index, void *data);
-    /* mark(): the present mark of this node's data folder (node/membership/rollback.h).
+    /* mark(): the current mark of the data directory (node/membership/rollback.h).
      * refuse_mark(): why a node with `mark` must not take part, or NULL. Marks are exchanged on
      * every connection, beside `disk`; for a node that sends none, refuse_mark() is not called.
      * Both may be NULL. */

@@ -175,7 +175,7 @@ void connections_replace_send(struct consensus *c);
 
 /* Open the folder of the log, and do the repairs and checks that do not need libraft. Returns 0, or
  * a code with *ret_why (to free). The caller closes *acked, also after an error. */
-uint32_t consensus_open_folder(const char *dir, struct acked **acked, char **ret_why);
+uint32_t consensus_open_dir(const char *dir, struct acked **acked, char **ret_why);
 
 /* consensus_hold() keeps `c` from being released until the matching consensus_unhold(). */
 void consensus_hold(struct consensus *c);

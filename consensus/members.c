@@ -115,7 +115,7 @@ static void changed(struct raft_change *req, int status)
     c->change = NULL;
     free(req);
     if (status != 0)
-        log_warn("raft", "changing raft's configuration failed: %s", raft_strerror(status));
+        log_warn("raft", "changing the Raft membership failed: %s", raft_strerror(status));
 }
 
 static struct raft_change *change_begin(struct consensus *c)

@@ -60,7 +60,7 @@ static int load(struct offline_log *l, const char *dir)
         return rv;
     raft_uv_set_auto_recovery(&l->io, false);
     l->guard = guard_open(&l->io, l->acked, on_fatal, NULL);
-    guard_set_folder(l->guard, dir);
+    guard_set_dir(l->guard, dir);
     rv = l->io.init(&l->io, 1, "");
     return rv != 0
                ? rv
@@ -70,7 +70,7 @@ static int load(struct offline_log *l, const char *dir)
 uint32_t offline_log_open(const char *dir, struct offline_log **ret, char **ret_why)
 {
     struct offline_log *l = xcalloc(1, sizeof *l);
-    uint32_t code = consensus_open_folder(dir, &l->acked, ret_why);
+    uint32_t code = consensus_open_dir(dir, &l->acked, ret_why);
 
     if (code != 0) {
         acked_close(l->acked);
@@ -113,7 +113,7 @@ bool offline_log_snapshot(const struct offline_log *l, uint64_t *ret_position,
         return false;
     const struct raft_buffer *image = &l->snapshot->bufs[0];
     if (!image_open(image->base, image->len, ret_position, ret_state, ret_len))
-        on_fatal("a snapshot's checksum does not agree with its data", NULL);
+        on_fatal("a snapshot's checksum does not match its data", NULL);
     return true;
 }
 

@@ -1,4 +1,4 @@
-/* The log of a node whose daemon does not run: loaded as a start would load it, and cut off.
+/* The Raft log of a stopped node: loaded as at startup, and truncated.
  *
  * Nothing is applied or sent. The caller holds the lock of the data directory. All functions block.
  * An error of the disk during a cut ends the process with a message; the cut can then be

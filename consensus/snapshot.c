@@ -41,16 +41,15 @@ static bool is_closed(struct consensus *c)
 
     c->unclosed = closed ? 0 : c->unclosed + 1;
     if (c->unclosed >= UNCLOSED_LOOKS)
-        c->callbacks.fatal(
-            "closing a full segment of the log failed (several of raft/open-* are in "
-            "use): stopping before a snapshot hides it",
-            c->data);
+        c->callbacks.fatal("closing a full segment of the Raft log failed (several raft/open-* "
+                           "files are in use): stopping before a snapshot hides the damage",
+                           c->data);
     return closed;
 }
 
-/* Return whether the disk answers. If it does not, reading a folder would block. Renewals of leases
- * are written several times a second, so a write that does not end shows that the disk hangs. A
- * snapshot that was put off because the disk hung is taken when the disk answers again. */
+/* Return whether the disk answers. If it does not, reading a directory would block. Renewals of
+ * leases are written several times a second, so a write that does not end shows that the disk
+ * hangs. A snapshot that was put off because the disk hung is taken when the disk answers again. */
 bool snapshot_disk_answers(const struct consensus *c)
 {
     enum { HANGS_MS = 500 };
@@ -64,8 +63,8 @@ bool snapshot_has_room(struct consensus *c, size_t bytes)
 
     if (!room && c->snapshot_retry_ms == 0)
         log_error("raft",
-                  "no room for a snapshot in %s, which has %llu KiB left: the log and this process "
-                  "grow until you free some space there",
+                  "no disk space for a snapshot in %s (%llu KiB left): the Raft log and memory use "
+                  "will grow until you free some space there",
                   c->dir, (unsigned long long)(room_free(c->dir) >> 10));
     return room;
 }
@@ -99,8 +98,8 @@ void snapshot_replace_if_unreadable(struct consensus *c)
     c->replace_next_ms = clock_boot_ms() + AGAIN_MS;
     if (fault == RAFT_NOTFOUND)
         log_error("raft",
-                  "a snapshot or a segment in %s has vanished: taking a new snapshot. Do not stop "
-                  "this node before it has logged that snapshot",
+                  "a Raft snapshot or segment in %s has vanished: taking a new snapshot. Do not "
+                  "stop this node until it reports the new snapshot",
                   c->dir);
     else
         log_error("raft",
@@ -124,7 +123,8 @@ void snapshot_was_taken(struct consensus *c, size_t bytes, uint64_t position, ui
     c->snapshot_retry_ms = 0;
     room_spare_keep(c->dir); /* The spare room may have been given up when the disk was full. */
     retention_restart(&c->retention, applied);
-    log_info("raft", "snapshot at position %llu, %zu bytes", (unsigned long long)position, bytes);
+    log_info("raft", "saved a Raft snapshot at position %llu, %zu bytes",
+             (unsigned long long)position, bytes);
 }
 
 int snapshot_take(struct raft_fsm *fsm, struct raft_buffer *bufs[], unsigned *n_bufs)

@@ -134,14 +134,13 @@ static void take_done(uv_work_t *work, int status)
     }
     if (t->complete && t->len > HEAP_BYTES_MAX) {
         log_error("raft",
-                  "the state is larger than a snapshot may be, %zu bytes: the log grows, "
-                  "and a node that is far behind cannot catch up, until resources or "
-                  "groups are deleted",
+                  "the cluster state (%zu bytes) is too large for a snapshot: the Raft log grows, "
+                  "and lagging nodes cannot catch up, until you delete resources or groups",
                   t->len);
         t->complete = false;
     } else if (!t->complete)
-        log_error("raft", "the process that was writing a snapshot ended early: out of memory? "
-                          "Another snapshot is taken later");
+        log_error("raft", "the process that was writing a snapshot died (out of memory?); the "
+                          "snapshot will be retried later");
     if (!t->complete || !snapshot_disk_answers(c) || !snapshot_has_room(c, t->len)) {
         guard_give_image(c->guard, NULL, take_release, t);
         snapshot_try_later(c);

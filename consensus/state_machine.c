@@ -38,7 +38,7 @@ static void apply_entry(struct consensus *c, const struct late_entry *e)
     /* End the process: if this node skipped an entry, its state would differ from the others' for
      * good, and libraft ignores an error that is returned here. */
     if (!batch_open(&cursor, e->data, e->len, &h))
-        c->callbacks.fatal("a committed log entry is not readable by this version", c->data);
+        c->callbacks.fatal("a committed Raft log entry is not readable by this version", c->data);
     struct batch *own = proposals_find(c, &h);
     assert(own == NULL || own->command_count == h.count);
     c->position++;
@@ -99,7 +99,7 @@ static int fsm_restore(struct raft_fsm *fsm, struct raft_buffer *buf)
         c->read = NULL;
     } else {
         if (!image_open(buf->base, buf->len, &position, &state, &len))
-            c->callbacks.fatal("a snapshot's checksum does not agree with its data", c->data);
+            c->callbacks.fatal("a snapshot's checksum does not match its data", c->data);
         uint32_t code = c->callbacks.restore(state, len, c->data);
         if (code != 0)
             c->callbacks.fatal("this version cannot read the state in a snapshot", c->data);

@@ -116,7 +116,7 @@ const char *resolve(const char *host, uint16_t port, unsigned timeout_ms, struct
     l = lookup_new(host, port);
     if (!lookup_start(l)) {
         lookup_free(l);
-        return "cannot start a thread to look the name up";
+        return "cannot start a thread to resolve the host name";
     }
     pthread_mutex_lock(&l->lock);
     while (!l->done && pthread_cond_timedwait(&l->ready, &l->lock, &deadline) == 0)
@@ -124,7 +124,7 @@ const char *resolve(const char *host, uint16_t port, unsigned timeout_ms, struct
     if (!l->done) {
         l->abandoned = true;
         pthread_mutex_unlock(&l->lock);
-        return "the name look-up timed out";
+        return "the host name lookup timed out";
     }
     pthread_mutex_unlock(&l->lock);
     if (l->rc != 0) {

@@ -106,7 +106,7 @@ test-kernel:
 	@+$(SUBMAKE) MODE=release build manuals
 	@$(PYTEST) tests/machines/kernel
 
-# `make test-types`: the resource types on machines in namespaces, with the tests that take long.
+# `make test-types`: the resource types on machines in namespaces, including slow tests.
 .PHONY: test-types
 test-types:
 	@scripts/deps --check --test-all
@@ -130,7 +130,7 @@ test-times:
 	    $(patsubst %,tests/system/cluster/test_%.py,addresses all_killed control copies daemon_killed \
 	    definitions disk_full disk_hangs large_state membership patience restart shutdown two_nodes)
 
-# `make test-security`: identities, rights and limits, with the tests that take long. One at a time:
+# `make test-security`: identities, permissions and limits, including slow tests. One at a time:
 # some of them measure.
 .PHONY: test-security
 test-security:
@@ -139,7 +139,7 @@ test-security:
 	@HOLDFAST_TEST_LONG=1 HOLDFAST_TEST_MODE=release $(PYTEST) \
 	    tests/system/security
 
-# `make test-web`: holdfast-web and its page, with the tests that take long. One at a time: some of
+# `make test-web`: holdfast-web and its page, including slow tests. One at a time: some of
 # them measure.
 .PHONY: test-web
 test-web:

@@ -30,7 +30,7 @@ static bool fail(struct reader *r, const char *fault)
         fault = "a curly quotation mark must be replaced by a straight one";
     else if (code == '/' || code == '#' || code == '`')
         fault = "JSON has no comments and no backquotes";
-    r->fault = r->at == r->end ? "the text ends too early" : fault;
+    r->fault = r->at == r->end ? "unexpected end of input" : fault;
     return false;
 }
 
@@ -85,10 +85,10 @@ static bool read_escape(struct reader *r)
         return true;
     }
     if (!take(r, "u") || !take_hex(r, &code))
-        return fail(r, "an escape is malformed");
+        return fail(r, "invalid escape sequence");
     if (code >= 0xD800 && code <= 0xDFFF) {
         if (code >= 0xDC00 || !take(r, "\\u") || !take_hex(r, &low) || low < 0xDC00 || low > 0xDFFF)
-            return fail(r, "a surrogate lacks its other half");
+            return fail(r, "unpaired UTF-16 surrogate");
         code = 0x10000 + ((code - 0xD800) << 10) + (low - 0xDC00);
     }
     bytes_append(&r->text, utf8, utf8_encode_one(code, utf8));
@@ -172,7 +172,7 @@ static bool read_member(struct reader *r, unsigned depth, bool is_map)
     if (is_map) {
         skip_blanks(r);
         if (r->at < r->end && *r->at == '}')
-            return fail(r, "a comma must not stand before a closing bracket");
+            return fail(r, "a trailing comma is not allowed");
         if (r->at == r->end || *r->at != '"')
             return fail(r, "a key in quotation marks is expected");
         if (!read_value(r, depth, &v))
@@ -268,7 +268,7 @@ uint32_t json_read(const char *text, size_t len, struct arena *a, const struct v
     } else if (read_value(&r, 0, v)) {
         skip_blanks(&r);
         if (r.at != r.end)
-            fail(&r, "more follows the value");
+            fail(&r, "unexpected data after the value");
     }
     bytes_release(&r.open);
     bytes_release(&r.text);

@@ -44,16 +44,16 @@ static size_t format_line(char line[LOG_LINE_BYTES], const char *who, const char
     return len;
 }
 
-bool log_file_tell_loss(int fd, const char *who, struct log_loss *loss)
+bool log_file_report_loss(int fd, const char *who, struct log_loss *loss)
 {
     char text[1 + LOG_LINE_BYTES] = "\n"; /* Ends a line that was cut. */
     size_t written;
 
     if (loss->lines == 0)
         return true;
-    size_t len = format_line(text + 1, who, "%lu %s missing here: %s", loss->lines,
-                             loss->lines == 1 ? "line of the log is" : "lines of the log are",
-                             strerror(loss->error));
+    size_t len =
+        format_line(text + 1, who, "%lu %s missing here: %s", loss->lines,
+                    loss->lines == 1 ? "log line is" : "log lines are", strerror(loss->error));
     len = log_journal_strip(text + 1, len); /* The lines are missing in the file. */
     bool told =
         loss->cut ? put(fd, loss, text, len + 1, &written) : put(fd, loss, text + 1, len, &written);
@@ -67,7 +67,7 @@ static void write_lines(int fd, const char *who, struct log_loss *loss, const ch
 {
     size_t written = 0;
 
-    if (len == 0 || (log_file_tell_loss(fd, who, loss) && put(fd, loss, lines, len, &written)))
+    if (len == 0 || (log_file_report_loss(fd, who, loss) && put(fd, loss, lines, len, &written)))
         return;
     /* Also count as missing a line that was written only in part, and a last line without a
      * newline. */

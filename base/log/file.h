@@ -20,6 +20,6 @@ struct log_loss {        /* Zeroed at first. */
 void log_file_write(int fd, const char *who, struct log_loss *loss, const char *lines, size_t len,
                     bool may_wait);
 /* Say how many lines are missing. Returns false if this cannot be written yet. */
-bool log_file_tell_loss(int fd, const char *who, struct log_loss *loss);
+bool log_file_report_loss(int fd, const char *who, struct log_loss *loss);
 
 #endif

@@ -1,6 +1,6 @@
 /* Sends lines of the log to systemd's journal as entries with fields, by its native protocol
  * (systemd.io/JOURNAL_NATIVE_PROTOCOL). Keeps no descriptor open, so a journal that is started
- * later or anew is found. Any thread. */
+ * later or restarted is found. Any thread. */
 #ifndef HOLDFAST_BASE_LOG_JOURNALD_H
 #define HOLDFAST_BASE_LOG_JOURNALD_H
 

@@ -157,7 +157,7 @@ static void log_take_back(void)
 }
 
 /* Open the log's file anew, or have the writer process do it. Lock held. */
-static unsigned log_open_anew(void)
+static unsigned log_reopen_now(void)
 {
     log_reopen_soon = 0;
     if (process_log.path == NULL)
@@ -185,7 +185,7 @@ static unsigned log_open_anew(void)
 unsigned log_reopen(void)
 {
     pthread_mutex_lock(&process_log.lock);
-    unsigned code = log_open_anew();
+    unsigned code = log_reopen_now();
     pthread_mutex_unlock(&process_log.lock);
     return code;
 }
@@ -226,10 +226,10 @@ static unsigned long log_pass_loss(const char *format, ...)
 static void log_out(const char *lines, size_t len)
 {
     if (process_log.lost > 0 &&
-        log_pass_loss("%lu %s missing here: its disk, or the program that reads "
-                      "it, was too slow or did not answer",
+        log_pass_loss("%lu %s missing here: the log's disk, or the program that reads the log, was "
+                      "too slow or hung",
                       process_log.lost,
-                      process_log.lost == 1 ? "line of the log is" : "lines of the log are") == 0)
+                      process_log.lost == 1 ? "log line is" : "log lines are") == 0)
         process_log.lost = 0;
     process_log.lost += process_log.lost > 0 ? log_line_count(lines, len) : log_pass(lines, len);
 }
@@ -282,7 +282,7 @@ static void log_put(enum log_level level, const char *area, const struct log_abo
     if (level < process_log.level_min)
         goto unlock;
     if (log_reopen_soon)
-        log_open_anew();
+        log_reopen_now();
     const struct log_head head = {level, process_log.who, area, about};
     size_t len = log_line_format(line, &head, format, args);
     if (process_log.to_journal)

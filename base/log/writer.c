@@ -21,7 +21,7 @@ enum { PIPE_BYTES = 1 << 20, BUFFER_BYTES = 1 << 16, LOOK_MS = 1, RETRY_MS = 100
 
 static const uint64_t ms_ns = 1000000;
 
-/* Asks the writer to open its file anew. No log line has this byte, because control characters in
+/* Asks the writer to reopen its file. No log line has this byte, because control characters in
  * lines become blanks. The mark is a byte and not a line, because the pipe may also carry standard
  * error of other programs. Their output may come in pieces, and may not end with a newline. */
 static const char reopen_mark = '\x01';
@@ -55,13 +55,13 @@ static void tell(struct file *file, const char *format, ...)
     va_end(args);
 }
 
-static void open_anew(struct file *file)
+static void reopen_file(struct file *file)
 {
     if (file->path == NULL)
         return;
     int fd = open(file->path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
     if (fd < 0) {
-        tell(file, "%s cannot be opened anew, this file stays in use: %s", file->path,
+        tell(file, "cannot reopen %s; still logging to the old file: %s", file->path,
              strerror(errno));
         return;
     }
@@ -83,7 +83,7 @@ static size_t take(const char *text, size_t len, struct file *file)
             break;
         size_t end = (size_t)(mark - text);
         put(file, text + used, end - used);
-        open_anew(file);
+        reopen_file(file);
         used = end + 1;
     }
     const char *newline = memrchr(text + used, '\n', len - used);
@@ -101,7 +101,7 @@ static ssize_t read_more(struct file *file, char *buffer, size_t size)
     struct pollfd input = {.fd = STDIN_FILENO, .events = POLLIN};
 
     while (file->loss.lines > 0 && poll(&input, 1, RETRY_MS) == 0)
-        log_file_tell_loss(STDOUT_FILENO, file->who, &file->loss);
+        log_file_report_loss(STDOUT_FILENO, file->who, &file->loss);
     return read(STDIN_FILENO, buffer, size);
 }
 
@@ -124,7 +124,7 @@ static void serve(struct file *file, struct log_writer_count *count)
         atomic_fetch_add(&count->written, used);
     }
     put(file, buffer, len);
-    log_file_tell_loss(STDOUT_FILENO, file->who, &file->loss);
+    log_file_report_loss(STDOUT_FILENO, file->who, &file->loss);
     _exit(0);
 }
 

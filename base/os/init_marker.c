@@ -21,9 +21,9 @@ static bool is_alive(const char *pid, struct process_stat *ret)
     return process_stat((pid_t)strtol(pid, NULL, 10), ret) && (!ret->is_zombie || ret->threads > 1);
 }
 
-/* Identifies a folder by its path and its inode. A folder that is moved keeps its inode. A folder
- * on a file system that renumbers inodes keeps its path. A copy of the folder has both another path
- * and another inode. */
+/* Identifies a directory by its path and its inode. A directory that is moved keeps its inode. A
+ * directory on a file system that renumbers inodes keeps its path. A copy of the directory has both
+ * another path and another inode. */
 struct place {
     unsigned long long inode, path;
 };
@@ -126,7 +126,7 @@ bool init_marker_holds(const char *dir)
     boot_id(here);
     words = sscanf(text, "%63s %23s %llu %llu %llu", boot, init, &started, &made.inode, &made.path);
     if (words == 5 && made.inode != here_now.inode && made.path != here_now.path)
-        return false; /* This folder is a copy of the one that was marked. */
+        return false; /* This directory is a copy of the one that was marked. */
     return words >= 3 && strcmp(boot, here) == 0 && is_alive(init, &p) &&
            p.start_ticks == started && others_live(init);
 }

@@ -1,4 +1,4 @@
-/* A mark in a node's data folder that names PID 1 of the services' PID namespace
+/* A marker file in a node's data directory that names PID 1 of the services' PID namespace
  * (resources/guardian/pid_namespace.h). When that process has ended, so have all services. A daemon
  * that finds its monitor dead learns from the mark whether the kernel is still ending the services.
  *
@@ -8,8 +8,8 @@
  * the lock before the other processes are gone.
  *
  * The mark is a symbolic link. Its text names the boot, the process, and the start time of the
- * process, so that the mark is void once the process is gone. The text also names the folder, so
- * that the mark is void in a copy of the folder. Any thread. */
+ * process, so that the mark is void once the process is gone. The text also names the directory, so
+ * that the mark is void in a copy of the directory. Any thread. */
 #ifndef HOLDFAST_BASE_OS_INIT_MARKER_H
 #define HOLDFAST_BASE_OS_INIT_MARKER_H
 

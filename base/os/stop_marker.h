@@ -1,5 +1,5 @@
-/* The file SOCKET.stopped, by which holdfast-web tells a daemon that was stopped from one that has
- * died. The daemon leaves it before it closes its socket, and the next daemon removes it.
+/* The file SOCKET.stopped, by which holdfast-web distinguishes a daemon that was stopped from one
+ * that has died. The daemon leaves it before it closes its socket, and the next daemon removes it.
  * Any thread; may block. */
 #ifndef HOLDFAST_BASE_OS_STOP_MARKER_H
 #define HOLDFAST_BASE_OS_STOP_MARKER_H

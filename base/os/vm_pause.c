@@ -66,8 +66,8 @@ uint64_t pause_weigh(struct pause_meter *m, const struct pause_look *now)
         missed_ns = (double)(now->before - last.after) / m->ticks - ns;
     if (missed_ns > tolerance_ns(ns)) {
         m->last = *now;
-        if (m->doubted) /* Two pauses in a row: perhaps there was none, and the counter
-                         * has become faster. Measure its rate anew. */
+        if (m->doubted) /* Two pauses in a row: perhaps there was none, and the counter has become
+                         * faster. Measure its rate again. */
             m->ticks = 0;
         m->doubted = true;
         return (uint64_t)(missed_ns / 1e6);

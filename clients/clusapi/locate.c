@@ -25,7 +25,7 @@ static uint32_t login_target(const char *name, struct target *ret)
     char *why = NULL;
     uint32_t code = login_choose(name, &ret->login, &ret->addresses, &why);
 
-    reason_tell(code, "login", why);
+    reason_report(code, "login", why);
     free(why);
     return code;
 }
@@ -145,8 +145,8 @@ uint32_t locate_cluster(LPCWSTR name, struct session **ret)
     return code;
 }
 
-/* Get the state of a node on this machine whose socket does not answer. An orderly stop removes the
- * socket, but leaves the configuration, and a data folder in which the socket may have been. */
+/* Get the state of a node on this machine whose socket does not answer. A graceful stop removes the
+ * socket, but leaves the configuration, and a data directory in which the socket may have been. */
 static DWORD silent_state(const char *socket, struct arena *a)
 {
     const char *log = arena_printf(a, "%s/raft", dirname(arena_printf(a, "%s", socket)));

@@ -1,4 +1,4 @@
-/* The moment for which the functions without Ex wait for the end of an operation. Many programs
+/* The short time for which the functions without Ex wait for an operation to finish. Many programs
  * take any result but 0 for a failure, or go on as if the operation had ended. Any thread. */
 #ifndef HOLDFAST_CLIENTS_CLUSAPI_MOMENT_H
 #define HOLDFAST_CLIENTS_CLUSAPI_MOMENT_H

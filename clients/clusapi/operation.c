@@ -31,7 +31,7 @@ static void outcome_copy_out(const struct value *answer, HOLDFAST_OUTCOME *ret)
                                                               : HoldfastResultFailed;
     ret->Code = (DWORD)value_number(answer, "code");
     wide_copy_out(tree_text_at(answer, "message"), ret->Message, &count);
-    reason_tell(ret->Code, "the operation", tree_text_at(answer, "message"));
+    reason_report(ret->Code, "the operation", tree_text_at(answer, "message"));
 }
 
 /* Ask once. Returns ERROR_IO_PENDING while the outcome is open. */

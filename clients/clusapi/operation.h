@@ -1,4 +1,4 @@
-/* Reads from the cluster how this thread's last call has ended. Any thread. */
+/* Reads the outcome of this thread's last call from the cluster. Any thread. */
 #ifndef HOLDFAST_CLIENTS_CLUSAPI_OPERATION_H
 #define HOLDFAST_CLIENTS_CLUSAPI_OPERATION_H
 

@@ -6,7 +6,7 @@
 
 #include "base/error.h"
 
-uint32_t reason_tell(uint32_t code, const char *about, const char *why)
+uint32_t reason_report(uint32_t code, const char *about, const char *why)
 {
     /* The program may have made the stream stderr wide, so this writes to the descriptor. */
     if (code != ERROR_SUCCESS && why != NULL && secure_getenv("HOLDFAST_DEBUG_OUTPUT") != NULL)

@@ -72,7 +72,7 @@ void key_value_decode(const struct value *map, struct arena *a, struct key_value
 
     ret->type = (uint32_t)value_number(map, "type");
     value_get_bin(map, "data", &data, &len);
-    /* Other clients may have stored any bytes as a text. Those are handed on as they are. */
+    /* Other clients may have stored any bytes as a string. Those are handed on as they are. */
     if (is_text(ret->type) &&
         proplist_text_convert(data, len, PROPLIST_UTF16, PROPLIST_WCHAR, &wide)) {
         data = wide.data;

@@ -7,7 +7,7 @@
 #include "clients/clusapi/wide.h"
 
 #define OCF_PREFIX "ocf:"
-#define OCF_FOLDER "/resource.d/"
+#define OCF_DIR "/resource.d/"
 
 static const char *const intervals[] = {"LooksAlivePollInterval", "IsAlivePollInterval"};
 
@@ -165,11 +165,11 @@ uint32_t type_note_on(const struct type *t, const struct object *resource)
 /* Get the type `ocf:PROVIDER:AGENT` that `file` names; NULL if it names no agent. */
 static const char *agent_of(const char *file, struct arena *a)
 {
-    const char *folder = strstr(file, OCF_FOLDER);
+    const char *folder = strstr(file, OCF_DIR);
 
     if (folder == NULL)
         return is_agent(file) ? file : NULL;
-    char *agent = arena_printf(a, OCF_PREFIX "%s", folder + strlen(OCF_FOLDER));
+    char *agent = arena_printf(a, OCF_PREFIX "%s", folder + strlen(OCF_DIR));
     char *slash = strchr(agent, '/');
     if (slash != NULL)
         *slash = ':';

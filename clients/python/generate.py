@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Writes calls.py and codes.py of the package from what print_tables.c prints.
 
-  clients/python/generate.py PROGRAM FOLDER [POSITIONS]
+  clients/python/generate.py PROGRAM DIR [POSITIONS]
 
 `make generate` runs it. The file POSITIONS has the order in which each call takes its parameters in
 an array. New calls and parameters are added to it. What it has is a promise, and is never changed.
@@ -17,8 +17,8 @@ import textwrap
 
 HEAD = "# Written by `make generate` from {}. Do not edit.\n"
 # The keys are those of param_type_text().
-TYPES = {"true or false": "bool", "an integer": "int", "a text": "str", "a valid name": "str",
-         "bytes": "bytes", "a list of texts": "Texts", "a list": "Sequence[Any]",
+TYPES = {"true or false": "bool", "an integer": "int", "a string": "str", "a valid name": "str",
+         "bytes": "bytes", "a list of strings": "Texts", "a list": "Sequence[Any]",
          "a map": "Mapping[str, Any]"}
 # A follower needs a connection of its own: Cluster.follow() makes this call.
 BY_HAND = {"events.follow"}

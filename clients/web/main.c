@@ -23,20 +23,15 @@ enum { EXIT_USAGE = 2, SWEEP_MS = 500, STOP_MS = 5000, STOP_LOOK_MS = 10 };
 enum { MAPPED_FROM_BYTES = 128 << 10 };
 
 static const char usage[] =
-    "Usage: holdfast-web [--config FILE] [--check | --test-alerts] [--log-format FORMAT]\n"
-    "\n"
-    "Serves the console, the REST API and the metrics of this node over HTTPS. The\n"
-    "settings are in the section [web] of the configuration file.\n"
-    "\n"
-    "  --config FILE  the configuration file; default " CONFIG_DEFAULT ";\n"
-    "                 - is standard input\n"
-    "  --check        check the settings and the certificate, and end\n"
-    "  --test-alerts  give a test alert to each program of the alerts' folder, and end\n"
-    "  --log-format FORMAT  text, json or journal, instead of log_format of the file\n"
-    "  --version      print the version\n"
-    "  --help         print this text\n"
-    "\n"
-    "SIGHUP reads the certificate again. SIGTERM and SIGINT end the program.\n";
+    "Usage: holdfast-web [--config FILE] [--check | --test-alerts] [--log-format FORMAT]\n\nServes "
+    "the console, the REST API and the metrics of this node over HTTPS. The\nsettings are in the "
+    "section [web] of the configuration file.\n\n  --config FILE  the configuration file; "
+    "default " CONFIG_DEFAULT
+    ";\n                 - is standard input\n  --check        check the settings and the "
+    "certificate, and exit\n  --test-alerts  send a test alert to each alert program, and exit\n  "
+    "--log-format FORMAT  text, json or journal; overrides log_format in the file\n  --version     "
+    " print the version\n  --help         print this text\n\nSIGHUP reloads the certificate. "
+    "SIGTERM and SIGINT stop the program.\n";
 
 /* Block the signals, in this thread and all later ones. Returns a descriptor that tells them. */
 static int signals_open(void)
@@ -60,7 +55,7 @@ static void finish_requests(struct connection_slots *seats)
 
     while (!connection_slots_close(seats)) {
         if (clock_boot_ms() > end_ms) {
-            log_warn("web", "some requests get no answer");
+            log_warn("web", "stopping with some requests unanswered");
             _exit(EXIT_SUCCESS);
         }
         poll(NULL, 0, STOP_LOOK_MS);
@@ -140,12 +135,12 @@ close_signals:
     return status;
 }
 
-/* Say so if a check is made with more rights than the service has. */
+/* Say so if a check is made with more permissions than the service has. */
 static void warn_of_root(void)
 {
     if (geteuid() == 0)
-        fputs("holdfast-web: root may read and run everything. To try the rights of the service:\n"
-              "  " WEB_AS_SERVICE "\n",
+        fputs("holdfast-web: root may read and run everything. To test as the service's user:\n "
+              " " WEB_AS_SERVICE "\n",
               stderr);
 }
 
@@ -193,7 +188,8 @@ static int start(const char *path, task perform, const enum log_format *log_form
     log_set_format(log_format != NULL ? *log_format : config.log_format);
     log_open(NULL, config.node, LOG_INFO_);
     if (config.anonymous > ROLE_READ && !address_is_loopback(&config.listen))
-        log_warn("web", "anybody who reaches this port may change the cluster: see anonymous");
+        log_warn("web",
+                 "anybody who reaches this port may change the cluster: see `anonymous` in [web]");
     names_init(&names, &config);
     int status = perform(&config, &names);
     names_release(&names);

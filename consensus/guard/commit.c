@@ -1,8 +1,8 @@
-/* Tells raft little by little what is committed.
+/* Advances libraft's commit index in small steps.
  *
  * libraft applies all entries up to the commit index in one go. After the process got no processor
  * time for a moment, or after a restart, that can be thousands of commands. The loop that applies
- * them must also renew leases. So once a turn of the loop has applied enough, the messages that
+ * them must also renew leases. So once a loop iteration has applied enough, the messages that
  * follow wait for the next turn; and a message lets a server commit only what one turn may apply.
  * Raft is told the rest in the turns that follow. A follower gets an empty AppendEntries with a
  * higher commit index. A leader gets its follower's answer again, with a higher last index.

@@ -16,7 +16,7 @@ static unsigned within(unsigned least, unsigned most)
     return least + draw % (most - least + 1);
 }
 
-/* Let the time-out of a follower run out now. A leader's message still restarts the time-out. */
+/* Let the timeout of a follower run out now. A leader's message still restarts the timeout. */
 static void stand_at_once(struct raft *raft)
 {
     raft_time ms = raft->follower_state.randomized_election_timeout;
@@ -24,7 +24,7 @@ static void stand_at_once(struct raft *raft)
     raft->election_timer_start -= ms < raft->election_timer_start ? ms : raft->election_timer_start;
 }
 
-/* Shorten a follower's time-out while its leader is new. `election_timer_start` is when the leader
+/* Shorten a follower's timeout while its leader is new. `election_timer_start` is when the leader
  * was last heard. */
 static void watch_new_leader(struct election_round *r, struct raft *raft)
 {
@@ -34,7 +34,7 @@ static void watch_new_leader(struct election_round *r, struct raft *raft)
     if (r->met_term != raft->current_term) {
         r->met_term = raft->current_term;
         r->met_ms = raft->election_timer_start;
-        if (r->usual_ms == 0) /* libraft need not draw anew for a follower that stays one. */
+        if (r->usual_ms == 0) /* libraft need not draw again for a follower that stays one. */
             r->usual_ms = *timeout;
         *timeout = within(t, t + t / 8);
     } else if (r->usual_ms != 0 && raft->election_timer_start >= r->met_ms + t) {

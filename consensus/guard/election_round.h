@@ -1,18 +1,18 @@
-/* Shortens the rounds of an election, so that a failed one does not cost another whole time-out.
+/* Shortens the rounds of an election, so that a failed one does not cost another whole timeout.
  *
  * A follower asks for votes when it has heard of no leader for T to 2T, where T is the election
- * time-out. A candidate that got no majority waits T to 2T again (election.c, electionResetTimer).
+ * timeout. A candidate that got no majority waits T to 2T again (election.c, electionResetTimer).
  * With pre-vote, nearly half of all elections include this second wait: the first server that asks
  * is refused by all servers that still believe in the dead leader (recv_request_vote.c,
  * has_leader). If their logs are shorter than the candidate's, only this candidate can win, and
  * only up to 2T later. The election takes up to 4T in all, and leases run out meanwhile.
  *
- * So the time-out of a round is shortened as soon as the round has begun:
+ * So the timeout of a round is shortened as soon as the round has begun:
  *
  * - a pre-vote round to T/8 .. T/4. It changes neither term nor vote on any node, so asking more
  *   often costs messages only, and a server that still hears a leader goes on refusing;
  * - the first real round, in which two candidates may have taken each other's votes, to T/4 ..
- *   3T/4. Later rounds keep libraft's own time-out, since writing a vote to the disk may take
+ *   3T/4. Later rounds keep libraft's own timeout, since writing a vote to the disk may take
  *   longer than the short one.
  *
  * A leader that fails right after its election has renewed no lease, and another 2T would be too
@@ -24,7 +24,7 @@
  * follows the heartbeats on the same connection, and ends that wait (forget_leader.h).
  *
  * Shorter rounds are safe because raft's safety does not depend on time (Raft thesis, section 3.9).
- * These time-outs determine how long an election may take, which node/config/config.c compares with
+ * These timeouts determine how long an election may take, which node/config/config.c compares with
  * the lease (check_timing()). Loop thread. */
 #ifndef HOLDFAST_CONSENSUS_GUARD_ELECTION_ROUND_H
 #define HOLDFAST_CONSENSUS_GUARD_ELECTION_ROUND_H
@@ -41,10 +41,10 @@ struct election_round {
 
     raft_term met_term; /* The last term whose leader this node has followed, */
     raft_time met_ms;   /* and when it first heard that leader. */
-    unsigned usual_ms;  /* libraft's time-out, while the short one replaces it; otherwise 0. */
+    unsigned usual_ms;  /* libraft's timeout, while the short one replaces it; otherwise 0. */
 };
 
-/* Call it at the end of every turn of the loop, before anything waits for a timer. */
+/* Call it at the end of every loop iteration, before anything waits for a timer. */
 void election_round_on_turn(struct election_round *r, struct raft *raft);
 
 #endif

@@ -1,15 +1,15 @@
 /* Makes a follower forget a leader that is silent or has stepped down, where libraft does not.
  *
- * Hazard stale-leader: in libraft, a server forgets its leader only when its election time-out has
+ * Hazard stale-leader: in libraft, a server forgets its leader only when its election timeout has
  * passed and it stands for election (timeout.c, timeoutFollower). A server does not stand if it is
  * not a voter, or if it lets a server with a longer log lead (longest_log_first.h). Such a server
- * believes in the last leader for ever. It tells everybody that there is a leader, and refuses its
+ * believes in the last leader forever. It tells everybody that there is a leader, and refuses its
  * vote (recv_request_vote.c, has_leader). That vote may be needed: by the server with the longer
  * log, or because this server was promoted to a voter and has not been sent the entry that says so
  * (hazard unaware-voter).
  *
- * So such a server forgets a leader that it has not heard for an election time-out. That is when
- * the first voter may ask for its vote (Raft thesis, section 4.2.3).
+ * So such a server forgets a leader that it has not heard for an election timeout. That is when the
+ * first voter may ask for its vote (Raft thesis, section 4.2.3).
  *
  * libraft also refuses its vote to the very server that it takes for the leader. But a server that
  * asks for votes in a later term has stepped down. So every follower forgets its leader when that
@@ -32,10 +32,10 @@ struct forget_leader {
 /* Call it before raft is given `message`. */
 void forget_leader_hear(struct forget_leader *s, const struct raft_message *message,
                         uint64_t now_ms);
-/* Call it at the end of every turn of the loop. `waits`: this server lets another one lead. */
+/* Call it at the end of every loop iteration. `waits`: this server lets another one lead. */
 void forget_leader_on_turn(const struct forget_leader *s, struct raft *raft, bool waits,
                            uint64_t now_ms);
-/* Return whether this follower has not heard its leader for the longest election time-out. */
+/* Return whether this follower has not heard its leader for the longest election timeout. */
 bool forget_leader_is_overdue(const struct forget_leader *s, const struct raft *raft,
                               uint64_t now_ms);
 /* Call it before raft is given `request`, a RequestVote. */

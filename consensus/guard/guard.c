@@ -45,7 +45,7 @@ void guard_die(struct guard *g, const char *what, int rv)
     char message[768];
 
     snprintf(message, sizeof message,
-             "%s failed (%s%s%s): stopping, so that memory and disk cannot differ%s", what,
+             "%s failed (%s%s%s): stopping to keep memory and disk consistent%s", what,
              raft_strerror(rv), g->io->errmsg[0] != '\0' ? ": " : "", g->io->errmsg,
              io_remedy(g->io->errmsg));
     g->fatal(message, g->data);
@@ -58,10 +58,10 @@ static int guard_set_term(struct raft_io *io, raft_term term)
     struct guard *g = guard_of(io);
     int rv = g->original.set_term(io, term);
 
-    if (rv != 0 && guard_remake_folder(g))
+    if (rv != 0 && guard_recreate_dir(g))
         rv = g->original.set_term(io, term);
     if (rv != 0)
-        guard_die(g, "writing the term", rv);
+        guard_die(g, "writing the Raft term", rv);
     g->stored_vote = 0;
     g->metadata_writes++;
     return 0;
@@ -72,10 +72,10 @@ static int guard_set_vote(struct raft_io *io, raft_id server_id)
     struct guard *g = guard_of(io);
     int rv = g->original.set_vote(io, server_id);
 
-    if (rv != 0 && guard_remake_folder(g))
+    if (rv != 0 && guard_recreate_dir(g))
         rv = g->original.set_vote(io, server_id);
     if (rv != 0)
-        guard_die(g, "writing the vote", rv);
+        guard_die(g, "writing the Raft vote", rv);
     g->stored_vote = server_id;
     g->metadata_writes++;
     return 0;
@@ -190,7 +190,7 @@ void guard_watch(struct guard *g)
 
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
         if (strncmp(g->io->errmsg, texts[i], strlen(texts[i])) == 0)
-            guard_die(g, "writing to the open segment", RAFT_IOERR);
+            guard_die(g, "writing to the open Raft log segment", RAFT_IOERR);
     guard_watch_cut(g);
     guard_go_on_putting(g);
     guard_go_on_getting(g, false);
@@ -232,7 +232,7 @@ void guard_ask_room(struct guard *g, bool (*has_room)(uint64_t bytes, void *data
     g->room_data = data;
 }
 
-void guard_set_folder(struct guard *g, const char *dir)
+void guard_set_dir(struct guard *g, const char *dir)
 {
     g->cut.dir = dir;
 }

@@ -70,11 +70,11 @@ void guard_on_reach(struct guard *g,
  * NULL: it always fits. */
 void guard_ask_room(struct guard *g, bool (*has_room)(uint64_t bytes, void *data), void *data);
 
-/* Set the folder of the segments (hazard unreported-truncate-error); borrowed. NULL: assume that
+/* Set the segment directory (hazard unreported-truncate-error); borrowed. NULL: assume that
  * each cut succeeds. */
-void guard_set_folder(struct guard *g, const char *dir);
+void guard_set_dir(struct guard *g, const char *dir);
 
-/* Write files again that vanish from that folder: hazard deleted-files. Call it once the log is
+/* Recreate files that vanish from that directory: hazard deleted-files. Call it once the log is
  * loaded. The checks run on threads of `loop`. `segment_bytes` is raft_uv's size of a segment. */
 void guard_keep_files(struct guard *g, uv_loop_t *loop, size_t segment_bytes);
 

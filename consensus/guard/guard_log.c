@@ -60,7 +60,7 @@ static void log_ends_at(struct guard *g, uint64_t last)
             a->last = last;
     g->next_append = last + 1;
     if (acked_lower(g->acked, last) != 0)
-        guard_die(g, "lowering the mark of acknowledged entries", RAFT_IOERR);
+        guard_die(g, "lowering the acknowledged Raft log index", RAFT_IOERR);
 }
 
 struct guarded_cut {
@@ -72,7 +72,7 @@ struct guarded_cut {
 static void mark_cut(struct guard *g, uint64_t index)
 {
     if (acked_set_cut(g->acked, index) != 0)
-        guard_die(g, "marking where the log is cut off", RAFT_IOERR);
+        guard_die(g, "recording a Raft log truncation", RAFT_IOERR);
 }
 
 static void truncate_go(struct cut_call *call, bool cancelled)
@@ -86,7 +86,7 @@ static void truncate_go(struct cut_call *call, bool cancelled)
         guard_release_files(g, 0, t->index);
         int rv = g->original.truncate(g->io, t->index);
         if (rv != 0)
-            guard_die(g, "truncating the log", rv);
+            guard_die(g, "truncating the Raft log", rv);
     }
     free(t);
 }
@@ -152,7 +152,7 @@ static void append_done(struct raft_io_append *req, int status)
     if (status == 0)
         acked_raise(g->acked, a->last);
     else if (status != RAFT_CANCELED)
-        guard_die(g, "writing log entries", status);
+        guard_die(g, "writing Raft log entries", status);
     if (status == 0)
         tell_own_reach(g, a->last);
     free(a);
@@ -174,7 +174,7 @@ static void append_go(struct cut_call *call, bool cancelled)
     g->cut.writing += a->call.bytes;
     int rv = g->original.append(g->io, &a->req, a->entries, a->n, append_done);
     if (rv != 0)
-        guard_die(g, "appending log entries", rv);
+        guard_die(g, "appending Raft log entries", rv);
 }
 
 /* Note when entries came to the log. An entry that replaces another one also replaces its time. */
@@ -334,7 +334,7 @@ int guard_load(struct raft_io *io, raft_term *term, raft_id *voted_for,
     if (last >= acked_index(g->acked))
         return 0;
     snprintf(io->errmsg, sizeof io->errmsg,
-             "the log ends at entry %" PRIu64 " but this node has acknowledged %" PRIu64
+             "the Raft log ends at entry %" PRIu64 " but this node has acknowledged %" PRIu64
              ": its newest segment is damaged or missing",
              last, acked_index(g->acked));
     entries_free(*entries, *n_entries);
@@ -621,10 +621,10 @@ void guard_watch_cut(struct guard *g)
     enum cut_state state = cut_look(&g->cut, clock_boot_ms());
 
     if (state == CUT_FAILED)
-        guard_die(g, "cutting the log off where it differs from the leader's", RAFT_IOERR);
+        guard_die(g, "truncating the Raft log to match the leader's", RAFT_IOERR);
     if (state == CUT_UNCLOSED)
-        g->fatal("closing a full segment of the log failed (several of raft/open-* are in use): "
-                 "stopping before another one is full",
+        g->fatal("closing a full segment of the Raft log failed (several raft/open-* files are in "
+                 "use): stopping before the next segment fills up",
                  g->data);
     if (state == CUT_DONE) {
         g->stored_last = g->cut.index - 1;

@@ -91,7 +91,8 @@ static void recv_one(struct guard *g, struct raft_io *io, struct raft_message *m
     drop_former(g);
     after = log_end_of(io->data);
     if (g->turn_written == written && (after.index != before.index || after.term != before.term))
-        guard_die(g, "adding entries to the log", RAFT_BUSY); /* See hazard log-list-mismatch. */
+        guard_die(g, "adding entries to the Raft log",
+                  RAFT_BUSY); /* See hazard log-list-mismatch. */
 }
 
 /* Remove from a message the entries that a snapshot has replaced in the log.
@@ -120,7 +121,7 @@ static void skip_compacted(struct guard *g, const struct raft *r, struct raft_me
         rest.append_entries.n_entries = a->n_entries - known;
         rest.append_entries.entries = entries_copy(&a->entries[known], a->n_entries - known);
         if (rest.append_entries.entries == NULL)
-            guard_die(g, "taking a message apart", RAFT_NOMEM);
+            guard_die(g, "splitting a Raft message", RAFT_NOMEM);
     }
     wire_release(message);
     *message = rest;
@@ -146,9 +147,9 @@ static void check_committed(struct guard *g, const struct raft *r,
     for (unsigned i = 0; !differs && i < a->n_entries; i++)
         differs = contradicts(r, a->prev_log_index + 1 + i, a->entries[i].term);
     if (differs && a->term >= r->current_term)
-        g->fatal("the leader's log lacks changes that this node knows to be committed, as after "
-                 "the disk of a voter was set back: stopping. Check the last changes; if this node "
-                 "does not come up again, bring it back with `holdfast node join --replace`",
+        g->fatal("the leader's Raft log lacks committed changes (was a voter's disk rolled back?): "
+                 "stopping. Check your latest changes; if this node does not come up again, rejoin "
+                 "it with `holdfast node join --replace`",
                  g->data);
 }
 
@@ -171,7 +172,7 @@ static void recv_entries(struct guard *g, struct raft_io *io, struct raft_messag
 
         rest.append_entries.entries = entries_copy(&a->entries[first], a->n_entries - first);
         if (rest.append_entries.entries == NULL)
-            guard_die(g, "taking a message apart", RAFT_NOMEM);
+            guard_die(g, "splitting a Raft message", RAFT_NOMEM);
         rest.append_entries.n_entries = a->n_entries - first;
         rest.append_entries.prev_log_index = a->prev_log_index + first;
         rest.append_entries.prev_log_term = a->entries[first - 1].term;

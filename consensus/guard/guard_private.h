@@ -154,7 +154,7 @@ void guard_release_files(struct guard *g, uint64_t before, uint64_t from);
 /* Return whether files were deleted since the snapshot that is being written began. Blocks. */
 bool guard_has_lost_files(const struct guard *g);
 /* Make the folder again if it has vanished, and return whether it had. Blocks. */
-bool guard_remake_folder(const struct guard *g);
+bool guard_recreate_dir(const struct guard *g);
 /* Check the files for the last time, after raft_uv has closed them. Blocks. */
 void guard_end_keeping(struct guard *g);
 

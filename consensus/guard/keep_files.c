@@ -74,8 +74,8 @@ static void restore_metadata(struct guard *g)
         if (g->original.set_vote(g->io, g->stored_vote) != 0)
             return;
     log_warn("raft",
-             "%s/metadata1 or metadata2 has vanished: wrote both again. Do not delete the files of "
-             "a running node",
+             "%s/metadata1 or metadata2 has vanished: recreated both. Do not delete the files of a "
+             "running node",
              g->cut.dir);
 }
 
@@ -159,7 +159,7 @@ bool guard_has_lost_files(const struct guard *g)
            (kept_files_make_dir(g->cut.dir) || kept_files_any_deleted(g->keeper->files));
 }
 
-bool guard_remake_folder(const struct guard *g)
+bool guard_recreate_dir(const struct guard *g)
 {
     return g->keeper != NULL && kept_files_make_dir(g->cut.dir);
 }

@@ -1,6 +1,6 @@
 /* The guard's part for raft's ticks.
  *
- * Invariant: each tick of a leader sends a heartbeat or entries to every voter and stand-by. */
+ * Invariant: each tick of a leader sends a heartbeat or entries to every voter and non-voter. */
 #include <stdlib.h>
 
 #include "base/memory.h"

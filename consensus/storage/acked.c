@@ -184,8 +184,7 @@ void acked_restore(struct acked *a, const char *dir)
 
     if (vanished && replace_file(a, tmp, path)) {
         segments_sync(dir);
-        log_warn("raft",
-                 "%s has vanished: wrote it again. Do not delete the files of a running node",
+        log_warn("raft", "%s has vanished: recreated it. Do not delete the files of a running node",
                  path);
     }
     free(tmp);

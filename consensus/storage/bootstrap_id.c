@@ -7,15 +7,15 @@ const char *founders_refusal(uint64_t theirs, uint64_t ours)
     if (theirs == 0 || ours == 0 || theirs == ours)
         return NULL;
     return "`peers` did not name the same nodes in the configuration files of these two nodes when "
-           "they first started. Correct the file that is wrong, empty that node's data folder, and "
-           "start it again. To add a node to a cluster that works: `holdfast node join`";
+           "they first started. Correct the file that is wrong, empty that node's data directory, "
+           "and start it again. To add a node to a running cluster: `holdfast node join`";
 }
 
 const char *origin_refusal(uint64_t theirs, uint64_t ours)
 {
     if (theirs == 0 || ours == 0 || theirs == ours)
         return NULL;
-    return "the same nodes have founded two clusters, because one of them had lost its data, and "
-           "these two nodes belong to different ones. Find out which cluster has the right groups, "
-           "and let the nodes of the other one join it with `holdfast node join --replace`";
+    return "the same nodes have bootstrapped two clusters because one node lost its data, and "
+           "these two nodes are in different clusters. Find out which cluster has the right "
+           "groups, and rejoin the other cluster's nodes with `holdfast node join --replace`";
 }

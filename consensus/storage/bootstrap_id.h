@@ -1,24 +1,24 @@
-/* Tells clusters with different founders apart. Each of the first nodes writes the first entry of
- * its log for itself, from the `peers` of its own file. Raft assumes that this entry is the same on
- * all of them. If the entry differs, an id may mean different nodes, and two majorities need not
- * have a node in common.
+/* Distinguishes clusters with different initial members. Each of the first nodes writes the first
+ * entry of its log for itself, from the `peers` of its own file. Raft assumes that this entry is
+ * the same on all of them. If the entry differs, an id may mean different nodes, and two majorities
+ * need not have a node in common.
  *
  * *Invariant:* two nodes that name different founders never speak to each other. A node names no
- * founders if it joined later, or if its folder is older than this check. Such a node is not
+ * founders if it joined later, or if its directory is older than this check. Such a node is not
  * checked. */
 #ifndef HOLDFAST_CONSENSUS_STORAGE_BOOTSTRAP_ID_H
 #define HOLDFAST_CONSENSUS_STORAGE_BOOTSTRAP_ID_H
 
 #include <stdint.h>
 
-/* Return why a peer that names `theirs` is refused, or NULL. Both are digests of the founders'
- * names; 0: none. */
+/* Return why a peer that names `theirs` is refused, or NULL. Both are digests of the initial
+ * members' names; 0: none. */
 const char *founders_refusal(uint64_t theirs, uint64_t ours);
 
 /* Like founders_refusal(), for digests of the cluster's first command.
  *
  * The same nodes may found a second cluster. That can happen if the nodes that know the first
- * cluster are off, and a node whose data folder was emptied starts together with a node that has
+ * cluster are off, and a node whose data directory was emptied starts together with a node that has
  * never run. Entries of the two clusters may have the same index and term, and raft would treat
  * them as equal. Therefore each node remembers the *origin*, a digest of the first command that was
  * ever applied.

@@ -2,7 +2,7 @@
  *
  * A cut (a truncation, or an installed snapshot that replaces the log) is done by raft_uv on a
  * thread, and raft_uv reports no error of it (hazard unreported-truncate-error). Only the files in
- * the folder show whether it succeeded (segments.h). Until the files show success, writes and
+ * the directory show whether it succeeded (segments.h). Until the files show success, writes and
  * further cuts are held. The held calls are then made in their original order.
  *
  *     NONE -> CUT: writes under way end, segments are closed, one is written anew

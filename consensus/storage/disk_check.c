@@ -68,7 +68,7 @@ static uint32_t check_closed(const struct raft_file *f, uint64_t first, uint64_t
         entries += batch.entries;
     }
     if (last < first || entries != last - first + 1)
-        return corrupt(f, f->len, "not the number of entries that its name tells", ret_why);
+        return corrupt(f, f->len, "the entry count does not match the file name", ret_why);
     note_closed(log, first, last);
     return 0;
 }
@@ -134,8 +134,8 @@ static uint32_t check_open(const struct raft_file *f, struct log_position *log, 
 
     if (code != 0 || !open_segments_fill_gap(log))
         return code;
-    *ret_why = xasprintf("%s was never closed: entries %" PRIu64 " to %" PRIu64
-                         ", which are missing between the closed segments, are in it or before it",
+    *ret_why = xasprintf("segment %s was never closed: entries %" PRIu64 " to %" PRIu64
+                         " are missing from the closed segments, and are in or before this one",
                          f->name, log->missing.first, log->missing.first + log->missing.count - 1);
     return ERROR_FILE_CORRUPT;
 }
@@ -215,7 +215,7 @@ uint32_t disk_check(const char *dir, uint64_t acked, char **ret_why)
 
     if (n < 0) {
         code = error_from_errno(errno);
-        *ret_why = xasprintf("cannot read folder %s: %s", dir, error_text(code));
+        *ret_why = xasprintf("cannot read directory %s: %s", dir, error_text(code));
         return code;
     }
     struct log_position log = {.next = raft_files_first_open_index(names, n), .acked = acked};

@@ -153,7 +153,7 @@ static uint32_t read_segment(struct history *h, const char *name, uint64_t index
 static uint32_t gap(struct history *h, uint64_t first)
 {
     *h->ret_why =
-        xasprintf("the log kept in %s begins with entry %" PRIu64 ", after the moment asked for",
+        xasprintf("the Raft log in %s begins with entry %" PRIu64 ", after the requested time",
                   h->dir, first);
     return ERROR_NOT_FOUND;
 }
@@ -200,7 +200,7 @@ static uint32_t read_once(struct history *h)
     h->name_count = scandir(h->dir, &h->names, NULL, versionsort);
     if (h->name_count < 0) {
         code = error_from_errno(errno);
-        *h->ret_why = xasprintf("cannot read folder %s: %s", h->dir, error_text(code));
+        *h->ret_why = xasprintf("cannot read directory %s: %s", h->dir, error_text(code));
         return code;
     }
     h->enough = false;

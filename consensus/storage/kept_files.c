@@ -194,8 +194,8 @@ static void set_aside(const struct kept_files *k, const char *path, const char *
     if (rename(path, aside) == 0) {
         segments_sync(k->dir);
         log_warn("raft",
-                 "%s is from an old copy of the log: renamed it to %s, which can be deleted", path,
-                 aside);
+                 "%s is from an old copy of the Raft log: renamed it to %s, which can be deleted",
+                 path, aside);
     }
     free(aside);
 }
@@ -377,7 +377,7 @@ bool kept_files_make_dir(const char *dir)
         failures += !make_first_missing(dir);
     if (is_missing(dir))
         return false;
-    log_warn("raft", "the directory %s has vanished: made it again", dir);
+    log_warn("raft", "the directory %s has vanished: recreated it", dir);
     return true;
 }
 
@@ -399,8 +399,8 @@ static void fail(struct kept_files *k, const char *name, uint32_t code)
 {
     if (!k->failing && !k->result.failed)
         log_error("raft",
-                  "%s/%s has vanished, and cannot be written again (%s): trying again. Do not stop "
-                  "this node until it has succeeded, or its data is lost",
+                  "%s/%s has vanished, and cannot be recreated (%s): retrying. Do not stop this "
+                  "node until that succeeds, or its data will be lost",
                   k->dir, name, error_text(code));
     k->result.failed = true;
 }
@@ -424,7 +424,7 @@ static void restore_as(struct kept_files *k, struct kept *f, const char *name, o
         goto close_files;
     }
     segments_sync(k->dir);
-    log_warn("raft", "%s has vanished: wrote it again. Do not delete the files of a running node",
+    log_warn("raft", "%s has vanished: recreated it. Do not delete the files of a running node",
              path);
     k->result.restored = true;
     release(f);

@@ -76,7 +76,7 @@ bool raft_file_batch(const struct raft_file *f, size_t offset, bool check_data,
     const uint8_t *p = f->data + offset;
     size_t room = f->len - offset;
 
-    *ret_fault = "cut short";
+    *ret_fault = "truncated";
     if (room < RAFT_BATCH_PREAMBLE + RAFT_WORD)
         return false;
     uint64_t n = raft_file_u64(p + RAFT_BATCH_PREAMBLE);

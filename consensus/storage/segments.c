@@ -188,10 +188,10 @@ static uint32_t drop(const struct listing *l, const struct file *f, char **ret_w
     uint32_t code = unlink(path) == 0 ? 0 : error_from_errno(errno);
 
     if (code == 0)
-        log_warn("raft", "%s is left over from cutting the log off: removed", f->name);
+        log_warn("raft", "removed %s, left over from a Raft log truncation", f->name);
     else
-        *ret_why = xasprintf("cannot remove %s, which is left over from cutting the log off: %s",
-                             path, error_text(code));
+        *ret_why = xasprintf("cannot remove %s, left over from a Raft log truncation: %s", path,
+                             error_text(code));
     free(path);
     return code;
 }
@@ -200,7 +200,7 @@ static uint32_t sync_all(const struct listing *l, char **ret_why)
 {
     if (segments_sync(l->dir))
         return 0;
-    *ret_why = xasprintf("cannot write folder %s", l->dir);
+    *ret_why = xasprintf("cannot write directory %s", l->dir);
     return error_from_errno(EIO);
 }
 
@@ -230,7 +230,7 @@ uint32_t segments_repair(const char *dir, uint64_t cut, char **ret_why)
     if (code == 0)
         code = drop_all(&l, cut, ret_why);
     else
-        *ret_why = xasprintf("cannot read folder %s: %s", dir, error_text(code));
+        *ret_why = xasprintf("cannot read directory %s: %s", dir, error_text(code));
     listing_release(&l);
     return code;
 }
@@ -330,7 +330,7 @@ static uint32_t close_as(const struct listing *l, const struct file *f, uint64_t
     } else if (entries != 0 && (next == NULL || next->first == last + 1)) {
         closed = xasprintf("%s/%016" PRIu64 "-%016" PRIu64, l->dir, first, last);
         if (close_segment(l->dir, path, len, closed)) {
-            log_warn("raft", "%s was left open: closed as %s", f->name,
+            log_warn("raft", "Raft log segment %s was left open: closed as %s", f->name,
                      closed + strlen(l->dir) + 1);
         } else {
             code = error_from_errno(errno);
@@ -349,7 +349,7 @@ uint32_t segments_close_left(const char *dir, struct acked_open open, char **ret
     const struct file *f = oldest_open(&l);
 
     if (code != 0)
-        *ret_why = xasprintf("cannot read folder %s: %s", dir, error_text(code));
+        *ret_why = xasprintf("cannot read directory %s: %s", dir, error_text(code));
     else if (f != NULL && open.first != 0 && open.first <= open.snapshot &&
              open.snapshot == l.snapshot && !is_in_closed(&l, l.snapshot))
         code = close_as(&l, f, open.first, ret_why);

@@ -154,9 +154,9 @@ uint32_t handshake_judge_call(const struct transport_config *c, const struct tls
     else if (founders != NULL) /* Checked before the ids, which may mean other nodes. */
         *ret_fault = founders;
     else if (to != c->id)
-        *ret_fault = "the node that is called is not at this address";
+        *ret_fault = "the requested node is not at this address";
     else if (caller->id == c->id || caller->id == 0)
-        *ret_fault = "the calling node has id 0, or that of the node it calls";
+        *ret_fault = "the calling node has id 0, or the same id as the called node";
     else if (epoch != c->epoch)
         return epoch_refusal(epoch, c->epoch, ret_fault);
     else

@@ -73,7 +73,7 @@ static void on_notification(struct rpc_conn *conn, const char *method, const str
     if (wire_read(params, &in->sender, &m))
         c->receive(&m, c->data);
     else
-        hang_up(in, "it has sent a malformed message");
+        hang_up(in, "the peer sent a malformed message");
 }
 
 static void on_request(struct rpc_conn *conn, struct rpc_request *r, const char *method,
@@ -97,11 +97,11 @@ static void on_request(struct rpc_conn *conn, struct rpc_request *r, const char 
         t->config.receive(&m, t->config.data);
         break;
     case SNAPSHOT_RECEIVE_UNWANTED:
-        rpc_reply_error(r, ERROR_BUSY, "this node does not take the snapshot now");
+        rpc_reply_error(r, ERROR_BUSY, "this node cannot accept a snapshot now");
         break;
     case SNAPSHOT_RECEIVE_MALFORMED:
         rpc_reply_error(r, ERROR_INVALID_DATA, NULL);
-        hang_up(in, "it has sent a malformed piece of a snapshot");
+        hang_up(in, "the peer sent a malformed snapshot chunk");
         break;
     }
 }

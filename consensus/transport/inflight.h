@@ -1,6 +1,6 @@
 /* Keeps a leader from sending entries again that are still on their way to a follower.
  *
- * If a follower has not answered between two ticks, libraft sends it all entries anew that it has
+ * If a follower has not answered between two ticks, libraft sends it all entries again that it has
  * not acknowledged (timeout.c, checkContactQuorum). On a link that takes longer than a tick for one
  * part (split_entries.h), this happens after each part, and each time from a later entry, so
  * resend.h does not see it. The repetitions grow with the square of the lag, and later entries wait

@@ -17,7 +17,7 @@
 #include "net/tls/tls.h"
 
 /* With this much unwritten in the connection, further messages wait here, where they are not
- * copied. That also bounds what one turn of the loop encodes and encrypts. */
+ * copied. That also bounds what one loop iteration encodes and encrypts. */
 #define UNWRITTEN_BYTES_MAX ((size_t)512 << 10)
 
 enum { LOOK_AGAIN_MS = 1 };
@@ -51,7 +51,7 @@ static void on_timer(uv_timer_t *timer)
     go_on(timer->data);
 }
 
-/* Have go_on() called from the loop. It sets the timer anew for whatever is left to do. */
+/* Have go_on() called from the loop. It sets the timer again for whatever is left to do. */
 static void go_on_in(struct outlet *o, uint64_t ms)
 {
     uv_timer_start(&o->timer, on_timer, ms, 0);
@@ -77,7 +77,7 @@ static void on_snapshot_done(uint32_t code, void *data)
         rpc_close(o->conn); /* Then the follower frees its part, too. */
 }
 
-/* libraft sends a snapshot again after 5 s, or a newer one. Beginning anew each time, a slow link
+/* libraft sends a snapshot again after 5 s, or a newer one. Beginning again each time, a slow link
  * would never carry a whole one. Only a snapshot of a former term is of no use. */
 static void snapshot_begin(struct outlet *o, const struct letter *l)
 {
@@ -93,7 +93,7 @@ static void snapshot_begin(struct outlet *o, const struct letter *l)
 
 /* A leader anchors its heartbeats at the snapshot that it sends. The follower would reject one that
  * overtakes the snapshot; libraft takes that for the end of the transfer, and reads the snapshot
- * anew (progress.c, progressMaybeDecrement). A heartbeat at index 0 is always accepted, and proves
+ * again (progress.c, progressMaybeDecrement). A heartbeat at index 0 is always accepted, and proves
  * nothing but that both nodes live. */
 static void unanchor(struct raft_append_entries *heartbeat)
 {
@@ -210,7 +210,7 @@ static void on_gone(struct channel *c, uv_stream_t *stream, void *data)
         o->coming = NULL;
         disconnect(o, true);
         wire1_outbound_open(&o->loan, stream);
-        judge(o); /* Detaching takes a turn of the loop. */
+        judge(o); /* Detaching takes a loop iteration. */
     }
     go_on(o);
 }

@@ -48,7 +48,7 @@ void send_queue_put(struct send_queue *o, const struct raft_message *m, struct r
                     uint64_t now_ms);
 /* Take out the oldest message; false if there is none. The caller answers for `ret->req`. */
 bool send_queue_take(struct send_queue *o, struct letter *ret);
-/* Drop what should not wait for a peer that cannot be reached. Entries would stay in use for ever
+/* Drop what should not wait for a peer that cannot be reached. Entries would stay in use forever
  * (hazard pinned-entries). The newest SEND_QUEUE_KEPT_MAX other messages are kept, if they were put
  * after `since_ms`: so a node that starts is asked for its vote at once. */
 void send_queue_thin(struct send_queue *o, uint64_t since_ms);

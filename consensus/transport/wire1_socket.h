@@ -1,4 +1,4 @@
-/* COMPAT(level 2): a socket that was handed to raft_uv, and a way to end it all the same.
+/* COMPAT(level 2): a socket that was handed to raft_uv, and a way to close it anyway.
  *
  * raft_uv closes and frees its streams without a word, and the descriptor may then be used for
  * something else. So the socket's inode is noted beside the descriptor. Only the loop's thread

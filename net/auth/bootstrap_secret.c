@@ -1,4 +1,4 @@
-/* The file with the founders' secret: see net/auth/proof.h. */
+/* The file with the bootstrap secret: see net/auth/proof.h. */
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
@@ -31,9 +31,10 @@ static uint32_t derive(const char *path, const char *text, size_t len, struct pr
     for (; len > 0 && is_blank(text[0]); len--)
         text++;
     if (len < PROOF_SECRET_CHARS_MIN || file_len > FILE_BYTES_MAX) {
-        *ret_why = xasprintf("the secret in %s must have %d to %d characters: make one with "
-                             "`head -c 32 /dev/urandom | base64`, and give all founders the same",
-                             path, PROOF_SECRET_CHARS_MIN, FILE_BYTES_MAX);
+        *ret_why =
+            xasprintf("the secret in %s must have %d to %d characters: generate one with `head -c "
+                      "32 /dev/urandom | base64`, and copy it to all initial members",
+                      path, PROOF_SECRET_CHARS_MIN, FILE_BYTES_MAX);
         return ERROR_INVALID_DATA;
     }
     uint32_t code = proof_derive(text, len, ret);

@@ -108,11 +108,11 @@ static const char *read_bare(const char *text, struct token *ret)
     if (strncasecmp(text, PREFIX, PREFIX_LEN) != 0)
         return "a token begins with hf1-";
     if (at == NULL)
-        return "the token is cut short: it ends with @ and the addresses of members";
+        return "the token is truncated: it must end with @ and the addresses of members";
     if (at - text != PREFIX_LEN + DIGIT_COUNT || !read_secret(text + PREFIX_LEN, ret->secret))
-        return "the token is damaged: a character before the @ is wrong, missing or too many";
+        return "the token is damaged: a character before the @ is wrong, missing or extra";
     if (address_list_parse(at + 1, 0, &ret->members) != 0 || ret->members.items[0].is_unix)
-        return "the token is damaged: after the @ come HOST:PORT of members, with commas";
+        return "the token is damaged: a comma-separated list of HOST:PORT must follow the @";
     return NULL;
 }
 
@@ -123,7 +123,7 @@ const char *token_parse(const char *text, struct token *ret)
     size_t len = 0;
 
     if (strlen(text) > TOKEN_TEXT_BYTES_MAX)
-        return "this is too long for a token";
+        return "the token is too long";
     for (; *text != '\0'; text++)
         if (strchr(IGNORED, *text) == NULL)
             bare[len++] = *text;

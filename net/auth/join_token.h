@@ -11,9 +11,8 @@
 
 #include "net/address.h"
 
-#define TOKEN_FILE                                                                \
-    "invitation" /* In a data folder: the token with which its daemon is to join. \
-                  */
+#define TOKEN_FILE \
+    "invitation" /* In a data directory: the token with which its daemon is to join. \ */
 
 enum { TOKEN_SECRET_BYTES = 16, TOKEN_TEXT_BYTES_MAX = 8192 };
 

@@ -1,5 +1,5 @@
-/* How a guest and a member prove to each other that they know a secret: a token
- * (net/auth/join_token.h), or the founders' secret. docs/internals/identity.md has the argument.
+/* Mutual proof between an enrolling client (guest) and a member that both know a secret: a token
+ * (net/auth/join_token.h), or the bootstrap secret. docs/internals/identity.md has the argument.
  *
  *     id         = HMAC(secret, "holdfast id"), its first 16 bytes
  *     member key = HMAC(secret, "holdfast member")
@@ -29,10 +29,10 @@ enum {
     PROOF_KEY_BYTES = 32,
     PROOF_MEMBER_BYTES = 32,
     PROOF_GUEST_BYTES = 96,
-    PROOF_SECRET_CHARS_MIN = 32, /* Of the founders' secret: whoever learns the id can guess. */
+    PROOF_SECRET_CHARS_MIN = 32, /* Of the bootstrap secret: whoever learns the id can guess. */
 };
 
-/* The keys derived from a token or from the founders' secret. */
+/* The keys derived from a token or from the bootstrap secret. */
 struct proof_keys {
     uint8_t id[PROOF_ID_BYTES];
     uint8_t member_key[PROOF_KEY_BYTES];
@@ -42,7 +42,7 @@ struct proof_keys {
 
 /* Returns 0, or ERROR_NOT_SUPPORTED if this machine's GnuTLS forbids an algorithm. */
 uint32_t proof_derive(const void *secret, size_t len, struct proof_keys *ret);
-/* Read the founders' secret from a file; blocks. Blanks and line breaks at its ends do not count.
+/* Read the bootstrap secret from a file; blocks. Blanks and line breaks at its ends do not count.
  * Returns 0, or a code with *ret_why (to free), which names the file. With 0, *ret_why is NULL, or
  * a warning (to free) that other users may read the file. */
 uint32_t proof_read_secret(const char *path, struct proof_keys *ret, char **ret_why);
@@ -96,7 +96,7 @@ struct proof_claim {
 
 /* Read the claim in `params`, which may be anything. Returns false if it is malformed. */
 bool proof_read_claim(const struct value *params, struct proof_claim *ret);
-/* Return whether the authority vouches for `peer`, and its common name is `name`, in any case. */
+/* Return whether the CA validates `peer`, and its common name is `name`, in any case. */
 bool proof_is_vouched_as(const struct tls_peer *peer, const char *name);
 
 #endif

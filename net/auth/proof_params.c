@@ -28,13 +28,14 @@ const char *proof_refuse_member(const struct credential *c, const struct tls_pee
     if (c->kind == PROOF_AUTHORITY) {
         if (member->subject != NULL)
             return NULL;
-        return member->distrust != NULL ? member->distrust : "no authority vouches for it";
+        return member->distrust != NULL ? member->distrust
+                                        : "its certificate is not from a trusted CA";
     }
     if (value_get_bin(answer, "proof", &proof, &len) &&
         proof_is_of_member(&c->keys, member, proof, len))
         return NULL;
-    return "it cannot prove that it is a member, and was told nothing: it is an impostor, or "
-           "something on the way opens TLS connections";
+    return "the peer cannot prove that it is a member, so no secret was sent: it is an impostor, "
+           "or a proxy intercepts TLS connections";
 }
 
 void proof_sink_pairs(const struct credential *c, const struct tls_peer *member, struct sink *s)

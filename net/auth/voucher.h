@@ -1,4 +1,5 @@
-/* How a node proves that it is a member to somebody whose list of keys is older than its joining.
+/* Signed endorsements (vouchers) prove a node's membership to a peer whose key list predates its
+ * join.
  *
  * The member that admits a node signs a voucher: "from command `index` on, `key` is node `node`".
  * A node that changes its key signs one for the new key with the old. Each node keeps the chain of

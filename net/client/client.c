@@ -261,7 +261,7 @@ uint32_t client_call(struct client *c, const char *method, const struct bytes *p
     call_encode(&frame, ++c->call_id, method, params);
     if (frame.len > NODE_FRAME_MAX) {
         bytes_release(&frame);
-        *message_at = "the call has more than 4 MiB, and a node takes no more at once";
+        *message_at = "the request exceeds the limit of 4 MiB";
         return ERROR_INVALID_PARAMETER;
     }
     rc = client_stream_send(&c->stream, &frame, deadline_ms);

@@ -171,8 +171,8 @@ static uint32_t try_login(struct visit *v, struct login *l)
 }
 
 /* Bring the list of `l` up to date at another of its nodes. Returns whether the list then has the
- * key that was seen. This finds nodes without a voucher that the login can follow: a founder that
- * came late, or one admitted by a node that joined and left since. */
+ * key that was seen. This finds nodes without a voucher that the login can follow: an initial
+ * member that came late, or one admitted by a node that joined and left since. */
 static bool others_list_seen(struct visit *v, struct login *l)
 {
     struct address_list others;
@@ -263,14 +263,14 @@ static char *refusal(const struct visit *v, uint32_t code)
     const char *folder = v->claimant->folder;
 
     if (code == ERROR_NOT_SUPPORTED)
-        return xasprintf("%s does not speak TLS, but the login in %s knows it as a node; if that "
-                         "cluster is gone, remove the folder",
+        return xasprintf("%s does not speak TLS, but the login in %s lists it as a node; if that "
+                         "cluster is gone, remove the directory",
                          v->where, folder);
     if (v->distrust != NULL)
-        return xasprintf("the authority of the login in %s does not vouch for %s: %s", folder,
-                         v->where, v->distrust);
-    return xasprintf("%s shows the key %s, which is of no node that the login in %s knows; if the "
-                     "cluster was made anew, remove that folder and log in again",
+        return xasprintf("the CA of the login in %s does not validate %s: %s", folder, v->where,
+                         v->distrust);
+    return xasprintf("%s presents the key %s, which the login in %s does not trust; if the cluster "
+                     "was recreated, remove that directory and log in again",
                      v->where, key_id_brief(&v->seen).text, folder);
 }
 

@@ -1,6 +1,6 @@
 /* A user's logins, and connecting with the right one. For the `holdfast` command and libclusapi.
  *
- * A login is a folder with the user's key for one cluster (key.pem, cert.pem), and the keys and
+ * A login is a directory with the user's key for one cluster (key.pem, cert.pem), and the keys and
  * addresses of that cluster's nodes (nodes). With a company's certificate it also has the
  * authority's (authority.pem). Logins are looked for in $HOLDFAST_LOGINS if that is set; else in
  * $XDG_CONFIG_HOME/holdfast or ~/.config/holdfast, then in /etc/holdfast/clusters.
@@ -39,7 +39,7 @@ uint32_t login_connect_with(struct login_choice *choice, const struct address *a
 
 /* Get NAME if `where` is `login:NAME`, and not a host of that name with its port; else NULL. */
 const char *login_named_in(const char *where);
-/* Choose the login `name`, which is a folder's name or path, and get the addresses of its nodes.
+/* Choose the login `name`, which is a directory's name or path, and get the addresses of its nodes.
  * NULL chooses the user's only login. Returns 0, or a code with *ret_why (to free):
  * ERROR_FILE_NOT_FOUND if there is no such login, ERROR_INVALID_PARAMETER if there are several,
  * ERROR_ACCESS_DENIED if the user has none but may not read the machine's. */
@@ -52,7 +52,7 @@ bool login_is_default(const char *socket);
 /* Keep `key` as a login, in `folder` or (NULL) in the user's usual place. There it replaces a login
  * of the same user to the same cluster, and no other. `answer` is that of identity.get, from a node
  * that has proved itself, has shown the key `shown`, and was reached at `address`. Returns 0, or a
- * code. *ret_text (to free) is the login's folder, or else why it cannot be written. */
+ * code. *ret_text (to free) is the login's directory, or else why it cannot be written. */
 uint32_t login_save(const char *folder, const struct tls_key *key, const struct address *address,
                     const struct key_id *shown, const struct value *answer, char **ret_text);
 

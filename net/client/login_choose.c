@@ -1,4 +1,4 @@
-/* Choosing a login by its name, and the folder for a new one. */
+/* Choosing a login by its name, and the directory for a new one. */
 #include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
@@ -59,18 +59,18 @@ static uint32_t find(struct arena *a, const char *name, const struct login **ret
         *ret = login_read(a, name);
         if (*ret != NULL)
             return 0;
-        *ret_why = xasprintf("the folder %s has no login that this user may read", name);
+        *ret_why = xasprintf("the directory %s has no login that this user may read", name);
         return ERROR_FILE_NOT_FOUND;
     }
     l = first = logins_find(a);
     const char *closed = first == NULL ? logins_find_closed(a) : NULL;
     if (closed != NULL) {
         *ret_why =
-            xasprintf("a login in %s cannot be used: this user may not read the folder", closed);
+            xasprintf("a login in %s cannot be used: this user may not read the directory", closed);
         return ERROR_ACCESS_DENIED;
     }
     if (first == NULL) {
-        *ret_why = xstrdup("this user has no login: `holdfast login TOKEN` makes one");
+        *ret_why = xstrdup("this user has no login: `holdfast login TOKEN` creates one");
         return ERROR_FILE_NOT_FOUND;
     }
     if (name == NULL && !first_stands_for_all(first)) {
@@ -155,7 +155,7 @@ uint32_t login_choose(const char *name, struct login_choice *ret_choice,
 
 /* ------------------------------------------------------------------- saving */
 
-/* Make `folder` for this user alone, and the missing folders above it with the mode `above`,
+/* Make `folder` for this user alone, and the missing directories above it with the mode `above`,
  * whatever the umask. Returns 0 or an errno. */
 static int make_folders(struct arena *a, const char *folder, mode_t above)
 {
@@ -227,7 +227,7 @@ static bool supersedes(const struct login *l, struct login *old, const struct gi
            shares_address(l, old) && trusts(old, giver);
 }
 
-/* Set l->folder to that of a login that `l` supersedes, or else to a new folder below `home`.
+/* Set l->folder to that of a login that `l` supersedes, or else to a new directory below `home`.
  * Returns 0 or an errno. */
 static int take_folder(struct login *l, const char *home, const struct giver *giver)
 {
@@ -259,10 +259,11 @@ static uint32_t save(struct login *l, const struct tls_key *key, const struct gi
     int rc;
 
     if (l->folder[0] == '\0' && home == NULL) {
-        *ret_text = xstrdup("there is no place for the login: set HOME or HOLDFAST_LOGINS");
+        *ret_text = xstrdup("there is no directory for the login: set HOME or HOLDFAST_LOGINS");
         return ERROR_PATH_NOT_FOUND;
     }
-    /* A folder that the user names may be meant for a service, which must be able to reach it. */
+    /* A directory that the user names may be meant for a service, which must be able to reach
+     * it. */
     rc = l->folder[0] != '\0' ? make_folders(l->arena, l->folder, 0755)
                               : take_folder(l, home, giver);
     if (rc == 0) {
@@ -270,10 +271,10 @@ static uint32_t save(struct login *l, const struct tls_key *key, const struct gi
         code = tls_key_save(key, &files, ret_text);
         if (code != 0)
             return code;
-        rc = login_write(l); /* Last: with this file, the folder is a login. */
+        rc = login_write(l); /* Last: with this file, the directory is a login. */
     }
     if (rc != 0) {
-        *ret_text = xasprintf("cannot keep the login in %s: %s",
+        *ret_text = xasprintf("cannot save the login in %s: %s",
                               l->folder[0] != '\0' ? l->folder : home, strerror(rc));
         return rc == ENOSPC ? ERROR_DISK_FULL : ERROR_ACCESS_DENIED;
     }
@@ -297,7 +298,7 @@ uint32_t login_save(const char *folder, const struct tls_key *key, const struct 
         login_add(l, LOGIN_REACHED, address_format(address, text, sizeof text));
         code = save(l, key, &(struct giver){shown, answer}, ret_text);
     } else {
-        *ret_text = xstrdup("the node has not told the keys of the cluster's nodes");
+        *ret_text = xstrdup("the node did not send the keys of the cluster's nodes");
     }
     arena_release(&a);
     return code;

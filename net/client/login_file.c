@@ -22,7 +22,7 @@
 enum {
     PORT_DEFAULT = 7400,
     LINE_BYTES_MAX = 512,
-    LOCK_WAIT_MS = 1000, /* A stopped process may hold the lock for ever. */
+    LOCK_WAIT_MS = 1000, /* A stopped process may hold the lock forever. */
 };
 
 static const char *const FACT_WORDS[LOGIN_FACTS] = {
@@ -288,7 +288,7 @@ static int lock(const char *folder)
     uint64_t deadline_ms = clock_boot_ms() + LOCK_WAIT_MS;
     int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
-    /* Some network file systems cannot lock a folder. There the last writer wins. */
+    /* Some network file systems cannot lock a directory. There the last writer wins. */
     while (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
         if (clock_boot_ms() >= deadline_ms) {
             close(fd);
@@ -326,7 +326,7 @@ void login_update(const struct login *l, const char *address, const struct value
     int fd = access(l->folder, W_OK) == 0 ? lock(l->folder) : -1;
     struct login *now = fd >= 0 ? login_read(l->arena, l->folder) : NULL;
 
-    /* The folder may hold a login to another cluster by now. */
+    /* The directory may hold a login to another cluster by now. */
     if (now != NULL && (now->facts[LOGIN_KEY].count == 0 || login_shares_key(l, now))) {
         encode(now, &before);
         login_take_list(now, answer);

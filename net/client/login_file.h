@@ -1,7 +1,7 @@
 /* A login's list of the cluster's nodes, and the file `nodes` that holds it. For net/login*.c.
  *
  * The file has one fact a line, a word and its value; docs/reference/security.md shows one. Readers
- * take no lock, because the file is replaced whole. Writers lock the folder and read the file
+ * take no lock, because the file is replaced whole. Writers lock the directory and read the file
  * again.
  *
  * Invariant: whatever processes write at once, the file's index never goes back, and no address
@@ -49,13 +49,13 @@ struct login {
 };
 
 struct login *login_new(struct arena *a, const char *folder);
-/* Read the login in `folder`; NULL: the folder has none that this user may read. */
+/* Read the login in `folder`; NULL: the directory has none that this user may read. */
 struct login *login_read(struct arena *a, const char *folder);
 /* Read the user's logins: the user's own by name, then the machine's by name. NULL: none. */
 struct login *logins_find(struct arena *a);
-/* Find a folder of the machine's logins that this user may not read; NULL: there is none. */
+/* Find a directory of the machine's logins that this user may not read; NULL: there is none. */
 const char *logins_find_closed(struct arena *a);
-/* Get the folder in which the user's new logins are made; NULL: the user has no home. */
+/* Get the directory in which the user's new logins are made; NULL: the user has no home. */
 const char *logins_home(struct arena *a);
 /* Get the paths of the login's key. */
 struct tls_files login_key_files(const struct login *l);
@@ -72,10 +72,10 @@ void login_add(struct login *l, enum login_fact fact, const char *word);
  * changes nothing, if it lists no key or is older than the login's list. */
 bool login_take_list(struct login *l, const struct value *answer);
 
-/* Write the file anew, with nothing of what it held. Returns 0 or an errno. */
+/* Write the file again, with nothing of what it held. Returns 0 or an errno. */
 int login_write(const struct login *l);
 /* Add to the file that `address` was reached, and take the list of `answer` (may be NULL) unless
- * the file has a newer one by now. A folder that cannot be written stays as it is. */
+ * the file has a newer one by now. A directory that cannot be written stays as it is. */
 void login_update(const struct login *l, const char *address, const struct value *answer);
 
 #endif

@@ -171,7 +171,7 @@ static void room_make(struct rpc_gate *g)
     for (struct rpc_share *s = g->lanes[LANE_EXPECTED].shares; s != NULL; s = s->hh.next)
         if (s->conn_count > most->conn_count && s->conn_count > EXPECTED_CONNECTIONS)
             most = s;
-    rpc_drop(most->conns, "no room", "has shown no rights, and all %u connections are in use",
+    rpc_drop(most->conns, "no room", "is not authorized, and all %u connections are in use",
              g->config.limits.connections_max);
 }
 
@@ -276,7 +276,7 @@ bool rpc_gate_keep(struct rpc_conn *c, unsigned share_max)
     return true;
 }
 
-void rpc_gate_tell_dropped(struct rpc_conn *c, const char *topic, const char *reason)
+void rpc_gate_log_dropped(struct rpc_conn *c, const char *topic, const char *reason)
 {
     c->seat.gate->config.dropped(c, topic, reason, c->seat.gate->config.data);
 }

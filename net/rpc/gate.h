@@ -1,5 +1,5 @@
 /* Shares one loop among the connections that servers have accepted, so that no caller can keep the
- * loop from its other work, or take the room that others need.
+ * loop from its other work, or take the memory that others need.
  *
  * The gate's owner gives each connection a rank and the name of a share: all connections of one
  * identity have one share. Peers pass the gate: the loop serves them as soon as it polls them. All
@@ -10,8 +10,8 @@
  *   handshakes that were under way when that time ended. Shares of one rank get equal time.
  *   Strangers together get a quarter of the loop's time, even if it is idle. A share with a
  *   crowd of calls gets a quarter while a client with few calls is busy.
- * - Room. At most `connections_max` connections are not peers'. Callers with rights never take all
- *   of that room, and a stranger gives way to a newer connection. So a peer or the local
+ * - Room. At most `connections_max` connections are not peers'. Callers with permissions never take
+ * all of that room, and a stranger gives way to a newer connection. So a peer or the local
  *   administrator always gets in.
  * - Memory. The buffers of a share, and of all shares together, have a limit.
  *
@@ -26,7 +26,7 @@ struct rpc_gate;
 enum { RPC_GATE_TURN_US = 4000 };
 
 enum rpc_rank {
-    RPC_RANK_STRANGER, /* Not known yet, or without rights. Every connection begins so. */
+    RPC_RANK_STRANGER, /* Not known yet, or without permissions. Every connection begins so. */
     RPC_RANK_CLIENT,
     RPC_RANK_LOCAL, /* A client for which room is kept: the machine's administrator. */
     RPC_RANK_PEER,
@@ -83,8 +83,8 @@ bool rpc_gate_rank(struct rpc_conn *c, enum rpc_rank rank, const char *share);
 bool rpc_gate_keep(struct rpc_conn *c, unsigned share_max);
 
 /* Call `work` once, in the time of the share that `r` came from. Use it to make an answer that has
- * waited for something: otherwise all such answers would be made in one turn of the loop. `work`
- * runs at once if there is no gate. It also runs if the connection ends meanwhile. */
+ * waited for something: otherwise all such answers would be made in one loop iteration. `work` runs
+ * at once if there is no gate. It also runs if the connection ends meanwhile. */
 void rpc_gate_defer(struct rpc_request *r, void (*work)(void *data), void *data);
 
 #endif

@@ -108,8 +108,8 @@ static void share_drop_largest(struct rpc_share *s, size_t limit_bytes)
         if (c->seat.held_bytes > largest->seat.held_bytes)
             largest = c;
     rpc_drop(largest, "memory",
-             "holds %zu bytes, of which it has not read %zu, and callers like it hold more than "
-             "%zu together",
+             "uses %zu bytes of buffers (%zu unread), and clients of its class exceed their total "
+             "limit of %zu",
              largest->seat.held_bytes, rpc_conn_waiting(largest), limit_bytes);
 }
 
@@ -170,7 +170,7 @@ static enum overdue conn_overdue(const struct rpc_conn *c)
         return NOT_READING;
     if (seat->message_ms > limits->message_ms)
         return NO_MESSAGE;
-    /* A stranger's call that is under way may be the one that gives it rights. */
+    /* A stranger's call that is under way may be the one that gives it permissions. */
     if (seat->stranger_ms > limits->stranger_ms + (c->in_flight > 0 ? limits->message_ms : 0))
         return NO_RIGHTS;
     return seat->idle_ms > limits->idle_ms ? IDLE : IN_TIME;
@@ -181,24 +181,24 @@ void gate_check_times(struct rpc_conn *c)
     const struct rpc_gate_limits *limits = &c->seat.gate->config.limits;
 
     if (conn_overdue(c) == NO_RIGHTS)
-        rpc_gate_judge(c); /* The caller may have got rights since its last message. */
+        rpc_gate_judge(c); /* The caller may have got permissions since its last message. */
     if (c->seat.share == NULL)
         return;
     switch (conn_overdue(c)) {
     case IN_TIME:
         break;
     case NO_MESSAGE:
-        rpc_drop(c, "silence", "sent no whole message in %u ms", limits->message_ms);
+        rpc_drop(c, "silence", "sent no complete message in %u ms", limits->message_ms);
         break;
     case NO_RIGHTS:
-        rpc_drop(c, "no rights", "has shown no rights in %u ms", limits->stranger_ms);
+        rpc_drop(c, "no rights", "was not authorized within %u ms", limits->stranger_ms);
         break;
     case NOT_READING:
-        rpc_drop(c, "slow reader", "has read nothing for %u ms, and %zu bytes wait for it",
+        rpc_drop(c, "slow reader", "has read nothing for %u ms, and %zu bytes are queued for it",
                  limits->unread_ms, rpc_conn_waiting(c));
         break;
     case IDLE:
-        rpc_drop(c, "idle", "has made no call for %u ms", limits->idle_ms);
+        rpc_drop(c, "idle", "was idle for %u ms", limits->idle_ms);
         break;
     }
 }

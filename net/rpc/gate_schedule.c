@@ -1,5 +1,5 @@
 /* The poll only notes that a connection can be read. The gate does all work for it later in the
- * same turn of the loop: reading, handshake, handlers, deferred answers, writing. So the gate can
+ * same loop iteration: reading, handshake, handlers, deferred answers, writing. So the gate can
  * measure that work, and stop.
  *
  * The shares of a lane take turns by deficit round robin: each round allows a share SLICE_NS, and a

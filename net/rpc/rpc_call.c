@@ -113,9 +113,9 @@ const char *rpc_call_answered(struct rpc_conn *c, const struct value *message)
     uint32_t code;
 
     if (message->len != 4 || items[1].type != VALUE_UINT)
-        return "a response is [1, id, error, result]";
+        return "a response must be [1, id, error, result]";
     if (items[2].type != VALUE_NIL && items[2].type != VALUE_MAP)
-        return "the error of a response is a map or nil";
+        return "the error of a response must be a map or nil";
     if (items[1].uint <= UINT32_MAX)
         call = call_find(c, (uint32_t)items[1].uint);
     if (call == NULL && c->calls_given_up > 0) {

@@ -110,7 +110,7 @@ __attribute__((format(printf, 3, 0))) static void conn_drop(struct rpc_conn *c, 
         return;
     vsnprintf(reason, sizeof reason, format, args);
     if (c->seat.gate != NULL)
-        rpc_gate_tell_dropped(c, topic, reason);
+        rpc_gate_log_dropped(c, topic, reason);
     else
         log_warn("net", "%s: %s; connection closed", c->peer, reason);
     rpc_end(c, ERROR_INVALID_DATA);
@@ -178,7 +178,7 @@ void rpc_detach(struct rpc_conn *c, void (*done)(uv_stream_t *stream, void *data
     /* Inside a handler, rpc_dispatch() checks this instead, because it knows
      * which bytes are left. */
     if (!c->dispatching && c->in.len > 0)
-        rpc_fault(c, "sent more data before the handshake had ended");
+        rpc_fault(c, "sent more data before the handshake finished");
 }
 
 /* Shut our side of the stream, and wait for the peer to close. Closing now, with the peer's bytes
@@ -217,7 +217,7 @@ static void conn_deadline_passed(struct rpc_conn *c)
 {
     c->deadline_ms = 0;
     if (c->state == RPC_OPEN)
-        rpc_fault(c, "sent no whole message in %u ms", c->limits.idle_ms);
+        rpc_fault(c, "sent no complete message in %u ms", c->limits.idle_ms);
     else if (c->finished_writing)
         rpc_end(c, ERROR_OPERATION_ABORTED);
     else

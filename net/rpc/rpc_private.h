@@ -205,7 +205,7 @@ void rpc_gate_account(struct rpc_conn *c);
 void rpc_gate_readable(struct rpc_conn *c);
 void rpc_gate_queue(struct rpc_conn *c);
 bool rpc_gate_stalls(const struct rpc_conn *c);
-void rpc_gate_tell_dropped(struct rpc_conn *c, const char *topic, const char *reason);
+void rpc_gate_log_dropped(struct rpc_conn *c, const char *topic, const char *reason);
 
 /* -------------------------------------------------------------- tls.c */
 

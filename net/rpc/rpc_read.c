@@ -40,9 +40,9 @@ static const char *request_dispatch(struct rpc_conn *c, const struct value *mess
     const struct value *items = message->items;
 
     if (message->len != 4 || items[1].type != VALUE_UINT || !is_name(&items[2]))
-        return "a request is [0, id, method, params]";
+        return "a request must be [0, id, method, params]";
     if (!is_params(&items[3]))
-        return "the params of a request are a map, an array or nil";
+        return "the params of a request must be a map, an array or nil";
     c->wants_arrays |= items[3].type == VALUE_ARRAY;
     rpc_request_arrived(c, message, len);
     return NULL;
@@ -53,9 +53,9 @@ static const char *notification_dispatch(struct rpc_conn *c, const struct value 
     const struct value *items = message->items;
 
     if (message->len != 3 || !is_name(&items[1]))
-        return "a notification is [2, method, params]";
+        return "a notification must be [2, method, params]";
     if (!is_params(&items[2]))
-        return "the params of a notification are a map, an array or nil";
+        return "the params of a notification must be a map, an array or nil";
     if (c->handlers->notification != NULL)
         c->handlers->notification(c, items[1].str, &items[2], c->data);
     return NULL;
@@ -65,7 +65,7 @@ static const char *notification_dispatch(struct rpc_conn *c, const struct value 
 static const char *message_dispatch(struct rpc_conn *c, const struct value *message, size_t len)
 {
     if (message->type != VALUE_ARRAY || message->len == 0 || message->items[0].type != VALUE_UINT)
-        return "a message is an array that begins with its kind";
+        return "a message must be an array that begins with its kind";
     switch (message->items[0].uint) {
     case 0:
         return request_dispatch(c, message, len);
@@ -74,7 +74,7 @@ static const char *message_dispatch(struct rpc_conn *c, const struct value *mess
     case 2:
         return notification_dispatch(c, message);
     default:
-        return "its kind is unknown";
+        return "unknown message kind";
     }
 }
 
@@ -88,7 +88,7 @@ static void frame_dispatch(struct rpc_conn *c, const uint8_t *frame, size_t len)
         wrong = message_dispatch(c, message, len);
     arena_release(&a);
     if (wrong != NULL)
-        rpc_fault(c, "sent a wrong message: %s", wrong);
+        rpc_fault(c, "sent an invalid message: %s", wrong);
     else if (c->state == RPC_OPEN)
         c->deadline_ms = 0; /* The peer has sent a valid message in time. */
     c->seat.spoke = true;
@@ -112,7 +112,8 @@ static size_t frame_take(struct rpc_conn *c, const uint8_t *data, size_t len)
     case MSGPACK_SCAN_MORE:
         return 0;
     case MSGPACK_SCAN_BAD:
-        rpc_fault(c, "sent what is not MessagePack, or larger than %zu bytes, or deeper than %d",
+        rpc_fault(c,
+                  "sent data that is not MessagePack, exceeds %zu bytes, or nests deeper than %d",
                   rpc_frame_bytes_max(c), MSGPACK_DEPTH_MAX);
         return 0;
     case MSGPACK_SCAN_DONE:
@@ -140,7 +141,7 @@ void rpc_dispatch(struct rpc_conn *c)
     c->has_backlog = start < c->in.len && taken > 0;
 
     if (c->state == RPC_DETACHING && start < c->in.len)
-        rpc_fault(c, "sent more data before the handshake had ended");
+        rpc_fault(c, "sent more data before the handshake finished");
     bytes_consume(&c->in, start);
     /* An idle connection costs no buffer. */
     if (c->in.len == 0)
@@ -184,7 +185,7 @@ static void read_ended(struct rpc_conn *c, int rc)
     else if (rpc_tls_is_unheard(c))
         rpc_end(c, ERROR_NOT_SUPPORTED); /* A server without TLS takes a handshake for garbage. */
     else if (c->in.len > 0)
-        rpc_fault(c, "the stream ended inside a message (%s)", uv_err_name(rc));
+        rpc_fault(c, "disconnected in the middle of a message (%s)", uv_err_name(rc));
     else
         rpc_end(c, rc == UV_EOF ? (uint32_t)ERROR_SUCCESS : rpc_error_from_uv(rc));
 }

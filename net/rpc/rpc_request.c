@@ -95,7 +95,7 @@ static bool refuse_large(struct rpc_request *r, const struct bytes *result)
         result->len + REPLY_HEAD_MAX <= r->conn->limits.out_bytes_max)
         return false;
     snprintf(message, sizeof message,
-             "the answer would have %zu MiB, and %zu MiB are the most: ask for less at once",
+             "the response of %zu MiB would exceed the limit of %zu MiB: ask for less at once",
              (result->len >> 20) + 1, r->conn->limits.out_bytes_max >> 20);
     rpc_reply_error(r, ERROR_MORE_DATA, message);
     return true;

@@ -65,8 +65,7 @@ static void accept_pause(struct rpc_server *s, int errnum)
     uint64_t now = uv_now(s->loop);
 
     if (now >= s->complaint_due_ms) {
-        log_warn("net", "cannot accept connections: %s; going on when there is room",
-                 strerror(errnum));
+        log_warn("net", "cannot accept connections: %s; will retry", strerror(errnum));
         s->complaint_due_ms = now + COMPLAINT_MS;
     }
     for (unsigned i = 0; i < s->listening.count; i++)
@@ -170,7 +169,7 @@ static void on_file_check(uv_timer_t *timer)
     s->listening = again;
     polls_start(s);
     path_watch_set(&s->file, address.host);
-    log_warn("net", "the socket %s has vanished: made it again", address.host);
+    log_warn("net", "the socket %s has vanished: recreated it", address.host);
 }
 
 static void keep_file(struct rpc_server *s, mode_t mode)

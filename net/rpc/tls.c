@@ -43,7 +43,7 @@ static void shake_failed(struct rpc_conn *c, enum tls_result result)
     if (result == TLS_FOREIGN)
         rpc_end(c, ERROR_NOT_SUPPORTED);
     else
-        rpc_fault(c, "failed the handshake of TLS 1.3 (%s)", c->tls.engine->why(c->tls.session));
+        rpc_fault(c, "failed the TLS 1.3 handshake (%s)", c->tls.engine->why(c->tls.session));
 }
 
 static void tls_decrypt(struct rpc_conn *c)
@@ -51,7 +51,7 @@ static void tls_decrypt(struct rpc_conn *c)
     enum tls_result result = c->tls.engine->read(c->tls.session, &c->in, &c->tls.wire);
 
     if (result == TLS_FAILED)
-        rpc_fault(c, "sent what TLS rejects (%s)", c->tls.engine->why(c->tls.session));
+        rpc_fault(c, "sent invalid TLS data (%s)", c->tls.engine->why(c->tls.session));
     c->tls.peer_finished = result == TLS_CLOSED;
     if (c->tls.wire.len > 0)
         rpc_out_queued(c);

@@ -47,7 +47,7 @@ char *tls_own_exposure(const char *path)
     if (strncmp(path, CONTAINER_SECRETS, sizeof CONTAINER_SECRETS - 1) == 0 ||
         stat(path, &file) != 0 || (file.st_mode & S_IROTH) == 0)
         return NULL;
-    return xasprintf("every user may read the key %s, which is full power over the cluster: "
-                     "chmod 600 %s",
-                     path, shell_path(path).text);
+    return xasprintf(
+        "every user may read the key %s, which gives full control of the cluster: chmod 600 %s",
+        path, shell_path(path).text);
 }

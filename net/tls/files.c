@@ -115,7 +115,7 @@ static uint32_t files_load(struct tls_key *k, const struct tls_files *files, cha
         return code;
     code = load_pem(k, "certificate", files->certificate, chain_decode, ret_why);
     if (code == ERROR_SUCCESS && files->authority != NULL)
-        code = load_pem(k, "authority's certificate", files->authority, authority_decode, ret_why);
+        code = load_pem(k, "CA certificate", files->authority, authority_decode, ret_why);
     /* A caller makes a new key after ERROR_FILE_NOT_FOUND, which would replace the one here. */
     if (code != ERROR_SUCCESS)
         return code == ERROR_FILE_NOT_FOUND ? (uint32_t)ERROR_INVALID_DATA : code;

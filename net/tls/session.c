@@ -37,7 +37,7 @@ static ssize_t on_pull(gnutls_transport_ptr_t data, void *buffer, size_t size)
     size_t len = s->fed.len - s->fed_start;
 
     if (s->gathered_bytes > HANDSHAKE_BYTES_MAX) {
-        s->why = "a message of the handshake has more than 32 KiB";
+        s->why = "a handshake message exceeds 32 KiB";
         gnutls_transport_set_errno(s->gnutls, ENOBUFS);
         return -1;
     }

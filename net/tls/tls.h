@@ -55,8 +55,8 @@ struct tls_peer {
      * worthless on any other connection. */
     uint8_t binding[TLS_BINDING_BYTES];
     /* Set only if this side's key was loaded with an authority; then exactly one is not NULL. */
-    const char *subject;  /* "CN=ops,O=Example" (RFC 4514): the authority vouches for it now. */
-    const char *distrust; /* Why the authority does not vouch for the peer, in words. */
+    const char *subject;  /* "CN=ops,O=Example" (RFC 4514): the CA validates it now. */
+    const char *distrust; /* Why the CA does not validate the peer, in words. */
 };
 
 #endif

@@ -15,10 +15,10 @@ tests:
         alertname: HoldfastGroupNotAsWanted
         exp_alerts:
           - exp_labels: {job: holdfast, group: db, severity: critical}
-            exp_annotations: {summary: Group db does not run as it should, action: holdfast why db}
+            exp_annotations: {summary: Group db is not in its desired state, action: holdfast why db}
           - exp_labels: {job: holdfast, group: it's a&b, severity: critical}
             exp_annotations:
-              summary: Group it's a&b does not run as it should
+              summary: Group it's a&b is not in its desired state
               action: holdfast why 'it'\''s a&b'
 
   - name: a node that is cut off is no lost majority, and clusters are told apart
@@ -61,7 +61,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: holdfast, instance: b, severity: warning}
             exp_annotations:
-              summary: b cannot be scraped, although more nodes are up than answer
+              summary: b cannot be scraped, although its node may be up
               action: Check holdfast-web there, and whether it has a new certificate.
 
   - name: a reboot raises nothing; a node that stays away does, and later the missing reserve

@@ -1,8 +1,8 @@
 # Alert rules for Holdfast clusters: docs/reference/metrics.md.
 #
-# Each cluster is one job, whose name begins with "holdfast". All of its nodes tell the state of the
-# cluster, so a rule about the cluster takes the most hopeful of their answers: a node that lags
-# raises no alert, and a node that fails ends none.
+# Each cluster is one job, whose name begins with "holdfast". All of its nodes report the
+# cluster's state, so a rule about the cluster takes the most optimistic answer: a node that lags
+# raises no alert, and a node that fails clears none.
 groups:
   - name: holdfast-cluster
     rules:
@@ -19,7 +19,7 @@ groups:
         for: 15s
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.job }} has no majority, so its services are ended"
+          summary: "{{ $labels.job }} has no quorum, so its services are stopped"
           action: holdfast cluster status --stale
 
       - alert: HoldfastReadOnly
@@ -27,7 +27,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.job }} takes no changes, because disks are full"
+          summary: "{{ $labels.job }} rejects changes, because disks are full"
           action: holdfast cluster status
 
       # Planned maintenance raises only HoldfastNoReserve, if it takes the last vote to spare.
@@ -60,7 +60,7 @@ groups:
           kind!~"no-quorum|read-only|node-down|node-off|group-failed|group-offline|group-late|group-incomplete|alerts-fail"}) > 0
         for: 5m
         annotations:
-          summary: "{{ $labels.job }} needs care: {{ $labels.kind }}"
+          summary: "{{ $labels.job }} needs attention: {{ $labels.kind }}"
           action: holdfast cluster status
 
   - name: holdfast-groups
@@ -70,7 +70,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: Group {{ $labels.group }} does not run as it should
+          summary: Group {{ $labels.group }} is not in its desired state
           # The action is pasted into a shell, so a name with other than plain characters is quoted.
           action: &why-group >-
             holdfast why {{ if match "^-" $labels.group }}-- {{ end }}{{
@@ -105,7 +105,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} cannot be scraped, although more nodes are up than answer"
+          summary: "{{ $labels.instance }} cannot be scraped, although its node may be up"
           action: Check holdfast-web there, and whether it has a new certificate.
 
       - alert: HoldfastDaemonDown
@@ -132,13 +132,13 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} keeps renewing its lease at the last moment"
-          action: Look at the times of its writes to the log, at its network and at its load.
+          action: Check the node's disk latency, network and load.
 
-      # The log needs room for its next segments, and for a new snapshot beside the old ones.
+      # The Raft log needs space for its next segments, and for a new snapshot beside the old ones.
       - alert: HoldfastDiskLow
         expr: holdfast_data_free_bytes < 64 * 1024 * 1024 + 2 * holdfast_snapshot_bytes
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: The data folder of {{ $labels.instance }} is running out of room
+          summary: The data directory of {{ $labels.instance }} is running out of disk space
           action: Free some space on its disk.

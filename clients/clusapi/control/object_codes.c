@@ -1,4 +1,4 @@
-/* The control codes that tell single facts about an object, or change one. */
+/* The control codes that read one attribute of an object, or change one. */
 #include "base/text.h"
 #include "clients/clusapi/answer.h"
 #include "clients/clusapi/control/control.h"
@@ -196,7 +196,7 @@ uint32_t control_set_maintenance(struct control *c)
     return object_send(c->object, &(struct call){.method = "resource.maintenance", .fields = on});
 }
 
-/* Tell whether a majority of the voters is up without the node that the input names. An evicted
+/* Report whether a majority of the voters is up without the node that the input names. An evicted
  * voter no longer counts among the voters. */
 uint32_t control_check_voter(struct control *c)
 {

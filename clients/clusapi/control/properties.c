@@ -8,7 +8,7 @@
 #include "clients/clusapi/session.h"
 #include "clients/clusapi/wide.h"
 
-/* Append a property that the cluster has sent as a number, a text or a list of texts. */
+/* Append a property that the cluster has sent as a number, a string or a list of texts. */
 static void value_add(struct proplist_builder *list, const char *name, const struct value *v,
                       struct arena *a)
 {
@@ -223,7 +223,7 @@ static const struct value *setting_find(const struct value *settings, const char
 }
 
 /* Append a property in the format that its type declares. The cluster keeps a value as it was
- * given, and a number or a list may have been given as a text. */
+ * given, and a number or a list may have been given as a string. */
 static void declared_add(struct proplist_builder *list, const struct value *declared,
                          const struct value *set, struct arena *a)
 {

@@ -54,9 +54,9 @@ static uint32_t differences_find(const struct subject *of, enum property_set set
         bool fits = known && is_same_kind(key_value_of_property("", &had.value).type, v.type);
 
         if (set == PROPERTIES_COMMON && !fits)
-            return reason_tell(ERROR_INVALID_PARAMETER, v.name,
-                               known ? "the property has another format"
-                                     : "there is no such common property that can be set");
+            return reason_report(ERROR_INVALID_PARAMETER, v.name,
+                                 known ? "the value has the wrong format for the property"
+                                       : "no such writable common property");
         if (!known && of->kind == HANDLE_RESOURCE && is_without_effect(&v, a))
             continue;
         if (fits && had.value.len == v.len && memcmp(had.value.data, v.data, v.len) == 0) {
@@ -101,7 +101,7 @@ static uint32_t settings_encode(struct subject *of, enum property_set set, struc
         if (!name_equal(d.values[i].name, "PersistentState"))
             continue;
         if (key_value_dword(&d.values[i], 0) > 1)
-            return reason_tell(ERROR_INVALID_PARAMETER, d.values[i].name, "give 0 or 1");
+            return reason_report(ERROR_INVALID_PARAMETER, d.values[i].name, "give 0 or 1");
         sink_bool(params_add(more, "persistent"), key_value_dword(&d.values[i], 0) == 1);
         d.values[i] = d.values[--d.count];
         break;
@@ -110,13 +110,13 @@ static uint32_t settings_encode(struct subject *of, enum property_set set, struc
     sink_map(s, d.count);
     for (unsigned i = 0; i < d.count; i++) {
         if (!property_encode(&d.values[i], s, of->arena))
-            return reason_tell(ERROR_INVALID_PARAMETER, d.values[i].name,
-                               "give a DWORD, a text or a list of texts");
+            return reason_report(ERROR_INVALID_PARAMETER, d.values[i].name,
+                                 "give a DWORD, a string or a list of strings");
         /* The cluster has one list for both sets, and would set the common property. */
         for (uint32_t j = 0; set == PROPERTIES_PRIVATE && j < answer_count(common); j++)
             if (name_equal(answer_text_at(common, j), d.values[i].name))
-                return reason_tell(ERROR_INVALID_PARAMETER, d.values[i].name,
-                                   "this is a common property");
+                return reason_report(ERROR_INVALID_PARAMETER, d.values[i].name,
+                                     "this is a common property");
     }
     return ERROR_SUCCESS;
 }
@@ -187,7 +187,7 @@ static uint32_t try_set(struct subject *of, enum property_set set, struct propli
     return only_check ? ERROR_SUCCESS : key_set(of, key_path_of_type(of->type.name, of->arena), d);
 }
 
-/* Read the object anew. A network's settings count as the cluster's, whose index is read first. */
+/* Read the object again. A network's settings count as the cluster's, whose index is read first. */
 static uint32_t subject_refresh(struct subject *of, uint64_t *ret_changed_index)
 {
     const struct object o = object_of(of);

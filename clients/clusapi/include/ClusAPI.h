@@ -3,7 +3,7 @@
  * Include <windows.h> first. Functions that return DWORD return an error code; do not ask
  * GetLastError() after them. All other functions return NULL (for a handle), FALSE (for BOOL) or -1
  * (for a state, ...StateUnknown) on failure, and GetLastError() gives the reason. ERROR_IO_PENDING
- * (997) means that a change was accepted and is going on: clusapi_outcome.h tells how it ends.
+ * (997) means that a change was accepted and is going on: clusapi_outcome.h says how it ends.
  *
  * Any handle may be used by any number of threads at once. If the node that a call talks to dies,
  * or the leader changes, the call is repeated for up to 30 s; the change is made only once.
@@ -77,8 +77,8 @@ BOOL WINAPI CloseCluster(_In_ HCLUSTER hCluster);
 
 /* Get the cluster's name. If lpClusterInfo is not NULL, also get the version; the caller must set
  * dwVersionInfoSize first. If the name does not fit, returns ERROR_MORE_DATA with the length in
- * *lpcchClusterName.
- * Unlike Windows: the vendor is Holdfast. The version is 10.0, whose behaviour this library has. */
+ * *lpcchClusterName. Unlike Windows: the vendor is Holdfast. The version is 10.0, whose behaviour
+ * this library follows. */
 DWORD WINAPI GetClusterInformation(_In_ HCLUSTER hCluster,
                                    _Out_writes_to_opt_(*lpcchClusterName, *lpcchClusterName)
                                        LPWSTR lpszClusterName,
@@ -89,9 +89,9 @@ DWORD WINAPI GetClusterInformation(_In_ HCLUSTER hCluster,
  * this machine. */
 DWORD WINAPI GetNodeClusterState(_In_opt_ LPCWSTR lpszNodeName, _Out_ LPDWORD pdwClusterState);
 
-/* Get the kind of quorum in *lpdwMaxQuorumLogSize, or set it.
- * Unlike Windows: the quorum is always a majority of nodes, among which a witness may be. So both
- * names are empty, and any other kind is refused with 5021. */
+/* Get the kind of quorum in *lpdwMaxQuorumLogSize, or set it. Unlike Windows: the quorum is always
+ * a majority of nodes, which may include a witness. So both names are empty, and any other kind is
+ * refused with 5021. */
 DWORD WINAPI GetClusterQuorumResource(HCLUSTER hCluster, LPWSTR lpszResourceName,
                                       LPDWORD lpcchResourceName, LPWSTR lpszDeviceName,
                                       LPDWORD lpcchDeviceName, LPDWORD lpdwMaxQuorumLogSize);
@@ -99,13 +99,12 @@ DWORD WINAPI SetClusterQuorumResource(HRESOURCE hResource, LPCWSTR lpszDeviceNam
                                       DWORD dwMaxQuoLogSize);
 
 /* Give an OCF agent a name as a resource type, with poll intervals for its new resources (0: the
- * defaults).
- * Unlike Windows: lpszResourceTypeDll is `ocf:PROVIDER:AGENT` or the agent's path; a DLL gives 120.
- * Only this API knows the type by the new name. */
+ * defaults). Unlike Windows: lpszResourceTypeDll is `ocf:PROVIDER:AGENT` or the agent's path; a DLL
+ * fails with 120. Only this API knows the type by the new name. */
 DWORD WINAPI CreateClusterResourceType(HCLUSTER hCluster, LPCWSTR lpszResourceTypeName,
                                        LPCWSTR lpszDisplayName, LPCWSTR lpszResourceTypeDll,
                                        DWORD dwLooksAlivePollInterval, DWORD dwIsAlivePollInterval);
-/* Unlike Windows: a type that CreateClusterResourceType has not made gives 50. */
+/* Unlike Windows: fails with 50 unless CreateClusterResourceType created the type. */
 DWORD WINAPI DeleteClusterResourceType(HCLUSTER hCluster, LPCWSTR lpszResourceTypeName);
 
 #if CLUSAPI_VERSION >= CLUSAPI_VERSION_WINTHRESHOLD
@@ -145,9 +144,8 @@ DWORD WINAPI SetClusterGroupName(_In_ HGROUP hGroup, _In_ LPCWSTR lpszGroupName)
 /* Get the group's state and its owner. lpszNodeName, if not NULL, receives the owner's name. On
  * input, *lpcchNodeName is the size of the buffer in characters, including the NUL. On output, it
  * is the length of the name without the NUL. ERROR_MORE_DATA and ClusterGroupStateUnknown if the
- * name does not fit.
- * Unlike Windows: a group is PartialOnline, not Online, while an unneeded provider of an `or` is
- * offline. It is Pending, not Failed, until its operation has ended. */
+ * name does not fit. Unlike Windows: a group is PartialOnline, not Online, while an unneeded
+ * provider of an `or` is offline. It is Pending, not Failed, until its operation finishes. */
 CLUSTER_GROUP_STATE WINAPI GetClusterGroupState(_In_ HGROUP hGroup,
                                                 _Out_writes_to_opt_(*lpcchNodeName, *lpcchNodeName)
                                                     LPWSTR lpszNodeName,
@@ -211,8 +209,8 @@ DWORD WINAPI ResumeClusterNodeEx(HNODE hNode, CLUSTER_NODE_RESUME_FAILBACK_TYPE 
 #endif
 
 /* Remove a node from the cluster. For a node that is down, and so cannot be told, the Ex function
- * returns ERROR_CLUSTER_EVICT_WITHOUT_CLEANUP.
- * Unlike Windows: a node that runs groups is refused: drain it first. Its data folder stays. */
+ * returns ERROR_CLUSTER_EVICT_WITHOUT_CLEANUP. Unlike Windows: a node that runs groups is refused:
+ * drain it first. Its data directory stays. */
 DWORD WINAPI EvictClusterNode(HNODE hNode);
 DWORD WINAPI EvictClusterNodeEx(HNODE hNode, DWORD dwTimeOut, HRESULT *phrCleanupStatus);
 
@@ -224,14 +222,14 @@ HRESOURCE WINAPI OpenClusterResourceEx(_In_ HCLUSTER hCluster, _In_ LPCWSTR lpsz
                                        _Out_opt_ DWORD *lpdwGrantedAccess);
 BOOL WINAPI CloseClusterResource(_In_ HRESOURCE hResource);
 HCLUSTER WINAPI GetClusterFromResource(_In_ HRESOURCE hResource);
-/* Create a resource of a type of docs/types/README.md, or of CreateClusterResourceType.
- * Unlike Windows: CLUSTER_RESOURCE_SEPARATE_MONITOR is only noted. The group's owner need not have
- * the type yet. */
+/* Create a resource of a type of docs/types/README.md, or of CreateClusterResourceType. Unlike
+ * Windows: CLUSTER_RESOURCE_SEPARATE_MONITOR has no effect. The group's owner need not have the
+ * type yet. */
 HRESOURCE WINAPI CreateClusterResource(_In_ HGROUP hGroup, _In_ LPCWSTR lpszResourceName,
                                        _In_ LPCWSTR lpszResourceType, _In_ DWORD dwFlags);
 /* ERROR_INVALID_STATE unless the resource is Offline or Failed. */
 DWORD WINAPI DeleteClusterResource(_In_ HRESOURCE hResource);
-/* Unlike Windows: a resource that runs gives 5019, since its node keeps its log under its name. */
+/* Unlike Windows: fails with 5019 for a running resource, whose log is named after it. */
 DWORD WINAPI SetClusterResourceName(_In_ HRESOURCE hResource, _In_ LPCWSTR lpszResourceName);
 
 CLUSTER_RESOURCE_STATE WINAPI
@@ -249,15 +247,15 @@ DWORD WINAPI RestartClusterResource(HRESOURCE hResource, DWORD dwFlags);
 /* ERROR_RESMON_INVALID_STATE unless the resource is Online. */
 DWORD WINAPI FailClusterResource(_In_ HRESOURCE hResource);
 
-/* Add or remove a possible owner.
- * Unlike Windows: a node that lacks the type may be added. A move to it gives 5079. */
+/* Add or remove a possible owner. Unlike Windows: a node that lacks the type may be added. A move
+ * to it fails with 5079. */
 DWORD WINAPI AddClusterResourceNode(HRESOURCE hResource, HNODE hNode);
 DWORD WINAPI RemoveClusterResourceNode(HRESOURCE hResource, HNODE hNode);
 /* Move a resource to another group, with all resources that dependencies connect it to. */
 DWORD WINAPI ChangeClusterResourceGroup(HRESOURCE hResource, HGROUP hGroup);
 DWORD WINAPI ChangeClusterResourceGroupEx(HRESOURCE hResource, HGROUP hGroup, ULONGLONG Flags);
-/* Get the Name of the resource of the type "Network Name" that hResource depends on.
- * Unlike Windows: that type exists only if CreateClusterResourceType has made it. */
+/* Get the Name of the resource of the type "Network Name" that hResource depends on. Unlike
+ * Windows: the type Network Name must come from CreateClusterResourceType. */
 BOOL WINAPI GetClusterResourceNetworkName(HRESOURCE hResource, LPWSTR lpBuffer, LPDWORD nSize);
 
 /* An expression has names or ids in brackets: `([a] or [b]) and [c]`. */
@@ -281,7 +279,7 @@ DWORD WINAPI OfflineClusterResourceEx(_In_ HRESOURCE hResource, _In_ DWORD dwOff
 #endif
 
 #if CLUSAPI_VERSION >= CLUSAPI_VERSION_NI
-/* Unlike Windows: lpszReason is not kept. Events name who asked. */
+/* Unlike Windows: lpszReason is not stored. Events name the caller. */
 DWORD WINAPI OnlineClusterGroupEx2(HGROUP hGroup, HNODE hDestinationNode, DWORD dwOnlineFlags,
                                    PBYTE lpInBuffer, DWORD cbInBufferSize, LPCWSTR lpszReason);
 DWORD WINAPI OfflineClusterGroupEx2(HGROUP hGroup, DWORD dwOfflineFlags, PBYTE lpInBuffer,

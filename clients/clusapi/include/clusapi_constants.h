@@ -1,4 +1,4 @@
-/* Access rights, flags, status bits and type names of the cluster API. */
+/* Access permissions, flags, status bits and type names of the cluster API. */
 #ifndef HOLDFAST_CLUSAPI_CONSTANTS_H
 #define HOLDFAST_CLUSAPI_CONSTANTS_H
 

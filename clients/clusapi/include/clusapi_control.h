@@ -129,14 +129,14 @@ DWORD WINAPI ClusterNetInterfaceControl(HNETINTERFACE hNetInterface, HNODE hHost
                                         LPVOID lpOutBuffer, DWORD nOutBufferSize,
                                         LPDWORD lpBytesReturned);
 
-/* Unlike Windows: a program's own code needs full access, and goes only to the resource's owner;
- * another hHostNode gives 5015. A private property that the type does not have gives 87. */
+/* Unlike Windows: a user-defined code needs full access, and goes only to the resource's owner;
+ * another hHostNode fails with 5015. An unknown private property fails with 87. */
 DWORD WINAPI ClusterResourceControl(HRESOURCE hResource, HNODE hHostNode, DWORD dwControlCode,
                                     LPVOID lpInBuffer, DWORD cbInBufferSize, LPVOID lpOutBuffer,
                                     DWORD cbOutBufferSize, LPDWORD lpBytesReturned);
 
-/* Unlike Windows: a program's own code gives 1. Only a type that CreateClusterResourceType has made
- * has common properties that can be set. */
+/* Unlike Windows: a user-defined code fails with 1. Only types created by CreateClusterResourceType
+ * have writable common properties. */
 DWORD WINAPI ClusterResourceTypeControl(HCLUSTER hCluster, LPCWSTR lpszResourceTypeName,
                                         HNODE hHostNode, DWORD dwControlCode, LPVOID lpInBuffer,
                                         DWORD nInBufferSize, LPVOID lpOutBuffer,

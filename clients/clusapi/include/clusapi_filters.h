@@ -1,4 +1,4 @@
-/* What a notification port can be asked to report. Included by clusapi_notify.h. */
+/* The event filters of notification ports. Included by clusapi_notify.h. */
 #ifndef HOLDFAST_CLUSAPI_FILTERS_H
 #define HOLDFAST_CLUSAPI_FILTERS_H
 

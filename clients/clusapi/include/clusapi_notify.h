@@ -1,4 +1,4 @@
-/* Notification ports: queues that tell a program of changes. Included by ClusAPI.h.
+/* Notification ports: queues that notify a program of changes. Included by ClusAPI.h.
  *
  * A port reports every change that is made after the registration has returned, in the cluster's
  * order. If its node fails, it goes on with another node and catches up. If it cannot catch up, it

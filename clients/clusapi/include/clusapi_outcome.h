@@ -1,4 +1,4 @@
-/* How an operation has ended (docs/reference/operations.md, "Outcomes"). The state of a group
+/* The outcome of an operation (docs/reference/operations.md, "Outcomes"). The state of a group
  * cannot tell that: it is Offline also after a stop that was cut short. Included by ClusAPI.h. */
 #ifndef HOLDFAST_CLUSAPI_OUTCOME_H
 #define HOLDFAST_CLUSAPI_OUTCOME_H
@@ -20,7 +20,7 @@ typedef struct HOLDFAST_OUTCOME {
  * of that call on the same thread, or 0 if the call was refused. HoldfastWaitForOperation waits up
  * to dwMilliseconds (or INFINITE) for its outcome, and returns 0 once it has filled in *pOutcome.
  * ERROR_TIMEOUT: the operation goes on. ERROR_NOT_FOUND: the node has no outcome of that number.
- * Unlike Windows: only Holdfast has these. They tell how an operation has ended. */
+ * Unlike Windows: only Holdfast has these. They report an operation's outcome. */
 ULONGLONG WINAPI HoldfastGetLastOperation(void);
 DWORD WINAPI HoldfastWaitForOperation(HCLUSTER hCluster, ULONGLONG Operation, DWORD dwMilliseconds,
                                       HOLDFAST_OUTCOME *pOutcome);

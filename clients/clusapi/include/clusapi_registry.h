@@ -36,8 +36,7 @@ HKEY WINAPI GetClusterNetworkKey(HNETWORK hNetwork, REGSAM samDesired);
 HKEY WINAPI GetClusterNetInterfaceKey(HNETINTERFACE hNetInterface, REGSAM samDesired);
 HKEY WINAPI GetClusterResourceTypeKey(HCLUSTER hCluster, LPCWSTR lpszTypeName, REGSAM samDesired);
 
-/* Unlike Windows: lpSecurityAttributes is ignored. Who may read or change the cluster may read or
- * change every key. */
+/* Unlike Windows: lpSecurityAttributes is ignored. Cluster permissions apply to every key. */
 LONG WINAPI ClusterRegCreateKey(HKEY hKey, LPCWSTR lpszSubKey, DWORD dwOptions, REGSAM samDesired,
                                 LPSECURITY_ATTRIBUTES lpSecurityAttributes, PHKEY phkResult,
                                 LPDWORD lpdwDisposition);
@@ -75,7 +74,7 @@ LONG WINAPI ClusterRegBatchAddCommand(HREGBATCH hRegBatch, CLUSTER_REG_COMMAND d
                                       DWORD cbData);
 
 /* Apply or drop a batch. *failedCommandNumber counts from 0; it is -1 if no command is at fault.
- * Unlike Windows: a command about a property of an object gives 50. */
+ * Unlike Windows: a command on an object's property fails with 50. */
 LONG WINAPI ClusterRegCloseBatch(HREGBATCH hRegBatch, BOOL bCommit, INT *failedCommandNumber);
 LONG WINAPI ClusterRegCloseBatchEx(HREGBATCH hRegBatch, DWORD flags, INT *failedCommandNumber);
 
@@ -99,9 +98,8 @@ LONG WINAPI ClusterRegBatchReadCommand(HREGBATCHNOTIFICATION hBatchNotification,
                                        CLUSTER_BATCH_COMMAND *pBatchCommand);
 LONG WINAPI ClusterRegBatchCloseNotification(HREGBATCHNOTIFICATION hBatchNotification);
 
-/* Wait for the next batch.
- * Unlike Windows: former values (CLUSREG_VALUE_DELETED) are not told. 1237 means that batches were
- * missed; the port goes on. */
+/* Wait for the next batch. Unlike Windows: former values (CLUSREG_VALUE_DELETED) are not reported.
+ * 1237 means that batches were missed; the port stays usable. */
 LONG WINAPI ClusterRegGetBatchNotification(HREGBATCHPORT hBatchNotify,
                                            HREGBATCHNOTIFICATION *phBatchNotification);
 

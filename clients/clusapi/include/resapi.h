@@ -173,8 +173,8 @@ DWORD WINAPI ResUtilGetCoreClusterResourcesEx(HCLUSTER hClusterIn,
 LPWSTR WINAPI ResUtilDupString(LPCWSTR pszInString);
 LPWSTR WINAPI ResUtilExpandEnvironmentStrings(LPCWSTR pszSrc);
 
-/* Make all folders before the last slash.
- * Unlike Windows: paths are those of Linux. A path is valid if it is absolute. */
+/* Make all directories before the last slash. Unlike Windows: paths are those of Linux. A path is
+ * valid if it is absolute. */
 DWORD WINAPI ResUtilCreateDirectoryTree(LPCWSTR pszPath);
 BOOL WINAPI ResUtilIsPathValid(LPCWSTR pszPath);
 

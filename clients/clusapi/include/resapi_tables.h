@@ -1,8 +1,8 @@
 /* Property tables. Included by resapi.h.
  *
  * A table describes properties, and where a program's own structure, the parameter block, keeps
- * them. An item without a Name ends it. A text in a block is a pointer; a MULTI_SZ or a BINARY is a
- * pointer followed by a DWORD with its size. What these functions put into a block comes from
+ * them. An item without a Name ends it. A string in a block is a pointer; a MULTI_SZ or a BINARY is
+ * a pointer followed by a DWORD with its size. What these functions put into a block comes from
  * LocalAlloc.
  *
  * A function with pcbBytesReturned and pcbRequired returns ERROR_MORE_DATA if the buffer is too

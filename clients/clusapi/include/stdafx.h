@@ -1,5 +1,6 @@
 /* The header that Visual Studio generates for a console program, for a source that comes without
- * it. A program's own wins: beside the source, or in any folder that is searched after this one. */
+ * it. A program's own wins: beside the source, or in any directory that is searched after this
+ * one. */
 #pragma GCC system_header /* #include_next is an extension. */
 #if __has_include_next(<stdafx.h>)
 #include_next <stdafx.h>

@@ -2,7 +2,7 @@
  *
  * Sizes include the NUL; the Cch functions count characters, the Cb functions bytes. They return
  * S_OK; STRSAFE_E_INSUFFICIENT_BUFFER, and the buffer holds what fits with a NUL; or
- * STRSAFE_E_INVALID_PARAMETER for NULL, a size of 0 or above STRSAFE_MAX_CCH, or a text without a
+ * STRSAFE_E_INVALID_PARAMETER for NULL, a size of 0 or above STRSAFE_MAX_CCH, or a string without a
  * NUL in its buffer. Formats are those of windows_printf.h.
  *
  * The Ex functions also give the address of the NUL and the room that is left, including the NUL;

@@ -1,5 +1,5 @@
-/* What every cluster program needs: the last error, sleep, ticks and local memory. Part of
- * windows.h. Any thread. */
+/* Basic Windows functions: the last error, sleep, ticks and local memory. Part of windows.h. Any
+ * thread. */
 #ifndef HOLDFAST_WINDOWS_BASE_H
 #define HOLDFAST_WINDOWS_BASE_H
 
@@ -18,7 +18,7 @@ HOLDFAST_EXPORTS_BEGIN
 DWORD WINAPI GetLastError(void);
 void WINAPI SetLastError(DWORD dwErrCode);
 
-/* Sleep for ever if the time is INFINITE. A signal does not end the sleep. */
+/* Sleep forever if the time is INFINITE. A signal does not end the sleep. */
 void WINAPI Sleep(DWORD dwMilliseconds);
 
 /* Milliseconds since the machine booted. */

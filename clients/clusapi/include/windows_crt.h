@@ -1,4 +1,4 @@
-/* What Microsoft's C runtime adds to the standard's. Part of windows.h. Any thread.
+/* Microsoft's extensions to the standard C library. Part of windows.h. Any thread.
  *
  * The functions with _s return 0, EINVAL for NULL or a size of 0, or ERANGE if the result does not
  * fit; then the buffer holds an empty text. They never end the program, as they do by default on

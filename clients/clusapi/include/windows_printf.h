@@ -48,7 +48,7 @@ int swprintf_s(wchar_t *to, size_t size, const wchar_t *format, ...);
 int vswprintf_s(wchar_t *to, size_t size, const wchar_t *format, va_list arguments);
 
 /* These cut the text after `count` characters, or where the buffer ends if `count` is _TRUNCATE,
- * and then return -1. A text that is still too long gives -1 and an empty text. */
+ * and then return -1. A string that is still too long gives -1 and an empty text. */
 int _snprintf_s(char *to, size_t size, size_t count, const char *format, ...);
 int _vsnprintf_s(char *to, size_t size, size_t count, const char *format, va_list arguments);
 int vsnprintf_s(char *to, size_t size, size_t count, const char *format, va_list arguments);
@@ -77,7 +77,7 @@ int WINAPI wvsprintfA(LPSTR to, LPCSTR format, va_list arguments);
 #define wsprintf wsprintfW
 #define wvsprintf wvsprintfW
 
-/* These take the size of the buffer, in characters, after each pointer for %s, %c or %[. A text
+/* These take the size of the buffer, in characters, after each pointer for %s, %c or %[. A string
  * that does not fit ends the scan, and leaves the buffer empty. %ld takes 32 bits. */
 int sscanf_s(const char *text, const char *format, ...);
 int swscanf_s(const wchar_t *text, const wchar_t *format, ...);

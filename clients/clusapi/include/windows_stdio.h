@@ -3,7 +3,7 @@
  *
  * `%lu` is a DWORD of 32 bits in a source for Windows, and a long or uint64_t of 64 bits in one for
  * Linux. A variadic function cannot tell which it got. So the compiler passes the kinds of the
- * arguments along: by macros in C, by overloads in C++. The kinds also decide whether a text is
+ * arguments along: by macros in C, by overloads in C++. The kinds also decide whether a string is
  * narrow or wide.
  *
  * A va_list has no kinds. There `%lu` has 64 bits in the narrow functions, so that PRIu64 works,

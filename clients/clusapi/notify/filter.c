@@ -127,7 +127,7 @@ static bool covers(enum port_version version, const struct registration *r, cons
     }
     if (r->covers_all || n->flag == PORT_BATCHES)
         return true;
-    /* A node that was set up anew has another id, and is still the same node. */
+    /* A node that was reinstalled has another id, and is still the same node. */
     if (changed->type == TYPE(NODE) || changed->type == TYPE(RESOURCE_TYPE))
         return name_equal(asked->name, changed->name) ||
                (asked->id != 0 && asked->id == changed->id);

@@ -272,7 +272,7 @@ void queue_offer(struct queue *q, const void *source, const struct notice *n)
     pthread_mutex_unlock(&q->mutex);
 }
 
-void queue_tell_loss(struct queue *q, const void *source, enum loss loss)
+void queue_report_loss(struct queue *q, const void *source, enum loss loss)
 {
     const struct notice asked = {.topic.type = CLUSTER_OBJECT_TYPE_CLUSTER,
                                  .flag = q->version == PORT_V1

@@ -81,7 +81,7 @@ enum loss {
     LOSS_OF_REGISTRY, /* Matters only to a registration for what is kept in the registry. */
 };
 /* Tell that changes of `source` were missed, if that matters to the program. */
-void queue_tell_loss(struct queue *q, const void *source, enum loss loss);
+void queue_report_loss(struct queue *q, const void *source, enum loss loss);
 
 /* Wait for the next notification, and read it. Returns the result of `read`, WAIT_TIMEOUT, or
  * ERROR_INVALID_HANDLE if the queue is closed. */

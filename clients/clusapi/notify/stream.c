@@ -130,7 +130,7 @@ static bool reconnect(struct stream *s, struct arena *a)
     const struct value *answer = NULL;
     uint32_t code = follow(s, ATTEMPT_MS, a, &answer);
 
-    /* After a recovery, numbers may have gone back: follow anew, from the present. */
+    /* After a recovery, numbers may have gone back: follow again, from the present. */
     if (code == ERROR_SUCCESS && (value_number(answer, "epoch") != s->epoch ||
                                   value_number(answer, "number") < s->position)) {
         s->epoch = value_number(answer, "epoch");

@@ -1,4 +1,4 @@
-/* Tells single changes of objects, with the buffers that Microsoft's protocol gives them. */
+/* Reports single changes of objects, with the buffers that Microsoft's protocol gives them. */
 #include "clients/clusapi/answer.h"
 #include "clients/clusapi/notify/filter.h"
 #include "clients/clusapi/notify/teller.h"

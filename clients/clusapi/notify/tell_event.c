@@ -202,7 +202,7 @@ static struct mirrored *new_object_tell(struct teller *t, enum handle_kind kind,
     o->type = xstrdup(type);
     tell_added(t, o);
     if (kind == HANDLE_RESOURCE && o->parent == 0) /* It was deleted before the event was sent. */
-        queue_tell_loss(t->queue, t->source, LOSS_OF_DETAILS);
+        queue_report_loss(t->queue, t->source, LOSS_OF_DETAILS);
     return o;
 }
 
@@ -238,7 +238,7 @@ static void unrecorded_links_tell(struct teller *t, const struct mirrored *node)
         const struct value *all = NULL;
 
         if (listing_get(t->session, kind, LISTING_STATES, &t->arena, &all) != ERROR_SUCCESS)
-            queue_tell_loss(t->queue, t->source, LOSS_OF_EVENTS);
+            queue_report_loss(t->queue, t->source, LOSS_OF_EVENTS);
         for (uint32_t i = 0; i < answer_count(all); i++) {
             struct mirrored *o = mirror_find(&t->mirror, kind, value_number(&all->items[i], "id"));
             int state = (int)value_number(&all->items[i], "state_code");

@@ -30,7 +30,7 @@ struct notice notice_of_cluster(struct teller *t, uint64_t flag);
 /* Make the notice of an object's state, whose buffer is borrowed from `o`. */
 struct notice notice_of_state(struct teller *t, const struct mirrored *o);
 void tell(struct teller *t, struct notice n, const void *buffer, size_t len);
-/* Tell `n` with a text, or with `ids` (uint64_t[]) of objects of `kind` as a MULTI_SZ. */
+/* Tell `n` with a string, or with `ids` (uint64_t[]) of objects of `kind` as a MULTI_SZ. */
 void tell_text(struct teller *t, struct notice n, const char *text);
 void tell_ids(struct teller *t, struct notice n, enum handle_kind kind, const struct bytes *ids);
 

@@ -48,7 +48,7 @@ static uint32_t newest_fetch(struct watch *w, unsigned wait_ms, uint64_t *ret)
     return code;
 }
 
-/* Read the mirror anew after a gap, for as long as it takes. False if the watch was closed. Skip
+/* Read the mirror again after a gap, for as long as it takes. False if the watch was closed. Skip
  * the events that are older than the new mirror: they would tell the past after the present. */
 static bool mirror_reload(struct watch *w, struct mirror *ret)
 {
@@ -74,11 +74,11 @@ static void item_tell(struct teller *t, enum stream_item item, const struct valu
         tell_registry(t, value);
         break;
     case STREAM_GAP:
-        queue_tell_loss(t->queue, t->source, LOSS_OF_EVENTS);
+        queue_report_loss(t->queue, t->source, LOSS_OF_EVENTS);
         tell_differences(t, now);
         break;
     case STREAM_REGISTRY_GAP:
-        queue_tell_loss(t->queue, t->source, LOSS_OF_REGISTRY);
+        queue_report_loss(t->queue, t->source, LOSS_OF_REGISTRY);
         break;
     case STREAM_RECONNECTED:
         tell(t, notice_of_cluster(t, CLUSTER_CHANGE_CLUSTER_RECONNECT_V2), NULL, 0);

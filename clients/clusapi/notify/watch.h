@@ -3,7 +3,7 @@
  * Invariant: a registration is offered every change that is made after watch_register() has
  * returned, or is told of a loss. The stream is open before the mirror is read, so no change falls
  * between the two; and the stream tells of every gap (stream.h). After a gap the watch reads the
- * mirror anew, so the last state that a port has told of an object is always the true one.
+ * mirror again, so the last state that a port has told of an object is always the true one.
  *
  * Any thread. */
 #ifndef HOLDFAST_CLIENTS_CLUSAPI_NOTIFY_WATCH_H

@@ -152,7 +152,7 @@ LONG WINAPI ClusterRegBatchAddCommand(HREGBATCH hRegBatch, CLUSTER_REG_COMMAND d
     return batch_unlock(b, ERROR_SUCCESS);
 }
 
-/* Write the steps if the batch's key is still there: they would create it anew. */
+/* Write the steps if the batch's key is still there: they would create it again. */
 static uint32_t batch_write(struct batch *b, int *ret_failed)
 {
     unsigned count = command_count(b), guards = !key_is_built_in(b->key->name);

@@ -10,7 +10,7 @@
 struct meaning {
     enum { STORED_ONLY, FOLDER, OBJECT, PARAMETERS } form;
     enum handle_kind kind; /* HANDLE_NONE: resource types. */
-    const char *rest;      /* The path below the folder. */
+    const char *rest;      /* The path below the directory. */
 };
 
 static struct meaning meaning_of(const char *path)
@@ -264,8 +264,8 @@ uint32_t key_path_under(const struct object *o, LPCWSTR below, struct arena *a, 
     return code;
 }
 
-/* Clear what follows the end of a text. Programs often pass a whole buffer, whose rest need not be
- * characters. */
+/* Clear what follows the end of a string. Programs often pass a whole buffer, whose rest need not
+ * be characters. */
 static void rest_clear(uint32_t type, uint8_t *data, size_t size)
 {
     size_t at = 0, len;

@@ -21,7 +21,7 @@ uint32_t key_list(struct session *s, const char *path, struct arena *a, struct k
 uint32_t key_read(struct session *s, struct key_step *reads, unsigned count, struct arena *a);
 /* Apply a step `set` or `delete`. ERROR_KEY_DELETED if its key is gone. */
 uint32_t key_write(struct session *s, const struct key_step *step);
-/* Tell whether the value of `step` is a property of an object. */
+/* Report whether the value of `step` is a property of an object. */
 uint32_t key_step_is_property(struct session *s, const struct key_step *step, bool *ret);
 
 /* Get the path of `below` under the key `o`. Backslashes at its ends do not count; NULL is "". */

@@ -38,7 +38,7 @@ static uint32_t number_find(const void *list, DWORD size, LPCWSTR name, uint32_t
     return code;
 }
 
-/* Find a text or bytes, and put the address of a copy at `to`. */
+/* Find a string or bytes, and put the address of a copy at `to`. */
 static uint32_t copy_find(const void *list, DWORD size, LPCWSTR name, uint32_t syntax, void *to,
                           DWORD *ret_size)
 {

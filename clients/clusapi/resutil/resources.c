@@ -1,4 +1,4 @@
-/* Tells facts about resources, and walks resources and groups. */
+/* Reads attributes of resources, and walks resources and groups. */
 #include "base/text.h"
 #include "clients/clusapi/answer.h"
 #include "clients/clusapi/listing.h"

@@ -1,4 +1,4 @@
-/* What the functions of resapi.h share. Any thread. */
+/* Helpers shared by the functions of resapi.h. Any thread. */
 #ifndef HOLDFAST_CLIENTS_CLUSAPI_RESUTIL_RESUTIL_H
 #define HOLDFAST_CLIENTS_CLUSAPI_RESUTIL_RESUTIL_H
 
@@ -21,14 +21,14 @@ struct quest {
     const CLUS_RESOURCE_CLASS_INFO *class;
 };
 
-/* Tell whether `resource`, an answer of the cluster, is what `q` asks for. A type counts by each of
- * its names. */
+/* Report whether `resource`, an answer of the cluster, is what `q` asks for. A type counts by each
+ * of its names. */
 uint32_t quest_check(struct session *s, const struct quest *q, const struct value *resource,
                      struct arena *a, bool *ret);
 
 /* ------------------------------------------------------------------ item.c
- * The value of a table's item has the syntax of the item's format. Its `data` is NULL for a text or
- * bytes that are not there. */
+ * The value of a table's item has the syntax of the item's format. Its `data` is NULL for a string
+ * or bytes that are not there. */
 
 /* Get the value that `block` has, or the item's default. The data is borrowed. */
 struct proplist_value item_in_block(const RESUTIL_PROPERTY_ITEM *item, const BYTE *block);
@@ -40,7 +40,7 @@ uint32_t item_put(const RESUTIL_PROPERTY_ITEM *item, BYTE *block, struct proplis
 bool item_is_pointer(const RESUTIL_PROPERTY_ITEM *item);
 /* Check format and range of a value that is to be set. Returns 0 or ERROR_INVALID_PARAMETER. */
 uint32_t item_check(const RESUTIL_PROPERTY_ITEM *item, const struct proplist_value *value);
-/* Append the item to a list. A text that is not there is empty. */
+/* Append the item to a list. A string that is not there is empty. */
 uint32_t item_add(const RESUTIL_PROPERTY_ITEM *item, struct proplist_value value,
                   struct proplist_builder *list);
 /* Find the item of a property; NULL if the table, which may be NULL, has none. */

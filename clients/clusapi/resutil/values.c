@@ -1,7 +1,8 @@
 /* Reads and writes single values of the registry, by their types. */
 #include "clients/clusapi/resutil/resutil.h"
 
-/* Read a value into memory from LocalAlloc(). Zeros follow the data, so that a text always ends. */
+/* Read a value into memory from LocalAlloc(). Zeros follow the data, so that a string always
+ * ends. */
 static uint32_t local_query(HKEY key, LPCWSTR name, DWORD *ret_type, BYTE **ret_data,
                             DWORD *ret_size)
 {
@@ -108,7 +109,7 @@ DWORD WINAPI ResUtilSetQwordValue(HKEY key, LPCWSTR name, ULONGLONG value, PULON
     return code;
 }
 
-/* Set a text or bytes. `copy`, if given, is the address of the program's pointer to them. */
+/* Set a string or bytes. `copy`, if given, is the address of the program's pointer to them. */
 static DWORD bytes_set(HKEY key, LPCWSTR name, DWORD type, const void *data, size_t size,
                        void *copy, DWORD *copy_size)
 {

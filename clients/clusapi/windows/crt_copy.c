@@ -97,7 +97,7 @@ errno_t memcpy_s(void *to, size_t size, const void *from, size_t count)
     return errnum;
 }
 
-/* Hand out `text`, the result of a conversion, and release it. `is_valid` tells whether the
+/* Hand out `text`, the result of a conversion, and release it. `is_valid` says whether the
  * conversion took all that it needed. */
 static errno_t converted_store(enum width w, size_t *converted, void *to, size_t size,
                                struct bytes *text, size_t count, bool is_valid)

@@ -1,4 +1,4 @@
-/* What a process knows of its surroundings: environment variables, the host name, its id. */
+/* The environment of a process: environment variables, the host name, its id. */
 #include <stdlib.h>
 #include <strings.h>
 #include <unistd.h>

@@ -1,4 +1,4 @@
-/* For functions that tell of a failure by GetLastError(). */
+/* For functions that report a failure through GetLastError(). */
 #ifndef HOLDFAST_CLIENTS_CLUSAPI_WINDOWS_LAST_ERROR_H
 #define HOLDFAST_CLIENTS_CLUSAPI_WINDOWS_LAST_ERROR_H
 

@@ -58,7 +58,7 @@ static const wchar_t *conversion_translate(struct bytes *out, const wchar_t *at,
     return at + len;
 }
 
-/* Translate a whole format into `out`, and return that as a text. */
+/* Translate a whole format into `out`, and return that as a string. */
 static const wchar_t *format_translate(struct bytes *out, const wchar_t *at, holdfast_kinds kinds)
 {
     while (*at != '\0') {

@@ -103,7 +103,8 @@ class Nemesis:
         """As `pkill -9 holdfast`: what the services do then is nobody's care but the kernel's."""
         for n in self.ask("node.list") or []:
             if n["name"] in nodes and n["exposed"]:
-                raise FaultError(f"{n['name']} says that its services would run on: {n['exposed']}")
+                raise FaultError(f"{n['name']} says that its services would survive: "
+                                 f"{n['exposed']}")
         self.wake(nodes)
         self.cluster.kill(nodes, "programs")
         self.stopping -= set(nodes)
@@ -160,7 +161,7 @@ class Nemesis:
         while time.monotonic() < end and any(self.cluster.running(n) for n in nodes):
             for n in nodes:
                 if self.is_member(n):
-                    self.wrong.append(f"{n} goes on with a folder from a backup")
+                    self.wrong.append(f"{n} runs on a data directory restored from a backup")
                     return
             time.sleep(0.02)
 

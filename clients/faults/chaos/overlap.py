@@ -102,8 +102,8 @@ def token_faults(lives):
         highest = None
         for life in sorted(some, key=lambda l: l.times[0]):
             if highest is not None and life.token < highest.token:
-                yield (f"{group}: a life on {life.node} began with token {life.token} after one "
-                       f"on {highest.node} with {highest.token}")
+                yield (f"{group}: a run on {life.node} began with token {life.token} after one on "
+                       f"{highest.node} with {highest.token}")
             if owners.setdefault(life.token, life.node) != life.node:
                 yield (f"{group}: token {life.token} was {owners[life.token]}'s and "
                        f"{life.node}'s")

@@ -68,8 +68,8 @@ class Quarantine(NamedTuple):
     after: list[str]
 
     def wrong(self) -> list[str]:
-        return [f"{node} came into quarantine and takes no groups: `holdfast node resume {node}` "
-                f"ends that" for node in self.after if node not in self.before]
+        return [f"{node} was quarantined and takes no groups: `holdfast node resume {node}` lifts "
+                "the quarantine" for node in self.after if node not in self.before]
 
     def notes(self) -> list[str]:
         return [f"{node} is in quarantine, as it was before the faults" for node in self.after
@@ -103,7 +103,7 @@ def kinds_for(cluster: Any, asked: Optional[list[str]]) -> list[str]:
         try:
             cluster.possible(VERBS.get(kind, ""))
             if kind == "rekey":
-                cluster.check_secured("a change of keys")
+                cluster.check_secured("key rotation")
             if kind == "revoke" and not may_have_users(cluster):
                 raise Impossible("revoke needs a secured cluster that `up` has made")
             found.append(kind)
@@ -139,7 +139,7 @@ def groups_of(cluster: Any) -> list[dict[str, Any]]:
             return found
         except (Broken, Refused) as e:
             why = f"{node}: {e}"
-    raise FaultError(f"no node of the cluster answers ({why}); {cluster.tool} status tells more")
+    raise FaultError(f"no node of the cluster answers ({why}); {cluster.tool} status shows more")
 
 
 def check_unbroken(cluster: Any) -> None:
@@ -152,8 +152,8 @@ def check_unbroken(cluster: Any) -> None:
 
 
 def refuse_broken(cluster: Any, wrong: list[str]) -> None:
-    raise FaultError(f"the cluster is not whole before anything is broken: {'; '.join(wrong)}. "
-                     f"Mend that first: {cluster.tool} heal")
+    raise FaultError(f"the cluster is unhealthy before any fault: {'; '.join(wrong)}. Fix that "
+                     f"first: {cluster.tool} heal")
 
 
 def check_names(cluster: Any, wish: Wish) -> None:
@@ -191,14 +191,14 @@ def check_probe(cluster: Any, group: str, command: str, seconds: float) -> None:
         missing = set(statuses.values()) <= {126, 127}
         if found or missing or time.monotonic() > end:
             said = ", ".join(f"{status} on {node}" for node, status in statuses.items())
-            raise FaultError(f"the probe of {group} must end with status 0 on one node only, but "
-                             f"before any fault it ends with {said}" +
+            raise FaultError(f"the probe of {group} must exit with status 0 on one node only, but "
+                             f"before any fault it exits with {said}" +
                              ("; the shell of the nodes cannot run its program" if missing else ""))
         time.sleep(PROBE_SECONDS)
 
 
 def refuse_idle(group: str, state: str) -> None:
-    raise FaultError(f"group {group} is {state}; it must be Online to be judged: holdfast group "
+    raise FaultError(f"group {group} is {state}; it must be Online to be checked: holdfast group "
                      f"online {group}")
 
 
@@ -317,7 +317,7 @@ class Run:
                 self.ended.append(str(e))
             except KeyboardInterrupt:
                 self.ended.append(INTERRUPTED)
-                self.say("interrupted: all is healed now, and judged")
+                self.say("interrupted: healing all faults, then checking the results")
             finally:
                 self.unload()
                 if nemesis.revocations:
@@ -354,13 +354,13 @@ class Run:
               whole: list[str], quarantine: Quarantine) -> list[Check]:
         gap = self.wish.longest_gap
         unseen = sorted(set(watch.gaps) - watch.seen)
-        gaps = [f"{group} did not run for {seconds:.1f} s, and may not for {gap:g} s"
+        gaps = [f"{group} was down for {seconds:.1f} s, and the limit is {gap:g} s"
                 for group, seconds in sorted(watch.gaps.items())
                 if seconds > gap and group not in unseen]
         gaps += [f"{group} was never seen to run: no process of it has HOLDFAST_GROUP in its "
-                 f"environment; name a command that tells where it runs: --probe {group}=COMMAND"
+                 f"environment; name a command that detects where it runs: --probe {group}=COMMAND"
                  for group in unseen]
-        clients = [f"client {w.number} did not end well: {w.fault!r}" for w in self.workers
+        clients = [f"client {w.number} failed: {w.fault!r}" for w in self.workers
                    if w.fault or w.is_alive()]
         return [
             Check(PLAYED, self.ended, played(nemesis)),
@@ -390,9 +390,9 @@ def played(nemesis: Nemesis) -> list[str]:
     planned_ones = sum(len(e.faults) for e in nemesis.plan)
     done = sum(nemesis.done.values())
     rest = planned_ones - done - len(nemesis.skipped)
-    return [f"{done} of {planned_ones} faults were made",
+    return [f"{done} of {planned_ones} faults were injected",
             *(f"left out: {kind}: {why}" for kind, why in nemesis.skipped),
-            *([f"{rest} were still to come when it ended"] if rest else [])]
+            *([f"{rest} were still pending when the run stopped"] if rest else [])]
 
 
 def made(nemesis: Nemesis) -> list[dict[str, Any]]:

@@ -75,13 +75,14 @@ def make_room(file: pathlib.Path) -> None:
     """FaultError now if it could not be written later. No older verdict is left to be taken for
     that of this run."""
     if file.is_dir():
-        raise FaultError(f"the verdict cannot be written to {file}, which is a folder; name a file")
+        raise FaultError(f"the verdict cannot be written to {file}, which is a directory; name a "
+                         "file")
     if is_plain(file):
         try:
             with tempfile.TemporaryFile(dir=file.parent):
                 file.unlink(missing_ok=True)
         except OSError as e:
-            raise FaultError(f"the verdict cannot be written to the folder {file.parent}: "
+            raise FaultError(f"the verdict cannot be written to the directory {file.parent}: "
                              f"{e.strerror}; make it, or name another one") from e
 
 

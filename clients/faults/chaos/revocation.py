@@ -45,7 +45,7 @@ def forbidden(changes: Iterable[Change], bans: list[Ban]) -> Iterator[str]:
             if ban.user == change.user and ban.start < change.position and \
                     (ban.end is None or change.position < ban.end):
                 yield (f"a change of {change.user} was applied as command {change.position}, "
-                       f"though command {ban.start} had taken the user's rights away")
+                       f"though command {ban.start} had revoked the user's access")
 
 
 class Revocations:
@@ -104,7 +104,7 @@ class Revocations:
     def begin(self, how: str) -> None:
         """Returns at once: the cluster may have no majority now."""
         if self.how:
-            raise FaultError("the user has lost its rights already")
+            raise FaultError("the user has lost access already")
         self.how, self.left = how, None
         self.revoker = threading.Thread(target=self.revoke, daemon=True)
         self.revoker.start()
@@ -134,7 +134,7 @@ class Revocations:
         self.revoker.join()
         if self.left is None:
             raise FaultError(self.failures.pop())
-        self.await_more(lambda: self.refusals, "has lost its rights, but was not refused")
+        self.await_more(lambda: self.refusals, "has lost access, but was not refused")
         if (now := self.written()) != self.left:
             self.failures.append(f"{self.user.name} has changed {self.left!r} to {now!r} after "
                                  f"the revocation ({self.how})")

@@ -40,7 +40,7 @@ def unrest(cluster, node, at_home):
         if n["state"] != "Up":
             yield f"node {n['name']} is {n['state']}"
     for o in operations:
-        yield f"operation {o['id']} of group {o['group']} has not ended: {o['kind']}"
+        yield f"operation {o['id']} of group {o['group']} has not finished: {o['kind']}"
     for g in groups:
         if g["state"] != g["persistent"]:
             yield f"group {g['name']} is {g['state']} on {g['owner']}, wanted {g['persistent']}"
@@ -71,10 +71,10 @@ def digests(cluster, seconds):
             found, same = str(e), False
         if same:
             if len({(d["digest"], d["bytes"]) for d in found.values()}) != 1:
-                yield f"the copies of the state differ: {found}"
+                yield f"the replicas differ: {found}"
             return
         if time.monotonic() > end:
-            yield f"no common position of all copies: {found}"
+            yield f"no common position of all replicas: {found}"
             return
 
 
@@ -87,7 +87,7 @@ def keys(cluster, seconds):
                      for n in ask(cluster, cluster.names[0], "identity.get")["nodes"]
                      if len(n["keys"]) != 1]
         except (Broken, Refused) as e:
-            wrong = [f"{cluster.names[0]} does not tell the keys: {e}"]
+            wrong = [f"{cluster.names[0]} does not report the keys: {e}"]
         if not wrong or time.monotonic() > end:
             return wrong
         time.sleep(0.1)
@@ -101,7 +101,7 @@ def running(cluster, journals, seconds):
             groups = {g["name"]: g for g in ask(cluster, cluster.names[0], "group.list")}
         except (Broken, Refused) as e:
             if time.monotonic() > end:
-                yield f"{cluster.names[0]} does not tell what runs: {e}"
+                yield f"{cluster.names[0]} does not report its running groups: {e}"
                 return
             time.sleep(0.1)
             continue
@@ -115,7 +115,7 @@ def running(cluster, journals, seconds):
         if now == wanted:
             return
         if time.monotonic() > end:
-            yield f"there runs {now}, and the state says {wanted}"
+            yield f"running: {now}, but the cluster state says {wanted}"
             return
 
 

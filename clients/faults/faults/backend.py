@@ -160,7 +160,7 @@ class Backend(abc.ABC):
     @staticmethod
     def check_word(word, words, what):
         if word not in words:
-            raise Wrong(f"\"{word}\" is no {what}; one of: {', '.join(words)}")
+            raise Wrong(f"\"{word}\" is not a {what}; one of: {', '.join(words)}")
 
     @contextlib.contextmanager
     def noting(self, s, *kinds):
@@ -196,16 +196,15 @@ class Backend(abc.ABC):
         self.possible("stop", nodes)
         still = [n for n in nodes if self.stands_still(n)]
         if still:
-            raise FaultError(f"{listed(still)} cannot be stopped while frozen, since nothing in "
-                             f"there would hear of it; thaw first")
+            raise FaultError(f"{listed(still)} cannot be stopped while frozen; thaw first")
         with self.state.locked():
             for node in nodes:
                 self._stop(node)
         end = time.monotonic() + STOP_SECONDS
         while wait and any(self._running(n) for n in nodes):
             if time.monotonic() > end:
-                raise FaultError(f"{', '.join(nodes)}: not all have ended within {STOP_SECONDS} s; "
-                                 f"see what is in the way: {self.tool} status")
+                raise FaultError(f"{', '.join(nodes)}: not all stopped within {STOP_SECONDS} s; "
+                                 f"check: {self.tool} status")
             time.sleep(0.05)
 
     def running(self, node):
@@ -243,7 +242,7 @@ class Backend(abc.ABC):
         some = self.check(some)
         others = self.check(others) if others else [n for n in self.names if n not in some]
         if not others:
-            raise Wrong("that is all of the cluster, and nobody is left to be cut off from")
+            raise Wrong("a partition cannot have all nodes on one side")
         both = set(some) & set(others)
         if both:
             raise Wrong(f"{', '.join(sorted(both))} would be cut off from itself; name each node "
@@ -259,8 +258,8 @@ class Backend(abc.ABC):
     def drop(self, nodes, share):
         """Lose this share (0 to 1) of what these nodes send and are sent. 0 ends it."""
         if not 0 <= share < 1:
-            raise Wrong(f"a share of packets is from 0 % to 99 %, not {share:.0%}; to lose "
-                        f"everything use partition")
+            raise Wrong(f"packet loss must be from 0 % to 99 %, not {share:.0%}; to lose "
+                        "everything use partition")
         nodes = self.check(nodes)
         self.possible("drop", nodes)
         with self.state.locked() as s, self.noting(s, "drop"):
@@ -327,7 +326,7 @@ class Backend(abc.ABC):
 
     def corrupt(self, nodes, kind):
         """Flip a bit in the newest segment or snapshot; it shows when the node starts."""
-        self.check_word(kind, CORRUPTIBLE, "file of a log")
+        self.check_word(kind, CORRUPTIBLE, "kind of Raft file")
         nodes = self.check(nodes)
         self.possible("corrupt", nodes)
         for node in nodes:
@@ -381,7 +380,7 @@ class Backend(abc.ABC):
     def rekey(self, nodes):
         """Have each show a new key."""
         nodes = self.check(nodes)
-        self.check_secured("a change of keys")
+        self.check_secured("key rotation")
         for node in nodes:
             identities.rekey(self, node)
 
@@ -393,7 +392,7 @@ class Backend(abc.ABC):
             self._settings(node, section, values)
 
     def prepare(self):
-        self.refuse("this", "what faults need is there; it is for containers that others started")
+        self.refuse("this", "only containers that `up` did not start need to be prepared")
 
     def no_member(self, node, seconds=ANSWER_SECONDS):
         """Why a node is none by its own word; None if it is a member. Waits that long for that."""
@@ -403,7 +402,7 @@ class Backend(abc.ABC):
             return f"its daemon does not answer ({e})"
         except Refused as e:
             return f"it says: {e.message}"
-        return "it is Down by its own word" if found["state"] == "Down" else None
+        return "it reports itself as Down" if found["state"] == "Down" else None
 
     def tidy(self):
         """Leave nothing behind that is of no use: called after each command."""
@@ -448,8 +447,8 @@ class Backend(abc.ABC):
                     known = {n["name"] for n in self.ask_any("node.list")}
                     absent = {n: why for n, why in absent.items() if n in known}
             if not absent or time.monotonic() > end:
-                return [f"{n} runs, but is no member: {why}; see its log" if self._running(n) else
-                        f"{n} is still down; see its log" for n, why in absent.items()]
+                return [f"{n} runs, but is not a member: {why}; see its log" if self._running(n)
+                        else f"{n} is still down; see its log" for n, why in absent.items()]
             time.sleep(0.1)
 
     def ask_any(self, method, seconds=ANSWER_SECONDS, **params):
@@ -461,7 +460,7 @@ class Backend(abc.ABC):
                            **params)
             except (Broken, Refused) as e:
                 why = f"{node}: {e}"
-        raise FaultError(f"no node does {method}: {why}")
+        raise FaultError(f"{method} failed on every node: {why}")
 
     def quarantined(self):
         """The nodes in quarantine, which take no groups; none if nobody can be asked at once."""
@@ -567,4 +566,4 @@ class Backend(abc.ABC):
             self.down(now=kind is not None)
 
     def refuse(self, what, why):
-        raise Impossible(f"{what} cannot be had on the {self.name} backend: {why}")
+        raise Impossible(f"{what} cannot be done on the {self.name} backend: {why}")

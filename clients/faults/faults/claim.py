@@ -39,9 +39,9 @@ def claimed(folder: pathlib.Path) -> Iterator[None]:
                 continue
             except BlockingIOError as e:
                 if left <= 0:
-                    raise FaultError(f"{holder(folder)} makes random faults in this cluster "
-                                     f"already; wait for its end, or end it by SIGTERM: it "
-                                     f"heals first") from e
+                    raise FaultError(f"{holder(folder)} is already injecting random faults into "
+                                     "this cluster; wait for it, or stop it with SIGTERM: it heals "
+                                     "first") from e
                 time.sleep(0.02)
         file.truncate(0)
         file.write(f"process {os.getpid()} (since {time.strftime('%H:%M:%S')})")

@@ -1,9 +1,9 @@
-"""Break a cluster of Holdfast on purpose, and heal it.
+"""Inject faults into a Holdfast cluster, and heal it.
 
 Usage: holdfast-faults [CLUSTER] VERB ...
 
   kill NODES [daemon|monitor|programs|all]  as a power cut (all)
-  stop NODES                           in order, until they have ended
+  stop NODES                           stop gracefully, and wait
   freeze NODES [daemon|monitor|all]
   thaw [NODES]
   partition NODES [/ NODES] [--one-way]
@@ -11,46 +11,46 @@ Usage: holdfast-faults [CLUSTER] VERB ...
   disk NODES slow MS | hang | full | fail | ok
   clock NODES +SECONDS | -SECONDS | 0
   memory NODES LIMIT                   bytes, or 64M, 1G
-  corrupt NODES segment|snapshot       a flipped bit; shows when the node starts
-  save NODES                           a backup of each one's folder
-  rewind NODES                         kill it, and put the backup back
-  replace NODES                        it comes back empty
-  rekey NODES                          it changes its key
-  settings NODES SECTION KEY=VALUE...  in its file, for its next start
-  start [NODES] [--no-wait]            until they are members
-  heal [KIND...]                       all, or some kinds of faults
-  status                               what is broken, and who is no member;
+  corrupt NODES segment|snapshot       flip a bit; detected at the next start
+  save NODES                           back up the data directory
+  rewind NODES                         kill the node, and restore the backup
+  replace NODES                        rejoin with an empty data directory
+  rekey NODES                          rotate the node's key
+  settings NODES SECTION KEY=VALUE...  change settings for the next start
+  start [NODES] [--no-wait]            start, and wait for membership
+  heal [KIND...]                       undo all faults, or the given kinds
+  status                               list faults and non-members;
                                        its exit status is 0 either way
-  nodes                                which there are, and where
-  random [OPTIONS]                     faults at random for a while, and a verdict
-  prepare                              containers, for faults of disk and clock
+  nodes                                list the nodes and their locations
+  random [OPTIONS]                     inject random faults, and check results
+  prepare                              set containers up for disk/clock faults
   up [-n N] [--backend loopback|netns|containers]
      [--profile NAME] [--mode MODE]
-     [--open]                          a cluster to be broken; secured, or open
-  down [--now]                         its end, in order or by SIGKILL; of
-                                       containers that others started: heal
+     [--open]                          create a test cluster, secured or open
+  down [--now]                         stop the cluster (--now: SIGKILL); only
+                                       heals containers that others started
 
 NODES: n1, or n1,n2, or all. CLUSTER:
 
   --project NAME           the containers of that project of docker compose
-  --label KEY[=VALUE]      containers with that label; may be repeated: with all
+  --label KEY[=VALUE]      containers with that label; if repeated, with all
   --container NAME,NAME    containers by their names
-  --dir DIR                one that `up` made; or HOLDFAST_CLUSTER_DIR
+  --dir DIR                a cluster that `up` created; or HOLDFAST_CLUSTER_DIR
 
 Options of `random`:
 
-  --seed S                 the same seed makes the same plan; else one is drawn
-  --minutes M              how long about (2)
+  --seed S                 the same seed gives the same plan (default: random)
+  --minutes M              approximate duration (2)
   --plan                   only print what would be done
   --faults KIND,KIND...    only these kinds, as kill,partition
-  --groups GROUP,GROUP...  to judge only these; else all that are Online
-  --probe GROUP=COMMAND    ends with status 0 on a node where the group runs
-  --longest-gap SECONDS    for how long a group may not run (60)
-  --clients N              how many call the API meanwhile (3)
+  --groups GROUP,GROUP...  check only these groups (default: all Online)
+  --probe GROUP=COMMAND    COMMAND exits with 0 on a node where the group runs
+  --longest-gap SECONDS    longest allowed downtime of a group (60)
+  --clients N              number of concurrent API clients (3)
   --json FILE, --junit FILE  write the verdict
 
-Exit status: 0 done; 1 not done, or `random` found a claim that does not hold;
-2 usage. What a verb has done it says on standard error.
+Exit status: 0 done; 1 failed, or a check of `random` failed;
+2 usage. Verbs report what they did on standard error.
 """
 
 import argparse
@@ -73,7 +73,7 @@ from .state import State
 
 
 STATUS_SECONDS = 3
-CUT_OFF = "a partition cuts it off from a majority; `heal network` ends that"
+CUT_OFF = "a partition cuts it off from the quorum; run `heal network`"
 
 
 class Usage(Exception):
@@ -90,7 +90,7 @@ UNITS = {"": 1, "K": 1 << 10, "M": 1 << 20, "G": 1 << 30}
 
 def number(text, pattern, what):
     if not re.fullmatch(pattern, text):
-        raise Usage(f"\"{text}\" is no {what}")
+        raise Usage(f"\"{text}\" is not a {what}")
     return float(re.match(r"[+-]?[\d.]+", text)[0])
 
 
@@ -100,7 +100,7 @@ def nodes_of(cluster, text):
 
 def arguments(words, least, most, form):
     if not least <= len(words) <= most:
-        raise Usage(f"it is: {form}")
+        raise Usage(f"usage: {form}")
     return words + [None] * (most - len(words))
 
 
@@ -127,10 +127,10 @@ def warn_before(c, nodes):
         if n["name"] in nodes and n.get("departures_left") in (0, 1) and n["departures"]:
             name = n["name"]
             times = f"{n['departures']} time{'s' * (n['departures'] != 1)}"
-            warn(f"{name} went without a word {times} within an hour. If it loses "
-                 f"its lease now it is in quarantine when it is back, and takes no groups for a "
-                 f"while: `holdfast node resume {name}` ends that, `holdfast cluster set "
-                 f"QuarantineThreshold=0` prevents it")
+            warn(f"{name} was lost unexpectedly {times} within an hour. If it loses its lease now "
+                 "it will be quarantined on its return, and take no groups for a while: `holdfast "
+                 f"node resume {name}` lifts the quarantine, `holdfast cluster set "
+                 "QuarantineThreshold=0` prevents it")
 
 
 def do_kill(c, words, _):
@@ -160,7 +160,7 @@ def do_freeze(c, words, _):
     c.check_word(part or "all", FREEZABLE, "part of a node")
     warn_before(c, nodes)
     c.freeze(nodes, part or "all")
-    say(f"{told.parts(nodes, part)} frozen; `thaw` or `heal` ends it")
+    say(f"{told.parts(nodes, part)} frozen; `thaw` or `heal` undoes this")
 
 
 def do_thaw(c, words, _):
@@ -175,7 +175,7 @@ def do_partition(c, words, options):
     form = "partition NODES [/ NODES] [--one-way]"
     sides = " ".join(words).replace(" ", ",").split("/")
     if not words or len(sides) > 2 or not all(s.strip(",") for s in sides):
-        raise Usage(f"it is: {form}")
+        raise Usage(f"usage: {form}")
     sides = [nodes_of(c, s.strip(",")) for s in sides]
     rest = sides[1] if len(sides) > 1 else [n for n in c.names if n not in sides[0]]
     warn_before(c, min(sides[0], rest, key=len))
@@ -194,7 +194,7 @@ def do_drop(c, words, _):
 def do_disk(c, words, _):
     nodes, mode, ms = arguments(words, 2, 3, "disk NODES slow MS | hang | full | fail | ok")
     if (mode == "slow") != (ms is not None):
-        raise Usage("it is: disk NODES slow MS | hang | full | fail | ok")
+        raise Usage("usage: disk NODES slow MS | hang | full | fail | ok")
     ms = int(number(ms or "0", r"\d+", "number of milliseconds"))
     nodes = nodes_of(c, nodes)
     warn_before(c, nodes if mode in ("hang", "fail") else ())
@@ -215,7 +215,7 @@ def do_memory(c, words, _):
     size = int(number(limit, r"\d+[KMG]?", "size like 64M")) * UNITS[limit.strip("0123456789")]
     nodes = nodes_of(c, nodes)
     c.memory(nodes, size)
-    say(f"{told.one_or_more(nodes, 'has', 'have')} {told.size(size)} of memory; `heal` ends it")
+    say(f"{told.one_or_more(nodes, 'has', 'have')} {told.size(size)} of memory; `heal` undoes this")
 
 
 def do_corrupt(c, words, _):
@@ -223,7 +223,7 @@ def do_corrupt(c, words, _):
     nodes = nodes_of(c, nodes)
     c.corrupt(nodes, kind)
     say(f"a bit of the newest {kind} of {told.listed(nodes)} is flipped, which shows at the next "
-        f"start; `heal` mends it")
+        "start; `heal` repairs it")
 
 
 def do_save(c, words, _):
@@ -237,15 +237,15 @@ def do_rewind(c, words, _):
     nodes, = arguments(words, 1, 1, "rewind NODES")
     nodes = nodes_of(c, nodes)
     c.rewind(nodes)
-    say(f"{told.one_or_more(nodes, 'is', 'are')} down, with the folder of the backup; `start` "
-        f"keeps that, `heal` has each come back empty")
+    say(f"{told.one_or_more(nodes, 'is', 'are')} down, with the backup restored; `start` keeps the "
+        "backup's data, `heal` rejoins without it")
 
 
 def do_replace(c, words, _):
     nodes, = arguments(words, 1, 1, "replace NODES")
     nodes = nodes_of(c, nodes)
     c.replace(nodes)
-    say(f"{told.one_or_more(nodes, 'has', 'have')} come back empty")
+    say(f"{told.one_or_more(nodes, 'has', 'have')} rejoined with an empty data directory")
 
 
 def do_rekey(c, words, _):
@@ -257,7 +257,7 @@ def do_rekey(c, words, _):
 
 def do_settings(c, words, _):
     if len(words) < 3 or not all(re.fullmatch(r"\w+=.*", w) for w in words[2:]):
-        raise Usage("it is: settings NODES SECTION KEY=VALUE...")
+        raise Usage("usage: settings NODES SECTION KEY=VALUE...")
     nodes, section, *values = words
     nodes = nodes_of(c, nodes)
     c.settings(nodes, section, dict(v.split("=", 1) for v in values))
@@ -275,7 +275,7 @@ def do_start(c, words, options):
         say(told.members(members))
     if others:
         say(f"{told.one_or_more(others, 'is', 'are')} started" +
-            ("" if options.no_wait else ", and no member while a partition cuts it off"))
+            ("" if options.no_wait else ", but not a member while a partition cuts it off"))
 
 
 def do_heal(c, words, _):
@@ -283,7 +283,7 @@ def do_heal(c, words, _):
         if word in ("partition", "drop"):
             raise Usage("`heal network` ends partitions and drops, both together")
         if word not in KINDS:
-            raise Usage(f"\"{word}\" is no kind of fault; one of: {', '.join(KINDS)}")
+            raise Usage(f"\"{word}\" is not a kind of fault; one of: {', '.join(KINDS)}")
     other = claim.holder(c.state.path.parent)
     c.heal(words or None, keep=("quarantine",) if other else ())
     if not words and not other:
@@ -297,13 +297,13 @@ def do_heal(c, words, _):
     known = {n["name"] for n in members(c)}
     for node in c.names:
         if known and node not in known:
-            warn(f"{node} stays no member, since it was evicted or has never joined; remove it, or "
-                 f"bring it back with `holdfast node join --replace`")
+            warn(f"{node} is still not a member, since it was evicted or has never joined; remove "
+                 "it, or bring it back with `holdfast node join --replace`")
     if other:
-        say(f"no node comes into quarantine until {other} has ended")
+        say(f"quarantine is disabled until {other} finishes")
     for node in c.quarantined():
-        warn(f"{node} is in quarantine, since it went too often, and takes no groups for a while; "
-             f"`holdfast node resume {node}` ends that")
+        warn(f"{node} is in quarantine, since it was lost too often, and takes no groups for a "
+             f"while; `holdfast node resume {node}` lifts the quarantine")
 
 
 def do_status(c, words, _):
@@ -332,10 +332,9 @@ def do_nodes(c, words, _):
 
 def do_prepare(c, words, _):
     arguments(words, 0, 0, "prepare")
-    print(f"For faults of disk and clock start the project once more (up --detach) as you did, in "
-          f"the same folder and with the same environment, but with these files:\n"
-          f"  {c.prepare()}\n"
-          f"Keep {c.dir} as long as the containers are there.")
+    print("For disk and clock faults, start the project once more (up --detach) as you did, in the "
+          "same directory and with the same environment, but with these files:\n  "
+          f"{c.prepare()}\nKeep {c.dir} as long as the containers are there.")
 
 
 def do_random(c, words, options):
@@ -380,11 +379,11 @@ def do_down(c, words, options):
     made = c.state.read().get("made", True)
     other = claim.holder(c.state.path.parent)
     if other and not made:
-        raise FaultError(f"what {other} has broken is noted in {c.state.path.parent}, and would be "
-                         f"forgotten; wait for its end, or end it by SIGTERM: it heals first")
+        raise FaultError(f"the faults of {other} are recorded in {c.state.path.parent}, and would "
+                         "be forgotten; wait for it, or stop it with SIGTERM: it heals first")
     nodes = c.names
     c.down(now=options.now)
-    say(f"{told.one_or_more(nodes, 'has', 'have')} ended; {c.state.path.parent} is left" if made
+    say(f"{told.one_or_more(nodes, 'has', 'have')} stopped; {c.state.path.parent} was kept" if made
         else f"all is healed, and {told.one_or_more(nodes, 'runs', 'run')} on")
 
 
@@ -406,7 +405,7 @@ def listed(text):
 def positive(text):
     value = float(text)
     if not 0 < value < 1e6:
-        raise argparse.ArgumentTypeError(f"\"{text}\" is not more than 0 and less than a million")
+        raise argparse.ArgumentTypeError(f"\"{text}\" must be more than 0 and less than a million")
     return value
 
 
@@ -433,7 +432,7 @@ def kinds(text):
 def probe(text):
     group, _, command = text.partition("=")
     if not group or not command:
-        raise argparse.ArgumentTypeError("it is: --probe GROUP=COMMAND")
+        raise argparse.ArgumentTypeError("usage: --probe GROUP=COMMAND")
     return group, command
 
 
@@ -448,7 +447,7 @@ VERBS = {name[3:]: f for name, f in list(globals().items()) if name.startswith("
 
 def unknown(verb):
     near = difflib.get_close_matches(verb, [*VERBS, "up"], 1)
-    return f"\"{verb}\" is no verb" + (f", but {near[0]} is" if near else "")
+    return f"\"{verb}\" is not a verb" + (f", but {near[0]} is" if near else "")
 
 
 def chooses(options):
@@ -545,8 +544,8 @@ def cluster_of(options):
     c = adopt(options.project, options.dir, options.label, options.container)
     for folder, noted in notes.kept().items():
         if folder != c.dir and {c.place(n).container for n in c.names} & notes.containers_in(noted):
-            warn(f"other faults of this cluster may be noted in {folder}, which holds without "
-                 f"--dir")
+            warn(f"other faults of this cluster may be recorded in {folder}, the default without "
+                 "--dir")
     return c
 
 
@@ -578,8 +577,8 @@ def carry_out(verb, words, options):
     try:
         other = claim.holder(c.state.path.parent) if verb != "random" else ""
         if other:
-            warn(f"{other} makes random faults in this cluster now, and its verdict will not know "
-                 f"of yours")
+            warn(f"{other} is injecting random faults into this cluster, and its verdict will not "
+                 "account for yours")
         return VERBS[verb](c, words, options) or 0
     finally:
         if not options.dir:
@@ -604,12 +603,12 @@ def main(argv=None):
         up(options)
         return 0
     except Usage as e:
-        print(f"{places.TOOL}: {e}; {places.TOOL} --help shows all", file=sys.stderr)
+        print(f"{places.TOOL}: {e}; {places.TOOL} --help shows the usage", file=sys.stderr)
         return 2
     except (FaultError, OSError) as e:
         print(f"{places.TOOL}: {in_words(e)}", file=sys.stderr)
         return 2 if isinstance(e, Wrong) else 1
     except KeyboardInterrupt:
-        print(f"{places.TOOL}: interrupted; {places.TOOL} status tells whether anything is broken",
+        print(f"{places.TOOL}: interrupted; {places.TOOL} status shows whether anything is broken",
               file=sys.stderr)
         return 130

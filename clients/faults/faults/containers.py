@@ -31,7 +31,7 @@ from .state import NONE, State
 START_SECONDS = 90
 GRACE_SECONDS = 100  # As docker-compose.yml has it.
 # What is done to a node's folder from outside.
-FOLDER_VERBS = {"save": "a backup of a folder", "rewind": "going back to a backup",
+FOLDER_VERBS = {"save": "a backup of a data directory", "rewind": "restoring a backup",
                 "replace": "a replacement", "settings": "a change of settings"}
 
 
@@ -104,7 +104,7 @@ class Containers(Backend):
         places.check(mode, shim)
         state = State(directory)
         if state.exists():
-            raise FaultError(f"{directory} has a cluster already; take another --dir")
+            raise FaultError(f"{directory} has a cluster already; use another --dir")
         cls.make_folders(directory, names, shim)
         compose.write(directory, names, shared)
         project = engine.project_name(project or f"holdfast-{directory.name}")
@@ -179,13 +179,13 @@ class Containers(Backend):
     def check_owner(directory):
         if directory.exists() and directory.parent.stat().st_mode & stat.S_IWOTH and \
                 directory.stat().st_uid != os.geteuid():
-            raise FaultError(f"{directory} belongs to somebody else; name another folder for what "
-                             f"is noted of this cluster: --dir DIR")
+            raise FaultError(f"{directory} belongs to somebody else; choose another state "
+                             "directory: --dir DIR")
 
     @staticmethod
     def of_another(directory):
-        return FaultError(f"{directory} is of another cluster; name another folder for what is "
-                          f"noted of this one: --dir DIR")
+        return FaultError(f"{directory} belongs to another cluster; choose another state "
+                          "directory: --dir DIR")
 
     @classmethod
     def look_again(cls, state, found):
@@ -273,8 +273,8 @@ class Containers(Backend):
     def inspect(self, node):
         found = self.inspect_all()
         if node not in found:
-            raise FaultError(f"the container of {node}, {self.place(node).container}, is not there "
-                             f"any more; make it again as it was made")
+            raise FaultError(f"the container of {node}, {self.place(node).container}, no longer "
+                             "exists; recreate it with the same options")
         return found[node]
 
     def where(self, node):
@@ -341,8 +341,8 @@ class Containers(Backend):
         """Where a path of the node's container is outside, whether it runs or not."""
         found = engine.mounted(self.inspect(node), path)
         if not found:
-            self.refuse(what, f"{path} of {node}'s container is in no volume or folder of this "
-                              f"machine")
+            self.refuse(what, f"{path} of {node}'s container is in no volume or directory of this "
+                              "machine")
         return found
 
     def control(self, node):
@@ -352,8 +352,8 @@ class Containers(Backend):
         path = engine.environment_of(self.inspect(node)).get("FAULTS_CONTROL")
         if not path:
             self.refuse("a fault of disk or clock",
-                        f"{node}'s container was started without what that needs inside; "
-                        f"`{self.tool} prepare` tells how to start it with that")
+                        f"{node}'s container was started without the fault library; `{self.tool} "
+                        "prepare` shows how to add it")
         return Control(self.on_machine(node, path, "a fault of disk or clock"))
 
     def socket(self, node):
@@ -378,7 +378,7 @@ class Containers(Backend):
                 state = (details := self.inspect(node))["State"]
                 if details.get("RestartCount", 0) > ends[node] + 1 or not (
                         state["Running"] or state["Restarting"]):
-                    why = f"it ends when it is started, with status {state['ExitCode']}"
+                    why = f"it exits at startup, with status {state['ExitCode']}"
                 elif time.monotonic() < end:
                     time.sleep(0.1)
                     continue
@@ -424,7 +424,8 @@ class Containers(Backend):
         for details in found.values():
             if SERVICE not in details["Config"]["Labels"]:
                 self.refuse("this", f"{engine.name_of(details)} was not started by docker compose, "
-                                    f"for which this writes a file; start the cluster by that")
+                                    "which `prepare` requires; start the cluster with docker "
+                                    "compose")
         self.dir.mkdir(mode=0o700, parents=True, exist_ok=True)
         shutil.copy(shim, self.dir / "shim.so")
         file = compose.save(self.dir, {
@@ -484,8 +485,8 @@ class Containers(Backend):
 
     def check_stays(self, node, details):
         if details["HostConfig"]["AutoRemove"]:
-            self.refuse("an end of a node", f"the container of {node} was started with --rm, and "
-                                            f"would be gone for good; start it without that")
+            self.refuse("stopping a node", f"the container of {node} was started with --rm, and "
+                                           "would be deleted; start it without --rm")
 
     def _stop(self, node):
         details = self.inspect(node)

@@ -27,8 +27,8 @@ class Control:
             with open(self.path, "r+b") as f, mmap.mmap(f.fileno(), LAYOUT.size) as m:
                 struct.pack_into(code, m, 8 * index, value)
         except (OSError, ValueError) as e:
-            raise FaultError(f"cannot write {self.path}, by which faults of disk and clock are "
-                             f"made ({in_words(e)}); was the node started by {places.TOOL}?") from e
+            raise FaultError(f"cannot write {self.path}, which controls disk and clock faults "
+                             f"({in_words(e)}); was the node started by {places.TOOL}?") from e
 
     def disk(self, mode, ms=0):
         self.store(2, "<Q", ms)

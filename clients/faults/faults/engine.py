@@ -195,8 +195,8 @@ def nodes(found: list[Details], known: dict[str, Place]) -> dict[str, Place]:
         name, place = node
         if name in result:
             raise FaultError(f"two containers are node {name}, {result[name].container} and "
-                             f"{place.container}, so they are of two clusters; name the containers "
-                             f"of one: --container NAME,NAME...")
+                             f"{place.container}, so they belong to two clusters; name the "
+                             "containers of one: --container NAME,NAME...")
         result[name] = place
     return dict(sorted(result.items()))
 

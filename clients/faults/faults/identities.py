@@ -32,7 +32,7 @@ def make_secret(path: pathlib.Path) -> pathlib.Path:
 def token_in(text: str) -> str:
     found = re.search(r'hf1-[^\s"]+', text)
     if not found:
-        raise FaultError(f"there is no token in what `invite` has said: {text}")
+        raise FaultError(f"there is no token in the output of `invite`: {text}")
     return found[0]
 
 

@@ -35,8 +35,8 @@ class Local(Backend):
         names = cls.name_nodes(count)
         state = State(directory)
         if state.exists() or list(directory.glob("n[0-9]*/holdfast.conf")):
-            raise FaultError(f"{directory} has a cluster already; take another --dir, or end that "
-                             f"one ({places.TOOL} down) and remove the folder")
+            raise FaultError(f"{directory} has a cluster already; use another --dir, or stop that "
+                             f"cluster ({places.TOOL} down) and remove the directory")
         places.check(mode, places.program("holdfastd", mode), places.shim(mode))
         directory.mkdir(parents=True, exist_ok=True)
         state.save({**NONE, "backend": cls.name, "mode": mode, "profile": profile, "nodes": names,
@@ -220,10 +220,10 @@ class Local(Backend):
     def possible(self, verb, nodes=None):
         without = [n for n in nodes or () if verb == "rewind" and not self.backup(n).exists()]
         if without:
-            raise FaultError(f"there is no backup of {listed(without)}; make one before: save")
+            raise FaultError(f"there is no backup of {listed(without)}; run `save` first")
         if verb == "replace" and len(self.names) == 1:
-            self.refuse("a replacement", "this cluster has one node only, and no other could take "
-                                         "it in")
+            self.refuse("a replacement", "this cluster has one node only, so there is no other "
+                                         "node to rejoin through")
 
     def _kill(self, node, part):
         self.processes(node).kill(part)

@@ -41,7 +41,7 @@ class Loopback(Local):
                     continue
             if not in_use(net):
                 return {"net": net}
-        raise FaultError("no part of 127.0.0.0/8 is free; end other clusters first")
+        raise FaultError("no part of 127.0.0.0/8 is free; stop other clusters first")
 
     def addresses(self, node):
         net, i = self.state.read()["net"], int(node[1:])
@@ -102,7 +102,7 @@ class Loopback(Local):
         try:
             relay.command(self.relay_socket, message)
         except OSError as e:
-            raise FaultError(f"the relay between the nodes does not do it ({in_words(e)}); see "
+            raise FaultError(f"the relay between the nodes failed ({in_words(e)}); see "
                              f"{self.dir}/relay.log, and start it again: {places.TOOL} --dir "
                              f"{self.dir} start") from e
 

@@ -58,7 +58,7 @@ def name_of(folder):
 def limit(name, pids, size):
     """What lift() needs."""
     if not pids:
-        raise FaultError(f"{name}: nothing of it runs; start the node first")
+        raise FaultError(f"{name}: no process is running; start the node first")
     # Services are in cgroups of their own by then, of version 2: their monitor would
     # look for them there in vain. So with version 2 only what has none is moved.
     for kind, root in ((2, version_2()), (1, version_1())):

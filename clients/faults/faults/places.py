@@ -35,7 +35,7 @@ def compose_file() -> pathlib.Path:
 def check(mode: str, *programs: pathlib.Path) -> None:
     """Raise Impossible if something that is needed is not there."""
     if not TREE and mode != "release":
-        raise Impossible(f"only the release build is installed; leave --mode {mode} away")
+        raise Impossible(f"only the release build is installed; omit --mode {mode}")
     missing = [str(p) for p in programs if not p.exists()]
     if missing:
         remedy = f"build it: make MODE={mode} build faults-build" if TREE else \

@@ -150,7 +150,7 @@ class NodeProcesses:
             # Services first: none is awake longer than those who are to end it.
             send_at_once("STOP", reversed(self.of(part)))
             if time.monotonic() > end:
-                raise FaultError(f"{self.name}: not all of it has stopped")
+                raise FaultError(f"{self.name}: some processes have not stopped")
             time.sleep(0.001)
 
     def thaw(self):
@@ -172,8 +172,8 @@ class NodeProcesses:
         end = time.monotonic() + END_SECONDS
         while any(is_alive(p) and not is_last(p) for p in pids):
             if time.monotonic() > end:
-                raise FaultError(f"{self.name}: process {pids} does not end though killed; "
-                                 f"is it in uninterruptible sleep?")
+                raise FaultError(f"{self.name}: process {pids} survived SIGKILL; is it in "
+                                 "uninterruptible sleep?")
             time.sleep(0.001)
         for group in groups:
             with contextlib.suppress(OSError):

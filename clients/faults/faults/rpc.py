@@ -45,8 +45,8 @@ class Rpc:
 
     def __init__(self, where, timeout=60, tls=None):
         if msgpack is None:
-            raise Impossible("nodes cannot be asked anything without Python's module msgpack; "
-                             "install it: apt-get install python3-msgpack")
+            raise Impossible("querying nodes requires Python's module msgpack; install it: apt-get "
+                             "install python3-msgpack")
         network = None
         if isinstance(where, Door):
             network, where, tls = where

@@ -56,8 +56,8 @@ class State:
                              f"(no faults.json); name one in containers: {places.TOOL} --project "
                              f"NAME, or make one: {places.TOOL} up --dir DIR") from e
         except ValueError as e:
-            raise FaultError(f"{self.path} is not readable ({in_words(e)}); restore it, or end the "
-                             f"cluster's processes by hand") from e
+            raise FaultError(f"{self.path} is not readable ({in_words(e)}); restore it, or kill "
+                             "the cluster's processes manually") from e
         return {**copy.deepcopy(NONE), **values}
 
     def forget(self, more=()):

@@ -76,7 +76,7 @@ class Tls:
         try:
             key = key_name(wrapped.getpeercert(binary_form=True) or b"")
             if self.trusted is not None and key not in self.trusted():
-                raise Stranger(f"the key {key} is of no known node")
+                raise Stranger(f"the key {key} belongs to no known node")
         except BaseException:
             wrapped.close()
             raise

@@ -47,7 +47,7 @@ def killed(nodes: Sequence[str], down: Sequence[str], part: Optional[str]) -> st
     hit = [n for n in nodes if n not in down]
     if hit:
         again = "`heal` or `start` brings back what is down" if part in (None, "all", "programs") \
-            else "it is started again by itself"
+            else "it restarts automatically"
         lines.append(f"{parts(hit, part)} killed; {again}")
     return "; ".join(lines)
 
@@ -57,7 +57,7 @@ def stopped(nodes: Sequence[str], down: Sequence[str]) -> str:
     lines = [f"{one_or_more(down, 'was', 'were')} down already"] if down else []
     hit = [n for n in nodes if n not in down]
     if hit:
-        lines.append(f"{one_or_more(hit, 'has', 'have')} ended in order")
+        lines.append(f"{one_or_more(hit, 'has', 'have')} stopped gracefully")
     return "; ".join([*lines, "`start` or `heal` brings back what is down"])
 
 
@@ -65,26 +65,26 @@ def partitioned(some: Sequence[str], others: Sequence[str], one_way: bool) -> st
     """`one_way`: nothing comes from `some` to `others`, but all the way back."""
     deaf, unheard, back = (others, some, "but not the other way round") if one_way else (
         some, others, "nor the other way round")
-    return (f"{one_or_more(deaf, 'hears', 'hear')} nothing of {listed(unheard)}, {back}; "
-            f"`heal` ends it")
+    return (f"{one_or_more(deaf, 'receives', 'receive')} nothing from {listed(unheard)}, {back}; "
+            "`heal` undoes this")
 
 
 def dropping(nodes: Sequence[str], percent: float) -> str:
     if not percent:
         return f"{one_or_more(nodes, 'loses', 'lose')} no packets any more"
     return (f"{one_or_more(nodes, 'loses', 'lose')} {percent:g}% of the packets, sent and "
-            f"received; `heal` ends it")
+            "received; `heal` undoes this")
 
 
 def disk(nodes: Sequence[str], mode: str, ms: int) -> str:
     if mode == "ok":
-        return f"the disk of {listed(nodes)} is well again"
+        return f"the disk of {listed(nodes)} works again"
     how = f"takes {ms} ms longer for each write" if mode == "slow" else DISKS[mode]
-    return f"the disk of {listed(nodes)} {how}; `heal` ends it"
+    return f"the disk of {listed(nodes)} {how}; `heal` undoes this"
 
 
 def clock(nodes: Sequence[str], seconds: float) -> str:
     if not seconds:
         return f"the clock of {listed(nodes)} is right again"
     return (f"the clock of {listed(nodes)} is {abs(seconds):g} s "
-            f"{'ahead' if seconds > 0 else 'behind'}; `heal` ends it")
+            f"{'ahead' if seconds > 0 else 'behind'}; `heal` undoes this")

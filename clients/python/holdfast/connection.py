@@ -1,4 +1,4 @@
-"""Calls that outlive the node they are sent to, as in clients/clusapi/connection.c. Core: see steps.py."""
+"""Calls that survive a node failure, as in clients/clusapi/connection.c. Core: see steps.py."""
 
 import secrets
 from typing import Any
@@ -56,7 +56,8 @@ class Connection:
         try:
             status = yield from link.call("cluster.status", {"stale": True}, now() + seconds)
             if not isinstance(status, dict) or not self.route.learn(self._address, login, status):
-                raise Error(Code.RPC_S_SERVER_UNAVAILABLE, f"{self._address} is another cluster's")
+                raise Error(Code.RPC_S_SERVER_UNAVAILABLE,
+                            f"{self._address} belongs to another cluster")
         except Error as error:
             link.close()
             if error.code == Code.ERROR_ACCESS_DENIED:

@@ -146,7 +146,7 @@ class Link:
             for frame in self._frames:
                 self._take_frame(frame)
         except (msgpack.UnpackException, ValueError, TypeError, KeyError) as error:
-            raise OSError("what answers there is no node") from error
+            raise OSError("the server is not a Holdfast node") from error
 
     def _take_frame(self, frame: object) -> None:
         match frame:

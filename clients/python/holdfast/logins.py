@@ -158,12 +158,12 @@ def choose(name: str | None) -> Login:
         if login := read(pathlib.Path(name).absolute()):
             return login
         raise Error(Code.ERROR_FILE_NOT_FOUND,
-                    f"the folder {name} has no login that this user may read")
+                    f"the directory {name} has no login that this user may read")
     found = find_all()
     names = ", ".join(login.folder.name for login in found)
     if not found:
-        raise Error(Code.ERROR_FILE_NOT_FOUND, "this user has no login that it may read: "
-                    "`holdfast login TOKEN` makes one")
+        raise Error(Code.ERROR_FILE_NOT_FOUND, "this user has no login that it may read: `holdfast "
+                    "login TOKEN` creates one")
     if name is None and not all(other.folder.name == found[0].folder.name
                                 and other.shares_key(found[0]) for other in found[1:]):
         raise Error(Code.ERROR_INVALID_PARAMETER,

@@ -11,7 +11,7 @@ END_MARK = bytes(4)
 
 def encode_text(text: str) -> bytes:
     if "\0" in text:
-        raise ValueError(f"a text cannot have a NUL: {text!r}")
+        raise ValueError(f"a string cannot contain a NUL: {text!r}")
     return (text + "\0").encode("utf-16-le")
 
 
@@ -19,7 +19,7 @@ def encode_texts(name: str, texts: object) -> bytes:
     if not isinstance(texts, (list, tuple)) or not all(isinstance(t, str) for t in texts):
         raise TypeError(f"{name}: a value is an int, a str, bytes or a list of str")
     if "" in texts:
-        raise ValueError(f"{name}: an empty text would end the list of texts")
+        raise ValueError(f"{name}: a list of strings cannot contain an empty string")
     return b"".join(map(encode_text, texts or [""])) + encode_text("")
 
 

@@ -1,4 +1,4 @@
-"""Connecting with the login of whichever cluster answers, as net/client/login.c does. Core: see steps.py.
+"""Picks the login of the cluster that answers, as net/client/login.c does. Core: see steps.py.
 
 Invariant: an address that a login knows is never called plain, and is sent no call of the user
 before it has shown the key of a node of a cluster that the user is logged in to.
@@ -166,15 +166,15 @@ class _Visit:
 
     def refusal(self, login: Login, speaks_tls: bool) -> Error:
         if not speaks_tls:
-            why = (f"{self.address} does not speak TLS, but the login in {login.folder} knows it "
-                   "as a node; if that cluster is gone, remove the folder")
+            why = (f"{self.address} does not speak TLS, but the login in {login.folder} lists it "
+                   "as a node; if that cluster is gone, remove the directory")
         elif self.distrust:
-            why = (f"the authority of the login in {login.folder} does not vouch for "
-                   f"{self.address}: {self.distrust}")
+            why = (f"the CA of the login in {login.folder} does not validate {self.address}: "
+                   f"{self.distrust}")
         else:
-            why = (f"{self.address} shows the key {self.seen[:23]}, which is of no node that the "
-                   f"login in {login.folder} knows; if the cluster was made anew, remove that "
-                   "folder and log in again")
+            why = (f"{self.address} presents the key {self.seen[:23]}, which the login in "
+                   f"{login.folder} does not trust; if the cluster was recreated, remove that "
+                   "directory and log in again")
         return Error(Code.ERROR_ACCESS_DENIED, why)
 
     def run(self) -> Steps[tuple[Link, pathlib.Path | None]]:

@@ -43,8 +43,8 @@ def _report(session: Session, answer: Answer, outcome: Object) -> Steps[Object]:
 
 def wait(session: Session, answer: Answer, timeout: float | None) -> Steps[Object]:
     if not isinstance(answer, Answer):
-        raise TypeError("wait() takes the Answer that a change has returned: "
-                        "a plain dict does not tell what was asked")
+        raise TypeError("wait() takes the Answer that a change has returned: a plain dict does not "
+                        "identify the request")
     if answer.method not in WANTED and answer.method != "node.pause":
         raise ValueError(f"wait() takes the answer of node.pause, {', '.join(WANTED)}")
     deadline = float("inf") if timeout is None else now() + timeout
@@ -55,5 +55,6 @@ def wait(session: Session, answer: Answer, timeout: float | None) -> Steps[Objec
         if op is None and (ended := (yield from judge_by_state(session, answer))) is not None:
             return ended
         if now() >= deadline + (WATCHED_S_MAX if timeout and op and op.get("watched") else 0):
-            raise Error(Code.ERROR_TIMEOUT, f"{answer.method} of {answer.name} goes on")
+            raise Error(Code.ERROR_TIMEOUT,
+                        f"{answer.method} of {answer.name} is still in progress")
         yield Sleep(POLL_S)

@@ -87,8 +87,8 @@ static void read_told(struct round *r)
         code = ledger_read(a->web->link, &r->arena, &r->turn, &shared);
     r->has_ledger = code == 0;
     if (code == ERROR_INVALID_DATA)
-        complain(a, "the registry's key Holdfast\\Alerts is damaged, so each node tells by itself: "
-                    "delete it with `holdfast registry delete`");
+        complain(a, "registry key Holdfast\\Alerts is damaged, so every node sends its own alerts: "
+                    "delete the key with `holdfast registry delete`");
     if (r->has_ledger && r->turn.number != a->turn_number) {
         a->turn_number = r->turn.number;
         a->turn_since_ms = clock_boot_ms();
@@ -143,7 +143,7 @@ static const struct value *deliver(struct round *r, const struct due *due,
     if (due->item == NULL && value_is_true(due->told, "failed") &&
         !value_is_true(due->told, "delivered"))
         return NULL;
-    unsigned took = programs_tell(&r->programs, message);
+    unsigned took = programs_notify(&r->programs, message);
     bool is_cut_short = a->stop, delivered = is_cut_short ? took == r->programs.count : took > 0;
     a->runs[true] += took;
     a->runs[false] += r->programs.count - took;
@@ -165,7 +165,7 @@ static bool turn_is_held(const struct round *r)
 }
 
 /* Take the turn, tell, and free the turn. Returns 0, or why the turn could not be taken. */
-static uint32_t tell_for_all(struct round *r, const struct due *due, const struct value *message)
+static uint32_t send_for_all(struct round *r, const struct due *due, const struct value *message)
 {
     struct link *link = r->alerts->web->link;
     uint64_t hold_ms = (uint64_t)r->programs.count * r->programs.limit_ms + TURN_SPARE_MS;
@@ -199,7 +199,7 @@ static bool tell(struct round *r, const struct due *due)
     if (!is_own) {
         if (turn_is_held(r))
             return false;
-        uint32_t code = tell_for_all(r, due, &message);
+        uint32_t code = send_for_all(r, due, &message);
         if (code == 0 || code == ERROR_CLUSTER_DATABASE_UPDATE_CONDITION_FAILED)
             return code == 0;
         if (due->told != NULL || error_is_transient(code)) {
@@ -220,7 +220,7 @@ static void round_begin(struct round *r, struct alerts *a)
 
     *r = (struct round){.alerts = a};
     r->programs = (struct programs){.limit_ms = config->alert_timeout_ms, .stop = &a->stop};
-    programs_find(&r->programs, config->alert_folder, &r->arena);
+    programs_find(&r->programs, config->alert_dir, &r->arena);
     if (r->programs.skipped != NULL)
         complain(a, r->programs.skipped);
 }
@@ -236,8 +236,8 @@ static void keep_drained(struct alerts *a)
         unlink(a->drained_path);
 }
 
-/* A daemon that has started anew lacks what the former one had heard of other nodes. Its silence
- * about such an item is no end. */
+/* A daemon that has restarted lacks what the former one had heard of other nodes. Its silence about
+ * such an item is no end. */
 static void note_daemon(struct alerts *a)
 {
     struct change now = {0};
@@ -336,12 +336,12 @@ bool alerts_test(const struct web *web)
     round_begin(&r, &a);
     look_take(web, &a.memory, &r.arena, &r.look);
     struct value item = message_own_item(&r.arena, &r.look.teller, "test", "notice", "A test",
-                                         "alerts of this node arrive here");
+                                         "alert delivery from this node works");
     struct value message = due_message(&r, &(struct due){.key = "test", .item = &item});
     if (r.programs.count == 0)
-        log_warn("alerts", "there is no program in %s", web->config->alert_folder);
-    bool good = programs_tell(&r.programs, &message) == r.programs.count && r.programs.count > 0 &&
-                r.programs.skipped == NULL;
+        log_warn("alerts", "there is no alert program in %s", web->config->alert_dir);
+    bool good = programs_notify(&r.programs, &message) == r.programs.count &&
+                r.programs.count > 0 && r.programs.skipped == NULL;
     arena_release(&r.arena);
     look_memory_release(&a.memory);
     free(a.complaint);

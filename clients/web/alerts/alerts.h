@@ -1,5 +1,6 @@
-/* Alerts out (docs/reference/alerts.md): tells programs what begins and ends to need care. A thread
- * of its own does all of it, so a program that hangs holds up neither a visitor nor the daemon.
+/* Outgoing alerts (docs/reference/alerts.md): notifies programs when a problem arises or clears. A
+ * thread of its own does all of it, so a program that hangs holds up neither a web user nor the
+ * daemon.
  *
  *     cluster.attention --+--> schedule.h --> message.h --> notifiers.h
  *     sent.h -----------+                       +--> sent.h */

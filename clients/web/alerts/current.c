@@ -71,7 +71,7 @@ static bool is_about_own_pause(const struct web *web, const struct value *item)
            value_has_str(&names, web->config->node);
 }
 
-/* Note whether this node is drained. `items` tells whether that is worth asking. */
+/* Note whether this node is drained. `items` says whether that is worth asking. */
 static void note_drain(const struct web *web, struct look_memory *m, const struct value *items,
                        struct arena *a)
 {

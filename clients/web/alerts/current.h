@@ -1,4 +1,4 @@
-/* This node's view of the things that need care. All functions block; one thread. */
+/* This node's view of the attention items. All functions block; one thread. */
 #ifndef HOLDFAST_CLIENTS_WEB_ALERTS_CURRENT_H
 #define HOLDFAST_CLIENTS_WEB_ALERTS_CURRENT_H
 

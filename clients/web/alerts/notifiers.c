@@ -38,15 +38,15 @@ static void take_file(struct programs *p, const char *path, struct arena *a)
     const char *fault = NULL;
 
     if (stat(path, &st) != 0 || !S_ISREG(st.st_mode) || access(path, X_OK) != 0)
-        fault = "the user of holdfast-web cannot run it; see to its mode (chmod a+rx)";
+        fault = "the user of holdfast-web cannot run it; fix its mode (chmod a+rx)";
     else if ((st.st_mode & S_IWOTH) != 0)
-        fault = "every user may change it (chmod o-w)";
+        fault = "it is world-writable (chmod o-w)";
     else if (p->count == PROGRAMS_MAX)
         fault = arena_printf(a, "only the first %d programs are run", PROGRAMS_MAX);
     else
         p->paths[p->count++] = path;
     if (fault != NULL && p->skipped == NULL)
-        p->skipped = arena_printf(a, "%s is left out: %s", path, fault);
+        p->skipped = arena_printf(a, "%s is skipped: %s", path, fault);
 }
 
 void programs_find(struct programs *p, const char *folder, struct arena *a)
@@ -153,8 +153,8 @@ static const char *child_finish(struct child *c, const struct programs *p, struc
         kill(-c->pid, SIGKILL);
         child_wait(c, KILLED_MS, NULL);
         return p->stop != NULL && *p->stop
-                   ? "was ended, since holdfast-web stops"
-                   : arena_printf(a, "did not end within %s", text_duration(a, p->limit_ms));
+                   ? "was killed because holdfast-web is stopping"
+                   : arena_printf(a, "timed out after %s", text_duration(a, p->limit_ms));
     }
     if (WIFSIGNALED(c->status))
         return arena_printf(a, "was killed by signal %d", WTERMSIG(c->status));
@@ -180,7 +180,7 @@ static const char *run(const struct programs *p, const char *path, char **enviro
     c.output = ends[0];
     const char *fault =
         error != 0 || c.pid == 0
-            ? arena_printf(a, "cannot be run (is its line #! right?): %s", strerrordesc_np(error))
+            ? arena_printf(a, "cannot be run (check its #! line): %s", strerrordesc_np(error))
             : child_finish(&c, p, a);
     const char *flaw = fault != NULL ? script_flaw(path) : NULL;
     if (flaw != NULL)
@@ -194,7 +194,7 @@ static const char *run(const struct programs *p, const char *path, char **enviro
     return fault;
 }
 
-unsigned programs_tell(const struct programs *p, const struct value *message)
+unsigned programs_notify(const struct programs *p, const struct value *message)
 {
     const char *id = tree_text_at(message, "id"), *state = tree_text_at(message, "state");
     struct arena a = {0};
@@ -208,7 +208,7 @@ unsigned programs_tell(const struct programs *p, const struct value *message)
         const char *fault = run(p, p->paths[i], environment, &text, &a);
 
         if (fault == NULL)
-            log_info("alerts", "%s %s: told to %s", id, state, p->paths[i]);
+            log_info("alerts", "%s %s: delivered to %s", id, state, p->paths[i]);
         else
             log_warn("alerts", "%s %s: %s %s", id, state, p->paths[i], fault);
         delivered += fault == NULL;

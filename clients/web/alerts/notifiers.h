@@ -1,4 +1,5 @@
-/* Runs the programs of the alerts' folder, one after the other. All functions block. Any thread. */
+/* Runs the programs of the alerts' directory, one after the other. All functions block. Any
+ * thread. */
 #ifndef HOLDFAST_CLIENTS_WEB_ALERTS_NOTIFIERS_H
 #define HOLDFAST_CLIENTS_WEB_ALERTS_NOTIFIERS_H
 
@@ -17,11 +18,11 @@ struct programs {
 };
 
 /* Fill count, paths and skipped from `folder`, in `a`. Hidden files and the copies that editors and
- * dpkg leave are passed over in silence, as is a folder that does not exist. */
+ * dpkg leave are passed over in silence, as is a directory that does not exist. */
 void programs_find(struct programs *p, const char *folder, struct arena *a);
 
 /* Give `message` to each program: as JSON on standard input, and its texts in the environment. Logs
  * each outcome. Returns how many programs exited with 0. */
-unsigned programs_tell(const struct programs *p, const struct value *message);
+unsigned programs_notify(const struct programs *p, const struct value *message);
 
 #endif

@@ -1,4 +1,4 @@
-/* Decides which alert is due, from what this node sees and what was told. There is no queue: an
+/* Decides which alert is due, from what this node sees and what was sent. There is no queue: an
  * alert is a difference between the two that has lasted for the delay. So nothing piles up behind a
  * slow program, and what has passed meanwhile is not told late.
  *
@@ -17,7 +17,7 @@ struct sight {
     struct value told;  /* A map from key to its last message, which has `delivered`. */
     /* Return whether the absence of `key` from `items` shows that it has ended. `has_seen`: this
      * node has seen the item since its last end. Nodes differ in what they have heard, and without
-     * that condition one of them would end what another begins, for ever. */
+     * that condition one of them would end what another begins, forever. */
     bool (*may_end)(const char *key, bool has_seen, void *data);
     void *data;
 };

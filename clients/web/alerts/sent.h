@@ -1,5 +1,5 @@
-/* The told alerts, and whose turn it is: kept in the cluster's registry, below
- * Holdfast\Alerts, so that any node can go on where another has stopped.
+/* The sent alerts, and which node sends: kept in the cluster's registry, below Holdfast\Alerts, so
+ * that any node can go on where another has stopped.
  *
  * Invariant: while no node fails, one node tells at a time, and tells each beginning and end once.
  * Every write replaces the value Turn with bytes that it never had, on the condition that Turn is

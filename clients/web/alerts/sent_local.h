@@ -1,4 +1,4 @@
-/* The alerts that this node has told alone, because the cluster's ledger (sent.h) could not be
+/* The alerts that this node has sent alone, because the cluster's ledger (sent.h) could not be
  * written. A file keeps them over a restart: an outage often includes one. Blocks; one thread. */
 #ifndef HOLDFAST_CLIENTS_WEB_ALERTS_SENT_LOCAL_H
 #define HOLDFAST_CLIENTS_WEB_ALERTS_SENT_LOCAL_H

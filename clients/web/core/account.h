@@ -32,7 +32,7 @@ struct helper_question {
     uint32_t has_password; /* 0: only ask whether the account may still be used. */
     char name[ACCOUNT_NAME_BYTES_MAX + 1];
     char password[PASSWORD_BYTES_MAX + 1];
-    char host[64]; /* The visitor's IP address. */
+    char host[64]; /* The web user's IP address. */
 };
 
 struct helper_answer {

@@ -69,7 +69,7 @@ static const char *set_plain(const char *value, void *field)
 
     if (address_parse(value, 0, a) == 0 && !a->is_unix && address_is_loopback(a))
         return NULL;
-    return "HOST:PORT on loopback, since passwords would cross the network in the clear";
+    return "HOST:PORT on loopback, or passwords would cross the network unencrypted";
 }
 
 static const char *set_role(const char *value, void *field)
@@ -139,7 +139,7 @@ static const struct key {
     {"web", "recheck_s", set_recheck, FIELD(recheck_s), "30"},
     {"web", "metrics", set_open, FIELD(metrics_open), "login"},
     {"web", "anonymous", set_role, FIELD(anonymous), "none"},
-    {"web", "alert_folder", set_path, FIELD(alert_folder), "/etc/holdfast/alert.d"},
+    {"web", "alert_folder", set_path, FIELD(alert_dir), "/etc/holdfast/alert.d"},
     {"web", "alert_severity", set_severity, FIELD(alert_severity), "warning"},
     {"web", "alert_delay_ms", set_ms, FIELD(alert_delay_ms), "20000"},
     {"web", "alert_timeout_ms", set_ms, FIELD(alert_timeout_ms), "30000"},
@@ -241,7 +241,7 @@ uint32_t web_config_load(const char *path, FILE *errors, struct web_config *ret)
         int error = errno;
 
         complain(&l, "%s%s", strerror(error),
-                 error == EACCES ? "; root's shell can open it: " WEB_AS_SERVICE : "");
+                 error == EACCES ? "; to pass the file in as root: " WEB_AS_SERVICE : "");
         return error_from_errno(error);
     }
     for (unsigned i = 0; i < KEY_COUNT; i++)

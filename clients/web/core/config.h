@@ -19,7 +19,7 @@ struct web_config {
     char *node;                 /* [node] name. */
     char *socket;               /* [node] socket. */
     enum log_format log_format; /* [node] log_format. */
-    char *data;                 /* The folder of holdfast-web itself. */
+    char *data;                 /* The directory of holdfast-web itself. */
     struct address listen;      /* For HTTPS. */
     struct address plain;       /* For plain HTTP, on loopback; port 0: none. */
     char *certificate;          /* NULL, as `key` is then: an own certificate, kept in `data`. */
@@ -31,8 +31,8 @@ struct web_config {
     char *login_socket;       /* Where a holdfast-web that is not root finds its helper. */
     unsigned recheck_s;       /* The account of a session is checked again after this time. */
     bool metrics_open;        /* /metrics needs no login. */
-    enum role anonymous;      /* The role of a visitor who is not logged in. */
-    char *alert_folder;
+    enum role anonymous;      /* The role of a web user who is not logged in. */
+    char *alert_dir;
     char *alert_severity; /* The least that is told: critical, warning or notice. */
     uint32_t alert_delay_ms, alert_timeout_ms;
 };

@@ -1,4 +1,4 @@
-/* Small files in the folder of holdfast-web. All functions block. Any thread. */
+/* Small files in the directory of holdfast-web. All functions block. Any thread. */
 #ifndef HOLDFAST_CLIENTS_WEB_CORE_FILE_H
 #define HOLDFAST_CLIENTS_WEB_CORE_FILE_H
 

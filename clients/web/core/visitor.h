@@ -1,4 +1,4 @@
-/* Who sends a request, and with which role. clients/web/login/login.h finds that out. */
+/* The web user behind a request, and that user's role. clients/web/login/login.h finds that out. */
 #ifndef HOLDFAST_CLIENTS_WEB_CORE_VISITOR_H
 #define HOLDFAST_CLIENTS_WEB_CORE_VISITOR_H
 
@@ -27,8 +27,8 @@ struct visitor {
     const char *address;
     const struct account *account; /* VISITOR_PASSWORD. */
     struct key_id key;             /* Of the certificate, or the digest of the token. */
-    const char *subject;           /* Of the certificate, if the authority vouches for it. */
-    /* Why the role is ROLE_NONE; status 0: the visitor has not tried to log in. */
+    const char *subject;           /* Of the certificate, if the CA validates it. */
+    /* Why the role is ROLE_NONE; status 0: the web user has not tried to log in. */
     struct visitor_refusal {
         unsigned status;
         uint32_t code;

@@ -40,7 +40,7 @@ static void publish(struct changes *c, struct change next)
     pthread_cond_broadcast(&c->changed);
     pthread_mutex_unlock(&c->lock);
     if (news && next.daemon)
-        log_info("web", "holdfastd answers");
+        log_info("web", "connected to holdfastd");
     else if (news)
         log_warn("web", "%s", next.why);
 }
@@ -124,7 +124,7 @@ static void follow_once(struct changes *c)
         code = follow(c, client, &a, &message);
         client_close(client);
         message = arena_printf(&a, "holdfastd %s: %s",
-                               code == ERROR_TIMEOUT ? "hangs" : "cannot be followed", message);
+                               code == ERROR_TIMEOUT ? "hangs" : "is unavailable", message);
         gone.index = c->now.index;
     }
     link_set_hanging(c->link, code == ERROR_TIMEOUT);
@@ -156,7 +156,7 @@ struct changes *changes_new(struct link *link)
     pthread_mutex_init(&c->lock, NULL);
     pthread_cond_init(&c->changed, NULL);
     if (pthread_create(&c->thread, NULL, follower, c) != 0) {
-        log_error("web", "no thread can be started");
+        log_error("web", "cannot start a thread");
         log_exit(EXIT_FAILURE);
     }
     return c;

@@ -1,4 +1,4 @@
-/* Follows the daemon on one connection, in a thread of its own, and tells any number of threads
+/* Follows the daemon on one connection, in a thread of its own, and wakes any number of threads
  * when something has changed. Connects again whenever the daemon is back. Any thread. */
 #ifndef HOLDFAST_CLIENTS_WEB_DAEMON_CHANGE_FEED_H
 #define HOLDFAST_CLIENTS_WEB_DAEMON_CHANGE_FEED_H

@@ -99,7 +99,7 @@ void changes_handle_ready(struct exchange *x)
     if (!now.daemon)
         http_refusal(x, RPC_S_SERVER_UNAVAILABLE, now.why);
     else if (!now.quorum)
-        http_refusal(x, ERROR_CLUSTER_NO_QUORUM, "this node reaches no majority");
+        http_refusal(x, ERROR_CLUSTER_NO_QUORUM, "this node has no quorum");
     else
         answer_state(x, &now);
 }

@@ -127,14 +127,14 @@ uint32_t link_assume(struct client *c, const struct visitor *v, struct arena *a,
     bytes_release(&params);
     if (code == 0 || code == ERROR_NOT_READY)
         return code;
-    /* Any other error of the daemon is a fault of this node, and no refusal of the visitor. */
+    /* Any other error of the daemon is a fault of this node, and no refusal of the web user. */
     if (code == ERROR_INVALID_FUNCTION) /* COMPAT(level 2) */
         *ret_message = "holdfastd is older than holdfast-web: restart it";
     else if (code == ERROR_ACCESS_DENIED)
         *ret_message = "holdfastd does not trust holdfast-web: name its user as web_user in "
                        "section [node] of holdfast.conf, and restart holdfastd";
     else
-        *ret_message = arena_printf(a, "holdfastd does not serve this visitor: %s",
+        *ret_message = arena_printf(a, "holdfastd refuses this web user: %s",
                                     **ret_message != '\0' ? *ret_message : error_text(code));
     return RPC_S_SERVER_UNAVAILABLE;
 }

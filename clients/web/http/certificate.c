@@ -140,7 +140,7 @@ bool certificate_reload(struct certificate *c)
     if (c->config->certificate != NULL)
         return load(c, c->config->certificate, c->config->key);
     if (mkdir(c->config->data, 0700) != 0 && errno != EEXIST) {
-        log_error("web", "the folder %s cannot be made: %s", c->config->data, strerror(errno));
+        log_error("web", "cannot create directory %s: %s", c->config->data, strerror(errno));
         return false;
     }
     char *path = xasprintf("%s/https.pem", c->config->data);

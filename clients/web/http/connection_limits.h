@@ -26,7 +26,7 @@ enum {
 enum connection_slot_state {
     CONNECTION_SLOT_READING, /* Waits for a request's headers, or for its body; for READING_MS each.
                               */
-    CONNECTION_SLOT_WORKING, /* The visitor is judged, or a handler runs. */
+    CONNECTION_SLOT_WORKING, /* The web user is judged, or a handler runs. */
     CONNECTION_SLOT_AWAITING,  /* A handler waits for the cluster, for as long as the caller has
                                   asked. */
     CONNECTION_SLOT_SENDING,   /* Waits for the caller to take an answer; for SENDING_MS in all. */

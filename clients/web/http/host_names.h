@@ -1,4 +1,4 @@
-/* The names by which visitors may call this server, for its own certificate and the check of Host.
+/* The names by which clients may call this server, for its own certificate and the check of Host.
  * Any thread. */
 #ifndef HOLDFAST_CLIENTS_WEB_HTTP_HOST_NAMES_H
 #define HOLDFAST_CLIENTS_WEB_HTTP_HOST_NAMES_H

@@ -69,7 +69,7 @@ uint32_t memory_slot_claim(size_t bytes, const char **ret_message)
     if (claim.turns == NULL)
         return 0;
     if (bytes > CLAIM_BYTES_MAX) {
-        *ret_message = "the answer has more than 8 MiB: ask for less, or for pages";
+        *ret_message = "the response exceeds 8 MiB: request less, or use paging";
         return ERROR_MORE_DATA;
     }
     struct timespec end = deadline_in(WAIT_MS);
@@ -77,7 +77,7 @@ uint32_t memory_slot_claim(size_t bytes, const char **ret_message)
         if (sem_clockwait(&claim.turns->free[claim.held], CLOCK_MONOTONIC, &end) == 0) {
             claim.held++;
         } else if (errno != EINTR) {
-            *ret_message = "too many large requests are under way";
+            *ret_message = "too many large requests are in progress";
             return RPC_S_SERVER_TOO_BUSY;
         }
     }
@@ -89,8 +89,7 @@ uint32_t memory_slot_claim_memory(size_t bytes, const char **ret_message)
     uint32_t code = memory_slot_claim(bytes / MEMORY_PER_INPUT, ret_message);
 
     if (code == ERROR_MORE_DATA)
-        *ret_message =
-            "this needs more memory than holdfast-web has: take fewer groups at once, or "
-            "use `holdfast export`, `plan` and `apply`";
+        *ret_message = "this needs more memory than holdfast-web has: request fewer groups at "
+                       "once, or use `holdfast export`, `plan` and `apply`";
     return code;
 }

@@ -50,13 +50,13 @@ bool guard_admit(struct exchange *x)
 
     if (!host_is_ours(x, host))
         http_problem(x, 421, ERROR_ACCESS_DENIED,
-                     "this server does not know itself as \"%.100s\": use its IP address, or add "
-                     "the name to hosts in section [web] of holdfast.conf",
+                     "unknown host name \"%.100s\": use the server's IP address, or add the name "
+                     "to hosts in section [web] of holdfast.conf",
                      host != NULL ? host : "");
     else if (strcmp(x->method, "GET") == 0)
         return true;
     else if (!is_same_origin(x, host))
-        http_problem(x, 403, ERROR_ACCESS_DENIED, "a page of another origin may change nothing");
+        http_problem(x, 403, ERROR_ACCESS_DENIED, "cross-origin requests may not make changes");
     else if (!type_is_allowed(x))
         http_problem(x, 415, ERROR_INVALID_PARAMETER,
                      "send Content-Type: application/json, or application/toml for a definition");

@@ -1,4 +1,4 @@
-/* Refuses the requests that another site's page can make a visitor's browser send. Any thread. */
+/* Refuses the requests that another site's page can make a user's browser send. Any thread. */
 #ifndef HOLDFAST_CLIENTS_WEB_HTTP_ORIGIN_CHECK_H
 #define HOLDFAST_CLIENTS_WEB_HTTP_ORIGIN_CHECK_H
 

@@ -49,10 +49,10 @@ static const struct advice {
 } advices[] = {
     {ERROR_ACCESS_DENIED, "log in with an account whose role allows it, or send a token that does "
                           "(`holdfast token create`)"},
-    {ERROR_CLUSTER_NO_QUORUM, "bring a majority of the nodes back; with ?stale=true a read is "
-                              "answered from this node's copy"},
+    {ERROR_CLUSTER_NO_QUORUM,
+     "restore quorum by starting more nodes; ?stale=true reads from this node's replica"},
     {RPC_S_SERVER_UNAVAILABLE, "ask another node, and check that holdfastd runs on this one"},
-    {ERROR_TIMEOUT, "it may still be going on: read the state before you try again"},
+    {ERROR_TIMEOUT, "the request may still be in progress: check the state before you retry"},
     {ERROR_INVALID_PARAMETER, "api/v1/openapi.json says what each request takes"},
     {ERROR_INVALID_DATA, ""},
     {ERROR_FILE_NOT_FOUND, "check the name; GET of an object lists its properties"},
@@ -63,17 +63,20 @@ static const struct advice {
     {ERROR_HOST_NODE_NOT_AVAILABLE,
      "the node must be Up, and able to run all resources of the group"},
     {ERROR_HOST_NODE_NOT_RESOURCE_OWNER, "choose a node that is in `possible` of each resource"},
-    {ERROR_CLUSTER_NODE_PAUSED, "resume it with POST /api/v1/nodes/NODE/resume"},
-    {ERROR_SHARING_PAUSED, "resume it with POST /api/v1/nodes/NODE/resume, or wait until it has "
-                           "joined a majority"},
-    {ERROR_CANT_EVICT_ACTIVE_NODE, "drain it first: POST /api/v1/nodes/NODE/pause with `drain`"},
+    {ERROR_CLUSTER_NODE_PAUSED, "resume the node with POST /api/v1/nodes/NODE/resume"},
+    {ERROR_SHARING_PAUSED,
+     "resume the node with POST /api/v1/nodes/NODE/resume, or wait until it has quorum"},
+    {ERROR_CANT_EVICT_ACTIVE_NODE,
+     "drain the node first: POST /api/v1/nodes/NODE/pause with `drain`"},
     {ERROR_CLUSTER_NODE_ISOLATED, "wait until the node is fenced or back; `risk_running_twice` "
                                   "overrides this, and can destroy shared data"},
     {ERROR_DIR_NOT_EMPTY, "delete its resources first"},
-    {ERROR_DEPENDENT_RESOURCE_EXISTS, "first remove their dependencies, or delete them"},
+    {ERROR_DEPENDENT_RESOURCE_EXISTS,
+     "first delete the dependent resources, or their dependencies"},
     {ERROR_CLUSTER_GROUP_BUSY, "wait for the operation that GET /api/v1/operations lists"},
     {ERROR_CLUSTER_GROUP_MOVING, "wait for the move that GET /api/v1/operations lists"},
-    {ERROR_CLUSTER_RESOURCE_LOCKED_STATUS, "wait until it unlocks, or send `ignore_locked`"},
+    {ERROR_CLUSTER_RESOURCE_LOCKED_STATUS,
+     "wait until the resource unlocks, or send `ignore_locked`"},
 };
 
 /* Get the advice for a problem; "" if there is none that fits. */

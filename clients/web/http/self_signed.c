@@ -146,10 +146,10 @@ bool certificate_own_provide(const char *path, const struct names *names)
     int rc = make_pem(names, &pem);
     bool made = rc >= 0 && web_file_store(path, &pem);
     if (rc < 0)
-        log_error("web", "no certificate can be made: %s", gnutls_strerror(rc));
+        log_error("web", "cannot generate a certificate: %s", gnutls_strerror(rc));
     if (made)
         log_info("web",
-                 "made a certificate, signed by itself: browsers will ask whether to trust it");
+                 "generated a self-signed certificate: browsers will ask whether to trust it");
     bytes_release(&pem);
     return made;
 }

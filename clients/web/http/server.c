@@ -128,7 +128,7 @@ static struct request *request_new(const struct speaker *speaker, struct MHD_Con
 
 /* A browser goes on to HTTPS by itself. A program is not led there: it would go on sending its
  * token in the clear first, and nobody would notice. */
-static void tell_the_way(struct exchange *x)
+static void point_to_https(struct exchange *x)
 {
     const char *host = http_header(x, "Host");
     const char *accept = http_header(x, "Accept");
@@ -157,7 +157,7 @@ static bool begin_work(struct request *r)
 {
     if (connection_slot_enter(r->seat, CONNECTION_SLOT_WORKING))
         return true;
-    http_problem(&r->x, 503, RPC_S_SERVER_TOO_BUSY, "too many requests are under way");
+    http_problem(&r->x, 503, RPC_S_SERVER_TOO_BUSY, "too many requests are in progress");
     return false;
 }
 
@@ -167,7 +167,7 @@ static void on_headers(struct request *r, const struct router *router, enum http
 
     if (kind == HTTP_MISDIRECTED && !router->is_health_check(&r->x)) {
         if (guard_admit(&r->x))
-            tell_the_way(&r->x);
+            point_to_https(&r->x);
         return;
     }
     request_read_query(r);

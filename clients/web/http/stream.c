@@ -12,7 +12,7 @@ enum {
     BLOCK_BYTES = 4096,
     /* A caller that has vanished is noticed only by writing, and proxies end a silent stream. */
     SILENCE_MS = 15000,
-    /* A browser then connects again by itself, and its login is checked anew. */
+    /* A browser then connects again by itself, and its login is checked again. */
     LIFE_MS = 10 * 60 * 1000,
 };
 
@@ -81,7 +81,7 @@ bool http_may_wait(struct exchange *x)
     if (!connection_slot_is_gone(seat) && connection_slot_enter(seat, CONNECTION_SLOT_AWAITING))
         return true;
     http_problem(x, 503, RPC_S_SERVER_TOO_BUSY,
-                 "too many requests wait: at most %d, and %d from one address", WAITERS_MAX,
+                 "too many requests are waiting: at most %d, and %d from one address", WAITERS_MAX,
                  WAITERS_PER_PEER_MAX);
     return false;
 }

@@ -1,28 +1,28 @@
-/* Names a visitor to the daemon, and learns its role from that. */
+/* Identifies a web user to the daemon, which returns the user's role. */
 #include "base/clock.h"
 #include "base/error.h"
 #include "clients/web/daemon/daemon_client.h"
 #include "clients/web/login/private.h"
 #include "clients/web/login/role_cache.h"
 
-/* Take the visitor's role from `you`. Returns as ask(). */
+/* Take the web user's role from `you`. Returns as ask(). */
 static uint32_t take_verdict(const struct value *you, struct visitor *v, const char **ret_message)
 {
     const char *access;
 
     if (!value_get_str(you, "access", SIZE_MAX, &access) || !role_parse(access, &v->role)) {
-        *ret_message = "this node has not caught up with a majority since its start, so it cannot "
-                       "tell who may do what: ask another node, or start the others. Root on this "
-                       "node can look with `holdfast watch`";
+        *ret_message =
+            "this node has had no quorum since it started, so it cannot check permissions: use "
+            "another node, or start the other nodes. Root on this node can use `holdfast watch`";
         return ERROR_NOT_READY;
     }
     if (v->kind != VISITOR_PASSWORD)
         value_get_str(you, "name", SIZE_MAX, &v->name);
-    *ret_message = "the cluster gives this visitor no access";
+    *ret_message = "this user has no access to the cluster";
     return v->role != ROLE_NONE ? 0 : ERROR_ACCESS_DENIED;
 }
 
-/* Returns 0 with the visitor's role, ERROR_ACCESS_DENIED, or why the daemon cannot tell. */
+/* Returns 0 with the web user's role, ERROR_ACCESS_DENIED, or why the daemon cannot tell. */
 static uint32_t ask(struct client *c, struct visitor *v, bool patient, struct arena *a,
                     const char **ret_message)
 {

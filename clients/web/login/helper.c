@@ -20,7 +20,7 @@
 /* A check of a session waits so long for room. A login does not wait: it would hold a handler. */
 enum { ROOM_MS = 5000 };
 
-const char HELPER_BUSY[] = "too many logins are under way";
+const char HELPER_BUSY[] = "too many logins are in progress";
 
 struct helper {
     const char *socket;
@@ -28,7 +28,7 @@ struct helper {
     sem_t logins, checks;
 };
 
-/* The helper is beside this program in the build folder, and below lib/ when it is installed. */
+/* The helper is beside this program in the build directory, and below lib/ when it is installed. */
 static char *program_find(void)
 {
     char self[PATH_MAX] = "";
@@ -77,7 +77,7 @@ static bool talk(int fd, const struct helper_question *q, struct helper_answer *
            ret->account.gid_count <= ACCOUNT_GIDS_MAX;
 }
 
-static const char SILENT[] = "holdfast-web-login has not answered: look at the system's log";
+static const char SILENT[] = "holdfast-web-login did not answer: check the system log";
 
 static const char *ask_socket(const char *path, const struct helper_question *q, struct arena *a,
                               struct helper_answer *ret)
@@ -104,7 +104,7 @@ static const char *ask_child(char *program, const struct helper_question *q, str
     pid_t pid;
 
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds) != 0)
-        return arena_printf(a, "no socket can be made: %m");
+        return arena_printf(a, "cannot create a socket: %m");
     const struct process_plan plan = {
         .path = program, .environment = (char *[]){NULL}, .input = fds[1], .output = -1};
     int error = process_spawn(&plan, &pid);

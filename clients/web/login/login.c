@@ -62,7 +62,7 @@ void web_login_free(struct web_login *l)
     free(l);
 }
 
-/* ----------------------------------------------------------------- visitors */
+/* ----------------------------------------------------------------- web users */
 
 struct visitor *visitor_begin(struct exchange *x, enum visitor_kind kind)
 {
@@ -113,7 +113,8 @@ void login_by_token(struct exchange *x, const char *text)
     if (is_token)
         visitor_judge(x, false);
     else
-        visitor_refuse(v, 401, ERROR_ACCESS_DENIED, "this is no token of `holdfast token create`");
+        visitor_refuse(v, 401, ERROR_ACCESS_DENIED,
+                       "this token was not issued by `holdfast token create`");
     if (v->role != ROLE_NONE)
         return;
     unsigned wait_s = throttle_take(tokens, x->peer, clock_boot_ms());

@@ -1,9 +1,8 @@
-/* Tells who sends a request, and what that visitor may do (docs/reference/web-login.md). Any
- * thread.
+/* Authenticates and authorizes a request (docs/reference/web-login.md). Any thread.
  *
- * holdfast-web only proves who a visitor is. The daemon says which role that gives, and enforces it
- * on each call: see link_assume(). The role here lets a request be refused before it is read, and
- * guards the answers that holdfast-web makes without a call for the visitor. */
+ * holdfast-web only proves who a web user is. The daemon says which role that gives, and enforces
+ * it on each call: see link_assume(). The role here lets a request be refused before it is read,
+ * and guards the answers that holdfast-web makes without a call for the web user. */
 #ifndef HOLDFAST_CLIENTS_WEB_LOGIN_LOGIN_H
 #define HOLDFAST_CLIENTS_WEB_LOGIN_LOGIN_H
 
@@ -20,7 +19,7 @@ void web_login_free(struct web_login *l);
 /* Set `x->visitor` from the headers and the certificate of the request; the body has not been read
  * yet. May ask the daemon and PAM. */
 void login_identify(struct exchange *x);
-/* Return whether the visitor has the role `needed`. If not, answer with 401, 403 or 429; or with
+/* Return whether the web user has the role `needed`. If not, answer with 401, 403 or 429; or with
  * 503 if nobody can tell the role now. */
 bool login_require(struct exchange *x, enum role needed);
 /* The handler of /api/v1/session. */
@@ -28,7 +27,7 @@ void login_handle_session(struct exchange *x);
 
 enum login_result {
     LOGIN_ACCEPTED,  /* A session has begun. */
-    LOGIN_REFUSED,   /* A wrong password or token, or a visitor without access. */
+    LOGIN_REFUSED,   /* A wrong password or token, or a web user without access. */
     LOGIN_THROTTLED, /* The address has failed too often. */
     LOGIN_ERROR,     /* The helper or the daemon could not be asked. */
     LOGIN_RESULT_COUNT

@@ -1,4 +1,4 @@
-/* holdfast-web-login: asks PAM about one account for holdfast-web, and ends
+/* holdfast-web-login: asks PAM about one account for holdfast-web, and exits
  * (clients/web/core/account.h).
  *
  * Only root can check another user's password, and holdfast-web, which reads strangers' input, is

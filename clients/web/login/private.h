@@ -21,23 +21,23 @@ struct web_login {
     _Atomic uint64_t counts[LOGIN_RESULT_COUNT];
 };
 
-/* login.c: make x->visitor a visitor of this kind, who has no role yet. */
+/* login.c: make x->visitor a web user of this kind, who has no role yet. */
 struct visitor *visitor_begin(struct exchange *x, enum visitor_kind kind);
-/* Take the visitor's role away, and keep the reason for login_require(). */
+/* Take the web user's role away, and keep the reason for login_require(). */
 void visitor_refuse(struct visitor *v, unsigned status, uint32_t code, const char *why);
 /* Refuse x->visitor, whose address has no try left for `wait_s`. */
 void visitor_throttle(struct exchange *x, unsigned wait_s);
-/* Count the visitor's refusal as a failed login, and log it. */
+/* Count the web user's refusal as a failed login, and log it. */
 void login_note_failure(struct exchange *x, const char *why);
 /* Make x->visitor the holder of the token `text`, as a login. */
 void login_by_token(struct exchange *x, const char *text);
 
 /* authorize.c: give x->visitor its name and role, or its refusal. If this node's daemon gives it no
- * role and `patient` is set, the daemon catches up with the others, and tells why. */
+ * role and `patient` is set, the daemon catches up with the others, and says why. */
 void visitor_judge(struct exchange *x, bool patient);
 
-/* session.c: if the request has the cookie of a session that still holds, make x->visitor its
- * visitor, and return true. */
+/* session.c: if the request has the cookie of a session that still holds, make x->visitor its web
+ * user, and return true. */
 bool session_identify(struct exchange *x);
 /* Return whether the browser has logged in at this address, but only to other nodes. */
 bool session_is_elsewhere(struct exchange *x);

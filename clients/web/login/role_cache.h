@@ -1,6 +1,6 @@
-/* Remembers what the daemon last said of each visitor, for the times when it cannot be asked or
- * cannot tell: Prometheus must be able to learn that the daemon is down. The verdicts are also in a
- * file, so that they outlast a boot of the machine. Any thread.
+/* Caches each web user's role, for when the daemon is unreachable or cannot decide: Prometheus must
+ * be able to learn that the daemon is down. The verdicts are also in a file, so that they outlast a
+ * boot of the machine. Any thread.
  *
  * A remembered role gives no call, since the daemon judges each call by itself. */
 #ifndef HOLDFAST_CLIENTS_WEB_LOGIN_ROLE_CACHE_H

@@ -74,7 +74,7 @@ static const char *account_fault(const struct session *s, const struct helper_an
     if (now->refusal[0] != '\0')
         return now->refusal;
     if (now->account.uid != s->account.uid)
-        return "the account has another uid";
+        return "the account's uid has changed";
     return now->account.stamp != s->account.stamp ? "the password was changed or locked" : NULL;
 }
 
@@ -132,7 +132,7 @@ bool session_identify(struct exchange *x)
 
 /* --------------------------------------------------------------- logging in */
 
-/* The visitor is not told what was wrong, and the log gets no name that is no account's: people
+/* The web user is not told what was wrong, and the log gets no name that is no account's: people
  * type their password into the wrong field. */
 static void refuse_password(struct exchange *x, const char *account, const char *why)
 {
@@ -199,7 +199,7 @@ static void session_begin(struct exchange *x)
     struct bearer cookie;
 
     if (bearer_make(&cookie) != 0 || !bearer_digest(cookie.text, &s.id)) {
-        http_problem(x, 500, ERROR_INTERNAL_ERROR, "no cookie can be made");
+        http_problem(x, 500, ERROR_INTERNAL_ERROR, "cannot generate a session cookie");
         return;
     }
     if (session_find(x, &former))

@@ -7,7 +7,7 @@
 
 enum {
     SESSION_S = 12 * 3600,
-    /* Beyond either limit a new session ends the oldest one: of its visitor, or of all. */
+    /* Beyond either limit a new session ends the oldest one: of its web user, or of all. */
     SESSIONS_PER_VISITOR_MAX = 32,
     SESSIONS_MAX = 1024,
 };

@@ -1,4 +1,4 @@
-/* Makes a text in the exposition format 0.0.4 of Prometheus. That format wants all samples of a
+/* Makes a string in the exposition format 0.0.4 of Prometheus. That format wants all samples of a
  * metric together; here they may be added in any order. No I/O. One thread. */
 #ifndef HOLDFAST_CLIENTS_WEB_METRICS_EXPOSITION_H
 #define HOLDFAST_CLIENTS_WEB_METRICS_EXPOSITION_H

@@ -9,7 +9,7 @@
 #include "clients/web/metrics/samples.h"
 
 /* Prometheus gives up after ten seconds unless it is told otherwise. */
-enum { PATIENCE_MS = 3000, SECOND_LOOK_MS = 1000 };
+enum { PATIENCE_MS = 3000, RECHECK_MS = 1000 };
 
 struct scrape {
     struct exchange *x;
@@ -71,7 +71,7 @@ static bool daemon_answers(struct exchange *x)
     const char *message;
 
     uint32_t code = link_call(x->web->link, NULL, "node.metrics",
-                              TREE_OF(TREE_PAIR("after", tree_uint(UINT64_MAX))), SECOND_LOOK_MS,
+                              TREE_OF(TREE_PAIR("after", tree_uint(UINT64_MAX))), RECHECK_MS,
                               x->arena, &answer, &message);
     return code == 0;
 }

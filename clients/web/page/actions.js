@@ -20,7 +20,7 @@ import { hasRole, isLive } from './state.js';
 /** @type {Option} */
 const IGNORE_LOCKED = {
     flag: 1,
-    text: 'Also if a resource is locked, although that breaks off its work',
+    text: 'Proceed even if a resource is locked, and interrupt its work',
     words: ['--ignore-locked'],
     dangerous: true,
 };
@@ -54,7 +54,7 @@ const ACTIONS = {
         route: 'groups/cancel',
         role: 'operate',
         says: p => `Cancel the operation of ${p.name}`,
-        means: () => 'If another operation waits behind it, only that one is dropped. ' +
+        means: () => 'If another operation is queued, only the queued one is dropped. ' +
             'A start or stop that has begun is finished, and then undone.',
     },
     'resource.online': { route: 'resources/online', role: 'operate', says: p => `Start ${p.name}` },
@@ -62,10 +62,10 @@ const ACTIONS = {
         route: 'resources/offline',
         role: 'operate',
         says: p => `Stop ${p.name}`,
-        means: () => 'What needs it stops, too. It stays offline until somebody starts it.',
+        means: () => 'Its dependents stop, too. It stays offline until somebody starts it.',
         options: [{
                 flag: 2,
-                text: 'Terminate it at once, without an orderly stop',
+                text: 'Terminate it at once, without a graceful stop',
                 words: ['--force'],
                 dangerous: true,
             },
@@ -108,10 +108,10 @@ const ACTIONS = {
         route: 'nodes/evict',
         role: 'full',
         says: p => `Evict ${p.name}`,
-        means: p => `${p.name} leaves the cluster for good. To come back, it must join anew.`,
+        means: p => `${p.name} leaves the cluster permanently. To return, it must join again.`,
         options: [{
             flag: 1,
-            text: 'By force: also if it still owns groups that do not run. Other nodes get them ' +
+            text: 'Force: evict the node even if it owns stopped groups. Other nodes get them ' +
                 'at once, without waiting for it to come back',
             words: ['--force'],
             dangerous: true,
@@ -123,7 +123,7 @@ const ACTIONS = {
         role: 'full',
         command: 'fence node',
         says: p => `Fence ${p.name}`,
-        means: p => `Its fence device cuts ${p.name} off at once, with all that runs there.`,
+        means: p => `The fence device cuts off ${p.name} and all its services at once.`,
         dangerous: true,
     },
 };

@@ -1,4 +1,4 @@
-// The second question: what needs care, and what do I do?
+// The second question: what needs attention, and what do I do?
 import { actionOf, isOffered } from './actions.js';
 import { ago, lasting } from './clock.js';
 import { h } from './dom.js';
@@ -60,7 +60,7 @@ function itemView(item) {
         h('div.words', {}, h('h3', {}, title ?? text, h('span.quiet', {}, lasting(item.since_ms))),
             h('p.quiet', {}, title && text !== title && prose(sentence(text)),
                 does && [' Holdfast ', prose(ended(does))]),
-            advice && h('p', {}, h('strong', {}, 'What you can do: '), prose(ended(advice))),
+            advice && h('p', {}, h('strong', {}, 'To fix: '), prose(ended(advice))),
             (item.key === 'silence' || item.kind === 'no-quorum') && peersView()),
         h('div.actions', {}, buttons(item)));
 }

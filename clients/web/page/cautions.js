@@ -17,7 +17,7 @@ const VOTERS_MAX = 7;
 export const rebootWarning = name =>
     state.risk?.nodes?.some(n => n.name === name && n.stops_all) &&
     note('warning', h('strong', {}, `Do not reboot or stop ${name} now: `),
-        'the majority needs its vote, and everything would stop.');
+        'quorum needs its vote, so all services would stop.');
 
 /**
  * Tells how many of the nodes that remain may fail. The leader gives votes to an odd number.
@@ -30,7 +30,7 @@ function reserveView(nodes, up) {
 
     if (spare > 0)
         return h('p', {}, `${left}: with automatic voters, ${spare} more may fail.`);
-    return note('warning', h('strong', {}, `${left}, and no reserve: `),
+    return note('warning', h('strong', {}, `${left}, and no spare vote: `),
         'one more failure can stop everything.');
 }
 

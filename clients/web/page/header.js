@@ -35,7 +35,7 @@ export function barView({ name, node, leader, index }) {
 /** @type {(overview: Overview) => View} */
 export const verdictView = ({ verdict }) =>
     verdict ? [mark(verdict.mark), h('span', {}, verdict.text)] :
-    h('span.quiet', {}, state.overview ? 'The node has told no verdict' : 'Asking the cluster…');
+    h('span.quiet', {}, state.overview ? 'The node reported no status' : 'Asking the cluster…');
 
 /** @type {(part: number|undefined, all: number|undefined, noun: string) => string} */
 const share = (part, all, noun) =>
@@ -55,13 +55,13 @@ function riskView() {
 export function factsView({ counts, quorum, node, copy }) {
     if (isSilent())
         return state.overview && h('li', {},
-            `Below is what the page last heard, ${ago(state.heardMs)}`);
+            `Showing the last state received, ${ago(state.heardMs)}`);
     if (quorum === false) {
         return h('li', {}, `Below is what ${node ?? 'this node'} last knew`,
             copy?.as_of_ms && `, ${ago(copy.as_of_ms)}`);
     }
     return counts && [
-        h('li', {}, share(counts.groups_as_wanted, counts.groups, 'group'), ' as wanted'),
+        h('li', {}, share(counts.groups_as_wanted, counts.groups, 'group'), ' healthy'),
         h('li', {}, share(counts.nodes_up, counts.nodes, 'node'), ' up'),
         isLive() && riskView(),
     ];

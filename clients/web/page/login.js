@@ -153,7 +153,7 @@ export function loginView() {
         h('div', { role: 'alert' }, state.login && note('warning', prose(state.login))), fields,
         h('button.main', {}, 'Log in'),
         button(byToken ? 'Use name and password' : 'Use a token', switchForm, 'link'),
-        state.anybody !== 'none' && button('Go on without a login', resume, 'link'));
+        state.anybody !== 'none' && button('Continue without a login', resume, 'link'));
 }
 
 /**

@@ -56,9 +56,9 @@ function showLog(name, node) {
         load: async () => log = await readOn(name, log, node),
         body: ({ text, failed_on: failed }) => [
             !node && failed && h('p', {}, `It failed on ${failed.node} ${ago(failed.stamp_ms)}. `,
-                button('Its log there', () => showLog(name, failed.node), 'link')),
+                button('Show the log there', () => showLog(name, failed.node), 'link')),
             h('pre.log', { 'tabindex': 0, 'role': 'group', 'aria-label': 'Log' },
-                text || 'It has written nothing.'),
+                text || 'The log is empty.'),
             h('p.quiet', {}, 'New lines appear as they are written.'),
         ],
         bottom: () => commandLine('resource logs', name, '--follow',
@@ -72,4 +72,4 @@ function showLog(name, node) {
 
 /** @type {(resource: string, look?: string) => View} */
 export const logButton = (resource, look) => hasRole('operate') && state.atMs === null &&
-    button('Its log', () => showLog(resource), look, { key: 'log' });
+    button('Show log', () => showLog(resource), look, { key: 'log' });

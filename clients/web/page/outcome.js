@@ -22,7 +22,7 @@ let made = 0;
 
 /** @type {(op: Operation, where: string) => Progress} */
 function notDone({ outcome, message, end_text }, where) {
-    const text = `${ended(message ?? `It has ended as ${outcome}. ${end_text ?? ''}`)} ${where}`;
+    const text = `${ended(message ?? `Outcome: ${outcome}. ${end_text ?? ''}`)} ${where}`;
     return { mark: outcome === 'failed' ? 'critical' : 'warning', text };
 }
 
@@ -37,7 +37,7 @@ async function operationProgress(id) {
     if (op.watched)
         return { mark: 'busy', text: 'Started. Checking that it stays online…' };
     if (!op.ended)
-        return { mark: 'busy', text: op.queued ? `It waits: ${op.wait_text}` : 'Under way…' };
+        return { mark: 'busy', text: op.queued ? `Queued: ${op.wait_text}` : 'In progress…' };
     if (op.outcome === 'done')
         return { mark: 'ok', text: `Done: ${where}`, group: op.group, doneMs: op.ended_ms };
     return notDone(op, where);
@@ -52,7 +52,7 @@ async function drainProgress(id, name) {
     const left = `${counted(groups ?? 0, 'group')} left on ${name}`;
 
     if (!op.ended)
-        return { mark: 'busy', text: `Under way: ${left}` };
+        return { mark: 'busy', text: `In progress: ${left}` };
     if (op.outcome !== 'done')
         return notDone(op, left);
     const text = `Done: ${name} is drained. Resume it when the work is over`;
@@ -65,7 +65,7 @@ async function fencingProgress(name) {
     const { fencing } = await request('GET', path`/nodes/${name}`);
 
     if (fencing === 'under-way')
-        return { mark: 'busy', text: 'Under way…' };
+        return { mark: 'busy', text: 'In progress…' };
     if (fencing === 'failed')
         return { mark: 'critical', text: `${name} could not be fenced` };
     return { mark: 'ok', text: `Done: ${name} was fenced` };
@@ -95,7 +95,7 @@ function afterDrain(outcome) {
 
     if (worst?.mark !== 'critical' && worst?.mark !== 'warning')
         return outcome;
-    const text = `${outcome.drained} is drained, but mind ${worst.group} ${worst.text}`;
+    const text = `${outcome.drained} is drained, but check ${worst.group} ${worst.text}`;
     return { ...outcome, mark: worst.mark, text };
 }
 
@@ -113,7 +113,7 @@ function current(outcome) {
         return outcome;
     const { word, mark: shape } = now.group;
     const news = shown().quorum === false || shape === 'unknown' ?
-        'How it stands now is not known' : `Since then: ${word} on ${now.where}`;
+        'The current state is unknown' : `Since then: ${word} on ${now.where}`;
     return {
         ...outcome,
         mark: shape === 'critical' || shape === 'warning' ? shape : 'notice',

@@ -7,7 +7,7 @@ import { h } from './dom.js';
 /** Each mark has a shape and a word, so that no meaning rests on colour. Worst first. */
 export const MARKS = {
     critical: { shape: '✖\ufe0e', word: 'broken' },
-    warning: { shape: '▲', word: 'needs care' },
+    warning: { shape: '▲', word: 'needs attention' },
     busy: { shape: '↻', word: 'changing' },
     unknown: { shape: '?', word: 'not known' },
     notice: { shape: 'i', word: 'good to know' },

@@ -135,12 +135,12 @@ function headline(atMs) {
         return [h('strong', {}, `As it was at ${time}.`), ' Nothing can be changed here.'];
     if (atMs < state.keptFromMs) {
         return [
-            h('strong', {}, `${time} is not kept. `),
+            h('strong', {}, `${time} is no longer in the history. `),
             button(`Go to ${timeOfDay(state.keptFromMs)}`,
                 () => showMoment(state.keptFromMs), 'link'),
         ];
     }
-    return h('strong', {}, time, atMs > presentMs() ? ' has not come yet.' : ' cannot be shown.');
+    return h('strong', {}, time, atMs > presentMs() ? ' is in the future.' : ' cannot be shown.');
 }
 
 /** @type {() => View} */

@@ -15,7 +15,7 @@ const SMALL_TILES_FROM_GROUPS = 1000;
 const CARDS_FIRST = 24; // More than a window of 1400 by 900 shows.
 const FRAME_MS = 17;
 
-const FIRST_GROUP = 'There is no group yet. Groups are made in a shell on a node: with ' +
+const FIRST_GROUP = 'There is no group yet. Create groups in a shell on a node: with ' +
     '`holdfast group create NAME` and `holdfast resource create`, or from a file with ' +
     '`holdfast apply FILE`. This page then starts, moves and explains them.';
 
@@ -111,14 +111,14 @@ export function legendView({ nodes }) {
     /** @type {[Mark, string][]} */
     const meanings = [
         ['ok', 'Online'],
-        ['off', 'Offline, as wanted'],
+        ['off', 'Offline, as desired'],
         ['busy', 'changing'],
-        ['warning', 'needs care'],
+        ['warning', 'needs attention'],
         ['critical', 'failed or not running'],
     ];
 
     return nodes && [
-        isLive() && h('p', {}, 'Choose a group or node to see why it is so, and to act on it.'),
+        isLive() && h('p', {}, 'Choose a group or node to see its details and actions.'),
         h('p', { 'aria-hidden': 'true' },
             meanings.map(([name, text]) => h('span.meaning', {}, mark(name), text))),
     ];

@@ -96,7 +96,7 @@ function showPreview(offered) {
             !refusalOf(forecast) && forecast.caution,
             !isOffered(call) && note('warning', isLive() ?
                 'Your role does not allow this any more.' :
-                'The page is not live, and gives no orders.'),
+                'Actions are disabled while the page is not live.'),
         ],
         buttons: forecast => button(says(params), confirm, isDangerous() ? 'danger' : 'main', {
             key: 'confirm',

@@ -96,7 +96,7 @@ function interruption(group, { awayMs }, stopped) {
     if (!runsNow(group) || (stays && !stopped.has(group.name)))
         return 'no';
     if (group.state !== 'Online' && group.state !== 'PartialOnline')
-        return h('strong', {}, 'yes, it stays away');
+        return h('strong', {}, 'yes, it stays down');
     if (group.state === 'PartialOnline' && stays)
         return h('strong', {}, 'in part');
     return lastMs ? `yes, for about ${duration(lastMs)}` : 'yes, while it starts again';
@@ -142,7 +142,7 @@ function maintenanceWarning(groups) {
 
     return tended.length > 0 && note('warning',
         h('strong', {}, `This ends the maintenance in ${firstAndMore(tended)}. `),
-        'Holdfast then stops and starts the resources as usual, also if somebody works on them.');
+        'Holdfast then stops and starts the resources as usual, even if somebody works on them.');
 }
 
 /** @type {(groups: RehearsedGroup[], drained: string) => View} */
@@ -167,20 +167,20 @@ export function forecastView(forecast, drained) {
         return note('critical', h('strong', {}, 'The cluster would refuse: '), ended(refusal));
     if (forecast.quorum === false) {
         return note('critical', h('strong', {},
-                'The majority would be lost, and everything stops. '),
-            'Each node ends its services, and nothing starts before a majority is back.');
+                'Quorum would be lost. '),
+            'All services would stop until quorum is restored.');
     }
     return [
         drained && stuckWarning(groups, drained),
         maintenanceWarning(groups),
         h('h3', {}, 'This would happen'),
-        queued && note('busy', `It would wait for its turn. ${ended(queued.detail)}`),
+        queued && note('busy', `The operation would be queued. ${ended(queued.detail)}`),
         groupTable(forecast, drained),
         h('p.quiet', {}, groups.length > 0 ? 'No other group is affected.' :
             'No group starts, stops or moves because of it.'),
         groups.some(group => group.state_before === 'Failed' && group.state === 'Online') &&
-        note('warning', 'A rehearsal takes every start for a success. The last start failed, ',
-            'and this one may, too, unless the cause was mended.'),
+        note('warning', 'A dry run assumes that every start succeeds. The last start failed, ',
+            'and this one may, too, unless the cause was fixed.'),
     ];
 }
 

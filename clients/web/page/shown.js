@@ -25,12 +25,12 @@ function silence(node) {
     if (state.link === 'no-majority') {
         return {
             ...item,
-            title: 'There is no majority',
+            title: 'There is no quorum',
             text: `${node} has started, and waits for enough of the other nodes. Its data is ` +
                 'kept, and nothing is lost. No service runs here until then.',
-            advice: 'start holdfastd on the others; if it runs there, mend the network between ' +
-                'the nodes; only if too many are gone for good, see `holdfast cluster recover ' +
-                `--help\`. Root on ${node} can look with \`holdfast watch\``,
+            advice: 'start holdfastd on the other nodes; if it runs, fix the network between ' +
+                'the nodes; only if too many are permanently lost, see `holdfast cluster recover ' +
+                `--help\`. Root on ${node} can use \`holdfast watch\``,
         };
     }
     if (state.link === 'no-daemon') {
@@ -46,8 +46,8 @@ function silence(node) {
         return {
             ...item,
             title: `This page has lost its connection to ${node}`,
-            text: 'The machine, the network or only holdfast-web may be gone; the cluster may be ' +
-                'well. The page goes on trying.',
+            text: 'The machine, the network or only holdfast-web may be down; the cluster may be ' +
+                'healthy. The page keeps retrying.',
             advice: elsewhere,
         };
     }

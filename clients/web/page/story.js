@@ -67,11 +67,11 @@ function body({ stamp_ms, latest_ms, text, by, effects, events, more_events }) {
             latest_ms - stamp_ms >= 1000 && `; last at ${timeOfDay(latest_ms)}, ${ago(latest_ms)}`,
             by?.address && `, by ${author(by)}`),
         h('p', {}, prose(sentence(text))),
-        cutTable(['Group', 'What became of it'], effects ?? [], effectRow),
+        cutTable(['Group', 'Effect'], effects ?? [], effectRow),
         choicesView(events ?? []),
         events?.length && h('details.events', { key: 'events' },
             h('summary', {}, more_events && 'The first ', counted(events.length, 'event')),
-            cutTable(['Time', 'Of', 'Change', 'Cause'], events, eventRow, EVENTS_SHOWN)),
+            cutTable(['Time', 'Object', 'Change', 'Cause'], events, eventRow, EVENTS_SHOWN)),
     ];
 }
 

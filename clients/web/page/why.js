@@ -26,7 +26,7 @@ export const itemNotes = ({ attention }, fits, name) => (attention ?? [])
     .filter(item => fits(item) && item.names?.includes(name))
     .map(({ severity, title, text, advice }) => note(severityMark(severity),
         h('strong', {}, ended(title)), ' ', prose(sentence(text)),
-        advice && [' What you can do: ', prose(ended(advice))]));
+        advice && [' To fix: ', prose(ended(advice))]));
 
 /** @type {(answer: WhyAnswer) => boolean} */
 export const isOld = answer => answer.copy?.quorum === false;
@@ -40,7 +40,7 @@ export const stateWord = (answer, state = 'not known') =>
 
 /** @type {(answer: WhyAnswer) => View} */
 export const oldNote = answer => isOld(answer) &&
-    note('critical', 'This node reaches no majority: this is the last that it knew.');
+    note('critical', 'This node has no quorum: this is its last known state.');
 
 /** @type {(answer: WhyAnswer) => View} */
 export const askedView = ({ asked }) => asked &&

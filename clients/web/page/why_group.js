@@ -31,18 +31,18 @@ function nextView(group) {
     const { operation, obstacle, owner } = group;
     /** @type {[number|undefined, string][]} */
     const plans = [
-        [group.start_at_ms, 'it is started'],
-        [group.rescue_at_ms, 'it goes to another node'],
+        [group.start_at_ms, 'the group will start'],
+        [group.rescue_at_ms, 'the group will move to another node'],
         [group.cold_start_at_ms, `another node takes it, unless ${owner} comes back`],
-        [group.ending_at_ms, `it has surely ended on ${owner}, and may start elsewhere`],
-        [group.failback_at_ms, 'it may go back to a node that it prefers'],
+        [group.ending_at_ms, `it is certain to be stopped on ${owner}, and may start elsewhere`],
+        [group.failback_at_ms, 'the group may fail back to a preferred node'],
     ];
 
     return [
         operation && note('busy', `Its ${operation.kind ?? 'operation'}`,
             operation.target && ` to ${operation.target}`,
-            operation.queued ? ` waits: ${ended(operation.wait_text)}` : ' is under way.'),
-        obstacle && note('critical', `${obstacle.resource} cannot end: ${ended(obstacle.text)}`),
+            operation.queued ? ` waits: ${ended(operation.wait_text)}` : ' is in progress.'),
+        obstacle && note('critical', `${obstacle.resource} cannot stop: ${ended(obstacle.text)}`),
         group.may_still_run && note('warning',
             `It may still run on ${owner}, and waits until that is ruled out.`),
         plans.map(([atMs, text]) => atMs && note('busy', `In ${until(atMs)} ${text}.`)),
@@ -82,8 +82,8 @@ function resourcesView(answer, resources) {
     if (resources.length === 0)
         return h('p.quiet', {}, 'It has no resources.');
     return [
-        h('h3', {}, 'Its resources, in the order in which they start'),
-        cutTable(['Resource', 'State', 'Type', 'Needs'], resources, row),
+        h('h3', {}, 'Resources, in start order'),
+        cutTable(['Resource', 'State', 'Type', 'Depends on'], resources, row),
     ];
 }
 
@@ -99,7 +99,7 @@ function body(answer) {
         oldNote(answer),
         h('p', {}, stateWord(answer, state), doubtText(group), owner && ` on ${owner}`,
             !old && lasting(group.since_ms),
-            group.persistent && `; wanted ${group.persistent}`, '.'),
+            group.persistent && `; desired state ${group.persistent}`, '.'),
         group.preferred?.length && h('p', {}, `Preferred nodes: ${group.preferred.join(', ')}.`),
         !old && itemNotes(shown(),
             item => ['group-failing', 'group-late', 'maintenance-overdue']

@@ -37,7 +37,7 @@ const TOLD = [
 /** @type {(node: ClusterNode) => View} */
 const standingView = ({ leader, role, witness, paused, leaving, status, properties }) => [
     leader && ' It leads the cluster.',
-    role && (role === 'voter' ? ' It has a vote.' : ' It is a stand-by, without a vote.'),
+    role && (role === 'voter' ? ' It has a vote.' : ' It is a non-voter.'),
     witness && ' It is a witness, and runs no groups.',
     paused && ' It takes no groups until it is resumed.',
     leaving && ' It is about to stop: its groups move away.',
@@ -53,7 +53,7 @@ function quarantineView({ quarantined_until_ms: untilMs, departures, departures_
         return note('warning', `It was lost too often, and takes no groups for ${until(untilMs)}.`);
     return departures && (left === 0 || left === 1) && note('warning', `${lost}: `,
         left === 0 ? 'when it comes up again' : 'after the next time',
-        ' it is in quarantine, and takes no groups for a while.');
+        ' it will be quarantined, and take no groups for a while.');
 }
 
 /** @type {(node: ClusterNode) => View} */
@@ -62,7 +62,7 @@ const troubleView = ({ state, why, trouble, exposed, drain, fencing }) => [
     exposed && note('notice', h('strong', {}, 'Services could run twice. '),
         'They would survive if all Holdfast processes on this node were killed: ',
         prose(ended(exposed)), state === 'Down' && why?.cause !== 'node-stopped' &&
-        ' Unless it is off, look there now.'),
+        ' Unless the machine is off, check it now.'),
     drain === 'in-progress' && note('busy', 'It is being drained.'),
     fencing === 'under-way' && note('busy', 'It is being fenced.'),
 ];
@@ -70,7 +70,7 @@ const troubleView = ({ state, why, trouble, exposed, drain, fencing }) => [
 /** @type {(node: ClusterNode) => View} */
 function lapseView({ lapse, state }) {
     const unexplained = state !== 'Down' &&
-        'It does not know why: Holdfast or the machine was restarted.';
+        'The cause is unknown: Holdfast or the machine was restarted.';
 
     return lapse && h('p', {}, 'It was last lost without notice ',
         ago(lapse.down_ms || lapse.why?.stamp_ms),
@@ -103,8 +103,8 @@ function body(answer) {
         !isLost && lapseView(node),
         node.fencing_why && h('p', {}, `Fencing, ${ago(node.fencing_why.stamp_ms)}: `,
             ended(node.fencing_why.cause_text)),
-        groups.length > 0 && h('h3', {}, 'Its groups, and those that a drain took away'),
-        cutTable(['Group', 'State', 'Came there because'], groups, group => [
+        groups.length > 0 && h('h3', {}, 'Its groups, and those that a drain moved away'),
+        cutTable(['Group', 'State', 'Placed there because'], groups, group => [
             button(group.name, () => showGroup(group.name), 'link'),
             [stateWord(answer, group.state), doubtText(group), group.owner && ` on ${group.owner}`],
             group.placed?.cause_text,

@@ -41,7 +41,7 @@ export function failureView({ name, state, text, code, verdict, restart_at_ms, r
     return state === 'Failed' &&
         note('critical', h('strong', {}, name), ' has failed', text ? `: ${text}` :
             code && ` with error ${code}`, '. ',
-            verdict?.cause_text && `The verdict: ${ended(verdict.cause_text)} `,
+            verdict?.cause_text && `Recovery: ${ended(verdict.cause_text)} `,
             nextMs && `Holdfast tries again in ${until(nextMs)}.`);
 }
 
@@ -51,14 +51,14 @@ export const noticeView = ({ name, notice }) => notice &&
 
 /** @type {(resource: Resource, set?: Resource['properties']) => View} */
 function propertiesView(resource, set) {
-    const pending = h('span.quiet', {}, ' from its next start on');
+    const pending = h('span.quiet', {}, ' from the next start');
     const pairs = Object.entries(set ?? {}).map(([name, value]) => [
         h('dt', {}, name),
         h('dd', {}, h('code', {}, valueText(resource, name, value)),
             name in (resource.pending_properties ?? {}) && pending),
     ]);
 
-    return pairs.length > 0 && [h('h3', {}, 'Its properties that are set'), h('dl', {}, pairs)];
+    return pairs.length > 0 && [h('h3', {}, 'Configured properties'), h('dl', {}, pairs)];
 }
 
 /** @type {(answer: Answer) => View} */
@@ -74,7 +74,7 @@ function body(answer) {
         h('p', {}, word, doubtText(resource), owner && ` on ${owner}`,
             !isOld(answer) && lasting(since_ms),
             `, in group ${answer.group?.name}.`,
-            providers?.length && ` It needs ${providers.join(', ')}.`,
+            providers?.length && ` It depends on ${providers.join(', ')}.`,
             possible && ` It may run only on ${possible.join(', ') || 'no node'}.`),
         maintenance && note('warning', 'It is in maintenance: Holdfast does not act if it fails.'),
         !isOld(answer) && noticeView(resource),

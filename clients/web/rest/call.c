@@ -47,7 +47,7 @@ static const char *detail_of(const struct rest *r, uint32_t code, const char *me
         (error_is_transient(code) && message_without_meaning(code, message) != message))
         return meaning;
     if (code == ERROR_HOST_NODE_NOT_RESOURCE_OWNER && is_a_name(message, &reason, params))
-        return arena_printf(a, "%s is no possible owner", message);
+        return arena_printf(a, "%s is not a possible owner", message);
     if (is_a_name(message, &reason, params))
         return arena_printf(a, "%s: %s", meaning, message);
     /* The node's own advice is for users of the command. */

@@ -58,7 +58,7 @@ static void write_steady(const struct value *v, struct bytes *out)
     }
 }
 
-/* Get what the call may change, as a text. Returns NULL if that cannot be read, with the code. */
+/* Get what the call may change, as a string. Returns NULL if that cannot be read, with the code. */
 static const char *testimony(struct rest *r, uint32_t *ret_code)
 {
     const struct witness *w = witnesses;
@@ -82,7 +82,7 @@ static const char *testimony(struct rest *r, uint32_t *ret_code)
 }
 
 /* Return whether the call may have changed a secret, which reads the same before and after: it sets
- * a text that `after` does not show. */
+ * a string that `after` does not show. */
 static bool may_set_secret(struct rest *r, const struct value *v, const char *after)
 {
     if (v == NULL || strstr(after, SECRET_MASK) == NULL)
@@ -119,7 +119,7 @@ static void rehearse(struct rest *r)
     tree_put(r->arena, &step, "method", tree_text(r->method->name));
     tree_append(r->arena, &steps, step);
     tree_put(r->arena, &params, "steps", steps);
-    const struct value *answer = rest_tell_index(r) ? rest_call(r, "whatif.run", &params) : NULL;
+    const struct value *answer = rest_report_index(r) ? rest_call(r, "whatif.run", &params) : NULL;
     if (answer != NULL)
         http_answer_json(r->x, 200, answer);
 }

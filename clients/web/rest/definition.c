@@ -19,9 +19,9 @@ void rest_read_definition(struct rest *r)
     struct value tree;
     uint64_t index;
 
-    if (!rest_tell_index(r) || !remote_export(&remote, NULL, 0, &tree, &index))
+    if (!rest_report_index(r) || !remote_export(&remote, NULL, 0, &tree, &index))
         return;
-    rest_tell_tag(r, index);
+    rest_report_tag(r, index);
     http_add_header(r->x, "Vary", "Accept");
     if (accept == NULL || strcasestr(accept, REST_TOML) == NULL) {
         http_answer_json(r->x, 200, &tree);
@@ -88,7 +88,7 @@ static bool plan_body(struct rest *r, struct remote *remote, struct planned *ret
     *ret = (struct planned){.path = "the body", .approved_index = r->expect, .toml.root = *r->body};
     ret->risk_running_twice = value_is_true(&r->options, "risk_running_twice");
     if (!is_plain(r->body))
-        return REST_REFUSE(r, "a definition has no null, and no NUL in a text");
+        return REST_REFUSE(r, "a definition has no null, and no NUL in a string");
     return (!rest_body_is_toml(r) || read_toml(r, remote, ret)) &&
            rest_claim_plan(r, &ret->toml.root) &&
            planned_make(remote, ret, value_is_true(&r->options, "delete"));
@@ -98,7 +98,7 @@ void rest_answer_planned(struct rest *r, const struct planned *p, bool applied, 
 {
     struct value document = planned_document(r->arena, p, applied);
 
-    if (!rest_tell_index(r))
+    if (!rest_report_index(r))
         return;
     tree_put(r->arena, &document, "changed", tree_bool(p->plan.step_count > 0));
     if (r->begun != NULL)

@@ -21,9 +21,9 @@ struct follower {
     struct changes *changes; /* Tells when this process is to end. */
     struct client *client;
     uint64_t epoch;
-    uint64_t last; /* The number of the last event that the visitor has, if `knows_last`. */
+    uint64_t last; /* The number of the last event that the web user has, if `knows_last`. */
     bool knows_last;
-    bool has_missed; /* Events were missed, and the visitor has not been told yet. */
+    bool has_missed; /* Events were missed, and the web user has not been told yet. */
     bool has_begun;
     uint64_t heard_ms;
 };
@@ -127,7 +127,7 @@ static void follow(struct rest *r)
     const struct value *newest;
 
     tree_put(r->arena, &params, "candidates", tree_find(&r->params, "candidates"));
-    if (!rest_tell_index(r) || !choose_beginning(r, &f, &params) ||
+    if (!rest_report_index(r) || !choose_beginning(r, &f, &params) ||
         (newest = rest_call(r, "events.follow", &params)) == NULL)
         return;
     f.epoch = value_number(newest, "epoch");

@@ -1,4 +1,4 @@
-/* GET /operations/{id}: an operation while it runs and after its end, and the wait for that end.
+/* GET /operations/{id}: reads a running or finished operation, or waits for it to finish.
  *
  * A daemon that no longer has the outcome of a drain knows only its moves, of which only the first
  * have the id of the call. The drain's state is then read from its node. */
@@ -173,8 +173,8 @@ static uint32_t operation_read(struct rest *r, struct arena *a, struct value *re
     if (code != 0)
         return code;
     if (d.node == NULL && found != 0) {
-        r->message = "there is no such operation, or its end is no longer among the kept events: "
-                     "the group's state tells what has come of it";
+        r->message = "there is no such operation, or its outcome is no longer retained: check the "
+                     "state of the group";
         return found;
     }
     *ret = d.node != NULL ? drain_document(a, &d) : *op;
@@ -214,7 +214,7 @@ void rest_operation(struct rest *r)
     struct change seen = {0};
     int64_t wait_ms;
 
-    if (!read_wait(r, &wait_ms) || !rest_tell_index(r))
+    if (!read_wait(r, &wait_ms) || !rest_report_index(r))
         return;
     uint64_t until_ms = clock_boot_ms() + (uint64_t)wait_ms;
     tree_put(r->arena, &r->params, "ended", tree_bool(true));

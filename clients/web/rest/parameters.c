@@ -55,7 +55,7 @@ static bool put_text(struct rest *r, struct value *map, const struct param *p, c
     } else if (p->type == PARAM_INTEGER) {
         v = tree_number(0);
         if (!scan_u64(&text, &v.uint) || text[0] != '\0')
-            return REST_REFUSE(r, "the parameter `%s` must be a whole number from 0 on", p->name);
+            return REST_REFUSE(r, "the parameter `%s` must be a non-negative integer", p->name);
     }
     return put_once(r, map, p->name, v);
 }
@@ -66,8 +66,8 @@ static bool read_path(struct rest *r, const struct value *in_path)
         const struct value_pair *given = &in_path->pairs[i];
 
         if (given->value.type == VALUE_NIL)
-            return REST_REFUSE(r,
-                               "the path has a wrong escape; a %% within a name is written %%25");
+            return REST_REFUSE(
+                r, "the path has an invalid escape; a %% within a name is written %%25");
         if (!put_text(r, &r->params, param_in(r->method->params, given->key.str), given->value.str))
             return false;
     }
@@ -162,8 +162,8 @@ static bool read_conditions(struct rest *r)
     if (e->body != NULL && http_header(r->x, "Idempotency-Key") != NULL && r->expect == 0 &&
         !r->must_be_new && !value_is_true(&r->options, "dry_run"))
         return REST_REFUSE(r,
-                           "PUT %s needs no Idempotency-Key: a repetition finds all equal. To keep "
-                           "it from undoing a later change, send If-Match with an ETag",
+                           "PUT %s needs no Idempotency-Key: it is idempotent. To keep a retry "
+                           "from undoing a later change, send If-Match with an ETag",
                            e->path);
     return true;
 }

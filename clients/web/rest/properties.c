@@ -42,7 +42,7 @@ static struct value default_of(const struct property_info *info)
     return info->kind == SETTING_MULTI_SZ ? TREE_ARRAY : tree_text("");
 }
 
-/* For a text, "default" is a value like any other. */
+/* For a string, "default" is a value like any other. */
 static bool asks_for_default(const struct property_info *info, const struct value *v)
 {
     if (info->kind != SETTING_DWORD)
@@ -63,7 +63,7 @@ static bool take_number(struct rest *r, const struct property_info *info, struct
         return true;
     if (!measure_read(&info->measure, v->str, &number))
         return REST_REFUSE(r, "%s must be %s", info->name, measure_wants(r->arena, &info->measure));
-    /* The daemon takes a negative number as a text. */
+    /* The daemon takes a negative number as a string. */
     *v = number < 0 ? tree_text(arena_printf(r->arena, "%" PRId64, number)) : tree_number(number);
     return true;
 }

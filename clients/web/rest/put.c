@@ -118,7 +118,7 @@ void rest_put_group(struct rest *r)
     struct value table;
 
     if (deletes && !param_is_given(r->body, "resources")) {
-        (void)REST_REFUSE(r, "`delete` needs `resources` in the body: those that are to stay");
+        (void)REST_REFUSE(r, "`delete` needs `resources` in the body: the resources to keep");
         return;
     }
     if (target_read(r, "group", ERROR_GROUP_NOT_FOUND, &t) &&

@@ -9,7 +9,7 @@
 
 enum { PAGE_ITEMS = 1000 };
 
-bool rest_tell_index(struct rest *r)
+bool rest_report_index(struct rest *r)
 {
     struct value at_once = TREE_MAP;
 
@@ -24,20 +24,20 @@ bool rest_tell_index(struct rest *r)
     return true;
 }
 
-void rest_tell_tag(struct rest *r, uint64_t index)
+void rest_report_tag(struct rest *r, uint64_t index)
 {
     if (index != 0)
         http_add_header(r->x, "ETag", arena_printf(r->arena, "\"%" PRIu64 "\"", index));
 }
 
 /* A start or stop changes `persistent`, which a PUT would set back, and not `changed_index`. */
-void rest_tell_tag_of(struct rest *r, const struct value *object)
+void rest_report_tag_of(struct rest *r, const struct value *object)
 {
     uint64_t changed = value_number(object, "changed_index");
     uint64_t wanted = value_number(object, "wanted_index");
 
     if (wanted <= changed)
-        rest_tell_tag(r, changed);
+        rest_report_tag(r, changed);
     else
         http_add_header(r->x, "ETag",
                         arena_printf(r->arena, "\"%" PRIu64 "-%" PRIu64 "\"", changed, wanted));
@@ -45,12 +45,12 @@ void rest_tell_tag_of(struct rest *r, const struct value *object)
 
 static void answer_with(struct rest *r, const char *method)
 {
-    const struct value *answer = rest_tell_index(r) ? rest_call(r, method, &r->params) : NULL;
+    const struct value *answer = rest_report_index(r) ? rest_call(r, method, &r->params) : NULL;
 
     if (answer == NULL)
         return;
     if ((r->endpoint->traits & ENDPOINT_TAGGED) != 0)
-        rest_tell_tag_of(r, answer);
+        rest_report_tag_of(r, answer);
     http_answer_json(r->x, 200, answer);
 }
 

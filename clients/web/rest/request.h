@@ -49,7 +49,7 @@ bool rest_decode_properties(struct rest *r, const struct method *m, const struct
 
 /* ---------------------------------------------------------------------- call.c */
 
-/* Call the daemon for the visitor; the answer is in `a`. `params` is a map, or NULL. A read gets
+/* Call the daemon for the web user; the answer is in `a`. `params` is a map, or NULL. A read gets
  * the request's `stale`. Returns 0, or a code with its text in `r->message`; answers nothing. */
 uint32_t rest_try(struct rest *r, const char *method, const struct value *params, struct arena *a,
                   const struct value **ret);
@@ -70,11 +70,11 @@ struct remote rest_remote(struct rest *r);
 
 /* Add Holdfast-Index, and Holdfast-Stale if the node has no majority. Call this before the read:
  * its answer is then at least as new as the index. (read.c) */
-bool rest_tell_index(struct rest *r);
+bool rest_report_index(struct rest *r);
 /* Add `index` as the ETag, unless it is 0. (read.c) */
-void rest_tell_tag(struct rest *r, uint64_t index);
+void rest_report_tag(struct rest *r, uint64_t index);
 /* Add the ETag of `object`, an answer of the daemon. (read.c) */
-void rest_tell_tag_of(struct rest *r, const struct value *object);
+void rest_report_tag_of(struct rest *r, const struct value *object);
 /* Return whether `reply`, the answer to a change, says that an operation goes on. (change.c) */
 bool rest_goes_on(const struct value *reply);
 /* Answer with 202, `body`, and the place of the operation that `reply` has begun. (change.c) */

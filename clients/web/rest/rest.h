@@ -7,7 +7,7 @@
 
 #define REST_PREFIX "/api/v1"
 
-/* Answer a request whose path begins with REST_PREFIX and a slash. The visitor may read; the right
+/* Answer a request whose path begins with REST_PREFIX and a slash. The web user may read; the right
  * that the call needs beyond that is checked here. */
 void rest_handle(struct exchange *x);
 /* Answer with the OpenAPI document, which is made from the table. Needs no login. */

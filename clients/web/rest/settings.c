@@ -30,8 +30,8 @@ static bool check_fields(struct rest *r, const struct value *body, const char *c
         while (*f != NULL && !value_is_str(&body->pairs[i].key, *f))
             f++;
         if (*f == NULL)
-            return REST_REFUSE(r, "`%.80s` is no setting; these are:%s", body->pairs[i].key.str,
-                               all);
+            return REST_REFUSE(r, "`%.80s` is not a setting; the settings are:%s",
+                               body->pairs[i].key.str, all);
     }
     return true;
 }
@@ -42,8 +42,7 @@ static bool check_name(struct rest *r, const struct value *body, const char *fie
 {
     if (!param_is_given(body, field) || name_equal(tree_text_at(body, field), name))
         return true;
-    return REST_REFUSE(r, "`%s` in the body must be %s: a PUT renames and moves nothing", field,
-                       name);
+    return REST_REFUSE(r, "`%s` in the body must be %s: a PUT cannot rename or move", field, name);
 }
 
 static void copy_field(struct rest *r, const struct value *body, const char *field,
@@ -66,8 +65,9 @@ static bool copy_properties(struct rest *r, const struct value *body, enum entry
         if (kind == ENTRY_GROUP && entry_key_is_reserved(kind, p->key.str))
             return REST_REFUSE(r, "a group has no property `%s`", p->key.str);
         if (p->value.type == VALUE_REAL)
-            return REST_REFUSE(
-                r, "%.80s must be a text, or a number without a point or an exponent", p->key.str);
+            return REST_REFUSE(r,
+                               "%.80s must be a string, or a number without a point or an exponent",
+                               p->key.str);
         /* The cluster itself changes DefaultOwner. */
         if (p->value.type != VALUE_NIL &&
             !(kind == ENTRY_GROUP && is_answer(body) && name_equal(p->key.str, "DefaultOwner")))
@@ -216,7 +216,7 @@ void rest_read_settings(struct rest *r)
 {
     struct remote remote = rest_remote(r);
     const struct value *object =
-        rest_tell_index(r) ? rest_call(r, r->method->name, &r->params) : NULL;
+        rest_report_index(r) ? rest_call(r, r->method->name, &r->params) : NULL;
     bool is_group = strcmp(r->method->name, "group.get") == 0;
     const char *group = tree_text_at(object, is_group ? "name" : "group");
     struct value tree, settings, list = TREE_ARRAY;
@@ -233,6 +233,6 @@ void rest_read_settings(struct rest *r)
     } else {
         settings = resource_settings(r->arena, object, &table);
     }
-    rest_tell_tag_of(r, object);
+    rest_report_tag_of(r, object);
     http_answer_json(r->x, 200, &settings);
 }

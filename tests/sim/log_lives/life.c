@@ -95,7 +95,7 @@ static void transport_end(struct raft_uv_transport *t, raft_uv_transport_close_c
     cb(t);
 }
 
-/* As consensus_open_folder() in consensus.c. */
+/* As consensus_open_dir() in consensus.c. */
 static void mend_folder(struct log *l)
 {
     const char *dir = l->life->dir;
@@ -141,7 +141,7 @@ static void open_log(struct log *l)
     raft_uv_set_auto_recovery(&l->io, false);
     raft_uv_set_segment_size(&l->io, l->life->segment_size);
     l->guard = guard_open(&l->io, l->acked, on_fatal, l);
-    guard_set_folder(l->guard, l->life->dir);
+    guard_set_dir(l->guard, l->life->dir);
     load(l);
     guard_keep_files(l->guard, &l->loop, l->life->segment_size);
     aio_leave_loop();

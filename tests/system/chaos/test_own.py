@@ -191,10 +191,10 @@ def test_the_verdict_tells_how_much_of_the_plan_was_played():
     plan = gentle(1, NAMES, 120, KINDS)
     planned = sum(len(e.faults) for e in plan)
     nemesis = types.SimpleNamespace(plan=plan, done={"kill": 2, "drop": 1}, skipped=[("stop", "x")])
-    assert own.played(nemesis) == [f"3 of {planned} faults were made", "left out: stop: x",
-                                   f"{planned - 4} were still to come when it ended"]
+    assert own.played(nemesis) == [f"3 of {planned} faults were injected", "left out: stop: x",
+                                   f"{planned - 4} were still pending when the run stopped"]
     nemesis.done["kill"] = planned - 2
-    assert own.played(nemesis) == [f"{planned - 1} of {planned} faults were made",
+    assert own.played(nemesis) == [f"{planned - 1} of {planned} faults were injected",
                                    "left out: stop: x"]
 
 
@@ -210,8 +210,8 @@ def test_a_verdict_is_written_as_a_whole_and_no_device_is_replaced(tmp_path):
     report.make_room(link)
     report.write(link, "newer")
     assert link.is_symlink() and file.read_text() == "newer"
-    for place, why in ((tmp_path / "nowhere" / "verdict", f"folder {tmp_path}/nowhere: No such"),
-                       (tmp_path, "is a folder")):
+    for place, why in ((tmp_path / "nowhere" / "verdict", f"directory {tmp_path}/nowhere: No such"),
+                       (tmp_path, "is a directory")):
         with pytest.raises(FaultError, match=why):
             report.make_room(place)
 

@@ -144,13 +144,13 @@ def test_a_start_does_not_wait_for_what_cannot_become_a_member(shop, tool, tmp_p
     assert tool("kill", "alpha")[0] == 0
     began = time.monotonic()
     assert tool("start", "alpha") == (
-        0, "alpha is started, and no member while a partition cuts it off\n")
+        0, "alpha is started, but not a member while a partition cuts it off\n")
     assert tool("heal")[0] == 0
     place = next(place for place, node in shop[1].items() if node == "beta")
     docker("exec", place, "sh", "-c", "echo yes >/broken")
     assert tool("kill", "beta")[0] == 0
     status, said = tool("start", "beta")
-    assert status == 1 and "it ends when it is started, with status 71; see docker logs" in said
+    assert status == 1 and "it exits at startup, with status 71; see docker logs" in said
     assert time.monotonic() - began < containers.START_SECONDS
     (tmp_path / "broken").touch()
     docker("cp", str(tmp_path / "broken"), f"{place}:/broken")

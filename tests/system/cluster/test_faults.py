@@ -529,8 +529,8 @@ def test_what_is_asked_wrongly_is_explained_and_changes_nothing(tmp_path, cluste
             ("kill", 2, "kill NODES"),
             ("stop", 2, "stop NODES"),
             ("heal everything", 2, "one of: network"),
-            ("frieze n1", 2, "\"frieze\" is no verb, but freeze is"),
-            ("xyz n1", 2, "\"xyz\" is no verb;"),
+            ("frieze n1", 2, "\"frieze\" is not a verb, but freeze is"),
+            ("xyz n1", 2, "\"xyz\" is not a verb;"),
             ("random --groups nosuch", 1, "there is no group nosuch in this cluster"),
             ("random --plan --probe nosuch=true", 1, "there is no group nosuch in this cluster"),
             ("kill n1 --plan", 2, "kill was not done"),
@@ -568,7 +568,7 @@ def test_a_tester_is_warned_before_and_after_a_quarantine(capsys):
         there = ("--dir", c.dir)
         for departures in range(1, 4):
             status, _, warned = run(capsys, *there, "kill", "n2")
-            assert (status, "n2 went without a word 2 times" in warned) == (0, departures == 3)
+            assert (status, "n2 was lost unexpectedly 2 times" in warned) == (0, departures == 3)
             wait_for(lambda: states(c, "n1").get("n2") == "Down")
             healed = run(capsys, *there, "heal")
         assert healed[0] == 0 and "n2 is in quarantine" in healed[2]
@@ -584,7 +584,7 @@ def test_status_and_heal_tell_of_a_node_that_is_no_member(cluster, capsys, monke
     monkeypatch.setattr(type(cluster), "no_member",
                         lambda _, node: "it says so" if node == "n2" else None)
     status, _, err = run(capsys, *there, "heal")
-    assert status == 1 and "n2 runs, but is no member: it says so" in err
+    assert status == 1 and "n2 runs, but is not a member: it says so" in err
     monkeypatch.undo()
 
 
@@ -608,13 +608,13 @@ def test_random_refuses_a_broken_cluster_without_asking_it(cluster, capsys, monk
         patch.setattr("faults.rpc.Rpc.__init__", lambda *_: pytest.fail("a node was asked"))
         status, _, err = run(capsys, "--dir", cluster.dir, "random")
     assert status == 1
-    assert f"n1 is {state}. Mend that first: scripts/faults --dir {cluster.dir} heal" in err
+    assert f"n1 is {state}. Fix that first: scripts/faults --dir {cluster.dir} heal" in err
 
 
 def test_heal_names_a_node_that_was_evicted(cluster, capsys, monkeypatch):
     monkeypatch.setattr(command, "members", lambda _: [{"name": "n1"}, {"name": "n2"}])
     status, _, err = run(capsys, "--dir", cluster.dir, "heal")
-    assert status == 0 and "n3 stays no member" in err and "n1 stays" not in err
+    assert status == 0 and "n3 is still not a member" in err and "n1 is still" not in err
 
 
 def test_the_command_does_what_its_words_say(cluster, capsys):

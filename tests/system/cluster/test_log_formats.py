@@ -109,5 +109,5 @@ def test_the_journal_finds_a_group_and_holds_up_nothing_when_it_hangs_or_is_gone
         wait_for_log(c.dir / "n1" / "log", " INFO n1 state: [")
         wait_for(lambda: c.cli("n1", "group", "offline", "mail") and
                  c.cli("n1", "group", "online", "mail") and
-                 "of the log are missing here" in (c.dir / "n1" / "log").read_text())
+                 "log lines are missing here" in (c.dir / "n1" / "log").read_text())
         assert "\x1f" not in (c.dir / "n1" / "log").read_text()

@@ -311,7 +311,7 @@ def test_the_same_nodes_found_two_clusters_that_never_mix():
         c.script("start", "n3")
         c.cli("n3", "group", "create", "second")
         c.script("start", "--no-wait", "n1")
-        wait_for(lambda: "have founded two clusters" in (c.dir / "n1" / "log").read_text())
+        wait_for(lambda: "have bootstrapped two clusters" in (c.dir / "n1" / "log").read_text())
         wait_for((c.dir / "n2" / "diverged").exists)
         # It has lost its majority with n2.
         assert "first" not in [g["name"] for g in c.json("n3", "group", "list", "--stale")]

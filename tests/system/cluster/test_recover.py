@@ -55,7 +55,7 @@ def has_ended_for_good(cluster, name):
     supervisor = int((folder / "supervisor.pid").read_text())
     wait_for(lambda: (folder / "diverged").exists())
     wait_for(lambda: not is_alive(supervisor))
-    wait_for_log(folder / "log", "went on in a new epoch, without the nodes of the old one")
+    wait_for_log(folder / "log", "into a new epoch, which excludes the nodes of the old epoch")
     remedy = f"`holdfast node join --replace --config {folder}/holdfast.conf`"
     wait_for_log(folder / "log", remedy)
 

@@ -35,7 +35,7 @@ def groups(client: Client) -> set:
 def wait_until_whole(cluster: Cluster, node: str) -> None:
     """The open segments are the last files of raft/ that are written again."""
     wait_for(lambda: all((cluster.dir / node / name).exists() for name in SMALL)
-             and any("/raft/open-" in line and "wrote it again" in line
+             and any("/raft/open-" in line and "recreated it" in line
                      for line in log_of(cluster, node).splitlines()),
              describe=lambda: log_of(cluster, node))
 

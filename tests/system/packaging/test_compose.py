@@ -169,7 +169,7 @@ def test_what_is_of_another_project_is_left_alone(engine, kind):
     for command in ("up", "down", "rm"):
         words, _, told, status = engine.compose(command, there=there)
         assert words is None and status == 1
-        assert "of the project theirs" in told and "-p theirs" in told and "-p NAME" in told
+        assert "to the project theirs" in told and "-p theirs" in told and "-p NAME" in told
 
 
 def files(said):
@@ -250,7 +250,7 @@ def test_a_port_that_is_none_is_refused_by_name(engine):
     for port in ("abc", "74o1", "127.0.0.1:7401"):
         words, _, told, status = engine.compose("up", HOLDFAST_PORT_N2=port)
         assert words is None and status == 1
-        assert f'HOLDFAST_PORT_N2 is a port of this machine, not "{port}"' in told
+        assert f'HOLDFAST_PORT_N2 must be a port number, not "{port}"' in told
     assert engine.compose("ps", HOLDFAST_PORT_N2="0")[1]["HOLDFAST_PORT_N2"] == "0"
 
 
@@ -259,9 +259,9 @@ def test_why_a_node_ends_at_once_is_told_whole(engine):
            'holdfast.conf:17: "abc" is no number\nholdfast.conf:18: "x" is no number')
     _, _, told, status = engine.compose("up", "--detach", there={"log": log})
     assert status == 1 and told.startswith(
-        "scripts/compose: n1 ends when it is started:\n"
+        "scripts/compose: n1 exits at startup:\n"
         '    holdfast.conf:17: "abc" is no number\n    holdfast.conf:18: "x" is no number\n'
-        "The engine goes on starting it. `up` with that put right makes the containers anew; ")
+        "The engine keeps restarting it. Fix the cause, and `up` recreates the containers; ")
     assert f"-p {HERE} down` removes them" in told
 
 

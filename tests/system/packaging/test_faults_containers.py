@@ -363,8 +363,10 @@ def test_a_project_that_is_not_there_is_told_from_those_that_are(shop: Engine, t
 
 @pytest.mark.parametrize("words, told_so", [
     ("kill n1", "n1 is killed; "), ("kill n1,n2", "n1 and n2 are killed; "),
-    ("partition n1 n2", "n1 and n2 hear nothing of n3, nor the other way round; `heal` ends it"),
-    ("partition n1 / n2,n3 --one-way", "n2 and n3 hear nothing of n1, but not the other way round"),
+    ("partition n1 n2",
+     "n1 and n2 receive nothing from n3, nor the other way round; `heal` undoes this"),
+    ("partition n1 / n2,n3 --one-way",
+     "n2 and n3 receive nothing from n1, but not the other way round"),
     ("drop n1 5%", "n1 loses 5% "), ("drop n1 0%", "n1 loses no packets any more"),
     ("freeze n1", "n1 is frozen; "), ("heal", "all is healed in n1, n2 and n3"),
     ("heal disk clock", "disk and clock are healed in n1"), ("start n1", "n1 is a member"),
@@ -396,7 +398,7 @@ def test_heal_by_hand_leaves_the_quarantine_to_random(
     file.write_text(json.dumps({**json.loads(file.read_text()), "quarantine": 3}))
     with claim.claimed(tmp_path / "noted"):
         for words in ("heal", "heal quarantine"):
-            assert "no node comes into quarantine until process" in tool(*words.split()).err
+            assert "quarantine is disabled until process" in tool(*words.split()).err
         assert tool("down").status == 1
     assert thresholds == [] and json.loads(file.read_text())["quarantine"] == 3
     tool("heal")

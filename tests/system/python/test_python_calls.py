@@ -80,7 +80,7 @@ def test_wait_raises_what_went_wrong(cluster):
     assert (failed.value.code, failed.value.ended["state"]) == (170, "Online")
 
     make_group(cluster, "hangs", HangOnline=1)
-    with pytest.raises(holdfast.Error, match="goes on") as late:
+    with pytest.raises(holdfast.Error, match="is still in progress") as late:
         cluster.wait(cluster.group.online("hangs"), timeout=0.1)
     assert late.value.code == Code.ERROR_TIMEOUT
 

@@ -66,7 +66,7 @@ def test_a_key_that_no_login_knows_is_refused_whatever_it_lists(tmp_path):
     key, other = certify(tmp_path, "n1"), certify(tmp_path, "other")
     with Played(listing(key, other), tmp_path / "other.crt") as node:
         login = make_login(tmp_path, "prod", f"key {key}", f"address {node.where}")
-        assert "is of no node" in refusal_at(node)
+        assert "does not trust" in refusal_at(node)
         assert listed_keys(login) == {key}
         (login / "key.pem").unlink()
         assert "cannot be used" in refusal_at(node)
@@ -105,7 +105,7 @@ def test_another_node_can_list_a_key_without_a_voucher(tmp_path):
             Played(listing(old, new, index=9), tmp_path / "n2.crt") as late:
         login = make_login(tmp_path, "prod", "index 5", f"key {old}", f"address {known.where}",
                            f"address {late.where}")
-        assert "is of no node" in refusal_at(late), "that list is older than the login's"
+        assert "does not trust" in refusal_at(late), "that list is older than the login's"
         known.script = late.script
         assert is_served(late.where) and listed_keys(login) == {old, new}
 
@@ -118,9 +118,9 @@ def test_an_authority_vouches_for_nodes_and_not_for_colleagues(tmp_path):
     with Played(listing(names["n1"]), tmp_path / "n1.crt") as node:
         assert is_served(node.where)
         node.certificate = tmp_path / "colleague.crt"
-        assert "is of no node" in refusal_at(node)
+        assert "does not trust" in refusal_at(node)
         node.certificate = tmp_path / "n1.forged.crt"
-        assert "does not vouch" in refusal_at(node)
+        assert "does not validate" in refusal_at(node)
         node.certificate = tmp_path / "n1.renewed.crt"
         assert is_served(node.where)
 

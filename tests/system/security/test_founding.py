@@ -179,7 +179,7 @@ def test_founders_say_that_they_have_founded_two_clusters():
         s.found("n3", THREE, s.secret())
         s.wait_until_up("n2", "n3")
         s.start("n1")
-        s.wait_for_log("n1", "have founded two clusters")
+        s.wait_for_log("n1", "have bootstrapped two clusters")
         assert "first" not in s.on("n3", "group", "list", "--stale")
 
 

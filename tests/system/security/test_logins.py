@@ -103,8 +103,8 @@ def test_an_authority_vouches_for_nodes_and_not_for_colleagues(tmp_path, logins)
     for name, file in (("key", "ops.key"), ("cert", "ops.crt"), ("authority", "ca.crt")):
         (login / f"{name}.pem").symlink_to(tmp_path / file)
     with contextlib.closing(Played(tmp_path, "n1")) as node:
-        for node.name, refusal in (("n1", ""), ("colleague", "is of no node"),
-                                   ("n1.forged", "does not vouch"), ("n1.renewed", "")):
+        for node.name, refusal in (("n1", ""), ("colleague", "does not trust"),
+                                   ("n1.forged", "does not validate"), ("n1.renewed", "")):
             node.calls.clear()
             done = holdfast("--connect", node.where, "--json", "operation", "list")
             assert refusal in done.stderr and (done.returncode == 0) == (not refusal), done.stderr

@@ -121,7 +121,7 @@ def test_another_node_goes_on_for_one_that_dies_while_it_tells(cluster, box, tmp
             dying.process = None
         with box.web(cluster, "n2") as second:
             assert box.wait(names=["orphan"], node="n2")["id"] == lost["id"]
-            wait_for(lambda: "told to" in second.log.read_text())
+            wait_for(lambda: "delivered to" in second.log.read_text())
     with box.web(cluster, "n2"):  # The end is not lost while nobody is there to tell it.
         assert box.wait(names=["orphan"], state="ends")["id"] == lost["id"]
 
@@ -346,14 +346,14 @@ def test_a_program_that_hangs_is_ended_with_its_children_and_the_next_one_runs(b
             return os.read(held, 1) == b""
     wait_for(is_closed)
     os.close(held)
-    assert done.returncode == 1 and "1-hangs did not end within 2" in done.stderr
-    assert "3-forgotten is left out" in done.stderr
+    assert done.returncode == 1 and "1-hangs timed out after 2" in done.stderr
+    assert "3-forgotten is skipped" in done.stderr
     assert len(box.told(kind="test")) == 1
 
 
 def test_a_test_without_programs_fails(box):
     done = try_alerts(box)
-    assert done.returncode == 1 and f"no program in {box.folder}" in done.stderr
+    assert done.returncode == 1 and f"no alert program in {box.folder}" in done.stderr
 
 
 def test_the_mail_has_what_is_wrong_and_what_to_do(tmp_path):

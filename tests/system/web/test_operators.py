@@ -90,7 +90,7 @@ def test_a_body_from_an_editor_is_read_or_its_fault_is_named(web):
                         (text.replace(" ", "\xa0").encode(), "no-break space"),
                         (text.replace('"', "“").encode(), "curly"),
                         (f"// Shop\n{text}".encode(), "no comments"),
-                        (text.replace("}", ",}").encode(), "a comma"),
+                        (text.replace("}", ",}").encode(), "a trailing comma"),
                         (text.replace("3000", "3.000").encode(), "without a point"),
                         (text.replace("{", '{"properties": {}, ', 1).encode(), "given twice")]:
         for send in web.put, web.patch:

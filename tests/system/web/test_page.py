@@ -27,7 +27,7 @@ PICK_TIME = """const [field, ms] = arguments;
 class Tour(Visitor):
     def reads_the_answers(self):
         page = self.page
-        page.wait_text("All is well", "6 of 6 groups as wanted", "3 of 3 nodes up", "as n2 sees it",
+        page.wait_text("All is well", "6 of 6 groups healthy", "3 of 3 nodes up", "as n2 sees it",
                        "Any one node may fail", within="header")
         assert page.driver.title == "✓ All is well · local · Holdfast"
         page.wait_text("postgres", "pg-server", "If it fails now", "web → n2", within=card("n1"))
@@ -92,11 +92,11 @@ class Tour(Visitor):
         self.confirm("Start reports", "holdfast group online reports",
                      outcome="The online of group reports failed: resource report-job")
         page.wait_text("1 group has failed", within="#verdict")
-        page.press("Its log", within="#care")
+        page.press("Show log", within="#care")
         page.wait_text("no template /srv/monthly.tex", within=".log")
         self.close_dialogs()
         page.press("Why?", within="#care")
-        page.wait_text("report-job has failed", "The verdict", within=DIALOG)
+        page.wait_text("report-job has failed", "Recovery:", within=DIALOG)
         self.close_dialogs()
         (self.cluster.dir / "mended").touch()
         page.press("Start it again…", within="#care")
@@ -110,7 +110,7 @@ class Tour(Visitor):
         self.client.wait_group("reports", "Online")
         page.press("reports", within="#places")
         page.press("Stop…")
-        self.confirm("Stop reports", "yes, it stays away", outcome="Done: reports is Offline")
+        self.confirm("Stop reports", "yes, it stays down", outcome="Done: reports is Offline")
 
     def works_on_resources(self):
         page = self.page
@@ -129,11 +129,11 @@ class Tour(Visitor):
         page.press("Stop…")
         self.tick_all("resource offline pg-server --force --ignore-locked")
         page.press("Leave it as it is")
-        page.press("Its log")
+        page.press("Show log")
         page.wait_text("The log of pg-server", within=DIALOG)
         self.close_dialogs()
         page.press("postgres", within="#places")
-        page.press("Its log")
+        page.press("Show log")
         lines = page.wait_text("ready to accept connections", within=".log").count("checkpoint")
         page.wait_text(f"checkpoint {lines + 1} complete", within=".log")
         assert page.text(".log").count("ready to accept connections") == 1
@@ -149,8 +149,8 @@ class Tour(Visitor):
         self.client.change("resource.fail", name="redis")
         page.wait_text("cache Online", within=card("n2"))
         page.press("cache", within="#places")
-        page.press("Its log")
-        page.press("Its log there")
+        page.press("Show log")
+        page.press("Show the log there")
         page.wait_text("The log of redis on n1", "--follow --node n1", within=DIALOG)
         self.close_dialogs()
         self.client.change("group.offline", name="cache")
@@ -163,7 +163,7 @@ class Tour(Visitor):
                            properties={"HangOnline": 1})
         self.client.change("group.online", name=HTML)
         page.press(HTML, within="#places")
-        page.wait_text(HTML, "<b>slow</b>", "is under way", within=DIALOG)
+        page.wait_text(HTML, "<b>slow</b>", "is in progress", within=DIALOG)
         assert page.count("img, b") == 0
         page.press("Cancel its operation…")
         self.confirm(f"Cancel the operation of {HTML}", "holdfast group cancel '<img src=x")
@@ -265,7 +265,7 @@ class Tour(Visitor):
         page.driver.back()
         self.see("postgres", "n3")
         page.driver.execute_script("location.hash = `at=${Date.now() + 86400000}`")
-        page.wait_text("has not come yet", within="#past")
+        page.wait_text("is in the future", within="#past")
         assert page.count("[data-focus=postgres]") == 0
         page.driver.back()
         self.see("postgres", "n3")
@@ -279,7 +279,7 @@ class Tour(Visitor):
         assert self.client.change("fence.create", name="pdu", properties=agent) == 0
         assert self.client.change("fence.level", name="n1", level=1, devices=["pdu:n1"]) == 0
         page.press("n1", within="#places")
-        assert page.wait_text("What you can do", within=DIALOG).count("silen") == 1
+        assert page.wait_text("To fix", within=DIALOG).count("silen") == 1
         page.press("Fence…")
         self.confirm("Fence n1", "holdfast fence node n1", outcome="Done: n1 was fenced")
 
@@ -292,7 +292,7 @@ class Tour(Visitor):
         self.cluster.script("kill", "n3")
         self.assert_nothing_runs("This node reaches no majority")
         page.wait_text("the others may have a majority", within="#care")
-        page.wait_text("How it stands now is not known", within="#outcomes")
+        page.wait_text("The current state is unknown", within="#outcomes")
         page.press("Dismiss", within="#outcomes")
         page.press("mail", within="#places")
         page.wait_text("was Online on n2", within=DIALOG)
@@ -311,14 +311,14 @@ class Tour(Visitor):
 
     def sees_two_come_back_and_evicts_the_third(self):
         self.cluster.script("start", "--no-wait", "n2")
-        self.page.wait_text("There is no majority", "nothing is lost", "start holdfastd on the",
+        self.page.wait_text("There is no quorum", "nothing is lost", "start holdfastd on the",
                             within="#care")
         self.cluster.script("start", "n3")
         self.page.wait_text("✓live", "2 of 3 nodes up", within="header")
         self.page.press("Gone for good…", within="#care")
         # The browser has logged each connection that failed while holdfast-web was gone.
         assert all("net::ERR_" in error for error in self.page.errors())
-        self.page.wait_text("That leaves 2 nodes, 2 of them up, and no reserve", within=DIALOG)
+        self.page.wait_text("That leaves 2 nodes, 2 of them up, and no spare vote", within=DIALOG)
         self.page.press("Leave it as it is")
         self.page.press("n1", within="#places")
         self.page.press("Evict…")

@@ -1,4 +1,4 @@
-"""The second tour of the page: each kind of trouble for which "What needs care" has a button is
+"""The second tour of the page: each kind of trouble for which "Needs attention" has a button is
 brought about, and mended by that button. It also has the answers that test_page.py never meets."""
 
 import os
@@ -82,7 +82,7 @@ class Remedies(Visitor):
         self.see("postgres", "n1", "warning")
         assert "holdfast resource logs" not in page.wait_text("keeps failing", within="#care")
         for within in ("#care", DIALOG):
-            page.press("Its log", within=within)
+            page.press("Show log", within=within)
             page.wait_text("The log of pg-disk", within=DIALOG)
             page.press("Close")
             if within == "#care":
@@ -136,7 +136,7 @@ class Remedies(Visitor):
         page.wait_text("No node can take it", within=DIALOG)
         self.close_dialogs()
         page.press("If it fails now", within=card("n3"))
-        page.wait_text("The majority would be lost", within=DIALOG)
+        page.wait_text("Quorum would be lost", within=DIALOG)
         self.close_dialogs()
         outlets.mkdir()
         agent = {"agent": str(TOP / "tests/unit/node/fake_agent"), "dir": str(outlets)}
@@ -182,7 +182,7 @@ class Remedies(Visitor):
         page.wait(lambda: int(page.element("#slider").get_attribute("value")) + 100 <
                   self.client.ask("stories.list", limit=1)[0]["latest_ms"], "an earlier moment")
         page.run("location.hash = 'at=1000'")
-        page.wait_text("is not kept", within="#past")
+        page.wait_text("is no longer in the history", within="#past")
         assert all("404" in error for error in page.errors())
         page.press("Go to ", within="#past")
         page.wait_text("As it was at", within="#past")
@@ -225,5 +225,5 @@ def test_the_note_of_a_drain_tells_of_a_group_that_has_failed_on_its_way():
         tour = Remedies(cluster, page)
         tour.change("resource.set", name="nginx", properties={"FailOnline": 1, "RestartAction": 0})
         page.press("Drain…", within=card("n1"))
-        tour.confirm("Drain n1 for maintenance", outcome="n1 is drained, but mind web n1 →")
+        tour.confirm("Drain n1 for maintenance", outcome="n1 is drained, but check web n1 →")
         tour.client.close()

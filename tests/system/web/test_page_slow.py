@@ -29,7 +29,7 @@ def test_a_cancelled_move_says_that_its_stop_goes_on():
         page.press("Move…")
         page.wait_text("This would happen", within=DIALOG)
         page.press("Move slow")
-        page.wait_text("Under way…", "moving to")
+        page.wait_text("In progress…", "moving to")
         page.press("slow", within="#places")
         page.press("Cancel its operation…")
         page.wait_text("yes, until it has started again", within=DIALOG)

@@ -38,7 +38,7 @@ WITHOUT_EACH_FIELD = """return (async () => {
     for (const field of [...fields].filter(key => /^[a-z]/.test(key))) {
         await drawn(field);
         const text = document.body.innerText;
-        if (/undefined|null|NaN|cannot be shown/.test(text) || !/groups? as wanted|n1/.test(text))
+        if (/undefined|null|NaN|cannot be shown/.test(text) || !/groups? healthy|n1/.test(text))
             bad.push(field);
     }
     return {bad, tried: fields.size};
@@ -148,10 +148,10 @@ def test_the_end_of_a_login_is_told_also_where_anybody_may_act(cluster, page):
     page.wait_text("It leads the cluster", within=DIALOG)
     cluster.cli("n1", "token", "revoke", "guest")
     page.wait_text("Your session has ended", "Holdfast local", "account on n1", within="#login")
-    page.press("Go on without a login", within="#login")
+    page.press("Continue without a login", within="#login")
     page.press("Close")
     page.press("Log in", within="header")
-    page.press("Go on without a login", within="#login")
+    page.press("Continue without a login", within="#login")
     page.wait_text("anonymous", "Anybody may act here", within="header")
     page.check()
 
@@ -284,9 +284,9 @@ def test_a_group_shows_its_start_order_and_the_log_of_its_service_under_any_name
         client.change("resource.create", name=name, group="..", type=kind)
     client.change("resource.depend", name="top", on="below")
     page.open(cluster.web("n1"), "#why=group:..")
-    page.wait_text("in the order in which they start", within=DIALOG)
+    page.wait_text("in start order", within=DIALOG)
     assert page.text(f"{DIALOG} th button") == "below top ip"
-    page.press("Its log")
+    page.press("Show log")
     page.wait_text("The log of top", within=DIALOG)
     for name in resources:
         client.change("resource.delete", name=name)

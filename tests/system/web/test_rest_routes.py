@@ -120,7 +120,7 @@ def walk_groups(api, change):
     change("POST", "/groups/g/online", {"node": "n1"})
     api("DELETE", "/resources/a/owners/n3")
     refusal = api("POST", "/groups/g/move", {"node": "n3"}, 409).json
-    assert refusal["detail"] == "n3 is no possible owner"
+    assert refusal["detail"] == "n3 is not a possible owner"
     change("POST", "/groups/g/move", {"node": "n2"})
     change("POST", "/nodes/n2/pause", {"drain": True})
     change("POST", "/nodes/n2/resume")

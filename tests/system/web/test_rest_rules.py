@@ -46,7 +46,7 @@ def test_a_problem_has_reason_and_subject(api):
     ("GET", "/registry?key=none", None, 404, "key"),
     ("GET", "/operations/0", None, 404, "no such operation"),
     ("GET", "/operations/18446744073709551615", None, 404, "no such operation"),
-    ("GET", "/operations/x", None, 400, "`id` must be a whole number"),
+    ("GET", "/operations/x", None, 400, "`id` must be a non-negative integer"),
     ("GET", "/operations/1?wait=30", None, 400, "such as 30s"),
     ("GET", "/operations/1?wait=2min", None, 400, "at most 60s"),
     ("GET", "/groups/100%", None, 400, "%25"),
@@ -73,8 +73,8 @@ def test_a_problem_has_reason_and_subject(api):
     ("POST", "/groups", {"name": "g", "preferred": ["n9"]}, 404, "no such node: n9"),
     ("POST", "/groups/a%20b/online", None, 404, "no such group: a b"),
     ("POST", "/groups", {"name": "g", "properties": {"Priority": "huge"}}, 400, "high"),
-    ("PUT", "/groups/g", {"state": "Online"}, 400, "`state` is no setting"),
-    ("PUT", "/groups/g", {"name": "h"}, 400, "renames"),
+    ("PUT", "/groups/g", {"state": "Online"}, 400, "`state` is not a setting"),
+    ("PUT", "/groups/g", {"name": "h"}, 400, "cannot rename"),
     ("PUT", "/groups/g", {"persistent": "absent"}, 400, "Offline"),
     ("PUT", "/groups/g", {"properties": {"state": "absent"}}, 400, "no property `state`"),
     ("PUT", "/groups/g", {"properties": {"Priorty": 1}}, 400, "`Priority`"),
@@ -300,7 +300,8 @@ def test_those_who_wait_keep_nobody_from_working(api, web, gate):
             waits = [pool.submit(web.get, begun.headers["Location"] + "?wait=60s")
                      for _ in range(WAITERS_PER_ADDRESS + 1)]
             refused = next(concurrent.futures.as_completed(waits)).result()
-            assert refused.status == 503 and "too many requests wait" in refused.json["detail"]
+            assert refused.status == 503
+            assert "too many requests are waiting" in refused.json["detail"]
             assert not api.get(begun.headers["Location"].removeprefix(PREFIX))["ended"]
         finally:
             gate.touch()

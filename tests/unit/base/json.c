@@ -63,18 +63,18 @@ Test(json, what_is_read_is_written_with_the_same_meaning)
 Test(json, a_fault_is_told_with_its_position)
 {
     static const char *const cases[][2] = {
-        {"", "the text ends too early, at byte 0"},
-        {"{\"a\":\"b", "the text ends too early, at byte 7"},
+        {"", "unexpected end of input, at byte 0"},
+        {"{\"a\":\"b", "unexpected end of input, at byte 7"},
         {"[1,]", "a value is expected, at byte 3"},
         {"[1 2]", "a comma or a closing bracket is expected, at byte 3"},
         {"{a:1}", "a key in quotation marks is expected, at byte 1"},
         {"{\"a\" 1}", "a colon is expected, at byte 5"},
-        {"01", "more follows the value, at byte 1"},
+        {"01", "unexpected data after the value, at byte 1"},
         {"1.e3", "a digit is expected, at byte 2"},
         {"18446744073709551616", "a number is out of range, at byte 0"},
         {"1e999", "a number is out of range, at byte 0"},
-        {"\"\\x\"", "an escape is malformed, at byte 2"},
-        {"\"\\ud83d\"", "a surrogate lacks its other half, at byte 7"},
+        {"\"\\x\"", "invalid escape sequence, at byte 2"},
+        {"\"\\ud83d\"", "unpaired UTF-16 surrogate, at byte 7"},
         {"\"\xC0\x80\"", "a string has a control character, or is not UTF-8, at byte 1"},
         {"\"\n\"", "a string has a control character, or is not UTF-8, at byte 1"},
     };

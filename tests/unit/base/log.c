@@ -249,7 +249,7 @@ Test(log, what_a_full_disk_cost_is_told_before_the_next_line)
     text = read_all(f.path);
     for (at = text; (at = strstr(at, ".\n")) != NULL; at++)
         there++;
-    loss = strstr(text, " lines of the log are missing here: File too large\n");
+    loss = strstr(text, " log lines are missing here: File too large\n");
     cr_assert_not_null(loss, "%s", text);
     cr_expect_not_null(strstr(loss, "the next one"));
     while (loss[-1] != ' ')

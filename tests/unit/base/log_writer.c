@@ -146,7 +146,7 @@ Test(log_writer, a_file_that_cannot_be_opened_anew_leaves_the_old_one_which_says
     cr_assert_eq(log_reopen(), 0);
     log_info("test", "line 2");
     log_close();
-    cr_expect_eq(lines_with(old, "cannot be opened anew", &last), 1);
+    cr_expect_eq(lines_with(old, "cannot reopen", &last), 1);
     cr_expect_eq(lines_with(old, "line", &last), 1);
     rmdir(path);
 }
@@ -232,7 +232,7 @@ Test(log_writer, the_last_error_is_not_lost_when_the_reader_is_back_before_the_e
     for (ssize_t n; (n = read(fd, text + len, sizeof text - 1 - len)) > 0;)
         len += (size_t)n;
     cr_assert_eq(waitpid(logger, NULL, 0), logger);
-    cr_expect_not_null(strstr(text, "lines of the log are missing"));
+    cr_expect_not_null(strstr(text, "log lines are missing"));
     cr_expect_not_null(strstr(text, "the reason"));
     close(fd);
 }

@@ -120,13 +120,13 @@ Test(report, the_advice_fits_the_command)
         const char *refusal[2], *words[6], *advice;
     } cases[] = {
         {{"5925"}, {"group", "offline", "g"}, "status --stale` names the missing nodes\n"},
-        {{"5925"}, {"group", "list"}, "`--stale` shows what this node last knew\n"},
+        {{"5925"}, {"group", "list"}, "`--stale` shows this node's last known state\n"},
         {{"87"}, {"group", "set", "g", "X=1"}, "try: holdfast group set --help\n"},
         {{"87"}, {"resource", "set", "r", "X=1"}, "`holdfast type show TYPE`"},
         {{"5023"}, {"fence", "confirm", "n1"}, "try: holdfast fence list\n"},
         {{"5023"}, {"group", "cancel", "g"}, "try: holdfast operation list\n"},
         {{"5023"}, {"node", "evict", "n1"}, "try: holdfast why n1\n"},
-        {{"5023"}, {"group", "offline", "g"}, "no longer reads Pending\n"},
+        {{"5023"}, {"group", "offline", "g"}, "is no longer Pending\n"},
         {{"5023", "r runs on n1"}, {"resource", "owners", "r", "set", "n2"}, "move its group"},
         {{"5071"}, {"group", "move", "g"}, "AntiAffinityClassNames"},
         {{"5004"}, {"resource", "restart", "r"}, "try: holdfast resource online r\n"},

@@ -131,12 +131,12 @@ Test(queue, a_loss_is_told_only_where_it_matters)
     struct queue *batches =
         queue_for(PORT_OF_BATCHES, CLUSTER_OBJECT_TYPE_REGISTRY, 0, "A", PORT_BATCHES);
 
-    queue_tell_loss(states, &source, LOSS_OF_REGISTRY);
-    queue_tell_loss(batches, &source, LOSS_OF_EVENTS);
+    queue_report_loss(states, &source, LOSS_OF_REGISTRY);
+    queue_report_loss(batches, &source, LOSS_OF_EVENTS);
     cr_expect(take(states).flag == 0 && take(batches).flag == 0);
-    queue_tell_loss(states, &source, LOSS_OF_EVENTS);
-    queue_tell_loss(values, &source, LOSS_OF_REGISTRY);
-    queue_tell_loss(batches, &source, LOSS_OF_REGISTRY);
+    queue_report_loss(states, &source, LOSS_OF_EVENTS);
+    queue_report_loss(values, &source, LOSS_OF_REGISTRY);
+    queue_report_loss(batches, &source, LOSS_OF_REGISTRY);
     cr_expect_eq(take(states).flag, CLUSTER_CHANGE_CLUSTER_RECONNECT);
     cr_expect_eq(take(values).flag, CLUSTER_CHANGE_CLUSTER_RECONNECT);
     cr_expect_eq(take(batches).flag, CLUSTER_CHANGE_CLUSTER_LOST_NOTIFICATIONS_V2);

@@ -398,7 +398,7 @@ Test(consensus, a_missing_newest_segment_is_noticed)
     file_find(n->dir, "0", "", last, path, sizeof path);
     cr_assert_eq(unlink(path), 0);
     cr_assert_eq(open_apart(why), ERROR_FILE_CORRUPT, "%s", why);
-    cr_assert_not_null(strstr(why, "the log ends at entry "), "%s", why);
+    cr_assert_not_null(strstr(why, "the Raft log ends at entry "), "%s", why);
     cr_assert_not_null(strstr(why, "acknowledged "), "%s", why);
     cr_assert_not_null(strstr(why, n->dir), "%s", why);
 }

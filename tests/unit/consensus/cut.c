@@ -286,7 +286,7 @@ static void log_open(struct log *l, bool guarded)
     if (guarded) {
         need(acked_open(dir, &l->acked) == 0);
         l->guard = guard_open(&l->io, l->acked, on_fatal, NULL);
-        guard_set_folder(l->guard, dir);
+        guard_set_dir(l->guard, dir);
         need(acked_cut(l->acked) == 0 || segments_repair(dir, acked_cut(l->acked), &why) == 0);
         need(acked_set_cut(l->acked, 0) == 0);
     }

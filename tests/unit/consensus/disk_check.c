@@ -314,7 +314,7 @@ Test(disk_check, a_closed_segment_must_hold_what_its_name_says)
     snprintf(renamed, sizeof renamed, "%s/%016llu-%016llu", n->dir, from, to + 1);
     cr_assert_eq(rename(path, renamed), 0);
     cr_assert_eq(check(&why), ERROR_FILE_CORRUPT);
-    cr_assert_not_null(strstr(why, "number of entries"), "%s", why);
+    cr_assert_not_null(strstr(why, "entry count"), "%s", why);
     free(why);
     cr_assert_eq(truncate(renamed, 0), 0);
     cr_assert_eq(check(&why), ERROR_FILE_CORRUPT);

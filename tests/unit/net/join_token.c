@@ -66,7 +66,7 @@ Test(join_token, what_is_cut_short_or_too_long_is_told)
     cr_assert_not_null(strstr(token_parse(text, &read), "HOST:PORT"));
     text[30] = '\0';
     cr_assert(token_is_meant(text));
-    cr_assert_not_null(strstr(token_parse(text, &read), "cut short"));
+    cr_assert_not_null(strstr(token_parse(text, &read), "truncated"));
     memset(huge, 'h', TOKEN_TEXT_BYTES_MAX + 1);
     cr_assert_not_null(strstr(token_parse(huge, &read), "too long"));
     free(huge);

@@ -265,7 +265,7 @@ Test(login, unknown_addresses_are_called_plain_until_a_login_is_chosen)
     cr_expect_str_eq(call(n2), "plain");
     cr_expect_str_eq(call(plain), "plain");
     cr_expect_str_eq(call_with(&choice, n1), "alice");
-    cr_expect(strstr(call_with(&choice, n2), "is of no node"));
+    cr_expect(strstr(call_with(&choice, n2), "does not trust"));
     cr_expect(strstr(call_with(&choice, plain), "does not speak TLS"));
 }
 
@@ -276,7 +276,7 @@ Test(login, a_known_address_is_never_called_plain)
     cr_expect(strstr(call(plain), "does not speak TLS"));
     lists(n2, "c", 99, n2, NULL);
     login_update(login_of("c"), where(n2), NULL);
-    cr_expect(strstr(call(n2), "is of no node"));
+    cr_expect(strstr(call(n2), "does not trust"));
     cr_expect_eq(login_of("c")->index, 5, "a stranger's list is not taken");
 }
 
@@ -292,7 +292,7 @@ Test(login, a_later_node_is_taken_by_its_voucher_and_an_evicted_one_is_not)
     lists(n1, "c", 7, n1, NULL);
     make_old("c");
     cr_expect_str_eq(call(n1), "alice");
-    cr_expect(strstr(call(n2), "is of no node"));
+    cr_expect(strstr(call(n2), "does not trust"));
 }
 
 Test(login, a_node_without_voucher_is_taken_on_the_word_of_a_known_one)

@@ -208,7 +208,7 @@ Test(rpc_faults, an_answer_larger_than_the_limit_is_refused_with_its_reason)
     RUN_UNTIL(&w, a.count == 1);
     cr_expect_eq(a.code, ERROR_MORE_DATA, "%u %s", a.code, a.message);
     cr_expect_str_eq(a.message,
-                     "the answer would have 2 MiB, and 1 MiB are the most: ask for less at once");
+                     "the response of 2 MiB would exceed the limit of 1 MiB: ask for less at once");
     rpc_call(w.near.conn, "echo", params_n(&b, 5), 0, answer_done, &fits);
     RUN_UNTIL(&w, fits.count == 1);
     cr_expect_eq(fits.n, 5u, "the connection goes on");
@@ -233,7 +233,7 @@ Test(rpc_faults, who_never_sends_a_whole_message_is_closed_in_time)
     raw_send(&w, slow, "\x94\x00", 2);
     quiet = world_raw(&w);
     RUN_UNTIL(&w, w.far.closed == 2);
-    cr_assert_eq(world_logged(&w, "sent no whole message"), 2);
+    cr_assert_eq(world_logged(&w, "sent no complete message"), 2);
     cr_assert_eq(raw_drain(&w, quiet) + raw_drain(&w, slow), 0);
     raw_send(&w, good, "\x93\x02\xa1x\x80", 5);
     RUN_UNTIL(&w, w.far.notifications == 2);

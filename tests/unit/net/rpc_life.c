@@ -300,7 +300,7 @@ Test(rpc_life, bytes_that_come_too_early_spoil_a_detach)
     raw_send(&w, fd, "\x94\x00\x07\xa5hello\x80!", 11);
     RUN_UNTIL(&w, handshake.count == 1);
     cr_assert_null(handshake.stream);
-    cr_assert_eq(world_logged(&w, "before the handshake had ended"), 1);
+    cr_assert_eq(world_logged(&w, "before the handshake finished"), 1);
     close(fd);
     world_teardown(&w);
 }

@@ -163,7 +163,7 @@ Test(rpc_tls, a_broken_handshake_ends_the_connection)
     raw_send(&w, fd, hello, sizeof hello - 1);
     RUN_UNTIL(&w, w.far.closed == 1);
     cr_assert_eq(w.far.code, ERROR_INVALID_DATA);
-    cr_assert_eq(world_logged(&w, "failed the handshake"), 1);
+    cr_assert_eq(world_logged(&w, "failed the TLS 1.3 handshake"), 1);
     close(fd);
 }
 

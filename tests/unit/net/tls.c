@@ -217,6 +217,6 @@ Test(tls, an_authority_vouches_only_for_valid_certificates_of_its_own)
     assert_judged(server, issued("ops", authority, -60, NULL), NULL, "expired");
     assert_judged(server, issued("ops", authority, 3600, GNUTLS_KP_EMAIL_PROTECTION), NULL,
                   "clientAuth");
-    assert_judged(server, key("ops"), NULL, "not signed by the authority");
-    assert_judged(server, issued("ops", key("authority"), 3600, NULL), NULL, "authority");
+    assert_judged(server, key("ops"), NULL, "not signed by the CA");
+    assert_judged(server, issued("ops", key("authority"), 3600, NULL), NULL, "the CA");
 }
