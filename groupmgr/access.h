@@ -1,4 +1,4 @@
-/* Access: the keys of nodes, the rights of users, and invitations. Included by
+/* Access: the keys of nodes, the permissions of users, and invitations. Included by
  * groupmgr.h. docs/reference/security.md has the reasons.
  *
  * A cluster is open or secured. In an open cluster, a caller on TCP without a key may do
@@ -6,8 +6,8 @@
  * of entries grants. In both, a denial wins over every grant, a listed user has its own level, and
  * the key of a node has full access.
  *
- * A visitor is a caller of holdfast-web. It has the higher of its role and its grants, and a denial
- * wins. An open cluster adds only that each account may read. */
+ * A web user is a caller of holdfast-web. It has the higher of its role and its grants, and a
+ * denial wins. An open cluster adds only that each account may read. */
 #ifndef HOLDFAST_GROUPMGR_ACCESS_H
 #define HOLDFAST_GROUPMGR_ACCESS_H
 
@@ -29,10 +29,10 @@ enum {
     NODE_KEYS_MAX = 2, /* A node has two keys while it changes its key. */
 };
 
-/* Each level includes those before it. Only visitors can have ACCESS_OPERATE. */
+/* Each level includes those before it. Only web users can have ACCESS_OPERATE. */
 enum access { ACCESS_NONE, ACCESS_READ, ACCESS_OPERATE, ACCESS_FULL };
 
-/* Values of the cluster's property JoinSecret: what the founders' secret admits. */
+/* Values of the cluster's property JoinSecret: what the cluster secret admits. */
 enum join_secret { JOIN_SECRET_FOUNDING, JOIN_SECRET_ALWAYS };
 
 /* ------------------------------------------------------------------ authors */
@@ -43,9 +43,9 @@ enum author_kind {
     AUTHOR_UNIX,    /* Another user on a member's Unix socket. */
     AUTHOR_KEY,     /* A caller on TLS, with or without a key. */
     AUTHOR_PLAIN,   /* A caller on TCP without TLS. */
-    AUTHOR_GUEST,   /* A caller that has proved an invitation or the founders' secret. */
+    AUTHOR_GUEST,   /* A caller that has proved an invitation or the cluster secret. */
     AUTHOR_WEB,     /* The user of holdfast-web, for itself: reads, and writes the registry. */
-    /* Visitors, as holdfast-web has authenticated them. */
+    /* Web users, as holdfast-web has authenticated them. */
     AUTHOR_ACCOUNT,     /* By the password of an account. */
     AUTHOR_TOKEN,       /* By a token; `key` is its digest. */
     AUTHOR_CERTIFICATE, /* By a client certificate. */
@@ -64,7 +64,7 @@ struct author {
     unsigned gid_count;
     struct key_id key;   /* AUTHOR_KEY, AUTHOR_GUEST, AUTHOR_TOKEN, AUTHOR_CERTIFICATE. */
     const char *subject; /* Of `key`, as vouched for by an authority; else NULL. */
-    /* Only of visitors. */
+    /* Only of web users. */
     const char *account; /* AUTHOR_ACCOUNT: its name. */
     enum access role;    /* Given by holdfast-web, beside what the list grants. */
     bool operates;       /* In a command: the call needs only ACCESS_OPERATE. */
@@ -138,8 +138,9 @@ uint64_t cluster_access_index(const struct cluster *c);
 
 /* ------------------------------------------------------------ keys of nodes */
 
-/* The keys of a server of the raft configuration. A founder has keys before it is first up. The
- * command that evicts a node removes its keys. No key is listed twice, for nodes or for users. */
+/* The keys of a server of the raft configuration. An initial member has keys before it is first up.
+ * The command that evicts a node removes its keys. No key is listed twice, for nodes or for
+ * users. */
 struct node_keys {
     uint32_t node;
     struct key_id keys[NODE_KEYS_MAX]; /* keys[1] is none, except during a change of key. */

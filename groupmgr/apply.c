@@ -204,9 +204,10 @@ static void dispatch(struct cluster *c, const struct command *cmd, struct reply 
     c->by = NULL;
 }
 
-/* A repeat of a call gets the first reply, whatever rights its author has gained or lost since. So
- * a refusal for lack of rights is kept in the session like any other reply: a late copy of the call
- * must not be applied after a grant. session_admit() limits the room that such replies take. */
+/* A repeat of a call gets the first reply, whatever permissions its author has gained or lost
+ * since. So a refusal for lack of permissions is kept in the session like any other reply: a late
+ * copy of the call must not be applied after a grant. session_admit() limits the room that such
+ * replies take. */
 static void dispatch_once(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
     struct session *s = session_find(c, cmd->client);

@@ -1,5 +1,5 @@
-/* How nodes are switched off: fence devices, and the fence levels of a node.
- * docs/reference/fencing.md tells what they are for. Included by groupmgr.h. */
+/* How nodes are powered off: fence devices, and the fence levels of a node.
+ * docs/reference/fencing.md explains what they are for. Included by groupmgr.h. */
 #ifndef HOLDFAST_GROUPMGR_FENCE_DEVICES_H
 #define HOLDFAST_GROUPMGR_FENCE_DEVICES_H
 

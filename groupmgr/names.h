@@ -245,7 +245,7 @@ struct phrase {
  * ret->text. */
 const char *phrase_fill(const char *text, const char *node, const char *resource,
                         struct phrase *ret);
-/* Get the cause in words, "n1 was not heard of for a lease". `node` is the node that it names. */
+/* Get the cause in words, "the lease of n1 expired". `node` is the node that it names. */
 const char *cause_text(enum cause c, const char *node, struct phrase *ret);
 /* Return whether the text of `c` names a node. */
 bool cause_has_node(enum cause c);

@@ -28,10 +28,10 @@ const char *outcome_result_name(enum outcome_result r); /* "done" */
 enum fault_kind {
     FAULT_NONE,
     FAULT_ENDED,  /* A resource stopped by itself. */
-    FAULT_FAILED, /* A resource failed. A restart or failover may still mend that. */
+    FAULT_FAILED, /* A resource failed. A restart or failover may still fix that. */
     FAULT_STAYED, /* A resource could not be stopped, and runs on. */
-    /* Nothing mends the following: the call fails whatever state is reached. */
-    FAULT_STOP,       /* A resource has ended, but not in the way that it was told. */
+    /* Nothing fixes the following: the call fails whatever state is reached. */
+    FAULT_STOP,       /* A resource has stopped, but not as instructed. */
     FAULT_STATE_LOST, /* A resource runs, but without the state that it was to resume. */
 };
 const char *fault_kind_name(enum fault_kind k); /* "state-lost"; FAULT_NONE: "". */

@@ -169,7 +169,7 @@ static uint32_t on_recover(uint32_t epoch, uint32_t lease_ms, void *data)
 
     if (code != 0)
         return code;
-    log_warn("daemon", "an operator recovers the cluster: starting again, as epoch %u", epoch);
+    log_warn("daemon", "forced quorum recovery requested: restarting as epoch %u", epoch);
     pulse_stop(d->pulse);
     uv_timer_start(&d->recover_exit, on_recover_exit, ANSWER_MS, 0);
     return 0;
@@ -234,7 +234,7 @@ static void open_monitor(struct daemon *d)
     uint32_t code = monitor_open(&d->loop, &config, &daemon_monitor_callbacks, d, &d->monitor);
 
     if (code != 0) {
-        log_error("monitor", "cannot be started: %s", error_text(code));
+        log_error("monitor", "cannot start the monitor: %s", error_text(code));
         uv_timer_start(&d->monitor_retry, on_monitor_retry, 1000, 0);
     }
 }
@@ -247,7 +247,7 @@ static void on_signal(uv_signal_t *handle, int signum)
         d->exit_status = EXIT_ORDERLY; /* SIGTERM overrides the planned restart. */
     if (d->stop != NULL)
         return;
-    log_info("daemon", "%s: stopping in good order", signum == SIGTERM ? "SIGTERM" : "SIGINT");
+    log_info("daemon", "%s: stopping gracefully", signum == SIGTERM ? "SIGTERM" : "SIGINT");
     notify_state("STOPPING=1");
     d->stop = stop_begin(d);
 }
@@ -426,7 +426,7 @@ void daemon_start(struct daemon *d, struct config *config)
     open_monitor(d);
     rollback_start(d->marks, d->consensus);
     if (config->profile_unused)
-        log_warn("daemon", "profile = %s has no effect: [timing] sets all of its numbers",
+        log_warn("daemon", "profile = %s has no effect: [timing] overrides all its values",
                  config->profile);
     log_info("daemon", "node %s (%u) of cluster %s is running", config->node, d->self,
              config->cluster);

@@ -1,5 +1,5 @@
-/* Ends this node for good when the others refuse it: it was evicted, or its data folder has
- * forgotten what it had acknowledged. */
+/* Stops this node permanently when its peers refuse it: it was evicted, or its data directory was
+ * rolled back. */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -7,12 +7,12 @@
 #include "node/daemon_private.h"
 #include "node/membership/rejoin_advice.h"
 
-/* End this node for good: nothing may run here any more. The other nodes need not be told. */
+/* End this node permanently: nothing may run here any more. The other nodes need not be told. */
 static void end_for_good(struct daemon *d, const char *message)
 {
     char *text = remedy_for_lost_data(message, d->config);
 
-    log_error("daemon", "nothing is served here any more, and the data in %s must not be used: %s",
+    log_error("daemon", "this node has stopped serving, and the data in %s must not be used: %s",
               d->config->data_dir, text);
     fprintf(stderr, "holdfastd: %s must not be used: %s\n", d->config->data_dir, text);
     free(text);

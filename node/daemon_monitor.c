@@ -19,8 +19,8 @@
 /* -------------------------------------------------------------------- monitor */
 
 /* Get the end of the lease as the monitor must know it. While a virtual machine is paused its clock
- * stands still (base/os/vm_pause.h), so the lease ends earlier on that clock. The monitor subtracts
- * the pauses since it became ready; this function subtracts the earlier pauses. */
+ * stands still (base/os/vm_pause.h), so the lease expires earlier on that clock. The monitor
+ * subtracts the pauses since it became ready; this function subtracts the earlier pauses. */
 static uint64_t lease_end(const struct daemon *d)
 {
     enum { LONG_PAST_MS = 1 };
@@ -78,8 +78,8 @@ void daemon_tell_of_obstacle(struct daemon *d)
     r = cluster_resource(replica_cluster(d->replica), id);
     doubled = doubled_text(d);
     set_trouble(d, TROUBLE_ENDING,
-                xasprintf("%sit comes up again once it has ended resource %s; read the resource's "
-                          "log there and mend the cause, or reboot the node. The end %s",
+                xasprintf("%sthe node rejoins once it has stopped resource %s; read the resource's "
+                          "log there and fix the cause, or reboot the node. The stop %s",
                           doubled, r != NULL ? r->name : "(deleted)", obstacle));
     free(doubled);
 }
@@ -102,7 +102,7 @@ static void on_monitor_ready(uint64_t incarnation, const struct monitor_resource
 {
     struct daemon *d = data;
 
-    log_info("monitor", "ready with %u resource%s", count, plural_s(count));
+    log_info("monitor", "monitor ready with %u resource%s", count, plural_s(count));
     self_report_set(d->exposure, supervisor_ends_container() ? "" : monitor_exposed(d->monitor),
                     monitor_is_old(d->monitor));
     self_report_set_trouble(d->exposure, TROUBLE_MONITOR, NULL);
@@ -123,7 +123,7 @@ static void on_monitor_ready(uint64_t incarnation, const struct monitor_resource
     join_when_idle(d);
 }
 
-/* Log that the lease has ended. Log it only once, however many resources the monitor ends because
+/* Log that the lease has expired. Log it only once, however many resources the monitor ends because
  * of it. Without this line, only the monitor's own log would show the end of the lease. */
 static void tell_of_lapse(struct daemon *d)
 {
@@ -132,8 +132,8 @@ static void tell_of_lapse(struct daemon *d)
 
     if (d->lapse_told_ms == 0 || now_ms - d->lapse_told_ms > SAME_MS)
         log_error("monitor",
-                  "this node's lease has run out: there is no majority, or this node is cut off "
-                  "from it. What runs here is ended, and started again when the cluster allows it");
+                  "this node's lease has expired: quorum is lost, or this node is cut off. Its "
+                  "services are killed, and restarted when the cluster allows it");
     d->lapse_told_ms = now_ms;
 }
 
@@ -141,7 +141,7 @@ static void on_monitor_changed(const struct monitor_resource *resource, void *da
 {
     struct daemon *d = data;
 
-    loop_latency_note(&d->gap, "what the monitor says");
+    loop_latency_note(&d->gap, "handling monitor messages");
     if (resource->state == MONITOR_FAILED && resource->code == ERROR_CLUSTER_NODE_DOWN)
         tell_of_lapse(d);
     executor_on_changed(d->executor, resource);
@@ -177,7 +177,7 @@ void daemon_recall_lost(struct daemon *d)
     free(text);
 }
 
-/* A monitor that ends in order has run each StopCommand, and removes its pid file. */
+/* A monitor that exits gracefully has run each StopCommand, and removes its pid file. */
 static bool monitor_was_killed(const struct daemon *d)
 {
     char *pid = small_file_read(d->config->data_dir, "monitor.pid");
@@ -192,7 +192,7 @@ static void on_monitor_gone(void *data)
     struct daemon *d = data;
     bool ran = !executor_is_idle(d->executor);
 
-    log_error("monitor", "the monitor ended, and all resources with it; starting another monitor");
+    log_error("monitor", "the monitor exited, and all resources stopped; starting another monitor");
     executor_on_gone(d->executor);
     /* Write the file before the next monitor starts. If this daemon then dies, its successor finds
      * that monitor, and learns only from the file that there was an earlier monitor. Only a reboot
@@ -219,13 +219,13 @@ static void on_monitor_stranded(void *data)
     executor_on_stranded(d->executor);
     log_error("monitor",
               "the monitor died while a resource with SelfFencing ran, and only a reset of this "
-              "machine is sure to end that resource. Until then no other monitor is started, and "
+              "machine is sure to stop that resource. Until then no other monitor is started, and "
               "the lease is not renewed. If the watchdog does not reset this machine, reboot it");
 }
 
 static void on_monitor_failed(uint32_t code, const char *message, void *data)
 {
-    set_trouble(data, TROUBLE_MONITOR, xasprintf("it has no monitor: %s", message));
+    set_trouble(data, TROUBLE_MONITOR, xasprintf("it has no monitor process: %s", message));
     log_error("monitor", "no monitor can be reached or started: %s (%s); trying again", message,
               error_name(code));
 }

@@ -1,5 +1,5 @@
 /* The daemon's callbacks for its connections to other nodes: which address to dial, which nodes to
- * refuse, and how the marks (rollback.h) affect the connections. */
+ * refuse, and how rollback detection (rollback.h) affects the connections. */
 #include <stdio.h>
 #include <string.h>
 
@@ -59,7 +59,7 @@ void daemon_on_known_by(uint32_t id, const char *disk, void *data)
 
 /* A node that joined after this one may lead before this one has its first entry. In a secured
  * cluster its key, which each connection must show as well, proves that it is a member. In an open
- * one it names this node's data folder, which only the cluster that this node joined knows. */
+ * one it names this node's data directory, which only the cluster that this node joined knows. */
 static bool has_joined_later(const struct daemon *d, uint32_t id, const char *disk)
 {
     uint32_t at = id % NODES_MAX;
@@ -82,13 +82,13 @@ const char *daemon_refuse_peer(uint32_t id, const char *disk, void *data)
     if (cluster_index(replica_cluster(d->replica)) == 0 && d->joined.count > 0 && !has_log(d) &&
         !own_id_admits(&d->joined, id, disk) && !has_joined_later(d, id, disk))
         return "it is not one of the members that let this node join";
-    /* For a node that is to be replaced, the state does not say which data folder it has. */
+    /* For a node that is to be replaced, the state does not say which data directory it has. */
     bool known = cluster_is_vacant(replica_cluster(d->replica), id)
                      ? rollback_know_disk(d->marks, id, disk) || own_id_admits(&d->joined, id, disk)
                      : n == NULL || strcmp(n->disk, disk) == 0;
     if (!known)
-        return "its data folder is not the one that the cluster knows: a node must not come back "
-               "under an old name with an emptied disk";
+        return "its data directory is not the one that the cluster knows: a node must not rejoin "
+               "under its old name with an emptied disk";
     return NULL;
 }
 
@@ -138,7 +138,7 @@ void daemon_on_majority_ends(uint32_t id, void *data)
     if (d->stop != NULL || d->incarnation == 0 || n == NULL || n->state != NODE_DOWN)
         return;
     log_warn("daemon",
-             "%s is stopping, and without it there is no majority: stopping this node's services",
+             "%s is stopping, and quorum will be lost without it: stopping this node's services",
              n->name);
     d->exit_status = EXIT_TEMPORARY;
     d->stop = stop_begin_for_majority(d);

@@ -12,7 +12,7 @@ static void on_files_read(uint32_t code, const char *why, void *data)
 {
     (void)data;
     if (code != 0)
-        log_error("keys", "the certificate of [tls] stays as it was: %s", why);
+        log_error("keys", "cannot reload [tls], keeping the current certificate: %s", why);
 }
 
 static void on_hangup(uv_signal_t *handle, int signum)
@@ -22,10 +22,10 @@ static void on_hangup(uv_signal_t *handle, int signum)
 
     (void)signum;
     if (code != 0)
-        log_error("daemon", "the log cannot be opened anew, the old file stays in use: %s",
+        log_error("daemon", "cannot reopen the log file, keeping the old one: %s",
                   error_text(code));
     else
-        log_info("daemon", "SIGHUP: the logs are opened anew");
+        log_info("daemon", "SIGHUP: reopened the log files");
     supervisor_reopen_log();
     if (d->monitor != NULL)
         monitor_reopen_log(d->monitor);

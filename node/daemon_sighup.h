@@ -1,4 +1,4 @@
-/* Handles SIGHUP, which says that the logs were renamed. The daemon opens its own log anew, and has
+/* Handles SIGHUP, which says that the logs were renamed. The daemon reopens its own log, and has
  * its parent and the monitor do the same with theirs. */
 #ifndef HOLDFAST_NODE_DAEMON_SIGHUP_H
 #define HOLDFAST_NODE_DAEMON_SIGHUP_H

@@ -29,7 +29,7 @@ static void on_entry_applied(uint64_t position, void *data)
 {
     struct daemon *d = data;
 
-    loop_latency_note(&d->gap, "what follows from commands");
+    loop_latency_note(&d->gap, "acting on applied commands");
     replica_applied(d->replica, position);
 }
 
@@ -53,7 +53,7 @@ static void on_forking(void *data)
 {
     struct daemon *d = data;
 
-    loop_latency_note(&d->gap, "copying this process for a snapshot");
+    loop_latency_note(&d->gap, "forking for a snapshot");
 }
 
 static uint32_t on_restore(const uint8_t *bytes, size_t len, void *data)
@@ -63,8 +63,8 @@ static uint32_t on_restore(const uint8_t *bytes, size_t len, void *data)
 
     if (code != ERROR_CLUSTER_INCOMPATIBLE_VERSIONS)
         return code;
-    log_error("daemon", "a snapshot has a functional level that this node's programs do not know: "
-                        "upgrade them. The daemon ends; its data is good");
+    log_error("daemon", "a snapshot needs a newer functional level: upgrade Holdfast on this node. "
+                        "The daemon exits; its data is intact");
     log_exit(EXIT_CONFIG);
 }
 
@@ -103,7 +103,7 @@ static void on_replace(void *read, void *data)
     struct daemon *d = data;
     struct state_to_free *f = xcalloc(1, sizeof *f);
 
-    loop_latency_note(&d->gap, "taking over a snapshot");
+    loop_latency_note(&d->gap, "installing a snapshot");
     f->cluster = replica_replace(d->replica, read);
     if (uv_queue_work(&d->loop, &f->work, free_state, state_freed) != 0)
         free(f); /* The former state leaks; this process is ending. */
@@ -140,8 +140,8 @@ static void on_leadership(uint32_t leader, uint64_t term, bool is_self, void *da
     if (leader == 0)
         log_info("raft", "term %llu: no leader known", (unsigned long long)term);
     else
-        log_info("raft", "term %llu: node %s leads%s", (unsigned long long)term,
-                 replica_label(d->replica, leader).text, is_self ? ", that is this node" : "");
+        log_info("raft", "term %llu: node %s is leader%s", (unsigned long long)term,
+                 replica_label(d->replica, leader).text, is_self ? " (this node)" : "");
     metrics_on_leadership(d->metrics, leader, term);
     if (is_self)
         recovery_on_lead(&d->recovery, d->relay, d->self);
@@ -188,7 +188,7 @@ const struct consensus_callbacks daemon_consensus_callbacks = {.apply = on_apply
 /* -------------------------------------------------------------------- replica */
 
 /* End this process if the cluster's functional level is above this node's. The process may not know
- * the commands that come next in the log. It ends before it applies them, so the data stays good,
+ * the commands that come next in the log. It exits before it applies them, so the data stays good,
  * and a build that knows the level can go on from here. */
 static void check_level(const struct daemon *d)
 {
@@ -197,11 +197,11 @@ static void check_level(const struct daemon *d)
     if (level <= d->config->functional_level)
         return;
     log_error("daemon",
-              "the cluster works at functional level %u, and this node accepts at most %u: %s. "
-              "The daemon ends; its data is good",
+              "the cluster works at functional level %u, and this node accepts at most %u: %s. The "
+              "daemon exits; its data is intact",
               level, d->config->functional_level,
               level <= LEVEL_MAX ? "remove `functional_level` from its configuration file"
-                                 : "upgrade its programs");
+                                 : "upgrade Holdfast on this node");
     log_exit(EXIT_CONFIG);
 }
 
@@ -228,8 +228,8 @@ static void on_command(const struct command *cmd, const struct reply *reply, voi
  * stopping. This happens if a former daemon was killed during its stop. A leaving node receives no
  * groups, so it begins the new incarnation as soon as nothing runs here. Until then it does what
  * the stop would have done: the drain and the operations that stop resources go on, and then the
- * rest is stopped in order. */
-static void begin_anew_if_leaving(struct daemon *d)
+ * rest is stopped gracefully. */
+static void rejoin_if_leaving(struct daemon *d)
 {
     const struct node *n = cluster_node(replica_cluster(d->replica), d->self);
 
@@ -244,8 +244,7 @@ static void begin_anew_if_leaving(struct daemon *d)
         }
         return;
     }
-    log_warn("daemon",
-             "a former daemon announced that this node stops, but this daemon runs: joining anew");
+    log_warn("daemon", "the daemon restarted during this node's shutdown: rejoining the cluster");
     daemon_on_lost(d);
 }
 
@@ -258,7 +257,7 @@ static void on_applied(void *data)
     key_announcer_on_applied(d->key_announcer);
     relay_on_applied(d->relay);
     pulse_on_applied(d->pulse);
-    begin_anew_if_leaving(d);
+    rejoin_if_leaving(d);
     if (d->lost)
         daemon_tell_of_obstacle(d);
     type_report_on_state(d->catalog, d->incarnation);
@@ -288,7 +287,7 @@ static void on_diverged(const char *message, void *data)
 
     char *text = remedy_for_lost_data(message, d->config);
 
-    log_error("replica", "this node stops for good, and the data in %s must not be used: %s",
+    log_error("replica", "this node stops permanently, and the data in %s must not be used: %s",
               d->config->data_dir, text);
     data_dir_condemn(d->folder, message);
     farewell_tell_trouble(d->config, "its data must not be used", text);
@@ -342,8 +341,8 @@ static void on_outvoted(uint64_t position, const char *message, void *data)
     if (!divergence_retry_raise(&d->doubt, position))
         on_diverged(message, data);
     log_error("replica",
-              "%s: this process ends, and the next one reads the state from the disk again. If "
-              "that is wrong, too, this node stops for good",
+              "%s: the daemon restarts to reload the state from disk. If the replica still "
+              "differs, this node stops permanently",
               message);
     log_exit(EXIT_FAILSTOP);
 }

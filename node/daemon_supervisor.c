@@ -112,7 +112,7 @@ static bool is_final(int status)
 
 static void log_end(pid_t child, int status, int wait_ms)
 {
-    const char *how = WIFSIGNALED(status) ? "was killed by signal" : "ended with status";
+    const char *how = WIFSIGNALED(status) ? "was killed by signal" : "exited with status";
     int number = WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status);
 
     log_warn("supervisor", "the daemon (pid %ld) %s %d; starting it again in %d ms", (long)child,

@@ -8,8 +8,8 @@
 
 #include <stdbool.h>
 
-/* Run `worker(data)` in a child process. Restart the child at once when it ends, unless it ended in
- * good order or for good (EXIT_... of daemon.h). If the child keeps failing within a second, or
+/* Run `worker(data)` in a child process. Restart the child at once when it exits, unless it stopped
+ * gracefully or permanently (EXIT_... of daemon.h). If the child keeps failing within a second, or
  * cannot be started, its starts are at least 100 ms apart. This interval doubles each time, up to 5
  * s. SIGTERM and SIGINT are passed on. The child dies with this process. Returns the status with
  * which this process must exit.

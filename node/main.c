@@ -29,27 +29,24 @@
 
 static const char usage[] =
     "usage: holdfastd [--config FILE] [--check | --print] [--foreground] [--log-format FORMAT]\n"
-    "       holdfastd [--config FILE] --salvage [--before ENTRY] [--yes]\n"
-    "\n"
-    "The daemon of a Holdfast cluster: one runs on every node.\n"
-    "\n"
-    "  --config FILE   what this node is; see docs/reference/configuration.md. Without it,\n"
+    "       holdfastd [--config FILE] --salvage [--before ENTRY] [--yes]\n\n"
+    "The daemon of a Holdfast cluster: one runs on every node.\n\n"
+    "  --config FILE   configuration file; see docs/reference/configuration.md. Without it,\n"
     "                  --check, --print and --salvage read " CONFIG_DEFAULT "\n"
     "  --check         only check the file: every error is printed with its line\n"
-    "  --print         check it, and print what programs want to know of it\n"
-    "  --foreground    keep no parent that starts the daemon again when it dies\n"
-    "                  (also without it where systemd started this program)\n"
-    "  --log-format FORMAT  text, json or journal, instead of log_format of the file\n"
-    "  --salvage       find the entry of the log that crashes the daemon, and show what\n"
+    "  --print         check it, and print the main settings for scripts\n"
+    "  --foreground    run without the supervisor that restarts a crashed daemon\n"
+    "                  (the default under systemd)\n"
+    "  --log-format FORMAT  text, json or journal, overriding log_format in the file\n"
+    "  --salvage       find the Raft log entry that crashes the daemon, and show what\n"
     "                  is lost without it; see docs/how-to/recover-quorum.md\n"
     "  --before ENTRY  with --salvage: drop this entry, too, and all after it\n"
-    "  --yes           with --salvage: copy the data, and cut the log off\n"
+    "  --yes           with --salvage: back up the data, and truncate the Raft log\n"
     "  --help          this text\n"
     "  --version       the version\n"
     "\n"
-    "SIGTERM stops it in good order: its groups move to other nodes first.\n"
-    "SIGHUP opens the logs anew, after they were renamed, and reads the\n"
-    "files of [tls] again.\n";
+    "SIGTERM stops the daemon gracefully: its groups move to other nodes first.\n"
+    "SIGHUP reopens the log files and reloads the files in [tls].\n";
 
 enum { LARGE_BYTES = 1 << 20, HEAP_STEP_BYTES = 8 << 20 };
 
@@ -97,8 +94,8 @@ static void reload_config(void *data)
 
     if (config_load(l->path, stderr, &fresh) != 0) {
         log_error("supervisor",
-                  "%s has errors now, so its former settings are tried again; `holdfastd --check` "
-                  "lists the errors",
+                  "%s has errors, so the previous settings are used; `holdfastd --check` lists the "
+                  "errors",
                   l->path);
         return;
     }
@@ -142,9 +139,9 @@ static bool library_fits(void)
 {
     if (consensus_library_fits())
         return true;
-    fputs("holdfastd: this machine's libraft.so.0 does not fit this program, which would crash "
-          "with it. It is probably version 0.22.0. Install libraft 0.22.1, or use the portable "
-          "build of Holdfast, which contains it.\n",
+    fputs("holdfastd: this machine's libraft.so.0 is incompatible and would crash this program. It "
+          "is probably version 0.22.0. Install libraft 0.22.1, or use the portable build of "
+          "Holdfast, which contains it.\n",
           stderr);
     return false;
 }
@@ -160,7 +157,7 @@ static int serve(const char *path, struct config *config, bool foreground, const
         config->log_format = xstrdup(log_format);
     }
     if (config->log_format != NULL && !log_format_parse(config->log_format, &format)) {
-        fputs("holdfastd: --log-format is " LOG_FORMAT_NAMES "\n", stderr);
+        fputs("holdfastd: --log-format must be " LOG_FORMAT_NAMES "\n", stderr);
         return 2;
     }
     if (!library_fits())
@@ -215,7 +212,7 @@ static void warn_of_secret(const char *path, const struct config *config)
     uint32_t code = proof_read_secret(config->secret, &keys, &why);
     if (why != NULL)
         fprintf(stderr, "%s: warning: %s%s\n", path, why,
-                code != 0 ? "; a node that is no member yet cannot start like this" : "");
+                code != 0 ? "; a node that has not joined yet cannot start like this" : "");
     explicit_bzero(&keys, sizeof keys);
     free(why);
 }
@@ -225,7 +222,7 @@ static void tell_good(const char *path, const struct config *config)
     printf("%s: good: node %s of cluster %s, %u peer%s\n", path, config->node, config->cluster,
            config->peer_count, plural_s(config->peer_count));
     if (config->profile_unused)
-        printf("%s: profile = %s has no effect: [timing] sets all of its numbers\n", path,
+        printf("%s: profile = %s has no effect: [timing] overrides all its values\n", path,
                config->profile);
 }
 
@@ -316,13 +313,13 @@ int main(int argc, char **argv)
         }
     }
     if (optind != argc) {
-        fprintf(stderr, "holdfastd: `%s` is too much; a file is named by --config FILE\n",
+        fprintf(stderr, "holdfastd: unexpected argument `%s`; use --config FILE to name a file\n",
                 argv[optind]);
         return 2;
     }
     if (salvage ? check || print : request.confirmed || request.before != 0) {
-        fputs("holdfastd: --before and --yes need --salvage, which does not go with --check or "
-              "--print\n",
+        fputs("holdfastd: --before and --yes need --salvage, which cannot be combined with --check "
+              "or --print\n",
               stderr);
         return 2;
     }

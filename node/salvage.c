@@ -34,7 +34,7 @@ static int fail(char *why)
 
 static void show_kept(const struct salvage *s, uint64_t cut)
 {
-    puts("\nThe last commands that stay:");
+    puts("\nThe last commands that are kept:");
     salvage_list(s->log, offline_log_first(s->log), cut - 1, KEPT_LINES);
 }
 
@@ -46,7 +46,7 @@ static uint64_t find_cut(const struct salvage *s, uint64_t before)
     struct replay_result r = salvage_replay(s->log, &s->node, cut - 1);
 
     if (r.end == REPLAY_ENTRY) {
-        printf("Applying entry %" PRIu64 " of the log %s.\n", r.entry, r.how);
+        printf("Applying entry %" PRIu64 " of the Raft log %s.\n", r.entry, r.how);
         cut = r.entry;
         r = salvage_replay(s->log, &s->node, cut - 1);
     }
@@ -55,9 +55,9 @@ static uint64_t find_cut(const struct salvage *s, uint64_t before)
     if (r.end == REPLAY_DONE || r.end == REPLAY_RECOVERY)
         show_kept(s, cut);
     if (r.end == REPLAY_DONE)
-        fail(xstrdup("no entry of this node's log crashes, so nothing was changed. If other nodes "
-                     "crash, their logs may be longer: try there. To cut the log off anyway, name "
-                     "the first entry to drop with --before ENTRY"));
+        fail(xstrdup("no entry of this node's Raft log causes a crash, so nothing was changed. If "
+                     "other nodes crash, their logs may be longer: try there. To truncate the log "
+                     "anyway, name the first entry to drop with --before ENTRY"));
     else if (r.end == REPLAY_RECOVERY)
         fail(xasprintf("the recovery from the state before entry %" PRIu64 " %s, so nothing was "
                        "changed. An earlier command has caused this: name its entry with --before "
@@ -84,11 +84,12 @@ static int cut_off(const struct salvage *s, uint64_t cut)
     free(copy);
     uint32_t code = recovery_note_salvage(s->folder);
     if (code != 0)
-        return fail(xasprintf("cannot write to %s: %s. Nothing was cut off",
+        return fail(xasprintf("cannot write to %s: %s. Nothing was dropped",
                               data_dir_raft_dir(s->folder), error_text(code)));
     offline_log_cut(s->log, cut);
-    printf("The log now ends with entry %" PRIu64 ". Keep holdfastd stopped on all other nodes. "
-           "Start it on this one, and run `holdfast cluster recover` here.\n",
+    printf("The Raft log now ends with entry %" PRIu64
+           ". Keep holdfastd stopped on all other nodes. Start it on this one, and run `holdfast "
+           "cluster recover` here.\n",
            cut - 1);
     return 0;
 }
@@ -100,9 +101,11 @@ static int salvage_log(const struct salvage *s, struct salvage_request request)
     uint64_t last = offline_log_last(s->log);
 
     if (request.before != 0 && (request.before < first || request.before > last))
-        return fail(xasprintf("entry %" PRIu64 " cannot be cut off: the log after the newest "
-                              "snapshot has the entries %" PRIu64 " to %" PRIu64,
-                              request.before, first, last));
+        return fail(xasprintf(
+            "entry %" PRIu64
+            " cannot be dropped: the Raft log after the newest snapshot has the entries %" PRIu64
+            " to %" PRIu64,
+            request.before, first, last));
     uint64_t cut = find_cut(s, request.before);
     if (cut == 0)
         return FAILED;
@@ -112,7 +115,7 @@ static int salvage_log(const struct salvage *s, struct salvage_request request)
     salvage_list(s->log, cut, last, LOST_LINES);
     if (request.confirmed)
         return cut_off(s, cut);
-    puts("\nNothing was changed. Add --yes to cut these entries off.");
+    puts("\nNothing was changed. Add --yes to drop these entries.");
     return 0;
 }
 
@@ -124,8 +127,8 @@ int salvage_run(const struct config *config, struct salvage_request request)
     char *why = NULL;
 
     if (!own_id_recall(config->data_dir, &joined) || joined.id == 0)
-        return fail(xasprintf("%s has no data of a member that this user can read: run --salvage "
-                              "on a node of the cluster, as the user of its daemon",
+        return fail(xasprintf("%s has no cluster data that this user can read: run --salvage on a "
+                              "node of the cluster, as the user of its daemon",
                               config->data_dir));
     uint32_t code = data_dir_open(config->data_dir, &s.folder, &why);
     if (code == ERROR_BUSY) {

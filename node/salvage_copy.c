@@ -88,8 +88,8 @@ uint32_t salvage_copy(const char *dir, char **ret_text)
     if (code == 0)
         code = small_file_sync(dir);
     *ret_text = code == 0 ? xstrdup(to)
-                          : xasprintf("cannot copy the data to %s: %s. Nothing was cut off. Remove "
-                                      "that directory, make room, and try again",
+                          : xasprintf("cannot copy the data to %s: %s. Nothing was dropped. Remove "
+                                      "that directory, free some space, and try again",
                                       to, error_text(code));
     free(to);
     arena_release(&arena);

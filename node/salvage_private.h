@@ -17,7 +17,7 @@ enum replay_end {
     REPLAY_REFUSED,  /* The child could not tell, and has printed why. */
     REPLAY_SNAPSHOT, /* It crashed while it read the snapshot, */
     REPLAY_ENTRY,    /* while it applied `entry`, */
-    REPLAY_RECOVERY, /* or while it rehearsed the recovery and the next snapshot. */
+    REPLAY_RECOVERY, /* or while it simulated the recovery and the next snapshot. */
 };
 
 struct replay_result {

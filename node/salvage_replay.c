@@ -21,7 +21,7 @@
 #include "node/salvage_private.h"
 
 enum {
-    ENDLESS_S = 30,   /* Processor time after which an entry counts as an endless loop. */
+    ENDLESS_S = 30,   /* CPU time after which an entry counts as an endless loop. */
     EXIT_REFUSED = 3, /* A sanitizer that finds a fault exits with 1. */
 };
 
@@ -59,8 +59,9 @@ static void refuse(const char *message, void *data)
     const struct replay_result *progress = data;
 
     fprintf(stderr,
-            "holdfastd: this node cannot go on at entry %" PRIu64 ": %s. That is no crash: use "
-            "the newest programs that the cluster has run, or try another node\n",
+            "holdfastd: this node cannot continue at entry %" PRIu64
+            ": %s. This is not a crash: use the newest version that the cluster has run, or try "
+            "another node\n",
             progress->entry, message);
     _exit(EXIT_REFUSED);
 }
@@ -89,7 +90,7 @@ static void apply_entry(struct replica *r, const void *data, size_t len, uint64_
     while (batch_next(&cursor, &command, &len))
         replica_apply(r, position, header.stamp_ms, command, len, NULL);
     if (cluster_level(replica_cluster(r)) > LEVEL_MAX)
-        refuse("it raises the functional level above that of these programs", progress);
+        refuse("it raises the functional level above what this version supports", progress);
     replica_applied(r, position);
 }
 
@@ -158,7 +159,7 @@ static void judge(int status, struct replay_result *r)
     else if (WIFEXITED(status))
         snprintf(r->how, sizeof r->how, "ends the process with status %d", WEXITSTATUS(status));
     else if (WTERMSIG(status) == SIGPROF)
-        snprintf(r->how, sizeof r->how, "does not end within %d s", ENDLESS_S);
+        snprintf(r->how, sizeof r->how, "does not finish within %d s", ENDLESS_S);
     else
         snprintf(r->how, sizeof r->how, "crashes with signal %d (%s)", WTERMSIG(status),
                  strsignal(WTERMSIG(status)));
@@ -237,7 +238,7 @@ static void list(const struct offline_log *log, uint64_t first, uint64_t last, u
         arena_release(&arena);
     }
     if (count == 0)
-        puts("  none but renewals of leases");
+        puts("  none except lease renewals");
     if (count > lines)
         printf("  (%" PRIu64 " earlier ones)\n", count - lines);
     for (uint64_t i = count > lines ? count - lines : 0; i < count; i++) {

@@ -248,7 +248,7 @@ static void say_goodbye(struct stop *s)
      * owned. */
     if (!nothing_runs(d)) {
         log_warn("daemon", "services may still run here, so this node does not report that it has "
-                           "stopped: the others wait until its lease has ended");
+                           "stopped: failover waits for its lease to expire");
         s->deadline_ms = 0;
         return;
     }
@@ -362,8 +362,8 @@ static void linger(struct stop *s)
     s->lingers_ms = clock_boot_ms();
     enter(s, STOP_LINGERING, s->for_majority ? MAJORITY_MS_MAX : with_killing(others.sum_ms));
     if (!linger_step(s) && !s->for_majority)
-        log_info("daemon", "voting until the services of the other nodes have stopped: without "
-                           "this node there is no majority");
+        log_info("daemon", "delaying shutdown until the other nodes have stopped their services: "
+                           "they need this node for quorum");
 }
 
 static void timer_closed(uv_handle_t *handle)
@@ -424,7 +424,7 @@ static void stop_advance(struct stop *s)
         enter(s, STOP_ENDING_MONITOR, MONITOR_MS_MAX);
         end_monitor(s);
     } else if (s->step == STOP_ENDING_MONITOR && now >= s->deadline_ms) {
-        log_warn("daemon", "the monitor does not end");
+        log_warn("daemon", "the monitor did not exit in time");
         monitor_ended(s);
     }
 }

@@ -12,7 +12,7 @@
 #include "groupmgr/state/refuse.h"
 
 /* Get the access that the author of `cmd` needs. The node that was called has read off the table of
- * calls whether a visitor operates; it is trusted in that as in the author itself. */
+ * calls whether a web user operates; it is trusted in that as in the author itself. */
 static enum access access_needed(const struct command *cmd)
 {
     if (cmd->by.kind == AUTHOR_WEB && cmd->kind == COMMAND_REGISTRY_WRITE)
@@ -241,7 +241,7 @@ static uint32_t node_keys_check(const struct cluster *c, const struct command *c
         return code;
     if (key_id_equal(&keys[0], &keys[1]))
         return refuse(reply, ERROR_INVALID_PARAMETER, "the same key twice");
-    /* The founders' secret claims the place of a founder once. */
+    /* The cluster secret claims the place of an initial member once. */
     if (cmd->by.kind == AUTHOR_GUEST && had != NULL &&
         memcmp(had->keys, keys, sizeof had->keys) != 0)
         return refuse(reply, ERROR_ACCESS_DENIED,
@@ -293,8 +293,8 @@ static uint32_t secure_check(const struct cluster *c, const struct command *cmd,
                       "cluster secure --off` there");
     if (cmd->secure.on == 0 || c->access.secured)
         return 0;
-    /* The founders propose this command until they see it applied. A late copy must not undo what
-     * an administrator has decided since. */
+    /* The initial members propose this command until they see it applied. A late copy must not undo
+     * what an administrator has decided since. */
     if (cmd->by.kind == AUTHOR_CLUSTER)
         return c->access.opened ? refuse(reply, ERROR_INVALID_STATE, "it was opened on purpose")
                                 : 0;

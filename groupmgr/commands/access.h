@@ -8,8 +8,8 @@
  * by which it joins; their handlers check its invitation. */
 uint32_t author_check(const struct cluster *c, const struct command *cmd, struct reply *reply);
 
-/* Check that `key` is a key, that a guest brings its own, and that nobody has it but the node
- * `node` or the user `user` (0, NULL: nobody at all). Returns 0, or refuses. */
+/* Check that `key` is a key, that an enrolling client brings its own, and that nobody has it but
+ * the node `node` or the user `user` (0, NULL: nobody at all). Returns 0, or refuses. */
 uint32_t key_check(const struct cluster *c, const struct author *by, const struct key_id *key,
                    uint32_t node, const struct access_entry *user, struct reply *reply);
 /* Check that there is room for one more entry: 0, or refuses. */

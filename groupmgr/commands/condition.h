@@ -5,8 +5,8 @@
 
 #include "groupmgr/state/record.h"
 
-/* Check `cmd->expect` before the command's handler runs: 0, or refuses. The lack of the object is
- * left for the handler to tell. */
+/* Check `cmd->expect` before the command's handler runs: 0, or refuses. The handler reports a
+ * missing object. */
 uint32_t condition_check(const struct cluster *c, const struct command *cmd, struct reply *reply);
 
 #endif

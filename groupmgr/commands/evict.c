@@ -127,8 +127,8 @@ static void groups_inherit(struct cluster *c, struct node_record *n, struct node
         group_lose_lives(c, g, cause);
         if (last == NULL)
             group_rescue(c, g, cause);
-        /* The group needs an owner even if lack of room or an affinity rule keeps all nodes from
-         * hosting it. */
+        /* The group needs an owner even if lack of capacity or an affinity rule keeps all nodes
+         * from hosting it. */
         if (g->owner == n)
             group_give(c, g, last != NULL ? last : heir_of(c, g, n), cause);
     }
@@ -254,7 +254,8 @@ void members_review(struct cluster *c)
 
 /* ------------------------------------------------------------------ evict */
 
-/* A founder that has never been up owns nothing. But it has a vote, and may have a listed key. */
+/* An initial member that has never been up owns nothing. But it has a vote, and may have a listed
+ * key. */
 static uint32_t founder_evict(struct cluster *c, uint32_t id, struct reply *reply)
 {
     if (c->level < ACCESS_LEVEL || id > NODES_MAX || departed_find(c, id) != NULL)
@@ -265,7 +266,7 @@ static uint32_t founder_evict(struct cluster *c, uint32_t id, struct reply *repl
     departed_add(c, id, false);
     access_event(c, CAUSE_ACCESS_CHANGED, "founder %u has never been up, and is evicted", id);
     access_forget_node(c, id);
-    access_changed(c); /* Even without a key: the founders' secret must not claim this id. */
+    access_changed(c); /* Even without a key: the cluster secret must not claim this id. */
     return 0;
 }
 

@@ -93,7 +93,7 @@ uint32_t apply_fence_attempt(struct cluster *c, const struct command *cmd, struc
     return 0;
 }
 
-/* Note whether the node was switched on again. No decision depends on this result. */
+/* Note whether the node was powered on again. No decision depends on this result. */
 static uint32_t power_result(struct cluster *c, struct node_record *n, bool is_on, const char *text,
                              struct reply *reply)
 {

@@ -19,13 +19,13 @@ uint64_t lease_patience_ms(uint32_t lease_ms)
 
 bool life_succeeds(const struct life_facts *next, const struct life_facts *former)
 {
-    if (next->boot == 0) /* The node tells nothing: its build knows no level 3. */
+    if (next->boot == 0) /* The node reports nothing: its build lacks level 3. */
         return true;
-    /* One kernel runs both lives. If both have the same data folder, the folder's locks prove that
-     * the former life has ended, even if the lives run in different containers. */
+    /* One kernel runs both lives. If both have the same data directory, the directory's locks prove
+     * that the former incarnation has ended, even if the lives run in different containers. */
     if (next->boot == former->boot)
         return next->folder == former->folder;
-    /* A restart of the same hardware has ended the former life. */
+    /* A restart of the same hardware has ended the former incarnation. */
     return next->machine != 0 && next->machine == former->machine;
 }
 
@@ -70,7 +70,7 @@ void life_note(struct cluster *c, struct node_record *n, const struct life_facts
 {
     bool kept = c->level >= LIFE_FACTS_LEVEL;
 
-    n->node.life = kept ? *life : (struct life_facts){0}; /* Forget the last life's facts. */
+    n->node.life = kept ? *life : (struct life_facts){0}; /* Forget the last incarnation's facts. */
     free(n->node.client_address);
     n->node.client_address = xstrdup(kept && client_address != NULL ? client_address : "");
     digest_touch(c, &n->tracked);
@@ -106,7 +106,7 @@ uint32_t apply_node_life(struct cluster *c, const struct command *cmd, struct re
     }
     if (cmd->node_life.life.lease_ms == 0)
         return refuse(reply, ERROR_INVALID_PARAMETER, "leases of 0 ms");
-    if (n->node.life.lease_ms != 0) /* The length is fixed for the whole life. */
+    if (n->node.life.lease_ms != 0) /* The length is fixed for the whole incarnation. */
         return refuse(reply, ERROR_INVALID_STATE, "%s has said it", n->node.name);
     life_note(c, n, &cmd->node_life.life, cmd->node_life.client_address);
     return 0;

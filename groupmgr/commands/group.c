@@ -122,7 +122,8 @@ static void group_configure(struct cluster *c, struct group_record *g, const str
     group_index(c, g);
     failback_replan(c, g);
     group_configured(c, g);
-    /* If the group waits for room, its new priority, preferred owners or needs may let it in. */
+    /* If the group waits for capacity, its new priority, preferred owners or needs may let it
+     * in. */
     room_need_less(c, g);
 }
 

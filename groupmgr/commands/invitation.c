@@ -263,7 +263,7 @@ uint32_t admission_check(const struct cluster *c, const struct command *cmd, str
         return refuse(reply, ERROR_ACCESS_DENIED,
                       "the invitation is for %.80s: give this machine that name, or invite %.80s",
                       i->name, cmd->name);
-    /* Every reader knows the id of a member's folder, so that id proves nothing. */
+    /* Every reader knows the id of a member's directory, so that id proves nothing. */
     if (same_disk && !listed && cluster_node_keys(c, id) != NULL)
         code = invited ? vacate_check(c, find_node(c, id), reply)
                        : refuse(reply, ERROR_ACCESS_DENIED,

@@ -62,8 +62,8 @@ static uint32_t node_up_check(const struct cluster *c, const struct command *cmd
         return c->node_count < NODES_MAX
                    ? 0
                    : refuse(reply, ERROR_CLUSTER_TOO_MANY_NODES, "%u nodes", (unsigned)NODES_MAX);
-    /* The node's votes in raft are in its former data folder: without them it must not vote under
-     * this id. */
+    /* The node's votes in raft are in its former data directory: without them it must not vote
+     * under this id. */
     if (strcmp(known->node.disk, text_or_empty(cmd->node_up.disk)) != 0)
         return refuse(reply, ERROR_CLUSTER_INSTANCE_ID_MISMATCH,
                       "node %u (%s) has another data directory than before: it must be evicted "
@@ -86,7 +86,7 @@ static void node_begin(struct cluster *c, struct node_record *n, const struct co
     n->node.address = xstrdup(text_or_empty(cmd->node_up.address));
     free(n->node.disk);
     n->node.disk = xstrdup(text_or_empty(cmd->node_up.disk));
-    if (node_is_vacant(c, n)) /* A founder has named no folder. */
+    if (node_is_vacant(c, n)) /* An initial member has named no directory. */
         access_forget_node(c, n->node.id);
     n->node.incarnation = c->index;
     n->node.renewed_seq = 0;

@@ -100,7 +100,7 @@ static void online_begin(struct cluster *c, struct group_record *g, const struct
     operation_instruct(c, g, cmd);
 }
 
-/* Queue the start of a group for which no node has room. */
+/* Queue the start of a group for which no node has capacity. */
 static void online_queue(struct cluster *c, struct group_record *g, const struct command *cmd)
 {
     operation_begin(c, g, OPERATION_ONLINE, CAUSE_REQUESTED_ONLINE);
@@ -119,7 +119,7 @@ uint32_t apply_group_online(struct cluster *c, const struct command *cmd, struct
         code = group_operable_check(g, reply);
     if (code == 0)
         code = online_host(c, g, cmd, reply, &d);
-    /* If no node has room, the group waits for it. But if the client named a node, the call is
+    /* If no node has capacity, the group waits for it. But if the client named a node, the call is
      * refused. */
     waits = code == ERROR_CLUSTER_RESOURCE_VETOED_MOVE_NOT_ENOUGH_RESOURCES_ON_DESTINATION &&
             cmd->operate.target == NULL && !group_runs(g);
@@ -238,7 +238,7 @@ static uint32_t move_queue(struct cluster *c, struct group_record *g, const stru
         g->group.operation = running;
         g->shown_operation = shown;
         if (keeps) {
-            placement_forget(c, g); /* The queued move is placed anew when its turn comes. */
+            placement_forget(c, g); /* The queued move is placed again when its turn comes. */
             g->planned = planned;
         }
         queue_put_next(c, g);

@@ -75,7 +75,7 @@ static void begin(struct cluster *c, struct resource_record *r, enum operation_k
 
 static void plan_online(struct cluster *c, struct resource_record *r, bool persist)
 {
-    /* Mark a provider that is started for a dependent as wanted online, like the dependent.
+    /* Set the desired state of a provider that is started for a dependent to Online, too.
      * Otherwise the next failover would start neither. */
     if (persist)
         wanted_set(c, r, r->resource.group->persistent_online ? -1 : 1);

@@ -51,7 +51,8 @@ static void follow(struct cluster *c, struct resource_record *r, bool was_wanted
 
 static void finish(struct cluster *c, struct group_record *g)
 {
-    /* A group that is neither wanted nor running needs no room, so a node may take it now. */
+    /* A group that is neither desired online nor running needs no capacity, so a node may take it
+     * now. */
     if (!group_is_wanted(g) && !group_runs(g))
         room_need_less(c, g);
     preempted_update(c, g);
@@ -66,7 +67,7 @@ void persistent_set_group(struct cluster *c, struct group_record *g, const struc
     if (cmd->settings.persistent == PERSISTENT_KEEP)
         return;
     g->group.persistent_online = cmd->settings.persistent == PERSISTENT_ONLINE;
-    changed_wanted(c, g); /* The resources' own `changed_index` does not tell of this. */
+    changed_wanted(c, g); /* The resources' own `changed_index` does not reflect this. */
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         struct resource *r = g->group.resources[i];
         bool was_wanted = r->persistent < 0 ? was_online : r->persistent == 1;

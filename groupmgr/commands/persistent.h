@@ -1,4 +1,4 @@
-/* Sets the wanted state of a group or resource by itself (PersistentState on Windows), as a part of
+/* Sets the desired state of a group or resource alone (PersistentState on Windows), as a part of
  * GROUP_SET and RESOURCE_SET. Nothing starts or stops because of it now. It counts when the cluster
  * next decides what to start: after a failure, a move or a cold start. */
 #ifndef HOLDFAST_GROUPMGR_COMMANDS_PERSISTENT_H
@@ -10,7 +10,7 @@
 uint32_t persistent_check(const struct cluster *c, const struct group_record *g,
                           const struct command *cmd, struct reply *reply);
 /* Return whether the command sets nothing else. Such a command must not make groups look for
- * other nodes or for room, as other settings do. */
+ * other nodes or for capacity, as other settings do. */
 bool persistent_is_all(const struct command *cmd);
 /* Set it, if the command gives it. The setting of a group replaces those of its resources, as an
  * online or offline of the group does. */

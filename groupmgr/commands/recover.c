@@ -1,9 +1,10 @@
-/* Recovery: a majority was lost for good, and the cluster goes on with one node, in a new epoch.
+/* Forced recovery: quorum was permanently lost, and the cluster continues with one node, in a new
+ * epoch.
  *
  * Only that node applies the command: its raft configuration has already been cut down to it alone
  * (node/membership/recovery.h), so no other node could agree or object. All other members are
  * *vacant* from then on (replace.c): their data is of the former epoch, and they come back with
- * empty folders, under their names. So their settings stay, and so do groups that only they may
+ * empty directories, under their names. So their settings stay, and so do groups that only they may
  * own. The remaining node owns all other groups. The remaining node's incarnation is over, too: its
  * lease ran out long ago. So nothing runs anywhere, and when the node comes up, it starts what the
  * administrator wants online, as after any start of a whole cluster.
@@ -18,8 +19,8 @@
  * TerminateBudget. Until the budget is over, the groups of these resources go to no other node
  * (terminate_budget.c).
  *
- * Users keep their rights, and a secured cluster stays secured. The keys of all other nodes go. So
- * do all invitations: the lost majority may have used or revoked them.
+ * Users keep their permissions, and a secured cluster stays secured. The keys of all other nodes
+ * go. So do all invitations: the lost majority may have used or revoked them.
  *
  * The command works once for each epoch: if it is repeated, it is refused and changes nothing. */
 #include <stdlib.h>
@@ -70,8 +71,8 @@ static void recover_tell(struct cluster *c, const struct node_record *self)
     bytes_release(&text);
 }
 
-/* Keep the folder of the remaining node, even if the node was marked to be replaced: its folder
- * is all that there is. */
+/* Keep the directory of the remaining node, even if the node was marked to be replaced: its
+ * directory is all that there is. */
 static void take_back(const struct cluster *c, struct node_record *self, const char *disk)
 {
     if (!node_is_vacant(c, self) || disk == NULL)
@@ -95,7 +96,7 @@ static void life_end(struct cluster *c, struct node_record *n, bool is_off)
     digest_touch(c, &n->tracked);
 }
 
-/* End the running resources of a group on the remaining node, since that node's life is over. */
+/* Stop the running resources of a group on the remaining node, since that node's life is over. */
 static void group_end(struct cluster *c, struct group_record *g, enum cause cause)
 {
     /* Do this first: after group_lose_lives(), no resource of the group looks as if it runs. */

@@ -1,19 +1,19 @@
-/* Replace a node whose data folder is lost: it comes back empty, under its name.
+/* Replace a node whose data directory is lost: it comes back empty, under its name.
  *
- * The node must not use its old id again: with that id it has voted in raft, and the empty folder
- * does not remember the votes. For administrators it is the same node, so everything that refers to
- * it by name stays: its settings, its places in lists of owners, the groups that it owns. Two
- * commands do this:
+ * The node must not use its old id again: with that id it has voted in raft, and the empty
+ * directory does not remember the votes. For administrators it is the same node, so everything that
+ * refers to it by name stays: its settings, its places in lists of owners, the groups that it owns.
+ * Two commands do this:
  *
- *     NODE_EVICT with NODE_EVICT_REPLACE    makes the node *vacant*: without a folder, and down
- *     NODE_JOIN of its name                 gives it the joining folder and a new id, which
- *                                           replaces the old one everywhere, for good
+ *     NODE_EVICT with NODE_EVICT_REPLACE    makes the node *vacant*: without a directory, and down
+ *     NODE_JOIN of its name                 gives it the joining directory and a new id, which
+ *                                           replaces the old one everywhere, permanently
  *
  * A guest of a secured cluster may not evict. Its NODE_JOIN with NODE_JOIN_REPLACE takes both
  * steps.
  *
- * *Invariant:* no id has two folders. A vacant node cannot come up, since NODE_UP is refused for a
- * folder that the state does not know, and with its new folder the node gets a new id.
+ * *Invariant:* no id has two directories. A vacant node cannot come up, since NODE_UP is refused
+ * for a directory that the state does not know, and with its new directory the node gets a new id.
  *
  * So no group has to move away, and even the only possible owner of a group can be replaced.
  * Clusters below REPLACE_LEVEL have no vacant nodes. */
@@ -28,8 +28,8 @@ void node_empty(struct cluster *c, struct node_record *n, const char *text);
 uint32_t vacate_check(const struct cluster *c, const struct node_record *n, struct reply *reply);
 /* Make `n` a vacant node if nothing prevents that. Returns 0, or refuses. */
 uint32_t node_vacate(struct cluster *c, struct node_record *n, struct reply *reply);
-/* replace_check() checks that a folder may join as the vacant node `n`; it returns 0, or refuses.
- * node_replace() then gives the node the id `next`, which is new. */
+/* replace_check() checks that a directory may join as the vacant node `n`; it returns 0, or
+ * refuses. node_replace() then gives the node the id `next`, which is new. */
 uint32_t replace_check(const struct cluster *c, const struct node_record *n,
                        const struct command *cmd, struct reply *reply);
 void node_replace(struct cluster *c, struct node_record *n, uint32_t next);

@@ -68,8 +68,8 @@ static void report_lock(struct cluster *c, struct resource_record *r, bool locke
 }
 
 /* Handle a failure inside a resource that itself goes on running (of a guest, say). To recover, the
- * resource must end first, and only the owner can end it. So ask the owner to end the resource and
- * report a failure; that report then counts as the failure. */
+ * resource must stop first, and only the owner can stop it. So ask the owner to end the resource
+ * and report a failure; that report then counts as the failure. */
 static void report_embedded_failure(struct cluster *c, struct resource_record *r)
 {
     enum { NONE, LOG_ONLY, RECOVER };

@@ -1,4 +1,4 @@
-/* Fencing: a lost node is switched off before its groups go on elsewhere.
+/* Fencing: a lost node is powered off before its groups fail over.
  *
  *     NONE -> UNDER_WAY -> CONFIRMED
  *                 |  `---> FAILED -> UNDER_WAY (again)
@@ -27,11 +27,11 @@ const char *fencing_fault(const struct cluster *c, const struct node_record *n);
 /* Begin to fence `n` if it has fence devices. Call this just before `n` is marked as down. If `n`
  * says that it has stopped, it needs no fencing. */
 void fencing_on_death(struct cluster *c, struct node_record *n, enum cause cause);
-/* Forget the fencing of the last life of `n`, because its next life begins. */
+/* Forget the fencing of the last incarnation of `n`, because its next incarnation begins. */
 void fencing_forget(struct node_record *n);
-/* Begin to fence `n`. If `power_on` is true, `n` is switched on again afterwards. */
+/* Begin to fence `n`. If `power_on` is true, `n` is powered on again afterwards. */
 void fencing_begin(struct cluster *c, struct node_record *n, bool power_on);
-/* Record that `n` is off, and let its groups go on elsewhere, even if its lease has not ended.
+/* Record that `n` is off, and let its groups fail over, even if its lease has not ended.
  * `text` may be NULL. */
 void fencing_confirm(struct cluster *c, struct node_record *n, enum cause cause, const char *text);
 /* Record that no device could switch `n` off; `text` says why. */

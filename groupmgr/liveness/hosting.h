@@ -18,7 +18,7 @@ void node_stops_hosting(struct cluster *c, struct node_record *n);
 /* If `n` can host groups now, continue everything that was waiting for a node. `cause` says what
  * has changed about `n`. */
 void node_hosts(struct cluster *c, struct node_record *n, enum cause cause);
-/* Mark `n` as down, and end its orderly stop or drain if one was under way. */
+/* Mark `n` as down, and end its graceful stop or drain if one was under way. */
 void node_leave(struct cluster *c, struct node_record *n, enum cause cause);
 
 #endif

@@ -15,9 +15,9 @@
 
 enum { BUSY_RETRY_MS = 1000 };
 
-/* Queue the start of `g`. Either its owner has no room for it, or it must keep away from another
- * group on that node. The start replaces a queued move: what matters now is only that the group
- * runs. */
+/* Queue the start of `g`. Either its owner has no capacity for it, or it must keep away from
+ * another group on that node. The start replaces a queued move: what matters now is only that the
+ * group runs. */
 static void start_wait(struct cluster *c, struct group_record *g, enum cause cause)
 {
     const struct operation *op = &g->group.operation;
@@ -144,7 +144,7 @@ bool room_take_for_start(struct cluster *c, struct group_record *g)
 
     if (need_lacking(g, g->owner) == g->need_count && !is_kept_away(c, g)) {
         account_claim(c, g);
-        /* If nothing starts after all, settling the group takes the room back. */
+        /* If nothing starts after all, settling the group takes the capacity back. */
         group_touch(c, g, CAUSE_PERSISTENT_STATE);
         return true;
     }

@@ -10,17 +10,17 @@
  * (Priority 0). The owner of `g` must be up. */
 void group_start(struct cluster *c, struct group_record *g, enum operation_kind kind,
                  enum cause cause);
-/* Take room for `g` on its owner before the cluster starts a resource of it. Takes nothing if `g`
- * has its room there already. Returns false if the owner has no room: `g` then waits in the queue
- * and starts when its turn comes. */
+/* Take capacity for `g` on its owner before the cluster starts a resource of it. Takes nothing if
+ * `g` has its capacity there already. Returns false if the owner has no capacity: `g` then waits in
+ * the queue and starts when its turn comes. */
 bool start_admit(struct cluster *c, struct group_record *g, enum cause cause);
 /* True if the cluster would start the group's resources that are wanted online. */
 bool group_is_to_start(const struct group_record *g);
 void start_due(struct cluster *c, struct group_record *g);
-/* Take room for `g`, which does not run, on its owner, before a resource of it starts there. If
+/* Take capacity for `g`, which does not run, on its owner, before a resource of it starts there. If
  * this returns true, the caller starts `g` in this command. If false, the caller queues the start
- * (queue_put()), and groups of lower priority make room if that helps. When the start's turn comes,
- * target_for_online() chooses the node; if it finds none, `g` keeps waiting. */
+ * (queue_put()), and groups of lower priority free capacity if that helps. When the start's turn
+ * comes, target_for_online() chooses the node; if it finds none, `g` keeps waiting. */
 bool room_take_for_start(struct cluster *c, struct group_record *g);
 /* Return whether start_admit() would succeed. */
 bool start_has_room(const struct cluster *c, const struct group_record *g);

@@ -291,7 +291,7 @@ static void follow_event(struct cluster *c, unsigned position)
 
 /* -------------------------------------------------------------- decisions */
 
-/* Give `o` its result. A fault that nothing mends comes before any other result, except that of a
+/* Give `o` its result. A fault that nothing fixes comes before any other result, except that of a
  * lost owner. */
 static void decide(struct cluster *c, struct outcome_record *record, enum outcome_result result,
                    uint32_t code)

@@ -2,10 +2,10 @@
  * events and the state that the other rules have made, and change nothing but outcomes.
  *
  * A call is done if the state that it asked for is reached and lasts, and if every resource stopped
- * and started in the way that it was told. A failure on the way does not count if a restart or a
- * failover mends it. So an outcome stays open for longer than the call's operation runs: until the
- * recovery is over, until services that cannot tell when they are ready have stayed Online for a
- * while (the proof), and after an offline until nothing may still run on a lost node.
+ * and started in the way that it was instructed. A failure on the way does not count if a restart
+ * or a failover fixes it. So an outcome stays open for longer than the call's operation runs: until
+ * the recovery is over, until services that cannot tell when they are ready have stayed Online for
+ * a while (the proof), and after an offline until nothing may still run on a lost node.
  *
  * Invariant: an open outcome is looked at in every command after which it could be decided. Each
  * condition in this file depends only on the group, on the nodes and on the time; every change of a

@@ -84,7 +84,7 @@ void cold_start_note_lease(struct cluster *c, const struct node_record *n)
 /* ------------------------------------------------------ the wait for owners */
 
 /* Return whether `n` may be about to come up and run its groups. A vacant node has lost its data
- * folder, so it must join first (replace.h). */
+ * directory, so it must join first (replace.h). */
 static bool host_is_awaited(const struct cluster *c, const struct node_record *n)
 {
     if (node_is_up(n))

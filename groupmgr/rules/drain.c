@@ -229,7 +229,8 @@ static bool drain_move_group(struct cluster *c, struct node_record *n, struct gr
         return false;
     c->placement_steps += c->node_count;
     if (!placement_exists(c, g, &elsewhere)) {
-        /* If room is not the reason, asking again is useless until a node or the group changes. */
+        /* If capacity is not the reason, asking again is useless until a node or the group
+         * changes. */
         g->agenda.stuck_at = placement_able_nodes(c, g, &elsewhere) == 0 ? c->node_changes : 0;
         return false;
     }
@@ -287,7 +288,7 @@ static struct drain_premises drain_premises(const struct cluster *c, const struc
 }
 
 /* A failed drain is woken whenever any group comes to rest. Return whether it would only fail
- * again. During an online call more groups need room (group_will_run()), so a failure then says
+ * again. During an online call more groups need capacity (group_will_run()), so a failure then says
  * nothing about other commands. */
 static bool drain_retry_is_vain(const struct cluster *c, const struct node_record *n)
 {
@@ -361,8 +362,8 @@ void drain_progress(struct cluster *c, struct group_record *g)
         return;
     if (g->owner->node.drain == DRAIN_IN_PROGRESS)
         drain_wake(g->owner);
-    /* The group's move or stop has ended: this may leave room on a node for another group, or let
-     * the next move begin. */
+    /* The group's move or stop has ended: this may leave capacity on a node for another group, or
+     * let the next move begin. */
     drains_retry(c);
 }
 

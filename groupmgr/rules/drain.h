@@ -22,7 +22,7 @@ void drain_end(struct cluster *c, struct node_record *n);
  * it. */
 void drain_wake(struct node_record *n);
 /* Retry the failed drains that allow a retry, and try again to bring back drained groups. Call this
- * when a node, a lock or room has changed. */
+ * when a node, a lock or capacity has changed. */
 void drains_retry(struct cluster *c);
 /* Handle the nodes that drain_wake() marked; true if there were any. */
 bool drains_run(struct cluster *c);

@@ -14,10 +14,10 @@
  * closed, plan the move for the time when it opens. */
 void failback_consider(struct cluster *c, struct node_record *n);
 void failback_due(struct cluster *c, struct group_record *g);
-/* Plan the failback of `g` anew. Call this when its preferred owners, AutoFailbackType or window
+/* Plan the failback of `g` again. Call this when its preferred owners, AutoFailbackType or window
  * have been changed. */
 void failback_replan(struct cluster *c, struct group_record *g);
-/* Plan all failbacks anew. Call this when the cluster's time has been changed: windows open by the
+/* Plan all failbacks again. Call this when the cluster's time has been changed: windows open by the
  * time of day. */
 void failbacks_replan(struct cluster *c);
 /* Go on with the planned failback of `g`, or give it up. Call this whenever `g` has been

@@ -279,7 +279,8 @@ static enum cause recovery_choose(struct cluster *c, struct resource_record *r, 
     /* After a lost lease the resource starts as it would after a restart of its node: whatever its
      * RestartAction, and without being counted. */
     if (lapsed || (cause != CAUSE_CANNOT_ONLINE_HERE && !early && restart_take(c, res))) {
-        /* If the resource failed in maintenance, other groups may have taken its room by now. */
+        /* If the resource failed in maintenance, other groups may have taken its capacity by
+         * now. */
         if (!start_admit(c, group_record(res->group), CAUSE_RESTART))
             return CAUSE_WAITS_FOR_CAPACITY;
         restart_plan(c, r);
@@ -328,7 +329,8 @@ void resource_fails(struct cluster *c, struct resource_record *r, enum cause cau
     if (cause == CAUSE_CANNOT_ONLINE_HERE)
         refusal_add(c, r, r->resource.group->owner);
     resource_enter_failed(c, r, cause, code, text);
-    /* A stop was planned, and the resource has ended, although not cleanly: go on with the plan. */
+    /* A stop was planned, and the resource has exited, although not cleanly: go on with the
+     * plan. */
     if (was_to_stop) {
         verdict_record(c, r, CAUSE_WAS_STOPPING);
         return;
@@ -474,7 +476,7 @@ void restart_due(struct cluster *c, struct resource_record *r)
     group_touch(c, group_record(r->resource.group), CAUSE_RESTART);
 }
 
-/* Try a failed resource anew, with all counters reset. Resources that wait for `r` start with it.
+/* Try a failed resource again, with all counters reset. Resources that wait for `r` start with it.
  */
 static void retry(struct cluster *c, struct resource_record *r)
 {
@@ -493,8 +495,8 @@ static void retry(struct cluster *c, struct resource_record *r)
     group_touch(c, g, CAUSE_RETRY);
 }
 
-/* Start a failed resource again, with the counters as they are. If other groups have taken its room
- * meanwhile, they keep it: this start is likely to fail. */
+/* Start a failed resource again, with the counters as they are. If other groups have taken its
+ * capacity meanwhile, they keep it: this start is likely to fail. */
 static void retry_early(struct cluster *c, struct resource_record *r)
 {
     struct group_record *g = group_record(r->resource.group);
@@ -512,7 +514,7 @@ static void retry_early(struct cluster *c, struct resource_record *r)
     group_touch(c, g, CAUSE_EARLY_RETRY);
 }
 
-/* Do nothing if `r` is no longer wanted, or if its retry was switched off meanwhile. */
+/* Do nothing if `r` is no longer wanted, or if its retry was powered off meanwhile. */
 void retry_due(struct cluster *c, struct resource_record *r)
 {
     if (r->resource.state != RESOURCE_FAILED || !resource_is_wanted(r) || r->resource.maintenance ||

@@ -5,7 +5,7 @@
 
 #include "groupmgr/state/record.h"
 
-/* Handle the failure of `r`: it ended by itself, or could not start or stop as ordered. `cause` is
+/* Handle the failure of `r`: it exited, or could not start or stop as ordered. `cause` is
  * CAUSE_FAILED, CAUSE_CANNOT_ONLINE_HERE or CAUSE_CANNOT_ONLINE_ANYWHERE. */
 void resource_fails(struct cluster *c, struct resource_record *r, enum cause cause, uint32_t code,
                     const char *text);
@@ -14,7 +14,7 @@ void resource_fails(struct cluster *c, struct resource_record *r, enum cause cau
  * the failure now. */
 void resource_recover(struct cluster *c, struct resource_record *r);
 /* Move groups that stayed Failed because no other node could take them. Call this when one more
- * node can host groups, or a node has more room. */
+ * node can host groups, or a node has more capacity. */
 void failures_look_elsewhere(struct cluster *c);
 /* Adapt the planned restart or retry of `r` to its new properties. `old` is a shallow copy from
  * before they were set. Does nothing below EARLY_RETRY_LEVEL. */

@@ -155,8 +155,8 @@ void resource_stays(struct cluster *c, struct resource_record *r, uint32_t code,
 
 /* ----------------------------------------------------------------- ending */
 
-/* Stop wanting `r` online, in a way that no cancelled operation undoes. If nothing else is wanted,
- * the group is no longer wanted either. */
+/* Stop wanting `r` online, in a way that no cancelled operation undoes. If no other resource should
+ * be online, the group's desired state becomes Offline. */
 static void unwant(struct cluster *c, struct resource_record *r)
 {
     struct group_record *g = group_record(r->resource.group);

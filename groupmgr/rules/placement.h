@@ -35,7 +35,7 @@ uint64_t placement_able_nodes(const struct cluster *c, const struct group_record
 /* Get 0, or the code that says why a client may not send `g` to `n`: 70 paused; 5985 in quarantine;
  * 5005 down or leaving, or the lost owner may still run the group; 5015 not a possible owner, or
  * refused by a handler; 5071 a witness, or enforced anti-affinity; 5079 it lacks a type; 5957 no
- * room. */
+ * capacity. */
 uint32_t placement_target_code(struct cluster *c, struct group_record *g,
                                const struct node_record *n, const struct question *q);
 

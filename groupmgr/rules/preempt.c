@@ -11,7 +11,7 @@
 #include "groupmgr/state/promise.h"
 #include "groupmgr/state/refused_nodes.h"
 
-/* Victims that would make room on one node. */
+/* Victims that would free capacity on one node. */
 struct sacrifice {
     struct node_record *n;
     struct group_list victims;
@@ -53,7 +53,7 @@ bool preemption_suffices(const struct need *needs, unsigned count, const struct 
     return true;
 }
 
-/* Compute what room `g` will lack on `n`. False if the possible victims below `priority` do not
+/* Compute what capacity `g` will lack on `n`. False if the possible victims below `priority` do not
  * have that much. */
 static bool sacrifice_begin(struct sacrifice *s, const struct group_record *g,
                             struct node_record *n, uint32_t priority)
@@ -73,7 +73,7 @@ static bool sacrifice_begin(struct sacrifice *s, const struct group_record *g,
     return true;
 }
 
-/* Return whether any need of `g` still lacks room if `freed` is freed of each. */
+/* Return whether any need of `g` still lacks capacity if `freed` is freed of each. */
 static bool lacks_any(const struct sacrifice *s, const struct group_record *g,
                       const uint64_t freed[])
 {
@@ -104,8 +104,8 @@ static void freed_book(uint64_t freed[], const struct group_record *g, const str
 }
 
 /* Choose victims: add one after the other, lowest priority and oldest first, until there is
- * room. Then drop those that are not needed, highest priority first. sacrifice_begin() has found
- * that there are enough. The caller releases s->victims. */
+ * capacity. Then drop those that are not needed, highest priority first. sacrifice_begin() has
+ * found that there are enough. The caller releases s->victims. */
 static void sacrifice_find(struct sacrifice *s, const struct group_record *g)
 {
     const struct group_list *able = &s->n->victims;
@@ -140,7 +140,7 @@ static bool is_cheaper(const struct sacrifice *a, const struct sacrifice *b)
     return a->priorities < b->priorities; /* If equal, keep the first: its node has the lower id. */
 }
 
-/* Return whether nothing but room keeps `g` from `n`, now or when the promises are kept. */
+/* Return whether nothing but capacity keeps `g` from `n`, now or when the promises are kept. */
 static bool lacks_only_room(const struct cluster *c, const struct group_record *g,
                             const struct node_record *n)
 {
@@ -152,8 +152,8 @@ static bool lacks_only_room(const struct cluster *c, const struct group_record *
            (c->settings.enforced_anti_affinity == 0 || !promised_to_rival(c, g, n));
 }
 
-/* Find the cheapest victims of all nodes. `best->n` is NULL if no victims would make enough room.
- * The caller releases best->victims. */
+/* Find the cheapest victims of all nodes. `best->n` is NULL if no victims would free enough
+ * capacity. The caller releases best->victims. */
 static void sacrifice_choose(const struct cluster *c, const struct group_record *g,
                              struct sacrifice *best)
 {
@@ -191,7 +191,7 @@ static bool preempt(struct cluster *c, struct group_record *g, unsigned promises
     struct sacrifice best;
     bool promises;
 
-    /* Nobody can take the promised room while its victims stop. */
+    /* Nobody can take the promised capacity while its victims stop. */
     if (g->promised_on != NULL && g->promised_on->giving_way > 0)
         return true;
     victims_renew(c);

@@ -1,14 +1,15 @@
 /* Preemption: takes groups offline for a group of higher priority, and starts them again when
- * there is room.
+ * there is capacity.
  *
  * Victims, the groups that are taken offline, stop by an ordinary operation. Until all victims on a
- * node are offline, the node takes no other group that needs room (need_lacking()), so that the
- * freed room adds up. Then the queue is served, the highest priority first. Nothing else is
- * remembered: if another group of higher priority takes the room first, preemption begins again.
+ * node are offline, the node takes no other group that needs capacity (need_lacking()), so that the
+ * freed capacity adds up. Then the queue is served, the highest priority first. Nothing else is
+ * remembered: if another group of higher priority takes the capacity first, preemption begins
+ * again.
  *
- * Groups that lack room in the same command get their own victims (promise.h), which stop side by
- * side. In later commands, a group that the coming room would hold chooses none: it waits until the
- * victims are offline. So a steady flow of new victims cannot keep a node closed. */
+ * Groups that lack capacity in the same command get their own victims (promise.h), which stop side
+ * by side. In later commands, a group that the coming capacity would hold chooses none: it waits
+ * until the victims are offline. So a steady flow of new victims cannot keep a node closed. */
 #ifndef HOLDFAST_GROUPMGR_RULES_PREEMPT_H
 #define HOLDFAST_GROUPMGR_RULES_PREEMPT_H
 
@@ -20,7 +21,7 @@
 enum { PROMISES_MAX = 256, QUEUED_PROMISES_MAX = 4 };
 
 /* Take groups of lower priority offline so that `g` can go to some node; false if that would not
- * help, or not now. The groups taken offline wait for room in the queue. */
+ * help, or not now. The groups taken offline wait for capacity in the queue. */
 bool preempt_for(struct cluster *c, struct group_record *g);
 /* As preempt_for(), at the turn of `g` in the queue. */
 void preempt_for_queued(struct cluster *c, struct group_record *g);
@@ -32,7 +33,7 @@ uint32_t preempts_below(const struct cluster *c, const struct group_record *g);
  * victims below `priority` stopped besides those that are stopping. Needs victims_renew(). */
 bool preemption_suffices(const struct need *needs, unsigned count, const struct node_record *n,
                          uint32_t priority);
-/* If `g` was preempted and is offline now, queue it to wait for room. True if the wait has
+/* If `g` was preempted and is offline now, queue it to wait for capacity. True if the wait has
  * begun. */
 bool preempted_wait(struct cluster *c, struct group_record *g);
 

@@ -202,9 +202,9 @@ bool queue_try(struct cluster *c, struct group_record *g)
     return queue_keep(c, g, wait);
 }
 
-/* Go on with a queued operation of `g`, unless it waits for room. Room is given out only in the
- * order of the queue: otherwise a preempted group would take its room back before the group that
- * preempted it could start. */
+/* Go on with a queued operation of `g`, unless it waits for capacity. Capacity is given out only in
+ * the order of the queue: otherwise a preempted group would take its capacity back before the group
+ * that preempted it could start. */
 bool queue_go_on(struct cluster *c, struct group_record *g)
 {
     return g->group.operation.wait != CAUSE_WAITS_FOR_CAPACITY && queue_try(c, g);
@@ -240,7 +240,7 @@ static struct turn *awake_sorted(struct cluster *c, unsigned *ret_count)
     return turns;
 }
 
-/* A group that begins may take room that the next one waits for, so settle it at once. */
+/* A group that begins may take capacity that the next one waits for, so settle it at once. */
 static void turn_take(struct cluster *c, struct group_record *g)
 {
     if (!group_awaits_hold(c, g) && queue_try(c, g))

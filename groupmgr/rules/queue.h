@@ -1,5 +1,5 @@
-/* The queue of operations that wait for a lock, for room, for a node, or for the end of what the
- * group is doing. A group whose operation is queued is treated as if it had none. When the
+/* The queue of operations that wait for a lock, for capacity, for a node, or for the end of what
+ * the group is doing. A group whose operation is queued is treated as if it had none. When the
  * operation's turn comes, everything is checked again, since much may have changed meanwhile. */
 #ifndef HOLDFAST_GROUPMGR_RULES_QUEUE_H
 #define HOLDFAST_GROUPMGR_RULES_QUEUE_H
@@ -13,7 +13,7 @@ void queue_put(struct cluster *c, struct group_record *g, enum cause wait);
  * end of each command. */
 void queue_run(struct cluster *c);
 /* Try to begin the queued operation of `g`, because `g` itself has changed. An operation that waits
- * for room is left alone. True if the operation has begun or was dropped. */
+ * for capacity is left alone. True if the operation has begun or was dropped. */
 bool queue_go_on(struct cluster *c, struct group_record *g);
 bool queue_try(struct cluster *c, struct group_record *g);
 /* Get what the queued operation of `g` has to wait for now; CAUSE_NONE if a try would begin or drop

@@ -63,7 +63,7 @@ struct survey {
     uint64_t changed;       /* Nodes to check. */
     /* For each bit of class_bits(), the nodes on which such a class has changed. */
     uint64_t changed_by_class[64];
-    /* The most room on any changed node, for the first few quantities that were asked for. */
+    /* The most capacity on any changed node, for the first few quantities that were asked for. */
     struct need rooms[ROOMS];
 };
 
@@ -115,7 +115,7 @@ static bool sleeper_meets_rival(const struct sleeper *s, const struct node_recor
     return class_list_others(&s->group->apart, s->group, n) > 0;
 }
 
-/* Get an amount of `quantity` that no changed node has more room for. */
+/* Get an amount of `quantity` that no changed node has more capacity for. */
 static uint64_t survey_room(struct survey *v, struct quantity *quantity)
 {
     for (struct need *room = v->rooms; room < v->rooms + ROOMS; room++) {
@@ -148,7 +148,7 @@ static uint64_t nodes_with_room(struct survey *v, const struct sleeper *s, uint6
     return fit;
 }
 
-/* Find out again which of the changed nodes have no room for the group, or keep it away. */
+/* Find out again which of the changed nodes have no capacity for the group, or keep it away. */
 static void sleeper_update(struct survey *v, struct sleeper *s)
 {
     uint64_t changed = s->able & v->changed, recount = 0;
@@ -175,7 +175,8 @@ static enum prospect sleeper_prospect(const struct sleeper *s)
     return (allowed & ~s->full) != 0 ? PROSPECT_ROOM : PROSPECT_NO_ROOM;
 }
 
-/* Return whether one of `nodes` would have room if the possible victims below `priority` went. */
+/* Return whether one of `nodes` would have capacity if the possible victims below `priority`
+ * went. */
 static bool room_comes(const struct survey *v, const struct sleeper *s, uint64_t nodes,
                        uint32_t priority)
 {
@@ -194,9 +195,9 @@ static bool sleeper_may_preempt(const struct survey *v, struct sleeper *s)
         if (v->c->promised.count >= QUEUED_PROMISES_MAX)
             return false;
         if (room_comes(v, s, emptying & v->c->promising, 0))
-            return true; /* It may be promised that room. */
+            return true; /* It may be promised that capacity. */
         if (room_comes(v, s, emptying & ~v->c->promising, 0))
-            return false; /* It waits for that room. */
+            return false; /* It waits for that capacity. */
         if (room_comes(v, s, nodes & s->unchecked, s->preempts_below))
             return true;
     }
@@ -235,7 +236,8 @@ static bool sleeper_make(struct cluster *c, struct survey *v, struct group_recor
     if (s->able == 0)
         return true;
     /* These cases are rare and brief, and a sleeper cannot describe them. Whether a group that is
-     * neither wanted nor running needs room depends on the command: group_will_run(). */
+     * neither desired online nor running needs capacity depends on the command:
+     * group_will_run(). */
     if ((!group_is_wanted(g) && !group_runs(g)) || g->share.toward != NULL ||
         (g->share.at != NULL && (s->able & node_bit(g->share.at)) != 0) ||
         (op->target != 0 && op->kind != OPERATION_MOVE))
@@ -309,7 +311,7 @@ struct group_record *sleepers_next(struct cluster *c, struct sleeper_walk *w,
         unseen_end = w->seen_at < end ? w->seen_at : end;
     } else if (!q->partly_seen && w->at < q->sleeper_count) {
         /* The rest of this walk sees the changes that were made during it. They stay noted for the
-         * sleepers that it has passed, which are few, since room goes to the first that fit. */
+         * sleepers that it has passed, which are few, since capacity goes to the first that fit. */
         q->partly_seen = true;
         q->seen_from = q->sleepers[w->at].rank;
     }

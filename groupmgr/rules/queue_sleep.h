@@ -4,7 +4,7 @@
  * - the group itself. Any change of it wakes the group (state/waiting.h).
  * - the premises: the nodes' states and types, some settings, the level. They are compared before
  *   each use, and a difference wakes all groups.
- * - the accounts: room, anti-affinity and possible victims on each node. When these change on a
+ * - the accounts: capacity, anti-affinity and possible victims on each node. When these change on a
  *   node, each sleeper is checked against that node alone, which takes a few comparisons.
  *
  * Invariant: a try of a sleeping group changes nothing, unless the premises differ or a change of

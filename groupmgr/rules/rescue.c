@@ -31,9 +31,9 @@ void group_lose_lives(struct cluster *c, struct group_record *g, enum cause caus
             (r->resource.state == RESOURCE_FAILED && cause != CAUSE_NODE_RESTARTED))
             resource_enter(c, r, RESOURCE_OFFLINE, cause);
     }
-    /* Update the account now: placing the next group asks how much room is left. */
+    /* Update the account now: placing the next group asks how much capacity is left. */
     account_update(c, g);
-    assert(g->share.at == NULL); /* The group runs nowhere, and takes no room. */
+    assert(g->share.at == NULL); /* The group runs nowhere, and takes no capacity. */
 }
 
 void group_outlive_owner(struct cluster *c, struct group_record *g, enum cause cause)
@@ -256,7 +256,7 @@ void group_rescue(struct cluster *c, struct group_record *g, enum cause cause)
         return;
     }
     if (d.host == NULL) {
-        /* Groups of lower priority may make room; then this group is placed again. */
+        /* Groups of lower priority may free capacity; then this group is placed again. */
         placement_nowhere(c, g, &d);
         if (group_is_to_start(g))
             preempt_for(c, g);
@@ -282,7 +282,7 @@ void group_restore(struct cluster *c, struct group_record *g)
 }
 
 /* True if the group needs another node now: it is parked, or its owner is down. Excludes groups
- * that wait for their owner to come back, to be switched off, or to end its services. */
+ * that wait for their owner to come back, to be powered off, or to end its services. */
 static bool group_is_stranded(const struct group_record *g)
 {
     if (node_is_up(g->owner))
@@ -295,8 +295,8 @@ static enum cause stranded_cause(const struct group_record *g)
     return node_is_up(g->owner) ? CAUSE_PERSISTENT_STATE : g->owner->node.why.cause;
 }
 
-/* rescue_stranded() runs each time a group frees room. So for a node that is up, it visits only the
- * groups that wait there, and not every group that the node owns. */
+/* rescue_stranded() runs each time a group frees capacity. So for a node that is up, it visits only
+ * the groups that wait there, and not every group that the node owns. */
 void rescue_stranded(struct cluster *c)
 {
     struct group_record **stranded = NULL;
@@ -323,7 +323,7 @@ void rescue_stranded(struct cluster *c)
             if (group_is_stranded(groups[j]))
                 stranded[count++] = groups[j];
     }
-    /* Sort the groups of all nodes together: the highest priority takes the free room first. */
+    /* Sort the groups of all nodes together: the highest priority takes the free capacity first. */
     groups_sort_by_priority(stranded, count);
     for (unsigned i = 0; i < count; i++) {
         turn_ms = placing_delay_ms(c, stranded, i, turn_ms);

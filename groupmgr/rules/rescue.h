@@ -26,7 +26,7 @@ void groups_restore(struct cluster *c, struct node_record *n);
 /* True if `g` is parked: its owner is up but cannot host it, and it waits for a node that can. */
 bool group_is_parked(const struct group_record *g);
 /* Try again to place all parked groups and all groups whose owner is down. Call this when a node,
- * room or a possible owner has been added. The cost grows with the number of these groups. */
+ * capacity or a possible owner has been added. The cost grows with the number of these groups. */
 void rescue_stranded(struct cluster *c);
 void rescue_due(struct cluster *c, struct group_record *g);
 

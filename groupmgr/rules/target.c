@@ -57,7 +57,7 @@ uint32_t target_check(struct cluster *c, struct group_record *g, struct node_rec
         return refuse(reply, ERROR_HOST_NODE_NOT_RESOURCE_OWNER, "%s", n->node.name);
     if (!group_possible_on(g, n))
         return target_lacks_type(n, g->group.resources[group_first_without_type(g, n)], reply);
-    /* If the group stays on its owner, check for room only if the group has to start. */
+    /* If the group stays on its owner, check for capacity only if the group has to start. */
     if (n == g->owner && (kind == OPERATION_MOVE || group_runs(g)))
         return 0;
     code = placement_target_code(c, g, n, &q);
@@ -71,8 +71,8 @@ uint32_t target_check(struct cluster *c, struct group_record *g, struct node_rec
     return 0;
 }
 
-/* Get the code for a placement that found no node. If some node lacks only room, return the code
- * for "no room", since there may be room later. In all other cases return `otherwise`. */
+/* Get the code for a placement that found no node. If some node lacks only capacity, return the
+ * code for "no room", since there may be capacity later. In all other cases return `otherwise`. */
 static uint32_t nobody_code(struct cluster *c, struct group_record *g, const struct question *q,
                             uint32_t otherwise)
 {
@@ -111,7 +111,7 @@ uint32_t target_for_online(struct cluster *c, struct group_record *g, bool choos
     reply->detail[0] = '\0';
     if (ret->host != NULL)
         return 0;
-    /* Only a group that does not run can wait for room. */
+    /* Only a group that does not run can wait for capacity. */
     code =
         group_runs(g)
             ? owner_code

@@ -1,4 +1,4 @@
-/* TerminateBudget: the time that a node gets to end a resource after the node's lease has run out.
+/* TerminateBudget: the time that a node gets to stop a resource after the node's lease has expired.
  * Some resources need more time to end than the lease allows. So when the node is declared down,
  * their group waits for the budget before it goes elsewhere.
  *
@@ -13,7 +13,7 @@
  * The wait is not counted in stamps, since they come from a node's wall clock, which may jump.
  * Instead, every node notes when it applied NODE_DOWN, by its own boot clock. Once the budget and
  * the possible drift between clocks have passed since then, the leader proposes NODE_ENDED.
- * NODE_DOWN is applied only after the lease has ended on the dead node's own clock
+ * NODE_DOWN is applied only after the lease has expired on the dead node's own clock
  * (node/lease/pulse.h), so by then the budget has ended there, too.
  *
  * Invariant: while `ending_ms` is set, placement.c excludes all nodes for the group

@@ -230,7 +230,7 @@ static bool transfer_may_take(const struct cluster *c, const struct group_record
 }
 
 /* Find the new owner: the target, or another node if the target can no longer take the group. If
- * there is none, the old owner keeps it: the group still has its room there. */
+ * there is none, the old owner keeps it: the group still has its capacity there. */
 static struct node_record *transfer_host(struct cluster *c, struct group_record *g)
 {
     struct decision d;

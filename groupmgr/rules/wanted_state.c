@@ -27,7 +27,7 @@ void wanted_set_all(struct cluster *c, struct group_record *g, bool online)
         changed_wanted(c, g);
     g->group.persistent_online = online;
     group_release_hold(c, g);
-    room_need_less(c, g); /* Resources that are not wanted need no room. */
+    room_need_less(c, g); /* Resources that are not wanted need no capacity. */
     for (unsigned i = 0; i < g->group.resource_count; i++)
         wanted_set(c, resource_record(g->group.resources[i]), -1);
     digest_touch(c, &g->tracked);
@@ -35,7 +35,7 @@ void wanted_set_all(struct cluster *c, struct group_record *g, bool online)
 
 void wanted_restore(struct cluster *c, struct group_record *g, const struct operation *op)
 {
-    /* Only a client's online and offline calls change the wanted state; the cluster's own rules
+    /* Only a client's online and offline calls change the desired state; the cluster's own rules
      * never do. */
     if (op->cause != CAUSE_REQUESTED_ONLINE && op->cause != CAUSE_REQUESTED_OFFLINE)
         return;

@@ -18,7 +18,7 @@
 enum { UNMAPPED_ID = 65534 };
 
 enum entry_form { ENTRY_INVALID, ENTRY_USER, ENTRY_UID, ENTRY_GID, ENTRY_SUBJECT, ENTRY_TOKEN };
-/* Tell what `name` (NULL is fine) names. *ret_number is written for ENTRY_UID and ENTRY_GID. */
+/* Return what `name` (NULL is fine) names. *ret_number is written for ENTRY_UID and ENTRY_GID. */
 enum entry_form entry_form_of(const char *name, uint32_t *ret_number);
 
 struct access_entry *entry_find(const struct cluster *c, const char *name);
@@ -30,7 +30,7 @@ void entry_remove(struct cluster *c, struct access_entry *e);
 
 uint32_t node_with_key(const struct cluster *c, const struct key_id *key); /* 0: none. */
 void node_keys_set(struct cluster *c, const struct node_keys *keys);
-/* Return whether node `id` was evicted, or has given up its data folder. */
+/* Return whether node `id` was evicted, or has given up its data directory. */
 bool node_is_gone(const struct cluster *c, uint32_t id);
 /* Remove the keys of node `id`, which is gone, and the invitations that were made through it. */
 void access_forget_node(struct cluster *c, uint32_t id);
@@ -42,7 +42,7 @@ struct invitation *invitation_find(const struct cluster *c, const struct invitat
 void invitation_insert(struct cluster *c, const struct invitation *i);
 void invitation_remove(struct cluster *c, struct invitation *i);
 /* Return whether calls through an evicted node count, because no member is up. That node then
- * leads, and may have the only copy of the state: a member can come back only by its invitation. */
+ * leads, and may have the only replica: a member can come back only by its invitation. */
 bool access_needs_gone_nodes(const struct cluster *c);
 /* Return whether `who` may have unused invitations. */
 bool author_may_invite(const struct cluster *c, const struct author *who);

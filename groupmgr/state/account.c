@@ -27,15 +27,15 @@ bool command_brings_online(const struct cluster *c)
 
 /* Commands that bring a group online choose a node before they record that the group is wanted. So
  * during such a command the answer is true for every group. This does not affect the other groups.
- * A group that is neither wanted nor running was placed as soon as a node could take it, regardless
- * of room. These commands give such a group no reason to move. */
+ * A group that is neither desired online nor running was placed as soon as a node could take it,
+ * regardless of capacity. These commands give such a group no reason to move. */
 bool group_will_run(const struct cluster *c, const struct group_record *g)
 {
     return command_brings_online(c) || group_is_wanted(g) || group_runs(g);
 }
 
 /* Return whether the group keeps its place on its owner: a resource of it runs, or will start
- * without asking for room again. */
+ * without asking for capacity again. */
 static bool has_place(const struct group_record *g)
 {
     if (operation_runs(&g->group.operation))
@@ -213,7 +213,7 @@ void account_forget_node(struct cluster *c, struct node_record *n)
     const struct strings none = {NULL, 0};
     struct group_record *g;
 
-    /* Groups that were moving to this node have another target by now, or none: book them anew.
+    /* Groups that were moving to this node have another target by now, or none: book them again.
      * Nodes are rarely removed, so walking all groups is acceptable. */
     if (n->arriving > 0)
         DL_FOREACH(c->groups, g) account_update(c, g);

@@ -8,7 +8,7 @@
  * all that is over, the place is free, and the group needs a new placement before it starts again.
  * A group takes up nothing if it is permanently Failed, parked, preempted, or not started for any
  * other reason. A group that moves has a place on its target, too, so that no other group takes
- * that room. */
+ * that capacity. */
 #ifndef HOLDFAST_GROUPMGR_ACCOUNT_H
 #define HOLDFAST_GROUPMGR_ACCOUNT_H
 
@@ -75,7 +75,7 @@ bool group_is_wanted(const struct group_record *g);
 /* Return whether the present command brings a group or a resource online. */
 bool command_brings_online(const struct cluster *c);
 /* Return whether the group runs, is wanted online, or is brought online by the present command.
- * Such a group takes up room on the node that it goes to. */
+ * Such a group takes up capacity on the node that it goes to. */
 bool group_will_run(const struct cluster *c, const struct group_record *g);
 /* Read the group's classes and needs again, after its properties were set. */
 void group_configured(struct cluster *c, struct group_record *g);
@@ -94,14 +94,14 @@ const char *account_fault(const struct cluster *c);
 
 /* ------------------------------------------------------------- account.c */
 
-/* Update where `g` has a place. Call this after each change of its owner, target, state or wanted
+/* Update where `g` has a place. Call this after each change of its owner, target, state or desired
  * state. group_book(), operation_target() and the end of each group_settle() call it. */
 void account_update(struct cluster *c, struct group_record *g);
 /* Update the load of the owner, after a change of what is wanted that may not settle `g`. */
 void account_follow_wanted(struct group_record *g);
-/* Note that a node has more room, or that a group with anti-affinity has left the node. The groups
- * that wait for this are tried again before the command ends: queued groups, groups whose owner is
- * down, and Failed groups. */
+/* Note that a node has more capacity, or that a group with anti-affinity has left the node. The
+ * groups that wait for this are tried again before the command ends: queued groups, groups whose
+ * owner is down, and Failed groups. */
 void room_freed(struct cluster *c);
 /* Note that the demands of `g` on a node have shrunk or changed: it has one more possible owner,
  * one resource fewer, or different needs. Calls room_freed() if `g` waits or is Failed, or its

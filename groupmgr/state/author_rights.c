@@ -1,4 +1,4 @@
-/* The rights of an author, the name under which it is shown, and the words of a refusal. */
+/* The permissions of an author, the name under which it is shown, and the words of a refusal. */
 #include <stdio.h>
 #include <string.h>
 
@@ -187,7 +187,7 @@ struct author_text author_name(const struct cluster *c, const struct author *who
     return whole_characters(t);
 }
 
-/* Word the refusal of a visitor that is not denied, or of holdfast-web itself. */
+/* Word the refusal of a web user that is not denied, or of holdfast-web itself. */
 static void web_refusal(const struct cluster *c, const struct author *who, enum access needed,
                         struct author_text *ret)
 {

@@ -32,7 +32,7 @@ static const struct authorship *keep(struct cluster *c, const struct authorship 
     return &r->by;
 }
 
-/* A guest's key has no name yet, so name the guest as its invitation does. */
+/* An enrolling client's key has no name yet, so use the name in its invitation. */
 static struct author_text name_of(const struct cluster *c, const struct command *cmd)
 {
     const struct invitation *i = NULL;

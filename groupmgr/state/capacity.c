@@ -168,8 +168,8 @@ void offers_release(struct node_record *n)
 
 /* ------------------------------------------------------------------- room */
 
-/* While groups on `n` go offline for a group of higher priority, `n` has no room for any other
- * group: once the room is free, the queue hands it out by priority. */
+/* While groups on `n` go offline for a group of higher priority, `n` has no capacity for any other
+ * group: once the capacity is free, the queue hands it out by priority. */
 static inline unsigned first_lacking(const struct need *needs, unsigned count,
                                      const struct node_record *n, bool counts)
 {

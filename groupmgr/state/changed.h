@@ -21,7 +21,7 @@ void changed_resource(struct cluster *c, struct resource_record *r);
 /* Note a change of everything: when counting begins, and when a recovery may have undone any. */
 void changed_all(struct cluster *c);
 
-/* Note that the name of a group is free again, since no object is left to tell of that. */
+/* Note that the name of a group is free again, since no object is left to record that. */
 void changed_group_names(struct cluster *c);
 /* Note a change of whether `g`, or a resource of it, is wanted online. */
 void changed_wanted(struct cluster *c, struct group_record *g);

@@ -1,4 +1,4 @@
-/* Common properties in words for people, with their units. Plain data, as in common_table.c. */
+/* Descriptions and units of the common properties. Plain data, as in common_table.c. */
 
 #include "groupmgr/properties.h"
 #include "groupmgr/state/record.h"
@@ -51,78 +51,78 @@ static const struct measure_word nothing[] = {{"none", UINT32_MAX}, {NULL, 0}};
 
 /* clang-format off */
 static const struct common_meaning resource_meanings[] = {
-    {"RestartAction", "what is done when it fails; failover: after restarts did not help", CHOICE(restart_actions)},
-    {"RestartThreshold", "restarts in a RestartPeriod, before a failover", PLAIN},
-    {"RestartPeriod", "time in which restarts are counted", IN(MS)},
-    {"RestartDelay", "time before a restart", IN(MS)},
-    {"RetryPeriodOnFailure", "longest time until a retry, when nothing helped", IN_OR(MS, no_period)},
-    {"EmbeddedFailureAction", "when something within it fails, such as a guest", CHOICE(embedded_actions)},
-    {"SeparateMonitor", "without effect", SWITCH},
-    {"PendingTimeout", "time without progress in starting or stopping, then it has failed", IN(MS)},
-    {"DeadlockTimeout", "without effect", IN(MS)},
-    {"LooksAlivePollInterval", "time between two quick checks; type: as its type says", IN_OR(MS, of_type)},
-    {"IsAlivePollInterval", "time between two thorough checks; type: as its type says", IN_OR(MS, of_type)},
-    {"TerminateBudget", "time that it has to stop, once its node has lost its lease", IN(MS)},
-    {"SelfFencing", "runs only where the node resets itself in time", SWITCH},
-    {"Description", "for people", PLAIN},
+    {"RestartAction", "action when the resource fails; failover: restart first, then fail over", CHOICE(restart_actions)},
+    {"RestartThreshold", "restarts allowed per RestartPeriod before a failover", PLAIN},
+    {"RestartPeriod", "period over which restarts are counted", IN(MS)},
+    {"RestartDelay", "delay before a failed resource is restarted", IN(MS)},
+    {"RetryPeriodOnFailure", "maximum delay before a resource that stayed Failed is retried", IN_OR(MS, no_period)},
+    {"EmbeddedFailureAction", "action when something inside the resource fails, such as a guest OS", CHOICE(embedded_actions)},
+    {"SeparateMonitor", "accepted, but has no effect", SWITCH},
+    {"PendingTimeout", "a start or stop fails after this long without progress", IN(MS)},
+    {"DeadlockTimeout", "accepted, but has no effect", IN(MS)},
+    {"LooksAlivePollInterval", "interval of the quick health check; type: the type's default", IN_OR(MS, of_type)},
+    {"IsAlivePollInterval", "interval of the thorough health check; type: the type's default", IN_OR(MS, of_type)},
+    {"TerminateBudget", "time allowed for stopping after the node's lease expires", IN(MS)},
+    {"SelfFencing", "run only on nodes that can self-fence (reset) in time", SWITCH},
+    {"Description", "free-form comment", PLAIN},
 };
 
 static const struct common_meaning group_meanings[] = {
-    {"Description", "for people", PLAIN},
-    {"FailoverThreshold", "failovers in a FailoverPeriod; nodes: one for each other node", CHOICE(per_node)},
-    {"FailoverPeriod", "time in which failovers are counted", IN(H)},
-    {"Priority", "who starts first and gets room; disabled: not started by the cluster", CHOICE(priorities)},
-    {"AutoFailbackType", "goes back to a node that it prefers, when that is there again", SWITCH},
-    {"FailbackWindowStart", "first hour of the day in which it may go back", CHOICE(nothing)},
-    {"FailbackWindowEnd", "hour of the day until which it may go back", CHOICE(nothing)},
-    {"DefaultOwner", "id of the node where somebody wanted it last", CHOICE(nothing)},
-    {"ColdStartSetting", "starts after all nodes were down; always and allowed: if it was wanted", CHOICE(cold_starts)},
-    {"ResiliencyPeriod", "time that it waits for a lost node; cluster: ResiliencyDefaultPeriod", IN_OR(S, of_cluster)},
-    {"GroupStartDelay", "time before the cluster starts it", IN(MS)},
-    {"PreferredSite", "Site of the nodes that it prefers", PLAIN},
-    {"AntiAffinityClassNames", "keeps apart from groups that share one", PLAIN},
-    {"AffinityClassNames", "is drawn to groups that share one", PLAIN},
-    {"Needs", "of the Capacities of its node, each NAME=NUMBER", PLAIN},
+    {"Description", "free-form comment", PLAIN},
+    {"FailoverThreshold", "failovers allowed per FailoverPeriod; nodes: one for each other node", CHOICE(per_node)},
+    {"FailoverPeriod", "period over which failovers are counted", IN(H)},
+    {"Priority", "precedence for starts and capacity; disabled: never started automatically", CHOICE(priorities)},
+    {"AutoFailbackType", "fail back to a preferred node when that node returns", SWITCH},
+    {"FailbackWindowStart", "hour of the day from which failback is allowed", CHOICE(nothing)},
+    {"FailbackWindowEnd", "hour of the day until which failback is allowed", CHOICE(nothing)},
+    {"DefaultOwner", "id of the node that an operator last chose for the group", CHOICE(nothing)},
+    {"ColdStartSetting", "start after all nodes were down; always, allowed: if desired Online", CHOICE(cold_starts)},
+    {"ResiliencyPeriod", "wait for a lost node before failover; cluster: ResiliencyDefaultPeriod", IN_OR(S, of_cluster)},
+    {"GroupStartDelay", "delay before the group is started automatically", IN(MS)},
+    {"PreferredSite", "prefer nodes with this Site", PLAIN},
+    {"AntiAffinityClassNames", "avoid nodes with a group that shares one of these names", PLAIN},
+    {"AffinityClassNames", "prefer nodes with a group that shares one of these names", PLAIN},
+    {"Needs", "node Capacities that the group uses, each NAME=NUMBER", PLAIN},
 };
 
 static const struct common_meaning node_meanings[] = {
-    {"Description", "for people", PLAIN},
-    {"Site", "where it is: a fault domain", PLAIN},
-    {"Rack", "where in its site: a fault domain", PLAIN},
-    {"Capacities", "what it has for the Needs of groups, each NAME=NUMBER", PLAIN},
-    {"AvoidPlacement", "receives groups only if no other node can", SWITCH},
-    {"FencingRequired", "its groups wait until it is known to be off", SWITCH},
-    {"FencingStaysOff", "is not switched on again after fencing", SWITCH},
-    {"FencingAfter", "time of silence, then it is fenced; lease: when its lease is over", IN_OR(MS, of_lease)},
-    {"FencingDelay", "time before its first fence device is used", IN(MS)},
+    {"Description", "free-form comment", PLAIN},
+    {"Site", "the node's site (a fault domain)", PLAIN},
+    {"Rack", "the node's rack within its site (a fault domain)", PLAIN},
+    {"Capacities", "capacity offered for the Needs of groups, each NAME=NUMBER", PLAIN},
+    {"AvoidPlacement", "place groups here only if no other node can run them", SWITCH},
+    {"FencingRequired", "fail over only once this node is confirmed off", SWITCH},
+    {"FencingStaysOff", "leave the node powered off after fencing", SWITCH},
+    {"FencingAfter", "fence the node after this long without contact; lease: at lease expiry", IN_OR(MS, of_lease)},
+    {"FencingDelay", "delay before the node's first fence device is used", IN(MS)},
 };
 
 static const struct common_meaning network_meanings[] = {
-    {"Description", "for people", PLAIN},
-    {"Role", "what it is for; only with `all` may a resource be given an address in it", CHOICE(network_roles)},
+    {"Description", "free-form comment", PLAIN},
+    {"Role", "use of the network; only `all` allows floating IPs in it", CHOICE(network_roles)},
 };
 
 static const struct common_meaning cluster_meanings[] = {
-    {"Description", "for people", PLAIN},
-    {"ClusterEnforcedAntiAffinity", "a group never goes to a node with one that it keeps apart from", SWITCH},
-    {"ClusterGroupWaitDelay", "time that groups wait for their nodes, after all were down", IN(S)},
-    {"ResiliencyDefaultPeriod", "time that groups wait for a lost node to come back", IN(S)},
-    {"QuarantineThreshold", "losses of a node in an hour, then it is in quarantine", CHOICE(no_limit)},
-    {"QuarantineDuration", "time that a quarantine lasts", IN(S)},
-    {"MinimumNeverPreemptPriority", "groups of at least this Priority are never pushed out", CHOICE(&priorities[1])},
-    {"MinimumPreemptorPriority", "groups of at least this Priority push out others", CHOICE(&priorities[1])},
-    {"DrainOnShutdown", "a node that stops moves its groups away first", SWITCH},
-    {"ParallelMoves", "groups that move at once in a drain or failback", PLAIN},
-    {"IgnorePersistentStateOnStartup", "after all nodes were down, no group is started", SWITCH},
-    {"FencingRequired", "groups of a lost node wait until it is known to be off", SWITCH},
-    {"UtcOffset", "local time is so far ahead of UTC, for the failback windows", IN(MIN)},
-    {"JoinSecret", "whom the founders' secret admits; founding: the founders; always: any node", CHOICE(join_secrets)},
+    {"Description", "free-form comment", PLAIN},
+    {"ClusterEnforcedAntiAffinity", "make anti-affinity between groups mandatory", SWITCH},
+    {"ClusterGroupWaitDelay", "how long groups wait for their nodes after a cold start", IN(S)},
+    {"ResiliencyDefaultPeriod", "how long groups wait for a lost node before failover", IN(S)},
+    {"QuarantineThreshold", "node failures per hour that trigger quarantine", CHOICE(no_limit)},
+    {"QuarantineDuration", "how long a node stays in quarantine", IN(S)},
+    {"MinimumNeverPreemptPriority", "groups of at least this Priority are never preempted", CHOICE(&priorities[1])},
+    {"MinimumPreemptorPriority", "groups of at least this Priority may preempt others", CHOICE(&priorities[1])},
+    {"DrainOnShutdown", "move groups off a node before it shuts down", SWITCH},
+    {"ParallelMoves", "maximum concurrent group moves in a drain or failback", PLAIN},
+    {"IgnorePersistentStateOnStartup", "start no groups after all nodes were down", SWITCH},
+    {"FencingRequired", "fail over only once the lost node is confirmed off", SWITCH},
+    {"UtcOffset", "offset of local time from UTC, for failback windows", IN(MIN)},
+    {"JoinSecret", "who may join with the cluster secret; founding: initial members; always: any node", CHOICE(join_secrets)},
 };
 
 static const struct common_meaning fence_meanings[] = {
-    {"FenceTimeout", "time that one call of its agent may take", IN(MS)},
-    {"FenceRetries", "how many more times it is tried", PLAIN},
-    {"FenceDelay", "time before it is used", IN(MS)},
+    {"FenceTimeout", "timeout for one run of the fence agent", IN(MS)},
+    {"FenceRetries", "retries after the fence agent fails", PLAIN},
+    {"FenceDelay", "delay before the fence device is used", IN(MS)},
 };
 /* clang-format on */
 

@@ -50,7 +50,7 @@ struct judging {
     struct judged nodes[NODES_MAX]; /* In the order of c->nodes. */
 };
 
-/* Judge which nodes are possible, and why the others are not. Changes nothing. */
+/* Decide which nodes are possible, and why the others are not. Changes nothing. */
 void judge_begin(struct judging *j, const struct cluster *c, const struct group_record *g,
                  const struct question *q);
 

@@ -30,7 +30,7 @@ void reread_forget_group(struct cluster *c, const struct group_record *g);
  * the next cluster_digest(). `dirty_before` is `dirty_count` from before the command. */
 void digests_keep_up(struct cluster *c, unsigned dirty_before);
 /* Renew a portion of the digests that a very large command, such as a node's death, has left. Only
- * pulses call this: one turn of the loop may apply a hundred other commands. */
+ * pulses call this: one loop iteration may apply a hundred other commands. */
 void digests_catch_up(struct cluster *c);
 
 #endif

@@ -6,7 +6,8 @@
  * the phase is cut off: from then on the rules begin nothing that a legal state can do without. No
  * queued operation, preemption, failback or further failover of a Failed group begins, and no new
  * timer falls due at once. What remains only finishes what has begun, and takes groups off nodes
- * that cannot keep them. An event tells of the cut, and the next phase runs all rules again.
+ * that cannot keep them. An event records the interruption, and the next phase runs all rules
+ * again.
  *
  * Only steps that all replicas take may be counted, never work that a cache can save. Private to
  * groupmgr. */

@@ -33,7 +33,7 @@ struct expression_error {
  *   and-chain   = operand { "and" operand }
  *   operand     = "[" name "]" | "(" expression ")"
  *
- * Blanks may stand between all of these; within square brackets everything belongs to the name, and
+ * Spaces may stand between all of these; within square brackets everything belongs to the name, and
  * "]]" is one "]". Keywords are case-insensitive. Returns false and fills `error` if `text` has
  * another form or is beyond a limit. */
 bool expression_parse(const char *text, struct arena *a, struct expression *ret,

@@ -11,7 +11,7 @@
  * does no harm.
  *
  * An older build could not even read a command of a later kind. A node proposes such a command only
- * if its own copy of the state shows that the level is in force. So the entry that raised the level
+ * if its own replica shows that the level is in force. So the entry that raised the level
  * comes before the command in the log, however old that copy is. The same goes for fields of a
  * later level, such as the author of a command.
  *

@@ -50,8 +50,8 @@ static inline bool node_is_up(const struct node_record *n)
     return n->node.state == NODE_UP || n->node.state == NODE_PAUSED;
 }
 
-/* True if no data folder belongs to the node. When a daemon next joins under the node's name, its
- * folder becomes the node's data folder. */
+/* True if no data directory belongs to the node. When a daemon next joins under the node's name,
+ * its directory becomes the node's data directory. */
 bool node_is_vacant(const struct cluster *c, const struct node_record *n);
 /* Count the nodes that may own groups: all but witnesses. */
 unsigned hosts_count(const struct cluster *c);

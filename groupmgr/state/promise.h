@@ -1,5 +1,5 @@
-/* Room that preemption has promised to a group. When many groups lack room at once, each must get
- * victims of its own; otherwise all would count on the room of the first victim.
+/* Capacity that preemption has promised to a group. When many groups lack capacity at once, each
+ * must get victims of its own; otherwise all would count on the capacity of the first victim.
  *
  * A promise reserves nothing: it counts only in the choice of further victims. It ends when the
  * group gets a place, and at the latest with the command, so snapshots need not store it. Private
@@ -14,7 +14,8 @@ void promise_make(struct cluster *c, struct group_record *g, struct node_record 
 /* End the promise to `g`, if it has one. */
 void promise_end(struct cluster *c, struct group_record *g);
 void promises_end(struct cluster *c);
-/* Return whether room on `n` is promised to a group that shares an anti-affinity class with `g`. */
+/* Return whether capacity on `n` is promised to a group that shares an anti-affinity class with
+ * `g`. */
 bool promised_to_rival(const struct cluster *c, const struct group_record *g,
                        const struct node_record *n);
 

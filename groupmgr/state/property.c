@@ -165,7 +165,7 @@ static void private_set(struct resource_record *r, const struct property *p)
     }
 }
 
-/* Return whether the handler of `r` reads the property `name` anew when `r` stops. */
+/* Return whether the handler of `r` reads the property `name` again when `r` stops. */
 static bool counts_at_stop(const struct resource *r, const char *name)
 {
     static const char *const of_guests[] = {"OfflineAction", "StatePath",        "LiveMigration",

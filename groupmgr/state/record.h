@@ -161,7 +161,7 @@ struct event_log {
 
 enum { KEYED_NODES_MAX = 2 * NODES_MAX }; /* Members, and founders that have never been up. */
 
-/* Rights, keys and invitations: access_list.h. */
+/* Permissions, keys and invitations: access_list.h. */
 struct access_lists {
     bool secured;
     bool opened;                  /* cluster_was_opened(). */
@@ -261,7 +261,7 @@ struct cluster {
     struct group_record *touched, *touched_last;
     uint64_t visit;
 
-    struct tracked *dirty; /* Objects to digest anew, the oldest change first. */
+    struct tracked *dirty; /* Objects to digest again, the oldest change first. */
     unsigned dirty_count;
     uint64_t objects_sum, sessions_sum;
     struct group_record *reread_next; /* The next that cluster_reread() takes; NULL: the first. */

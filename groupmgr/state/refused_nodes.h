@@ -6,7 +6,7 @@
  * - The exception is a failover after a failure, which does not go straight back to a node that is
  *   known to fail (tried_nodes.h). The retries go there later.
  * - A move to a refused node returns to its source if the group fails to start there.
- * - Refusals expire when the group has been in its wanted state for ten minutes. */
+ * - Refusals expire when the group has been in its desired state for ten minutes. */
 #ifndef HOLDFAST_GROUPMGR_STATE_REFUSED_NODES_H
 #define HOLDFAST_GROUPMGR_STATE_REFUSED_NODES_H
 
@@ -16,7 +16,7 @@
 void refusal_add(struct cluster *c, struct resource_record *r, uint32_t node);
 /* Allow `r` on each node again, because something about it has changed. */
 void refusals_clear(struct cluster *c, struct resource_record *r);
-/* Forget the refusals on `n`, which comes up anew or is evicted. Visits only
+/* Forget the refusals on `n`, which comes up again or is evicted. Visits only
  * resources with refusals. */
 void refusals_forget(struct cluster *c, const struct node_record *n);
 /* refusing_add() puts `r` on the list of resources with refusals. refusing_remove() takes `r` off

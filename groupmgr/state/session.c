@@ -89,7 +89,7 @@ bool session_admit(struct cluster *c, const struct command *cmd)
     bool is_node = cmd->kind == COMMAND_NODE_UP && c->level >= CALL_UNTIL_LEVEL;
     unsigned max = SESSIONS_MAX + (is_node ? SESSIONS_OF_NODES : 0);
 
-    /* Guests and authors without the right leave half of the table to the others. */
+    /* Enrolling and unauthorized clients may use only half of the table. */
     if (c->level >= ACCESS_LEVEL && cluster_access(c, &cmd->by) < ACCESS_OPERATE)
         max = SESSIONS_MAX / 2;
 

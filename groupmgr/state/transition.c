@@ -149,7 +149,7 @@ static struct event resource_event(const struct resource_record *r, enum resourc
     if (operation_runs(&res->group->operation) &&
         group_record(res->group)->cluster->level >= RESOURCE_EVENT_OPERATION_LEVEL)
         e.operation = res->group->operation.id;
-    if (!resource_is_pending(r)) { /* Tell how the start or stop ended, or why it failed. */
+    if (!resource_is_pending(r)) { /* Report how the start or stop ended, or why it failed. */
         e.code = res->status_code;
         e.text = (char *)(uintptr_t)res->status_text;
     }
@@ -162,7 +162,7 @@ static struct event resource_event(const struct resource_record *r, enum resourc
 
 /* End the maintenance of a resource that is being taken offline. Maintenance lasts while the
  * resource runs. It also lasts while the resource is Failed, because the resource shows as Failed
- * when an operator stops the service by hand. */
+ * when an operator stops the service manually. */
 static void maintenance_follow(struct cluster *c, struct resource_record *r)
 {
     if (!r->resource.maintenance || r->resource.state == RESOURCE_ONLINE ||
@@ -367,7 +367,7 @@ void group_note(struct cluster *c, struct group_record *g, enum cause cause, con
 /* Account for a group that was settled. A group is touched whenever what it runs, wants or is doing
  * changes. Each touched group is settled and then passed to this function. Only facts that other
  * groups need within the same command are recorded earlier: group_book() records a new owner,
- * operation_target() a target, and room_take_for_start() the room that is taken. */
+ * operation_target() a target, and room_take_for_start() the capacity that is taken. */
 static void group_account(struct cluster *c, struct group_record *g)
 {
     preempted_update(c, g);

@@ -12,7 +12,7 @@ void node_note(struct cluster *c, struct node_record *n, enum cause cause, const
 void resource_enter(struct cluster *c, struct resource_record *r, enum resource_state next,
                     enum cause cause);
 /* As resource_enter(), after a report of the owner. `text` is the handler's message; it is copied
- * and may be NULL. `code` is 0 if the start or stop went as it was told. */
+ * and may be NULL. `code` is 0 if the start or stop went as it was instructed. */
 void resource_enter_reported(struct cluster *c, struct resource_record *r, enum resource_state next,
                              uint32_t code, const char *text);
 /* End resource_has_lost_state(), because a client has asked for `r` to be online. */

@@ -14,7 +14,7 @@
 
 #include "groupmgr/state/record.h"
 
-/* Note that the group has failed on its owner and that no restart will mend it. */
+/* Note that the group has failed on its owner and that no restart will fix it. */
 void tried_add(struct cluster *c, struct group_record *g);
 /* Rank the last failure of `g` on `node`: a later failure has a higher rank. Returns 0 if there is
  * no recent failure. */

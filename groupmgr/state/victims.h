@@ -1,10 +1,10 @@
-/* The groups that could be preempted on each node, and how much room each range of priorities would
- * free there. Both are derived from the state, so that preemption finds out whether it can help
- * without looking at any group. Snapshots do not store them. Private to groupmgr.
+/* The groups that could be preempted on each node, and how much capacity each range of priorities
+ * would free there. Both are derived from the state, so that preemption finds out whether it can
+ * help without looking at any group. Snapshots do not store them. Private to groupmgr.
  *
  * A group is a possible victim while it has needs and a place (account.h), and has no operation and
  * no pending or locked resource. digest_touch() and each change of its place note the group here;
- * victims_renew() books the noted groups anew. */
+ * victims_renew() books the noted groups again. */
 #ifndef HOLDFAST_GROUPMGR_STATE_VICTIMS_H
 #define HOLDFAST_GROUPMGR_STATE_VICTIMS_H
 

@@ -38,8 +38,8 @@ struct waiter {
     struct group_record *prev, *next; /* In the list for its state, while it is awake. */
 };
 
-/* All that is needed to see whether a change of room matters to a sleeping group. The sleepers lie
- * side by side, since reading thousands of scattered group records takes too long. */
+/* All that is needed to see whether a change of capacity matters to a sleeping group. The sleepers
+ * lie side by side, since reading thousands of scattered group records takes too long. */
 struct sleeper {
     struct group_record *group; /* NULL: the group has woken; only `rank` is valid. */
     struct queue_rank rank;
@@ -49,8 +49,8 @@ struct sleeper {
     bool ignores_affinity;
     uint32_t preempts_below; /* Its victims must have a lower priority; 0: it does not preempt. */
     uint64_t classes;        /* class_bits() of its anti-affinity, if that is enforced. */
-    uint64_t able;           /* Nodes that only room or anti-affinity can exclude. */
-    uint64_t full;           /* Those of `able` that lack room. */
+    uint64_t able;           /* Nodes that only capacity or anti-affinity can exclude. */
+    uint64_t full;           /* Those of `able` that lack capacity. */
     uint64_t apart;          /* Those of `able` that enforced anti-affinity excludes. */
     uint64_t preempts_on;    /* Those of `able` on which it may preempt, apart from `apart`. */
     uint64_t unchecked;      /* Nodes on which preemption may have become possible. */
@@ -94,7 +94,7 @@ struct queue {
 };
 
 /* Make queue_run() retry the queued operations. Call this when something that they may wait for has
- * changed: room, a lock, a node or another operation. */
+ * changed: capacity, a lock, a node or another operation. */
 void queue_wake(struct cluster *c);
 /* queue_link() adds the group to the queued groups; queue_unlink() takes it out. Neither records an
  * event. */

@@ -47,7 +47,7 @@ uint32_t build_access_grant(struct building *b)
     if (param_is_given(b->params, "access") && !value_get_str(b->params, "access", 8, &access))
         access = "";
     if (strcmp(access, "read") != 0 && strcmp(access, "full") != 0) {
-        snprintf(b->fault, sizeof b->fault, "`access` is read or full");
+        snprintf(b->fault, sizeof b->fault, "`access` must be read or full");
         return ERROR_INVALID_PARAMETER;
     }
     b->cmd.access.change = strcmp(access, "full") == 0 ? ACCESS_GRANT_FULL : ACCESS_GRANT_READ;
@@ -82,12 +82,12 @@ uint32_t build_token_create(struct building *b)
         return code;
     if (param_is_given(b->params, "access") &&
         (!api_access_parse(value_get(b->params, "access"), &role) || role == ACCESS_NONE)) {
-        snprintf(b->fault, sizeof b->fault, "`access` is read, operate or full");
+        snprintf(b->fault, sizeof b->fault, "`access` must be read, operate or full");
         return ERROR_INVALID_PARAMETER;
     }
     value_get_str(b->params, "digest", SIZE_MAX, &digest);
     if (!key_id_parse(digest, &b->cmd.access.digest)) {
-        snprintf(b->fault, sizeof b->fault, "`digest` is sha256: and 64 hexadecimal digits");
+        snprintf(b->fault, sizeof b->fault, "`digest` must be sha256: and 64 hexadecimal digits");
         return ERROR_INVALID_PARAMETER;
     }
     b->cmd.name = arena_printf(&b->arena, "token:%s", b->cmd.name);

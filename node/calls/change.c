@@ -151,12 +151,12 @@ static void submit(struct building *b, const struct request *r, struct retry *t)
     }
     /* Below ACCESS_LEVEL no event names an author, so this line is the only record. */
     if (author_is_visitor(&r->caller->author) && b->cmd.by.kind == AUTHOR_CLUSTER)
-        log_info("access", "asked: %s from %s: %s %s",
+        log_info("access", "request: %s from %s: %s %s",
                  author_name(replica_cluster(b->api->config.replica), &r->caller->author).text,
                  r->caller->author.address, r->method->name,
                  b->cmd.name != NULL ? b->cmd.name : "");
     if (!relay_change(b->api->config.relay, &b->cmd, timeout_ms, change_answer, p)) {
-        rpc_reply_error(r->rpc, ERROR_INVALID_PARAMETER, "the call is too large");
+        rpc_reply_error(r->rpc, ERROR_INVALID_PARAMETER, "the request is too large");
         retry_free(t);
         free(p->warning);
         free(p);
@@ -174,7 +174,7 @@ static uint32_t check_safety(struct building *b)
         return why.code;
     }
     if (b->cmd.risk_running_twice && double_run_check(c, &b->cmd, &why) != 0)
-        build_warn(b, "a lost node may still run what this call is about: it can now run twice, "
+        build_warn(b, "a lost node may still run the affected resources: they can now run twice, "
                       "and destroy shared data");
     if (cluster_level(c) < DOUBLE_RUN_LEVEL)
         b->cmd.risk_running_twice = false;
@@ -197,7 +197,7 @@ void change_try(const struct request *r, const struct type_found *found, struct 
     value_get_uint(r->params, "until_ms", &b.cmd.until_ms);
     if (code == 0 && b.cmd.client != 0 && b.cmd.seq == 0) {
         code = ERROR_INVALID_PARAMETER;
-        snprintf(b.fault, sizeof b.fault, "a client counts its calls in `seq`, from 1");
+        snprintf(b.fault, sizeof b.fault, "`seq` must number the client's calls, starting at 1");
     }
     struct reply why = {0};
     if (code == 0) {

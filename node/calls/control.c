@@ -5,7 +5,7 @@
  *   peer.control      {id, code, data, limit_ms, client, seq, until_ms}
  *                                                                -> control_answer_write()
  *
- * The node that is asked first brings its copy of the state up to date: the client may just have
+ * The node that is asked first brings its replica up to date: the client may just have
  * moved the resource through another node. It then passes the control on to the owner. The owner
  * answers peer.control with a result also if the control has failed, so an error of that call
  * always comes from the way there. Whether the resource is online, only the owner's monitor
@@ -43,16 +43,16 @@ static uint32_t read_control(const struct value *params, struct control *ret, co
 {
     *ret = (struct control){0};
     value_get_bin(params, "data", &ret->input, &ret->len);
-    *ret_why = "`code` has 32 bits";
+    *ret_why = "`code` must be a 32-bit number";
     if (!value_get_u32(params, "code", &ret->code))
         return ERROR_INVALID_PARAMETER;
-    *ret_why = "only control codes with bit 21, the user's own, go to a resource";
+    *ret_why = "only user-defined control codes (bit 21) can be sent to a resource";
     if ((ret->code & CONTROL_USER) == 0)
         return ERROR_INVALID_FUNCTION;
-    *ret_why = "`data` has at most 64 KiB";
+    *ret_why = "`data` must have at most 64 KiB";
     if (ret->len > CONTROL_BYTES_MAX)
         return ERROR_INVALID_PARAMETER;
-    *ret_why = "a client counts its calls in `seq`, from 1";
+    *ret_why = "`seq` must number the client's calls, starting at 1";
     if (value_number(params, "client") != 0 && value_number(params, "seq") == 0)
         return ERROR_INVALID_PARAMETER;
     return 0;
@@ -139,7 +139,7 @@ static void fail(struct call *c, uint32_t code, const char *text)
 
 static void fail_for_owner(struct call *c, uint32_t code, const char *what)
 {
-    fail(c, code, arena_printf(&c->held->arena, "its owner, %s, %s", c->node, what));
+    fail(c, code, arena_printf(&c->held->arena, "the resource's owner, %s, %s", c->node, what));
 }
 
 static void on_told(uint32_t code, const char *message, const struct value *result, void *data)
@@ -148,7 +148,7 @@ static void on_told(uint32_t code, const char *message, const struct value *resu
 
     if (code == ERROR_INVALID_FUNCTION) /* COMPAT(level 2) */
         fail_for_owner(data, ERROR_CLUSTER_INCOMPATIBLE_VERSIONS,
-                       "has an older version of Holdfast, which takes no controls");
+                       "runs an older Holdfast that does not support control codes");
     else if (code == ERROR_TIMEOUT)
         fail_for_owner(data, ERROR_RESOURCE_CALL_TIMED_OUT,
                        "does not answer: the control may have run");
@@ -172,7 +172,7 @@ static void ask_there(struct call *c, const struct node *owner, uint64_t id, uns
         return;
     }
     if (rpc_conn_waiting(conn) > BACKLOG_BYTES_MAX) {
-        fail_for_owner(c, RPC_S_SERVER_TOO_BUSY, "has yet to read what was sent before");
+        fail_for_owner(c, RPC_S_SERVER_TOO_BUSY, "has not yet read earlier requests");
         return;
     }
     msgpack_sink_init(&m, &params);
@@ -206,7 +206,7 @@ static void pass_on(struct call *c)
     }
     owner = cluster_node(cluster, resource->group->owner);
     if (owner == NULL) {
-        fail(c, ERROR_RESOURCE_NOT_ONLINE, "its group has no owner");
+        fail(c, ERROR_RESOURCE_NOT_ONLINE, "the resource's group has no owner");
         return;
     }
     snprintf(c->node, sizeof c->node, "%s", owner->name);
@@ -243,7 +243,7 @@ void serve_control(const struct request *r)
 
     if (code == 0 && a->controls >= CALLS_MAX) {
         code = RPC_S_SERVER_TOO_BUSY;
-        why = "too many controls are under way on this node";
+        why = "too many control requests are running on this node";
     }
     if (code != 0) {
         rpc_reply_error(r->rpc, code, why);

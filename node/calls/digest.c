@@ -1,4 +1,4 @@
-/* cluster.digest: a digest of this node's own copy of the state, for comparing copies.
+/* cluster.digest: a digest of this node's own replica, for comparing copies.
  *
  * Digesting all bytes takes a second at 200 MB of state. A forked copy of this process does it
  * while a thread waits. The digest describes the moment of the fork.
@@ -119,7 +119,7 @@ static void digest_done(uv_work_t *work, int status)
 
     if (status != 0 || !q->complete)
         digest_refuse(q, ERROR_NOT_ENOUGH_MEMORY,
-                      "the process that was to read the state ended early");
+                      "the child process reading the cluster state exited early");
     else
         digest_reply(q);
 }
@@ -150,8 +150,7 @@ static void digest_judge(struct digest_query *q, const struct cluster *c)
         next = h->next;
         if (has_secrets && cluster_access(c, &r->caller->author) != ACCESS_FULL) {
             api_refuse(r, ERROR_ACCESS_DENIED,
-                       "the state has secrets, and its digest could give them away: ask with "
-                       "full access");
+                       "full access is required: the state's digest could reveal secrets");
         } else if (!rights_refuse_now(q->api, r->rpc, r->method)) {
             LL_PREPEND(q->calls, h);
             continue;
@@ -187,7 +186,7 @@ static void digest_begin(uv_work_t *work, int status)
     }
     struct view v = api_view(a, c);
     const struct node *self = cluster_node(c, v.self);
-    loop_latency_note(a->config.gap, "copying this process for its digest");
+    loop_latency_note(a->config.gap, "forking for a state digest");
     snprintf(q->node, sizeof q->node, "%s", self != NULL ? self->name : "");
     q->position = consensus_position(v.consensus);
     q->index = cluster_index(c);

@@ -80,12 +80,12 @@ struct guest *guest_new(const struct request *r)
     }
     if (!proof_read_claim(r->params, &g->claim))
         guest_refuse(g, ERROR_INVALID_PARAMETER,
-                     "a guest names one of `invitation` and `secret`, with 16 bytes, or "
-                     "`authority`; a `proof` has 96 bytes");
+                     "enrollment needs one of `invitation` (16 bytes), `secret` (16 bytes) or "
+                     "`authority`; `proof` must have 96 bytes");
     else if (g->claim.kind != PROOF_NONE && key_id_is_none(&g->tls.key))
         guest_refuse(g, ERROR_ACCESS_DENIED,
-                     "a proof counts only on TLS, from a caller that shows a key: use `holdfast "
-                     "login` or `holdfast node join`");
+                     "enrollment requires TLS with a client key: use `holdfast login` or `holdfast "
+                     "node join`");
     else
         return g;
     return NULL;
@@ -109,12 +109,13 @@ struct author guest_author(const struct guest *g)
 
 /* ------------------------------------------------------------------- sentences */
 
-static const char NO_CLAIM[] = "this call needs the proof of a token: use `holdfast login TOKEN` "
-                               "or `holdfast node join TOKEN`";
+static const char NO_CLAIM[] =
+    "this call needs an invitation token: use `holdfast login TOKEN` or `holdfast node join TOKEN`";
 static const char UNKNOWN[] =
-    "this cluster has no such invitation: it was revoked, ended long ago, or is of another "
+    "this cluster has no such invitation: it was revoked, expired long ago, or is for another "
     "cluster. Ask for a new token: `holdfast node invite NAME` or `holdfast user invite NAME`";
-static const char WRONG_PROOF[] = "the proof is wrong, or was made for another connection";
+static const char WRONG_PROOF[] =
+    "the proof of the token or secret is wrong, or is for another connection";
 
 /* Get why this node does not share the secret or the authority that the guest names, or NULL. */
 static const char *founder_fault(struct guest *g)
@@ -126,18 +127,18 @@ static const char *founder_fault(struct guest *g)
         return g->tls.subject != NULL ? NULL : g->tls.distrust;
     if (own->kind == PROOF_NONE)
         return arena_printf(&g->arena,
-                            "the file of %s has no %s, and the caller's has: give all founders the "
-                            "same, before their first start",
+                            "the configuration of %s has no %s, but the caller's does: configure "
+                            "all initial members alike before their first start",
                             node, g->claim.kind == PROOF_SECRET ? "`[cluster] secret`" : "[tls]");
     if (g->claim.kind != own->kind)
         return arena_printf(&g->arena,
                             "only one of %s and the caller has a `[cluster] secret`: give all "
-                            "founders the same file",
+                            "initial members the same file",
                             node);
     if (!proof_equal(g->claim.id, own->keys.id, sizeof g->claim.id))
         return arena_printf(&g->arena,
                             "%s and the caller have different secrets: copy one file of `[cluster] "
-                            "secret` to all founders, and restart those that got a new one",
+                            "secret` to all initial members, and restart those that got a new one",
                             node);
     return NULL;
 }
@@ -191,33 +192,31 @@ static const char *token_fault(struct guest *g)
         return arena_printf(
             a, "this token invites the node %s, not a user: use `holdfast node join`", i->name);
     if (g->name != NULL && !name_equal(g->name, i->name))
-        return arena_printf(a,
-                            "this token invites %s, not %s: take that name, or ask for another "
-                            "token",
-                            i->name, g->name);
+        return arena_printf(
+            a, "this token invites %s, not %s: use that name, or ask for another token", i->name,
+            g->name);
     if (g->name == NULL)
         g->name = arena_printf(a, "%s", i->name);
     return spent_fault(g, i);
 }
 
-/* Get why the founders' secret or the authority does not add this node, or NULL. */
+/* Get why the cluster secret or the authority does not add this node, or NULL. */
 static const char *adding_fault(struct guest *g)
 {
     const char *name = g->name != NULL ? g->name : "NAME";
     bool by_secret = g->claim.kind == PROOF_SECRET;
 
     /* An authority vouches for users and evicted nodes, too, so JoinSecret does not apply to it.
-     * The keyring of a founder is secured before the state is. */
+     * The keyring of an initial member is secured before the state is. */
     if (keyring_is_secured(g->api->config.keyring) &&
         (!by_secret || cluster_settings(cluster_of(g))->join_secret != JOIN_SECRET_ALWAYS))
         return arena_printf(&g->arena,
-                            "%s admits only founders. Run `holdfast node invite %s` on a member, "
-                            "and give its token to `holdfast node join`%s",
-                            by_secret ? "the founders' secret" : "the authority",
-                            shell_operand(name).text,
+                            "%s admits only initial members. Run `holdfast node invite %s` on a "
+                            "member, and give its token to `holdfast node join`%s",
+                            by_secret ? "the cluster secret" : "the CA", shell_operand(name).text,
                             by_secret ? "; or `holdfast cluster set JoinSecret=always`" : "");
     if (g->name == NULL)
-        return "a node must tell its `name`";
+        return "a joining node must send its `name`";
     if (g->claim.kind == PROOF_AUTHORITY && !proof_is_vouched_as(&g->tls, g->name))
         return arena_printf(&g->arena, "the certificate of node %s must have CN=%s, and has %s",
                             name, name, g->tls.subject);
@@ -293,7 +292,7 @@ static void prove(struct guest *g, const uint8_t member_key[PROOF_KEY_BYTES])
     sink_map(&m.sink, g->claim.kind != PROOF_AUTHORITY);
     if (g->claim.kind != PROOF_AUTHORITY)
         sink_kv_bin(&m.sink, "proof", proof, sizeof proof);
-    guest_answer(g, &result, "this node has proved itself to a guest");
+    guest_answer(g, &result, "this node has authenticated itself to an enrolling client");
     bytes_release(&result);
 }
 
@@ -317,7 +316,7 @@ void serve_prove(const struct request *r)
     if (g == NULL)
         return;
     if (g->claim.kind == PROOF_TOKEN) {
-        /* The invitation may be newer than this copy of the state. */
+        /* The invitation may be newer than this replica. */
         relay_glance(r->api->config.relay, READ_MS, on_prove_read, g);
         return;
     }

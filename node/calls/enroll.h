@@ -1,8 +1,9 @@
-/* Calls of guests: callers whose keys are not listed, and which prove a token or the founders'
- * secret instead (net/auth/proof.h). Each call carries its proof, so a connection has no state.
+/* Enrollment calls. A "guest" is a caller with an unregistered key that authenticates with a token
+ * or the cluster secret (net/auth/proof.h). Each call carries its proof, so a connection has no
+ * state.
  *
  * Invariant: each guest ends in exactly one guest_refuse() or guest_answer(), and that writes it to
- * the journal. */
+ * the audit log. */
 #ifndef HOLDFAST_NODE_CALLS_ENROLL_H
 #define HOLDFAST_NODE_CALLS_ENROLL_H
 
@@ -22,7 +23,7 @@ struct guest {
     struct tls_peer tls;       /* Zeroed for a plain connection. */
     struct proof_claim claim;  /* PROOF_NONE: a node that joins an open cluster. */
     const char *name;          /* The name that the guest wants, or that it was invited under. */
-    const char *disk;          /* The data folder of a node; NULL: not told. */
+    const char *disk;          /* The data directory of a node; NULL: not reported. */
     const char *unfit;         /* Why a node finds that its [tls] does not fit; NULL: not told. */
     struct command cmd;        /* The command to propose; kind 0: none. */
     enum invitation_role role; /* These two are the arguments of guest_admit(). */
@@ -31,11 +32,11 @@ struct guest {
 
 /* Begin to serve `r`. Returns NULL after a refusal: the claim is malformed, or is not on TLS. */
 struct guest *guest_new(const struct request *r);
-/* Check the proof of the founders' secret, or the authority's word. Returns false after a
+/* Check the proof of the cluster secret, or the authority's word. Returns false after a
  * refusal. */
 bool guest_check_founder(struct guest *g);
 /* Refuse the guest, or call `then`: the guest has proved a claim that lets it in now, as far as a
- * copy of the state that is as new as the call can tell. `role` is what the invitation must be for:
+ * replica that is as new as the call can tell. `role` is what the invitation must be for:
  * INVITE_NODE, or INVITE_READER for any user. */
 void guest_admit(struct guest *g, enum invitation_role role, void (*then)(struct guest *g));
 /* Get the invitation that the guest names; NULL: there is none. */

@@ -1,4 +1,5 @@
-/* The calls of guests once a member has proved itself (guest.h), except peer.join (join.c). */
+/* The enrollment calls after a member has authenticated itself (enroll.h), except peer.join
+ * (join.c). */
 #include "base/error.h"
 #include "consensus/storage/bootstrap_id.h"
 #include "net/msgpack.h"
@@ -11,15 +12,15 @@
 #include "node/replica/replica.h"
 #include "node/server/server.h"
 
-/* After `cluster secure --off` no key is refused, so none is noted. The founder opens when it has
- * the state, and then announces its key. */
+/* After `cluster secure --off` no key is refused, so none is noted. The initial member opens when
+ * it has the state, and then announces its key. */
 static bool is_open_on_purpose(const struct api *a)
 {
     return !keyring_is_secured(a->config.keyring) &&
            cluster_was_opened(replica_cluster(a->config.replica));
 }
 
-/* peer.found: a founder tells its key; see node/peers/bootstrap_keys.h. */
+/* peer.found: an initial member reports its key; see node/peers/bootstrap_keys.h. */
 void serve_found(const struct request *r)
 {
     struct api *a = r->api;
@@ -36,9 +37,9 @@ void serve_found(const struct request *r)
     if (fault == NULL)
         fault = founders_refusal(value_number(r->params, "founders"), a->config.founders);
     if (fault == NULL && g->claim.kind != PROOF_SECRET)
-        fault = "peer.found needs the founders' secret";
+        fault = "peer.found needs the cluster secret";
     if (fault == NULL && to != a->config.self)
-        fault = "the node that is called is not at this address";
+        fault = "the requested node is not at this address";
     if (fault == NULL && is_open_on_purpose(a))
         code = 0;
     else if (fault == NULL)
@@ -47,7 +48,7 @@ void serve_found(const struct request *r)
         guest_refuse(g, code, fault);
     else
         guest_answer(g, NULL,
-                     arena_printf(&g->arena, "has proved that it is founder %s",
+                     arena_printf(&g->arena, "has authenticated as initial member %s",
                                   replica_label(a->config.replica, id).text));
 }
 

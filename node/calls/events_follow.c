@@ -109,7 +109,8 @@ static bool drop_if_behind(struct connection *c)
 
     if (waiting <= EVENTS_WAITING_MAX)
         return false;
-    log_warn("api", "%s follows events and does not read them: %zu bytes wait; disconnected",
+    log_warn("api",
+             "disconnected %s: the client is not reading its event stream (%zu bytes queued)",
              c->caller.address, waiting);
     follow_end(c);
     rpc_close(c->rpc);

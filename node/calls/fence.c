@@ -112,8 +112,7 @@ static void decide(struct agent_search *s)
         refuse(s, ERROR_NOT_SUPPORTED, s->unfit);
     } else {
         snprintf(why, sizeof why,
-                 FORMAT_UNKNOWN_FENCE_AGENT
-                 "%s: install it first, or set it all the same with --force",
+                 FORMAT_UNKNOWN_FENCE_AGENT "%s: install it first, or set it anyway with --force",
                  s->agent, s->names);
         refuse(s, ERROR_NOT_FOUND, why);
     }
@@ -259,7 +258,7 @@ static void test_devices(uint32_t code, void *data)
     free(t);
 }
 
-/* Bring this node's copy of the state up to date first: the devices may just have been set through
+/* Bring this node's replica up to date first: the devices may just have been set through
  * another node. */
 void serve_fence_test(const struct request *r)
 {

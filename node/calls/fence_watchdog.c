@@ -140,8 +140,8 @@ static void go_on(struct asked *asked)
         executor_try_watchdog(a->config.executor, on_begun, asked);
     else
         refuse(asked, ERROR_CLUSTER_NO_QUORUM,
-               "too few other voters would go on running: some do not answer, or are about to be "
-               "reset as well. Wait for them, or reset this node all the same with --force");
+               "the reset would lose quorum: other voters do not answer, or are also about to be "
+               "reset. Wait for them, or reset this node anyway with --force");
 }
 
 static void on_sign(uint32_t code, const char *message, const struct value *result, void *data)
@@ -215,19 +215,18 @@ static void begin(struct api *a, struct rpc_request *r, bool force)
 
     if (running != NULL) {
         snprintf(text, sizeof text,
-                 "%s runs there: drain the node first, or reset it all the same with --force",
-                 running);
+                 "%s runs there: drain the node first, or reset it anyway with --force", running);
         rpc_reply_error(r, ERROR_RESOURCE_ONLINE, text);
         return;
     }
     if (is_about_to_reset(a)) {
-        rpc_reply_error(r, ERROR_INVALID_STATE, "it is about to be reset already");
+        rpc_reply_error(r, ERROR_INVALID_STATE, "the node is already about to be reset");
         return;
     }
     if (!force && !fence_can_spare_self(a->config.fence)) {
         rpc_reply_error(r, ERROR_CLUSTER_NO_QUORUM,
-                        "the other voters that are up are no majority without it, so everything "
-                        "would end: start more nodes first, or reset it all the same with --force");
+                        "without the node, quorum would be lost and all services would stop: start "
+                        "more nodes first, or reset it anyway with --force");
         return;
     }
     asked = xcalloc(1, sizeof *asked);
@@ -262,7 +261,7 @@ static void on_told(uint32_t code, const char *message, const struct value *resu
 
     if (code == ERROR_INVALID_FUNCTION) { /* COMPAT(level 2) */
         code = ERROR_NOT_SUPPORTED;
-        message = "its programs are too old for this: upgrade them";
+        message = "the node's Holdfast version is too old for this: upgrade it";
     }
     if (code != 0) {
         rpc_reply_error(data, code, message);
@@ -284,7 +283,7 @@ static void ask_there(const struct api *a, struct rpc_request *r, const struct n
 
     if (conn == NULL || (begin && down)) {
         rpc_reply_error(r, down ? ERROR_HOST_NODE_NOT_AVAILABLE : ERROR_RETRY,
-                        down ? "it is down" : "it is not connected at the moment");
+                        down ? "the node is down" : "the node is not connected at the moment");
         return;
     }
     msgpack_sink_init(&m, &asked);

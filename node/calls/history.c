@@ -47,11 +47,11 @@ static uint64_t moment_ms(const struct past_query *q, const struct cluster *past
 }
 
 static void write_past(const struct past_query *q, struct cluster *past,
-                       const struct chronicle *chronicle, struct sink *s)
+                       const struct story_log *story_log, struct sink *s)
 {
     /* The view has no consensus and no executor: they would show the present leader and processes,
      * not those at the requested time. */
-    struct view v = {.cluster = past, .self = q->api->config.self, .chronicle = chronicle};
+    struct view v = {.cluster = past, .self = q->api->config.self, .story_log = story_log};
 
     if (q->overview) {
         view_overview(&v, moment_ms(q, past), "", s);
@@ -76,16 +76,16 @@ static void on_work(uv_work_t *work)
 {
     struct past_query *q = (struct past_query *)work;
     struct cluster *past = NULL;
-    struct chronicle *chronicle = NULL;
+    struct story_log *story_log = NULL;
     struct msgpack_sink m;
 
     q->code = past_read(q->api->config.raft_dir, q->at, q->limit, &past,
-                        q->overview ? &chronicle : NULL, &q->why);
+                        q->overview ? &story_log : NULL, &q->why);
     msgpack_sink_init(&m, &q->answer);
     if (q->code == 0)
-        write_past(q, past, chronicle, &m.sink);
+        write_past(q, past, story_log, &m.sink);
     cluster_free(past);
-    chronicle_free(chronicle);
+    story_log_free(story_log);
 }
 
 static void on_work_done(uv_work_t *work, int status)
@@ -122,7 +122,7 @@ void serve_past(const struct request *r)
     if (param_is_given(r->params, "detail") && !overview &&
         (!value_get_str(r->params, "detail", 16, &text) || !view_detail_read(text, &detail))) {
         rpc_reply_error(r->rpc, ERROR_INVALID_PARAMETER,
-                        "`detail` is all, state, name or overview");
+                        "`detail` must be all, state, name or overview");
         return;
     }
     if (!has_index && !has_time) {
@@ -130,7 +130,7 @@ void serve_past(const struct request *r)
         return;
     }
     if (overview && !has_index && is_future(r, at.stamp_ms)) {
-        rpc_reply_error(r->rpc, ERROR_NOT_FOUND, "that time has not come yet");
+        rpc_reply_error(r->rpc, ERROR_NOT_FOUND, "the requested time is in the future");
         return;
     }
     q = xcalloc(1, sizeof *q);

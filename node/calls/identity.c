@@ -26,8 +26,8 @@ static void write_node(const struct cluster *c, const struct node *n, struct sin
         sink_str(s, key_id_text(&keys->keys[i]).text);
 }
 
-/* Write a founder that has a key and has never been up. A login needs that key: no voucher leads
- * to it. */
+/* Write an initial member that has a key and has never been up. A login needs that key: no voucher
+ * leads to it. */
 static void write_founder(const struct node_keys *keys, struct sink *s)
 {
     sink_map(s, 5);

@@ -1,9 +1,9 @@
-/* identity.assume: holdfast-web says for which visitor a connection speaks.
+/* identity.assume: holdfast-web says for which web user a connection speaks.
  *
  * Invariant: a connection on which this call has succeeded has served no other call, and each later
- * call is judged as the visitor's alone. The call must be the first of its connection, so nothing
- * that was begun with the rights of holdfast-web goes on; and rights_judge() refuses it to a
- * visitor, so there is no way back. docs/internals/identity.md has the whole argument. */
+ * call is judged as the web user's alone. The call must be the first of its connection, so nothing
+ * that was begun with the permissions of holdfast-web goes on; and rights_judge() refuses it to a
+ * web user, so there is no way back. docs/internals/identity.md has the whole argument. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -35,14 +35,14 @@ static const char *take_account(const struct value *params, struct arena *a, str
     if (list == NULL || list->len == 0)
         return NULL;
     if (list->len > AUTHOR_GIDS_MAX)
-        return "`gids` has at most 1024 groups";
+        return "`gids` must have at most 1024 groups";
     who->gids = gids = arena_alloc(a, list->len * sizeof *gids);
     for (; who->gid_count < list->len; who->gid_count++) {
         const struct value *text = &list->items[who->gid_count];
         unsigned long long gid = strtoull(text->str, NULL, 10);
 
         if (text->len == 0 || strspn(text->str, "0123456789") != text->len || gid > UINT32_MAX)
-            return "`gids` has the numbers of groups, each as a text of digits";
+            return "`gids` must list group ids as strings of digits";
         gids[who->gid_count] = (uint32_t)gid;
     }
     return NULL;
@@ -56,11 +56,11 @@ static const char *take_key(const struct value *params, struct arena *a, struct 
     if (!key_id_parse(key, &who->key) || key_id_is_none(&who->key))
         return "a token or a certificate needs `key`: sha256: and 64 hexadecimal digits";
     if (who->role != ACCESS_NONE)
-        return "a token or a certificate has no `role` but that in the list of access";
+        return "`role` is not allowed with a token or certificate: the access list decides";
     if (who->kind == AUTHOR_TOKEN || !param_is_given(params, "subject"))
         return NULL;
     who->subject = take_text(params, "subject", AUTHOR_SUBJECT_BYTES_MAX, a);
-    return who->subject == NULL ? "`subject` has at most 1024 bytes" : NULL;
+    return who->subject == NULL ? "`subject` must have at most 1024 bytes" : NULL;
 }
 
 /* Fill `who` with texts in `a`. Returns NULL, or what is wrong. */
@@ -70,9 +70,9 @@ static const char *take_visitor(const struct value *params, struct arena *a, str
         if (value_is_str(value_get(params, "kind"), author_kind_name(kind)))
             who->kind = kind;
     if (!author_is_visitor(who))
-        return "`kind` is password, token, certificate or anonymous";
+        return "`kind` must be password, token, certificate or anonymous";
     if (param_is_given(params, "role") && !api_access_parse(value_get(params, "role"), &who->role))
-        return "`role` is none, read, operate or full";
+        return "`role` must be none, read, operate or full";
     who->address = take_text(params, "address", NAME_BYTES_MAX, a);
     if (who->kind == AUTHOR_ACCOUNT)
         return take_account(params, a, who);

@@ -23,7 +23,7 @@ static uint32_t take_bytes(struct building *b, const char *key, uint8_t *ret, si
         memcpy(ret, given, size);
         return 0;
     }
-    snprintf(b->fault, sizeof b->fault, "`%s` has %zu bytes", key, size);
+    snprintf(b->fault, sizeof b->fault, "`%s` must have %zu bytes", key, size);
     return ERROR_INVALID_PARAMETER;
 }
 
@@ -33,9 +33,10 @@ static uint32_t take_id(struct building *b)
 
     value_get_str(b->params, "id", ID_DIGITS, &text);
     if (strspn(text, DIGITS) != ID_DIGITS) {
-        snprintf(b->fault, sizeof b->fault,
-                 "the id of an invitation has %d digits: `holdfast access list --invitations`",
-                 ID_DIGITS);
+        snprintf(
+            b->fault, sizeof b->fault,
+            "the id of an invitation must have %d digits: `holdfast access list --invitations`",
+            ID_DIGITS);
         return ERROR_INVALID_PARAMETER;
     }
     for (unsigned i = 0; i < ID_DIGITS; i++)
@@ -66,10 +67,10 @@ uint32_t build_invitation_create(struct building *b)
             b->cmd.invite.role = role;
     b->cmd.invite.valid_s = INVITATION_VALID_S;
     if (b->cmd.invite.role == 0)
-        snprintf(b->fault, sizeof b->fault, "`role` is node, read or full");
+        snprintf(b->fault, sizeof b->fault, "`role` must be node, read or full");
     else if (param_is_given(b->params, "valid_s") &&
              !value_get_u32(b->params, "valid_s", &b->cmd.invite.valid_s))
-        snprintf(b->fault, sizeof b->fault, "`valid_s` is a 32-bit number of seconds");
+        snprintf(b->fault, sizeof b->fault, "`valid_s` must be a 32-bit number of seconds");
     else
         return 0;
     return ERROR_INVALID_PARAMETER;

@@ -1,4 +1,4 @@
-/* peer.join: a machine with an empty folder asks to be a member; see node/identity/own_id.h. */
+/* peer.join: a machine with an empty directory asks to be a member; see node/identity/own_id.h. */
 #include <stdio.h>
 #include <string.h>
 
@@ -40,8 +40,8 @@ static uint32_t sink_founders(const struct api *a, struct sink *s)
 }
 
 /* Write the members from which `self`, the new node, may accept messages. Leave out a node that
- * waits to be replaced: it has no folder. List the answering node even if it was evicted or waits
- * to be replaced: as long as it votes, it may be the last node that has the data. */
+ * waits to be replaced: it has no directory. List the answering node even if it was evicted or
+ * waits to be replaced: as long as it votes, it may be the last node that has the data. */
 static void sink_members(const struct api *a, const struct node *self, struct sink *s)
 {
     const struct cluster *c = replica_cluster(a->config.replica);
@@ -60,8 +60,8 @@ static void sink_members(const struct api *a, const struct node *self, struct si
             sink_member(s, n->id, n->disk);
 }
 
-/* Send the new node its id and the members from which it may accept messages. This copy of the
- * state now contains the new node. */
+/* Send the new node its id and the members from which it may accept messages. This replica now
+ * contains the new node. */
 static void joining_known(uint32_t code, void *data)
 {
     struct guest *g = data;
@@ -90,21 +90,21 @@ static void joining_known(uint32_t code, void *data)
     bytes_release(&result);
 }
 
-/* Refuse a machine that has a member's name and another data folder. Usually the machine is that
- * member, and has lost its folder. */
+/* Refuse a machine that has a member's name and another data directory. Usually the machine is that
+ * member, and has lost its directory. */
 static void refuse_namesake(struct guest *g)
 {
     const struct node *n = cluster_node_by_name(replica_cluster(g->api->config.replica), g->name);
     char text[400];
 
     if (n != NULL && n->state == NODE_DOWN)
-        self_report_on_last_word(g->api->config.exposure, n->id,
-                                 "its data folder is empty: `holdfast node join --replace` there "
-                                 "brings it back");
+        self_report_on_last_word(
+            g->api->config.exposure, n->id,
+            "its data directory is empty: run `holdfast node join --replace` there");
     snprintf(text, sizeof text,
-             "%.100s is a member with another data folder. If this machine is that member, and has "
-             "lost the folder, run `holdfast node join --replace` here; if not, give this machine "
-             "another name",
+             "%.100s is a member with another data directory. If this machine is that member, and "
+             "has lost the directory, run `holdfast node join --replace` here; if not, give this "
+             "machine another name",
              g->name);
     guest_refuse(g, ERROR_CLUSTER_NODE_EXISTS, text);
 }
@@ -151,15 +151,16 @@ static void propose_if_fit(struct guest *g)
     const char *fault = g->unfit;
 
     if (fault == NULL && g->tls.distrust != NULL)
-        fault = arena_printf(&g->arena, "the cluster's authority does not vouch for this node: %s",
+        fault = arena_printf(&g->arena,
+                             "the cluster's CA does not validate this node's certificate: %s",
                              g->tls.distrust);
     if (fault == NULL || !keyring_is_secured(g->api->config.keyring))
         propose(g);
     else
         guest_refuse(g, ERROR_ACCESS_DENIED,
                      arena_printf(&g->arena,
-                                  "%s. All nodes need [tls] of one authority, or none: mend this "
-                                  "node's file, and restart holdfastd",
+                                  "%s. All nodes need the same CA in [tls], or none: fix this "
+                                  "node's configuration, and restart holdfastd",
                                   fault));
 }
 
@@ -170,7 +171,8 @@ static const char *file_fault(struct api *a, const char *cluster, uint32_t lease
 
     if (fault == NULL && lease_ms != a->config.lease_ms &&
         cluster_level(replica_cluster(a->config.replica)) < LIFE_FACTS_LEVEL)
-        return "lease_ms in its file differs from this cluster's: use the same [timing] there";
+        return "the joining node's lease_ms differs from this cluster's: use the same [timing] "
+               "there";
     return fault;
 }
 

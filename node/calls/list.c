@@ -46,23 +46,23 @@ const char *list_wish_read(struct list_wish *w, const struct value *params)
 
     if (param_is_given(params, "detail")) {
         if (!value_get_str(params, "detail", 16, &text) || !view_detail_read(text, &w->detail))
-            return "`detail` is all, state or name";
+            return "`detail` must be all, state or name";
     }
     if (param_is_given(params, "prefix")) {
         if (!value_get_str(params, "prefix", NAME_BYTES_MAX, &text))
-            return "`prefix` is not the beginning of a name";
+            return "`prefix` is not a valid name prefix";
         memcpy(w->prefix, text, strlen(text) + 1); /* Bounded by value_get_str(). */
     }
     if (param_is_given(params, "limit")) {
         if (!value_get_u32(params, "limit", &limit) || limit == 0)
-            return "`limit` is a number from 1 on";
+            return "`limit` must be 1 or more";
         w->limit = limit < PAGE_OBJECTS_MAX ? limit : PAGE_OBJECTS_MAX;
     }
     if (param_is_given(params, "after")) {
         if (w->limit == 0)
-            return "`after` goes with `limit`";
+            return "`after` requires `limit`";
         if (!value_get_str(params, "after", 64, &text) || !cursor_read(w, text))
-            return "`after` is what the last page has as `next`";
+            return "`after` must be the `next` value of the previous page";
     }
     return NULL;
 }
@@ -216,15 +216,15 @@ static void lists_on_timer(uv_timer_t *timer)
     struct view v = api_view(a, replica_cluster(a->config.replica));
     bool ends = true;
 
-    loop_latency_note(a->config.gap, "a piece of a list");
+    loop_latency_note(a->config.gap, "building part of a list");
     if (rights_refuse_now(a, l->request, l->wish.method))
         listing_free(l);
     else if (write_piece(l, &v))
         listing_reply(l, true);
     else if (l->items.len > LIST_BYTES_MAX)
         listing_refuse(l, ERROR_MORE_DATA,
-                       "the list is larger than an answer may be: ask for it page by page with "
-                       "`limit`, or for less of each with `detail`");
+                       "the list is too large for one reply: page through it with `limit`, or "
+                       "request fewer fields with `detail`");
     else
         ends = false;
     if (ends)

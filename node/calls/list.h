@@ -1,6 +1,6 @@
 /* Lists of groups and resources: page by page, or as a whole made in pieces. Part of the API.
  *
- * Invariant: one turn of the loop writes at most PIECE_OBJECTS objects and about PIECE_BYTES, and
+ * Invariant: one loop iteration writes at most PIECE_OBJECTS objects and about PIECE_BYTES, and
  * only one whole list is being made at a time. So neither the loop's turn nor the memory grows with
  * the size of the cluster or the number of clients. A list that takes more than one turn is not a
  * consistent snapshot: an object that changes meanwhile is listed in its old or its new state. Only
@@ -21,7 +21,7 @@ struct list_wish {
     const struct method *method;     /* The method's right is checked again before each piece. */
     bool resources;                  /* List resources; false: groups. */
     uint64_t only;                   /* List only the resources of this group; 0: of all. */
-    enum view_detail detail;         /* How much to tell of each object. */
+    enum view_detail detail;         /* The level of detail for each object. */
     char prefix[NAME_BYTES_MAX + 1]; /* List only names that begin with it; case does not matter. */
     unsigned limit;                  /* Objects in a page; 0: the whole list. */
     uint64_t group;                  /* Cursor: go on after this group, */

@@ -1,5 +1,5 @@
 /* The answer to node.metrics: what this daemon has counted (node/replica/metrics.h), and what its
- * copy of the state shows, in the few fields that monitoring needs. The call never waits for other
+ * replica shows, in the few fields that monitoring needs. The call never waits for other
  * nodes. Groups come in pages, so that no answer takes long to make. */
 #include "base/clock.h"
 #include "base/histogram.h"
@@ -52,7 +52,7 @@ static bool is_first_hand(enum attention_kind kind)
 }
 
 /* Write the number of items for each kind, also where it is 0. A copy that is not `current` counts
- * for nothing: a node that is cut off would keep up an alert about what has long been mended. */
+ * for nothing: a node that is cut off would keep up an alert about what has long been fixed. */
 static void write_attention(const struct view *v, bool current, struct sink *s)
 {
     unsigned counts[ATTENTION_KIND_COUNT][SEVERITY_NOTICE + 1] = {{0}};
@@ -176,7 +176,7 @@ static void write_cluster(const struct api *a, const struct view *v, struct sink
     metrics_write_restarts(a->config.metrics, v->cluster, s);
 }
 
-/* Return whether `g` is as wanted, or on its way there and not late. A group that runs while its
+/* Return whether `g` is as desired, or on its way there and not late. A group that runs while its
  * move waits for its turn is no reason for an alert. */
 static bool is_as_wanted(const struct view *v, const struct group *g)
 {

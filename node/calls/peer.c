@@ -26,9 +26,9 @@
 
 enum { TEXT_BYTES_MAX = 300, REFUSAL_LOGGED_EVERY_MS = 60000 };
 
-/* Return whether node `id` has lost its data folder, and raft's configuration no longer has this
- * id. The node comes back with a new folder and a new id. As long as the configuration has the old
- * id, the other nodes may need its vote, so it must not be refused. */
+/* Return whether node `id` has lost its data directory, and raft's configuration no longer has this
+ * id. The node comes back with a new directory and a new id. As long as the configuration has the
+ * old id, the other nodes may need its vote, so it must not be refused. */
 static bool is_replaced(const struct api *a, uint32_t id)
 {
     enum consensus_role role;
@@ -54,8 +54,8 @@ static uint32_t membership_fault(const struct api *a, uint32_t id, uint32_t epoc
     return ERROR_CLUSTER_NODE_NOT_MEMBER;
 }
 
-/* Refuse node `id` if the marks record a different data folder for this id. Rely only on the marks:
- * this node's copy of the state may be empty or old. */
+/* Refuse node `id` if the marks record a different data directory for this id. Rely only on the
+ * generations: this node's replica may be empty or old. */
 static uint32_t disk_fault(const struct api *a, uint32_t id, const char *disk,
                            const char **ret_fault)
 {
@@ -97,8 +97,9 @@ static const char *stranger_fault(struct api *a, const struct value *params)
 }
 
 /* Get why a node of this cluster is refused. Returns 0 if it is not. A node that was evicted has no
- * listed key any more, and must learn of its eviction: so that is told before the key is judged.
- * `*ret_proved` is set once the key has passed; until then nothing is noted under the id. */
+ * listed key any more, and must learn of its eviction: so that is reported before the key is
+ * checked. `*ret_proved` is set once the key has passed; until then nothing is noted under the
+ * id. */
 static uint32_t hello_fault(const struct request *r, const char **ret_fault, bool *ret_proved)
 {
     const struct value *params = r->params;
@@ -113,7 +114,7 @@ static uint32_t hello_fault(const struct request *r, const char **ret_fault, boo
     value_get_u32(params, "epoch", &epoch);
     value_get_uint(params, "origin", &origin);
     if (to != a->config.self) {
-        *ret_fault = "the node that is called is not at this address";
+        *ret_fault = "the requested node is not at this address";
         return ERROR_ACCESS_DENIED;
     }
     if (id == 0 || id == a->config.self) {
@@ -162,14 +163,14 @@ static void log_refusal(const struct request *r, bool is_stranger, const char *f
         return;
     *last = (struct logged_refusal){id, reason, now};
     if (is_stranger)
-        log_warn("peers", "a node that calls from %s is refused: %s", r->caller->address, fault);
+        log_warn("peers", "refused a node connecting from %s: %s", r->caller->address, fault);
     else
-        log_warn("peers", "node %s, calling from %s, is refused: %s",
+        log_warn("peers", "refused node %s, connecting from %s: %s",
                  replica_label(r->api->config.replica, id).text, r->caller->address, fault);
 }
 
-/* Show the refusal as the caller's trouble if the caller is a member that is down. The data folder
- * identifies the member, even if its configuration file has another cluster name. */
+/* Show the refusal as the caller's trouble if the caller is a member that is down. The data
+ * directory identifies the member, even if its configuration file has another cluster name. */
 static void show_refusal(const struct request *r, const char *fault)
 {
     const struct node *n;
@@ -182,7 +183,7 @@ static void show_refusal(const struct request *r, const char *fault)
     n = cluster_node(replica_cluster(r->api->config.replica), id);
     if (n == NULL || n->state != NODE_DOWN || disk[0] == '\0' || strcmp(n->disk, disk) != 0)
         return;
-    text = xasprintf("its daemon has called, and was refused: %s", fault);
+    text = xasprintf("its daemon connected, and was refused: %s", fault);
     self_report_on_last_word(r->api->config.exposure, id, text);
     free(text);
 }
@@ -254,7 +255,7 @@ void serve_hello(const struct request *r)
     hear_hello(r);
     fault = node_fault(a, r->caller);
     if (fault != NULL && !repeats)
-        log_warn("peers", "node %s, calling from %s, takes no part in the cluster: %s",
+        log_warn("peers", "node %s, connecting from %s, is excluded from the cluster: %s",
                  replica_label(a->config.replica, r->caller->node_id).text, r->caller->address,
                  fault);
     rollback_on_hello(a->config.marks, r->caller->node_id);
@@ -305,8 +306,8 @@ static void ended_done(uint32_t code, const struct reply *reply, void *data)
         rpc_reply_error(r, code, NULL);
 }
 
-/* peer.ended: a node whose daemon has ended for good reports that nothing of its incarnation runs
- * any more. This has the same effect as the last message of a daemon that stops
+/* peer.ended: a node whose daemon has exited permanently reports that nothing of its incarnation
+ * runs any more. This has the same effect as the last message of a daemon that stops
  * (node/peers/farewell.h). A node can report only its own end. */
 void serve_ended(const struct request *r)
 {
@@ -325,7 +326,7 @@ void serve_ended(const struct request *r)
     relay_change(r->api->config.relay, &cmd, ENDED_TIMEOUT_MS, ended_done, r->rpc);
 }
 
-/* peer.trouble: a node tells why its daemon has ended, or cannot start. */
+/* peer.trouble: a node reports why its daemon has exited, or cannot start. */
 void serve_trouble(const struct request *r)
 {
     enum { TROUBLE_BYTES_MAX = 400 };

@@ -34,8 +34,8 @@ uint32_t key_fault(const struct request *r, uint32_t id, const char **ret_fault)
         return 0;
     if (!keyring_is_superseded(k, id, r->caller->tls, r->params))
         return ERROR_ACCESS_DENIED;
-    *ret_fault = "the cluster knows this node by another key: its data folder was emptied, or is "
-                 "older than `holdfast node rekey`";
+    *ret_fault = "the cluster knows this node by another key: its data directory was emptied, or "
+                 "is older than `holdfast node rekey`";
     return ERROR_CLUSTER_NODE_NOT_MEMBER;
 }
 

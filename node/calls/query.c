@@ -1,4 +1,4 @@
-/* Answers calls that read the state, as soon as this node's copy of the state is new enough. */
+/* Answers calls that read the state, as soon as this node's replica is new enough. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -63,9 +63,8 @@ uint32_t answer_overview(const struct query *q, const struct view *v, struct sin
     return 0;
 }
 
-/* Answer cluster.time, which a client calls before a change that it may have to repeat. This copy
- * of the state must be new enough to show whether the cluster has CALL_UNTIL_LEVEL: see
- * serve_time(). */
+/* Answer cluster.time, which a client calls before a change that it may have to repeat. This
+ * replica must be new enough to show whether the cluster has CALL_UNTIL_LEVEL: see serve_time(). */
 uint32_t answer_time(const struct query *q, const struct view *v, struct sink *s)
 {
     uint64_t now_ms = relay_now_ms(q->api->config.relay);
@@ -330,14 +329,15 @@ static void query_finish(uint32_t code, void *data)
     }
     if (code == ERROR_CLUSTER_INCOMPATIBLE_VERSIONS && message[0] == '\0')
         snprintf(message, sizeof message,
-                 "%s needs a later functional level: `holdfast cluster update-level` once all "
+                 "%s needs a higher functional level: `holdfast cluster update-level` once all "
                  "nodes are upgraded",
                  q->method->name);
     if (code == 0) {
         rpc_reply(q->request, &result);
     } else {
         if (message[0] == '\0' && answer == answer_story)
-            snprintf(message, sizeof message, "this node keeps no story %" PRIu64, q->id);
+            snprintf(message, sizeof message, "this node has no event summary (story) %" PRIu64,
+                     q->id);
         else if (message[0] == '\0' && code == ERROR_NOT_FOUND && q->name[0] == '\0')
             snprintf(message, sizeof message, "the operation has ended%s, or never existed",
                      q->ended ? " too long ago" : "");

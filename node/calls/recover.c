@@ -47,7 +47,7 @@ static uint32_t refusal_of(const struct recovering *c, struct survey *s, const c
         return code;
     if (end.term == c->seen.term && end.index == c->seen.index)
         return 0;
-    *ret_why = "this node's log has changed since it was shown: look at it again";
+    *ret_why = "this node's Raft log has changed since the preview: preview the recovery again";
     return ERROR_RETRY;
 }
 
@@ -109,7 +109,7 @@ static uint32_t read_params(struct recovering *c, const struct value *params, co
     if (!name_equal(name, cluster_name(replica_cluster(c->api->config.replica))) &&
         !name_equal(name, c->api->config.file->cluster))
         return ERROR_INVALID_PARAMETER;
-    *ret_why = "a new epoch is one more than the present one";
+    *ret_why = "the new epoch must be the current epoch plus 1";
     return c->epoch <= c->api->config.epoch + 1 ? 0 : ERROR_INVALID_PARAMETER;
 }
 

@@ -39,9 +39,9 @@ static bool has_only_keys(const struct value *map, const char *const *keys)
 static const char *names_read(const struct value *item, struct registry_step *ret)
 {
     if (!value_get_str(item, "key", SIZE_MAX, &ret->key))
-        return "`key` must be a text";
+        return "`key` must be a string";
     if (param_is_given(item, "value") && !value_get_str(item, "value", SIZE_MAX, &ret->value))
-        return "`value` must be a text";
+        return "`value` must be a string";
     return NULL;
 }
 
@@ -50,7 +50,7 @@ static const char *step_read(const struct value *item, struct registry_step *ret
     static const char *const keys[] = {"do", "key", "value", "type", "data", NULL};
 
     if (item->type != VALUE_MAP || !has_only_keys(item, keys))
-        return "a step is a map of `do`, `key`, `value`, `type` and `data`";
+        return "a step must be a map of `do`, `key`, `value`, `type` and `data`";
     for (unsigned verb = REGISTRY_CREATE_KEY; verb < REGISTRY_VERB_END; verb++)
         if (value_is_str(value_get(item, "do"), registry_verb_name((enum registry_verb)verb)))
             ret->verb = (enum registry_verb)verb;
@@ -70,7 +70,7 @@ uint32_t build_registry_write(struct building *b)
     const struct value *list = value_get(b->params, "steps");
 
     if (list->len > REGISTRY_STEPS_MAX)
-        return fault_with(b->fault, ERROR_INVALID_PARAMETER, "one call has at most %d steps",
+        return fault_with(b->fault, ERROR_INVALID_PARAMETER, "one call must have at most %d steps",
                           REGISTRY_STEPS_MAX);
     struct registry_step *steps = arena_alloc(&b->arena, (list->len + 1) * sizeof *steps);
     for (uint32_t i = 0; i < list->len; i++) {
@@ -163,7 +163,7 @@ static uint32_t answer_read(const struct cluster *c, const struct value *params,
     size_t bytes = 0;
 
     if (list->len > REGISTRY_STEPS_MAX)
-        return fault_with(fault, ERROR_INVALID_PARAMETER, "one call has at most %d reads",
+        return fault_with(fault, ERROR_INVALID_PARAMETER, "one call must have at most %d reads",
                           REGISTRY_STEPS_MAX);
     sink_array(s, list->len);
     for (uint32_t i = 0; i < list->len; i++) {
@@ -172,9 +172,9 @@ static uint32_t answer_read(const struct cluster *c, const struct value *params,
 
         if (item->type != VALUE_MAP || !has_only_keys(item, keys) ||
             names_read(item, &read) != NULL)
-            return fault_with(fault, ERROR_INVALID_PARAMETER,
-                              FORMAT_STEP_REFUSED "a read is a map of the texts `key` and `value`",
-                              i);
+            return fault_with(
+                fault, ERROR_INVALID_PARAMETER,
+                FORMAT_STEP_REFUSED "a read must be a map of the strings `key` and `value`", i);
         const struct registry_value *v =
             registry_key_value(cluster_registry_key(c, read.key), read.value);
         if (v == NULL) {

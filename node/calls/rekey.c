@@ -71,7 +71,8 @@ void serve_own_rekey(const struct request *r)
     if (keyring_rekey(k, on_rekeyed, rekeying))
         return;
     free(rekeying);
-    rpc_reply_error(r->rpc, ERROR_BUSY, "the node is writing a new key: wait for its disk");
+    rpc_reply_error(r->rpc, ERROR_BUSY,
+                    "the node is still writing a new key to disk: try again later");
 }
 
 static void on_answer(uint32_t code, const char *message, const struct value *result, void *data)
@@ -118,11 +119,11 @@ void serve_rekey(const struct request *r)
         pass_on(r, conn);
     } else if (n->state != NODE_DOWN) {
         rpc_reply_error(r->rpc, ERROR_HOST_NODE_NOT_AVAILABLE,
-                        "a node makes its new key itself, and this node has no connection to it "
-                        "now: repeat the command in a moment, or give it on that node");
+                        "the node to rekey is not connected: repeat the command in a moment, or "
+                        "run it on that node");
     } else {
         rpc_reply_error(r->rpc, ERROR_HOST_NODE_NOT_AVAILABLE,
-                        "a node makes its new key itself, and that node does not answer: start it. "
-                        "If it is stolen or lost, `holdfast node evict` ends its key");
+                        "the node to rekey does not answer: start it. If it is stolen or lost, "
+                        "`holdfast node evict` revokes its key");
     }
 }

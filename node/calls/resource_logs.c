@@ -127,7 +127,7 @@ struct reading {
     const char *node; /* Borrowed from the configuration, which outlives the loop. */
     struct wish wish;
     struct elsewhere elsewhere;
-    const char *dir;    /* The data folder; borrowed, as `node` is. */
+    const char *dir;    /* The data directory; borrowed, as `node` is. */
     struct secrets set; /* The resource's secrets as they are set: files have not been read. */
     struct bytes text;
     uint64_t next;
@@ -253,7 +253,7 @@ static void on_told(uint32_t code, const char *message, const struct value *resu
     struct msgpack_sink m;
 
     if (code == ERROR_INVALID_FUNCTION) /* COMPAT(level 2) */
-        message = "the node where it runs has an older version of Holdfast, which cannot send logs";
+        message = "the resource's owner has an older version of Holdfast, which cannot send logs";
     if (code != 0) {
         rpc_reply_error(asked->request, code, message);
     } else {
@@ -275,7 +275,7 @@ static void ask_there(const struct api *a, struct rpc_request *request, const st
     char text[NAME_BYTES_MAX + 80];
 
     if (conn == NULL) {
-        snprintf(text, sizeof text, "its log is on %s, which %s", n->name,
+        snprintf(text, sizeof text, "the resource's log is on %s, which %s", n->name,
                  n->state == NODE_DOWN ? "is down" : "is not connected at the moment");
         rpc_reply_error(request,
                         n->state == NODE_DOWN ? ERROR_HOST_NODE_NOT_AVAILABLE : ERROR_RETRY, text);
@@ -325,7 +325,7 @@ static const struct event *last_failure(struct cluster *c, const struct resource
     return NULL;
 }
 
-/* Tell whether the resource's last failure was on a node other than `shown`. If so, the output of
+/* Return whether the resource's last failure was on a node other than `shown`. If so, the output of
  * that failure is in the log of that other node. The log of an evicted node cannot be read. */
 static struct elsewhere find_elsewhere(struct cluster *c, const struct resource *r,
                                        const struct node *shown)
@@ -341,7 +341,7 @@ static struct elsewhere find_elsewhere(struct cluster *c, const struct resource 
     return found;
 }
 
-/* Answer on a node that was started without a quorum. Its copy of the state does not have the
+/* Answer on a node that was started without a quorum. Its replica does not have the
  * resource yet, but the node can find its own logs by the resource's name. */
 static void serve_unread(const struct request *request, const struct wish *w)
 {
@@ -353,10 +353,10 @@ static void serve_unread(const struct request *request, const struct wish *w)
         read_here(a, request->rpc, w, &(struct elsewhere){.node = ""});
     else
         rpc_reply_error(request->rpc, ERROR_CLUSTER_NODE_NOT_READY,
-                        "until it has a quorum it shows only its own logs: ask the other node");
+                        "without quorum this node shows only its own logs: ask the other node");
 }
 
-/* Answer from this node's copy of the state without waiting for a newer one: the caller has just
+/* Answer from this node's replica without waiting for a newer one: the caller has just
  * looked at the resource. */
 void serve_logs(const struct request *request)
 {

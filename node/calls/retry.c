@@ -81,8 +81,7 @@ static void begin_turn(struct api *a)
             rpc_reply_error(t->call->request.rpc, ERROR_CLUSTER_NODE_SHUTTING_DOWN, NULL);
         } else if (retry_left_ms(t) == 0) {
             rpc_reply_error(t->call->request.rpc, ERROR_TIMEOUT,
-                            "other calls changed the resource for as long as this one had time: "
-                            "repeat it");
+                            "timed out because other calls kept changing the resource: try again");
         } else {
             relay_read(a->config.relay, retry_left_ms(t), on_caught_up, t);
             return;

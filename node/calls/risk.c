@@ -19,7 +19,7 @@
 #include "node/server/state_copy.h"
 
 enum {
-    REST_FACTOR = 9, /* A rest, in multiples of the processor time of the round before it. */
+    REST_FACTOR = 9, /* A rest, in multiples of the CPU time of the round before it. */
     REST_MS_MIN = 100,
     WORTH_WAITING_MS = 1000, /* A caller waits for a round that is expected to end so soon, */
     PATIENCE_MS = 3000,      /* and for no longer than this. */
@@ -45,7 +45,7 @@ struct round {
     struct lacks lacks;
     struct arena tree_arena;
     const struct value *tree;
-    uint64_t needed; /* Bits of the forecasts in `made.of` that still need a rehearsal. */
+    uint64_t needed; /* Bits of the forecasts in `made.of` that still need a dry run. */
     uint64_t spent_ms;
     bool failed;
 };
@@ -54,7 +54,7 @@ struct risk {
     struct api *api;
     struct forecasts last;
     uint64_t digest;  /* fingerprint() of the state of `last`. */
-    uint64_t cost_ms; /* Processor time of the last round. */
+    uint64_t cost_ms; /* CPU time of the last round. */
     uint64_t rested_ms;
     struct round *round; /* NULL: none is under way. */
     bool wanted;         /* A caller has found no forecasts, made or begun, of the state it saw. */
@@ -153,7 +153,7 @@ static void round_list_nodes(struct round *round, const struct cluster *c)
     }
 }
 
-/* Make the next forecast. Each needs a copy of its own, since a rehearsal cannot be undone. */
+/* Make the next forecast. Each needs a copy of its own, since a dry run cannot be undone. */
 static void round_step(uv_work_t *work)
 {
     struct round *round = work->data;
@@ -204,10 +204,10 @@ static void round_end(uv_work_t *work, int status)
     if (round->failed || r->api->closing) {
         arena_release(&round->made.arena);
         waiters_refuse(r, ERROR_NOT_ENOUGH_MEMORY,
-                       "the process that was to read the state ended early");
+                       "the child process reading the cluster state exited early");
     } else {
-        log_debug("api", "forecasts for %u nodes took %llu ms of processor time", round->made.count,
-                  (unsigned long long)r->cost_ms);
+        log_debug("api", "failover forecasts for %u nodes took %llu ms of CPU time",
+                  round->made.count, (unsigned long long)r->cost_ms);
         arena_release(&r->last.arena);
         r->last = round->made;
         r->digest = round->digest;
@@ -238,7 +238,7 @@ static void round_take(uv_work_t *work, int status)
         round_queue(round, round_clear, round_end);
         return;
     }
-    loop_latency_note(a->config.gap, "copying this process for forecasts");
+    loop_latency_note(a->config.gap, "forking for failover forecasts");
     round->risk->wanted = false;
     round->taken = true;
     round->digest = fingerprint(a, c);
@@ -298,7 +298,7 @@ static void waiter_join(struct waiter *w, const struct cluster *c, uint64_t dige
     risk_go_on(r);
 }
 
-/* Serve a call, now that this node's copy of the state is new enough. */
+/* Serve a call, now that this node's replica is new enough. */
 static void waiter_read(uint32_t code, void *data)
 {
     struct waiter *w = data;

@@ -38,7 +38,7 @@ uint32_t build_secure(struct building *b)
     const struct node *vacant = vacant_voter(b->api);
 
     if (value_is_true(b->params, "check")) {
-        snprintf(b->fault, sizeof b->fault, "`check` changes nothing, and does not go with `off`");
+        snprintf(b->fault, sizeof b->fault, "`check` cannot be combined with `off`");
         return ERROR_INVALID_PARAMETER;
     }
     b->cmd.secure.on = !value_is_true(b->params, "off");
@@ -73,7 +73,7 @@ static void write_own_discord(const struct api *a, const struct cluster *c, stru
 
         if (peer != NULL && peer->distrust != NULL)
             snprintf(text, sizeof text,
-                     "%s would refuse %s, whose certificate its authority does not vouch for",
+                     "%s would refuse %s, whose certificate its CA does not validate",
                      a->config.file->node, n->name);
     }
     sink_kv_str(s, "discord", text[0] != '\0' ? text : NULL);

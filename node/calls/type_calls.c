@@ -70,7 +70,7 @@ static void on_found_to_show(const struct type_found *found, void *data)
     else
         rpc_reply_error(
             h->request.rpc, ERROR_CLUSTER_RESTYPE_NOT_SUPPORTED,
-            arena_printf(&h->arena, "%s cannot be described: %s", found->name, found->why));
+            arena_printf(&h->arena, "cannot read the metadata of %s: %s", found->name, found->why));
     deferred_free(h);
 }
 
@@ -89,8 +89,9 @@ void serve_type(const struct request *r)
     else if (!type_is_member(name) || value_is_true(r->params, "stale"))
         reply_type(r, t);
     else if (r->api->type_searches >= TYPE_SEARCHES_MAX)
-        rpc_reply_error(r->rpc, RPC_S_SERVER_TOO_BUSY,
-                        "this node waits for the descriptions of too many types: try again later");
+        rpc_reply_error(
+            r->rpc, RPC_S_SERVER_TOO_BUSY,
+            "too many requests for type metadata are pending on this node: try again later");
     else
         type_search(r->api, name, search_ms(r), on_found_to_show, deferred_new(r));
     arena_release(&a);

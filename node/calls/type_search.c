@@ -59,7 +59,7 @@ static void on_timer_closed(uv_handle_t *timer)
 
 static void on_timer(uv_timer_t *timer);
 
-/* Note the end of a question, and go on in the next turn of the loop. */
+/* Note the end of a question, and go on in the next loop iteration. */
 static void answered(struct search *s)
 {
     if (!s->over)
@@ -89,7 +89,7 @@ static void note_description(struct asked *n, struct blob description, const cha
         bytes_append(&s->description, description.data, description.len);
     else
         snprintf(s->why, sizeof s->why, "on %s, %.300s", node != NULL ? node->name : "this node",
-                 why != NULL ? why : "its description cannot be read");
+                 why != NULL ? why : "its metadata cannot be read");
     arena_release(&a);
     answered(s);
 }
@@ -199,8 +199,8 @@ static void on_timer(uv_timer_t *timer)
     s->done(&(struct type_found){.name = s->is_known ? s->name : NULL,
                                  .description = {s->description.data, s->description.len},
                                  .why = s->why[0] != '\0' ? s->why
-                                        : is_late         ? "no node has described it in time"
-                                                          : "no node that has it can be reached"},
+                                        : is_late         ? "no node returned its metadata in time"
+                                                  : "no node with this type can be reached"},
             s->data);
 }
 

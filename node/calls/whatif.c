@@ -1,5 +1,5 @@
-/* whatif.run: what would happen if some calls were made. The calls are rehearsed
- * (groupmgr/rehearse.h) on a copy of the state. The copy has all changes that the cluster made
+/* whatif.run: what would happen if some calls were made. The calls are simulated
+ * (groupmgr/rehearse.h) on a replica. The copy has all changes that the cluster made
  * before the request came.
  *
  *   request -> barrier -> types -> commands -> fork -> the bytes -> another thread: play -> answer
@@ -34,10 +34,10 @@
 #include "node/views/quorum.h"
 
 enum {
-    STEPS_MAX = 1024,   /* Steps of one rehearsal. */
+    STEPS_MAX = 1024,   /* Steps of one dry run. */
     WAITS_MAX = 64,     /* Waits among them: each looks at all resources. */
     REHEARSALS_MAX = 2, /* At once: each takes a thread, and the memory of a copy. */
-    TURN_MS = 10,       /* For building commands in one turn of the loop. */
+    TURN_MS = 10,       /* For building commands in one loop iteration. */
 };
 static const uint64_t horizon_ms_max = UINT64_C(366) * 86400000;
 
@@ -81,7 +81,7 @@ static void played(uv_work_t *work, int status)
     whatif_free(w);
 }
 
-/* Build `node.down`, which only rehearsals know: the node's lease ends now. */
+/* Build `node.down`, which only dry runs know: the node's lease expires now. */
 uint32_t build_node_down(struct building *b)
 {
     const struct node *n;
@@ -110,20 +110,21 @@ static void note_down(struct whatif *w, uint32_t id)
     w->down |= UINT64_C(1) << position; /* `position` is below NODES_MAX. */
 }
 
-/* Get the row of a step's method, or NULL if it cannot be rehearsed. */
+/* Get the row of a step's method, or NULL if it cannot be simulated. */
 static const struct method *step_method(const struct value *step, char fault[PARAMS_FAULT_BYTES])
 {
     const struct method *m;
     const char *name;
 
     if (!value_get_str(step, "method", NAME_BYTES_MAX, &name)) {
-        snprintf(fault, PARAMS_FAULT_BYTES, "each step is a map with `method` and its parameters");
+        snprintf(fault, PARAMS_FAULT_BYTES,
+                 "each step must be a map with `method` and its parameters");
         return NULL;
     }
     m = method_find(name, false);
     if (m != NULL && m->is_command)
         return m;
-    snprintf(fault, PARAMS_FAULT_BYTES, "`%.100s` is not a call that can be rehearsed", name);
+    snprintf(fault, PARAMS_FAULT_BYTES, "`%.100s` does not support a dry run", name);
     return NULL;
 }
 
@@ -231,7 +232,7 @@ static void whatif_begin(uv_work_t *work, int status)
         whatif_refuse(w);
         return;
     }
-    loop_latency_note(a->config.gap, "copying this process for a rehearsal");
+    loop_latency_note(a->config.gap, "forking for a dry run");
     const struct view v = api_view(a, replica_cluster(a->config.replica));
     /* The state machine knows nothing of majorities. With no node taken down, the majority that has
      * just answered counts, even if the state does not have all its nodes as up yet. */
@@ -242,7 +243,7 @@ static void whatif_begin(uv_work_t *work, int status)
         abort(); /* Fails only if it is given no function. */
 }
 
-/* Prepare the rehearsal, now that this node's copy of the state is new enough. */
+/* Prepare the dry run, now that this node's replica is new enough. */
 static void whatif_read(void *data)
 {
     struct whatif *w = data;
@@ -294,7 +295,7 @@ void serve_whatif(const struct request *r)
 
     if (!steps_fit(steps)) {
         rpc_reply_error(r->rpc, ERROR_INVALID_PARAMETER,
-                        "`steps` are a list of 1 to 1024 calls, with up to 64 waits");
+                        "`steps` must be a list of 1 to 1024 calls, with up to 64 waits");
         return;
     }
     struct whatif *w = xcalloc(1, sizeof *w);

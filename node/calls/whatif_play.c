@@ -179,7 +179,7 @@ static void write_answer(struct whatif *w, const struct rehearsal_result *result
 
 /* -------------------------------------------------------------------- the steps */
 
-/* The steps of a rehearsal, and the replies to them. */
+/* The steps of a dry run, and the replies to them. */
 struct script {
     const struct value *list;
     struct command *commands; /* Not filled in for a wait. */

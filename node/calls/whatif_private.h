@@ -1,4 +1,4 @@
-/* A rehearsal on its way: shared by whatif.c, on the loop, and whatif_play.c, in another thread. */
+/* A dry run on its way: shared by whatif.c, on the loop, and whatif_play.c, in another thread. */
 #ifndef HOLDFAST_NODE_CALLS_WHATIF_PRIVATE_H
 #define HOLDFAST_NODE_CALLS_WHATIF_PRIVATE_H
 

@@ -1,4 +1,4 @@
-/* Gets the descriptions that the steps of a rehearsal need, as resource.create does for itself: of
+/* Gets the descriptions that the steps of a dry run need, as resource.create does for itself: of
  * each member of a family that a step creates, unless the state describes it. Loop thread. A zeroed
  * struct has none. */
 #ifndef HOLDFAST_NODE_CALLS_WHATIF_TYPES_H
@@ -7,7 +7,7 @@
 #include "base/value.h"
 #include "node/calls/type_search.h"
 
-enum { STEP_TYPES_MAX = 32 }; /* Further members are rehearsed as their family. */
+enum { STEP_TYPES_MAX = 32 }; /* Further members are simulated as their family. */
 
 struct step_types {
     /* The caller sets these. `steps` is an array as it came, and is borrowed. */

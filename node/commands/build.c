@@ -31,7 +31,7 @@ static uint32_t take_flags(struct building *b, uint32_t *ret)
 {
     if (!param_is_given(b->params, "flags") || value_get_u32(b->params, "flags", ret))
         return 0;
-    snprintf(b->fault, sizeof b->fault, "flags are a 32-bit number");
+    snprintf(b->fault, sizeof b->fault, "flags must be a 32-bit number");
     return ERROR_INVALID_PARAMETER;
 }
 
@@ -43,7 +43,7 @@ static uint32_t take_how(struct building *b)
     if (!param_is_given(b->params, "instructions"))
         return take_flags(b, &b->cmd.operate.flags);
     if (list->len > INSTRUCTIONS_BYTES_MAX) {
-        snprintf(b->fault, sizeof b->fault, "instructions are at most %d bytes",
+        snprintf(b->fault, sizeof b->fault, "instructions must be at most %d bytes",
                  INSTRUCTIONS_BYTES_MAX);
         return ERROR_INVALID_PARAMETER;
     }
@@ -152,14 +152,13 @@ static uint32_t take_property(struct building *b, const struct value_pair *pair,
         code = ERROR_INVALID_PARAMETER;
     }
     if (code == 0 && p->text_len > PROPERTY_BYTES_MAX) {
-        snprintf(b->fault, sizeof b->fault,
-                 "property %.100s has %zu bytes, and a value has at most %d", p->name, p->text_len,
-                 PROPERTY_BYTES_MAX);
+        snprintf(b->fault, sizeof b->fault, "property %.100s has %zu bytes, but the limit is %d",
+                 p->name, p->text_len, PROPERTY_BYTES_MAX);
         return ERROR_INVALID_PARAMETER;
     }
     if (code != 0)
         snprintf(b->fault, sizeof b->fault,
-                 "property %.100s must be a text, a whole 32-bit number or a list of texts",
+                 "property %.100s must be a string, a 32-bit integer or a list of strings",
                  p->name);
     return code;
 }
@@ -215,7 +214,7 @@ static uint32_t take_nodes(struct building *b, const char *key)
     const char **names = arena_alloc(&b->arena, (array->len + 1) * sizeof *names);
     for (uint32_t i = 0; i < array->len; i++) {
         if (!name_is_valid(array->items[i].str) || i >= NODES_MAX) {
-            snprintf(b->fault, sizeof b->fault, "%s owners are a list of node names", key);
+            snprintf(b->fault, sizeof b->fault, "%s owners must be a list of node names", key);
             return ERROR_INVALID_PARAMETER;
         }
         names[i] = array->items[i].str;
@@ -312,7 +311,8 @@ uint32_t build_dependencies(struct building *b)
     if (param_is_given(b->params, "expression") &&
         !value_get_str(b->params, "expression", EXPRESSION_BYTES_MAX,
                        &b->cmd.dependencies.expression)) {
-        snprintf(b->fault, sizeof b->fault, "an expression is a text of at most %d bytes",
+        snprintf(b->fault, sizeof b->fault,
+                 "a dependency expression must be a string of at most %d bytes",
                  EXPRESSION_BYTES_MAX);
         return ERROR_INVALID_PARAMETER;
     }
@@ -362,7 +362,7 @@ uint32_t build_resume(struct building *b)
     return code != 0 ? code : build_named(b);
 }
 
-/* Get the id of the founder that `name` means, if it has never been up; else 0. */
+/* Get the id of the initial member that `name` means, if it has never been up; else 0. */
 static uint32_t absent_founder_id(const struct api *a, const char *name)
 {
     const struct cluster *c = replica_cluster(a->config.replica);
@@ -405,7 +405,7 @@ uint32_t build_level(struct building *b)
     if (!param_is_given(b->params, "level") ||
         (value_get_u32(b->params, "level", &b->cmd.cluster.level) && b->cmd.cluster.level > 0))
         return 0;
-    snprintf(b->fault, sizeof b->fault, "`level` is a functional level, a number from 1 on");
+    snprintf(b->fault, sizeof b->fault, "`level` must be a functional level, 1 or more");
     return ERROR_INVALID_PARAMETER;
 }
 
@@ -439,8 +439,8 @@ uint32_t build_fence_level(struct building *b)
 
     if (array == NULL || array->len > FENCE_ITEMS_MAX ||
         !value_get_u32(b->params, "level", &b->cmd.fence_level.level)) {
-        snprintf(b->fault, sizeof b->fault, "`level` is a number, `devices` are up to %d names",
-                 FENCE_ITEMS_MAX);
+        snprintf(b->fault, sizeof b->fault,
+                 "`level` must be a number, and `devices` up to %d names", FENCE_ITEMS_MAX);
         return ERROR_INVALID_PARAMETER;
     }
     const char **names = arena_alloc(&b->arena, (array->len + 1) * sizeof *names);
@@ -461,7 +461,7 @@ uint32_t build_command(struct building *b, const struct method *m, build_fn *bui
     value_get_bool(b->params, "risk_running_twice", &b->cmd.risk_running_twice);
     if (param_is_given(b->params, "expect") &&
         (!value_get_uint(b->params, "expect", &b->cmd.expect) || b->cmd.expect == 0)) {
-        snprintf(b->fault, sizeof b->fault, "`expect` is a changed_index, a number from 1 on");
+        snprintf(b->fault, sizeof b->fault, "`expect` must be a changed_index, 1 or more");
         return ERROR_INVALID_PARAMETER;
     }
     return build(b);

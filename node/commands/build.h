@@ -53,7 +53,7 @@ bool change_succeeds(uint32_t code);
 uint32_t build_by_new_type(struct building *b, const char *name);
 uint32_t build_by_present_type(struct building *b);
 /* Return whether the command of a resource.set with `params` depends on the present settings of
- * `r`. `r` is NULL if this copy of the state lacks the resource. */
+ * `r`. `r` is NULL if this replica lacks the resource. */
 bool build_reads_resource(const struct value *params, const struct resource *r);
 /* Get the property `name` of b->cmd; NULL if the command does not set it. */
 const struct property *build_given(const struct building *b, const char *name);

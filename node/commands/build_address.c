@@ -31,10 +31,10 @@ static uint32_t network_check(struct building *b, const struct network *n,
     }
     if (n->role == NETWORK_ROLE_ALL)
         return 0;
-    snprintf(b->fault, sizeof b->fault,
-             "the Role of the network %.200s allows no addresses for clients: `holdfast network "
-             "set` changes it",
-             n->name);
+    snprintf(
+        b->fault, sizeof b->fault,
+        "the Role of the network %.200s allows no floating IPs: `holdfast network set` changes it",
+        n->name);
     return ERROR_CLUSTER_INVALID_NETWORK;
 }
 

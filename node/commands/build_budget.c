@@ -18,7 +18,7 @@
 #include "node/server/server.h"
 #include "resources/schema/types.h"
 
-/* The creator of a resource is told of a default budget that is at least this long. */
+/* The creator of a resource is warned of a default budget that is at least this long. */
 enum { LONG_BUDGET_MS = 10000 };
 
 static const struct measure in_ms = {.unit = UNIT_MS};
@@ -53,7 +53,8 @@ static void warn_too_short(struct building *b, const struct type *type, uint32_t
 
     const char *text = arena_printf(
         a,
-        "%s may take %s to end, but its TerminateBudget is %s: if its node loses the lease, %s; %s",
+        "%s may take %s to stop, but its TerminateBudget is %s: if its node loses the lease, %s; "
+        "%s",
         b->cmd.name, measure_text(a, &in_ms, ending_ms), measure_text(a, &in_ms, budget_ms),
         type_is_member(type->name) ? "it may still run there when its group starts elsewhere"
                                    : "it is killed sooner",
@@ -79,15 +80,15 @@ static uint32_t ending_with(struct arena *a, const struct type *type, uint32_t s
 static void warn_long(struct building *b, const struct type *type, uint32_t budget_ms)
 {
     struct arena *a = &b->arena;
-    const char *shorter = "the page of its type says which properties shorten the wait; ";
+    const char *shorter = "its type's manual page says which properties shorten the wait; ";
 
     if (ending_with(a, type, 1) < ending_with(a, type, budget_ms))
-        shorter = arena_printf(a,
-                               "if it needs less to stop, `holdfast resource set %s "
-                               "StopTimeout=TIME` shortens the wait; ",
-                               shell_operand(b->cmd.name).text);
+        shorter = arena_printf(
+            a,
+            "if it stops faster, `holdfast resource set %s StopTimeout=TIME` shortens the wait; ",
+            shell_operand(b->cmd.name).text);
     build_warn(b, arena_printf(a,
-                               "after the loss of its node, the group waits %s for %s to end (its "
+                               "after the loss of its node, the group waits %s for %s to stop (its "
                                "TerminateBudget); %sa fence device ends the wait sooner",
                                measure_text(a, &in_ms, budget_ms), b->cmd.name, shorter));
 }
@@ -97,15 +98,15 @@ static void warn_unfenced(struct building *b, const struct type *type)
 {
     if (!type_is_member(type->name) && type != type_find("script"))
         return;
-    build_warn(b,
-               arena_printf(&b->arena,
-                            "if the stop of %s fails on a node that is cut off, its group starts "
-                            "elsewhere all the same: only fencing (FencingRequired, SelfFencing) "
-                            "covers that in every case%s",
-                            b->cmd.name,
-                            name_equal(type->name, "ocf:heartbeat:VirtualDomain")
-                                ? "; for a guest of QEMU the type `vm` is safer"
-                                : ""));
+    build_warn(
+        b, arena_printf(
+               &b->arena,
+               "if the stop of %s fails on a node that is cut off, its group starts elsewhere "
+               "anyway: only fencing (FencingRequired, SelfFencing) covers that in every case%s",
+               b->cmd.name,
+               name_equal(type->name, "ocf:heartbeat:VirtualDomain")
+                   ? "; for a QEMU guest the type `vm` is safer"
+                   : ""));
 }
 
 void build_budget(struct building *b, const struct type *former, const struct type *type,

@@ -35,16 +35,16 @@ static const char *why_not_taken(const struct group *g, const char *name, struct
     bool is_there = false;
 
     if (named == NULL)
-        return "no type of resource is called that";
+        return "no resource type has that name";
     if (type_is_member(name) && !type_takes_instruction(named))
-        return "that type takes none";
+        return "that type takes no instructions";
     if (!name_equal(name, named->name) && !name_equal(name, named->alias))
         return arena_printf(a, "instructions for that type are called \"%s\"", named->name);
     for (unsigned i = 0; i < g->resource_count; i++)
         is_there |= type_find(g->resources[i]->type) == named;
     if (!is_there)
         return arena_printf(a, "%s has no resource of that type", g->name);
-    return type_takes_instruction(named) ? NULL : "that type takes none";
+    return type_takes_instruction(named) ? NULL : "that type takes no instructions";
 }
 
 /* The call goes on, as on Windows, where resources skip what is not meant for them. */
@@ -71,7 +71,7 @@ static void warn_not_taken(struct building *b, const struct group *g)
                        arena_printf(&b->arena, "the instruction \"%s\" is ignored: %s", name, why));
     }
     if (count > TOLD_MAX)
-        build_warn(b, arena_printf(&b->arena, "so are %u more", count - TOLD_MAX));
+        build_warn(b, arena_printf(&b->arena, "%u more are also ignored", count - TOLD_MAX));
     if (count > 0)
         log_warn("api", "group %s: %s", g->name, b->warning);
 }

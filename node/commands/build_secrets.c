@@ -49,8 +49,8 @@ static bool is_mask(const struct property *p)
 static uint32_t refuse_mask(struct building *b, const char *name, size_t len)
 {
     snprintf(b->fault, sizeof b->fault,
-             "%.*s is given as " SECRET_MASK ", which keeps a secret as it is, but it has none "
-             "yet: give the value itself",
+             "%.*s is given as " SECRET_MASK
+             ", which keeps the current secret, but none is set: give the actual value",
              (int)(len < SECRET_NAME_BYTES_MAX ? len : SECRET_NAME_BYTES_MAX), name);
     return ERROR_INVALID_PARAMETER;
 }
@@ -222,9 +222,10 @@ void build_warn_of_secrets(struct building *b)
         bytes_printf(&l.text, ", and %u more that `holdfast resource list --json` shows as masked",
                      l.more);
     if (l.text.len > 0)
-        build_warn(b, arena_printf(&b->arena,
-                                   "if the disk of %s may get into other hands, change the "
-                                   "secrets that it knew: %.*s",
-                                   b->cmd.name, (int)l.text.len, (const char *)l.text.data));
+        build_warn(
+            b, arena_printf(
+                   &b->arena,
+                   "if others could obtain the disk of %s, change the secrets stored on it: %.*s",
+                   b->cmd.name, (int)l.text.len, (const char *)l.text.data));
     bytes_release(&l.text);
 }

@@ -46,7 +46,7 @@ static uint32_t spell_for_member(struct building *b, const struct type *type, st
         if (strcmp(type->properties[i].name, p->name) != 0)
             continue;
         snprintf(b->fault, sizeof b->fault,
-                 "the parameter %.60s cannot be told from the property %.60s: set it with "
+                 "the parameter %.60s conflicts with the property %.60s: set it with "
                  "Environment=OCF_RESKEY_%.60s=VALUE",
                  p->name, taken, p->name);
         return ERROR_INVALID_PARAMETER;
@@ -65,7 +65,7 @@ static bool is_removal(const struct property *p, const struct resource *r)
 }
 
 /* Refuse `what`, a type or a property, unless all nodes know it. The level never goes down, so an
- * old copy of the state errs on the safe side. */
+ * old replica errs on the safe side. */
 static uint32_t need_level(struct building *b, const char *what, uint32_t level)
 {
     if (cluster_level(state_of(b)) >= level)
@@ -93,7 +93,7 @@ static void keep_form(struct building *b, const struct type *type, const struct 
 {
     struct property *p = (struct property *)build_given(b, stored->name);
 
-    /* A reader may rehearse, and must not learn whether a guess of a secret is right. */
+    /* A reader may do a dry run, and must not learn whether a guess of a secret is right. */
     if (p == NULL || (b->rehearses && property_is_secret(type, p->name)))
         return;
     if (p->type == PROPERTY_MULTI_SZ && stored->type == PROPERTY_SZ &&
@@ -148,8 +148,8 @@ static const struct type *newest_type(struct building *b, const char *name, cons
 
     if (found == NULL && b->found != NULL && kept->family != NULL)
         build_warn(b, arena_printf(&b->arena,
-                                   "%s cannot be described (%s): its parameters are not checked, "
-                                   "and its own time to stop is not known",
+                                   "cannot read the metadata of %s (%s): its parameters are not "
+                                   "checked, and its stop timeout is unknown",
                                    name, b->found->why));
     if (found == NULL)
         return kept;
@@ -215,7 +215,7 @@ static uint32_t finish(struct building *b, const struct type *former, const stru
     if (code != 0)
         return code;
     build_budget(b, former, type, r);
-    /* A rehearsal asks its copy of the state, which has the earlier steps. */
+    /* A dry run asks its replica, which has the earlier steps. */
     const char *misgiving =
         b->rehearses ? NULL : settings_warning_of_settings(state_of(b), &b->cmd, &b->arena);
     if (misgiving != NULL)
@@ -286,7 +286,7 @@ static uint32_t expect_as_read(struct building *b, const struct resource *r)
     return ERROR_RESOURCE_NOT_FOUND;
 }
 
-/* However old this copy of the state is, the type is right, since it never changes. */
+/* However old this replica is, the type is right, since it never changes. */
 uint32_t build_by_present_type(struct building *b)
 {
     const struct resource *r = cluster_resource_by_name(state_of(b), b->cmd.name);

@@ -58,8 +58,8 @@ static const char *encoding_fault(const char *line, size_t len, bool first)
     if (memchr(line, '\0', len) != NULL)
         return "there is a NUL byte: the file is damaged, or in UTF-16; save it as UTF-8";
     if (line[strcspn(line, "\r")] != '\0')
-        return "there is a carriage return inside the line: save the file with the line ends of "
-               "Unix or Windows";
+        return "there is a carriage return inside the line: save the file with Unix or Windows "
+               "line endings";
     return NULL;
 }
 
@@ -78,7 +78,7 @@ static const char *line_fault(const char *at)
     end += 1 + strspn(end + 1, " \t");
     return end[0] == ';' || end[0] == '#' || strchr(end, '=') == NULL
                ? NULL
-               : "a key begins on a line of its own, not after its [section]";
+               : "a key must be on its own line, not on the line of its [section]";
 }
 
 /* Read one line for inih. inih treats every indented line as one more value of the key above it.
@@ -197,8 +197,8 @@ static void check_timing(struct loading *l)
     else if (t->lease_ms < worst && t->guard_ms < t->lease_ms / 2)
         config_complain(
             l, timing_line(l, lease),
-            "lease_ms %u does not outlast an election whose first two rounds fail. This node ends "
-            "its services guard_ms before the lease ends, so lease_ms must be at least 1.5 x "
+            "lease_ms %u does not outlast an election whose first two rounds fail. This node kills "
+            "its services guard_ms before the lease expires, so lease_ms must be at least 1.5 x "
             "pulse_ms + 3 x election_ms + 3 x heartbeat_ms + guard_ms + %d = %u",
             t->lease_ms, ROUND_TRIPS_MS, worst);
     if (t->heartbeat_ms * 3 > t->election_ms)
@@ -210,11 +210,10 @@ static void check_timing(struct loading *l)
                         "guard_ms %u must be less than half of lease_ms %u", t->guard_ms,
                         t->lease_ms);
     if (t->guard_ms < GUARD_MS_MIN)
-        config_complain(
-            l, timing_line(l, guard),
-            "guard_ms %u is too short to end services before the lease ends: it must be at "
-            "least %d",
-            t->guard_ms, GUARD_MS_MIN);
+        config_complain(l, timing_line(l, guard),
+                        "guard_ms %u is too short to kill services before the lease expires: it "
+                        "must be at least %d",
+                        t->guard_ms, GUARD_MS_MIN);
 }
 
 /* Check the keys for joining. If the node joins, enter it as the only peer. */
@@ -270,7 +269,7 @@ static void check_identity(struct loading *l)
     if ((has_tls || c->secret != NULL) && c->functional_level != 0 &&
         c->functional_level < ACCESS_LEVEL)
         config_complain(l, config_line_of(l, "node", "functional_level"),
-                        "functional_level %u knows no identities: with %s it must be at least %d",
+                        "functional_level %u has no authentication: with %s it must be at least %d",
                         c->functional_level, has_tls ? "[tls]" : "a secret", ACCESS_LEVEL);
 }
 

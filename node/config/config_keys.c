@@ -120,7 +120,7 @@ static void set_debug(struct loading *l, const char *value, void *field)
     bool *at = field;
 
     if (strcmp(value, "debug") != 0 && strcmp(value, "info") != 0)
-        config_complain(l, l->line, "level is \"info\" or \"debug\", not \"%s\"", value);
+        config_complain(l, l->line, "level must be \"info\" or \"debug\", not \"%s\"", value);
     *at = strcmp(value, "debug") == 0;
 }
 
@@ -131,7 +131,7 @@ static void set_log_format(struct loading *l, const char *value, void *field)
     if (log_format_parse(value, &format))
         set_text(l, value, field);
     else
-        config_complain(l, l->line, "log_format is " LOG_FORMAT_NAMES ", not \"%s\"", value);
+        config_complain(l, l->line, "log_format must be " LOG_FORMAT_NAMES ", not \"%s\"", value);
 }
 
 static void set_profile(struct loading *l, const char *value, void *field)
@@ -139,7 +139,7 @@ static void set_profile(struct loading *l, const char *value, void *field)
     if (config_profile(value) != NULL)
         set_text(l, value, field);
     else
-        config_complain(l, l->line, "there is no profile \"%s\": take \"default\" or \"fast\"",
+        config_complain(l, l->line, "there is no profile \"%s\": use \"default\" or \"fast\"",
                         value);
 }
 
@@ -191,7 +191,7 @@ static void set_self_fence(struct loading *l, const char *value, void *field)
     if (self_fence_parse(value, &how))
         set_text(l, value, field);
     else
-        config_complain(l, l->line, "self is \"none\", \"watchdog\" or \"reboot\", not \"%s\"",
+        config_complain(l, l->line, "self must be \"none\", \"watchdog\" or \"reboot\", not \"%s\"",
                         value);
 }
 
@@ -274,7 +274,7 @@ static void set_voters(struct loading *l, const char *value, void *field)
     bool *at = field;
 
     if (strcmp(value, "automatic") != 0 && strcmp(value, "fixed") != 0)
-        config_complain(l, l->line, "voters is \"automatic\" or \"fixed\", not \"%s\"", value);
+        config_complain(l, l->line, "voters must be \"automatic\" or \"fixed\", not \"%s\"", value);
     *at = strcmp(value, "fixed") == 0;
 }
 
@@ -283,7 +283,7 @@ static void set_founded(struct loading *l, const char *value, void *field)
     bool *at = field;
 
     if (strcmp(value, "yes") != 0 && strcmp(value, "no") != 0)
-        config_complain(l, l->line, "founded is \"yes\" or \"no\", not \"%s\"", value);
+        config_complain(l, l->line, "founded must be \"yes\" or \"no\", not \"%s\"", value);
     *at = strcmp(value, "yes") == 0;
 }
 
@@ -342,7 +342,7 @@ static void take_value(struct loading *l, const struct key *k, const char *given
         config_complain(l, l->line, "%s has no value", k->name);
     else if (value[0] == '"' && strchr(value + 1, '"') == NULL)
         config_complain(l, l->line,
-                        "%s: the closing quotation mark is missing (a ; after a blank begins a "
+                        "%s: the closing quotation mark is missing (a ; after a space begins a "
                         "comment, even within quotation marks)",
                         k->name);
     else
@@ -376,7 +376,7 @@ int config_on_key(void *user, const char *section, const char *name, const char 
     if (section_known)
         config_complain(l, l->line, "there is no key \"%s\" in section [%s]", name, section);
     else if (section[0] == '\0')
-        config_complain(l, l->line, "%s stands before the first [section]", name);
+        config_complain(l, l->line, "%s appears before the first [section]", name);
     else
         config_complain(l, l->line, "there is no section [%s]", section);
     return 1;

@@ -28,7 +28,7 @@ void web_user_find(struct config *c)
     c->web_uid = uid != UNMAPPED_UID ? uid : 0;
     if (uid == UNMAPPED_UID && c->web_user != NULL)
         log_warn("api",
-                 "web_user %s is no user of this machine, or is nobody: holdfast-web can serve "
-                 "visitors only as root or as the daemon's user",
+                 "web_user %s does not exist, or is nobody: holdfast-web can serve users only if "
+                 "it runs as root or as the daemon's user",
                  c->web_user);
 }

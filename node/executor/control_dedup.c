@@ -62,7 +62,7 @@ static struct control_answer first_answer(const struct control_record *r)
     if (r->output == NULL && r->len > 0)
         return (struct control_answer){
             .code = ERROR_OPERATION_ABORTED,
-            .text = "the control has succeeded before, but its answer is no longer kept"};
+            .text = "the control request already succeeded, but its reply is no longer cached"};
     return (struct control_answer){
         .code = r->code, .text = r->text, .output = r->output, .len = r->len};
 }
@@ -80,7 +80,7 @@ bool control_dedup_repeat(struct control_dedup *m, const struct control_caller *
     if (r->seq > caller->seq) {
         refuse(caller, ERROR_INVALID_PARAMETER, "this client has sent a later `seq` since");
     } else if (r->waiter_count == CONTROL_DEDUP_WAITERS_MAX) {
-        refuse(caller, RPC_S_SERVER_TOO_BUSY, "the first copy of this call has not ended");
+        refuse(caller, RPC_S_SERVER_TOO_BUSY, "an earlier attempt of this call is still running");
     } else if (r->waiter_count > 0) {
         r->waiters[r->waiter_count++] = *caller;
     } else {
@@ -97,11 +97,13 @@ struct control_record *control_dedup_begin(struct control_dedup *m,
     struct control_record *r = find(m, caller->client);
 
     if (r != NULL && r->waiter_count > 0) {
-        refuse(caller, RPC_S_SERVER_TOO_BUSY, "this client's last control has not ended");
+        refuse(caller, RPC_S_SERVER_TOO_BUSY,
+               "this client's previous control request is still running");
         return NULL;
     }
     if (r == NULL && HASH_COUNT(m->by_client) >= CONTROL_DEDUP_CLIENTS_MAX) {
-        refuse(caller, RPC_S_SERVER_TOO_BUSY, "too many clients have sent controls lately");
+        refuse(caller, RPC_S_SERVER_TOO_BUSY,
+               "too many clients have sent control requests recently");
         return NULL;
     }
     if (r != NULL)

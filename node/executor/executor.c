@@ -365,21 +365,21 @@ static void while_online_pending(struct executor *x, struct local *l, const stru
     if (l->state_lost == r->operation &&
         (l->operation != r->operation || l->state != MONITOR_ONLINE)) {
         report(x, l, REPORT_ONLINE, ERROR_RESOURCE_FAILED,
-               "it has started without the state that it was to resume", r->operation);
+               "it started without resuming its saved state", r->operation);
         return;
     }
     /* Do not start a life again that ended with its monitor. A report that the life has failed may
      * be on its way. That report tells the cluster that nothing of the resource runs. */
     if (l->lost >= r->operation ||
         (x->lost_by_former >= r->operation && l->operation != r->operation)) {
-        report(x, l, REPORT_FAILED, ERROR_RESOURCE_NOT_ONLINE, "its monitor ended", r->operation);
+        report(x, l, REPORT_FAILED, ERROR_RESOURCE_NOT_ONLINE, "its monitor exited", r->operation);
         return;
     }
     if (l->operation != r->operation) {
         if (r->fenced_by_self && !monitor_feeds_watchdog(x->monitor))
             report(x, l, REPORT_CANNOT_ONLINE_HERE, ERROR_CLUSTER_INCOMPATIBLE_VERSIONS,
-                   "this node's monitor is older than its daemon and knows no SelfFencing: drain "
-                   "the node and restart it",
+                   "this node's monitor is older than its daemon and does not support SelfFencing: "
+                   "drain the node and restart it",
                    r->operation);
         else if (l->ordered != r->operation || !l->ordered_online)
             order_or_hold(x, l, r);
@@ -401,7 +401,7 @@ static void report_stopped(struct executor *x, struct local *l, const struct res
         report(x, l, REPORT_OFFLINE, 0, l->text, r->operation);
     else if (r->terminate)
         report(x, l, REPORT_OFFLINE, ERROR_PROCESS_ABORTED,
-               "it was terminated before it had stopped in order", r->operation);
+               "it was terminated before its graceful stop finished", r->operation);
     else
         report(x, l, REPORT_OFFLINE, l->code, l->text, r->operation);
 }
@@ -434,8 +434,7 @@ static void while_offline_pending(struct executor *x, struct local *l, const str
     }
     if (has_ended_with_monitor(x, l) && !r->terminate) {
         report(x, l, REPORT_OFFLINE, ERROR_PROCESS_ABORTED,
-               "it was killed before it had stopped in order, because its monitor ended",
-               r->operation);
+               "it was killed during its graceful stop, because its monitor exited", r->operation);
         return;
     }
     if (l->operation != r->operation) {
@@ -486,7 +485,7 @@ static void while_online(struct executor *x, struct local *l, const struct resou
     if (!local_runs(l)) {
         bool ours = l->operation == r->operation;
         report(x, l, REPORT_FAILED, ours ? l->code : ERROR_RESOURCE_NOT_ONLINE,
-               ours ? l->text : "its monitor ended", r->operation);
+               ours ? l->text : "its monitor exited", r->operation);
         return;
     }
     if (l->state == MONITOR_ONLINE && l->unwatched != r->maintenance)

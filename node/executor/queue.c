@@ -1,13 +1,13 @@
-/* Chooses which resources the executor looks at, and in which turn of the loop. A *look* compares
+/* Chooses which resources the executor reconciles, and in which loop iteration. A *look* compares
  * one resource with the state, and orders or reports what is missing (executor_look_at()).
  *
  * One command may concern all 65,536 resources of a node, for example the one with which the node
  * joins after a power cut. Looking at all of them takes 0.1 s, and the loop has leases to renew. So
- * each turn of the loop makes a limited number of looks, in the order in which the resources
+ * each loop iteration makes a limited number of looks, in the order in which the resources
  * changed.
  *
- * Invariant: a late or repeated look does no harm, since it compares the wanted and the actual
- * state at the time of the look. Resources that change meanwhile go to the end of the queue. */
+ * Invariant: a late or repeated reconcile pass is harmless, since it compares the desired and the
+ * actual state at that time. Resources that change meanwhile go to the end of the queue. */
 #include <stdlib.h>
 
 #include "base/memory.h"
@@ -106,8 +106,8 @@ static void look_at_groups_later(struct executor *x, uint64_t ids[], unsigned co
 void executor_on_command(struct executor *x)
 {
     const struct cluster *c = executor_state(x);
-    /* If looks still wait, this turn of the loop has already made its share of looks: one entry of
-     * the log may have hundreds of commands. A command with many changes has used up its turn. */
+    /* If passes are still queued, this loop iteration has used its share: one Raft log entry may
+     * have hundreds of commands. A command with many changes has used up its turn. */
     bool behind = executor_has_looks(x) || cluster_change_count(c) > CHANGES_A_TURN;
     unsigned group_count = 0, room = 0;
     uint64_t *groups = NULL;

@@ -37,7 +37,7 @@ struct log_keeper {
     char *folder;
     uint64_t most; /* Bytes. */
     bool closing;
-    int lock;            /* The folder while its lock is held, or -1. */
+    int lock;            /* The directory while its lock is held, or -1. */
     struct owned *owned; /* While `work` runs on a thread, only that thread may use it. */
 };
 
@@ -135,7 +135,7 @@ static void unlock(struct log_keeper *k)
     if (k->lock < 0)
         return;
     flock(k->lock, LOCK_UN); /* close() would not do: a forked copy of this process may have the
-                                folder open. */
+                                directory open. */
     close(k->lock);
     k->lock = -1;
 }

@@ -1,14 +1,13 @@
-/* Looks after the logs of services on this node: none grows without end, and each is removed with
- * its resource.
+/* Manages the service logs on this node: limits their size, and removes each with its resource.
  *
  * Every ten seconds a thread of the pool looks at the logs. A log that has become too large is
  * rotated (resources/logs/rotate.h). A log whose resource is missing, or was deleted and created
- * anew under its name (resources/logs/owner.h), may have to be removed.
+ * again under its name (resources/logs/owner.h), may have to be removed.
  *
- * Invariant: no log of a resource that exists is removed. This copy of the state may be old, above
+ * Invariant: no log of a resource that exists is removed. This replica may be old, above
  * all after a start, so a barrier comes first (relay_read()). After the barrier the copy has all
  * that was committed before it. A thread removes the files, since the disk may hang. Meanwhile a
- * resource of the same name may be created. So the thread first takes the lock of the folder; no
+ * resource of the same name may be created. So the thread first takes the lock of the directory; no
  * service here gets its log without that lock. The loop judges which resources are missing only
  * after that. A missing resource cannot have been started here yet: the same loop orders each
  * start, and does so only after it has applied the command that creates the resource. If the

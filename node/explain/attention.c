@@ -173,7 +173,7 @@ void attention_find(const struct attention_facts *facts, struct attention *ret)
     attention_of_groups(&f);
     attention_of_disks(&f);
     attention_of_standbys(&f);
-    /* Without a quorum the other items stay, or an alert would take them for mended. But the
+    /* Without a quorum the other items stay, or an alert would take them for fixed. But the
      * cluster does nothing about them. */
     for (unsigned i = 0; !facts->quorum && i < ret->count; i++) {
         if (ret->items[i].kind != ATTENTION_NO_QUORUM)

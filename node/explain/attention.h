@@ -1,4 +1,4 @@
-/* What needs care in the cluster: the one place that judges it, for the command, consoles and
+/* What needs attention in the cluster: the one place that decides it, for the command, consoles and
  * alerts. docs/reference/attention.md lists the kinds of item. attention_facts.c gathers the facts,
  * and writes the answer to cluster.attention.
  *
@@ -78,9 +78,9 @@ struct member_facts {
     uint32_t id;
     const char *name;
     bool votes;
-    bool deviant;                  /* Its copy of the state differed. */
+    bool deviant;                  /* Its replica differed. */
     const char *refuses;           /* Why it refuses the answering node. */
-    const char *refused;           /* Why a start on its data folder was refused. */
+    const char *refused;           /* Why a start on its data directory was refused. */
     const char *trouble, *exposed; /* Its remarks: self_report.h. */
     const char *misses;            /* The first node that is up, and that it does not reach. */
     const char *aio;               /* aio_limit_warning(). */
@@ -133,7 +133,7 @@ struct attention_item {
     enum severity severity;
     struct attention_names names;
     uint64_t since_ms; /* 0: not known. */
-    uint64_t until_ms; /* When it ends by itself, or a certificate does; 0: no such time. */
+    uint64_t until_ms; /* When the item, or a certificate, expires; 0: no such time. */
     const char *title; /* "web has failed" */
     const char *text;
     const char *detail; /* A sentence to stand below the title, in the place of `text`. */

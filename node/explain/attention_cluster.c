@@ -1,4 +1,4 @@
-/* What needs care in the cluster as a whole: its quorum, its votes, its settings. */
+/* What needs attention in the cluster as a whole: its quorum, its votes, its settings. */
 #include "base/format/scan.h"
 #include "node/explain/attention_private.h"
 
@@ -15,11 +15,11 @@ static void find_stall(const struct finder *f)
     struct attention_item *item = attention_add(f, ATTENTION_NO_QUORUM, NULL);
 
     item->since_ms = f->facts->as_of_ms;
-    item->title = "No majority of the nodes writes the log";
-    item->text = "no quorum: there is a leader, but no majority writes what it sends";
+    item->title = "Quorum lost: most voters cannot write the Raft log";
+    item->text = "no quorum: there is a leader, but most voters cannot write the Raft log";
     item->detail = "There is a leader, but no lease is renewed, so no service may run";
-    item->does = "ends the services, and starts them again when a majority writes";
-    item->advice = "look for hanging or full disks below the data folders of the voters";
+    item->does = "stops the services, and restarts them when quorum returns";
+    item->advice = "check the voters' data directories for hung or full disks";
 }
 
 static void find_no_quorum(const struct finder *f)
@@ -29,23 +29,23 @@ static void find_no_quorum(const struct finder *f)
 
     item->since_ms = facts->as_of_ms;
     if (facts->as_of_ms != 0) {
-        item->text = "no quorum: nothing can be changed until a majority is up";
-        item->detail = "No service may run on this node. If it is only cut off, the others may "
-                       "have a majority and run the services: look there first";
-        item->does = "ends the services of each node without a majority, and starts them again "
-                     "when there is one";
+        item->text = "no quorum: nothing can be changed until a majority of voters is up";
+        item->detail = "No service may run on this node. If it is only cut off, other nodes may "
+                       "have quorum and run the services: check there first";
+        item->does =
+            "stops the services on nodes without quorum, and restarts them when quorum returns";
     } else if (facts->has_data) {
         item->text = "no quorum yet: the cluster's data is here, and nothing is lost; this node "
-                     "goes on when enough of the others are up";
+                     "continues when enough other nodes are up";
     } else {
-        item->text = "no quorum yet: this node has no data so far, and waits for the others";
+        item->text = "no quorum yet: this node has no data so far, and waits for other nodes";
     }
     /* A member that refuses this node runs and is reached: its item has the remedy. The advice to
      * give up data comes last, since the others may be about to start. */
     if (!is_refused(facts))
-        item->advice = "start holdfastd on the others; if it runs there, mend the network between "
-                       "the nodes; only if too many are gone for good, see `holdfast cluster "
-                       "recover --help`";
+        item->advice =
+            "start holdfastd on the other nodes; if it is running, check the network; only if too "
+            "many nodes are permanently lost, see `holdfast cluster recover --help`";
 }
 
 struct votes {
@@ -84,32 +84,32 @@ bool attention_has_reserve(const struct finder *f)
     return v.up > v.voters / 2 + 1;
 }
 
-/* Tell if the loss of one more voter would stop the cluster. */
+/* Report if the loss of one more voter would stop the cluster. */
 static void find_no_reserve(const struct finder *f)
 {
     const struct votes v = count_votes(f->facts);
     const char *const *names = v.known.first;
     const char *text;
-    const char *advice = v.nodes == 2 ? "add a third node, or a witness: `holdfast node invite "
-                                        "NAME`, then `holdfast node join` there"
-                                      : "the others vote once they are up and have caught up, two "
-                                        "at a time";
+    const char *advice =
+        v.nodes == 2 ? "add a third node, or a witness: `holdfast node invite "
+                       "NAME`, then `holdfast node join` there"
+                     : "other nodes become voters, in pairs, once they are up and have caught up";
 
     if (v.nodes == 1 && v.up == 1) {
         text = arena_printf(f->a, "%s is the only node: if it is lost, everything stops", names[0]);
-        advice = "add two more: `holdfast node invite NAME`, then `holdfast node join` there";
+        advice = "add two nodes: `holdfast node invite NAME`, then `holdfast node join` there";
     } else if (v.voters == 1 && v.up == 1) {
         text = arena_printf(f->a, "only %s votes: if it is lost, everything stops", names[0]);
     } else if (v.voters == 2 && v.up == 2) {
         text = arena_printf(f->a, "%s and %s vote: if either is lost, everything stops", names[0],
                             names[1]);
     } else if (v.up == v.voters / 2 + 1) {
-        text = arena_printf(f->a, "%u of %u voters are up: one more lost and the quorum is lost",
-                            v.up, v.voters);
+        text = arena_printf(f->a, "%u of %u voters are up: one more failure loses quorum", v.up,
+                            v.voters);
         advice = v.voters > v.known.count
-                     ? "start holdfastd on all nodes of `peers`; some that vote have never been "
-                       "up, and `holdfast node evict NAME` gives one up"
-                     : "bring those back that are Down";
+                     ? "start holdfastd on all nodes in `peers`: some voters have never been up. "
+                       "`holdfast node evict NAME` removes one"
+                     : "bring back the nodes that are Down";
     } else {
         return;
     }
@@ -119,7 +119,7 @@ static void find_no_reserve(const struct finder *f)
     item->advice = advice;
 }
 
-/* Tell if an upgrade lacks only its last step, the new functional level. */
+/* Report if an upgrade lacks only its last step, the new functional level. */
 static void find_level(const struct finder *f)
 {
     uint32_t level = cluster_level(f->facts->cluster);
@@ -128,8 +128,8 @@ static void find_level(const struct finder *f)
     if (possible <= level)
         return;
     struct attention_item *item = attention_add(f, ATTENTION_LEVEL, NULL);
-    item->text = arena_printf(f->a, "functional level %u: all nodes know %u", level, possible);
-    item->advice = "once none is to go back to an older version: `holdfast cluster update-level`";
+    item->text = arena_printf(f->a, "functional level %u: all nodes support %u", level, possible);
+    item->advice = "once you no longer need to downgrade, run `holdfast cluster update-level`";
 }
 
 static void find_open(const struct finder *f)
@@ -138,7 +138,7 @@ static void find_open(const struct finder *f)
         return;
     struct attention_item *item = attention_add(f, ATTENTION_OPEN, NULL);
     item->text =
-        arena_printf(f->a, "the cluster is open: whoever reaches %s may run commands as root",
+        arena_printf(f->a, "the cluster is open: anyone who can reach %s may run commands as root",
                      f->facts->open_at);
     item->advice = "`holdfast cluster secure --check`";
 }
@@ -156,7 +156,7 @@ static void find_failed_alerts(const struct finder *f)
     const struct node *n = cluster_node_by_name(
         c, first->len == 0 ? "" : arena_strndup(f->a, (const char *)first->data, first->len));
     struct attention_item *item = attention_add(f, ATTENTION_ALERTS_FAIL, NULL);
-    item->text = arena_printf(f->a, "no program of alert.d has taken %u alert%s",
+    item->text = arena_printf(f->a, "no program in alert.d could deliver %u alert%s",
                               failed->value_count, plural_s(failed->value_count));
     item->does = "tries again at least every 5 minutes";
     item->advice = arena_printf(f->a, "read the reason on %s: `journalctl -u holdfast-web`",

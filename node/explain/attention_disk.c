@@ -1,6 +1,6 @@
 /* File systems that two nodes could write to at once.
  *
- * A lease ends a mount only if its node gets a processor in time. A paused machine writes first,
+ * A lease expires a mount only if its node gets a processor in time. A paused machine writes first,
  * and learns of its lost lease later. Its watchdog stands still with it, and the cluster does not
  * know which nodes are virtual machines. So only FencingRequired counts as a guard. */
 #include "groupmgr/claim.h"
@@ -109,10 +109,11 @@ void attention_of_disks(const struct finder *f)
         return;
     struct attention_item *item = attention_add(f, ATTENTION_DISK_UNGUARDED, NULL);
     item->names = names;
-    item->text = arena_printf(f->a,
-                              "file system%s %s can fail over without fencing: a node that was "
-                              "frozen or paused would write beside the new owner, and destroy data",
-                              plural_s(names.count), attention_names_text(f, &names));
+    item->text =
+        arena_printf(f->a,
+                     "file system%s %s can fail over without fencing: a node that was frozen or "
+                     "paused would write at the same time as the new owner, and destroy data",
+                     plural_s(names.count), attention_names_text(f, &names));
     item->advice = "`holdfast cluster set FencingRequired=on`; the groups of a lost node then wait "
                    "until it is fenced, is back, or you confirm that it is off";
 }

@@ -43,7 +43,7 @@ static const char *plan_after_failure(const struct finder *f, const struct group
                         attention_time_until(f, at_ms));
 }
 
-/* Tell how the first Failed resource of `g` has failed, and what was decided about that. */
+/* Describe how the first Failed resource of `g` has failed, and what was decided about that. */
 static const char *failure_in_words(const struct finder *f, const struct group *g)
 {
     const struct resource *r = view_failed_resource(g);
@@ -76,11 +76,10 @@ static void describe_failed(const struct finder *f, const struct fold *fold,
         item->title = fold_is_one(fold) ? arena_printf(f->a, "%s is down in maintenance", g->name)
                                         : arena_printf(f->a, "%u groups are down in maintenance",
                                                        fold->names.count);
-        item->does =
-            arena_printf(f->a,
-                         "recovers it when the maintenance ends, and warns once it has been "
-                         "down for %s",
-                         text_duration(f->a, BADGE_OVERDUE_MS));
+        item->does = arena_printf(
+            f->a,
+            "recovers the group when the maintenance ends, and warns once it has been down for %s",
+            text_duration(f->a, BADGE_OVERDUE_MS));
     }
     item->advice = fold_ask_why(f, fold);
 }
@@ -88,7 +87,7 @@ static void describe_failed(const struct finder *f, const struct fold *fold,
 const struct group_rule attention_failed_rule = {ATTENTION_GROUP_FAILED, BY_CAUSE, true, is_failed,
                                                  describe_failed};
 
-/* This is a kind of its own, since an alert is told only when its key appears. */
+/* This is a kind of its own, since an alert is sent only when its key appears. */
 static bool is_overdue(const struct finder *f, struct finding *found)
 {
     found->cause = CAUSE_IN_MAINTENANCE;
@@ -108,8 +107,8 @@ static void describe_overdue(const struct finder *f, const struct fold *fold,
                      fold_is_one(fold) ? "has" : "have", fold_is_one(fold) ? "" : "up to ", time);
     item->does = "starts nothing before the maintenance ends";
     item->advice = arena_printf(f->a,
-                                "if the work is done, `holdfast resource maintenance %s off`; if "
-                                "it goes on, `holdfast group offline %s` ends this warning",
+                                "if the work is done, `holdfast resource maintenance %s off`; "
+                                "otherwise `holdfast group offline %s` clears this warning",
                                 shell_operand(r->name).text, shell_operand(g->name).text);
     item->resource = fold_is_one(fold) ? r->name : NULL;
 }
@@ -157,7 +156,7 @@ static void describe_failing(const struct finder *f, const struct fold *fold,
                      ? arena_printf(f->a, "%s keeps failing: %s", fold_subject(f, fold), failures)
                      : arena_printf(f->a, "%s keep failing", fold_subject(f, fold));
     item->does = arena_printf(f->a,
-                              "starts it again as its limits allow, and ends this warning "
+                              "restarts the resource within its limits, and clears this warning "
                               "after %s without a failure",
                               text_duration(f->a, CRASH_LOOP_QUIET_MS));
     item->advice =
@@ -192,10 +191,9 @@ static void describe_no_failover(const struct finder *f, const struct fold *fold
                                   "%s have had as many failovers as FailoverThreshold allows: if "
                                   "one fails again and restarts do not help, it stays Failed",
                                   fold_subject(f, fold));
-    item->advice = arena_printf(f->a,
-                                "%s; once the cause is mended, `holdfast group online %s` gives it "
-                                "all failovers again",
-                                fold_ask_why(f, fold), shell_operand(fold->names.first[0]).text);
+    item->advice = arena_printf(
+        f->a, "%s; once the cause is fixed, `holdfast group online %s` resets the failover count",
+        fold_ask_why(f, fold), shell_operand(fold->names.first[0]).text);
 }
 
 const struct group_rule attention_no_failover_rule = {ATTENTION_FAILOVERS_USED_UP, BY_OWNER, true,

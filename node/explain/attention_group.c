@@ -1,4 +1,4 @@
-/* The rules for groups that wait, or do not run as wanted, without a failure of their own.
+/* The rules for groups that wait, or do not run as desired, without a failure of their own.
  * attention_fold.c makes items by them. */
 #include "base/format/shell_quote.h"
 #include "node/explain/attention_private.h"
@@ -33,12 +33,12 @@ static void describe_obstacle(const struct finder *f, const struct fold *fold,
     const char *owner = owner_name(f, fold);
 
     item->text = fold_is_one(fold)
-                     ? arena_printf(f->a, "resource %s of group %s is being ended on %s, and %s",
+                     ? arena_printf(f->a, "resource %s of group %s is being stopped on %s, and %s",
                                     r->name, r->group->name, owner, r->obstacle)
-                     : arena_printf(f->a, "resources of %s are being ended on %s, and cannot end",
+                     : arena_printf(f->a, "resources of %s are stuck stopping on %s",
                                     fold_subject(f, fold), owner);
     item->advice = arena_printf(f->a,
-                                "read `holdfast resource logs %s` and mend the cause on %s, which "
+                                "read `holdfast resource logs %s` and fix the cause on %s, which "
                                 "keeps trying; if nothing helps, reboot %s",
                                 shell_operand(r->name).text, owner, owner);
     item->resource = fold_is_one(fold) ? r->name : NULL;
@@ -66,7 +66,7 @@ static void describe_ending(const struct finder *f, const struct fold *fold,
         "%s TerminateBudget is over, in %s",
         fold_subject(f, fold), owner_name(f, fold), fold_is_one(fold) ? "starts" : "start",
         fold_is_one(fold) ? "its" : "their", attention_time_until(f, item->until_ms));
-    item->does = "goes on with the failover then";
+    item->does = "continues the failover after that wait";
     item->advice = fold_ask_why(f, fold);
 }
 
@@ -165,7 +165,7 @@ static bool is_incomplete(const struct finder *f, struct finding *found)
     return true;
 }
 
-/* Tell why `r`, of a group that runs in part, is not as wanted. */
+/* Describe why `r`, of a group that runs in part, is not as desired. */
 static const char *lack_in_words(const struct finder *f, const struct resource *r)
 {
     const struct said said = {.object = OBJECT_RESOURCE,
@@ -178,7 +178,8 @@ static const char *lack_in_words(const struct finder *f, const struct resource *
     const char *what = "was never started";
 
     if (r->state == RESOURCE_ONLINE)
-        what = r->embedded_failure ? "runs, but something within it has failed" : "waits to stop";
+        what = r->embedded_failure ? "is running, but a component inside it has failed"
+                                   : "waits to stop";
     else if (resource_will_start(r))
         what = "waits for a resource that it depends on";
     else if (r->why.cause != CAUSE_CREATED)
@@ -195,11 +196,11 @@ static void describe_incomplete(const struct finder *f, const struct fold *fold,
     item->detail = fold_with_names(f, fold, lack);
     item->text = fold_is_one(fold)
                      ? arena_printf(f->a, "resource %s", lack)
-                     : arena_printf(f->a, "%s run only in part", fold_subject(f, fold));
+                     : arena_printf(f->a, "%s are only partly online", fold_subject(f, fold));
     item->advice = r->state != RESOURCE_OFFLINE
                        ? fold_ask_why(f, fold)
                        : arena_printf(f->a,
-                                      "`holdfast resource online %s`; if it is not to run, "
+                                      "`holdfast resource online %s`; if it should not run, "
                                       "`holdfast resource offline %s`",
                                       shell_operand(r->name).text, shell_operand(r->name).text);
 }
@@ -229,7 +230,7 @@ static void describe_lost_state(const struct finder *f, const struct fold *fold,
     item->detail = fold_with_names(f, fold, loss);
     item->text = fold_is_one(fold)
                      ? arena_printf(f->a, "resource %s", loss)
-                     : arena_printf(f->a, "%s run without the state that they were to resume",
+                     : arena_printf(f->a, "%s started without resuming their saved state",
                                     fold_subject(f, fold));
     item->advice = arena_printf(f->a,
                                 "check its data as after a power failure, then acknowledge the "

@@ -51,8 +51,8 @@ static void describe_late(const struct finder *f, const struct fold *fold,
     item->text = arena_printf(f->a, "%s: %s", item->text, item->detail);
     item->does = arena_printf(f->a, "waits for %s as long as its PendingTimeout allows", r->name);
     item->advice = arena_printf(f->a,
-                                "read `holdfast resource logs %s`; if it gets nowhere, "
-                                "`holdfast resource offline --force %s` ends it at once",
+                                "read `holdfast resource logs %s`; if it is stuck, `holdfast "
+                                "resource offline --force %s` kills it",
                                 shell_operand(r->name).text, shell_word(r->name).text);
     item->resource = r->name;
 }

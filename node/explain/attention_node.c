@@ -1,4 +1,4 @@
-/* What needs care on the nodes. */
+/* What needs attention on the nodes. */
 #include "base/format/duration.h"
 #include "base/format/shell_quote.h"
 #include "node/explain/attention_private.h"
@@ -17,7 +17,7 @@ static struct attention_item *add(const struct finder *f, enum attention_kind ki
 
 /* ---------------------------------------------------- what is known besides the state */
 
-/* With a quorum, a node that refuses this one is at fault, and is told of as Down. That leaves the
+/* With a quorum, a node that refuses this one is at fault, and is reported as Down. That leaves the
  * nodes that have never been up. */
 static void find_refusal(const struct finder *f, const struct member_facts *m, const struct node *n)
 {
@@ -25,7 +25,7 @@ static void find_refusal(const struct finder *f, const struct member_facts *m, c
         return;
     const char *rest = arena_printf(f->a, " refuses this node, saying \"%s\"", m->refuses);
     add(f, ATTENTION_REFUSED_BY, m, rest)->advice =
-        "correct that on the node where it is wrong, and restart holdfastd there";
+        "fix the misconfigured node, and restart holdfastd there";
 }
 
 static void find_expiry(const struct finder *f, const struct member_facts *m)
@@ -43,20 +43,20 @@ static void find_expiry(const struct finder *f, const struct member_facts *m)
                      ? arena_printf(f->a, "the certificate of %s expires in %s", m->name,
                                     attention_time_until(f, until_ms))
                      : arena_printf(f->a, "the certificate of %s has expired", m->name);
-    item->advice =
-        "renew its files, then `holdfast node rekey NAME`; if it is down, restart its holdfastd";
+    item->advice = "renew the certificate, then run `holdfast node rekey NAME`; if the node is "
+                   "down, restart its holdfastd";
 }
 
 static void find_data(const struct finder *f, const struct member_facts *m)
 {
     if (m->deviant)
         add(f, ATTENTION_NODE_DEVIANT, m,
-            " had another copy of the state than the majority, and ended")
+            " exited because its replica differed from the majority's")
             ->advice =
-            "if it does not come back by itself, run `holdfast node join --replace` there";
+            "if it does not rejoin automatically, run `holdfast node join --replace` there";
     if (m->refused != NULL)
         add(f, ATTENTION_NODE_REFUSED, m,
-            arena_printf(f->a, ": a start on its data folder was refused: %s", m->refused));
+            arena_printf(f->a, ": its data directory was rejected at startup: %s", m->refused));
 }
 
 /* One item names all nodes on which services would go on if all of Holdfast were killed: usually
@@ -105,24 +105,24 @@ static void find_apart(const struct finder *f)
     struct attention_item *item = attention_add(f, ATTENTION_NODES_APART, NULL);
     item->names = names;
     item->text = arena_printf(f->a,
-                              "node %s does not reach %s, although both are up: they can neither "
+                              "node %s cannot reach %s, although both are up: they can neither "
                               "elect nor follow each other",
                               first->name, first->misses);
-    item->advice = "mend the routes and firewalls between them: each node must reach each other";
+    item->advice = "check routes and firewalls: every node must reach every other node";
 }
 
 /* ----------------------------------------------------------------- by the state */
 
-/* The node has to join anew, because its data is lost or from a former epoch. */
+/* The node has to rejoin, because its data is lost or from a former epoch. */
 static void find_vacant(const struct finder *f, const struct member_facts *m, const struct node *n)
 {
     struct attention_item *item =
-        add(f, ATTENTION_NODE_VACANT, m, " is to come back with an empty folder");
+        add(f, ATTENTION_NODE_VACANT, m, " must rejoin with an empty data directory");
 
     item->since_ms = n->since_ms;
     item->advice = arena_printf(f->a,
-                                "`holdfast node join --replace --wait` there; if it is gone for "
-                                "good, `holdfast node evict %s`",
+                                "run `holdfast node join --replace --wait` there; if it is "
+                                "permanently lost, `holdfast node evict %s`",
                                 shell_operand(n->name).text);
 }
 
@@ -132,7 +132,7 @@ static const char *why_down(const struct finder *f, const struct member_facts *m
     const char *how = "It was lost";
 
     if (n->why.cause == CAUSE_NODE_STOPPED)
-        how = "It was stopped in order";
+        how = "It was stopped gracefully";
     else if (n->why.cause == CAUSE_JOINED)
         how = "It was added, and has not come up yet";
     else if (n->fencing.state == FENCING_CONFIRMED)
@@ -158,10 +158,10 @@ static void find_down(const struct finder *f, const struct member_facts *m, cons
     if (m->trouble != NULL)
         item->text = arena_printf(f->a, "%s: %s", item->text, m->trouble);
     else if (!m->deviant && m->refused == NULL)
-        item->advice = "start holdfastd there, and read its log if it ends again; if it runs, mend "
-                       "the network to it";
+        item->advice = "start holdfastd on the node; if it exits, read its log; if it is running, "
+                       "check the network";
     if (item->advice != NULL && f->facts->quorum)
-        item->advice = arena_printf(f->a, "%s; if it is gone for good, `holdfast node evict %s`",
+        item->advice = arena_printf(f->a, "%s; if it is permanently lost, `holdfast node evict %s`",
                                     item->advice, shell_operand(n->name).text);
 }
 
@@ -187,8 +187,8 @@ static void find_off(const struct finder *f, const struct member_facts *m, const
     struct attention_item *item =
         add(f, ATTENTION_NODE_OFF, m, arena_printf(f->a, " is off for maintenance (%s)", how));
     item->since_ms = n->since_ms;
-    item->detail = arena_printf(f->a, "It was %s, and then stopped in order", how);
-    item->advice = "start holdfastd there";
+    item->detail = arena_printf(f->a, "It was %s, and then stopped gracefully", how);
+    item->advice = "start holdfastd on the node";
     if (f->facts->quorum)
         item->advice = arena_printf(
             f->a, "when the work is done, start holdfastd there, then `holdfast node resume %s`",
@@ -205,11 +205,10 @@ static void find_disk(const struct finder *f, const struct member_facts *m, cons
 {
     if (n->log == LOG_CURRENT && !n->disk_low)
         return;
-    const char *rest = n->log != LOG_CURRENT
-                           ? ": its log waits for its disk, which is full or too slow: it keeps "
-                             "what it runs and is given nothing new"
-                           : ": its disk has no room for more of the log";
-    add(f, ATTENTION_NODE_DISK, m, rest)->advice = "free some space in its data folder";
+    const char *rest = n->log != LOG_CURRENT ? ": its Raft log is stalled by a full or slow disk: "
+                                               "running services continue, but no new ones start"
+                                             : ": its disk has no space for the Raft log";
+    add(f, ATTENTION_NODE_DISK, m, rest)->advice = "free some space in its data directory";
 }
 
 static void find_health(const struct finder *f, const struct member_facts *m, const struct node *n)
@@ -260,14 +259,14 @@ static void find_pause(const struct finder *f, const struct member_facts *m, con
         item->since_ms = n->drain_why.stamp_ms;
         item->does = "moves the node's groups to other nodes";
         if (!n->leaving)
-            item->advice = arena_printf(f->a, "`holdfast node resume %s` ends that",
+            item->advice = arena_printf(f->a, "`holdfast node resume %s` cancels the drain",
                                         shell_operand(n->name).text);
     } else if (n->state == NODE_PAUSED) {
         bool is_idle = badge_runs_nothing(f->facts->cluster, n);
 
         item = add(f, ATTENTION_NODE_PAUSED, m, " is paused, and takes no groups");
-        item->detail = is_idle ? "It runs nothing, and is given no groups"
-                               : "It keeps what it runs, and is given no groups";
+        item->detail = is_idle ? "The node runs no groups, and receives none"
+                               : "The node keeps its groups, but receives no new ones";
         if (n->drain == DRAIN_COMPLETED && is_idle)
             item->title = arena_printf(f->a, "%s is drained", n->name);
         item->since_ms = badge_node_since_ms(n);
@@ -291,22 +290,22 @@ static void find_quarantine(const struct finder *f, const struct member_facts *m
         item = add(f, ATTENTION_NODE_QUARANTINED, m,
                    arena_printf(f->a, " is in quarantine, which ends in %s",
                                 attention_time_until(f, n->quarantined_until_ms)));
-        item->detail = arena_printf(f->a, "It was lost too often; the quarantine ends in %s",
+        item->detail = arena_printf(f->a, "The node failed too often; the quarantine ends in %s",
                                     attention_time_until(f, n->quarantined_until_ms));
         item->until_ms = n->quarantined_until_ms;
-        item->does = "gives the node no groups until then";
-        item->advice = arena_printf(f->a, "`holdfast node resume %s` ends it now",
+        item->does = "places no groups on the node until then";
+        item->advice = arena_printf(f->a, "`holdfast node resume %s` ends the quarantine now",
                                     shell_operand(n->name).text);
     } else if (n->departures > 0 && left <= 1) {
         item = add(f, ATTENTION_NODE_UNSTEADY, m,
                    arena_printf(f->a,
-                                " was lost without notice %u time%s within an hour: %s it is in "
-                                "quarantine, and takes no groups for a while",
+                                " failed %u time%s within an hour: %s it will be quarantined, and "
+                                "receive no groups for a while",
                                 n->departures, plural_s(n->departures),
-                                left == 0 ? "when it comes up again" : "after the next time"));
+                                left == 0 ? "when it comes up again" : "after the next failure"));
         item->since_ms = n->departures_since_ms;
-        item->advice =
-            "find out why; if that is on purpose, `holdfast cluster set QuarantineThreshold=0`";
+        item->advice = "find the cause; to disable quarantine, run `holdfast cluster set "
+                       "QuarantineThreshold=0`";
     }
 }
 
@@ -343,17 +342,18 @@ static void find_fencing(const struct finder *f, const struct member_facts *m, c
         item = add(f, ATTENTION_FENCING_BLOCKS, m,
                    " could not be fenced, and its groups wait for that");
         item->detail = with_words_of_devices(
-            f, n, "Its groups start nowhere else before it is known to be off");
+            f, n, "Its groups cannot fail over until the node is confirmed off");
         item->since_ms = n->since_ms;
-        item->advice = arena_printf(f->a, "see that it is off, then `holdfast fence confirm %s`",
-                                    shell_operand(n->name).text);
+        item->advice =
+            arena_printf(f->a, "make sure that the node is off, then `holdfast fence confirm %s`",
+                         shell_operand(n->name).text);
         if (fenceable)
             item->advice =
-                arena_printf(f->a, "mend its devices, then `holdfast fence node %s`; or %s",
+                arena_printf(f->a, "fix its fence devices, then `holdfast fence node %s`; or %s",
                              shell_operand(n->name).text, item->advice);
     } else if (required && !fenceable && !n->witness) {
         item = add(f, ATTENTION_NO_FENCE_DEVICE, m,
-                   " has no fence device, and must be fenced before its groups go on");
+                   " has no fence device, and must be fenced before its groups fail over");
         item->advice =
             arena_printf(f->a, "`holdfast fence level %s 1 DEVICE`", shell_operand(n->name).text);
     } else if (failed && fenceable) {
@@ -369,7 +369,7 @@ static void find_fencing(const struct finder *f, const struct member_facts *m, c
             item->severity = SEVERITY_NOTICE;
         item->since_ms = n->fencing.why.stamp_ms;
         item->advice =
-            arena_printf(f->a, "`holdfast why %s`; `holdfast fence test %s` asks its devices",
+            arena_printf(f->a, "`holdfast why %s`; `holdfast fence test %s` tests its devices",
                          shell_operand(n->name).text, shell_operand(n->name).text);
     }
 }

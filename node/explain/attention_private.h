@@ -1,5 +1,5 @@
-/* Shared by the files that find what needs care: attention.c has the list, attention_cluster.c,
- * attention_node.c and attention_fold.c add to it. */
+/* Shared by the files that find what needs attention: attention.c has the list,
+ * attention_cluster.c, attention_node.c and attention_fold.c add to it. */
 #ifndef HOLDFAST_NODE_EXPLAIN_ATTENTION_PRIVATE_H
 #define HOLDFAST_NODE_EXPLAIN_ATTENTION_PRIVATE_H
 

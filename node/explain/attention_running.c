@@ -1,4 +1,4 @@
-/* The rules for groups that run as wanted, and still need attention. attention_fold.c makes items
+/* The rules for groups that run as desired, and still need attention. attention_fold.c makes items
  * by them. */
 #include "base/format/shell_quote.h"
 #include "node/explain/attention_private.h"
@@ -78,10 +78,9 @@ static void describe_unstartable(const struct finder *f, const struct fold *fold
     item->text = fold_is_one(fold)
                      ? arena_printf(f->a, "resource %s", fault)
                      : arena_printf(f->a, "no node could start %s again", fold_subject(f, fold));
-    item->advice = arena_printf(f->a,
-                                "correct the property; `holdfast resource show %s` has the value "
-                                "that it runs with",
-                                shell_operand(r->name).text);
+    item->advice = arena_printf(
+        f->a, "correct the property; `holdfast resource show %s` shows the value in use",
+        shell_operand(r->name).text);
 }
 
 const struct group_rule attention_unstartable_rule = {ATTENTION_GROUP_UNSTARTABLE, BY_OWNER, true,

@@ -15,28 +15,28 @@ static const struct {
 } titles[ATTENTION_KIND_COUNT] = {
     [ATTENTION_NO_QUORUM] = {"No majority of the nodes can be reached", NULL},
     [ATTENTION_READ_ONLY] = {"Disks are full", NULL},
-    [ATTENTION_COPIES_DIFFER] = {"The copies of the state differ", NULL},
+    [ATTENTION_COPIES_DIFFER] = {"The replicas of the cluster state differ", NULL},
     [ATTENTION_FENCING_BLOCKS] = {"@ could not be fenced", NULL},
     [ATTENTION_GROUP_UNFENCED] = {"@ waits for fencing", "@ wait for fencing"},
     [ATTENTION_GROUP_OBSTACLE] = {"@ cannot be stopped", NULL},
     [ATTENTION_GROUP_FAILED] = {"@ has failed", "@ have failed"},
     [ATTENTION_GROUP_OFFLINE] = {"@ should run, and does not", "@ should run, and do not"},
-    [ATTENTION_GROUP_LATE] = {"@ is still changing", "@ are still changing"},
+    [ATTENTION_GROUP_LATE] = {"@ is still pending", "@ are still pending"},
     [ATTENTION_GROUP_FAILING] = {"@ keeps failing", "@ keep failing"},
-    [ATTENTION_GROUP_INCOMPLETE] = {"@ runs only in part", "@ run only in part"},
+    [ATTENTION_GROUP_INCOMPLETE] = {"@ is only partly online", "@ are only partly online"},
     [ATTENTION_STATE_LOST] = {"@ has lost its state", "@ have lost their state"},
     [ATTENTION_RESOURCE_WARNING] = {"@ runs with a warning", "@ run with warnings"},
-    [ATTENTION_GROUP_UNSTARTABLE] = {"@ could not start again", NULL},
-    [ATTENTION_STANDBY_UNFIT] = {"@ could not take over", NULL},
+    [ATTENTION_GROUP_UNSTARTABLE] = {"@ would fail to restart", NULL},
+    [ATTENTION_STANDBY_UNFIT] = {"@ is not ready for a failover", NULL},
     [ATTENTION_MAINTENANCE_OVERDUE] = {"@ is still down in maintenance",
                                        "@ are still down in maintenance"},
     [ATTENTION_REFUSED_BY] = {"@ does not accept this node", NULL},
     [ATTENTION_NODE_DOWN] = {"@ is down", NULL},
-    [ATTENTION_NODE_VACANT] = {"@ has to join anew", NULL},
-    [ATTENTION_NODE_DEVIANT] = {"@ had a wrong copy of the state", NULL},
-    [ATTENTION_NODE_REFUSED] = {"@ was not let in", NULL},
-    [ATTENTION_NODE_TROUBLE] = {"@ cannot do its work", NULL},
-    [ATTENTION_NODES_APART] = {"@ does not reach all others", "@ do not reach all others"},
+    [ATTENTION_NODE_VACANT] = {"@ must rejoin the cluster", NULL},
+    [ATTENTION_NODE_DEVIANT] = {"@ had a diverged replica", NULL},
+    [ATTENTION_NODE_REFUSED] = {"@ was refused by the cluster", NULL},
+    [ATTENTION_NODE_TROUBLE] = {"@ is not operational", NULL},
+    [ATTENTION_NODES_APART] = {"@ cannot reach all other nodes", "@ cannot reach all other nodes"},
     [ATTENTION_NODE_DISK] = {"The disk of @ is full or slow", NULL},
     [ATTENTION_NODE_AIO] = {"@ is short of asynchronous I/O", NULL},
     [ATTENTION_NODE_QUARANTINED] = {"@ is in quarantine", NULL},
@@ -47,17 +47,17 @@ static const struct {
     [ATTENTION_CERTIFICATE] = {"@ needs a new certificate", NULL},
     [ATTENTION_ALERTS_FAIL] = {"Alerts cannot be delivered", NULL},
     [ATTENTION_NODE_OFF] = {"@ is off for maintenance", NULL},
-    [ATTENTION_NO_RESERVE] = {"There is no vote to spare", NULL},
-    [ATTENTION_NODE_DRAINING] = {"@ gives its groups away", NULL},
+    [ATTENTION_NO_RESERVE] = {"One more voter failure loses quorum", NULL},
+    [ATTENTION_NODE_DRAINING] = {"@ is being drained", NULL},
     [ATTENTION_NODE_PAUSED] = {"@ is paused", NULL},
-    [ATTENTION_NODE_UNSTEADY] = {"@ is lost often", NULL},
+    [ATTENTION_NODE_UNSTEADY] = {"@ fails often", NULL},
     [ATTENTION_GROUP_ENDING] = {"@ waits for a lost node", "@ wait for a lost node"},
-    [ATTENTION_GROUP_QUEUED] = {"@ waits", "@ wait"},
+    [ATTENTION_GROUP_QUEUED] = {"@ has a queued operation", "@ have queued operations"},
     [ATTENTION_FAILOVERS_USED_UP] = {"@ has no failover left", "@ have no failover left"},
     [ATTENTION_MAINTENANCE] = {"@ is in maintenance", "@ are in maintenance"},
     [ATTENTION_EXPOSED] = {"Services on @ could run twice", NULL},
-    [ATTENTION_OPEN] = {"The cluster asks nobody for a key", NULL},
-    [ATTENTION_LEVEL] = {"The upgrade lacks its last step", NULL},
+    [ATTENTION_OPEN] = {"The cluster has no authentication", NULL},
+    [ATTENTION_LEVEL] = {"The upgrade is not finalized", NULL},
 };
 
 static const char *title_of(const struct finder *f, const struct attention_item *item)
@@ -105,7 +105,7 @@ static void offer_for_node(const struct finder *f, struct attention_item *item,
     case ATTENTION_NODE_DOWN:
     case ATTENTION_NODE_VACANT:
         if (n->fencing.state != FENCING_UNDER_WAY && !badge_owns_groups(f->facts->cluster, n))
-            offer(item, "Gone for good", "node.evict", n->name)->destructive = true;
+            offer(item, "Permanently lost", "node.evict", n->name)->destructive = true;
         break;
     case ATTENTION_FENCING_BLOCKS:
     case ATTENTION_FENCING_FAILED:
@@ -198,7 +198,7 @@ static void offer_for_group(const struct finder *f, struct attention_item *item,
         offer(item, alone ? "Acknowledge" : arena_printf(f->a, "Acknowledge for %s", it),
               "resource.online", badge_lost_state(g)->name);
     else if (item->kind == ATTENTION_FAILOVERS_USED_UP)
-        offer(item, arena_printf(f->a, "Give %s all failovers again", it), "group.online", g->name);
+        offer(item, arena_printf(f->a, "Reset failovers for %s", it), "group.online", g->name);
 }
 
 static void offer_for(const struct finder *f, struct attention_item *item, const char *name)

@@ -1,4 +1,4 @@
-/* The fate of the groups if one node were lost now, by a rehearsal (groupmgr/rehearse.h).
+/* The fate of the groups if one node were lost now, by a dry run (groupmgr/rehearse.h).
  * Pure; any thread. */
 #ifndef HOLDFAST_NODE_EXPLAIN_FORECAST_H
 #define HOLDFAST_NODE_EXPLAIN_FORECAST_H
@@ -16,10 +16,10 @@ enum fate {
     FATE_FAILS,     /* Bad properties, or what the other nodes lack, rule out a start. */
     FATE_UNWANTED,  /* The group runs and is wanted Offline, so nothing starts it again. */
     FATE_UNSTARTED, /* A node takes the group and does not start it: Priority 0. */
-    FATE_PREEMPTED, /* A group of another node is taken offline to make room. */
+    FATE_PREEMPTED, /* A group of another node is taken offline to free capacity. */
     FATE_WAITS,     /* The group waits for a ResiliencyPeriod or a TerminateBudget. */
     FATE_MOVES,     /* The group goes on elsewhere, after its wait if it has one. */
-    FATE_RETRIED,   /* The group has failed for good, and the next owner tries it again. */
+    FATE_RETRIED,   /* The group has failed permanently, and the next owner tries it again. */
     FATE_COUNT
 };
 
@@ -52,7 +52,7 @@ struct forecast {
 struct command forecast_node_down(const struct node *n);
 /* Return whether the loss of `n` would stop a group. If not, its forecast has no fates. */
 bool forecast_is_needed(const struct cluster *c, const struct node *n);
-/* Rehearse the loss of node `id`, which is up. `copy` is changed. Names are copied to `a`.
+/* Simulate the loss of node `id`, which is up. `copy` is changed. Names are copied to `a`.
  * A start fails where `lacks`, which may be NULL, or a recorded refusal says so. */
 void forecast_make(struct cluster *copy, const struct lacks *lacks, uint32_t id, struct arena *a,
                    struct forecast *ret);

@@ -1,4 +1,4 @@
-/* The trace of each group through a rehearsal: where the group was, and a digest of its changes.
+/* The trace of each group through a dry run: where the group was, and a digest of its changes.
  * Pure; any thread. */
 #ifndef HOLDFAST_NODE_EXPLAIN_GROUP_TRACES_H
 #define HOLDFAST_NODE_EXPLAIN_GROUP_TRACES_H
@@ -7,8 +7,8 @@
 
 struct group_trace {
     uint64_t id;
-    uint32_t owner;         /* Before the rehearsal. */
-    enum group_state state; /* Before the rehearsal. */
+    uint32_t owner;         /* Before the dry run. */
+    enum group_state state; /* Before the dry run. */
     uint64_t changes;       /* Of the group and its resources; 0: none. */
     uint64_t changes_alone; /* The changes that come without any step. */
     bool ends_maintenance;  /* A resource leaves its maintenance, and was not told to. */
@@ -22,7 +22,7 @@ struct group_traces {
 /* Note the groups of `c`, with no changes yet. */
 void group_traces_init(struct group_traces *t, const struct cluster *c);
 void group_traces_release(struct group_traces *t);
-/* Get the trace of group `id`; NULL: the rehearsal has created it. */
+/* Get the trace of group `id`; NULL: the dry run has created it. */
 struct group_trace *group_traces_find(const struct group_traces *t, uint64_t id);
 /* Add the change `e`, which has just been made in `c`, to its trace. */
 void group_traces_note(const struct group_traces *t, const struct cluster *c,

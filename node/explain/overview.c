@@ -1,4 +1,4 @@
-/* The answer to cluster.overview: all that a console shows at one look. docs/api/overview.md. */
+/* The answer to cluster.overview: all that a console shows at a glance. docs/api/overview.md. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,9 +15,9 @@
 #include "node/views/crash_loops.h"
 #include "node/views/parts.h"
 
-/* With more groups, only those that are not as wanted are shown with their resources. */
+/* With more groups, only those that are not as desired are shown with their resources. */
 enum { DETAILED_GROUPS_MAX = 60 };
-/* In a large failover thousands of groups are not as wanted; their resources would be most of the
+/* In a large failover thousands of groups are not as desired; their resources would be most of the
  * answer. Groups that are merely busy get theirs last. */
 enum { RESOURCES_SHOWN_MAX = 2000 };
 
@@ -64,7 +64,7 @@ static struct badge standing_of_member(const struct overview *o, const struct ca
         return (struct badge){SIGN_WARNING, "not known"};
     /* Without a leader a node dials all others, so a connection tells who is there. */
     if (card->id == v->self)
-        return (struct badge){SIGN_WARNING, "has no majority"};
+        return (struct badge){SIGN_WARNING, "has no quorum"};
     if (peers_speak_tls(v->peers, card->id, &tls))
         return (struct badge){SIGN_WARNING, "is connected"};
     return (struct badge){SIGN_CRITICAL, "does not answer"};
@@ -195,7 +195,7 @@ static bool is_told_by_marks(enum attention_kind kind)
     return attention_kind_info(kind)->object == OBJECT_GROUP && kind != ATTENTION_GROUP_FAILING;
 }
 
-/* Get the worst item that no mark of a group tells, if it is at least as bad as `severity`. */
+/* Get the worst item that no group's badge shows, if it is at least as bad as `severity`. */
 static const struct attention_item *worst_item(const struct overview *o, enum severity severity)
 {
     for (unsigned i = 0; i < o->attention.count; i++) {
@@ -223,12 +223,11 @@ static struct badge worst_matter(struct overview *o)
     if ((item = worst_item(o, SEVERITY_CRITICAL)) != NULL)
         return (struct badge){SIGN_CRITICAL, item->title};
     if (signs[SIGN_WARNING] > o->failing)
-        return of_groups(o, SIGN_WARNING, signs[SIGN_WARNING], "is not as wanted",
-                         "are not as wanted");
+        return of_groups(o, SIGN_WARNING, signs[SIGN_WARNING], "needs attention", "need attention");
     if ((item = worst_item(o, SEVERITY_WARNING)) != NULL)
         return (struct badge){SIGN_WARNING, item->title};
     if (signs[SIGN_BUSY] > 0)
-        return of_groups(o, SIGN_BUSY, signs[SIGN_BUSY], "is changing", "are changing");
+        return of_groups(o, SIGN_BUSY, signs[SIGN_BUSY], "is pending", "are pending");
     return (struct badge){SIGN_OK, "All is well"};
 }
 
@@ -247,8 +246,7 @@ static const char *nodes_down(struct overview *o)
 static struct badge verdict_of(struct overview *o)
 {
     if (!o->facts.quorum)
-        return (struct badge){SIGN_CRITICAL,
-                              "This node reaches no majority: nothing may run on it"};
+        return (struct badge){SIGN_CRITICAL, "This node has no quorum: no services may run on it"};
     const struct badge worst = worst_matter(o);
     const char *down = nodes_down(o);
     if (down == NULL)

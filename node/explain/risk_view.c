@@ -22,7 +22,7 @@ struct node_risk {
     const struct node *node;
     bool stands;                     /* The node is up, and the cluster has a majority. */
     enum danger danger;              /* DANGER_NONE unless it stands. */
-    const struct forecast *forecast; /* Never NULL; empty if there is nothing to tell. */
+    const struct forecast *forecast; /* Never NULL; empty if there is nothing to report. */
 };
 
 struct risks {
@@ -110,8 +110,8 @@ static const char *fails_clause(struct arena *a, const struct forecast *f)
 
 static const char *preempted_clause(struct arena *a, const struct forecast *f)
 {
-    return clause(a, &f->fates[FATE_PREEMPTED], "is stopped to make room",
-                  "are stopped to make room");
+    return clause(a, &f->fates[FATE_PREEMPTED], "is stopped to free capacity",
+                  "are stopped to free capacity");
 }
 
 static const char *wait_name(const struct fated_group *g)
@@ -134,7 +134,7 @@ static const char *moves_clause(struct arena *a, const struct fated *f)
     const char *text = "";
 
     if (f->count > NAMED_MAX)
-        return arena_printf(a, "%u groups go on elsewhere", f->count);
+        return arena_printf(a, "%u groups fail over", f->count);
     for (unsigned i = 0; i < f->count; i++)
         text = arena_printf(a, "%s%s%s → %s", text, i > 0 ? ", " : "", f->first[i].name,
                             f->first[i].to);
@@ -167,8 +167,9 @@ static const char *forecast_text(struct arena *a, const struct forecast *f)
         clauses[count++] = clause(a, &fates[FATE_UNSTARTED], "stays offline (Priority 0)",
                                   "stay offline (Priority 0)");
     if (fates[FATE_UNWANTED].count > 0)
-        clauses[count++] = clause(a, &fates[FATE_UNWANTED], "is not started again (wanted Offline)",
-                                  "are not started again (wanted Offline)");
+        clauses[count++] =
+            clause(a, &fates[FATE_UNWANTED], "is not started again (desired Offline)",
+                   "are not started again (desired Offline)");
     if (fates[FATE_RETRIED].count > 0)
         clauses[count++] = clause(a, &fates[FATE_RETRIED], "(Failed) is tried elsewhere",
                                   "(Failed) are tried elsewhere");
@@ -180,11 +181,11 @@ static const char *forecast_text(struct arena *a, const struct forecast *f)
 static const char *node_text(struct risks *all, const struct node_risk *r)
 {
     if (!r->stands)
-        return all->quorum ? "it is down already" : "there is no majority";
+        return all->quorum ? "the node is down already" : "there is no quorum";
     if (r->danger == DANGER_STOPS_ALL)
         return "everything stops";
     if (r->danger == DANGER_UNKNOWN)
-        return "not worked out yet";
+        return "not computed yet";
     return forecast_text(&all->arena, r->forecast);
 }
 
@@ -197,9 +198,9 @@ static const char *summary(struct risks *all, enum danger worst)
     unsigned count = 0;
 
     if (worst == DANGER_NONE)
-        return "Any one node may fail";
+        return "Any single node can fail safely";
     if (worst == DANGER_UNKNOWN)
-        return "What a failure would do is being worked out";
+        return "The failover forecast is being computed";
     for (unsigned i = 0; i < all->count; i++) {
         if (all->of[i].danger != worst)
             continue;
@@ -214,7 +215,7 @@ static const char *summary(struct risks *all, enum danger worst)
     else if (worst == DANGER_BY_HAND)
         effect = "its groups wait until you confirm that it is off";
     else if (worst == DANGER_PREEMPTS)
-        effect = count == 1 ? preempted_clause(a, f) : "some groups are stopped to make room";
+        effect = count == 1 ? preempted_clause(a, f) : "some groups are stopped to free capacity";
     return arena_printf(a, "If %s fails now, %s", listed(a, names, count, "or"), effect);
 }
 
@@ -272,7 +273,7 @@ void view_risk(const struct view *v, const struct forecasts *f, bool current, st
     struct risks all = {0};
     enum danger worst = DANGER_NONE;
     uint64_t now_ms = cluster_now_ms(v->cluster);
-    const char *text = "Without a majority this node cannot tell what a failure would do.",
+    const char *text = "Without quorum this node cannot forecast the effect of a failure.",
                *age = "";
 
     gather(v, f, &all);

@@ -1,5 +1,5 @@
 /* The answer to cluster.risk, made of forecasts and of the present state. Only the forecasts may be
- * old: which nodes are up, and which of them the majority needs, is always told as of now. */
+ * old: which nodes are up, and which of them the majority needs, is always reported as of now. */
 #ifndef HOLDFAST_NODE_EXPLAIN_RISK_VIEW_H
 #define HOLDFAST_NODE_EXPLAIN_RISK_VIEW_H
 

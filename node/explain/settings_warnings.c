@@ -50,7 +50,7 @@ static bool is_on_other_link(const struct cluster *c, const struct command *cmd,
            own[0] != '\0' && theirs[0] != '\0' && strcmp(own, theirs) != 0;
 }
 
-/* Tell of a resource of another group than `own` that names the same disk, address, guest or unit.
+/* Warn of a resource of another group than `own` that names the same disk, address, guest or unit.
  * The two groups may be on two nodes, and a node finds only what runs on itself. This is no
  * refusal: each group may be bound to a node with a disk or a unit of its own. */
 static const char *rival(const struct cluster *c, const struct command *cmd, const char *type,
@@ -83,8 +83,8 @@ static const char *wrong_value(const struct command *cmd, const struct type *t,
     const struct value after = properties_map(&cmd->settings.properties, r, a);
     bool lacks = type_check_required(t, &after, lack, sizeof lack) != 0;
     if (lacks && r != NULL && r->state == RESOURCE_ONLINE)
-        return arena_printf(a, "it runs, and cannot come online again after a stop or failover: %s",
-                            lack);
+        return arena_printf(
+            a, "it is running, but cannot come online again after a stop or failover: %s", lack);
     const char *fault = lacks ? NULL : type_start_fault(t, &after, a);
     return fault != NULL ? arena_printf(a, "it cannot come online: %s", fault) : NULL;
 }

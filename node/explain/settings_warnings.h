@@ -1,4 +1,4 @@
-/* Objections to the settings of a resource, although the cluster takes them. Calls and rehearsals
+/* Objections to the settings of a resource, although the cluster takes them. Calls and dry runs
  * warn of them. Pure; any thread. Texts are in `a`; NULL: there is nothing to say. */
 #ifndef HOLDFAST_NODE_EXPLAIN_SETTINGS_WARNINGS_H
 #define HOLDFAST_NODE_EXPLAIN_SETTINGS_WARNINGS_H

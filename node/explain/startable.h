@@ -1,5 +1,5 @@
 /* Refuses settings with which no node could start a resource. The called node checks before it
- * proposes the command, and a rehearsal before each step. The state machine does not check, so that
+ * proposes the command, and a dry run before each step. The state machine does not check, so that
  * old logs give the same state. Pure; any thread. */
 #ifndef HOLDFAST_NODE_EXPLAIN_STARTABLE_H
 #define HOLDFAST_NODE_EXPLAIN_STARTABLE_H

@@ -15,7 +15,7 @@ struct line {
     struct badge standing; /* Has a word only if the effect is open. */
 };
 
-/* An open effect has the mark that its group has now, so nothing stays red after it was mended. */
+/* An open effect has the badge that its group has now, so nothing stays red after it was fixed. */
 static struct line line_of(const struct view *v, const struct effect *effect, bool quorum,
                            struct arena *a)
 {
@@ -23,7 +23,7 @@ static struct line line_of(const struct view *v, const struct effect *effect, bo
 
     if (g != NULL)
         return (struct line){effect, badge_of_group(v, g, quorum, a)};
-    return (struct line){effect, {telling_sign_of_effect(effect), "deleted"}};
+    return (struct line){effect, {story_text_sign_of_effect(effect), "deleted"}};
 }
 
 /* The worst comes first, then the longest absence. */
@@ -68,8 +68,8 @@ static void write_line(const struct line *line, struct arena *a, struct sink *s)
     sink_kv_str(s, "mark", sign_name(line->standing.sign));
     sink_kv_str(s, "from", effect->from);
     sink_kv_str(s, "to", effect->to);
-    sink_kv_str(s, "text", telling_of_effect(effect, line->standing.word, a));
-    sink_kv_str(s, "away_text", telling_of_absence(effect, a));
+    sink_kv_str(s, "text", story_text_of_effect(effect, line->standing.word, a));
+    sink_kv_str(s, "away_text", story_text_of_absence(effect, a));
     sink_str(s, "away_ms");
     if (effect->open || effect->unknown)
         sink_nil(s);
@@ -84,7 +84,7 @@ static void write_story(const struct view *v, const struct story *story, bool qu
     unsigned shown = whole || count < BRIEF_EFFECTS ? count : BRIEF_EFFECTS;
     struct line *lines = xmalloc((shown + 1) * sizeof *lines);
     struct arena a = {0};
-    struct telling t = telling_of_story(story, &a);
+    struct story_text t = story_text_of(story, &a);
 
     rank(v, story, quorum, lines, shown, &a);
     if (shown > 0 && lines[0].standing.sign < t.sign && !sign_is_as_wanted(lines[0].standing.sign))
@@ -121,7 +121,7 @@ void view_stories(const struct view *v, bool quorum, uint64_t before, uint32_t l
                   struct sink *s)
 {
     const struct story *stories[STORIES_MAX];
-    uint32_t count = v->chronicle != NULL ? chronicle_list(v->chronicle, before, stories) : 0;
+    uint32_t count = v->story_log != NULL ? story_log_list(v->story_log, before, stories) : 0;
 
     if (count > limit)
         count = limit;
@@ -132,7 +132,7 @@ void view_stories(const struct view *v, bool quorum, uint64_t before, uint32_t l
 
 bool view_story(const struct view *v, bool quorum, uint64_t id, struct sink *s)
 {
-    const struct story *story = v->chronicle != NULL ? chronicle_newest(v->chronicle) : NULL;
+    const struct story *story = v->story_log != NULL ? story_log_newest(v->story_log) : NULL;
 
     while (story != NULL && story->id != id)
         story = story->older;

@@ -104,7 +104,7 @@ static void on_timeout(uv_timer_t *timer)
     struct agent_secrets *f = timer->data;
 
     agent_secrets_cancel(f);
-    f->done(NULL, FENCE_TIMEOUT, "the file of a secret was not read in time", f->data);
+    f->done(NULL, FENCE_TIMEOUT, "reading the secret file timed out", f->data);
 }
 
 static void copy_call(struct agent_secrets *f, const struct fence_call *call)

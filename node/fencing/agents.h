@@ -1,4 +1,4 @@
-/* Metadata of this node's fence agents, as their action `metadata` tells it: how long a call may
+/* Metadata of this node's fence agents, as their action `metadata` reports it: how long a call may
  * take, and whether they can be used here at all (node/fencing/agent_metadata.h).
  *
  * Starting an agent takes from a tenth of a second to seconds. So the daemon asks the agents in

@@ -170,7 +170,7 @@ static void work(struct job *j, const struct node *n, enum fence_devices_kind ki
     j->kind = kind;
     j->incarnation = n->incarnation;
     j->attempt = n->fencing.attempt;
-    log_info("fence", "node %s: level %u, switching it %s", n->name, n->fencing.level,
+    log_info("fence", "node %s: fence level %u, powering it %s", n->name, n->fencing.level,
              kind == FENCE_DEVICES_OFF ? "off" : "on");
     j->work = fence_devices_start(&plan, n);
 }
@@ -203,7 +203,7 @@ static void begin_attempt(struct job *j, const struct node *n)
     j->incarnation = n->incarnation;
     j->attempt = now->attempt;
     if (level == 0) {
-        propose_result(j, n, FENCE_RESULT_FAILED, "no level of its fence devices is left");
+        propose_result(j, n, FENCE_RESULT_FAILED, "no fence level is left to try");
         return;
     }
     propose(j,
@@ -275,14 +275,13 @@ static void hand_on(struct fence *f, struct job *j, const struct node *n)
     if (!members_has_heir(f->members, n->id)) {
         j->incarnation = n->incarnation;
         j->attempt = n->fencing.attempt;
-        propose_result(j, n, FENCE_RESULT_FAILED, "no other node is there to do it");
+        propose_result(j, n, FENCE_RESULT_FAILED, "no other node is available to fence it");
         return;
     }
     if (clock_boot_ms() < f->handed_on_ms + HAND_ON_MS)
         return;
     f->handed_on_ms = clock_boot_ms();
-    log_warn("fence", "node %s is to be fenced, which this node cannot do: handing leadership on",
-             n->name);
+    log_warn("fence", "this node cannot fence node %s: transferring leadership", n->name);
     consensus_transfer(f->consensus);
 }
 
@@ -320,7 +319,7 @@ static void attempt_or_give_up(struct job *j, const struct node *n)
     }
     j->incarnation = n->incarnation;
     j->attempt = n->fencing.attempt;
-    propose_result(j, n, FENCE_RESULT_FAILED, "without its vote the others would be no majority");
+    propose_result(j, n, FENCE_RESULT_FAILED, "quorum would be lost without its vote");
 }
 
 /* Return whether this node may fence `n`. No node fences itself. An evicted node does not fence any
@@ -345,7 +344,7 @@ static void look_at(struct fence *f, const struct node *n)
     else if (n->fencing.state == FENCING_CONFIRMED && n->fencing.power_on && n->id != f->self)
         work(j, n, FENCE_DEVICES_ON, 0);
     else if (n->id != f->self && is_silent(f, n))
-        propose_fencing(j, n, "it was not heard of for its FencingAfter");
+        propose_fencing(j, n, "it was unreachable for longer than FencingAfter");
     else if (n->id != f->self && fencing_is_due_again(f, n))
         propose_fencing(j, n, "fencing it failed the last time, and its groups wait");
 }
@@ -365,7 +364,8 @@ void fence_look(struct fence *f)
 
         if (j->work == NULL || is_wanted(j, node_of(j)))
             continue;
-        log_info("fence", "node %s: switching its power is no longer this node's task: cancelled",
+        log_info("fence",
+                 "node %s: fence action cancelled: this node is no longer responsible for it",
                  replica_label(f->replica, j->node).text);
         fence_devices_cancel(j->work);
         j->work = NULL;

@@ -245,7 +245,7 @@ static void on_files_read(const struct fence_call *call, enum fence_outcome outc
         done(outcome, why, caller);
     } else if ((code = run(f, call)) == ERROR_INVALID_PARAMETER)
         done(FENCE_FAILED,
-             "a parameter cannot be given to an agent; the file of a secret must have one line",
+             "a parameter cannot be passed to the fence agent; a secret file must have one line",
              caller);
     else if (code != 0)
         done(FENCE_FAILED, error_text(code), caller);

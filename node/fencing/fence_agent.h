@@ -3,7 +3,7 @@
  * The protocol is ClusterLabs' FenceAgentAPI: "name=value" lines on standard input, the last of
  * them the action; the exit status is the answer. For `status` and `monitor` 0 means on
  * (reachable), 2 means off, and any other status is a failure. For other actions 0 means done. A
- * time-out is a failure, never a success.
+ * timeout is a failure, never a success.
  *
  * An agent may say that it has done something and be wrong. So the caller asks for the status
  * afterwards (node/fencing/fence.h).
@@ -11,7 +11,7 @@
  * The agent runs as an errand (subprocess.h). When this process dies, the kernel kills the agent
  * (setpriv --pdeathsig): an agent must not go on switching power when no one waits for it. Of its
  * output only the last line is kept, at most FENCE_TEXT_MAX bytes of it. The values of all
- * parameters that may not be shown (base/secret.h) are struck out of that line. If such a value
+ * parameters that may not be shown (base/secret.h) are redacted from that line. If such a value
  * is "file:/path", that file is read first, within the call's time. Loop thread only.
  *
  * The commands of a service, such as its CheckCommand, share no code with this (guardian.h). They

@@ -156,8 +156,8 @@ static const char *start_refusal(const struct fence_device *d, uint32_t code, ch
 
     if (d == NULL || code != ERROR_FILE_NOT_FOUND)
         return error_text(code);
-    snprintf(text, size, "the node that was to run %.100s does not have it: install %s there",
-             agent, agent[0] == '/' ? "it" : "the package fence-agents");
+    snprintf(text, size, "the node chosen to run %.100s does not have it: install %s there", agent,
+             agent[0] == '/' ? "it" : "the package fence-agents");
     return text;
 }
 

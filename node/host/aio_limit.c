@@ -26,16 +26,15 @@ void aio_limit_look(struct aio_limit *r, const char *folder)
         return;
     r->text[0] = '\0';
     if (used >= most / 100 * WARN_PERCENT)
-        snprintf(
-            r->text, sizeof r->text,
-            "programs use %" PRIu64 " of the %" PRIu64
-            " asynchronous I/O requests that this machine allows, and holdfastd needs some for its "
-            "log: allow more with `sysctl -w fs.aio-max-nr=%" PRIu64 "`",
-            used, most, 2 * most);
+        snprintf(r->text, sizeof r->text,
+                 "programs use %" PRIu64 " of the %" PRIu64
+                 " asynchronous I/O requests that this machine allows, and holdfastd needs some "
+                 "for its Raft log: allow more with `sysctl -w fs.aio-max-nr=%" PRIu64 "`",
+                 used, most, 2 * most);
     if (r->text[0] != '\0' && !had_warned)
         log_warn("disk", "%s", r->text);
     if (r->text[0] == '\0' && had_warned)
-        log_info("disk", "this machine has enough asynchronous I/O requests again");
+        log_info("disk", "enough asynchronous I/O requests (fs.aio-max-nr) are available again");
 }
 
 static void on_timer(uv_timer_t *timer)

@@ -35,12 +35,12 @@ static uint32_t make_dir(const char *path, char **ret_why)
     if (mkdir(path, 0700) == 0 || errno == EEXIST)
         return 0;
     uint32_t code = error_from_errno(errno);
-    *ret_why = xasprintf("cannot make folder %s: %s", path, strerror(errno));
+    *ret_why = xasprintf("cannot create directory %s: %s", path, strerror(errno));
     return code;
 }
 
-/* Make a folder that holds secrets. It may have been copied back with other modes, and the data
- * folder itself may be open to others for the sake of a socket in it. */
+/* Make a directory that holds secrets. It may have been copied back with other modes, and the data
+ * directory itself may be open to others for the sake of a socket in it. */
 static uint32_t make_private_dir(const char *path, char **ret_why)
 {
     uint32_t code = make_dir(path, ret_why);
@@ -255,7 +255,7 @@ void data_dir_condemn(const struct data_dir *d, const char *why)
     char *path = xasprintf("%s/diverged", d->dir);
 
     if (small_file_write(d->dir, "diverged", text) != 0) {
-        /* An empty file is enough to condemn the folder, and may still fit on a full disk. */
+        /* An empty file is enough to condemn the directory, and may still fit on a full disk. */
         int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
         if (fd >= 0)
             close(fd);

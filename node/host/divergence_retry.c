@@ -38,5 +38,5 @@ void divergence_retry_settle(struct divergence_retry *d, uint64_t position)
     if (small_file_remove(d->dir, "doubted") != 0)
         return; /* The next confirmation tries again. */
     d->position = 0;
-    log_info("replica", "a majority confirms this copy of the state: only memory was wrong");
+    log_info("replica", "the reloaded replica matches the majority: the data on disk was intact");
 }

@@ -1,11 +1,11 @@
-/* Lets a node start once more after its copy of the state was outvoted
+/* Lets a node start once more after its replica was outvoted
  * (node/replica/digest_vote.h).
  *
  * A wrong bit in memory is gone with the process, and the state on the disk is usually right. The
  * next process reads that state and compares it with the same ballots again. But the disk is wrong
  * as well if a snapshot was written from the wrong memory. So the first verdict ends the process,
- * and is noted in the file `doubted` of the data folder. A second verdict condemns the folder for
- * good, unless a majority has meanwhile confirmed the copy at that position or a later one.
+ * and is noted in the file `doubted` of the data directory. A second verdict condemns the directory
+ * permanently, unless a majority has meanwhile confirmed the copy at that position or a later one.
  *
  * Blocks for as long as the disk takes, but only when there is a verdict. */
 #ifndef HOLDFAST_NODE_HOST_DIVERGENCE_RETRY_H

@@ -1,4 +1,4 @@
-/* Tells whether this process runs in a container that ends with it. */
+/* Detects whether this process runs in a container that exits with it. */
 #ifndef HOLDFAST_NODE_HOST_IN_CONTAINER_H
 #define HOLDFAST_NODE_HOST_IN_CONTAINER_H
 
@@ -8,7 +8,7 @@
 /* Return whether all other processes in the container end when `process` ends. They do if `process`
  * is PID 1, or if PID 1 was started only to run `process`: init programs such as tini end with
  * their child, and the kernel then kills what is left in the container. `proc` is /proc, or another
- * folder for tests. */
+ * directory for tests. */
 bool container_ends_with(const char *proc, pid_t process);
 
 #endif

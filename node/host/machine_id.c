@@ -1,5 +1,5 @@
 /* Reads the ids by which the cluster tells whether a node was started again on the same machine and
- * in the same folder.
+ * in the same directory.
  *
  * machine: no single id will do. Copies of a virtual machine often have the same machine-id. The
  * firmware's id is the same on all boards of some makers, and only root can read it. A container
@@ -9,9 +9,9 @@
  *
  * boot: the kernel's boot_id, which containers share with their host.
  *
- * folder: the file that the monitor and its guardians lock (resources/link/monitor.h). If a process
- * finds the same file of the same kernel unlocked, no service of the node runs. A copy of the file,
- * or the same name on another file system, proves nothing. */
+ * directory: the file that the monitor and its guardians lock (resources/link/monitor.h). If a
+ * process finds the same file of the same kernel unlocked, no service of the node runs. A copy of
+ * the file, or the same name on another file system, proves nothing. */
 #include "node/host/machine_id.h"
 
 #include <dirent.h>

@@ -49,7 +49,7 @@ static bool look_at_peers(struct search *s)
     return found;
 }
 
-/* Look at the members that the data folder lists. A node that joined has that list once it is a
+/* Look at the members that the data directory lists. A node that joined has that list once it is a
  * member, and the addresses in its configuration file may be out of date. */
 static bool look_at_members(struct search *s)
 {
@@ -84,21 +84,20 @@ uint32_t advertise_address_look(struct config *c, char **ret_why)
         return 0;
     if (look_at_peers(&s) || look_at_members(&s) || look_at_seeds(&s)) {
         log_info("api",
-                 "%s is this machine's name for itself (/etc/hosts): the others reach it at %s",
+                 "%s resolves to loopback here (/etc/hosts): other nodes reach this node at %s",
                  c->listen.host, c->reached.host);
         return 0;
     }
     if (s.unknown && !s.all_here) {
-        *ret_why = xasprintf("%s is this machine's name for itself (/etc/hosts). The address at "
-                             "which other nodes reach it is not known before one of them can be "
-                             "reached",
+        *ret_why = xasprintf("%s resolves to loopback here (/etc/hosts). This node cannot "
+                             "determine its external address until it can reach another node",
                              c->listen.host);
         return ERROR_HOST_UNREACHABLE;
     }
     if (!s.all_here)
         log_warn("api",
-                 "%s is this machine's name for itself (/etc/hosts): other machines cannot reach "
-                 "this node. Set \"listen\" in section [node]",
+                 "%s resolves to loopback here (/etc/hosts): other machines cannot reach this "
+                 "node. Set \"listen\" in section [node]",
                  c->listen.host);
     return 0;
 }

@@ -41,10 +41,10 @@ static char *tls_misfit(const struct asking *k, const struct tls_peer *member)
     char *own = tls_own_fault(keyring_own(k->keyring)), *text = NULL;
 
     if (own != NULL)
-        text = xasprintf("this node's authority does not vouch for this node: %s", own);
+        text = xasprintf("this node's CA does not validate the node's own certificate: %s", own);
     else if (member->distrust != NULL)
-        text =
-            xasprintf("this node's authority does not vouch for the member: %s", member->distrust);
+        text = xasprintf("this node's CA does not validate the member's certificate: %s",
+                         member->distrust);
     free(own);
     return text;
 }
@@ -202,5 +202,5 @@ void own_join(const struct config *config, const char *disk, const struct own_ke
         memcpy(told, k.why, sizeof told);
         nanosleep(&pause, NULL);
     }
-    log_info("join", "this node is number %" PRIu32 " of cluster %s", ret->id, config->cluster);
+    log_info("join", "this node has id %" PRIu32 " in cluster %s", ret->id, config->cluster);
 }

@@ -48,7 +48,7 @@ uint32_t key_list_node_of(const struct key_list *l, const struct key_id *key)
     return 0;
 }
 
-/* After a recovery all nodes but one have joined, so no founder is awaited any more. */
+/* After a recovery all nodes but one have joined, so no initial member is awaited any more. */
 bool key_list_is_unclaimed(const struct key_list *l, uint32_t node)
 {
     return l->version.epoch <= 1 && (bit_of(node) & ~l->retired) != 0 &&

@@ -23,7 +23,7 @@ enum {
 
 enum key_standing {
     KEY_MEMBER,    /* The state lists the key. */
-    KEY_FOUNDER,   /* A founder has proved itself, and the state has no key for it yet. */
+    KEY_FOUNDER,   /* An initial member has proved itself, and the state has no key for it yet. */
     KEY_DEPARTING, /* The node was evicted, and raft's configuration may still have it. */
 };
 
@@ -42,7 +42,7 @@ struct key_version {
 struct key_list {
     struct key_version version;
     bool secured;
-    uint64_t retired; /* Ids that no founder may claim any more. */
+    uint64_t retired; /* Ids that no initial member may claim any more. */
     unsigned count;
     struct key_entry entries[KEY_LIST_MAX];
 };
@@ -54,19 +54,20 @@ bool key_entry_has(const struct key_entry *e, const struct key_id *key);
 const struct key_entry *key_list_find(const struct key_list *l, uint32_t node); /* Or NULL. */
 /* Get the node that has `key` and is not departing; 0: none. */
 uint32_t key_list_node_of(const struct key_list *l, const struct key_id *key);
-/* Return whether a founder may still claim `node`: the id has no key, and has never left. */
+/* Return whether an initial member may still claim `node`: the id has no key, and has never
+ * left. */
 bool key_list_is_unclaimed(const struct key_list *l, uint32_t node);
 /* Add `e`, unless its node has an entry or the list is full. Returns whether it was added. */
 bool key_list_add(struct key_list *l, const struct key_entry *e);
-/* Remove the entry of `node`, for good. */
+/* Remove the entry of `node`, permanently. */
 void key_list_retire(struct key_list *l, uint32_t node);
 
 /* Return whether `c` has `node` as evicted, or as waiting to be replaced. */
 bool key_holder_has_left(const struct cluster *c, uint32_t node);
-/* Make the list that follows `old` when the state is `c`. Founders that `c` has no key for stay.
- * Nodes that have left `c` become departing. */
+/* Make the list that follows `old` when the state is `c`. Initial members that `c` has no key for
+ * stay. Nodes that have left `c` become departing. */
 void key_list_from_state(const struct key_list *old, const struct cluster *c, struct key_list *ret);
-/* Add to `l` the founders of `old` whose ids are unclaimed in `l`. */
+/* Add to `l` the initial members of `old` whose ids are unclaimed in `l`. */
 void key_list_keep_founders(struct key_list *l, const struct key_list *old);
 
 /* Append the text of `l` to `out`, without a NUL. */

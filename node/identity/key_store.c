@@ -180,11 +180,12 @@ uint32_t key_store_read(struct key_store *s, const char *data_dir, struct key_re
     } else if (fault != NULL && (s->marked || ret->list.secured)) {
         code = ERROR_FILE_CORRUPT;
         *ret_why = xasprintf("%s. The cluster is secured, and this node cannot take part without "
-                             "its keys: put %s/keys back from a backup, or replace the node",
+                             "its keys: restore %s/keys from a backup, or replace the node",
                              fault, data_dir);
         key_record_release(ret);
     } else if (fault != NULL && !is_new) {
-        log_warn("keys", "%s. The cluster is open, so this node goes on without that file", fault);
+        log_warn("keys", "%s. The cluster is open, so this node continues without that file",
+                 fault);
     }
     if (ret->own == NULL)
         bytes_release(&ret->vouchers);
@@ -225,7 +226,7 @@ static uint32_t promote(struct key_store *s, const char *dir, const struct tls_k
     return 0;
 }
 
-/* Before next-*.pem is written anew, move the key that only those files have. */
+/* Before next-*.pem is written again, move the key that only those files have. */
 static uint32_t finish_promotion(struct key_store *s, const char *dir, char **ret_why)
 {
     struct tls_key *key = NULL;

@@ -9,8 +9,8 @@
  * Invariant: the key that `list` names is whole in one of the two pairs of files. A new key is
  * written as next-*.pem, then named in `list`, and only then written over key.pem.
  *
- * Invariant: a folder with DATA/secured never reads as open. That file is outside DATA/keys, so
- * that it outlasts the loss of that folder.
+ * Invariant: a directory with DATA/secured never reads as open. That file is outside DATA/keys, so
+ * that it outlasts the loss of that directory.
  *
  * All functions block. Any thread, one at a time. */
 #ifndef HOLDFAST_NODE_IDENTITY_KEY_STORE_H
@@ -25,7 +25,7 @@
 
 /* Everything that the files hold. */
 struct key_record {
-    struct tls_key *own; /* Held; NULL: the folder has none. */
+    struct tls_key *own; /* Held; NULL: the directory has none. */
     struct bytes vouchers;
     struct key_list list;
 };

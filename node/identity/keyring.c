@@ -122,9 +122,9 @@ void keyring_changed(struct keyring *k)
 static void replace(struct keyring *k, const struct key_list *list)
 {
     if (list->secured && !k->now.list.secured)
-        log_info("keys", "the cluster is secured: only callers with a listed key are served");
+        log_info("keys", "the cluster is secured: only clients with an authorized key are served");
     if (!list->secured && k->now.list.secured)
-        log_warn("keys", "the cluster is open: whoever reaches a node's port can control it");
+        log_warn("keys", "the cluster is open: anyone who can reach a node's port can control it");
     k->now.list = *list;
     k->only_marked = false;
     keyring_changed(k);
@@ -261,13 +261,13 @@ const char *keyring_add_founder(struct keyring *k, uint32_t id, const struct key
     if (holder == id && id != 0)
         return NULL;
     if (holder != 0 || key_id_is_none(key) || key_id_equal(key, tls_key_id(k->now.own)))
-        return "it shows no key of its own: each node needs a data folder of its own";
+        return "it presents no key of its own: each node needs its own data directory";
     if (e != NULL && e->standing != KEY_DEPARTING)
-        return "this founder is known by another key. If it has lost its data folder, bring it "
+        return "this node is known by another key. If it has lost its data directory, bring it "
                "back with `holdfast node join --replace`";
     if (!key_list_is_unclaimed(&k->now.list, id) ||
         !key_list_add(&k->now.list, &(struct key_entry){id, KEY_FOUNDER, {*key}}))
-        return "this founder was evicted or replaced: only `holdfast node invite` lets it in again";
+        return "this node was evicted or replaced: only `holdfast node invite` lets it in again";
     keyring_changed(k);
     return NULL;
 }

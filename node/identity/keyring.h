@@ -47,7 +47,7 @@ void keyring_follow(struct keyring *k, const struct cluster *c);
 struct tls_key *keyring_own(const struct keyring *k); /* Borrowed until the next change. */
 bool keyring_is_secured(const struct keyring *k);
 /* Return whether the keyring knows of changes of access that `c` has not applied yet. If so, the
- * rights in `c` may have been taken away since. */
+ * permissions in `c` may have been taken away since. */
 bool keyring_is_ahead(const struct keyring *k, const struct cluster *c);
 /* Get the node that has `key`; 0: none. */
 uint32_t keyring_node_of(const struct keyring *k, const struct key_id *key);
@@ -80,7 +80,7 @@ void keyring_try_tls(struct keyring *k, uint32_t id, bool on);
 enum { KEYRING_CLAIM_PAIRS = 3 };
 void keyring_write_claim(const struct keyring *k, struct sink *s);
 /* Return whether a caller that keyring_refuse() has refused, and that sent `claim`, has a key that
- * was taken from node `id`. The caller's data folder is then older than a change of key. */
+ * was taken from node `id`. The caller's data directory is then older than a change of key. */
 bool keyring_is_superseded(const struct keyring *k, uint32_t id, const struct tls_peer *peer,
                            const struct value *claim);
 /* Write the copy as a text, if `peer` has shown the key of a node; otherwise write nil. */
@@ -102,12 +102,12 @@ bool keyring_rekey(struct keyring *k, keyring_rekeyed done, void *data);
 
 /* ------------------------------------------------------- becoming a member */
 
-/* Begin secured, as a founder with an empty folder; blocks. Returns 0 or a code. */
+/* Begin secured, as an initial member with an empty directory; blocks. Returns 0 or a code. */
 uint32_t keyring_found_secured(struct keyring *k);
 /* Return whether the cluster is secured, and `id` has no key and may still claim one. */
 bool keyring_awaits_founder(const struct keyring *k, uint32_t id);
-/* Note that founder `id` has `key`: it has proved the founders' secret. Returns NULL, or why it is
- * refused: that id has another key, or was evicted. */
+/* Note that initial member `id` has `key`: it has proved the cluster secret. Returns NULL, or why
+ * it is refused: that id has another key, or was evicted. */
 const char *keyring_add_founder(struct keyring *k, uint32_t id, const struct key_id *key);
 /* Write the welcome for node `id`, which has just joined with `key`: the list, and the vouchers. */
 void keyring_write_welcome(const struct keyring *k, uint32_t id, const struct key_id *key,

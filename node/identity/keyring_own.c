@@ -44,7 +44,7 @@ static uint32_t obtain(const struct config *c, struct tls_key **ret, char **ret_
         return tls_key_load(&files, ret, ret_why);
     uint32_t code = tls_key_make(c->node, c->cluster, ret);
     if (code != 0)
-        *ret_why = xasprintf("cannot make a key: %s", error_text(code));
+        *ret_why = xasprintf("cannot generate a key: %s", error_text(code));
     return code;
 }
 
@@ -65,8 +65,8 @@ void keyring_warn_of_own(const struct keyring *k)
 
     if (fault != NULL)
         log_error("keys",
-                  "the nodes of a secured cluster will refuse this node, because of %s: %s. Mend "
-                  "the files of [tls], try them with `holdfastd --check`, and restart holdfastd",
+                  "the nodes of a secured cluster will refuse this node, because of %s: %s. Fix "
+                  "the files in [tls], test them with `holdfastd --check`, and restart holdfastd",
                   k->config->tls.certificate, fault);
     free(fault);
     warn_of_exposure(k->config);
@@ -81,15 +81,15 @@ static uint32_t vouch(const struct keyring *k, const struct tls_key *next, uint3
     uint32_t code = voucher_append(chain, &v, k->now.own);
 
     if (code != 0)
-        *ret_why = xasprintf("the old key cannot vouch for the new one: %s", error_text(code));
+        *ret_why = xasprintf("the old key cannot sign the new one: %s", error_text(code));
     return code;
 }
 
 /* A node that returns to a key revives that key's voucher, and with it the key that it gives up. */
-#define FORMER_KEY "has a former key of this node, so the key that replaced it would stay good"
+#define FORMER_KEY "reuses an old key of this node, so the key that replaced it would stay valid"
 
-/* The folder keeps a copy of the key of [tls]. If the files have another key at the next start, the
- * copy vouches for that one. */
+/* The directory keeps a copy of the key of [tls]. If the files have another key at the next start,
+ * the copy vouches for that one. */
 uint32_t keyring_find_own(struct keyring *k, char **ret_why)
 {
     struct tls_key *key = NULL;
@@ -107,7 +107,7 @@ uint32_t keyring_find_own(struct keyring *k, char **ret_why)
     }
     if (code != 0) {
         tls_key_drop(key);
-        return code == ERROR_FILE_CORRUPT ? ERROR_INVALID_DATA : code; /* The folder is good. */
+        return code == ERROR_FILE_CORRUPT ? ERROR_INVALID_DATA : code; /* The directory is good. */
     }
     tls_key_drop(k->now.own);
     k->now.own = key;
@@ -122,7 +122,7 @@ void rekey_end(struct keyring *k, uint32_t code, const char *why)
 
     k->rekey = NULL;
     if (code == 0) {
-        log_info("keys", "this node shows the key %s from now on",
+        log_info("keys", "this node now authenticates with key %s",
                  key_id_brief(tls_key_id(r->key)).text);
         tls_key_drop(k->now.own);
         k->now.own = tls_key_hold(r->key);
@@ -159,8 +159,9 @@ static void obtain_aside(uv_work_t *work)
     char *fault = r->code == 0 ? tls_own_fault(r->key) : NULL;
     if (fault != NULL) {
         r->code = ERROR_INVALID_DATA;
-        r->why = xasprintf("the other nodes would refuse %s: %s. The node keeps the one it has",
-                           r->keyring->config->tls.certificate, fault);
+        r->why =
+            xasprintf("the other nodes would refuse %s: %s. The node keeps its current certificate",
+                      r->keyring->config->tls.certificate, fault);
     }
     free(fault);
     warn_of_exposure(r->keyring->config);
@@ -180,7 +181,7 @@ static uint32_t rekey_vouch(const struct keyring *k, struct rekey *r)
     }
     if (e == NULL || key_id_equal(&e->keys[0], tls_key_id(k->now.own)))
         return vouch(k, r->key, self, &r->vouchers, &r->why);
-    r->why = xstrdup("the cluster has not listed this node's last change of key yet: try again "
+    r->why = xstrdup("the cluster has not registered this node's last key change yet: try again "
                      "when the node has a quorum");
     return ERROR_BUSY;
 }

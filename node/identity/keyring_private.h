@@ -45,8 +45,8 @@ void keyring_review_vouched(struct keyring *k);
 
 /* keyring_own.c */
 
-/* Give `k` its key at the start: that of [tls], else that of the folder, else a new one. Returns 0,
- * or a code with *ret_why (to free). */
+/* Give `k` its key at the start: that of [tls], else that of the directory, else a new one. Returns
+ * 0, or a code with *ret_why (to free). */
 uint32_t keyring_find_own(struct keyring *k, char **ret_why);
 /* Log what is wrong with the files of [tls]. Blocks. */
 void keyring_warn_of_own(const struct keyring *k);

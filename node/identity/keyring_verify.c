@@ -158,7 +158,7 @@ bool keyring_is_departing(const struct keyring *k, uint32_t id)
     return k->now.list.secured && e != NULL && e->standing == KEY_DEPARTING;
 }
 
-/* Take a founder without a listed key on the word of the company's authority. */
+/* Take an initial member without a listed key on the word of the company's authority. */
 static bool admit_founder(struct keyring *k, uint32_t id, const struct tls_peer *peer)
 {
     const struct config *c = k->config;
@@ -196,13 +196,12 @@ const char *keyring_refuse(struct keyring *k, uint32_t id, const struct tls_peer
         return NULL; /* A caller whose key was refused could come back without TLS. */
     if (peer == NULL || key_id_is_none(&peer->key))
         return FORMAT_KEY_REQUIRED
-            "the other node shows no key. A founder needs "
-            "`[cluster] secret` or [tls] in its file; any other node needs a token from "
-            "`holdfast node invite`";
+            "the other node presents no key. An initial member needs `[cluster] secret` or [tls] "
+            "in its file; any other node needs a token from `holdfast node invite`";
     if (peer->distrust != NULL)
         return say(k,
-                   "the authority in [tls] does not vouch for the certificate of node %u: %.300s. "
-                   "Mend the files of [tls] there, and restart its holdfastd",
+                   "the CA in [tls] does not validate the certificate of node %u: %.300s. Fix the "
+                   "files in [tls] there, and restart its holdfastd",
                    id, peer->distrust);
     uint32_t holder = keyring_node_of(k, &peer->key);
     if ((e != NULL && key_entry_has(e, &peer->key)) ||
@@ -210,18 +209,18 @@ const char *keyring_refuse(struct keyring *k, uint32_t id, const struct tls_peer
         take_vouchers(k, id, &peer->key, vouchers))
         return NULL;
     if (holder != 0)
-        return say(k, "the key %s is that of node %u, not of node %u: look at the addresses",
+        return say(k, "the key %s belongs to node %u, not node %u: check the node addresses",
                    key_id_brief(&peer->key).text, holder, id);
     if (admit_founder(k, id, peer))
         return NULL;
     if (k->config->secret != NULL && keyring_awaits_founder(k, id))
         return say(k,
                    FORMAT_KEY_REQUIRED
-                   "node %u has not proved the founders' secret: a "
-                   "founder needs the same `[cluster] secret` as the others, from its first start",
+                   "node %u has not authenticated with the founders' secret: all initial members "
+                   "need the same `[cluster] secret` from their first start",
                    id);
     return say(k,
-               "the key %s is not listed for node %u. If that node was evicted or has lost its "
-               "data folder, it needs a token from `holdfast node invite`",
+               "the key %s is not registered for node %u. If that node was evicted or has lost its "
+               "data directory, it needs a token from `holdfast node invite`",
                key_id_brief(&peer->key).text, id);
 }

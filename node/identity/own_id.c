@@ -90,14 +90,14 @@ uint64_t own_id_founders(const struct config *c)
     return digest;
 }
 
-/* Refuse to start with `peers` in a folder that `holdfast node join --replace` has emptied: this
+/* Refuse to start with `peers` in a directory that `holdfast node join --replace` has emptied: this
  * node would come up as one of the cluster's first members, but would have forgotten its votes. */
 static uint32_t check_emptied(const struct config *c, const char *mark, char **ret_why)
 {
     if (c->join != NULL || access(mark, F_OK) != 0)
         return 0;
-    *ret_why = xasprintf("%s was emptied so that this node can join anew: its configuration "
-                         "file must say `join`, not `peers`; run `holdfast node join --replace`",
+    *ret_why = xasprintf("%s was emptied so that this node can rejoin: its configuration file must "
+                         "say `join`, not `peers`; run `holdfast node join --replace`",
                          c->data_dir);
     return ERROR_INVALID_STATE;
 }
@@ -112,17 +112,17 @@ void own_id_note_log(const struct config *c)
 
 /* Refuse to begin the cluster a second time. `holdfast cluster create` makes the file `mark` once.
  * A node that comes up without that file, and without a record that it was a member, has lost its
- * folder. If its configuration file names no other node, it would begin a second cluster of this
+ * directory. If its configuration file names no other node, it would begin a second cluster of this
  * name. */
 static uint32_t check_founding(const struct config *c, const char *mark, char **ret_why)
 {
     if (c->join != NULL || !c->founded || access(mark, F_OK) == 0)
         return 0;
     *ret_why = xasprintf(
-        "%s is empty, and cluster %s was begun here long ago (`founded` in its file). If other "
-        "nodes have joined it, bring this one back with `holdfast node join --replace HOST`, where "
-        "HOST is one of them; if there were none, its data is lost: move the file away, and begin "
-        "anew with `holdfast cluster create`",
+        "%s is empty, but cluster %s was created here earlier (`founded` in the configuration "
+        "file). If other nodes have joined it, bring this one back with `holdfast node join "
+        "--replace HOST`, where HOST is one of them; if there were none, its data is lost: move "
+        "the file away, and start over with `holdfast cluster create`",
         c->data_dir, c->cluster);
     return ERROR_FILE_CORRUPT;
 }
@@ -130,9 +130,9 @@ static uint32_t check_founding(const struct config *c, const char *mark, char **
 /* ---------------------------------------------------------------------- finding */
 
 /* Store the epoch of the cluster. Do this before writing the record of having joined: a node that
- * has the record does not ask again, and would never learn the epoch. Refuse if the folder is of a
- * later epoch than the cluster: the cluster's members would conclude that their own epoch is over,
- * and end for good. */
+ * has the record does not ask again, and would never learn the epoch. Refuse if the directory is of
+ * a later epoch than the cluster: the cluster's members would conclude that their own epoch is
+ * over, and end permanently. */
 static uint32_t take_epoch(const struct config *c, struct data_dir *folder, uint32_t epoch,
                            char **ret_why)
 {
@@ -179,7 +179,7 @@ uint32_t own_id_find(struct config *config, struct data_dir *folder, const struc
             code = small_file_read_error(config->data_dir, record_name, ret_why);
         } else if (j.id == 0) {
             code = ERROR_FILE_CORRUPT;
-            *ret_why = xasprintf("%s/%s is damaged: it should say which node this is",
+            *ret_why = xasprintf("%s/%s is damaged: it should contain this node's id",
                                  config->data_dir, record_name);
         }
     } else if ((code = check_emptied(config, mark, ret_why)) == 0 &&

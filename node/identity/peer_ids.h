@@ -2,24 +2,25 @@
  *
  * At first the ids are the places in the order of the peers' names: that is raft's first
  * configuration. Names and members change later, ids never do. So after the first start the data
- * folder tells the ids: this node's in `member` (own_id.h), the others' in `peers` (peers_file.h).
+ * directory tells the ids: this node's in `member` (own_id.h), the others' in `peers`
+ * (peers_file.h).
  *
- * *Invariant:* once raft has begun in this folder, each id that a peer of `config` has is the one
- * that the cluster gave it. A peer that the folder does not know has no id, and is dialled at the
- * address in raft's own configuration. */
+ * *Invariant:* once raft has begun in this directory, each id that a peer of `config` has is the
+ * one that the cluster gave it. A peer that the directory does not know has no id, and is dialled
+ * at the address in raft's own configuration. */
 #ifndef HOLDFAST_NODE_IDENTITY_PEER_IDS_H
 #define HOLDFAST_NODE_IDENTITY_PEER_IDS_H
 
 #include "node/config/config.h"
 
-/* Set the ids that the folder tells. Call it before own_id_find(), which finds this node's own id.
- * If the first start ended before raft began, this node has not voted under its id. The id is then
- * forgotten, since `peers` may have been corrected. Returns 0, or a code with *ret_why (to free) if
- * the folder cannot be written. */
+/* Set the ids that the directory tells. Call it before own_id_find(), which finds this node's own
+ * id. If the first start ended before raft began, this node has not voted under its id. The id is
+ * then forgotten, since `peers` may have been corrected. Returns 0, or a code with *ret_why (to
+ * free) if the directory cannot be written. */
 uint32_t peer_ids_recall(struct config *config, char **ret_why);
-/* Get the id that `p` may claim as a founder if the keyring has it as unclaimed; 0: none. The
- * folder does not know a founder that has never been up. Its id is still its place in `peers`, as
- * long as the file has the names of the first start. */
+/* Get the id that `p` may claim as an initial member if the keyring has it as unclaimed; 0: none.
+ * The directory does not know an initial member that has never been up. Its id is still its place
+ * in `peers`, as long as the file has the names of the first start. */
 uint32_t peer_ids_claimable(const struct config_peer *p);
 
 #endif

@@ -18,7 +18,7 @@ enum {
     SETTLE_MS = 200,  /* Changes come in bunches: wait for the rest. */
     APART_MS = 1000,  /* Between the starts of two looks. */
     AGAIN_MS = 30000, /* After a look that failed, or if the kernel does not tell of changes. */
-    NOTICES_MAX = 64, /* Read in one turn of the loop. */
+    NOTICES_MAX = 64, /* Read in one loop iteration. */
     OWN_MAX = 8,
     FLAG_LOWER_UP = 0x10000, /* IFF_LOWER_UP, whose header conflicts with <net/if.h>. */
 };

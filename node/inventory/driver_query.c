@@ -66,7 +66,7 @@ static void on_printed(bool is_error, const char *text, size_t len, void *data)
     bytes_append(printed, text, len);
     if (printed->len <= OUTPUT_BYTES_MAX)
         return;
-    note_fault(q, "its driver prints too much");
+    note_fault(q, "its driver's output is too long");
     subprocess_kill(q->errand);
 }
 
@@ -97,6 +97,6 @@ int driver_query_status(const struct driver_query *q)
 
 void driver_query_abort(struct driver_query *q)
 {
-    note_fault(q, "the node stops");
+    note_fault(q, "the node is stopping");
     subprocess_kill(q->errand);
 }

@@ -75,7 +75,7 @@ struct installed {
 
 /* ------------------------------------------------------- in a thread of the pool */
 
-/* Get a number that changes with any file in folder `name` of `parent`, down to `depth`. */
+/* Get a number that changes with any file in directory `name` of `parent`, down to `depth`. */
 static uint64_t folder_stamp(int parent, const char *name, unsigned depth)
 {
     int fd = openat(parent, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -192,7 +192,8 @@ static void on_listed(const struct bytes *output, const char *why, void *data)
     i->query = NULL;
     if (why != NULL || i->closing) {
         if (!i->closing && i->failed_stamp != i->next.stamp)
-            log_warn("types", "the members of %s cannot be listed: %s", t->name, why);
+            log_warn("types", "cannot list the installed resource types of family %s: %s", t->name,
+                     why);
         i->failed_stamp = i->next.stamp;
         i->failed_ms = clock_boot_ms();
         look_end(i);
@@ -258,7 +259,7 @@ static void on_probed(const struct bytes *output, const char *why, void *data)
     }
     if (status == 0) {
         if (p->cannot_load)
-            log_info("types", "the type %s is available: its driver starts now", t->name);
+            log_info("types", "resource type %s is available: its driver can now start", t->name);
         *p = (struct probe){.stamp = p->stamp};
     } else {
         if (!p->cannot_load && (status == LOADER_FAILED || status == LOADER_LACKS_VERSION)) {
@@ -393,7 +394,7 @@ static void describe_next(struct installed *i)
     if (w == NULL)
         return;
     if (i->closing || program == NULL)
-        on_described(NULL, i->closing ? "the node stops" : "its driver is not installed", w);
+        on_described(NULL, i->closing ? "the node is stopping" : "its driver is not installed", w);
     else
         w->query =
             driver_query_start(i->loop, program, "describe", w->name, DESCRIBE_MS, on_described, w);

@@ -50,7 +50,7 @@ static bool must_wait(struct interface_report *r)
 
     if (held && !r->was_held)
         log_warn("networks",
-                 "the interfaces of this node keep changing: the cluster is told only every %d s",
+                 "the interfaces of this node keep changing: reporting them only every %d s",
                  PACE_MS / 1000);
     r->was_held = held || (r->was_held && r->earned_ms > now_ms);
     return held || now_ms < r->again_ms;

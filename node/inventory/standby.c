@@ -98,14 +98,16 @@ static void note_result(struct subject *j, const struct resource *r, const char 
     j->lack = lack[0] != '\0' ? xstrdup(lack) : NULL;
     j->standby->changed = true;
     if (j->lack != NULL) {
-        log_info("standby", "%s could not start on this node: %s", r->name, lack);
+        log_info("standby", "readiness check: %s would fail to start on this node: %s", r->name,
+                 lack);
         return;
     }
-    log_info("standby", "%s could start on this node again", r->name);
+    log_info("standby", "readiness check: %s can start on this node again", r->name);
     if (may_report(j, r))
         report_startable(j->standby, r);
     else
-        log_info("standby", "%s is not retried sooner: that has not helped before", r->name);
+        log_info("standby", "not retrying resource %s early: previous early retries failed",
+                 r->name);
 }
 
 static void on_checked(const char *lack, void *data)

@@ -33,7 +33,7 @@ void standby_close(struct standby *s);
 void standby_free(struct standby *s); /* Once the loop has run. */
 
 /* Get what the nodes lack; an empty list if `s` is NULL. It may name nodes and resources that are
- * gone. Borrowed until the next turn of the loop. */
+ * gone. Borrowed until the next loop iteration. */
 const struct lacks *standby_lacks(const struct standby *s);
 /* Node `id` has sent peer.lacks. `s` may be NULL. */
 void standby_on_lacks(struct standby *s, uint32_t id, const struct value *params);

@@ -173,7 +173,7 @@ static void propose_death(struct pulse *p, const struct node *n, uint64_t silent
                                         .cause = CAUSE_NODE_LEASE_EXPIRED,
                                         .silent_ms = (uint32_t)silent_ms}};
 
-    log_warn("pulse", "node %s was not heard of for %" PRIu64 " ms: proposing that it is down",
+    log_warn("pulse", "no lease renewal from node %s for %" PRIu64 " ms: proposing that it is down",
              n->name, silent_ms);
     pulse_member(p, n->id)->down_proposed = true;
     pulse_propose(p, &cmd, DOWN_TIMEOUT_MS, down_done);
@@ -221,8 +221,8 @@ static uint64_t death_due_ms(const struct pulse *p, const struct node *n, const 
 }
 
 /* Declare nodes down that were silent for the length of their lease. Leases often end shortly after
- * a pulse. So do not wait for the next pulse: if a lease ends before that pulse, set a timer to the
- * end of the lease. */
+ * a pulse. So do not wait for the next pulse: if a lease expires before that pulse, set a timer to
+ * the end of the lease. */
 static void propose_deaths(struct pulse *p, uint64_t now)
 {
     uint64_t wait_ms = p->config.config->timing.pulse_ms;

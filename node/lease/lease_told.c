@@ -1,4 +1,4 @@
-/* Asks the leader to tell which renewals were accepted. A node needs this while its log waits for
+/* Asks the leader to report which renewals were accepted. A node needs this while its log waits for
  * its disk: see node/lease/pulse.h. */
 #include "base/clock.h"
 #include "base/value.h"
@@ -47,7 +47,7 @@ void pulse_on_renewed(struct pulse *p, const struct value *params)
         p->told_term = consensus_term(p->consensus);
         p->told_since_ms = clock_boot_ms();
     }
-    /* The leader tells the length, since this copy may not have reached the incarnation that the
+    /* The leader reports the length, since this copy may not have reached the incarnation that the
      * message is about. */
     value_get_u32(params, "lease_ms", &lease_ms);
     pulse_extend_lease(p, sent_ms, lease_ms != 0 ? lease_ms : pulse_lease_ms(p));

@@ -1,13 +1,14 @@
 /* Decides how long leases last: this node's own leases, and the leases of other nodes, whose end it
  * waits for as the leader.
  *
- * At functional level 3 or above, the replicated state holds the lease length of each life, which
- * is one incarnation of a node (groupmgr/commands/former_life.c). For a life that began below that
- * level, the node reports the length once, by NODE_LIFE. Invariant: no lease that this life has at
- * the time of the report, or gets later, is longer than the reported length. So a node reports the
- * longest lease that it was given, and from then on takes none that is longer. A daemon that
- * continues the life of a former daemon does not know that daemon's leases, which may be based on
- * another lease_ms. So it reports the length only after any such lease has run out.
+ * At functional level 3 or above, the replicated state holds the lease length of each incarnation,
+ * which is one incarnation of a node (groupmgr/commands/former_life.c). For an incarnation that
+ * began below that level, the node reports the length once, by NODE_LIFE. Invariant: no lease that
+ * this incarnation has at the time of the report, or gets later, is longer than the reported
+ * length. So a node reports the longest lease that it was given, and from then on takes none that
+ * is longer. A daemon that continues the incarnation of a former daemon does not know that daemon's
+ * leases, which may be based on another lease_ms. So it reports the length only after any such
+ * lease has expired.
  *
  * Below level 3 the state has no place for a length, and each node goes by its own file. Nodes
  * whose files differ refuse each other, but still vote and lead. So each node heeds the lengths
@@ -23,7 +24,7 @@
 #include "node/lease/pulse_private.h"
 #include "node/peers/peers.h"
 
-/* Get the place of `node` among those that have told their length; NODES_MAX: it has none. */
+/* Get the place of `node` among those that have reported their length; NODES_MAX: it has none. */
 static unsigned place_of(const struct pulse *p, uint32_t node)
 {
     unsigned i = 0;
@@ -86,14 +87,14 @@ void pulse_on_election_ms(struct pulse *p, uint32_t node, uint32_t election_ms)
     if (election_ms <= TIMING_MS_MAX &&
         config_lease_needed_ms(&p->config.config->timing, election_ms) > lease_ms)
         log_warn("pulse",
-                 "node %s has election_ms = %" PRIu32 ": an election may then take longer "
-                 "than the leases of this node last (%u ms), which would end its services. Shorten "
-                 "election_ms on all nodes before lease_ms on any",
+                 "node %s has election_ms = %" PRIu32
+                 ": an election may then outlast this node's lease (%u ms), which would stop its "
+                 "services. Shorten election_ms on all nodes before lease_ms on any",
                  replica_label(p->config.replica, node).text, election_ms, lease_ms);
 }
 
-/* Get the lease length for a life for which the state has none: the shortest of this node's file,
- * the length that this node has reported, and the lengths of the other members. */
+/* Get the lease length for an incarnation for which the state has none: the shortest of this node's
+ * file, the length that this node has reported, and the lengths of the other members. */
 static uint32_t careful_lease_ms(const struct pulse *p)
 {
     uint32_t least_ms = p->config.config->timing.lease_ms;
@@ -204,8 +205,8 @@ static void warn_of_lengths(struct pulse *p)
     }
 }
 
-/* Return whether this node has a life that began below LIFE_FACTS_LEVEL and has not told its
- * length yet. */
+/* Return whether this node has an incarnation that began below LIFE_FACTS_LEVEL and has not
+ * reported its length yet. */
 static bool owes_length(const struct pulse *p)
 {
     const struct node *self = cluster_node(pulse_state(p), p->self);
@@ -241,9 +242,9 @@ void lease_length_log(const struct pulse *p)
 
     if (lease_ms != file_ms)
         log_warn("pulse",
-                 "the leases of this node still last %" PRIu32 " ms; lease_ms = %" PRIu32
-                 " in its file comes into force with the next life, which begins when the node is "
-                 "stopped in good order and started again",
+                 "the leases of this node still last %" PRIu32
+                 " ms; the configured lease_ms = %" PRIu32
+                 " takes effect after a graceful stop and start of the node",
                  lease_ms, file_ms);
 }
 
@@ -253,7 +254,7 @@ unsigned lease_length_pulse_ms(const struct pulse *p)
     const struct config_timing *t = &p->config.config->timing;
     uint32_t lease_ms = pulse_lease_ms(p);
 
-    /* The leader may have told the length while this copy does not have the life yet. */
+    /* The leader may have reported the length while this copy does not have the incarnation yet. */
     if (p->most_ms != 0 && p->most_ms < lease_ms)
         lease_ms = p->most_ms;
     if (lease_ms >= t->lease_ms || lease_ms / RENEWALS >= t->pulse_ms)

@@ -112,7 +112,7 @@ static void remember_why(struct pulse *p)
     p->lapse_ms = clamp_ms(ms);
     lapse_reset(&p->lapse);
     if (p->lapse_cause != CAUSE_NONE)
-        log_error("pulse", "the lease was lost because %s, for %u ms",
+        log_error("pulse", "this node lost its lease because %s, for %u ms",
                   cause_text(p->lapse_cause, NULL, &phrase), (unsigned)p->lapse_ms);
 }
 
@@ -316,22 +316,22 @@ static bool must_wait_to_join(struct pulse *p, const struct node *n, const struc
 {
     if (node_may_run_elsewhere(pulse_state(p), n, life)) {
         tell_trouble(p, "it was last up on another machine, or with another copy of its data "
-                        "folder: it comes up when nothing can run there any more");
+                        "directory: it rejoins once no service can still be running there");
         if (is_news(p, "elsewhere"))
             log_warn("pulse",
                      "this node was last up on another machine, or with another copy of %s, and "
-                     "may still run there: it joins once its former lease, the TerminateBudget "
-                     "and the wait for FencingRequired have ended",
+                     "may still run there: it joins once its former lease, the TerminateBudget and "
+                     "the wait for FencingRequired have expired",
                      p->config.config->data_dir);
         return true;
     }
     if (!p->crashed || !has_budgets(p))
         return false;
-    tell_trouble(p, "its monitor was killed, so no StopCommand has run: it comes up by itself when "
-                    "the TerminateBudget of its services is over");
+    tell_trouble(p, "its monitor was killed, so no StopCommand has run: it rejoins when the "
+                    "TerminateBudget of its services expires");
     if (is_news(p, "crashed"))
         log_warn("pulse", "services were killed with their monitor, and no StopCommand has run: "
-                          "this node joins once its lease and their TerminateBudget have ended");
+                          "this node joins once its lease and their TerminateBudget have expired");
     return true;
 }
 

@@ -56,7 +56,7 @@ struct mark_store {
     pthread_mutex_t lock;        /* Never held while waiting for the disk. */
     int fd;                      /* Fields `fd` to `written`: use only with `writing` locked. */
     uint64_t born_ns;            /* When this file was made; 0: the file system does not say. */
-    uint64_t renewed_ms;         /* When this process last made the file anew; 0: never. */
+    uint64_t renewed_ms;         /* When this process last made the file again; 0: never. */
     bool is_unnamed;             /* The name of the new file may not be durable yet. */
     struct page *copy, *written; /* `copy`: content to write. `written`: what the file has. */
     pthread_mutex_t writing;
@@ -103,7 +103,7 @@ static void note_hearing(struct mark_store *s, const struct record *r)
 
 /* Make a free record for node `id`. Reuse the record of a node that this process has never heard
  * of, or else of the node that it heard of least recently. Never reuse this node's own record:
- * without its mark the other nodes would take its folder for an old one. */
+ * without its mark the other nodes would take its directory for an old one. */
 static struct record *make_room(const struct mark_store *s, uint32_t id)
 {
     struct record *oldest = NULL;
@@ -225,7 +225,7 @@ static uint32_t write_changes(struct mark_store *s)
 }
 
 /* Replace the file by a new one. Returns its descriptor, or -1: the former file is unchanged. */
-static int make_anew(struct mark_store *s)
+static int recreate_file(struct mark_store *s)
 {
     char *path = xasprintf("%s/" FILE_NAME, s->dir),
          *tmp = xasprintf("%s/" FILE_NAME ".new", s->dir);
@@ -250,7 +250,7 @@ static int make_anew(struct mark_store *s)
 /* Go on with a new file. Returns false if it could not be made. */
 static bool switch_file(struct mark_store *s)
 {
-    int fd = make_anew(s);
+    int fd = recreate_file(s);
 
     if (fd < 0)
         return false;

@@ -1,18 +1,18 @@
-/* DATA/marks: the file in which a node keeps the marks of rollback.h, its own and those of other
- * nodes.
+/* DATA/marks: the file in which a node keeps the generations ("marks") of rollback.h, its own and
+ * those of other nodes.
  *
- * A mark names one start of a data folder. `count` rises with each start that the others agreed to.
- * `token` is random, so that the marks of two copies differ once both were started. With each mark
- * the file stores a reach: how far that node's log reached when the node last reported it to
+ * A mark names one start of a data directory. `count` rises with each start that the others agreed
+ * to. `token` is random, so that the marks of two copies differ once both were started. With each
+ * mark the file stores a reach: how far that node's log reached when the node last reported it to
  * another node.
  *
  * Marks are durable once mark_store_sync() has returned 0. A reach is written by a thread, as in
  * consensus/storage/acked.h: if the process dies, only the last moment is lost. After a power cut a
- * reach may be older than what was told, never newer. The file has its full size from the
+ * reach may be older than what was reported, never newer. The file has its full size from the
  * beginning, so it can be written on a full disk. A disk that hangs does not hold up the loop.
  *
  * The simulation has no files: tests/sim/mark_store.c implements this header on the simulated
- * machine, and says there how a folder is set back to a backup.
+ * machine, and says there how a directory is set back to a backup.
  *
  * Loop thread, except mark_store_sync() and mark_store_restore(). */
 #ifndef HOLDFAST_NODE_MEMBERSHIP_GENERATION_FILE_H
@@ -36,7 +36,7 @@ struct reach {
 };
 
 struct mark_record {
-    uint64_t disk; /* Digest of the folder's identity (data_dir.h). */
+    uint64_t disk; /* Digest of the directory's identity (data_dir.h). */
     struct mark mark;
     struct reach reach;
 };
@@ -53,7 +53,7 @@ void mark_store_close(struct mark_store *s); /* NULL is fine. */
 
 /* Get what is known of node `id`; false: nothing. */
 bool mark_store_get(const struct mark_store *s, uint32_t id, struct mark_record *ret);
-/* Set a node's folder and mark. Its reach stays as it is. */
+/* Set a node's directory and mark. Its reach stays as it is. */
 void mark_store_put(struct mark_store *s, uint32_t id, uint64_t disk, const struct mark *mark);
 /* Set how far a node's log reaches. No effect if nothing is known of the node, or if its log was
  * known to reach as far. */
@@ -69,8 +69,8 @@ uint32_t mark_store_sync(struct mark_store *s);
 /* Write the file again after it has vanished. From any thread; returns 0 or a code. */
 uint32_t mark_store_restore(struct mark_store *s);
 
-/* Return whether the content of the file comes from another file. If so, the folder was copied, or
- * restored file by file, perhaps by overwriting the existing files. To notice this, the store
+/* Return whether the content of the file comes from another file. If so, the directory was copied,
+ * or restored file by file, perhaps by overwriting the existing files. To notice this, the store
  * replaces its file when it begins to write, and every MARK_RENEW_MS. The store does not notice a
  * restore into the present file if the backup was made after that file. */
 enum { MARK_RENEW_MS = 10000 };

@@ -51,7 +51,7 @@ static void answered(uint32_t code, const struct reply *reply, void *data)
         return;
     a->paused_until_ms = clock_boot_ms() + REFUSED_MS;
     if (!a->refusal_logged && reply->code != ERROR_INVALID_STATE)
-        log_warn("keys", "the cluster refuses a key: %s", reply->detail);
+        log_warn("keys", "the cluster refused to register a node key: %s", reply->detail);
     a->refusal_logged |= reply->code != ERROR_INVALID_STATE;
 }
 
@@ -137,7 +137,7 @@ static void secure_again(struct key_announcer *a, const struct cluster *c)
     if (possible)
         propose(a, &(struct command){.kind = COMMAND_CLUSTER_SECURE, .secure.on = 1});
     if (!a->loss_logged)
-        log_warn("keys", "the log has lost the command that secured the cluster: %s",
+        log_warn("keys", "the Raft log has lost the command that secured the cluster: %s",
                  possible ? "securing it again"
                           : "this node stays secured; run `holdfast cluster secure` here");
     a->loss_logged = true;
@@ -162,7 +162,7 @@ static void state_is_current(uint32_t code, void *data)
         secure_again(a, c);
         return;
     }
-    log_warn("keys", "this node's list of keys is not from the cluster's log: taking the log's");
+    log_warn("keys", "this node's key list does not match the Raft log: using the Raft log's list");
     keyring_yield(a->keyring, c);
 }
 

@@ -3,7 +3,7 @@
  * - The state is to list this node's key. After a change of key it lists the new key first and the
  *   old one second, so that the other nodes replace their connections; a lease later the old one
  *   goes.
- * - The state is to list the founders that have proved themselves here.
+ * - The state is to list the initial members that have proved themselves here.
  * - The keyring is to forget an evicted node once raft's configuration has dropped it.
  * - A keyring that is ahead of a current state has its list from a log that was lost. It takes the
  *   list of the state; but if that would open the cluster, the cluster is secured again.

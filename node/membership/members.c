@@ -209,13 +209,13 @@ static void log_change(const struct members *m, const struct voter_change *chang
     static const char *const doing[] = {[VOTER_CHANGE_ADD] = "is added",
                                         [VOTER_CHANGE_ASSIGN] = "becomes",
                                         [VOTER_CHANGE_REMOVE] = "is removed",
-                                        [VOTER_CHANGE_TRANSFER] = "hands over the lead"};
+                                        [VOTER_CHANGE_TRANSFER] = "transfers leadership"};
 
     log_info("members", "node %s %s%s: %s", replica_label(m->replica, change->id).text,
              doing[change->kind],
              change->kind != VOTER_CHANGE_ASSIGN ? ""
              : change->role == VOTER_VOTER       ? " a voter"
-                                                 : " a stand-by",
+                                                 : " a non-voter",
              change->why);
 }
 
@@ -223,7 +223,7 @@ static void log_detained(struct members *m, const struct voter_change *none)
 {
     if (none->id != 0 && none->id != m->detained)
         log_warn("members",
-                 "node %s was evicted, but must go on voting: %s. Let its daemon run until another "
+                 "node %s was evicted, but must keep voting: %s. Let its daemon run until another "
                  "voter is back",
                  replica_label(m->replica, none->id).text, none->why);
     m->detained = none->id;
@@ -319,7 +319,8 @@ static void lead(struct members *m, uint64_t now)
     }
     m->roll_call = (struct roll_call){0};
     if (change.kind == VOTER_CHANGE_REMOVE && is_displaced(m, change.id))
-        change.why = "it is a founder that has never been up, and a new node has its address";
+        change.why =
+            "it is an initial member that has never been up, and a new node has its address";
     if (change.kind == VOTER_CHANGE_NONE)
         log_detained(m, &change);
     else if (carry_out(m, &change) == 0)

@@ -142,11 +142,12 @@ static uint32_t read_file(struct recovery *r, char **ret_why)
         r->epoch = epoch;
         r->pending = true;
     } else {
-        log_warn("recovery",
-                 "the recovery that begins epoch %" PRIu32 " was confirmed too long ago: the other "
-                 "nodes may have gone on since. It is given up; if they are still lost, call "
-                 "`holdfast cluster recover` again",
-                 epoch);
+        log_warn(
+            "recovery",
+            "the recovery that begins epoch %" PRIu32
+            " was confirmed too long ago: the other nodes may have resumed since. The recovery is "
+            "cancelled; if they are still lost, run `holdfast cluster recover` again",
+            epoch);
         code = drop_file(r, ret_why);
     }
     free(text);
@@ -162,13 +163,13 @@ uint32_t recovery_open(const char *data_dir, struct data_dir *folder, unsigned l
 
     ret->salvaged = is_salvaged(folder);
     if (code == 0 && ret->salvaged && !ret->pending)
-        log_warn("recovery", "the log of this node was cut off by `holdfastd --salvage`: the node "
-                             "takes no part until you run `holdfast cluster recover` on it");
+        log_warn("recovery", "`holdfastd --salvage` truncated this node's Raft log: the node stays "
+                             "inactive until you run `holdfast cluster recover` on it");
     if (code != 0 || !ret->pending)
         return code;
     log_warn("recovery",
-             "the cluster goes on with this node alone, as epoch %" PRIu32
-             ": waiting until every lease of the old epoch has ended",
+             "recovering the cluster with this node alone, as epoch %" PRIu32
+             ": waiting for all leases of the old epoch to expire",
              ret->epoch);
     if (ret->lease_ms > lease_ms)
         lease_ms = ret->lease_ms;
@@ -215,6 +216,6 @@ uint32_t recovery_on_command(struct recovery *r, const struct command *cmd, uint
     if (code != 0)
         return code;
     r->pending = false;
-    log_warn("recovery", "this is epoch %" PRIu32 " of the cluster", r->epoch);
+    log_warn("recovery", "quorum recovery finished: the cluster is in epoch %" PRIu32, r->epoch);
     return 0;
 }

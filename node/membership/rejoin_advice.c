@@ -62,9 +62,8 @@ char *remedy_for_lost_data(const char *message, const struct config *config)
 {
     if (strstr(message, JOIN) != NULL)
         return remedy_here(message, config);
-    char *with_remedy = xasprintf("%s. The other nodes have the data: bring this node back empty "
-                                  "with " REPLACE "`",
-                                  message);
+    char *with_remedy = xasprintf(
+        "%s. The other nodes have the data: reset and rejoin this node with " REPLACE "`", message);
     char *text = remedy_here(with_remedy, config);
     free(with_remedy);
     return text;

@@ -10,7 +10,7 @@
 char *remedy_here(const char *message, const struct config *config);
 
 /* As remedy_here(). If the message has no remedy, add the remedy for lost data: rejoin with an
- * empty folder. */
+ * empty directory. */
 char *remedy_for_lost_data(const char *message, const struct config *config);
 
 #endif

@@ -123,8 +123,8 @@ static void look_at_log(struct rollback *m)
         add_server(m, s.id, s.role == CONSENSUS_VOTER);
 }
 
-/* Note the configuration that another node has told, if it is newer. The cluster may have changed
- * it while this node was away, and the servers in its own log may be gone. */
+/* Note the configuration that another node has reported, if it is newer. The cluster may have
+ * changed it while this node was away, and the servers in its own log may be gone. */
 static void look_at_answer(struct other *o, const struct value *result)
 {
     const struct value *servers = value_get_array(result, "servers");
@@ -317,14 +317,14 @@ static void mark_written(uv_work_t *work, int status)
     if (m->closing || m->phase != PHASE_WRITING) /* This node was closed, or refused, meanwhile. */
         return;
     if (m->write_code != 0)
-        log_error("marks", "the mark of this start cannot be written: %s; trying again",
+        log_error("marks", "cannot record this start in the data directory: %s; trying again",
                   error_text(m->write_code));
     m->phase = m->write_code == 0 ? PHASE_TELLING : PHASE_ASKING;
     if (m->write_code == 0)
         step(m);
 }
 
-/* Get the longest log of the other voters, as they last told it. */
+/* Get the longest log of the other voters, as they last reported it. */
 static struct reach longest_log(const struct rollback *m, bool only_connected)
 {
     struct reach longest = {0};
@@ -339,7 +339,7 @@ static struct reach longest_log(const struct rollback *m, bool only_connected)
     return longest;
 }
 
-/* Raise `longest` to what any other node has told to be committed. A stand-by cannot lead, but it
+/* Raise `longest` to what any other node has told to be committed. A non-voter cannot lead, but it
  * shows that a voter that is away has those entries. */
 static void raise_to_committed(const struct rollback *m, struct reach *longest)
 {
@@ -359,7 +359,7 @@ static bool is_behind(const struct rollback *m, uint64_t *ret_last)
     return reach_is_less(&(struct reach){end.term, end.index}, &m->owed);
 }
 
-/* If this folder is a copy and its log is as long as those of all others, it lacks nothing that
+/* If this directory is a copy and its log is as long as those of all others, it lacks nothing that
  * they have: stop treating it as a copy. Otherwise note the longest of their logs in m->owed. */
 static void settle_or_owe(struct rollback *m)
 {
@@ -375,8 +375,8 @@ static void settle_or_owe(struct rollback *m)
     mark_store_clear_copy(m->config.store);
 }
 
-/* Stop treating this folder as a copy once a leader has sent the entries that it lacked, and they
- * are on the disk. */
+/* Stop treating this directory as a copy once a leader has sent the entries that it lacked, and
+ * they are on the disk. */
 static void settle_later(struct rollback *m)
 {
     uint64_t last;
@@ -450,11 +450,11 @@ static void explain(struct rollback *m, unsigned agree, unsigned needed, uint64_
         return;
     m->explained = true;
     log_warn("marks",
-             "this node takes no part yet: %u other node%s must say that its data folder is the "
-             "newest, and %u did%s",
+             "waiting to rejoin: %u other node%s must confirm that this node's data directory is "
+             "not an old copy, and %u did%s",
              needed, plural_s(needed), agree,
              mark_store_is_copy(m->config.store)
-                 ? ". All of them, since the files in it were copied"
+                 ? ". All must confirm, because its files were copied"
                  : "");
 }
 
@@ -468,11 +468,10 @@ static void explain_owed(struct rollback *m, uint64_t now)
     if (m->explained || !waits_for_longer_log(m) || now - m->released_ms < PRECEDENCE_MS)
         return;
     m->explained = true;
-    log_warn(
-        "marks",
-        "the files of this node's data folder were copied, and another voter has a longer log, "
-        "up to entry %" PRIu64 " of term %" PRIu64 ": this node elects none with a shorter one",
-        m->owed.index, m->owed.term);
+    log_warn("marks",
+             "this node's data directory was copied, and another voter has a longer Raft log "
+             "(entry %" PRIu64 ", term %" PRIu64 "): not voting for nodes with a shorter log",
+             m->owed.index, m->owed.term);
 }
 
 static bool awaits_recovery(const struct rollback *m)
@@ -510,7 +509,7 @@ static void reach_out(struct rollback *m)
 
 /* Let the connected voter with the longest log lead first: see consensus/guard/longest_log_first.h.
  * This precedence ends after a while, since that voter may be unable to lead. But a node on a
- * copied folder keeps waiting for a leader whose log reaches m->owed. */
+ * copied directory keeps waiting for a leader whose log reaches m->owed. */
 static void let_longest_lead(struct rollback *m, uint64_t now)
 {
     struct reach longest = {0};
@@ -530,21 +529,21 @@ static void release(struct rollback *m, uint64_t now)
     m->explained = false;
     m->released_ms = now;
     let_longest_lead(m, now);
-    log_info("marks", "this is start %" PRIu64 " of this data folder", m->mark.count);
+    log_info("marks", "the data directory is up to date (start number %" PRIu64 ")", m->mark.count);
     peers_tell_address(m->config.peers, true);
     m->config.released(m->config.data);
 }
 
-/* Return whether this is a copied folder whose log knows no other voter, and it is too early to go
- * on alone. Voters may have been added since, and they get time to object. */
+/* Return whether this is a copied directory whose log knows no other voter, and it is too early to
+ * go on alone. Voters may have been added since, and they get time to object. */
 static bool is_early_alone(const struct rollback *m, const struct mark_votes *v, uint64_t now)
 {
     return v->self && v->voters == 1 && v->is_copy && now - m->began_ms < ALONE_MS;
 }
 
-/* End this node if its own folder shows a fault. The copy of a running node's folder looks like a
- * restored folder, since its files were copied at different moments. The others know whether that
- * node lives, and get some time to say so. */
+/* End this node if its own directory shows a fault. The copy of a running node's directory looks
+ * like a restored directory, since its files were copied at different moments. The others know
+ * whether that node lives, and get some time to say so. */
 static void end_by_own_fault(struct rollback *m, const struct count *c, uint64_t now)
 {
     if ((c->agree > 0 && !c->owed) || now - m->began_ms >= ALONE_MS)
@@ -660,7 +659,7 @@ struct rollback *rollback_open(const struct rollback_config *config)
 }
 
 /* Compare this node's log with its own record in the marks: the log may be older than the rest of
- * the folder. */
+ * the directory. */
 static void check_own(struct rollback *m)
 {
     struct mark_record own;

@@ -1,12 +1,12 @@
-/* Keeps out voters that have forgotten something: nodes whose data folder was restored from a
+/* Keeps out voters that have forgotten something: nodes whose data directory was restored from a
  * backup, emptied, copied, or started on another machine while its node runs.
  *
  * Raft is safe only while each voter remembers its term, its vote and what it acknowledged. A
- * folder that was set back looks sound to the node that starts on it, so the other nodes must
- * detect it. Each start of a folder has a *mark* (generation_file.h). The nodes keep each other's
- * newest mark, and how far each other's log reached. Until enough nodes keep a starting node's new
- * mark, its raft is held (consensus_config.held): it takes no part in elections and acknowledges
- * nothing.
+ * directory that was set back looks sound to the node that starts on it, so the other nodes must
+ * detect it. Each start of a directory has a *mark* (generation_file.h). The nodes keep each
+ * other's newest mark, and how far each other's log reached. Until enough nodes keep a starting
+ * node's new mark, its raft is held (consensus_config.held): it takes no part in elections and
+ * acknowledges nothing.
  *
  *   peer.mark {stage: "ask", disk, count, token, term, index, conf, process}
  *   peer.mark {stage: "keep", disk, count, token, conf, address, your_disk, your_count, your_token}
@@ -25,43 +25,44 @@
  *    a longer log in that term. If a node already has a connection to a node with this id, it asks
  *    at the other end which process is there, and refuses if it is another one.
  * 2. When enough voters have agreed, and every node that was reached has answered, the starting
- *    node writes the new mark to its own folder, and has the others keep it on their disks.
+ *    node writes the new mark to its own directory, and has the others keep it on their disks.
  * 3. When enough of them do, its raft is released. For ten seconds the starting node lets the
  *    connected voter with the longest log lead (consensus/guard/longest_log_first.h).
  *
- * *Invariant:* if two folders have the same origin and both were released, the older one is not
+ * *Invariant:* if two directories have the same origin and both were released, the older one is not
  * released again. "Enough" is a majority of the voters, the starting node included, so a whole
  * cluster comes up with as few nodes as can elect a leader. But two such majorities may have only
  * the starting node in common, and that is the node that has forgotten.
  *
- * So a node does not count itself if its folder shows that its files were copied
+ * So a node does not count itself if its directory shows that its files were copied
  * (mark_store_is_copy()). It needs all other voters, one of which kept the last mark. If there are
  * only two voters it also needs the standbys, since one of them may have become a voter meanwhile.
- * One of these nodes also has what this node acknowledged. So the folder counts as a copy until its
- * log is as long as the longest of theirs; until then the node elects no leader with a shorter log.
+ * One of these nodes also has what this node acknowledged. So the directory counts as a copy until
+ * its log is as long as the longest of theirs; until then the node elects no leader with a shorter
+ * log.
  *
- * A folder may be a copy and not show it, for example in an image of a whole file system. Then its
- * node is refused if one of the nodes that answer knows a newer mark. So a node tells its mark to
- * every node that it reaches, even after its release. It tells its reach at once to the leader, and
- * four times a second to all nodes. But a stand-by tells only one other stand-by each time, in
- * turn: the voters that must agree to its start know, and 64 nodes would send 4,032 reports for one
- * entry. What a leader acknowledged last shows in the others' logs, which are then longer than its
- * own.
+ * A directory may be a copy and not show it, for example in an image of a whole file system. Then
+ * its node is refused if one of the nodes that answer knows a newer mark. So a node tells its mark
+ * to every node that it reaches, even after its release. It tells its reach at once to the leader,
+ * and four times a second to all nodes. But a non-voter tells only one other non-voter each time,
+ * in turn: the voters that must agree to its start know, and 64 nodes would send 4,032 reports for
+ * one entry. What a leader acknowledged last shows in the others' logs, which are then longer than
+ * its own.
  *
- * A running node ends if it meets a node that keeps a newer mark of its folder: it was cut off, and
- * its disk was started elsewhere meanwhile. It also ends if its log is shorter than it had told
+ * A running node ends if it meets a node that keeps a newer mark of its directory: it was cut off,
+ * and its disk was started elsewhere meanwhile. It also ends if its log is shorter than it had told
  * another node: its machine was set back, including its memory. Connections of raft carry the mark,
  * too.
  *
- * A node needs no other node's agreement if its folder is from a time when it was the only voter,
- * even if voters were added since. So each node that tells its own mark also tells which mark of
- * the other node it knows, and a node on a copy of such a folder waits a while for that (ALONE_MS).
- * One gap is left: a node on an image of such a folder runs until the other nodes connect to it.
- * The same holds for a node on a copy, if the other nodes cannot be reached.
+ * A node needs no other node's agreement if its directory is from a time when it was the only
+ * voter, even if voters were added since. So each node that tells its own mark also tells which
+ * mark of the other node it knows, and a node on a copy of such a directory waits a while for that
+ * (ALONE_MS). One gap is left: a node on an image of such a directory runs until the other nodes
+ * connect to it. The same holds for a node on a copy, if the other nodes cannot be reached.
  *
  * A node with a version from before there were marks does not know peer.mark: it counts as
- * agreeing, and keeps nothing. A folder from that time has no mark, and no other node knows a mark
- * for it. Loop thread. */
+ * agreeing, and keeps nothing. A directory from that time has no mark, and no other node knows a
+ * mark for it. Loop thread. */
 #ifndef HOLDFAST_NODE_MEMBERSHIP_ROLLBACK_H
 #define HOLDFAST_NODE_MEMBERSHIP_ROLLBACK_H
 
@@ -115,7 +116,7 @@ void rollback_serve(struct rollback *m, struct rpc_request *r, uint32_t id,
                     const struct value *params);
 void rollback_on_reached(struct rollback *m, uint32_t id, const struct value *params);
 
-/* Origin of the cluster, as this folder remembers it: consensus/storage/bootstrap_id.h. 0: not
+/* Origin of the cluster, as this directory remembers it: consensus/storage/bootstrap_id.h. 0: not
  * known. */
 uint64_t rollback_origin(const struct rollback *m);
 void rollback_learn_origin(struct rollback *m, uint64_t origin);
@@ -123,10 +124,10 @@ void rollback_learn_origin(struct rollback *m, uint64_t origin);
 /* For consensus_callbacks.mark and .refuse_mark. */
 const char *rollback_text(const struct rollback *m);
 const char *rollback_refuse(struct rollback *m, uint32_t id, const char *mark);
-/* Get the reason for refusing node `id` if a data folder other than `disk` is known under this id.
- * Otherwise return NULL. */
+/* Get the reason for refusing node `id` if a data directory other than `disk` is known under this
+ * id. Otherwise return NULL. */
 const char *rollback_refuse_disk(struct rollback *m, uint32_t id, const char *disk);
-/* Return whether this very folder is known under that id. */
+/* Return whether this very directory is known under that id. */
 bool rollback_know_disk(const struct rollback *m, uint32_t id, const char *disk);
 
 /* Return whether this node waits for others to agree, or for a longer log, and has logged that.
@@ -140,21 +141,21 @@ const char *rollback_refusal(const struct rollback *m, uint32_t id, uint64_t dow
 
 /* ---------------------------------------------------------------- the decision */
 
-/* Claim of a node about its folder. */
+/* Claim of a node about its directory. */
 struct mark_claim {
     uint64_t disk;
-    struct mark mark;   /* The newest in the folder. */
+    struct mark mark;   /* The newest in the directory. */
     struct reach reach; /* Raft's term there, and the last entry. */
 };
 
-/* Get the reason why the folder of `claim` is not the newest of its node, or NULL. `known` is what
- * was kept of the newest folder. The caller frees the result. */
+/* Get the reason why the directory of `claim` is not the newest of its node, or NULL. `known` is
+ * what was kept of the newest directory. The caller frees the result. */
 char *mark_fault(const struct mark_record *known, const struct mark_claim *claim);
 
 struct mark_votes {
     unsigned voters; /* Number of voters in the configuration. */
     bool self;       /* This node is one of them. */
-    bool is_copy;    /* This node's folder is a copy, so it cannot vouch for itself. */
+    bool is_copy;    /* This node's directory is a copy, so it cannot vouch for itself. */
 };
 /* Get how many other voters have to agree. */
 unsigned mark_others_needed(const struct mark_votes *v);

@@ -1,4 +1,4 @@
-/* Judges, answers and keeps what other nodes say of their folders. */
+/* Checks, answers and stores the generations that other nodes report for their data directories. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -28,8 +28,8 @@ struct question {
     struct rpc_request *request;
     uint32_t id;
     uint64_t process;   /* Process that asks. */
-    bool wants_servers; /* The question tells a configuration, so the answer does, too. */
-    char *fault;        /* Why its folder is refused, or NULL. Owned. */
+    bool wants_servers; /* The question reports a configuration, so the answer does, too. */
+    char *fault;        /* Why its directory is refused, or NULL. Owned. */
     uv_work_t work;
     uint32_t code;
 };
@@ -90,10 +90,10 @@ static void sink_servers(const struct rollback *m, struct sink *s)
     }
 }
 
-/* Answer "ask" or "keep". `refused` is the reason for refusing the other node's folder, or NULL if
- * that folder is the newest that is known here. `known` is what was kept of that node. `known` is
- * NULL in an answer to "ask", because for "ask" this node has already judged how far the other
- * node's log reaches. */
+/* Answer "ask" or "keep". `refused` is the reason for refusing the other node's directory, or NULL
+ * if that directory is the newest that is known here. `known` is what was kept of that node.
+ * `known` is NULL in an answer to "ask", because for "ask" this node has already judged how far the
+ * other node's log reaches. */
 static void answer(const struct rollback *m, struct rpc_request *r, bool with_servers,
                    const struct mark_record *known, const char *refused)
 {
@@ -146,7 +146,7 @@ static void question_end(struct question *q)
 
 /* Take the answer to "who" from the other end of the connection that this node already had under
  * the asking node's id. If another process runs there, the asking node is a copy. Give this as the
- * reason even if its folder also has another fault: the advice for that fault is to replace the
+ * reason even if its directory also has another fault: the advice for that fault is to replace the
  * node, which would be wrong here. */
 static void met(uint32_t code, const char *message, const struct value *result, void *data)
 {
@@ -165,10 +165,10 @@ static void met(uint32_t code, const char *message, const struct value *result, 
     }
     if (lives && process != q->process) {
         const char *address = peers_address(m->config.peers, q->id);
-        char *why = xasprintf("this is a copy of the data folder of a node that is running%s%s. "
-                              "For another node, begin with an empty folder and a name of its "
-                              "own: `holdfast node join`",
-                              address != NULL ? ", at " : "", address != NULL ? address : "");
+        char *why = xasprintf(
+            "this is a copy of the data directory of a node that is running%s%s. For another node, "
+            "begin with an empty directory and a name of its own: `holdfast node join`",
+            address != NULL ? ", at " : "", address != NULL ? address : "");
         free(q->fault);
         q->fault = why;
     }
@@ -220,7 +220,8 @@ static void kept(uv_work_t *work, int status)
         answer(q->marks, q->request, q->wants_servers,
                mark_store_get(q->marks->config.store, q->id, &known) ? &known : NULL, NULL);
     else
-        rpc_reply_error(q->request, q->code, "the mark cannot be written here");
+        rpc_reply_error(q->request, q->code,
+                        "this node cannot record the caller's data directory generation");
     free(q);
 }
 
@@ -276,7 +277,7 @@ void rollback_serve(struct rollback *m, struct rpc_request *r, uint32_t id,
 {
     const struct value *stage = value_get(params, "stage");
     bool asks = value_is_str(stage, "ask");
-    struct mark_claim claim = {.reach = {UINT64_MAX, UINT64_MAX}}; /* "keep" tells no reach. */
+    struct mark_claim claim = {.reach = {UINT64_MAX, UINT64_MAX}}; /* "keep" reports no reach. */
     struct mark_record known;
 
     if (value_is_str(stage, "who")) {
@@ -309,14 +310,14 @@ void rollback_serve(struct rollback *m, struct rpc_request *r, uint32_t id,
 const char *rollback_refuse(struct rollback *m, uint32_t id, const char *mark)
 {
     static const char old_copy[] =
-        "its data folder is an old copy: another one of this node has been started since";
+        "its data directory is an old copy: the node has since run from a newer copy";
     struct mark_record known;
     struct mark said;
 
     if (!mark_store_get(m->config.store, id, &known))
         return NULL;
     if (!scan_u64(&mark, &said.count) || !scan_text(&mark, "-") || !scan_hex(&mark, &said.token))
-        return "its mark is malformed";
+        return "its data directory generation is malformed";
     if (said.count > known.mark.count ||
         (said.count == known.mark.count && said.token == known.mark.token))
         return NULL;

@@ -25,7 +25,7 @@ struct other {
     uint64_t spoken_ms;           /* When it was last asked or told. */
     uint64_t log_term, log_index; /* Where its log ended when it last answered; 0: not known. */
     struct reach committed;       /* The last entry that it knew to be committed then. */
-    struct reach told;            /* This node's reach, as told on the present connection. */
+    struct reach told;            /* This node's reach, as reported on the present connection. */
 };
 
 struct refusal {
@@ -41,7 +41,7 @@ struct rollback {
     enum phase phase;
     uint64_t disk;
     uint64_t process; /* Random number that tells this process from others with the same folder. */
-    struct mark mark; /* The newest in this folder. */
+    struct mark mark; /* The newest in this directory. */
     char text[48];
     struct other others[OTHERS_MAX];
     unsigned other_count;
@@ -54,12 +54,12 @@ struct rollback {
     uv_work_t writing;
     uint32_t write_code;
     struct reach reach; /* How far this node's log reaches. */
-    unsigned turn;      /* Place in `others` from which the next stand-by to tell is looked for. */
-    struct reach owed;        /* The longest log of the others, if this folder is a copy with a
-                               * shorter one; zeros: it is not. */
+    unsigned turn;      /* Place in `others` from which the next non-voter to tell is looked for. */
+    struct reach owed;  /* The longest log of the others, if this directory is a copy with a
+                         * shorter one; zeros: it is not. */
     struct reach caught_up;   /* End of this log when it was as long as `owed`; or zeros. */
     struct refusal refusals[OTHERS_MAX];
-    char *own_fault; /* Fault that this folder's own files show, or NULL. Owned. */
+    char *own_fault; /* Fault that this directory's own files show, or NULL. Owned. */
     bool closing;
 };
 
@@ -68,13 +68,13 @@ static inline bool reach_is_less(const struct reach *a, const struct reach *b)
     return a->term < b->term || (a->term == b->term && a->index < b->index);
 }
 
-/* Choose the nodes that are told this node's reach now, of those that do not know it, and return
- * their number. A voter tells all of them; a stand-by tells the voters, and the stand-by whose turn
- * it is. */
+/* Choose the peers to notify of this node's last log index, skipping those that know it, and return
+ * their number. A voter tells all of them; a non-voter tells the voters, and the non-voter whose
+ * turn it is. */
 unsigned marks_choose_hearers(struct rollback *m, struct other *ret[OTHERS_MAX]);
 void marks_tell_reach(struct rollback *m);
 
-/* Keep this node out of raft: its folder has forgotten something, as `message` says. */
+/* Keep this node out of raft: its directory has forgotten something, as `message` says. */
 void marks_forget(struct rollback *m, const char *message);
 
 #endif

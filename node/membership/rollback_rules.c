@@ -5,43 +5,45 @@
 #include "base/memory.h"
 #include "node/membership/rollback.h"
 
-#define REPLACE \
-    "The others have the data: bring this node back empty with `holdfast node join --replace`"
+#define REPLACE                                                                           \
+    "The other nodes have the data: reset and rejoin this node with `holdfast node join " \
+    "--replace`"
 
 char *mark_fault(const struct mark_record *known, const struct mark_claim *claim)
 {
     const struct reach *k = &known->reach, *c = &claim->reach;
 
     if (known->disk != claim->disk)
-        return xasprintf("this node's data folder was emptied or is another one: a node must not "
-                         "come back under an old name with an emptied disk. " REPLACE);
+        return xasprintf("this node's data directory was emptied or replaced: a node must not "
+                         "rejoin under its old name with an emptied disk. " REPLACE);
     if (claim->mark.count < known->mark.count)
-        return xasprintf("this node's data folder was restored from a backup, or is an old copy: "
-                         "it is from start %" PRIu64 ", but the others know start %" PRIu64
+        return xasprintf("this node's data directory was restored from a backup, or is an old "
+                         "copy: it is from start %" PRIu64 ", but the others know start %" PRIu64
                          ". So the node has forgotten votes and acknowledged changes. " REPLACE,
                          claim->mark.count, known->mark.count);
     if (claim->mark.count == known->mark.count && claim->mark.token != known->mark.token)
-        return xasprintf("this node's data folder is a copy, or was copied, and the other one has "
-                         "been started since (start %" PRIu64 "). " REPLACE,
+        return xasprintf("this node's data directory is a copy, or was copied, and the other copy "
+                         "has been started since (start %" PRIu64 "). " REPLACE,
                          known->mark.count);
     if (c->term < k->term && k->index == 0)
-        return xasprintf("this node's data folder was restored from a backup: it is from term "
-                         "%" PRIu64 ", but the node has voted or led in term %" PRIu64 ". " REPLACE,
-                         c->term, k->term);
+        return xasprintf(
+            "this node's data directory was restored from a backup: it is from term %" PRIu64
+            ", but the node has voted or led in term %" PRIu64 ". " REPLACE,
+            c->term, k->term);
     if (c->term < k->term || (c->term == k->term && c->index < k->index))
-        return xasprintf("this node's data folder was restored from a backup: its log ends at "
-                         "entry %" PRIu64 " in term %" PRIu64
-                         ", but the node has acknowledged entry "
-                         "%" PRIu64 " in term %" PRIu64 ". " REPLACE,
+        return xasprintf("this node's data directory was restored from a backup: its Raft log ends "
+                         "at entry %" PRIu64 " in term %" PRIu64
+                         ", but the node has acknowledged entry %" PRIu64 " in term %" PRIu64
+                         ". " REPLACE,
                          c->index, c->term, k->index, k->term);
     return NULL;
 }
 
 /* Get how many other voters must agree before this node may take part in raft. Each earlier start
  * at which it took part, and each entry that it acknowledged, is known to a majority of the voters,
- * this node included. But voters may have been removed since a copy of the folder was made.
+ * this node included. But voters may have been removed since a copy of the directory was made.
  * Example: the voters were N, A, B and C. Then A was removed, and N went on with B, but A and C
- * know nothing of that. So if N starts on a copy of its folder, all other voters must agree. */
+ * know nothing of that. So if N starts on a copy of its directory, all other voters must agree. */
 unsigned mark_others_needed(const struct mark_votes *v)
 {
     unsigned majority = v->voters / 2 + 1;

@@ -232,7 +232,8 @@ static uint32_t quorum_refusal(struct survey *s)
             leader = m->leader;
     }
     if (leader != 0)
-        snprintf(s->refusal, sizeof s->refusal, "the cluster has a leader, %.255s: nothing is lost",
+        snprintf(s->refusal, sizeof s->refusal,
+                 "the cluster has a leader, %.255s: no recovery is needed",
                  name_of(s, leader, room));
     else if (here > voters / 2)
         snprintf(s->refusal, sizeof s->refusal,
@@ -248,8 +249,7 @@ static uint32_t self_refusal(struct survey *s)
     if (!self->is_server || self->role == CONSENSUS_SPARE ||
         cluster_node(s->state, s->config.self) == NULL) {
         snprintf(s->refusal, sizeof s->refusal,
-                 "this node has no copy of the cluster's state to go on from: recover on another "
-                 "node");
+                 "this node has no replica of the cluster state: recover on another node");
         return ERROR_CLUSTER_NODE_NOT_MEMBER;
     }
     if (!s->config.self_witness)
@@ -275,7 +275,7 @@ static uint32_t ahead_refusal(struct survey *s)
     if (best == NULL)
         return 0;
     snprintf(s->refusal, sizeof s->refusal,
-             "%.255s has the newer log (its last entry is %llu of term %llu): recover there "
+             "%.255s has the newer Raft log (its last entry is %llu of term %llu): recover there "
              "instead",
              name_of(s, best->id, room), (unsigned long long)best->end.index,
              (unsigned long long)best->end.term);

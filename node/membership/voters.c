@@ -140,7 +140,7 @@ static struct voter_change promote(const struct voter_member *m, unsigned count,
 
     if (dead < count)
         return change_of(VOTER_CHANGE_ASSIGN, m[dead].id, VOTER_STANDBY,
-                         "it is down, and another one is to vote");
+                         "it is down, and another node will vote instead");
     return change_of(VOTER_CHANGE_ASSIGN, m[standby].id, VOTER_VOTER, why);
 }
 
@@ -177,17 +177,16 @@ static struct voter_change departure(const struct voter_member *m, unsigned coun
             if (replaced && mode == VOTERS_HEARSAY)
                 return (struct voter_change){0};
             if (replaced && up)
-                return promote(m, count, standby, "in the place of one that was evicted");
+                return promote(m, count, standby, "it replaces an evicted voter");
             if (may_go(&t, &m[i]))
                 return change_of(VOTER_CHANGE_REMOVE, m[i].id, 0, "it was evicted");
             stuck = m[i].id;
         }
     if (stuck != 0 && standby < count)
         return change_of(VOTER_CHANGE_ASSIGN, m[standby].id, VOTER_VOTER,
-                         "a voter was evicted that the others cannot do without");
+                         "an evicted voter is still needed for quorum");
     return change_of(VOTER_CHANGE_NONE, stuck, 0,
-                     stuck != 0 ? "without it, those voters that answer would be no majority"
-                                : NULL);
+                     stuck != 0 ? "quorum would be lost without it" : NULL);
 }
 
 static struct voter_change arrival(const struct voter_member *m, unsigned count)
@@ -196,9 +195,9 @@ static struct voter_change arrival(const struct voter_member *m, unsigned count)
         if (m[i].departing)
             continue;
         if (m[i].role == VOTER_ABSENT)
-            return change_of(VOTER_CHANGE_ADD, m[i].id, 0, "it joins");
+            return change_of(VOTER_CHANGE_ADD, m[i].id, 0, "it is joining");
         if (m[i].role == VOTER_SPARE)
-            return change_of(VOTER_CHANGE_ASSIGN, m[i].id, VOTER_STANDBY, "it joins");
+            return change_of(VOTER_CHANGE_ASSIGN, m[i].id, VOTER_STANDBY, "it is joining");
     }
     return (struct voter_change){0};
 }
@@ -215,13 +214,13 @@ struct voter_change voters_relieve(const struct voter_member *m, unsigned count)
         stay + t.standbys_up <= (t.voters + t.standbys_up - t.leaving) / 2)
         return (struct voter_change){0};
     if (standby < count)
-        return promote(m, count, standby, "a voter goes that the others cannot do without");
+        return promote(m, count, standby, "a voter that is needed for quorum is leaving");
     /* The leader goes last: its successor may be a node that goes, too. */
     for (unsigned lead = 0; lead <= 1; lead++)
         for (unsigned i = 0; i < count; i++)
             if (m[i].role == VOTER_VOTER && m[i].up && m[i].leaving && m[i].leader == lead)
                 return change_of(lead ? VOTER_CHANGE_TRANSFER : VOTER_CHANGE_ASSIGN, m[i].id,
-                                 VOTER_STANDBY, "it is about to go");
+                                 VOTER_STANDBY, "it is about to leave");
     return (struct voter_change){0};
 }
 
@@ -254,22 +253,22 @@ static struct voter_change balance(const struct voter_member *m, unsigned count)
 
     if (lost < count && standby < count)
         return change_of(VOTER_CHANGE_ASSIGN, m[lost].id, VOTER_STANDBY,
-                         "it is lost, and another one can take its place");
+                         "it is lost, and another node can take its place");
     /* Do not promote a standby that would be needed for the majority at once: if it died, the
      * others would lose their majority. The exception is growing from one voter to three, where
      * there is no other way. */
     bool is_needed = t.voters > 1 && t.voters_up <= (t.voters + 1) / 2;
     if (t.voters < wanted && standby < count && !is_needed)
         return change_of(VOTER_CHANGE_ASSIGN, m[standby].id, VOTER_VOTER,
-                         "for an odd number of voters");
+                         "to keep the number of voters odd");
     if (t.voters > wanted && worst < count)
         return change_of(VOTER_CHANGE_ASSIGN, m[worst].id, VOTER_STANDBY,
-                         "for an odd number of voters");
+                         "to keep the number of voters odd");
     if (t.voters != wanted || standby == count)
         return (struct voter_change){0};
     if (t.voters_up == t.voters && swap_spreads(m, count, standby))
         return change_of(VOTER_CHANGE_ASSIGN, m[standby].id, VOTER_VOTER,
-                         "for voters in more fault domains");
+                         "to spread voters over more fault domains");
     return (struct voter_change){0};
 }
 

@@ -57,7 +57,7 @@ bool bootstrap_keys_awaits(const struct bootstrap_keys *f, uint32_t id, const ch
     return true;
 }
 
-/* Returns NULL, or why `key` cannot be the founder's. */
+/* Returns NULL, or why `key` cannot be the initial member's. */
 static const char *take_key(const struct founder *o, const struct key_id *key)
 {
     const struct bootstrap_keys_config *c = &o->founding->config;
@@ -66,7 +66,7 @@ static const char *take_key(const struct founder *o, const struct key_id *key)
 
     if (fault != NULL || !is_new)
         return fault;
-    log_info("founding", "founder %s has proved itself; its key is %s", o->peer->name,
+    log_info("founding", "initial member %s authenticated; its key is %s", o->peer->name,
              key_id_brief(key).text);
     peers_hurry(c->peers, o->id);
     (void)peers_get(c->peers, o->id);
@@ -85,21 +85,21 @@ uint32_t bootstrap_keys_accept(struct bootstrap_keys *f, uint32_t id, const stru
     free(f->fault);
     f->fault = NULL;
     if (!keyring_is_secured(c->keyring)) {
-        f->fault = xasprintf("%s began open, before its file had the secret. To secure a cluster "
-                             "that runs, use `holdfast cluster secure`; for a new cluster, empty "
-                             "the data folder of %s",
-                             c->config->node, c->config->node);
+        f->fault = xasprintf(
+            "%s first started without the secret. To secure a running cluster, use `holdfast "
+            "cluster secure`; for a new cluster, empty the data directory of %s",
+            c->config->node, c->config->node);
     } else if (o == NULL) {
         f->fault =
-            xasprintf("%s knows no other founder with the id %u: a node that comes later "
-                      "needs `join` instead of `peers`, and a token of `holdfast node invite`",
+            xasprintf("%s knows no other initial member with id %u: a node added later needs "
+                      "`join` instead of `peers`, and a token from `holdfast node invite`",
                       c->config->node, id);
     } else if (keyring_node_of(c->keyring, &peer->key) == id) {
         return 0; /* The answer was lost, or both ends have dialled. */
     } else if (!is_awaited(o)) {
         code = ERROR_CLUSTER_NODE_NOT_MEMBER;
-        f->fault = xasprintf("founder %s was evicted, or has been here with another key and data "
-                             "folder, and the founders' secret admits each name once",
+        f->fault = xasprintf("initial member %s was evicted, or already joined with another key "
+                             "and data directory; the cluster secret admits each name once",
                              o->peer->name);
     } else {
         f->fault = xstrdup(take_key(o, &peer->key));
@@ -110,14 +110,14 @@ uint32_t bootstrap_keys_accept(struct bootstrap_keys *f, uint32_t id, const stru
 
 /* ------------------------------------------------------------------- dialling */
 
-/* End this try. `refusal` is NULL if the founder has not answered, or all went well. */
+/* End this try. `refusal` is NULL if the initial member has not answered, or all went well. */
 static void end_try(struct founder *o, const char *refusal)
 {
     char *text = refusal != NULL ? xstrndup(refusal, strnlen(refusal, REFUSAL_BYTES_MAX)) : NULL;
 
     if (text != NULL && (o->refusal == NULL || strcmp(o->refusal, text) != 0))
-        log_warn("founding", "no cluster with founder %s at %s: %s", o->peer->name,
-                 o->peer->address, text);
+        log_warn("founding", "cannot form a cluster with initial member %s at %s: %s",
+                 o->peer->name, o->peer->address, text);
     free(o->refusal);
     o->refusal = text;
     if (o->conn != NULL)
@@ -158,7 +158,7 @@ static void on_found(uint32_t code, const char *message, const struct value *res
     else
         end_try(o, NULL);
     /* Once this node knows other nodes, only these may send it away. Otherwise whoever has the
-     * secret and the address of a founder that never came could end all the others. */
+     * secret and the address of an initial member that never came could end all the others. */
     if (code == ERROR_CLUSTER_NODE_NOT_MEMBER && is_alone(o->founding))
         c->expelled(message, c->data);
 }
@@ -202,7 +202,7 @@ static void on_dialed(struct rpc_conn *conn, uint32_t code, void *data)
     o->dial = NULL;
     if (code != 0) {
         end_try(o, code == ERROR_NOT_SUPPORTED
-                       ? "it does not speak TLS: upgrade it, and give it the founders' secret"
+                       ? "it does not speak TLS: upgrade it, and give it the cluster secret"
                        : NULL);
         return;
     }

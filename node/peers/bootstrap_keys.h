@@ -1,17 +1,17 @@
-/* How the founders of a secured cluster learn each other's keys, before there is a leader.
+/* How the initial members of a secured cluster learn each other's keys, before there is a leader.
  *
- * Each founder dials the founders whose keys it does not know. Both ends prove the founders' secret
- * (net/auth/proof.h). Then both note the other's key (keyring_add_founder()). Founders with
- * certificates of an authority need none of this: the keyring takes its word.
+ * Each initial member dials the initial members whose keys it does not know. Both ends prove the
+ * cluster secret (net/auth/proof.h). Then both note the other's key (keyring_add_founder()).
+ * Initial members with certificates of an authority need none of this: the keyring takes its word.
  *
  *   identity.prove {secret}                                           -> {proof}
  *   peer.found     {secret, proof, cluster, founders, id, to}         -> nil
  *
- * A founder listens before it dials. So of two founders, the later one reaches the other at its
- * first try, and one connection serves both.
+ * An initial member listens before it dials. So of two initial members, the later one reaches the
+ * other at its first try, and one connection serves both.
  *
- * Invariant: a key is noted for a founder only if its holder has proved the secret on that very
- * connection, and names the same cluster and founders. Loop thread. */
+ * Invariant: a key is noted for an initial member only if its holder has proved the secret on that
+ * very connection, and names the same cluster and initial members. Loop thread. */
 #ifndef HOLDFAST_NODE_PEERS_BOOTSTRAP_KEYS_H
 #define HOLDFAST_NODE_PEERS_BOOTSTRAP_KEYS_H
 
@@ -33,23 +33,24 @@ struct bootstrap_keys_config {
     struct keyring *keyring;
     struct peers *peers;
     uint32_t self;
-    uint64_t founders; /* consensus/storage/bootstrap_id.h; 0: this node is no founder. */
-    /* A founder that has proved itself says that this node's name is taken, or was evicted. */
+    uint64_t founders; /* consensus/storage/bootstrap_id.h; 0: this node is no initial member. */
+    /* An initial member that has proved itself says that this node's name is taken, or was
+     * evicted. */
     void (*expelled)(const char *message, void *data);
     void *data;
 };
 
-/* Dial from the first turn of the loop on. */
+/* Dial from the first loop iteration on. */
 struct bootstrap_keys *bootstrap_keys_open(const struct bootstrap_keys_config *config);
 void bootstrap_keys_close(struct bootstrap_keys *f);
 void bootstrap_keys_free(struct bootstrap_keys *f); /* Once the loop has run. */
 
-/* Return whether founder `id` has yet to prove itself, so that no other connection to it can
+/* Return whether initial member `id` has yet to prove itself, so that no other connection to it can
  * succeed. *ret_refusal is then why the last try failed although it answered, or NULL; it is
  * borrowed until control returns to the loop. */
 bool bootstrap_keys_awaits(const struct bootstrap_keys *f, uint32_t id, const char **ret_refusal);
-/* Note the key of a caller that has proved the secret, and says that it is founder `id`. Returns 0,
- * or a code with *ret_fault, which is borrowed until the next call. */
+/* Note the key of a caller that has proved the secret, and says that it is initial member `id`.
+ * Returns 0, or a code with *ret_fault, which is borrowed until the next call. */
 uint32_t bootstrap_keys_accept(struct bootstrap_keys *f, uint32_t id, const struct tls_peer *peer,
                                const char **ret_fault);
 

@@ -82,7 +82,7 @@ static uint64_t shut_monitor(const struct config *config)
     msgpack_sink_init(&m, &params);
     sink_map(&m.sink, 0);
     if (client_call(c, "shutdown", &params, CALL_MS, &arena, &result, &message) != 0)
-        log_warn("farewell", "the monitor gave no answer when it was told to end");
+        log_warn("farewell", "the monitor did not answer the shutdown request");
 
 release:
     client_close(c);
@@ -100,8 +100,8 @@ static bool has_ended_in_order(const struct config *config)
 
     free(pid);
     if (!in_order)
-        log_warn("farewell", "the monitor was killed and may have left something: the other nodes "
-                             "wait until the lease has run out");
+        log_warn("farewell", "the monitor was killed and services may still run: the other nodes "
+                             "wait for the lease to expire");
     return in_order;
 }
 
@@ -201,10 +201,12 @@ static void tell_anybody(const struct speaker *self, uint64_t incarnation)
         i++;
     bytes_release(&say);
     if (i < count)
-        log_info("farewell", "nothing of incarnation %" PRIu64 " runs any more, and %s knows it",
+        log_info("farewell",
+                 "all services of this node (incarnation %" PRIu64 ") have stopped; notified %s",
                  incarnation, peers[i].name);
     else
-        log_warn("farewell", "no other node could be told: they wait until the lease has run out");
+        log_warn("farewell",
+                 "cannot notify any node of this shutdown: failover waits for the lease to expire");
 }
 
 /* Write "WHAT: WHY", cut to the length that the others accept, but not within a character. */
@@ -273,7 +275,7 @@ void farewell(const struct config *config)
         goto release;
     self.id = member.id;
     self.keyring = keyring_peek(config);
-    log_warn("farewell", "the daemon is not started again: ending the monitor with all services");
+    log_warn("farewell", "not restarting the daemon: stopping the monitor and all services");
     incarnation = shut_monitor(config);
     if (incarnation != 0 && wait_until_nothing_runs(config))
         tell_anybody(&self, incarnation);

@@ -1,4 +1,4 @@
-/* The life of a connection to another node: dialled, judged by its key, greeted, replaced. */
+/* The lifecycle of a connection to another node: dial, key check, hello, replacement. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -162,7 +162,7 @@ static const char *answer_fault(const struct peer *p, const struct value *result
 }
 
 /* Return whether this node has changed its key since it dialled `l`. The other node may have
- * dropped the former key by now, and then takes this node for an old copy of its folder. Such a
+ * dropped the former key by now, and then takes this node for an old copy of its directory. Such a
  * refusal must not end this node: if it is no member, the next connection is refused, too. */
 static bool shows_former_key(const struct link *l)
 {

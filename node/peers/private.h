@@ -15,7 +15,7 @@ struct link {
     struct rpc_dial *dial;
     struct rpc_conn *conn;
     bool taken; /* The keyring has accepted the other end. */
-    uint64_t told_until_ms; /* The end of this node's certificate, as the last hello told it. */
+    uint64_t told_until_ms; /* The end of this node's certificate, as the last hello reported it. */
 };
 
 struct peer {
@@ -25,9 +25,9 @@ struct peer {
     struct link *current; /* The link whose hello was answered; or NULL. */
     struct link *coming;  /* Being made; or NULL. */
     bool outdated;        /* `current` is to be replaced: keyring_is_fresh(). */
-    char *address;        /* As the node told it; NULL: not told. */
+    char *address;        /* As the node reported it; NULL: not told. */
     char version[VERSION_BYTES_MAX + 1];
-    uint64_t certificate_until_ms; /* As the node told it; 0: none, or not told. */
+    uint64_t certificate_until_ms; /* As the node reported it; 0: none, or not told. */
     uint64_t retry_at_ms; /* On the loop's clock. */
     bool refusal_logged;
     char *refusal; /* Why the node refused this one at the last attempt; NULL: it did not. */

@@ -149,7 +149,7 @@ static void tell_all(struct self_report *e)
             tell(e, find(e, n->id), self->incarnation);
 }
 
-static void exposure_on_timer(uv_timer_t *timer)
+static void self_report_on_timer(uv_timer_t *timer)
 {
     look_for_missed(timer->data);
     tell_all(timer->data);
@@ -165,14 +165,14 @@ struct self_report *self_report_open(uv_loop_t *loop, struct replica *replica, s
     e->self = self;
     uv_timer_init(loop, &e->timer);
     e->timer.data = e;
-    uv_timer_start(&e->timer, exposure_on_timer, TELL_MS, TELL_MS);
+    uv_timer_start(&e->timer, self_report_on_timer, TELL_MS, TELL_MS);
     return e;
 }
 
 static void tell_all_soon(struct self_report *e)
 {
     note_change(e);
-    uv_timer_start(&e->timer, exposure_on_timer, 0, TELL_MS);
+    uv_timer_start(&e->timer, self_report_on_timer, 0, TELL_MS);
 }
 
 void self_report_set(struct self_report *e, const char *text, bool old_monitor)

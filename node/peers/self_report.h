@@ -1,5 +1,5 @@
-/* Remarks of nodes about themselves, for people. A node tells four things. First, whether its
- * services would run on if all its Holdfast processes were killed at once
+/* Each node's report about itself, shown to operators. A node reports four things. First, whether
+ * its services would run on if all its Holdfast processes were killed at once
  * (resources/guardian/pid_namespace.h). Second, whether its monitor is older than its daemon,
  * because an upgrade replaced only the daemon. Third, what keeps it from coming up or from working.
  * Fourth, which nodes it misses: they are up, but it has had no connection to them for their lease
@@ -57,7 +57,7 @@ void self_report_on_hello(struct self_report *e, uint32_t id);
  * restarted and has nothing to say. */
 void self_report_on_first_hello(struct self_report *e, uint32_t id);
 /* Get the remarks of `n` in its present incarnation; NULL or false: none. Borrowed until the next
- * turn of the loop. */
+ * loop iteration. */
 const char *self_report_of(const struct self_report *e, const struct node *n);
 bool self_report_has_old_monitor(const struct self_report *e, const struct node *n);
 const char *self_report_trouble_of(const struct self_report *e, const struct node *n);

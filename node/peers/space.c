@@ -52,13 +52,11 @@ static void tell_others(const struct space *s)
     char *text = NULL;
 
     if (s->waits)
-        text = xasprintf("its log waits for its disk: %s is full or too slow; free some space "
-                         "there, and it comes back by itself",
+        text = xasprintf("its Raft log is stalled: %s is full or too slow; free some space there, "
+                         "and it recovers automatically",
                          dir);
     else if (s->full)
-        text = xasprintf("its disk is full: free some space in %s before its log has to wait for "
-                         "that",
-                         dir);
+        text = xasprintf("its disk is full: free some space in %s before its Raft log stalls", dir);
     self_report_set_trouble(s->exposure, TROUBLE_DISK, text);
     free(text);
 }
@@ -73,12 +71,12 @@ static void tell(struct space *s, uint64_t writing_ms)
     tell_others(s);
     if (waits)
         log_error("disk",
-                  "the log waits for its disk, for %" PRIu64
-                  " ms now: %s is full or too slow; what "
-                  "runs here runs on, and nothing new is started; free some space there",
+                  "Raft log writes have stalled for %" PRIu64
+                  " ms: %s is full or too slow; running services continue, but no new ones start; "
+                  "free some space there",
                   writing_ms, s->config->data_dir);
     else
-        log_info("disk", "the log no longer waits for its disk");
+        log_info("disk", "Raft log writes have resumed");
 }
 
 static void on_look(uv_work_t *work)
@@ -102,7 +100,7 @@ static void on_looked(uv_work_t *work, int status)
         log_warn("disk", "%s is full, %" PRIu64 " KiB are left: free some space there",
                  s->config->data_dir, s->free_bytes >> 10);
     else
-        log_info("disk", "%s has room again", s->config->data_dir);
+        log_info("disk", "%s has free space again", s->config->data_dir);
 }
 
 static void look(struct space *s, uint64_t now)
@@ -137,7 +135,7 @@ static void hand_over(struct space *s, uint64_t writing_ms, uint64_t now)
         (s->transfer_ms != 0 && now - s->transfer_ms < TRANSFER_RETRY_MS) || !somebody_can_lead(s))
         return;
     s->transfer_ms = now;
-    log_warn("disk", "this node leads and cannot write its log: handing over the lead");
+    log_warn("disk", "this node cannot write its Raft log: transferring leadership");
     consensus_transfer(s->consensus);
 }
 
@@ -169,8 +167,8 @@ bool space_is_lacking(const struct cluster *c, const struct consensus *consensus
     if (low == 0 || able > voters / 2)
         return false;
     snprintf(text + used, size - used,
-             " %s no room for more of the log, and the others are no "
-             "majority: free some space in the data folder",
+             " %s no space for the Raft log, and the other nodes are not a quorum: free some space "
+             "in the data directory",
              low == 1 ? "has" : "have");
     return true;
 }

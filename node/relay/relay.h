@@ -59,8 +59,8 @@ bool relay_change(struct relay *relay, const struct command *cmd, unsigned timeo
 typedef void (*read_done)(uint32_t code, void *data);
 void relay_read(struct relay *relay, unsigned timeout_ms, read_done done, void *data);
 /* Like relay_read(), but take the leader's word for how far the log is applied. This adds no entry
- * to the log, so strangers may cause it. It is not linearizable: the leader may have been deposed
- * without knowing it. `done` may be called from inside. */
+ * to the log, so unauthenticated clients may cause it. It is not linearizable: the leader may have
+ * been deposed without knowing it. `done` may be called from inside. */
 void relay_glance(struct relay *relay, unsigned timeout_ms, read_done done, void *data);
 /* Return whether any relay_read() of this process has succeeded. Until then this copy may lack all
  * that was committed while the daemon was down. */

@@ -105,19 +105,20 @@ static void change_retry(struct change *ch, uint32_t code)
     relay_schedule_retry(ch->relay);
 }
 
-/* End a client's call without an answer, and tell its fate. If `unknown` is true, the call may have
- * been done; otherwise it was not done. */
+/* End a client's call without an answer, and report its fate. If `unknown` is true, the call may
+ * have been done; otherwise it was not done. */
 static void change_end_unanswered(struct change *ch, uint32_t code, bool unknown)
 {
     struct reply fate = {.code = code};
 
     if (unknown)
         snprintf(fate.detail, sizeof fate.detail,
-                 "no answer came: it may have been done, or may still be, for %u s at most; look "
-                 "at the state before you repeat it",
+                 "no reply: the change may have been applied, or may still be within %u s; check "
+                 "the state before you repeat it",
                  (unsigned)CALL_MS_MAX / 1000);
     else
-        snprintf(fate.detail, sizeof fate.detail, "no leader took it: it was not done");
+        snprintf(fate.detail, sizeof fate.detail,
+                 "no leader accepted the change: it was not applied");
     change_end(ch, code, &fate);
 }
 
@@ -287,7 +288,7 @@ static bool change_date(struct change *ch, struct command *cmd, uint64_t clock_m
 
 /* Give a change a new time before a later try, unless an earlier try may be in a log. Returns
  * whether it may be sent now. */
-static bool change_date_anew(struct change *ch)
+static bool change_date_again(struct change *ch)
 {
     struct arena arena = {0};
     const struct value *v;
@@ -383,7 +384,7 @@ void changes_send_waiting(struct relay *relay)
     relay->holds_changes = false;
     for (struct change *ch = relay->changes; ch != NULL && !relay->holds_changes; ch = next) {
         next = ch->next;
-        if (ch->state == CHANGE_WAITING && somebody_leads(relay) && change_date_anew(ch))
+        if (ch->state == CHANGE_WAITING && somebody_leads(relay) && change_date_again(ch))
             change_send(ch);
     }
 }
@@ -492,14 +493,15 @@ void relay_serve_propose(struct relay *relay, struct rpc_request *request,
     }
     if (!value_get_bin(params, "command", &command, &len) ||
         !command_is_valid(command, len, &work)) {
-        rpc_reply_error(request, ERROR_INVALID_DATA, "not a command of this version");
+        rpc_reply_error(request, ERROR_INVALID_DATA, "this version does not support the command");
         return;
     }
     uint64_t until_ms = 0;
     if (value_get_uint(params, "until_ms", &until_ms) && until_ms != 0 &&
         until_ms < relay_now_ms(relay)) {
         /* At CALL_UNTIL_LEVEL or above, the state machine gives the same answer. */
-        struct reply late = {.code = RPC_S_CALL_FAILED_DNE, .detail = "it came too late"};
+        struct reply late = {.code = RPC_S_CALL_FAILED_DNE,
+                             .detail = "the request arrived too late"};
         answer_forwarded(relay, request, &late);
         return;
     }

@@ -1,4 +1,4 @@
-/* Finds the right copy of the state: the one that more than half of all nodes have.
+/* Finds the right replica: the one that more than half of all nodes have.
  *
  * After each pulse (node/lease/pulse.h) every node digests its copy, and sends the digest to the
  * leader. The leader collects the digests for one log position, and writes them into a later entry,
@@ -42,7 +42,7 @@ struct ballot {
     struct vote votes[NODES_MAX]; /* At most one of each node. */
 };
 
-/* A node that has a copy of the state, since it gets the log. */
+/* A node that has a replica, since it gets the log. */
 struct copy_holder {
     uint32_t node;
     bool votes; /* It votes in raft. */

@@ -2,8 +2,8 @@
  *
  * The counts belong to this process: they begin at 0, are not stored, and decide nothing. What
  * follows from commands is counted only once the replica is live, so a daemon that reads its log
- * again does not count the past anew. Memory is bounded by the numbers of groups, calls and causes,
- * and by METRICS_RESTARTED_MAX. Loop thread. */
+ * again does not count the past again. Memory is bounded by the numbers of groups, calls and
+ * causes, and by METRICS_RESTARTED_MAX. Loop thread. */
 #ifndef HOLDFAST_NODE_REPLICA_METRICS_H
 #define HOLDFAST_NODE_REPLICA_METRICS_H
 
@@ -26,7 +26,7 @@ void metrics_free(struct metrics *m);
 
 /* A lease of `lease_ms` was renewed when `left_ms` of it were left. */
 void metrics_on_renewal(struct metrics *m, uint64_t left_ms, uint32_t lease_ms);
-/* This node's lease has run out, for a cause of which cause_is_lapse() is true. */
+/* This node's lease has expired, for a cause of which cause_is_lapse() is true. */
 void metrics_on_lapse(struct metrics *m, enum cause cause);
 /* `leader` leads in `term`; 0: no leader is known. */
 void metrics_on_leadership(struct metrics *m, uint32_t leader, uint64_t term);

@@ -17,7 +17,7 @@ struct past {
     struct past_moment at;
     uint64_t limit;
     struct cluster *cluster; /* The state as far as the log has been read. */
-    struct chronicle *chronicle; /* Of `cluster`; NULL: not wanted. */
+    struct story_log *story_log; /* Of `cluster`; NULL: not wanted. */
     bool overshot;           /* A command later than the moment was found. */
     uint64_t seen;           /* Index of the last command that was looked at after that one, */
     uint64_t seen_ms;        /* and the time that the cluster had then. */
@@ -37,10 +37,10 @@ static void replace(struct past *p, struct cluster *c)
     assert(c != NULL);
     cluster_free(p->cluster);
     p->cluster = c;
-    if (p->chronicle != NULL) {
-        chronicle_free(p->chronicle);
-        p->chronicle = chronicle_new();
-        chronicle_on_snapshot(p->chronicle, c);
+    if (p->story_log != NULL) {
+        story_log_free(p->story_log);
+        p->story_log = story_log_new();
+        story_log_on_snapshot(p->story_log, c);
     }
     p->overshot = false;
     p->later = 0;
@@ -115,8 +115,8 @@ static bool apply(struct past *p, uint64_t stamp_ms, const struct value *v, stru
         return look_on(p, stamp_ms);
     }
     cluster_apply(p->cluster, stamp_ms, &cmd, &reply);
-    if (p->chronicle != NULL)
-        chronicle_on_command(p->chronicle, p->cluster, &cmd);
+    if (p->story_log != NULL)
+        story_log_on_command(p->story_log, p->cluster, &cmd);
     return true;
 }
 
@@ -168,18 +168,18 @@ static uint32_t judge(const struct past *p, char **ret_why)
         return 0;
     if (index < p->limit && p->limit != UINT64_MAX) {
         *ret_why =
-            xasprintf("the log ends at index %" PRIu64 " of %" PRIu64 ": it was being written",
+            xasprintf("the Raft log ends at index %" PRIu64 " of %" PRIu64 ": it was being written",
                       index, p->limit);
         return ERROR_RETRY;
     }
     if (p->at.index != UINT64_MAX) {
-        *ret_why = xasprintf("the last command is %" PRIu64, index);
+        *ret_why = xasprintf("the last command has index %" PRIu64, index);
         return ERROR_NOT_FOUND;
     }
     return 0; /* The cluster has had no command since. */
 }
 
-/* Read the past into `p`. On error its cluster and chronicle are still to be freed. */
+/* Read the past into `p`. On error its cluster and story log are still to be freed. */
 static uint32_t read_into(struct past *p, const char *dir, char **ret_why)
 {
     struct history_reader reader = {
@@ -188,7 +188,7 @@ static uint32_t read_into(struct past *p, const char *dir, char **ret_why)
 
     *ret_why = NULL;
     if (p->at.index != UINT64_MAX && p->at.index > p->limit) {
-        *ret_why = xasprintf("the last command is %" PRIu64, p->limit);
+        *ret_why = xasprintf("the last command has index %" PRIu64, p->limit);
         return ERROR_NOT_FOUND;
     }
     code = history_read(dir, &reader, ret_why);
@@ -202,20 +202,20 @@ static uint32_t read_into(struct past *p, const char *dir, char **ret_why)
 }
 
 uint32_t past_read(const char *dir, struct past_moment at, uint64_t limit, struct cluster **ret,
-                   struct chronicle **ret_chronicle, char **ret_why)
+                   struct story_log **ret_story_log, char **ret_why)
 {
     struct past p = {
-        .at = at, .limit = limit, .chronicle = ret_chronicle != NULL ? chronicle_new() : NULL};
+        .at = at, .limit = limit, .story_log = ret_story_log != NULL ? story_log_new() : NULL};
     uint32_t code = read_into(&p, dir, ret_why);
 
     if (code != 0) {
         cluster_free(p.cluster);
-        chronicle_free(p.chronicle);
+        story_log_free(p.story_log);
         return code;
     }
     assert(p.cluster != NULL);
     *ret = p.cluster;
-    if (ret_chronicle != NULL)
-        *ret_chronicle = p.chronicle;
+    if (ret_story_log != NULL)
+        *ret_story_log = p.story_log;
     return 0;
 }

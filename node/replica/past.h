@@ -12,7 +12,7 @@
 
 #include "groupmgr/groupmgr.h"
 
-struct chronicle;
+struct story_log;
 
 /* The moment that is asked for. Of the two conditions, the one that is met first counts. */
 struct past_moment {
@@ -24,9 +24,9 @@ struct past_moment {
  * since entries after it on the disk may not be committed; UINT64_MAX: read those, too. Returns 0
  * with *ret, which the caller frees; ERROR_NOT_FOUND if the moment is not kept any more or has not
  * come yet; ERROR_RETRY; or a code as history_read(). The caller frees *ret_why for all codes but
- * 0. If `ret_chronicle` is not NULL, it gets the stories since the snapshot that the state was made
+ * 0. If `ret_story_log` is not NULL, it gets the stories since the snapshot that the state was made
  * from; the caller frees them, too. */
 uint32_t past_read(const char *dir, struct past_moment at, uint64_t limit, struct cluster **ret,
-                   struct chronicle **ret_chronicle, char **ret_why);
+                   struct story_log **ret_story_log, char **ret_why);
 
 #endif

@@ -30,7 +30,7 @@ struct mark {
 
 struct replica {
     struct cluster *cluster;
-    struct chronicle *chronicle;
+    struct story_log *story_log;
     struct replica_listener listener;
     struct recalled recalled[RECALLED_MAX];
     unsigned recalled_count;
@@ -54,7 +54,7 @@ struct replica *replica_new(const char *node_name, uint32_t self,
     struct replica *r = xcalloc(1, sizeof *r);
 
     r->cluster = cluster_new();
-    r->chronicle = chronicle_new();
+    r->story_log = story_log_new();
     r->listener = *listener;
     r->self = self;
     replica_recall_name(r, self, node_name);
@@ -66,7 +66,7 @@ void replica_free(struct replica *r)
     if (r == NULL)
         return;
     cluster_free(r->cluster);
-    chronicle_free(r->chronicle);
+    story_log_free(r->story_log);
     for (unsigned i = 0; i < r->recalled_count; i++)
         free(r->recalled[i].name);
     free(r);
@@ -77,9 +77,9 @@ struct cluster *replica_cluster(const struct replica *r)
     return r->cluster;
 }
 
-const struct chronicle *replica_chronicle(const struct replica *r)
+const struct story_log *replica_story_log(const struct replica *r)
 {
-    return r->chronicle;
+    return r->story_log;
 }
 
 uint64_t replica_origin(const struct replica *r)
@@ -90,7 +90,7 @@ uint64_t replica_origin(const struct replica *r)
 void replica_set_live(struct replica *r)
 {
     r->live = true;
-    chronicle_watch_returns(r->chronicle, r->listener.returned, r->listener.data);
+    story_log_watch_returns(r->story_log, r->listener.returned, r->listener.data);
 }
 
 bool replica_is_live(const struct replica *r)
@@ -184,7 +184,7 @@ static void compare_with(struct replica *r, uint64_t position, uint64_t digest)
     if (m == NULL || m->digest == digest)
         return;
     snprintf(message, sizeof message,
-             "at position %" PRIu64 " this copy of the state has digest %016" PRIx64
+             "at position %" PRIu64 " this node's replica has digest %016" PRIx64
              ", the leader's has %016" PRIx64,
              position, m->digest, digest);
     r->listener.diverged(message, r->listener.data);
@@ -232,8 +232,8 @@ static void note_deviant(struct replica *r, const struct ballot *b, const struct
     *place = deviates ? v->node : 0;
     if (deviates)
         log_error("replica",
-                  "at position %" PRIu64 " node %s has another copy of the state than the "
-                  "majority: it ends, and its log says how it comes back",
+                  "at position %" PRIu64 " the replica of node %s differs from the majority's: its "
+                  "daemon exits; see its log for how to recover",
                   b->position, replica_label(r, v->node).text);
 }
 
@@ -250,7 +250,7 @@ static void judge_own(const struct replica *r, const struct ballot *b, uint64_t 
     }
     name_voters(r, b, digest, names, sizeof names);
     snprintf(message, sizeof message,
-             "at position %" PRIu64 " this copy of the state has digest %016" PRIx64
+             "at position %" PRIu64 " this node's replica has digest %016" PRIx64
              ", that of the majority (%s) has %016" PRIx64,
              b->position, m->digest, names, digest);
     r->listener.outvoted(b->position, message, r->listener.data);
@@ -266,12 +266,11 @@ static void note_split(struct replica *r, const struct ballot *b)
         other++;
     name_voters(r, b, b->votes[0].digest, with, sizeof with);
     name_voters(r, b, b->votes[other].digest, against, sizeof against);
-    snprintf(
-        r->split, sizeof r->split,
-        "the copies of the state on %s and on %s differ, and neither has a majority: no node "
-        "ends. Restart holdfastd on one after the other, which reads them from disk again; if they "
-        "differ still, replace one: `holdfast node join --replace`",
-        with, against);
+    snprintf(r->split, sizeof r->split,
+             "the replicas on %s and on %s differ, and neither has a majority: all nodes keep "
+             "running. Restart holdfastd on each in turn to reload them from disk; if they still "
+             "differ, replace one: `holdfast node join --replace`",
+             with, against);
     if (!known)
         log_error("replica", "at position %" PRIu64 " %s", b->position, r->split);
 }
@@ -368,8 +367,8 @@ static void log_changes(const struct replica *r)
     }
     if (told < count)
         log_info("state",
-                 "[%" PRIu64 "] and %u more change%s by the same command, not written here: "
-                 "`holdfast group list` and `holdfast why GROUP` show what came of them",
+                 "[%" PRIu64 "] and %u more change%s by the same command, not logged: `holdfast "
+                 "group list` and `holdfast why GROUP` show the results",
                  cluster_change(r->cluster, told)->index, count - told, plural_s(count - told));
     log_release();
 }
@@ -386,7 +385,7 @@ static void apply_command(struct replica *r, uint64_t stamp_ms, const struct val
         r->listener.diverged("a committed command is not readable by this version",
                              r->listener.data);
     cluster_apply(r->cluster, stamp_ms, &cmd, &reply);
-    chronicle_on_command(r->chronicle, r->cluster, &cmd);
+    story_log_on_command(r->story_log, r->cluster, &cmd);
     if (cmd.kind == COMMAND_PULSE)
         r->pulse_in_entry = true;
     if (r->live)
@@ -478,7 +477,7 @@ struct cluster *replica_replace(struct replica *r, struct cluster *c)
     struct cluster *former = r->cluster;
 
     r->cluster = c;
-    chronicle_on_snapshot(r->chronicle, c);
+    story_log_on_snapshot(r->story_log, c);
     r->mark_count = 0;
     memset(r->marks, 0, sizeof r->marks);
     r->copies = (struct digest_vote){0};

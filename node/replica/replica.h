@@ -20,7 +20,7 @@
 #include "node/replica/digest_vote.h"
 #include "node/stories/story.h"
 
-struct chronicle;
+struct story_log;
 struct replica;
 
 /* A command on its way through this node's log. Its owner embeds the struct, and keeps it until
@@ -51,7 +51,7 @@ struct replica_listener {
     void (*outvoted)(uint64_t position, const char *message, void *data);
     /* At `position` this copy had the digest of the majority. */
     void (*confirmed)(uint64_t position, void *data);
-    /* A group runs again: chronicle_return. Called only once the replica is live; may be NULL. */
+    /* A group runs again: story_log_return. Called only once the replica is live; may be NULL. */
     void (*returned)(enum story_kind kind, uint64_t away_ms, void *data);
     void *data;
 };
@@ -62,7 +62,7 @@ void replica_free(struct replica *r);
 
 struct cluster *replica_cluster(const struct replica *r);
 /* Get the stories and older events that this copy has gone through. */
-const struct chronicle *replica_chronicle(const struct replica *r);
+const struct story_log *replica_story_log(const struct replica *r);
 /* A node's label in log lines, usually its name. For an evicted node the number follows the name,
  * since another node may have that name by now. If the name is not known, the label has only the
  * number. */

@@ -18,7 +18,7 @@
 enum { DIAL_MS = 900, DIAL_LOOK_MS = 10, ANSWER_MS = 1000 };
 
 struct question {
-    struct canvass *canvass;
+    struct node_poll *canvass;
     uint32_t node;
     bool to_ask;
 };
@@ -29,15 +29,15 @@ struct asker {
     const struct ask_all_plan *plan;
     const struct method *method;
     struct rpc_request *request;
-    struct canvass *canvass;
+    struct node_poll *canvass;
     struct asker *prev, *next;
 };
 
-struct canvass {
+struct node_poll {
     struct api *api;
     const struct ask_all_plan *plan;
-    struct asker *askers; /* Askers without an answer yet. The last one frees the canvass. */
-    struct canvass *next;
+    struct asker *askers; /* Askers without an answer yet. The last one frees the poll. */
+    struct node_poll *next;
     uv_timer_t timer; /* Runs while connections are made. */
     uint64_t dial_until_ms;
     unsigned waiting; /* Answers still to come, and 1 for the timer. */
@@ -47,9 +47,9 @@ struct canvass {
     struct arena arena;
 };
 
-static void begin(struct canvass *c);
+static void begin(struct node_poll *c);
 
-static struct canvass *find(struct canvass *c, const struct ask_all_plan *plan)
+static struct node_poll *find(struct node_poll *c, const struct ask_all_plan *plan)
 {
     while (c != NULL && c->plan != plan)
         c = c->next;
@@ -59,7 +59,7 @@ static struct canvass *find(struct canvass *c, const struct ask_all_plan *plan)
 static void answer(void *data)
 {
     struct asker *k = data;
-    struct canvass *c = k->canvass;
+    struct node_poll *c = k->canvass;
     struct bytes result = BYTES_INIT;
     struct msgpack_sink m;
 
@@ -77,9 +77,9 @@ static void answer(void *data)
     free(c);
 }
 
-static void one_less(struct canvass *c)
+static void one_less(struct node_poll *c)
 {
-    struct canvass *following = find(c->next, c->plan);
+    struct node_poll *following = find(c->next, c->plan);
 
     if (--c->waiting > 0)
         return;
@@ -95,7 +95,7 @@ static void one_less(struct canvass *c)
 /* Keep `encoded` as the answer to `q`, and release it. */
 static void keep(struct question *q, struct bytes *encoded)
 {
-    struct canvass *c = q->canvass;
+    struct node_poll *c = q->canvass;
     const struct value *result;
 
     if (msgpack_read(encoded->data, encoded->len, &c->arena, &result) == 0)
@@ -119,7 +119,7 @@ static void on_answer(uint32_t code, const char *message, const struct value *re
 }
 
 /* Ask the nodes that are connected. Returns whether a connection is still being made. */
-static bool ask(struct canvass *c)
+static bool ask(struct node_poll *c)
 {
     struct peers *peers = c->api->config.peers;
     bool dialling = false;
@@ -144,13 +144,13 @@ static void on_timer_closed(uv_handle_t *handle)
 
 static void on_timer(uv_timer_t *timer)
 {
-    struct canvass *c = timer->data;
+    struct node_poll *c = timer->data;
 
     if (c->api->closing || !ask(c) || clock_boot_ms() >= c->dial_until_ms)
         uv_close((uv_handle_t *)timer, on_timer_closed);
 }
 
-static void begin(struct canvass *c)
+static void begin(struct node_poll *c)
 {
     const struct api *a = c->api;
     const struct cluster *state = replica_cluster(a->config.replica);
@@ -176,11 +176,11 @@ static void begin(struct canvass *c)
     uv_timer_start(&c->timer, on_timer, 0, DIAL_LOOK_MS);
 }
 
-/* Let `k` take part in the next canvass that begins. */
+/* Let `k` take part in the next poll that begins. */
 static void join(struct asker *k)
 {
-    struct canvass *running = find(k->api->canvasses, k->plan);
-    struct canvass *c = running != NULL ? find(running->next, k->plan) : NULL;
+    struct node_poll *running = find(k->api->canvasses, k->plan);
+    struct node_poll *c = running != NULL ? find(running->next, k->plan) : NULL;
 
     if (c == NULL) {
         c = xcalloc(1, sizeof *c);

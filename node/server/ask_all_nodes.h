@@ -1,6 +1,6 @@
 /* Serves a read whose answer needs a word from every node.
  *
- * Invariant: at most one canvass of a plan is under way, and the calls that come meanwhile share
+ * Invariant: at most one poll of a plan is under way, and the calls that come meanwhile share
  * the next one. A node answers its peers before all else, so callers must not decide how many
  * questions it gets. Loop thread. */
 #ifndef HOLDFAST_NODE_SERVER_ASK_ALL_NODES_H
@@ -24,8 +24,8 @@ struct ask_all_plan {
                          struct sink *s);
 };
 
-/* Wait for a barrier as any read does, and for the canvass under way. Then ask the nodes for at
- * most two seconds, and answer `r`. `plan` is borrowed for good. */
+/* Wait for a barrier as any read does, and for the poll under way. Then ask the nodes for at
+ * most two seconds, and answer `r`. `plan` is borrowed permanently. */
 void canvass(const struct request *r, const struct ask_all_plan *plan);
 /* Write the pair `unanswered`, with the names of the nodes that have no result. */
 void ask_all_write_unanswered(const struct ask_all_answer *answers, unsigned count, struct sink *s);

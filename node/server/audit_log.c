@@ -25,7 +25,7 @@ enum {
 /* Entries that are counted together. */
 struct topic {
     char text[TOPIC_BYTES]; /* "ops from 10.0.0.7: group.move". */
-    uint64_t count;         /* Entries that no line has told of yet. */
+    uint64_t count;         /* Entries that have not been logged yet. */
     uint64_t last_ms;       /* Of the last entry. */
     uint64_t due_ms;        /* The count is not written before this time. */
     unsigned interval_ms;
@@ -218,7 +218,7 @@ struct audit_log *audit_log_open(uv_loop_t *loop)
     for (struct section *s = j->sections; s < j->sections + AUDIT_LOG_KIND_END; s++) {
         s->lines_left = AUDIT_LOG_LINES_AT_ONCE;
         s->refilled_ms = uv_now(loop);
-        snprintf(s->others.text, sizeof s->others.text, "too many different ones to list");
+        snprintf(s->others.text, sizeof s->others.text, "too many different entries to list");
     }
     return j;
 }

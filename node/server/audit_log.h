@@ -3,10 +3,10 @@
  *   WARN n1 access: refused: ops from 10.0.0.7:51234: group.move: ops may read, not change. ...
  *   WARN n1 access: refused 41 more times: ops from 10.0.0.7: group.move
  *
- * Strangers decide how much there is to write. So the journal is never replicated, takes a fixed
- * amount of memory, and limits its lines. Entries with equal kind, `who`, host and `what` are
- * counted, and the count is written at growing intervals. Each kind has its own limits, so a flood
- * of refusals hides no login.
+ * Unauthenticated clients decide how much there is to write. So the journal is never replicated,
+ * takes a fixed amount of memory, and limits its lines. Entries with equal kind, `who`, host and
+ * `what` are counted, and the count is written at growing intervals. Each kind has its own limits,
+ * so a flood of refusals hides no login.
  *
  * Invariant: each entry is written as a line, or is part of exactly one count that is written by
  * the time of audit_log_close(). Loop thread. Handlers of calls use api_journal() (private.h). */
@@ -24,7 +24,7 @@ enum {
     AUDIT_LOG_COUNT_MS_MAX = 600000,
 };
 
-/* The texts may be a stranger's: they are cut, and all but printable ASCII becomes '?'. They must
+/* The texts may be untrusted: they are cut, and all but printable ASCII becomes '?'. They must
  * hold no secret. */
 struct audit_log_entry {
     enum audit_log_kind kind;

@@ -62,7 +62,7 @@ static enum rpc_rank rank_of(const struct connection *c)
     if (who->kind == AUTHOR_ROOT)
         return RPC_RANK_LOCAL;
     code = rights_judge_access(c->api, who, ACCESS_READ, fault);
-    /* The node's doubt must not cost a client its connection. A visitor does not keep the rank of
+    /* The node's doubt must not cost a client its connection. A web user does not keep the rank of
      * root, whose connection it may have been. */
     if (code == ERROR_NOT_READY)
         return c->rank == RPC_RANK_LOCAL ? RPC_RANK_CLIENT : c->rank;
@@ -135,8 +135,8 @@ bool limits_refuse_call(const struct request *r)
     /* In an open cluster, a node looks like any client until its first call is accepted. */
     if (!connection_of(r)->is_crowded_out || method_is_internal(r->method))
         return false;
-    return refuse(r, "this node has no room for another connection of yours: close some, or ask "
-                     "another node");
+    return refuse(r, "you have reached this node's connection limit: close some connections, or "
+                     "ask another node");
 }
 
 bool limits_refuse_follower(const struct request *r)
@@ -163,7 +163,7 @@ static void on_relieved(void *data)
 {
     const struct api *a = data;
 
-    loop_latency_note(a->config.gap, "giving memory back");
+    loop_latency_note(a->config.gap, "releasing free memory");
     malloc_trim(0);
 }
 
@@ -179,7 +179,7 @@ void limits_open(struct api *a)
 
     config.limits.connections_max = connections_max();
     if (config.limits.connections_max < LIMITS_OPEN_FILES - FILES_KEPT)
-        log_info("api", "the limit of open files leaves room for %u connections of callers",
+        log_info("api", "the open file limit allows only %u client connections",
                  config.limits.connections_max);
     a->gate = rpc_gate_open(&config);
     rpc_server_set_gate(a->unix_server, a->gate);

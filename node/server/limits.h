@@ -19,8 +19,8 @@ enum { LIMITS_OPEN_FILES = 16384 };
 void limits_open(struct api *a);
 void limits_close(struct api *a);
 
-/* Answer `r` with RPC_S_SERVER_TOO_BUSY, and return true, if its caller has rights but there is no
- * room for its connection. */
+/* Answer `r` with RPC_S_SERVER_TOO_BUSY, and return true, if its caller has permissions but there
+ * is no room for its connection. */
 bool limits_refuse_call(const struct request *r);
 /* Refuse `r` if there is no room for one more follower of events. Otherwise count the caller as
  * one, until its connection ends. */

@@ -1,6 +1,6 @@
 /* The callers that this node has served, for access.list and cluster.secure. Calls of one identity
- * from one host are one sighting. Refused callers are not noted, so strangers to a secured cluster
- * cannot push its users out. Kept in memory only. Pure. */
+ * from one host are one sighting. Refused callers are not noted, so unauthenticated clients cannot
+ * push users out. Kept in memory only. Pure. */
 #ifndef HOLDFAST_NODE_SERVER_RECENT_CALLERS_H
 #define HOLDFAST_NODE_SERVER_RECENT_CALLERS_H
 

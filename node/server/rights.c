@@ -23,8 +23,9 @@ bool rights_are_secured(const struct api *a)
            (cluster_is_secured(state_of(a)) && !keyring_is_ahead(a->config.keyring, state_of(a)));
 }
 
-/* Return whether the rights in this node's state may be out of date by more than the usual moment.
- * An open cluster is served from any state that is open, too: nothing is kept from anybody. */
+/* Return whether the permissions in this node's state may be out of date by more than the usual
+ * moment. An open cluster is served from any state that is open, too: nothing is kept from
+ * anybody. */
 static bool is_in_doubt(const struct api *a)
 {
     if (!rights_are_secured(a))
@@ -69,8 +70,8 @@ uint32_t rights_judge_access(const struct api *a, const struct author *who, enum
     if (!has_identity(who) && rights_are_secured(a))
         return refuse(ERROR_ACCESS_DENIED, author_refusal(state_of(a), who, needed).text, fault);
     return refuse(ERROR_NOT_READY,
-                  "this node has not caught up with the cluster, so it cannot tell who may do "
-                  "what: ask another node, or this one as root on its own machine",
+                  "this node has not caught up with the cluster, so it cannot check permissions: "
+                  "ask another node, or this one as root on its own machine",
                   fault);
 }
 
@@ -126,9 +127,8 @@ static uint32_t judge_stranger(const struct request *r, char fault[PARAMS_FAULT_
         return refuse(
             ERROR_ACCESS_DENIED,
             FORMAT_KEY_REQUIRED
-            "takes calls between nodes only over TLS, from "
-            "a node's key: a founder needs the `[cluster] secret` of the others; to add a "
-            "node, run `holdfast node invite`",
+            "accepts calls between nodes only over TLS with a node's key: initial members need the "
+            "same `[cluster] secret`; to add a node, run `holdfast node invite`",
             fault);
     if (cluster_user_with_key(state_of(r->api), &who->key) != NULL)
         return refuse(ERROR_ACCESS_DENIED,
@@ -146,13 +146,14 @@ static uint32_t tell_lapse(const struct request *r, uint32_t code, char fault[PA
     if (code == ERROR_ACCESS_DENIED && tls_peer_has_lapsed(peer) &&
         cluster_user_with_key(state_of(r->api), &peer->key) == NULL)
         snprintf(fault, PARAMS_FAULT_BYTES,
-                 "the authority does not vouch for the caller: %s. Ask the authority for a new "
+                 "the CA does not validate the caller's certificate: %s. Ask the CA for a new "
                  "certificate",
                  peer->distrust);
     return code;
 }
 
-/* The calls that a visitor may make at all are named, so that a new right is closed to visitors. */
+/* The calls that a web user may make at all are named, so that a new right is closed to web
+ * users. */
 static bool is_for_visitors(const struct method *m)
 {
     return m->right == RIGHT_READ || m->right == RIGHT_OPERATE || m->right == RIGHT_FULL ||
@@ -166,7 +167,7 @@ uint32_t rights_judge(const struct request *r, char fault[PARAMS_FAULT_BYTES])
 
     if (author_is_visitor(&c->author) && !is_for_visitors(r->method))
         return refuse(ERROR_ACCESS_DENIED,
-                      "no visitor of holdfast-web may make this call, whatever its role: use the "
+                      "this call is not available through holdfast-web, for any role: use the "
                       "command `holdfast` on a node",
                       fault);
     switch (r->method->right) {
@@ -180,7 +181,7 @@ uint32_t rights_judge(const struct request *r, char fault[PARAMS_FAULT_BYTES])
         return tell_lapse(r, judge_full(r, fault), fault);
     case RIGHT_WEB:
         if (c->author.kind != AUTHOR_ROOT && c->author.kind != AUTHOR_WEB)
-            why = "only root, the daemon's user and `[node] web_user` may speak for a visitor, and "
+            why = "only root, the daemon's user and `[node] web_user` may act for a web user, and "
                   "only through the Unix socket";
         break;
     case RIGHT_LOCAL:
@@ -191,10 +192,10 @@ uint32_t rights_judge(const struct request *r, char fault[PARAMS_FAULT_BYTES])
     case RIGHT_STRANGER:
         return judge_stranger(r, fault);
     case RIGHT_KNOWN:
-        why = c->is_node ? NULL : "peer.hello comes first";
+        why = c->is_node ? NULL : "peer.hello must be called first";
         break;
     case RIGHT_MEMBER:
-        why = c->is_node ? node_fault(r->api, c) : "peer.hello comes first";
+        why = c->is_node ? node_fault(r->api, c) : "peer.hello must be called first";
         break;
     }
     return why != NULL ? refuse(ERROR_ACCESS_DENIED, why, fault) : 0;
@@ -242,14 +243,14 @@ const char *node_fault(const struct api *a, const struct caller *caller)
     const struct cluster *c = replica_cluster(a->config.replica);
 
     if (keyring_is_departing(a->config.keyring, caller->node_id))
-        return "it was evicted: only its vote is taken, until the others can do without it";
+        return "it was evicted: only its vote is accepted, while quorum depends on it";
     /* The level is 0 if a node calls only to tell how its daemon ended (farewell.h). It is also 0
      * for builds that are older than functional levels; these cannot come up
      * (groupmgr/state/level.h). */
     if (caller->level != 0 && caller->level < cluster_level(c))
-        return "its build does not know this cluster's functional level: upgrade it";
+        return "its version does not support this cluster's functional level: upgrade it";
     /* At LIFE_FACTS_LEVEL and above, the state holds how long each node's leases last. Below that
-     * level, all configuration files must have the same lease_ms. If this copy of the state has no
+     * level, all configuration files must have the same lease_ms. If this replica has no
      * cluster name yet, the cluster's level is not known yet. */
     if (caller->lease_ms == a->config.lease_ms || cluster_name(c)[0] == '\0' ||
         cluster_level(c) >= LIFE_FACTS_LEVEL)

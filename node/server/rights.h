@@ -1,4 +1,4 @@
-/* Judges callers by the rights that the table of calls asks for, and ends the connections of
+/* Authorizes callers by the permissions in the table of calls, and closes the connections of
  * callers that lose all access. docs/internals/identity.md has the argument.
  *
  * Invariant: in a cluster that this node knows to be secured, a caller whose access depends on the
@@ -30,7 +30,7 @@ struct author rights_author(const struct request *r);
  * lost the right, answer `rpc` with the refusal, and return true; also if the caller is gone. */
 bool rights_refuse_now(struct api *a, struct rpc_request *rpc, const struct method *m);
 
-/* End the connections whose callers have no access any more, if rights have changed. */
+/* End the connections whose callers have no access any more, if permissions have changed. */
 void rights_review(struct api *a);
 
 #endif

@@ -141,8 +141,8 @@ static const struct rpc_handlers handlers = {
 
 /* ----------------------------------------------------------------------- life */
 
-/* Make the socket's folder. If that fails, listening on the socket fails, too, with a message that
- * names its path. */
+/* Make the socket's directory. If that fails, listening on the socket fails, too, with a message
+ * that names its path. */
 static void make_folder_of(const char *socket)
 {
     char *folder = xstrdup(socket);
@@ -166,14 +166,15 @@ static uint32_t listen_on(struct api *a, const struct address *address, struct r
     if (code != 0)
         *ret_why = xasprintf("cannot listen on %s: %s", text, error_text(code));
     else if (keyring_is_secured(a->config.keyring))
-        log_info("api", "listening on %s, for callers with keys", text);
+        log_info("api", "listening on %s, authentication required", text);
     else if (address_is_loopback(address))
         log_info("api", "the cluster is open: listening on loopback only, %s", text);
     else
-        log_warn("api",
-                 "listening on %s WITHOUT identities: whoever reaches this port can control the "
-                 "cluster; keep it on a network of its own, or run `holdfast cluster secure`",
-                 text);
+        log_warn(
+            "api",
+            "listening on %s WITHOUT authentication: anyone who can reach this port can control "
+            "the cluster; keep it on an isolated network, or run `holdfast cluster secure`",
+            text);
     return code;
 }
 

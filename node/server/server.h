@@ -60,7 +60,7 @@ struct api {
     struct work_queue histories, outputs; /* Calls of past.c and of resource_logs.c. */
     struct kept_indexes *kept_indexes;    /* resource_logs.c; the oldest first. */
     struct retry *retries;                /* retry.h; the first one has its turn. */
-    struct canvass *canvasses; /* Under way, or waiting for one that is (ask_all_nodes.c). */
+    struct node_poll *canvasses; /* Under way, or waiting for one that is (ask_all_nodes.c). */
     struct audit_log *journal;
     struct risk *risk;
     struct recent_callers seen;
@@ -69,7 +69,7 @@ struct api {
     uint64_t reviewed_index;          /* cluster_access_index() at the last rights_review(). */
     bool digesting;                   /* A digest is being made (digest.c). */
     struct digest_query *digest_next; /* For calls that came meanwhile; NULL: none. */
-    unsigned rehearsals;              /* Rehearsals under way in other threads (whatif.c). */
+    unsigned rehearsals;              /* Dry runs under way in other threads (whatif.c). */
     unsigned controls;                /* Calls under way in control.c. */
     unsigned type_searches;   /* Searches that run, or have questions under way (type_search.c). */
     uint64_t resets_until_ms; /* A watchdog test may reset this node until then (watchdog.c). */
@@ -94,7 +94,7 @@ static inline struct view api_view(const struct api *a, struct cluster *cluster)
                          .peers = a->config.peers,
                          .keyring = a->config.keyring,
                          .aio_room = a->config.aio_room,
-                         .chronicle = replica_chronicle(a->config.replica)};
+                         .story_log = replica_story_log(a->config.replica)};
 }
 
 /* caller.c: write to the journal what the caller of `r` has tried, and how it ended. */

@@ -4,7 +4,7 @@
 #include "base/memory.h"
 #include "node/stories/fold.h"
 
-static struct track *track_find(const struct chronicle *ch, uint64_t group)
+static struct track *track_find(const struct story_log *ch, uint64_t group)
 {
     struct track *t;
 
@@ -12,7 +12,7 @@ static struct track *track_find(const struct chronicle *ch, uint64_t group)
     return t;
 }
 
-struct track *track_of(struct chronicle *ch, uint64_t group)
+struct track *track_of(struct story_log *ch, uint64_t group)
 {
     struct track *t = track_find(ch, group);
 
@@ -24,13 +24,13 @@ struct track *track_of(struct chronicle *ch, uint64_t group)
     return t;
 }
 
-void track_delete(struct chronicle *ch, struct track *t)
+void track_delete(struct story_log *ch, struct track *t)
 {
     HASH_DEL(ch->tracks, t);
     free(t);
 }
 
-void tracks_release(struct chronicle *ch)
+void tracks_release(struct story_log *ch)
 {
     struct track *t = ch->tracks;
 
@@ -109,7 +109,7 @@ void effects_leave_behind(const struct folding *f, struct story *s)
 {
     const struct event *e = f->event;
 
-    for (const struct track *t = f->chronicle->tracks; t != NULL; t = t->hh.next) {
+    for (const struct track *t = f->story_log->tracks; t != NULL; t = t->hh.next) {
         const struct group *g = cluster_group(f->cluster, t->group);
 
         if (g == NULL || t->owner != e->node || t->noted_index != e->index)
@@ -135,14 +135,14 @@ static struct effect *effect_close(struct effect *effect)
     return earlier;
 }
 
-void chronicle_watch_returns(struct chronicle *ch, chronicle_return told, void *data)
+void story_log_watch_returns(struct story_log *ch, story_log_return told, void *data)
 {
     ch->told = told;
     ch->told_data = data;
 }
 
 /* Several stories may have had a part in one absence. It counts once, for the one that began it. */
-void effects_tell_return(const struct chronicle *ch, const struct track *t, uint64_t now_ms)
+void effects_tell_return(const struct story_log *ch, const struct track *t, uint64_t now_ms)
 {
     const struct effect *first = NULL;
 
@@ -163,7 +163,7 @@ void effects_settle(struct track *t, enum group_state outcome, uint64_t now_ms)
     }
 }
 
-void effects_cut_short(struct chronicle *ch)
+void effects_cut_short(struct story_log *ch)
 {
     for (struct track *t = ch->tracks; t != NULL; t = t->hh.next)
         for (struct effect *effect = t->last; effect != NULL && effect->open;
@@ -172,7 +172,7 @@ void effects_cut_short(struct chronicle *ch)
     tracks_release(ch);
 }
 
-void effects_forget(struct chronicle *ch, const struct story *s)
+void effects_forget(struct story_log *ch, const struct story *s)
 {
     for (unsigned i = 0; i < s->effect_count; i++) {
         struct track *t = track_find(ch, s->effects[i]->group);

@@ -31,7 +31,7 @@ struct standstill {
     uint64_t node_index;     /* The last command in which `story` took an event of a node. */
 };
 
-struct chronicle {
+struct story_log {
     struct story *newest, *oldest;
     unsigned count;
     size_t bytes;
@@ -40,14 +40,14 @@ struct chronicle {
     struct renewal_gaps silences;
     struct standstill standstill;
     struct archive archive;
-    chronicle_return told; /* May be NULL. */
+    story_log_return told; /* May be NULL. */
     void *told_data;
 };
 
 /* The event that is being folded. `cluster` is the state after its command, or after a later one if
  * the event comes from a snapshot. */
 struct folding {
-    struct chronicle *chronicle;
+    struct story_log *story_log;
     const struct cluster *cluster;
     const struct event *event;
     uint64_t number;
@@ -71,9 +71,9 @@ struct story *story_to_continue(const struct folding *f, enum story_kind kind, u
 
 /* -------------------------------------------------------------- effects.c */
 
-struct track *track_of(struct chronicle *ch, uint64_t group); /* Makes it if there is none. */
-void track_delete(struct chronicle *ch, struct track *t);
-void tracks_release(struct chronicle *ch);
+struct track *track_of(struct story_log *ch, uint64_t group); /* Makes it if there is none. */
+void track_delete(struct story_log *ch, struct track *t);
+void tracks_release(struct story_log *ch);
 struct effect *open_effect(const struct track *t); /* NULL: the group has none. */
 /* Make `s` the story of the group, with a new effect, or with the one that it has had last. */
 struct effect *effect_begin(const struct folding *f, struct story *s, struct track *t,
@@ -82,15 +82,15 @@ struct effect *effect_begin(const struct folding *f, struct story *s, struct tra
 void effect_go_to(struct effect *effect, const char *node);
 /* Name the groups in `s` that the drain of the event's node has given up in this command. */
 void effects_leave_behind(const struct folding *f, struct story *s);
-/* Tell the chronicle's watcher that the group runs again, if it was away. Call this before
+/* Tell the story log's watcher that the group runs again, if it was away. Call this before
  * effects_settle(). */
-void effects_tell_return(const struct chronicle *ch, const struct track *t, uint64_t now_ms);
+void effects_tell_return(const struct story_log *ch, const struct track *t, uint64_t now_ms);
 /* End all open effects of the group: it is as it should be, in the state `outcome`. */
 void effects_settle(struct track *t, enum group_state outcome, uint64_t now_ms);
 /* End all open effects of all groups, because their ends will not be seen. */
-void effects_cut_short(struct chronicle *ch);
+void effects_cut_short(struct story_log *ch);
 /* Let no track point to an effect of `s` any more. */
-void effects_forget(struct chronicle *ch, const struct story *s);
+void effects_forget(struct story_log *ch, const struct story *s);
 
 /* ------------------------------------------------------------ fold_*.c */
 
@@ -113,10 +113,10 @@ struct story *story_of_command(const struct folding *f);
 
 /* Look for a standstill before the command that has just been applied to `c`. Call this before
  * renewal_gaps_begin_command(). */
-void outage_begin_command(struct chronicle *ch, const struct cluster *c);
+void outage_begin_command(struct story_log *ch, const struct cluster *c);
 /* Forget the standstill, and take its story back, once the renewals have shown it to be a jump of
  * the clock. Call this after renewal_gaps_end_command(). */
-void outage_end_command(struct chronicle *ch, const struct cluster *c);
+void outage_end_command(struct story_log *ch, const struct cluster *c);
 /* Return whether a standstill has ended a short while before the event. */
 bool outage_is_recent(const struct folding *f);
 /* Each of the next three gets the outage that explains the event, or NULL, and may begin it. */
@@ -126,8 +126,8 @@ struct story *outage_of_lapse(const struct folding *f, struct silence silence);
 struct story *outage_of_departure(const struct folding *f, bool has_story);
 /* The event's node comes back. */
 struct story *outage_of_arrival(const struct folding *f);
-/* Get the outage that tells the last departure of `node`, if the node is still down or has come up
- * with the event's command; else NULL. */
+/* Get the outage that reports the last departure of `node`, if the node is still down or has come
+ * up with the event's command; else NULL. */
 struct story *outage_of_node(const struct folding *f, uint32_t node);
 
 #endif

@@ -179,7 +179,7 @@ static uint32_t former_owner(const struct folding *f, const struct track *t)
 void fold_group(const struct folding *f)
 {
     const struct event *e = f->event;
-    struct track *t = track_of(f->chronicle, e->id);
+    struct track *t = track_of(f->story_log, e->id);
     uint32_t former = former_owner(f, t);
     struct story *s = story_of_event(f, t, former);
 
@@ -197,11 +197,11 @@ void fold_group(const struct folding *f)
         advance(f, effect, is_new);
         if (settles(f, effect)) {
             if (state_runs(e->to))
-                effects_tell_return(f->chronicle, t, e->stamp_ms);
+                effects_tell_return(f->story_log, t, e->stamp_ms);
             effects_settle(t, effect->state, e->stamp_ms);
         }
         story_take(f, s);
     }
     if (e->cause == CAUSE_DELETED && e->command == COMMAND_GROUP_DELETE)
-        track_delete(f->chronicle, t);
+        track_delete(f->story_log, t);
 }

@@ -10,7 +10,7 @@ enum { TOGETHER_MS = 10000 };
 /* Get the newest story of `kind` about `node`, unless it is over. */
 static struct story *going_on(const struct folding *f, enum story_kind kind, uint32_t node)
 {
-    struct story *s = f->chronicle->newest;
+    struct story *s = f->story_log->newest;
 
     while (s != NULL && (s->kind != kind || s->node != node))
         s = s->older;
@@ -21,7 +21,7 @@ static struct story *going_on(const struct folding *f, enum story_kind kind, uin
 /* Get the story of `kind` and `node` that the event's command has begun; `node` 0: of any. */
 static struct story *of_this_command(const struct folding *f, enum story_kind kind, uint32_t node)
 {
-    for (struct story *s = f->chronicle->newest; s != NULL && s->index == f->event->index;
+    for (struct story *s = f->story_log->newest; s != NULL && s->index == f->event->index;
          s = s->older)
         if (s->kind == kind && (node == 0 || s->node == node))
             return s;
@@ -30,11 +30,11 @@ static struct story *of_this_command(const struct folding *f, enum story_kind ki
 
 struct story *story_of_command(const struct folding *f)
 {
-    for (struct story *s = f->chronicle->newest; s != NULL && s->index == f->event->index;
+    for (struct story *s = f->story_log->newest; s != NULL && s->index == f->event->index;
          s = s->older)
         if (s->kind <= STORY_RECOVERY)
             return s;
-    const struct standstill *still = &f->chronicle->standstill;
+    const struct standstill *still = &f->story_log->standstill;
     return still->node_index == f->event->index ? still->story : NULL;
 }
 
@@ -115,7 +115,7 @@ struct story *story_of_node(const struct folding *f, uint32_t node, enum cause c
     struct story *s = of_this_command(f, kind, kind == STORY_RECOVERY ? 0 : node);
 
     if (s == NULL && kind == STORY_RECOVERY)
-        for (s = f->chronicle->newest; s != NULL && s->kind != kind;)
+        for (s = f->story_log->newest; s != NULL && s->kind != kind;)
             s = s->older;
     if (s == NULL)
         s = going_on(f, kind, node);
@@ -156,7 +156,7 @@ static struct story *go_down(const struct folding *f)
                    ? CAUSE_NODE_STOPPED
                    : e->cause;
     if (e->cause != CAUSE_NODE_STOPPED)
-        s->silence = renewal_gaps_present(&f->chronicle->silences, e->node);
+        s->silence = renewal_gaps_present(&f->story_log->silences, e->node);
     if (s->silence.ms == 0)
         s->silence.from_ms = e->stamp_ms;
     return s;
@@ -193,10 +193,10 @@ static struct story *come_up(const struct folding *f)
     return gone != NULL && gone->cause == CAUSE_NODE_RESTARTED ? gone : arrive(f, absence_ms);
 }
 
-/* A node tells why it lost its lease in the command that brings it up again. */
+/* A node reports why it lost its lease in the command that brings it up again. */
 static struct story *tell_lapse(const struct folding *f)
 {
-    struct story *s = f->chronicle->newest;
+    struct story *s = f->story_log->newest;
 
     if (outage_of_node(f, f->event->node) != NULL)
         return story_of_command(f);

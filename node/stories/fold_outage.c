@@ -1,10 +1,11 @@
 /* Folds all that a time without a majority has caused into one story.
  *
  * While there is a majority, the renewals of leases keep the log going. So a standstill of the log
- * that is longer than a lease has ended all leases. A clock that jumps leaves the same hole in the
- * stamps: therefore the story begins only with an event that bears the outage out. That is a lease
- * that ran out, or a node that comes up, unless the other nodes' own clocks show the jump. The loss
- * of a node does not, since the next leader's clock may be ahead, unless no node has renewed.
+ * that is longer than a lease has expired all leases. A clock that jumps leaves the same hole in
+ * the stamps: therefore the story begins only with an event that bears the outage out. That is a
+ * lease that ran out, or a node that comes up, unless the other nodes' own clocks show the jump.
+ * The loss of a node does not, since the next leader's clock may be ahead, unless no node has
+ * renewed.
  *
  * A jump shows only with the second renewal after it. A story that began sooner is taken back. */
 #include "node/stories/fold.h"
@@ -12,7 +13,7 @@
 /* Nodes come up, and monitors report the end of their leases, within this time after an outage. */
 enum { AFTERMATH_MS = 30000 };
 
-void outage_begin_command(struct chronicle *ch, const struct cluster *c)
+void outage_begin_command(struct story_log *ch, const struct cluster *c)
 {
     struct standstill *still = &ch->standstill;
     uint64_t from_ms = ch->silences.command_ms, now_ms = cluster_now_ms(c);
@@ -29,7 +30,7 @@ void outage_begin_command(struct chronicle *ch, const struct cluster *c)
 }
 
 /* Return whether the standstill is no outage, as far as the nodes' own clocks tell by now. */
-static bool is_jump(const struct chronicle *ch, const struct cluster *c)
+static bool is_jump(const struct story_log *ch, const struct cluster *c)
 {
     const struct standstill *still = &ch->standstill;
     uint64_t jump_ms = renewal_gaps_jump_ms(&ch->silences);
@@ -55,7 +56,7 @@ static void take_back(struct story *s, uint64_t jump_ms)
 }
 
 /* The verdict is final, so it waits for a lease: by then no renewal is one that was held up. */
-void outage_end_command(struct chronicle *ch, const struct cluster *c)
+void outage_end_command(struct story_log *ch, const struct cluster *c)
 {
     struct standstill *still = &ch->standstill;
     uint64_t now_ms = cluster_now_ms(c), length_ms = still->to_ms - still->from_ms;
@@ -74,7 +75,7 @@ void outage_end_command(struct chronicle *ch, const struct cluster *c)
 
 bool outage_is_recent(const struct folding *f)
 {
-    const struct standstill *still = &f->chronicle->standstill;
+    const struct standstill *still = &f->story_log->standstill;
 
     return still->to_ms != 0 && f->event->stamp_ms <= still->to_ms + AFTERMATH_MS;
 }
@@ -83,12 +84,12 @@ bool outage_is_recent(const struct folding *f)
 static bool follows_outage(const struct folding *f)
 {
     return outage_is_recent(f) &&
-           (f->chronicle->standstill.story != NULL || !is_jump(f->chronicle, f->cluster));
+           (f->story_log->standstill.story != NULL || !is_jump(f->story_log, f->cluster));
 }
 
 static struct story *outage_story(const struct folding *f)
 {
-    struct standstill *still = &f->chronicle->standstill;
+    struct standstill *still = &f->story_log->standstill;
 
     if (still->story != NULL)
         return still->story;
@@ -102,7 +103,7 @@ static struct story *outage_story(const struct folding *f)
 
 struct story *outage_of_lapse(const struct folding *f, struct silence silence)
 {
-    bool is_explained = follows_outage(f) && silence.from_ms < f->chronicle->standstill.to_ms;
+    bool is_explained = follows_outage(f) && silence.from_ms < f->story_log->standstill.to_ms;
 
     return is_explained ? outage_story(f) : NULL;
 }
@@ -112,7 +113,7 @@ struct story *outage_of_lapse(const struct folding *f, struct silence silence)
 /* Note in `s` that the event's node has gone or come. */
 static void note_node(const struct folding *f, struct story *s, struct story_names *list)
 {
-    struct standstill *still = &f->chronicle->standstill;
+    struct standstill *still = &f->story_log->standstill;
     const struct node *n = NULL;
 
     story_add_name(s, list, f->event->name);
@@ -133,7 +134,7 @@ static struct casualty *casualty_of(const struct story *s, uint32_t node)
 
 struct story *outage_of_node(const struct folding *f, uint32_t node)
 {
-    for (struct story *s = f->chronicle->newest; s != NULL && s->kind != STORY_GAP; s = s->older) {
+    for (struct story *s = f->story_log->newest; s != NULL && s->kind != STORY_GAP; s = s->older) {
         const struct casualty *casualty = casualty_of(s, node);
 
         if (casualty != NULL)
@@ -145,7 +146,7 @@ struct story *outage_of_node(const struct folding *f, uint32_t node)
 /* Return whether any node has renewed its lease since the log went on. */
 static bool is_any_heard(const struct folding *f)
 {
-    const struct chronicle *ch = f->chronicle;
+    const struct story_log *ch = f->story_log;
 
     for (const struct node *n = NULL; (n = cluster_next_node(f->cluster, n)) != NULL;)
         if (renewal_gaps_heard_ms(&ch->silences, n->id) >= ch->standstill.to_ms)
@@ -156,13 +157,13 @@ static bool is_any_heard(const struct folding *f)
 struct story *outage_of_departure(const struct folding *f, bool has_story)
 {
     const struct event *e = f->event;
-    const struct standstill *still = &f->chronicle->standstill;
+    const struct standstill *still = &f->story_log->standstill;
     bool restarts = e->cause == CAUSE_NODE_RESTARTED;
     /* An event that has a story already cannot begin another. */
     bool may_begin = !has_story && follows_outage(f) && (restarts || !is_any_heard(f));
 
     if (e->cause == CAUSE_NODE_STOPPED || (still->story == NULL && !may_begin) ||
-        renewal_gaps_heard_ms(&f->chronicle->silences, e->node) >= still->to_ms)
+        renewal_gaps_heard_ms(&f->story_log->silences, e->node) >= still->to_ms)
         return NULL;
     struct story *s = outage_story(f);
     struct outage *o = s->outage;
@@ -176,15 +177,15 @@ struct story *outage_of_departure(const struct folding *f, bool has_story)
 struct story *outage_of_arrival(const struct folding *f)
 {
     const struct event *e = f->event;
-    const struct standstill *still = &f->chronicle->standstill;
+    const struct standstill *still = &f->story_log->standstill;
     struct story *took = outage_of_node(f, e->node);
 
     if (took != NULL)
         casualty_of(took, e->node)->back_index = e->index;
     if (still->story != NULL && still->node_index == e->index)
-        return still->story; /* The node has started anew. */
+        return still->story; /* The node has restarted. */
     if (!follows_outage(f) || (took != NULL && took == still->story) ||
-        renewal_gaps_heard_ms(&f->chronicle->silences, e->node) >= still->to_ms)
+        renewal_gaps_heard_ms(&f->story_log->silences, e->node) >= still->to_ms)
         return NULL;
     struct story *s = outage_story(f);
 

@@ -1,4 +1,4 @@
-/* Folds the events of resources that a story tells: failures, and stops that took too long. */
+/* Folds the events of resources that a story reports: failures, and stops that took too long. */
 #include <stdlib.h>
 
 #include "base/error.h"
@@ -8,7 +8,7 @@
 
 enum {
     /* A resource that fails again within this time continues its story. A failure so soon after a
-     * start or move is told there, too. */
+     * start or move is reported there, too. */
     AGAIN_MS = 60000,
     /* Failures of two groups are usually two matters. Only after so many stories of failures in a
      * row do further ones join the last, or a storm of them would push all else out. */
@@ -17,7 +17,7 @@ enum {
 
 static struct story *storm_of_failures(const struct folding *f)
 {
-    const struct story *s = f->chronicle->newest;
+    const struct story *s = f->story_log->newest;
     uint64_t next_ms = f->event->stamp_ms;
 
     for (unsigned i = 0; i < FAILURES_APART; i++, s = s->older) {
@@ -25,7 +25,7 @@ static struct story *storm_of_failures(const struct folding *f)
             return NULL;
         next_ms = s->stamp_ms;
     }
-    return f->chronicle->newest;
+    return f->story_log->newest;
 }
 
 static struct story *story_of_failure(const struct folding *f, const struct effect *last)
@@ -57,14 +57,14 @@ static struct story *story_of_lapse(const struct folding *f, struct silence sile
 static struct effect *lapse(const struct folding *f, const struct group *g, struct effect *open)
 {
     uint32_t node = f->event->node;
-    const struct silence silence = renewal_gaps_recent(&f->chronicle->silences, f->cluster, node);
+    const struct silence silence = renewal_gaps_recent(&f->story_log->silences, f->cluster, node);
     struct story *s = outage_of_lapse(f, silence);
 
     if (s == NULL && open != NULL && open->story->kind == STORY_LAPSE)
         return open;
     if (s == NULL)
         s = story_of_lapse(f, silence);
-    struct effect *effect = effect_begin(f, s, track_of(f->chronicle, g->id), g->name, node);
+    struct effect *effect = effect_begin(f, s, track_of(f->story_log, g->id), g->name, node);
     if (effect->left_ms == 0 && effect->away_ms == 0)
         effect->left_ms = s->kind == STORY_OUTAGE ? s->outage->from_ms : silence.from_ms;
     return effect;
@@ -109,7 +109,7 @@ static void count_failure(const struct folding *f, struct effect *effect)
 static void fail(const struct folding *f, const struct group *g)
 {
     const struct event *e = f->event;
-    struct track *t = track_of(f->chronicle, g->id);
+    struct track *t = track_of(f->story_log, g->id);
     struct effect *effect = open_effect(t);
 
     /* A group that runs while its operation waits in the queue fails for a reason of its own. */
@@ -138,7 +138,7 @@ static bool is_overdue_stop(const struct event *e)
 
 static void note_overdue_stop(const struct folding *f, const struct group *g)
 {
-    struct effect *effect = open_effect(track_of(f->chronicle, g->id));
+    struct effect *effect = open_effect(track_of(f->story_log, g->id));
 
     if (effect == NULL || effect->overdue != NULL)
         return;
@@ -173,7 +173,7 @@ bool fold_resource(const struct folding *f)
         fail(f, r->group);
         return true;
     }
-    struct effect *effect = open_effect(track_of(f->chronicle, r->group->id));
+    struct effect *effect = open_effect(track_of(f->story_log, r->group->id));
     if (effect != NULL) {
         effect->verdict = e->cause;
         story_take(f, effect->story);

@@ -6,7 +6,7 @@
 #include "node/stories/fold.h"
 #include "node/stories/text.h"
 
-/* A person who builds a cluster by hand pauses between commands. */
+/* A person who builds a cluster manually pauses between commands. */
 enum { SITTING_MS = 5 * 60000 };
 /* A script does not pause for so long. */
 enum { SCRIPT_MS = 2000 };
@@ -99,7 +99,7 @@ bool fold_access(const struct folding *f)
 {
     const struct event *e = f->event;
 
-    /* A node that joins brings its keys, as do the founders: other stories tell that. */
+    /* A node that joins brings its keys, as do the initial members: other stories tell that. */
     bool has_new_keys = e->cause == CAUSE_KEYS_CHANGED && e->command == COMMAND_NODE_KEYS &&
                         cluster_next_node(f->cluster, NULL) != NULL;
 
@@ -118,6 +118,6 @@ bool fold_access(const struct folding *f)
 
 void fold_note(const struct folding *f)
 {
-    if (telling_has_note(f->event))
+    if (story_text_has_note(f->event))
         story_take(f, story_begin(f, STORY_NOTE));
 }

@@ -1,5 +1,5 @@
 /* Notes from the stamps of the log when each node last renewed its lease, and when it did not for
- * long. No event tells that, and it is the only cause that is known of a lease that ran out while
+ * long. No event reports that, and it is the only cause that is known of a lease that ran out while
  * its node stayed up. Pure. */
 #ifndef HOLDFAST_NODE_STORIES_RENEWAL_GAPS_H
 #define HOLDFAST_NODE_STORIES_RENEWAL_GAPS_H
@@ -43,7 +43,7 @@ void renewal_gaps_mark(struct renewal_gaps *s);
 /* Take a jump of the stamps by `jump_ms`, just after `at_ms`, out of the silences that span it. */
 void renewal_gaps_take_out(struct renewal_gaps *s, uint64_t at_ms, uint64_t jump_ms);
 
-/* Return whether every lease has run out at `to_ms` if the log has no command since `from_ms`.
+/* Return whether every lease has expired at `to_ms` if the log has no command since `from_ms`.
  * Below level 3 the state does not know how long leases last, and the answer is false. */
 bool silence_outlasts_leases(const struct cluster *c, uint64_t from_ms, uint64_t to_ms);
 

@@ -7,7 +7,7 @@
 
 /* ---------------------------------------------------------------- stories */
 
-static struct story *story_add(struct chronicle *ch, enum story_kind kind, uint64_t id,
+static struct story *story_add(struct story_log *ch, enum story_kind kind, uint64_t id,
                                const struct event *first)
 {
     struct story *s = xcalloc(1, sizeof *s);
@@ -23,7 +23,7 @@ static struct story *story_add(struct chronicle *ch, enum story_kind kind, uint6
     return s;
 }
 
-static void drop_oldest(struct chronicle *ch)
+static void drop_oldest(struct story_log *ch)
 {
     struct story *s = ch->oldest;
 
@@ -45,7 +45,7 @@ static void drop_oldest(struct chronicle *ch)
 struct story *story_begin(const struct folding *f, enum story_kind kind)
 {
     const struct event *e = f->event;
-    struct story *s = story_add(f->chronicle, kind, f->number, e);
+    struct story *s = story_add(f->story_log, kind, f->number, e);
 
     s->cause = e->cause;
     s->object = e->object;
@@ -69,7 +69,7 @@ void story_take(const struct folding *f, struct story *s)
     }
     s->last_ms = f->event->stamp_ms;
     size_t bytes = sizeof *s + s->arena.bytes + s->effect_count * sizeof *s->effects;
-    f->chronicle->bytes += bytes - s->counted_bytes;
+    f->story_log->bytes += bytes - s->counted_bytes;
     s->counted_bytes = bytes;
 }
 
@@ -115,7 +115,7 @@ static bool is_routine(const struct story *s)
 
 struct story *story_to_continue(const struct folding *f, enum story_kind kind, uint64_t within_ms)
 {
-    struct story *s = f->chronicle->newest;
+    struct story *s = f->story_log->newest;
 
     while (s != NULL && s->kind != kind && is_routine(s))
         s = s->older;
@@ -127,12 +127,12 @@ struct story *story_to_continue(const struct folding *f, enum story_kind kind, u
 
 /* ---------------------------------------------------------------- feeding */
 
-struct chronicle *chronicle_new(void)
+struct story_log *story_log_new(void)
 {
-    return xcalloc(1, sizeof(struct chronicle));
+    return xcalloc(1, sizeof(struct story_log));
 }
 
-static void forget_all(struct chronicle *ch)
+static void forget_all(struct story_log *ch)
 {
     while (ch->oldest != NULL)
         drop_oldest(ch);
@@ -141,7 +141,7 @@ static void forget_all(struct chronicle *ch)
     ch->seen = 0;
 }
 
-void chronicle_free(struct chronicle *ch)
+void story_log_free(struct story_log *ch)
 {
     if (ch == NULL)
         return;
@@ -149,9 +149,9 @@ void chronicle_free(struct chronicle *ch)
     free(ch);
 }
 
-static void fold(struct chronicle *ch, const struct cluster *c, const struct event *e)
+static void fold(struct story_log *ch, const struct cluster *c, const struct event *e)
 {
-    const struct folding f = {.chronicle = ch, .cluster = c, .event = e, .number = ++ch->seen};
+    const struct folding f = {.story_log = ch, .cluster = c, .event = e, .number = ++ch->seen};
     bool told = fold_settings(&f) || fold_access(&f) || fold_node(&f) || fold_resource(&f);
 
     if (e->object == OBJECT_GROUP && e->cause != CAUSE_RULES_CUT_OFF)
@@ -160,13 +160,13 @@ static void fold(struct chronicle *ch, const struct cluster *c, const struct eve
         fold_note(&f);
 }
 
-static void keep_within_limits(struct chronicle *ch)
+static void keep_within_limits(struct story_log *ch)
 {
     while (ch->count > STORIES_MAX || (ch->bytes > STORIES_BYTES_MAX && ch->count > 1))
         drop_oldest(ch);
 }
 
-void chronicle_on_command(struct chronicle *ch, const struct cluster *c, const struct command *cmd)
+void story_log_on_command(struct story_log *ch, const struct cluster *c, const struct command *cmd)
 {
     unsigned count = cluster_change_count(c);
 
@@ -186,7 +186,7 @@ void chronicle_on_command(struct chronicle *ch, const struct cluster *c, const s
 }
 
 /* Note that the events before `next`, which has `number`, will never be seen. */
-static void note_gap(struct chronicle *ch, const struct event *next, uint64_t number)
+static void note_gap(struct story_log *ch, const struct event *next, uint64_t number)
 {
     effects_cut_short(ch);
     for (struct story *s = ch->newest; s != NULL; s = s->older) {
@@ -202,7 +202,7 @@ static void note_gap(struct chronicle *ch, const struct event *next, uint64_t nu
     ch->seen = number - 1;
 }
 
-void chronicle_on_snapshot(struct chronicle *ch, const struct cluster *c)
+void story_log_on_snapshot(struct story_log *ch, const struct cluster *c)
 {
     unsigned count = cluster_event_count(c);
     uint64_t total = cluster_event_total(c), first = total - count + 1;
@@ -226,7 +226,7 @@ void chronicle_on_snapshot(struct chronicle *ch, const struct cluster *c)
     keep_within_limits(ch);
 }
 
-const struct story *chronicle_newest(const struct chronicle *ch)
+const struct story *story_log_newest(const struct story_log *ch)
 {
     return ch->newest;
 }
@@ -238,7 +238,7 @@ static int compare_positions(const void *first, const void *second)
     return (*a)->position > (*b)->position ? -1 : (*a)->position < (*b)->position;
 }
 
-unsigned chronicle_list(const struct chronicle *ch, uint64_t before,
+unsigned story_log_list(const struct story_log *ch, uint64_t before,
                         const struct story *ret[STORIES_MAX])
 {
     unsigned count = 0;
@@ -250,12 +250,12 @@ unsigned chronicle_list(const struct chronicle *ch, uint64_t before,
     return count;
 }
 
-const struct archive *chronicle_archive(const struct chronicle *ch)
+const struct archive *story_log_archive(const struct story_log *ch)
 {
     return &ch->archive;
 }
 
-size_t chronicle_bytes(const struct chronicle *ch)
+size_t story_log_bytes(const struct story_log *ch)
 {
     return ch->bytes;
 }

@@ -8,7 +8,7 @@
 
 enum story_kind {
     /* Of nodes. */
-    STORY_DEPARTURE, /* Lost, stopped, fenced or started anew; or about to be. */
+    STORY_DEPARTURE, /* Lost, stopped, fenced or restarted; or about to be. */
     STORY_ARRIVAL,
     STORY_PAUSE, /* With or without a drain. */
     STORY_RESUME,
@@ -22,7 +22,7 @@ enum story_kind {
     STORY_STOP,
     STORY_MOVE,
     STORY_RESTART,
-    STORY_AUTO_START, /* By the cluster, for no cause that another story tells. */
+    STORY_AUTO_START, /* By the cluster, for no cause that another story reports. */
     STORY_FAILBACK,
     STORY_PREEMPTION,
     STORY_END, /* A resource has stopped by itself. */
@@ -63,7 +63,7 @@ struct effect {
     bool taken_over; /* Since then only `open` and the times have changed. */
     bool unknown;    /* The end fell into a gap. */
     bool with_node;  /* `left_ms` is the last sign of life of the story's node. */
-    bool then_failed;    /* The group ran, and failed soon after: another story tells that. */
+    bool then_failed;    /* The group ran, and failed soon after: another story reports that. */
     bool ran_whole;      /* The group was Online when the effect began. */
     bool left_behind;    /* A drain did not move the group; `setback` says why. */
     const char *overdue; /* The first resource whose stop ran into its timeout; may be NULL. */
@@ -91,7 +91,7 @@ struct outage {
     bool is_total;           /* No node has lived through it. */
     uint64_t jump_ms; /* Not 0: it has turned out as a jump of the clock; `from_ms` is corrected. */
     struct story_names restarted, lost, returned; /* `returned`: down before, up at its end. */
-    /* The nodes whose departures it tells. */
+    /* The nodes whose departures it reports. */
     struct casualty {
         uint32_t node;
         uint64_t back_index; /* Of the command that brought the node up again; 0: none yet. */
@@ -133,7 +133,7 @@ struct story {
     enum cause fencing;  /* The last step of its fencing. */
     enum cause lapse;    /* Why it lost its lease, by its own word. */
     uint64_t lapse_ms;   /* How long that reason lasted. */
-    bool over;           /* The node is back or gone for good, or the drain was ended. */
+    bool over;           /* The node is back or gone permanently, or the drain was ended. */
     uint64_t back_index; /* Of the command that brought the node back; 0: none. */
     uint64_t absence_ms; /* How long it was away, once it is back; also of its arrival. */
     enum cause drain;    /* Of a departure or pause: the last step of its drain. */
@@ -162,7 +162,7 @@ struct story {
     unsigned event_count;
     bool has_more_events;
 
-    /* The rest is the chronicle's. */
+    /* The rest is the story log's. */
     struct story_node *nodes; /* Owned: the names that effects point to. */
     unsigned node_count;
     struct arena arena;

@@ -9,24 +9,24 @@
 
 /* ------------------------------------------------------------------ parts */
 
-void telling_add(struct telling *t, struct arena *a, const char *sentence)
+void story_text_add(struct story_text *t, struct arena *a, const char *sentence)
 {
     t->text = arena_printf(a, "%s%s%s.", t->text, t->text[0] != '\0' ? " " : "", sentence);
 }
 
-void telling_add_author(struct telling *t, const struct story *s, struct arena *a)
+void story_text_add_author(struct story_text *t, const struct story *s, struct arena *a)
 {
     const char *name = s->by != NULL ? s->by->name : NULL;
     const char *inviter =
         name != NULL && s->by->kind == AUTHOR_GUEST ? strstr(name, AUTHOR_INVITED_BY) : NULL;
 
     if (inviter != NULL && scan_text(&inviter, AUTHOR_INVITED_BY))
-        telling_add(t, a, arena_printf(a, "Invited by %.*s", (int)strlen(inviter) - 1, inviter));
+        story_text_add(t, a, arena_printf(a, "Invited by %.*s", (int)strlen(inviter) - 1, inviter));
     else if (name != NULL)
-        telling_add(t, a, arena_printf(a, "Asked for by %s", name));
+        story_text_add(t, a, arena_printf(a, "Asked for by %s", name));
 }
 
-const char *telling_names(const struct story_names *names, struct arena *a)
+const char *story_text_names(const struct story_names *names, struct arena *a)
 {
     const char *text = names->count > 0 ? names->items[0] : "nodes";
 
@@ -63,81 +63,85 @@ static const char *times_in_words(unsigned count, struct arena *a)
     return count == 2 ? "twice" : arena_printf(a, "%u times", count);
 }
 
-static void add_verdict(struct telling *t, const struct effect *effect, struct arena *a)
+static void add_verdict(struct story_text *t, const struct effect *effect, struct arena *a)
 {
     struct phrase phrase;
 
     if (effect->verdict == CAUSE_RESTART)
-        telling_add(t, a,
-                    arena_printf(
-                        a, "It was %srestarted %s", telling_is_not_back(effect) ? "to be " : "",
-                        effect->from == effect->to && effect->hops == NULL ? "in place" : "there"));
+        story_text_add(t, a,
+                       arena_printf(a, "It was %srestarted %s",
+                                    effect_is_not_back(effect) ? "to be " : "",
+                                    effect->from == effect->to && effect->hops == NULL ? "in place"
+                                                                                       : "there"));
     else if (effect->verdict == CAUSE_FAILOVER)
-        telling_add(t, a, "No restart was left to try, so its group was failed over");
+        story_text_add(t, a, "No restarts were left, so its group was failed over");
     else if (effect->verdict != CAUSE_NONE && effect->verdict != CAUSE_RETURNED &&
              effect->verdict != CAUSE_WAS_STOPPING)
-        telling_add(t, a,
-                    arena_printf(a, "Then it stayed failed, because %s",
-                                 cause_text(effect->verdict, effect->to, &phrase)));
+        story_text_add(t, a,
+                       arena_printf(a, "Then it stayed failed, because %s",
+                                    cause_text(effect->verdict, effect->to, &phrase)));
 }
 
-static struct telling of_failure(const struct story *s, struct arena *a)
+static struct story_text of_failure(const struct story *s, struct arena *a)
 {
     const struct effect *first = s->effects[0];
-    struct telling t = {"failure", SIGN_WARNING, NULL, ""};
+    struct story_text t = {"failure", SIGN_WARNING, NULL, ""};
 
     if (s->effect_count > 1) {
         t.title = arena_printf(a, "Resources of %s failed", subject_of(s, a));
-        telling_add(&t, a,
-                    arena_printf(a, "The last was %s on %s", s->last_failure.resource,
-                                 last_failure_in_words(s, a)));
+        story_text_add(&t, a,
+                       arena_printf(a, "The last was %s on %s", s->last_failure.resource,
+                                    last_failure_in_words(s, a)));
         return t;
     }
     t.title = arena_printf(a, "%s of %s failed", s->name, first->name);
     if (strcmp(s->name, first->name) == 0)
         t.title = arena_printf(a, "%s failed", s->name);
     if (first->failures == 1) {
-        telling_add(&t, a, arena_printf(a, "On %s", last_failure_in_words(s, a)));
+        story_text_add(&t, a, arena_printf(a, "On %s", last_failure_in_words(s, a)));
     } else {
-        telling_add(
+        story_text_add(
             &t, a,
             arena_printf(
                 a, "%s failed %s in %s", first->name, times_in_words(first->failures, a),
                 text_duration(a, s->position_ms > s->stamp_ms ? s->position_ms - s->stamp_ms : 0)));
-        telling_add(&t, a,
-                    arena_printf(a, "The last failure was of %s on %s", s->last_failure.resource,
-                                 last_failure_in_words(s, a)));
+        story_text_add(&t, a,
+                       arena_printf(a, "The last failure was of %s on %s", s->last_failure.resource,
+                                    last_failure_in_words(s, a)));
     }
     add_verdict(&t, first, a);
     return t;
 }
 
-static struct telling of_lapse(const struct story *s, struct arena *a)
+static struct story_text of_lapse(const struct story *s, struct arena *a)
 {
     const struct silence *silence = &s->silence;
-    const char *nodes = telling_names(&s->names, a);
+    const char *nodes = story_text_names(&s->names, a);
     bool one = s->names.count == 1;
-    struct telling t = {"lapse", SIGN_WARNING,
-                        arena_printf(a, "The lease%s of %s ran out", one ? "" : "s", nodes), ""};
+    struct story_text t = {"lapse", SIGN_WARNING,
+                           arena_printf(a, "The lease%s of %s expired", one ? "" : "s", nodes), ""};
 
     if (silence->ms == 0)
-        telling_add(&t, a,
-                    "No gap between renewals was seen here: a daemon or monitor may have been held "
-                    "up, and the node's own log tells more");
+        story_text_add(&t, a,
+                       "This node saw no gap between lease renewals: a daemon or monitor may have "
+                       "stalled; see the affected node's log");
     else if (2 * silence->stall_ms > silence->ms)
-        telling_add(&t, a,
-                    arena_printf(a,
-                                 "The cluster decided nothing for %s: it had no majority, or its "
-                                 "machines or disks stalled",
-                                 text_duration(a, silence->stall_ms)));
+        story_text_add(
+            &t, a,
+            arena_printf(a,
+                         "The cluster committed nothing for %s: it had no quorum, or its "
+                         "machines or disks stalled",
+                         text_duration(a, silence->stall_ms)));
     else
-        telling_add(&t, a,
-                    arena_printf(a, "The cluster went on, but got no renewal from %s for %s", nodes,
-                                 text_duration(a, silence->ms)));
-    telling_add(&t, a,
-                arena_printf(a,
-                             "No node was declared down, so %s %s ended to be restarted in place",
-                             subject_of(s, a), s->effect_count == 1 ? "was" : "were"));
+        story_text_add(
+            &t, a,
+            arena_printf(a, "The cluster kept working, but got no lease renewal from %s for %s",
+                         nodes, text_duration(a, silence->ms)));
+    story_text_add(
+        &t, a,
+        arena_printf(a,
+                     "No node was declared down, so %s %s stopped for a restart on the same node",
+                     subject_of(s, a), s->effect_count == 1 ? "was" : "were"));
     return t;
 }
 
@@ -153,7 +157,7 @@ static const struct {
     [STORY_RESTART] = {"restart", "restarted", SIGN_OK},
     [STORY_AUTO_START] = {"auto-start", "started by the cluster", SIGN_OK},
     [STORY_FAILBACK] = {"failback", "moved back", SIGN_OK},
-    [STORY_PREEMPTION] = {"preemption", "taken offline to make room", SIGN_WARNING},
+    [STORY_PREEMPTION] = {"preemption", "taken offline to free capacity", SIGN_WARNING},
 };
 
 static const char *verb_of(const struct story *s)
@@ -164,7 +168,7 @@ static const char *verb_of(const struct story *s)
     for (unsigned i = 0; i < s->effect_count; i++) {
         const struct effect *effect = s->effects[i];
 
-        if (telling_has_missed_its_aim(effect))
+        if (effect_has_missed_its_aim(effect))
             missed++;
         else if (s->kind != STORY_PREEMPTION)
             under_way |= effect->open && !effect->taken_over;
@@ -178,29 +182,30 @@ static const char *verb_of(const struct story *s)
     return missed > 0 ? "were to be" : one ? "was" : "were";
 }
 
-static struct telling of_operation(const struct story *s, struct arena *a)
+static struct story_text of_operation(const struct story *s, struct arena *a)
 {
     const struct effect *first = s->effects[0];
-    struct telling t = {
+    struct story_text t = {
         operations[s->kind].kind, operations[s->kind].sign,
         arena_printf(a, "%s %s %s", subject_of(s, a), verb_of(s), operations[s->kind].done), ""};
     struct phrase phrase;
 
     if (s->kind == STORY_FAILBACK)
-        telling_add(&t, a, "A node that is preferred, or was drained, takes groups again");
+        story_text_add(&t, a, "A preferred or previously drained node is available again");
     else if (s->kind == STORY_PREEMPTION)
-        telling_add(&t, a, "A group of higher priority needed the room");
+        story_text_add(&t, a, "A group of higher priority needed the capacity");
     else if (s->kind == STORY_AUTO_START)
-        telling_add(&t, a, arena_printf(a, "The reason: %s", cause_text(s->cause, NULL, &phrase)));
+        story_text_add(&t, a,
+                       arena_printf(a, "The reason: %s", cause_text(s->cause, NULL, &phrase)));
     else
-        telling_add_author(&t, s, a);
+        story_text_add_author(&t, s, a);
     if (s->effect_count == 1 && first->failure != NULL) {
-        telling_add(&t, a,
-                    arena_printf(a, "Resource %s failed on %s", s->last_failure.resource,
-                                 last_failure_in_words(s, a)));
+        story_text_add(&t, a,
+                       arena_printf(a, "Resource %s failed on %s", s->last_failure.resource,
+                                    last_failure_in_words(s, a)));
         if (first->failures > 1)
-            telling_add(&t, a,
-                        arena_printf(a, "That was the last of %u failures", first->failures));
+            story_text_add(&t, a,
+                           arena_printf(a, "That was the last of %u failures", first->failures));
         add_verdict(&t, first, a);
     }
     return t;
@@ -208,42 +213,43 @@ static struct telling of_operation(const struct story *s, struct arena *a)
 
 /* -------------------------------------------------------------- the whole */
 
-static struct telling of_kind(const struct story *s, struct arena *a)
+static struct story_text of_kind(const struct story *s, struct arena *a)
 {
     if (s->kind <= STORY_RECOVERY)
-        return telling_of_node(s, a);
+        return story_text_of_node(s, a);
     switch (s->kind) {
     case STORY_LAPSE:
         return of_lapse(s, a);
     case STORY_FAILURE:
         return of_failure(s, a);
     case STORY_END:
-        return (struct telling){"end", SIGN_OFF,
-                                arena_printf(a, "%s stopped unasked", subject_of(s, a)),
-                                "A resource has ended by itself, in good order."};
+        return (struct story_text){
+            "end", SIGN_OFF, arena_printf(a, "%s stopped without a request", subject_of(s, a)),
+            "A resource exited cleanly on its own."};
     case STORY_SETTINGS:
-        return telling_of_settings(s, a);
+        return story_text_of_settings(s, a);
     case STORY_ACCESS:
-        return telling_of_access(s, a);
+        return story_text_of_access(s, a);
     case STORY_NOTE:
-        return telling_of_note(s, a);
+        return story_text_of_note(s, a);
     case STORY_GAP:
-        return (struct telling){
-            "gap", SIGN_OFF, "This node has missed what happened before",
+        return (struct story_text){
+            "gap", SIGN_OFF, "This node has a gap in its event history",
             arena_printf(a,
-                         "It went on from a snapshot, after a start or because it was far behind, "
-                         "and lacks %" PRIu64 " event%s. Another node may know more.",
+                         "It resumed from a snapshot, after a start or because "
+                         "it was far behind, and lacks %" PRIu64
+                         " event%s. Another node may know more.",
                          s->count, plural_s(s->count))};
     default:
         return of_operation(s, a);
     }
 }
 
-struct telling telling_of_story(const struct story *s, struct arena *a)
+struct story_text story_text_of(const struct story *s, struct arena *a)
 {
-    struct telling t = of_kind(s, a);
+    struct story_text t = of_kind(s, a);
 
     if (s->incomplete && s->kind != STORY_GAP)
-        telling_add(&t, a, "This node has seen only a part of this story");
+        story_text_add(&t, a, "This node saw only some of these events");
     return t;
 }

@@ -12,11 +12,11 @@ struct change {
 
 static struct change of_invitation(const struct reason *r, struct arena *a)
 {
-    const char *access = reason_is(r, "reader-invited") ? "to read" : "with full access";
+    const char *access = reason_is(r, "reader-invited") ? "with read access" : "with full access";
 
     return (struct change){arena_printf(a, "%s was invited %s", r->subject,
                                         reason_is(r, "node-invited") ? "as a node" : access),
-                           arena_printf(a, "The invitation holds for %s", r->rest)};
+                           arena_printf(a, "The invitation is valid for %s", r->rest)};
 }
 
 static const char *title_of_access(const struct reason *r, const char *text, struct arena *a)
@@ -44,9 +44,10 @@ static struct change change_of(const struct event *e, struct arena *a)
             arena_printf(a, "The invitation for %s was revoked", r.subject),
             reason_is(&r, "invitation-voided") ? arena_printf(a, "The reason: %s", r.rest) : NULL};
     if (e->cause == CAUSE_KEYS_CHANGED)
-        return (struct change){arena_printf(a, "The keys of %s were listed", r.subject), e->text};
+        return (struct change){arena_printf(a, "The keys of %s were registered", r.subject),
+                               e->text};
     if (e->command == COMMAND_CLUSTER_INIT)
-        return (struct change){"The cluster was founded", NULL};
+        return (struct change){"The cluster was created", NULL};
     if (reason_is(&r, "logged-in"))
         return (struct change){arena_printf(a, "%s has accepted an invitation", r.subject),
                                e->text};
@@ -57,28 +58,28 @@ static const char *title_of_several(const struct story *s, struct arena *a)
 {
     switch (s->cause) {
     case CAUSE_INVITED:
-        return arena_printf(a, "%" PRIu64 " invitations were made", s->count);
+        return arena_printf(a, "%" PRIu64 " invitations were created", s->count);
     case CAUSE_INVITATION_REVOKED:
         return arena_printf(a, "%" PRIu64 " invitations were revoked", s->count);
     case CAUSE_KEYS_CHANGED:
-        return "Keys of nodes were listed";
+        return "Keys of nodes were registered";
     default:
         return arena_printf(a, "%" PRIu64 " changes of access", s->count);
     }
 }
 
-struct telling telling_of_access(const struct story *s, struct arena *a)
+struct story_text story_text_of_access(const struct story *s, struct arena *a)
 {
     const struct change first = change_of(&s->events[0]->event, a);
-    struct telling t = {"access", SIGN_OK, s->count == 1 ? first.title : title_of_several(s, a),
-                        ""};
+    struct story_text t = {"access", SIGN_OK, s->count == 1 ? first.title : title_of_several(s, a),
+                           ""};
 
     if (s->count == 1 && first.detail != NULL)
-        telling_add(&t, a, first.detail);
+        story_text_add(&t, a, first.detail);
     for (unsigned i = 0; s->count > 1 && i < s->count && i < STORY_NAMES_MAX; i++)
-        telling_add(&t, a, change_of(&s->events[i]->event, a).title);
+        story_text_add(&t, a, change_of(&s->events[i]->event, a).title);
     if (s->count > STORY_NAMES_MAX)
-        telling_add(&t, a, arena_printf(a, "And %" PRIu64 " more", s->count - STORY_NAMES_MAX));
-    telling_add_author(&t, s, a);
+        story_text_add(&t, a, arena_printf(a, "And %" PRIu64 " more", s->count - STORY_NAMES_MAX));
+    story_text_add_author(&t, s, a);
     return t;
 }

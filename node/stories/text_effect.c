@@ -2,7 +2,7 @@
 #include "base/format/duration.h"
 #include "node/stories/text.h"
 
-bool telling_has_missed_its_aim(const struct effect *effect)
+bool effect_has_missed_its_aim(const struct effect *effect)
 {
     if (effect->setback != CAUSE_NONE)
         return true;
@@ -35,7 +35,7 @@ static const char *lesser_return(const struct effect *effect)
     return effect->outcome == GROUP_OFFLINE && effect->taken_over ? ", then Offline" : NULL;
 }
 
-bool telling_is_not_back(const struct effect *effect)
+bool effect_is_not_back(const struct effect *effect)
 {
     return lesser_return(effect) != NULL && (effect->ran_whole || effect->outcome == GROUP_OFFLINE);
 }
@@ -67,14 +67,14 @@ static const char *trouble_of(const struct effect *effect)
         return setback_in_words(effect);
     if (effect->then_failed)
         return ", then failed";
-    if (telling_has_missed_its_aim(effect))
+    if (effect_has_missed_its_aim(effect))
         return has_moved(effect) ? ", then failed" : ", failed";
     return has_not_arrived(effect) ? ", did not come up there" : NULL;
 }
 
-enum sign telling_sign_of_effect(const struct effect *effect)
+enum sign story_text_sign_of_effect(const struct effect *effect)
 {
-    if (trouble_of(effect) != NULL || effect->overdue != NULL || telling_is_not_back(effect))
+    if (trouble_of(effect) != NULL || effect->overdue != NULL || effect_is_not_back(effect))
         return SIGN_WARNING;
     return effect->state == GROUP_OFFLINE && !effect->taken_over ? SIGN_OFF : SIGN_OK;
 }
@@ -113,7 +113,7 @@ static const char *way_of(const struct effect *effect, struct arena *a)
     return arena_printf(a, "%s → %s", way, name_or_mark(effect->to));
 }
 
-const char *telling_of_absence(const struct effect *effect, struct arena *a)
+const char *story_text_of_absence(const struct effect *effect, struct arena *a)
 {
     /* The time until a start that did not last would read as the whole interruption. */
     if (effect->open || effect->away_ms == 0 || effect->then_failed)
@@ -122,12 +122,12 @@ const char *telling_of_absence(const struct effect *effect, struct arena *a)
                         lesser_return(effect) != NULL ? lesser_return(effect) : "");
 }
 
-const char *telling_of_effect(const struct effect *effect, const char *now, struct arena *a)
+const char *story_text_of_effect(const struct effect *effect, const char *now, struct arena *a)
 {
-    const char *text = way_of(effect, a), *absence = telling_of_absence(effect, a);
+    const char *text = way_of(effect, a), *absence = story_text_of_absence(effect, a);
 
     if (effect->overdue != NULL)
-        text = arena_printf(a, "%s, the stop of %s ran into its timeout", text, effect->overdue);
+        text = arena_printf(a, "%s, the stop of %s timed out", text, effect->overdue);
     if (effect->open)
         return arena_printf(a, "%s, %s", text, now);
     text = arena_printf(a, "%s%s", text, outcome_of(effect, a));

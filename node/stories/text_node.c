@@ -4,14 +4,14 @@
 #include "base/format/duration.h"
 #include "node/stories/text.h"
 
-static struct telling titled(const struct story *s, const char *kind, enum sign sign,
-                             const char *rest, struct arena *a)
+static struct story_text titled(const struct story *s, const char *kind, enum sign sign,
+                                const char *rest, struct arena *a)
 {
-    return (struct telling){
+    return (struct story_text){
         kind, sign, arena_printf(a, "%s %s", s->name != NULL ? s->name : "A node", rest), ""};
 }
 
-static struct telling departure_title(const struct story *s, struct arena *a)
+static struct story_text departure_title(const struct story *s, struct arena *a)
 {
     switch (s->cause) {
     case CAUSE_NODE_LEASE_EXPIRED:
@@ -19,7 +19,7 @@ static struct telling departure_title(const struct story *s, struct arena *a)
     case CAUSE_NODE_STOPPED:
         return titled(s, "node-stopped", SIGN_OFF, "was stopped", a);
     case CAUSE_NODE_RESTARTED:
-        return titled(s, "node-restarted", SIGN_WARNING, "started anew", a);
+        return titled(s, "node-restarted", SIGN_WARNING, "restarted", a);
     case CAUSE_NONE:
         break;
     default:
@@ -41,11 +41,11 @@ static const char *fencing_in_words(const struct story *s)
 {
     switch (s->fencing) {
     case CAUSE_FENCING_BEGUN:
-        return s->over ? NULL : "Its fence devices are being used";
+        return s->over ? NULL : "Fencing is in progress";
     case CAUSE_FENCING_FAILED:
-        return "It could not be switched off";
+        return "The node could not be powered off";
     case CAUSE_FENCED:
-        return "Its fence devices switched it off";
+        return "Its fence devices powered it off";
     case CAUSE_FENCING_CONFIRMED:
         return "An operator confirmed that it is off";
     default:
@@ -55,50 +55,52 @@ static const char *fencing_in_words(const struct story *s)
 
 static const char *left_behind(const struct story *s, struct arena *a)
 {
-    return s->names.count > 0 ? telling_names(&s->names, a) : "Some groups";
+    return s->names.count > 0 ? story_text_names(&s->names, a) : "Some groups";
 }
 
-static struct telling of_departure(const struct story *s, struct arena *a)
+static struct story_text of_departure(const struct story *s, struct arena *a)
 {
-    struct telling t = departure_title(s, a);
+    struct story_text t = departure_title(s, a);
     struct phrase phrase;
 
-    telling_add_author(&t, s, a);
+    story_text_add_author(&t, s, a);
     if (s->cause == CAUSE_NODE_RESTARTED)
-        telling_add(&t, a, "It was back before it was declared down, and what ran there had ended");
+        story_text_add(
+            &t, a, "The node returned before it was declared down, but its services had stopped");
     if (s->silence.ms != 0 && s->cause != CAUSE_NODE_STOPPED &&
         (s->cause == CAUSE_NODE_LEASE_EXPIRED || s->by == NULL))
-        telling_add(&t, a,
-                    arena_printf(a, "It was not heard of for %s", text_duration(a, s->silence.ms)));
+        story_text_add(
+            &t, a, arena_printf(a, "It was unreachable for %s", text_duration(a, s->silence.ms)));
     if (fencing_in_words(s) != NULL)
-        telling_add(&t, a, fencing_in_words(s));
+        story_text_add(&t, a, fencing_in_words(s));
     if (s->drain == CAUSE_DRAIN_FAILED)
-        telling_add(&t, a, arena_printf(a, "%s could not move away first", left_behind(s, a)));
+        story_text_add(&t, a, arena_printf(a, "%s could not move away first", left_behind(s, a)));
     if (s->lapse != CAUSE_NONE)
-        telling_add(&t, a,
-                    arena_printf(a, "By its own word %s, for %s",
-                                 cause_text(s->lapse, s->name, &phrase),
-                                 text_duration(a, s->lapse_ms)));
+        story_text_add(&t, a,
+                       arena_printf(a, "The node reported that %s, for %s",
+                                    cause_text(s->lapse, s->name, &phrase),
+                                    text_duration(a, s->lapse_ms)));
     return t;
 }
 
-static struct telling of_arrival(const struct story *s, struct arena *a)
+static struct story_text of_arrival(const struct story *s, struct arena *a)
 {
-    struct telling t = {"node-up", SIGN_OK,
-                        arena_printf(a, "%s came %s", telling_names(&s->names, a),
-                                     s->absence_ms != 0 ? "back" : "up"),
-                        ""};
+    struct story_text t = {"node-up", SIGN_OK,
+                           arena_printf(a, "%s came %s", story_text_names(&s->names, a),
+                                        s->absence_ms != 0 ? "back" : "up"),
+                           ""};
 
     if (s->absence_ms != 0)
-        telling_add(&t, a, arena_printf(a, "It was away for %s", text_duration(a, s->absence_ms)));
+        story_text_add(&t, a,
+                       arena_printf(a, "It was away for %s", text_duration(a, s->absence_ms)));
     return t;
 }
 
-static struct telling of_pause(const struct story *s, struct arena *a)
+static struct story_text of_pause(const struct story *s, struct arena *a)
 {
     switch (s->drain) {
     case CAUSE_DRAIN:
-        return s->over ? titled(s, "node-drained", SIGN_OFF, "was drained in part", a)
+        return s->over ? titled(s, "node-drained", SIGN_OFF, "was partly drained", a)
                        : titled(s, "node-drained", SIGN_BUSY, "is being drained", a);
     case CAUSE_DRAIN_COMPLETED:
         return titled(s, "node-drained", SIGN_OK, "was drained", a);
@@ -120,11 +122,11 @@ static const char *utc_time(uint64_t ms, bool with_day, struct arena *a)
     return arena_printf(a, "%s", text);
 }
 
-static void add_nodes(struct telling *t, const struct story_names *nodes, const char *did,
+static void add_nodes(struct story_text *t, const struct story_names *nodes, const char *did,
                       struct arena *a)
 {
     if (nodes->count > 0)
-        telling_add(t, a, arena_printf(a, "%s %s", telling_names(nodes, a), did));
+        story_text_add(t, a, arena_printf(a, "%s %s", story_text_names(nodes, a), did));
 }
 
 static bool has_stopped_any(const struct story *s)
@@ -135,31 +137,31 @@ static bool has_stopped_any(const struct story *s)
     return false;
 }
 
-static struct telling of_outage(const struct story *s, struct arena *a)
+static struct story_text of_outage(const struct story *s, struct arena *a)
 {
     enum { DAY_MS = 24 * 3600 * 1000 };
     const struct outage *o = s->outage;
     const char *length = text_duration(a, o->to_ms - o->from_ms);
     bool with_day = o->from_ms / DAY_MS != o->to_ms / DAY_MS;
-    struct telling t = {"outage", SIGN_WARNING, NULL, ""};
+    struct story_text t = {"outage", SIGN_WARNING, NULL, ""};
 
     t.title = o->is_total ? arena_printf(a, "The whole cluster was down for %s", length)
-                          : arena_printf(a, "No majority for %s%s", length,
+                          : arena_printf(a, "No quorum for %s%s", length,
                                          has_stopped_any(s) ? ": all services stopped" : "");
-    telling_add(&t, a,
-                arena_printf(a, "From %s to %s UTC the cluster could decide nothing%s",
-                             utc_time(o->from_ms, with_day, a), utc_time(o->to_ms, with_day, a),
-                             o->is_total ? ""
-                                         : ": too few nodes ran or reached each other, or they "
-                                           "stalled"));
+    story_text_add(&t, a,
+                   arena_printf(a, "From %s to %s UTC the cluster could commit nothing%s",
+                                utc_time(o->from_ms, with_day, a), utc_time(o->to_ms, with_day, a),
+                                o->is_total ? ""
+                                            : ": too few nodes ran or reached each other, or they "
+                                              "stalled"));
     add_nodes(&t, &o->returned, "came back", a);
-    add_nodes(&t, &o->restarted, "started anew", a);
+    add_nodes(&t, &o->restarted, "restarted", a);
     add_nodes(&t, &o->lost, "stayed silent, and could be declared lost only afterwards", a);
     return t;
 }
 
-/* Tell what happened to nodes in a story that was taken for an outage at first. */
-static struct telling of_jump(const struct story *s, struct arena *a)
+/* Describe what happened to nodes in a story that was taken for an outage at first. */
+static struct story_text of_jump(const struct story *s, struct arena *a)
 {
     const struct outage *o = s->outage;
     const struct {
@@ -168,30 +170,31 @@ static struct telling of_jump(const struct story *s, struct arena *a)
         enum sign sign;
     } parts[] = {
         {&o->lost, "node-lost", o->lost.count > 1 ? "were lost" : "was lost", SIGN_WARNING},
-        {&o->restarted, "node-restarted", "started anew", SIGN_WARNING},
+        {&o->restarted, "node-restarted", "restarted", SIGN_WARNING},
         {&o->returned, "node-up", "came back", SIGN_OK}};
-    struct telling t = {"lapse", SIGN_WARNING, "A lease ran out", ""};
+    struct story_text t = {"lapse", SIGN_WARNING, "A lease expired", ""};
     bool has_title = false;
 
     for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
         if (parts[i].nodes->count == 0)
             continue;
-        const char *said = arena_printf(a, "%s %s", telling_names(parts[i].nodes, a), parts[i].did);
+        const char *said =
+            arena_printf(a, "%s %s", story_text_names(parts[i].nodes, a), parts[i].did);
         if (has_title)
-            telling_add(&t, a, said);
+            story_text_add(&t, a, said);
         else
-            t = (struct telling){parts[i].kind, parts[i].sign, said, ""};
+            t = (struct story_text){parts[i].kind, parts[i].sign, said, ""};
         has_title = true;
     }
-    telling_add(&t, a,
-                arena_printf(a, "Just before, the cluster's clock had jumped ahead by %s",
-                             text_duration(a, o->jump_ms)));
+    story_text_add(&t, a,
+                   arena_printf(a, "Just before, the cluster's clock had jumped ahead by %s",
+                                text_duration(a, o->jump_ms)));
     return t;
 }
 
-struct telling telling_of_node(const struct story *s, struct arena *a)
+struct story_text story_text_of_node(const struct story *s, struct arena *a)
 {
-    struct telling t;
+    struct story_text t;
 
     switch (s->kind) {
     case STORY_DEPARTURE:
@@ -203,7 +206,7 @@ struct telling telling_of_node(const struct story *s, struct arena *a)
     case STORY_PAUSE:
         t = of_pause(s, a);
         if (s->drain == CAUSE_DRAIN_FAILED)
-            telling_add(&t, a, arena_printf(a, "%s stayed there", left_behind(s, a)));
+            story_text_add(&t, a, arena_printf(a, "%s stayed there", left_behind(s, a)));
         break;
     case STORY_RESUME:
         t = titled(s, "node-resumed", SIGN_OK, "was resumed", a);
@@ -212,9 +215,9 @@ struct telling telling_of_node(const struct story *s, struct arena *a)
         t = titled(s, "node-evicted", SIGN_OFF, "was evicted", a);
         break;
     default:
-        t = (struct telling){"recovery", SIGN_WARNING, "The cluster was recovered",
-                             "A majority was lost for good, and the cluster went on without it."};
+        t = (struct story_text){"recovery", SIGN_WARNING, "The cluster was recovered",
+                                "Quorum was permanently lost, and an operator forced a recovery."};
     }
-    telling_add_author(&t, s, a);
+    story_text_add_author(&t, s, a);
     return t;
 }

@@ -14,18 +14,18 @@ static const struct note {
     {OBJECT_NODE, CAUSE_JOINED, SIGN_OK, "@ was added"},
     {OBJECT_NODE, CAUSE_QUARANTINED, SIGN_WARNING, "@ was put in quarantine"},
     {OBJECT_NODE, CAUSE_QUARANTINE_ENDED, SIGN_OK, "The quarantine of @ ended"},
-    {OBJECT_NODE, CAUSE_POWER_ON_FAILED, SIGN_WARNING, "@ could not be switched on again"},
-    {OBJECT_NODE, CAUSE_DISK_LOW, SIGN_WARNING, "The disk of @ ran out of room"},
-    {OBJECT_NODE, CAUSE_DISK_ROOM, SIGN_OK, "The disk of @ had room again"},
+    {OBJECT_NODE, CAUSE_POWER_ON_FAILED, SIGN_WARNING, "@ could not be powered on again"},
+    {OBJECT_NODE, CAUSE_DISK_LOW, SIGN_WARNING, "The disk of @ ran out of space"},
+    {OBJECT_NODE, CAUSE_DISK_ROOM, SIGN_OK, "The disk of @ had free space again"},
     {OBJECT_NODE, CAUSE_DAEMON_RESTARTED, SIGN_OK,
-     "The daemon of @ was restarted, and its services ran on"},
-    {OBJECT_NODE, CAUSE_RULES_CUT_OFF, SIGN_WARNING, "The cluster's rules were cut off"},
-    {OBJECT_GROUP, CAUSE_RULES_CUT_OFF, SIGN_WARNING, "The cluster's rules were cut off at @"},
+     "The daemon of @ was restarted, and its services kept running"},
+    {OBJECT_NODE, CAUSE_RULES_CUT_OFF, SIGN_WARNING, "The scheduler did not converge"},
+    {OBJECT_GROUP, CAUSE_RULES_CUT_OFF, SIGN_WARNING, "The scheduler did not converge at @"},
     {OBJECT_RESOURCE, CAUSE_MAINTENANCE_BEGUN, SIGN_OFF, "@ was put into maintenance"},
     {OBJECT_RESOURCE, CAUSE_MAINTENANCE_ENDED, SIGN_OK, "The maintenance of @ ended"},
-    {OBJECT_RESOURCE, CAUSE_EMBEDDED_FAILURE, SIGN_WARNING, "Something within @ failed"},
-    {OBJECT_RESOURCE, CAUSE_EMBEDDED_RECOVERED, SIGN_OK, "What had failed within @ was well again"},
-    {OBJECT_INTERFACE, CAUSE_LINK_CHANGED, SIGN_OK, "@ got its link"},
+    {OBJECT_RESOURCE, CAUSE_EMBEDDED_FAILURE, SIGN_WARNING, "A component inside @ failed"},
+    {OBJECT_RESOURCE, CAUSE_EMBEDDED_RECOVERED, SIGN_OK, "The failed component inside @ recovered"},
+    {OBJECT_INTERFACE, CAUSE_LINK_CHANGED, SIGN_OK, "@ regained its link"},
 };
 static const struct note link_lost = {OBJECT_INTERFACE, CAUSE_LINK_CHANGED, SIGN_WARNING,
                                       "@ lost its link"};
@@ -40,20 +40,20 @@ static const struct note *note_of(const struct event *e)
     return NULL;
 }
 
-bool telling_has_note(const struct event *e)
+bool story_text_has_note(const struct event *e)
 {
     return note_of(e) != NULL;
 }
 
-struct telling telling_of_note(const struct story *s, struct arena *a)
+struct story_text story_text_of_note(const struct story *s, struct arena *a)
 {
     const struct note *note = note_of(&s->events[0]->event);
     struct phrase phrase;
-    struct telling t = {cause_name(s->cause), note->sign,
-                        arena_printf(a, "%s", phrase_fill(note->title, s->name, NULL, &phrase)),
-                        ""};
+    struct story_text t = {cause_name(s->cause), note->sign,
+                           arena_printf(a, "%s", phrase_fill(note->title, s->name, NULL, &phrase)),
+                           ""};
 
-    telling_add_author(&t, s, a);
+    story_text_add_author(&t, s, a);
     return t;
 }
 
@@ -93,27 +93,28 @@ static const char *changes_in_words(const struct story_names *changes, struct ar
     return arena_printf(a, "Changed: %s%s", text, changes->has_more ? "; and more" : "");
 }
 
-struct telling telling_of_settings(const struct story *s, struct arena *a)
+struct story_text story_text_of_settings(const struct story *s, struct arena *a)
 {
     const struct sitting *sitting = s->sitting;
     unsigned created = objects_in(sitting->created), deleted = objects_in(sitting->deleted);
-    struct telling t = {"settings", deleted > 0 ? SIGN_OFF : SIGN_OK, NULL, ""};
+    struct story_text t = {"settings", deleted > 0 ? SIGN_OFF : SIGN_OK, NULL, ""};
     const char *creations = objects_were(sitting->created, &sitting->created_names, "created", a);
     const char *deletions = objects_were(sitting->deleted, &sitting->deleted_names, "deleted", a);
 
     if (created + deleted == 0)
-        t.title = arena_printf(a, "Settings of %s were changed", telling_names(&s->names, a));
+        t.title = arena_printf(a, "Settings of %s were changed", story_text_names(&s->names, a));
     else if (created > 0 && deleted > 0)
         t.title = arena_printf(a, "%s, and %s", deletions, creations);
     else
         t.title = created > 0 ? creations : deletions;
     if (created > 1)
-        telling_add(&t, a, arena_printf(a, "New: %s", telling_names(&sitting->created_names, a)));
+        story_text_add(&t, a,
+                       arena_printf(a, "New: %s", story_text_names(&sitting->created_names, a)));
     if (deleted > (created == 0))
-        telling_add(&t, a,
-                    arena_printf(a, "Deleted: %s", telling_names(&sitting->deleted_names, a)));
+        story_text_add(
+            &t, a, arena_printf(a, "Deleted: %s", story_text_names(&sitting->deleted_names, a)));
     if (sitting->changes.count > 0)
-        telling_add(&t, a, changes_in_words(&sitting->changes, a));
-    telling_add_author(&t, s, a);
+        story_text_add(&t, a, changes_in_words(&sitting->changes, a));
+    story_text_add_author(&t, s, a);
     return t;
 }

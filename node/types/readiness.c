@@ -4,7 +4,7 @@
 
 #include "resources/schema/types.h"
 
-/* Return whether `name` is one of `names`, which have blanks between them. */
+/* Return whether `name` is one of `names`, which have spaces between them. */
 static bool is_among(const char *name, const char *names)
 {
     for (size_t len; *names != '\0'; names += len + (names[len] == ' ')) {

@@ -2,7 +2,7 @@
  * they are shown, and what becomes of a mask that is written back.
  *
  * Invariant: no answer depends on the value of a secret, except that a value "file:/path" is shown.
- * Texts of services and agents have their secrets struck out before they get into the state
+ * Texts of services and agents have their secrets redacted before they get into the state
  * (resources/os/secret_values.h). Any thread that may read the state. */
 #ifndef HOLDFAST_NODE_TYPES_REDACT_H
 #define HOLDFAST_NODE_TYPES_REDACT_H
@@ -34,7 +34,7 @@ struct secret_place {
 };
 /* Returns whether to go on. */
 typedef bool (*secret_visitor)(const struct secret_place *place, void *data);
-/* Visit the secrets of `r`, or those of the whole state. Return false if the visitor has. */
+/* Visit the secrets of `r`, or those of the whole state. Return false if the web user has. */
 bool secrets_visit_resource(const struct cluster *c, const struct resource *r, secret_visitor visit,
                             void *data);
 bool secrets_visit(const struct cluster *c, secret_visitor visit, void *data);

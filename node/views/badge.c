@@ -32,7 +32,7 @@ static const char *word_of_wait(enum cause wait)
     case CAUSE_WAITS_FOR_LOCK:
         return "waits for a lock";
     case CAUSE_WAITS_FOR_CAPACITY:
-        return "waits for room";
+        return "waits for capacity";
     case CAUSE_WAITS_FOR_NODE:
         return "waits for a node";
     default:
@@ -93,7 +93,7 @@ struct badge badge_of_group(const struct view *v, const struct group *g, bool qu
     if (g->state == GROUP_PENDING && view_obstructed_resource(g) != NULL)
         return (struct badge){SIGN_CRITICAL, "cannot be stopped"};
     if (g->ending_ms != 0)
-        return (struct badge){SIGN_WARNING, "may still be ending"};
+        return (struct badge){SIGN_WARNING, "may still be stopping"};
     if (operation_runs(&g->operation))
         return (struct badge){SIGN_BUSY, word_of_operation(v, g, a)};
     if (badge_has_failed_as_planned(g))

@@ -1,4 +1,4 @@
-/* How a group, a resource or a node stands, as a mark and a word that any console can show:
+/* How a group, a resource or a node stands, as a badge and a word that any console can show:
  * docs/api/overview.md. Pure. */
 #ifndef HOLDFAST_NODE_VIEWS_BADGE_H
 #define HOLDFAST_NODE_VIEWS_BADGE_H
@@ -16,7 +16,7 @@ struct badge {
 /* Without a `quorum` the state is only what was last known, and nothing is shown as running. */
 struct badge badge_of_group(const struct view *v, const struct group *g, bool quorum,
                             struct arena *a);
-/* Return whether `g` has been Pending for BADGE_LATE_MS, with nothing else to be told of it. */
+/* Return whether `g` has been Pending for BADGE_LATE_MS, with nothing else to report. */
 bool badge_is_late(const struct group *g, uint64_t now_ms);
 /* Get the mark of such a group: critical unless a stop was asked for. */
 enum sign badge_sign_when_late(const struct group *g);
@@ -25,11 +25,11 @@ enum sign badge_of_resource(const struct resource *r, bool quorum);
 bool badge_has_failed_as_planned(const struct group *g);
 /* Return whether `g` has been so for BADGE_OVERDUE_MS: the maintenance may be forgotten. */
 bool badge_is_overdue(const struct group *g, uint64_t now_ms);
-/* Get the first resource of `g` that is not as wanted; NULL: all are. */
+/* Get the first resource of `g` that is not as desired; NULL: all are. */
 const struct resource *badge_culprit(const struct group *g);
 /* Get the first resource of `g` that has lost its state; NULL: none has. */
 const struct resource *badge_lost_state(const struct group *g);
-/* Return whether `n` is off for maintenance: it was paused, and then stopped in order. */
+/* Return whether `n` is off for maintenance: it was paused, and then stopped gracefully. */
 bool badge_is_off_as_planned(const struct node *n);
 bool badge_owns_groups(const struct cluster *c, const struct node *n);
 /* Return whether all groups of `n` are Offline. A completed drain does not tell: the move of an

@@ -122,7 +122,7 @@ const struct event *view_kept_event(const struct view *v, uint64_t number)
 
     if (number <= total && total - number < count)
         return cluster_event(v->cluster, count - 1 - (unsigned)(total - number));
-    return v->chronicle != NULL ? archive_event(chronicle_archive(v->chronicle), number) : NULL;
+    return v->story_log != NULL ? archive_event(story_log_archive(v->story_log), number) : NULL;
 }
 
 void view_events(const struct view *v, uint64_t since, uint64_t before, uint32_t limit,

@@ -28,7 +28,7 @@ static const struct resource *pinned_resource(const struct group *g)
     return NULL;
 }
 
-/* Tell a lasting obstacle first: resuming a node does not help if it is no possible owner. */
+/* Report a lasting obstacle first: resuming a node does not help if it is no possible owner. */
 static const char *exclusion_text(const struct cluster *c, const struct group *g,
                                   const struct candidate *excluded, struct arena *a)
 {
@@ -39,7 +39,7 @@ static const char *exclusion_text(const struct cluster *c, const struct group *g
     if (excluded->rule == PLACEMENT_WITNESS)
         return arena_printf(a, "%s is a witness", node);
     if (r != NULL)
-        return arena_printf(a, "%s is no possible owner of %s", node, r->name);
+        return arena_printf(a, "%s is not a possible owner of %s", node, r->name);
     if (excluded->rule == PLACEMENT_TYPE_MISSING)
         return arena_printf(a, "%s lacks the type %s", node, g->resources[excluded->value]->type);
     if (excluded->rule == PLACEMENT_REFUSED_BY_HANDLER)
@@ -80,13 +80,13 @@ const char *move_blocker_after_drain(const struct cluster *c, const struct group
     if (owner->drain != DRAIN_FAILED)
         return NULL;
     if (g->drain_failed)
-        return g->why.cause == CAUSE_STAYED_ONLINE ? "it could not be stopped, and runs on"
+        return g->why.cause == CAUSE_STAYED_ONLINE ? "it could not be stopped, and is still running"
                                                    : "its move failed, and it came back";
     for (unsigned i = 0; heeds_locks && i < g->resource_count; i++)
         if (g->resources[i]->locked)
             return arena_printf(a, "%s is locked", g->resources[i]->name);
     const char *reason = move_blocker_reason(c, g, a);
-    return reason != NULL ? reason : "it could not move then, and can now";
+    return reason != NULL ? reason : "it could not move during the drain, but can now";
 }
 
 const char *move_blocker_behind_refusal(const struct cluster *c, const struct reply *reply,

@@ -1,13 +1,13 @@
-/* Why a group cannot leave its node, in words: for refusals, rehearsals, `why` and what needs care.
- * The words speak of the state as it is now. Pure; texts are static, or in the arena. */
+/* Why a group cannot leave its node, in words: for refusals, dry runs, `why` and what needs
+ * attention. The words speak of the state as it is now. Pure; texts are static, or in the arena. */
 #ifndef HOLDFAST_NODE_VIEWS_MOVE_BLOCKERS_H
 #define HOLDFAST_NODE_VIEWS_MOVE_BLOCKERS_H
 
 #include "base/value.h"
 #include "groupmgr/groupmgr.h"
 
-/* Get why no other node can take `g`: "redis may run only on n3", "n1 is paused; n2 has not enough
- * room". NULL: one can. */
+/* Get why no other node can take `g`: "redis may run only on n3", "n1 is paused; n2 is
+ * down". NULL: one can. */
 const char *move_blocker_reason(const struct cluster *c, const struct group *g, struct arena *a);
 
 /* Get why a failed drain has left `g` on its owner. NULL: no failed drain has. */

@@ -31,7 +31,7 @@ static const struct event *first_event_of(const struct view *v, uint64_t last)
 }
 
 /* Find the first event of the operation that ends with the event `last` in which a resource failed
- * while it was to stop, or did not stop or start as it was told; NULL: none. */
+ * while it was to stop, or did not stop or start as it was instructed; NULL: none. */
 static const struct event *find_deviation(const struct view *v, uint64_t last)
 {
     const struct event *end = view_kept_event(v, last), *found = NULL, *e;

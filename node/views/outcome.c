@@ -25,10 +25,10 @@ static const char *fault_in_words(const struct view *v, const struct outcome_fau
                                   struct arena *a)
 {
     static const char *const what[] = {
-        [FAULT_ENDED] = "stopped by itself",
+        [FAULT_ENDED] = "exited without a stop request",
         [FAULT_FAILED] = "failed",
         [FAULT_STAYED] = "could not be stopped, and stays online",
-        [FAULT_STOP] = "did not stop as it was told",
+        [FAULT_STOP] = "did not stop as requested",
         [FAULT_STATE_LOST] = "runs, but has lost its state",
     };
     bool said = f->text != NULL && f->text[0] != '\0';
@@ -45,7 +45,7 @@ static const char *cause_in_words(const struct view *v, const struct outcome *o,
     return cause_text(o->cause, view_node_name(v, o->owner), ret);
 }
 
-/* Tell why a call failed in which no resource was at fault. */
+/* Describe why a call failed in which no resource was at fault. */
 static const char *miss_in_words(const struct view *v, const struct outcome *o, struct arena *a)
 {
     const struct group *g = cluster_group(v->cluster, o->group);

@@ -58,29 +58,29 @@ static const char *cause_text_of_group(enum cause cause, enum command_kind comma
     case CAUSE_CREATED:
         return command == COMMAND_RESOURCE_CREATE ? "a resource was created in it" : NULL;
     case CAUSE_DELETED:
-        return command == COMMAND_RESOURCE_DELETE ? "a resource of it was deleted" : NULL;
+        return command == COMMAND_RESOURCE_DELETE ? "one of its resources was deleted" : NULL;
     case CAUSE_CONFIGURED:
         return command == COMMAND_RESOURCE_MOVE ? "a resource was moved to or from it" : NULL;
     case CAUSE_FAILED:
         return "# failed";
     case CAUSE_FAILOVER:
-        return "# failed on @, and no restart there was left to try";
+        return "# failed on @, and had no restarts left there";
     case CAUSE_CANNOT_ONLINE_HERE:
         return "# cannot come online on @";
     case CAUSE_CANNOT_ONLINE_ANYWHERE:
         return "# cannot come online on any node";
     case CAUSE_PROVIDER_FAILED:
-        return "something that # depends on failed";
+        return "a dependency of # failed";
     case CAUSE_RESTART:
         return "# is restarted after a failure";
     case CAUSE_EARLY_RETRY:
         return "# is tried again";
     case CAUSE_STAYED_ONLINE:
-        return "# could not be stopped, and runs on";
+        return "# could not be stopped, and is still running";
     case CAUSE_ENDED_ITSELF:
-        return "# has stopped by itself, in good order";
+        return "# exited cleanly without a stop request";
     case CAUSE_PROVIDER_ENDED:
-        return "something that # depends on has stopped by itself";
+        return "a dependency of # exited without a stop request";
     case CAUSE_MAINTENANCE_ENDED:
         return "the maintenance of # is over";
     default:
@@ -95,13 +95,13 @@ static const char *cause_text_by_state(enum object_kind object, const char *stat
     if (state == NULL)
         return NULL;
     if (strcmp(state, "Online") == 0)
-        return "its start has ended well";
+        return "it started successfully";
     if (strcmp(state, "Offline") == 0)
-        return "it was taken offline, and has ended";
+        return "it was taken offline, and has stopped";
     if (object == OBJECT_GROUP && strcmp(state, "PartialOnline") == 0)
         return "some of its resources run, and some do not";
     if (object == OBJECT_GROUP && strcmp(state, "Failed") == 0)
-        return "# has failed, and nothing more is under way";
+        return "# has failed, and no recovery is in progress";
     return NULL;
 }
 
@@ -112,9 +112,9 @@ const char *view_cause_text(const struct said *said, struct phrase *ret)
     if (said->object == OBJECT_GROUP)
         text = cause_text_of_group(said->cause, said->command);
     if (said->object == OBJECT_INTERFACE && said->cause == CAUSE_CONFIGURED)
-        text = "its node reports other settings";
+        text = "its node reports changed settings";
     if (said->object == OBJECT_INTERFACE && said->cause == CAUSE_RENAMED)
-        text = "its node has another name";
+        text = "its node was renamed";
     if (said->cause == CAUSE_REPORTED ||
         (said->cause == CAUSE_OPERATION_ENDED && said->object == OBJECT_GROUP))
         text = cause_text_by_state(said->object, said->state);
@@ -127,8 +127,9 @@ const char *view_nowhere_text(const struct candidate *candidates, unsigned count
 {
     for (unsigned i = 0; i < count; i++) {
         if (candidates[i].rule == PLACEMENT_OWNER_ENDING)
-            return phrase_fill("other nodes wait for the TerminateBudget: @ may still be ending it",
-                               owner, NULL, ret);
+            return phrase_fill(
+                "other nodes wait for the TerminateBudget: @ may still be stopping it", owner, NULL,
+                ret);
         if (candidates[i].rule == PLACEMENT_OWNER_NOT_FENCED)
             return phrase_fill("other nodes wait until @ is known to be off", owner, NULL, ret);
     }
@@ -234,9 +235,9 @@ static const char *past_cause_text(enum cause cause)
     case CAUSE_NODE_LEAVING:
         return "@ was about to stop";
     case CAUSE_FAILBACK:
-        return "it went back to a node that it prefers, or was drained from";
+        return "it failed back to a preferred or previously drained node";
     case CAUSE_RETURNED:
-        return "the move failed: it went back to where it was";
+        return "the move failed: it returned to its previous node";
     default:
         return NULL;
     }
@@ -292,7 +293,7 @@ void view_why_resource_is(const struct view *v, const char *key, const struct re
     write_why(key, why, view_cause_text(&said, &phrase), s);
 }
 
-/* Get the time at which the exclusion of a node ends by itself; 0: it does not. */
+/* Get the time at which the exclusion of a node expires; 0: it does not. */
 static uint64_t excluded_until_ms(const struct view *v, const struct candidate *c)
 {
     const struct node *n = cluster_node(v->cluster, c->node);

@@ -69,8 +69,8 @@ uint64_t view_copy_as_of_ms(const struct view *v);
 bool view_copy_has_data(const struct view *v);
 /* Get where other machines reach this node, in `text`, if the cluster is open; else NULL. */
 const char *view_open_at(const struct view *v, char *text, size_t size);
-/* Get why this node refused the data folder of `n` when the daemon of `n` was started. NULL unless
- * the refusal may be the reason why `n` is down. */
+/* Get why this node refused the data directory of `n` when the daemon of `n` was started. NULL
+ * unless the refusal may be the reason why `n` is down. */
 const char *view_node_refused(const struct view *v, const struct node *n);
 /* Get the first resource of `g` that is Failed, or whose end waits for something; NULL: none. */
 const struct resource *view_failed_resource(const struct group *g);

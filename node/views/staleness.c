@@ -1,4 +1,4 @@
-/* Shows how current this node's copy of the state is. Without a leader the copy is outdated, and
+/* Shows how current this node's replica is. Without a leader the copy is outdated, and
  * even what it says about this node's own services may no longer be true. */
 #include "base/clock.h"
 #include "consensus/consensus.h"

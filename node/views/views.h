@@ -6,7 +6,7 @@
 #include "groupmgr/groupmgr.h"
 
 struct aio_limit;
-struct chronicle;
+struct story_log;
 struct config;
 struct consensus;
 struct executor;
@@ -19,7 +19,7 @@ struct self_report;
 struct type;
 
 /* Sources of a view. If the view shows another time, the members that describe the present are
- * NULL. view_whatif_event(), which shows a copy of the state, uses only `cluster`. */
+ * NULL. view_whatif_event(), which shows a replica, uses only `cluster`. */
 struct view {
     struct cluster *cluster;
     struct consensus *consensus;
@@ -34,7 +34,7 @@ struct view {
     const struct peers *peers;
     const struct keyring *keyring;
     const struct aio_limit *aio_room;
-    const struct chronicle *chronicle; /* Of `cluster`; NULL: there are only its kept events. */
+    const struct story_log *story_log; /* Of `cluster`; NULL: there are only its kept events. */
 };
 
 /* How much of an object a list shows. */
@@ -88,10 +88,10 @@ void view_event(const struct view *v, const struct event *e, uint64_t number, bo
 /* Show an event of a what-if, `after_ms` after its beginning. */
 void view_whatif_event(const struct view *v, const struct event *e, uint64_t after_ms,
                        struct sink *s);
-/* Get the kept event with this number, from the state or the chronicle; NULL: it is not kept. The
+/* Get the kept event with this number, from the state or the story log; NULL: it is not kept. The
  * numbers of the kept events have no gaps, and end with cluster_event_total(). */
 const struct event *view_kept_event(const struct view *v, uint64_t number);
-/* Events that one call writes at most, so that its turn of the loop stays short. */
+/* Events that one call writes at most, so that its loop iteration stays short. */
 enum { EVENTS_AT_ONCE_MAX = 2048 };
 /* The newest `limit` events after command index `since` whose numbers are below `before`. */
 void view_events(const struct view *v, uint64_t since, uint64_t before, uint32_t limit,
@@ -107,10 +107,10 @@ void view_why_node(const struct view *v, const struct node *n, struct sink *s);
 /* Fence devices, with secrets masked, and the state of each node's fencing. */
 void view_fencing(const struct view *v, struct sink *s);
 void view_status(const struct view *v, struct sink *s);
-/* Write what needs care: docs/reference/attention.md. Only for a view of the present. */
+/* Write what needs attention: docs/reference/attention.md. Only for a view of the present. */
 void view_attention(const struct view *v, struct sink *s);
 /* Write all that a console shows, as of the wall-clock time `now_ms`: docs/api/overview.md, which
- * also tells of `known`. */
+ * also explains `known`. */
 void view_overview(const struct view *v, uint64_t now_ms, const char *known, struct sink *s);
 /* Write the first `limit` stories whose position is below `before`, or one story with all its
  * effects. view_story() returns false, and writes nothing, if the story is not kept. */

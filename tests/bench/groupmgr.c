@@ -25,7 +25,7 @@ enum { DRAIN_RATIO_MAX = 4 }; /* The bound of measure_drains(). */
 struct bench {
     struct cluster *cluster;
     uint64_t now_ms;
-    struct chronicle *chronicle; /* Is fed with each command; NULL: none. */
+    struct story_log *story_log; /* Is fed with each command; NULL: none. */
     double folding_s;            /* The time that this has taken. */
     bool check;
     bool failed;
@@ -66,10 +66,10 @@ static void apply(struct bench *b, const struct command *cmd, uint32_t expected)
 
     b->now_ms += STEP_MS;
     cluster_apply(b->cluster, b->now_ms, cmd, &reply);
-    if (b->chronicle != NULL) {
+    if (b->story_log != NULL) {
         double start = seconds();
 
-        chronicle_on_command(b->chronicle, b->cluster, cmd);
+        story_log_on_command(b->story_log, b->cluster, cmd);
         b->folding_s += seconds() - start;
     }
     if (reply.code == expected)
@@ -626,7 +626,7 @@ static void measure_forecast(struct bench *b)
 /* The best of a few: consoles ask again and again. */
 static void tell_overview(struct bench *b, const char *what)
 {
-    const struct view v = {.cluster = b->cluster, .chronicle = b->chronicle};
+    const struct view v = {.cluster = b->cluster, .story_log = b->story_log};
     double best = 1e9;
 
     for (unsigned i = 0; i < 10; i++) {
@@ -647,8 +647,8 @@ static void measure_overview(struct bench *b)
 {
     double took = 0;
 
-    b->chronicle = chronicle_new();
-    chronicle_on_snapshot(b->chronicle, b->cluster);
+    b->story_log = story_log_new();
+    story_log_on_snapshot(b->story_log, b->cluster);
     tell_overview(b, "overview");
     for (uint32_t id = NODES / 3 + 1; id <= NODES / 2; id++)
         took += lose_node(b, id);
@@ -656,8 +656,8 @@ static void measure_overview(struct bench *b)
     tell(b, "  of that for stories and the archive", b->folding_s * 1e3, "ms", 0);
     tell_overview(b, "overview during that failover");
     settle_all(b);
-    chronicle_free(b->chronicle);
-    b->chronicle = NULL;
+    story_log_free(b->story_log);
+    b->story_log = NULL;
 }
 
 static void measure_snapshot(struct bench *b)

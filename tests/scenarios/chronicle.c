@@ -1,4 +1,4 @@
-/* Holds the chronicle (node/stories/) against the state after each command of each scenario: its
+/* Holds the story log (node/stories/) against the state after each command of each scenario: its
  * stories must miss no trouble, and must end when the trouble does. */
 #include "node/stories/stories.h"
 
@@ -13,14 +13,14 @@ static bool is_as_wanted(const struct group *g)
 
 static void check_story(struct stage *s, const struct story *story, struct arena *a)
 {
-    const char *title = telling_of_story(story, a).title;
+    const char *title = story_text_of(story, a).title;
 
     if (story->incomplete || (story->older != NULL && story->older->id >= story->id))
         stage_alarm(s, "the story \"%s\" is incomplete or out of order", title);
     for (unsigned i = 0; i < story->effect_count; i++) {
         const struct effect *effect = story->effects[i];
         const struct group *g = cluster_group(s->cluster, effect->group);
-        const char *text = telling_of_effect(effect, "open", a);
+        const char *text = story_text_of_effect(effect, "open", a);
 
         if (effect->open && (g == NULL || is_as_wanted(g)))
             stage_alarm(s, "the story \"%s\" still misses %s: %s", title, effect->name, text);
@@ -32,7 +32,7 @@ static const struct effect *last_effect(const struct stage *s, const struct grou
 {
     const struct effect *last = NULL;
 
-    for (const struct story *story = chronicle_newest(s->chronicle); story; story = story->older)
+    for (const struct story *story = story_log_newest(s->story_log); story; story = story->older)
         for (unsigned i = 0; i < story->effect_count; i++) {
             const struct effect *effect = story->effects[i];
 
@@ -59,10 +59,10 @@ void stage_check_chronicle(struct stage *s, const struct command *cmd)
     const struct group *g = NULL;
     struct arena a = {0};
 
-    chronicle_on_command(s->chronicle, s->cluster, cmd);
+    story_log_on_command(s->story_log, s->cluster, cmd);
     if (cluster_change_count(s->cluster) == 0)
         return;
-    for (const struct story *story = chronicle_newest(s->chronicle); story; story = story->older)
+    for (const struct story *story = story_log_newest(s->story_log); story; story = story->older)
         check_story(s, story, &a);
     while ((g = cluster_next_group(s->cluster, g)) != NULL)
         check_group(s, g);

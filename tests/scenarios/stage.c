@@ -288,8 +288,8 @@ void stage_found(struct stage *s, uint32_t level)
 {
     if (cluster_next_node(s->cluster, NULL) != NULL)
         stage_alarm(s, "the cluster was founded before its nodes came up");
-    chronicle_free(s->chronicle);
-    s->chronicle = chronicle_new();
+    story_log_free(s->story_log);
+    s->story_log = story_log_new();
     cluster_free(s->cluster);
     cluster_free(s->twin);
     s->cluster = cluster_new();
@@ -300,7 +300,7 @@ void stage_found(struct stage *s, uint32_t level)
 
 void stage_release(struct stage *s)
 {
-    chronicle_free(s->chronicle);
+    story_log_free(s->story_log);
     cluster_free(s->cluster);
     cluster_free(s->twin);
     cluster_free(s->foreseen);

@@ -48,7 +48,7 @@ struct mark {
 
 struct stage {
     struct cluster *cluster, *twin;
-    struct chronicle *chronicle;
+    struct story_log *story_log;
     uint64_t now_ms;
     struct reply reply; /* Of the last command of the scenario. */
     bool changed;       /* It changed an object. */
@@ -120,7 +120,7 @@ void tell_changes(struct stage *s);
 void tell_clock(char text[48], uint64_t stamp_ms);
 const char *state_name(enum object_kind kind, uint32_t state);
 
-/* chronicle.c: give the chronicle `cmd`, which has just been applied, and check its stories. */
+/* chronicle.c: give the story log `cmd`, which has just been applied, and check its stories. */
 void stage_check_chronicle(struct stage *s, const struct command *cmd);
 
 #endif

@@ -20,7 +20,7 @@ bool blockers_explain(struct cli *cli, const struct reason *reason, const char *
 bool blockers_of_drain(struct cli *cli, const char *name, const char **ret_text,
                        const char **ret_remedy);
 
-/* Get which resource keeps the group called `name` off `node`: "n2 is no possible owner of db".
+/* Get which resource keeps the group called `name` off `node`: "n2 is not a possible owner of db".
  * Returns false if none does, or the cluster does not answer. */
 bool blockers_of_target(struct cli *cli, const char *name, const char *node, const char **ret_text,
                         const char **ret_remedy);

@@ -82,7 +82,7 @@ def test_a_missing_program_needs_attention_until_it_is_installed():
         wait_for(lambda: "If n1 fails now, web cannot start again" in risk(), "the risk is shown")
         n2.write("/usr/local/sbin/server", SERVER, 0o755)
         wait_for(lambda: "could not start" not in status(), "the lack has passed")
-        wait_for(lambda: "Any one node may fail" in risk(), "the risk has passed")
+        wait_for(lambda: "Any single node can fail safely" in risk(), "the risk has passed")
 
 
 def test_a_lack_that_comes_and_goes_does_not_keep_recalling_the_group():
@@ -97,8 +97,8 @@ def test_a_lack_that_comes_and_goes_does_not_keep_recalling_the_group():
             holdfast group online web --node n1""")
         n1.wait("resource", "app", "Failed")
         for times in (1, 2, 3):
-            logged("app could not start on this node", times)
+            logged("app would fail to start on this node", times)
             n2.sh("mkdir /srv/app")
-            logged("app could start on this node again", times)
+            logged("app can start on this node again", times)
             n2.sh(f"rmdir /srv/app; holdfast resource set app Environment=ROUND={times}")
-        logged("app is not retried sooner", 1)
+        logged("not retrying resource app early", 1)

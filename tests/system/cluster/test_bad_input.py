@@ -262,8 +262,8 @@ def test_steps_of_a_rehearsal_are_checked_as_calls_are(cluster):
                         ({"method": "group.offline", "name": "g", "flags": "1"},
                          "`flags` of group.offline must be an integer"),
                         ({"method": "node.down"}, "`name` of node.down is missing"),
-                        ({"method": "group.list"}, "`group.list` is not a call that can be"),
-                        ({"name": "g"}, "each step is a map with `method`")):
+                        ({"method": "group.list"}, "`group.list` does not support a dry run"),
+                        ({"name": "g"}, "each step must be a map with `method`")):
         answer = refusal_of(rpc, "whatif.run", {"steps": [step]})
         assert answer.startswith("87 ") and words in answer
     assert refusal_of(rpc, "node.down", {"name": "n2"}).startswith("1 "), "only a step"

@@ -174,7 +174,7 @@ def test_a_resource_that_is_moved_to_a_node_points_to_its_group(site):
 
 def test_an_agent_that_cannot_be_described_is_taken_with_a_warning(site):
     kind = site.install("n2", text="#!/bin/sh\nexit 1\n")
-    assert "cannot be described: on n2" in site.run("n1", "type", "show", kind).stderr
+    assert f"metadata of {kind}: on n2" in site.run("n1", "type", "show", kind).stderr
     _, name, done = site.create("n1", kind, "anything=sesame")
     assert done.returncode == 0 and "not checked" in done.stderr
     assert "sesame" not in site.run("n1", "resource", "show", name).stdout
@@ -199,8 +199,8 @@ def test_an_instruction_that_nothing_takes_is_told(site):
 
     assert warning("Dummy=1") == ""
     assert "has no resource of that type" in warning("process=1")
-    assert "takes none" in warning("ocf:test:Agent=1")
-    assert "no type of resource is called that" in warning("Saving=1")
+    assert "takes no instructions" in warning("ocf:test:Agent=1")
+    assert "no resource type has that name" in warning("Saving=1")
     assert "is ignored" in site.run("n1", "group", "offline", group, "--set", "script=1").stderr
 
 

@@ -156,7 +156,7 @@ def test_an_owner_runs_only_so_many_at_once(cluster, tmp_path):
     resources = [gated(cluster, tmp_path) for _ in range(5)]
     calls = [{"name": r.name, "code": user_code(1)} for r in resources] * 7
     assert codes_of_burst(cluster, "n2", calls, 3, (tmp_path / "gate").touch) == {
-        (1723, "too many controls run on the owner")}
+        (1723, "too many control requests are running on the owner")}
 
 
 def test_a_frozen_owner_costs_a_time_out_and_bounded_room(cluster):
@@ -168,7 +168,7 @@ def test_a_frozen_owner_costs_a_time_out_and_bounded_room(cluster):
     os.kill(cluster.pid(owner), signal.SIGSTOP)
     try:
         assert codes_of_burst(cluster, leader, [call] * 65, 65, lambda: None) == {
-            (1723, "too many controls are under way on this node"),
+            (1723, "too many control requests are running on this node"),
             (5910, "the control may have run")}
     finally:
         os.kill(cluster.pid(owner), signal.SIGCONT)

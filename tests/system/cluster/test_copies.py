@@ -68,7 +68,7 @@ def deviant_comes_back(tmp_path, pick):
         others = {n: c.pid(n) for n in c.names if n != node}
         pid = change_copy(c, client, node)
         c.wait_daemon(node, not_pid=pid)
-        wait_for(lambda: "only memory was wrong" in node_log(c, node))
+        wait_for(lambda: "the data on disk was intact" in node_log(c, node))
         assert {n: c.pid(n) for n in others} == others, "a good copy was condemned"
         c.assert_equal_copies()
         assert client.group("web")["state"] == "Online"
@@ -95,7 +95,7 @@ def test_a_wrong_copy_is_found_where_nothing_changes(tmp_path):
         assert change_memory(pid, GOOD.encode(), WRONG.encode()) > 0
         c.wait_daemon(node, not_pid=pid)
         c.assert_equal_copies()
-        wait_for(lambda: "this copy of the state has digest" in node_log(c, node))
+        wait_for(lambda: "this node's replica has digest" in node_log(c, node))
         client.close()
 
 
@@ -111,7 +111,7 @@ def test_a_copy_that_is_wrong_on_disk_as_well_is_given_up(tmp_path):
         wait_for((c.dir / node / "diverged").exists)
         wait_for_log(c.dir / node / "log", "holdfast node join --replace")
         # The others learn it from the ballot, or from the node if the ballot lacked its vote.
-        told = re.compile(f"node {node} had another copy|{node}.*its data must not be used")
+        told = re.compile(f"node {node} exited because its replica|{node}.*its data must not be used")
         wait_for(lambda: any(told.search(c.cli(other, "cluster", "status").stdout)
                              for other in c.names if other != node))
         assert client.group("web")["state"] == "Online"

@@ -22,7 +22,7 @@ def test_the_next_attempt_reads_the_corrected_file():
             try:
                 wait_for_log(log, "cannot start")
                 save(good + "half typed\n")
-                wait_for_log(log, "has errors now")
+                wait_for_log(log, "has errors, so")
                 save(good)
                 c.wait_daemon("n1")
             finally:

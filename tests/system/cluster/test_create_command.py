@@ -79,7 +79,7 @@ def test_a_founder_without_its_folder_begins_no_second_cluster():
         empty(c, "n1")
         c.script("start", "--no-wait", "n1")
         log = c.dir / "n1" / "log"
-        wait_for(lambda: "cluster production was begun here long ago" in log.read_text(), DEADLINE)
+        wait_for(lambda: "cluster production was created here earlier" in log.read_text(), DEADLINE)
         wait_for(lambda: not supervisors(c, "n1"), DEADLINE)
         conf = str(c.dir / "n1" / "holdfast.conf")
         join(c, member(c, "n2", "n2")["address"], "--replace", "--config", conf, "--wait")
@@ -111,10 +111,10 @@ def test_who_joined_and_lost_its_folder_is_told_of_by_those_that_it_asks():
         empty(c, "n3")
         c.script("start", "--no-wait", "n3")
         remedy = "`holdfast node join --replace`"
-        wait_for(lambda: any(f"its data folder is empty: {remedy} there" in
+        wait_for(lambda: any(f"its data directory is empty: run {remedy} there" in
                              c.cli(name, "cluster", "status").stdout for name in ("n1", "n2")),
                  DEADLINE)
-        wait_for_log(c.dir / "n3" / "log", f"has lost the folder, run {remedy}")
+        wait_for_log(c.dir / "n3" / "log", f"has lost the directory, run {remedy}")
 
 
 # The daemon comes to `marks` when it has a record of a member, and to `epoch` before that.

@@ -174,7 +174,7 @@ def test_a_full_disk_of_one_node_stops_nothing(cluster, victim_leads):
         cluster.disk([victim], "full")
         fill_log(c, lambda: is_behind(cluster, other, victim))
         assert kept.never_stopped()
-        wait_for(lambda: "waits for its disk" in raft_log(cluster, victim))
+        wait_for(lambda: "writes have stalled" in raft_log(cluster, victim))
 
         # It is given nothing: a new group goes elsewhere, though it has the fewest.
         assert c.change("group.create", name="new") == 0

@@ -66,7 +66,7 @@ def test_what_runs_there_runs_on(leads):
         assert c.json(other, "node", "show", node)["incarnation"] == before
         assert not c.lost_leases()
         assert c.pid(node) == daemon
-        wait_for_log(c.dir / node / "log", "the logs are opened anew")
+        wait_for_log(c.dir / node / "log", "reopened the log files")
         wait_for((c.dir / node / "monitor.log").exists)
         wait_for(lambda: not stray.exists(), 2 * LOOK_S + 5)
         c.assert_equal_copies()

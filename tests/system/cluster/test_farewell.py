@@ -36,7 +36,7 @@ def give_up(c, owner, journal):
     assert not strays(seen, owner)
     gap_ms = (seen[first][0] - seen[first - 1][0]) / 1e6
     print(f"gap {gap_ms:.0f} ms of a lease of {LEASE_MS} ms")
-    wait_for(lambda: "nothing of incarnation" in (c.dir / owner / "log").read_text())
+    wait_for(lambda: "have stopped; notified" in (c.dir / owner / "log").read_text())
     for other in others:
         wait_for(lambda: c.json(other, "node", "show", owner)["trouble"])  # Sent to each node.
         node = c.json(other, "node", "show", owner)
@@ -116,6 +116,6 @@ def test_nobody_is_told_if_the_monitor_is_killed_while_it_ends(tmp_path):
         c.kill_daemon("n1")
         wait_for(begun.exists)
         os.kill(int((c.dir / "n1" / "monitor.pid").read_text()), signal.SIGKILL)
-        said = wait_for(lambda: re.search("could be told|the monitor was killed",
+        said = wait_for(lambda: re.search("cannot notify any|the monitor was killed",
                                           (c.dir / "n1" / "log").read_text()))
         assert said[0] == "the monitor was killed"

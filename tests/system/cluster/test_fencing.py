@@ -106,7 +106,7 @@ def test_fencing_that_fails_is_told_though_nothing_waits_for_it():
         assert any("the outlet does not answer" in item["detail"]
                    for item in client.ask("cluster.attention")["items"])
         why = cluster.cli(asked, "why", lost).stdout
-        assert f"Fencing: {lost} could not be switched off" in why, why
+        assert f"Fencing: {lost} could not be powered off" in why, why
         assert "broken: off: failed: the outlet does not answer" in why, why
         assert "FencingRequired is off" in why, why
 
@@ -421,7 +421,7 @@ def test_trials_of_watchdogs_leave_a_majority():
             wait_for(lambda: second.written)
             refused = try_watchdog(cluster, "n3", "n1")
             assert refused.returncode == 1
-            assert "too few other voters" in refused.stderr, refused.stderr
+            assert "the reset would lose quorum" in refused.stderr, refused.stderr
             assert third.written == b"" and trial.result().returncode == 0
             wait_for(lambda: cluster.json("n1", "node", "show", "n2")["state"] == "Up")
             trials = [pool.submit(try_watchdog, cluster, node, "n1") for node in ("n2", "n3")]
@@ -436,7 +436,7 @@ def test_a_watchdog_that_does_not_reset_its_node_is_told_and_closed():
         # n2 judges by its own copy of the state.
         wait_for(lambda: cluster.json("n2", "node", "show", "n3")["state"] == "Down")
         refused = try_watchdog(cluster, "n2", "n1")
-        assert "no majority without it" in refused.stderr, refused.stderr
+        assert "without the node, quorum would be lost" in refused.stderr, refused.stderr
         cluster.script("start", "n3")
         wait_for(lambda: cluster.json("n2", "node", "show", "n3")["state"] == "Up")
         with concurrent.futures.ThreadPoolExecutor() as pool:

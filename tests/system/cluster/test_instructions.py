@@ -80,7 +80,7 @@ def test_all_nodes_stop_at_once_and_keep_the_quorum_for_it() -> None:
         pids = {n: c.pid(n) for n in c.names}
         begin_to_stop(c, *c.names)
         wait_for(lambda: [n["state"] for n in c.json("n1", "node", "list")][1:] == ["Down"] * 2)
-        wait_for(lambda: any("voting until" in (c.dir / n / "log").read_text() for n in c.names))
+        wait_for(lambda: any("delaying shutdown" in (c.dir / n / "log").read_text() for n in c.names))
         c.cli("n1", "cluster", "set", "DrainOnShutdown=0")  # Any change needs a quorum.
         (c.dir / "front.gate").unlink()
         wait_for(lambda: all(map(has_exited, pids.values())))
@@ -137,7 +137,7 @@ def test_a_stop_that_ends_with_its_monitor_says_so() -> None:
         begin(c, "offline", "g")
         wait_for((c.dir / "guest.told").exists)
         os.kill(int((c.dir / "n1" / "monitor.pid").read_text()), signal.SIGKILL)
-        wait_for(lambda: "killed before it had stopped in order" in c.cli("n1", "events").stdout)
+        wait_for(lambda: "killed during its graceful stop" in c.cli("n1", "events").stdout)
 
 
 @pytest.mark.parametrize("restarts", [0, 1])

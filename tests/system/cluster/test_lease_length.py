@@ -84,7 +84,7 @@ def test_a_life_keeps_its_length_and_the_next_one_has_that_of_the_file():
         os.kill(int((c.dir / "n2" / "supervisor.pid").read_text()), signal.SIGKILL)
         c.kill_daemon("n2")
         c.script("start", "n2")
-        wait_for(lambda: "comes into force with the next life" in log(c, "n2"))
+        wait_for(lambda: "takes effect after a graceful stop" in log(c, "n2"))
         again = node_of(c, "n2")
         assert again["incarnation"] == life["incarnation"]
         assert (again["lease_ms"], again["lease_next_ms"]) == (LONG_MS, SHORT_MS)
@@ -106,7 +106,7 @@ def test_a_life_is_renewed_in_time_though_its_new_file_has_pulses_longer_than_it
         os.kill(int((c.dir / "n1" / "supervisor.pid").read_text()), signal.SIGKILL)
         c.kill_daemon("n1")
         c.script("start", "n1")
-        wait_for(lambda: "comes into force with the next life" in log(c, "n1"))
+        wait_for(lambda: "takes effect after a graceful stop" in log(c, "n1"))
         lease_end_ns = stamps(path)[-1][0] + SHORT_MS * 1_200_000
         wait_for(lambda: stamps(path)[-1][0] > lease_end_ns)
         assert len({pid for _, _, pid in stamps(path)}) == 1, "the service was started anew"

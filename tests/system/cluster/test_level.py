@@ -89,7 +89,7 @@ def test_older_programs_end_and_harm_nothing():
         done = subprocess.run([BIN / "holdfastd", "--config", c.dir / "n3" / "holdfast.conf"],
                               timeout=60 * SLOW, capture_output=True, text=True, check=False)
         assert done.returncode == 78
-        wait_for_log(c.dir / "n3" / "log", "its data is good")
+        wait_for_log(c.dir / "n3" / "log", "its data is intact")
         # Put right, it goes on from where it was.
         hold_back(c, "n3", None)
         c.script("start", "n3")

@@ -131,7 +131,7 @@ def assert_refused(cluster, daemon, *words):
     for word in (*words, "holdfast node join"):
         assert word in said, said
         assert word in log(cluster, "n3"), said
-    wait_for(lambda: re.search("node n?3(, calling from .*,)? is refused: ", log(cluster, "n1")))
+    wait_for(lambda: re.search("node n?3 is refused: |refused node n?3, ", log(cluster, "n1")))
 
 
 def assert_kept(cluster):
@@ -172,7 +172,7 @@ def test_a_folder_restored_from_a_backup_of_its_present_life_is_refused():
         with started(c.dir / "n3" / "holdfast.conf") as n3:
             # n1 may know too little to refuse it; then it has not the say alone, since the
             # files were copied.
-            wait_for(lambda: n3.poll() is not None or "takes no part yet" in log(c, "n3")
+            wait_for(lambda: n3.poll() is not None or "waiting to rejoin" in log(c, "n3")
                      or knows_leader(c, "n1"))
             assert not knows_leader(c, "n1")
             assert_kept(c)
@@ -190,7 +190,7 @@ def test_a_backup_that_was_copied_over_the_folder_is_noticed():
         c.script("start", "n3")
         lose_by_setting_back(c, copy, copy_over)
         with started(c.dir / "n3" / "holdfast.conf") as n3:
-            wait_for(lambda: n3.poll() is not None or "takes no part yet" in log(c, "n3")
+            wait_for(lambda: n3.poll() is not None or "waiting to rejoin" in log(c, "n3")
                      or knows_leader(c, "n1"))
             assert not knows_leader(c, "n1"), "n1 and a node that has forgotten lead a cluster"
             assert_kept(c)
@@ -307,7 +307,7 @@ def test_a_copy_that_waits_for_one_who_is_gone_does_not_forbid_to_recover():
         c.script("stop", "n1")
         set_back(c, "n1", folder_of(c, "n1"))
         c.script("start", "n1", "--no-wait")
-        wait_for(lambda: "takes no part yet" in log(c, "n1"))
+        wait_for(lambda: "waiting to rejoin" in log(c, "n1"))
         # Two of three, but one of them elects nobody.
         wait_for(lambda: c.cli("n2", "cluster", "recover", "--yes", check=False).returncode == 0)
         assert "kept" in [g["name"] for g in c.json("n2", "group", "list")]
@@ -319,7 +319,7 @@ def test_one_that_dies_before_it_answers_is_not_waited_for():
         c.script("kill", "n2")
         with PlayedNode(c, "n3", lambda stage, params: None) as n3:
             c.script("start", "n2", "--no-wait")
-            wait_for(lambda: "this is start 2 of this data folder" in log(c, "n2"))
+            wait_for(lambda: "is up to date (start number 2)" in log(c, "n2"))
             assert n3.stages.count("ask") == 1, "that question is waited for until it is given up"
         acknowledge(c, "kept")
 

@@ -359,7 +359,7 @@ def test_a_node_joins_while_the_first_ones_form():
                 "[cluster]", "monitor = /missing\n[cluster]", 1))
         c.script("start", "--no-wait")
         # Its state does not know the leader yet, but its log names it.
-        leads = wait_for(lambda: re.search(r"term \d+: node (n\d) leads",
+        leads = wait_for(lambda: re.search(r"term \d+: node (n\d) is leader",
                                            (c.dir / "n1/log").read_text().rpartition("stopped")[2]))
         other = next(n for n in c.names if n != leads[1])
         prepare(c, "n3")

@@ -114,7 +114,7 @@ def test_a_node_without_a_link_is_passed_over(site):
     site.wait("n2 - eth1", "Failed")
     site.cli("group", "move", "web", "--wait")
     assert site.client.group("web")["owner"] == "n3"
-    assert "has no link on the network of its address" in site.cli("why", "web").stdout
+    assert "has no link on the network of the group's address" in site.cli("why", "web").stdout
     assert "interface n2 - eth1  Up -> Failed" in site.cli("events").stdout
     site.ip("n2", "address", "add", "10.77.0.2/24", "dev", "eth1")
     site.ip("lan", "link", "set", "port-n2", "up")

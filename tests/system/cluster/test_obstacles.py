@@ -58,7 +58,7 @@ def check_the_daemons_words_for_a_pinned_group(rpc):
 
 
 def check_the_daemons_words_after_a_drain(rpc):
-    reason = "n2 is no possible owner of app; n3 has a group that it must not be together with"
+    reason = "n2 is not a possible owner of app; n3 is excluded by enforced anti-affinity"
     assert [g["stays"] for g in rpc.call("why.get", name="n1")["groups"]] == [reason]
     assert [item["detail"] for item in rpc.call("cluster.attention")["items"]
             if item["kind"] == "drain-failed"] == [f"g stays: {reason}."]

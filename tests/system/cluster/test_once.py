@@ -44,7 +44,7 @@ def test_a_call_that_may_be_done_is_not_repeated_for_as_long_as_its_caller_waits
         wait_for(lambda: exists(near, "once"))
         assert near.change("group.delete", name="once") == 0
         # Well before its ten minutes are over, while a copy would still find its answer.
-        with pytest.raises(Refused, match="may have been done") as e:
+        with pytest.raises(Refused, match="may have been applied") as e:
             rpc.answer(call)
         assert e.value.code == TIMEOUT
         c.heal()

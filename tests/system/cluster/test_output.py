@@ -83,7 +83,7 @@ def test_why_tells_what_a_start_waits_for_and_how_it_had_failed():
         wait_for(lambda: c.json("n1", "group", "show", "db")["state"] == "Online")
         text = c.cli("n1", "why", "db").stdout
         assert "resource failed before, on n1: " in text and "status 3" in text, text
-        assert "group is Online because its start has ended well" in text, text
+        assert "group is Online because it started successfully" in text, text
 
 
 def test_a_log_is_rotated_and_goes_with_its_resource():

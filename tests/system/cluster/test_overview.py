@@ -83,7 +83,7 @@ def test_a_failure_is_red_until_its_action_has_mended_it():
         assert then["past"] and then["verdict"] == seen["verdict"]
         assert then["stories"] == seen["stories"] and then["attention"][0]["actions"] == []
         assert "db-0 of db failed" in c.cli("n1", "stories").stdout
-        with pytest.raises(Refused, match="keeps no story"):
+        with pytest.raises(Refused, match="has no event summary"):
             client.ask("stories.get", id=1 << 40)
 
         make_group(client, "loop", "n1", resources=2, RestartThreshold=9, RestartDelay=0)
@@ -177,6 +177,6 @@ def test_a_time_without_a_majority_has_a_story_and_shows_in_the_past():
         replayed = c.cli("n1", "replay", "--at", at).stdout
         assert "NO QUORUM" in replayed and re.search(r"^web +was ", replayed, re.M), replayed
         watched = c.cli("n1", "watch", "--at", at).stdout
-        assert "no majority" in watched and "nodes up" not in watched, watched
-        with pytest.raises(Refused, match="has not come yet"):
+        assert "has no quorum" in watched and "nodes up" not in watched, watched
+        with pytest.raises(Refused, match="is in the future"):
             client.ask("history.get", time_ms=during_ms + 86400000, detail="overview")

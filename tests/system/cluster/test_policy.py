@@ -74,7 +74,7 @@ def test_a_voter_that_was_never_started_counts_for_the_majority():
         c.script("start", "n3")
         status = wait_for(lambda: (s := c.json("n3", "cluster", "status"))["voters_up"] == 3 and s)
         assert (status["voters"], len(status["nodes"])) == (4, 3), status
-        assert any(w["text"].startswith("3 of 4 voters are up: one more lost")
+        assert any(w["text"].startswith("3 of 4 voters are up: one more failure")
                    for w in status["warnings"]), status["warnings"]
         assert not c.json("n3", "what-if", "node-down", "n1")["quorum"]
 
@@ -107,7 +107,7 @@ def test_what_if_a_node_died_is_what_then_happens():
         why = c.json("n2", "why", "g0")["group"]["placement"]["why"]
         assert (why["command"], why["cause"]) == ("node-down", "node-lease-expired")
         said = c.cli("n2", "why", "g0").stdout
-        assert "because n1 was not heard of for a lease" in said, said
+        assert "because the lease of n1 expired" in said, said
         assert f"by command {why['index']} (node-down)" in said, said
         client.close()
 

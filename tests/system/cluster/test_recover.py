@@ -137,7 +137,7 @@ def test_three_of_five_are_gone_and_one_goes_on():
         assert {n["name"] for n in client.ask("node.list") if n["state"] != "Down"} == {here}
         status = c.cli(here, "cluster", "status").stdout
         assert "epoch 2" in status
-        assert f"node {other} is to come back with an empty folder" in status, status
+        assert f"node {other} must rejoin with an empty data directory" in status, status
         assert c.cli(here, "cluster", "get", "epoch").stdout == "2\n"
         told = [e for e in client.ask("events.list", limit=500) if e["cause"] == "recovered" and
                 e["object"] == "cluster"]

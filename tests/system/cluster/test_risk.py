@@ -30,7 +30,7 @@ def cluster():
 
 def test_the_loss_of_a_node_does_what_was_foretold(c):
     with contextlib.closing(Client(c)) as client:
-        assert risk(client)[0]["text"] == "Any one node may fail."
+        assert risk(client)[0]["text"] == "Any single node can fail safely."
         for n in c.names:
             c.cli("n1", "node", "set", n, "Capacities=memory=10")
         start(c, "keeper", "n1", "Needs=memory=10", "Priority=3000")
@@ -73,7 +73,7 @@ def test_the_loss_of_a_node_does_what_was_foretold(c):
     c.script("kill", "n2")
     with contextlib.closing(c.rpc("n1")) as rpc:
         answer = wait_for(lambda: not (r := rpc.call("cluster.risk", stale=True))["quorum"] and r)
-        assert answer["mark"] == "critical" and "Without a majority" in answer["text"]
+        assert answer["mark"] == "critical" and "Without quorum" in answer["text"]
         with pytest.raises(Refused, match="5925"):
             rpc.call("cluster.risk", timeout_ms=200)
 
@@ -118,7 +118,7 @@ def test_waits_are_told_and_only_a_change_makes_a_new_forecast(c):
         c.cli("n1", "resource", "create", "bare/unfinished", "--type", "process")
         assert risk(client)[0]["text"] == "If n1 fails now, bare cannot start again."
         client.change("group.set", name="bare", persistent=False)
-        assert risk(client)[1]["n1"]["text"] == "bare is not started again (wanted Offline)"
+        assert risk(client)[1]["n1"]["text"] == "bare is not started again (desired Offline)"
 
 
 @pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-web")

@@ -53,7 +53,7 @@ def start_salvaged(cluster: Cluster, node: str) -> None:
 
     cluster.script("start", node, "--no-wait")
     wait_for(answers)
-    wait_for_log(cluster.dir / node / "log", "takes no part until you run")
+    wait_for_log(cluster.dir / node / "log", "stays inactive until you run")
 
 
 def groups(client: Client) -> set:
@@ -69,10 +69,10 @@ def test_the_cluster_comes_back_with_all_before_the_entry(planted: pathlib.Path)
         crash_all(c, "poison")
 
         # The product has no such fault.
-        assert "no entry of this node's log crashes" in salvage(BIN / "holdfastd", c, "n1", "--yes",
+        assert "this node's Raft log causes a crash" in salvage(BIN / "holdfastd", c, "n1", "--yes",
                                                                 status=1)
         shown = salvage(planted, c, "n1")
-        assert re.search(r"crashes with signal 6.*stay:.* last\n.*lost.* poison\n", shown, re.S)
+        assert re.search(r"crashes with signal 6.*kept:.* last\n.*lost.* poison\n", shown, re.S)
         assert not [*(c.dir / "n1").glob("before-salvage-*")]
         assert salvage(planted, c, "n1") == shown
 
@@ -106,7 +106,7 @@ def test_an_earlier_command_that_causes_the_crash_is_dropped_by_its_entry(
         said = salvage(planted, c, "n1", "--yes", status=1)
         assert "An earlier command has caused this" in said
         entry = re.search(r"entry (\d+) .* fuse\n", said)[1]
-        assert "cannot be cut off" in salvage(planted, c, "n1", "--before", "99999", status=1)
+        assert "cannot be dropped" in salvage(planted, c, "n1", "--before", "99999", status=1)
         salvage(planted, c, "n1", "--before", entry, "--yes")
         start_salvaged(c, "n1")
         c.cli("n1", "cluster", "recover", "--yes")

@@ -125,7 +125,7 @@ def test_a_node_whose_monitor_hangs_loses_its_groups_and_stays_down_until_that_a
                      == ["Up", "Down", "Down"])
             wait_for(lambda: c.cli("n1", "cluster", "status").stdout
                      .count("its monitor does not answer") == 2)
-            assert "mend the network" not in c.cli("n1", "cluster", "status").stdout
+            assert "check the network" not in c.cli("n1", "cluster", "status").stdout
         finally:
             os.kill(hung[0], signal.SIGCONT)
             os.kill(hung[1], signal.SIGKILL)

@@ -88,7 +88,7 @@ def test_the_page_follows_a_failover_though_its_own_node_is_the_one_killed():
     with Cluster(3, lease_ms=3000, secured=False) as c:
         start_web(c, "n1")
         with watch("--connect", ",".join(f"127.0.0.1:{c.port(n)}" for n in c.names)) as w:
-            w.shows(r"as n1 sees it(.|\n)*3 of 3 nodes up · ✓ Any one node may fail")
+            w.shows(r"as n1 sees it(.|\n)*3 of 3 nodes up · ✓ Any single node can fail safely")
             w.shows(r"If it fails now: web → n2")
 
             c.script("kill", "n1")
@@ -107,7 +107,7 @@ def test_the_page_follows_a_failover_though_its_own_node_is_the_one_killed():
             w.shows(r"1 of 1 group healthy(.|\n)*✓ web")
 
             c.script("kill", "n3")
-            w.shows(r"as n2 sees it(.|\n)*reaches no majority(.|\n)*✖ web +was Online")
+            w.shows(r"as n2 sees it(.|\n)*has no quorum(.|\n)*✖ web +was Online")
             c.script("kill", "n2")
             w.shows(r"not live\n✖ No node answers")
             c.script("start")

@@ -69,7 +69,7 @@ def test_the_daemon_checks_the_default_file(option: str) -> None:
 
     assert said(option) == said(option, "--config", "/etc/holdfast/holdfast.conf")
     status, _, error = said(option, "other.conf")
-    assert status == 2 and "`other.conf` is too much" in error
+    assert status == 2 and "unexpected argument `other.conf`" in error
 
 
 @pytest.mark.skipif(shutil.which("man") is None, reason="man is not installed")

@@ -166,7 +166,7 @@ def test_the_trial_on_one_machine_works_as_pasted():
         return re.split(r"(?m)^(?:holdfast|scripts/cluster) ", said.partition(command)[2])[0]
 
     assert re.search(r"Online on n1 +Online on n[23]", printed_by("holdfast what-if"))
-    assert "n1 was not heard of" in printed_by("holdfast events")
+    assert "the lease of n1 expired" in printed_by("holdfast events")
     assert re.search(r"group web moved to n[12] and is Online", printed_by("holdfast node pause"))
     assert "node n4 has joined" in printed_by("scripts/cluster join")
     assert "start holdfastd" not in printed_by("scripts/cluster join")

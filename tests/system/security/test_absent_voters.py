@@ -137,8 +137,8 @@ def test_securing_waits_for_a_replaced_node_whose_vote_is_needed():
                 os.kill(pid, signal.SIGKILL)
         s.kill("n2")
         s.start("n3")
-        wait_for(lambda: re.search("must go on voting|n3 is removed", s.log("n1") + s.log("n2")))
-        if "must go on voting" not in s.log("n1"):
+        wait_for(lambda: re.search("must keep voting|n3 is removed", s.log("n1") + s.log("n2")))
+        if "must keep voting" not in s.log("n1"):
             pytest.skip("n3 lost its vote before n2 was killed")
         assert "n3 is being replaced" in s.on("n1", "cluster", "secure", status=None)
 

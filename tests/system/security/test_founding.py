@@ -35,7 +35,7 @@ def test_each_founder_claims_its_name_once():
 
         # The secret adds no other node, until the cluster says so.
         s.ask_to_join("n4", "n2", secret)
-        s.wait_for_log("n4", "the founders' secret admits only founders")
+        s.wait_for_log("n4", "the cluster secret admits only initial members")
         s.on("n1", "cluster", "set", "JoinSecret=always")
         s.wait_until_up("n4")
 
@@ -68,13 +68,13 @@ def test_founders_that_disagree_say_why():
         s.found("n3", THREE, "")
         for name, words in (("n1", "n2 and the caller have different secrets"),
                             ("n2", "n1 and the caller have different secrets"),
-                            ("n1", "the file of n3 has no `[cluster] secret`"),
-                            ("n3", "a founder needs the")):
+                            ("n1", "the configuration of n3 has no `[cluster] secret`"),
+                            ("n3", "initial members need the")):
             s.wait_for_log(name, words)
             status = ask(s.dir / name / "api.sock", "cluster.status", stale=True)
             assert not status["quorum"]
             assert name == "n3" or words in str(status["refused_by"]), status
-        assert "founder" in s.on("n3", "cluster", "status", "--stale", status=None)
+        assert "initial member" in s.on("n3", "cluster", "status", "--stale", status=None)
 
 
 def test_a_short_secret_starts_nothing():
@@ -106,11 +106,11 @@ def test_an_authority_stands_in_for_the_secret():
         s.found("n3", THREE, tls_section(s, "ops"))
         s.wait_until_up("n1", "n2")
         assert_refuses_strangers(s, "n1")
-        s.wait_for_log("n3", "is not listed for node 3")
+        s.wait_for_log("n3", "is not registered for node 3")
         assert [n["name"] for n in s.ask("n1", "node", "list")] == ["n1", "n2"]
         s.on("n1", "cluster", "set", "JoinSecret=always")
         s.ask_to_join("n4", "n1", tls_section(s, "n4"))
-        s.wait_for_log("n4", "the authority admits only founders")
+        s.wait_for_log("n4", "the CA admits only initial members")
 
 
 def test_a_cluster_create_that_was_cut_off_begins_no_open_cluster():
@@ -195,8 +195,8 @@ def test_a_node_joins_only_with_a_certificate_that_fits():
         file = s.config("n2").read_text()
         certificate(s, "other")
         fitting = tls_section(s, "n2")
-        for more, words in (("", "the cluster's authority does not vouch for this node"),
-                            (fitting.replace("ca.pem", "other.pem"), "this node's authority")):
+        for more, words in (("", "the cluster's CA does not validate this node"),
+                            (fitting.replace("ca.pem", "other.pem"), "this node's CA")):
             s.config("n2").write_text(file + more)
             s.start("n2")
             s.wait_for_log("n2", words)

@@ -70,7 +70,7 @@ def test_a_login_follows_a_cluster_that_was_recovered_from_an_old_backup():
         with contextlib.closing(Rpc(("127.0.0.1", port_of(c, "n1")),
                                     tls=Tls.of_key(c.dir / "n4/keys"))) as lost:
             vouchers = (c.dir / "n4/keys/list").read_text().split("vouchers ")[1].split()[0]
-            with pytest.raises(Refused, match="is not listed"):
+            with pytest.raises(Refused, match="is not registered"):
                 lost.call("peer.hello", cluster="local", id=4, to=1, epoch=2, disk="any",
                           vouchers=bytes.fromhex(vouchers))
 

@@ -191,12 +191,12 @@ def test_a_replayed_proof_is_refused_even_with_the_key_of_its_guest(s):
     s.kill("n5")
     method, params = middle.heard[1]
     assert method == "peer.join"
-    for tls, words in ((Tls.of_key(keys), "made for another connection"), (Tls(), ""), (None, "")):
+    for tls, words in ((Tls.of_key(keys), "is for another connection"), (Tls(), ""), (None, "")):
         with contextlib.closing(Rpc(("127.0.0.1", s.ports["n2"]), tls=tls)) as member, \
                 pytest.raises(Refused) as refusal:
             member.call(method, **params)
         assert refusal.value.code == 5 and words in refusal.value.message
-    s.wait_for_log("n2", "peer.join: the proof is wrong")
+    s.wait_for_log("n2", "peer.join: the proof of the token or secret is wrong")
     assert "n5" not in s.on("n1", "node", "list")
 
 

@@ -111,7 +111,7 @@ def test_a_certificate_with_another_name_founds_nothing():
         issue(c.dir, "n3", common_name="n33")
         c.start("n1", "n2")
         c.script("start", "n3", "--no-wait")
-        wait_for_log(c.dir / "n3/log", "is not listed for node 3")
+        wait_for_log(c.dir / "n3/log", "is not registered for node 3")
         assert "n3" not in lives(c)
 
 
@@ -193,4 +193,4 @@ def test_a_node_does_not_go_back_to_a_former_key():
         wait_for(lambda: is_listed(c, "n2"), 30)
         for file, content in former.items():
             file.write_bytes(content)
-        assert "a former key of this node" in c.cli("n1", "node", "rekey", "n2", check=False).stderr
+        assert "an old key of this node" in c.cli("n1", "node", "rekey", "n2", check=False).stderr

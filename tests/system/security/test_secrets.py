@@ -273,7 +273,7 @@ def test_a_fence_agent_gets_the_file_and_the_value_behind_the_mask(site):
     told = str(site.call("fence.test", name="n1"))
     assert MARK not in told and f"password={MASK}'" in told and "no such file" in told
     assert (site.out / "fenced").read_text() == f"password={MARK}-ipmi\npassword={MARK}-pdu\n"
-    assert "has none yet" in site.refusal("fence.create", name="new",
+    assert "none is set" in site.refusal("fence.create", name="new",
                                           properties={"agent": agent, "password": MASK})
 
 
@@ -304,7 +304,7 @@ def test_what_was_read_can_be_written_back(site):
     assert site.get("kept")["pending_properties"] == {}
     site.set("kept", Secrets=[f"C={MARK}-c", f"B={MASK}"])
     assert site.get("kept")["pending_properties"] == {"Secrets": [f"A={MASK}", f"B={MASK}"]}
-    assert "has none yet" in site.refusal("resource.set", name="kept",
+    assert "none is set" in site.refusal("resource.set", name="kept",
                                           properties={"Secrets": f"D={MASK}"})
     site.stop("kept")
     assert {f.name: f.read_text() for f in site.directory("kept").iterdir()} \
@@ -443,7 +443,7 @@ def test_a_reader_gets_no_digest_to_try_guesses_on(site):
     program = shutil.copy(BIN / "holdfast", site.folder)
     env = {"HOLDFAST_SOCKET": str(site.cluster.socket("n1"))}
     assert MASK.encode() in as_user(OTHER, program, "--json", "resource", "list", env=env).stdout
-    assert b"has secrets" in as_user(OTHER, program, "cluster", "digest", env=env).stderr
+    assert b"reveal secrets" in as_user(OTHER, program, "cluster", "digest", env=env).stderr
 
 
 def test_an_eviction_names_what_to_change():
@@ -453,5 +453,5 @@ def test_an_eviction_names_what_to_change():
                     f"Secrets=DB_PASSWORD={MARK}", "Secrets=KEY=file:/etc/db.key")
         cluster.cli("n1", "fence", "create", "ipmi", "agent=/bin/true", "ip=x", f"password={MARK}")
         told = cluster.cli("n1", "node", "evict", "n3", "--force").stderr
-    assert told.rstrip().endswith("secrets that it knew: fence device ipmi password, "
+    assert told.rstrip().endswith("secrets stored on it: fence device ipmi password, "
                                   "web/db DB_PASSWORD, web/db KEY (if it had /etc/db.key)")

@@ -207,7 +207,7 @@ def test_roles_hold_at_level_2_and_tokens_are_refused_in_words():
         with s.visit("n1", **account("operate")) as rpc:
             rpc.call("group.online", name="shop")
             assert refusal(rpc, "group.delete", name="shop").code == DENIED
-        s.wait_for_log("n1", f"asked: web:alice from {ADDRESS}: group.online shop")
+        s.wait_for_log("n1", f"request: web:alice from {ADDRESS}: group.online shop")
         assert "alice" not in json.dumps(s.root("n1", "events.list"), default=str)
         assert "functional level 3" in s.on("n1", "token", "create", "ci", status=None)
 

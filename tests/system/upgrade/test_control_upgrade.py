@@ -22,7 +22,7 @@ def test_an_old_owner_or_monitor_is_named_and_its_resource_is_left_alone():
         client.change("resource.create", name="r", group="g", type="dummy")
         client.change("group.online", name="g", node="n1")
         client.wait_group("g", "Online")
-        assert "n1, has an older version" in refusal()
+        assert "n1, runs an older Holdfast" in refusal()
         c.take_over("n1", NEW)
         client.wait_group("g", "Online")
         assert "monitor is older" in refusal()

@@ -34,7 +34,7 @@ def small(page, folder):
             client.change("group.move", name="files", node=node)
             client.wait_group("files", "Online")
         page.open(cluster.web("n2"))
-        page.wait_text("All is well", "Any one node may fail")
+        page.wait_text("All is well", "Any single node can fail safely")
         page.wear(DESK_DARK)
         page.press("Drain…", within="[data-node=n3]")
         page.wait_text("yes, for about", within=DIALOG)
@@ -58,7 +58,7 @@ def small(page, folder):
         take(page, folder, "past")
         page.press("Back to now", within="#past")
         cluster.script("kill", "n3")
-        page.wait_text("reaches no majority")
+        page.wait_text("has no quorum")
         take(page, folder, "no-majority")
 
 
@@ -74,7 +74,7 @@ def large(page, folder):
         client.change("node.pause", name="n11", drain=True)
         cluster.script("kill", "n7")
         page.open(cluster.web("n1"))
-        page.wait_text("n7 was lost", "399 of 400", "may fail")
+        page.wait_text("n7 was lost", "399 of 400", "can fail safely")
         take(page, folder, "large")
 
 

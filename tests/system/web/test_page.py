@@ -28,7 +28,7 @@ class Tour(Visitor):
     def reads_the_answers(self):
         page = self.page
         page.wait_text("All is well", "6 of 6 groups healthy", "3 of 3 nodes up", "as n2 sees it",
-                       "Any one node may fail", within="header")
+                       "Any single node can fail safely", within="header")
         assert page.driver.title == "✓ All is well · local · Holdfast"
         page.wait_text("postgres", "pg-server", "If it fails now", "web → n2", within=card("n1"))
         page.check()
@@ -205,7 +205,7 @@ class Tour(Visitor):
         self.confirm("Resume n3")
         self.see("files", "n3")
         page.press("files", within="#places")
-        page.wait_text("It is on n3 because it went back", within=DIALOG)
+        page.wait_text("It is on n3 because it failed back", within=DIALOG)
         self.close_dialogs()
 
     def watches_the_owner_die(self):
@@ -290,8 +290,8 @@ class Tour(Visitor):
         page.press("Restart postfix")
         page.wait_text("Done: mail is Online", within="#outcomes")
         self.cluster.script("kill", "n3")
-        self.assert_nothing_runs("This node reaches no majority")
-        page.wait_text("the others may have a majority", within="#care")
+        self.assert_nothing_runs("This node has no quorum")
+        page.wait_text("other nodes may have quorum", within="#care")
         page.wait_text("The current state is unknown", within="#outcomes")
         page.press("Dismiss", within="#outcomes")
         page.press("mail", within="#places")
@@ -315,7 +315,7 @@ class Tour(Visitor):
                             within="#care")
         self.cluster.script("start", "n3")
         self.page.wait_text("✓live", "2 of 3 nodes up", within="header")
-        self.page.press("Gone for good…", within="#care")
+        self.page.press("Permanently lost…", within="#care")
         # The browser has logged each connection that failed while holdfast-web was gone.
         assert all("net::ERR_" in error for error in self.page.errors())
         self.page.wait_text("That leaves 2 nodes, 2 of them up, and no spare vote", within=DIALOG)

@@ -47,9 +47,9 @@ class Remedies(Visitor):
 
     def starts_what_should_run(self):
         self.change("resource.create", name="spare", group="mail", type="dummy")
-        self.mend("mail runs only in part", "Start spare…", "Start spare",
+        self.mend("mail is only partly online", "Start spare…", "Start spare",
                   "mail Partly online on n2 Online on n2", "holdfast resource online spare")
-        self.is_over("only in part")
+        self.is_over("only partly online")
         self.change("group.set", name="backup", persistent=True)
         self.mend("backup should run, and does not", "Start it…", "Start backup",
                   outcome="Done: backup is Online")
@@ -97,7 +97,7 @@ class Remedies(Visitor):
         self.change("resource.set", name="nginx", properties={"RestartThreshold": 0})
         self.change("resource.fail", name="nginx")
         self.see("web", "n2")
-        self.mend("web has no failover left", "Give it all failovers again…", "Start web")
+        self.mend("web has no failover left", "Reset failovers for it…", "Start web")
         self.is_over("no failover left")
 
     def cancels_a_move_that_waits(self):
@@ -192,7 +192,7 @@ class Remedies(Visitor):
         self.cluster.script("start", "n1")
         self.page.wait_text("n1 is in quarantine", within="#care")
         self.page.press("n1", within="#places")
-        self.page.wait_text("It was lost too often", within=DIALOG)
+        self.page.wait_text("The node failed too often", within=DIALOG)
         self.page.press("Resume…")
         self.page.wait_text("Resume n1?", "This would happen", within=DIALOG)
         self.close_dialogs()

@@ -42,7 +42,7 @@ def test_a_start_that_hangs_needs_care_after_two_minutes():
         start(Client(cluster), "db", HangOnline=1)
         web = cluster.web("n1")
         page.open(web)
-        page.wait_text("1 group is changing")
+        page.wait_text("1 group is pending")
         assert Scrape(web).by("holdfast_group_as_wanted", "group") == {"db": 1}
         wait_for(lambda: "db is still starting" in page.text(), 180)
         page.wait_text("1 group does not run", "db-server has been starting on n1 for 2 min")

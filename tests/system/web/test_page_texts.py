@@ -17,7 +17,7 @@ def test_the_page_misleads_no_newcomer():
         cluster.script("kill", "n3")
         page.driver.execute_cdp_cmd("Emulation.setTimezoneOverride", {"timezoneId": "Asia/Kolkata"})
         page.open(web)
-        page.wait_text("Gone for good…", within="#care")
+        page.wait_text("Permanently lost…", within="#care")
         page.wait(lambda: page.run("return document.querySelector('#care .final')"
                                    "?.previousSibling.textContent") == "Why?", "eviction last")
         page.wait_count("[data-node=n3][data-away] .head [data-mark=warning]", 1)

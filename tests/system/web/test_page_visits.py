@@ -73,7 +73,7 @@ def page(empty):
 def first_sight(empty, page):
     """The page's text before the cluster has a group."""
     page.open(empty.web("n1"))
-    page.wait_text("All is well", "No group is here", "The cluster was founded")
+    page.wait_text("All is well", "No group is here", "The cluster was created")
     page.check()
     return page.text()
 

@@ -95,7 +95,7 @@ Test(help, set_lists_the_properties_with_their_words)
 {
     struct run r = RUN(NULL, "resource", "set", "--help");
 
-    cr_expect(strstr(r.out, "\n  RestartAction=none|restart|failover\n        what is done when"),
+    cr_expect(strstr(r.out, "\n  RestartAction=none|restart|failover\n        action when the"),
               "%s", r.out);
     cr_expect(strstr(r.out, "\n  PendingTimeout=TIME\n"));
     cr_expect(strstr(r.out, "; default 180000 ms (3 min)\n"));

@@ -218,7 +218,7 @@ Test(show, a_type_has_its_own_properties_and_the_common_ones)
     expect_line(r.out, "  Newer        SZ     z                TEXT    what is new\n");
     expect_line(r.out, "  StopCommand  SZ     -                TEXT    command that stops the "
                        "service, and cleans up after a failure; ");
-    expect_line(r.out, "  RestartAction  DWORD  2 (failover)  none|restart|failover  what is done");
+    expect_line(r.out, "  RestartAction  DWORD  2 (failover)  none|restart|failover  action when");
     expect_line(r.out, "  New            -      -             -                      -\n");
     run_release(&r);
     fake_stop(f);
@@ -246,11 +246,12 @@ Test(show, get_says_of_each_property_what_it_is)
     struct fake *f = fake_start(types_answer, NULL);
     struct run r = RUN(f, "resource", "get", "app");
 
-    expect_line(r.out, "RestartAction     2 (failover)     default  what is done when it fails;");
-    expect_line(r.out, "PendingTimeout    90000 ms (90 s)  set      time without progress");
+    expect_line(r.out,
+                "RestartAction     2 (failover)     default  action when the resource fails;");
+    expect_line(r.out, "PendingTimeout    90000 ms (90 s)  set      a start or stop fails");
     expect_line(r.out, "StopTimeout       10000 ms (10 s)  set      ");
     expect_line(r.out, "FromTheFuture     7                -        -\n");
-    expect_line(r.out, "RestartDelay      4294967296       set      time before");
+    expect_line(r.out, "RestartDelay      4294967296       set      delay before");
     expect_line(r.out, "CommandLine       -                needed   ");
     expect_line(r.out, "ReadyInterval     200 ms           default  ");
     run_release(&r);

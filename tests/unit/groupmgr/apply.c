@@ -195,8 +195,7 @@ Test(cluster, names_of_states_and_causes_are_whole)
         cr_assert_not_null(cause_text((enum cause)i, NULL, &phrase), "%u", i);
     }
     check_text(cause_text(CAUSE_NODE_LEAVING, "n1", &phrase), "n1 is about to stop");
-    check_text(cause_text(CAUSE_NODE_LEAVING, NULL, &phrase),
-               "the node that it was on is about to stop");
+    check_text(cause_text(CAUSE_NODE_LEAVING, NULL, &phrase), "its previous node is about to stop");
     check_text(cause_name(CAUSE_COUNT), "?");
     check_text(cause_name(CAUSE_NODE_LEASE_EXPIRED), "node-lease-expired");
     check_text(group_state_name(GROUP_PARTIAL_ONLINE), "PartialOnline");

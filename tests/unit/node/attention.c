@@ -69,7 +69,7 @@ Test(attention, the_worst_comes_first)
     care_expect_keys(&t, "read-only copies-differ node-down:3 no-reserve open");
     care_expect(&t, "read-only", "nothing can be changed: disks are full");
     care_expect(&t, "copies-differ", "a and b differ");
-    expect_advice("open", "whoever reaches 0.0.0.0:7400", "cluster secure --check");
+    expect_advice("open", "anyone who can reach 0.0.0.0:7400", "cluster secure --check");
 }
 
 Test(attention, without_a_quorum_items_stay_and_nothing_is_done_about_them)
@@ -82,7 +82,7 @@ Test(attention, without_a_quorum_items_stay_and_nothing_is_done_about_them)
     care_expect_keys(&t, "no-quorum node-down:3");
     cr_expect_null(care_find(&t, "node-down:3")->does);
     cr_expect_eq(care_find(&t, "no-quorum")->since_ms, 77u);
-    expect_advice("no-quorum", "nothing can be changed", "start holdfastd on the others");
+    expect_advice("no-quorum", "nothing can be changed", "start holdfastd on the other nodes");
 }
 
 Test(attention, the_first_node_after_a_shutdown_says_that_nothing_is_lost)
@@ -108,25 +108,25 @@ Test(attention, a_refusal_counts_without_a_quorum_or_if_the_node_was_never_up)
 Test(attention, one_more_loss_would_stop_the_cluster)
 {
     t.facts.member_count = 5;
-    expect_advice("no-reserve", "3 of 5 voters are up: one more lost", "have never been up");
+    expect_advice("no-reserve", "3 of 5 voters are up: one more failure", "have never been up");
     t.facts.member_count = 3;
     t.members[0].votes = false;
-    expect_advice("no-reserve", "b and c vote: if either is lost", "the others vote once");
+    expect_advice("no-reserve", "b and c vote: if either is lost", "nodes become voters");
     t.members[1].votes = false;
-    expect_advice("no-reserve", "only c votes", "the others vote once");
+    expect_advice("no-reserve", "only c votes", "nodes become voters");
     begin_anew(3, LEVEL_MAX);
     care_node_lost(&t, B);
-    expect_advice("no-reserve", "2 of 3 voters are up", "bring those back");
+    expect_advice("no-reserve", "2 of 3 voters are up", "bring back the nodes");
     begin_anew(2, LEVEL_MAX);
     expect_advice("no-reserve", "a and b vote", "add a third node");
     begin_anew(1, LEVEL_MAX);
-    expect_advice("no-reserve", "a is the only node", "add two more");
+    expect_advice("no-reserve", "a is the only node", "add two nodes");
 }
 
 Test(attention, an_upgrade_lacks_its_last_step)
 {
     begin_anew(3, 1);
-    expect_advice("level", "functional level 1: all nodes know ", "update-level");
+    expect_advice("level", "functional level 1: all nodes support ", "update-level");
 }
 
 /* ------------------------------------------------------------------ nodes */
@@ -137,7 +137,7 @@ Test(attention, a_node_that_is_down_keeps_its_key_whatever_is_heard_of_it)
 
     care_node_lost(&t, C);
     t.facts.now_ms += 12000;
-    expect_advice("node-down:3", "node c has been Down for 12 s", "start holdfastd there");
+    expect_advice("node-down:3", "node c has been Down for 12 s", "start holdfastd on the node");
     cr_expect_eq(care_find(&t, "node-down:3")->since_ms, lost_ms);
     t.members[2].trouble = "/data is full";
     care_expect_keys(&t, "node-down:3 no-reserve");
@@ -148,11 +148,12 @@ Test(attention, a_node_whose_data_cannot_be_used_is_not_to_be_started_again)
 {
     care_node_lost(&t, C);
     t.members[2].refused = "it is old";
-    care_expect(&t, "node-refused:3", "node c: a start on its data folder was refused: it is old");
+    care_expect(&t, "node-refused:3",
+                "node c: its data directory was rejected at startup: it is old");
     cr_expect_null(care_find(&t, "node-down:3")->advice);
     t.members[2].refused = NULL;
     t.members[2].deviant = true;
-    expect_advice("node-deviant:3", "node c had another copy of the state", "join --replace");
+    expect_advice("node-deviant:3", "node c exited because its replica differed", "join --replace");
     cr_expect_null(care_find(&t, "node-down:3")->advice);
 }
 
@@ -161,16 +162,16 @@ Test(attention, a_node_is_to_come_back_empty)
     care_node_lost(&t, C);
     care_apply(&t, &(struct command){
                        .kind = COMMAND_NODE_EVICT, .name = "c", .evict.flags = NODE_EVICT_REPLACE});
-    expect_advice("node-vacant:3", "node c is to come back with an empty folder", "--replace");
+    expect_advice("node-vacant:3", "node c must rejoin with an empty data directory", "--replace");
     cr_expect_null(care_find(&t, "node-down:3"));
 }
 
 Test(attention, a_node_says_its_trouble_better_than_the_state)
 {
     care_node(&t, B)->disk_low = true;
-    expect_advice("node-disk:2", "node b: its disk has no room", "free some space");
+    expect_advice("node-disk:2", "node b: its disk has no space", "free some space");
     care_node(&t, B)->log = LOG_BEHIND;
-    care_expect(&t, "node-disk:2", "node b: its log waits for its disk");
+    care_expect(&t, "node-disk:2", "node b: its Raft log is stalled");
     t.members[1].trouble = "/data is full";
     t.members[0].aio = "allow more";
     care_expect_keys(&t, "node-trouble:2 node-aio:1");
@@ -183,7 +184,7 @@ Test(attention, both_ends_of_a_broken_link_are_one_item)
     t.members[0].misses = "b";
     t.members[1].misses = "a";
     care_expect_keys(&t, "nodes-apart");
-    expect_advice("nodes-apart", "node a does not reach b", "mend the routes");
+    expect_advice("nodes-apart", "node a cannot reach b", "check routes");
 }
 
 Test(attention, a_drain_ends_in_a_pause_or_fails)
@@ -252,7 +253,7 @@ Test(attention, planned_maintenance_is_a_warning_only_without_a_reserve)
     cr_expect_eq(care_expect(&t, "node-off:2", "(paused")->severity, SEVERITY_WARNING);
     care_node_up(&t, A);
     cr_expect_str_eq(care_find(&t, "node-paused:1")->detail,
-                     "It runs nothing, and is given no groups.");
+                     "The node runs no groups, and receives none.");
 }
 
 Test(attention, a_node_that_is_off_keeps_its_key_whatever_is_heard_of_it)
@@ -301,9 +302,9 @@ Test(attention, a_quarantine_is_announced)
     care_expect_keys(&t, "");
     care_node_lost(&t, C);
     care_node_up(&t, C);
-    care_expect(&t, "node-unsteady:3", "2 times within an hour: after the next time it is in");
+    care_expect(&t, "node-unsteady:3", "2 times within an hour: after the next failure it will be");
     care_node_lost(&t, C);
-    care_expect(&t, "node-unsteady:3", "3 times within an hour: when it comes up again it is in");
+    care_expect(&t, "node-unsteady:3", "3 times within an hour: when it comes up again it will be");
     care_node_up(&t, C);
     care_expect_keys(&t, "node-quarantined:3");
     cr_expect_eq(care_expect(&t, "node-quarantined:3", "quarantine, which ends in ")->until_ms,

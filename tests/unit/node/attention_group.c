@@ -144,7 +144,7 @@ Test(attention_group, a_resource_cannot_end)
     order(COMMAND_GROUP_OFFLINE, "db");
     care_report(&t, "db", REPORT_OBSTACLE, "/srv is busy");
     care_expect(&t, key_of("group-obstacle", "db"),
-                "resource db of group db is being ended on a, and /srv is busy");
+                "resource db of group db is being stopped on a, and /srv is busy");
 }
 
 Test(attention_group, a_notice_needs_attention_if_it_warns_and_ends_with_the_run)
@@ -466,7 +466,7 @@ Test(attention_group, a_group_that_stays_down_in_maintenance_becomes_a_warning)
         &t, key_of("maintenance-overdue", "db"), "group db has been down in maintenance for 4 h");
     cr_expect_eq(item->severity, SEVERITY_WARNING);
     cr_expect_str_eq(item->actions[0].label, "End the maintenance");
-    cr_expect(overview_says("1 group is not as wanted"));
+    cr_expect(overview_says("1 group needs attention"));
     order(COMMAND_GROUP_OFFLINE, "db");
     care_expect_keys(&t, "");
 }

@@ -178,7 +178,7 @@ Test(config, every_error_names_its_line)
 {
     expect(GOOD_NODE "colour = red\n" GOOD_CLUSTER, 4, "no key \"colour\" in section [node]");
     expect("data_dir = /x\n" GOOD_NODE GOOD_CLUSTER, 1,
-           "data_dir stands before the first [section]");
+           "data_dir appears before the first [section]");
     expect(GOOD_NODE "[extra]\nx = 1\n" GOOD_CLUSTER, 5, "no section [extra]");
     expect(GOOD_NODE "name = n3\n" GOOD_CLUSTER, 4, "already given in line 2");
     expect(GOOD_NODE "socket =\n" GOOD_CLUSTER, 4, "socket has no value");
@@ -522,7 +522,7 @@ Test(config, a_file_that_is_no_text_is_refused_with_its_cause)
 
 Test(config, what_would_be_lost_or_misread_is_refused)
 {
-    expect(GOOD_NODE GOOD_CLUSTER "[timing] lease_ms = 3000\n", 7, "on a line of its own");
+    expect(GOOD_NODE GOOD_CLUSTER "[timing] lease_ms = 3000\n", 7, "on its own line");
     expect("[node]\nname = \"n2 ; x\"\ndata = /d\n" GOOD_CLUSTER, 2,
            "closing quotation mark is missing");
     expect(GOOD_NODE "socket = # none\n" GOOD_CLUSTER, 4, "socket has no value");

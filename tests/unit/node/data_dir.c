@@ -188,5 +188,5 @@ Test(data_dir, the_epoch_is_the_first_until_another_is_set_and_then_lasts)
 Test(data_dir, a_folder_that_cannot_be_made_is_an_error_with_its_name)
 {
     strcpy(dir, "/proc/holdfast");
-    expect_refused(error_from_errno(ENOENT), "cannot make folder");
+    expect_refused(error_from_errno(ENOENT), "cannot create directory");
 }

@@ -35,7 +35,7 @@ Test(rejoin_advice, works_as_typed_wherever_the_file_is)
 Test(rejoin_advice, is_told_once_for_lost_data)
 {
     expect(remedy_for_lost_data, "/n.conf", "x is damaged",
-           "x is damaged. The other nodes have the data: bring this node back empty with "
+           "x is damaged. The other nodes have the data: reset and rejoin this node with "
            "`holdfast node join --replace --config /n.conf`");
     expect(remedy_for_lost_data, "/n.conf", "gone: `holdfast node join --replace`",
            "gone: `holdfast node join --replace --config /n.conf`");

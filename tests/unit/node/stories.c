@@ -12,7 +12,7 @@ static void apply(struct tale *t, uint64_t after_ms, const struct command *cmd)
 {
     t->care.facts.now_ms += after_ms;
     care_apply(&t->care, cmd);
-    chronicle_on_command(t->chronicle, t->care.cluster, cmd);
+    story_log_on_command(t->story_log, t->care.cluster, cmd);
 }
 
 static void wait_ms(struct tale *t, uint64_t ms)
@@ -84,14 +84,14 @@ static const struct story *expect_told(struct tale *t, unsigned place, const cha
 {
     const struct story *stories[STORIES_MAX];
 
-    cr_assert_gt(chronicle_list(t->chronicle, UINT64_MAX, stories), place);
+    cr_assert_gt(story_log_list(t->story_log, UINT64_MAX, stories), place);
     const struct story *s = stories[place];
-    const struct telling telling = telling_of_story(s, &t->arena);
+    const struct story_text telling = story_text_of(s, &t->arena);
     const char *told = arena_printf(&t->arena, "%s. %s", telling.title, telling.text);
 
     for (unsigned i = 0; i < s->effect_count && i < 2; i++)
         told = arena_printf(&t->arena, "%s | %s %s", told, s->effects[i]->name,
-                            telling_of_effect(s->effects[i], "open", &t->arena));
+                            story_text_of_effect(s->effects[i], "open", &t->arena));
     cr_expect_str_eq(told, expected, "told: %s", told);
     return s;
 }
@@ -110,15 +110,15 @@ Test(stories, a_time_without_a_majority_takes_in_all_that_it_caused)
     come_online(&t, "g0");
     tale_lose(&t, C);
     expect_told(&t, 0,
-                "No majority for 87 s: all services stopped. From 22:13:20 to 22:14:47 UTC the "
-                "cluster could decide nothing: too few nodes ran or reached each other, or they "
+                "No quorum for 87 s: all services stopped. From 22:13:20 to 22:14:47 UTC the "
+                "cluster could commit nothing: too few nodes ran or reached each other, or they "
                 "stalled. b came back. c stayed silent, and could be declared lost only "
                 "afterwards. | g0 on a, away for 87 s");
-    expect_told(&t, 1, "b was lost. It was not heard of for 2.0 s.");
+    expect_told(&t, 1, "b was lost. It was unreachable for 2.0 s.");
     start_node(&t, 1000, C);
     expect_told(&t, 0, "c came back. It was away for 88 s.");
     tale_lose(&t, A);
-    expect_told(&t, 0, "a was lost. It was not heard of for 2.0 s. | g0 a → b, open");
+    expect_told(&t, 0, "a was lost. It was unreachable for 2.0 s. | g0 a → b, open");
     tale_teardown(&t);
 }
 
@@ -133,8 +133,8 @@ Test(stories, a_power_cut_is_one_story)
     come_online(&t, "g0");
     expect_told(&t, 0,
                 "The whole cluster was down for 71 s. From 22:13:20 to 22:14:31 UTC the cluster "
-                "could decide nothing. b, a and c started anew. | g0 on a, away for 72 s");
-    cr_expect_eq(chronicle_newest(t.chronicle)->older->kind, STORY_START);
+                "could commit nothing. b, a and c restarted. | g0 on a, away for 72 s");
+    cr_expect_eq(story_log_newest(t.story_log)->older->kind, STORY_START);
     tale_teardown(&t);
 }
 
@@ -153,7 +153,7 @@ Test(stories, a_power_cut_after_which_all_nodes_are_lost_first_is_one_story)
     expect_told(&t, 0, "c came back. It was away for 85 s.");
     expect_told(&t, 3,
                 "The whole cluster was down for 85 s. From 22:13:20 to 22:14:45 UTC the cluster "
-                "could decide nothing. a, b and c stayed silent, and could be declared lost only "
+                "could commit nothing. a, b and c stayed silent, and could be declared lost only "
                 "afterwards. | g0 a → b → c, away for 85 s");
     tale_teardown(&t);
 }
@@ -165,7 +165,7 @@ Test(stories, a_leader_whose_clock_is_ahead_makes_no_outage)
     setup_with_leases(&t);
     renew(&t, 60000, A);
     tale_lose(&t, C);
-    expect_told(&t, 0, "c was lost. It was not heard of for 2.0 s.");
+    expect_told(&t, 0, "c was lost. It was unreachable for 2.0 s.");
     expect_told(&t, 1, "g0 was started.  | g0 on a");
     tale_teardown(&t);
 }
@@ -179,7 +179,7 @@ Test(stories, a_node_that_comes_back_after_a_jump_of_the_clock_makes_no_outage)
     renew_by_clocks(&t, 60000, 250, A);
     renew(&t, 250, A);
     start_node(&t, 1000, B);
-    cr_expect_eq(chronicle_newest(t.chronicle)->kind, STORY_ARRIVAL);
+    cr_expect_eq(story_log_newest(t.story_log)->kind, STORY_ARRIVAL);
     tale_teardown(&t);
 }
 
@@ -191,7 +191,7 @@ Test(stories, a_leader_that_restarts_under_a_successor_whose_clock_is_ahead_make
     renew_by_clocks(&t, 60000, 700, A);
     renew(&t, 250, A);
     start_node(&t, 0, C);
-    cr_expect_eq(chronicle_newest(t.chronicle)->kind, STORY_DEPARTURE);
+    cr_expect_eq(story_log_newest(t.story_log)->kind, STORY_DEPARTURE);
     tale_teardown(&t);
 }
 
@@ -207,11 +207,11 @@ Test(stories, an_outage_is_taken_back_when_the_renewals_show_a_jump_of_the_clock
         renew_by_clocks(&t, 1000, 1000, B);
     const struct story *s = expect_told(
         &t, 0,
-        "a started anew. Just before, the cluster's clock had jumped ahead by 60 s. | g0 on a, "
+        "a restarted. Just before, the cluster's clock had jumped ahead by 60 s. | g0 on a, "
         "away for 0.2 s");
-    cr_expect_str_eq(telling_of_story(s, &t.arena).kind, "node-restarted");
+    cr_expect_str_eq(story_text_of(s, &t.arena).kind, "node-restarted");
     tale_lose(&t, C);
-    expect_told(&t, 0, "c was lost. It was not heard of for 2.0 s.");
+    expect_told(&t, 0, "c was lost. It was unreachable for 2.0 s.");
     tale_teardown(&t);
 }
 
@@ -225,9 +225,9 @@ Test(stories, a_lease_that_runs_out_after_a_jump_of_the_clock_makes_no_outage)
     for (unsigned i = 0; i < 2; i++)
         renew(&t, 700, B);
     report(&t, "g0", (struct report){.event = REPORT_FAILED, .code = ERROR_CLUSTER_NODE_DOWN});
-    cr_expect_eq(chronicle_newest(t.chronicle)->kind, STORY_LAPSE);
+    cr_expect_eq(story_log_newest(t.story_log)->kind, STORY_LAPSE);
     come_online(&t, "g0");
-    cr_expect_lt(chronicle_newest(t.chronicle)->effects[0]->away_ms, 3000u);
+    cr_expect_lt(story_log_newest(t.story_log)->effects[0]->away_ms, 3000u);
     tale_teardown(&t);
 }
 
@@ -244,7 +244,7 @@ Test(stories, a_renewal_that_has_waited_through_an_outage_does_not_hide_it)
         start_node(&t, 0, B);
         renew_by_clocks(&t, 1000, fresh_ones > 0 ? 1000 : 61000, A);
         renew_by_clocks(&t, 1000, 1000, A);
-        cr_expect_str_eq(telling_of_story(chronicle_newest(t.chronicle), &t.arena).kind, "outage");
+        cr_expect_str_eq(story_text_of(story_log_newest(t.story_log), &t.arena).kind, "outage");
         tale_teardown(&t);
     }
 }
@@ -265,12 +265,12 @@ Test(stories, a_crash_loop_rises_and_tells_its_last_failure_with_all_hops)
     const struct story *loop =
         expect_told(&t, 0,
                     "g0 failed. g0 failed 4 times in 31 s. The last failure was of g0 on b: crash "
-                    "4 (error 1067). No restart was left to try, so its group was failed over. | "
+                    "4 (error 1067). No restarts were left, so its group was failed over. | "
                     "g0 a → b → c, away for 2.0 s");
     cr_expect_eq(loop->position_ms, t.care.facts.now_ms - 500);
-    cr_expect_neq(chronicle_newest(t.chronicle), loop);
-    chronicle_list(t.chronicle, loop->position, rest);
-    cr_expect_eq(rest[0], chronicle_newest(t.chronicle), "the next page goes on below it");
+    cr_expect_neq(story_log_newest(t.story_log), loop);
+    story_log_list(t.story_log, loop->position, rest);
+    cr_expect_eq(rest[0], story_log_newest(t.story_log), "the next page goes on below it");
     tale_teardown(&t);
 }
 
@@ -283,8 +283,8 @@ Test(stories, a_failover_that_does_not_last_is_no_success)
     come_online(&t, "g0");
     crash(&t, "g0", NULL);
     const struct story *s =
-        expect_told(&t, 1, "a was lost. It was not heard of for 2.0 s. | g0 a → b, then failed");
-    cr_expect_eq(telling_sign_of_effect(s->effects[0]), SIGN_WARNING);
+        expect_told(&t, 1, "a was lost. It was unreachable for 2.0 s. | g0 a → b, then failed");
+    cr_expect_eq(story_text_sign_of_effect(s->effects[0]), SIGN_WARNING);
     tale_teardown(&t);
 }
 
@@ -298,9 +298,9 @@ Test(stories, a_group_that_never_ran_on_its_new_owner_has_not_arrived)
     come_online(&t, "g0");
     wait_ms(&t, 61000);
     crash(&t, "g0", NULL);
-    expect_told(&t, 1, "b was lost. It was not heard of for 2.0 s. | g0 b → c, away for 2.5 s");
+    expect_told(&t, 1, "b was lost. It was unreachable for 2.0 s. | g0 b → c, away for 2.5 s");
     expect_told(&t, 2,
-                "a was lost. It was not heard of for 2.0 s. | g0 a → b, did not come up there, "
+                "a was lost. It was unreachable for 2.0 s. | g0 a → b, did not come up there, "
                 "away for 2.5 s");
     tale_teardown(&t);
 }
@@ -340,12 +340,13 @@ Test(stories, a_group_that_runs_only_in_part_is_not_told_as_back)
         expect_told(&t, 1,
                     "g0 failed. On a: crash (error 1067). It was to be restarted in place. | g0 on "
                     "a, away for 2 min, then only partly online");
-    cr_expect_eq(telling_sign_of_effect(s->effects[0]), SIGN_WARNING);
+    cr_expect_eq(story_text_sign_of_effect(s->effects[0]), SIGN_WARNING);
     order(&t, COMMAND_GROUP_MOVE, "g0");
     report(&t, "address", (struct report){.event = REPORT_OFFLINE});
     come_online(&t, "address");
     s = expect_told(&t, 0, "g0 was moved.  | g0 a → b, away for 0.5 s, then only partly online");
-    cr_expect_eq(telling_sign_of_effect(s->effects[0]), SIGN_OK, "it has lost nothing by the move");
+    cr_expect_eq(story_text_sign_of_effect(s->effects[0]), SIGN_OK,
+                 "it has lost nothing by the move");
     tale_teardown(&t);
 }
 
@@ -359,7 +360,7 @@ Test(stories, a_group_that_is_stopped_while_it_is_away_is_not_told_as_back)
         expect_told(&t, 1,
                     "g0 failed. On a: crash (error 1067). It was to be restarted in place. | g0 on "
                     "a, away for 2 min, then Offline");
-    cr_expect_eq(telling_sign_of_effect(s->effects[0]), SIGN_WARNING);
+    cr_expect_eq(story_text_sign_of_effect(s->effects[0]), SIGN_WARNING);
     tale_teardown(&t);
 }
 
@@ -388,10 +389,10 @@ Test(stories, a_drain_names_what_stayed_and_a_stop_that_was_overdue)
     come_online(&t, "g0");
     const struct story *s =
         expect_told(&t, 0,
-                    "a could not be drained. g1 stayed there. | g0 a → b, the stop of g0 ran into "
-                    "its timeout, away for 40 s | g1 on a, stayed: no other node can take it");
+                    "a could not be drained. g1 stayed there. | g0 a → b, the stop of g0 timed "
+                    "out, away for 40 s | g1 on a, stayed: no other node can take it");
     for (unsigned i = 0; i < s->effect_count; i++)
-        cr_expect_eq(telling_sign_of_effect(s->effects[i]), SIGN_WARNING);
+        cr_expect_eq(story_text_sign_of_effect(s->effects[i]), SIGN_WARNING);
     tale_teardown(&t);
 }
 
@@ -402,7 +403,7 @@ Test(stories, a_drain_of_thousands_of_events_stays_whole)
 
     tale_setup(&t, GROUPS);
     drain_a(&t);
-    const struct story *s = chronicle_newest(t.chronicle);
+    const struct story *s = story_log_newest(t.story_log);
     for (unsigned i = 0; i < GROUPS; i++) {
         report(&t, s->effects[i]->name, (struct report){.event = REPORT_OFFLINE});
         report(&t, s->effects[i]->name, (struct report){.event = REPORT_ONLINE});
@@ -428,7 +429,7 @@ Test(stories, access_has_stories_of_its_own_and_settings_are_named)
           &(struct command){.kind = COMMAND_INVITATION_CREATE,
                             .name = "ops",
                             .invite = {.id.bytes = {1}, .role = INVITE_ADMINISTRATOR}});
-    expect_told(&t, 0, "ops was invited with full access. The invitation holds for 3 h.");
+    expect_told(&t, 0, "ops was invited with full access. The invitation is valid for 3 h.");
     apply(&t, 0,
           &(struct command){.kind = COMMAND_ACCESS_SET,
                             .name = "token:ro",

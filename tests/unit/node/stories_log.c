@@ -8,7 +8,7 @@
 static const struct story *expect_title(struct tale *t, const struct story *s, const char *title)
 {
     cr_assert_not_null(s);
-    cr_expect_str_eq(telling_of_story(s, &t->arena).title, title);
+    cr_expect_str_eq(story_text_of(s, &t->arena).title, title);
     return s;
 }
 
@@ -18,7 +18,7 @@ Test(stories_log, building_a_cluster_takes_two_stories)
 
     tale_setup(&t, 20);
     const struct story *s =
-        expect_title(&t, chronicle_newest(t.chronicle), "20 groups were started");
+        expect_title(&t, story_log_newest(t.story_log), "20 groups were started");
     expect_title(&t, s->older, "20 groups and 20 resources were created");
     tale_teardown(&t);
 }
@@ -29,12 +29,12 @@ Test(stories_log, a_group_is_away_from_the_last_sign_of_life_until_it_runs)
 
     tale_setup(&t, 1);
     tale_lose(&t, A);
-    const struct story *s = expect_title(&t, chronicle_newest(t.chronicle), "a was lost");
+    const struct story *s = expect_title(&t, story_log_newest(t.story_log), "a was lost");
     cr_expect(s->effects[0]->open);
     t.care.facts.now_ms += 600;
     care_report(&t.care, "g0", REPORT_ONLINE, NULL);
     tale_see(&t);
-    cr_expect_str_eq(telling_of_effect(s->effects[0], NULL, &t.arena), "a → b, away for 2.6 s");
+    cr_expect_str_eq(story_text_of_effect(s->effects[0], NULL, &t.arena), "a → b, away for 2.6 s");
     tale_teardown(&t);
 }
 
@@ -44,14 +44,14 @@ Test(stories_log, a_gap_is_told_and_cuts_open_stories_short)
 
     tale_setup(&t, 1);
     tale_lose(&t, A);
-    const struct story *lost = chronicle_newest(t.chronicle);
+    const struct story *lost = story_log_newest(t.story_log);
     for (unsigned i = 0; i <= EVENTS_MAX; i++)
         care_apply(&t.care, &(struct command){.kind = COMMAND_CLUSTER_SET});
-    chronicle_on_snapshot(t.chronicle, t.care.cluster);
+    story_log_on_snapshot(t.story_log, t.care.cluster);
     cr_expect(lost->incomplete && lost->effects[0]->unknown && !lost->effects[0]->open);
     cr_expect_eq(lost->newer->kind, STORY_GAP);
     cr_expect_eq(lost->newer->count, 1u);
-    cr_expect_null(archive_event(chronicle_archive(t.chronicle), lost->id));
+    cr_expect_null(archive_event(story_log_archive(t.story_log), lost->id));
     tale_teardown(&t);
 }
 
@@ -70,11 +70,11 @@ Test(stories_log, old_stories_and_events_go_even_while_their_groups_are_away)
     }
     care_report(&t.care, "g0", REPORT_ONLINE, NULL);
     tale_see(&t);
-    for (const struct story *s = chronicle_newest(t.chronicle); s != NULL; s = s->older)
+    for (const struct story *s = story_log_newest(t.story_log); s != NULL; s = s->older)
         count++;
     cr_expect_eq(count, STORIES_MAX);
-    cr_expect_leq(chronicle_bytes(t.chronicle), STORIES_BYTES_MAX);
-    const struct archive *archive = chronicle_archive(t.chronicle);
+    cr_expect_leq(story_log_bytes(t.story_log), STORIES_BYTES_MAX);
+    const struct archive *archive = story_log_archive(t.story_log);
     uint64_t total = cluster_event_total(t.care.cluster);
     cr_expect_null(archive_event(archive, total - ARCHIVE_EVENTS_MAX));
     cr_expect_str_eq(

@@ -2,23 +2,23 @@
 
 void tale_setup(struct tale *t, unsigned groups)
 {
-    *t = (struct tale){.chronicle = chronicle_new()};
+    *t = (struct tale){.story_log = story_log_new()};
     care_setup(&t->care);
     for (unsigned i = 0; i < groups; i++)
         care_group(&t->care, arena_printf(&t->arena, "g%u", i), NULL, 0);
-    chronicle_on_snapshot(t->chronicle, t->care.cluster);
+    story_log_on_snapshot(t->story_log, t->care.cluster);
 }
 
 void tale_teardown(struct tale *t)
 {
-    chronicle_free(t->chronicle);
+    story_log_free(t->story_log);
     arena_release(&t->arena);
     care_teardown(&t->care);
 }
 
 void tale_see(struct tale *t)
 {
-    chronicle_on_command(t->chronicle, t->care.cluster, &(struct command){.kind = COMMAND_TICK});
+    story_log_on_command(t->story_log, t->care.cluster, &(struct command){.kind = COMMAND_TICK});
 }
 
 void tale_lose(struct tale *t, uint32_t id)

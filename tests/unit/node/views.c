@@ -489,7 +489,7 @@ Test(views, reasons_name_the_node_and_the_resource)
     report(&t, "ip", REPORT_CANNOT_ONLINE_ANYWHERE);
     view_group(&t.view, the_group(&t), true, &t.to.sink);
     v = value_get_map(written(&t), "why");
-    expect_str(v, "cause_text", "ip has failed, and nothing more is under way");
+    expect_str(v, "cause_text", "ip has failed, and no recovery is in progress");
     view_group(&t.view, the_group(&t), true, &t.to.sink);
     v = value_get_map(value_get_map(written(&t), "placement"), "why");
     expect_str(v, "cause_text", "a was about to stop");
@@ -499,7 +499,8 @@ Test(views, reasons_name_the_node_and_the_resource)
 /* It is not so that none could take it. */
 Test(views, a_group_tells_that_it_waits_for_a_budget)
 {
-    static const char text[] = "other nodes wait for the TerminateBudget: a may still be ending it";
+    static const char text[] =
+        "other nodes wait for the TerminateBudget: a may still be stopping it";
     char name[] = "TerminateBudget";
     struct property budget = {.name = name, .type = PROPERTY_DWORD, .dword = 5000};
     const struct value *v;
@@ -546,13 +547,13 @@ Test(views, a_group_is_as_it_is_for_reasons_that_are_true_of_it)
     struct stage t;
 
     stage_setup(&t);
-    expect_reason(&t, "Online", "its start has ended well");
+    expect_reason(&t, "Online", "it started successfully");
     apply(&t, &(struct command){.kind = COMMAND_RESOURCE_CREATE,
                                 .name = "x",
                                 .settings = {.group = "g", .type = "Dummy"}});
     expect_reason(&t, "PartialOnline", "a resource was created in it");
     apply(&t, &(struct command){.kind = COMMAND_RESOURCE_DELETE, .name = "x"});
-    expect_reason(&t, "Online", "a resource of it was deleted");
+    expect_reason(&t, "Online", "one of its resources was deleted");
     stage_teardown(&t);
 }
 
@@ -580,7 +581,7 @@ Test(views, a_group_names_the_resource_that_failed_itself)
     report(&t, "ip", REPORT_FAILED);
     report(&t, "db", REPORT_OFFLINE);
     cr_assert_eq(the_group(&t)->why.command, COMMAND_REPORT);
-    expect_reason(&t, "Failed", "ip has failed, and nothing more is under way");
+    expect_reason(&t, "Failed", "ip has failed, and no recovery is in progress");
     stage_teardown(&t);
 }
 
