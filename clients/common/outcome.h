@@ -1,5 +1,5 @@
-/* Reads the answer of operation.get with `ended`, for all clients. The cluster decides how a call
- * has ended (docs/reference/operations.md, "Outcomes"); a client only reports that. Any thread. */
+/* Reads the answer of operation.get with `ended`, for all clients. The cluster decides a call's
+ * outcome (docs/reference/operations.md, "Outcomes"); a client only reports that. Any thread. */
 #ifndef HOLDFAST_CLIENTS_COMMON_OUTCOME_H
 #define HOLDFAST_CLIENTS_COMMON_OUTCOME_H
 
@@ -7,7 +7,7 @@
 
 enum outcome_stage {
     /* The node has no outcome of the call: it runs 0.1.0, or no longer keeps it. Only then may a
-     * client judge by the present state. */
+     * client rely on the present state. */
     STAGE_MISSING,
     STAGE_UNDER_WAY,
     STAGE_WATCHED, /* The state is reached, and a service must stay Online for a few seconds. */

@@ -198,7 +198,7 @@ static void miss(struct remote *r, struct misses *m, const char *group, const ch
     misses_add(r, m, group, &f);
 }
 
-static void tell_misses(struct remote *r, const struct misses *m)
+static void report_misses(struct remote *r, const struct misses *m)
 {
     struct bytes cause = BYTES_INIT;
     struct step_failure f = m->first;
@@ -328,7 +328,7 @@ bool planned_await(struct remote *r, const struct planned *p)
         ok = await_goals(r, &plan->goals[first], next - first, &misses);
     }
     if (ok && misses.groups.len > 0)
-        tell_misses(r, &misses);
+        report_misses(r, &misses);
     return ok && misses.groups.len == 0;
 }
 

@@ -1,4 +1,4 @@
-/* Reads how the starts and stops of a plan have ended. */
+/* Reads how the starts and stops of a plan have finished. */
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/text.h"
@@ -34,7 +34,7 @@ static bool outcome_read(struct remote *r, uint64_t index, struct arena *a,
     return call.refused != 0;
 }
 
-/* Look once at step `i`. *ret_stage is STAGE_DECIDED if nothing is left to wait for. */
+/* Poll step `i` once. *ret_stage is STAGE_DECIDED if nothing is left to wait for. */
 static bool step_look(struct remote *r, const struct planned *p, unsigned i, struct arena *a,
                       enum outcome_stage *ret_stage, struct step_failure *f)
 {

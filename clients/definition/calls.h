@@ -59,7 +59,7 @@ void transitions_finish(struct arena *a, struct planned *p);
 
 /* Correct the goals' shortfalls by the rehearsal, and fill in `unstarted`. (shortfall.c) */
 void shortfalls_settle(struct arena *a, struct planned *p);
-/* Get the command that ends the shortfall of `goal`. (shortfall.c) */
+/* Get the command that fixes the shortfall of `goal`. (shortfall.c) */
 const char *shortfall_remedy(struct arena *a, const struct goal *goal);
 
 /* --------------------------------------------------------------- warnings.c */

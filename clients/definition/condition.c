@@ -183,9 +183,9 @@ uint64_t condition_of(const struct planned *p, const struct step *step)
     return find(p, step->noun, step->name)->index;
 }
 
-/* A change that comes between this look and the step is not lost: the step sets no setting, and the
- * group was not yet as the step leaves it. The stop of a resource takes its dependents along, so no
- * resource of its group may have been changed. */
+/* A change that comes between this check and the step is not lost: the step sets no setting, and
+ * the group was not yet as the step leaves it. The stop of a resource takes its dependents along,
+ * so no resource of its group may have been changed. */
 bool condition_holds(struct remote *r, const struct planned *p, const struct step *step)
 {
     if (p->index == 0 || !step_is_about_state(step))

@@ -58,8 +58,8 @@ struct step {
     const char *name;    /* Likewise; as `key` of a fault, if the tree has the object. */
     const char *group;   /* The group concerned, or NULL. Equal groups have equal pointers. */
     const char *type;    /* Of the resource that the call is about, or NULL. */
-    /* A step may be taken when the operations that steps of lower turns began have ended. From turn
-     * 1 on, its group must have no other operation in progress either. */
+    /* A step may be taken when the operations that steps of lower turns began have finished. From
+     * turn 1 on, its group must have no other operation in progress either. */
     unsigned turn;
 };
 
@@ -68,14 +68,13 @@ enum shortfall {
     SHORTFALL_NONE,
     SHORTFALL_NOT_STARTED,   /* Desired state is online, but it has failed or waits. */
     SHORTFALL_NOT_STOPPED,   /* Desired state is offline, but it runs. */
-    SHORTFALL_NOT_RESTARTED, /* It runs with former properties. */
+    SHORTFALL_NOT_RESTARTED, /* The resource runs with former properties. */
 };
 
 /* The outcome that the tree asks for one of its resources. */
 struct goal {
     const char *name, *group; /* Pointers as in struct step. */
-    bool is_online,
-        is_offline;         /* Neither: the tree does not say, or a provider is to be offline. */
+    bool is_online, is_offline; /* Both false: unspecified, or a provider is to be offline. */
     bool is_of_whole_group; /* All resources of its group are to be online. */
     bool is_reverted;       /* The tree restores the properties that the resource runs with. */
     const char *state;      /* The state that it has now; NULL: it is new. */
@@ -83,7 +82,7 @@ struct goal {
 };
 
 struct plan {
-    struct goal *goals; /* Those of a group stand together. */
+    struct goal *goals; /* Ordered so that a group's goals are adjacent. */
     unsigned goal_count;
     struct difference *differences;
     unsigned difference_count;

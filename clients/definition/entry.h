@@ -54,7 +54,7 @@ struct entry {
     bool is_blocked;                            /* A provider should be offline. */
     bool runs;
     const char *present_state; /* As the cluster names it: "Failed". */
-    bool has_pending;          /* It runs with properties that have been changed since. */
+    bool has_pending;          /* The resource runs with properties that have been changed since. */
     /* The settings that it runs with; NULL unless `has_pending`, or if a secret hides them. */
     const struct entry *in_force;
     bool is_unstarted; /* The resource has not been started since its creation. */

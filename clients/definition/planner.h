@@ -5,10 +5,10 @@
 
 #include "clients/definition/entry.h"
 
-/* The order of steps, over all groups: what is stopped or deleted frees addresses, ports and room
- * for what is started. A resource that runs may only be made to need what runs already. So such a
- * dependency comes late, and so do the stops and deletions in its group: the resource may still
- * need what they end. If it is itself stopped, its dependency comes after that. */
+/* The order of steps, over all groups: what is stopped or deleted frees addresses, ports and
+ * capacity for what is started. A resource that runs may only be made to need what runs already. So
+ * such a dependency comes late, and so do the stops and deletions in its group: the resource may
+ * still need what they remove. If it is itself stopped, its dependency comes after that. */
 enum phase {
     PHASE_SETTINGS,
     PHASE_STOP,

@@ -172,7 +172,7 @@ static bool is_affected(const struct value *group)
            tree_text_at(group, "wait")[0] != '\0';
 }
 
-/* Add the groups that the part deletes, as far as they run: the rehearsal's end does not know them.
+/* Add the groups that the part deletes, as far as they run: the dry run's final state lacks them.
  * `had` is the sorted map of the groups before the plan. */
 static void take_deletions(struct remote *r, struct planned *p, const struct part *part,
                            const struct value *had)

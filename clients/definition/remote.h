@@ -22,7 +22,7 @@ struct remote_call {
 
 struct remote {
     /* Make the call, and put its answer into `a`. Returns false for a tolerated refusal, and after
-     * telling any other failure. */
+     * reporting any other failure. */
     bool (*call)(struct remote *r, struct remote_call *call, struct arena *a,
                  const struct value **ret);
     /* Report a failure. `about` may be NULL; `remedy` NULL: the usual advice for the code. Texts
@@ -34,7 +34,7 @@ struct remote {
     void (*warn)(struct remote *r, const char *line);
     void *data;           /* For the three functions. */
     struct arena *arena;  /* Gets all results. */
-    uint64_t deadline_ms; /* Waits for operations end by then (clock_boot_ms()); 0: never. */
+    uint64_t deadline_ms; /* Deadline of waits for operations (clock_boot_ms()); 0: none. */
     const char *outcome;  /* For `refuse`: the outcome of the failed operation, or NULL. */
     bool stale;           /* A node without quorum may answer the reads. */
 };

@@ -157,7 +157,7 @@ uint32_t login_choose(const char *name, struct login_choice *ret_choice,
 
 /* Make `folder` for this user alone, and the missing directories above it with the mode `above`,
  * whatever the umask. Returns 0 or an errno. */
-static int make_folders(struct arena *a, const char *folder, mode_t above)
+static int make_dirs(struct arena *a, const char *folder, mode_t above)
 {
     char *path = arena_printf(a, "%s/", folder);
 
@@ -232,7 +232,7 @@ static bool supersedes(const struct login *l, struct login *old, const struct gi
 static int take_folder(struct login *l, const char *home, const struct giver *giver)
 {
     const char *name = folder_name(l->arena, l->cluster);
-    int rc = make_folders(l->arena, home, 0700);
+    int rc = make_dirs(l->arena, home, 0700);
 
     for (unsigned n = 1; rc == 0 && n <= NAMESAKES_MAX; n++) {
         struct login *there;
@@ -264,8 +264,7 @@ static uint32_t save(struct login *l, const struct tls_key *key, const struct gi
     }
     /* A directory that the user names may be meant for a service, which must be able to reach
      * it. */
-    rc = l->folder[0] != '\0' ? make_folders(l->arena, l->folder, 0755)
-                              : take_folder(l, home, giver);
+    rc = l->folder[0] != '\0' ? make_dirs(l->arena, l->folder, 0755) : take_folder(l, home, giver);
     if (rc == 0) {
         files = login_key_files(l);
         code = tls_key_save(key, &files, ret_text);

@@ -161,7 +161,7 @@ static void on_work(uv_work_t *work)
     for (const struct secret *s = r->set.first; s != NULL; s = s->next)
         secrets_read(&source->present, s->name, s->bytes);
     if (dir != NULL)
-        source->credentials = credentials_folder(dir, source->id, &source->present.arena);
+        source->credentials = secret_files_dir(dir, source->id, &source->present.arena);
     r->code = r->wish.follows ? log_text_after(source, r->wish.after, &r->text, &r->next)
                               : log_text_tail(source, r->wish.lines, &r->text, &r->next);
     log_text_clean(&r->text);

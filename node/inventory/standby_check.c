@@ -151,7 +151,7 @@ static void on_done(int end, void *data)
     struct standby_check *k = data;
 
     k->lack[strcspn(k->lack, "\n")] = '\0';
-    foreign_text_mend(k->lack, sizeof k->lack);
+    foreign_text_sanitize(k->lack, sizeof k->lack);
     k->done(end == 0 ? k->lack : NULL, k->data);
     bytes_release(&k->question);
     free(k);

@@ -1,11 +1,11 @@
-/* Keeps two resources of one machine from looking after the same thing. Without it the second one
- * would find the thing running, take it over, and end it under the first. */
+/* Keeps two resources of one machine from managing the same thing. Without it the second one
+ * would find the thing running, take it over, and stop it under the first. */
 #ifndef HOLDFAST_RESOURCES_DRIVER_CLAIM_H
 #define HOLDFAST_RESOURCES_DRIVER_CLAIM_H
 
 #include <stdbool.h>
 
-/* Claim the thing that `name` stands for, until this process ends. A driver claims in online() and
+/* Claim the thing that `name` stands for, until this process exits. A driver claims in online() and
  * in find(), each name once. Returns false with EWOULDBLOCK if another driver has claimed the
  * thing, or with another errno. */
 bool claim_take(const char *name);

@@ -50,7 +50,7 @@ __attribute__((format(printf, 3, 0))) static void format_struck(char *text, size
     free(whole);
 }
 
-static void tell(enum driver_news news, uint32_t value, uint32_t code, const char *text)
+static void send_news(enum driver_news news, uint32_t value, uint32_t code, const char *text)
 {
     struct driver_message m = {.news = news, .number = answer.number, .value = value, .code = code};
 
@@ -94,25 +94,25 @@ void driver_progress(uint32_t wait_ms, const char *format, ...)
     va_start(arguments, format);
     format_struck(text, sizeof text, format, arguments);
     va_end(arguments);
-    tell(DRIVER_PROGRESS, wait_ms, 0, text);
+    send_news(DRIVER_PROGRESS, wait_ms, 0, text);
 }
 
 void driver_report_pid(pid_t pid)
 {
-    tell(DRIVER_PID, (uint32_t)pid, 0, "");
+    send_news(DRIVER_PID, (uint32_t)pid, 0, "");
 }
 
 void driver_report_embedded(bool failed, const char *text)
 {
     char *struck = driver_secrets_struck(text, false);
 
-    tell(DRIVER_EMBEDDED, failed, 0, struck);
+    send_news(DRIVER_EMBEDDED, failed, 0, struck);
     free(struck);
 }
 
 void driver_report_locked(bool locked)
 {
-    tell(DRIVER_LOCKED, locked, 0, "");
+    send_news(DRIVER_LOCKED, locked, 0, "");
 }
 
 void driver_report_notice(unsigned topic, enum notice_level level, const char *format, ...)
@@ -125,7 +125,7 @@ void driver_report_notice(unsigned topic, enum notice_level level, const char *f
     format_struck(m.text, sizeof m.text, format, arguments);
     va_end(arguments);
     if (memcmp(&m, &notices[topic], sizeof m) != 0)
-        tell(DRIVER_NOTICE, topic, level, m.text);
+        send_news(DRIVER_NOTICE, topic, level, m.text);
     notices[topic] = m;
 }
 
@@ -157,7 +157,7 @@ static void finish(struct driver *d, enum driver_news news, enum driver_outcome 
     /* A call that succeeds may have got over a failure, whose code must not count. */
     bool is_plain = outcome == DRIVER_DONE && !answer_deviates;
 
-    tell(news, outcome, is_plain ? 0 : answer.code, answer.text);
+    send_news(news, outcome, is_plain ? 0 : answer.code, answer.text);
     if (!is_repeated && (!is_plain || (answer_is_for_log && answer.text[0] != '\0')))
         driver_log("%s", answer.text);
     answer_is_for_log = answer_deviates = false;
@@ -410,7 +410,7 @@ static int serve(struct driver *d, const struct driver_ops *ops)
         continue;
     watched[0] = (struct pollfd){.fd = GUARDIAN_DRIVER_LINK, .events = POLLIN};
     serving = true;
-    tell(DRIVER_READY, 0, 0, "");
+    send_news(DRIVER_READY, 0, 0, "");
     for (;;) {
         bool wakes = online && ops->wake != NULL;
 
@@ -421,7 +421,7 @@ static int serve(struct driver *d, const struct driver_ops *ops)
             /* COMPAT(level 3): an older monitor sends fewer members. */
             call = (struct driver_call){0};
             if (recv(GUARDIAN_DRIVER_LINK, &call, sizeof call, 0) <= 0)
-                return 0; /* The monitor is gone, and the guardian ends everything. */
+                return 0; /* The monitor is gone, and the guardian kills everything. */
             note_maintenance(call.in_maintenance != 0);
             if (call.verb == DRIVER_WITHDRAW || call.verb == DRIVER_MAINTENANCE)
                 continue;
@@ -443,7 +443,7 @@ static int serve(struct driver *d, const struct driver_ops *ops)
 }
 
 /* Get a number that the guardian has put into the environment of a control. */
-static uint32_t told(const char *name)
+static uint32_t env_number(const char *name)
 {
     const char *text = getenv(name);
 
@@ -498,7 +498,8 @@ int driver_main(int argc, char **argv, const struct driver_ops *ops)
     if (serves)
         return serve(&d, ops);
     if (controls)
-        return ops->control(&d, told("HOLDFAST_CONTROL_FUNCTION"), told("HOLDFAST_TIMEOUT_MS"));
+        return ops->control(&d, env_number("HOLDFAST_CONTROL_FUNCTION"),
+                            env_number("HOLDFAST_TIMEOUT_MS"));
     /* A guardian that is older than this program has left the kinds that it does not know. */
     if (holds_end(d.holds, true) && ops->clean_up != NULL)
         ops->clean_up(&d);

@@ -6,13 +6,13 @@
  * A driver is plain sequential code. Three rules make that safe:
  *
  * 1. Hold first (resources/holds/holds.h). The driver is killed when the lease expires, between any
- * two instructions. Its guardian then ends what the holds name, and all that the driver has forked.
+ * two instructions. Its guardian then releases the holds, and kills all that the driver forked.
  * 2. Any call may be the first of its process, and may find the work of a former process half done.
  *    A driver that crashes or stays silent for too long is replaced, and the call is repeated. So
- *    is one that is busy when the resource is to go offline. What it looks after goes on meanwhile.
+ *    is one that is busy when the resource is to go offline. What it manages keeps running.
  * 3. Announce a wait of more than DRIVER_PATIENCE_MS with driver_progress().
  *
- * After the end of the lease offline() has the TerminateBudget; with a HOLD_UNDO only three
+ * After lease expiry offline() has the TerminateBudget; with a HOLD_UNDO only three
  * quarters of it, so that clean_up() has time, too. A stop that keeps to driver_stop_ms() may have
  * all of it: holds_note_timely_stop().
  *
@@ -54,7 +54,7 @@ struct driver {
 };
 
 /* Each function returns DRIVER_DONE, or what driver_fail() or driver_say() returns. After
- * DRIVER_FAILED, DRIVER_NOT_HERE, DRIVER_NOWHERE and DRIVER_ENDED the guardian ends everything. */
+ * DRIVER_FAILED, DRIVER_NOT_HERE, DRIVER_NOWHERE and DRIVER_ENDED the guardian kills everything. */
 struct driver_ops {
     /* Bring the resource online. If it runs already, take it over or fail: never double it. */
     enum driver_outcome (*online)(struct driver *d);
@@ -68,7 +68,7 @@ struct driver_ops {
     /* Handle a descriptor of driver_watch(), or the time of driver_wake_in(). Comes only while the
      * resource is online. May be NULL. */
     enum driver_outcome (*wake)(struct driver *d);
-    /* Tidy up, in a new process, after the guardian has ended everything. With a HOLD_UNDO it is
+    /* Tidy up, in a new process, after the guardian has killed everything. With a HOLD_UNDO it is
      * repeated until it drops that hold. Without one it gets two seconds, and is left out when the
      * lease has expired. Starts nothing. May be NULL. */
     void (*clean_up)(struct driver *d);
@@ -79,7 +79,7 @@ struct driver_ops {
      * `control_property`. */
     int (*control)(struct driver *d, uint32_t function, uint32_t time_ms);
     /* Check whether the resource could start on this node, in a process of its own, while it may
-     * run on another node. Returns DRIVER_DONE also if only a start can tell. Changes and locks
+     * run on another node. Returns DRIVER_DONE also if only a start can show it. Changes and locks
      * nothing, and is killed after DRIVER_PATIENCE_MS. There are no holds, and no secret
      * properties. May be NULL. */
     enum driver_outcome (*could_start)(struct driver *d);
@@ -106,7 +106,7 @@ void driver_say_more(const char *format, ...) __attribute__((format(printf, 1, 2
 
 /* Say what the call waits for now, and that the next message may take `wait_ms` plus
  * DRIVER_PATIENCE_MS. This counts as progress for PendingTimeout: call it once for each step, not
- * in a loop that may never end. */
+ * in a loop that may never finish. */
 void driver_progress(uint32_t wait_ms, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 void driver_report_pid(pid_t pid); /* The process to show to people; 0: none. */
@@ -131,7 +131,7 @@ void driver_wake_in(uint32_t ms);
 
 /* Get the time for a stop in clean_up(): `stop_ms`, or more once driver_undo_timed_out() has said
  * that this is too little. A StopTimeout that is far too short cannot be corrected for a resource
- * that is ending, and would keep it forever. Both need a HOLD_UNDO. */
+ * that is stopping, and would keep it forever. Both need a HOLD_UNDO. */
 uint32_t driver_undo_ms(const struct driver *d, uint32_t stop_ms);
 void driver_undo_timed_out(const struct driver *d, uint32_t stop_ms);
 
@@ -142,8 +142,8 @@ void driver_undo_timed_out(const struct driver *d, uint32_t stop_ms);
  * answers DRIVER_STAYS_ONLINE, offline() comes again with the same instruction. */
 bool driver_must_stop(const struct driver *d);
 /* In offline(): get the time until the resource is killed, less a little for the answer. UINT32_MAX
- * until the lease expires: only the resource's own timeouts count then. The lease may end during a
- * long step, so ask again every 100 ms or so. */
+ * until the lease expires: only the resource's own timeouts count then. The lease may expire during
+ * a long step, so ask again every 100 ms or so. */
 uint32_t driver_time_left_ms(const struct driver *d);
 
 /* In offline(): return whether the move that the stop is for was cancelled or undone. A driver that
@@ -160,14 +160,14 @@ void driver_wake_for_maintenance(void);
  * `path` before this one starts. NULL stands for something without a path, such as a link. */
 bool driver_may_be_provided(const struct driver *d, const char *path);
 
-/* Get when the TerminateBudget is used up, by clock_boot_ms(). 0: the lease has not ended, there is
- * no budget, or it is too late to keep it. */
+/* Get when the TerminateBudget is used up, by clock_boot_ms(). 0: the lease has not expired, there
+ * is no budget, or it is too late to keep it. */
 uint64_t driver_due_ms(const struct driver *d);
-/* Get the time for a stop that begins now: `stop_ms`, or less if the budget ends before that. A
+/* Get the time for a stop that begins now: `stop_ms`, or less if the budget runs out before that. A
  * little of the budget is kept for killing what a stop leaves that runs into its timeout. */
 uint32_t driver_stop_ms(const struct driver *d, uint32_t stop_ms);
 /* Return whether the lease has expired and it is too late to keep the budget: the group may run
- * elsewhere. A stop is then told DRIVER_HURRY_MS at most, so that it waits for nothing. It is not
+ * elsewhere. A stop is then given DRIVER_HURRY_MS at most, so that it waits for nothing. It is not
  * killed at that time, or a slow stop would never succeed. The time is not 0: the agent Filesystem
  * does not even try to unmount in less than 2 s. */
 enum { DRIVER_HURRY_MS = 2000 };

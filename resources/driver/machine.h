@@ -9,7 +9,7 @@
  * needs. */
 bool machine_needs(const struct driver *d, const char *path);
 /* Return whether /etc/fstab has the machine mount the block device `device`, or the file `image`,
- * by itself. */
+ * automatically. */
 bool machine_mounts(dev_t device, const char *image, struct arena *a);
 /* Get the canonical path of a path, or of a tag such as UUID=...; NULL if there is no such thing.
  */

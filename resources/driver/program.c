@@ -55,7 +55,7 @@ int program_become(const struct program *p)
     return 127;
 }
 
-/* Return whether the child has ended by `end_ms`. */
+/* Return whether the child has exited by `end_ms`. */
 static bool ends_by(pid_t child, uint64_t end_ms)
 {
     struct pollfd process = {.fd = pidfd_of(child), .events = POLLIN};
@@ -63,7 +63,7 @@ static bool ends_by(pid_t child, uint64_t end_ms)
     uint64_t now_ms;
 
     while (!ended && (now_ms = clock_boot_ms()) < end_ms) {
-        /* Without the descriptor, look every 10 ms. */
+        /* Without the descriptor, poll every 10 ms. */
         uint64_t step_ms = process.fd < 0 ? 10 : 3600000;
         siginfo_t info = {0};
 

@@ -1,7 +1,7 @@
 /* Runs another program for a driver (an agent, a script, fsck) and waits for it, within a time
  * limit. What the program leaves running, such as a daemon, stays below the resource's guardian,
- * and ends with the resource. If the driver ends before the program, the program's whole process
- * group is killed. Blocks. */
+ * and is killed with the resource. If the driver exits before the program, the program's whole
+ * process group is killed. Blocks. */
 #ifndef HOLDFAST_RESOURCES_DRIVER_PROGRAM_H
 #define HOLDFAST_RESOURCES_DRIVER_PROGRAM_H
 
@@ -32,7 +32,7 @@ struct program_result {
     bool timed_out; /* The program was killed at its time limit. */
     bool overtaken; /* With `timed_out`: it was killed earlier, for `within_budget`. */
     int status;     /* The program's exit status; -1 if it has none. */
-    int signal;     /* The signal that ended it, or 0. */
+    int signal;     /* The signal that terminated it, or 0. */
     /* After a failure: what script_flaw() has found, or NULL. */
     const char *flaw;
     /* The end of what was added to the resource's log while it ran. */

@@ -44,7 +44,7 @@ enum driver_outcome {
     DRIVER_NOT_HERE,     /* online(): it is useless to try again on this node. */
     DRIVER_NOWHERE,      /* online(): it is useless to try again on any node. */
     DRIVER_STAYS_ONLINE, /* offline(): it could not be stopped as asked, and works on. */
-    DRIVER_ENDED,        /* While online: it has stopped by itself, and that is no failure. */
+    DRIVER_ENDED,        /* While online: the resource stopped on its own; no failure. */
 };
 
 enum driver_news {

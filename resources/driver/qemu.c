@@ -101,7 +101,7 @@ enum qemu_found qemu_find(const char *uri, const char *name, struct qemu *ret)
     struct hold hold;
 
     ret->fd = -1;
-    /* The second look at the lock proves that the id was not reused before it was opened. */
+    /* The second check of the lock proves that the id was not reused before it was opened. */
     if (hold_process_init(&hold, pid) && qemu_open(&hold, ret) && locker(file) != pid)
         qemu_close(ret);
     if (file >= 0)

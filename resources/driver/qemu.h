@@ -8,7 +8,7 @@ enum { GUEST_NAME_BYTES = 256, GUEST_UUID_BYTES = 37 };
 
 struct qemu {
     struct hold hold; /* Names the process; the caller takes it. */
-    int fd;           /* Readable when the process has ended; -1: not open. */
+    int fd;           /* Readable when the process has exited; -1: not open. */
     /* From its command line; "" if libvirt has forked the process but not yet run qemu in it. */
     char name[GUEST_NAME_BYTES], uuid[GUEST_UUID_BYTES];
 };
@@ -22,19 +22,19 @@ enum qemu_found {
 /* Find and open the process that the libvirtd at `uri` has started for the guest `name`.
  *
  * The process is the one that has locked the guest's pid file. The kernel reports its id as this
- * PID namespace counts, and only while it lives. The number inside the file may be old or of
+ * PID namespace counts, and only while it runs. The number inside the file may be old or of
  * another namespace, and any user can start a process with a guest's command line. */
 enum qemu_found qemu_find(const char *uri, const char *name, struct qemu *ret);
-/* Open the process of a HOLD_PROCESS. False if it has ended; then `ret` is not open. */
+/* Open the process of a HOLD_PROCESS. False if it has exited; then `ret` is not open. */
 bool qemu_open(const struct hold *hold, struct qemu *ret);
 void qemu_close(struct qemu *q);
 
-/* Wait up to `limit_ms` for the end of the process; return whether it has ended or is not open. */
+/* Wait up to `limit_ms` for the process to exit; return whether it has exited or is not open. */
 bool qemu_has_ended(const struct qemu *q, uint32_t limit_ms);
-/* Kill the process, and return whether it has ended. It gets a moment to write what it has cached
- * of the guest's disks. The guest is not told. */
+/* Kill the process, and return whether it has exited. It gets a moment to write what it has cached
+ * of the guest's disks. The guest is not notified. */
 bool qemu_turn_off(const struct qemu *q);
-/* Get the status of waitpid() for a process that has ended. False before Linux 6.15. */
+/* Get the status of waitpid() for a process that has exited. False before Linux 6.15. */
 bool qemu_wait_status(const struct qemu *q, int *ret);
 
 #endif

@@ -23,14 +23,14 @@ static void announce(struct driver *d, const char *dir)
 
 void driver_secrets_recall(struct driver *d)
 {
-    const char *dir = credentials_folder(d->dir, d->id, &d->arena);
+    const char *dir = secret_files_dir(d->dir, d->id, &d->arena);
 
     if (credentials_recall(dir, &secrets))
         announce(d, dir);
 }
 
 /* Name the file to the monitor first: it may be on a file system that hangs. */
-static void tell_reading(const char *value)
+static void report_reading(const char *value)
 {
     if (secret_path(value) != NULL)
         driver_progress(0, "the secret file %s", secret_path(value));
@@ -42,21 +42,21 @@ static bool read_property(struct driver *d, const struct type *t, const struct t
 
     if (p->kind == TYPE_MULTI_SZ) {
         for (const char **item = driver_strings(d, p->name); *item != NULL; item++) {
-            tell_reading(strchr(*item, '=') != NULL ? strchr(*item, '=') + 1 : "");
+            report_reading(strchr(*item, '=') != NULL ? strchr(*item, '=') + 1 : "");
             if (!secrets_read_credentials(&secrets, (const char *const[]){*item, NULL}))
                 return false;
         }
         return true;
     }
     value = type_get_text(t, d->properties, p->name, &d->call);
-    tell_reading(value);
+    report_reading(value);
     return value[0] == '\0' || secrets_read(&secrets, p->name, value);
 }
 
 enum driver_outcome driver_secrets_provide(struct driver *d, const struct type *t,
                                            const struct credentials_reader *reader)
 {
-    const char *dir = credentials_folder(d->dir, d->id, &d->call);
+    const char *dir = secret_files_dir(d->dir, d->id, &d->call);
     bool done = true;
 
     if (secrets.first != NULL) /* A former driver has begun the start with these. */

@@ -1,6 +1,6 @@
 /* The secrets of a driver's resource. They are read once, at the start, and kept for later drivers
- * of the same run (resources/os/secret_files.h). Whatever the driver tells the monitor or logs has
- * them struck out. */
+ * of the same run (resources/os/secret_files.h). They are redacted from all that the driver logs or
+ * sends to the monitor. */
 #ifndef HOLDFAST_RESOURCES_DRIVER_SECRETS_H
 #define HOLDFAST_RESOURCES_DRIVER_SECRETS_H
 

@@ -17,8 +17,8 @@ const struct value *standby_read_question(struct arena *a);
  * stands for something without a path. */
 bool standby_may_be_provided(const struct value *question, const char *path);
 
-/* Each of these gets what this node lacks, in `a`; NULL if nothing, or if only a start can tell.
- * `what` names the path for operators. An empty or relative path lacks nothing. */
+/* These functions get what this node lacks, in `a`; NULL if nothing, or if only a start can show
+ * it. `what` names the path for operators. An empty or relative path lacks nothing. */
 const char *standby_lacks_file(const struct value *question, const char *what, const char *path,
                                struct arena *a);
 const char *standby_lacks_program(const struct value *question, const char *path, struct arena *a);

@@ -106,7 +106,7 @@ static void on_written(uv_poll_t *poll, int status, int events)
             pass_on(gs, event.wd);
 }
 
-/* The kernel counts watches upwards. A needless look does no harm. */
+/* The kernel counts watches upwards. A needless check does no harm. */
 void guardian_watches(struct guardian *g, int watch)
 {
     g->log_watch = watch;

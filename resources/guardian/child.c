@@ -117,7 +117,7 @@ static bool listen_to_monitor(struct child *w, bool may_run)
     return false;
 }
 
-/* Handle signals: SIGTERM ends the service. The kernel sends SIGTERM when the monitor dies, but an
+/* Handle signals: SIGTERM stops the service. The kernel sends SIGTERM when the monitor dies, but an
  * operator may send it, too. So the signal does not cancel STOP; only a closed link says that there
  * is no time for STOP. */
 static void take_signals(struct child *w)
@@ -133,7 +133,8 @@ static void take_signals(struct child *w)
 /* Get the timeout for poll(). */
 static int patience_ms(const struct child *w)
 {
-    const uint64_t times[] = {w->undo_ms, w->output.look_ms, w->notify.tell_ms, w->notify.stall_ms};
+    const uint64_t times[] = {w->undo_ms, w->output.look_ms, w->notify.report_ms,
+                              w->notify.stall_ms};
     uint64_t now_ms = clock_boot_ms(), first_ms = UINT64_MAX;
 
     for (size_t i = 0; i < sizeof times / sizeof times[0]; i++)
@@ -171,7 +172,7 @@ static void serve(struct child *w)
         if (child_lease_is_over(w)) {
             w->killing = true;
             w->at_once |= !w->plan->one_shot;
-            child_kill_known(w); /* Kill first: once told, the monitor may take the CPU. */
+            child_kill_known(w); /* Kill first: a notified monitor may take the CPU. */
             child_send_event(w, GUARDIAN_EXPIRED, w->stopping, 0);
             break;
         }
@@ -180,7 +181,7 @@ static void serve(struct child *w)
             w->armed_ms = 0; /* The timer fired early, or for an outdated deadline. */
         take_signals(w);
         if (w->exec >= 0 && fds[2].revents != 0)
-            child_main_told(w);
+            child_main_reported(w);
         if (w->exec < 0)
             child_hear_service(w, false);
         if ((!child_reap(w) && w->plan->driver == NULL && !w->remains) || child_has_undone(w))
@@ -194,8 +195,8 @@ static void serve(struct child *w)
 
 /* Run STOP after a service that did not stop gracefully, to undo what it has left in the machine.
  * The service's processes are gone, so STOP finds the same situation as after a service that has
- * ended by itself. If STOP has run before, it may have relied on the service to clean up, or was
- * killed with it. The end of the lease expires this STOP, too. */
+ * exited on its own. If STOP has run before, it may have relied on the service to clean up, or was
+ * killed with it. Lease expiry kills this STOP, too. */
 static void undo(struct child *w)
 {
     bool in_order = w->stop_ran && !w->killing;
@@ -203,7 +204,7 @@ static void undo(struct child *w)
 
     w->stopping = true;
     w->remains = false;
-    while (listen_to_monitor(w, false)) /* The lease may have ended during the killing. */
+    while (listen_to_monitor(w, false)) /* The lease may have expired during the killing. */
         continue;
     if (in_order || w->at_once || !has_run || w->undo_limit_ms == 0 ||
         w->plan->commands[GUARDIAN_STOP] == NULL || child_lease_is_over(w))
@@ -237,7 +238,7 @@ static bool is_cancelled(const struct child *w)
 }
 
 /* Prepare signals, timer and namespace. False, with errno, if that fails: then no service may
- * start, because the guardian could not end it. */
+ * start, because the guardian could not stop it. */
 static bool prepare(struct child *w)
 {
     w->signals = signals_open();
@@ -250,7 +251,7 @@ static bool prepare(struct child *w)
     return w->space == NULL || pid_namespace_enter(w->space) == 0;
 }
 
-/* Open the log and start the service, or tell the monitor why that is not possible. */
+/* Open the log and start the service, or report to the monitor why that is not possible. */
 static void begin(struct child *w)
 {
     w->log = child_open_log(w->plan);

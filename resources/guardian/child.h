@@ -16,17 +16,17 @@ struct child_notify {
     bool ready;
     char status[GUARDIAN_TEXT_BYTES];
     uint64_t extended_ms; /* End of an extension that the monitor has not heard of. */
-    uint64_t tell_ms;     /* When to tell the monitor what is new. */
-    uint64_t told_ms;
+    uint64_t report_ms;   /* When to send updates to the monitor. */
+    uint64_t reported_ms;
     uint64_t stall_ms; /* When WATCHDOG=1 is overdue. */
 };
 
 struct child_output {
     int watcher;      /* The monitor's inotify(7); -1: none. */
-    uint64_t size;    /* Of the log, at the last look. */
+    uint64_t size;    /* Of the log, at the last check. */
     uint64_t surplus; /* Bytes beyond the allowed rate. */
     uint64_t looked_ms;
-    uint64_t look_ms; /* When to look again; 0: when the monitor says so. */
+    uint64_t look_ms; /* When to check again; 0: when the monitor says so. */
 };
 
 struct child {
@@ -39,7 +39,7 @@ struct child {
     bool rests; /* The guardian is no lookout: lease_end.h. */
     int exec;   /* Pipe that reports whether the main process became the shell; -1: that is
                  * known. */
-    pid_t main; /* 0 once it has ended. */
+    pid_t main; /* 0 once it has exited. */
     pid_t main_group;
     /* The program for which the shell waited when it got the stop signal; 0: none. */
     pid_t behind_shell;
@@ -52,7 +52,7 @@ struct child {
     struct secrets secrets; /* Struck out of the service's STATUS. */
     uint32_t tasks_max;
     bool remains;    /* A one-shot command has succeeded, and is not undone yet. */
-    bool stopping;   /* When the main process ends, the others may go on for a while. */
+    bool stopping;   /* When the main process exits, the others may go on for a while. */
     bool terminated; /* The stop signal was sent to the main process's group, or is due. */
     bool killing;
     bool stop_ran;          /* STOP was started at least once. */
@@ -65,7 +65,7 @@ struct child {
 
 void child_send_event(const struct child *w, enum guardian_news news, int value, int detail);
 void child_send(const struct child *w, const struct guardian_message *m);
-/* Return whether the STOP that runs after a kill has ended or has had its time. */
+/* Return whether the STOP that runs after a kill has finished or has had its time. */
 bool child_has_undone(const struct child *w);
 
 /* child_start.c */
@@ -76,7 +76,7 @@ void child_start_main(struct child *w);
 /* Remove the cgroups that child_start_main() has made. No process may be left. */
 void child_remove_cgroups(struct child *w);
 /* Read from the pipe whether the main process has become the shell, or why it could not. */
-void child_main_told(struct child *w);
+void child_main_reported(struct child *w);
 void child_run_beside(struct child *w, enum guardian_command command);
 /* Returns the process id, or -1 with errno. */
 pid_t child_spawn_control(const struct child *w, const struct guardian_control *control);
@@ -91,7 +91,7 @@ void child_kill_control(struct child *w);
 
 /* child_kill.c */
 
-/* Reap children that have ended. False once there are none: the guardian is the reaper of all
+/* Reap children that have exited. False once there are none: the guardian is the reaper of all
  * descendants, so then there are no descendants either. */
 bool child_reap(struct child *w);
 /* Send the stop signal, as soon as the main process can take it. */
@@ -114,10 +114,10 @@ void child_kill_everything(struct child *w);
  * suspended machine wakes up. */
 int child_watch_lease(struct child *w);
 bool child_lease_is_over(const struct child *w);
-/* If the lease has expired, tell the driver when: holds_note_lease_end(). */
+/* If the lease has expired, record when, for the driver: holds_note_lease_end(). */
 void child_note_lease_end(const struct child *w);
 /* True if the lease has expired before the service began, because the disk held up the guardian. A
- * budget is for ending a service, not for starting one. */
+ * budget is for stopping a service, not for starting one. */
 bool child_is_too_late(const struct child *w);
 
 /* child_holds.c */
@@ -131,14 +131,14 @@ void child_undo_driven(struct child *w);
 void child_watch_log(struct child *w);
 void child_look_at_log(struct child *w);
 void child_count_tasks(struct child *w);
-/* Tell the monitor if the service has hit a limit of its cgroups. */
+/* Notify the monitor if the service has hit a limit of its cgroups. */
 void child_remark_limits(const struct child *w);
 
 /* child_sd_notify.c */
 
 /* Open the socket for sd_notify(3); false with errno. */
 bool child_open_notify(struct child *w);
-/* Read some of the service's messages, and tell the monitor what is due; with `now`, all that is
+/* Read some of the service's messages, and send the monitor what is due; with `now`, all that is
  * new. */
 void child_hear_service(struct child *w, bool now);
 

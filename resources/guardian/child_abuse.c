@@ -1,5 +1,5 @@
 /* Kills a service that harms its node: it floods its log, or forks too much. The monitor says
- * when to look (abuse_checks.c). */
+ * when to check (abuse_checks.c). */
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -14,7 +14,7 @@
 
 enum {
     BURST_S = 8, /* A service may be this many seconds of output ahead of its rate. */
-    /* Pauses between looks at a log that keeps growing: usually, while it is a second ahead
+    /* Pauses between checks of a log that keeps growing: usually, while it is a second ahead
      * of its rate, and if it cannot be watched. */
     LOOK_MS = 50,
     LOOK_MS_SURPLUS = 10,
@@ -58,7 +58,7 @@ static bool await_write(struct child *w)
     return watch >= 0;
 }
 
-/* Take from the surplus what the rate has allowed since the last look, and add what was written.
+/* Take from the surplus what the rate has allowed since the last check, and add what was written.
  * In this order, so that a long silence earns nothing. */
 static void reckon(struct child *w, uint64_t now_ms)
 {

@@ -39,9 +39,9 @@ static void end_late_mount(const struct child *w)
         holds_end(fd, false);
 }
 
-/* Run the driver's clean-up once, for `limit_ms` at most. Neither the monitor nor the end of the
- * lease cuts it short: it only takes things away. The guardian reads no orders meanwhile, so it
- * looks for excess by itself. */
+/* Run the driver's clean-up once, for `limit_ms` at most. Neither the monitor nor lease expiry cuts
+ * it short: it only takes things away. The guardian reads no orders meanwhile, so it runs the abuse
+ * checks unprompted. */
 static void clean_up(struct child *w, uint32_t limit_ms)
 {
     w->killing = false;

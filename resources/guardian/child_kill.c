@@ -27,7 +27,7 @@ void child_kill_beside(const struct child *w, enum guardian_command command)
 }
 
 /* Kill what the main process left behind when it stopped gracefully, but spare STOP. READY and
- * CHECK have nothing to look at any more, and may never end by themselves. Other processes get
+ * CHECK have nothing to check any more, and may never exit on their own. Other processes get
  * SIGTERM, but never twice: many programs treat a second SIGTERM as a request to hurry. */
 static void terminate_rest(const struct child *w)
 {
@@ -38,9 +38,9 @@ static void terminate_rest(const struct child *w)
     tree_collect(&tree, getpid(), NULL, 0);
     for (size_t i = 0; i < tree.count; i++) {
         const struct tree_process *p = &tree.processes[i];
-        bool told = (w->terminated && p->group == w->main_group) ||
-                    (w->beside[GUARDIAN_STOP] != 0 && p->group == w->beside[GUARDIAN_STOP]);
-        if (p->below && !told)
+        bool signalled = (w->terminated && p->group == w->main_group) ||
+                         (w->beside[GUARDIAN_STOP] != 0 && p->group == w->beside[GUARDIAN_STOP]);
+        if (p->below && !signalled)
             kill(p->pid, SIGTERM);
     }
     tree_release(&tree);
@@ -83,7 +83,7 @@ void child_terminate(struct child *w)
     }
     w->terminated = true;
     /* Before the main process runs the shell, it may have no group yet, and the signal would be
-     * lost: child_main_told() sends it later. */
+     * lost: child_main_reported() sends it later. */
     if (w->main == 0 || w->exec >= 0)
         return;
     w->behind_shell = find_behind_shell(w->main);
@@ -93,7 +93,7 @@ void child_terminate(struct child *w)
 static void main_ended(struct child *w, int status)
 {
     if (w->exec >= 0)
-        child_main_told(w);
+        child_main_reported(w);
     w->main = 0;
     child_hear_service(w, true);
     child_remark_limits(w);

@@ -17,7 +17,7 @@ enum {
      * the end of the lease, it is frozen. The guardian then acts, so that the budget is left for
      * the clean-up. */
     UNDO_GRACE_MS = 100,
-    STOP_LOOK_MS = 50, /* How often the guardian looks at a driver's stop while the alarm rings. */
+    STOP_LOOK_MS = 50, /* How often the guardian polls a driver's stop while the alarm rings. */
 };
 
 /* Get how long after the end of the lease the guardian leaves the service to the monitor. */
@@ -28,7 +28,7 @@ static uint32_t leeway_ms(const struct child *w)
 
     if ((driver != NULL || w->plan->one_shot) && !w->stopping)
         return budget_ms < UNDO_GRACE_MS ? budget_ms : UNDO_GRACE_MS;
-    /* A stop that was told its time may do its real work last, as one that ends by force does. */
+    /* A stop that knows its timeout may do its real work last, such as a forced kill. */
     if (driver != NULL && w->main != 0 && holds_has_timely_stop(driver->holds_fd))
         return budget_ms;
     /* Otherwise a stop that hangs would use up the budget, and the clean-up would come when the
@@ -38,7 +38,7 @@ static uint32_t leeway_ms(const struct child *w)
     return budget_ms;
 }
 
-/* Get when the guardian must end everything without an order of the monitor; 0: never. A service
+/* Get when the guardian must kill everything without an order of the monitor; 0: never. A service
  * with a budget is not stopped gracefully then: that would be the task of the monitor, which is
  * frozen or not given the CPU. */
 static uint64_t own_deadline(const struct child *w)

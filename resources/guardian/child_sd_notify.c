@@ -1,5 +1,5 @@
-/* Listens to what a service says by sd_notify(3), and keeps its watchdog. A service may talk
- * without end, so the monitor gets only a summary, a few times a second at most. */
+/* Listens to what a service says by sd_notify(3), and keeps its watchdog. A service may send
+ * without pause, so the monitor gets only a summary, a few times a second at most. */
 #include <linux/sockios.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -17,10 +17,10 @@
 #include "resources/os/tree.h"
 
 enum {
-    TELL_MS = 50,
-    MESSAGES_A_TURN = 64, /* Then the guardian looks at the lease again. */
-    /* Send nothing while the monitor has left this much unread: the space is for the service's
-     * end. */
+    REPORT_MS = 50,
+    MESSAGES_A_TURN = 64, /* Then the guardian checks the lease again. */
+    /* Send nothing while the monitor has left this much unread: the space is for the exit
+     * report. */
     UNREAD_BYTES_MAX = 16384,
     GENERATIONS_MAX = 32,
 };
@@ -86,7 +86,7 @@ static void hear_line(struct child *w, char *line, uint64_t now_ms)
     } else {
         return;
     }
-    n->tell_ms = n->told_ms + TELL_MS;
+    n->report_ms = n->reported_ms + REPORT_MS;
 }
 
 /* Returns false if no message was waiting. There is space for the credentials alone, so the kernel
@@ -126,20 +126,20 @@ static bool monitor_keeps_up(const struct child *w)
     return ioctl(w->link, SIOCOUTQ, &unread) != 0 || unread < UNREAD_BYTES_MAX;
 }
 
-static void tell(struct child *w, uint64_t now_ms)
+static void send_summary(struct child *w, uint64_t now_ms)
 {
     struct child_notify *n = &w->notify;
     struct guardian_message m = {.news = GUARDIAN_NOTIFIED, .value = n->ready};
 
-    n->told_ms = now_ms;
+    n->reported_ms = now_ms;
     if (!monitor_keeps_up(w)) {
-        n->tell_ms = now_ms + TELL_MS;
+        n->report_ms = now_ms + REPORT_MS;
         return;
     }
     m.detail = n->extended_ms > now_ms ? (int32_t)(n->extended_ms - now_ms) : 0;
     memcpy(m.text, n->status, sizeof m.text);
     child_send(w, &m);
-    n->tell_ms = n->extended_ms = 0;
+    n->report_ms = n->extended_ms = 0;
 }
 
 void child_hear_service(struct child *w, bool now)
@@ -152,8 +152,8 @@ void child_hear_service(struct child *w, bool now)
     for (unsigned i = 0; i < MESSAGES_A_TURN && hear_one(w); i++)
         continue;
     now_ms = clock_boot_ms();
-    if (n->tell_ms != 0 && (now || now_ms >= n->tell_ms))
-        tell(w, now_ms);
+    if (n->report_ms != 0 && (now || now_ms >= n->report_ms))
+        send_summary(w, now_ms);
     if (n->stall_ms == 0 || now_ms < n->stall_ms)
         return;
     n->stall_ms = now_ms + w->plan->watchdog_ms;

@@ -64,7 +64,7 @@ static pid_t spawn(const struct child *w, enum guardian_command command, int rep
     return pid;
 }
 
-/* Returns false, and tells the monitor, if a limit cannot be set. */
+/* Returns false, and notifies the monitor, if a limit cannot be set. */
 static bool make_cgroups(struct child *w)
 {
     const struct guardian_plan *plan = w->plan;
@@ -128,7 +128,7 @@ void child_start_main(struct child *w)
     w->killing = true;
 }
 
-void child_main_told(struct child *w)
+void child_main_reported(struct child *w)
 {
     struct guardian_message m;
     ssize_t n = read(w->exec, &m, sizeof m);

@@ -37,6 +37,6 @@ bool guardian_control(struct guardian *g, const struct guardian_control *control
 
 void guardian_kill_control(struct guardian *g)
 {
-    g->control_number++; /* The news of its end may be on the way already. */
+    g->control_number++; /* The exit report may be on the way already. */
     guardian_say(g, GUARDIAN_KILL_CONTROL, 0);
 }

@@ -94,11 +94,11 @@ bool guardian_hear_one(struct guardian *g)
     if (n < 0 && errno == ECONNRESET)
         n = recv(g->fd, &m, sizeof m, MSG_DONTWAIT);
     if (n == sizeof m) {
-        foreign_text_mend(m.text, sizeof m.text);
+        foreign_text_sanitize(m.text, sizeof m.text);
         hear(g, &m);
         return true;
     }
-    /* If the guardian has ended, reap() handles its end: waitpid() gives the status, and returns
+    /* If the guardian has exited, reap() handles that: waitpid() gives the status, and returns
      * only after the guardian's orphans have become children of the monitor or of the namespace's
      * PID 1. */
     if (n >= 0 || errno != EAGAIN)

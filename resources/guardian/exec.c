@@ -78,8 +78,8 @@ static void child_set_environment(const char *const *environment)
 }
 
 /* Set HOLDFAST_PID to the service's main process for the other commands; leave it out
- * once that has ended. */
-static void child_tell_main(pid_t main)
+ * once that has exited. */
+static void child_export_main_pid(pid_t main)
 {
     static char entry[32];
 
@@ -122,7 +122,7 @@ static void child_run_driver(const struct exec_order *o)
     child_fail(&moved, STAGE_SHELL, 0);
 }
 
-/* If guardian and monitor are both killed, the kernel still ends at least this process. */
+/* If guardian and monitor are both killed, the kernel still kills at least this process. */
 static void child_end_with_guardian(const struct exec_order *o)
 {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -257,7 +257,7 @@ static void child_provide_secrets(const struct exec_order *o)
     child_report(o, &m);
 }
 
-static void child_tell_notify(const struct exec_order *o)
+static void child_export_notify(const struct exec_order *o)
 {
     char usec[32];
 
@@ -308,12 +308,12 @@ _Noreturn void exec_command(const struct exec_order *o)
     dup2(o->log, 2);
     umask(022);
     child_set_environment(plan->environment);
-    child_tell_main(o->main);
+    child_export_main_pid(o->main);
     child_load_files(o);
     if (o->control != NULL)
         child_take_control(o->control);
     child_provide_secrets(o);
-    child_tell_notify(o);
+    child_export_notify(o);
     child_limit(o);
     child_become(o);
     if (chdir(plan->directory) != 0)

@@ -181,7 +181,7 @@ static void guardian_send(struct guardian *g, const struct guardian_request *r)
         pace_hurry(&g->all->pace, &g->turn);
         return;
     }
-    /* A guardian that cannot be reached is dying: its end will be noticed. */
+    /* A guardian that cannot be reached is dying: its exit will be noticed. */
     if (send(g->fd, r, sizeof *r, MSG_DONTWAIT | MSG_NOSIGNAL) < 0 && errno == EAGAIN)
         log_warn("guardian", "guardian process %d is stalled; dropped a request", (int)g->pid);
 }
@@ -233,7 +233,7 @@ static void order_kill(struct guardian *g, enum guardian_order order)
     guardian_say(g, order, 0);
     guardian_discharge(g);
     /* Holds are outside the namespace and the cgroup: if the guardian was stopped by a signal,
-     * nothing else would end them. */
+     * nothing else would release them. */
     if (g->plan.driver != NULL && g->pid != 0 && !g->lost && !g->ended)
         kill(g->pid, SIGCONT);
 }

@@ -1,9 +1,9 @@
 /* Guardians: each process resource (a service) runs under a small process of its own, which the
- * monitor forks. This guardian makes sure that no process is left when the service ends.
+ * monitor forks. This guardian makes sure that no process is left when the service stops.
  *
  * The guardian is the reaper of all that the service starts: a child that forks twice and calls
- * setsid() is still its descendant. The guardian ends the service when the monitor says so, when
- * the service's main process ends, or when the monitor itself dies (even by SIGKILL). For that it
+ * setsid() is still its descendant. The guardian kills the service when the monitor says so, when
+ * the service's main process exits, or when the monitor itself dies (even by SIGKILL). For that it
  * kills every descendant, repeats until the kernel says that it has none, and only then reports
  * that nothing is left. If the guardian is killed, the monitor kills its descendants in the same
  * way.
@@ -13,21 +13,21 @@
  * everything was killed (but not after guardian_kill_at_once(), nor when the lease has expired).
  * Only then does the guardian report that nothing is left.
  *
- * The guardian also ends the service when the lease has expired and the monitor does not act,
+ * The guardian also kills the service when the lease has expired and the monitor does not act,
  * because it is frozen or not given the CPU (lease_end.h).
  *
- * If guardians and monitor are killed at the same moment, the kernel ends the services, on machines
- * that allow them a PID namespace (pid_namespace.h).
+ * If guardians and monitor are killed at the same moment, the kernel kills the services, on
+ * machines that allow them a PID namespace (pid_namespace.h).
  *
  * A resource whose type has a driver (resources/driver/driver.h) has a guardian, too, with three
- * differences. The main process is the driver, which may end and be started again while the rest
- * keeps running. The guardian also ends what the driver holds (holds.h). And STOP, the driver's
- * clean-up, runs even after the end of the lease if a hold asks for it.
+ * differences. The main process is the driver, which may exit and be started again while the rest
+ * keeps running. The guardian also releases what the driver holds (holds.h). And STOP, the driver's
+ * clean-up, runs even after lease expiry if a hold asks for it.
  *
  * A one-shot command is a service that goes on when its main process has exited with 0. Only STOP
- * can end it. So its guardian runs STOP also if the monitor is dead, or frozen at lease expiry.
+ * can stop it. So its guardian runs STOP also if the monitor is dead, or frozen at lease expiry.
  *
- * A guardian ends a service that harms the node: one that floods its log, or forks too much
+ * A guardian kills a service that harms the node: one that floods its log, or forks too much
  * (abuse_checks.c).
  *
  * A guardian keeps the monitor's lock file open: that lock is free only when the monitor and all
@@ -89,9 +89,9 @@ struct guardian_plan {
                            * a disk that hangs must not hold up the monitor. */
     const char *cgroup;   /* Path of a cgroup to make; NULL: none. */
     bool host_processes;  /* Run it outside the PID namespace, so that it sees all processes. */
-    uint32_t budget_ms;   /* Time to end the service after the end of the lease; 0: at once. */
+    uint32_t budget_ms;   /* Time to stop the service after lease expiry; 0: at once. */
     uint32_t undo_ms;     /* The longest time that STOP may run after everything was killed. */
-    bool only_undo;       /* Run only STOP: the service ended when its first guardian was killed. */
+    bool only_undo;       /* Run only STOP: the service died when its first guardian was killed. */
     /* Not NULL: the commands are the path of a driver, not commands of the shell. */
     const struct guardian_driver *driver;
 
@@ -107,7 +107,7 @@ struct guardian_plan {
     const struct rlimit_setting *rlimits;
     unsigned rlimit_count;
     uint32_t limits[LIMIT_COUNT]; /* 0: none. If one cannot be set, the service does not start. */
-    bool any_tasks;               /* Do not end the service for the number of its tasks. */
+    bool any_tasks;               /* Do not kill the service for the number of its tasks. */
     uint32_t output_mib_s; /* Kill the service if it keeps writing more to its log; 0: never. */
     /* Probes must succeed before their command runs, which may be "". NULL: none. */
     const struct probe *probes[GUARDIAN_COMMAND_COUNT][GUARDIAN_PROBES_MAX];
@@ -122,8 +122,8 @@ struct guardian_plan {
  * HOLDFAST_CONTROL_FUNCTION and HOLDFAST_TIMEOUT_MS. */
 struct guardian_control {
     uint32_t code;
-    uint64_t until_ms; /* It is not started after this time of clock_boot_ms(). */
-    int input, output; /* Its standard input and output; the guardian gets copies. */
+    uint64_t until_ms; /* Do not start after this time of clock_boot_ms(). */
+    int input, output; /* Standard input and output; the guardian gets copies. */
 };
 
 enum { GUARDIAN_NOT_RUN = -1 }; /* In place of a status of waitpid(). */
@@ -142,14 +142,14 @@ struct guardian_events {
     void (*started)(pid_t pid, void *data);
     /* The command could not be started; `text` says why. */
     void (*not_started)(uint32_t code, const char *text, void *data);
-    /* The main process ended; `status` is that of waitpid(). The guardian now ends all other
+    /* The main process exited; `status` is that of waitpid(). The guardian now kills all other
      * processes of the service, unless guardian_stop() was called or the process was a driver. */
     void (*exited)(int status, void *data);
-    /* The main process was a shell, which the stop signal has ended. Now its program has ended. */
+    /* The main process was a shell, which the stop signal killed. Now its program has exited. */
     void (*exited_behind_shell)(int status, void *data);
-    /* A command that ran beside the service has ended. */
+    /* A command that ran beside the service has finished. */
     void (*ran)(enum guardian_command command, int status, void *data);
-    /* CONTROL has ended, or was not started: GUARDIAN_NOT_RUN. */
+    /* CONTROL has finished, or was not started: GUARDIAN_NOT_RUN. */
     void (*controlled)(int status, void *data);
     /* Why a probe has failed, or which limit the service has hit; ran() or exited() follows. */
     void (*remark)(const char *text, void *data);
@@ -158,11 +158,11 @@ struct guardian_events {
     void (*notified)(const struct guardian_notice *notice, void *data);
     /* WATCHDOG=1 is overdue. Repeated every `watchdog_ms`; the guardian does nothing else. */
     void (*stalled)(void *data);
-    /* The service harms the node, and the guardian has begun to end it as by guardian_kill(). */
+    /* The service harms the node, and the guardian has begun to kill it as by guardian_kill(). */
     void (*exceeded)(const char *text, void *data);
-    /* The lease has expired, and the guardian has begun to kill everything by itself. */
+    /* The lease has expired, and the guardian has begun to kill everything unprompted. */
     void (*expired)(void *data);
-    /* The guardian itself was killed; the monitor is ending the service. */
+    /* The guardian itself was killed; the monitor is stopping the service. */
     void (*lost)(void *data);
     /* Always the last event: nothing of the service is left. */
     void (*gone)(void *data);
@@ -180,7 +180,7 @@ bool guardians_use_pid_namespace(struct guardians *gs, const char *dir, char *wh
 void guardians_close(struct guardians *gs);
 
 /* Start a guardian and its service, at once or when its turn comes. Events are called from the
- * loop, never from inside these functions. A guardian that is told to stop or kill before its turn
+ * loop, never from inside these functions. A guardian that is asked to stop or kill before its turn
  * is never forked: only gone() follows. Call guardian_free() after gone(). */
 struct guardian *guardian_start(struct guardians *gs, const struct guardian_plan *plan,
                                 const struct guardian_events *events, void *data);
@@ -188,8 +188,8 @@ struct guardian *guardian_start(struct guardians *gs, const struct guardian_plan
  * running is not started again. GUARDIAN_MAIN starts a driver again, after exited(). */
 void guardian_run(struct guardian *g, enum guardian_command command);
 /* Run CONTROL beside a service that has started; controlled() follows. The run before must have
- * ended or been killed. Returns false, and runs nothing, if the guardian is behind with its orders.
- * The guardian does not start the command after the end of the lease. */
+ * finished or been killed. Returns false, and runs nothing, if the guardian is behind with its
+ * orders. The guardian does not start the command after the end of the lease. */
 bool guardian_control(struct guardian *g, const struct guardian_control *control);
 /* Kill the process group of CONTROL; controlled() does not follow. */
 void guardian_kill_control(struct guardian *g);
@@ -202,7 +202,7 @@ void guardian_set_undo(struct guardian *g, uint32_t undo_ms);
  * `terminate`, send the stop signal to the main process's group now. */
 void guardian_stop(struct guardian *g, bool terminate);
 /* Take back guardian_stop(g, false), because the service keeps running. Otherwise the guardian of a
- * frozen monitor would begin to end the service only when its budget is used up. */
+ * frozen monitor would begin to stop the service only when its budget is used up. */
 void guardian_go_on(struct guardian *g);
 /* Kill everything, and then run STOP, even if it has run before: that run may have relied on the
  * main process to clean up, but the main process was killed. */

@@ -1,15 +1,15 @@
 /* The lease's expiry time, in memory that the monitor shares with its guardians. Each of them acts
- * on it, so the first one that gets the CPU ends the services.
+ * on it, so the first one that gets the CPU stops the services.
  *
  * The monitor alone is not enough: while it is frozen or not given the CPU, its services run on.
- * Invariant: the time is never later than the deadline that the daemon told the monitor, since only
- * the monitor writes it (lease.c). So a guardian ends only services that had to end anyway. A
+ * Invariant: the time is never later than the deadline that the daemon gave the monitor, since only
+ * the monitor writes it (lease.c). So a guardian stops only services that had to stop anyway. A
  * renewal may wait unread in the socket of a frozen monitor. It would not have saved the services:
- * a monitor that wakes up after the end of the lease expires them before it takes the renewal.
+ * a monitor that wakes up after lease expiry stops them before it takes the renewal.
  *
- * The time is lease_end_ms(), when the monitor begins to end services. The more services run, the
+ * The time is lease_end_ms(), when the monitor begins to stop services. The more services run, the
  * earlier this time is, compared with the daemon's deadline. A service with a budget
- * (TerminateBudget) may end later, by at most that budget.
+ * (TerminateBudget) may stop later, by at most that budget.
  *
  * A guardian with a timer of its own wakes up once per lease, only to find the lease renewed. With
  * a thousand guardians that is most of what an idle node costs. So all share one timer, the alarm.
@@ -19,7 +19,7 @@
  *
  * The kernel runs a timer on the CPU that has set it, and the monitor's CPU may stand still
  * (realtime.h). Therefore a few guardians, the lookouts, never rest. They ring the alarm from their
- * own CPU when the end is near.
+ * own CPU when expiry is near.
  *
  * The mapping survives fork(), not exec(). Any process, any thread. */
 #ifndef HOLDFAST_RESOURCES_LEASE_END_H

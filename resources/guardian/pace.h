@@ -1,7 +1,7 @@
 /* Limits how many starts of services are under way at once. Each start is a "turn"; those beyond
- * the limit wait in order.
+ * the limit wait in a queue.
  *
- * A monitor may be told to start hundreds of services. Without the limit, its loop would be too
+ * A monitor may be asked to start hundreds of services. Without the limit, its loop would be too
  * busy to see the renewals of its lease, and the new processes would keep the daemon from the CPU.
  *
  * A turn that takes longer than `patience_ms` is waiting for something other than the CPU (a name
@@ -38,7 +38,7 @@ bool pace_ask(struct pace *p, struct turn *t);
 void pace_hurry(struct pace *p, struct turn *t);
 /* Repeat a turn that has already begun: begin() is called in the next round of the loop. */
 void pace_repeat(struct pace *p, struct turn *t);
-/* End a turn that has begun or waits. Has no effect on a turn in any other state. */
+/* Finish a turn that has begun or waits. Has no effect on a turn in any other state. */
 void pace_end(struct pace *p, struct turn *t);
 bool pace_is_waiting(const struct turn *t);
 /* Call it only while no turn waits. `closed` gets the handle, with `data` in it. */

@@ -43,7 +43,7 @@ enum {
     NUMBERS_LEAST = 32768, /* Assumed pid_max if it cannot be read. */
     NUMBER_TRIES = 1000,
     SUBMOUNTS_MAX = 32,
-    /* When the monitor dies, guardians end their services and clean up. PID 1 gives them this long
+    /* When the monitor dies, guardians stop their services and clean up. PID 1 gives them this long
      * before it kills all. */
     GUARDIANS_MS = 100,
     LOOK_MS = 5,
@@ -52,7 +52,7 @@ enum {
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
 enum {
-    LIFE,     /* Pipe whose other end only PID 1 has open: it closes when PID 1 ends. */
+    LIFE,     /* Pipe whose other end only PID 1 has open: it closes when PID 1 exits. */
     PIDS,     /* The PID namespace of the services. */
     OWN_PIDS, /* The PID namespace of the monitor. */
     MOUNTS,   /* The mount namespace of the services. */

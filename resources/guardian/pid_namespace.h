@@ -1,14 +1,14 @@
 /* The PID namespace that the services of a monitor run in, so that none outlives Holdfast.
  *
  * Invariant: when PID 1 of the namespace is gone, so are all its processes, whatever else was
- * killed at the same moment. The kernel ensures this: when PID 1 ends, the kernel kills all others,
- * and PID 1 is gone only after them. So if every process of Holdfast, PID 1 included, gets SIGKILL
- * at once, all services end, however they forked. While the kernel is ending them, the monitor's
- * lock may be free already: base/os/init_marker.h tells whether the kernel is still ending them.
+ * killed at the same moment. The kernel ensures this: when PID 1 exits, the kernel kills all
+ * others, and PID 1 is gone only after them. So if every process of Holdfast, PID 1 included, gets
+ * SIGKILL at once, all services die, however they forked. While the kernel is killing them, the
+ * monitor's lock may be free already: base/os/init_marker.h detects that case.
  *
  * All services of a monitor share one namespace: they see each other's processes and mounts as they
- * would without a namespace, and starting or ending a service has no extra cost. Guardians run in
- * the namespace, the monitor does not. PID 1 ("hf-init") only reaps, and ends all when the monitor
+ * would without a namespace, and starting or stopping a service has no extra cost. Guardians run in
+ * the namespace, the monitor does not. PID 1 ("hf-init") only reaps, and kills all when the monitor
  * dies.
  *
  * Services should notice little of the namespace:
@@ -44,7 +44,7 @@ void pid_namespace_close(struct pid_namespace *ns);
 /* PID 1 of the namespace, which inherits services whose guardian was killed; 0 once reaped. */
 pid_t pid_namespace_init(const struct pid_namespace *ns);
 /* Return whether PID 1 was killed: then nothing can be started in the namespace, and the kernel is
- * ending all that runs there. */
+ * killing all that runs there. */
 bool pid_namespace_is_dying(const struct pid_namespace *ns);
 /* Note that the caller's waitpid() returned PID 1: all processes are gone, and the namespace may
  * only be closed now. */

@@ -22,10 +22,10 @@ struct guardian {
     int fd;
     uv_poll_t poll;
     enum guardian_duty duty;
-    uint32_t control_number; /* Of the run of CONTROL whose end counts. */
+    uint32_t control_number; /* Identifies the run of CONTROL whose exit counts. */
     int log_watch;  /* 0: none. */
     bool said_gone; /* The guardian has reported that nothing of its service is left. */
-    bool lost;      /* The guardian was killed; the monitor has to end its orphans. */
+    bool lost;      /* The guardian was killed; the monitor has to kill its orphans. */
     bool ended;     /* gone() has been called. */
     bool cancelled; /* Must not be forked any more. */
 };
@@ -73,7 +73,7 @@ void guardian_say(struct guardian *g, enum guardian_order order, int command);
 
 /* Let a guardian whose service has begun rest, if there are enough lookouts. */
 void guardian_assign(struct guardian *g);
-/* Stop counting on a guardian that is ending its service, or is dead. */
+/* Stop counting on a guardian that is stopping its service, or is dead. */
 void guardian_discharge(struct guardian *g);
 
 /* abuse_checks.c */

@@ -38,7 +38,7 @@ enum guardian_news {
     GUARDIAN_NOT_STARTED, /* value: stage, detail: errno, item */
     GUARDIAN_EXITED,      /* value: status */
     GUARDIAN_RAN,         /* value: status, detail: command */
-    GUARDIAN_EXPIRED,     /* The lease ended and the monitor did nothing:
+    GUARDIAN_EXPIRED,     /* The lease expired and the monitor did nothing:
                            * everything is being killed. value: it was being stopped */
     GUARDIAN_GONE,
     GUARDIAN_REMARK,   /* text */

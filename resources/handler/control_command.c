@@ -57,7 +57,7 @@ struct control_answer control_command_answer(int wait_status, const struct bytes
                                        .text = "the resource does not support this control code"};
     if (len > 0)
         memcpy(said, output->data, len);
-    foreign_text_mend(said, sizeof said);
+    foreign_text_sanitize(said, sizeof said);
     for (len = strlen(said); len > 0 && said[len - 1] == ' ';)
         said[--len] = '\0';
     code = WIFEXITED(wait_status) ? take_code(&words) : 0;

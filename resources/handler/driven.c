@@ -17,11 +17,11 @@
 #include "resources/os/secret_files.h"
 
 enum {
-    /* Pause before another guardian tries to end what is still held; doubled each time. */
+    /* Pause before another guardian tries to release what is still held; doubled each time. */
     AGAIN_MS = 100,
     AGAIN_MS_MAX = 10000,
     AGAIN_MS_SHORT = 1000, /* See again_ms_max(). */
-    NOTE_AFTER_MS = 2000,  /* An ending that takes this long says what it waits for. */
+    NOTE_AFTER_MS = 2000,  /* A stop that takes this long reports what it waits for. */
 };
 
 void driven_status(const struct handler *h, enum handler_status s, uint32_t code, const char *text)
@@ -60,7 +60,7 @@ static void fail_later(struct handler *h, enum handler_status how, uint32_t code
     uv_timer_start(&h->timer, on_fail_later, 0, 0);
 }
 
-/* -------------------------------------------------------------------- ending */
+/* ------------------------------------------------------------------ stopping */
 
 static const struct guardian_events driven_guardian_events;
 
@@ -88,7 +88,7 @@ static void on_end_step(uv_timer_t *timer)
     uv_timer_start(&h->timer, on_slow_end, h->again_ms < NOTE_AFTER_MS ? NOTE_AFTER_MS : 0, 0);
 }
 
-/* Get the longest pause. The lease may end during a pause, which must not use up the budget. */
+/* Get the longest pause. The lease may expire during a pause, which must not use up the budget. */
 static uint32_t again_ms_max(const struct handler *h)
 {
     uint32_t part_ms = h->plan.budget_ms / 4;
@@ -98,7 +98,7 @@ static uint32_t again_ms_max(const struct handler *h)
     return part_ms > AGAIN_MS_SHORT ? part_ms : AGAIN_MS_SHORT;
 }
 
-/* Report OFFLINE if nothing is held any more; otherwise have another guardian end it. */
+/* Report OFFLINE if nothing is held any more; otherwise have another guardian release it. */
 static void end_step(struct handler *h)
 {
     bool held = h->driver.holds_fd >= 0 && !holds_are_empty(h->driver.holds_fd);
@@ -152,7 +152,7 @@ static void on_lost(void *data)
 {
     struct handler *h = data;
 
-    /* Do not wait for the next guardian: the lease may be ending just now. */
+    /* Do not wait for the next guardian: the lease may be expiring just now. */
     holds_end_quickly(h->driver.holds_fd);
     driven_fail(h, HANDLER_FAILED, ERROR_RESOURCE_FAILED,
                 "the resource's guardian process was killed");
@@ -256,7 +256,7 @@ static void driven_online(struct handler *h, const uint8_t *instructions, size_t
         .host_processes = true,
         .budget_ms = c->type->ends_at_once ? 0 : c->budget_ms,
         .driver = &h->driver,
-        .secrets_dir = credentials_folder(c->dir, c->id, &h->arena),
+        .secrets_dir = secret_files_dir(c->dir, c->id, &h->arena),
         .output_mib_s = GUARDIAN_OUTPUT_MIB_S,
     };
     h->guardian = guardian_start(c->guardians, &h->plan, &driven_guardian_events, h);

@@ -219,7 +219,7 @@ void driven_on_readable(uv_poll_t *poll, int error, int events)
         driven_fail(h, HANDLER_FAILED, ERROR_RESOURCE_FAILED,
                     "the resource's driver floods the monitor with messages");
     } else if (n == sizeof m && !h->replacing) {
-        foreign_text_mend(m.text, sizeof m.text);
+        foreign_text_sanitize(m.text, sizeof m.text);
         hear(h, &m);
     }
 }

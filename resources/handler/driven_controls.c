@@ -1,5 +1,5 @@
 /* The controls of a resource that has a driver (driven.h). The driver that serves the resource
- * never gets one: it could not begin a stop until the control had ended. Instead the guardian
+ * never gets one: it could not begin a stop until the control had finished. Instead the guardian
  * starts the driver's program a second time, as the command CONTROL. */
 #include "base/error.h"
 #include "resources/handler/driven_private.h"

@@ -32,7 +32,7 @@ static const char *text_in(const struct value *order, const char *key)
     return text;
 }
 
-/* Have the old processes ended before the clean-up: one of them may be in the middle of a start.
+/* Have the old processes killed before the clean-up: one of them may be in the middle of a start.
  * Those without the mark of resources/guardian/orphans.h are found only by their cgroup. */
 static void hold_cgroup(int holds, const char *cgroup)
 {
@@ -46,7 +46,7 @@ static void hold_cgroup(int holds, const char *cgroup)
     holds_take(holds, &hold);
 }
 
-/* Make the plan of a guardian that ends what the file at `path` names. */
+/* Make the plan of a guardian that releases what the file at `path` names. */
 static void leftover_init(struct leftover *l, const char *path, const char *dir, struct arena *a)
 {
     struct handler_context *c = &l->context;

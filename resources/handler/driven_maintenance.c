@@ -65,7 +65,7 @@ void driven_watch_changed(struct handler *h)
     const struct driver_call word = {DRIVER_MAINTENANCE, h->call.number, h->order,
                                      h->context->unwatched};
 
-    if (h->state != DRIVEN_ONLINE || !h->ready) /* The next driver's first call tells it. */
+    if (h->state != DRIVEN_ONLINE || !h->ready) /* The next driver's first call carries it. */
         return;
     if (h->ailment != NULL) /* An answer that is on its way may be from before the repair. */
         driven_replace(h);

@@ -12,7 +12,7 @@ enum driven_state {
     DRIVEN_ONLINE,
     DRIVEN_STOPPING,
     DRIVEN_FAILED, /* Reported; the monitor's terminate() follows. */
-    DRIVEN_ENDING, /* Guardians end what is left; OFFLINE follows. */
+    DRIVEN_ENDING, /* Guardians kill what is left; OFFLINE follows. */
 };
 
 struct handler {
@@ -47,7 +47,7 @@ struct handler {
     uint64_t ailing_since_ms;
     enum handler_status failure; /* A failure that is reported from the loop, with `code`. */
     uint32_t code;
-    uint32_t end_code; /* Is reported with OFFLINE: the resource has not ended as requested. */
+    uint32_t end_code; /* Is reported with OFFLINE: the resource has not stopped as requested. */
     char text[DRIVER_TEXT_BYTES + 128]; /* The driver's present step, or its last answer. */
 };
 
@@ -57,14 +57,14 @@ void driven_status(const struct handler *h, enum handler_status s, uint32_t code
 bool driven_is_over(const struct handler *h);
 /* Report a failure once; later failures follow from it and are not reported. */
 void driven_fail(struct handler *h, enum handler_status how, uint32_t code, const char *text);
-/* Have the guardian end everything. With `tidy`, the driver's clean_up() runs afterwards. */
+/* Have the guardian kill everything. With `tidy`, the driver's clean_up() runs afterwards. */
 void driven_end(struct handler *h, bool tidy, const char *text);
 
 /* driven_calls.c */
 
 /* Give the driver its next call, if it is idle and there is one. */
 void driven_call_next(struct handler *h);
-/* Tell the driver if the stop that it works on is withdrawn. */
+/* Notify the driver if the stop that it works on is withdrawn. */
 void driven_withdraw(struct handler *h);
 /* Kill the driver; driven_on_exited() starts the next one. */
 void driven_replace(struct handler *h);

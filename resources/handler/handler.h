@@ -27,20 +27,20 @@ enum handler_status {
      * The operation then fails with that code and `text`. */
     HANDLER_ONLINE,
     /* Answers offline() and terminate(): no process of the resource is left. With a `code` in
-     * answer to offline(), the resource has not ended as requested: it was killed, or a harder way
-     * was taken. `text` says what happened instead, and the operation fails with both. */
+     * answer to offline(), the resource has not stopped as requested: it was killed, or a harder
+     * way was taken. `text` says what happened instead, and the operation fails with both. */
     HANDLER_OFFLINE,
     HANDLER_FAILED, /* May come at any time: the resource failed, `code` and `text` say how. Its
                      * processes may still run: the monitor always answers with terminate(). */
     /* As HANDLER_FAILED, but only in answer to online(): */
-    HANDLER_CANNOT_ONLINE_HERE,     /* It is useless to try again on this node
+    HANDLER_CANNOT_ONLINE_HERE,     /* A retry is useless on this node
                                      * (ClusterResourceCannotComeOnlineOnThisNode). */
-    HANDLER_CANNOT_ONLINE_ANYWHERE, /* It is useless to try again on any node (...OnAnyNode). */
+    HANDLER_CANNOT_ONLINE_ANYWHERE, /* A retry is useless on any node (...OnAnyNode). */
     /* Only in answer to offline(): the resource could not be stopped as asked, and works on. `code`
      * and `text` say why. If offline() came with `must_stop`, the monitor answers with terminate().
      * Otherwise the run goes on as after HANDLER_ONLINE, and offline() may come again. */
     HANDLER_STAYS_ONLINE,
-    /* Only while online: the resource has stopped by itself, and that is no failure. The monitor
+    /* Only while online: the resource has stopped on its own, and that is no failure. The monitor
      * answers with terminate(). */
     HANDLER_ENDED,
 };
@@ -64,8 +64,8 @@ struct handler_events {
     void (*controlled)(const struct control_answer *answer, void *data);
     /* The process id to show to people; 0 for none. */
     void (*pid)(long pid, void *data);
-    /* Say why the end of the resource takes long: "waits for the mount /srv". Operators see the
-     * last text until the resource has ended. The same text may come again and again. */
+    /* Report why the stop of the resource takes long: "waits for the mount /srv". Operators see the
+     * last text until the resource has stopped. The same text may come again and again. */
     void (*note)(const char *text, void *data);
     /* Show operators a fact about the running resource; "" drops it. There is one notice for each
      * `topic` below HANDLER_TOPICS. A warning needs attention. May come from inside a call. */
@@ -85,7 +85,7 @@ struct handler_context {
     uint64_t run;       /* A number that rises with each start of the resource. */
     uint64_t last_run;  /* Of a guest: the last `run` that came online; 0: none is known. */
     const char *cgroup; /* Path of a cgroup that this run may make; NULL: none. */
-    uint32_t budget_ms; /* Time to end the resource after the end of the lease; 0: at once. */
+    uint32_t budget_ms; /* Time to stop the resource after lease expiry; 0: at once. */
     /* When the monitor kills the resource, counted from the end of the lease; at most `budget_ms`.
      */
     uint32_t kill_after_ms;
@@ -146,8 +146,8 @@ struct handler_ops {
     /* Stop undoing what the resource has left in the machine, because there is no time. Comes only
      * after terminate(). NULL: terminate() undoes nothing. */
     void (*hurry)(struct handler *h);
-    /* A cheap and a is-alive check of an online resource, one at a time; NULL for types that notice
-     * failures by themselves. */
+    /* The looks-alive and the is-alive check of an online resource, one at a time; NULL for types
+     * that notice failures without polling. */
     void (*looks_alive)(struct handler *h);
     void (*is_alive)(struct handler *h);
     /* True if is_alive() is of use to this resource, as it is configured. NULL: always. */

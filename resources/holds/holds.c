@@ -227,9 +227,9 @@ bool holds_are_empty(int fd)
     return !find_any(fd, NULL);
 }
 
-/* -------------------------------------------------------------------- ending */
+/* ----------------------------------------------------------------- releasing */
 
-/* Try once to end the thing; return whether it is gone. */
+/* Try once to release the thing; return whether it is gone. */
 static bool hold_end(const struct hold *hold)
 {
     switch (hold->kind) {

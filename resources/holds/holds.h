@@ -1,11 +1,11 @@
 /* Holds: what a resource has in the machine besides its own processes, such as a guest that libvirt
  * runs, an address or a mount. A driver (resources/driver/driver.h) makes these things. Its
- * guardian ends them, without the driver and without asking any daemon.
+ * guardian releases them, without the driver and without asking any daemon.
  *
  * Each run of a driven resource has a file, which monitor, guardian and driver all have open. The
  * file is in memory (/run), so it never waits for a disk, outlives all processes, and is gone after
  * a reboot, like the things that it names. It begins with the table of holds and two notes about
- * the ending. The monitor appends its orders for the driver.
+ * the stop. The monitor appends its orders for the driver.
  *
  * Invariant: a thing is in the table before it can do harm, and until it is gone. The driver takes
  * the hold first and makes the thing afterwards. The guardian reads the table once more after the
@@ -48,7 +48,7 @@ struct hold {
             uint64_t start_ticks; /* Distinguishes the process from a later one with the same id. */
         } process;
         struct {
-            uint32_t interface; /* Its index. */
+            uint32_t interface; /* Interface index. */
             uint8_t family, prefix_len;
             uint8_t bytes[16];
         } address;
@@ -95,16 +95,16 @@ bool holds_find(int fd, enum hold_kind kind, struct hold *ret);
 bool holds_next(int fd, enum hold_kind kind, unsigned *cursor, struct hold *ret);
 bool holds_are_empty(int fd);
 
-/* Try once to end all things of known kinds but HOLD_UNDO. Returns whether all are gone. With
+/* Try once to release all things of known kinds but HOLD_UNDO. Returns whether all are gone. With
  * `drop`, remove the holds of those that are gone: allowed only when no driver runs. Only the
- * ending of a mount can block. */
+ * release of a mount can block. */
 bool holds_end(int fd, bool drop);
-/* Try once to end the things whose ending cannot block. Drops nothing. */
+/* Try once to release the things whose release cannot block. Drops nothing. */
 void holds_end_quickly(int fd);
 /* Describe the first hold that is left, such as "process 4711", for people; "" if none is. */
 void holds_describe(int fd, char *text, size_t size);
 
-/* Note the process group of the program that the driver waits for; 0: none. If the driver ends
+/* Note the process group of the program that the driver waits for; 0: none. If the driver exits
  * meanwhile, its guardian calls holds_end_program(), which kills that group. So the next driver
  * never works beside the rest of an interrupted start or stop. */
 void holds_note_program(int fd, pid_t group);
@@ -113,8 +113,8 @@ void holds_end_program(int fd);
 /* Note when the lease has expired, by clock_boot_ms(): the TerminateBudget counts from then. The
  * first note stays, also if the node gets a new lease. Monitor and guardian write it. */
 void holds_note_lease_end(int fd, uint64_t at_ms);
-uint64_t holds_lease_end_ms(int fd); /* 0: the lease has not ended. */
-/* Note whether the driver runs a stop that it keeps within the budget by itself. The guardian
+uint64_t holds_lease_end_ms(int fd); /* 0: the lease has not expired. */
+/* Note whether the driver runs a stop that the driver itself keeps within the budget. The guardian
  * leaves the whole budget to such a stop. */
 void holds_note_timely_stop(int fd, bool runs);
 bool holds_has_timely_stop(int fd);

@@ -133,7 +133,7 @@ static size_t survey_add(struct survey *s, struct mount_table *t)
     return count;
 }
 
-/* Look at this namespace. If that fails, there is nothing to release. */
+/* Scan this namespace. If that fails, there is nothing to release. */
 static bool survey_init(struct survey *s, const struct hold *hold)
 {
     *s = (struct survey){.hold = hold};
@@ -168,7 +168,7 @@ static bool knows_space(const struct survey *s, ino_t inode)
     return false;
 }
 
-/* Look at all other mount namespaces that have a process. */
+/* Scan all other mount namespaces that have a process. */
 static void survey_others(struct survey *s)
 {
     DIR *list = opendir("/proc");
@@ -462,7 +462,7 @@ bool hold_mount_end(const struct hold *hold)
         ioctl(fd, FITHAW, 0);
         close(fd);
     }
-    /* Users that wait for a dead server may end only when a forced unmount aborts their calls.
+    /* Users that wait for a dead server may exit only when a forced unmount aborts their calls.
      * But the kernel aborts the calls of all mounts of the superblock. */
     bool forces = is_network && !s.shares_superblock;
     bool gone = (users == 0 || forces) && unmount_all(&s, forces ? MNT_FORCE : 0);

@@ -5,7 +5,7 @@
  * else on the machine uses. A hold without a device (a network file system, a bind mount) covers
  * what is mounted at its path, and copies of that mount in other namespaces.
  *
- * Invariant: a hold with a device has ended only when the kernel has released the device. An empty
+ * Invariant: a hold with a device is gone only when the kernel has released the device. An empty
  * mount point proves nothing: a detached mount that is still in use, or a copy in a container, goes
  * on writing. Nothing is ever unmounted lazily, for the same reason.
  *
@@ -47,7 +47,7 @@ bool hold_mount_unmount(const struct hold *hold);
  * point of a device looks empty while they are killed. Does nothing if there are no users. Returns
  * whether it has unmounted all. Blocks. */
 bool hold_mount_evict(const struct hold *hold);
-/* Try once to end the file system by force: shut it down without writing anything, if it has
+/* Try once to release the file system by force: shut it down without writing anything, if it has
  * HOLD_MOUNT_SHUTS_DOWN, and thaw it then; kill its users; unmount it once they are gone. Returns
  * whether all is gone. May block, but not before the shutdown has taken effect. */
 bool hold_mount_end(const struct hold *hold);

@@ -28,7 +28,7 @@ struct search {
     const struct mount_table *mounts;
     dev_t device;
     struct bytes sockets; /* The inodes, each a uint64_t, of sockets that are bound there. */
-    pid_t pid;            /* The process that is being looked at. */
+    pid_t pid;            /* The process that is being inspected. */
 };
 
 static bool covers(const struct search *s, int mount_id)
@@ -51,7 +51,7 @@ static FILE *open_text(int at, const char *path)
 
 /* ------------------------------------------------------------------- sockets */
 
-/* A descriptor of a socket does not tell where the socket is bound; /proc/net/unix does. */
+/* A descriptor of a socket does not show where the socket is bound; /proc/net/unix does. */
 static void find_sockets(struct search *s)
 {
     FILE *file = open_text(AT_FDCWD, "/proc/net/unix");
@@ -253,7 +253,7 @@ struct mount_users mount_users_signal(const struct mount_table *mounts, dev_t de
             users.count++;
         }
         close(process);
-        /* Other guardians have the same real-time priority, and their own services to end. */
+        /* Other guardians have the same real-time priority, and their own services to stop. */
         if (sched_getscheduler(0) != SCHED_OTHER)
             sched_yield();
     }

@@ -7,7 +7,7 @@
 #include "resources/holds/mount_table.h"
 
 struct mount_users {
-    size_t count; /* Processes that may be ended. */
+    size_t count; /* Processes that may be terminated. */
     pid_t one;    /* A process that uses the file system; 0: none. */
     pid_t spared; /* PID 1 or a process of Holdfast that is a user, too; 0: none. */
 };

@@ -7,10 +7,10 @@
 
 /* Fill in a hold on the process `pid`; false if there is no such process. */
 bool hold_process_init(struct hold *ret, pid_t pid);
-/* Get a descriptor that becomes readable when the held process has ended (pidfd_open(2)). Returns
+/* Get a descriptor that becomes readable when the held process has exited (pidfd_open(2)). Returns
  * -1 with ESRCH if the process is gone, or with another errno. */
 int hold_process_open(const struct hold *hold);
-/* Send SIGKILL. Returns whether the process has ended; it need not have been reaped. */
+/* Send SIGKILL. Returns whether the process has exited; it need not have been reaped. */
 bool hold_process_end(const struct hold *hold);
 
 /* Send SIGKILL to all processes in the cgroup at hold->path and below it. Returns whether none is

@@ -43,7 +43,7 @@ static void monitor_on_controlled(uint32_t code, const char *message, const stru
 }
 
 /* The answer's code is 0 if a control may be sent. */
-static struct control_answer judge(const struct monitor *m)
+static struct control_answer check_admission(const struct monitor *m)
 {
     const struct rpc_conn *conn = monitor_conn(m);
 
@@ -63,7 +63,7 @@ static struct control_answer judge(const struct monitor *m)
 void monitor_control(struct monitor *m, uint64_t id, const struct control *control,
                      control_done done, void *data)
 {
-    const struct control_answer refusal = judge(m);
+    const struct control_answer refusal = check_admission(m);
     uint64_t now_ms = clock_boot_ms();
     uint64_t left_ms = control->until_ms > now_ms ? control->until_ms - now_ms : 0;
     struct bytes params = BYTES_INIT;

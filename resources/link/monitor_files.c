@@ -91,7 +91,7 @@ static int make_pid(const struct monitor_files *f, const char *path)
     return error;
 }
 
-/* A mark that is out of date does no harm: it names a process that has ended. */
+/* A marker that is out of date does no harm: it names a process that has exited. */
 static int make_init(const struct monitor_files *f, const char *path)
 {
     char text[PATH_MAX] = "";

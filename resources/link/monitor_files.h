@@ -20,7 +20,7 @@ struct monitor_files { /* Private, except: */
     uv_timer_t timer;
 };
 
-/* Lock `dir` (borrowed) until this process ends. Returns false with errno; EWOULDBLOCK: another
+/* Lock `dir` (borrowed) until this process exits. Returns false with errno; EWOULDBLOCK: another
  * monitor still runs, or one of its services. */
 bool monitor_files_lock(struct monitor_files *f, const char *dir);
 /* Write the pid file, and keep all files from now on. That does not keep `loop` running. */

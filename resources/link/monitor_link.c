@@ -22,12 +22,12 @@
 #include "resources/link/monitor_protocol.h"
 
 enum {
-    RETRY_MS = 20, /* Between attempts, while a monitor starts or the services of a dead one end. */
+    RETRY_MS = 20, /* Between attempts, while a monitor starts or a dead one's services exit. */
     PATIENCE_MS = 5000, /* Report a failure after retrying for so long. */
     RETRY_FAILED_MS = 1000,
     ATTACH_MS = 5000,
     PING_MS = 1000,
-    /* If a connection ends sooner than this, another daemon may have taken over the monitor. In
+    /* If a connection closes sooner than this, another daemon may have taken over the monitor. In
      * that case wait before connecting again, or the two daemons would take the monitor from each
      * other without a pause. */
     SETTLED_MS = 1000,
@@ -56,7 +56,7 @@ struct monitor {
     struct rpc_conn *conn;
     struct orders orders;
     uv_timer_t timer;
-    uv_process_t *process; /* The process that spawn() started, until it ends; NULL: none. */
+    uv_process_t *process; /* The process that spawn() started, until it exits; NULL: none. */
     uint32_t revision;     /* Revision of the monitor's protocol. */
     struct monitor_clocks clocks;
     char *exposed;            /* See monitor_exposed(). */
@@ -75,7 +75,7 @@ struct monitor {
 
 static void monitor_try(struct monitor *m);
 
-/* ------------------------------------------------------------------- life time */
+/* -------------------------------------------------------------------- lifetime */
 
 static void monitor_unref(struct monitor *m)
 {
@@ -143,7 +143,7 @@ struct monitor_clocks *monitor_clocks(struct monitor *m)
     return &m->clocks;
 }
 
-/* COMPAT(level 2): any answer is a sign of life, even the error from an older monitor that does not
+/* COMPAT(level 2): any answer proves liveness, even the error from an older monitor that does not
  * know `ping`. */
 static void monitor_on_pong(uint32_t code, const char *message, const struct value *result,
                             void *data)
@@ -284,12 +284,12 @@ static void monitor_on_notification(struct rpc_conn *c, const char *method,
 /* ----------------------------------------------------------------- no connection */
 
 /* Return whether the monitor and everything that it ran are gone. Guardians hold the monitor's
- * lock, too, so it is free only when all of them have ended. If all were killed at once, the kernel
- * may still be ending the services; init_marker_holds() checks for that.
+ * lock, too, so it is free only when all of them have exited. If all were killed at once, the
+ * kernel may still be killing the services; init_marker_holds() checks for that.
  *
  * This function and spawn() open files on the loop, which blocks while a disk hangs. That is
  * harmless: while no monitor answers, this node can start nothing, and a renewal of its lease would
- * keep no service running, since the monitor could not be told of it. */
+ * keep no service running, since the monitor could not be notified. */
 static bool monitor_is_dead(const struct monitor *m, uint32_t *ret_code)
 {
     char *path = xasprintf("%s/monitor.lock", m->dir);
@@ -356,7 +356,7 @@ static int spawn_process(struct monitor *m, int log_fd)
     return uv_spawn(m->loop, m->process, &options);
 }
 
-/* A new monitor serves only when it has ended what a killed one has left, however long that
+/* A new monitor serves only when it has cleaned up what a killed one has left, however long that
  * takes. */
 static void monitor_on_slow_spawn(uv_timer_t *timer)
 {
@@ -372,7 +372,7 @@ static void monitor_on_slow_spawn(uv_timer_t *timer)
     free(message);
 }
 
-/* Start the monitor. `m->process` forks it into the background, and ends when the monitor serves.
+/* Start the monitor. `m->process` forks it into the background, and exits when the monitor serves.
  * So the monitor itself is not a child of this process. */
 static void spawn(struct monitor *m)
 {

@@ -1,6 +1,6 @@
 /* A file of a log as callers see it: each secret is replaced by the mask. Sizes and positions count
  * the bytes of that text, not those of the file. So a read may begin and end anywhere without
- * showing a part of a secret, and no position tells how long a secret is.
+ * showing a part of a secret, and no position shows how long a secret is.
  *
  * Blocks for as long as the disk takes. Any thread. */
 #ifndef HOLDFAST_RESOURCES_LOG_MASKED_H

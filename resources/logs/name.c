@@ -86,7 +86,7 @@ struct places {
     const char *own, *own_link;     /* Names with a digest, for this service alone. */
 };
 
-static struct places places_of(struct arena *a, const char *folder, const char *service,
+static struct places places_of(struct arena *a, const char *dir, const char *service,
                                const char *ending)
 {
     enum { DIGEST_CHARS = 17 };
@@ -97,16 +97,16 @@ static struct places places_of(struct arena *a, const char *folder, const char *
                                    file, digest_bytes(service, strlen(service)), ending);
 
     return (struct places){.file = file,
-                           .path = arena_printf(a, "%s/%s", folder, file),
-                           .link = arena_printf(a, "%s/.%s", folder, file),
-                           .own = arena_printf(a, "%s/%s", folder, own),
-                           .own_link = arena_printf(a, "%s/.%s", folder, own)};
+                           .path = arena_printf(a, "%s/%s", dir, file),
+                           .link = arena_printf(a, "%s/.%s", dir, file),
+                           .own = arena_printf(a, "%s/%s", dir, own),
+                           .own_link = arena_printf(a, "%s/.%s", dir, own)};
 }
 
-const char *log_name_ending(struct arena *a, const char *folder, const char *service,
+const char *log_name_ending(struct arena *a, const char *dir, const char *service,
                             const char *ending)
 {
-    struct places p = places_of(a, folder, service, ending);
+    struct places p = places_of(a, dir, service, ending);
 
     if (is_unique(p.file, service, ending)) {
         label(p.link, service);
@@ -118,14 +118,14 @@ const char *log_name_ending(struct arena *a, const char *folder, const char *ser
     return p.own;
 }
 
-const char *log_name(struct arena *a, const char *folder, const char *service)
+const char *log_name(struct arena *a, const char *dir, const char *service)
 {
-    return log_name_ending(a, folder, service, LOG_ENDING);
+    return log_name_ending(a, dir, service, LOG_ENDING);
 }
 
-const char *log_find(struct arena *a, const char *folder, const char *service)
+const char *log_find(struct arena *a, const char *dir, const char *service)
 {
-    struct places p = places_of(a, folder, service, LOG_ENDING);
+    struct places p = places_of(a, dir, service, LOG_ENDING);
     char owner[2];
 
     if (is_unique(p.file, service, LOG_ENDING) || is_owner(p.link, service))

@@ -10,20 +10,20 @@
 
 #include "base/value.h"
 
-/* Get the path of the service's log in `folder`, allocated from `a`. Only one process at a time may
+/* Get the path of the service's log in `dir`, allocated from `a`. Only one process at a time may
  * call it. */
-const char *log_name(struct arena *a, const char *folder, const char *service);
+const char *log_name(struct arena *a, const char *dir, const char *service);
 /* Like log_name(), for another file that the service has to itself, with `ending` in place of
  * ".log". */
-const char *log_name_ending(struct arena *a, const char *folder, const char *service,
+const char *log_name_ending(struct arena *a, const char *dir, const char *service,
                             const char *ending);
 /* Get the path of the service's log, for readers. Creates nothing, and the file may be missing. Any
  * process. */
-const char *log_find(struct arena *a, const char *folder, const char *service);
+const char *log_find(struct arena *a, const char *dir, const char *service);
 /* Make a file name in `a` from `name`. Each character that is not a letter, digit, '.', '-' or '_'
  * becomes '_', and so does a '.' in front. Names that differ only in such characters get the same
- * file name. A name that would be too long with its ending is cut, and gets its digest at the end.
- * The result leaves room for the longer names of the related files (owner.h, rotate.h). */
+ * file name. A name that would be too long with its suffix is cut, and gets its digest at the end.
+ * The result leaves space for the longer names of the related files (owner.h, rotate.h). */
 const char *log_file_name(struct arena *a, const char *name, const char *ending);
 
 #endif

@@ -14,9 +14,9 @@
 char *log_beside(const char *path, const char *ending)
 {
     const char *slash = strrchr(path, '/');
-    int folder = slash != NULL ? (int)(slash + 1 - path) : 0;
+    int dir_len = slash != NULL ? (int)(slash + 1 - path) : 0;
 
-    return xasprintf("%.*s.%s%s", folder, path, path + folder, ending);
+    return xasprintf("%.*s.%s%s", dir_len, path, path + dir_len, ending);
 }
 
 bool log_has_beside(const char *path, const char *ending)

@@ -9,8 +9,8 @@
 #include <stdint.h>
 
 #define LOG_FINGERPRINTS ".fp" /* The ending of the file of secrets.h. */
-/* The ending of a link which tells that a log with secrets was rotated, so that its first line may
- * be the rest of a secret. The rotated file cannot tell that alone: administrators delete it. */
+/* The suffix of a link which shows that a log with secrets was rotated, so that its first line may
+ * be the rest of a secret. The rotated file cannot show that alone: administrators delete it. */
 #define LOG_CUT ".ct"
 
 /* Get the path of `.FILE` with `ending` beside the log at `path`; the caller frees it. */

@@ -147,8 +147,8 @@ uint32_t log_text_tail(struct log_source *s, unsigned lines, struct bytes *ret, 
     return code;
 }
 
-/* Drop the last line if it has no end yet. If a single line fills all that is read at once, drop
- * only an incomplete character at its end. */
+/* Drop the last line if it has no newline yet. If a single line fills all that is read at once,
+ * drop only an incomplete character at its end. */
 static void cut_last_line(struct bytes *text)
 {
     const uint8_t *end = text->len == 0 ? NULL : memrchr(text->data, '\n', text->len);

@@ -75,7 +75,7 @@ int log_rotate(const char *path, uint64_t most)
     note_cut(path);
     if (ftruncate(fd, 0) != 0 && error == 0)
         error = errno;
-    /* An empty file takes no space, and still tells readers that the log begins at a cut. */
+    /* An empty file takes no space, and still shows readers that the log begins at a cut. */
     if (to >= 0 && error != 0 && ftruncate(to, 0) != 0)
         unlink(old);
     if (to >= 0)

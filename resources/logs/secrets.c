@@ -157,7 +157,7 @@ void log_secrets_release(struct log_secrets *set)
 
 /* ----------------------------------------------------------------- searching */
 
-/* Mark the pieces of `len` bytes. `filter` tells which values of filter_of() they have. */
+/* Mark the pieces of `len` bytes. `filter` records which values of filter_of() they have. */
 static void mark_pieces(const struct log_secrets *set, size_t len, const bool *filter,
                         struct secret_marks *m)
 {

@@ -550,8 +550,8 @@ void host_wake(struct host *h)
 {
     if (h->finished)
         return;
-    /* The loop's clock still shows when the monitor fell asleep. A timer that the end of the lease
-     * starts would count from then, and the node might end itself at once. */
+    /* The loop's clock still shows when the monitor fell asleep. A timer that lease expiry
+     * starts would count from then, and the node might fence itself at once. */
     uv_update_time(h->loop);
     lease_set_running(h->lease, guardians_count(h->guardians));
     lease_check(h->lease);

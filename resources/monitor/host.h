@@ -18,16 +18,16 @@ struct host_config {
     const char *node;
     int lock_fd; /* Holds the lock of DIR/monitor.lock; borrowed. */
     bool after_crash; /* The last monitor of this directory did not exit cleanly. */
-    /* How to end a resource that does not end with the lease (watchdog.h). */
+    /* How to self-fence if a resource outlives the lease (watchdog.h). */
     enum self_fence self_fence;
     const char *watchdog; /* Borrowed. */
 };
 
-/* Listen on DIR/monitor.sock. Ends what an earlier monitor of this directory may
+/* Listen on DIR/monitor.sock. Kills what an earlier monitor of this directory may
  * have left behind in cgroups. Returns 0 or an error code with a message. */
 uint32_t host_open(uv_loop_t *loop, const struct host_config *config, struct host **ret,
                    char *message, size_t size);
-/* Serve until the daemon's order or SIGTERM shuts the monitor down and every resource has ended.
+/* Serve until the daemon's order or SIGTERM shuts the monitor down and every resource has stopped.
  * Frees `h` and leaves nothing on the loop. */
 void host_run(struct host *h);
 /* The parts of host_run(), for callers that run the loop themselves: call host_wake() before every

@@ -14,7 +14,7 @@
 struct entry {
     uint64_t id;
     struct unit *unit;
-    bool guarded; /* Self-fencing was told of this resource. */
+    bool guarded; /* Self-fencing knows of this resource. */
     UT_hash_handle hh;
 };
 
@@ -48,7 +48,7 @@ void host_on_lease_expired(void *data);
 void host_on_late(void *data);
 /* Callback of self-fencing. */
 void host_on_fencing_broken(const char *text, void *data);
-/* Tell self-fencing which resources need it. Call this after one has started or ended. */
+/* Update which resources need self-fencing. Call this after one has started or stopped. */
 void host_update_fencing(struct host *h);
 /* Like host_update_fencing(), after a change of one resource. Does nothing if self-fencing does not
  * concern that resource. This saves time when thousands of resources change at once. */

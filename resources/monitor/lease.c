@@ -41,9 +41,9 @@ struct lease {
     uv_poll_t poll;
 };
 
-/* Get when to look for pauses again, on clock_slewed_ms(); 0: never. A pause shows only in the
- * difference between a look before it and one after it. After an unnoticed pause, this node could
- * keep a lease that the other nodes regard as ended. */
+/* Get when to check for pauses again, on clock_slewed_ms(); 0: never. A pause shows only in the
+ * difference between a check before it and one after it. After an unnoticed pause, this node could
+ * keep a lease that the other nodes regard as expired. */
 static uint64_t next_look_ms(const struct lease *l)
 {
     if (!l->watched)
@@ -76,8 +76,8 @@ static void lease_share(struct lease *l)
     lease_end_set(l->shared, l->end_ms == 0 ? 0 : at_ms);
 }
 
-/* Compute the end of the lease from its deadline and the number of running services. Once the lease
- * has expired, its end no longer changes. */
+/* Compute the lease's expiry time from its deadline and the number of running services. Once the
+ * lease has expired, that time no longer changes. */
 static void lease_follow(struct lease *l)
 {
     uint64_t allowance_ms = (uint64_t)l->running * ALLOWANCE_US / 1000;
@@ -177,7 +177,7 @@ void lease_set(struct lease *l, uint64_t incarnation, uint64_t asked_ms, uint64_
 {
     uint64_t now_ms;
 
-    /* If the old lease has expired, end the services first: see lease.h. */
+    /* If the old lease has expired, stop the services first: see lease.h. */
     lease_check(l);
     if (deadline_ms != 0)
         deadline_ms += missed_by(l, asked_ms);

@@ -4,27 +4,27 @@
  * passes before a later one is set, `expired` is called once. The lease then stays expired until
  * lease_set() sets a deadline in the future.
  *
- * The end of the lease is noticed by a timer and by lease_check(). The timer uses CLOCK_BOOTTIME,
+ * Lease expiry is noticed by a timer and by lease_check(). The timer uses CLOCK_BOOTTIME,
  * so it fires at once when a suspended machine wakes up. Since that clock may be slewed, the timer
  * is set early on purpose, and then again for the time left (clock_timer_ms()). Call lease_check()
  * before acting on any message: after a freeze, old orders and renewals wait in the sockets, and
- * the lease may have ended meanwhile. A renewal that is read only after the previous deadline has
- * passed does not undo the end.
+ * the lease may have expired meanwhile. A renewal that is read only after the previous deadline has
+ * passed does not undo the expiry.
  *
  * While this process is frozen or gets no CPU, guardians enforce the same deadline (lease_end.h).
  *
  * When a virtual machine is paused, its clocks stand still, but the other nodes go on counting.
  * Therefore a lease has a clock of its own, lease_now_ms(): clock_boot_ms() plus the time that
- * clock has missed (base/os/vm_pause.h). The monitor looks for pauses every LOOK_MS while services
- * run, every LOOK_MS_IDLE while none does, and in each lease_check(). All times relative to the end
- * of a lease are counted on this clock. Invariant, on the lease's clock: end of the lease <= time
- * of the renewal's request + length of the lease. A renewal may be asked for before a pause and
- * delivered after it, so the daemon also tells when it asked.
+ * clock has missed (base/os/vm_pause.h). The monitor checks for pauses every LOOK_MS while services
+ * run, every LOOK_MS_IDLE while none does, and in each lease_check(). All times relative to lease
+ * expiry are counted on this clock. Invariant, on the lease's clock: lease expiry <= time of the
+ * renewal's request + length of the lease. A renewal may be asked for before a pause and delivered
+ * after it, so the daemon also reports when it asked.
  *
- * The deadline that the daemon sets leaves `guard_ms` to end one service. Ending many takes longer,
- * since the kernel lets them exit one after the other. So the monitor begins ALLOWANCE_US earlier
- * for each running service (lease_set_running()), but at most half of lease_length_ms() earlier.
- * `make bench-ending` measures the time to end services.
+ * The deadline that the daemon sets leaves `guard_ms` to stop one service. Stopping many takes
+ * longer, since the kernel lets them exit one after the other. So the monitor begins ALLOWANCE_US
+ * earlier for each running service (lease_set_running()), but at most half of lease_length_ms()
+ * earlier. `make bench-ending` measures the time to stop services.
  *
  * Invariant: lease_end_ms() is never later than the deadline that the daemon set. Loop thread
  * only. */
@@ -39,7 +39,7 @@ struct lease_end;
 struct lease;
 
 enum {
-    ALLOWANCE_US = 400,  /* Time to end one more service. */
+    ALLOWANCE_US = 400,  /* Time to stop one more service. */
     LOOK_MS = 20,        /* How soon a pause is noticed while services run. */
     LOOK_MS_IDLE = 1000, /* How soon it is noticed while no service runs: it is harmless then. */
 };
@@ -57,12 +57,12 @@ void lease_set(struct lease *l, uint64_t incarnation, uint64_t asked_ms, uint64_
 /* Return whether resources may run. If the deadline has passed, expired() has been called when
  * this returns. */
 bool lease_check(struct lease *l);
-/* Tell the lease how many services run. */
+/* Set the number of running services. */
 void lease_set_running(struct lease *l, unsigned running);
 /* Time on the lease's clock. */
 uint64_t lease_now_ms(const struct lease *l);
-/* Get the time, on the lease's clock, at which the monitor begins to end the services. If the lease
- * has expired, this time is in the past. 0: the lease is not enforced. */
+/* Get the time, on the lease's clock, at which the monitor begins to stop the services. If the
+ * lease has expired, this time is in the past. 0: the lease is not enforced. */
 uint64_t lease_end_ms(const struct lease *l);
 /* Get how far the lease's clock is ahead of clock_boot_ms(). */
 uint64_t lease_missed_ms(const struct lease *l);

@@ -94,7 +94,7 @@ void host_update_fencing_for(struct host *h, uint64_t id)
         host_update_fencing(h);
 }
 
-/* Fail the resources with SelfFencing. Only a reset is sure to end them, so they must not run
+/* Fail the resources with SelfFencing. Only a reset is sure to stop them, so they must not run
  * without a working watchdog. */
 void host_on_fencing_broken(const char *text, void *data)
 {
@@ -137,7 +137,7 @@ void host_on_late(void *data)
 }
 
 /* Kill all services first, before anything is logged or reported: each has the same short time to
- * end. Resources with a budget are stopped gracefully instead. */
+ * exit. Resources with a budget are stopped gracefully instead. */
 void host_on_lease_expired(void *data)
 {
     struct host *h = data;

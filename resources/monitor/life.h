@@ -20,15 +20,15 @@ struct life {
     bool is_instructed;             /* The daemon has sent instructions in advance. */
     struct handler_context context; /* unit.c fills in `events` and `data`. */
     const struct handler_ops *ops;
-    /* Why the life cannot begin: unknown type, bad or missing properties. 0: it can. */
+    /* Why the run cannot begin: unknown type, bad or missing properties. 0: it can. */
     uint32_t code;
     const char *text;
     struct arena arena; /* Holds everything above but `stop_instructions`. */
 };
 
-/* Get the time from the end of the lease until the resource is killed, if it does not stop within
+/* Get the time from lease expiry until the resource is killed, if it does not stop within
  * its budget. With SelfFencing this is SELF_FENCING_MARGIN_MS before the node is reset, so that the
- * resource can end first. */
+ * resource can stop first. */
 uint64_t life_hard_ms(const struct life *l);
 struct life *life_new(const struct unit_env *env, const struct monitor_order *order);
 /* Replace the context's `newest` properties by `encoded`, unless these are not valid. */

@@ -17,8 +17,8 @@ enum { LAST_READ_MS = 10 }; /* The last part of OVERDUE_MS: see on_almost_overdu
 /* --------------------------------------------------------------- any resource */
 
 /* Arm the watchdog, because the lease has expired and something still runs. It stays armed only
- * until everything has ended: if it were always armed, a fault of the monitor alone would reset the
- * machine. */
+ * until everything has stopped: if it were always armed, a fault of the monitor alone would reset
+ * the machine. */
 static void on_overdue(void *data)
 {
     struct self_fencing *v = data;
@@ -29,8 +29,8 @@ static void on_overdue(void *data)
     watchdog_arm(&v->watchdog);
 }
 
-/* Let the loop read what has arrived before the node ends itself. If the monitor has stood still,
- * everything may have ended long ago, and libuv may run timers before it reads the reports. */
+/* Let the loop read what has arrived before the node fences itself. If the monitor has stood still,
+ * everything may have stopped long ago, and libuv may run timers before it reads the reports. */
 static void on_almost_overdue(void *data)
 {
     struct self_fencing *v = data;
@@ -67,7 +67,7 @@ static unsigned most_s(const struct self_fencing *v, uint32_t budget_ms)
     return (unsigned)((left_ms < ms ? left_ms : ms) / 1000);
 }
 
-static void tell_starving(struct self_fencing *v)
+static void report_starving(struct self_fencing *v)
 {
     if (!v->starving)
         log_warn("fence",
@@ -84,7 +84,7 @@ static void on_feed(uv_timer_t *timer)
     char text[160];
 
     if (rc == ERROR_INVALID_STATE) {
-        tell_starving(v);
+        report_starving(v);
         return;
     }
     if (rc == 0) {
@@ -290,8 +290,8 @@ uint32_t self_fencing_try(struct self_fencing *v, unsigned *ret_timeout_s, uint3
 /* ----------------------------------------------- any resource and SelfFencing */
 
 /* Hold an armed watchdog again. Use the usual timeout, or the shortest one if the usual one would
- * end too late. If even the shortest one would end too late, the present countdown goes on: the
- * resources that still run have no more time than that anyway. */
+ * expire too late. If even the shortest one would expire too late, the present countdown goes on:
+ * the resources that still run have no more time than that anyway. */
 static void hold_again(struct self_fencing *v)
 {
     uint32_t budget_ms = v->facts.budget_ms;

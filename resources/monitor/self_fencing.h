@@ -9,13 +9,12 @@
  * holds the watchdog open and feeds it, but only as long as a countdown that begins now would still
  * reset the node in time.
  *
- * Invariant: if such a resource does not end, its node is reset before a limit: the end of the
- * lease plus the resource's budget. This holds whatever happens to the monitor or the kernel,
- * because the watchdog is fed at time t only if t + its timeout is not later than that limit. The
- * end of the lease is the one that the monitor was told; the other nodes assume the same one or a
- * later one. Only a feed restarts the countdown. All feeds go through device_restart() in
- * watchdog.c, which refuses those that come too late. The effect of a refusal depends on the
- * purpose of the feed:
+ * Invariant: if such a resource does not stop, its node is reset before a limit: lease expiry plus
+ * the resource's budget. This holds whatever happens to the monitor or the kernel, because the
+ * watchdog is fed at time t only if t + its timeout is not later than that limit. The expiry time
+ * is the one that the monitor was given; the other nodes assume the same one or a later one. Only a
+ * feed restarts the countdown. All feeds go through device_restart() in watchdog.c, which refuses
+ * those that come too late. The effect of a refusal depends on the purpose of the feed:
  *
  *   the timer's usual feed  the watchdog is not fed until the lease is renewed;
  *   to arm the watchdog     the present countdown goes on: arming never makes the reset later;
@@ -23,13 +22,13 @@
  *   to hold an armed one    the watchdog gets the shortest timeout, or stays armed if that is too
  *                           late as well.
  *
- * A countdown that was in time when it began stays in time. Renewals move the end of the lease
+ * A countdown that was in time when it began stays in time. Renewals move lease expiry
  * later. Starting more services moves it earlier (lease_set_running()), but the other nodes still
  * wait for as long as before. The smallest budget becomes smaller only when a resource is admitted,
  * and that resource starts only if the new countdown is in time for it, too.
  *
  * The timeout may be at most the budget plus half of a lease: just before the next renewal, it is
- * possible that only half of the lease is left. A budget is required: the end of a lease alone must
+ * possible that only half of the lease is left. A budget is required: lease expiry alone must
  * not reset a node whose resource can be stopped gracefully. The resource is killed
  * SELF_FENCING_MARGIN_MS before the reset, so that the watchdog can be closed in time.
  *
@@ -83,8 +82,8 @@ struct self_fencing { /* Embedded; private. */
     void *data;
 };
 
-/* `broken` is called when the watchdog can no longer be fed: end the resources that need it. It may
- * call self_fencing_update(). `lease` and `marks` are borrowed. */
+/* `broken` is called when the watchdog can no longer be fed: stop the resources that need it. It
+ * may call self_fencing_update(). `lease` and `marks` are borrowed. */
 void self_fencing_init(struct self_fencing *v, uv_loop_t *loop, const struct watchdog *watchdog,
                        const struct lease *lease, struct mark_writer *marks,
                        void (*broken)(const char *text, void *data), void *data);

@@ -78,7 +78,7 @@ bool unit_is_live(const struct unit *u)
     return u->handler != NULL;
 }
 
-/* -------------------------------------------------------------------- ending */
+/* ------------------------------------------------------------------ stopping */
 
 static void unit_start(struct unit *u, struct life *life);
 
@@ -90,7 +90,7 @@ static void stop_timers(struct unit *u)
     u->check = CHECK_NONE;
 }
 
-/* Finish a run of the resource, after the last of its processes has ended. `u` may be freed when
+/* Finish a run of the resource, after the last of its processes has exited. `u` may be freed when
  * this returns. */
 static void unit_over(struct unit *u, enum monitor_resource_state state, uint32_t code,
                       const char *text)
@@ -153,7 +153,7 @@ void unit_end(struct unit *u, enum monitor_resource_state state, uint32_t code, 
     u->life->ops->terminate(u->handler);
 }
 
-void unit_tell_stop(struct unit *u)
+void unit_request_stop(struct unit *u)
 {
     const struct bytes *instructions = &u->life->stop_instructions;
 
@@ -209,7 +209,7 @@ static void unit_on_stays(struct unit *u, uint32_t code, const char *text)
         if (u->state == MONITOR_OFFLINE_PENDING)
             unit_arm_limit(u);
         u->checkpoint = 0;
-        unit_tell_stop(u);
+        unit_request_stop(u);
         return;
     }
     if (u->state != MONITOR_OFFLINE_PENDING || !u->may_stay) {
@@ -372,7 +372,7 @@ void unit_online(struct unit *u, const struct monitor_order *order)
         unit_end(u, MONITOR_OFFLINE, 0, "superseded by a newer start request");
 }
 
-/* Answer an order to go offline that has come too late: the life is ending, or has failed. */
+/* Answer an order to go offline that has come too late: the run is stopping, or has failed. */
 static void unit_miss_stop(struct unit *u, bool has_ended_itself)
 {
     bool is_ending = u->state == MONITOR_TERMINATING;
@@ -432,7 +432,7 @@ void unit_offline(struct unit *u, const struct monitor_stop *stop)
         u->checkpoint = 0;
         unit_enter(u, MONITOR_OFFLINE_PENDING, 0, "");
         unit_arm_limit(u);
-        unit_tell_stop(u);
+        unit_request_stop(u);
         return;
     case MONITOR_OFFLINE_PENDING: /* Already under way; report it under the newer operation. */
         u->life->context.must_stop = true;

@@ -1,12 +1,12 @@
 /* One resource in the monitor, and the orders about it.
  *
- * A life is one run of the resource: from an online order until none of its processes is left. Each
- * order to go online or offline has an operation number, which only rises. An order whose number is
- * not higher than the last one changes nothing, so orders may be repeated. A new life begins only
- * when the one before is over. A life that stays online against an order to go offline goes on
- * under the number of that order.
+ * A `struct life` is one run of the resource: from an online order until none of its processes is
+ * left. Each order to go online or offline has an operation number, which only rises. An order
+ * whose number is not higher than the last one changes nothing, so orders may be repeated. A new
+ * run begins only when the one before is over. A run that stays online against an order to go
+ * offline goes on under the number of that order.
  *
- * Invariant: a life that has been online answers an order to go offline with OFFLINE and code 0
+ * Invariant: a run that has been online answers an order to go offline with OFFLINE and code 0
  * only if its handler has said so, or if it has exited cleanly on its own. Loop thread only. */
 #ifndef HOLDFAST_RESOURCES_UNIT_H
 #define HOLDFAST_RESOURCES_UNIT_H
@@ -33,15 +33,15 @@ struct unit_env {
     struct guardians *guardians;
     const char *dir;
     const char *node;
-    const char *cgroup_prefix; /* Start of the path of each life's cgroup; NULL: no cgroups. */
-    /* The monitor is shutting down. Units are forgotten when they have ended, whatever orders came
-     * since. may_start() refuses everything. */
+    const char *cgroup_prefix; /* Start of the path of each run's cgroup; NULL: no cgroups. */
+    /* The monitor is shutting down. Units are forgotten when they have stopped, whatever orders
+     * came since. may_start() refuses everything. */
     bool ending;
-    /* Return whether a life may begin now. If not, *ret says why; its text lives until the next
+    /* Return whether a run may begin now. If not, *ret says why; its text is valid until the next
      * call. */
     bool (*may_start)(const struct life *life, struct unit_refusal *ret, void *data);
     void (*changed)(const struct unit *u, void *data);
-    /* The unit has ended and need not be remembered: call unit_free(). */
+    /* The unit has stopped and need not be remembered: call unit_free(). */
     void (*forgotten)(struct unit *u, void *data);
     void *data;
 };
@@ -62,7 +62,7 @@ void unit_withdraw(struct unit *u, uint64_t operation);
 /* Terminate the resource, then report FAILED. Does nothing if `operation` is not the present
  * one. */
 void unit_fail(struct unit *u, uint64_t operation, uint32_t code, const char *text);
-/* Stop the resource because the lease ended at `end_ms` (lease_now_ms()), and drop an order that
+/* Stop the resource because the lease expired at `end_ms` (lease_now_ms()), and drop an order that
  * waits. A resource with a budget (TerminateBudget) is stopped gracefully, and has until
  * unit_hard_ms() for that. Any other is killed at once. */
 void unit_expire(struct unit *u, uint64_t end_ms, uint32_t code, const char *text);
@@ -71,11 +71,11 @@ void unit_expire(struct unit *u, uint64_t end_ms, uint32_t code, const char *tex
 uint64_t unit_hard_ms(const struct unit *u);
 /* Kill the resource if it is still being stopped within its budget. */
 void unit_kill_overdue(struct unit *u);
-/* Return whether the resource is being killed because the lease has expired: it should have ended
+/* Return whether the resource is being killed because the lease has expired: it should have stopped
  * by now. */
 bool unit_is_expired(const struct unit *u);
 /* Return whether the resource has SelfFencing and may run: then only a reset of the node is sure to
- * end it. If so, also get its budget. */
+ * stop it. If so, also get its budget. */
 bool unit_needs_watchdog(const struct unit *u, uint32_t *ret_budget_ms);
 /* Pause or resume the alive checks, if `operation` is the present one. */
 void unit_watch(struct unit *u, uint64_t operation, bool watched);

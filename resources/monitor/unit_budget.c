@@ -6,9 +6,9 @@
 #include "resources/monitor/unit_private.h"
 
 /* Stop a resource that has a budget as if it were taken offline, with the instructions that it has
- * got in advance, unless its type ends at once. If
+ * got in advance, unless its type is killed at once. If
  * it is being stopped or terminated already, let that go on. Its state is TERMINATING until it has
- * ended. */
+ * stopped. */
 static void unit_stop_until(struct unit *u, uint64_t hard_ms, uint32_t code, const char *text)
 {
     bool stops = u->state == MONITOR_OFFLINE_PENDING;
@@ -26,7 +26,7 @@ static void unit_stop_until(struct unit *u, uint64_t hard_ms, uint32_t code, con
         u->terminated = true;
         u->life->ops->terminate(u->handler);
     } else if (!stops) {
-        unit_tell_stop(u);
+        unit_request_stop(u);
     }
 }
 
@@ -67,7 +67,7 @@ void unit_expire(struct unit *u, uint64_t end_ms, uint32_t code, const char *tex
     struct life *waiting = u->waiting;
 
     u->waiting = NULL;
-    if (waiting != NULL) { /* The report of this end answers the waiting order, too. */
+    if (waiting != NULL) { /* The report of this stop answers the waiting order, too. */
         u->operation = waiting->operation;
         life_free(waiting);
     }

@@ -105,7 +105,7 @@ void unit_end_controls(struct unit *u)
 }
 
 /* The answer's code is 0 if the unit takes another control. */
-static struct control_answer judge(const struct unit *u)
+static struct control_answer check_admission(const struct unit *u)
 {
     const struct unit_control *c;
     unsigned count;
@@ -123,7 +123,7 @@ static struct control_answer judge(const struct unit *u)
 
 void unit_control(struct unit *u, const struct control *control, control_done done, void *data)
 {
-    const struct control_answer refusal = judge(u);
+    const struct control_answer refusal = check_admission(u);
     uint64_t now_ms = clock_boot_ms();
     struct unit_control *c;
 

@@ -1,5 +1,5 @@
-/* Reports what blocks the termination of a resource. An end has no time limit: until it is over,
- * the resource may still run, so its group can start nowhere else. */
+/* Reports what blocks the termination of a resource. Termination has no time limit: until it is
+ * over, the resource may still run, so its group can start nowhere else. */
 #include <stdlib.h>
 #include <string.h>
 

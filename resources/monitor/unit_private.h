@@ -27,23 +27,23 @@ struct unit {
     bool locked;
     bool embedded_failure;
     bool unwatched;
-    bool state_lost;              /* It outlasts the life: the daemon may be away meanwhile. */
+    bool state_lost;              /* Outlasts the run: the daemon may be away meanwhile. */
     enum monitor_refusal refusal; /* In FAILED: where it is useless to try again. */
     bool may_stay;                /* In OFFLINE_PENDING: see struct monitor_stop. */
     bool may_retry;               /* The handler's offline() came without `must_stop`. */
-    bool was_online;              /* The present or last life has come online. */
-    bool must_end;  /* `operation` is an order to go offline, and the life has not stayed. */
+    bool was_online;              /* The present or last run has come online. */
+    bool must_end;  /* `operation` is an order to go offline, and the run has not stayed. */
     bool ended;     /* In TERMINATING and OFFLINE: it has stopped on its own, cleanly. */
-    char *obstacle; /* Reason why the resource cannot end yet; NULL: none is known. */
+    char *obstacle; /* Reason why the resource cannot stop yet; NULL: none is known. */
     long pid;
     uint32_t checkpoint;
     struct unit_notice topics[HANDLER_TOPICS];
     struct unit_notice notice; /* All topics, joined. */
 
-    struct life *life;       /* The present life; NULL when nothing runs. */
+    struct life *life;       /* The present run; NULL when nothing runs. */
     struct handler *handler; /* NULL when nothing runs. */
-    struct life *waiting;    /* Begins when the present life is over; NULL: none. */
-    bool forget;             /* Free the unit when its life is over. */
+    struct life *waiting;    /* Begins when the present run is over; NULL: none. */
+    bool forget;             /* Free the unit when its run is over. */
     uint64_t hard_ms;        /* In TERMINATING: see unit_hard_ms(). */
     bool expired;            /* In TERMINATING: killed because the lease has expired. */
     bool terminated;         /* The handler's terminate() was called. */
@@ -57,7 +57,7 @@ struct unit {
     struct loop_timer looks_alive;
     struct loop_timer is_alive;
     enum unit_check check; /* The check that has not been answered. */
-    bool check_waits;      /* The handler gets `check` when the control that runs has ended. */
+    bool check_waits;      /* The handler gets `check` when the control that runs has finished. */
     struct unit_control *controls; /* In the order of their arrival. */
     unsigned open_handles;
 };
@@ -65,13 +65,13 @@ struct unit {
 /* Terminate the resource, then enter `state`. If it is terminating already, change only the state
  * that it enters afterwards. */
 void unit_end(struct unit *u, enum monitor_resource_state state, uint32_t code, const char *text);
-/* Like unit_end(), but without a call to the handler: the caller chooses how the handler ends the
+/* Like unit_end(), but without a call to the handler: the caller chooses how the handler stops the
  * resource. */
 void unit_begin_end(struct unit *u, enum monitor_resource_state state, uint32_t code,
                     const char *text);
 
-/* Have the handler stop the resource gracefully, with the life's `stop_instructions`. */
-void unit_tell_stop(struct unit *u);
+/* Have the handler stop the resource gracefully, with the run's `stop_instructions`. */
+void unit_request_stop(struct unit *u);
 
 /* Note what the end of the resource waits for. Logs and reports only a new text. */
 void unit_on_note(const char *text, void *data);
@@ -82,12 +82,12 @@ void unit_limit_end(struct unit *u);
 void unit_on_notice(unsigned topic, bool warns, const char *text, void *data);
 void unit_drop_notices(struct unit *u);
 
-/* Set how long the resource may take to start without a sign of life. */
+/* Set how long the resource may take to start without reporting progress. */
 void unit_limit_start(struct unit *u, uint32_t pending_timeout_ms);
-/* Set how long it may take to stop without a sign of life. The handler's own time to stop
+/* Set how long it may take to stop without reporting progress. The handler's own time to stop
  * (stop_ms()) is added. */
 void unit_limit_stop(struct unit *u, uint32_t pending_timeout_ms);
-/* Restart the timer of the limit. Call this at each start and stop, each sign of life, and each
+/* Restart the timer of the limit. Call this at each start and stop, each progress report, and each
  * check. */
 void unit_arm_limit(struct unit *u);
 

@@ -126,7 +126,7 @@ static unsigned device_most_s(const struct watchdog *w, unsigned seconds)
     return seconds <= w->least_s && w->least_s < w->timeout_s ? w->least_s : w->timeout_s;
 }
 
-static int device_tell(const struct watchdog *w, unsigned *ret_seconds)
+static int device_get_timeout(const struct watchdog *w, unsigned *ret_seconds)
 {
     int has = 0;
 
@@ -148,7 +148,7 @@ static int device_set(struct watchdog *w, unsigned seconds, uint64_t latest_ms)
 
     if (seconds < w->least_s)
         seconds = w->least_s;
-    device_tell(w, &has_s);
+    device_get_timeout(w, &has_s);
     do {
         errnum = device_restart(w, seconds, device_most_s(w, seconds), latest_ms);
         seconds += w->expiries;
@@ -225,7 +225,7 @@ static int device_take(struct watchdog *w, unsigned seconds, uint64_t latest_ms,
 
     if (errnum != 0 && errnum != EOPNOTSUPP && errnum != EINVAL)
         return errnum;
-    return device_tell(w, ret_seconds);
+    return device_get_timeout(w, ret_seconds);
 }
 
 /* Set the timeout for the first time since opening. Also finds out the shortest one that the

@@ -3,7 +3,7 @@
  * When the lease has expired and something still runs (a process that the kernel does not let go),
  * no signal helps, and another node is about to start the same service. Therefore the monitor arms
  * the node's hardware watchdog: it opens the device and does not feed it. The machine is then
- * reset. If everything ends before the reset, the monitor disarms the watchdog: it writes the magic
+ * reset. If all stops before the reset, the monitor disarms the watchdog: it writes the magic
  * 'V' and closes the device. If a reboot is configured instead of the watchdog, the machine is
  * rebooted at once, without syncing anything: a sync may hang on the same disk as the process.
  *
@@ -66,7 +66,7 @@ uint32_t watchdog_hold(struct watchdog *w, unsigned *seconds, unsigned most_s, u
 /* Feed a watchdog that is held. ERROR_INVALID_STATE: the reset might then come after `latest_ms`,
  * so the device was not touched. */
 uint32_t watchdog_feed(struct watchdog *w, uint64_t latest_ms);
-/* Disarm the watchdog, since all has ended. Returns 0, also if it was not armed; on an error the
+/* Disarm the watchdog, since all has stopped. Returns 0, also if it was not armed; on an error the
  * watchdog may still fire. */
 uint32_t watchdog_disarm(struct watchdog *w);
 

@@ -4,7 +4,7 @@
  * the monitor's. With version 2 the service's cgroup must be in one that passes the controller on.
  * A cgroup that holds processes cannot, so under systemd the monitor's does not. Moving daemon and
  * monitor into a leaf would be no remedy: systemd could then not start the daemon again beside a
- * monitor that lives on. So the service's cgroup is made beside the monitor's instead.
+ * monitor that keeps running. So the service's cgroup is made beside the monitor's instead.
  *
  * All cgroups of a service have the same name. Waits for no disk. Any process. */
 #ifndef HOLDFAST_RESOURCES_CGROUP_LIMITS_H
@@ -37,7 +37,7 @@ bool cgroup_limits_add(struct cgroup_limits *l, const char *cgroup, enum cgroup_
 bool cgroup_limits_enter(const struct cgroup_limits *l, enum cgroup_limit limit);
 /* Return whether the kernel has killed a process for memory, or refused a task. */
 bool cgroup_limits_were_hit(const struct cgroup_limits *l, enum cgroup_limit limit);
-/* Take the limit off the CPU time: killed processes need that time to end. */
+/* Take the limit off the CPU time: killed processes need that time to exit. */
 void cgroup_limits_lift_cpu(const struct cgroup_limits *l);
 /* Remove the cgroups, and free. Returns false, and keeps the rest, while something runs in one. */
 bool cgroup_limits_remove(struct cgroup_limits *l);

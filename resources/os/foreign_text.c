@@ -5,7 +5,7 @@
 #include "base/format/escapes.h"
 #include "base/text.h"
 
-void foreign_text_mend(char *text, size_t size)
+void foreign_text_sanitize(char *text, size_t size)
 {
     size_t len = escapes_strip(text, strnlen(text, size - 1));
     uint32_t code;

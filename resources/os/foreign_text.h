@@ -6,6 +6,6 @@
 
 /* Make a text fit to be stored: one line of valid UTF-8 without colour codes, with a NUL within
  * `size` bytes. */
-void foreign_text_mend(char *text, size_t size);
+void foreign_text_sanitize(char *text, size_t size);
 
 #endif

@@ -79,13 +79,13 @@ void self_spare_no_more(void)
 
 void self_open_many(void)
 {
-    const char *told = getenv(files_before_variable);
+    const char *inherited = getenv(files_before_variable);
     struct rlimit before, most;
 
     if (getrlimit(RLIMIT_NOFILE, &before) != 0)
         return;
-    if (told != NULL)
-        before.rlim_cur = strtoul(told, NULL, 10);
+    if (inherited != NULL)
+        before.rlim_cur = strtoul(inherited, NULL, 10);
     unsetenv(files_before_variable);
     most = (struct rlimit){.rlim_cur = before.rlim_max, .rlim_max = before.rlim_max};
     if (setrlimit(RLIMIT_NOFILE, &most) == 0)

@@ -17,7 +17,7 @@ void self_remember_arguments(int argc, char **argv);
 void self_rename(const char *name, const char *what);
 
 /* Make this process, and those that it forks, the last choice of the out-of-memory killer, because
- * all services end when the monitor ends. Works only if permitted (CAP_SYS_RESOURCE). */
+ * all services stop when the monitor exits. Works only if permitted (CAP_SYS_RESOURCE). */
 void self_spare(void);
 /* Undo self_spare(), for a service: between fork() and exec(). */
 void self_spare_no_more(void);

@@ -46,7 +46,7 @@ static const char *name_prefix(const char *dir, struct arena *a)
     return arena_printf(a, "%016" PRIx64 "-", digest_bytes(dir, strlen(dir)));
 }
 
-const char *credentials_folder(const char *dir, uint64_t id, struct arena *a)
+const char *secret_files_dir(const char *dir, uint64_t id, struct arena *a)
 {
     return arena_printf(a, "%s/%s%" PRIu64, top_dir(a), name_prefix(dir, a), id);
 }

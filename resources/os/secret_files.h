@@ -1,14 +1,14 @@
 /* The directory in which a resource's secrets lie while it runs.
  *
- *   FOLDER/credentials/NAME  an item of the property Secrets: the service's $CREDENTIALS_DIRECTORY
- *   FOLDER/values            all secrets as they were read at the start, for Holdfast alone
+ *   DIR/credentials/NAME  an item of the property Secrets: the service's $CREDENTIALS_DIRECTORY
+ *   DIR/values            all secrets as they were read at the start, for Holdfast alone
  *
  * The directory is in memory: below /run, or below /dev/shm if the monitor is not root or /run is
  * on a disk. Both directories stay the monitor's, so a service cannot put anything there that the
  * monitor would read or remove.
  *
  * Invariant: the directory is there for each command of a run, the clean-up included, and gone when
- * the life is over. The guardian removes it when nothing is left to undo. If the guardian is
+ * the run is over. The guardian removes it when nothing is left to undo. If the guardian is
  * killed, the monitor does; if both are killed, the next monitor does.
  *
  * Any process; no libuv. */
@@ -20,7 +20,7 @@
 #include "resources/os/secret_values.h"
 
 /* Get the directory of resource `id` of the monitor in `dir`, allocated in `a`. Creates nothing. */
-const char *credentials_folder(const char *dir, uint64_t id, struct arena *a);
+const char *secret_files_dir(const char *dir, uint64_t id, struct arena *a);
 /* Get the $CREDENTIALS_DIRECTORY in `dir`, in `a`. */
 const char *credentials_directory(const char *dir, struct arena *a);
 

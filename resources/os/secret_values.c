@@ -32,7 +32,7 @@ void secrets_add(struct secrets *s, const struct secret *secret)
     s->first = copy;
 }
 
-/* Returns 0 or an errno. A pipe or a device is refused: reading one may never end. */
+/* Returns 0 or an errno. A pipe or a device is refused: reading one may never finish. */
 static int read_open_file(int fd, struct bytes *ret)
 {
     struct stat file;

@@ -8,7 +8,7 @@
 #include "base/memory.h"
 
 enum { INPUT, OUTPUT, ERRORS, STREAMS };
-enum { DRAIN_MS = 1000 }; /* For the program's last output to arrive after its end. */
+enum { DRAIN_MS = 1000 }; /* For the program's last output to arrive after its exit. */
 
 struct subprocess {
     struct subprocess_plan plan;
@@ -122,7 +122,7 @@ static void on_written(uv_write_t *write, int status)
 {
     struct subprocess *e = write->data;
 
-    (void)status; /* A program that does not read its input fails by itself. */
+    (void)status; /* A program that does not read its input fails on its own. */
     if (!e->closing)
         uv_shutdown(&e->shutdown, (uv_stream_t *)&e->pipes[INPUT], on_shut_down);
 }

@@ -2,7 +2,7 @@
  * answer a question or do one thing: fence agents, and drivers that describe their types.
  *
  * The program is a child of this process in a session of its own. Its process group is killed when
- * the program has ended or its time is over. Feeding it and reading it never block the loop.
+ * the program has exited or its time is over. Feeding it and reading it never block the loop.
  * SIGPIPE must be ignored. Loop thread only. */
 #ifndef HOLDFAST_RESOURCES_OS_SUBPROCESS_H
 #define HOLDFAST_RESOURCES_OS_SUBPROCESS_H
@@ -13,7 +13,7 @@
 
 #include "base/bytes.h"
 
-/* How an errand has ended: the program's exit status, or one of these. */
+/* The result of a subprocess: the program's exit status, or one of these. */
 enum { SUBPROCESS_NOT_STARTED = -1, SUBPROCESS_SIGNALLED = -2, SUBPROCESS_TIMED_OUT = -3 };
 
 struct subprocess_plan {

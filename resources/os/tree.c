@@ -120,7 +120,7 @@ static void add_children_of(struct tree *t, pid_t pid, const char *thread, const
     snprintf(path, sizeof path, "/proc/%d/task/%.10s/children", (int)pid, thread);
     f = fopen(path, "re");
     if (f == NULL)
-        return; /* The thread has ended. Another thread or the reaper has its children now. */
+        return; /* The thread has exited. Another thread or the reaper has its children now. */
     while (fscanf(f, "%d", &child) == 1) {
         size_t before = t->count;
 
@@ -163,7 +163,7 @@ size_t tree_collect(struct tree *t, pid_t root, const pid_t *cut, size_t cut_cou
     return t->count;
 }
 
-/* ------------------------------------------------------------------------ ending */
+/* ----------------------------------------------------------------------- killing */
 
 static void signal_marked(const struct tree *t, int signal_number)
 {

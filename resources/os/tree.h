@@ -34,7 +34,7 @@ void tree_scan(struct tree *t);
 /* Mark all descendants of `root` but not `root`; the processes `cut` and all
  * below them are left out. Returns how many. */
 size_t tree_mark(struct tree *t, pid_t root, const pid_t *cut, size_t cut_count);
-/* Do one round of ending all descendants of `root` (`cut` as in tree_collect()): stop each one, so
+/* Do one round of killing all descendants of `root` (`cut` as in tree_collect()): stop each one, so
  * that none can fork meanwhile, then send each SIGKILL. Returns their number, including dead ones
  * that are not yet reaped. */
 size_t tree_kill(struct tree *t, pid_t root, const pid_t *cut, size_t cut_count);

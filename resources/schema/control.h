@@ -6,9 +6,9 @@
  * 1. A control begins only while its resource is online, the node has its lease, and the control's
  *    time is not over (monitor/host_control.c, monitor/unit_controls.c; for a process once more in
  *    guardian/child_control.c).
- * 2. A stop, a termination and the end of the lease never wait for a control. The resource's
- *    controls end as soon as it leaves the state online (monitor/unit.c).
- * 3. What a control starts is a descendant of the resource's guardian, and ends with the resource.
+ * 2. A stop, a termination and lease expiry never wait for a control. The resource's
+ *    controls are aborted as soon as it leaves the state online (monitor/unit.c).
+ * 3. What a control starts is a descendant of the resource's guardian, and dies with the resource.
  * 4. Controls never delay a renewal or displace an order: none is sent to a monitor or a guardian
  *    that is behind with reading (control.c, guardian/control.c).
  * 5. A resource has one control or one check at a time. A check that is due waits for one control

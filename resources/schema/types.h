@@ -44,7 +44,7 @@ struct type {
     const struct type_property *properties;
     unsigned property_count;
     uint32_t instruction_max; /* The offline instruction may be a DWORD of at most this. */
-    bool instruction_is_text; /* It may also be an SZ. */
+    bool instruction_is_text; /* The instruction may also be an SZ. */
     struct measure instruction;
     /* Names of properties such as ReadyCommand, with spaces between them. If one is neither empty
      * nor 0, Online means that the resource does its work, otherwise only that it was started.
@@ -52,10 +52,10 @@ struct type {
     const char *ready_property;
     /* Get why no machine can start a resource with these properties, which have the required ones;
      * NULL if they may do. The text is in `a`. This is for what the `fault` of a single property
-     * cannot tell. May be NULL. */
+     * cannot detect. May be NULL. */
     const char *(*fault)(const struct type *t, const struct value *properties, struct arena *a);
 
-    /* Name of the program that looks after such resources (resources/driver/driver.h). NULL: the
+    /* Name of the program that manages such resources (resources/driver/driver.h). NULL: the
      * monitor has a handler of its own for the type. */
     const char *driver;
     /* The type is a family: each name that begins with this text, such as "ocf:", is one of its
@@ -67,8 +67,8 @@ struct type {
     /* A type may be given as this text and a value for `shorthand_property`, as in
      * "systemd:nginx". NULL: it has no such shorthand. */
     const char *shorthand, *shorthand_property;
-    /* How long such a resource takes to end after the lease: its TerminateBudget, unless the caller
-     * gives one. If `ending_ms_for` is set, that tells it from the resource's properties. */
+    /* How long such a resource takes to stop at lease expiry: its TerminateBudget, unless the
+     * caller gives one. If `ending_ms_for` is set, it computes this from the properties. */
     uint32_t ending_ms;
     uint32_t (*ending_ms_for)(const struct type *t, const struct value *properties);
     /* When the lease expires, such a resource is not stopped gracefully first: its guardian
@@ -92,7 +92,7 @@ const struct type *type_find(const char *name);
 const char *type_name_after(const char *prefix, const char *name);
 /* Return whether `name` has the form of a member of some family. */
 bool type_is_member(const char *name);
-/* Get how long a resource of type `t` with these properties takes to end after the lease. */
+/* Get the time that a resource of type `t` with these properties needs to stop at lease expiry. */
 uint32_t type_ending_ms(const struct type *t, const struct value *properties);
 
 /* Write a description as a tree, and read one. A description that is read lives in `a`, and has no

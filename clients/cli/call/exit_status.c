@@ -16,7 +16,7 @@ const char refused_node_remedy[] =
     "correct the configuration of the misconfigured node, and restart holdfastd there";
 
 /* Get the text of a refusal. The node's message only names the subject ("db", "Demo has 2
- * resources"), which says little by itself. So put the meaning of the code before the message,
+ * resources"), which says little alone. So put the meaning of the code before the message,
  * unless the message already begins with it. Leave the message out if it only repeats the name in
  * `about` ("group Demo"). */
 static const char *refusal_text(struct arena *a, const char *about, const struct call_outcome *o)
@@ -130,7 +130,7 @@ static const char *advice_if_refused(struct cli *cli, const struct call_outcome 
     return advice_for_command(cli, o);
 }
 
-static void tell_refusal(struct cli *cli, const char *about, const struct call_outcome *o)
+static void report_refusal(struct cli *cli, const char *about, const struct call_outcome *o)
 {
     struct arena *a = &cli->arena;
     const char *text, *advice;
@@ -148,7 +148,7 @@ int exit_status_report(struct cli *cli, const char *about, const struct call_out
     struct arena *a = &cli->arena;
 
     if (o->from_node) {
-        tell_refusal(cli, about, o);
+        report_refusal(cli, about, o);
         return o->code == ERROR_TIMEOUT ? CLI_TIMED_OUT : CLI_FAILED;
     }
     if (o->maybe_done || o->code == ERROR_TIMEOUT) {

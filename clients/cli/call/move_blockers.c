@@ -155,7 +155,7 @@ static bool find_all(struct cli *cli, const struct value *group, const char *own
     return true;
 }
 
-/* ------------------------------------------------------------------- telling */
+/* -------------------------------------------------------------------- output */
 
 static const char *obstacle_text(const struct obstacle *o)
 {

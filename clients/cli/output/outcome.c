@@ -1,4 +1,4 @@
-/* Finds resources that stayed online, stopped by themselves or cannot be ended, and puts that into
+/* Finds resources that stayed online, stopped on their own or cannot be stopped, and puts that into
  * words, so that all commands print it alike. */
 #include "base/format/shell_quote.h"
 #include "clients/cli/output/output.h"

@@ -206,7 +206,7 @@ static int start(struct join *j)
     return join_wait(j);
 }
 
-/* ------------------------------------------------------------------ telling it */
+/* ---------------------------------------------------------------------- output */
 
 static int show_json(const struct join *j, const struct choice *c, const char *next)
 {

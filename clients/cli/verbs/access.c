@@ -194,7 +194,7 @@ int run_access_undeny(struct cli *cli)
 }
 
 /* Name the entries of `list` whose access `name` has given. These stay when `name` goes. */
-static void tell_given_by(struct cli *cli, const struct value *list, const char *name)
+static void report_given_by(struct cli *cli, const struct value *list, const char *name)
 {
     const struct value *entries = value_get_array(list, "entries");
     struct arena *a = &cli->arena;
@@ -218,7 +218,7 @@ int run_access_remove(struct cli *cli)
 
     if (status == CLI_DONE && !cli_has(cli, OPTION_JSON) &&
         account_number(cli, cli->operand, &name) == CLI_DONE)
-        tell_given_by(cli, cli_read_quietly(cli, "access.list", NULL), name);
+        report_given_by(cli, cli_read_quietly(cli, "access.list", NULL), name);
     return status;
 }
 
@@ -242,7 +242,7 @@ static int find_invitation(struct cli *cli, const char **ret)
             found++;
         }
     }
-    /* The node judges an id that is not listed. */
+    /* The node validates an id that is not listed. */
     if (found == 0 && cli->operand[strspn(cli->operand, "0123456789abcdef")] == '\0') {
         *ret = cli->operand;
         found = 1;

@@ -1,9 +1,9 @@
 /* `holdfast fence test NODE --watchdog`: makes the watchdog of a node reset it, and measures how
  * long that takes.
  *
- * From outside, only the node's answers show that it lives. The node's watchdog was last fed before
+ * From outside, only the node's answers show that it is up. The node's watchdog was last fed before
  * the first answer arrived. The node was still alive when we sent the last question that it
- * answered. So after the last feeding, the node lived for at least the time between these two
+ * answered. So after the last feeding, the node ran for at least the time between these two
  * moments. If that time is too long, the reset was certainly too late. */
 #include <string.h>
 
@@ -19,8 +19,8 @@ struct trial {
     const char *boot; /* Boot id of the machine before the trial. */
     uint64_t timeout_ms, lasts_ms;
     uint64_t begun_ms; /* Start of the trial; `alive_ms` and `back_ms` count from here. */
-    uint64_t alive_ms; /* Last sign of life. */
-    uint64_t back_ms;  /* First sign of life after the reset; 0: none yet. */
+    uint64_t alive_ms; /* When the node last answered. */
+    uint64_t back_ms;  /* First answer after the reset; 0: none yet. */
 };
 
 static bool explain_old(struct cli *cli, uint32_t code)

@@ -126,7 +126,7 @@ static bool is_invited(const struct invite *v)
     return false;
 }
 
-static void tell_what_ends(const struct invite *v)
+static void warn_of_replaced(const struct invite *v)
 {
     struct arena *a = &v->cli->arena;
     const char *name = text_clean(a, v->name, strlen(v->name));
@@ -214,7 +214,7 @@ static int invite(struct cli *cli, const char *noun, const char *role)
     status = create(&v);
     if (status != CLI_DONE)
         return status;
-    tell_what_ends(&v);
+    warn_of_replaced(&v);
     char *token = token_format(&v.token);
     status = show(&v, token);
     free(token);

@@ -15,7 +15,7 @@
 #include "net/client/login_file.h"
 
 /* Refuse before the token is used up if the login could not be kept. The directory may not exist
- * yet, so look at the nearest one above it that does. */
+ * yet, so check the nearest one above it that does. */
 static int check_place(struct cli *cli)
 {
     struct arena *a = &cli->arena;

@@ -69,8 +69,8 @@ static void print_logs(const struct cli *cli, struct arena *a, const struct valu
 
 /* After a failover, report where the reason is: in the log of the node on which the service
  * failed. */
-static void tell_elsewhere(const struct cli *cli, struct arena *a, const char *name,
-                           const struct value *logs)
+static void report_elsewhere(const struct cli *cli, struct arena *a, const char *name,
+                             const struct value *logs)
 {
     const struct value *failed = value_get_map(logs, "failed_on");
     const char *node = text_field(a, failed, "node");
@@ -169,6 +169,6 @@ int run_resource_logs(struct cli *cli)
     if (status != CLI_DONE)
         return status;
     print_logs(cli, &cli->arena, logs);
-    tell_elsewhere(cli, &cli->arena, name, logs);
+    report_elsewhere(cli, &cli->arena, name, logs);
     return cli_has(cli, OPTION_FOLLOW) ? follow(cli, name, count, logs) : CLI_DONE;
 }

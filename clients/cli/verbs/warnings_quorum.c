@@ -1,4 +1,4 @@
-/* What the command adds to the warning of a lost quorum: which voters are missing, and how old the
+/* Adds details to the warning of a lost quorum: which voters are missing, and how old the
  * rest of its output is. */
 #include <string.h>
 

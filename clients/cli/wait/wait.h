@@ -42,7 +42,7 @@ enum { OLD_START_PROOF_MS = 3000, OLD_MOVE_PROOF_MS = 1000 };
 /* Return whether nothing in the group is pending. A resource may be pending even if the group is
  * Failed. */
 bool old_is_at_rest(struct arena *a, const struct value *group);
-/* Return whether the operation on `object`, a group or resource, has ended. */
+/* Return whether the operation on `object`, a group or resource, has finished. */
 bool old_has_ended(struct wait *w, struct arena *a, const struct value *object);
 
 #endif

@@ -2,9 +2,9 @@
  * is in progress. Scripts that break a cluster use it to find out when all is well again. So the
  * wait continues while no node can be reached, or none has a quorum.
  *
- * A dead node still shows as Up, and its groups as Online, until its lease is over. After a power
+ * A dead node still shows as Up, and its groups as Online, until its lease expires. After a power
  * cut of all nodes, this lasts until one lease period after a new leader is elected. So if the
- * object already has such a state when the wait begins, the wait ends only after the node has
+ * object already has such a state when the wait begins, the wait returns only after the node has
  * renewed its lease.
  *
  * A resource that could not be stopped stays where it is, and nothing tries again. So a wait for it
@@ -133,7 +133,7 @@ static int take_name(struct cli *cli, struct goal *g)
     return CLI_DONE;
 }
 
-/* Check that --not-node names a node: with a mistyped name, the wait would end at once. */
+/* Check that --not-node names a node: with a mistyped name, the wait would return at once. */
 static int check_not_node(struct cli *cli, const struct goal *g, struct arena *a)
 {
     const struct value *node;
@@ -169,7 +169,7 @@ static int look(struct cli *cli, struct goal *g, bool quiet, struct arena *a,
     return status;
 }
 
-/* ----------------------------------------------------------- signs of life */
+/* ---------------------------------------------------------------- liveness */
 
 struct proof {
     const struct value *first; /* node.list when the goal was first seen; NULL: not read yet. */
@@ -251,8 +251,8 @@ static bool is_over(const struct cli *cli)
     return cli->deadline_ms != 0 && clock_boot_ms() >= cli->deadline_ms;
 }
 
-static int tell_reached(struct cli *cli, const struct goal *g, struct arena *a,
-                        const struct value *v, uint64_t begun_ms)
+static int report_reached(struct cli *cli, const struct goal *g, struct arena *a,
+                          const struct value *v, uint64_t begun_ms)
 {
     if (cli_has(cli, OPTION_JSON))
         return json_print_value(cli, v);
@@ -273,8 +273,8 @@ static const struct value *find_stayed(const struct goal *g, struct arena *a, co
     return strcmp(g->state, "Offline") == 0 || !is_on(g, text_field(a, v, "owner")) ? r : NULL;
 }
 
-static int tell_stayed(struct cli *cli, const struct goal *g, struct arena *a,
-                       const struct value *v)
+static int report_stayed(struct cli *cli, const struct goal *g, struct arena *a,
+                         const struct value *v)
 {
     const struct value *r = outcome_stayed(v);
 
@@ -303,7 +303,8 @@ static int wait_for(struct cli *cli, struct goal *g)
         if (!settled)
             proof = (struct proof){.given = status == CLI_DONE && v->type != VALUE_ARRAY};
         if (settled && is_believed(cli, g, &proof, &a, v)) {
-            status = reached ? tell_reached(cli, g, &a, v, begun_ms) : tell_stayed(cli, g, &a, v);
+            status =
+                reached ? report_reached(cli, g, &a, v, begun_ms) : report_stayed(cli, g, &a, v);
             arena_release(&a);
             return status;
         }

@@ -53,7 +53,7 @@ static uint64_t proof_ms(const struct wait *w)
 }
 
 /* Returns whether all services have stayed Online for long enough. A restart between two polls
- * begins a life with a higher number, so it is enough to compare the newest one. */
+ * begins a run with a higher number, so it is enough to compare the newest one. */
 static bool is_proved(struct wait *w, const struct value *object)
 {
     const struct value *resources = value_get_array(object, "resources");
@@ -72,7 +72,7 @@ static bool is_proved(struct wait *w, const struct value *object)
 }
 
 /* If another operation has begun meanwhile, the state stays
- * Pending: wait for that one, too, and take the state in which it ends. */
+ * Pending: wait for that one, too, and take the state in which it finishes. */
 bool old_has_ended(struct wait *w, struct arena *a, const struct value *object)
 {
     uint64_t running = 0;

@@ -18,15 +18,15 @@ struct asker {
 };
 
 /* Run `ask` in a child, with its own copy of `cli`, which must not be connected. Any earlier child
- * is ended. `ask` sends with asker_send() on `fd`. Returns false if no process can be made. */
+ * is killed. `ask` sends with asker_send() on `fd`. Returns false if no process can be made. */
 bool asker_start(struct asker *a, struct cli *cli, void (*ask)(struct cli *, int fd, const void *),
                  const void *data);
 /* In the child: send one encoded value. */
 void asker_send(int fd, const struct bytes *message);
 /* Read what has come. Returns whether `news` has been replaced; the former one is then gone. If the
- * child has ended, `pid` becomes 0. */
+ * child has exited, `pid` becomes 0. */
 bool asker_read(struct asker *a);
-/* End the child; `news` stays. */
+/* Kill the child; `news` stays. */
 void asker_stop(struct asker *a);
 void asker_release(struct asker *a);
 

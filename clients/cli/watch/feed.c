@@ -60,7 +60,7 @@ bool feed_seek_majority(struct cli *cli)
 
 /* ----------------------------------------------------------------- follow */
 
-static void tell(struct feed *f, const char *lost)
+static void publish(struct feed *f, const char *lost)
 {
     struct bytes message = BYTES_INIT;
     struct msgpack_sink m;
@@ -143,7 +143,7 @@ static uint32_t await_change(struct feed *f, uint64_t pause_ms)
     return 0;
 }
 
-/* Follow the connected node. Returns why that has ended; 0: another node is better. */
+/* Follow the connected node. Returns why that has stopped; 0: another node is better. */
 static uint32_t follow_node(struct feed *f)
 {
     uint32_t code = ask(f, "events.follow", PULSE_TIMEOUT_MS, &f->scratch, NULL);
@@ -168,7 +168,7 @@ static uint32_t follow_node(struct feed *f)
         f->arena = a;
         f->answer = answer;
         f->answered_ms = clock_boot_ms();
-        tell(f, NULL);
+        publish(f, NULL);
         code = await_change(f, PAUSE_MS_MIN + 2 * (f->answered_ms - begun_ms));
     }
     return code;
@@ -198,9 +198,9 @@ void feed_follow(struct cli *cli, int fd, const void *method)
         uint32_t code = connect_to_node(cli, UINT_MAX, 0, &f.scratch, &f.why);
 
         if (code != 0) {
-            tell(&f, f.why[0] != '\0' ? f.why : error_text(code));
+            publish(&f, f.why[0] != '\0' ? f.why : error_text(code));
         } else if ((code = follow_node(&f)) != 0) {
-            tell(&f, failure_text(&f, code));
+            publish(&f, failure_text(&f, code));
             cli->asked = (cli->asked + 1) % cli->addresses.count;
         }
         cli_disconnect(cli);

@@ -38,7 +38,7 @@ struct live {
     size_t typed_len;
     uint64_t typed_ms;
     enum ending ending;
-    int signal; /* The signal that asked to end; 0: none. */
+    int signal; /* The signal that asked to exit; 0: none. */
 };
 
 static struct page page_of(const struct live *l)

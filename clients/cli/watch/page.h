@@ -1,4 +1,4 @@
-/* Lays out what `holdfast watch` shows: answers and a size go in, lines come out. All judgements
+/* Lays out what `holdfast watch` shows: answers and a size go in, lines come out. All verdicts
  * and most words are the daemon's (cluster.overview, cluster.risk); missing fields do no harm.
  * Pure. */
 #ifndef HOLDFAST_CLIENTS_CLI_WATCH_PAGE_H

@@ -93,7 +93,7 @@ static void put_place_name(const struct page *p, const struct place *at, unsigne
     page_put_target(s, "at", target, INK_STRONG, at->name, most);
 }
 
-/* Get the columns for a name that leave room for `right` behind it, but at least half the line. */
+/* Get the columns for a name that leave space for `right` behind it, but at least half the line. */
 static unsigned room_before(const struct sheet *s, const char *right)
 {
     unsigned room = sheet_room(s), taken = sheet_measure(s, right) + 1;

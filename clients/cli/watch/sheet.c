@@ -5,7 +5,7 @@
 #include "base/text.h"
 #include "clients/cli/output/output.h"
 
-/* Get `items` with room for one more than `count`. */
+/* Get `items` with space for one more than `count`. */
 static void *grown(struct arena *a, void *items, unsigned count, unsigned *size, size_t item_bytes)
 {
     if (count < *size)

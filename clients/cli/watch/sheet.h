@@ -47,7 +47,7 @@ void sheet_line(struct sheet *s, unsigned indent);
 void sheet_skip_to(struct sheet *s, unsigned column);
 unsigned sheet_room(const struct sheet *s); /* Columns left in the last line. */
 unsigned sheet_measure(const struct sheet *s, const char *text);
-/* Add `text`, cut with an ellipsis if it takes more than the room, or than `most` columns. */
+/* Add `text`, cut with an ellipsis if it exceeds the space left, or `most` columns. */
 void sheet_put(struct sheet *s, enum ink ink, const char *text);
 void sheet_put_within(struct sheet *s, enum ink ink, const char *text, unsigned most);
 /* Add `text` at the right edge, and at least one space before it. */

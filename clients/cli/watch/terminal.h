@@ -1,5 +1,5 @@
 /* A terminal that shows one frame after another, and gives keys as they are pressed. Signals that
- * would end or stop the process are read from a descriptor, so the terminal is always put back. */
+ * would kill or stop the process are read from a descriptor, so the terminal is always put back. */
 #ifndef HOLDFAST_CLIENTS_CLI_WATCH_TERMINAL_H
 #define HOLDFAST_CLIENTS_CLI_WATCH_TERMINAL_H
 

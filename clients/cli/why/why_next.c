@@ -179,7 +179,7 @@ static bool helps_to_try(const struct story *s)
 void why_print_next(struct story *s)
 {
     const struct value *operation = value_get_map(s->group, "operation");
-    unsigned told = 0;
+    unsigned printed = 0;
 
     if (story_is_past(s)) {
         fputs("\nWhat comes next:\n"
@@ -190,16 +190,16 @@ void why_print_next(struct story *s)
     plan_group(s);
     qsort(s->plans, s->plan_count, sizeof s->plans[0], compare_plans);
     fputs("\nWhat comes next:\n", s->out);
-    told += print_pending(s);
-    for (unsigned i = 0; i < s->plan_count; i++, told++)
+    printed += print_pending(s);
+    for (unsigned i = 0; i < s->plan_count; i++, printed++)
         fprintf(s->out, "  %s: %s\n", text_in(s->a, s->now_ms, s->plans[i].at_ms),
                 s->plans[i].text);
-    told += print_fencing(s);
-    told += print_obstacle(s);
+    printed += print_fencing(s);
+    printed += print_obstacle(s);
     if (operation != NULL && value_is_true(operation, "queued")) {
         fprintf(s->out, "  the queued %s begins when this no longer applies: %s\n",
                 text_field(s->a, operation, "kind"), text_field(s->a, operation, "wait_text"));
-        told++;
+        printed++;
     }
     operation = value_get_map(s->group, "next_operation");
     if (operation != NULL) {
@@ -209,9 +209,9 @@ void why_print_next(struct story *s)
                 text_is_known(text_field(s->a, operation, "target"))
                     ? text_field(s->a, operation, "target")
                     : "");
-        told++;
+        printed++;
     }
-    if (told == 0)
+    if (printed == 0)
         fputs("  nothing is scheduled: the group stays as it is until a failure or a command "
               "changes it\n",
               s->out);

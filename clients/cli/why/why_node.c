@@ -33,8 +33,8 @@ static void print_data(const struct story *s, const struct value *node)
 static const char *lapse_time(const struct story *s, const struct value *lapse)
 {
     uint64_t down_ms = value_number(lapse, "down_ms");
-    uint64_t told_ms = value_number(value_get_map(lapse, "why"), "stamp_ms");
-    uint64_t ms = down_ms != 0 ? down_ms : told_ms;
+    uint64_t reported_ms = value_number(value_get_map(lapse, "why"), "stamp_ms");
+    uint64_t ms = down_ms != 0 ? down_ms : reported_ms;
 
     if (ms == 0)
         return "";
@@ -221,7 +221,7 @@ void why_print_staying(const struct story *s, const struct value *node, const ch
 /* Explain why groups stay after a failed drain. Only the first few: each takes several calls. */
 static void print_staying_groups(const struct story *s, const struct value *node)
 {
-    enum { TOLD_MAX = 5 };
+    enum { SHOWN_MAX = 5 };
     const struct value *groups = value_get_array(s->answer, "groups");
     const char *name = text_field(s->a, node, "name");
     unsigned count = 0;
@@ -229,11 +229,11 @@ static void print_staying_groups(const struct story *s, const struct value *node
     if (groups == NULL || !drain_has_failed(s, node))
         return;
     for (uint32_t i = 0; i < groups->len; i++)
-        if (name_equal(text_field(s->a, &groups->items[i], "owner"), name) && ++count <= TOLD_MAX)
+        if (name_equal(text_field(s->a, &groups->items[i], "owner"), name) && ++count <= SHOWN_MAX)
             why_print_staying(s, node, text_field(s->a, &groups->items[i], "name"));
-    if (count > TOLD_MAX)
+    if (count > SHOWN_MAX)
         fprintf(s->out, "\n%u more groups could not be moved: see `holdfast why GROUP` for each.\n",
-                count - TOLD_MAX);
+                count - SHOWN_MAX);
 }
 
 void why_print_node(const struct story *s)

@@ -145,14 +145,14 @@ static void print_resource_state(const struct story *s, const struct value *r)
  * does not answer. */
 static void print_output(struct story *s, const struct value *r)
 {
-    enum { LINES_TOLD = 5 };
+    enum { LINES_SHOWN = 5 };
     const struct value *logs;
     const char *text = "";
 
     if (s->no_logs || story_is_past(s))
         return;
     s->cli->quiet = true;
-    s->no_logs = cli_read_logs(s->cli, text_field(s->a, r, "name"), NULL, LINES_TOLD, NULL, s->a,
+    s->no_logs = cli_read_logs(s->cli, text_field(s->a, r, "name"), NULL, LINES_SHOWN, NULL, s->a,
                                &logs) != CLI_DONE;
     s->cli->quiet = false;
     if (s->no_logs || !value_get_str(logs, "text", SIZE_MAX, &text) || text[0] == '\0')
@@ -295,7 +295,7 @@ void why_print_resource(struct story *s, const struct value *r)
 static unsigned print_some_resources(struct story *s, const char *but, bool past)
 {
     const struct value *resources = value_get_array(s->group, "resources");
-    unsigned told = 0;
+    unsigned printed = 0;
 
     for (uint32_t i = 0; resources != NULL && i < resources->len; i++) {
         const struct value *r = &resources->items[i];
@@ -303,23 +303,23 @@ static unsigned print_some_resources(struct story *s, const char *but, bool past
         if (name_equal(text_field(s->a, r, "name"), but) ||
             (past ? now || !has_failed_lately(s, r) : !now))
             continue;
-        if (told++ == 0)
+        if (printed++ == 0)
             fputs(past ? "\nResources that failed in the last day, and have recovered:\n"
                        : "\nResources that may need attention:\n",
                   s->out);
         why_print_resource(s, r);
     }
-    return told;
+    return printed;
 }
 
 void why_print_resources(struct story *s, const char *but)
 {
     const struct value *resources = value_get_array(s->group, "resources");
     uint32_t count = resources == NULL ? 0 : resources->len;
-    unsigned told = print_some_resources(s, but, false);
+    unsigned printed = print_some_resources(s, but, false);
 
-    told += print_some_resources(s, but, true);
-    if (told > 0 || text_is_known(but))
+    printed += print_some_resources(s, but, true);
+    if (printed > 0 || text_is_known(but))
         return;
     if (count == 0)
         fputs("\nThe group has no resources.\n", s->out);

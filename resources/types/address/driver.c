@@ -6,7 +6,7 @@
  * 3. The next node asks the network, and waits until no other machine answers for the address.
  *
  * Invariant: an address that is gone is neither renewed nor announced, because another node may
- * have it by now. A renewal would add it again, so each one follows a look at the interface. Only
+ * have it by now. A renewal would add it again, so each one follows a check of the interface. Only
  * put_back() adds it again, under the conditions of a start. */
 #include <arpa/inet.h>
 #include <errno.h>

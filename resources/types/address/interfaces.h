@@ -22,7 +22,7 @@ struct assigned {
     bool lasting;     /* Has a longer lifetime than any resource gives. */
     bool secondary;   /* IPv4: the interface has an older address with the same subnet. */
     bool tentative;   /* IPv6: it cannot be used yet, or never. */
-    bool with_route;  /* It brings a route to its subnet, unless it is secondary. */
+    bool with_route;  /* The address adds a route to its subnet, unless it is secondary. */
     uint32_t made_cs; /* When it was added, in hundredths of a second since the boot. */
 };
 

@@ -1,8 +1,8 @@
-/* Asks the other machines on an Ethernet whether they have an address, and tells them that this one
+/* Asks the other machines on an Ethernet whether they have an address, and announces that this one
  * has it: by ARP (RFC 5227) or by neighbour discovery (RFC 4861, 4862).
  *
  * The kernel's own check is of no use here: it has none for IPv4, and that for IPv6 takes more than
- * a second and tells nobody which machine has answered. */
+ * a second and does not report which machine has answered. */
 #ifndef HOLDFAST_RESOURCES_ADDRESS_NEIGHBOURS_H
 #define HOLDFAST_RESOURCES_ADDRESS_NEIGHBOURS_H
 
@@ -28,7 +28,7 @@ bool neighbours_ask(const struct neighbours *n);
 bool neighbours_hear_claim(const struct neighbours *n, uint8_t ret_mac[ETH_ALEN]);
 /* Write a hardware address as `ip link` does. */
 const char *neighbours_format(const uint8_t mac[ETH_ALEN], struct arena *a);
-/* Tell all neighbours once where the address is now. */
+/* Announce to all neighbours once where the address is now. */
 void neighbours_announce(const struct neighbours *n);
 
 #endif

@@ -1,7 +1,7 @@
 /* The holds (resources/holds/holds.h) with which a guardian kills a container without its engine.
  *
- * Invariant: once the guardian has ended the holds, the container does not run and cannot begin to,
- * wherever the engine stood in a request to start it, and however late it goes on.
+ * Invariant: once the guardian has released the holds, the container does not run and cannot begin
+ * to, wherever the engine stood in a request to start it, and however late it goes on.
  *
  * - The container mounts a file, its permit. The guardian removes the permit first. A start that
  *   has not made that mount yet fails; so does any later one, manual or by a restart policy.
@@ -10,11 +10,11 @@
  *   Docker has one request for both. So the cgroups in which Docker puts such a process are held
  *   beforehand: their names follow from the container's id.
  * - HOLD_UNDO stands from the first of these requests until the process is held. If the driver dies
- *   meanwhile, the resource has ended only when the engine has removed the container. This covers a
+ *   meanwhile, the resource is offline only once the engine removed the container. This covers a
  *   Docker that is configured to use other cgroups, for as long as the cluster waits for this node.
  *
- * The end of the first process of a PID namespace ends all others. A container that shares another
- * namespace is ended through its cgroup. */
+ * The exit of the first process of a PID namespace kills all others. A container that shares
+ * another namespace is killed through its cgroup. */
 #ifndef HOLDFAST_RESOURCES_CONTAINER_CUSTODY_H
 #define HOLDFAST_RESOURCES_CONTAINER_CUSTODY_H
 
@@ -30,7 +30,7 @@ struct custody_facts {
     bool has_terminal; /* The output is one stream, without frames. */
 };
 
-/* Get the path of the permit; NULL with errno. It lives as long as the driver's call. */
+/* Get the path of the permit; NULL with errno. Valid during the driver's call. */
 const char *custody_permit_path(struct driver *d);
 /* Hold the permit, and make it. */
 enum driver_outcome custody_permit(struct driver *d);
@@ -40,7 +40,7 @@ enum driver_outcome custody_permit(struct driver *d);
 /* Take the holds that must stand before the engine is asked to make the container's process. */
 enum driver_outcome custody_expect(struct driver *d, const json_t *container);
 /* Hold the container's process and cgroup, note the facts, and drop HOLD_UNDO. Sets *ret_ended
- * instead if the process has ended already. */
+ * instead if the process has exited already. */
 enum driver_outcome custody_take(struct driver *d, const json_t *container, bool *ret_ended);
 
 /* Read what custody_take() has noted; false if it has not run. */

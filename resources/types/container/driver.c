@@ -19,10 +19,10 @@ enum { HEALTH_EVERY_MS = 250, KILL_MS = 2000, UNDO_MS = 10000 };
 
 /* A process is the driver of one resource, so these are the state of the process. */
 static struct custody_facts facts;
-static enum health told_health = HEALTH_UNKNOWN; /* As last sent to the monitor. */
+static enum health reported_health = HEALTH_UNKNOWN; /* As last sent to the monitor. */
 static bool engine_is_silent;
 
-/* Have wake() called when the container's process ends. Its output counts from `since_ms`. */
+/* Have wake() called when the container's process exits. Its output counts from `since_ms`. */
 static enum driver_outcome watch(struct driver *d, uint64_t since_ms)
 {
     struct hold process;
@@ -122,7 +122,7 @@ static enum driver_outcome container_check(struct driver *d, bool thorough)
         return state_fail_ended(d, facts.id);
     output_follow(d, &facts, clock_wall_ms());
     /* Spare the engine: without a health check it can only report a pause. */
-    if (!thorough && told_health == HEALTH_UNCHECKED)
+    if (!thorough && reported_health == HEALTH_UNCHECKED)
         return DRIVER_DONE;
     health = state_health(d, facts.id, &text);
     if (health == HEALTH_UNKNOWN && !engine_is_silent)
@@ -130,11 +130,12 @@ static enum driver_outcome container_check(struct driver *d, bool thorough)
     engine_is_silent = health == HEALTH_UNKNOWN;
     if (engine_is_silent)
         return DRIVER_DONE;
-    if (health == HEALTH_BAD && told_health != HEALTH_BAD)
+    if (health == HEALTH_BAD && reported_health != HEALTH_BAD)
         driver_log("%s", text);
-    if (told_health == HEALTH_UNKNOWN || (health == HEALTH_BAD) != (told_health == HEALTH_BAD))
+    if (reported_health == HEALTH_UNKNOWN ||
+        (health == HEALTH_BAD) != (reported_health == HEALTH_BAD))
         driver_report_embedded(health == HEALTH_BAD, text);
-    told_health = health;
+    reported_health = health;
     return DRIVER_DONE;
 }
 
@@ -152,7 +153,7 @@ static bool stop(struct driver *d, uint32_t limit_ms)
     return state_ends_within(d, limit_ms);
 }
 
-/* The guardian ends whatever is still held afterwards. */
+/* The guardian kills whatever is still held afterwards. */
 static enum driver_outcome container_offline(struct driver *d)
 {
     uint32_t limit_ms = type_get_dword(d->type, d->newest, "StopTimeout");
@@ -162,7 +163,7 @@ static enum driver_outcome container_offline(struct driver *d)
     int crash = 0;
 
     if (!holds_find(d->holds, HOLD_PERMIT, NULL))
-        return DRIVER_DONE; /* Nothing was created. */
+        return DRIVER_DONE; /* No container was created. */
     if (holds_lease_end_ms(d->holds) == 0 && follow_restart(d) != DRIVER_DONE)
         return DRIVER_FAILED;
     signaled = !at_once && (facts.id[0] != '\0' || custody_recall(d, &facts));

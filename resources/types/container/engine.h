@@ -30,7 +30,7 @@ struct engine_answer {
     long status;      /* HTTP's; 0: no complete answer, so the engine may still act. */
     bool timed_out;   /* `limit_ms` has passed. */
     json_t *body;     /* NULL if it is no JSON. Borrowed until the next request. */
-    const char *text; /* Why it is not `ok`, for people. Lives as long as the driver's call. */
+    const char *text; /* Why it is not `ok`, for people. Valid during the driver's call. */
 };
 
 struct engine_answer engine_ask(struct driver *d, const struct engine_request *r);

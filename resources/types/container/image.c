@@ -12,7 +12,7 @@ struct pull {
     struct driver *driver;
     const char *image;
     uint32_t limit_ms;
-    uint64_t told_ms;
+    uint64_t reported_ms;
     const char *error; /* NULL: none so far. */
 };
 
@@ -54,9 +54,9 @@ static const char *login_header(struct driver *d)
     return header;
 }
 
-static void tell_progress(struct pull *p)
+static void report_progress(struct pull *p)
 {
-    p->told_ms = clock_boot_ms();
+    p->reported_ms = clock_boot_ms();
     driver_progress(p->limit_ms, "the image %s from its registry", p->image);
 }
 
@@ -78,8 +78,8 @@ static void on_report(struct bytes *arrived, void *data)
         json_decref(report);
         bytes_consume(arrived, len);
     }
-    if (clock_boot_ms() - p->told_ms >= PROGRESS_EVERY_MS)
-        tell_progress(p);
+    if (clock_boot_ms() - p->reported_ms >= PROGRESS_EVERY_MS)
+        report_progress(p);
 }
 
 /* Returns why the pull has failed, or NULL. */
@@ -101,7 +101,7 @@ static const char *pull(struct driver *d, const char *image)
     struct engine_answer answer;
 
     driver_log("pulling %s", image);
-    tell_progress(&p);
+    report_progress(&p);
     answer = engine_ask(d, &request);
     if (answer.timed_out)
         return "PullTimeout expired";

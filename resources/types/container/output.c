@@ -62,7 +62,7 @@ static _Noreturn void follow(struct driver *d, struct follower *f)
     _exit(0);
 }
 
-/* Take the lock that a follower holds for its life. Returns its descriptor, or -1. */
+/* Take the lock that a follower holds until it exits. Returns its descriptor, or -1. */
 static int lock(const struct driver *d)
 {
     /* A descriptor of its own: all processes of the resource share the one that they inherit. */
@@ -87,7 +87,7 @@ void output_follow(struct driver *d, const struct custody_facts *facts, uint64_t
         return;
     waitpid(-1, NULL, WNOHANG); /* A former follower. */
     if (fork() == 0) {
-        setpgid(0, 0); /* The guardian kills the group of a driver that has ended. */
+        setpgid(0, 0); /* The guardian kills the group of a driver that has exited. */
         close(GUARDIAN_DRIVER_LINK);
         follow(d, &f);
     }

@@ -75,7 +75,7 @@ static void add_environment(struct driver *d, json_t *spec)
     json_array_append_new(all, json_sprintf("HOLDFAST_TOKEN=%" PRIu64, d->token));
 }
 
-/* The engine gets only the path of the secrets: it keeps what it is told, and shows it. */
+/* The engine gets only the path of the secrets: it keeps its configuration, and shows it. */
 static void add_credentials(json_t *spec, json_t *host)
 {
     if (driver_credentials() == NULL)

@@ -18,7 +18,7 @@ enum spec_match {
     SPEC_SAME,
 };
 
-/* Get the container's name. It lives as long as the driver's call. */
+/* Get the container's name. Valid during the driver's call. */
 const char *spec_name(struct driver *d);
 /* Make the body; the caller owns it. Returns DRIVER_DONE, or says which property is wrong. */
 enum driver_outcome spec_make(struct driver *d, const char *permit, json_t **ret);

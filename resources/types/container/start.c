@@ -44,7 +44,7 @@ static const char *id_in(struct driver *d, const json_t *container)
     return arena_printf(&d->call, "%s", text_of(json_object_get(container, "Id")));
 }
 
-/* Take container `id` into custody; fail if its process has ended. */
+/* Take container `id` into custody; fail if its process has exited. */
 static enum driver_outcome take(struct driver *d, const char *id)
 {
     struct engine_answer a = inspect(d, id);

@@ -1,19 +1,19 @@
-/* Finds out how a container fares. Whether it runs, the kernel tells. The engine is asked only for
- * its health and for the reason of its end, and may fail to answer. */
+/* Gets a container's state. The kernel reports whether it runs. The engine is asked only for
+ * its health and for the reason for its exit, and may fail to answer. */
 #ifndef HOLDFAST_RESOURCES_CONTAINER_STATE_H
 #define HOLDFAST_RESOURCES_CONTAINER_STATE_H
 
 #include "resources/driver/driver.h"
 
 enum health {
-    HEALTH_UNKNOWN,   /* The engine does not tell. */
+    HEALTH_UNKNOWN,   /* The engine does not report it. */
     HEALTH_UNCHECKED, /* The container has no health check. */
     HEALTH_STARTING,
     HEALTH_GOOD,
     HEALTH_BAD, /* The health check fails, or the container is paused. */
 };
 
-/* Return whether the held process has ended, or does so within `wait_ms`. */
+/* Return whether the held process has exited, or does so within `wait_ms`. */
 bool state_ends_within(const struct driver *d, uint32_t wait_ms);
 /* Ask for the health of container `id`. For HEALTH_UNKNOWN and HEALTH_BAD, *ret_text says why; it
  * lives as long as the driver's call. */
@@ -21,7 +21,7 @@ enum health state_health(struct driver *d, const char *id, const char **ret_text
 /* Get the signal with which container `id`, which has exited, crashed or was killed; 0 if it did
  * not, or the engine does not answer. Takes up to twice ENGINE_GLANCE_MS. */
 int state_crash_signal(struct driver *d, const char *id);
-/* Fail, and say how the process of container `id` has ended. */
+/* Fail, and say how the process of container `id` has exited. */
 enum driver_outcome state_fail_ended(struct driver *d, const char *id);
 
 #endif

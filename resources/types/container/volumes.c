@@ -12,7 +12,7 @@ enum { TOPIC_LOCAL, TOPIC_ANONYMOUS };
 
 struct volume {
     const char *source; /* A path or a name; NULL after the last. */
-    bool is_defined;    /* The request tells the engine where the volume's data are. */
+    bool is_defined;    /* The request specifies where the volume's data are. */
 };
 
 /* The driver "local" keeps a volume in the engine's directory, unless it is to mount a device. */
@@ -22,7 +22,7 @@ static bool is_local(const char *driver, const json_t *options)
            json_object_get(options, "device") == NULL;
 }
 
-/* List what the engine would create. It refuses a missing path in Mounts by itself. */
+/* List what the engine would create. The engine itself refuses a missing path in Mounts. */
 static const struct volume *list_volumes(struct driver *d, const json_t *spec)
 {
     const json_t *binds = member_of(spec, "HostConfig", "Binds");

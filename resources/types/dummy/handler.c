@@ -31,7 +31,7 @@ struct handler {
     const struct handler_context *context;
     enum dummy_state state;
     struct arena arena;
-    uv_timer_t step;     /* Ends the pending state, or makes the resource fail later. */
+    uv_timer_t step;     /* Finishes the pending state, or makes the resource fail later. */
     uv_timer_t progress; /* Sends checkpoints. */
     uint32_t checkpoint;
     uint64_t online_since_ms; /* On the loop's clock. */
@@ -70,7 +70,7 @@ static void on_progress(uv_timer_t *timer)
     h->context->events->checkpoint(++h->checkpoint, h->context->data);
 }
 
-/* Begin a pending state that ends after `delay_ms`, or never if it `hangs`. */
+/* Begin a pending state that finishes after `delay_ms`, or never if it `hangs`. */
 static void begin(struct handler *h, enum dummy_state state, uint32_t delay_ms, bool hangs,
                   uv_timer_cb end)
 {
@@ -232,7 +232,7 @@ static void on_offline(uv_timer_t *timer)
 {
     struct handler *h = timer->data;
     uint32_t code = number(h, "FailOffline");
-    /* StayOnline counts at once: otherwise only force could end a resource that has it. */
+    /* StayOnline counts at once: otherwise only force could kill a resource that has it. */
     uint32_t stay = type_get_dword(h->context->type, h->context->newest, "StayOnline");
     const char *to = h->context->destination;
 

@@ -9,7 +9,7 @@
 #include "resources/driver/machine.h"
 
 /* Make the directory and its parents. The caller notices if that has failed. */
-static void make_folders(char *path)
+static void make_dirs(char *path)
 {
     for (char *slash = path; (slash = strchr(slash + 1, '/')) != NULL;) {
         *slash = '\0';
@@ -29,7 +29,7 @@ enum driver_outcome directory_prepare(struct driver *d, const char **ret)
                           "Directory %s is not an absolute path: give one such as /srv/data",
                           given);
     if (realpath(given, path) == NULL) {
-        make_folders(given);
+        make_dirs(given);
         if (realpath(given, path) == NULL)
             return driver_fail(error_from_errno(errno), "Directory %s cannot be created: %s", given,
                                strerror(errno));

@@ -5,8 +5,8 @@
 #include "resources/driver/driver.h"
 
 /* Get the canonical path of Directory, which lives as long as the call, and make the directory if
- * it is missing. Refuses a directory that the machine or Holdfast needs: ending its users would end
- * the machine, and Holdfast's own files would keep it busy. */
+ * it is missing. Refuses a directory that the machine or Holdfast needs: killing its users would
+ * crash the machine, and Holdfast's own files would keep it busy. */
 enum driver_outcome directory_prepare(struct driver *d, const char **ret);
 
 #endif

@@ -1,12 +1,12 @@
-/* The driver of "File System". The guardian ends its hold as resources/holds/mount.h says.
+/* The driver of "File System". The guardian releases its hold as resources/holds/mount.h says.
  *
  * Invariant: the hold stands from before fsck until the guardian drops it; offline() does not
  * drop it. A mount(2) of a killed driver may still be under way, and may succeed
- * after the next driver has found nothing mounted. The guardian looks only when all processes below
- * it are gone.
+ * after the next driver has found nothing mounted. The guardian checks only when all processes
+ * below it are gone.
  *
  * Invariant: a hold is taken only on a device that is unused, or mounted at Directory and nowhere
- * else. So ending it never shuts down or unmounts a foreign file system.
+ * else. So releasing it never shuts down or unmounts a foreign file system.
  *
  * mount(8) may put another device at Directory than the held one: a loop device of its own, or that
  * of a helper. So a second hold, on the bare path, stands until the mount was seen to be right. */
@@ -109,7 +109,7 @@ static enum driver_outcome filesystem_find(struct driver *d)
 static enum driver_outcome filesystem_offline(struct driver *d)
 {
     if (!holds_find(d->holds, HOLD_MOUNT, &hold))
-        return DRIVER_DONE; /* Nothing was begun. */
+        return DRIVER_DONE; /* No start was attempted. */
     renumbering_follow(d, &hold);
     return release_mount(d, &hold, type_get_dword(d->type, d->newest, "StopTimeout"));
 }
@@ -265,7 +265,7 @@ static enum driver_outcome take_over(struct driver *d, struct source *s,
     return take_hold(d, s, found->point);
 }
 
-/* Wait until the fsck or mount of a former driver has either ended or succeeded. */
+/* Wait until the fsck or mount of a former driver has either died or succeeded. */
 static void wait_for_former(struct driver *d)
 {
     struct mount_table mounts;
@@ -284,7 +284,7 @@ static void wait_for_former(struct driver *d)
         holds_drop_one(d->holds, &hold);
 }
 
-/* Return whether the resource's device is in a use that its guardian will not end. */
+/* Return whether the resource's device is in a use that its guardian will not release. */
 static bool is_used_unheld(struct driver *d)
 {
     struct hold other;

@@ -20,11 +20,11 @@ static const struct tag {
     {"PARTUUID=*", "/dev/disk/by-partuuid/*", "PART_ENTRY_UUID", "ID_PART_ENTRY_UUID"},
 };
 
-/* What is written on a device; "" where it has nothing. */
+/* The identifiers stored on a device; "" where it has nothing. */
 struct identity {
     const char *value; /* Of the tag. */
     const char *uuid;
-    const char *member; /* Tells the devices of one file system apart. */
+    const char *member; /* Distinguishes the devices of one file system. */
 };
 
 static const struct tag *tag_of(const char *device)

@@ -1,5 +1,5 @@
 /* Runs lvm, fsck and mount(8) for a "File System". None has a time limit of its own: PendingTimeout
- * ends a start that shows no progress. Blocks. */
+ * aborts a start that shows no progress. Blocks. */
 #ifndef HOLDFAST_RESOURCES_FILESYSTEM_MOUNTING_H
 #define HOLDFAST_RESOURCES_FILESYSTEM_MOUNTING_H
 

@@ -8,7 +8,7 @@
 #include "resources/holds/mount.h"
 #include "resources/types/filesystem/mounting.h"
 
-enum { RELEASE_WAIT_MS = 10000 }; /* For killed users to end, and for the kernel to let go. */
+enum { RELEASE_WAIT_MS = 10000 }; /* For killed users to exit, and for the kernel to let go. */
 
 void pause_longer(int *pause_ms)
 {

@@ -1,6 +1,6 @@
 /* A hold names its device by number. A logical volume, iSCSI disk or image that is detached in
  * maintenance may come back under another number, and another disk may get the old one. The hold
- * would then miss the resource's file system, and end a foreign one.
+ * would then miss the resource's file system, and unmount a foreign one.
  *
  * Both functions change `hold` and the table of holds together. They block. */
 #ifndef HOLDFAST_RESOURCES_FILESYSTEM_RENUMBERING_H

@@ -83,7 +83,7 @@ static void add_request(struct variables *v, const struct instance *in, const st
     struct arena *a = &in->d->call;
 
     add(v, arena_printf(a, META "name=%s", r->name != NULL ? r->name : action_name(r->action)));
-    add(v, arena_printf(a, META "timeout=%" PRIu32, r->told_ms != 0 ? r->told_ms : r->limit_ms));
+    add(v, arena_printf(a, META "timeout=%" PRIu32, r->agent_ms != 0 ? r->agent_ms : r->limit_ms));
     add(v, arena_printf(a, META "interval=%" PRIu32, r->recurring ? in->type.looks_alive_ms : 0));
     add(v, arena_printf(a, META "on_node=%s", in->d->node));
     if (r->level != 0)

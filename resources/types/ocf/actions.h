@@ -37,25 +37,25 @@ struct request {
     enum action action;
     const char *name; /* Not NULL: the action has this name, and `action` does not count. */
     uint32_t limit_ms;
-    uint32_t told_ms;   /* The timeout that the agent is told; 0: `limit_ms`. */
+    uint32_t agent_ms;  /* The timeout passed to the agent; 0: `limit_ms`. */
     bool within_budget; /* See program.h. */
     bool recurring; /* A monitor of something that should run. Any other monitor is a probe. */
     uint32_t level; /* OCF_CHECK_LEVEL; 0: not set. */
 };
 
 struct ending {
-    int status; /* -1: the agent has not exited by itself. */
+    int status; /* -1: the agent has not exited on its own. */
     /* The outcome if this action has failed: DRIVER_FAILED, DRIVER_NOT_HERE or DRIVER_NOWHERE. */
     enum driver_outcome outcome;
     uint32_t code;
-    const char *text; /* Action, status and the agent's reason. Lives as long as the call. */
+    const char *text; /* Action, status and the agent's reason. Valid during the call. */
     bool overtaken;   /* The action was killed early, for `within_budget`. */
 };
 
 struct ending action_run(const struct instance *in, struct request request);
 /* Replace this process by the agent's action `name`, as program_become() does. */
 int action_become(const struct instance *in, const char *name, uint32_t time_ms);
-/* Get a parameter as the agent gets it; "" if it is not set. Lives as long as the call. */
+/* Get a parameter as the agent gets it; "" if it is not set. Valid during the call. */
 const char *action_parameter(const struct instance *in, const char *name);
 
 #endif

@@ -15,7 +15,7 @@
 enum {
     PAUSE_MS = 10,
     SLOW_PAUSE_MS = 200,
-    SLOW_AFTER_MS = 250,  /* A forced ending that takes this long says what it waits for. */
+    SLOW_AFTER_MS = 250,  /* A forced unmount that takes this long reports what it waits for. */
     CLAIM_WAIT_MS = 1000, /* Programs such as udev's claim a device for a moment. */
 };
 

@@ -3,8 +3,8 @@
  *
  * Invariant: no hold is taken on a directory that the machine or Holdfast needs. A hold names a
  * block device only if that is the resource's `device`, is not in /etc/fstab, was mounted at
- * `directory` before it was mounted anywhere else, and is mounted at no such directory. So ending
- * it never shuts down a foreign file system. Any other mount gets a hold on its path alone. */
+ * `directory` before it was mounted anywhere else, and is mounted at no such directory. So its
+ * release never shuts down a foreign file system. Any other mount is held by path alone. */
 #ifndef HOLDFAST_RESOURCES_OCF_AGENT_MOUNT_H
 #define HOLDFAST_RESOURCES_OCF_AGENT_MOUNT_H
 
@@ -21,8 +21,8 @@ void agent_mount_note(const struct instance *in);
 const char *agent_mount_release(const struct instance *in);
 /* Fill in a hold on the mount; false if nothing is left of it, or if it must not be held. */
 bool agent_mount_find(const struct instance *in, const struct hold *undo, struct hold *ret);
-/* Release the mount that is held, if there is one. Blocks until it has ended; if the guardian kills
- * the driver meanwhile, it goes on by itself. */
+/* Release the mount that is held, if there is one. Blocks until it is gone; if the guardian kills
+ * the driver meanwhile, the guardian finishes the release. */
 void agent_mount_end(const struct instance *in);
 
 #endif

@@ -6,7 +6,7 @@
 
 /* Get what is wrong with the property; NULL: nothing. The text lives as long as the call. */
 const char *controls_fault(struct driver *d);
-/* Get the action for a function number; NULL if it has none. It lives as long as the call. */
+/* Get the action for a function number; NULL if it has none. Valid during the call. */
 const char *controls_action(struct driver *d, uint32_t function);
 
 #endif

@@ -130,7 +130,7 @@ static uint32_t stop_ms(void)
 }
 
 /* Run a stop or a demote for `limit_ms`, or for what the budget leaves. Once the budget is used
- * up, the group may run elsewhere: end first what can be ended without the agent. */
+ * up, the group may run elsewhere: release first what can be released without the agent. */
 static struct ending run_in_budget(enum action action, uint32_t limit_ms)
 {
     struct request r = {.action = action};
@@ -141,7 +141,7 @@ static struct ending run_in_budget(enum action action, uint32_t limit_ms)
     r.limit_ms = driver_stop_ms(resource.d, limit_ms);
     if (driver_is_overdue(resource.d)) {
         r.limit_ms = limit_ms;
-        r.told_ms = limit_ms < DRIVER_HURRY_MS ? limit_ms : DRIVER_HURRY_MS;
+        r.agent_ms = limit_ms < DRIVER_HURRY_MS ? limit_ms : DRIVER_HURRY_MS;
         last_resort_end(&resource);
     } else {
         r.within_budget = true;
@@ -149,7 +149,7 @@ static struct ending run_in_budget(enum action action, uint32_t limit_ms)
     return action_run(&resource, r);
 }
 
-/* Probe after a stop. A probe that hangs must not use up the budget of a lease that ends
+/* Probe after a stop. A probe that hangs must not use up the budget of a lease that expires
  * meanwhile. Nor must it delay the guardian's kill after a stop that has failed: the rest of the
  * budget is for that kill and a second stop. */
 static struct ending probe_after_stop(struct ending stop)
@@ -167,10 +167,10 @@ static struct ending probe_after_stop(struct ending stop)
 /* Demote and stop within one StopTimeout, which is the default TerminateBudget; then probe. The
  * stop follows a demote that has failed, too.
  *
- * Invariant: a stop that ends within the timeout that it is told ends within the budget. Agents
- * plan with that time: VirtualDomain destroys its guest only 5 s before the end. So a stop is told
- * no more than the budget leaves, and is restarted if the end of the lease makes its time untrue.
- */
+ * Invariant: a stop that finishes within the timeout that it is given finishes within the budget.
+ * Agents plan with that time: VirtualDomain destroys its guest only 5 s before the timeout. So a
+ * stop is given no more than the budget leaves, and is restarted if lease expiry makes its time
+ * untrue. */
 static struct stop stop(bool promoted)
 {
     uint32_t limit_ms = stop_ms();
@@ -212,7 +212,7 @@ static enum driver_outcome ocf_offline(struct driver *d)
     struct stop s;
 
     if (!holds_find(d->holds, HOLD_UNDO, NULL))
-        return DRIVER_DONE; /* Nothing was started. */
+        return DRIVER_DONE; /* No start was attempted. */
     if (load(d, false) != DRIVER_DONE)
         return DRIVER_FAILED;
     s = stop(resource.role == ROLE_PROMOTED);
@@ -420,7 +420,7 @@ static enum driver_outcome ocf_online(struct driver *d)
     enum driver_outcome outcome;
     struct ending found = {0};
 
-    /* Processes of the former start may be at work: only the guardian can put an end to them. */
+    /* Processes of the former start may be at work: only the guardian can kill them. */
     if (holds_find(d->holds, HOLD_UNDO, NULL))
         return driver_fail(ERROR_PROCESS_ABORTED,
                            "the resource's driver exited during the agent's start action");

@@ -99,7 +99,7 @@ static bool find_address(const struct instance *in, struct hold *ret)
     return ret->address.interface != 0;
 }
 
-/* --------------------------------------------------------------------- ending */
+/* ------------------------------------------------------------------ releasing */
 
 bool last_resort_is_slow(const struct instance *in)
 {
@@ -138,7 +138,7 @@ void last_resort_hold(const struct instance *in)
 
     if (!find(in, &hold) || !holds_take(in->d->holds, &hold) || hold.kind != HOLD_MOUNT)
         return;
-    if (is_first) /* The guardian cannot tell it, should the driver hang from here on. */
+    if (is_first) /* The guardian cannot report it, should the driver hang from here on. */
         driver_log("the lease expired: %s will be unmounted by force unless it is released in time",
                    hold.path);
     driver_progress(in->d->budget_ms, "%s to flush its cached writes", hold.path);

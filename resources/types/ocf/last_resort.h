@@ -2,7 +2,7 @@
  * address of IPaddr2, and the mount of Filesystem. These get the holds that the native types have
  * (resources/holds/holds.h).
  *
- * A guardian ends all holds after any failure. So these holds are taken only once the lease has
+ * A guardian releases all holds after any failure. So these holds are taken only once the lease has
  * expired: until then the group waits on the node, and the agent may go on trying to stop
  * gracefully. Nothing here asks a daemon. */
 #ifndef HOLDFAST_RESOURCES_OCF_LAST_RESORT_H
@@ -10,19 +10,19 @@
 
 #include "resources/types/ocf/actions.h"
 
-/* Return whether the ending takes time, as that of a mount does: its users have to die, and the
+/* Return whether the release takes time, as that of a mount does: its users have to die, and the
  * kernel has to let go. The agent then gets only holds_stop_share_ms() of the budget, and its stop
- * is not noted as timely. So the guardian, too, ends the hold with a quarter of the budget left. */
+ * is not noted as timely. The guardian also releases the hold at 3/4 of the budget. */
 bool last_resort_is_slow(const struct instance *in);
 /* Note in `undo`, the HOLD_UNDO that is about to be taken, what cannot be found out later: the end
  * of the lease may unmount the file that has the guest's name. */
 void last_resort_prepare(const struct instance *in, struct hold *undo);
 /* Add to that note after a start or a taking over that has succeeded. */
 void last_resort_note_start(const struct instance *in);
-/* Hold what the agent has in the machine now, so that the guardian ends it. Does nothing unless the
- * lease has expired and a HOLD_UNDO stands. Blocks while a file system flushes its cache. */
+/* Hold what the agent has in the machine now, so that the guardian releases it. Does nothing unless
+ * the lease has expired and a HOLD_UNDO stands. Blocks while a file system flushes its cache. */
 void last_resort_hold(const struct instance *in);
-/* Hold it likewise, and end it at once, writing nothing. Blocks while a mount ends. */
+/* Like last_resort_hold(), then release at once, writing nothing. Blocks during an unmount. */
 void last_resort_end(const struct instance *in);
 /* Check an agent that says that nothing is left. Returns NULL if that is true, else what is left,
  * for people. VirtualDomain calls a guest stopped whose `config` it cannot read. Filesystem

@@ -128,7 +128,7 @@ static void note_cut(struct handler *h, uint32_t code, const char *text)
 
 /* Return whether the main process has crashed, or was killed by a third party. Any signal that
  * StopSignal or StopCommand may have sent is fine in a stop. So is any exit status, except those by
- * which a shell reports such an end of its program. */
+ * which a shell reports such a death of its program. */
 static bool has_crashed(const struct handler *h, int wait_status)
 {
     enum { SHELL_SIGNAL_BASE = 128 };
@@ -248,7 +248,7 @@ static void on_ran(enum guardian_command command, int wait_status, void *data)
     } else if (command == GUARDIAN_STOP && h->state == PROCESS_STOPPING && !h->killed && !good) {
         stop_by_signal(h, wait_status);
     } else if (command == GUARDIAN_STOP && !good) {
-        /* The service has ended, so StopCommand may have found nothing to stop. */
+        /* The service has exited, so StopCommand may have found nothing to stop. */
         log_info("process", "%s: %s", h->context->resource,
                  process_describe(&h->arena, "the service had already exited; StopCommand ",
                                   wait_status));

@@ -45,7 +45,7 @@ static void process_online(struct handler *h, const uint8_t *instructions, size_
     if (wrong != NULL) {
         h->state = PROCESS_FAILED;
         snprintf(h->remark, sizeof h->remark, "%s", wrong);
-        foreign_text_mend(h->remark, sizeof h->remark);
+        foreign_text_sanitize(h->remark, sizeof h->remark);
         uv_timer_start(&h->timer, on_misconfigured, 0, 0);
         return;
     }
@@ -53,8 +53,8 @@ static void process_online(struct handler *h, const uint8_t *instructions, size_
     h->guardian = guardian_start(h->context->guardians, &h->plan, &process_guardian_events, h);
 }
 
-/* The guardian runs StopCommand by itself when the service ends, so it must know the command's time
- * limit in advance. */
+/* The guardian runs StopCommand automatically when the service exits, so it must know the command's
+ * time limit in advance. */
 static void process_configured(struct handler *h)
 {
     if (h->guardian == NULL || h->plan.undo_ms == process_stop_timeout_ms(h))
@@ -88,7 +88,7 @@ static void process_offline(struct handler *h, const uint8_t *instructions, size
     uint32_t orderly = 1;
     uint32_t rc = type_find_instruction(h->context->type, instructions, len, &found);
     /* A one-shot command that still runs could finish its work after StopCommand. So it gets the
-     * signal, and its guardian runs StopCommand when it has ended. */
+     * signal, and its guardian runs StopCommand when it has exited. */
     bool by_command = h->plan.commands[GUARDIAN_STOP] != NULL &&
                       !(h->plan.one_shot && h->state == PROCESS_STARTING);
 
@@ -165,7 +165,7 @@ static void process_cancel_control(struct handler *h)
     control_command_cancel(&h->control, h->guardian);
 }
 
-/* ------------------------------------------------------------ checks and end */
+/* ---------------------------------------------------- checks and termination */
 
 /* The guardian reports the death of the main process: polling makes sense only with a
  * CheckCommand or a probe. */

@@ -117,7 +117,7 @@ static void plan_secrets(struct handler *h)
     if (items[0] == NULL)
         return;
     h->plan.secrets = items;
-    h->plan.secrets_dir = credentials_folder(h->context->dir, h->context->id, &h->arena);
+    h->plan.secrets_dir = secret_files_dir(h->context->dir, h->context->id, &h->arena);
 }
 
 const char *process_make_plan(struct handler *h)

@@ -37,10 +37,10 @@ struct handler {
     uint32_t checkpoint;
     unsigned open_handles;
     int stop_status;    /* Wait status of the last run of StopCommand. */
-    bool stop_ran;      /* A run of StopCommand has ended. */
+    bool stop_ran;      /* A run of StopCommand has finished. */
     bool killed;        /* StopTimeout ran out. */
-    bool was_ready;     /* It has come online, so StopCommand has something to talk to. */
-    bool exited;        /* The main process has ended. */
+    bool was_ready;     /* The resource has come online, so StopCommand has something to talk to. */
+    bool exited;        /* The main process has exited. */
     bool kills;         /* The instruction has asked for a kill. */
     uint32_t cut_code;  /* Not 0: the stop has not gone as requested, */
     const char *cut;    /* and this text in `arena` says how. */

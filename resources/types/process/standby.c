@@ -70,7 +70,7 @@ static const char *lack_in_path(struct inquiry *q, const char *name)
     return arena_printf(&q->a, "the program %s is not in PATH", name);
 }
 
-/* Only a single command that begins with a plain word tells which program it needs. */
+/* Only a single command that begins with a plain word shows which program it needs. */
 static const char *lack_of_program(struct inquiry *q)
 {
     const char *line = text(q, "CommandLine");

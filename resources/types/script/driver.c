@@ -172,7 +172,7 @@ static enum driver_outcome script_offline(struct driver *d)
     struct program_result r;
 
     if (!holds_find(d->holds, HOLD_UNDO, NULL))
-        return DRIVER_DONE; /* Nothing was started. */
+        return DRIVER_DONE; /* No start was attempted. */
     if (!run(d, "offline", "StopTimeout", &r))
         return say(d, r.status == EX_TEMPFAIL ? DRIVER_STAYS_ONLINE : DRIVER_FAILED, "offline", &r);
     if (run(d, "is-alive", "CheckTimeout", &r))
@@ -185,7 +185,7 @@ static enum driver_outcome script_offline(struct driver *d)
 }
 
 /* A terminate that succeeds is believed unless is-alive contradicts it. One that fails may just
- * have found nothing to end, but then is-alive has to say so. */
+ * have found nothing to stop, but then is-alive has to say so. */
 static void script_clean_up(struct driver *d)
 {
     uint32_t limit_ms = driver_undo_ms(d, driver_number(d, "StopTimeout"));

@@ -66,7 +66,7 @@ static enum driver_outcome refuse(const struct service *s, const struct pulled *
 enum driver_outcome companions_await(struct companions *c, struct driver *d, struct manager *m,
                                      const struct service *s)
 {
-    bool has_told = false;
+    bool has_reported = false;
 
     for (int wait_ms = POLL_MS;; wait_ms += wait_ms < POLL_MS_MAX ? POLL_MS : 0) {
         if (pulled_find(d, m, s, &c->arena, &c->pulled) < 0)
@@ -83,9 +83,9 @@ enum driver_outcome companions_await(struct companions *c, struct driver *d, str
                                "%s still waits for the start of another resource's unit after "
                                "StartTimeout: see `systemctl list-jobs`",
                                s->id);
-        if (obstacle != NULL && !has_told)
+        if (obstacle != NULL && !has_reported)
             driver_log("waiting for %s, whose resource %s", obstacle->unit.id, obstacle->why);
-        has_told |= obstacle != NULL;
+        has_reported |= obstacle != NULL;
         companions_release(c);
         poll(NULL, 0, wait_ms);
     }
@@ -132,7 +132,7 @@ enum driver_outcome companions_admit(struct companions *c, struct driver *d, str
         if (p->verdict != PULLED_ALLOWED || (service_is_up(&p->unit) && p->unit.job == 0) ||
             !gate_is_loaded(&p->unit, &d->call))
             continue;
-        manager_order(m, "ResetFailedUnit", "s", unit); /* That clears its count of starts. */
+        manager_order(m, "ResetFailedUnit", "s", unit); /* Clears the unit's start count. */
         if (!admit(d, m->unit, &p->unit) && p->is_required)
             return driver_fail(error_from_errno(errno),
                                "cannot start %s along with %s (%s): depend on resource %s", unit,

@@ -1,4 +1,4 @@
-/* The driver of "Generic Service". systemd starts and stops the unit, but is not needed to end it:
+/* The driver of "Generic Service". systemd starts and stops the unit, but is not needed to stop it:
  * the guardian kills the unit's cgroup (unit_cgroup.h), and the gate (gate.h) keeps it from coming
  * back. Only a unit that stays active without processes needs systemd, and has a HOLD_UNDO. */
 #include <errno.h>
@@ -22,9 +22,9 @@
 
 enum {
     GREETING_MS = 15000, /* A systemd that is silent for this long is not asked to start a unit. */
-    LOOK_MS = 1000,      /* Time for an answer about a running unit, and between two looks. */
+    LOOK_MS = 1000,      /* Time for an answer about a running unit, and between two polls. */
     AFTERMATH_MS = 1000, /* Time for the ExecStopPost of a unit that has failed. */
-    COMPANION_MS = 100,  /* Time between two looks at companions, which send no signals here. */
+    COMPANION_MS = 100,  /* Time between two polls of companions, which send no signals here. */
     EXTEND_AHEAD_MS = 20000,    /* A stop gets more time this long before its deadline. */
     UNIT_STOP_MS_MAX = 3600000, /* The longest TimeoutStopSec that counts; it may be infinite. */
 };
@@ -36,11 +36,11 @@ static struct manager manager;
 static struct {
     bool reserved;
     bool is_ordered;   /* The order of the unit at a shutdown was checked. */
-    bool silent;       /* systemd has not answered the last look. */
+    bool silent;       /* systemd has not answered the last poll. */
     bool had_daemon;   /* A forking unit was seen with processes. */
     uint64_t since_ms; /* When the unit was first seen to stop; 0: it was not. */
     uint32_t pid;
-    int pid_fd; /* Readable once `pid` has ended; -1: none. */
+    int pid_fd; /* Readable once `pid` has exited; -1: none. */
 } seen = {.pid_fd = -1};
 
 static const char *given_name(struct driver *d)
@@ -109,7 +109,7 @@ static void hold_strays(struct driver *d, const struct service *s, bool orphans)
 }
 
 /* Keep the gate open in maintenance, so that `systemctl restart` works. Returns whether it has
- * closed the gate. A new driver learns the unit's name in its first look, and looks again. */
+ * closed the gate. A new driver learns the unit's name in its first poll, and polls again. */
 static bool follow_maintenance(struct driver *d)
 {
     if (manager.unit[0] == '\0')
@@ -121,7 +121,7 @@ static bool follow_maintenance(struct driver *d)
     return false;
 }
 
-/* Watch the main process too: a systemd that hangs does not report its end. */
+/* Watch the main process too: a systemd that hangs does not report its exit. */
 static void follow(struct driver *d, const struct service *s)
 {
     seen.reserved = seen.reserved || gate_reserve(d, s->id);
@@ -145,9 +145,9 @@ static bool is_up_again(struct driver *d)
     return service_read(&manager, manager.unit, &d->call, &s) == 0 && service_is_up(&s);
 }
 
-/* Judge a unit that is not up. The guardian kills what is left of a failed resource, so a stop
+/* Evaluate a unit that is not up. The guardian kills what is left of a failed resource, so a stop
  * that is under way gets its time first. */
-static enum driver_outcome judge_end(struct driver *d, const struct service *s)
+static enum driver_outcome evaluate_stopped(struct driver *d, const struct service *s)
 {
     bool clean = strcmp(s->result, "success") == 0;
 
@@ -176,8 +176,8 @@ static enum driver_outcome judge_end(struct driver *d, const struct service *s)
                        service_describe_end(s, &d->call), shell_word(s->id).text);
 }
 
-/* Judge the unit by its cgroup alone. */
-static enum driver_outcome judge_without_systemd(struct driver *d)
+/* Evaluate the unit by its cgroup alone. */
+static enum driver_outcome evaluate_without_systemd(struct driver *d)
 {
     if (!seen.silent)
         driver_log("%s; the unit counts as running while it has processes", manager.error);
@@ -215,7 +215,7 @@ static enum driver_outcome systemd_look(struct driver *d)
     if (companions_hand_over(d))
         driver_wake_in(COMPANION_MS);
     if (read_unit(d, &s) < 0)
-        return judge_without_systemd(d);
+        return evaluate_without_systemd(d);
     seen.silent = false;
     if (service_is_up(&s))
         reclaim(d, &s);
@@ -223,7 +223,7 @@ static enum driver_outcome systemd_look(struct driver *d)
         holds_drop(d->holds, HOLD_PERMIT);
     follow(d, &s);
     if (!service_is_up(&s))
-        outcome = judge_end(d, &s);
+        outcome = evaluate_stopped(d, &s);
     else if (seen.had_daemon && strcmp(s.sub_state, "exited") == 0)
         outcome = driver_fail(ERROR_RESOURCE_FAILED, "%s has no process left", s.id);
     if (manager.changed)
@@ -443,7 +443,7 @@ static int stop(struct driver *d, bool patient, struct service *s)
         gate_close(d, s->id);
     if (rc < 0 || (service_is_down(s) && s->job == 0))
         return rc;
-    if (service_is_up(s)) /* The guardian may have ended a start in its last moment. */
+    if (service_is_up(s)) /* The guardian may have aborted a start in its last moment. */
         gate_allow_commands(d, s->id);
     rc = manager_order(&manager, "StopUnit", "ss", manager.unit, "replace");
     while (rc == 0 && (rc = read_unit(d, s)) == 0 && !service_is_down(s)) {
@@ -519,7 +519,7 @@ static enum driver_outcome systemd_offline(struct driver *d)
     struct service s;
 
     if (!holds_find(d->holds, HOLD_CGROUP, NULL))
-        return DRIVER_DONE; /* Nothing was started. */
+        return DRIVER_DONE; /* No start was attempted. */
     driver_progress(limit_ms, "systemd to stop %s", given_name(d));
     manager_allow(&manager, limit_ms);
     if (has_own_undo(d))

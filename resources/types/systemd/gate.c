@@ -42,7 +42,7 @@ static int lock_file(const char *path)
     return -1;
 }
 
-/* The descriptor stays open until the process ends. */
+/* The descriptor stays open until the process exits. */
 bool gate_reserve(struct driver *d, const char *unit)
 {
     return lock_file(permit_path(d, unit, "lock")) >= 0;

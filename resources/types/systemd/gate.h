@@ -9,9 +9,9 @@
  *               stops a start that has passed the assertion, and is between two of its commands.
  *               It stays after a complete start, since ExecStop and ExecReload need it.
  *
- * Invariant: once the guardian has ended the holds, no command of a start runs or can still run. A
- * new process joins the unit's cgroup, and then opens its standard input. The guardian removes the
- * files, and then empties the cgroup. So the process is either killed or finds no file.
+ * Invariant: once the guardian has released the holds, no command of a start runs or can still run.
+ * A new process joins the unit's cgroup, and then opens its standard input. The guardian removes
+ * the files, and then empties the cgroup. So the process is either killed or finds no file.
  *
  * The drop-in stays until the next boot. It goes on guarding the node, and later starts need no
  * daemon-reload. Functions that return bool set errno. */

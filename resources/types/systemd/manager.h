@@ -20,7 +20,7 @@ struct manager {
     char unit[256];       /* The unit whose signals count; set by the caller. */
     bool changed;         /* The unit may have changed; reset by the caller. */
     bool scope_changed;   /* A scope may have started; sets `changed`. Reset by the caller. */
-    char job_result[32];  /* How the unit's last job has ended, such as "dependency". */
+    char job_result[32];  /* How the unit's last job has finished, such as "dependency". */
     char error[256];      /* Why the last call has failed. */
 };
 

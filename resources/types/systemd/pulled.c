@@ -61,7 +61,8 @@ static void forbid(struct pulled *p, enum pulled_verdict verdict, const char *wh
     p->why = why;
 }
 
-static void judge(struct walk *w, struct driver *d, const struct roster *roster, struct pulled *p)
+static void evaluate(struct walk *w, struct driver *d, const struct roster *roster,
+                     struct pulled *p)
 {
     const struct value *r = p->resource;
     /* A unit that another one has taken down with it is still Online. */
@@ -148,7 +149,7 @@ int pulled_find(struct driver *d, struct manager *m, const struct service *s, st
         return w.rc;
     for (struct pulled *p = w.first.next; p != NULL; p = p->next)
         if (p->resource != NULL)
-            judge(&w, d, &roster, p);
+            evaluate(&w, d, &roster, p);
     while (postpone_one(&w, &roster))
         continue;
     *ret = w.first.next;
@@ -168,7 +169,7 @@ bool pulled_down_by_cluster(struct driver *d, struct manager *m, const struct se
         add(&w, p->unit.part_of, true);
     }
     if (!identify(&w, d, &roster))
-        return w.rc == -ETIMEDOUT; /* The next look decides. */
+        return w.rc == -ETIMEDOUT; /* The next poll decides. */
     for (const struct pulled *p = w.first.next; p != NULL; p = p->next)
         if (p->resource != NULL && (roster_state_is(roster.self, "OfflinePending") ||
                                     roster_state_is(p->resource, "OfflinePending") ||

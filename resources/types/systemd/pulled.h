@@ -8,10 +8,10 @@
 enum pulled_verdict {
     PULLED_FREE,      /* The unit is no resource. */
     PULLED_RUNS,      /* The unit is up, and needs no start. */
-    PULLED_ALLOWED,   /* Its resource is about to start it in this group. */
-    PULLED_LATER,     /* Its resource will start on this node, but the unit must not start yet. */
-    PULLED_OFFLINE,   /* Its resource is not to start. */
-    PULLED_ELSEWHERE, /* Its resource is in another group, which does not start it on this node. */
+    PULLED_ALLOWED,   /* The resource is about to start it in this group. */
+    PULLED_LATER,     /* The resource will start on this node, but the unit must not start yet. */
+    PULLED_OFFLINE,   /* The resource is not to start. */
+    PULLED_ELSEWHERE, /* The resource is in another group, which does not start it on this node. */
 };
 
 struct pulled {

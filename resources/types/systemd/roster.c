@@ -40,7 +40,7 @@ static bool request_page(int fd, const char *after)
     msgpack_sink_init(&m, &request);
     sink_array(&m.sink, 4);
     sink_uint(&m.sink, 0); /* A request. */
-    sink_uint(&m.sink, 1); /* Its id. */
+    sink_uint(&m.sink, 1); /* The request id. */
     sink_str(&m.sink, "resource.list");
     sink_map(&m.sink, after != NULL ? 3 : 2);
     sink_kv_bool(&m.sink, "stale", true);

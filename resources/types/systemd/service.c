@@ -202,7 +202,7 @@ bool service_has_stop_command(const struct service *s)
     return s->exec_stop.any || s->exec_stop_post.any;
 }
 
-/* Many services exit with a status other than 0 when they are told to stop, or die of the signal.
+/* Many services exit with a status other than 0 when they are asked to stop, or die of the signal.
  */
 bool service_was_cut_short(const struct service *s)
 {

@@ -28,7 +28,7 @@ struct service {
     struct service_commands exec_stop, exec_stop_post;
 };
 
-/* Return whether a unit's name has an ending such as ".scope". */
+/* Return whether a unit's name has a suffix such as ".scope". */
 bool service_is_named(const char *name, const char *ending);
 
 /* Read the unit `name`; texts are in `a`. Returns as manager_call(). A unit that does not exist is
@@ -38,11 +38,11 @@ int service_read(struct manager *m, const char *name, struct arena *a, struct se
 bool service_is_up(const struct service *s);   /* Active, or reloading. */
 bool service_is_down(const struct service *s); /* Inactive, or failed. */
 bool service_has_stop_command(const struct service *s); /* ExecStop or ExecStopPost. */
-/* Return whether a timeout, a limit, a crash or a kill has ended the unit, which is down. */
+/* Return whether a timeout, a limit, a crash or a kill has stopped the unit, which is down. */
 bool service_was_cut_short(const struct service *s);
 /* Return whether the unit is active without a process, until a command undoes its start. */
 bool service_needs_undo(const struct service *s);
-/* Describe its end, such as "result exit-code; its main process exited with status 3". */
+/* Describe the stop, such as "result exit-code; its main process exited with status 3". */
 const char *service_describe_end(const struct service *s, struct arena *a);
 
 #endif

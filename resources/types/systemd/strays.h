@@ -9,7 +9,7 @@
 #include "resources/driver/driver.h"
 #include "resources/types/systemd/service.h"
 
-/* Look at the descendants of the unit's processes. With `orphans`, also look through all sessions
+/* Scan the descendants of the unit's processes. With `orphans`, also search all sessions
  * for processes with the unit's INVOCATION_ID. Returns a process that could not be held, or 0. */
 pid_t strays_hold(struct driver *d, struct manager *m, const struct service *s, bool orphans);
 

@@ -1,5 +1,5 @@
 /* The driver's one connection to libvirtd. A thread opens it, and opens it again whenever it is
- * lost. It is lost when libvirtd ends, or has been silent for ten seconds; calls that wait on it
+ * lost. It is lost when libvirtd exits, or has been silent for ten seconds; calls that wait on it
  * then fail. Any thread. */
 #ifndef HOLDFAST_RESOURCES_VM_CONNECTION_H
 #define HOLDFAST_RESOURCES_VM_CONNECTION_H

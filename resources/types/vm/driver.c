@@ -1,4 +1,4 @@
-/* The driver of "Virtual Machine", and how it judges a guest that is online. The guest is alive
+/* The driver of "Virtual Machine", and how it monitors a guest that is online. The guest is alive
  * while its process is: a libvirtd that hangs or restarts is no failure. See guest.h. */
 #include <inttypes.h>
 #include <signal.h>
@@ -43,7 +43,7 @@ static enum ending ask_for_ending(struct guest *g)
     return reason == VIR_DOMAIN_SHUTOFF_DESTROYED ? ENDING_DESTROYED : ENDING_UNKNOWN;
 }
 
-static enum driver_outcome tell_death(const struct guest *g)
+static enum driver_outcome report_death(const struct guest *g)
 {
     int status;
 
@@ -69,7 +69,7 @@ static const char *migration_file(struct driver *d)
     return arena_printf(&d->call, "%s/guest-%" PRIu64 ".migrated", d->dir, d->id);
 }
 
-static enum driver_outcome tell_ending(struct guest *g)
+static enum driver_outcome report_ending(struct guest *g)
 {
     static const char *const failures[] = {
         [ENDING_SHUT_DOWN] = "the guest has shut itself down, and ShutdownAction is fail",
@@ -90,7 +90,7 @@ static enum driver_outcome tell_ending(struct guest *g)
     if (ending == ENDING_UNKNOWN)
         ending = ask_for_ending(g);
     if (ending == ENDING_UNKNOWN || ending == ENDING_DIED)
-        return tell_death(g);
+        return report_death(g);
     /* A guest that somebody has migrated away runs elsewhere: a restart would double it. */
     if (ending == ENDING_MIGRATED)
         return driver_say(DRIVER_ENDED, 0,
@@ -101,7 +101,7 @@ static enum driver_outcome tell_ending(struct guest *g)
     return driver_fail(ERROR_RESOURCE_FAILED, "%s", failures[ending]);
 }
 
-static void tell_standstill(enum standstill standstill)
+static void report_standstill(enum standstill standstill)
 {
     if (standstill == STANDSTILL_PAUSED)
         driver_report_notice(
@@ -124,12 +124,12 @@ static enum driver_outcome vm_look(struct driver *d)
     if (qemu_has_ended(&g->qemu, 0)) {
         if (driver_in_maintenance())
             guest_expect_restart(g);
-        return tell_ending(g);
+        return report_ending(g);
     }
     health = watch_health();
-    tell_standstill(watch_standstill());
+    report_standstill(watch_standstill());
     keeper_start(g);
-    keeper_tell_notices();
+    keeper_send_notices();
     if (health == HEALTH_PANICKED)
         return driver_fail(ERROR_RESOURCE_FAILED, "the guest has panicked; see its console");
     if (health == told)

@@ -1,4 +1,4 @@
-/* Brings the guest back from a live migration that has not ended on this node: the move was
+/* Brings the guest back from a live migration that has not finished on this node: the move was
  * cancelled or undone, or the group was sent elsewhere. The paused copy on the migration's target
  * has the guest's memory. That node's libvirtd saves it to StatePath, so the copy never executes,
  * and Holdfast need not run there. */

@@ -1,7 +1,7 @@
 /* The guest of a "Virtual Machine" resource: what the driver's calls share.
  *
  * Invariant: a guest executes only while its process is held (resources/holds/holds.h), so the
- * guardian can end it without libvirtd. The driver has libvirt start, restore and migrate guests
+ * guardian can stop it without libvirtd. The driver has libvirt start, restore and migrate guests
  * paused, takes the hold, and only then resumes the guest. A paused copy that nobody holds does no
  * harm. It is resumed only with the ticket of a migration (state.h), and destroyed otherwise. */
 #ifndef HOLDFAST_RESOURCES_VM_GUEST_H
@@ -18,7 +18,7 @@ struct guest {
     const char *name; /* NULL: not known yet. */
     bool is_from_file; /* Domain names an XML file. */
     struct qemu qemu; /* Open only if it is held. */
-    /* An earlier call of this process has ended. So the present one repeats no former driver's. */
+    /* An earlier call of this process has finished, so this one repeats no former driver's. */
     bool has_answered;
     bool is_claimed;
     /* Owned, and given back at the end of each call; NULL: none. */
@@ -42,7 +42,7 @@ enum driver_outcome guest_identify(struct guest *g);
  * `error`, if libvirtd does not answer. */
 bool guest_look_up(struct guest *g, char error[CONNECTION_ERROR_BYTES]);
 /* Get the guest's state as virDomainGetState() has it: VIR_DOMAIN_SHUTOFF if libvirt does not know
- * the guest, VIR_DOMAIN_NOSTATE if it cannot tell. `ret_reason` may be NULL. */
+ * the guest, VIR_DOMAIN_NOSTATE if the state is unknown. `ret_reason` may be NULL. */
 int guest_state(const struct guest *g, int *ret_reason);
 /* Say that libvirt does not know the guest. */
 enum driver_outcome guest_fail_undefined(const struct guest *g);
@@ -69,7 +69,7 @@ void guest_undo_start(struct guest *g);
 /* Complete a start that a stop has interrupted, if only the paused guest still has its memory.
  * Returns whether the guest runs. */
 bool guest_complete_resumption(struct guest *g);
-/* Have the clean-up end a guest that is started manually from now on, until it is taken over. */
+/* Have the clean-up kill a guest that is started manually from now on, until it is taken over. */
 void guest_expect_restart(struct guest *g);
 bool guest_restart_is_expected(const struct guest *g);
 /* Take over a guest that was started manually, in maintenance. Returns whether there is one. */
@@ -82,7 +82,7 @@ enum driver_outcome guest_stop(struct guest *g);
 /* The topics of the driver's notices: driver_report_notice(). */
 enum topic {
     TOPIC_STANDSTILL, /* Why the guest, its start or its stop does not go on. */
-    TOPIC_RISK,       /* What a failover or the next boot would lose. */
+    TOPIC_RISK,       /* State that a failover or the next boot would lose. */
     TOPIC_PENDING,    /* The definition has an edit that the guest lacks. */
     TOPIC_CHANGES,    /* The guest has changes that the definition lacks. */
 };

@@ -16,14 +16,14 @@
 
 enum {
     STEP_MS = 100,  /* A step only calls stat(), unless something has changed. */
-    LOOK_MS = 5000, /* A look asks libvirtd. */
+    LOOK_MS = 5000, /* A poll asks libvirtd. */
     RETRY_MS = 1000,
     CATCH_UP_MS = 5000,
     FINISH_MS = 30000,
     BUDGET_PARTS = 8, /* After the lease has expired, a wait gets one part of the time left. */
 };
 
-/* What a look has found. Strings that say what is amiss are "" if nothing is. */
+/* The results of a poll. Strings that say what is wrong are "" if nothing is. */
 struct findings {
     struct arena arena;
     /* libvirt has no event for a snapshot, but rewrites this file at each change of the guest. */
@@ -62,7 +62,7 @@ static struct report report;
 static uint64_t asked, answered; /* Count the requests for a complete step. */
 static const char *new_path;     /* Where the directory is to go; NULL: it stays. */
 
-/* --------------------------------------------------------------------- looks */
+/* --------------------------------------------------------------------- polls */
 
 static bool is_on_nfs(const char *path)
 {
@@ -306,7 +306,7 @@ static struct report last_report(void)
     return r;
 }
 
-void keeper_tell_notices(void)
+void keeper_send_notices(void)
 {
     eventfd_t count;
     struct report r;

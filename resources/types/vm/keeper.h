@@ -9,11 +9,11 @@
 /* Begin with the held guest. Later calls do nothing. wake() is called when there are new notices.
  */
 void keeper_start(const struct guest *g);
-void keeper_tell_notices(void);
+void keeper_send_notices(void);
 /* Wait, for a limited time, until the running guest's devices are recorded. */
 void keeper_catch_up(const struct guest *g);
-/* Store the last state of a guest that has ended, in the newest StatePath. Returns NULL, or why the
- * next boot may lack something. */
+/* Store the last state of a guest that has stopped, in the newest StatePath. Returns NULL, or why
+ * the next boot may lack something. */
 const char *keeper_finish(const struct guest *g);
 
 #endif

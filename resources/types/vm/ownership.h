@@ -2,7 +2,7 @@
  *
  * libvirt gives them to the guest's user at a start, and to root when it finds the guest gone. A
  * former owner may find that long after the failover, and NFS checks the permission of each write.
- * So the driver gives the files to the guest's user, and tells libvirt to leave them alone. Block
+ * So the driver gives the files to the guest's user, and asks libvirt to leave them alone. Block
  * devices are not concerned: each node has its own device files. Any thread. */
 #ifndef HOLDFAST_RESOURCES_VM_OWNERSHIP_H
 #define HOLDFAST_RESOURCES_VM_OWNERSHIP_H

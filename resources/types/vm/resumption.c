@@ -98,7 +98,7 @@ static bool is_same_dir(const char *a, const char *b)
            (stat(a, &x) == 0 && stat(b, &y) == 0 && x.st_dev == y.st_dev && x.st_ino == y.st_ino);
 }
 
-/* What resumption_find() knows while it reads. */
+/* The working state of resumption_find(). */
 struct search {
     struct state_files files[RESUMPTION_DIRS_MAX];    /* For each of resumption.directories. */
     uint64_t ran;                                     /* The highest token of a `ran`; 0: none. */
@@ -175,9 +175,9 @@ static enum driver_outcome consider(struct resumption *r, struct search *search,
     return DRIVER_DONE;
 }
 
-/* Judge what was found after a change of StatePath. */
-static enum driver_outcome judge_change(struct resumption *r, const struct search *search,
-                                        const struct state *present)
+/* Evaluate what was found after a change of StatePath. */
+static enum driver_outcome evaluate_change(struct resumption *r, const struct search *search,
+                                           const struct state *present)
 {
     /* Without the number of its run, is_superseded() could not check the state. */
     bool is_doubtful = search->is_new && r->source != NULL && r->source->dir == present->dir &&
@@ -258,7 +258,7 @@ enum driver_outcome resumption_find(struct guest *g, struct resumption *ret)
     for (unsigned i = 0; outcome == DRIVER_DONE && i < ret->dir_count; i++)
         outcome = consider(ret, &search, i);
     if (outcome == DRIVER_DONE && search.former != NULL)
-        outcome = judge_change(ret, &search, &present);
+        outcome = evaluate_change(ret, &search, &present);
     if (outcome == DRIVER_DONE && ret->source == NULL && ret->loss == NULL && !search.has_last_run)
         miss_last_run(ret);
     ret->ran_token = search.ran;

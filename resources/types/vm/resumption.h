@@ -13,14 +13,14 @@ enum { RESUMPTION_DIRS_MAX = 9 }; /* The cluster names up to eight former ones. 
 
 struct resumption {
     struct guest *guest;
-    struct state dirs[RESUMPTION_DIRS_MAX]; /* Those that can be read, the present one last. */
+    struct state dirs[RESUMPTION_DIRS_MAX]; /* Readable directories, the present one last. */
     unsigned dir_count;
     uint64_t ran_token;         /* The highest token of a `ran`; 0: none. */
     const struct state *source; /* The directory with a `saved` or `moved` file; NULL: none. */
     struct state_files files;   /* The files of `source`. */
     /* Why the guest's memory is lost unless `source` brings it back; NULL: none was to be kept. */
     const char *loss;
-    const char *noted_loss; /* What resumption_use_up() was last told in this stay on the node. */
+    const char *noted_loss; /* Last argument of resumption_use_up() in this stay on the node. */
     bool is_under_way;      /* This owner has made a `resuming`. */
     bool is_known;          /* This resource is the last one that has run the guest. */
 };

@@ -164,7 +164,7 @@ static void clear_autostart_once(const struct guest *g)
         set(g->domain, 0);
 }
 
-/* Keep libvirt from running the guest by itself, or from a state of its own. */
+/* Keep libvirt from autostarting the guest, or running it from a state of its own. */
 static void claim(const struct guest *g)
 {
     int autostart = 0;
@@ -238,7 +238,7 @@ static enum driver_outcome release(struct start *s)
     claim(g);
     keeper_start(g);
     keeper_catch_up(g);
-    keeper_tell_notices();
+    keeper_send_notices();
     if (loss != NULL)
         return driver_deviate(ERROR_RESOURCE_FAILED, "%s", loss);
     return driver_say(DRIVER_DONE, 0, "%s", s->how);
@@ -280,7 +280,7 @@ enum driver_outcome guest_start(struct guest *g)
                           "Uri must be qemu:///system or qemu+unix:///system?socket=PATH: a node "
                           "can stop only local guests in time");
     if (g->qemu.fd < 0)
-        holds_drop(d->holds, HOLD_PROCESS); /* A former driver's guest has ended. */
+        holds_drop(d->holds, HOLD_PROCESS); /* A former driver's guest has stopped. */
     outcome = guest_identify(g);
     if (outcome == DRIVER_DONE && !guest_claim(g))
         outcome = fail_to_claim(g);
@@ -349,7 +349,7 @@ bool guest_complete_resumption(struct guest *g)
 
 /* ------------------------------------------------------------------ clean-up */
 
-/* Return whether libvirt has neither a guest nor, as far as can be told, a start under way. */
+/* Return whether libvirt has neither a guest nor, as far as is known, a start under way. */
 static bool undo_in_libvirt(struct guest *g)
 {
     char error[CONNECTION_ERROR_BYTES];

@@ -15,7 +15,7 @@
  * fit the guest's disks and would corrupt them, and libvirt restores any file any number of times.
  * Three rules keep the invariant:
  *
- * 1. A file becomes `saved` or `moved` only after the guest's process has ended.
+ * 1. A file becomes `saved` or `moved` only after the guest's process has exited.
  * 2. Before a guest runs, its owner makes its `ran` and removes all other files, durably.
  * 3. A file with a lower token than a `ran` does not count. A former owner that was frozen may
  *    still finish a save after its successor has started the guest.

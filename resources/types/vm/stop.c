@@ -2,7 +2,7 @@
  * running; where the stop is unavoidable, the gentlest way that is left follows.
  *
  * A save or migration goes on in libvirtd when the driver is replaced or the connection is lost. So
- * each is judged by what it has left: the guest's process, and the files in StatePath. */
+ * each is evaluated by what it has left: the guest's process, and the files in StatePath. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -19,8 +19,8 @@
 
 enum {
     ASK_AGAIN_MS = 10000, /* A guest that is still booting misses the power button. */
-    EXIT_MS = 5000,       /* Time for qemu to end after libvirt has finished with it. */
-    STEP_MS = 100,        /* The lease may end at any time: see driver_time_left_ms(). */
+    EXIT_MS = 5000,       /* Time for qemu to exit after libvirt has finished with it. */
+    STEP_MS = 100,        /* The lease may expire at any time: see driver_time_left_ms(). */
     /* A save leaves this part of the TerminateBudget to a shutdown, up to the maximum. */
     SHUTDOWN_PARTS = 4,
     SHUTDOWN_PART_MS_MAX = 30000,
@@ -28,8 +28,8 @@ enum {
 
 struct stop {
     struct guest *guest;
-    struct state state; /* Its directory is "" until open_dir() has found one. */
-    const char *how;    /* After DRIVER_DONE: how the guest has ended. */
+    struct state state; /* The directory is "" until open_dir() has found one. */
+    const char *how;    /* After DRIVER_DONE: how the guest has stopped. */
     /* After DRIVER_STAYS_ONLINE: why the way has failed, and what the operator can do. */
     uint32_t code;
     const char *why, *remedy;
@@ -91,7 +91,7 @@ static bool ask_to_shut_down(struct guest *g, uint32_t limit_ms, char error[CONN
     return g->domain == NULL || transfer_run(&t, error) != TRANSFER_FAILED;
 }
 
-/* Wait up to `wait_ms` for the end of the guest. Returns false if the TerminateBudget ends first.
+/* Wait up to `wait_ms` for the guest to stop. Returns false if the TerminateBudget runs out first.
  */
 static bool wait_for_shutdown(const struct guest *g, uint32_t wait_ms)
 {
@@ -104,7 +104,7 @@ static bool wait_for_shutdown(const struct guest *g, uint32_t wait_ms)
     return true;
 }
 
-static enum driver_outcome judge_shutdown(struct stop *s)
+static enum driver_outcome evaluate_shutdown(struct stop *s)
 {
     enum ending ending = watch_ending();
 
@@ -132,7 +132,7 @@ static enum driver_outcome shut_down(struct stop *s)
             g, until_ms - now_ms < ASK_AGAIN_MS ? (uint32_t)(until_ms - now_ms) : ASK_AGAIN_MS);
     }
     if (qemu_has_ended(&g->qemu, 0))
-        return judge_shutdown(s);
+        return evaluate_shutdown(s);
     if (!asked)
         return stays(s, ERROR_RESOURCE_FAILED,
                      words(s, "cannot ask the guest to shut down: %s", error),
@@ -212,7 +212,7 @@ static bool prepare(struct stop *s, struct transfer *t, char error[CONNECTION_ER
     return false;
 }
 
-/* Rename the file of a transfer that has ended the guest's process; see rule 1 of state.h. */
+/* Rename the file of a transfer that has terminated the guest's process; see rule 1 of state.h. */
 static enum driver_outcome commit(const struct state *s, const char *from, const char *to)
 {
     driver_progress(STATE_SYNC_MS, "the disk of %s", s->dir);
@@ -299,7 +299,7 @@ static const char *destination_uri(const struct guest *g, const char *property)
 static enum transfer_result send_guest(struct stop *s, char error[CONNECTION_ERROR_BYTES])
 {
     struct guest *g = s->guest;
-    /* The ticket tells this copy from one that an earlier attempt has left on the other node. */
+    /* The ticket distinguishes this copy from an earlier attempt's copy on the other node. */
     uint64_t ticket = clock_boot_ns();
     struct transfer t = {.kind = TRANSFER_MIGRATE,
                          .text = destination_uri(g, "MigrationUri"),
@@ -322,7 +322,7 @@ static enum transfer_result send_guest(struct stop *s, char error[CONNECTION_ERR
     return result;
 }
 
-/* Ask libvirt whether the process has ended because of a migration. After a failed one the guest
+/* Ask libvirt whether the process has exited because of a migration. After a failed one the guest
  * runs on here, and a copy on the other node is old. */
 static bool has_left(struct guest *g)
 {
@@ -339,7 +339,7 @@ static enum driver_outcome stay_unmigrated(struct stop *s, enum transfer_result 
 {
     const struct driver *d = s->guest->driver;
 
-    /* If libvirt may yet complete the migration, the file tells the next start of the loss. */
+    /* If libvirt may yet complete the migration, the file reports the loss to the next start. */
     if (result == TRANSFER_FAILED)
         state_abandon(&s->state);
     if (driver_stop_is_withdrawn())
@@ -395,10 +395,10 @@ static const char *newest_dir(struct driver *d)
 }
 
 /* Note in StatePath that the guest is to keep its memory, so that the next start knows it if this
- * stop is cut short. If that fails, so will the transfer, which tells why. */
+ * stop is cut short. If that fails, so will the transfer, which reports why. */
 static bool open_dir(struct stop *s)
 {
-    if (guest_identify(s->guest) != DRIVER_DONE) /* Only a guest that has ended is not known. */
+    if (guest_identify(s->guest) != DRIVER_DONE) /* Only a guest that has stopped is not known. */
         return false;
     s->state = guest_state_dir(s->guest, s->guest->driver->newest);
     driver_progress(CONNECTION_CALL_MS, "the directory %s", s->state.dir);
@@ -462,7 +462,7 @@ static enum driver_outcome attempt_offline_action(struct stop *s, struct attempt
     if (way != ACTION_SAVE || newest_dir(s->guest->driver)[0] == '/')
         return attempt(s, a, way);
     outcome = attempt(s, a, ACTION_SHUT_DOWN_FORCE);
-    a->code = a->code != 0 ? a->code : s->code; /* Nobody has asked for the force. */
+    a->code = a->code != 0 ? a->code : s->code; /* Force was not requested. */
     return outcome == DRIVER_DONE ? done(s, words(s, "%s; set StatePath to have it saved", s->how))
                                   : outcome;
 }
@@ -490,7 +490,7 @@ static enum driver_outcome attempt_chosen(struct stop *s, struct attempts *a)
     return outcome;
 }
 
-/* Take the ways that are left, from the gentlest on, until one has ended the guest. */
+/* Take the ways that are left, from the gentlest on, until one has stopped the guest. */
 static enum driver_outcome attempt_others(struct stop *s, struct attempts *a)
 {
     enum driver_outcome outcome = DRIVER_STAYS_ONLINE;
@@ -547,7 +547,7 @@ enum driver_outcome guest_stop(struct guest *g)
     enum driver_outcome outcome;
 
     if (!holds_find(d->holds, HOLD_PROCESS, NULL))
-        return DRIVER_DONE; /* The clean-up ends what libvirtd may still be starting. */
+        return DRIVER_DONE; /* The clean-up kills what libvirtd may still be starting. */
     if (g->qemu.fd < 0 && guest_restart_is_expected(g))
         guest_find_restarted(g);
     if (holds_find(d->holds, HOLD_UNDO, NULL) && !guest_restart_is_expected(g) &&
@@ -558,7 +558,7 @@ enum driver_outcome guest_stop(struct guest *g)
     watch_resume(false);
     keeper_start(g);
     keeper_catch_up(g);
-    /* The guardian drops the hold. Until then it tells a later driver that there was a guest. */
+    /* The guardian drops the hold. Until then it shows a later driver that there was a guest. */
     outcome = attempt_chosen(&s, &a);
     if (outcome == DRIVER_STAYS_ONLINE && (driver_must_stop(d) || qemu_has_ended(&g->qemu, 0)))
         outcome = attempt_others(&s, &a);

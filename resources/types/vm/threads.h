@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Start a thread that nobody joins. Ends the driver if that fails; the monitor replaces it. */
+/* Start a thread that nobody joins. The driver exits if that fails; the monitor replaces it. */
 void thread_start(void *(*run)(void *), void *argument);
 /* Wait for a signal on `cond`, with `mutex` locked, until `until_ms` of clock_boot_ms(). Returns
  * false, without waiting, once that time has come. */

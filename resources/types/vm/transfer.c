@@ -209,7 +209,7 @@ static const char *interruption(const struct transfer *t)
     return t->interruption != NULL ? t->interruption(t->data) : NULL;
 }
 
-/* Wait, with the lock taken, until the transfer has ended or is aborted. Returns NULL then, and
+/* Wait, with the lock taken, until the transfer has finished or is aborted. Returns NULL then, and
  * otherwise why the wait is over. */
 static const char *wait_for(const struct running *r, uint64_t until_ms, bool may_interrupt)
 {

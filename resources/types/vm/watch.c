@@ -32,7 +32,7 @@ static struct watched {
 
 /* -------------------------------------------------------------------- events */
 
-/* `before` is what the earlier events have told: a shutdown alone does not say who wanted it. */
+/* `before` is what the earlier events reported: a shutdown alone does not say who wanted it. */
 static enum ending ending_of_stop(int detail, enum ending before)
 {
     switch (detail) {
@@ -80,7 +80,7 @@ static int on_event(virConnectPtr connection, virDomainPtr domain, int event, in
     return 0;
 }
 
-/* --------------------------------------------------------------------- looks */
+/* --------------------------------------------------------------------- polls */
 
 /* Since when the guest has been seen in each bad way, without a break; 0: it is not. A libvirtd
  * that does not answer is a break: it says nothing about the guest. */

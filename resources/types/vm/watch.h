@@ -38,7 +38,7 @@ enum health watch_health(void);
 enum standstill watch_standstill(void);
 /* Note that the start has let the guest run. `has_stood_still`: its clock must be corrected. */
 void watch_released(bool has_stood_still);
-/* Get why the guest's process has ended. Waits a moment for libvirt to say it. */
+/* Get why the guest's process has exited. Waits a moment for libvirt to say it. */
 enum ending watch_ending(void);
 /* Have the paused guest resumed as soon as libvirtd answers, or no longer. It must be held. */
 void watch_resume(bool wanted);

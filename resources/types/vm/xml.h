@@ -32,7 +32,7 @@ const char *xml_get(const struct xml *e, const char *name);
 const char *xml_text(const struct xml *e);
 bool xml_is(const struct xml *e, const char *name, const char *value);
 
-/* The strings are borrowed for the life of the tree. */
+/* The strings are borrowed for the lifetime of the tree. */
 struct xml *xml_new(const char *name, struct arena *a);
 struct xml *xml_add(struct xml *parent, const char *name);
 void xml_set(struct xml *e, const char *name, const char *value);
