@@ -132,7 +132,7 @@ static void tell_of_lapse(struct daemon *d)
 
     if (d->lapse_told_ms == 0 || now_ms - d->lapse_told_ms > SAME_MS)
         log_error("monitor",
-                  "this node's lease has expired: quorum is lost, or this node is cut off. Its "
+                  "this node's lease has run out: quorum is lost, or this node is cut off. Its "
                   "services are killed, and restarted when the cluster allows it");
     d->lapse_told_ms = now_ms;
 }

@@ -93,7 +93,7 @@ struct rollback_config {
     const char *(*label_of)(uint32_t id, void *data);
     /* This node's mark is in place: raft may take part. Called once. */
     void (*released)(void *data);
-    /* This node must not take part, or not any more: `message` says why, and what helps. */
+    /* This node must not take part, or not any more: `message` says why, and the fix. */
     void (*forgotten)(const char *message, void *data);
     void *data;
 };

@@ -111,7 +111,8 @@ def test_a_copy_that_is_wrong_on_disk_as_well_is_given_up(tmp_path):
         wait_for((c.dir / node / "diverged").exists)
         wait_for_log(c.dir / node / "log", "holdfast node join --replace")
         # The others learn it from the ballot, or from the node if the ballot lacked its vote.
-        told = re.compile(f"node {node} exited because its replica|{node}.*its data must not be used")
+        told = re.compile(f"node {node} exited because its replica|"
+                          f"{node}.*its data must not be used")
         wait_for(lambda: any(told.search(c.cli(other, "cluster", "status").stdout)
                              for other in c.names if other != node))
         assert client.group("web")["state"] == "Online"

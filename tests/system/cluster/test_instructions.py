@@ -80,7 +80,8 @@ def test_all_nodes_stop_at_once_and_keep_the_quorum_for_it() -> None:
         pids = {n: c.pid(n) for n in c.names}
         begin_to_stop(c, *c.names)
         wait_for(lambda: [n["state"] for n in c.json("n1", "node", "list")][1:] == ["Down"] * 2)
-        wait_for(lambda: any("delaying shutdown" in (c.dir / n / "log").read_text() for n in c.names))
+        wait_for(lambda: any("delaying shutdown" in (c.dir / n / "log").read_text()
+                             for n in c.names))
         c.cli("n1", "cluster", "set", "DrainOnShutdown=0")  # Any change needs a quorum.
         (c.dir / "front.gate").unlink()
         wait_for(lambda: all(map(has_exited, pids.values())))

@@ -88,7 +88,8 @@ def test_a_life_keeps_its_length_and_the_next_one_has_that_of_the_file():
         again = node_of(c, "n2")
         assert again["incarnation"] == life["incarnation"]
         assert (again["lease_ms"], again["lease_next_ms"]) == (LONG_MS, SHORT_MS)
-        assert f"{LONG_MS} ms; {SHORT_MS} ms" in c.cli("n2", "node", "show", "n2").stdout
+        shown = c.cli("n2", "node", "show", "n2").stdout
+        assert f"{LONG_MS} ms; the configured {SHORT_MS} ms" in shown
         c.script("stop", "n2")
         c.script("start", "n2")
         c.wait_daemon("n2")

@@ -274,7 +274,7 @@ def test_a_fence_agent_gets_the_file_and_the_value_behind_the_mask(site):
     assert MARK not in told and f"password={MASK}'" in told and "no such file" in told
     assert (site.out / "fenced").read_text() == f"password={MARK}-ipmi\npassword={MARK}-pdu\n"
     assert "none is set" in site.refusal("fence.create", name="new",
-                                          properties={"agent": agent, "password": MASK})
+                                         properties={"agent": agent, "password": MASK})
 
 
 @pytest.mark.parametrize("victims", ["service", "guardian", "monitor", "monitor guardian"])
@@ -305,7 +305,7 @@ def test_what_was_read_can_be_written_back(site):
     site.set("kept", Secrets=[f"C={MARK}-c", f"B={MASK}"])
     assert site.get("kept")["pending_properties"] == {"Secrets": [f"A={MASK}", f"B={MASK}"]}
     assert "none is set" in site.refusal("resource.set", name="kept",
-                                          properties={"Secrets": f"D={MASK}"})
+                                         properties={"Secrets": f"D={MASK}"})
     site.stop("kept")
     assert {f.name: f.read_text() for f in site.directory("kept").iterdir()} \
         == {"B": f"{MARK}-b", "C": f"{MARK}-c"}

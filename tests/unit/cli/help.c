@@ -102,7 +102,7 @@ Test(help, set_lists_the_properties_with_their_words)
     cr_expect(strstr(r.out, "\n  Description=TEXT\n"));
     run_release(&r);
     r = RUN(NULL, "fence", "create", "--help");
-    cr_expect(strstr(r.out, "may take; default the agent's own timeout, at least 20 s\n"), "%s",
+    cr_expect(strstr(r.out, "fence agent; default the agent's own timeout, at least 20 s\n"), "%s",
               r.out);
     run_release(&r);
     r = RUN(NULL, "group", "create", "--help");
