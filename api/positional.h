@@ -4,8 +4,8 @@
  * the order of its row in calls.def, without the UNUSED ones. So that order is a promise: a new
  * parameter goes to the end of its row. Calls between nodes take no array, and promise no order.
  *
- * The two forms do not mix. A last map with `client` and `seq` could not be told from `properties`,
- * and would change its meaning when the row grows. */
+ * The two forms do not mix. A last map with `client` and `seq` could not be distinguished from
+ * `properties`, and would change its meaning when the row grows. */
 #ifndef HOLDFAST_API_POSITIONAL_H
 #define HOLDFAST_API_POSITIONAL_H
 

@@ -33,7 +33,7 @@ bool file_write_setting(const char *path, const char *text);
 /* Make the contents of a file, or the entries of a directory, durable. */
 bool file_sync(const char *path);
 
-/* What a power cut may leave of a file that was just replaced. */
+/* How much of a file that was just replaced survives a power cut. */
 enum file_durability {
     FILE_SYNC_CONTENTS,  /* The old file or the new one. */
     FILE_SYNC_DIRECTORY, /* The new file. */

@@ -1,5 +1,5 @@
 /* The name of a public key: the SHA-256 of its SubjectPublicKeyInfo. The state lists these, and
- * connections are judged by them. Pure; any thread. */
+ * connections are checked by them. Pure; any thread. */
 #ifndef HOLDFAST_BASE_KEY_ID_H
 #define HOLDFAST_BASE_KEY_ID_H
 

@@ -39,7 +39,7 @@ static bool notes_find_build_id(const uint8_t *at, size_t left, struct build *bu
     return false;
 }
 
-/* Find the build id of the program itself, which dl_iterate_phdr() passes first. Return 1 to end
+/* Find the build id of the program itself, which dl_iterate_phdr() passes first. Return 1 to stop
  * the iteration before the libraries. */
 static int program_find_build_id(struct dl_phdr_info *info, size_t size, void *data)
 {

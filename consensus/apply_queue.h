@@ -9,7 +9,7 @@
  *
  * Invariants:
  * - Entries are applied in the order of the log: while one waits, each that follows waits, too.
- * - Nobody is told that a proposal was applied before it is.
+ * - No proposal is reported as applied before it is.
  * - No leader answers a read from a copy that is behind what others may have read: a leader is not
  *   settled while anything waits, see consensus_is_settled().
  * - Entries that wait are borrowed from raft's own log, which drops entries only when raft takes a

@@ -1,4 +1,4 @@
-/* Joins the transport to raft, and to the callbacks that judge other nodes. */
+/* Joins the transport to raft, and to the callbacks that check other nodes. */
 #include <stddef.h>
 
 #include "consensus/consensus_private.h"

@@ -78,7 +78,7 @@ uint32_t offline_log_open(const char *dir, struct offline_log **ret, char **ret_
         return code;
     }
     int rv = load(l, dir);
-    if (rv != 0) { /* As in consensus_open(), the caller ends the process. The guard has `l`. */
+    if (rv != 0) { /* As in consensus_open(), the caller exits. The guard has `l`. */
         *ret_why = xasprintf("%s: %s: %s", dir, raft_strerror(rv), l->io.errmsg);
         return rv == RAFT_CORRUPT ? ERROR_FILE_CORRUPT : ERROR_OPEN_FAILED;
     }

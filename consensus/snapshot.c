@@ -26,14 +26,14 @@ static void put_off(struct consensus *c, unsigned ms)
     raft_set_snapshot_threshold(&c->raft, UINT_MAX);
 }
 
-/* Return whether all full segments are closed; only then may a snapshot be taken. Ends the process
- * if one stays open.
+/* Return whether all full segments are closed; only then may a snapshot be taken. Terminates the
+ * process if one stays open.
  *
  * An open segment has no index in its name: the next start assumes that it continues the closed
  * segments. If a segment could not be closed and later ones were, entries are missing between the
  * closed segments, and the start is refused. But if a snapshot has the missing entries, the gap
  * does not show, and the entries in the open segment are mistaken for later entries. Therefore no
- * snapshot is taken while a full segment is open. The process ends before a later segment is
+ * snapshot is taken while a full segment is open. The process terminates before a later segment is
  * closed, so that the next start reads all in order. */
 static bool is_closed(struct consensus *c)
 {
@@ -48,7 +48,7 @@ static bool is_closed(struct consensus *c)
 }
 
 /* Return whether the disk answers. If it does not, reading a directory would block. Renewals of
- * leases are written several times a second, so a write that does not end shows that the disk
+ * leases are written several times a second, so a write that does not finish shows that the disk
  * hangs. A snapshot that was put off because the disk hung is taken when the disk answers again. */
 bool snapshot_disk_answers(const struct consensus *c)
 {
@@ -121,7 +121,7 @@ void snapshot_was_taken(struct consensus *c, size_t bytes, uint64_t position, ui
     c->measuring = false;
     raft_set_snapshot_threshold(&c->raft, c->retention.threshold);
     c->snapshot_retry_ms = 0;
-    room_spare_keep(c->dir); /* The spare room may have been given up when the disk was full. */
+    room_spare_keep(c->dir); /* The spare space may have been given up when the disk was full. */
     retention_restart(&c->retention, applied);
     log_info("raft", "saved a Raft snapshot at position %llu, %zu bytes",
              (unsigned long long)position, bytes);

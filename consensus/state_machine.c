@@ -35,8 +35,8 @@ static void apply_entry(struct consensus *c, const struct late_entry *e)
     const uint8_t *command;
     size_t len;
 
-    /* End the process: if this node skipped an entry, its state would differ from the others' for
-     * good, and libraft ignores an error that is returned here. */
+    /* Terminate the process: if this node skipped an entry, its state would differ from the others'
+     * forever, and libraft ignores an error that is returned here. */
     if (!batch_open(&cursor, e->data, e->len, &h))
         c->callbacks.fatal("a committed Raft log entry is not readable by this version", c->data);
     struct batch *own = proposals_find(c, &h);

@@ -8,7 +8,7 @@
 #include "base/value.h"
 
 enum {
-    JSON_READ_DEPTH_MAX = 24, /* Leaves room for a call's frame within MSGPACK_DEPTH_MAX. */
+    JSON_READ_DEPTH_MAX = 24, /* Leaves space for a call's frame within MSGPACK_DEPTH_MAX. */
     JSON_READ_VALUES_MAX = 1 << 17,
     JSON_WRITE_DEPTH_MAX = 64,
 };

@@ -12,7 +12,7 @@ enum { NUMBER_BYTES_MAX = 63 };
 struct reader {
     const char *at, *end;
     struct arena *arena;
-    struct bytes open; /* The values read so far of all containers that have not ended. */
+    struct bytes open; /* The values read so far of all containers that are still open. */
     struct bytes text; /* The string that is being read. */
     size_t values;
     const char *fault;

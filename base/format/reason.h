@@ -1,7 +1,7 @@
 /* The reason and the subject of an error or event: what programs read instead of its text.
  *
  * The replicated state stores only sentences, and released daemons send only sentences. So
- * base/format/reason.c derives both fields from the text. No other file may look into a message.
+ * base/format/reason.c derives both fields from the text. No other file may parse a message.
  * docs/reference/errors.md explains each reason. Pure; any thread. */
 #ifndef HOLDFAST_BASE_FORMAT_REASON_H
 #define HOLDFAST_BASE_FORMAT_REASON_H
@@ -50,7 +50,7 @@ void reason_write(const struct reason *r, struct sink *s);
 /* Get `message` without the meaning of `code`, with which the refusal of a read begins. */
 const char *message_without_meaning(uint32_t code, const char *message);
 /* Get the reason of an event; `text` may be NULL. `topic` is the kind of its object, or "stop" if
- * the stop of a resource has ended. Without a more specific reason, the word is `cause`. */
+ * the stop of a resource has finished. Without a more specific reason, the word is `cause`. */
 struct reason reason_of_event(const char *cause, const char *topic, const char *text);
 /* Get the message of a daemon log line that is an error, or says why the node cannot join yet.
  * Returns NULL for other lines. A daemon has no socket at that stage, so it cannot be asked. */

@@ -7,7 +7,7 @@
 static const char PLAIN[] =
     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-.,:=@/+";
 
-/* Append `len` bytes to the zeroed buffer `word`. Returns false if there is no room for them. */
+/* Append `len` bytes to the zeroed buffer `word`. Returns false if there is no space for them. */
 static bool append(char *word, size_t size, const char *text, size_t len)
 {
     size_t used = strlen(word);

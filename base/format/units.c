@@ -130,7 +130,7 @@ bool measure_read(const struct measure *m, const char *text, int64_t *ret)
     return good;
 }
 
-/* ---------------------------------------------------------------- telling */
+/* ------------------------------------------------------------- formatting */
 
 const char *measure_words(struct arena *a, const struct measure *m, const char *between)
 {

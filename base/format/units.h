@@ -9,7 +9,7 @@
 enum measure_unit { UNIT_NONE, UNIT_MS, UNIT_S, UNIT_MIN, UNIT_H };
 
 struct measure_word {
-    const char *word; /* Compared without case; NULL ends a list. */
+    const char *word; /* Compared without case; NULL terminates a list. */
     uint32_t number;
 };
 

@@ -9,7 +9,7 @@
 
 /* Send `line`, which has `len` bytes with its newline. Returns false if the journal has not taken
  * it, or if it does not have the format `journal` of line.h. Unless `may_wait`, a journal
- * without room takes nothing. */
+ * without space takes nothing. */
 bool log_journal_send(const char *line, size_t len, bool may_wait);
 /* Make a line of text of a line for the journal; leave any other line as it is. Returns the new
  * length. */

@@ -148,7 +148,7 @@ static void add_as_json(struct line *l, const struct log_head *head, const char 
         add_index(l, ",\"index\":", head->about->index);
     }
     add(l, ",\"message\":\"");
-    /* Keep room for the end, and for the priority: log_line_add_priority() would cut the end. */
+    /* Keep space for the end, and for the priority: log_line_add_priority() would cut the end. */
     size_t kept = strlen("\"}") + PRIORITY_BYTES;
     l->room -= kept;
     add_utf8(l, message, true);

@@ -129,7 +129,7 @@ static void serve(struct file *file, struct log_writer_count *count)
 }
 
 /* Become the writer process. It ignores signals that go to a whole group of processes, such as
- * Ctrl-C: the writer must still write the lines that the other processes log while they end. */
+ * Ctrl-C: the writer must still write the lines that the other processes log while they exit. */
 static void become_writer(int from, int to, struct file *file, struct log_writer_count *count)
     __attribute__((noreturn));
 static void become_writer(int from, int to, struct file *file, struct log_writer_count *count)
@@ -195,7 +195,7 @@ unmap:
     return false;
 }
 
-/* Wait for room in the pipe, for as long as the present period still allows. */
+/* Wait for space in the pipe, for as long as the present period still allows. */
 static bool room_wait(struct log_writer *w)
 {
     struct pollfd room = {.fd = w->pipe, .events = POLLOUT};

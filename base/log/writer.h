@@ -4,14 +4,14 @@
  *
  * Writing the log may hang: on a file system that is frozen for a backup, on NFS, on a dying disk,
  * or on a journal without a reader. Then write(2) does not return, and a process that has called it
- * renews no lease, ends no service, and cannot be killed. The writer is a process and not a thread,
- * because a thread that hangs keeps its process from ending, and because the monitor must have one
- * thread only.
+ * renews no lease, stops no service, and cannot be killed. The writer is a process and not a
+ * thread, because a thread that hangs keeps its process from exiting, and because the monitor must
+ * have one thread only.
  *
  * Invariant: the waits that log_writer_pass() begins in a period of LOG_WRITER_PERIOD_MS last
  * LOG_WRITER_WAIT_MS at most together, also where the writer is only slow. If a wait times out,
- * later calls skip the wait, until the pipe has room again. The writer outlives the processes that
- * pass lines to it: when all of them have ended, it writes what is left, and ends. What cannot be
+ * later calls skip the wait, until the pipe has space again. The writer outlives the processes that
+ * pass lines to it: when all of them have exited, it writes what is left, and exits. What cannot be
  * written, as on a full disk, is lost, and the log says how many lines are missing (file.h). */
 #ifndef HOLDFAST_BASE_LOG_WRITER_H
 #define HOLDFAST_BASE_LOG_WRITER_H
@@ -25,7 +25,7 @@ enum { LOG_WRITER_WAIT_MS = 20, LOG_WRITER_PERIOD_MS = 50 };
 struct log_writer {
     int pipe; /* -1: there is none. */
     struct log_writer_count *count;
-    bool stuck;      /* The pipe had no room for the last lines. */
+    bool stuck;      /* The pipe had no space for the last lines. */
     bool reopen_due; /* log_writer_reopen() was called, and the writer does not know it yet. */
     uint64_t period_ns; /* When the present period began. */
     uint64_t waited_ns; /* In that period. */
@@ -34,17 +34,17 @@ struct log_writer {
 /* Start a writer for the open file `fd`. `path` is used to reopen the file (NULL: no path). `who`
  * is the node name in the writer's own lines (line.h). Returns false if the system lacks the
  * memory or cannot start the process. Call this before opening locks or sockets that must close
- * when this process ends: the writer would inherit them, and keep them open for a moment even if
- * this process ends. */
+ * when this process exits: the writer would inherit them, and keep them open for a moment even if
+ * this process exits. */
 bool log_writer_start(struct log_writer *w, int fd, const char *path, const char *who);
-/* Hand over whole lines. Returns how many bytes the pipe had room for. If the result is less than
+/* Hand over whole lines. Returns how many bytes the pipe had space for. If the result is less than
  * `len` and errno is EPIPE, the writer was killed. */
 size_t log_writer_pass(struct log_writer *w, const char *lines, size_t len);
 /* Have the writer reopen `path` once it has written all earlier lines. Does not wait for it. */
 void log_writer_reopen(struct log_writer *w);
 /* Wait at most `ms` until the writer has written, or lost, all lines that were handed over. */
 void log_writer_wait(const struct log_writer *w, unsigned ms);
-/* Close this process's end of the pipe. The writer ends when all processes have closed theirs. */
+/* Close this process's end of the pipe. The writer exits when all processes have closed theirs. */
 void log_writer_leave(struct log_writer *w);
 
 #endif

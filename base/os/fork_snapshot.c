@@ -51,7 +51,7 @@ static void write_in_child(const struct fork_snapshot *f,
     struct bytes out = {.data = (uint8_t *)f->shared + HEAD_BYTES, .size = f->size - HEAD_BYTES};
 
     heap_copy_use(&f->heap);
-    /* Make the child die when the parent ends. Close the parent's locks and connections: the child
+    /* Make the child die when the parent exits. Close the parent's locks and connections: the child
      * must not keep them open. */
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     close_range(STDERR_FILENO + 1, ~0U, 0);
@@ -75,7 +75,7 @@ bool fork_snapshot_begin(struct fork_snapshot *f, void (*write)(struct bytes *ou
     /* Block all signals: the child would run the parent's handlers as well. */
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &before);
-    /* Do not call fork(): in the child it looks at the C library's open files, which are in the
+    /* Do not call fork(): in the child it accesses the C library's open files, which are in the
      * heap. */
     pid_t pid = _Fork();
     if (pid == 0)

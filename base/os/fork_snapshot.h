@@ -7,7 +7,7 @@
  * until the child has written all fork_snapshot_free()      a thread gives the memory back
  *
  * The child has one thread and none of the parent's descriptors. It blocks all signals; the kernel
- * kills it when the parent ends. It needs memory for the bytes that it writes, and for a copy of
+ * kills it when the parent exits. It needs memory for the bytes that it writes, and for a copy of
  * malloc()'s heap (base/os/heap_copy.h). */
 #ifndef HOLDFAST_BASE_OS_FORK_SNAPSHOT_H
 #define HOLDFAST_BASE_OS_FORK_SNAPSHOT_H
@@ -32,7 +32,7 @@ bool fork_snapshot_begin(struct fork_snapshot *f, void (*write)(struct bytes *ou
 /* Wait until the child has written everything. Call this only once, from any thread. Returns false
  * if the child died before it finished. `*ret` is borrowed until fork_snapshot_free(). */
 bool fork_snapshot_wait(struct fork_snapshot *f, const uint8_t **ret, size_t *ret_len);
-/* End the child, so that fork_snapshot_wait() returns soon. Call it before fork_snapshot_free(). */
+/* Kill the child, so that fork_snapshot_wait() returns soon. Call before fork_snapshot_free(). */
 void fork_snapshot_cancel(struct fork_snapshot *f);
 /* Free `f`. If there is a child, call this after fork_snapshot_wait(). Any thread. Giving many
  * pages back takes a while. NULL is fine. */

@@ -68,8 +68,8 @@ void heap_copy_prepare(struct heap_copy *h)
     size_t used = heap_used(h);
     if (used < HEAP_BYTES_MIN || used > HEAP_BYTES_MAX)
         return;
-    /* Leave extra room, since the heap may grow before it is copied. Pages that do not fit into the
-     * copy are shared. */
+    /* Leave extra space, since the heap may grow before it is copied. Pages that do not fit into
+     * the copy are shared. */
     h->size = used + used / 8 / PAGE_BYTES * PAGE_BYTES + GROWTH_BYTES;
     if (memory_left("") < 2 * h->size)
         return;

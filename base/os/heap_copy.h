@@ -1,11 +1,11 @@
 /* A copy of malloc()'s heap for a forked child. Without the copy, the child would share the heap's
  * pages with the parent.
  *
- * After fork() the first write to each shared page is a fault, even if the child has ended. On some
- * virtual machines a fault takes 24 us. When all groups of a node change, faults then hold up the
- * loop for a quarter of a second. Copying takes 1.3 us a page, once. Blocks with a mapping of their
- * own are shared as usual. The whole heap is shared if it has less than 2 MB or more than 144 MB,
- * or if there is too little memory for a copy. */
+ * After fork() the first write to each shared page is a fault, even if the child has exited. On
+ * some virtual machines a fault takes 24 us. When all groups of a node change, faults then hold up
+ * the loop for a quarter of a second. Copying takes 1.3 us a page, once. Blocks with a mapping of
+ * their own are shared as usual. The whole heap is shared if it has less than 2 MB or more than 144
+ * MB, or if there is too little memory for a copy. */
 #ifndef HOLDFAST_BASE_OS_HEAP_COPY_H
 #define HOLDFAST_BASE_OS_HEAP_COPY_H
 

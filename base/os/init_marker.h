@@ -1,6 +1,6 @@
 /* A marker file in a node's data directory that names PID 1 of the services' PID namespace
- * (resources/guardian/pid_namespace.h). When that process has ended, so have all services. A daemon
- * that finds its monitor dead learns from the mark whether the kernel is still ending the services.
+ * (resources/guardian/pid_namespace.h). When that process has exited, so have all services. A
+ * daemon that finds its monitor dead learns from the mark whether the kernel still kills them.
  *
  * Invariant: if the monitor's lock is free and init_marker_holds() is false, nothing runs that was
  * started in the namespace. The reason: the mark is set before anything is started there, and PID 1
@@ -20,7 +20,7 @@
 /* Set the mark for process `init`, which must be alive. Returns 0 or an error code. */
 uint32_t init_marker_set(const char *dir, pid_t init);
 void init_marker_clear(const char *dir);
-/* Return whether the kernel may still be ending services. Call it only while the monitor's lock is
+/* Return whether the kernel may still be killing services. Call it only while the monitor's lock is
  * free. */
 bool init_marker_holds(const char *dir);
 

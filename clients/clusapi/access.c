@@ -31,7 +31,7 @@ static uint32_t grant_by(const struct value *identity, bool needs_change, uint32
     const char *access;
 
     if (you == NULL || !value_get_str(you, "access", 16, &access))
-        return RPC_S_SERVER_UNAVAILABLE; /* The node was just started, and cannot tell. */
+        return RPC_S_SERVER_UNAVAILABLE; /* The node was just started, and cannot know. */
     bool may_read = strcmp(access, "read") == 0;
     /* An open cluster grants a reader what it asks for, and refuses each change. Programs that
      * local users run on such clusters rely on OpenCluster() for reading. */

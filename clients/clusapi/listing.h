@@ -5,7 +5,7 @@
 
 #include "clients/clusapi/object.h"
 
-/* How much a list tells of each group or resource: `detail` in docs/api/calls.md. */
+/* How much a list shows of each group or resource: `detail` in docs/api/calls.md. */
 enum listing_detail { LISTING_NAMES, LISTING_STATES, LISTING_ALL };
 
 /* Get all nodes, groups, resources, networks or interfaces, as an array. A cluster whose functional

@@ -1,5 +1,5 @@
 /* The short time for which the functions without Ex wait for an operation to finish. Many programs
- * take any result but 0 for a failure, or go on as if the operation had ended. Any thread. */
+ * take any result but 0 for a failure, or go on as if the operation had finished. Any thread. */
 #ifndef HOLDFAST_CLIENTS_CLUSAPI_MOMENT_H
 #define HOLDFAST_CLIENTS_CLUSAPI_MOMENT_H
 
@@ -12,7 +12,7 @@ struct moment {
 };
 
 struct moment moment_begin(void);
-/* Pause before the next look at the object. Returns false if the moment is over. */
+/* Pause before the next poll of the object. Returns false if the moment is over. */
 bool moment_pause(struct moment *m);
 
 #endif

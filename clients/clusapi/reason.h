@@ -5,8 +5,8 @@
 
 #include <stdint.h>
 
-/* Report why `about` has failed with `code`, and return `code`. Nothing is told if `code` is 0, or
- * if `why` is NULL. */
+/* Report why `about` has failed with `code`, and return `code`. Nothing is reported if `code` is 0,
+ * or if `why` is NULL. */
 uint32_t reason_report(uint32_t code, const char *about, const char *why);
 
 #endif

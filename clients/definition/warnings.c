@@ -27,8 +27,7 @@ void warnings_foresee(struct arena *a, struct planned *p, const struct step *ste
 }
 
 /* Return whether a warning from `first` on is about `about`, and has `text`. */
-static bool is_reported(const struct planned *p, uint32_t first, const char *about,
-                        const char *text)
+static bool is_known(const struct planned *p, uint32_t first, const char *about, const char *text)
 {
     size_t len = strlen(about);
 
@@ -52,7 +51,7 @@ void warnings_of_starts(struct arena *a, struct planned *p, const struct value *
             tree_find_sorted(&p->effects, tree_text_at(e, "group")).type == VALUE_NIL)
             continue;
         const char *about = planned_object(a, "resource", tree_text_at(e, "name"));
-        if (!is_reported(p, first, about, tree_text_at(e, "text")))
+        if (!is_known(p, first, about, tree_text_at(e, "text")))
             add(a, p, about,
                 arena_printf(a, "the resource cannot come online: %s", tree_text_at(e, "text")));
     }

@@ -33,7 +33,7 @@ static const char usage[] =
     " print the version\n  --help         print this text\n\nSIGHUP reloads the certificate. "
     "SIGTERM and SIGINT stop the program.\n";
 
-/* Block the signals, in this thread and all later ones. Returns a descriptor that tells them. */
+/* Block the signals, in this thread and all later ones. Returns a descriptor that reports them. */
 static int signals_open(void)
 {
     sigset_t set;
@@ -48,7 +48,7 @@ static int signals_open(void)
 }
 
 /* Let the requests under way get their answers. A handler may wait for minutes and cannot be
- * interrupted, so the process ends around one that takes too long. */
+ * interrupted, so the process exits despite one that takes too long. */
 static void finish_requests(struct connection_slots *seats)
 {
     uint64_t end_ms = clock_boot_ms() + STOP_MS;

@@ -8,7 +8,7 @@
  * and often without TLS. These paths change nothing and need no login, so no guard applies. */
 bool routes_is_health_check(const struct exchange *x);
 
-/* Judge a request whose headers have come, before its body is read. Returns its route, or NULL if
+/* Check a request whose headers have come, before its body is read. Returns its route, or NULL if
  * the request has been answered. */
 const struct route *routes_admit(struct exchange *x);
 

@@ -4,7 +4,7 @@
  * time for a moment, or after a restart, that can be thousands of commands. The loop that applies
  * them must also renew leases. So once a loop iteration has applied enough, the messages that
  * follow wait for the next turn; and a message lets a server commit only what one turn may apply.
- * Raft is told the rest in the turns that follow. A follower gets an empty AppendEntries with a
+ * Raft is given the rest in the turns that follow. A follower gets an empty AppendEntries with a
  * higher commit index. A leader gets its follower's answer again, with a higher last index.
  *
  * Invariant: raft is given only messages that their sender could have sent in that term. A follower

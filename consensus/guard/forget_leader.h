@@ -3,7 +3,7 @@
  * Hazard stale-leader: in libraft, a server forgets its leader only when its election timeout has
  * passed and it stands for election (timeout.c, timeoutFollower). A server does not stand if it is
  * not a voter, or if it lets a server with a longer log lead (longest_log_first.h). Such a server
- * believes in the last leader forever. It tells everybody that there is a leader, and refuses its
+ * believes in the last leader forever. It reports that there is a leader, and refuses its
  * vote (recv_request_vote.c, has_leader). That vote may be needed: by the server with the longer
  * log, or because this server was promoted to a voter and has not been sent the entry that says so
  * (hazard unaware-voter).
@@ -17,7 +17,7 @@
  *
  * A follower does not stand either while it writes entries or a snapshot, which lasts for as long
  * as its disk hangs. That follower keeps its leader in raft, and so refuses its vote: writing a
- * term would block its loop. But it must not tell anybody that there is a leader. Loop thread. */
+ * term would block its loop. But it must not report that there is a leader. Loop thread. */
 #ifndef HOLDFAST_CONSENSUS_GUARD_FORGET_LEADER_H
 #define HOLDFAST_CONSENSUS_GUARD_FORGET_LEADER_H
 

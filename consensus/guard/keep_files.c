@@ -2,7 +2,7 @@
  *
  * Invariant: while a check runs on its thread, raft_uv removes no file that is held. raft_uv
  * removes files only for a snapshot or a cut. These begin only right after a check (cut.h), and the
- * checks during them do not look at files. So the loop has the kept files to itself whenever a
+ * checks during them do not inspect files. So the loop has the kept files to itself whenever a
  * snapshot or a cut begins or ends. */
 #include <stdlib.h>
 
@@ -21,9 +21,9 @@ struct keeper {
     struct kept_files *files;
     bool working;
     uint64_t next_ms;        /* When the next check is due. */
-    unsigned metadata_files; /* That raft_uv had written when the last check began. */
+    unsigned metadata_files; /* Written by raft_uv when the last check began. */
     /* The thread has the rest while `working`. */
-    bool looks; /* This check looks at the files. Otherwise it only sees to the directory. */
+    bool looks; /* This check covers the files. Otherwise only the directory. */
     struct kept_log log;
     struct kept_result result;
 };

@@ -4,12 +4,12 @@
  * as long as each voter of the majority remembers what it acknowledged. A voter whose directory was
  * set back does not remember, and may not show it (node/membership/rollback.h). That voter and a
  * server that was away could elect one of themselves, although the server that has the entries is
- * reachable, too. Nobody can tell whether a leader was set back: its disk may only have been the
+ * reachable, too. Nobody can know whether a leader was set back: its disk may only have been the
  * slower one.
  *
- * So a server that starts is told how long the others' logs are. As long as its own log is shorter
+ * So a server that starts learns how long the others' logs are. As long as its own log is shorter
  * than the longest of them, it neither stands for election nor votes for a server with a shorter
- * log. *Invariant:* if this server was told the length of a voter's log, such an election loses no
+ * log. *Invariant:* if this server was given the length of a voter's log, such an election loses no
  * entry of that log. Raft stays safe, since a server may always refuse its vote. The caller must
  * ensure that no server waits forever for a server that cannot lead. Loop thread. */
 #ifndef HOLDFAST_CONSENSUS_GUARD_LONGEST_LOG_FIRST_H

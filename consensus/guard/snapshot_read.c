@@ -19,7 +19,7 @@ struct guarded_get {
 };
 
 /* Answer raft's request with an empty snapshot, which guard_io_send() does not send: libraft must
- * not be told of an error (hazard corrupt-snapshot). */
+ * not be notified of an error (hazard corrupt-snapshot). */
 static void answer_in_vain(const struct guarded_get *get)
 {
     struct raft_snapshot *empty = raft_calloc(1, sizeof *empty);
@@ -132,10 +132,10 @@ static void keep_one_get(struct guard *g, uint64_t draw)
 
 /* Hazard snapshot-read-flood: if a follower that needs a snapshot cannot be reached, libraft reads
  * the whole snapshot from the disk with every heartbeat. If the snapshot is large, the next read
- * begins before the last has ended, and the reads use up memory, threads and disk time. Therefore
- * the guard reads one snapshot at a time, and then pauses for ten times as long, 5 s at most. raft
- * asks again with each heartbeat that the follower rejects, so the guard serves only one of the
- * requests that have piled up meanwhile. */
+ * begins before the last has finished, and the reads use up memory, threads and disk time.
+ * Therefore the guard reads one snapshot at a time, and then pauses for ten times as long, 5 s at
+ * most. raft asks again with each heartbeat that the follower rejects, so the guard serves only one
+ * of the requests that have piled up meanwhile. */
 void guard_go_on_getting(struct guard *g, bool all)
 {
     uint64_t now = clock_boot_ms();

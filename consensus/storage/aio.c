@@ -21,10 +21,10 @@ enum { WAITING_MAX = 64 };
 
 struct waiting {
     long context;
-    struct iocb write; /* A copy: the caller's may be gone when the write has ended. */
+    struct iocb write; /* A copy: the caller's may be gone when the write has finished. */
 };
 
-/* A write that the kernel did not take. libraft is told that it has failed. */
+/* A write that the kernel did not take. libraft is notified that it has failed. */
 struct refused {
     long context;
     struct io_event event;
@@ -66,7 +66,7 @@ static bool end_in_thread(long context)
 }
 
 /* Note the refusal for take_refused(), and wake the loop as the end of the write would have done.
- * There is room for each write that waits. */
+ * There is space for each write that waits. */
 static void refuse(const struct waiting *w, int error)
 {
     pthread_mutex_lock(&submitter.lock);
@@ -126,7 +126,7 @@ static bool submit_in_thread(long context, const struct iocb *write)
     bool room;
 
     pthread_mutex_lock(&submitter.lock);
-    /* Leave room for the write that the thread is submitting now. */
+    /* Leave space for the write that the thread is submitting now. */
     room = submitter.count + submitter.refused_count < WAITING_MAX - 1;
     if (room) {
         struct waiting *w = &submitter.writes[(submitter.first + submitter.count++) % WAITING_MAX];
@@ -140,8 +140,8 @@ static bool submit_in_thread(long context, const struct iocb *write)
 }
 
 /* Return whether libraft submits these writes on the loop. On the loop, libraft submits one write
- * at a time, and the loop is notified when the write has ended. (When libraft probes what the file
- * system can do, it waits for the write itself.) */
+ * at a time, and the loop is notified when the write has finished. (When libraft probes what the
+ * file system can do, it waits for the write itself.) */
 static bool is_from_loop(const long a[6])
 {
     const struct iocb *const *writes = (const struct iocb *const *)(intptr_t)a[2];

@@ -4,8 +4,8 @@
  *
  * Submitting a write blocks if the file system is frozen, for example during a backup of a virtual
  * machine. It is said to block on NFS and dying disks, too. libraft asks for RWF_NOWAIT, but the
- * kernel looks at that too late: aio_write() enters the file system first. So a thread submits the
- * write, and the loop is told of its end as usual. That delays each write until the thread runs: by
+ * kernel checks that too late: aio_write() enters the file system first. So a thread submits the
+ * write, and the loop is notified as usual. That delays each write until the thread runs: by
  * about 50 us when nodes share two processors.
  *
  * libraft makes a context for each segment of the log, and destroys it on the loop when the segment

@@ -284,7 +284,7 @@ static void note_writer(struct kept_files *k, const char *dir, int fd)
         f->writer = fd;
 }
 
-/* Find raft_uv's descriptors of the open segments: it has no call that tells them. Returns false
+/* Find raft_uv's descriptors of the open segments: it has no call that reports them. Returns false
  * if they cannot be listed. */
 static bool find_writers(struct kept_files *k)
 {
@@ -519,7 +519,7 @@ static uint64_t restore_written(struct kept_files *k, struct kept *f, uint64_t l
     return entries;
 }
 
-/* Restore the open segments. Their names do not tell their entries, so count back from the end of
+/* Restore the open segments. Their names do not show their entries, so count back from the end of
  * the log. Stop before the snapshot, where raft_uv may have removed segments, and before a segment
  * that was never held: the count could be wrong there. */
 static void restore_open(struct kept_files *k, struct kept_log log)

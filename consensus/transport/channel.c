@@ -42,7 +42,7 @@ static void refused(const struct channel *c, uint32_t code, const char *message)
 
     if (code == ERROR_ACCESS_DENIED || code == ERROR_CLUSTER_NODE_NOT_MEMBER)
         transport_log_refusal(c->transport, c->id, "to", "by that node", message);
-    /* This refusal ends the node, so only a known node is believed. */
+    /* This refusal stops the node, so only a known node is believed. */
     if (code == ERROR_CLUSTER_NODE_NOT_MEMBER && config->outlived != NULL &&
         handshake_key_fault(config, c->id, rpc_conn_tls(c->conn), NULL) == NULL)
         config->outlived(message, config->data);
@@ -56,7 +56,7 @@ static void on_answer(uint32_t code, const char *message, const struct value *re
         return;
     if (code != 0) {
         refused(c, code, message);
-        rpc_close(c->conn); /* No effect if the connection has ended. */
+        rpc_close(c->conn); /* No effect if the connection has closed. */
         return;
     }
     const char *fault =

@@ -115,9 +115,9 @@ static bool knows_own_disk(const struct transport_config *c, const struct value 
            strcmp(to_disk, c->disk) == 0;
 }
 
-/* Judge a caller that belongs to this cluster and epoch, if what it says is true. The key comes
+/* Check a caller that belongs to this cluster and epoch, if what it says is true. The key comes
  * first: the other callbacks may note what they are told. */
-static uint32_t judge_member(const struct transport_config *c, uint32_t id, const char *disk,
+static uint32_t check_member(const struct transport_config *c, uint32_t id, const char *disk,
                              const struct tls_peer *peer, const struct value *params,
                              const char **ret_fault)
 {
@@ -126,7 +126,7 @@ static uint32_t judge_member(const struct transport_config *c, uint32_t id, cons
         return ERROR_ACCESS_DENIED;
     *ret_fault = mark_fault(c, id, params);
     if (*ret_fault != NULL)
-        return ERROR_CLUSTER_NODE_NOT_MEMBER; /* With this code, the other node ends. */
+        return ERROR_CLUSTER_NODE_NOT_MEMBER; /* With this code, the other node exits. */
     if (c->known_by != NULL && knows_own_disk(c, params))
         c->known_by(id, disk, c->data);
     *ret_fault = c->refuse_peer(id, disk, c->data);
@@ -160,6 +160,6 @@ uint32_t handshake_judge_call(const struct transport_config *c, const struct tls
     else if (epoch != c->epoch)
         return epoch_refusal(epoch, c->epoch, ret_fault);
     else
-        return judge_member(c, caller->id, disk, peer, params, ret_fault);
+        return check_member(c, caller->id, disk, peer, params, ret_fault);
     return ERROR_ACCESS_DENIED;
 }

@@ -21,7 +21,7 @@ void handshake_write_answer(const struct transport_config *c, const struct value
 /* Return whether the node that has `said` this call or answer knows wire 2. */
 bool handshake_keeps_rpc(const struct value *said);
 
-/* Judge a call; `peer` is NULL for a plain connection. Returns 0, or an error code with
+/* Check a call; `peer` is NULL for a plain connection. Returns 0, or an error code with
  * *ret_fault. `caller` is filled as far as the call could be read. */
 uint32_t handshake_judge_call(const struct transport_config *c, const struct tls_peer *peer,
                               const struct value *params, struct handshake_caller *caller,

@@ -22,7 +22,7 @@ struct transport {
     struct inlet *inlets; /* Newest first. */
     struct snapshot_receive assembly;
     struct receipts receipts;
-    struct bytes encoded; /* Room for the message that is being sent. */
+    struct bytes encoded; /* Buffer for the message that is being sent. */
     raft_uv_transport_close_cb close_cb;
     bool closing;
     uv_timer_t closer;     /* Reports the end from the loop, never from inside close. */
@@ -33,7 +33,7 @@ struct transport {
 /* Log that the connection "to" or "from" node `id` was refused, once in a while. */
 void transport_log_refusal(struct transport *t, uint32_t id, const char *direction,
                            const char *where, const char *why);
-/* Close `timer`, and report the transport's end if it was the last. */
+/* Close `timer`, and report the transport's closure if it was the last. */
 void transport_close_timer(struct transport *t, uv_timer_t *timer);
 
 /* ------------------------------------------------------------------ channel.c */

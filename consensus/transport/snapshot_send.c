@@ -12,7 +12,7 @@ struct snapshot_chunks {
     struct raft_message snapshot;
     size_t sent;
     unsigned unanswered;
-    void (*done)(uint32_t code, void *data); /* NULL: ended. */
+    void (*done)(uint32_t code, void *data); /* NULL: finished. */
     void *data;
 };
 

@@ -29,7 +29,7 @@ struct rpc_conn;
 struct snapshot_chunks *snapshot_chunks_send(struct rpc_conn *conn,
                                              const struct raft_message *snapshot,
                                              void (*done)(uint32_t code, void *data), void *data);
-/* End before `done` was called; it will not be. */
+/* Cancel before `done` was called; it will not be. */
 void snapshot_chunks_cancel(struct snapshot_chunks *p);
 
 #endif

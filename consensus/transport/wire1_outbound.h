@@ -2,7 +2,7 @@
  *
  * raft_uv asks for a stream when it has none, and keeps its messages until it is answered. Here it
  * is given messages only while there is a stream for it, and its question waits until there is one.
- * So raft_uv never dials by itself, and the peer may come back with either wire. Loop thread. */
+ * So raft_uv never dials itself, and the peer may come back with either wire. Loop thread. */
 #ifndef HOLDFAST_CONSENSUS_TRANSPORT_WIRE1_OUTBOUND_H
 #define HOLDFAST_CONSENSUS_TRANSPORT_WIRE1_OUTBOUND_H
 
@@ -34,7 +34,7 @@ bool wire1_outbound_is_awaited(const struct wire1_outbound *l);
 /* Make raft_uv drop those messages: hazard pinned-entries. Do not call it from inside raft_uv. */
 void wire1_outbound_disappoint(struct wire1_outbound *l);
 void wire1_outbound_end(struct wire1_outbound *l);
-/* End the loan, and cancel the question: raft_uv is closing. */
+/* Take the stream back, and cancel the question: raft_uv is closing. */
 void wire1_outbound_close(struct wire1_outbound *l);
 
 #endif

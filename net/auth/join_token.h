@@ -1,8 +1,8 @@
 /* The token of an invitation, as people pass it on: `hf1-SECRET@HOST:PORT,HOST:PORT`.
  *
- * SECRET is 128 random bits and 32 bits of their digest, in Crockford's base 32. The digest tells a
- * mistyped token from one that the cluster does not know. It does not cover the addresses, so they
- * may be changed for a guest that reaches the nodes another way. Any thread. */
+ * SECRET is 128 random bits and 32 bits of their digest, in Crockford's base 32. The digest
+ * separates a mistyped token from one that the cluster does not know. It does not cover the
+ * addresses, so they may be changed for a client that reaches the nodes another way. Any thread. */
 #ifndef HOLDFAST_NET_AUTH_JOIN_TOKEN_H
 #define HOLDFAST_NET_AUTH_JOIN_TOKEN_H
 

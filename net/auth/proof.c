@@ -7,17 +7,17 @@
 
 #include "base/error.h"
 
-enum { PUBLIC_BYTES = 32, SIGNATURE_BYTES = PROOF_GUEST_BYTES - PUBLIC_BYTES };
+enum { PUBLIC_BYTES = 32, SIGNATURE_BYTES = PROOF_CLIENT_BYTES - PUBLIC_BYTES };
 
 struct link {
     uint8_t binding[TLS_BINDING_BYTES];
-    struct key_id guest, member;
+    struct key_id client, member;
 };
 
-static struct link link_of(const struct tls_peer *peer, const struct key_id *guest,
+static struct link link_of(const struct tls_peer *peer, const struct key_id *client,
                            const struct key_id *member)
 {
-    struct link l = {.guest = *guest, .member = *member};
+    struct link l = {.client = *client, .member = *member};
 
     memcpy(l.binding, peer->binding, sizeof l.binding);
     return l;
@@ -35,8 +35,8 @@ static bool hmac(const void *key, size_t key_len, const void *data, size_t len,
 }
 
 /* Make the guest key from its seed. GnuTLS computes the public half only for a key in PKCS #8. */
-static gnutls_privkey_t guest_key_new(const uint8_t seed[PROOF_KEY_BYTES],
-                                      uint8_t ret_public[PUBLIC_BYTES])
+static gnutls_privkey_t client_key_new(const uint8_t seed[PROOF_KEY_BYTES],
+                                       uint8_t ret_public[PUBLIC_BYTES])
 {
     static const uint8_t head[] = {0x30, 0x2e, 0x02, 0x01, 0x00, 0x30, 0x05, 0x06, /* RFC 8410. */
                                    0x03, 0x2b, 0x65, 0x70, 0x04, 0x22, 0x04, 0x20};
@@ -64,16 +64,16 @@ static gnutls_privkey_t guest_key_new(const uint8_t seed[PROOF_KEY_BYTES],
 uint32_t proof_derive(const void *secret, size_t len, struct proof_keys *ret)
 {
     static const char id[] = "holdfast id", member[] = "holdfast member",
-                      guest[] = "holdfast guest";
+                      client[] = "holdfast guest";
     uint8_t long_id[PROOF_KEY_BYTES], public_key[PUBLIC_BYTES];
     struct proof_keys k;
 
     if (!hmac(secret, len, id, sizeof id - 1, long_id) ||
         !hmac(secret, len, member, sizeof member - 1, k.member_key) ||
-        !hmac(secret, len, guest, sizeof guest - 1, k.guest_seed))
+        !hmac(secret, len, client, sizeof client - 1, k.client_seed))
         return ERROR_NOT_SUPPORTED;
     memcpy(k.id, long_id, sizeof k.id);
-    gnutls_privkey_t key = guest_key_new(k.guest_seed, public_key);
+    gnutls_privkey_t key = client_key_new(k.client_seed, public_key);
     if (key == NULL)
         return ERROR_NOT_SUPPORTED;
     gnutls_privkey_deinit(key);
@@ -83,10 +83,10 @@ uint32_t proof_derive(const void *secret, size_t len, struct proof_keys *ret)
     return 0;
 }
 
-void proof_of_member(const uint8_t member_key[PROOF_KEY_BYTES], const struct tls_peer *guest,
+void proof_of_member(const uint8_t member_key[PROOF_KEY_BYTES], const struct tls_peer *client,
                      uint8_t ret[PROOF_MEMBER_BYTES])
 {
-    struct link l = link_of(guest, &guest->key, &guest->own);
+    struct link l = link_of(client, &client->key, &client->own);
 
     if (!hmac(member_key, PROOF_KEY_BYTES, &l, sizeof l, ret))
         memset(ret, 0, PROOF_MEMBER_BYTES); /* The guest refuses this. */
@@ -103,14 +103,14 @@ bool proof_is_of_member(const struct proof_keys *keys, const struct tls_peer *me
            proof_equal(proof, expected, sizeof expected);
 }
 
-void proof_of_guest(const struct proof_keys *keys, const struct tls_peer *member,
-                    uint8_t ret[PROOF_GUEST_BYTES])
+void proof_of_client(const struct proof_keys *keys, const struct tls_peer *member,
+                     uint8_t ret[PROOF_CLIENT_BYTES])
 {
     struct link l = link_of(member, &member->own, &member->key);
     gnutls_datum_t signature = {0};
 
-    memset(ret, 0, PROOF_GUEST_BYTES); /* The member refuses this. */
-    gnutls_privkey_t key = guest_key_new(keys->guest_seed, ret);
+    memset(ret, 0, PROOF_CLIENT_BYTES); /* The member refuses this. */
+    gnutls_privkey_t key = client_key_new(keys->client_seed, ret);
     if (key == NULL)
         return;
     if (gnutls_privkey_sign_data2(key, GNUTLS_SIGN_EDDSA_ED25519, 0,
@@ -121,11 +121,11 @@ void proof_of_guest(const struct proof_keys *keys, const struct tls_peer *member
     gnutls_privkey_deinit(key);
 }
 
-bool proof_is_of_guest(const uint8_t guest_digest[PROOF_KEY_BYTES], const struct tls_peer *guest,
-                       const void *proof, size_t len)
+bool proof_is_of_client(const uint8_t guest_digest[PROOF_KEY_BYTES], const struct tls_peer *client,
+                        const void *proof, size_t len)
 {
-    struct link l = link_of(guest, &guest->key, &guest->own);
-    uint8_t digest[PROOF_KEY_BYTES], copy[PROOF_GUEST_BYTES];
+    struct link l = link_of(client, &client->key, &client->own);
+    uint8_t digest[PROOF_KEY_BYTES], copy[PROOF_CLIENT_BYTES];
     gnutls_pubkey_t key;
 
     if (len != sizeof copy)

@@ -28,7 +28,7 @@ enum {
     PROOF_ID_BYTES = 16,
     PROOF_KEY_BYTES = 32,
     PROOF_MEMBER_BYTES = 32,
-    PROOF_GUEST_BYTES = 96,
+    PROOF_CLIENT_BYTES = 96,
     PROOF_SECRET_CHARS_MIN = 32, /* Of the bootstrap secret: whoever learns the id can guess. */
 };
 
@@ -37,7 +37,7 @@ struct proof_keys {
     uint8_t id[PROOF_ID_BYTES];
     uint8_t member_key[PROOF_KEY_BYTES];
     uint8_t guest_digest[PROOF_KEY_BYTES];
-    uint8_t guest_seed[PROOF_KEY_BYTES]; /* Never sent or stored. */
+    uint8_t client_seed[PROOF_KEY_BYTES]; /* Never sent or stored. */
 };
 
 /* Returns 0, or ERROR_NOT_SUPPORTED if this machine's GnuTLS forbids an algorithm. */
@@ -49,17 +49,17 @@ uint32_t proof_read_secret(const char *path, struct proof_keys *ret, char **ret_
 /* Compare in a time that does not depend on the contents. */
 bool proof_equal(const void *a, const void *b, size_t len);
 
-/* The member's side; `guest` is the other end of its connection. `proof` may be anything. */
-void proof_of_member(const uint8_t member_key[PROOF_KEY_BYTES], const struct tls_peer *guest,
+/* The member's side; `client` is the other end of its connection. `proof` may be anything. */
+void proof_of_member(const uint8_t member_key[PROOF_KEY_BYTES], const struct tls_peer *client,
                      uint8_t ret[PROOF_MEMBER_BYTES]);
-bool proof_is_of_guest(const uint8_t guest_digest[PROOF_KEY_BYTES], const struct tls_peer *guest,
-                       const void *proof, size_t len);
+bool proof_is_of_client(const uint8_t guest_digest[PROOF_KEY_BYTES], const struct tls_peer *client,
+                        const void *proof, size_t len);
 
-/* The guest's side; `member` is the other end of its connection. `proof` may be anything. */
+/* The client's side; `member` is the other end of its connection. `proof` may be anything. */
 bool proof_is_of_member(const struct proof_keys *keys, const struct tls_peer *member,
                         const void *proof, size_t len);
-void proof_of_guest(const struct proof_keys *keys, const struct tls_peer *member,
-                    uint8_t ret[PROOF_GUEST_BYTES]);
+void proof_of_client(const struct proof_keys *keys, const struct tls_peer *member,
+                     uint8_t ret[PROOF_CLIENT_BYTES]);
 
 /* ------------------------------------------------------- as parameters of calls */
 
@@ -91,7 +91,7 @@ struct proof_claim {
     enum proof_kind kind;
     uint8_t id[PROOF_ID_BYTES];
     bool has_proof;
-    uint8_t proof[PROOF_GUEST_BYTES];
+    uint8_t proof[PROOF_CLIENT_BYTES];
 };
 
 /* Read the claim in `params`, which may be anything. Returns false if it is malformed. */

@@ -40,11 +40,11 @@ const char *proof_refuse_member(const struct credential *c, const struct tls_pee
 
 void proof_sink_pairs(const struct credential *c, const struct tls_peer *member, struct sink *s)
 {
-    uint8_t proof[PROOF_GUEST_BYTES] = {0};
+    uint8_t proof[PROOF_CLIENT_BYTES] = {0};
 
     sink_kind(c, s);
     if (c->kind != PROOF_AUTHORITY)
-        proof_of_guest(&c->keys, member, proof);
+        proof_of_client(&c->keys, member, proof);
     sink_kv_bin(s, "proof", proof, sizeof proof);
 }
 

@@ -6,7 +6,7 @@
 #include "base/error.h"
 
 enum {
-    FORMAT = 'V', /* Tells a statement from anything else that a key signs. */
+    FORMAT = 'V', /* Distinguishes a statement from anything else that a key signs. */
     LENGTH_BYTES = 2,
     AT_KEY = 1,
     AT_NODE = AT_KEY + KEY_ID_BYTES,
@@ -108,7 +108,7 @@ bool voucher_has_signer(const struct bytes *chain, const struct key_id *key)
 }
 
 /* Follow the chain from `key` backwards, from each voucher to the one for its signer. So only the
- * signatures that matter are checked, and the first false one ends the search. */
+ * signatures that matter are checked, and the first false one stops the search. */
 bool voucher_leads_to(const void *chain, size_t len, const struct voucher_reader *reader,
                       const struct key_id *key, struct voucher *ret)
 {

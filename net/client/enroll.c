@@ -6,8 +6,8 @@
 
 enum { CONNECT_MS = 2000, PROVE_MS = 6000 };
 
-uint32_t guest_connect(const struct address *address, struct tls_key *key,
-                       const struct credential *credential, struct client **ret, char **ret_why)
+uint32_t enroll_connect(const struct address *address, struct tls_key *key,
+                        const struct credential *credential, struct client **ret, char **ret_why)
 {
     struct bytes params = BYTES_INIT;
     const struct value *answer;

@@ -35,7 +35,7 @@ uint32_t once_ask(struct once *o, struct client *c, unsigned timeout_ms, struct 
     return code;
 }
 
-/* True if `code` does not tell whether the call was applied. */
+/* True if `code` does not show whether the call was applied. */
 static bool is_open(const struct once *o, uint32_t code)
 {
     switch (code) {

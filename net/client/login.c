@@ -92,8 +92,8 @@ static uint32_t show(struct visit *v, struct login *l)
     return 0;
 }
 
-/* Call identity.get, once for each connection. The call tells nothing of the user. A refusal counts
- * as an empty answer. */
+/* Call identity.get, once for each connection. The call reveals nothing of the user. A refusal
+ * counts as an empty answer. */
 static uint32_t ask(struct visit *v)
 {
     static const struct value nothing = {.type = VALUE_NIL};
@@ -111,7 +111,7 @@ static uint32_t ask(struct visit *v)
     return RPC_S_SERVER_UNAVAILABLE;
 }
 
-/* ------------------------------------------------------------------ judging */
+/* ----------------------------------------------------------------- checking */
 
 static bool knows(const struct key_id *key, void *data)
 {
@@ -154,7 +154,7 @@ static bool authority_suffices(const struct visit *v, const struct login *l, con
     return (l == v->claimant || l->facts[LOGIN_KEY].count == 0) && names_node(l, subject);
 }
 
-/* Connect with `l`, and judge the peer of that very connection. Returns 0, STRANGER or an error. */
+/* Connect with `l`, and check the peer of that very connection. Returns 0, STRANGER or an error. */
 static uint32_t try_login(struct visit *v, struct login *l)
 {
     uint32_t code = show(v, l);

@@ -15,7 +15,7 @@
 #include "net/client/login.h"
 #include "net/client/login_file.h"
 
-enum { FOLDER_NAME_MAX = 64, NAMESAKES_MAX = 1000 };
+enum { DIR_NAME_MAX = 64, NAMESAKES_MAX = 1000 };
 
 const char *login_named_in(const char *where)
 {
@@ -175,9 +175,9 @@ static int make_dirs(struct arena *a, const char *folder, mode_t above)
 }
 
 /* A cluster's name comes from the network, and may be "../x". */
-static const char *folder_name(struct arena *a, const char *cluster)
+static const char *dir_name(struct arena *a, const char *cluster)
 {
-    char *name = arena_printf(a, "%.*s", FOLDER_NAME_MAX, cluster[0] != '\0' ? cluster : "cluster");
+    char *name = arena_printf(a, "%.*s", DIR_NAME_MAX, cluster[0] != '\0' ? cluster : "cluster");
 
     for (char *c = name; *c != '\0'; c++) {
         if (!isascii(*c) || !(isalnum(*c) || (c != name && strchr("-.", *c) != NULL)))
@@ -229,9 +229,9 @@ static bool supersedes(const struct login *l, struct login *old, const struct gi
 
 /* Set l->folder to that of a login that `l` supersedes, or else to a new directory below `home`.
  * Returns 0 or an errno. */
-static int take_folder(struct login *l, const char *home, const struct giver *giver)
+static int take_dir(struct login *l, const char *home, const struct giver *giver)
 {
-    const char *name = folder_name(l->arena, l->cluster);
+    const char *name = dir_name(l->arena, l->cluster);
     int rc = make_dirs(l->arena, home, 0700);
 
     for (unsigned n = 1; rc == 0 && n <= NAMESAKES_MAX; n++) {
@@ -264,7 +264,7 @@ static uint32_t save(struct login *l, const struct tls_key *key, const struct gi
     }
     /* A directory that the user names may be meant for a service, which must be able to reach
      * it. */
-    rc = l->folder[0] != '\0' ? make_dirs(l->arena, l->folder, 0755) : take_folder(l, home, giver);
+    rc = l->folder[0] != '\0' ? make_dirs(l->arena, l->folder, 0755) : take_dir(l, home, giver);
     if (rc == 0) {
         files = login_key_files(l);
         code = tls_key_save(key, &files, ret_text);

@@ -332,7 +332,7 @@ void login_update(const struct login *l, const char *address, const struct value
         login_take_list(now, answer);
         login_add(now, LOGIN_REACHED, address);
         encode(now, &after);
-        /* The file's time tells when the list was last compared. Only its owner may set that. */
+        /* The file's time shows when the list was last compared. Only its owner may set that. */
         if (before.len != after.len || memcmp(before.data, after.data, after.len) != 0 ||
             utimensat(AT_FDCWD, path_of(l, "nodes"), NULL, 0) != 0)
             replace_file(now, &after);

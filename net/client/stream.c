@@ -146,7 +146,7 @@ int client_stream_receive(struct client_stream *s, struct bytes *in, uint64_t de
 void client_stream_close(struct client_stream *s)
 {
     /* No close_notify is sent: frames show their own end, and a forked child that closes its copy
-     * of the client must not end its parent's connection. */
+     * of the client must not close its parent's connection. */
     if (s->session != NULL)
         s->engine->close(s->session);
     if (s->fd >= 0)

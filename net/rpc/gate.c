@@ -9,7 +9,7 @@
 
 enum {
     GREETING_BYTES = 512,
-    /* A peer opens a few connections at once. They are not closed to make room. */
+    /* A peer opens a few connections at once. They are not closed to free slots. */
     EXPECTED_CONNECTIONS = 8,
     PEER_REQUESTS_MAX = 8192,
     /* Without this limit, the kernel keeps megabytes for each client that does not read. */
@@ -148,7 +148,7 @@ void gate_greet(struct rpc_conn *c)
         stranger_enter(c, LANE_STRANGERS, "caller");
 }
 
-/* -------------------------------------------------------------------- room */
+/* ---------------------------------------------------------------- capacity */
 
 unsigned gate_conn_count(const struct rpc_gate *g)
 {
@@ -281,7 +281,7 @@ void rpc_gate_log_dropped(struct rpc_conn *c, const char *topic, const char *rea
     c->seat.gate->config.dropped(c, topic, reason, c->seat.gate->config.data);
 }
 
-/* -------------------------------------------------------------------- life */
+/* --------------------------------------------------------------- lifecycle */
 
 struct rpc_gate *rpc_gate_open(const struct rpc_gate_config *config)
 {

@@ -28,7 +28,7 @@ enum { RPC_GATE_TURN_US = 4000 };
 enum rpc_rank {
     RPC_RANK_STRANGER, /* Not known yet, or without permissions. Every connection begins so. */
     RPC_RANK_CLIENT,
-    RPC_RANK_LOCAL, /* A client for which room is kept: the machine's administrator. */
+    RPC_RANK_LOCAL, /* A client for which capacity is kept: the machine's administrator. */
     RPC_RANK_PEER,
 };
 
@@ -38,13 +38,13 @@ struct rpc_gate_limits {
     /* A share at one of these three limits is not read from; nothing is refused. A connection may
      * always have one small request under way, so that it never waits for another connection. */
     unsigned share_requests_max;    /* Requests received and not answered. */
-    size_t share_request_bytes_max; /* Their size. */
+    size_t share_request_bytes_max; /* Total size of those requests. */
     size_t share_unread_bytes_max;  /* Buffers; pauses only connections whose socket is full. */
     /* Beyond one of these three limits for buffers, the connection that holds most is closed. */
     size_t share_bytes_max, clients_bytes_max, strangers_bytes_max;
     size_t stranger_frame_bytes_max;
     unsigned message_ms;  /* To send the first message, or the rest of one that was begun. */
-    unsigned stranger_ms; /* A stranger's life, from its first message. */
+    unsigned stranger_ms; /* A stranger's time limit, from its first message. */
     unsigned unread_ms;   /* To take any byte of the output that waits. */
     unsigned idle_ms;     /* Without a message or a request under way. See rpc_gate_keep(). */
 };
@@ -76,7 +76,7 @@ void rpc_gate_close(struct rpc_gate *g);
 void rpc_server_set_gate(struct rpc_server *s, struct rpc_gate *g);
 
 /* Give `c` a rank. `share` names a client's share; a stranger's share is that of its host. A peer
- * stays a peer. Returns false, and changes nothing, if there is no room for one more client. */
+ * stays a peer. Returns false, and changes nothing, if there is no capacity for one more client. */
 bool rpc_gate_rank(struct rpc_conn *c, enum rpc_rank rank, const char *share);
 /* Count `c` as a subscriber, which may be idle for any time. Returns false, and changes nothing, if
  * its share has `share_max` others. */
@@ -84,7 +84,7 @@ bool rpc_gate_keep(struct rpc_conn *c, unsigned share_max);
 
 /* Call `work` once, in the time of the share that `r` came from. Use it to make an answer that has
  * waited for something: otherwise all such answers would be made in one loop iteration. `work` runs
- * at once if there is no gate. It also runs if the connection ends meanwhile. */
+ * at once if there is no gate. It also runs if the connection closes meanwhile. */
 void rpc_gate_defer(struct rpc_request *r, void (*work)(void *data), void *data);
 
 #endif

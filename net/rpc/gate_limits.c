@@ -10,7 +10,7 @@ enum {
     SESSION_BYTES = 32 << 10,
     RELIEF_BYTES = 2 << 20,
     /* Many short connections leave pages resident without ever holding much at once. Give memory
-     * back after RELIEF_ENDED have ended, in the first sweep that finds few more ended. */
+     * back after RELIEF_ENDED have closed, in the first sweep that finds few more closed. */
     RELIEF_ENDED = 256,
     CALM_ENDED_MAX = 8,
     SWEEP_MS_MAX = 1000,

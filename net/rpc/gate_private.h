@@ -1,6 +1,6 @@
 /* The inside of net/rpc/gate.h:
  *
- *   gate.c        shares, and which connection belongs to which; room
+ *   gate.c        shares, and which connection belongs to which; capacity
  *   gate_schedule.c   who is served when
  *   gate_limits.c requests, buffers and times */
 #ifndef HOLDFAST_NET_RPC_GATE_PRIVATE_H
@@ -38,7 +38,7 @@ struct rpc_share {
     char *name;
     struct rpc_gate *gate;
     struct lane *lane;
-    struct rpc_request *orphans; /* Unanswered requests of connections that have ended. */
+    struct rpc_request *orphans; /* Unanswered requests of connections that have closed. */
     struct rpc_conn *conns;      /* The oldest first. */
     struct rpc_conn *ready;
     unsigned conn_count, ready_count, kept_count, requests;
@@ -68,7 +68,7 @@ struct rpc_gate {
     uint64_t modest_until_ns;
 
     size_t peak_bytes; /* The most that connections have held since relieved() was last called. */
-    unsigned ended;    /* Connections that have ended since then, */
+    unsigned ended;    /* Connections that have closed since then, */
     unsigned ended_lately;                           /* and since the last sweep. */
     char peer_hosts[PEER_HOSTS_MAX][HOST_BYTES_MAX]; /* A ring. */
     unsigned peer_host_next;
@@ -100,7 +100,7 @@ void gate_sweep_start(struct rpc_gate *g);
 void gate_check_times(struct rpc_conn *c);
 /* Return whether more output must wait until the peer has read. */
 bool gate_is_backed_up(const struct rpc_conn *c);
-/* Let the connections of `s` go on that wait to send a large request, if there is room now. */
+/* Let the connections of `s` go on that wait to send a large request, if there is space now. */
 void share_unpark(struct rpc_share *s);
 
 #endif

@@ -174,7 +174,7 @@ static void conn_serve(struct rpc_conn *c)
     else if (c->state == RPC_OPEN)
         rpc_dispatch(c);
     if (seat->share == NULL)
-        return; /* `c` has ended, or is a peer's and has turns of its own. */
+        return; /* `c` has closed, or is a peer's and has turns of its own. */
     gate_unqueue(c);
     rpc_write_out(c);
     rpc_gate_account(c);

@@ -42,7 +42,7 @@ const char *tls_shown_read(const gnutls_datum_t *ders, unsigned count,
     if (wrong == NULL)
         *ret_key = chain.key;
     if (wrong == NULL && authority != NULL)
-        tls_chain_judge(&chain, authority->list, TLS_SERVER, ret_subject, &distrust);
+        tls_chain_check(&chain, authority->list, TLS_SERVER, ret_subject, &distrust);
     free(distrust);
     tls_chain_release(&chain);
     return wrong;

@@ -1,4 +1,4 @@
-/* Judges a client's certificates as net/tls/tls.h does, for a server that makes its TLS sessions by
+/* Checks a client's certificates as net/tls/tls.h does, for a server that makes its TLS sessions
  * itself. Any thread. */
 #ifndef HOLDFAST_NET_TLS_CHECK_CLIENT_CERTIFICATE_H
 #define HOLDFAST_NET_TLS_CHECK_CLIENT_CERTIFICATE_H

@@ -19,7 +19,7 @@ char *tls_own_fault(const struct tls_key *k)
     for (unsigned i = 0; i < 2 && k->authority != NULL && distrust == NULL; i++) {
         char *subject = NULL;
 
-        tls_chain_judge(&chain, k->authority, judges[i], &subject, &distrust);
+        tls_chain_check(&chain, k->authority, judges[i], &subject, &distrust);
         free(subject);
     }
     return distrust;

@@ -178,7 +178,7 @@ static int certificate_fill(gnutls_x509_crt_t certificate, gnutls_x509_privkey_t
                                                  GNUTLS_X509_NO_WELL_DEFINED_EXPIRATION);
     if (rc >= 0)
         rc = gnutls_x509_crt_set_key(certificate, secret);
-    /* The two identifiers let other TLS libraries tell certificates of one name apart. */
+    /* The two identifiers let other TLS libraries distinguish certificates of one name. */
     if (rc >= 0)
         rc = gnutls_x509_crt_get_key_id(certificate, 0, id, &id_len);
     if (rc >= 0)

@@ -77,7 +77,7 @@ static const char *distrust_text(unsigned status, enum tls_side side)
     return "its certificate does not verify against the CA";
 }
 
-void tls_chain_judge(struct tls_chain *chain, gnutls_x509_trust_list_t authority,
+void tls_chain_check(struct tls_chain *chain, gnutls_x509_trust_list_t authority,
                      enum tls_side side, char **ret_subject, char **ret_distrust)
 {
     gnutls_typed_vdata_st purpose = {

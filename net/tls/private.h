@@ -60,7 +60,7 @@ const char *tls_chain_read(struct tls_chain *chain, gnutls_session_t session);
 const char *tls_chain_fill(struct tls_chain *chain, const gnutls_datum_t *ders, unsigned count);
 void tls_chain_release(struct tls_chain *chain);
 /* Ask `authority` about the chain of the peer of `side`. Sets one of the two texts, to free. */
-void tls_chain_judge(struct tls_chain *chain, gnutls_x509_trust_list_t authority,
+void tls_chain_check(struct tls_chain *chain, gnutls_x509_trust_list_t authority,
                      enum tls_side side, char **ret_subject, char **ret_distrust);
 
 #endif

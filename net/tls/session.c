@@ -20,7 +20,7 @@ struct tls_session {
     enum tls_side side;
     struct bytes fed; /* From the peer; GnuTLS has taken the first `fed_start` bytes. */
     size_t fed_start;
-    size_t gathered_bytes; /* Taken by GnuTLS since the handshake ended, or it last gave data. */
+    size_t gathered_bytes; /* Taken by GnuTLS since the handshake finished, or it last gave data. */
     struct bytes *wire; /* Borrowed for the present call. */
     bool heard, foreign, shaken;
     const char *why; /* Static; NULL until the session fails. */
@@ -29,7 +29,7 @@ struct tls_session {
     char *subject, *distrust;
 };
 
-/* GnuTLS gathers a message of the handshake, of up to 16 MiB, before it looks at its length. Such a
+/* GnuTLS gathers a message of the handshake, of up to 16 MiB, before it checks its length. Such a
  * message may come after the handshake, too. */
 static ssize_t on_pull(gnutls_transport_ptr_t data, void *buffer, size_t size)
 {
@@ -73,8 +73,8 @@ static ssize_t on_push(gnutls_transport_ptr_t data, const void *buffer, size_t l
     return (ssize_t)len;
 }
 
-/* Read the peer's certificates just before GnuTLS checks the peer's signature. The handshake ends
- * well only if that signature is valid, so `chain` never names a key that was not proved. */
+/* Read the peer's certificates just before GnuTLS checks the peer's signature. The handshake
+ * succeeds only if that signature is valid, so `chain` never names a key that was not proved. */
 static int on_certificate_verify(gnutls_session_t gnutls, unsigned type, unsigned when,
                                  unsigned incoming, const gnutls_datum_t *message)
 {
@@ -163,7 +163,7 @@ static enum tls_result session_prove(struct tls_session *s)
     s->peer.key = s->chain.key;
     s->peer.own = s->key->id;
     if (s->key->authority != NULL)
-        tls_chain_judge(&s->chain, s->key->authority, s->side, &s->subject, &s->distrust);
+        tls_chain_check(&s->chain, s->key->authority, s->side, &s->subject, &s->distrust);
     s->peer.subject = s->subject;
     s->peer.distrust = s->distrust;
     tls_chain_release(&s->chain);

@@ -42,12 +42,12 @@ struct tls_engine {
     enum tls_result (*read)(struct tls_session *s, struct bytes *plain, struct bytes *wire);
     enum tls_result (*write)(struct tls_session *s, const void *data, size_t len,
                              struct bytes *wire);
-    /* Tell the peer that this side sends no more. */
+    /* Notify the peer that this side sends no more. */
     void (*finish)(struct tls_session *s, struct bytes *wire);
 
     /* Return whether the peer has sent any byte. */
     bool (*has_heard)(const struct tls_session *s);
-    /* Get what the handshake has proved; NULL before its end. */
+    /* Get what the handshake has proved; NULL until it completes. */
     const struct tls_peer *(*peer)(const struct tls_session *s);
     const char *(*why)(const struct tls_session *s);
 };

@@ -2,7 +2,7 @@
  *
  * Connections are TLS 1.3 only, without session tickets: a resumed session would carry an identity
  * past its removal. The handshake accepts every certificate, and a client without one. It proves
- * only that the peer holds the private key. The caller judges that key afterwards, so that a
+ * only that the peer holds the private key. The caller checks that key afterwards, so that a
  * refusal is a sentence with a remedy and not an alert.
  *
  * A key does not change, and may be used from any thread. */

@@ -183,7 +183,8 @@ static const char *token_fault(struct guest *g)
 
     if (i == NULL)
         return UNKNOWN;
-    if (!proof_is_of_guest(i->secrets.guest_digest, &g->tls, g->claim.proof, sizeof g->claim.proof))
+    if (!proof_is_of_client(i->secrets.guest_digest, &g->tls, g->claim.proof,
+                            sizeof g->claim.proof))
         return WRONG_PROOF;
     if (g->role == INVITE_NODE && i->role != INVITE_NODE)
         return arena_printf(a, "this token invites the user %s, not a node: use `holdfast login`",
@@ -231,8 +232,8 @@ bool guest_check_founder(struct guest *g)
     const char *fault = is_founder ? founder_fault(g) : NO_CLAIM;
 
     if (fault == NULL && g->claim.kind == PROOF_SECRET &&
-        !proof_is_of_guest(g->api->config.credential->keys.guest_digest, &g->tls, g->claim.proof,
-                           sizeof g->claim.proof))
+        !proof_is_of_client(g->api->config.credential->keys.guest_digest, &g->tls, g->claim.proof,
+                            sizeof g->claim.proof))
         fault = WRONG_PROOF;
     if (fault != NULL)
         guest_refuse(g, ERROR_ACCESS_DENIED, fault);

@@ -130,7 +130,7 @@ static uint32_t ask(struct asking *k, const char *seed, struct joined *ret)
     if (address_parse(seed, 0, &address) != 0)
         return ERROR_INVALID_PARAMETER;
     uint32_t code =
-        is_guest ? guest_connect(&address, keyring_own(k->keyring), &k->credential, &client, &text)
+        is_guest ? enroll_connect(&address, keyring_own(k->keyring), &k->credential, &client, &text)
                  : client_open(&address, CONNECT_MS, &client, &text);
     if (code == 0) {
         write_request(k, is_guest ? client_tls(client) : NULL, &request);

@@ -443,7 +443,7 @@ static int serve(struct driver *d, const struct driver_ops *ops)
 }
 
 /* Get a number that the guardian has put into the environment of a control. */
-static uint32_t env_number(const char *name)
+static uint32_t passed(const char *name)
 {
     const char *text = getenv(name);
 
@@ -498,8 +498,7 @@ int driver_main(int argc, char **argv, const struct driver_ops *ops)
     if (serves)
         return serve(&d, ops);
     if (controls)
-        return ops->control(&d, env_number("HOLDFAST_CONTROL_FUNCTION"),
-                            env_number("HOLDFAST_TIMEOUT_MS"));
+        return ops->control(&d, passed("HOLDFAST_CONTROL_FUNCTION"), passed("HOLDFAST_TIMEOUT_MS"));
     /* A guardian that is older than this program has left the kinds that it does not know. */
     if (holds_end(d.holds, true) && ops->clean_up != NULL)
         ops->clean_up(&d);

@@ -133,8 +133,7 @@ static void take_signals(struct child *w)
 /* Get the timeout for poll(). */
 static int patience_ms(const struct child *w)
 {
-    const uint64_t times[] = {w->undo_ms, w->output.look_ms, w->notify.report_ms,
-                              w->notify.stall_ms};
+    const uint64_t times[] = {w->undo_ms, w->output.look_ms, w->notify.send_ms, w->notify.stall_ms};
     uint64_t now_ms = clock_boot_ms(), first_ms = UINT64_MAX;
 
     for (size_t i = 0; i < sizeof times / sizeof times[0]; i++)

@@ -16,7 +16,7 @@ struct child_notify {
     bool ready;
     char status[GUARDIAN_TEXT_BYTES];
     uint64_t extended_ms; /* End of an extension that the monitor has not heard of. */
-    uint64_t report_ms;   /* When to send updates to the monitor. */
+    uint64_t send_ms;     /* When to send updates to the monitor. */
     uint64_t reported_ms;
     uint64_t stall_ms; /* When WATCHDOG=1 is overdue. */
 };

@@ -86,7 +86,7 @@ static void hear_line(struct child *w, char *line, uint64_t now_ms)
     } else {
         return;
     }
-    n->report_ms = n->reported_ms + REPORT_MS;
+    n->send_ms = n->reported_ms + REPORT_MS;
 }
 
 /* Returns false if no message was waiting. There is space for the credentials alone, so the kernel
@@ -133,13 +133,13 @@ static void send_summary(struct child *w, uint64_t now_ms)
 
     n->reported_ms = now_ms;
     if (!monitor_keeps_up(w)) {
-        n->report_ms = now_ms + REPORT_MS;
+        n->send_ms = now_ms + REPORT_MS;
         return;
     }
     m.detail = n->extended_ms > now_ms ? (int32_t)(n->extended_ms - now_ms) : 0;
     memcpy(m.text, n->status, sizeof m.text);
     child_send(w, &m);
-    n->report_ms = n->extended_ms = 0;
+    n->send_ms = n->extended_ms = 0;
 }
 
 void child_hear_service(struct child *w, bool now)
@@ -152,7 +152,7 @@ void child_hear_service(struct child *w, bool now)
     for (unsigned i = 0; i < MESSAGES_A_TURN && hear_one(w); i++)
         continue;
     now_ms = clock_boot_ms();
-    if (n->report_ms != 0 && (now || now_ms >= n->report_ms))
+    if (n->send_ms != 0 && (now || now_ms >= n->send_ms))
         send_summary(w, now_ms);
     if (n->stall_ms == 0 || now_ms < n->stall_ms)
         return;

@@ -22,7 +22,7 @@ static void check(const struct value *v)
     if (proof_refuse_member(&c, &peer, v) == NULL)
         abort();
     if (proof_read_claim(v, &claim) &&
-        proof_is_of_guest(c.keys.guest_digest, &peer, claim.proof, sizeof claim.proof))
+        proof_is_of_client(c.keys.guest_digest, &peer, claim.proof, sizeof claim.proof))
         abort();
 }
 

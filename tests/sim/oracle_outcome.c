@@ -36,7 +36,7 @@ struct call {
     /* The daemon of `source` that knows of the operation, and since when. */
     const struct process *informed;
     uint64_t informed_ns;
-    bool is_told;     /* That daemon has had the time to tell its monitor. */
+    bool is_sent;     /* That daemon has had the time to tell its monitor. */
     uint64_t decided; /* Index; 0: open. */
     enum outcome_result result;
     uint32_t code;
@@ -338,7 +338,7 @@ static void note_informed(struct call *k)
         k->informed = p;
         k->informed_ns = sim.now_ns;
     }
-    k->is_told = sim.now_ns - k->informed_ns > TELL_MS * MS;
+    k->is_sent = sim.now_ns - k->informed_ns > TELL_MS * MS;
 }
 
 void oracle_compare_outcomes(const struct cluster *c)
@@ -358,7 +358,7 @@ void oracle_compare_outcomes(const struct cluster *c)
 void oracle_judge_instruction(const struct run *r)
 {
     for (struct call *k = calls; k != NULL; k = k->next) {
-        const struct part *p = k->runs && k->is_told ? find_part(k, r->resource) : NULL;
+        const struct part *p = k->runs && k->is_sent ? find_part(k, r->resource) : NULL;
 
         if (p != NULL && p->stops == r && k->instruction != 0 && r->instruction != k->instruction)
             fail("%s is stopped without the instruction of [%" PRIu64 "], which %s knows", r->name,

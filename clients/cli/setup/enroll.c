@@ -111,7 +111,7 @@ static struct attempt ask(struct visit *v, const struct call *call, struct arena
 
     if (v->client == NULL)
         t.code =
-            guest_connect(&v->members.items[v->asked], v->key, &v->credential, &v->client, &why);
+            enroll_connect(&v->members.items[v->asked], v->key, &v->credential, &v->client, &why);
     if (t.code != 0) {
         t = (struct attempt){t.code, arena_printf(a, "%s", why), false};
         v->client = NULL;

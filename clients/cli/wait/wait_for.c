@@ -251,8 +251,8 @@ static bool is_over(const struct cli *cli)
     return cli->deadline_ms != 0 && clock_boot_ms() >= cli->deadline_ms;
 }
 
-static int report_reached(struct cli *cli, const struct goal *g, struct arena *a,
-                          const struct value *v, uint64_t begun_ms)
+static int show_reached(struct cli *cli, const struct goal *g, struct arena *a,
+                        const struct value *v, uint64_t begun_ms)
 {
     if (cli_has(cli, OPTION_JSON))
         return json_print_value(cli, v);
@@ -273,8 +273,8 @@ static const struct value *find_stayed(const struct goal *g, struct arena *a, co
     return strcmp(g->state, "Offline") == 0 || !is_on(g, text_field(a, v, "owner")) ? r : NULL;
 }
 
-static int report_stayed(struct cli *cli, const struct goal *g, struct arena *a,
-                         const struct value *v)
+static int show_stayed(struct cli *cli, const struct goal *g, struct arena *a,
+                       const struct value *v)
 {
     const struct value *r = outcome_stayed(v);
 
@@ -303,8 +303,7 @@ static int wait_for(struct cli *cli, struct goal *g)
         if (!settled)
             proof = (struct proof){.given = status == CLI_DONE && v->type != VALUE_ARRAY};
         if (settled && is_believed(cli, g, &proof, &a, v)) {
-            status =
-                reached ? report_reached(cli, g, &a, v, begun_ms) : report_stayed(cli, g, &a, v);
+            status = reached ? show_reached(cli, g, &a, v, begun_ms) : show_stayed(cli, g, &a, v);
             arena_release(&a);
             return status;
         }

@@ -6,7 +6,7 @@
 
 struct control {
     void *handle;          /* Of the object; of the cluster for a type. */
-    struct object *object; /* What `handle` stands for. */
+    struct object *object; /* The object that `handle` stands for. */
     struct subject subject;
     DWORD code;
     enum property_set set; /* For a code about properties. */

@@ -10,7 +10,7 @@
 
 enum property_set { PROPERTIES_READ_ONLY, PROPERTIES_COMMON, PROPERTIES_PRIVATE };
 
-/* What has properties. All borrowed. */
+/* An object with properties. All borrowed. */
 struct subject {
     struct session *session;
     enum handle_kind kind;      /* HANDLE_NONE: a resource type. */
@@ -23,7 +23,7 @@ struct subject {
 
 /* Append the properties of one set to `list`, whose layout is PROPLIST_WCHAR. */
 uint32_t properties_get(struct subject *of, enum property_set set, struct proplist_builder *list);
-/* Set the properties of `list`, all or none; with `only_check`, tell what that would return. A
+/* Set the properties of `list`, all or none; with `only_check`, report what that would return. A
  * property that has its value already is not set again. */
 uint32_t properties_set(struct subject *of, enum property_set set, struct proplist list,
                         bool only_check);

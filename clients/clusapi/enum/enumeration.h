@@ -26,7 +26,7 @@ struct enumeration {
     struct bytes items; /* struct item[] */
 };
 
-/* What an enumeration is opened for. */
+/* The parameters of an enumeration. */
 struct enumeration_request {
     void *handle;
     enum handle_kind kind; /* Of `handle`. */

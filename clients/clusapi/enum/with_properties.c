@@ -76,7 +76,7 @@ static uint32_t group_add(struct enumeration *e, struct session *s, const struct
     if (code == ERROR_SUCCESS)
         code = item_add(e, &of, wishes);
     arena_release(&a);
-    return code == ERROR_GROUP_NOT_FOUND ? ERROR_SUCCESS : code; /* It was deleted meanwhile. */
+    return code == ERROR_GROUP_NOT_FOUND ? ERROR_SUCCESS : code; /* Deleted meanwhile. */
 }
 
 static uint32_t resources_add(struct enumeration *e, struct session *s, const struct value *groups,

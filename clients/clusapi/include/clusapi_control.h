@@ -109,7 +109,7 @@ typedef struct CLUS_MAINTENANCE_MODE_INFO {
 
 /* ----------------------------------------------------------------- functions
  * All sizes count bytes. *lpBytesReturned is the size of the answer, also with ERROR_MORE_DATA. If
- * lpOutBuffer is NULL, a call that succeeds only tells that size. A list of properties is set whole
+ * lpOutBuffer is NULL, a call that succeeds only gives that size. A list of properties is set whole
  * or not at all. Any node serves any code, so hHostNode only has to be a node of the cluster. */
 
 DWORD WINAPI ClusterControl(HCLUSTER hCluster, HNODE hHostNode, DWORD dwControlCode,

@@ -2,7 +2,7 @@
  *
  * A port reports every change that is made after the registration has returned, in the cluster's
  * order. If its node fails, it goes on with another node and catches up. If it cannot catch up, it
- * says so, even if its filter does not ask for that: docs/api/c.md. Closing a handle ends the
+ * says so, even if its filter does not ask for that: docs/api/c.md. Closing a handle drops the
  * registrations that were made with it. */
 #ifndef HOLDFAST_CLUSAPI_NOTIFY_H
 #define HOLDFAST_CLUSAPI_NOTIFY_H
@@ -39,7 +39,7 @@ DWORD WINAPI GetClusterNotify(HCHANGE hChange, DWORD_PTR *lpdwNotifyKey, LPDWORD
 BOOL WINAPI CloseClusterNotifyPort(HCHANGE hChange);
 
 #if CLUSAPI_VERSION >= CLUSAPI_VERSION_WINDOWS8
-/* Ports of the second version work in the same way, and tell ids and new values, too. */
+/* Ports of the second version work in the same way, and report ids and new values, too. */
 HCHANGE WINAPI CreateClusterNotifyPortV2(HCHANGE hChange, HCLUSTER hCluster,
                                          NOTIFY_FILTER_AND_TYPE *Filters, DWORD dwFilterCount,
                                          DWORD_PTR dwNotifyKey);

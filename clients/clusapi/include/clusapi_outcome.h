@@ -1,5 +1,5 @@
 /* The outcome of an operation (docs/reference/operations.md, "Outcomes"). The state of a group
- * cannot tell that: it is Offline also after a stop that was cut short. Included by ClusAPI.h. */
+ * cannot show that: it is Offline also after a stop that was cut short. Included by ClusAPI.h. */
 #ifndef HOLDFAST_CLUSAPI_OUTCOME_H
 #define HOLDFAST_CLUSAPI_OUTCOME_H
 

@@ -1,12 +1,12 @@
 /* Property tables. Included by resapi.h.
  *
  * A table describes properties, and where a program's own structure, the parameter block, keeps
- * them. An item without a Name ends it. A string in a block is a pointer; a MULTI_SZ or a BINARY is
- * a pointer followed by a DWORD with its size. What these functions put into a block comes from
- * LocalAlloc.
+ * them. An item without a Name terminates it. A string in a block is a pointer; a MULTI_SZ or a
+ * BINARY is a pointer followed by a DWORD with its size. What these functions put into a block
+ * comes from LocalAlloc.
  *
  * A function with pcbBytesReturned and pcbRequired returns ERROR_MORE_DATA if the buffer is too
- * small, and the size in *pcbRequired. If the buffer is NULL, it only tells that size. */
+ * small, and the size in *pcbRequired. If the buffer is NULL, it only reports that size. */
 #ifndef HOLDFAST_RESAPI_TABLES_H
 #define HOLDFAST_RESAPI_TABLES_H
 

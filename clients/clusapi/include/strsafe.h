@@ -5,7 +5,7 @@
  * STRSAFE_E_INVALID_PARAMETER for NULL, a size of 0 or above STRSAFE_MAX_CCH, or a string without a
  * NUL in its buffer. Formats are those of windows_printf.h.
  *
- * The Ex functions also give the address of the NUL and the room that is left, including the NUL;
+ * The Ex functions also give the address of the NUL and the space that is left, including the NUL;
  * both pointers may be NULL. Names without W or A stand for the wide function. */
 #ifndef HOLDFAST_STRSAFE_H
 #define HOLDFAST_STRSAFE_H

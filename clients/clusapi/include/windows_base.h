@@ -18,7 +18,7 @@ HOLDFAST_EXPORTS_BEGIN
 DWORD WINAPI GetLastError(void);
 void WINAPI SetLastError(DWORD dwErrCode);
 
-/* Sleep forever if the time is INFINITE. A signal does not end the sleep. */
+/* Sleep forever if the time is INFINITE. A signal does not interrupt the sleep. */
 void WINAPI Sleep(DWORD dwMilliseconds);
 
 /* Milliseconds since the machine booted. */

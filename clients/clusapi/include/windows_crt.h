@@ -1,9 +1,9 @@
 /* Microsoft's extensions to the standard C library. Part of windows.h. Any thread.
  *
  * The functions with _s return 0, EINVAL for NULL or a size of 0, or ERANGE if the result does not
- * fit; then the buffer holds an empty text. They never end the program, as they do by default on
- * Windows. With a count of _TRUNCATE they keep what fits and return STRUNCATE. In C++ they take an
- * array without its size, too. */
+ * fit; then the buffer holds an empty text. They never terminate the program, as they do by default
+ * on Windows. With a count of _TRUNCATE they keep what fits and return STRUNCATE. In C++ they take
+ * an array without its size, too. */
 #ifndef HOLDFAST_WINDOWS_CRT_H
 #define HOLDFAST_WINDOWS_CRT_H
 

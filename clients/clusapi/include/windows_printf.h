@@ -3,7 +3,7 @@
  * - %s and %c take text of the function's own width, %S and %C of the other. %hs is always narrow;
  *   %ls and %ws are always wide.
  * - %I64d, %I32d and %Iu have 64 bits, 32 bits and the size of a pointer.
- * - %ld has 32 bits, as DWORD and LONG have; windows_stdio.h tells where it can have 64.
+ * - %ld has 32 bits, as DWORD and LONG have; windows_stdio.h shows where it can have 64.
  * - Narrow text is in the encoding of the program's locale; in the C locale it is UTF-8.
  * - Narrow and wide functions may write to the same stream.
  *
@@ -18,7 +18,7 @@
 
 #include "windows_crt.h"
 
-/* What the compiler knows of the arguments after a format: two bits for each of the first 32, the
+/* The kinds of the arguments after a format: two bits for each of the first 32, the
  * first argument in the lowest bits. */
 typedef unsigned long long holdfast_kinds;
 enum {
@@ -55,7 +55,7 @@ int vsnprintf_s(char *to, size_t size, size_t count, const char *format, va_list
 int _snwprintf_s(wchar_t *to, size_t size, size_t count, const wchar_t *format, ...);
 int _vsnwprintf_s(wchar_t *to, size_t size, size_t count, const wchar_t *format, va_list arguments);
 
-/* These write a NUL only if there is room for it, and return -1 if the text itself does not fit.
+/* These write a NUL only if there is space for it, and return -1 if the text itself does not fit.
  * With NULL and 0 they return the length. */
 int _snprintf(char *to, size_t size, const char *format, ...);
 int _vsnprintf(char *to, size_t size, const char *format, va_list arguments);
@@ -78,7 +78,7 @@ int WINAPI wvsprintfA(LPSTR to, LPCSTR format, va_list arguments);
 #define wvsprintf wvsprintfW
 
 /* These take the size of the buffer, in characters, after each pointer for %s, %c or %[. A string
- * that does not fit ends the scan, and leaves the buffer empty. %ld takes 32 bits. */
+ * that does not fit stops the scan, and leaves the buffer empty. %ld takes 32 bits. */
 int sscanf_s(const char *text, const char *format, ...);
 int swscanf_s(const wchar_t *text, const wchar_t *format, ...);
 

@@ -2,7 +2,7 @@
  * windows.h, unless HOLDFAST_C_PRINTF is defined.
  *
  * `%lu` is a DWORD of 32 bits in a source for Windows, and a long or uint64_t of 64 bits in one for
- * Linux. A variadic function cannot tell which it got. So the compiler passes the kinds of the
+ * Linux. A variadic function cannot know which it got. So the compiler passes the kinds of the
  * arguments along: by macros in C, by overloads in C++. The kinds also decide whether a string is
  * narrow or wide.
  *

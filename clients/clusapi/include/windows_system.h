@@ -137,9 +137,9 @@ void WINAPI OutputDebugStringA(LPCSTR lpOutputString);
 typedef BOOL(WINAPI *PHANDLER_ROUTINE)(DWORD CtrlType);
 
 /* Add or remove a handler of the signals above, up to 32. On a signal, a new thread calls the
- * handlers, the newest first, until one returns TRUE. Then the signal ends the process, unless it
- * is SIGINT or SIGQUIT and a handler returned TRUE. A NULL handler switches the ignoring of SIGINT.
- * Other signals that the process ignores, as under nohup, stay ignored. */
+ * handlers, the newest first, until one returns TRUE. Then the signal terminates the process,
+ * unless it is SIGINT or SIGQUIT and a handler returned TRUE. A NULL handler switches the ignoring
+ * of SIGINT. Other signals that the process ignores, as under nohup, stay ignored. */
 BOOL WINAPI SetConsoleCtrlHandler(PHANDLER_ROUTINE HandlerRoutine, BOOL Add);
 
 HOLDFAST_EXPORTS_END

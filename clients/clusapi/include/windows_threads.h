@@ -49,7 +49,7 @@ BOOL WINAPI TryEnterCriticalSection(LPCRITICAL_SECTION lpCriticalSection);
 void WINAPI LeaveCriticalSection(LPCRITICAL_SECTION lpCriticalSection);
 void WINAPI DeleteCriticalSection(LPCRITICAL_SECTION lpCriticalSection);
 
-/* An event without bManualReset is reset by the one wait that it ends. */
+/* An event without bManualReset is reset by the one wait that it wakes. */
 HANDLE WINAPI CreateEventW(LPSECURITY_ATTRIBUTES lpEventAttributes, BOOL bManualReset,
                            BOOL bInitialState, LPCWSTR lpName);
 HANDLE WINAPI CreateEventA(LPSECURITY_ATTRIBUTES lpEventAttributes, BOOL bManualReset,
@@ -75,7 +75,7 @@ HANDLE WINAPI CreateSemaphoreA(LPSECURITY_ATTRIBUTES lpSemaphoreAttributes, LONG
 BOOL WINAPI ReleaseSemaphore(HANDLE hSemaphore, LONG lReleaseCount, LPLONG lpPreviousCount);
 #define CreateSemaphore CreateSemaphoreW
 
-/* Start a thread; its handle is signalled once it has ended. The stack has at least the system's
+/* Start a thread; its handle is signalled once it has exited. The stack has at least the system's
  * default size. The id is that of gettid(). */
 HANDLE WINAPI CreateThread(LPSECURITY_ATTRIBUTES lpThreadAttributes, SIZE_T dwStackSize,
                            LPTHREAD_START_ROUTINE lpStartAddress, LPVOID lpParameter,
@@ -83,7 +83,7 @@ HANDLE WINAPI CreateThread(LPSECURITY_ATTRIBUTES lpThreadAttributes, SIZE_T dwSt
 /* Let a thread run that was made with CREATE_SUSPENDED. Returns 1, 0 if it ran, or (DWORD)-1. */
 DWORD WINAPI ResumeThread(HANDLE hThread);
 DECLSPEC_NORETURN void WINAPI ExitThread(DWORD dwExitCode);
-BOOL WINAPI GetExitCodeThread(HANDLE hThread, LPDWORD lpExitCode); /* STILL_ACTIVE until its end. */
+BOOL WINAPI GetExitCodeThread(HANDLE hThread, LPDWORD lpExitCode); /* STILL_ACTIVE while it runs. */
 DWORD WINAPI GetCurrentThreadId(void);
 uintptr_t _beginthreadex(void *security, unsigned stack_size, unsigned (*start)(void *),
                          void *argument, unsigned flags, unsigned *thread_id);

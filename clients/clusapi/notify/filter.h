@@ -4,7 +4,7 @@
 
 #include "clients/clusapi/notify/queue.h"
 
-/* Get the flag with which `r` is told of `n`; 0 if it is not told. */
+/* Get the flag with which `r` is notified of `n`; 0 if it is not notified. */
 uint64_t filter_match(enum port_version version, const struct registration *r,
                       const struct notice *n);
 /* Get the flag of `r` that asks for the closing of its handle; 0 if it has none. */

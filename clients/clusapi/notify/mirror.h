@@ -1,5 +1,5 @@
-/* A watch's cache of the cluster's objects. An event tells only the new state of one object.
- * Notifications also tell its former owner, its group and its type, even when it is deleted. One
+/* A watch's cache of the cluster's objects. An event reports only the new state of one object.
+ * Notifications also report its former owner, its group and its type, even when it is deleted. One
  * thread at a time. */
 #ifndef HOLDFAST_CLIENTS_CLUSAPI_NOTIFY_MIRROR_H
 #define HOLDFAST_CLIENTS_CLUSAPI_NOTIFY_MIRROR_H

@@ -20,7 +20,7 @@ uint32_t port_take(void *port, enum port_version version, DWORD wait_ms, notific
                    void *data);
 uint32_t port_event_new(void *port, HANDLE *ret);
 
-/* Tell all ports that the handle of an object was closed. */
+/* Notify all ports that the handle of an object was closed. */
 void ports_forget_handle(const void *handle);
 
 #endif

@@ -17,7 +17,7 @@ struct registered {
 };
 
 struct queued {
-    struct notification n; /* Its texts are in `texts`. */
+    struct notification n; /* The strings are in `texts`. */
     size_t bytes;
     struct queued *prev, *next;
     char texts[];
@@ -36,7 +36,7 @@ struct queue {
     struct registered *registrations;
     struct queued *waiting;
     size_t bytes;
-    struct queued *overflow; /* The notification that tells that later ones are dropped; or NULL. */
+    struct queued *overflow; /* The notification that later ones are dropped; or NULL. */
     bool closed;
     struct event *events;
 };
@@ -149,7 +149,7 @@ static void append(struct queue *q, const struct registration *r, uint64_t flag,
         events_update(q);
 }
 
-/* A loss is told whatever the filter is: a program that is not told would trust what it knows. */
+/* A loss is reported whatever the filter is, or the program would trust stale data. */
 static void loss_append(struct queue *q, const struct registration *r)
 {
     const struct notice loss = {.topic.type = CLUSTER_OBJECT_TYPE_CLUSTER,
@@ -164,7 +164,7 @@ static void loss_append(struct queue *q, const struct registration *r)
 static void put(struct queue *q, const struct registration *r, uint64_t flag,
                 const struct notice *n)
 {
-    /* Nothing follows the word of an overflow until the program has read it. What the program reads
+    /* An overflow notice stays last until the program has read it. What the program reads
      * from the cluster afterwards is then newer than all that was dropped. */
     if (q->overflow != NULL)
         return;
@@ -237,7 +237,7 @@ void queue_forget_handle(struct queue *q, const void *handle)
             at = &entry->next;
             continue;
         }
-        if (flag != 0) /* Even into a full queue: programs end their loops on it. */
+        if (flag != 0) /* Even into a full queue: programs exit their loops on it. */
             append(q, r, flag,
                    &(struct notice){.topic = r->topic,
                                     .id = r->id,

@@ -1,8 +1,8 @@
 /* The queue of a notification port, and the registrations that decide what gets into it.
  *
- * Changes are offered in the words of the second version of the API, which tell the most. A queue
+ * Changes are offered in the words of the second version of the API, which are the richest. A queue
  * of the first version translates them. The queue is bounded: when it is full, it keeps one
- * notification that tells of the loss. Any thread. */
+ * notification that reports the loss. Any thread. */
 #ifndef HOLDFAST_CLIENTS_CLUSAPI_NOTIFY_QUEUE_H
 #define HOLDFAST_CLIENTS_CLUSAPI_NOTIFY_QUEUE_H
 
@@ -25,12 +25,12 @@ struct topic {
 
 /* A change that is offered to a queue. All borrowed; texts that are NULL are empty. */
 struct notice {
-    struct topic topic; /* Whose registrations get it. */
+    struct topic topic; /* Selects the registrations to notify. */
     uint64_t flag;      /* One of the V2 flags of topic.type. */
     const char *id, *name, *parent_id, *type_name;
     const void *buffer;
     size_t buffer_len;
-    bool is_for_subtree; /* It is for the registrations at and below the key, not above. */
+    bool is_for_subtree; /* For the registrations at and below the key, not above. */
 };
 
 struct registration {
@@ -38,13 +38,13 @@ struct registration {
     void *source;       /* The watch whose changes it gets. */
     /* Objects of this type. In a port of the first version: what `handle` stands for. */
     struct topic topic;
-    bool covers_all; /* It was made with the cluster's handle: `topic` has only a type. */
+    bool covers_all; /* Made with the cluster's handle: `topic` has only a type. */
     uint64_t filter;
     DWORD_PTR key;
     const char *id; /* The object's id as text; a cluster's name. */
 };
 
-/* What a program takes from the queue. */
+/* An item that a program takes from the queue. */
 struct notification {
     DWORD_PTR key;
     CLUSTER_OBJECT_TYPE type;
@@ -67,7 +67,7 @@ void queue_close(struct queue *q);
 void queue_register(struct queue *q, const struct registration *r, const struct notice *first);
 /* Get the source of a registration that asks for the closing of `handle`; NULL if none does. */
 void *queue_awaits_closing(struct queue *q, const void *handle);
-/* Tell of the closing of `handle`, and end its registrations. */
+/* Report the closing of `handle`, and drop its registrations. */
 void queue_forget_handle(struct queue *q, const void *handle);
 
 /* Return whether the change `n` of `source` would be reported with more than a name. Only then is
@@ -80,7 +80,7 @@ enum loss {
     LOSS_OF_DETAILS,  /* Matters only to a port of the second version. */
     LOSS_OF_REGISTRY, /* Matters only to a registration for what is kept in the registry. */
 };
-/* Tell that changes of `source` were missed, if that matters to the program. */
+/* Report that changes of `source` were missed, if that matters to the program. */
 void queue_report_loss(struct queue *q, const void *source, enum loss loss);
 
 /* Wait for the next notification, and read it. Returns the result of `read`, WAIT_TIMEOUT, or

@@ -19,9 +19,9 @@ struct stream {
     struct connection connection;
     unsigned patience_ms;
     uint64_t epoch, position, registry_position;
-    uint64_t broken_ms; /* Since when no node serves; 0: one does, or that was told. */
-    /* What is to be handed out before anything else, in this order. */
-    bool tells_reconnect, tells_gap, tells_registry_gap;
+    uint64_t broken_ms; /* Since when no node serves; 0: one does, or that was reported. */
+    /* Items to deliver before anything else, in this order. */
+    bool reconnect_due, gap_due, registry_gap_due;
     pthread_mutex_t mutex; /* Protects what follows. */
     struct client *client; /* connection.client, while it follows events; else NULL. */
     bool stopped;
@@ -135,7 +135,7 @@ static bool reconnect(struct stream *s, struct arena *a)
                                   value_number(answer, "number") < s->position)) {
         s->epoch = value_number(answer, "epoch");
         s->position = value_number(answer, "number");
-        s->tells_gap = s->tells_registry_gap = true;
+        s->gap_due = s->registry_gap_due = true;
         code = ERROR_RETRY;
     }
     if (code != ERROR_SUCCESS) {
@@ -143,8 +143,8 @@ static bool reconnect(struct stream *s, struct arena *a)
         Sleep(PAUSE_MS);
         return false;
     }
-    s->tells_reconnect = true;
-    s->tells_registry_gap |= value_number(answer, "registry_number") != s->registry_position;
+    s->reconnect_due = true;
+    s->registry_gap_due |= value_number(answer, "registry_number") != s->registry_position;
     s->registry_position = value_number(answer, "registry_number");
     return true;
 }
@@ -171,7 +171,7 @@ static bool receive(struct stream *s, struct arena *a, enum stream_item *ret_ite
     }
     uint64_t number = value_number(*ret, "number");
     if (strcmp(method, "event") == 0 && number > s->position) {
-        /* What the caller reads after a gap is at least as new as this event. */
+        /* The state that the caller reads after a gap is at least as new as this event. */
         *ret_item = number == s->position + 1 ? STREAM_EVENT : STREAM_GAP;
         s->position = number;
         return true;
@@ -206,11 +206,11 @@ enum stream_item stream_next(struct stream *s, struct arena *a, const struct val
                 s->broken_ms = 0;
                 return STREAM_UNAVAILABLE;
             }
-        } else if (flag_take(&s->tells_reconnect)) {
+        } else if (flag_take(&s->reconnect_due)) {
             return STREAM_RECONNECTED;
-        } else if (flag_take(&s->tells_gap)) {
+        } else if (flag_take(&s->gap_due)) {
             return STREAM_GAP;
-        } else if (flag_take(&s->tells_registry_gap)) {
+        } else if (flag_take(&s->registry_gap_due)) {
             return STREAM_REGISTRY_GAP;
         } else if (receive(s, a, &item, ret)) {
             return item;

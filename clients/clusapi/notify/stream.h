@@ -43,7 +43,7 @@ uint64_t stream_position(const struct stream *s);
 /* Hand out no event up to this number. */
 void stream_skip(struct stream *s, uint64_t number);
 
-/* The read that tells the number of the newest event: stream_newest() takes it from the answer. */
+/* The read that gets the number of the newest event: stream_newest() takes it from the answer. */
 #define STREAM_NEWEST_CALL \
     ((struct call){.method = "events.list", .fields = TREE_OF(TREE_PAIR("limit", tree_uint(1)))})
 uint64_t stream_newest(const struct value *answer);

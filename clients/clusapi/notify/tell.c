@@ -5,17 +5,17 @@
 #include "clients/clusapi/session.h"
 #include "clients/clusapi/wide.h"
 
-static const char *parent_id(struct teller *t, const struct mirrored *o)
+static const char *parent_id(struct emitter *t, const struct mirrored *o)
 {
     return o->parent != 0 ? object_id_text(mirror_parent_kind(o->kind), o->parent, &t->arena) : "";
 }
 
-static struct mirrored *parent_of(const struct teller *t, const struct mirrored *o)
+static struct mirrored *parent_of(const struct emitter *t, const struct mirrored *o)
 {
     return mirror_find(&t->mirror, mirror_parent_kind(o->kind), o->parent);
 }
 
-struct notice notice_of(struct teller *t, const struct mirrored *o, uint64_t flag)
+struct notice notice_of(struct emitter *t, const struct mirrored *o, uint64_t flag)
 {
     return (struct notice){.topic = {filter_type_of(o->kind), o->id, o->name},
                            .flag = flag,
@@ -25,7 +25,7 @@ struct notice notice_of(struct teller *t, const struct mirrored *o, uint64_t fla
                            .type_name = o->type};
 }
 
-struct notice notice_of_cluster(struct teller *t, uint64_t flag)
+struct notice notice_of_cluster(struct emitter *t, uint64_t flag)
 {
     const char *name = session_cluster_name(t->session, &t->arena);
 
@@ -33,7 +33,7 @@ struct notice notice_of_cluster(struct teller *t, uint64_t flag)
         .topic = {CLUSTER_OBJECT_TYPE_CLUSTER, 0, name}, .flag = flag, .id = name, .name = name};
 }
 
-struct notice notice_of_state(struct teller *t, const struct mirrored *o)
+struct notice notice_of_state(struct emitter *t, const struct mirrored *o)
 {
     struct notice n = notice_of(t, o, filter_flags(filter_type_of(o->kind))->state);
 
@@ -42,21 +42,21 @@ struct notice notice_of_state(struct teller *t, const struct mirrored *o)
     return n;
 }
 
-void tell(struct teller *t, struct notice n, const void *buffer, size_t len)
+void emit(struct emitter *t, struct notice n, const void *buffer, size_t len)
 {
     n.buffer = buffer;
     n.buffer_len = len;
     queue_offer(t->queue, t->source, &n);
 }
 
-void tell_text(struct teller *t, struct notice n, const char *text)
+void emit_text(struct emitter *t, struct notice n, const char *text)
 {
     const WCHAR *wide = wide_from_utf8(text, &t->arena);
 
-    tell(t, n, wide, (wcslen(wide) + 1) * sizeof *wide);
+    emit(t, n, wide, (wcslen(wide) + 1) * sizeof *wide);
 }
 
-void tell_ids(struct teller *t, struct notice n, enum handle_kind kind, const struct bytes *ids)
+void emit_ids(struct emitter *t, struct notice n, enum handle_kind kind, const struct bytes *ids)
 {
     struct bytes texts = BYTES_INIT;
 
@@ -64,13 +64,13 @@ void tell_ids(struct teller *t, struct notice n, enum handle_kind kind, const st
         wide_append(&texts, object_id_text(kind, ((const uint64_t *)(const void *)ids->data)[i],
                                            &t->arena));
     wide_append(&texts, "");
-    tell(t, n, texts.data, texts.len);
+    emit(t, n, texts.data, texts.len);
     bytes_release(&texts);
 }
 
 /* ------------------------------------------------------------- properties */
 
-const struct value *teller_fetch(struct teller *t, const struct mirrored *o)
+const struct value *emitter_fetch(struct emitter *t, const struct mirrored *o)
 {
     const struct object object = {.handled.kind = o != NULL ? o->kind : HANDLE_CLUSTER,
                                   .session = t->session,
@@ -82,12 +82,12 @@ const struct value *teller_fetch(struct teller *t, const struct mirrored *o)
 }
 
 /* Append the properties `names` of `o` to `list`, as far as they can be read. */
-static void properties_fetch(struct teller *t, const struct mirrored *o, const char *const *names,
+static void properties_fetch(struct emitter *t, const struct mirrored *o, const char *const *names,
                              struct proplist_builder *list)
 {
     struct subject of = {.session = t->session,
                          .kind = o != NULL ? o->kind : HANDLE_CLUSTER,
-                         .answer = teller_fetch(t, o),
+                         .answer = emitter_fetch(t, o),
                          .arena = &t->arena};
     struct proplist_builder all;
 
@@ -101,7 +101,7 @@ static void properties_fetch(struct teller *t, const struct mirrored *o, const c
     proplist_builder_release(&all);
 }
 
-void tell_common(struct teller *t, const struct mirrored *o, const char *const *names)
+void emit_common(struct emitter *t, const struct mirrored *o, const char *const *names)
 {
     struct notice n = o != NULL ? notice_of(t, o, 0) : notice_of_cluster(t, 0);
     struct proplist_builder list;
@@ -110,11 +110,11 @@ void tell_common(struct teller *t, const struct mirrored *o, const char *const *
     proplist_builder_init(&list, PROPLIST_WCHAR);
     if (queue_wants_buffer(t->queue, t->source, &n))
         properties_fetch(t, o, names, &list);
-    tell(t, n, list.bytes.data, list.bytes.len);
+    emit(t, n, list.bytes.data, list.bytes.len);
     proplist_builder_release(&list);
 }
 
-void tell_name(struct teller *t, struct mirrored *o, const char *name)
+void emit_name(struct emitter *t, struct mirrored *o, const char *name)
 {
     struct proplist_builder list;
 
@@ -123,14 +123,14 @@ void tell_name(struct teller *t, struct mirrored *o, const char *name)
     mirror_rename(&t->mirror, o, name);
     proplist_builder_init(&list, PROPLIST_WCHAR);
     proplist_add_sz(&list, o->kind == HANDLE_NODE ? "NodeName" : "Name", name);
-    tell(t, notice_of(t, o, filter_flags(filter_type_of(o->kind))->common), list.bytes.data,
+    emit(t, notice_of(t, o, filter_flags(filter_type_of(o->kind))->common), list.bytes.data,
          list.bytes.len);
     proplist_builder_release(&list);
 }
 
-/* ------------------------------------------------------------------- life */
+/* -------------------------------------------------------------- lifecycle */
 
-static void membership_tell(struct teller *t)
+static void membership_emit(struct emitter *t)
 {
     struct bytes info = BYTES_INIT;
     DWORD head[] = {TRUE, 0}; /* HasQuorum: only a majority makes events. UpnodesSize. */
@@ -141,12 +141,12 @@ static void membership_tell(struct teller *t)
             bytes_append(&info, &(BYTE){(BYTE)n->id}, 1);
     head[1] = (DWORD)(info.len - sizeof head);
     memcpy(info.data, head, sizeof head);
-    tell(t, notice_of_cluster(t, CLUSTER_CHANGE_CLUSTER_MEMBERSHIP_V2), info.data, info.len);
+    emit(t, notice_of_cluster(t, CLUSTER_CHANGE_CLUSTER_MEMBERSHIP_V2), info.data, info.len);
     bytes_release(&info);
 }
 
 /* Get the type of a new group, if the port reports it. */
-static DWORD group_type(struct teller *t, const struct mirrored *group, const struct notice *n)
+static DWORD group_type(struct emitter *t, const struct mirrored *group, const struct notice *n)
 {
     struct proplist_builder list;
     DWORD type = ClusGroupTypeUnknown;
@@ -160,7 +160,7 @@ static DWORD group_type(struct teller *t, const struct mirrored *group, const st
     return type;
 }
 
-void tell_added(struct teller *t, const struct mirrored *o)
+void emit_added(struct emitter *t, const struct mirrored *o)
 {
     const struct type_flags *flags = filter_flags(filter_type_of(o->kind));
     const struct mirrored *parent = parent_of(t, o);
@@ -169,27 +169,27 @@ void tell_added(struct teller *t, const struct mirrored *o)
     n.topic = (struct topic){flags->added_to, o->parent, parent != NULL ? parent->name : ""};
     if (o->kind == HANDLE_RESOURCE) {
         n.parent_id = parent != NULL ? parent_id(t, parent) : "";
-        tell_text(t, n, parent_id(t, o));
+        emit_text(t, n, parent_id(t, o));
     } else {
-        tell(t, n, &(DWORD){o->kind == HANDLE_GROUP ? group_type(t, o, &n) : (DWORD)o->state},
+        emit(t, n, &(DWORD){o->kind == HANDLE_GROUP ? group_type(t, o, &n) : (DWORD)o->state},
              sizeof(DWORD));
     }
 }
 
-void tell_deleted(struct teller *t, struct mirrored *o)
+void emit_deleted(struct emitter *t, struct mirrored *o)
 {
     struct notice n = notice_of(t, o, filter_flags(filter_type_of(o->kind))->deleted);
 
     if (o->kind == HANDLE_RESOURCE) {
-        tell_text(t, n, parent_id(t, o));
-        tell_providers(t, o, &(struct bytes)BYTES_INIT);
+        emit_text(t, n, parent_id(t, o));
+        emit_providers(t, o, &(struct bytes)BYTES_INIT);
     } else {
-        tell(t, n, &o->state, sizeof o->state);
+        emit(t, n, &o->state, sizeof o->state);
     }
     mirror_remove(&t->mirror, o);
 }
 
-void tell_state(struct teller *t, struct mirrored *o, int state)
+void emit_state(struct emitter *t, struct mirrored *o, int state)
 {
     bool was_down = o->state == ClusterNodeDown;
 
@@ -201,21 +201,21 @@ void tell_state(struct teller *t, struct mirrored *o, int state)
         queue_offer(t->queue, t->source, &n);
     }
     if (o->kind == HANDLE_NODE && was_down != (state == ClusterNodeDown))
-        membership_tell(t);
+        membership_emit(t);
 }
 
 /* -------------------------------------------------------------- relations */
 
-/* Tell the parent of `o` that it has gained or lost `o`. */
-static void parent_tell(struct teller *t, const struct mirrored *o, uint64_t flag)
+/* Notify the parent of `o` that it has gained or lost `o`. */
+static void parent_emit(struct emitter *t, const struct mirrored *o, uint64_t flag)
 {
     const struct mirrored *parent = parent_of(t, o);
 
     if (parent != NULL)
-        tell_text(t, notice_of(t, parent, flag), object_id_text(o->kind, o->id, &t->arena));
+        emit_text(t, notice_of(t, parent, flag), object_id_text(o->kind, o->id, &t->arena));
 }
 
-void tell_parent(struct teller *t, struct mirrored *o, uint64_t parent)
+void emit_parent(struct emitter *t, struct mirrored *o, uint64_t parent)
 {
     bool is_group = o->kind == HANDLE_GROUP;
 
@@ -223,22 +223,22 @@ void tell_parent(struct teller *t, struct mirrored *o, uint64_t parent)
         o->parent = parent != 0 ? parent : o->parent;
         return;
     }
-    parent_tell(t, o,
+    parent_emit(t, o,
                 is_group ? (uint64_t)CLUSTER_CHANGE_NODE_GROUP_LOST_V2
                          : CLUSTER_CHANGE_GROUP_RESOURCE_LOST_V2);
     o->parent = parent;
-    parent_tell(t, o,
+    parent_emit(t, o,
                 is_group ? (uint64_t)CLUSTER_CHANGE_NODE_GROUP_GAINED_V2
                          : CLUSTER_CHANGE_GROUP_RESOURCE_GAINED_V2);
-    tell_text(t,
+    emit_text(t,
               notice_of(t, o,
                         is_group ? (uint64_t)CLUSTER_CHANGE_GROUP_OWNER_NODE_V2
                                  : CLUSTER_CHANGE_RESOURCE_OWNER_GROUP_V2),
               parent_id(t, o));
 }
 
-/* Tell the dependents of each resource that `ids` has, and `other` lacks. */
-static void dependents_tell(struct teller *t, const struct bytes *ids, const struct bytes *other)
+/* Report the dependents of each resource that `ids` has, and `other` lacks. */
+static void dependents_emit(struct emitter *t, const struct bytes *ids, const struct bytes *other)
 {
     for (size_t i = 0; i < ids->len / sizeof(uint64_t); i++) {
         uint64_t id = ((const uint64_t *)(const void *)ids->data)[i];
@@ -254,18 +254,18 @@ static void dependents_tell(struct teller *t, const struct bytes *ids, const str
              r = r->by_id.next)
             if (ids_have(&r->providers, id))
                 bytes_append(&dependents, &r->id, sizeof r->id);
-        tell_ids(t, n, HANDLE_RESOURCE, &dependents);
+        emit_ids(t, n, HANDLE_RESOURCE, &dependents);
         bytes_release(&dependents);
     }
 }
 
-void tell_providers(struct teller *t, struct mirrored *o, struct bytes *providers)
+void emit_providers(struct emitter *t, struct mirrored *o, struct bytes *providers)
 {
     struct bytes former = o->providers;
 
     o->providers = *providers;
     *providers = (struct bytes)BYTES_INIT;
-    dependents_tell(t, &former, &o->providers);
-    dependents_tell(t, &o->providers, &former);
+    dependents_emit(t, &former, &o->providers);
+    dependents_emit(t, &o->providers, &former);
     bytes_release(&former);
 }

@@ -33,7 +33,7 @@ static bool begins_with_any(const struct value *event, const char *key, const ch
     return false;
 }
 
-static uint64_t parent_in(const struct teller *t, enum handle_kind kind, const struct value *event)
+static uint64_t parent_in(const struct emitter *t, enum handle_kind kind, const struct value *event)
 {
     if (kind == HANDLE_RESOURCE)
         return value_number(event, "group_id");
@@ -44,14 +44,14 @@ static uint64_t parent_in(const struct teller *t, enum handle_kind kind, const s
 
 /* --------------------------------------------------------------- settings */
 
-static void owners_tell(struct teller *t, const struct mirrored *o)
+static void owners_emit(struct emitter *t, const struct mirrored *o)
 {
     struct notice n =
         notice_of(t, o,
                   o->kind == HANDLE_GROUP ? (uint64_t)CLUSTER_CHANGE_GROUP_PREFERRED_OWNERS_V2
                                           : CLUSTER_CHANGE_RESOURCE_POSSIBLE_OWNERS_V2);
     const struct value *now =
-        queue_wants_buffer(t->queue, t->source, &n) ? teller_fetch(t, o) : NULL;
+        queue_wants_buffer(t->queue, t->source, &n) ? emitter_fetch(t, o) : NULL;
     const struct value *preferred = value_get(now, "preferred"), *possible = NULL;
     struct bytes ids = BYTES_INIT;
 
@@ -66,24 +66,24 @@ static void owners_tell(struct teller *t, const struct mirrored *o)
         if (node != NULL)
             bytes_append(&ids, &node->id, sizeof node->id);
     }
-    tell_ids(t, n, HANDLE_NODE, &ids);
+    emit_ids(t, n, HANDLE_NODE, &ids);
     bytes_release(&ids);
 }
 
-static void dependencies_tell(struct teller *t, struct mirrored *o)
+static void dependencies_emit(struct emitter *t, struct mirrored *o)
 {
-    const struct value *now = teller_fetch(t, o);
+    const struct value *now = emitter_fetch(t, o);
     struct bytes providers = BYTES_INIT;
 
-    tell_text(t, notice_of(t, o, CLUSTER_CHANGE_RESOURCE_DEPENDENCIES_V2),
+    emit_text(t, notice_of(t, o, CLUSTER_CHANGE_RESOURCE_DEPENDENCIES_V2),
               tree_text_at(now, "expression"));
     mirror_resource_ids(&t->mirror, value_get(now, "providers"), &providers);
     if (now != NULL)
-        tell_providers(t, o, &providers);
+        emit_providers(t, o, &providers);
 }
 
 /* Get the names of the common properties of resources; NULL if the cluster does not answer. */
-static const struct value *common_names(struct teller *t)
+static const struct value *common_names(struct emitter *t)
 {
     static const struct call call = {.method = "type.get", .name = "dummy"};
     const struct value *type = NULL;
@@ -100,9 +100,9 @@ static bool is_private(const struct value *common, const char *name)
     return common != NULL && !name_equal(name, "PersistentState");
 }
 
-/* Tell what a `set` command has set. `text` lists that, unless the list was too long or the
- * functional level is too low: then all that it may have set is told. */
-static void settings_tell(struct teller *t, const struct mirrored *o, const char *text)
+/* Report what a `set` command has set. `text` lists that, unless the list was too long or the
+ * functional level is too low: then all that it may have set is reported. */
+static void settings_emit(struct emitter *t, const struct mirrored *o, const char *text)
 {
     enum handle_kind kind = o != NULL ? o->kind : HANDLE_CLUSTER;
     const struct value *common = kind == HANDLE_RESOURCE ? common_names(t) : NULL;
@@ -125,41 +125,41 @@ static void settings_tell(struct teller *t, const struct mirrored *o, const char
             names[count++] = item;
     }
     if (!is_whole || count > 0 || text[0] == '\0')
-        tell_common(t, o, count > 0 ? names : NULL);
+        emit_common(t, o, count > 0 ? names : NULL);
     if (has_private && o != NULL)
-        tell(t, notice_of(t, o, CLUSTER_CHANGE_RESOURCE_PRIVATE_PROPERTY_V2), NULL, 0);
+        emit(t, notice_of(t, o, CLUSTER_CHANGE_RESOURCE_PRIVATE_PROPERTY_V2), NULL, 0);
     if (has_owners && o != NULL)
-        owners_tell(t, o);
+        owners_emit(t, o);
 }
 
-static void configured_tell(struct teller *t, struct mirrored *o, const struct value *event)
+static void configured_emit(struct emitter *t, struct mirrored *o, const struct value *event)
 {
     const char *command = tree_text_at(event, "command");
 
     if (strstr(command, "-set") != NULL)
-        settings_tell(t, o, tree_text_at(event, "text"));
+        settings_emit(t, o, tree_text_at(event, "text"));
     else if (strstr(command, "depend") != NULL)
-        dependencies_tell(t, o);
+        dependencies_emit(t, o);
     else if (strstr(command, "-owner") != NULL)
-        owners_tell(t, o);
+        owners_emit(t, o);
     else if (o->kind != HANDLE_GROUP && o->kind != HANDLE_RESOURCE)
-        tell_common(t, o, NULL);
+        emit_common(t, o, NULL);
 }
 
 /* ----------------------------------------------------------------- events */
 
-static void cluster_event_tell(struct teller *t, const struct value *event)
+static void cluster_event_emit(struct emitter *t, const struct value *event)
 {
     if (answer_is(event, "cause", "level-raised")) {
-        tell(t, notice_of_cluster(t, CLUSTER_CHANGE_CLUSTER_UPGRADED_V2),
+        emit(t, notice_of_cluster(t, CLUSTER_CHANGE_CLUSTER_UPGRADED_V2),
              &(DWORD){CLUSTER_MAKE_VERSION(NT10_MAJOR_VERSION, 0)}, sizeof(DWORD));
     } else if (answer_is(event, "command", "cluster-set")) {
-        settings_tell(t, NULL, tree_text_at(event, "text"));
+        settings_emit(t, NULL, tree_text_at(event, "text"));
     } else if (answer_is(event, "command", "cluster-init")) {
         struct notice n = notice_of_cluster(t, CLUSTER_CHANGE_CLUSTER_RENAME_V2);
 
         n.name = tree_text_at(event, "name");
-        tell(t, n, NULL, 0);
+        emit(t, n, NULL, 0);
     }
 }
 
@@ -169,7 +169,7 @@ static bool is_move(const struct value *event)
 }
 
 /* Return whether the object of `event`, which the mirror lacks, belongs into it. */
-static bool is_new(const struct teller *t, enum handle_kind kind, const struct value *event)
+static bool is_new(const struct emitter *t, enum handle_kind kind, const struct value *event)
 {
     const struct mirrored *namesake =
         mirror_find_name(&t->mirror, kind, tree_text_at(event, "name"));
@@ -182,7 +182,7 @@ static bool is_new(const struct teller *t, enum handle_kind kind, const struct v
            begins_with_any(event, "cause", kind == HANDLE_NODE ? "joined node-up" : "created");
 }
 
-static struct mirrored *new_object_tell(struct teller *t, enum handle_kind kind,
+static struct mirrored *new_object_emit(struct emitter *t, enum handle_kind kind,
                                         const struct value *event)
 {
     struct mirrored *replaced =
@@ -190,7 +190,7 @@ static struct mirrored *new_object_tell(struct teller *t, enum handle_kind kind,
                             : NULL;
 
     if (replaced != NULL) /* See is_deleted(). */
-        tell_deleted(t, replaced);
+        emit_deleted(t, replaced);
     struct mirrored *o =
         mirror_add(&t->mirror, kind, value_number(event, "id"), tree_text_at(event, "name"));
     const char *type = NULL;
@@ -200,32 +200,32 @@ static struct mirrored *new_object_tell(struct teller *t, enum handle_kind kind,
     if (kind == HANDLE_RESOURCE)
         type_name_of(t->session, event, &t->arena, &type);
     o->type = xstrdup(type);
-    tell_added(t, o);
-    if (kind == HANDLE_RESOURCE && o->parent == 0) /* It was deleted before the event was sent. */
+    emit_added(t, o);
+    if (kind == HANDLE_RESOURCE && o->parent == 0) /* Deleted before the event was sent. */
         queue_report_loss(t->queue, t->source, LOSS_OF_DETAILS);
     return o;
 }
 
-/* Tell the group of the resource `o`. An event has the group that the resource was in when the
- * event was sent. So a move that is told late may seem to lead to where the resource is already. */
-static void group_tell(struct teller *t, struct mirrored *o, const struct value *event)
+/* Report the group of the resource `o`. An event has the group that the resource was in when the
+ * event was sent. So a move that is reported late may seem to lead to its current group. */
+static void group_emit(struct emitter *t, struct mirrored *o, const struct value *event)
 {
     uint64_t group = parent_in(t, o->kind, event);
 
-    if (o->parent == 0) /* Its group was created or renamed while the mirror was read. */
+    if (o->parent == 0) /* The group was created or renamed while the mirror was read. */
         o->parent = group;
     if (!is_move(event) || value_number(event, "from_code") != value_number(event, "to_code"))
         return;
     if (group != 0 && group != o->parent)
-        tell_parent(t, o, group);
+        emit_parent(t, o, group);
     else
-        tell_text(t, notice_of(t, o, CLUSTER_CHANGE_RESOURCE_OWNER_GROUP_V2),
+        emit_text(t, notice_of(t, o, CLUSTER_CHANGE_RESOURCE_OWNER_GROUP_V2),
                   notice_of(t, o, 0).parent_id);
 }
 
-/* Tell the states that have changed with that of `node`, and that have no events: the cluster
+/* Report the states that have changed with that of `node`, and that have no events: the cluster
  * records those of only a few of a node's interfaces (docs/reference/networks.md). */
-static void unrecorded_links_tell(struct teller *t, const struct mirrored *node)
+static void unrecorded_links_emit(struct emitter *t, const struct mirrored *node)
 {
     enum { RECORDED = 4 };
     unsigned count = 0;
@@ -246,27 +246,27 @@ static void unrecorded_links_tell(struct teller *t, const struct mirrored *node)
             if (o != NULL && answer_is(&all->items[i], "node", node->name))
                 o->parent = node->id;
             if (o != NULL && o->state != state)
-                tell_state(t, o, state);
+                emit_state(t, o, state);
         }
     }
 }
 
-static void state_tell(struct teller *t, struct mirrored *o, const struct value *event)
+static void state_emit(struct emitter *t, struct mirrored *o, const struct value *event)
 {
     int state = (int)value_number(event, "to_code");
 
     if ((o->kind == HANDLE_NETWORK || o->kind == HANDLE_INTERFACE) && o->state == state)
-        return; /* unrecorded_links_tell() has told it. */
-    tell_state(t, o, state);
+        return; /* unrecorded_links_emit() has reported it. */
+    emit_state(t, o, state);
     if (o->kind == HANDLE_NODE)
-        unrecorded_links_tell(t, o);
+        unrecorded_links_emit(t, o);
 }
 
 /* A node that is evicted to be replaced stays a member until it comes back with another id. */
-static bool is_deleted(struct teller *t, const struct mirrored *o, const struct value *event)
+static bool is_deleted(struct emitter *t, const struct mirrored *o, const struct value *event)
 {
     if (o->kind == HANDLE_NODE && answer_is(event, "cause", "evicted"))
-        return value_number(teller_fetch(t, o), "id") != o->id;
+        return value_number(emitter_fetch(t, o), "id") != o->id;
     return answer_is(event, "cause", "deleted");
 }
 
@@ -280,55 +280,56 @@ static bool changes_status(enum handle_kind kind, const struct value *event)
     return begins_with_any(event, "cause", "locked unlocked embedded-");
 }
 
-void tell_event(struct teller *t, const struct value *event)
+void emit_event(struct emitter *t, const struct value *event)
 {
     static const char *const status[] = {"StatusInformation", "NodeDrainStatus", NULL};
     enum handle_kind kind = kind_of(event);
 
     if (kind == HANDLE_CLUSTER)
-        cluster_event_tell(t, event);
+        cluster_event_emit(t, event);
     if (kind == HANDLE_CLUSTER || kind == HANDLE_NONE)
         return;
     struct mirrored *o = mirror_find(&t->mirror, kind, value_number(event, "id"));
     if (o == NULL && is_new(t, kind, event))
-        o = new_object_tell(t, kind, event);
+        o = new_object_emit(t, kind, event);
     if (o == NULL) /* The mirror is newer than the event: the object was deleted later. */
         return;
-    tell_name(t, o, tree_text_at(event, "name"));
+    emit_name(t, o, tree_text_at(event, "name"));
     if (kind == HANDLE_RESOURCE)
-        group_tell(t, o, event);
+        group_emit(t, o, event);
     else
-        tell_parent(t, o, parent_in(t, kind, event));
+        emit_parent(t, o, parent_in(t, kind, event));
     if (value_number(event, "from_code") != value_number(event, "to_code"))
-        state_tell(t, o, event);
+        state_emit(t, o, event);
     else if (answer_is(event, "cause", "configured"))
-        configured_tell(t, o, event);
+        configured_emit(t, o, event);
     if (changes_status(kind, event))
-        tell_common(t, o, status);
+        emit_common(t, o, status);
     if (is_deleted(t, o, event))
-        tell_deleted(t, o);
+        emit_deleted(t, o);
 }
 
 /* ------------------------------------------------------------ after a gap */
 
 /* Resources are deleted before their groups. */
-static void deletions_tell(struct teller *t, const struct mirror *now, const enum handle_kind *kind)
+static void deletions_emit(struct emitter *t, const struct mirror *now,
+                           const enum handle_kind *kind)
 {
     if (*kind == HANDLE_NONE)
         return;
-    deletions_tell(t, now, kind + 1);
+    deletions_emit(t, now, kind + 1);
     for (struct mirrored *o = t->mirror.by_id[*kind], *next; o != NULL; o = next) {
         next = o->by_id.next;
         if (mirror_find(now, *kind, o->id) == NULL)
-            tell_deleted(t, o);
+            emit_deleted(t, o);
     }
 }
 
-void tell_differences(struct teller *t, struct mirror *now)
+void emit_differences(struct emitter *t, struct mirror *now)
 {
     /* Deletions come first: a new object may have the name of a deleted one, and a port of the
-     * first version tells only names. */
-    deletions_tell(t, now, mirror_kinds);
+     * first version reports only names. */
+    deletions_emit(t, now, mirror_kinds);
     for (const enum handle_kind *kind = mirror_kinds; *kind != HANDLE_NONE; kind++) {
         for (struct mirrored *n = now->by_id[*kind]; n != NULL; n = n->by_id.next) {
             struct mirrored *o = mirror_find(&t->mirror, *kind, n->id);
@@ -338,13 +339,13 @@ void tell_differences(struct teller *t, struct mirror *now)
                 o->parent = n->parent;
                 o->state = n->state;
                 o->type = xstrdup(n->type);
-                tell_added(t, o);
+                emit_added(t, o);
             }
-            tell_name(t, o, n->name);
-            tell_parent(t, o, n->parent);
-            tell_providers(t, o, &n->providers);
+            emit_name(t, o, n->name);
+            emit_parent(t, o, n->parent);
+            emit_providers(t, o, &n->providers);
             if (o->state != n->state)
-                tell_state(t, o, n->state);
+                emit_state(t, o, n->state);
         }
     }
 }

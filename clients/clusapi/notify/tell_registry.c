@@ -12,19 +12,19 @@ static bool is_about_value(const struct value *change)
     return answer_is(change, "do", "set") || answer_is(change, "do", "delete");
 }
 
-/* Tell the keys that were deleted with `path` that their subkeys and values are gone. */
-static void subtree_tell(struct teller *t, const char *path)
+/* Notify the keys that were deleted with `path` that their subkeys and values are gone. */
+static void subtree_emit(struct emitter *t, const char *path)
 {
     struct notice n = {.topic = {CLUSTER_OBJECT_TYPE_REGISTRY, 0, path}, .is_for_subtree = true};
 
     n.flag = CLUSTER_CHANGE_REGISTRY_NAME_V2;
-    tell(t, n, NULL, 0);
+    emit(t, n, NULL, 0);
     n.flag = CLUSTER_CHANGE_REGISTRY_VALUE_V2;
-    tell(t, n, NULL, 0);
+    emit(t, n, NULL, 0);
 }
 
-/* Tell the change of a value to its key, and that of a key to the key above. */
-static void key_tell(struct teller *t, const struct value *change)
+/* Report the change of a value to its key, and that of a key to the key above. */
+static void key_emit(struct emitter *t, const struct value *change)
 {
     const char *path = tree_text_at(change, "key"), *last = strrchr(path, '\\');
     struct notice n = {.topic = {CLUSTER_OBJECT_TYPE_REGISTRY, 0, path},
@@ -34,9 +34,9 @@ static void key_tell(struct teller *t, const struct value *change)
         n.topic.name = arena_strndup(&t->arena, path, last != NULL ? (size_t)(last - path) : 0);
         n.flag = CLUSTER_CHANGE_REGISTRY_NAME_V2;
     }
-    tell(t, n, NULL, 0);
+    emit(t, n, NULL, 0);
     if (answer_is(change, "do", "delete-key"))
-        subtree_tell(t, path);
+        subtree_emit(t, path);
 }
 
 static struct notice notice_of_type(const char *name)
@@ -47,7 +47,7 @@ static struct notice notice_of_type(const char *name)
 
 /* Make a notice about the object whose key is `path`, or has `path` below it: *ret_rest is what
  * follows. False if there is no such object. */
-static bool owner_find(struct teller *t, const char *path, struct notice *ret,
+static bool owner_find(struct emitter *t, const char *path, struct notice *ret,
                        const char **ret_rest)
 {
     const char *rest = NULL;
@@ -67,9 +67,9 @@ static bool owner_find(struct teller *t, const char *path, struct notice *ret,
     return o != NULL || (kind == HANDLE_NONE && len > 0);
 }
 
-/* Tell the values that `changes` sets in one key, from position `at` on, as a property list.
+/* Report the values that `changes` sets in one key, from position `at` on, as a property list.
  * Returns the position of the last change of that key. */
-static uint32_t values_tell(struct teller *t, struct notice n, const struct value *changes,
+static uint32_t values_emit(struct emitter *t, struct notice n, const struct value *changes,
                             uint32_t at)
 {
     const char *path = tree_text_at(&changes->items[at], "key");
@@ -84,13 +84,13 @@ static uint32_t values_tell(struct teller *t, struct notice n, const struct valu
         key_value_decode(&changes->items[at], &t->arena, &v);
         key_value_add_to_list(&v, &list);
     }
-    tell(t, n, list.bytes.data, list.bytes.len);
+    emit(t, n, list.bytes.data, list.bytes.len);
     proplist_builder_release(&list);
     return at - 1;
 }
 
 /* Note the name of a type that a program has made, which is written after the resource exists. */
-static void type_name_note(struct teller *t, uint64_t resource, const struct value *change)
+static void type_name_note(struct emitter *t, uint64_t resource, const struct value *change)
 {
     struct mirrored *o = mirror_find(&t->mirror, HANDLE_RESOURCE, resource);
     struct key_value v = {0};
@@ -103,8 +103,8 @@ static void type_name_note(struct teller *t, uint64_t resource, const struct val
     o->type = name;
 }
 
-/* Tell what the change at `at` means for an object. Returns the last position that was told. */
-static uint32_t owner_tell(struct teller *t, const struct value *changes, uint32_t at)
+/* Report what the change at `at` means for an object. Returns the last position reported. */
+static uint32_t owner_emit(struct emitter *t, const struct value *changes, uint32_t at)
 {
     const struct value *change = &changes->items[at];
     const char *rest = "";
@@ -120,42 +120,42 @@ static uint32_t owner_tell(struct teller *t, const struct value *changes, uint32
         type_name_note(t, n.topic.id, change);
     if (is_type && answer_is(change, "do", "delete-key")) {
         n.flag = flags->deleted;
-        tell(t, n, NULL, 0);
+        emit(t, n, NULL, 0);
     } else if (is_type && is_about_value(change)) {
         bool is_new = name_equal(tree_text_at(change, "value"), "DllName");
 
         n.flag = is_new ? flags->added : flags->common;
         n.topic.type = is_new ? flags->added_to : n.topic.type;
-        return values_tell(t, n, changes, at);
+        return values_emit(t, n, changes, at);
     } else if (is_about_value(change) && name_equal(rest, PARAMETERS) &&
                n.topic.type != CLUSTER_OBJECT_TYPE_RESOURCE) {
         n.flag = flags->private;
-        return values_tell(t, n, changes, at);
+        return values_emit(t, n, changes, at);
     } else if (answer_is(change, "do", "delete-key") &&
                (rest[0] == '\0' || name_equal(rest, PARAMETERS)) &&
                n.topic.type != CLUSTER_OBJECT_TYPE_RESOURCE) {
         n.flag = flags->private;
-        tell(t, n, NULL, 0);
+        emit(t, n, NULL, 0);
     }
     return at;
 }
 
-void tell_registry(struct teller *t, const struct value *changes)
+void emit_registry(struct emitter *t, const struct value *changes)
 {
     const struct notice batch = {.topic = {CLUSTER_OBJECT_TYPE_REGISTRY, 0, ""},
                                  .flag = PORT_BATCHES};
 
     for (uint32_t i = 0; i < changes->len; i++)
-        key_tell(t, &changes->items[i]);
+        key_emit(t, &changes->items[i]);
     for (uint32_t i = 0; i < changes->len; i++)
-        i = owner_tell(t, changes, i);
+        i = owner_emit(t, changes, i);
     if (queue_wants_buffer(t->queue, t->source, &batch)) {
         struct bytes encoded = BYTES_INIT;
         struct msgpack_sink m;
 
         msgpack_sink_init(&m, &encoded);
         sink_value(&m.sink, changes);
-        tell(t, batch, encoded.data, encoded.len);
+        emit(t, batch, encoded.data, encoded.len);
         bytes_release(&encoded);
     }
 }

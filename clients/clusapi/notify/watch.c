@@ -16,8 +16,8 @@ struct watch {
     atomic_bool closed;
     pthread_mutex_t mutex; /* Protects what follows. The thread holds it while it tells a change. */
     pthread_cond_t advanced;
-    struct teller teller;
-    uint64_t position; /* The events up to this number were told. */
+    struct emitter emitter;
+    uint64_t position; /* The events up to this number were reported. */
 };
 
 static void watch_free(struct handled *h)
@@ -25,9 +25,9 @@ static void watch_free(struct handled *h)
     struct watch *w = (struct watch *)h;
 
     stream_free(w->stream);
-    mirror_release(&w->teller.mirror);
-    handled_release(w->teller.queue);
-    session_release(w->teller.session);
+    mirror_release(&w->emitter.mirror);
+    handled_release(w->emitter.queue);
+    session_release(w->emitter.session);
     pthread_cond_destroy(&w->advanced);
     pthread_mutex_destroy(&w->mutex);
     free(w);
@@ -41,7 +41,7 @@ static uint32_t newest_fetch(struct watch *w, unsigned wait_ms, uint64_t *ret)
     struct call call = STREAM_NEWEST_CALL;
 
     call.within_ms = wait_ms;
-    uint32_t code = session_call(w->teller.session, &call, &a, &answer);
+    uint32_t code = session_call(w->emitter.session, &call, &a, &answer);
     if (code == ERROR_SUCCESS)
         *ret = stream_newest(answer);
     arena_release(&a);
@@ -49,13 +49,13 @@ static uint32_t newest_fetch(struct watch *w, unsigned wait_ms, uint64_t *ret)
 }
 
 /* Read the mirror again after a gap, for as long as it takes. False if the watch was closed. Skip
- * the events that are older than the new mirror: they would tell the past after the present. */
+ * the events that are older than the new mirror: they would report the past after the present. */
 static bool mirror_reload(struct watch *w, struct mirror *ret)
 {
     uint64_t newest = 0;
 
     while (!w->closed && (newest_fetch(w, SESSION_CALL_MS, &newest) != ERROR_SUCCESS ||
-                          mirror_load(ret, w->teller.session) != ERROR_SUCCESS)) {
+                          mirror_load(ret, w->emitter.session) != ERROR_SUCCESS)) {
         mirror_release(ret);
         Sleep(RELOAD_PAUSE_MS);
     }
@@ -63,28 +63,28 @@ static bool mirror_reload(struct watch *w, struct mirror *ret)
     return !w->closed;
 }
 
-static void item_tell(struct teller *t, enum stream_item item, const struct value *value,
+static void item_emit(struct emitter *t, enum stream_item item, const struct value *value,
                       struct mirror *now)
 {
     switch (item) {
     case STREAM_EVENT:
-        tell_event(t, value);
+        emit_event(t, value);
         break;
     case STREAM_REGISTRY:
-        tell_registry(t, value);
+        emit_registry(t, value);
         break;
     case STREAM_GAP:
         queue_report_loss(t->queue, t->source, LOSS_OF_EVENTS);
-        tell_differences(t, now);
+        emit_differences(t, now);
         break;
     case STREAM_REGISTRY_GAP:
         queue_report_loss(t->queue, t->source, LOSS_OF_REGISTRY);
         break;
     case STREAM_RECONNECTED:
-        tell(t, notice_of_cluster(t, CLUSTER_CHANGE_CLUSTER_RECONNECT_V2), NULL, 0);
+        emit(t, notice_of_cluster(t, CLUSTER_CHANGE_CLUSTER_RECONNECT_V2), NULL, 0);
         break;
     case STREAM_UNAVAILABLE:
-        tell(t, notice_of_cluster(t, CLUSTER_CHANGE_CLUSTER_STATE_V2), NULL, 0);
+        emit(t, notice_of_cluster(t, CLUSTER_CHANGE_CLUSTER_STATE_V2), NULL, 0);
         break;
     case STREAM_STOPPED:
         break;
@@ -104,8 +104,8 @@ static void *watch_run(void *data)
         if (item == STREAM_GAP && !mirror_reload(w, &now))
             item = STREAM_STOPPED;
         pthread_mutex_lock(&w->mutex);
-        item_tell(&w->teller, item, value, &now);
-        arena_release(&w->teller.arena);
+        item_emit(&w->emitter, item, value, &now);
+        arena_release(&w->emitter.arena);
         w->position = stream_position(w->stream);
         pthread_cond_broadcast(&w->advanced);
         pthread_mutex_unlock(&w->mutex);
@@ -142,11 +142,11 @@ uint32_t watch_open(struct session *s, struct queue *q, struct watch **ret)
         .handled = {.free = watch_free, .references = 1},
         .mutex = PTHREAD_MUTEX_INITIALIZER,
         .advanced = PTHREAD_COND_INITIALIZER,
-        .teller = {.session = session_retain(s), .queue = handled_retain(q), .source = w}};
+        .emitter = {.session = session_retain(s), .queue = handled_retain(q), .source = w}};
     uint32_t code = stream_open(s, &w->stream);
     if (code == ERROR_SUCCESS) {
         w->position = stream_position(w->stream);
-        code = mirror_load(&w->teller.mirror, s);
+        code = mirror_load(&w->emitter.mirror, s);
     }
     if (code == ERROR_SUCCESS)
         code = thread_start(w);
@@ -166,7 +166,7 @@ void watch_close(struct watch *w)
 
 const struct session *watch_session(const struct watch *w)
 {
-    return w->teller.session;
+    return w->emitter.session;
 }
 
 uint32_t watch_catch_up(struct watch *w, unsigned wait_ms)
@@ -186,7 +186,7 @@ uint32_t watch_catch_up(struct watch *w, unsigned wait_ms)
 
 uint32_t watch_register(struct watch *w, struct registration *r, enum handle_kind kind)
 {
-    struct teller *t = &w->teller;
+    struct emitter *t = &w->emitter;
     /* Without this wait, the registration could get changes that were made before it. */
     uint32_t code = watch_catch_up(w, SESSION_CALL_MS);
 

@@ -1,9 +1,9 @@
 /* A watch: a thread that follows one cluster, and offers its changes to a queue.
  *
  * Invariant: a registration is offered every change that is made after watch_register() has
- * returned, or is told of a loss. The stream is open before the mirror is read, so no change falls
- * between the two; and the stream tells of every gap (stream.h). After a gap the watch reads the
- * mirror again, so the last state that a port has told of an object is always the true one.
+ * returned, or is notified of a loss. The stream is open before the mirror is read, so no change
+ * falls between the two; and the stream reports every gap (stream.h). After a gap the watch reads
+ * the mirror again, so the last state that a port reported for an object is always the true one.
  *
  * Any thread. */
 #ifndef HOLDFAST_CLIENTS_CLUSAPI_NOTIFY_WATCH_H
@@ -15,7 +15,7 @@ struct watch;
 
 /* Begin to watch. The watch takes references of its own to `s` and `q`. */
 uint32_t watch_open(struct session *s, struct queue *q, struct watch **ret);
-/* End the watch. Its thread frees it, as soon as a call that it may be in has ended. */
+/* Stop the watch. Its thread frees it, as soon as a call that it may be in has finished. */
 void watch_close(struct watch *w);
 const struct session *watch_session(const struct watch *w);
 

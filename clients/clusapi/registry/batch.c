@@ -198,7 +198,7 @@ LONG WINAPI ClusterRegCloseBatch(HREGBATCH hRegBatch, BOOL bCommit, INT *failedC
 
 LONG WINAPI ClusterRegCloseBatchEx(HREGBATCH hRegBatch, DWORD flags, INT *failedCommandNumber)
 {
-    (void)flags; /* They ask for a change that all nodes see, and every change is one. */
+    (void)flags; /* The flags ask for a change that all nodes see, and every change is one. */
     return ClusterRegCloseBatch(hRegBatch, TRUE, failedCommandNumber);
 }
 
@@ -259,7 +259,7 @@ LONG WINAPI ClusterRegCloseReadBatch(HREGREADBATCH hRegReadBatch,
 LONG WINAPI ClusterRegCloseReadBatchEx(HREGREADBATCH hRegReadBatch, DWORD flags,
                                        HREGREADBATCHREPLY *phRegReadBatchReply)
 {
-    (void)flags; /* They ask for an isolated read, and every read is one. */
+    (void)flags; /* The flags ask for an isolated read, and every read is one. */
     return ClusterRegCloseReadBatch(hRegReadBatch, phRegReadBatchReply);
 }
 

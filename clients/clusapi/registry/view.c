@@ -6,7 +6,7 @@
 #include "clients/clusapi/listing.h"
 #include "clients/clusapi/wide.h"
 
-/* What a path stands for. */
+/* The meaning of a path. */
 struct meaning {
     enum { STORED_ONLY, FOLDER, OBJECT, PARAMETERS } form;
     enum handle_kind kind; /* HANDLE_NONE: resource types. */

@@ -30,7 +30,7 @@ bool item_is_pointer(const RESUTIL_PROPERTY_ITEM *item)
     return number_size(item) == 0;
 }
 
-/* `len` counts only for formats whose data does not tell its size. */
+/* `len` counts only for formats whose data does not show its size. */
 static struct proplist_value value_of(const RESUTIL_PROPERTY_ITEM *item, const void *data,
                                       DWORD len)
 {

@@ -15,7 +15,7 @@ uint32_t local_replace(void *at, const void *data, size_t len);
 uint32_t required_copy_out(uint32_t code, const struct bytes *data, void *buffer, DWORD size,
                            DWORD *ret_returned, DWORD *ret_required);
 
-/* What a resource is to be. */
+/* The criteria of a search for a resource. */
 struct quest {
     LPCWSTR type; /* NULL: any type of `class`. */
     const CLUS_RESOURCE_CLASS_INFO *class;

@@ -37,7 +37,7 @@ static uint32_t item_read(HKEY handle, const RESUTIL_PROPERTY_ITEM *item, struct
     if ((read.value.type != type && !(type == REG_EXPAND_SZ && read.value.type == REG_SZ)) ||
         (!item_is_pointer(item) && read.value.len != ret->len))
         return ERROR_INVALID_DATA;
-    if (type == REG_SZ || type == REG_EXPAND_SZ) /* It may have been stored without its NUL. */
+    if (type == REG_SZ || type == REG_EXPAND_SZ) /* May have been stored without its NUL. */
         read.value = key_value_of_text("", key_value_text(&read.value, "", a), a);
     ret->data = read.value.data;
     ret->len = (uint32_t)read.value.len;

@@ -8,8 +8,8 @@
 static int waiting = EOF; /* A key that _kbhit() has read. */
 
 /* Read a byte within `wait_ms` (-1: no limit); EOF if there is none. A terminal hands over single
- * keys only during this call. Ctrl-C is a key then, as on Windows: a signal that ended the program
- * would leave the terminal without its echo. */
+ * keys only during this call. Ctrl-C is a key then, as on Windows: a signal that terminated the
+ * program would leave the terminal without its echo. */
 static int key_read(int wait_ms)
 {
     struct pollfd input = {.fd = STDIN_FILENO, .events = POLLIN};
@@ -39,7 +39,7 @@ int _getch(void)
     int key = waiting;
 
     waiting = EOF;
-    fflush(stdout); /* It may hold the prompt. */
+    fflush(stdout); /* The buffer may hold the prompt. */
     return key != EOF ? key : key_read(-1);
 }
 

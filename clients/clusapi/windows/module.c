@@ -8,7 +8,7 @@
 
 #define ORDINAL_MAX 0xFFFF
 
-static const char module; /* Its address is the one handle, and lies in this library. */
+static const char module; /* The only handle is this address, which is in this library. */
 
 HMODULE WINAPI LoadLibraryA(LPCSTR lpLibFileName)
 {

@@ -176,7 +176,7 @@ static int sized_scan(enum width w, const wchar_t *text, const wchar_t *format, 
         if (taken < 0)
             break;
         at += taken;
-        if (s.letter == 'n') /* It counts from the start of the text, not of the step. */
+        if (s.letter == 'n') /* %n counts from the start of the text, not of the step. */
             *(int *)to = (int)(at - text);
         else
             count++;

@@ -8,7 +8,7 @@
 /* Where a call writes, and what its caller wants to know. */
 struct target {
     enum width w;
-    size_t scale; /* What a unit counts in the caller's sizes: 1, or its bytes. */
+    size_t scale; /* A unit's weight in the caller's sizes: 1, or its bytes. */
     void *buffer;
     size_t size; /* As the caller counts. */
     void *end;   /* An LPWSTR * or LPSTR *, or NULL. */

@@ -21,8 +21,8 @@ struct thread {
 
 static _Thread_local struct thread *current; /* NULL unless CreateThread() made this thread. */
 
-/* A key's destructor ends the thread, so that this also happens after pthread_exit(), and after the
- * destructors of the program's thread_local objects. */
+/* A key's destructor signals the exit, so that this also happens after pthread_exit(), and after
+ * the destructors of the program's thread_local objects. */
 static pthread_key_t end_key;
 static pthread_once_t end_once = PTHREAD_ONCE_INIT;
 

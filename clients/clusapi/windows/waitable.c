@@ -18,7 +18,7 @@ struct wait {
     DWORD count;
     bool needs_all;
     struct owner *owner;
-    DWORD result; /* WAIT_TIMEOUT until the wait has ended. */
+    DWORD result; /* WAIT_TIMEOUT until the wait has finished. */
     pthread_cond_t ended;
     struct wait *next;
 };
@@ -66,7 +66,7 @@ static void thread_end_key_create(void)
         abort();
 }
 
-/* Get the calling thread as an owner, and see to it that its end abandons its mutexes. */
+/* Get the calling thread as an owner, and ensure that its exit abandons its mutexes. */
 static struct owner *owner_self(void)
 {
     pthread_once(&thread_end_once, thread_end_key_create);
@@ -142,7 +142,7 @@ static DWORD object_take(const struct wait *wait, DWORD index)
     return result;
 }
 
-/* End the wait if its objects allow it. Lock held. */
+/* Finish the wait if its objects allow it. Lock held. */
 static bool wait_try(struct wait *wait)
 {
     for (DWORD i = 0; i < wait->count; i++) {
@@ -178,7 +178,7 @@ void waitables_unlock(void)
     pthread_mutex_unlock(&lock);
 }
 
-/* Block until another thread ends the wait, or the time is over. Lock held. */
+/* Block until another thread finishes the wait, or the time is over. Lock held. */
 static void wait_block(struct wait *wait, DWORD timeout_ms)
 {
     struct timespec end;

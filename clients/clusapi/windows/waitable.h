@@ -1,8 +1,8 @@
 /* The objects that WaitForMultipleObjects() waits for.
  *
  * One lock guards the state of all of them, because a wait for several takes them all at once. The
- * thread that signals an object also ends the waits for it. So a wait does not miss an event that
- * is reset before the waiting thread runs again. Any thread. */
+ * thread that signals an object also finishes the waits for it. So a wait does not miss an event
+ * that is reset before the waiting thread runs again. Any thread. */
 #ifndef HOLDFAST_CLIENTS_CLUSAPI_WINDOWS_WAITABLE_H
 #define HOLDFAST_CLIENTS_CLUSAPI_WINDOWS_WAITABLE_H
 
@@ -14,7 +14,7 @@
 
 enum waitable_type { WAITABLE_EVENT, WAITABLE_SEMAPHORE, WAITABLE_MUTEX, WAITABLE_THREAD };
 
-/* What a thread owns. */
+/* A thread as the owner of mutexes. */
 struct owner;
 
 struct waitable {
@@ -34,14 +34,14 @@ void *waitable_new(enum waitable_type type, size_t size);
 void *waitable_get(HANDLE handle, enum waitable_type type);
 
 void waitables_lock(void);
-/* End the waits that can end now, and unlock. */
+/* Finish the waits that can finish now, and unlock. */
 void waitables_unlock(void);
 
 /* Take the mutex, which is free or the caller's own. Lock held. */
 void waitable_own(struct waitable *mutex);
 /* Release the mutex once; false if the calling thread does not own it. Lock held. */
 bool waitable_disown(struct waitable *mutex);
-/* Abandon the mutexes of the calling thread. This happens by itself when a thread ends. */
+/* Abandon the mutexes of the calling thread. This happens automatically when a thread exits. */
 void waitables_abandon(void);
 
 #endif

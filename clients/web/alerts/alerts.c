@@ -47,7 +47,7 @@ struct alerts {
     char *complaint;                     /* The last one in the log. */
 };
 
-/* One look, and at most one alert. */
+/* One poll, and at most one alert. */
 struct round {
     struct alerts *alerts;
     struct arena arena;
@@ -55,7 +55,7 @@ struct round {
     struct look look;
     struct turn turn;
     bool has_ledger;
-    struct value own_told, told; /* Maps; `told` has the own ones first, then the ledger's. */
+    struct value own_sent, sent; /* Maps; `sent` has the own ones first, then the ledger's. */
 };
 
 /* Log `text`, unless it was the last complaint. */
@@ -68,21 +68,21 @@ static void complain(struct alerts *a, const char *text)
     a->complaint = xstrdup(text);
 }
 
-/* ---------------------------------------------------------------- what was told */
+/* ------------------------------------------------------------------ sent alerts */
 
-static void told_add(struct round *r, const struct value *map)
+static void sent_add(struct round *r, const struct value *map)
 {
     for (uint32_t i = 0; i < map->len; i++)
-        tree_put(&r->arena, &r->told, map->pairs[i].key.str, map->pairs[i].value);
+        tree_put(&r->arena, &r->sent, map->pairs[i].key.str, map->pairs[i].value);
 }
 
-static void read_told(struct round *r)
+static void read_sent(struct round *r)
 {
     struct alerts *a = r->alerts;
     struct value shared = TREE_MAP;
     uint32_t code = ERROR_NOT_READY;
 
-    r->told = TREE_MAP;
+    r->sent = TREE_MAP;
     if (r->look.is_whole)
         code = ledger_read(a->web->link, &r->arena, &r->turn, &shared);
     r->has_ledger = code == 0;
@@ -93,44 +93,44 @@ static void read_told(struct round *r)
         a->turn_number = r->turn.number;
         a->turn_since_ms = clock_boot_ms();
     }
-    /* The look must not be older than the ledger, or it would undo what another node has just told.
+    /* The poll must not be older than the ledger, or it would undo what another node has just sent.
      * Without the ledger, for a reason that passes, nothing is known to be new or over. */
     if (r->has_ledger)
         look_take(a->web, &a->memory, &r->arena, &r->look);
     else if (error_is_transient(code))
         look_narrow(&r->look, &r->arena);
-    r->own_told = own_ledger_read(&a->own, &r->arena);
-    /* Of a key that both have, the own entry counts: tell() changes only that one. */
-    told_add(r, &r->own_told);
-    told_add(r, &shared);
+    r->own_sent = own_ledger_read(&a->own, &r->arena);
+    /* Of a key that both have, the own entry counts: announce() changes only that one. */
+    sent_add(r, &r->own_sent);
+    sent_add(r, &shared);
 }
 
-/* An item that only other nodes may be able to see is ended by the node that told it, or for one
+/* An item that only other nodes may be able to see is resolved by the node that sent it, or for one
  * that is gone. */
 static bool may_end(const char *key, bool has_seen, void *data)
 {
     struct round *r = data;
-    const struct value *told = value_get(&r->told, key);
-    const char *teller = tree_text_at(told, "node");
+    const struct value *sent = value_get(&r->sent, key);
+    const char *teller = tree_text_at(sent, "node");
 
-    if (!look_can_miss(&r->look, key) || (told != NULL && look_has_worse(&r->look, told)))
+    if (!look_can_miss(&r->look, key) || (sent != NULL && look_has_worse(&r->look, sent)))
         return false;
-    return has_seen || told == NULL || strcmp(teller, r->look.teller.node) == 0 ||
-           look_is_common(r->alerts->web, told) || look_node_is_gone(r->alerts->web, teller);
+    return has_seen || sent == NULL || strcmp(teller, r->look.teller.node) == 0 ||
+           look_is_common(r->alerts->web, sent) || look_node_is_gone(r->alerts->web, teller);
 }
 
-/* ---------------------------------------------------------------------- telling */
+/* ---------------------------------------------------------------------- sending */
 
 static struct value due_message(struct round *r, const struct due *due)
 {
     const struct teller *t = &r->look.teller;
-    const char *id = due->told != NULL
-                         ? tree_text_at(due->told, "id")
+    const char *id = due->sent != NULL
+                         ? tree_text_at(due->sent, "id")
                          : arena_printf(&r->arena, "%s@%s@%" PRIu64, due->key, t->node, t->time_ms);
 
     if (due->item != NULL)
         return message_of(&r->arena, t, id, "begins", due->item);
-    return message_of(&r->arena, t, id, "ends", due->told);
+    return message_of(&r->arena, t, id, "ends", due->sent);
 }
 
 /* Run the programs. Returns what is to be kept of the alert, in `room`; NULL: nothing. */
@@ -139,9 +139,9 @@ static const struct value *deliver(struct round *r, const struct due *due,
 {
     struct alerts *a = r->alerts;
 
-    /* Nobody waits for the end of an alert whose beginning has not arrived. */
-    if (due->item == NULL && value_is_true(due->told, "failed") &&
-        !value_is_true(due->told, "delivered"))
+    /* A resolution is not needed for an alert that was never delivered. */
+    if (due->item == NULL && value_is_true(due->sent, "failed") &&
+        !value_is_true(due->sent, "delivered"))
         return NULL;
     unsigned took = programs_notify(&r->programs, message);
     bool is_cut_short = a->stop, delivered = is_cut_short ? took == r->programs.count : took > 0;
@@ -155,7 +155,7 @@ static const struct value *deliver(struct round *r, const struct due *due,
     }
     schedule_put_off(&a->schedule, due->key, clock_boot_ms());
     *room =
-        message_marked(&r->arena, due->item != NULL ? message : due->told, "failed", !is_cut_short);
+        message_marked(&r->arena, due->item != NULL ? message : due->sent, "failed", !is_cut_short);
     return room;
 }
 
@@ -164,23 +164,23 @@ static bool turn_is_held(const struct round *r)
     return clock_boot_ms() - r->alerts->turn_since_ms < r->turn.hold_ms;
 }
 
-/* Take the turn, tell, and free the turn. Returns 0, or why the turn could not be taken. */
+/* Take the turn, send, and free the turn. Returns 0, or why the turn could not be taken. */
 static uint32_t send_for_all(struct round *r, const struct due *due, const struct value *message)
 {
     struct link *link = r->alerts->web->link;
     uint64_t hold_ms = (uint64_t)r->programs.count * r->programs.limit_ms + TURN_SPARE_MS;
     struct value room;
     uint32_t code =
-        ledger_write(link, &r->turn, hold_ms, due->key, due->item != NULL ? message : due->told);
+        ledger_write(link, &r->turn, hold_ms, due->key, due->item != NULL ? message : due->sent);
 
-    /* If the second write fails, the turn runs out, and the alert is told once more. */
+    /* If the second write fails, the turn runs out, and the alert is sent once more. */
     if (code == 0)
         ledger_write(link, &r->turn, 0, due->key, deliver(r, due, message, &room));
     return code;
 }
 
-/* Return whether an alert of which nothing was told yet must stay out of the ledger. A node may be
- * Down although its daemon runs: the others would end for it what only it sees, again and again. */
+/* Return whether an alert that is unsent must stay out of the ledger. A node may be
+ * Down although its daemon runs: the others would clear what only it sees, repeatedly. */
 static bool begins_as_own(const struct round *r, const struct due *due)
 {
     const struct web *web = r->alerts->web;
@@ -190,11 +190,11 @@ static bool begins_as_own(const struct round *r, const struct due *due)
 }
 
 /* Return whether an alert was tried. */
-static bool tell(struct round *r, const struct due *due)
+static bool announce(struct round *r, const struct due *due)
 {
     struct value message = due_message(r, due), room;
     bool is_own =
-        value_get(&r->own_told, due->key) != NULL || (due->told == NULL && begins_as_own(r, due));
+        value_get(&r->own_sent, due->key) != NULL || (due->sent == NULL && begins_as_own(r, due));
 
     if (!is_own) {
         if (turn_is_held(r))
@@ -202,11 +202,11 @@ static bool tell(struct round *r, const struct due *due)
         uint32_t code = send_for_all(r, due, &message);
         if (code == 0 || code == ERROR_CLUSTER_DATABASE_UPDATE_CONDITION_FAILED)
             return code == 0;
-        if (due->told != NULL || error_is_transient(code)) {
+        if (due->sent != NULL || error_is_transient(code)) {
             schedule_put_off(&r->alerts->schedule, due->key, clock_boot_ms());
             return false;
         }
-        /* The disks or the registry are full. That must be told, if need be by each node. */
+        /* The disks or the registry are full. That must be sent, if need be by each node. */
     }
     own_ledger_write(&r->alerts->own, due->key, deliver(r, due, &message, &room));
     return true;
@@ -237,7 +237,7 @@ static void keep_drained(struct alerts *a)
 }
 
 /* A daemon that has restarted lacks what the former one had heard of other nodes. Its silence about
- * such an item is no end. */
+ * such an item does not resolve it. */
 static void note_daemon(struct alerts *a)
 {
     struct change now = {0};
@@ -258,10 +258,10 @@ static bool round_run(struct round *r)
         return false;
     note_daemon(a);
     look_take(a->web, &a->memory, &r->arena, &r->look);
-    read_told(r);
+    read_sent(r);
     keep_drained(a);
-    struct sight sight = {clock_boot_ms(), r->look.items, r->told, may_end, r};
-    return schedule_next(&a->schedule, &sight, &due) && tell(r, &due);
+    struct sight sight = {clock_boot_ms(), r->look.items, r->sent, may_end, r};
+    return schedule_next(&a->schedule, &sight, &due) && announce(r, &due);
 }
 
 static void rest(struct alerts *a)

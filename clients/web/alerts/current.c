@@ -116,7 +116,7 @@ void look_take(const struct web *web, struct look_memory *m, struct arena *a, st
     l.teller = (struct teller){m->cluster, config->node, page_url(config, a),
                                has_daemon ? value_number(answer, "index") : 0, clock_wall_ms()};
     if (!has_daemon) {
-        /* Nothing ran on a drained node. The other nodes tell whether it is off as planned. */
+        /* Nothing ran on a drained node. The other nodes report whether it is off as planned. */
         if (!m->is_drained)
             add_daemon_gone(config, why, a, &l);
         *ret = l;
@@ -177,12 +177,12 @@ static bool is_grave(const struct value *item)
            value_is_str(kind, "node-down") || value_is_str(kind, "maintenance-overdue");
 }
 
-bool look_has_worse(const struct look *l, const struct value *told)
+bool look_has_worse(const struct look *l, const struct value *sent)
 {
     for (uint32_t i = 0; i < l->items.len; i++) {
         const struct value *item = &l->items.items[i];
 
-        if (is_grave(item) && share_an_object(item, told))
+        if (is_grave(item) && share_an_object(item, sent))
             return true;
     }
     return false;

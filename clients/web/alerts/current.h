@@ -15,7 +15,7 @@ struct look {
     bool is_whole; /* `items` has more than the node's own. */
 };
 
-/* The facts that a look keeps for later ones. A zeroed struct is ready. */
+/* The facts that a poll keeps for later ones. A zeroed struct is ready. */
 struct look_memory {
     char *cluster; /* Owned. */
     bool is_drained; /* This node was paused and owned no group when it last had a majority. */
@@ -26,16 +26,16 @@ void look_memory_release(struct look_memory *m);
 void look_take(const struct web *web, struct look_memory *m, struct arena *a, struct look *ret);
 /* Keep only the node's own items. */
 void look_narrow(struct look *l, struct arena *a);
-/* Return whether each node tells the item `key` by itself, since it means that the nodes can agree
+/* Return whether each node sends the item `key` separately, since it means that the nodes can agree
  * on nothing. */
 bool look_is_own(const char *key);
-/* Return whether the look would have the item `key` if that were there. */
+/* Return whether the poll would have the item `key` if that were there. */
 bool look_can_miss(const struct look *l, const char *key);
-/* Return whether an object of the alert `told` is in a critical item, is a node that is down, or
+/* Return whether an object of the alert `sent` is in a critical item, is a node that is down, or
  * is overdue in maintenance. The last word about what has gone from bad to worse must not be
  * "over". */
-bool look_has_worse(const struct look *l, const struct value *told);
-/* Return whether a whole look of this node would have `item` if another node's has it. */
+bool look_has_worse(const struct look *l, const struct value *sent);
+/* Return whether a whole poll of this node would have `item` if another node's has it. */
 bool look_is_common(const struct web *web, const struct value *item);
 /* Return whether the node `name` is Down, or no member. */
 bool look_node_is_gone(const struct web *web, const char *name);

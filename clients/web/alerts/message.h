@@ -5,7 +5,7 @@
 
 #include "base/value.h"
 
-/* The node that tells, and the moment. */
+/* The node that sends, and the moment. */
 struct teller {
     const char *cluster; /* NULL: not known, since the daemon has never answered. */
     const char *node, *url;

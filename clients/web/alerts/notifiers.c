@@ -146,7 +146,7 @@ static bool child_wait(struct child *c, uint64_t limit_ms, const atomic_bool *st
     return true;
 }
 
-/* Wait for the child, or end it. Returns NULL if it exited with 0, otherwise what went wrong. */
+/* Wait for the child, or kill it. Returns NULL if it exited with 0, otherwise what went wrong. */
 static const char *child_finish(struct child *c, const struct programs *p, struct arena *a)
 {
     if (!child_wait(c, p->limit_ms, p->stop)) {

@@ -13,7 +13,7 @@ struct programs {
     unsigned count;
     const char *paths[PROGRAMS_MAX]; /* Sorted by name. */
     uint32_t limit_ms;               /* For each; then its process group is killed. */
-    const atomic_bool *stop;         /* Ends the program that runs, too. May be NULL. */
+    const atomic_bool *stop;         /* Kills the program that runs, too. May be NULL. */
     const char *skipped; /* NULL, or a sentence about the first file that is left out. */
 };
 

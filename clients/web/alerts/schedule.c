@@ -10,7 +10,7 @@ enum { RETRY_MS_MIN = 1000 };
 
 struct concern {
     char *key;
-    bool is_present;   /* In the last sight that could tell. */
+    bool is_present;   /* In the last sight that could know. */
     bool has_seen;     /* Present at some time since this concern was made, and not forgotten. */
     bool is_listed;    /* Among the items of the sight at hand. */
     uint64_t due_ms;   /* The earliest time for an alert about the item. */
@@ -73,11 +73,11 @@ static void note_items(struct schedule *s, const struct sight *sight)
         c->is_listed = c->has_seen = true;
         concern_turn(s, c, true, sight->now_ms);
     }
-    for (uint32_t i = 0; i < sight->told.len; i++)
-        concern_get(s, sight->told.pairs[i].key.str, sight->now_ms);
+    for (uint32_t i = 0; i < sight->sent.len; i++)
+        concern_get(s, sight->sent.pairs[i].key.str, sight->now_ms);
 }
 
-/* Note what has ended, and forget what is neither there nor told. Returns an end that is due. */
+/* Note resolved items, and forget absent ones that were never sent. Returns a due resolution. */
 static const struct concern *note_ends(struct schedule *s, const struct sight *sight)
 {
     const struct concern *due = NULL;
@@ -85,17 +85,17 @@ static const struct concern *note_ends(struct schedule *s, const struct sight *s
 
     HASH_ITER(hh, s->concerns, c, next)
     {
-        bool is_told = value_get(&sight->told, c->key) != NULL;
+        bool is_sent = value_get(&sight->sent, c->key) != NULL;
 
         if (c->is_listed)
             continue;
         if (!sight->may_end(c->key, c->has_seen, sight->data)) {
-            if (!is_told && !c->has_seen)
+            if (!is_sent && !c->has_seen)
                 concern_drop(s, c);
             continue;
         }
         concern_turn(s, c, false, sight->now_ms);
-        if (!is_told)
+        if (!is_sent)
             concern_drop(s, c);
         else if (due == NULL && sight->now_ms >= c->due_ms)
             due = c;
@@ -111,15 +111,15 @@ bool schedule_next(struct schedule *s, const struct sight *sight, struct due *re
     for (uint32_t i = 0; i < sight->items.len; i++) {
         const struct value *item = &sight->items.items[i];
         const struct concern *c = concern_find(s, tree_text_at(item, "key"));
-        const struct value *told = value_get(&sight->told, c->key);
+        const struct value *sent = value_get(&sight->sent, c->key);
 
-        if (sight->now_ms >= c->due_ms && !value_is_true(told, "delivered")) {
-            *ret = (struct due){c->key, item, told};
+        if (sight->now_ms >= c->due_ms && !value_is_true(sent, "delivered")) {
+            *ret = (struct due){c->key, item, sent};
             return true;
         }
     }
     if (ended != NULL)
-        *ret = (struct due){ended->key, NULL, value_get(&sight->told, ended->key)};
+        *ret = (struct due){ended->key, NULL, value_get(&sight->sent, ended->key)};
     return ended != NULL;
 }
 

@@ -1,6 +1,6 @@
 /* Decides which alert is due, from what this node sees and what was sent. There is no queue: an
  * alert is a difference between the two that has lasted for the delay. So nothing piles up behind a
- * slow program, and what has passed meanwhile is not told late.
+ * slow program, and what has passed meanwhile is not sent late.
  *
  * Pure: no I/O and no clock. One thread. */
 #ifndef HOLDFAST_CLIENTS_WEB_ALERTS_SCHEDULE_H
@@ -10,14 +10,14 @@
 
 enum { RETRY_MS_MAX = 5 * 60 * 1000 };
 
-/* One look at the cluster. */
+/* One poll of the cluster. */
 struct sight {
     uint64_t now_ms;
     struct value items; /* An array of items of cluster.attention: those that are worth an alert. */
-    struct value told;  /* A map from key to its last message, which has `delivered`. */
-    /* Return whether the absence of `key` from `items` shows that it has ended. `has_seen`: this
-     * node has seen the item since its last end. Nodes differ in what they have heard, and without
-     * that condition one of them would end what another begins, forever. */
+    struct value sent;  /* A map from key to its last message, which has `delivered`. */
+    /* Return whether the absence of `key` from `items` shows that it is resolved. `has_seen`: this
+     * node has seen the item since it last cleared. Nodes differ in what they have heard, and
+     * without that condition one of them would clear what another raises, forever. */
     bool (*may_end)(const char *key, bool has_seen, void *data);
     void *data;
 };
@@ -25,8 +25,8 @@ struct sight {
 /* Borrows from the sight. */
 struct due {
     const char *key;
-    const struct value *item; /* NULL: the item has ended. */
-    const struct value *told; /* NULL: nothing was told of it yet. */
+    const struct value *item; /* NULL: the item is resolved. */
+    const struct value *sent; /* NULL: no alert was sent yet. */
 };
 
 struct schedule {
@@ -35,8 +35,8 @@ struct schedule {
 };
 
 void schedule_release(struct schedule *s);
-/* Take note of `sight`. Returns whether an alert is due, and then fills `ret`: beginnings in the
- * order of the items, then ends. */
+/* Take note of `sight`. Returns whether an alert is due, and then fills `ret`: new alerts in the
+ * order of the items, then resolutions. */
 bool schedule_next(struct schedule *s, const struct sight *sight, struct due *ret);
 /* Count no item as seen until a sight has it again. */
 void schedule_forget_sights(struct schedule *s);

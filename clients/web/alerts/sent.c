@@ -7,7 +7,7 @@
 #include "net/msgpack.h"
 
 #define ALERTS_KEY "Holdfast\\Alerts"
-#define TOLD_KEY ALERTS_KEY "\\Told"
+#define SENT_KEY ALERTS_KEY "\\Told"
 #define FAILED_KEY ALERTS_KEY "\\Failed"
 #define TURN_VALUE "Turn"
 
@@ -69,14 +69,14 @@ static bool is_message(const struct value *v)
 }
 
 uint32_t ledger_read(struct link *link, struct arena *a, struct turn *ret_turn,
-                     struct value *ret_told)
+                     struct value *ret_sent)
 {
     struct value values = TREE_ARRAY;
     uint32_t code = read_turn(link, a, ret_turn);
 
     if (code == 0)
-        code = read_values(link, TOLD_KEY, a, &values);
-    *ret_told = TREE_MAP;
+        code = read_values(link, SENT_KEY, a, &values);
+    *ret_sent = TREE_MAP;
     for (uint32_t i = 0; i < values.len; i++) {
         const struct value *message;
         const uint8_t *data;
@@ -84,7 +84,7 @@ uint32_t ledger_read(struct link *link, struct arena *a, struct turn *ret_turn,
 
         if (value_get_bin(&values.items[i], "data", &data, &len) &&
             msgpack_read(data, len, a, &message) == 0 && is_message(message))
-            tree_put(a, ret_told, tree_text_at(&values.items[i], "name"), *message);
+            tree_put(a, ret_sent, tree_text_at(&values.items[i], "name"), *message);
     }
     return code;
 }
@@ -134,7 +134,7 @@ uint32_t ledger_write(struct link *link, struct turn *turn, uint64_t hold_ms, co
     else
         registry_step_add(&a, &steps, "equal", ALERTS_KEY, TURN_VALUE, &from, sizeof from);
     registry_step_add(&a, &steps, "set", ALERTS_KEY, TURN_VALUE, &to, sizeof to);
-    registry_step_add(&a, &steps, message != NULL ? "set" : "delete", TOLD_KEY, key, packed.data,
+    registry_step_add(&a, &steps, message != NULL ? "set" : "delete", SENT_KEY, key, packed.data,
                       packed.len);
     if (hold_ms == 0) /* The outcome is known only when the turn is given back. */
         add_outcome(&a, &steps, key, message);

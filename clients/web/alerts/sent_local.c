@@ -11,38 +11,38 @@
 void own_ledger_init(struct own_ledger *l, const char *folder)
 {
     *l = (struct own_ledger){.path = xasprintf("%s/alerts", folder)};
-    file_load(l->path, 0, SIZE_MAX, &l->told);
+    file_load(l->path, 0, SIZE_MAX, &l->sent);
 }
 
 void own_ledger_release(struct own_ledger *l)
 {
-    bytes_release(&l->told);
+    bytes_release(&l->sent);
     free(l->path);
 }
 
 struct value own_ledger_read(const struct own_ledger *l, struct arena *a)
 {
-    const struct value *told;
+    const struct value *sent;
 
-    if (l->told.len == 0 || msgpack_read(l->told.data, l->told.len, a, &told) != 0)
+    if (l->sent.len == 0 || msgpack_read(l->sent.data, l->sent.len, a, &sent) != 0)
         return TREE_MAP;
-    return told->type == VALUE_MAP ? *told : TREE_MAP;
+    return sent->type == VALUE_MAP ? *sent : TREE_MAP;
 }
 
 void own_ledger_write(struct own_ledger *l, const char *key, const struct value *message)
 {
     struct arena a = {0};
-    struct value told = own_ledger_read(l, &a), kept = TREE_MAP;
+    struct value sent = own_ledger_read(l, &a), kept = TREE_MAP;
     struct msgpack_sink m;
 
-    for (uint32_t i = 0; i < told.len; i++)
-        if (!value_is_str(&told.pairs[i].key, key))
-            tree_put(&a, &kept, told.pairs[i].key.str, told.pairs[i].value);
+    for (uint32_t i = 0; i < sent.len; i++)
+        if (!value_is_str(&sent.pairs[i].key, key))
+            tree_put(&a, &kept, sent.pairs[i].key.str, sent.pairs[i].value);
     if (message != NULL)
         tree_put(&a, &kept, key, *message);
-    bytes_clear(&l->told);
-    msgpack_sink_init(&m, &l->told);
+    bytes_clear(&l->sent);
+    msgpack_sink_init(&m, &l->sent);
     sink_value(&m.sink, &kept);
-    web_file_store(l->path, &l->told);
+    web_file_store(l->path, &l->sent);
     arena_release(&a);
 }

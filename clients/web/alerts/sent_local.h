@@ -8,7 +8,7 @@
 
 struct own_ledger {
     char *path;        /* Owned. */
-    struct bytes told; /* A map from key to message, in MessagePack. */
+    struct bytes sent; /* A map from key to message, in MessagePack. */
 };
 
 /* Take up what the file in `folder` has, if there is one. */

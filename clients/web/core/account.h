@@ -1,7 +1,7 @@
 /* The questions of holdfast-web to its helper holdfast-web-login, and the answers.
  *
- * Each helper takes one question on a stream socket, answers, and ends. Both are plain structs: the
- * two programs come from one build, and the privileged one has nothing to parse. */
+ * Each helper takes one question on a stream socket, answers, and exits. Both are plain structs:
+ * the two programs come from one build, and the privileged one has nothing to parse. */
 #ifndef HOLDFAST_CLIENTS_WEB_CORE_ACCOUNT_H
 #define HOLDFAST_CLIENTS_WEB_CORE_ACCOUNT_H
 
@@ -13,7 +13,7 @@ enum {
     ACCOUNT_NAME_BYTES_MAX = 64,
     ACCOUNT_GIDS_MAX = 1024,
     PASSWORD_BYTES_MAX = 511, /* PAM's limit. */
-    HELPER_SECONDS = 15,      /* A helper ends itself after this time. */
+    HELPER_SECONDS = 15,      /* A helper kills itself after this time. */
     /* Raise this when a struct changes: an upgrade replaces the helper of a running server. */
     HELPER_VERSION = 1,
 };
@@ -41,7 +41,7 @@ struct helper_answer {
     struct account account; /* With a refusal only its name, or "" if there is no such account. */
 };
 
-/* Read or write all of `len` bytes on a socket. Return false if it ends, fails or times out. */
+/* Read or write all of `len` bytes on a socket. Return false if it closes, fails or times out. */
 bool account_receive(int fd, void *data, size_t len);
 bool account_send(int fd, const void *data, size_t len);
 

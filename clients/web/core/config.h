@@ -1,5 +1,5 @@
 /* The settings of holdfast-web: the section [web] of holdfast.conf, and the name and the socket of
- * the node. holdfastd judges the other sections. docs/reference/web.md describes the keys. */
+ * the node. holdfastd checks the other sections. docs/reference/web.md describes the keys. */
 #ifndef HOLDFAST_CLIENTS_WEB_CORE_CONFIG_H
 #define HOLDFAST_CLIENTS_WEB_CORE_CONFIG_H
 
@@ -33,7 +33,7 @@ struct web_config {
     bool metrics_open;        /* /metrics needs no login. */
     enum role anonymous;      /* The role of a web user who is not logged in. */
     char *alert_dir;
-    char *alert_severity; /* The least that is told: critical, warning or notice. */
+    char *alert_severity; /* Minimum to send: critical, warning or notice. */
     uint32_t alert_delay_ms, alert_timeout_ms;
 };
 

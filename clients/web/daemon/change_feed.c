@@ -12,7 +12,7 @@
 #include "clients/web/core/deadline.h"
 
 enum {
-    /* No event tells that the majority is lost, or that the daemon hangs: the follower asks. */
+    /* No event reports that the majority is lost, or that the daemon hangs: the follower asks. */
     ASK_EVERY_MS = 250,
     HANGS_MS = 5000,
     RETRY_MS = 200,

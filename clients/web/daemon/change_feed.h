@@ -18,7 +18,7 @@ struct change {
 };
 
 struct changes *changes_new(struct link *link);
-/* End the thread. From now on changes_wait() returns false at once. */
+/* Stop the thread. From now on changes_wait() returns false at once. */
 void changes_stop(struct changes *c);
 void changes_free(struct changes *c); /* After changes_stop(). */
 

@@ -24,25 +24,25 @@ static void change_write(const struct change *change, struct bytes *out)
 
 struct listener {
     struct changes *changes;
-    struct change told;
+    struct change sent;
     uint64_t quiet_until_ms;
 };
 
 static bool listener_next(void *state, struct bytes *out)
 {
     struct listener *l = state;
-    uint64_t now_ms = clock_boot_ms(), serial = l->told.serial;
+    uint64_t now_ms = clock_boot_ms(), serial = l->sent.serial;
 
     if (now_ms < l->quiet_until_ms)
         poll(NULL, 0, (int)(l->quiet_until_ms - now_ms));
-    if (!changes_wait(l->changes, WAIT_MS, &l->told))
+    if (!changes_wait(l->changes, WAIT_MS, &l->sent))
         return false;
-    if (l->told.serial == serial)
+    if (l->sent.serial == serial)
         return true;
     if (serial == 0) /* A browser would wait some seconds before it connects again. */
         bytes_printf(out, "retry: 1000\n");
     bytes_printf(out, "data: ");
-    change_write(&l->told, out);
+    change_write(&l->sent, out);
     bytes_printf(out, "\n");
     /* The first event is no change, and must not delay one. */
     l->quiet_until_ms = serial == 0 ? 0 : clock_boot_ms() + EVENT_GAP_MS;
@@ -58,7 +58,7 @@ void changes_handle_stream(struct exchange *x)
     http_stream(x, (struct http_source){listener_next, free, l});
 }
 
-/* Just after the start, wait for the follower's first look. */
+/* Just after the start, wait for the follower's first poll. */
 static struct change present(struct exchange *x)
 {
     struct change now = {.why = ""};

@@ -90,8 +90,8 @@ static unsigned waiting_of(const struct peer *peer)
     return peer->in_state[CONNECTION_SLOT_READING] + peer->in_state[CONNECTION_SLOT_SENDING];
 }
 
-/* End the seat that has waited longest, of the address with the most seats that wait. With
- * `holding`, choose among the seats that hold memory. Returns false if there is none but `spared`.
+/* Close the slot that has waited longest, of the address with the most slots that wait. With
+ * `holding`, choose among the slots that hold memory. Returns false if there is none but `spared`.
  */
 static bool end_one(struct connection_slots *s, const struct connection_slot *spared, bool holding)
 {
@@ -190,7 +190,7 @@ const char *connection_slot_peer(const struct connection_slot *seat)
     return seat->peer->address;
 }
 
-/* A seat that works cannot be ended to make room, and may wait long for its turn
+/* A slot that works cannot be closed to make space, and may wait long for its turn
  * (clients/web/http/memory_limit.h). */
 static bool has_room_for_body(const struct connection_slot *seat)
 {

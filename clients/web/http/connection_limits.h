@@ -1,8 +1,8 @@
 /* Bounds what connections may hold: threads, time and memory. Any thread.
  *
- * Each connection has a seat. When all seats are taken, a new connection gets the seat of one that
+ * Each connection has a slot. When all slots are taken, a new connection gets the slot of one that
  * waits for its caller, so callers who send or read slowly cannot lock others out. A connection is
- * ended by shutdown(2), which its thread notices. */
+ * closed by shutdown(2), which its thread notices. */
 #ifndef HOLDFAST_CLIENTS_WEB_HTTP_CONNECTION_LIMITS_H
 #define HOLDFAST_CLIENTS_WEB_HTTP_CONNECTION_LIMITS_H
 
@@ -26,7 +26,7 @@ enum {
 enum connection_slot_state {
     CONNECTION_SLOT_READING, /* Waits for a request's headers, or for its body; for READING_MS each.
                               */
-    CONNECTION_SLOT_WORKING, /* The web user is judged, or a handler runs. */
+    CONNECTION_SLOT_WORKING, /* Access is being checked, or a handler runs. */
     CONNECTION_SLOT_AWAITING,  /* A handler waits for the cluster, for as long as the caller has
                                   asked. */
     CONNECTION_SLOT_SENDING,   /* Waits for the caller to take an answer; for SENDING_MS in all. */
@@ -38,9 +38,9 @@ struct connection_slot;
 
 struct connection_slots *connection_slots_new(void);
 void connection_slots_free(struct connection_slots *s); /* No seat may be left. */
-/* End the connections whose time is over. Call this a few times a second. */
+/* Close the connections whose time is over. Call this a few times a second. */
 void connection_slots_sweep(struct connection_slots *s);
-/* End the connections that wait for a request. Returns true once all connections are ended. */
+/* Close the connections that wait for a request. Returns true once all connections are closed. */
 bool connection_slots_close(struct connection_slots *s);
 
 /* Seat the connection `fd` of the IP address `peer`, in CONNECTION_SLOT_READING. Call
@@ -52,9 +52,9 @@ const char *connection_slot_peer(const struct connection_slot *seat);
  * the seats that work hold too much. */
 bool connection_slot_enter(struct connection_slot *seat, enum connection_slot_state state);
 /* Note that the connection now holds `bytes` of a body or an answer. If all together hold too much,
- * others that wait for their callers are ended. */
+ * others that wait for their callers are closed. */
 void connection_slot_hold(struct connection_slot *seat, size_t bytes);
-/* True if the connection was ended here, or the caller has closed it. */
+/* True if the connection was closed here, or the caller has closed it. */
 bool connection_slot_is_gone(const struct connection_slot *seat);
 
 #endif

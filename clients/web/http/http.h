@@ -104,7 +104,7 @@ bool http_may_wait(struct exchange *x);
  * exchange and its arena are gone. */
 struct http_source {
     /* Wait about a second at most, and append the events that have come to `out`. Returns false to
-     * end the stream after them. */
+     * close the stream after them. */
     bool (*next)(void *state, struct bytes *out);
     void (*release)(void *state); /* Called once, whatever happens. */
     void *state;

@@ -1,6 +1,6 @@
 /* Listens, and hands each connection to clients/web/http/server.h once its first byte has come.
- * That byte tells TLS from plain HTTP, and a connection that stays silent costs no thread. Main
- * thread only. Failures are logged. */
+ * That byte distinguishes TLS from plain HTTP, and a connection that stays silent costs no thread.
+ * Main thread only. Failures are logged. */
 #ifndef HOLDFAST_CLIENTS_WEB_HTTP_LISTENER_H
 #define HOLDFAST_CLIENTS_WEB_HTTP_LISTENER_H
 

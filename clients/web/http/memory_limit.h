@@ -22,9 +22,9 @@ void memory_slot_end(void);
 /* Give back what this thread has claimed. A handler that has freed its data calls this before it
  * waits. */
 void memory_slot_yield(void);
-/* Claim room for `bytes` of input, in this thread; outside of a handler any size passes. May wait
+/* Claim space for `bytes` of input, in this thread; outside of a handler any size passes. May wait
  * some seconds. Returns 0; or, with a static text in *ret_message, RPC_S_SERVER_TOO_BUSY, or
- * ERROR_MORE_DATA if there is never room for so much. */
+ * ERROR_MORE_DATA if there is never space for so much. */
 uint32_t memory_slot_claim(size_t bytes, const char **ret_message);
 /* Claim as memory_slot_claim() does, for `bytes` of memory of which the answer is yet to be made.
  */

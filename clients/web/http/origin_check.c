@@ -15,7 +15,7 @@ static bool host_is_ours(struct exchange *x, const char *host)
     return name_is_ip(a.host) || names_have(x->web->names, a.host);
 }
 
-/* Sec-Fetch-Site is the browser's own judgement, and holds behind a proxy, too. Older browsers send
+/* Sec-Fetch-Site is the browser's own verdict, and holds behind a proxy, too. Older browsers send
  * only Origin, and programs send neither. */
 static bool is_same_origin(struct exchange *x, const char *host)
 {

@@ -24,7 +24,7 @@ enum {
     STRANGER_BODY_BYTES_MAX = 16 << 10, /* Enough to log in. */
     CONNECTION_BYTES = 32 << 10,        /* Holds the headers of a request, and buffers. */
     STACK_BYTES = 512 << 10,
-    STALLED_S = 60, /* Ends a stream whose caller reads nothing. */
+    STALLED_S = 60, /* Closes a stream whose caller reads nothing. */
 };
 
 /* A daemon of libmicrohttpd speaks either TLS or not, so each kind has its own. */
@@ -84,7 +84,7 @@ static int no_certificate(void)
     return -1;
 }
 
-/* Leave the escapes in: a decoded path cannot tell a name's slash from its own. */
+/* Leave the escapes in: a decoded path cannot distinguish a name's slash from its own. */
 static size_t keep_escapes(void *user, struct MHD_Connection *c, char *text)
 {
     (void)user;
@@ -126,7 +126,7 @@ static struct request *request_new(const struct speaker *speaker, struct MHD_Con
     return r;
 }
 
-/* A browser goes on to HTTPS by itself. A program is not led there: it would go on sending its
+/* A browser goes on to HTTPS automatically. A program is not led there: it would go on sending its
  * token in the clear first, and nobody would notice. */
 static void point_to_https(struct exchange *x)
 {
@@ -171,7 +171,7 @@ static void on_headers(struct request *r, const struct router *router, enum http
         return;
     }
     request_read_query(r);
-    /* The daemon and PAM may take long to tell who asks. That time is not the caller's. */
+    /* The daemon and PAM may take long to identify the user. That time is not the caller's. */
     if (r->x.status == 0 && begin_work(r)) {
         r->route = router->admit(&r->x);
         connection_slot_enter(r->seat, CONNECTION_SLOT_READING);
@@ -181,7 +181,7 @@ static void on_headers(struct request *r, const struct router *router, enum http
 }
 
 /* No answer can be sent in the middle of a body. So the rest of a refused one is dropped, until it
- * ends or the seat's time is over. */
+ * ends or the slot's time is over. */
 static void on_body(struct request *r, const char *data, size_t len)
 {
     if (r->x.status == 0 && r->body.len + len > body_bytes_max(r))
@@ -280,7 +280,7 @@ static struct MHD_Daemon *daemon_start(struct speaker *speaker)
         {MHD_OPTION_NOTIFY_CONNECTION, (intptr_t)on_connection, speaker},
         {MHD_OPTION_NOTIFY_COMPLETED, (intptr_t)on_completed, NULL},
         {MHD_OPTION_UNESCAPE_CALLBACK, (intptr_t)keep_escapes, NULL},
-        /* Seats are the limit. This one leaves room for threads that are about to end. */
+        /* Slots are the limit. This one allows for threads that are about to exit. */
         {MHD_OPTION_CONNECTION_LIMIT, (intptr_t)2 * CONNECTION_SLOTS_MAX, NULL},
         {MHD_OPTION_CONNECTION_MEMORY_LIMIT, CONNECTION_BYTES, NULL},
         {MHD_OPTION_CONNECTION_TIMEOUT, STALLED_S, NULL},

@@ -10,7 +10,7 @@
 enum http_kind {
     HTTP_TLS,
     HTTP_PLAIN,
-    HTTP_MISDIRECTED, /* Plain HTTP on the port of HTTPS: the caller is only told the way. */
+    HTTP_MISDIRECTED, /* Plain HTTP on the port of HTTPS: the caller is only pointed to HTTPS. */
     HTTP_KIND_COUNT,
 };
 
@@ -18,7 +18,7 @@ struct route {
     const char *path; /* A path that ends with a slash stands for all that begin with it. */
     enum role needed; /* The least role; a handler may ask for more with login_require(). */
     void (*handle)(struct exchange *x);
-    /* The answer is the same for all, and must not wait for the daemon or PAM to tell who asks. */
+    /* The answer is the same for all, and must not wait for the daemon or PAM to authenticate. */
     bool is_public;
 };
 
@@ -34,7 +34,7 @@ struct http_server;
 struct http_server *http_server_new(const struct web *web, struct router router,
                                     struct connection_slots *seats,
                                     struct certificate *certificate);
-/* End all connections, and wait for their handlers. */
+/* Close all connections, and wait for their handlers. */
 void http_server_free(struct http_server *s);
 /* Serve the connection `fd`, which is taken. */
 void http_server_add(struct http_server *s, int fd, enum http_kind kind);

@@ -10,9 +10,9 @@
 
 enum {
     BLOCK_BYTES = 4096,
-    /* A caller that has vanished is noticed only by writing, and proxies end a silent stream. */
+    /* A caller that has vanished is noticed only by writing, and proxies close a silent stream. */
     SILENCE_MS = 15000,
-    /* A browser then connects again by itself, and its login is checked again. */
+    /* A browser then connects again automatically, and its login is checked again. */
     LIFE_MS = 10 * 60 * 1000,
 };
 
@@ -69,7 +69,7 @@ void http_stream(struct exchange *x, struct http_source source)
                      STREAMS_PER_PEER_MAX);
         return;
     }
-    http_add_header(x, "X-Accel-Buffering", "no"); /* Tells nginx to pass each event on at once. */
+    http_add_header(x, "X-Accel-Buffering", "no"); /* Makes nginx pass each event on at once. */
     http_answer(x, 200, "text/event-stream", NULL, 0);
 }
 

@@ -1,6 +1,6 @@
 /* Limits what a caller may send by TLS without a request coming of it.
  *
- * GnuTLS gathers a message of the handshake, of up to 16 MiB, before it looks at its length.
+ * GnuTLS gathers a message of the handshake, of up to 16 MiB, before it checks its length.
  * TLS 1.3 has such messages after the handshake, too. The count is kept by the connection's thread.
  */
 #ifndef HOLDFAST_CLIENTS_WEB_HTTP_TLS_INPUT_LIMIT_H
@@ -8,7 +8,7 @@
 
 #include <gnutls/gnutls.h>
 
-/* Room for a handshake, the headers of a request, and one record more. */
+/* Space for a handshake, the headers of a request, and one record more. */
 enum { TLS_INPUT_LIMIT_BYTES_MAX = 64 << 10 };
 
 /* Make `session` fail once it has read TLS_INPUT_LIMIT_BYTES_MAX since the last

@@ -22,7 +22,7 @@ static uint32_t take_verdict(const struct value *you, struct visitor *v, const c
     return v->role != ROLE_NONE ? 0 : ERROR_ACCESS_DENIED;
 }
 
-/* Returns 0 with the web user's role, ERROR_ACCESS_DENIED, or why the daemon cannot tell. */
+/* Returns 0 with the web user's role, ERROR_ACCESS_DENIED, or why the daemon cannot know. */
 static uint32_t ask(struct client *c, struct visitor *v, bool patient, struct arena *a,
                     const char **ret_message)
 {
@@ -58,7 +58,7 @@ static void recall(struct exchange *x)
         v->role = v->account->role;
 }
 
-void visitor_judge(struct exchange *x, bool patient)
+void visitor_check(struct exchange *x, bool patient)
 {
     struct visitor *v = &x->visitor;
     const char *message = "";

@@ -11,7 +11,7 @@
  * passwords cannot keep a session from being checked. */
 enum { HELPERS_MAX = 4 };
 
-/* helper_ask() returns this very text if it has not asked, for lack of room. */
+/* helper_ask() returns this very text if it has not asked, for lack of a slot. */
 extern const char HELPER_BUSY[];
 
 struct helper;

@@ -111,7 +111,7 @@ void login_by_token(struct exchange *x, const char *text)
     bool is_token = bearer_digest(text, &v->key);
 
     if (is_token)
-        visitor_judge(x, false);
+        visitor_check(x, false);
     else
         visitor_refuse(v, 401, ERROR_ACCESS_DENIED,
                        "this token was not issued by `holdfast token create`");
@@ -119,7 +119,7 @@ void login_by_token(struct exchange *x, const char *text)
         return;
     unsigned wait_s = throttle_take(tokens, x->peer, clock_boot_ms());
     if (wait_s == 0 && is_token)
-        visitor_judge(x, true);
+        visitor_check(x, true);
     if (wait_s == 0 && (v->role != ROLE_NONE || v->refusal.status == 503))
         throttle_return(tokens, x->peer);
     if (wait_s != 0 && v->refusal.status != 503)
@@ -139,12 +139,12 @@ void visitor_throttle(struct exchange *x, unsigned wait_s)
 }
 
 /* Anybody can make a certificate, and a patient refusal takes seconds without a majority. */
-static void judge_certificate(struct exchange *x)
+static void check_certificate(struct exchange *x)
 {
-    visitor_judge(x, false);
+    visitor_check(x, false);
     if (x->visitor.role == ROLE_NONE &&
         throttle_take(x->web->login->certificates, x->peer, clock_boot_ms()) == 0)
-        visitor_judge(x, true);
+        visitor_check(x, true);
 }
 
 static void identify_by_certificate(struct exchange *x)
@@ -159,7 +159,7 @@ static void identify_by_certificate(struct exchange *x)
         v->subject = arena_printf(x->arena, "%s", subject);
     free(subject);
     if (wrong == NULL)
-        judge_certificate(x);
+        check_certificate(x);
     else
         visitor_refuse(v, 401, ERROR_ACCESS_DENIED, wrong);
     /* A browser may show a certificate that is meant for others. Its user can still log in. */

@@ -20,7 +20,7 @@ void web_login_free(struct web_login *l);
  * yet. May ask the daemon and PAM. */
 void login_identify(struct exchange *x);
 /* Return whether the web user has the role `needed`. If not, answer with 401, 403 or 429; or with
- * 503 if nobody can tell the role now. */
+ * 503 if nobody can know the role now. */
 bool login_require(struct exchange *x, enum role needed);
 /* The handler of /api/v1/session. */
 void login_handle_session(struct exchange *x);
@@ -34,7 +34,7 @@ enum login_result {
 };
 
 const char *login_result_name(enum login_result result); /* "accepted" */
-/* Get how many logins have ended so since the start. */
+/* Get how many logins have had `result` since the start. */
 uint64_t login_count(const struct web_login *l, enum login_result result);
 
 #endif

@@ -97,7 +97,7 @@ static const char *describe(struct account *a, uid_t uid, gid_t gid)
     a->uid = uid;
     a->gid_count = (uint32_t)count;
     a->role = role_of(a);
-    /* `passwd --lock` changes only the hash, at which PAM's check of an account does not look. */
+    /* `passwd --lock` changes only the hash, which PAM's account check ignores. */
     const struct spwd *shadow = getspnam(a->name);
     if (shadow != NULL && shadow->sp_pwdp != NULL)
         a->stamp = digest_bytes(shadow->sp_pwdp, strlen(shadow->sp_pwdp));

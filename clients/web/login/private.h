@@ -34,7 +34,7 @@ void login_by_token(struct exchange *x, const char *text);
 
 /* authorize.c: give x->visitor its name and role, or its refusal. If this node's daemon gives it no
  * role and `patient` is set, the daemon catches up with the others, and says why. */
-void visitor_judge(struct exchange *x, bool patient);
+void visitor_check(struct exchange *x, bool patient);
 
 /* session.c: if the request has the cookie of a session that still holds, make x->visitor its web
  * user, and return true. */

@@ -2,7 +2,7 @@
  * be able to learn that the daemon is down. The verdicts are also in a file, so that they outlast a
  * boot of the machine. Any thread.
  *
- * A remembered role gives no call, since the daemon judges each call by itself. */
+ * A remembered role gives no call, since the daemon checks each call itself. */
 #ifndef HOLDFAST_CLIENTS_WEB_LOGIN_ROLE_CACHE_H
 #define HOLDFAST_CLIENTS_WEB_LOGIN_ROLE_CACHE_H
 
@@ -24,7 +24,7 @@ struct role_cache *role_cache_new(const char *folder); /* Reads the file, if the
 void role_cache_free(struct role_cache *v);
 
 /* Remember the name and the role of `visitor`, at `now_s` since 1970. A token or a certificate
- * without a role is forgotten instead, since strangers can make those without end. */
+ * without a role is forgotten instead, since strangers can make those without limit. */
 void role_cache_note(struct role_cache *v, const struct visitor *visitor, uint64_t now_s);
 bool role_cache_recall(struct role_cache *v, const struct visitor *visitor, uint64_t now_s,
                        struct verdict *ret);

@@ -78,7 +78,7 @@ static const char *account_fault(const struct session *s, const struct helper_an
     return now->account.stamp != s->account.stamp ? "the password was changed or locked" : NULL;
 }
 
-/* Make x->visitor the account of `s`, as it is now. Returns NULL, or why the session must end. */
+/* Make x->visitor the account of `s`, as it is now. Returns NULL, or why the session must close. */
 static const char *identify_account(struct exchange *x, struct session *s)
 {
     struct web_login *l = x->web->login;
@@ -102,7 +102,7 @@ static const char *identify_account(struct exchange *x, struct session *s)
         sessions_update(l->sessions, s);
         x->visitor.account = &now->account;
     }
-    visitor_judge(x, true);
+    visitor_check(x, true);
     return NULL;
 }
 
@@ -112,7 +112,7 @@ static const char *identify_token(struct exchange *x, const struct session *s)
     struct visitor *v = visitor_begin(x, VISITOR_TOKEN);
 
     v->key = s->token;
-    visitor_judge(x, true);
+    visitor_check(x, true);
     return v->refusal.status == 401 ? v->refusal.why : NULL;
 }
 
@@ -132,7 +132,7 @@ bool session_identify(struct exchange *x)
 
 /* --------------------------------------------------------------- logging in */
 
-/* The web user is not told what was wrong, and the log gets no name that is no account's: people
+/* The web user never learns what was wrong, and the log gets no name that is no account's: people
  * type their password into the wrong field. */
 static void refuse_password(struct exchange *x, const char *account, const char *why)
 {
@@ -168,7 +168,7 @@ static void login_by_password(struct exchange *x, const struct value *body)
         return;
     } else {
         become_account(x, &answer.account);
-        visitor_judge(x, true);
+        visitor_check(x, true);
     }
     if (v->role != ROLE_NONE)
         throttle_return(l->passwords, x->peer);

@@ -1,5 +1,5 @@
 /* The sessions of browsers, in memory. A session is found by the digest of its cookie, so the time
- * of a search tells nothing about any cookie. Any thread; all functions copy. */
+ * of a search reveals nothing about any cookie. Any thread; all functions copy. */
 #ifndef HOLDFAST_CLIENTS_WEB_LOGIN_SESSIONS_H
 #define HOLDFAST_CLIENTS_WEB_LOGIN_SESSIONS_H
 
@@ -7,7 +7,7 @@
 
 enum {
     SESSION_S = 12 * 3600,
-    /* Beyond either limit a new session ends the oldest one: of its web user, or of all. */
+    /* Beyond either limit a new session drops the oldest one: of its web user, or of all. */
     SESSIONS_PER_VISITOR_MAX = 32,
     SESSIONS_MAX = 1024,
 };
@@ -30,7 +30,7 @@ void sessions_add(struct sessions *s, const struct session *session);
 /* Returns false if there is no such session, or its time is over. */
 bool sessions_get(struct sessions *s, const struct key_id *id, uint64_t now_ms,
                   struct session *ret);
-/* Replace the session that has the id of `session`, unless it has ended meanwhile. */
+/* Replace the session that has the id of `session`, unless it was closed meanwhile. */
 void sessions_update(struct sessions *s, const struct session *session);
 void sessions_remove(struct sessions *s, const struct key_id *id);
 

@@ -20,7 +20,7 @@ void throttle_free(struct throttle *t);
  * Returns 0; or, if it has no try left, the seconds until it has. */
 unsigned throttle_take(struct throttle *t, const char *peer, uint64_t now_ms);
 /* Take back the count of a try that has not failed. Earlier failures stay: otherwise the owner of
- * one account could guess at the others without end. */
+ * one account could guess at the others without limit. */
 void throttle_return(struct throttle *t, const char *peer);
 
 #endif

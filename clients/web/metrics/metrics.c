@@ -8,7 +8,7 @@
 #include "clients/web/login/login.h"
 #include "clients/web/metrics/samples.h"
 
-/* Prometheus gives up after ten seconds unless it is told otherwise. */
+/* Prometheus gives up after ten seconds unless configured otherwise. */
 enum { PATIENCE_MS = 3000, RECHECK_MS = 1000 };
 
 struct scrape {

@@ -8,7 +8,7 @@
 void samples_of_node(struct exposition *e, const struct value *answer);
 /* Add the groups of any answer to node.metrics. */
 void samples_of_groups(struct exposition *e, const struct value *answer);
-/* Add the metrics of this process. Those that /proc does not tell are left out. */
+/* Add the metrics of this process. Those that /proc does not report are left out. */
 void samples_of_process(struct exposition *e);
 
 #endif

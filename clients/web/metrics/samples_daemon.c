@@ -113,7 +113,7 @@ static void add_nodes(struct exposition *e, const struct value *answer)
                        p->value.uint == NODE_UP || p->value.uint == NODE_PAUSED);
     add_counts(e, METRIC_NODE_STATE, NULL, NULL, "node", nodes);
     add_counts(e, METRIC_NODE_OFF, NULL, NULL, "node", value_get(answer, "maintenance"));
-    /* One or two nodes never have a voter to spare, and an alert about that would never end. */
+    /* One or two nodes never have a voter to spare, and an alert about that would never clear. */
     bool too_small = count <= 2 && voters <= 2;
     double spare = up > needed ? (double)(up - needed) : 0;
     exposition_add(e, METRIC_TOLERABLE, NULL, too_small ? -1 : spare);

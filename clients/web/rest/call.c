@@ -13,7 +13,7 @@ enum {
     TURNS_MS = 60000, /* How long a plan waits for the operations that its next steps need. */
 };
 
-/* Reads that only look at the state are answered or refused within LINK_READ_MS. */
+/* Reads that only access the state are answered or refused within LINK_READ_MS. */
 static unsigned patience_ms(const struct method *m)
 {
     static const char *const slow[] = {"whatif.run", "history.get", "fence.test", "type.get",
@@ -58,7 +58,7 @@ static const char *detail_of(const struct rest *r, uint32_t code, const char *me
     return arena_printf(a, "%s", message);
 }
 
-/* 503 would tell the caller to send again what may have been made. */
+/* 503 would prompt the caller to send again what may have been made. */
 static void note_failed_change(struct rest *r, uint32_t code)
 {
     struct once once = {0};

@@ -38,7 +38,7 @@ static const struct witness {
     {"", NULL, false, {0}},
 };
 
-/* Write `v` as text, without the fields that change by themselves. */
+/* Write `v` as text, without the fields that change on their own. */
 static void write_steady(const struct value *v, struct bytes *out)
 {
     if (v == NULL || (v->type != VALUE_ARRAY && v->type != VALUE_MAP)) {

@@ -31,7 +31,7 @@ void rest_read_definition(struct rest *r)
     http_answer_bytes(r->x, 200, REST_TOML, &text);
 }
 
-/* Return whether `v` has only what TOML can say. The planner would end a name at a NUL, and so
+/* Return whether `v` has only what TOML can say. The planner would truncate a name at a NUL, and so
  * mean another object. */
 static bool is_plain(const struct value *v)
 {

@@ -31,7 +31,7 @@ struct endpoint {
     const char *answer; /* A type of schema.h. */
     /* NULL: rest_read() or rest_change(), which make just that call. */
     void (*serve)(struct rest *r);
-    /* A type of schema.h, if the body is a document that `serve` reads by itself. Such an endpoint
+    /* A type of schema.h, if the body is a document that `serve` reads itself. Such an endpoint
      * takes no parameters of the call but those in its path. */
     const char *body;
     struct param options[ENDPOINT_OPTIONS_MAX + 1]; /* Parameters of the query for `serve` alone. */

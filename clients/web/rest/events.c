@@ -13,17 +13,17 @@
 
 enum {
     WAIT_MS = 1000,
-    SILENCE_MS = 5000, /* After so long without an event, look whether the node has a majority. */
+    SILENCE_MS = 5000, /* After so long without an event, check whether the node has quorum. */
     BATCH_BYTES = 64 << 10,
 };
 
 struct follower {
-    struct changes *changes; /* Tells when this process is to end. */
+    struct changes *changes; /* Reports when this process is to exit. */
     struct client *client;
     uint64_t epoch;
     uint64_t last; /* The number of the last event that the web user has, if `knows_last`. */
     bool knows_last;
-    bool has_missed; /* Events were missed, and the web user has not been told yet. */
+    bool has_missed; /* Events were missed, and the web user has not been notified yet. */
     bool has_begun;
     uint64_t heard_ms;
 };

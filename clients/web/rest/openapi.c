@@ -207,7 +207,7 @@ static struct value operation(struct arena *a, const struct endpoint *e)
     return op;
 }
 
-/* A request that holdfast-web answers by itself, without a call: see clients/web/routes.c. */
+/* A request that holdfast-web answers itself, without a call: see clients/web/routes.c. */
 struct own_request {
     const char *verb, *id, *summary;
     enum role role;

@@ -194,7 +194,7 @@ static bool read_wait(struct rest *r, int64_t *ret_ms)
 }
 
 /* Wait for a change after `seen`, at most for `ms` and until `until_ms`. Returns false if this
- * process is to end, or the request has been answered. */
+ * process is to exit, or the request has been answered. */
 static bool await_change(struct rest *r, struct change *seen, unsigned ms, uint64_t until_ms)
 {
     uint64_t now_ms = clock_boot_ms();
@@ -203,7 +203,7 @@ static bool await_change(struct rest *r, struct change *seen, unsigned ms, uint6
         return true;
     if (!http_may_wait(r->x))
         return false;
-    /* A large failover is thousands of changes in a second, and one look does for many. */
+    /* A large failover is thousands of changes in a second, and one poll does for many. */
     sleep_ms(PAUSE_MS);
     return changes_wait(r->x->web->changes,
                         until_ms - now_ms < ms ? (unsigned)(until_ms - now_ms) : ms, seen);

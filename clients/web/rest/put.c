@@ -53,7 +53,7 @@ static bool plan_group(struct remote *remote, const char *group, struct value ta
     return rest_claim_plan(r, &ret->toml.root) && planned_make(remote, ret, deletes);
 }
 
-/* Let the cluster judge If-Match, by a call that sets nothing but counts as a change. Of two
+/* Let the cluster check If-Match, by a call that sets nothing but counts as a change. Of two
  * editors who have read the same, only one gets past it. */
 static bool claim(struct rest *r, struct planned *p, const struct target *t)
 {

@@ -14,10 +14,10 @@ struct rest {
     const struct endpoint *endpoint;
     const struct method *method;
     struct value params;      /* The checked parameters of the call: a map for tree_put(). */
-    struct value options;     /* Likewise, those of the endpoint itself, `stale` and `dry_run`. */
+    struct value options;     /* The endpoint's own parameters, `stale` and `dry_run`. */
     const struct value *body; /* A map. */
     uint64_t expect;          /* The number in If-Match; 0: none. */
-    uint64_t expect_wanted;   /* Its second number, a `wanted_index`; without one, `expect`. */
+    uint64_t expect_wanted;   /* The second number, a `wanted_index`; without one, `expect`. */
     bool must_exist;          /* If-Match was sent, be it `*`. */
     bool must_be_new;         /* If-None-Match: * */
     struct client *client;    /* To the daemon; NULL until the first call. */
@@ -36,7 +36,7 @@ bool rest_read_request(struct rest *r, const struct value *in_path);
 /* Answer with 400. */
 #define REST_REFUSE(r, ...) (http_problem((r)->x, 400, ERROR_INVALID_PARAMETER, __VA_ARGS__), false)
 
-/* Return whether the body is TOML, which its endpoint reads by itself. (definition.c) */
+/* Return whether the body is TOML, which its endpoint reads itself. (definition.c) */
 bool rest_body_is_toml(const struct rest *r);
 
 /* Replace what JSON cannot say in the map `params` of a call to `m`: hexadecimal texts and

@@ -6,7 +6,7 @@
 #include "clients/web/login/login.h"
 #include "clients/web/rest/request.h"
 
-/* Get the name that `len` bytes of a path stand for. Clients resolve the segments "." and ".." by
+/* Get the name that `len` bytes of a path stand for. Clients resolve the segments "." and ".."
  * themselves, so those names are written with a semicolon after them. */
 static const char *name_in(struct arena *a, const char *segment, size_t len)
 {

@@ -19,7 +19,7 @@ enum { HEALTH_EVERY_MS = 250, KILL_MS = 2000, UNDO_MS = 10000 };
 
 /* A process is the driver of one resource, so these are the state of the process. */
 static struct custody_facts facts;
-static enum health reported_health = HEALTH_UNKNOWN; /* As last sent to the monitor. */
+static enum health sent_health = HEALTH_UNKNOWN; /* As last sent to the monitor. */
 static bool engine_is_silent;
 
 /* Have wake() called when the container's process exits. Its output counts from `since_ms`. */
@@ -122,7 +122,7 @@ static enum driver_outcome container_check(struct driver *d, bool thorough)
         return state_fail_ended(d, facts.id);
     output_follow(d, &facts, clock_wall_ms());
     /* Spare the engine: without a health check it can only report a pause. */
-    if (!thorough && reported_health == HEALTH_UNCHECKED)
+    if (!thorough && sent_health == HEALTH_UNCHECKED)
         return DRIVER_DONE;
     health = state_health(d, facts.id, &text);
     if (health == HEALTH_UNKNOWN && !engine_is_silent)
@@ -130,12 +130,11 @@ static enum driver_outcome container_check(struct driver *d, bool thorough)
     engine_is_silent = health == HEALTH_UNKNOWN;
     if (engine_is_silent)
         return DRIVER_DONE;
-    if (health == HEALTH_BAD && reported_health != HEALTH_BAD)
+    if (health == HEALTH_BAD && sent_health != HEALTH_BAD)
         driver_log("%s", text);
-    if (reported_health == HEALTH_UNKNOWN ||
-        (health == HEALTH_BAD) != (reported_health == HEALTH_BAD))
+    if (sent_health == HEALTH_UNKNOWN || (health == HEALTH_BAD) != (sent_health == HEALTH_BAD))
         driver_report_embedded(health == HEALTH_BAD, text);
-    reported_health = health;
+    sent_health = health;
     return DRIVER_DONE;
 }
 

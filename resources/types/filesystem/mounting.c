@@ -97,7 +97,7 @@ enum driver_outcome mounting_refresh(struct driver *d, const struct source *s)
 
 /* Pass on what `e2fsck -C` writes, a line "PASS DONE ALL DEVICE" for each step. Runs in a thread,
  * while the driver waits for e2fsck. */
-static void *report_progress(void *file)
+static void *show_progress(void *file)
 {
     uint64_t next_ms = 0;
     char line[256];
@@ -129,15 +129,14 @@ static void run_fsck(struct driver *d, const struct source *s, struct program_re
         return;
     }
     progress = fdopen(ends[0], "r");
-    bool reports =
-        progress != NULL && pthread_create(&thread, NULL, report_progress, progress) == 0;
-    if (reports) {
+    bool shows = progress != NULL && pthread_create(&thread, NULL, show_progress, progress) == 0;
+    if (shows) {
         argv[2] = arena_printf(&d->call, "-C%d", ends[1]);
         argv[3] = s->name;
     }
     program_run(&fsck, ret);
     close(ends[1]);
-    if (reports)
+    if (shows)
         pthread_join(thread, NULL);
     if (progress != NULL)
         fclose(progress);

@@ -61,8 +61,7 @@ static void forbid(struct pulled *p, enum pulled_verdict verdict, const char *wh
     p->why = why;
 }
 
-static void evaluate(struct walk *w, struct driver *d, const struct roster *roster,
-                     struct pulled *p)
+static void check(struct walk *w, struct driver *d, const struct roster *roster, struct pulled *p)
 {
     const struct value *r = p->resource;
     /* A unit that another one has taken down with it is still Online. */
@@ -149,7 +148,7 @@ int pulled_find(struct driver *d, struct manager *m, const struct service *s, st
         return w.rc;
     for (struct pulled *p = w.first.next; p != NULL; p = p->next)
         if (p->resource != NULL)
-            evaluate(&w, d, &roster, p);
+            check(&w, d, &roster, p);
     while (postpone_one(&w, &roster))
         continue;
     *ret = w.first.next;

@@ -39,7 +39,7 @@ Test(invite, the_cluster_gets_nothing_that_admits_a_guest)
     cr_assert_eq(proof_derive(token.secret, sizeof token.secret, &keys), 0);
     cr_expect(has(sent, keys.guest_digest, sizeof keys.guest_digest) && has(sent, "full", 4));
     cr_expect_not(has(sent, token.secret, sizeof token.secret) || has(sent, "hf1-", 4) ||
-                  has(sent, keys.guest_seed, sizeof keys.guest_seed));
+                  has(sent, keys.client_seed, sizeof keys.client_seed));
     cr_expect_str_eq(strchr(text, '@'), "@[fd00::2]:7400,public:7403,10.0.0.1:7400");
     json_decref(told);
     run_release(&r);

@@ -32,12 +32,12 @@ static struct proof_keys keys_of(const char *secret)
 static int accepted(const struct proof_keys *guest, const struct proof_keys *member,
                     struct ends made, struct ends shown)
 {
-    uint8_t of_member[PROOF_MEMBER_BYTES], of_guest[PROOF_GUEST_BYTES];
+    uint8_t of_member[PROOF_MEMBER_BYTES], of_guest[PROOF_CLIENT_BYTES];
 
     proof_of_member(member->member_key, &made.guest, of_member);
-    proof_of_guest(guest, &made.member, of_guest);
+    proof_of_client(guest, &made.member, of_guest);
     return proof_is_of_member(guest, &shown.member, of_member, sizeof of_member) +
-           proof_is_of_guest(member->guest_digest, &shown.guest, of_guest, sizeof of_guest);
+           proof_is_of_client(member->guest_digest, &shown.guest, of_guest, sizeof of_guest);
 }
 
 Test(proof, it_holds_only_with_its_secret_on_its_connection_between_its_keys)
@@ -57,15 +57,15 @@ Test(proof, what_a_member_keeps_and_sees_makes_no_proof_of_a_guest)
 {
     struct proof_keys keys = keys_of("one secret"), kept = keys;
     struct ends c = connection(1, 2, 3), later = connection(4, 5, 3);
-    uint8_t seen[PROOF_GUEST_BYTES], forged[PROOF_GUEST_BYTES];
+    uint8_t seen[PROOF_CLIENT_BYTES], forged[PROOF_CLIENT_BYTES];
 
-    proof_of_guest(&keys, &c.member, seen);
-    memcpy(kept.guest_seed, keys.member_key, sizeof kept.guest_seed);
-    proof_of_guest(&kept, &later.member, forged);
-    cr_assert_not(proof_is_of_guest(keys.guest_digest, &later.guest, forged, sizeof forged));
+    proof_of_client(&keys, &c.member, seen);
+    memcpy(kept.client_seed, keys.member_key, sizeof kept.client_seed);
+    proof_of_client(&kept, &later.member, forged);
+    cr_assert_not(proof_is_of_client(keys.guest_digest, &later.guest, forged, sizeof forged));
     memcpy(forged, seen, PROOF_KEY_BYTES); /* The right public key, with another's signature. */
-    cr_assert_not(proof_is_of_guest(keys.guest_digest, &later.guest, forged, sizeof forged));
-    cr_assert_not(proof_is_of_guest(keys.guest_digest, &c.guest, seen, sizeof seen - 1));
+    cr_assert_not(proof_is_of_client(keys.guest_digest, &later.guest, forged, sizeof forged));
+    cr_assert_not(proof_is_of_client(keys.guest_digest, &c.guest, seen, sizeof seen - 1));
     cr_assert_not(proof_is_of_member(&keys, &c.member, "", 0));
 }
 
