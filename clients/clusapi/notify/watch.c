@@ -4,8 +4,8 @@
 #include <signal.h>
 
 #include "clients/clusapi/deadline.h"
+#include "clients/clusapi/notify/emitter.h"
 #include "clients/clusapi/notify/stream.h"
-#include "clients/clusapi/notify/teller.h"
 #include "clients/clusapi/session.h"
 
 enum { RELOAD_PAUSE_MS = 200 };

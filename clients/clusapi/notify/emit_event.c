@@ -3,7 +3,7 @@
 #include "base/text.h"
 #include "clients/clusapi/answer.h"
 #include "clients/clusapi/listing.h"
-#include "clients/clusapi/notify/teller.h"
+#include "clients/clusapi/notify/emitter.h"
 #include "clients/clusapi/session.h"
 
 static enum handle_kind kind_of(const struct value *event)

@@ -2,8 +2,8 @@
  * perhaps private properties, or resource types. */
 #include "base/text.h"
 #include "clients/clusapi/answer.h"
+#include "clients/clusapi/notify/emitter.h"
 #include "clients/clusapi/notify/filter.h"
-#include "clients/clusapi/notify/teller.h"
 
 #define PARAMETERS "Parameters"
 

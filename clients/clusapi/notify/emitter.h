@@ -1,7 +1,7 @@
 /* Turns what a stream hands out into notices for a queue, and keeps the mirror up to date. One
  * thread at a time. */
-#ifndef HOLDFAST_CLIENTS_CLUSAPI_NOTIFY_TELLER_H
-#define HOLDFAST_CLIENTS_CLUSAPI_NOTIFY_TELLER_H
+#ifndef HOLDFAST_CLIENTS_CLUSAPI_NOTIFY_EMITTER_H
+#define HOLDFAST_CLIENTS_CLUSAPI_NOTIFY_EMITTER_H
 
 #include "clients/clusapi/control/properties.h"
 #include "clients/clusapi/notify/mirror.h"
@@ -15,14 +15,14 @@ struct emitter {
     struct arena arena; /* Released by the caller, after each of the calls below. */
 };
 
-/* tell_event.c */
+/* emit_event.c */
 void emit_event(struct emitter *t, const struct value *event);
 /* Events were missed: report how the objects of `now` differ from the mirror, and update that. */
 void emit_differences(struct emitter *t, struct mirror *now);
-/* tell_registry.c */
+/* emit_registry.c */
 void emit_registry(struct emitter *t, const struct value *changes);
 
-/* tell.c: the pieces. */
+/* emit.c: the pieces. */
 
 /* Make a notice about an object, or about the cluster, without a buffer. */
 struct notice notice_of(struct emitter *t, const struct mirrored *o, uint64_t flag);

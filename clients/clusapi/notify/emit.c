@@ -1,7 +1,7 @@
 /* Reports single changes of objects, with the buffers that Microsoft's protocol gives them. */
 #include "clients/clusapi/answer.h"
+#include "clients/clusapi/notify/emitter.h"
 #include "clients/clusapi/notify/filter.h"
-#include "clients/clusapi/notify/teller.h"
 #include "clients/clusapi/session.h"
 #include "clients/clusapi/wide.h"
 
