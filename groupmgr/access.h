@@ -93,7 +93,7 @@ struct author_text {
  * "subject:CN=ops", "token:ci". Names that are only shown: "root", "cluster", "node:n1",
  * "anonymous", "web:alice" (an account), "service:web", and the beginning of an unlisted key. */
 struct author_text author_name(const struct cluster *c, const struct author *who);
-/* Get the sentence, with its remedy, that tells `who` why it lacks `needed`. */
+/* Get the sentence, with its remedy, that shows `who` why it lacks `needed`. */
 struct author_text author_refusal(const struct cluster *c, const struct author *who,
                                   enum access needed);
 
@@ -108,7 +108,7 @@ struct access_entry {
 };
 
 /* A grant sets the level, up or down. A grant to a denied name is refused: only ACCESS_UNDENY,
- * which keeps the grant and the key, and ACCESS_REMOVE end a denial. */
+ * which keeps the grant and the key, and ACCESS_REMOVE lift a denial. */
 enum access_change {
     ACCESS_GRANT_READ = 1,
     ACCESS_GRANT_FULL,
@@ -177,8 +177,8 @@ struct invitation {
     char *by_name;         /* The maker's name at that time: its key may be unlisted by now. */
 };
 
-/* A name has at most one open invitation as a user, and one as a node: a new one ends the old one.
- * Used and expired invitations are kept for a while, so that a refusal can say which it is. */
+/* A name has at most one open invitation as a user, and one as a node: a new one revokes the old
+ * one. Used and expired invitations are kept for a while, so that a refusal can say which it is. */
 const struct invitation *cluster_invitation(const struct cluster *c,
                                             const struct invitation_id *id); /* Or NULL. */
 /* Walk in order of creation. Start with NULL; NULL is the end. */

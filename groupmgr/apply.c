@@ -118,7 +118,7 @@ static void wakes_forget(struct cluster *c)
 }
 
 /* Settle until nothing changes any more: an operation that begins from the queue, or as part of a
- * drain or failback, may end at once and make room for more. effort.h bounds this. Returns false if
+ * drain or failback, may finish at once and unblock more. effort.h bounds this. Returns false if
  * the rules were cut off. */
 static bool settle_all(struct cluster *c)
 {
@@ -146,7 +146,7 @@ static bool settle_all(struct cluster *c)
     return !cut_off;
 }
 
-/* A success would tell a client that all which follows from its call has begun, such as the
+/* A success would suggest to a client that all which follows from its call has begun, such as the
  * failbacks to a resumed node. The change itself cannot be taken back, and the error says so. A
  * node that comes up or joins keeps its answer: it is a member now. */
 static void answer_cut_off(const struct cluster *c, const struct command *cmd, struct reply *reply)
@@ -206,7 +206,7 @@ static void dispatch(struct cluster *c, const struct command *cmd, struct reply 
 
 /* A repeat of a call gets the first reply, whatever permissions its author has gained or lost
  * since. So a refusal for lack of permissions is kept in the session like any other reply: a late
- * copy of the call must not be applied after a grant. session_admit() limits the room that such
+ * copy of the call must not be applied after a grant. session_admit() limits the space that such
  * replies take. */
 static void dispatch_once(struct cluster *c, const struct command *cmd, struct reply *reply)
 {

@@ -13,7 +13,7 @@
 
 #include "groupmgr/groupmgr.h"
 
-/* Return whether `r` was lost with its node, and is not known to have ended there. */
+/* Return whether `r` was lost with its node, and is not known to have stopped there. */
 bool resource_may_still_run(const struct resource *r);
 
 /* Check whether `cmd` could make a resource run twice, at any level and whether or not the command

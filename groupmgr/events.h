@@ -16,7 +16,7 @@ struct event {
     uint32_t from, to; /* States of that kind of object; equal for other changes. */
     enum cause cause;
     uint32_t about;     /* The node that `cause` speaks of; 0: no node, or not known. */
-    uint64_t operation; /* Id of the group's operation that runs, waits or just ended; else 0. */
+    uint64_t operation; /* Id of the group's operation that runs, waits or just finished; else 0. */
     uint32_t code;      /* Error code of what failed or was cancelled; else 0. */
     char *text;         /* Details, such as a handler's words; may be NULL. */
     struct candidate *candidates; /* Candidates of a placement; else NULL. */

@@ -46,7 +46,7 @@ bool ip_contains(const struct ip_address *subnet, const struct ip_address *a);
 
 /* ---------------------------------------------------------------- objects */
 
-/* What a node says of one of its interfaces. */
+/* A node's report about one of its interfaces. */
 struct interface_facts {
     char adapter[ADAPTER_BYTES_MAX + 1];
     char hardware[HARDWARE_BYTES_MAX + 1]; /* "": the adapter has no hardware address. */

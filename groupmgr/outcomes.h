@@ -1,4 +1,4 @@
-/* Outcomes: how a client's call ended. The cluster decides this once, and every client reads it.
+/* Outcomes: how a client's call finished. The cluster decides this once, and every client reads it.
  * The calls are online, offline and move of a group, online, offline and restart of a resource, and
  * the drain of a node. rules/call_outcome.c has the rules. Included by groupmgr.h. */
 #ifndef HOLDFAST_GROUPMGR_OUTCOMES_H
@@ -7,8 +7,8 @@
 #include "groupmgr/objects.h"
 
 enum {
-    OUTCOMES_KEPT = 4096, /* Outcomes of ended calls; the oldest is dropped first. */
-    /* Time for which a service that cannot tell when it is ready must stay Online before the call
+    OUTCOMES_KEPT = 4096, /* Outcomes of finished calls; the oldest is dropped first. */
+    /* Time for which a service that cannot report when it is ready must stay Online before the call
      * is done. It is shorter after a move, since the service ran before. */
     OUTCOME_START_PROOF_MS = 3000,
     OUTCOME_MOVE_PROOF_MS = 1000,
@@ -23,14 +23,14 @@ enum outcome_result {
 };
 const char *outcome_result_name(enum outcome_result r); /* "done" */
 
-/* What went wrong during a call, in ascending order of gravity. The outcome keeps the first fault
+/* Faults during a call, in ascending order of gravity. The outcome keeps the first fault
  * of the gravest kind. */
 enum fault_kind {
     FAULT_NONE,
-    FAULT_ENDED,  /* A resource stopped by itself. */
+    FAULT_ENDED,  /* A resource stopped on its own. */
     FAULT_FAILED, /* A resource failed. A restart or failover may still fix that. */
     FAULT_STAYED, /* A resource could not be stopped, and runs on. */
-    /* Nothing fixes the following: the call fails whatever state is reached. */
+    /* The following are final: the call fails whatever state is reached. */
     FAULT_STOP,       /* A resource has stopped, but not as instructed. */
     FAULT_STATE_LOST, /* A resource runs, but without the state that it was to resume. */
 };
@@ -57,10 +57,10 @@ struct outcome {
 
     enum outcome_result result;
     uint32_t code; /* 0 while open, and if done. */
-    /* Why the call's operation ended, or what aborted the call; CAUSE_NONE while it runs. */
+    /* Why the call's operation finished, or what aborted the call; CAUSE_NONE while it runs. */
     enum cause cause;
     struct outcome_fault fault;
-    uint32_t owner;         /* Of the group, when the call ended. */
+    uint32_t owner;         /* Of the group, when the call finished. */
     enum group_state state; /* Likewise. */
     uint64_t ended_ms;      /* When the result was reached, without the time of a proof. */
     uint64_t decided_ms;

@@ -24,7 +24,7 @@ enum {
     REGISTRY_NO_SUCH_OBJECT = 1018,
 };
 
-/* What a step does. Logs contain these numbers. */
+/* The action of a step. Logs contain these numbers. */
 enum registry_verb {
     REGISTRY_CREATE_KEY = 1,
     REGISTRY_DELETE_KEY,

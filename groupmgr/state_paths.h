@@ -1,5 +1,5 @@
 /* The directories in which a guest may have left its memory. StatePath can be changed while the
- * guest is saved or moves, and only the cluster knows the former values. The next start looks into
+ * guest is saved or moves, and only the cluster knows the former values. The next start searches
  * all of them (resources/types/vm/resumption.h). Otherwise the guest would boot, and its old state
  * would be resumed when the property is set back. Pure. */
 #ifndef HOLDFAST_GROUPMGR_STATE_PATHS_H

@@ -7,7 +7,7 @@
 #include "node/daemon_private.h"
 #include "node/membership/rejoin_advice.h"
 
-/* End this node permanently: nothing may run here any more. The other nodes need not be told. */
+/* Stop this node permanently: nothing may run here any more. Peers need not be notified. */
 static void end_for_good(struct daemon *d, const char *message)
 {
     char *text = remedy_for_lost_data(message, d->config);

@@ -50,7 +50,7 @@ static void set_trouble(struct daemon *d, enum trouble_kind kind, char *text)
     free(text);
 }
 
-/* Get the words for resources that run elsewhere while they have not ended here; to free. */
+/* Get the words for resources that run elsewhere while they have not stopped here; to free. */
 static char *doubled_text(const struct daemon *d)
 {
     unsigned count;
@@ -123,9 +123,9 @@ static void on_monitor_ready(uint64_t incarnation, const struct monitor_resource
     join_when_idle(d);
 }
 
-/* Log that the lease has expired. Log it only once, however many resources the monitor ends because
- * of it. Without this line, only the monitor's own log would show the end of the lease. */
-static void tell_of_lapse(struct daemon *d)
+/* Log that the lease has expired. Log it only once, however many resources the monitor stops
+ * because of it. Without this line, only the monitor's own log would show lease expiry. */
+static void log_lease_expiry(struct daemon *d)
 {
     enum { SAME_MS = 10000 };
     uint64_t now_ms = clock_boot_ms();
@@ -143,7 +143,7 @@ static void on_monitor_changed(const struct monitor_resource *resource, void *da
 
     loop_latency_note(&d->gap, "handling monitor messages");
     if (resource->state == MONITOR_FAILED && resource->code == ERROR_CLUSTER_NODE_DOWN)
-        tell_of_lapse(d);
+        log_lease_expiry(d);
     executor_on_changed(d->executor, resource);
     join_when_idle(d);
     if (d->stop != NULL)
@@ -205,10 +205,10 @@ static void on_monitor_gone(void *data)
 /* The monitor died while a resource with SelfFencing ran: wait for the watchdog's reset.
  *
  * Invariant: no other node gets such a resource before the watchdog has reset this node. The reset
- * comes before the end of the lease that the monitor knew plus the resource's TerminateBudget
+ * comes before lease expiry that the monitor knew plus the resource's TerminateBudget
  * (resources/monitor/self_fencing.h), and the other nodes wait for as long. A later renewal makes
  * them wait longer. Nothing that would shorten their wait is sent: this node does not report what
- * runs here, does not announce its end when it is stopped (stop.c), and does not join again. It
+ * runs here, does not announce its exit when it is stopped (stop.c), and does not join again. It
  * stops renewing its lease, so that their wait ends. */
 static void on_monitor_stranded(void *data)
 {
@@ -257,8 +257,7 @@ static void on_joined(uint64_t incarnation, bool resumed, void *data)
 
     d->joining = false;
     d->incarnation = incarnation;
-    if (!resumed &&
-        executor_lost(d->executor) != 0) { /* All lives are new: forget the lost ones. */
+    if (!resumed && executor_lost(d->executor) != 0) { /* All runs are new: forget the lost ones. */
         executor_set_lost(d->executor, 0);
         write_lost(d);
     }

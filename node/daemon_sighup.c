@@ -44,6 +44,6 @@ void hangup_open(struct daemon *d)
 void hangup_close(struct daemon *d)
 {
     uv_close((uv_handle_t *)&d->sighup, NULL);
-    /* uv_close() has set the default action, by which SIGHUP ends the process. */
+    /* uv_close() has set the default action, by which SIGHUP terminates the process. */
     sigaction(SIGHUP, &d->before_sighup, NULL);
 }

@@ -106,7 +106,7 @@ static void on_replace(void *read, void *data)
     loop_latency_note(&d->gap, "installing a snapshot");
     f->cluster = replica_replace(d->replica, read);
     if (uv_queue_work(&d->loop, &f->work, free_state, state_freed) != 0)
-        free(f); /* The former state leaks; this process is ending. */
+        free(f); /* The former state leaks; this process is exiting. */
 }
 
 static uint64_t reached_ms(void *data)
@@ -187,9 +187,9 @@ const struct consensus_callbacks daemon_consensus_callbacks = {.apply = on_apply
 
 /* -------------------------------------------------------------------- replica */
 
-/* End this process if the cluster's functional level is above this node's. The process may not know
- * the commands that come next in the log. It exits before it applies them, so the data stays good,
- * and a build that knows the level can go on from here. */
+/* Terminate this process if the cluster's functional level is above this node's. The process may
+ * not know the commands that come next in the log. It exits before it applies them, so the data
+ * stays good, and a build that knows the level can go on from here. */
 static void check_level(const struct daemon *d)
 {
     uint32_t level = cluster_level(replica_cluster(d->replica));
@@ -294,7 +294,7 @@ static void on_diverged(const char *message, void *data)
     log_exit(EXIT_UNUSABLE);
 }
 
-/* Tell the leader the digest of this node's copy. A leader has counted its own digest already. A
+/* Send the leader the digest of this node's copy. A leader has counted its own digest already. A
  * node that is not a member yet only reads the log, and sends no digest. */
 static void on_digested(uint64_t position, uint64_t digest, void *data)
 {
@@ -330,8 +330,8 @@ static unsigned copy_holders(struct copy_holder ret[NODES_MAX], void *data)
     return count;
 }
 
-/* End this process, because the state of a majority differs from this copy. The services run on,
- * and the next process renews the lease if the state on the disk is right. */
+/* Terminate this process, because the state of a majority differs from this copy. The services run
+ * on, and the next process renews the lease if the state on the disk is right. */
 static void on_outvoted(uint64_t position, const char *message, void *data)
     __attribute__((noreturn));
 static void on_outvoted(uint64_t position, const char *message, void *data)

@@ -83,7 +83,7 @@ static bool pause_for(const sigset_t *set, int ms)
     return false;
 }
 
-/* Wait until the child ends, and pass signals on to it. Returns its wait status. Sets *stopping if
+/* Wait until the child exits, and pass signals on to it. Returns its wait status. Sets *stopping if
  * SIGTERM or SIGINT came. */
 static int tend(pid_t child, const sigset_t *set, bool *stopping)
 {

@@ -23,7 +23,7 @@ int supervise(int (*worker)(void *data), void (*before_retry)(void *data), void 
  * nothing without a supervisor. */
 void supervisor_reopen_log(void);
 
-/* In the daemon: return whether killing the supervisor ends this container, and with it all
+/* In the daemon: return whether killing the supervisor kills this container, and with it all
  * services. */
 bool supervisor_ends_container(void);
 

@@ -45,7 +45,7 @@ struct dir_keeper {
     struct copied copied[COPIED_COUNT];
     unsigned keys_seen; /* Bits for those of key_names that were ever there. */
     bool lacks_keys, lacks_secured;
-    bool failed, was_failing; /* In this look, and in the one before. */
+    bool failed, was_failing; /* In this poll, and in the one before. */
 };
 
 static void tell(struct dir_keeper *k, const char *name, uint32_t code)

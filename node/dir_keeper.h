@@ -2,7 +2,7 @@
  * directory itself, its lock, identity, member, epoch, peers, pid, marks and keys. raft/ has a
  * keeper of its own: consensus/storage/kept_files.h.
  *
- * A thread looks four times a second, since the disk may hang. A file that is there is not
+ * A thread checks four times a second, since the disk may hang. A file that is there is not
  * overwritten, so the thread cannot undo what a file's owner writes meanwhile. Loop thread. */
 #ifndef HOLDFAST_NODE_DIR_KEEPER_H
 #define HOLDFAST_NODE_DIR_KEEPER_H

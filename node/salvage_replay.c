@@ -45,7 +45,7 @@ static int child_wait(pid_t pid)
     return status;
 }
 
-/* Have SIGPROF end this process if the next step does not end. */
+/* Have SIGPROF kill this process if the next step does not finish. */
 static void limit_time(void)
 {
     setitimer(ITIMER_PROF, &(struct itimerval){.it_value.tv_sec = ENDLESS_S}, NULL);
@@ -94,7 +94,7 @@ static void apply_entry(struct replica *r, const void *data, size_t len, uint64_
     replica_applied(r, position);
 }
 
-/* What has fallen due meanwhile happens with the next command, and may be what crashes. */
+/* Timers that fell due meanwhile fire with the next command, and may be what crashes. */
 static void rehearse_recovery(struct replica *r, const struct replay_node *node)
 {
     struct command cmd = {

@@ -1,6 +1,6 @@
 /* CancelClusterGroupOperation: drops an operation that waits, and reverses one that runs. The start
  * or stop of a resource is never interrupted: it is completed, and then undone. So a cancelled
- * operation ends like any other. */
+ * operation finishes like any other. */
 #include <stdlib.h>
 #include <string.h>
 

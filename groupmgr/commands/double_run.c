@@ -302,7 +302,7 @@ static const struct rule rules[COMMAND_KIND_END] = {
 /* Get how much of `text` a reply shows: whole characters only. */
 static int shown_len(const char *text, size_t len)
 {
-    enum { SHOWN_BYTES_MAX = 36 }; /* Leaves room in a reply for the remedy. */
+    enum { SHOWN_BYTES_MAX = 36 }; /* Leaves space in a reply for the remedy. */
 
     if (len > SHOWN_BYTES_MAX)
         len = SHOWN_BYTES_MAX;

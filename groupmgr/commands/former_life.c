@@ -21,8 +21,8 @@ bool life_succeeds(const struct life_facts *next, const struct life_facts *forme
 {
     if (next->boot == 0) /* The node reports nothing: its build lacks level 3. */
         return true;
-    /* One kernel runs both lives. If both have the same data directory, the directory's locks prove
-     * that the former incarnation has ended, even if the lives run in different containers. */
+    /* One kernel runs both incarnations. If they share the data directory, the directory's locks
+     * prove that the former incarnation has ended, even if they run in different containers. */
     if (next->boot == former->boot)
         return next->folder == former->folder;
     /* A restart of the same hardware has ended the former incarnation. */

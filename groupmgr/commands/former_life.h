@@ -12,7 +12,7 @@
  *
  * The place. By coming up, a node says that nothing of its former incarnation runs any more. It
  * knows that from the locks in its data directory and from the monitor beside it. The locks and the
- * monitor tell only about this machine, but the directory may have been moved here from another
+ * monitor cover only this machine, but the directory may have been moved here from another
  * one, or be a copy. Invariant: a new incarnation replaces the former one at once only if it is
  * certain that the former one has ended (life_succeeds()). Otherwise NODE_UP is refused until the
  * lease of the former incarnation has run out, the TerminateBudgets of its resources are over, and

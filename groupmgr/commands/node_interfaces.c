@@ -1,5 +1,5 @@
 /* A node says which interfaces it has now. Networks come and go with them. A lost link moves no
- * group: a resource that needs the link finds out by itself. A new link brings retries forward. */
+ * group: a resource that needs the link finds out on its own. A new link brings retries forward. */
 #include <stdio.h>
 #include <string.h>
 

@@ -48,7 +48,7 @@ static uint32_t node_up_check(const struct cluster *c, const struct command *cmd
     if (namesake != NULL && namesake != known)
         return refuse(reply, ERROR_CLUSTER_NODE_EXISTS, "%s is node %u", namesake->node.name,
                       namesake->node.id);
-    /* The fencing under way would hit the node's new life. */
+    /* The fencing under way would hit the node's new incarnation. */
     if (known != NULL && node_is_being_fenced(known))
         return refuse(reply, ERROR_INVALID_STATE, "%s is being fenced: it can come back after that",
                       known->node.name);
@@ -93,7 +93,7 @@ static void node_begin(struct cluster *c, struct node_record *n, const struct co
     n->node.leaving = false;
     n->node.witness = (cmd->node_up.flags & NODE_UP_WITNESS) != 0;
     fencing_forget(n);
-    endings_forget(c, n);  /* The former life runs nothing any more: see former_life.h. */
+    endings_forget(c, n);  /* The former incarnation runs nothing any more: see former_life.h. */
     refusals_forget(c, n); /* The reason why a resource could not come online may be gone. */
     quarantine_consider(c, n);
     node_enter(c, n, n->node.paused ? NODE_PAUSED : NODE_UP, CAUSE_NODE_UP);

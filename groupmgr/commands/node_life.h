@@ -4,8 +4,8 @@
 
 #include "groupmgr/state/record.h"
 
-/* Check that `n`, the node `id`, is up and in the life `incarnation`: returns 0, or refuses. `n` is
- * NULL if there is no such node. */
+/* Check that `n`, the node `id`, is up and in the incarnation `incarnation`: returns 0, or refuses.
+ * `n` is NULL if there is no such node. */
 uint32_t node_life_check(const struct node_record *n, uint32_t id, uint64_t incarnation,
                          struct reply *reply);
 

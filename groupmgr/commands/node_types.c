@@ -85,6 +85,6 @@ uint32_t apply_node_types(struct cluster *c, const struct command *cmd, struct r
     node_note(c, n, CAUSE_TYPES_CHANGED, text);
     resources_look_again(c, n, before);
     type_set_drop(before);
-    room_freed(c); /* Groups that wait for a node look again. */
+    room_freed(c); /* Groups that wait for a node are retried. */
     return 0;
 }

@@ -247,7 +247,7 @@ static uint32_t move_queue(struct cluster *c, struct group_record *g, const stru
     return ERROR_CLUSTER_GROUP_QUEUED;
 }
 
-/* Check all that may stand in the way of a move. The client is told the first obstacle. */
+/* Check all that may stand in the way of a move. The client gets the first obstacle. */
 static uint32_t move_check(struct cluster *c, struct group_record *g, const struct command *cmd,
                            struct reply *reply, struct decision *ret)
 {

@@ -15,7 +15,7 @@
  * No lease is checked here: the node has waited out all leases before it began to lead. The
  * operator has said that the other nodes are gone. That counts as confirmation that they are off
  * (FENCE_CONFIRM), so no group waits for their fencing or for a TerminateBudget on them. There is
- * no such confirmation for the remaining node: its monitor may still be ending resources with a
+ * no such confirmation for the remaining node: its monitor may still be stopping resources with a
  * TerminateBudget. Until the budget is over, the groups of these resources go to no other node
  * (terminate_budget.c).
  *
@@ -81,7 +81,7 @@ static void take_back(const struct cluster *c, struct node_record *self, const c
     self->node.disk = xstrdup(disk);
 }
 
-/* End the life of `n`: mark it as down, and do not wait for its fencing. */
+/* End the incarnation of `n`: mark it as down, and do not wait for its fencing. */
 static void life_end(struct cluster *c, struct node_record *n, bool is_off)
 {
     bool paused = n->node.paused;
@@ -96,7 +96,7 @@ static void life_end(struct cluster *c, struct node_record *n, bool is_off)
     digest_touch(c, &n->tracked);
 }
 
-/* Stop the running resources of a group on the remaining node, since that node's life is over. */
+/* Stop the running resources of a group on the remaining node, since its incarnation is over. */
 static void group_end(struct cluster *c, struct group_record *g, enum cause cause)
 {
     /* Do this first: after group_lose_lives(), no resource of the group looks as if it runs. */

@@ -176,7 +176,7 @@ uint32_t replace_check(const struct cluster *c, const struct node_record *n,
 {
     if (c->node_id_max == UINT32_MAX || cmd->join.highest_id == UINT32_MAX)
         return refuse(reply, ERROR_CLUSTER_TOO_MANY_NODES, "%u nodes", c->node_count);
-    /* A fence agent that is still at work would switch off the new life of the node. */
+    /* A fence agent that is still at work would switch off the new incarnation of the node. */
     if (node_is_being_fenced(n))
         return refuse(reply, ERROR_INVALID_STATE, "%s is being fenced: it can come back after that",
                       n->node.name);

@@ -1,7 +1,7 @@
 /* Reports of the owner's monitor about its resources.
  *
- * A report counts only if it comes from the present life of the node that owns the group, and
- * speaks of the present life of the resource. All others are out of date and ignored without an
+ * A report counts only if it comes from the present incarnation of the node that owns the group,
+ * and speaks of the present run of the resource. All others are out of date and ignored without an
  * error: monitors repeat a report until it is applied. Only REPORT_STARTABLE may come from any
  * node. */
 #include <stdio.h>
@@ -68,7 +68,7 @@ static void report_lock(struct cluster *c, struct resource_record *r, bool locke
 }
 
 /* Handle a failure inside a resource that itself goes on running (of a guest, say). To recover, the
- * resource must stop first, and only the owner can stop it. So ask the owner to end the resource
+ * resource must stop first, and only the owner can stop it. So ask the owner to stop the resource
  * and report a failure; that report then counts as the failure. */
 static void report_embedded_failure(struct cluster *c, struct resource_record *r)
 {

@@ -2,12 +2,12 @@
  *
  *     NONE -> UNDER_WAY -> CONFIRMED
  *                 |  `---> FAILED -> UNDER_WAY (again)
- *                 `-> NONE (it stopped by itself)        all -> NONE: NODE_UP
+ *                 `-> NONE (it stopped on its own)        all -> NONE: NODE_UP
  *
  * The leader reads the next step from the state (node/fencing/fence.h) and keeps no other record,
  * so a new leader can continue the fencing.
  *
- * Invariant: fencing switches off only the incarnation for which it began. It begins for the
+ * Invariant: fencing powers off only the incarnation for which it began. It begins for the
  * present incarnation only, and while it is under way no other incarnation can begin (NODE_UP is
  * refused). Each attempt is a command of its own: a deposed leader can begin none, and the result
  * of an attempt that another node has taken over is refused.
@@ -17,7 +17,7 @@
  *
  * While fencing is under way the lease is not renewed. So if fencing fails, the lease runs out and
  * the node is declared down, as it would be without any fencing. If fencing succeeds, nothing waits
- * for the end of the lease. */
+ * for lease expiry. */
 #ifndef HOLDFAST_GROUPMGR_LIVENESS_FENCING_H
 #define HOLDFAST_GROUPMGR_LIVENESS_FENCING_H
 
@@ -31,7 +31,7 @@ void fencing_on_death(struct cluster *c, struct node_record *n, enum cause cause
 void fencing_forget(struct node_record *n);
 /* Begin to fence `n`. If `power_on` is true, `n` is powered on again afterwards. */
 void fencing_begin(struct cluster *c, struct node_record *n, bool power_on);
-/* Record that `n` is off, and let its groups fail over, even if its lease has not ended.
+/* Record that `n` is off, and let its groups fail over, even if its lease has not expired.
  * `text` may be NULL. */
 void fencing_confirm(struct cluster *c, struct node_record *n, enum cause cause, const char *text);
 /* Record that no device could switch `n` off; `text` says why. */

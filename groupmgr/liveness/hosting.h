@@ -12,7 +12,7 @@ void node_for_groups(struct cluster *c, struct node_record *n,
                      void (*act)(struct cluster *, struct group_record *, enum cause),
                      enum cause cause);
 /* Call this when `n`, which is up, can host no more groups for now. Groups that a drain took from
- * `n` no longer come back by themselves, unless `n` is paused: then they come back when it is
+ * `n` no longer come back automatically, unless `n` is paused: then they come back when it is
  * resumed. */
 void node_stops_hosting(struct cluster *c, struct node_record *n);
 /* If `n` can host groups now, continue everything that was waiting for a node. `cause` says what

@@ -41,7 +41,7 @@ static void catches_up(struct cluster *c, struct node_record *n)
     node_hosts(c, n, CAUSE_LOG_CAUGHT_UP);
 }
 
-/* Note whether the node's disk has room for more log. Nothing is decided here: the leader keeps
+/* Note whether the node's disk has space for more log. Nothing is decided here: the leader keeps
  * changes out of the log (node/peers/space.h). */
 static void note_room(struct cluster *c, struct node_record *n, bool low)
 {

@@ -9,9 +9,9 @@
 void quarantine_count(struct cluster *c, struct node_record *n);
 /* Put `n`, which comes up, in quarantine if it left too often and other nodes can host. */
 void quarantine_consider(struct cluster *c, struct node_record *n);
-/* End all quarantines if no node can host any more. */
+/* Lift all quarantines if no node can host any more. */
 void quarantine_review(struct cluster *c);
-/* End the quarantine of `n`, without moving any group yet. `n` can then host groups, unless it is
+/* Lift the quarantine of `n`, without moving any group yet. `n` can then host groups, unless it is
  * also paused, for example. */
 void quarantine_end(struct cluster *c, struct node_record *n);
 void quarantine_due(struct cluster *c, struct node_record *n);

@@ -60,7 +60,7 @@ static bool is_about(const struct outcome *o, const struct resource *r)
            resource_is_wanted(resource_record(r)) && takes_along(o, r);
 }
 
-/* Have `o` looked at before the command ends. */
+/* Have `o` checked before the command ends. */
 static void note(struct cluster *c, struct outcome_record *o)
 {
     struct outcome_store *store = c->outcomes;
@@ -180,7 +180,7 @@ void outcomes_note_report(struct cluster *c, const struct resource_record *r,
 
     for (struct outcome_record *o = next_watching(c, res->group, NULL); o != NULL;
          o = next_watching(c, res->group, o)) {
-        /* The cluster may start a group by itself while the call for that waits. */
+        /* The cluster may start a group automatically while the call for that waits. */
         if (o->phase == CALL_WAITS && !asks_online(&o->outcome))
             continue;
         note(c, o);
@@ -234,8 +234,8 @@ static void follow_group(struct outcome_record *o, const struct event *e)
     o->last.has_moved |= e->cause == CAUSE_REQUESTED_MOVE;
 }
 
-/* Note where the call's operation, or a recovery after it, has ended. A drain or a queued move may
- * begin to stop the group within the same command. */
+/* Note where the call's operation, or a recovery after it, has finished. A drain or a queued move
+ * may begin to stop the group within the same command. */
 static void follow_rest(struct outcome_record *o, const struct event *e, unsigned position)
 {
     if (e->from == GROUP_PENDING && e->to != GROUP_PENDING &&
@@ -355,8 +355,8 @@ static void follow_end(struct cluster *c, struct outcome_record *o)
     if (o->last.node != 0)
         o->outcome.owner = o->last.node;
     o->outcome.cause = o->last.cause != CAUSE_NONE ? o->last.cause : CAUSE_OPERATION_ENDED;
-    /* An operation that ends in this way has nothing Failed. Only a resource that has stopped by
-     * itself may be missing. */
+    /* An operation that finishes in this way has nothing Failed. Only a resource that has stopped
+     * on its own may be missing. */
     o->in_doubt = o->last.gives_way || o->outcome.fault.kind == FAULT_ENDED;
     o->lost = code != 0 && cause_ends_lives(o->last.cause);
     /* A handler may report ERROR_OPERATION_ABORTED, too: that is a failure. */
@@ -446,7 +446,7 @@ static void compare(struct outcome_record *o, const struct group_record *g,
         o->in_doubt = !o->terminated && !is_as_asked(&o->outcome, g, at);
 }
 
-/* Look at a call whose operation has ended. */
+/* Check a call whose operation has finished. */
 static void look_settling(struct cluster *c, struct outcome_record *o, const struct group_record *g)
 {
     const struct operation *other = &g->group.operation;
@@ -547,7 +547,7 @@ static void look_at_drain(struct cluster *c, struct outcome_record *o)
 }
 
 /* Note the outcomes that may be decided without an event of their own group: those whose proof has
- * ended, and with `all`, every one whose operation has ended. */
+ * finished, and with `all`, every one whose operation has finished. */
 static void note_settling(struct cluster *c, bool all)
 {
     uint64_t now_ms = cluster_call_ms(c);
@@ -596,7 +596,7 @@ void outcomes_follow(struct cluster *c, unsigned first)
 
 /* ------------------------------------------------------------------ calls */
 
-/* Abort the oldest outcome of the group whose operation has ended, if too many are open. */
+/* Abort the oldest outcome of the group whose operation has finished, if too many are open. */
 static void make_room(struct cluster *c, uint64_t group)
 {
     struct outcome_record *oldest = NULL;

@@ -1,13 +1,13 @@
-/* Decides how each call of a client ended (outcomes.h). These rules only watch: they read the
+/* Decides how each call of a client finished (outcomes.h). These rules only watch: they read the
  * events and the state that the other rules have made, and change nothing but outcomes.
  *
  * A call is done if the state that it asked for is reached and lasts, and if every resource stopped
  * and started in the way that it was instructed. A failure on the way does not count if a restart
  * or a failover fixes it. So an outcome stays open for longer than the call's operation runs: until
- * the recovery is over, until services that cannot tell when they are ready have stayed Online for
- * a while (the proof), and after an offline until nothing may still run on a lost node.
+ * the recovery is over, until services that cannot report when they are ready have stayed Online
+ * for a while (the proof), and after an offline until nothing may still run on a lost node.
  *
- * Invariant: an open outcome is looked at in every command after which it could be decided. Each
+ * Invariant: an open outcome is checked in every command after which it could be decided. Each
  * condition in this file depends only on the group, on the nodes and on the time; every change of a
  * group or a node leaves an event, and the end of a proof is a deadline of the cluster. */
 #ifndef HOLDFAST_GROUPMGR_RULES_CALL_OUTCOME_H
@@ -21,8 +21,8 @@ void outcomes_follow(struct cluster *c, unsigned first);
 /* Open the outcome of `cmd`, which was just applied and answered with `code`, if it is a call that
  * has one. Call this before outcomes_follow() for its events. */
 void outcome_open(struct cluster *c, const struct command *cmd, uint32_t code);
-/* Note a report that ends the start or the stop of `r`, before it is applied. Events cannot carry
- * what the report's code says, since they are part of the state of the lower levels. */
+/* Note a report that finishes the start or the stop of `r`, before it is applied. Events cannot
+ * carry what the report's code says, since they are part of the state of the lower levels. */
 void outcomes_note_report(struct cluster *c, const struct resource_record *r,
                           const struct report *report, const char *text);
 

@@ -21,10 +21,10 @@ bool cold_start_is_due(const struct cluster *c, uint32_t id);
 void cold_start_begin(struct cluster *c);
 /* Note that `n` got a lease: it has come up, or a renewal was accepted. */
 void cold_start_note_lease(struct cluster *c, const struct node_record *n);
-/* Return whether the last life of `n` began before the cold start, and has had no lease since. */
+/* Return whether the incarnation of `n` began before the cold start, and has had no lease since. */
 bool host_is_presumed_down(const struct cluster *c, const struct node_record *n);
 /* Return whether the owner of `g` is presumed down and still Up in the state. Such a group must not
- * leave its owner by itself: whether it is held back is decided when that life ends. */
+ * leave its owner automatically: whether it is held back is decided when that incarnation ends. */
 bool group_awaits_hold(const struct cluster *c, const struct group_record *g);
 /* Decide whether `g`, which does not run, must stay offline until a client starts it. */
 void cold_start_hold(struct cluster *c, struct group_record *g);

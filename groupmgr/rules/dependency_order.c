@@ -92,7 +92,7 @@ bool start_is_vain(const struct resource_record *r)
 
 bool wait_is_over(const struct cluster *c, const struct resource_record *r)
 {
-    /* Nothing starts on a node that is down: its groups start elsewhere, or when it is back. A
+    /* No resource starts on a node that is down: its groups start elsewhere, or when it is back. A
      * resource also does not start on a node that may not own it. */
     if (c->level >= ABLE_NODES_LEVEL &&
         (!node_is_up(group_record(r->resource.group)->owner) || !resource_may_start_here(r)))
@@ -189,7 +189,7 @@ static void walk(struct cluster *c, struct group_record *g)
     }
 }
 
-/* Take the group's next step once nothing is under way: change the owner, end the operation or
+/* Take the group's next step once nothing is under way: change the owner, finish the operation or
  * begin a queued one. Returns true if the group must be walked again. */
 static bool follow_up(struct cluster *c, struct group_record *g)
 {

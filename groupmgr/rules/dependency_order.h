@@ -28,8 +28,8 @@ bool wait_is_over(const struct cluster *c, const struct resource_record *r);
  * pending, or while a resource that the operation applies to has a start, stop or restart
  * planned. */
 bool operation_is_busy(const struct group_record *g);
-/* Start and stop what dependencies allow now, end the operation if it is done, begin the next one,
- * and update the group's state. Idempotent. */
+/* Start and stop what dependencies allow now, finish the operation if it is done, begin the next
+ * one, and update the group's state. Idempotent. */
 void group_settle(struct cluster *c, struct group_record *g);
 
 #endif

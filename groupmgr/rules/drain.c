@@ -263,8 +263,8 @@ static void drain_fail(struct cluster *c, struct node_record *n)
     drain_enter(c, n, DRAIN_FAILED, CAUSE_DRAIN_FAILED);
 }
 
-/* End the drain of `n` if it is completed or has failed. `moves` is the number of moves under way,
- * and `stuck` is the number of groups that cannot leave. */
+/* Finish the drain of `n` if it is completed or has failed. `moves` is the number of moves under
+ * way, and `stuck` is the number of groups that cannot leave. */
 static void drain_conclude(struct cluster *c, struct node_record *n, unsigned moves, unsigned stuck)
 {
     /* If groups return to `n` after a failed move, a group counts as gone only when it has arrived
@@ -339,9 +339,9 @@ static bool is_return_over(const struct group_record *g, const struct node_recor
     return group_rests(g) && !from->node.paused && !node_can_host(from);
 }
 
-/* If the group's move has ended, wake the drain of the node that the group was taken from. If the
- * group will not return to that node, forget the node. */
-static void tell_drained_node(struct cluster *c, struct group_record *g)
+/* If the group's move has finished, wake the drain of the node that the group was taken from. If
+ * the group will not return to that node, forget the node. */
+static void wake_drained_node(struct cluster *c, struct group_record *g)
 {
     struct node_record *from = find_node(c, g->group.drained_from);
 
@@ -356,14 +356,14 @@ static void tell_drained_node(struct cluster *c, struct group_record *g)
 
 void drain_progress(struct cluster *c, struct group_record *g)
 {
-    tell_drained_node(c, g);
+    wake_drained_node(c, g);
     failback_progress(c, g);
     if (!group_rests(g))
         return;
     if (g->owner->node.drain == DRAIN_IN_PROGRESS)
         drain_wake(g->owner);
-    /* The group's move or stop has ended: this may leave capacity on a node for another group, or
-     * let the next move begin. */
+    /* The group's move or stop has finished: this may leave capacity on a node for another group,
+     * or let the next move begin. */
     drains_retry(c);
 }
 

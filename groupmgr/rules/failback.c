@@ -79,7 +79,7 @@ void failback_progress(struct cluster *c, struct group_record *g)
     struct node_record *target;
 
     if (group_rests(g) && c->wishes.count > 0)
-        drain_wake(g->owner); /* After a failback has ended, the next may begin. */
+        drain_wake(g->owner); /* After a failback has finished, the next may begin. */
     if (g->group.failback_at_ms == 0)
         return;
     target = failback_target(c, g);

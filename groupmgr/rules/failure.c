@@ -253,7 +253,7 @@ static enum cause owner_leave(struct cluster *c, struct group_record *g)
     return CAUSE_FAILOVER;
 }
 
-/* Return whether the monitor ended a service that had not failed, because its node had lost its
+/* Return whether the monitor stopped a service that had not failed, because its node had lost its
  * lease. The node was not declared down: either no majority existed to do that, or the node came
  * back in time. */
 static bool ended_with_lease(const struct cluster *c, const struct resource *res)

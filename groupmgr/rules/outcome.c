@@ -153,7 +153,7 @@ void resource_stays(struct cluster *c, struct resource_record *r, uint32_t code,
         operation_undo(c, g, code);
 }
 
-/* ----------------------------------------------------------------- ending */
+/* --------------------------------------------------------------- stopping */
 
 /* Stop wanting `r` online, in a way that no cancelled operation undoes. If no other resource should
  * be online, the group's desired state becomes Offline. */
@@ -177,7 +177,7 @@ void resource_ends(struct cluster *c, struct resource_record *r, const char *tex
         resource_enter_outcome(c, r, CAUSE_ENDED_ITSELF, 0, text);
         return;
     }
-    /* In maintenance no end is acted upon, and a failure that was asked for must come. */
+    /* In maintenance no stop is acted upon, and a failure that was asked for must come. */
     if (r->resource.maintenance || r->resource.fail_requested) {
         resource_fails(c, r, CAUSE_FAILED, ERROR_RESOURCE_NOT_ONLINE, text);
         return;

@@ -1,5 +1,5 @@
 /* Two outcomes that are neither success nor failure: a resource that cannot be stopped and works
- * on, and a resource that has stopped by itself. Neither counts towards a restart or a failover.
+ * on, and a resource that has stopped on its own. Neither counts towards a restart or a failover.
  * Since OUTCOMES_LEVEL.
  *
  * Invariant: a resource stays online only on the node that owns its group, with all the providers
@@ -14,7 +14,7 @@
  * Online again, and the group's operation is undone and ends with `code`. Otherwise the owner must
  * terminate `r`. `text` is copied and may be NULL. */
 void resource_stays(struct cluster *c, struct resource_record *r, uint32_t code, const char *text);
-/* Handle the report that `r`, which ran, has stopped by itself: it is Offline and no longer wanted
+/* Handle the report that `r`, which ran, has stopped on its own: it is Offline and no longer wanted
  * online. Dependents that need it stop, and start again when it does. */
 void resource_ends(struct cluster *c, struct resource_record *r, const char *text);
 

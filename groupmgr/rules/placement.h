@@ -1,6 +1,6 @@
 /* Placement: chooses the node for a group, and says why each other node was not chosen.
  *
- * Each node is judged. If rules exclude it, the first of them is the reason. Otherwise the node
+ * Each node is rated. If rules exclude it, the first of them is the reason. Otherwise the node
  * gets a value for each point (number of groups, site, ...) by which nodes are compared. The first
  * point in which two nodes differ decides, in the order of enum placement_rule (but see
  * first_difference()). The last point is the id, so exactly one node is the best. decision.h says

@@ -191,7 +191,7 @@ static bool preempt(struct cluster *c, struct group_record *g, unsigned promises
     struct sacrifice best;
     bool promises;
 
-    /* Nobody can take the promised capacity while its victims stop. */
+    /* No group can take the promised capacity while its victims stop. */
     if (g->promised_on != NULL && g->promised_on->giving_way > 0)
         return true;
     victims_renew(c);

@@ -16,7 +16,7 @@
 #include "groupmgr/state/record.h"
 
 /* Limits on the groups that have a promise at once. They all start in the command that reports
- * their last victim's end, which is why the queue takes small portions. The groups of a lost node
+ * their last victim's stop, which is why the queue takes small portions. The groups of a lost node
  * are more urgent. */
 enum { PROMISES_MAX = 256, QUEUED_PROMISES_MAX = 4 };
 

@@ -95,11 +95,11 @@ static bool queue_begin(struct cluster *c, struct group_record *g, const struct 
     op->instructions = waited.instructions;
     op->instructions_len = waited.instructions_len;
     op->by = waited.by;
-    g->group.asked = asked; /* The command that has made room did not ask for this operation. */
-    /* An operation that finds nothing to start ends at once. A group that still counted as
+    g->group.asked = asked; /* The command that freed capacity did not request this. */
+    /* An operation that finds nothing to start finishes at once. A group that still counted as
      * preempted then would be queued and begin again: for ever, if another group waits too.
      * COMPAT(level 2): lower levels must give the results of older programs, but only where those
-     * come to an end. */
+     * terminate. */
     if (c->level >= PREEMPTED_ONCE_LEVEL || c->queue_runs > ENDLESS_RUNS)
         preempted_update(c, g);
     if (cause == CAUSE_REQUESTED_ONLINE && d->host == g->owner)

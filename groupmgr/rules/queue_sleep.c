@@ -195,9 +195,9 @@ static bool sleeper_may_preempt(const struct survey *v, struct sleeper *s)
         if (v->c->promised.count >= QUEUED_PROMISES_MAX)
             return false;
         if (room_comes(v, s, emptying & v->c->promising, 0))
-            return true; /* It may be promised that capacity. */
+            return true; /* The group may be promised that capacity. */
         if (room_comes(v, s, emptying & ~v->c->promising, 0))
-            return false; /* It waits for that capacity. */
+            return false; /* The group waits for that capacity. */
         if (room_comes(v, s, nodes & s->unchecked, s->preempts_below))
             return true;
     }

@@ -234,7 +234,7 @@ static void group_park(struct cluster *c, struct group_record *g)
     }
     placement_settle(c, g, CAUSE_WAITS_FOR_NODE);
     group_note(c, g, CAUSE_WAITS_FOR_NODE, NULL);
-    group_touch(c, g, CAUSE_WAITS_FOR_NODE); /* Update the account: a parked group takes no room. */
+    group_touch(c, g, CAUSE_WAITS_FOR_NODE); /* A parked group uses no capacity. */
 }
 
 /* ------------------------------------------------------------------ rescue */
@@ -282,7 +282,7 @@ void group_restore(struct cluster *c, struct group_record *g)
 }
 
 /* True if the group needs another node now: it is parked, or its owner is down. Excludes groups
- * that wait for their owner to come back, to be powered off, or to end its services. */
+ * that wait for their owner to come back, to be powered off, or to stop its services. */
 static bool group_is_stranded(const struct group_record *g)
 {
     if (node_is_up(g->owner))

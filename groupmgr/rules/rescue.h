@@ -7,8 +7,8 @@
 /* Mark the group's running resources as Offline and drop its operation, because the owner's
  * incarnation is over. */
 void group_lose_lives(struct cluster *c, struct group_record *g, enum cause cause);
-/* Call group_lose_lives() for a group whose owner's life ends with this command. If the owner was
- * presumed down (cold_start.h), the cold start may hold the group back. */
+/* Call group_lose_lives() for a group whose owner's incarnation ends with this command. If the
+ * owner was presumed down (cold_start.h), the cold start may hold the group back. */
 void group_outlive_owner(struct cluster *c, struct group_record *g, enum cause cause);
 /* Let other nodes take the groups of `n`, which is lost: at once, or after
  * their ResiliencyPeriod. */

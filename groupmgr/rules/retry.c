@@ -12,7 +12,7 @@ enum {
      * reports that first, the owner has this long to follow, which spares the group a move. */
     OWNER_GRACE_MS = 2000,
     /* A retry that can start nothing plans the next one at once. Without a delay that one would be
-     * due in the same command, which would never end. */
+     * due in the same command, which would never finish. */
     EXCLUDED_RETRY_MS_MIN = 1000,
 };
 

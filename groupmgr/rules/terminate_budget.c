@@ -38,7 +38,7 @@ bool resource_may_still_run(const struct resource *r)
         return false;
     if (resource_may_be_ending(r))
         return true;
-    /* A resource that was lost with an earlier owner is known to have ended. */
+    /* A resource that was lost with an earlier owner is known to have stopped. */
     if (r->why.cause != CAUSE_NODE_LEASE_EXPIRED || r->why.index < owner->why.index)
         return false;
     return node_awaits_fencing(g->cluster, owner) || r->budget_ms > 0;

@@ -1,12 +1,12 @@
 /* TerminateBudget: the time that a node gets to stop a resource after the node's lease has expired.
- * Some resources need more time to end than the lease allows. So when the node is declared down,
+ * Some resources need more time to stop than the lease allows. So when the node is declared down,
  * their group waits for the budget before it goes elsewhere.
  *
- * The budget that counts is stored when a life of the resource begins, that is, with each start
+ * The budget that counts is stored when a run of the resource begins, that is, with each start
  * (resource_move() in transition.c). The order to start the resource carries the same number. So if
  * the budget is changed while the resource runs, the change takes effect at the next start. It also
- * makes no difference which commands the dead node had applied. A resource has one life at a time:
- * the next one begins only after the owner has reported that nothing of the previous life is left.
+ * makes no difference which commands the dead node had applied. A resource has one run at a time:
+ * the next one begins only after the owner has reported that nothing of the previous run is left.
  * So only resources that are Online or pending when the node is declared down may still run, and
  * the largest budget among these resources is enough.
  *
@@ -14,7 +14,7 @@
  * Instead, every node notes when it applied NODE_DOWN, by its own boot clock. Once the budget and
  * the possible drift between clocks have passed since then, the leader proposes NODE_ENDED.
  * NODE_DOWN is applied only after the lease has expired on the dead node's own clock
- * (node/lease/pulse.h), so by then the budget has ended there, too.
+ * (node/lease/pulse.h), so by then the budget has expired there, too.
  *
  * Invariant: while `ending_ms` is set, placement.c excludes all nodes for the group
  * (group_give() asserts it), and no resource of the group goes to another group. */
@@ -23,8 +23,8 @@
 
 #include "groupmgr/state/record.h"
 
-/* Make `g` wait if its owner may need longer than the lease to end the group's resources. Call this
- * after the owner was declared down, and before group_lose_lives(). */
+/* Make `g` wait if its owner may need longer than the lease to stop the group's resources. Call
+ * this after the owner was declared down, and before group_lose_lives(). */
 void ending_begin(struct cluster *c, struct group_record *g);
 /* End the waits of all groups of `n`, because nothing of its former incarnation runs any more. */
 void endings_forget(struct cluster *c, struct node_record *n);

@@ -55,7 +55,7 @@ void operation_begin(struct cluster *c, struct group_record *g, enum operation_k
         queue_set_aside(g);
     else if (operation_runs(&g->group.operation))
         operation_tell_end(c, g, cause, g->group.operation.code);
-    else if (g->shown_operation != 0) /* An operation has just ended: record that first. */
+    else if (g->shown_operation != 0) /* An operation has just finished: record that first. */
         group_update_state(c, g);
     operation_clear(g);
     placement_forget(c, g);

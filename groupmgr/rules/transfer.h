@@ -6,7 +6,7 @@
 #include "groupmgr/state/record.h"
 
 /* Begin an operation in place of the running one, if any. A queued operation waits
- * until the new one ends. */
+ * until the new one finishes. */
 void operation_begin(struct cluster *c, struct group_record *g, enum operation_kind kind,
                      enum cause cause);
 /* Make `target` the node that the group's operation goes to. If placement_choose() chose that node,

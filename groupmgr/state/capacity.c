@@ -166,7 +166,7 @@ void offers_release(struct node_record *n)
     free(n->offers);
 }
 
-/* ------------------------------------------------------------------- room */
+/* --------------------------------------------------------------- capacity */
 
 /* While groups on `n` go offline for a group of higher priority, `n` has no capacity for any other
  * group: once the capacity is free, the queue hands it out by priority. */

@@ -403,7 +403,7 @@ bool command_is_of_access(enum command_kind kind)
 }
 
 /* A command that sets properties takes less time than a command of the same length that starts,
- * stops or judges resources. */
+ * stops or checks resources. */
 size_t command_work(const struct command *cmd, size_t len)
 {
     enum { SETTINGS_SHARE = 16 };

@@ -5,7 +5,7 @@
 
 #include "groupmgr/state/common_property.h"
 
-/* ----------------------------------------------------------------- judges */
+/* ------------------------------------------------------------- validators */
 
 bool quantity_parse(const char *text, size_t *ret_name_len, uint64_t *ret_amount)
 {

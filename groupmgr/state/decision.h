@@ -1,4 +1,4 @@
-/* Decisions of placement: what is asked, how the nodes are judged, and what a group keeps of the
+/* Decisions of placement: what is asked, how the nodes are rated, and what a group keeps of the
  * answer.
  *
  * placement_choose() writes the decision into memory of its caller. A caller that acts on it
@@ -22,7 +22,7 @@ struct question {
     const struct why *why; /* The reason for the placement; NULL: the present command. */
 };
 
-/* One node, as the rules judge it. */
+/* One node, as the rules rate it. */
 struct judged {
     struct node_record *n;
     enum placement_rule rule;              /* Rule that excluded it; PLACEMENT_CHOSEN: none did. */
@@ -39,12 +39,12 @@ struct decision {
     struct candidate candidates[NODES_MAX]; /* By node id. */
 };
 
-/* Nodes while they are being judged: private to placement.c and preempt.c. */
+/* Nodes while they are being rated: private to placement.c and preempt.c. */
 struct judging {
     const struct cluster *c;
     const struct group_record *g;
     const struct question *q;
-    bool will_run;                                   /* The group takes up room where it goes. */
+    bool will_run;                                   /* The group uses capacity where it goes. */
     unsigned in_rack[NODES_MAX], in_site[NODES_MAX]; /* Groups to keep away from, by slot. */
     unsigned steps;
     struct judged nodes[NODES_MAX]; /* In the order of c->nodes. */

@@ -2,7 +2,7 @@
  * circle. Every replica would then hang in the same command, again after each restart.
  *
  * So the steps of each phase of a command are counted: its timers, what follows from them, and the
- * command itself. The bounds are far above what any phase that comes to an end needs. Beyond them
+ * command itself. The bounds are far above what any phase that terminates needs. Beyond them
  * the phase is cut off: from then on the rules begin nothing that a legal state can do without. No
  * queued operation, preemption, failback or further failover of a Failed group begins, and no new
  * timer falls due at once. What remains only finishes what has begun, and takes groups off nodes
@@ -36,10 +36,10 @@ struct group_effort {
 
 /* Count a step of `g`; NULL: of a node or the cluster. */
 void effort_step(struct cluster *c, struct group_record *g);
-/* Count a round of the rules that look at all groups. Returns false if the phase was cut off and
+/* Count a round of the rules that check all groups. Returns false if the phase was cut off and
  * has nothing left to finish. */
 bool effort_round(struct cluster *c);
-/* End a phase, and record the event if it was cut off. */
+/* Finish a phase, and record the event if it was cut off. */
 void effort_end_phase(struct cluster *c);
 
 #endif

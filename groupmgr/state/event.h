@@ -14,7 +14,7 @@ void events_expect(struct event_log *log, unsigned count);
 /* Free the name of an object that is deleted or renamed. The name is kept until no event uses
  * it. */
 void event_name_free(struct event_log *log, char *name);
-/* Make room for the next command's events. */
+/* Make space for the next command's events. */
 void events_absorb(struct event_log *log);
 void events_release(struct event_log *log);
 /* Get event number `n`, counted over all events ever recorded. The event must not have been dropped

@@ -131,9 +131,9 @@ bool expression_is_plain(const struct expression *e)
     return true;
 }
 
-/* ---------------------------------------------------------------- parsing
+/* --------------------------------------------------------------- parsing
  * Operators wait on a stack of their own until both parts that they join are
- * complete. So nested brackets take room on that stack and need no
+ * complete. So nested brackets take space on that stack and need no
  * recursion. */
 
 #define OPEN 0u /* Marks a round bracket among the operators. */

@@ -26,7 +26,7 @@ struct expression_error {
 };
 
 /* Parse the text of an expression. `text` may be NULL or blank, which is an empty expression.
- * The names of operands go into `names`, which has room for PROVIDERS_MAX; they are allocated in
+ * The names of operands go into `names`, which has space for PROVIDERS_MAX; they are allocated in
  * `a`.
  *
  *   expression  = and-chain { "or" and-chain }
@@ -47,7 +47,7 @@ void expression_all(struct expression *e, unsigned count);
 /* Copy the tokens stored with a resource; they must be valid. If `tokens` is NULL, join all `count`
  * operands by "and". */
 void expression_copy(struct expression *e, const uint32_t *tokens, unsigned len, unsigned count);
-/* Add one operand, joined by "and". There must be room for it. */
+/* Add one operand, joined by "and". There must be space for it. */
 void expression_add(struct expression *e);
 /* Remove the operand `operand`; those after it move up. */
 void expression_remove(struct expression *e, unsigned operand);

@@ -180,7 +180,7 @@ const struct value *read_array(struct field_reader *r, const char *key, uint32_t
     return v != NULL ? v->items : NULL;
 }
 
-/* ------------------------------------------------------------------ lives */
+/* ----------------------------------------------------------- incarnations */
 
 void life_fields(const struct life_facts *life, struct field_writer *w)
 {

@@ -7,7 +7,7 @@
 
 enum { ROOM_MIN = 8 };
 
-/* Make room after the last group: use the free room before the first group, or allocate more. */
+/* Make space after the last group: use the free space before the first group, or allocate more. */
 static void make_room(struct group_list *list)
 {
     size_t before = list->room != NULL ? (size_t)(list->groups - list->room) : 0;

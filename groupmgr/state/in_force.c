@@ -34,7 +34,7 @@ static struct property value_now(const struct cluster *c, const struct resource 
 static bool is_same(const struct property *a, const struct property *b)
 {
     if (a->type != PROPERTY_DWORD && b->type != PROPERTY_DWORD && a->text_len + b->text_len == 0)
-        return true; /* Neither is set. */
+        return true; /* Neither value is set. */
     return a->type == b->type && a->dword == b->dword && a->text_len == b->text_len &&
            (a->text_len == 0 || memcmp(a->text, b->text, a->text_len) == 0);
 }

@@ -15,7 +15,7 @@
 enum call_phase {
     CALL_WAITS, /* The call's operation is queued. */
     CALL_RUNS,
-    CALL_SETTLES, /* The operation has ended; a recovery or a proof may be under way. */
+    CALL_SETTLES, /* The operation has finished; a recovery or a proof may be under way. */
 };
 
 /* A group at one point of the present command. */
@@ -33,14 +33,13 @@ struct outcome_record {
     bool forced;       /* The call asked for termination. */
     bool instructed;   /* The call has instructions. */
     bool stopping;     /* The call's resource has yet to stop; or its online moves the group. */
-    bool in_doubt;     /* What was asked for has not been seen since the last fault. */
+    bool in_doubt;     /* The requested state has not been seen since the last fault. */
     uint64_t proof_ms; /* cluster_call_ms() until which the services must stay Online; 0: none. */
 
     /* Valid only within one command. */
     bool noted; /* In the list `noted` of the store. */
     bool lost;  /* The group's owner was lost. */
-    bool
-        terminated; /* The forced stop has ended. Another operation may start the resource again. */
+    bool terminated; /* The forced stop has finished. Another operation may restart the resource. */
     struct {
         uint32_t code;
         uint32_t node;
@@ -65,7 +64,7 @@ struct outcome_store {
     struct outcome_record *decided_local; /* Freed when `decided` is full. */
     unsigned local_count;                 /* Open and decided. */
     struct open_calls *by_group;
-    struct outcome_record *noted, *noted_last; /* To be looked at before the command ends. */
+    struct outcome_record *noted, *noted_last; /* To be checked before the command ends. */
     uint64_t proof_ms;                         /* Earliest end of a proof; 0: none. */
     uint64_t sum;                              /* Of the digests. */
 };

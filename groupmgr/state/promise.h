@@ -1,7 +1,7 @@
 /* Capacity that preemption has promised to a group. When many groups lack capacity at once, each
  * must get victims of its own; otherwise all would count on the capacity of the first victim.
  *
- * A promise reserves nothing: it counts only in the choice of further victims. It ends when the
+ * A promise reserves nothing: it counts only in the choice of further victims. It expires when the
  * group gets a place, and at the latest with the command, so snapshots need not store it. Private
  * to groupmgr. */
 #ifndef HOLDFAST_GROUPMGR_STATE_PROMISE_H

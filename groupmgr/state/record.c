@@ -166,7 +166,7 @@ static unsigned group_set_place(const struct group_list *set, const struct group
 {
     unsigned low = 0, high = set->count;
 
-    /* Look at the end first: whole sets are built and emptied there. */
+    /* Check the end first: whole sets are built and emptied there. */
     if (high > 0 && set->groups[high - 1]->group.id <= g->group.id)
         return high - (set->groups[high - 1] == g);
     while (low < high) {
@@ -257,7 +257,7 @@ static void group_unbook(struct group_record *g)
     if (owner == NULL)
         return;
     assert(owner->groups[g->owner_slot] == g);
-    /* A group has left a node that is being drained, for whatever reason: look at that drain
+    /* A group has left a node that is being drained, for whatever reason: check that drain
      * again. */
     owner->woken |= owner->node.drain == DRAIN_IN_PROGRESS;
     owner->groups[g->owner_slot] = owner->groups[--owner->group_count];

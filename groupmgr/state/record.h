@@ -44,12 +44,12 @@ struct node_record {
     struct group_list preferring; /* Groups with AutoFailbackType 1 that prefer the node. */
     struct group_list drained;    /* Groups whose `drained_from` is the node. */
     struct agenda agenda;         /* Moves that are left for its drain and failbacks. */
-    bool woken;                   /* Look at its drain and its failbacks again, drain.c. */
+    bool woken;                   /* Check its drain and its failbacks again, drain.c. */
     /* account.h. */
     unsigned slot;      /* Number of the node among the nodes, for as long as it exists. */
     unsigned site_slot; /* Slot of the site's first node; its own slot if it has no site. */
     unsigned rack_slot;
-    struct offer *offers; /* Its Capacities. */
+    struct offer *offers; /* The node's Capacities. */
     unsigned offer_count;
     unsigned arriving;         /* Groups on their way to it. */
     unsigned active;           /* Groups whose `active_on` it is. */
@@ -61,9 +61,9 @@ struct group_record {
     struct group group;
     struct tracked tracked;
     struct waiter waiter;
-    uint64_t shown_operation; /* Operation that still needs an event for its end; 0: none. */
-    uint32_t ended_code;      /* Code of the operation that ended, until an event reports it. */
-    const struct authorship *ended_by; /* `by` of the operation that ended, */
+    uint64_t shown_operation; /* Operation that still needs an event for its result; 0: none. */
+    uint32_t ended_code;      /* Code of the operation that finished, until an event reports it. */
+    const struct authorship *ended_by; /* `by` of the operation that finished, */
     uint64_t ended_index;              /* valid only while this command is applied. */
     struct node_record *owner;
     unsigned owner_slot; /* Position in owner->groups. */
@@ -187,7 +187,7 @@ struct networks {
 struct registry {
     struct key_record *root;
     uint64_t number; /* cluster_registry_number(). */
-    /* What the last command has changed. Not a part of the state. */
+    /* The last command's changes. Not a part of the state. */
     struct registry_step *changes;
     unsigned change_count, change_size;
     struct arena words; /* The names and data of `changes`. */
@@ -204,7 +204,7 @@ struct cluster {
     uint64_t forming_until_ms; /* End of the wait after a cold start; 0: none. */
     struct timer forming;
     uint64_t leased_ms;        /* When a host last got a lease of a known length; 0: never. */
-    uint64_t cold_start_index; /* Hosts with an older life are presumed down: cold_start.h. */
+    uint64_t cold_start_index; /* Older incarnations are presumed down: cold_start.h. */
     struct settings settings;
     uint32_t level; /* Functional. */
     uint32_t epoch; /* > 0. */
@@ -249,8 +249,8 @@ struct cluster {
     struct quantity *quantities;
     struct group_record *noted_victims; /* victims.h */
     struct group_list promised;         /* Groups that have a promise: promise.h. */
-    uint64_t promising;                 /* Nodes on which room was promised since promises_end(). */
-    bool room_freed;          /* The present command has freed room. Never set between commands. */
+    uint64_t promising;                 /* Nodes with capacity promised since promises_end(). */
+    bool room_freed;          /* This command freed capacity. Never set between commands. */
     uint64_t placement_steps; /* Steps of all placements so far, to measure their cost. */
 
     struct timers timers;

@@ -117,7 +117,7 @@ static void book(struct key_record *k, struct registry_totals t)
     }
 }
 
-/* Tell the parent that the digest of `k` is no longer `before`. */
+/* Notify the parent that the digest of `k` is no longer `before`. */
 static void book_own_change(struct key_record *k, uint64_t before)
 {
     if (key_digest(k) != before)
@@ -190,7 +190,7 @@ static unsigned row_place(const void *row, unsigned count, const char *name)
     return low;
 }
 
-/* Make a gap at `at`. Returns the row, whose room is the next power of two. */
+/* Make a gap at `at`. Returns the row, whose capacity is the next power of two. */
 static void *row_open(void *row, unsigned count, unsigned at)
 {
     const size_t size = sizeof(void *);

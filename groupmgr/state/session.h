@@ -22,8 +22,8 @@
  * CALL_UNTIL_LEVEL, all sessions count as just used.
  *
  * If all copies of a call have the same `until_ms`, its session is kept for CALL_MS_MAX only. So
- * there is always room for 2184 new clients per second (SESSIONS_MAX per CALL_MS_MAX). Below
- * CALL_UNTIL_LEVEL copies never expire, and sessions are kept until the room is needed. */
+ * there is always space for 2184 new clients per second (SESSIONS_MAX per CALL_MS_MAX). Below
+ * CALL_UNTIL_LEVEL copies never expire, and sessions are kept until the space is needed. */
 #ifndef HOLDFAST_GROUPMGR_STATE_SESSION_H
 #define HOLDFAST_GROUPMGR_STATE_SESSION_H
 
@@ -44,7 +44,7 @@ void sessions_forget(struct cluster *c);
 void sessions_skip(struct cluster *c, uint64_t ms);
 /* Count all sessions as just used. */
 void sessions_refresh(struct cluster *c);
-/* Make room for the new session of `cmd`; false if every session was in use a moment ago. */
+/* Make space for the new session of `cmd`; false if every session was in use a moment ago. */
 bool session_admit(struct cluster *c, const struct command *cmd);
 struct session *session_insert(struct cluster *c, uint64_t client);
 void session_remove(struct cluster *c, struct session *s);

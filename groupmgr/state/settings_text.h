@@ -1,6 +1,6 @@
 /* The text of an event that says which settings a command has set. libclusapi reads this text to
- * tell a change of common properties from one of private properties or owners (docs/api/calls.md).
- */
+ * distinguish a change of common properties from one of private properties or owners
+ * (docs/api/calls.md). */
 #ifndef HOLDFAST_GROUPMGR_STATE_SETTINGS_TEXT_H
 #define HOLDFAST_GROUPMGR_STATE_SETTINGS_TEXT_H
 

@@ -35,7 +35,7 @@ static void append(struct resource_record *r, const char *path)
 }
 
 /* A full list loses its newest value, which was superseded before a stop could use it. Half of the
- * room is kept for changes during a stop, so that they do not displace the value of that stop. */
+ * space is kept for changes during a stop, so that they do not displace the value of that stop. */
 void state_paths_add(const struct cluster *c, struct resource_record *r)
 {
     unsigned max = r->resource.state == RESOURCE_ONLINE ? STATE_PATHS_MAX / 2 : STATE_PATHS_MAX;

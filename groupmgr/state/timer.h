@@ -10,10 +10,10 @@ struct cluster;
 
 /* Timers that are due at the same time fire in this order. */
 enum timer_kind {
-    TIMER_QUARANTINE, /* The quarantine of a node ends. */
-    TIMER_FORMING,    /* The wait after a cold start ends. */
+    TIMER_QUARANTINE, /* The quarantine of a node expires. */
+    TIMER_FORMING,    /* The wait after a cold start expires. */
     TIMER_RESCUE,     /* A group whose owner is down is placed on another node. */
-    TIMER_START,      /* The start delay of a group ends. */
+    TIMER_START,      /* The start delay of a group expires. */
     TIMER_FAILBACK,   /* The failback window of a group opens. */
     TIMER_RESTART,    /* A resource restarts after a failure. */
     TIMER_RETRY,      /* A resource is tried again after all restarts were used up. */

@@ -104,7 +104,7 @@ static bool resource_may_enter(const struct resource_record *r, enum resource_st
     if (next == RESOURCE_ONLINE && cause == CAUSE_STAYED_ONLINE)
         return r->resource.state == RESOURCE_OFFLINE_PENDING;
     if (next == RESOURCE_FAILED && cause == CAUSE_CANNOT_ONLINE_HERE && r->plan == PLAN_START)
-        return true; /* It may fail before it was started. */
+        return true; /* A resource may fail before it was started. */
     return (resource_next[SLOT(r->resource.state)] & (1u << SLOT(next))) != 0;
 }
 
@@ -149,7 +149,7 @@ static struct event resource_event(const struct resource_record *r, enum resourc
     if (operation_runs(&res->group->operation) &&
         group_record(res->group)->cluster->level >= RESOURCE_EVENT_OPERATION_LEVEL)
         e.operation = res->group->operation.id;
-    if (!resource_is_pending(r)) { /* Report how the start or stop ended, or why it failed. */
+    if (!resource_is_pending(r)) { /* Report how the start or stop finished, or why it failed. */
         e.code = res->status_code;
         e.text = (char *)(uintptr_t)res->status_text;
     }

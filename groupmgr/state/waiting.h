@@ -1,5 +1,5 @@
 /* Where the groups with a queued operation are kept, and what has changed since the queue last
- * looked at them. All of this is derived from the state; snapshots do not store it.
+ * checked them. All of this is derived from the state; snapshots do not store it.
  *
  * A queued group is awake or asleep. The queue tries every group that is awake. A group is asleep
  * if a try is known to change nothing: rules/queue_sleep.h. Any change of the group itself wakes
@@ -44,15 +44,15 @@ struct sleeper {
     struct group_record *group; /* NULL: the group has woken; only `rank` is valid. */
     struct queue_rank rank;
     struct need few_needs[2];           /* A copy of its needs, unless it has more. */
-    const struct affinity_class *class; /* Its anti-affinity class, if it has just one. */
+    const struct affinity_class *class; /* The anti-affinity class, if it has just one. */
     unsigned need_count;
     bool ignores_affinity;
-    uint32_t preempts_below; /* Its victims must have a lower priority; 0: it does not preempt. */
+    uint32_t preempts_below; /* Victims must have a lower priority; 0: it does not preempt. */
     uint64_t classes;        /* class_bits() of its anti-affinity, if that is enforced. */
     uint64_t able;           /* Nodes that only capacity or anti-affinity can exclude. */
-    uint64_t full;           /* Those of `able` that lack capacity. */
-    uint64_t apart;          /* Those of `able` that enforced anti-affinity excludes. */
-    uint64_t preempts_on;    /* Those of `able` on which it may preempt, apart from `apart`. */
+    uint64_t full;           /* Nodes in `able` that lack capacity. */
+    uint64_t apart;          /* Nodes in `able` that enforced anti-affinity excludes. */
+    uint64_t preempts_on;    /* Nodes in `able` on which it may preempt, apart from `apart`. */
     uint64_t unchecked;      /* Nodes on which preemption may have become possible. */
 };
 
@@ -63,7 +63,7 @@ struct room_changes {
     uint64_t classes[NODES_MAX];
 };
 
-/* What a try depends on, besides the group itself and the accounts. */
+/* The inputs of a try, besides the group itself and the accounts. */
 struct queue_premises {
     uint32_t level, enforced_anti_affinity, never_preempt_priority, preemptor_priority;
     unsigned node_count;

@@ -20,23 +20,23 @@ enum { READ_MS = 4000 };
 
 _Static_assert(sizeof(struct invitation_id) == PROOF_ID_BYTES, "an invitation has a proof's id");
 
-static const struct cluster *cluster_of(const struct guest *g)
+static const struct cluster *cluster_of(const struct enrollee *g)
 {
     return replica_cluster(g->api->config.replica);
 }
 
-static const char *copy_text(struct guest *g, const struct value *params, const char *key)
+static const char *copy_text(struct enrollee *g, const struct value *params, const char *key)
 {
     const char *text;
 
-    if (!value_get_str(params, key, GUEST_TEXT_BYTES_MAX, &text))
+    if (!value_get_str(params, key, ENROLL_TEXT_BYTES_MAX, &text))
         return NULL;
     return arena_strndup(&g->arena, text, strlen(text));
 }
 
-/* ------------------------------------------------------------------------ life */
+/* ------------------------------------------------------------------- lifecycle */
 
-static void guest_end(struct guest *g, enum audit_log_kind kind, const char *outcome)
+static void enroll_end(struct enrollee *g, enum audit_log_kind kind, const char *outcome)
 {
     struct key_id_text key = key_id_brief(&g->tls.key);
     const char *who = key_id_is_none(&g->tls.key) ? "anonymous" : key.text;
@@ -47,27 +47,27 @@ static void guest_end(struct guest *g, enum audit_log_kind kind, const char *out
     free(g);
 }
 
-void guest_refuse(struct guest *g, uint32_t code, const char *message)
+void enroll_refuse(struct enrollee *g, uint32_t code, const char *message)
 {
     bool has_message = message != NULL && message[0] != '\0';
 
     rpc_reply_error(g->rpc, code, has_message ? message : NULL);
-    guest_end(g, AUDIT_LOG_REFUSAL, has_message ? message : error_text(code));
+    enroll_end(g, AUDIT_LOG_REFUSAL, has_message ? message : error_text(code));
 }
 
-void guest_answer(struct guest *g, const struct bytes *result, const char *outcome)
+void enroll_answer(struct enrollee *g, const struct bytes *result, const char *outcome)
 {
     rpc_reply(g->rpc, result);
-    guest_end(g, AUDIT_LOG_TOKEN, outcome);
+    enroll_end(g, AUDIT_LOG_TOKEN, outcome);
 }
 
-struct guest *guest_new(const struct request *r)
+struct enrollee *enroll_new(const struct request *r)
 {
     const struct tls_peer *tls = r->caller->tls;
     const char *address = r->caller->author.address;
-    struct guest *g = xcalloc(1, sizeof *g);
+    struct enrollee *g = xcalloc(1, sizeof *g);
 
-    *g = (struct guest){.api = r->api, .rpc = r->rpc, .method = r->method->name};
+    *g = (struct enrollee){.api = r->api, .rpc = r->rpc, .method = r->method->name};
     g->address = address != NULL ? arena_printf(&g->arena, "%s", address) : NULL;
     g->name = copy_text(g, r->params, "name");
     g->disk = copy_text(g, r->params, "disk");
@@ -79,19 +79,20 @@ struct guest *guest_new(const struct request *r)
             tls->distrust != NULL ? arena_printf(&g->arena, "%s", tls->distrust) : NULL;
     }
     if (!proof_read_claim(r->params, &g->claim))
-        guest_refuse(g, ERROR_INVALID_PARAMETER,
-                     "enrollment needs one of `invitation` (16 bytes), `secret` (16 bytes) or "
-                     "`authority`; `proof` must have 96 bytes");
+        enroll_refuse(g, ERROR_INVALID_PARAMETER,
+                      "enrollment needs one of `invitation` (16 bytes), `secret` (16 bytes) or "
+                      "`authority`; `proof` must have 96 bytes");
     else if (g->claim.kind != PROOF_NONE && key_id_is_none(&g->tls.key))
-        guest_refuse(g, ERROR_ACCESS_DENIED,
-                     "enrollment requires TLS with a client key: use `holdfast login` or `holdfast "
-                     "node join`");
+        enroll_refuse(
+            g, ERROR_ACCESS_DENIED,
+            "enrollment requires TLS with a client key: use `holdfast login` or `holdfast "
+            "node join`");
     else
         return g;
     return NULL;
 }
 
-const struct invitation *guest_invitation(const struct guest *g)
+const struct invitation *enroll_invitation(const struct enrollee *g)
 {
     struct invitation_id id;
 
@@ -99,7 +100,7 @@ const struct invitation *guest_invitation(const struct guest *g)
     return g->claim.kind == PROOF_TOKEN ? cluster_invitation(cluster_of(g), &id) : NULL;
 }
 
-struct author guest_author(const struct guest *g)
+struct author enroll_author(const struct enrollee *g)
 {
     return (struct author){.kind = AUTHOR_GUEST,
                            .node = g->api->config.self,
@@ -118,7 +119,7 @@ static const char WRONG_PROOF[] =
     "the proof of the token or secret is wrong, or is for another connection";
 
 /* Get why this node does not share the secret or the authority that the guest names, or NULL. */
-static const char *founder_fault(struct guest *g)
+static const char *founder_fault(struct enrollee *g)
 {
     const struct credential *own = g->api->config.credential;
     const char *node = g->api->config.file->node;
@@ -143,7 +144,7 @@ static const char *founder_fault(struct guest *g)
     return NULL;
 }
 
-static bool has_listed_key(const struct guest *g)
+static bool has_listed_key(const struct enrollee *g)
 {
     const struct author who = {.kind = AUTHOR_KEY, .key = g->tls.key};
 
@@ -151,7 +152,7 @@ static bool has_listed_key(const struct guest *g)
 }
 
 /* Get why the invitation lets this guest in no more, or NULL. */
-static const char *spent_fault(struct guest *g, const struct invitation *i)
+static const char *spent_fault(struct enrollee *g, const struct invitation *i)
 {
     const struct node *n = cluster_node_by_name(cluster_of(g), i->name);
     const char *noun = i->role == INVITE_NODE ? "node" : "user";
@@ -176,9 +177,9 @@ static const char *spent_fault(struct guest *g, const struct invitation *i)
         shell_operand_with(i->name, i->role == INVITE_ADMINISTRATOR ? "--full" : NULL, NULL).text);
 }
 
-static const char *token_fault(struct guest *g)
+static const char *token_fault(struct enrollee *g)
 {
-    const struct invitation *i = guest_invitation(g);
+    const struct invitation *i = enroll_invitation(g);
     struct arena *a = &g->arena;
 
     if (i == NULL)
@@ -202,7 +203,7 @@ static const char *token_fault(struct guest *g)
 }
 
 /* Get why the cluster secret or the authority does not add this node, or NULL. */
-static const char *adding_fault(struct guest *g)
+static const char *adding_fault(struct enrollee *g)
 {
     const char *name = g->name != NULL ? g->name : "NAME";
     bool by_secret = g->claim.kind == PROOF_SECRET;
@@ -226,7 +227,7 @@ static const char *adding_fault(struct guest *g)
 
 /* -------------------------------------------------------------------- admitting */
 
-bool guest_check_founder(struct guest *g)
+bool enroll_check_founder(struct enrollee *g)
 {
     bool is_founder = g->claim.kind == PROOF_SECRET || g->claim.kind == PROOF_AUTHORITY;
     const char *fault = is_founder ? founder_fault(g) : NO_CLAIM;
@@ -236,12 +237,12 @@ bool guest_check_founder(struct guest *g)
                             sizeof g->claim.proof))
         fault = WRONG_PROOF;
     if (fault != NULL)
-        guest_refuse(g, ERROR_ACCESS_DENIED, fault);
+        enroll_refuse(g, ERROR_ACCESS_DENIED, fault);
     return fault == NULL;
 }
 
 /* Refuse the guest if the state could not be read, or does not admit it. Returns true then. */
-static bool refuse_by_state(struct guest *g, uint32_t code)
+static bool refuse_by_state(struct enrollee *g, uint32_t code)
 {
     const char *fault = NULL;
 
@@ -249,13 +250,13 @@ static bool refuse_by_state(struct guest *g, uint32_t code)
         fault = g->claim.kind == PROOF_TOKEN ? token_fault(g) : adding_fault(g);
     if (code == 0 && fault == NULL)
         return false;
-    guest_refuse(g, code != 0 ? code : ERROR_ACCESS_DENIED, fault);
+    enroll_refuse(g, code != 0 ? code : ERROR_ACCESS_DENIED, fault);
     return true;
 }
 
 static void on_admit_read(uint32_t code, void *data)
 {
-    struct guest *g = data;
+    struct enrollee *g = data;
 
     if (!refuse_by_state(g, code))
         g->then(g);
@@ -264,25 +265,25 @@ static void on_admit_read(uint32_t code, void *data)
 /* A barrier is an entry of the log, so only a guest with a good claim gets one. */
 static void on_admit_glanced(uint32_t code, void *data)
 {
-    struct guest *g = data;
+    struct enrollee *g = data;
 
     if (!refuse_by_state(g, code))
         relay_read(g->api->config.relay, READ_MS, on_admit_read, g);
 }
 
-void guest_admit(struct guest *g, enum invitation_role role, void (*then)(struct guest *g))
+void enroll_admit(struct enrollee *g, enum invitation_role role, void (*then)(struct enrollee *g))
 {
     g->role = role;
     g->then = then;
     if (g->claim.kind != PROOF_TOKEN && role != INVITE_NODE)
-        guest_refuse(g, ERROR_ACCESS_DENIED, NO_CLAIM);
-    else if (g->claim.kind == PROOF_TOKEN || guest_check_founder(g))
+        enroll_refuse(g, ERROR_ACCESS_DENIED, NO_CLAIM);
+    else if (g->claim.kind == PROOF_TOKEN || enroll_check_founder(g))
         relay_glance(g->api->config.relay, READ_MS, on_admit_glanced, g);
 }
 
 /* --------------------------------------------------------------- identity.prove */
 
-static void prove(struct guest *g, const uint8_t member_key[PROOF_KEY_BYTES])
+static void prove(struct enrollee *g, const uint8_t member_key[PROOF_KEY_BYTES])
 {
     struct bytes result = BYTES_INIT;
     uint8_t proof[PROOF_MEMBER_BYTES];
@@ -293,26 +294,26 @@ static void prove(struct guest *g, const uint8_t member_key[PROOF_KEY_BYTES])
     sink_map(&m.sink, g->claim.kind != PROOF_AUTHORITY);
     if (g->claim.kind != PROOF_AUTHORITY)
         sink_kv_bin(&m.sink, "proof", proof, sizeof proof);
-    guest_answer(g, &result, "this node has authenticated itself to an enrolling client");
+    enroll_answer(g, &result, "this node has authenticated itself to an enrolling client");
     bytes_release(&result);
 }
 
 static void on_prove_read(uint32_t code, void *data)
 {
-    struct guest *g = data;
-    const struct invitation *i = code == 0 ? guest_invitation(g) : NULL;
+    struct enrollee *g = data;
+    const struct invitation *i = code == 0 ? enroll_invitation(g) : NULL;
 
     if (i != NULL)
         prove(g, i->secrets.member_key);
     else if (code == 0)
-        guest_refuse(g, ERROR_ACCESS_DENIED, UNKNOWN);
+        enroll_refuse(g, ERROR_ACCESS_DENIED, UNKNOWN);
     else
-        guest_refuse(g, code, NULL);
+        enroll_refuse(g, code, NULL);
 }
 
 void serve_prove(const struct request *r)
 {
-    struct guest *g = guest_new(r);
+    struct enrollee *g = enroll_new(r);
 
     if (g == NULL)
         return;
@@ -323,7 +324,7 @@ void serve_prove(const struct request *r)
     }
     const char *fault = g->claim.kind != PROOF_NONE ? founder_fault(g) : NO_CLAIM;
     if (fault != NULL)
-        guest_refuse(g, ERROR_ACCESS_DENIED, fault);
+        enroll_refuse(g, ERROR_ACCESS_DENIED, fault);
     else
         prove(g, r->api->config.credential->keys.member_key);
 }

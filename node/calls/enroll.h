@@ -2,8 +2,8 @@
  * or the cluster secret (net/auth/proof.h). Each call carries its proof, so a connection has no
  * state.
  *
- * Invariant: each guest ends in exactly one guest_refuse() or guest_answer(), and that writes it to
- * the audit log. */
+ * Invariant: each guest ends in exactly one enroll_refuse() or enroll_answer(), and that writes it
+ * to the audit log. */
 #ifndef HOLDFAST_NODE_CALLS_ENROLL_H
 #define HOLDFAST_NODE_CALLS_ENROLL_H
 
@@ -12,9 +12,9 @@
 #include "net/auth/proof.h"
 #include "node/server/request.h"
 
-enum { GUEST_TEXT_BYTES_MAX = 300, GUEST_CHANGE_MS = 12000 };
+enum { ENROLL_TEXT_BYTES_MAX = 300, ENROLL_CHANGE_MS = 12000 };
 
-struct guest {
+struct enrollee {
     struct api *api;
     struct rpc_request *rpc;
     const char *method;
@@ -24,28 +24,28 @@ struct guest {
     struct proof_claim claim;  /* PROOF_NONE: a node that joins an open cluster. */
     const char *name;          /* The name that the guest wants, or that it was invited under. */
     const char *disk;          /* The data directory of a node; NULL: not reported. */
-    const char *unfit;         /* Why a node finds that its [tls] does not fit; NULL: not told. */
+    const char *unfit;         /* Why a node finds that its [tls] does not fit; NULL: unknown. */
     struct command cmd;        /* The command to propose; kind 0: none. */
-    enum invitation_role role; /* These two are the arguments of guest_admit(). */
-    void (*then)(struct guest *g);
+    enum invitation_role role; /* These two are the arguments of enroll_admit(). */
+    void (*then)(struct enrollee *g);
 };
 
 /* Begin to serve `r`. Returns NULL after a refusal: the claim is malformed, or is not on TLS. */
-struct guest *guest_new(const struct request *r);
+struct enrollee *enroll_new(const struct request *r);
 /* Check the proof of the cluster secret, or the authority's word. Returns false after a
  * refusal. */
-bool guest_check_founder(struct guest *g);
-/* Refuse the guest, or call `then`: the guest has proved a claim that lets it in now, as far as a
- * replica that is as new as the call can tell. `role` is what the invitation must be for:
+bool enroll_check_founder(struct enrollee *g);
+/* Refuse the client, or call `then`: the client has proved a claim that lets it in now, as far as a
+ * replica that is as new as the call shows. `role` is what the invitation must be for:
  * INVITE_NODE, or INVITE_READER for any user. */
-void guest_admit(struct guest *g, enum invitation_role role, void (*then)(struct guest *g));
+void enroll_admit(struct enrollee *g, enum invitation_role role, void (*then)(struct enrollee *g));
 /* Get the invitation that the guest names; NULL: there is none. */
-const struct invitation *guest_invitation(const struct guest *g);
+const struct invitation *enroll_invitation(const struct enrollee *g);
 /* Get the author of the guest's commands. It borrows from `g`. */
-struct author guest_author(const struct guest *g);
+struct author enroll_author(const struct enrollee *g);
 
 /* Answer, and free `g`. `message` NULL: the text of the code. `outcome` is for the journal. */
-void guest_refuse(struct guest *g, uint32_t code, const char *message);
-void guest_answer(struct guest *g, const struct bytes *result, const char *outcome);
+void enroll_refuse(struct enrollee *g, uint32_t code, const char *message);
+void enroll_answer(struct enrollee *g, const struct bytes *result, const char *outcome);
 
 #endif

@@ -24,13 +24,13 @@ static bool is_open_on_purpose(const struct api *a)
 void serve_found(const struct request *r)
 {
     struct api *a = r->api;
-    struct guest *g = guest_new(r);
+    struct enrollee *g = enroll_new(r);
     uint32_t id = 0, to = 0, code = ERROR_ACCESS_DENIED;
     const char *cluster = "";
 
-    if (g == NULL || !guest_check_founder(g))
+    if (g == NULL || !enroll_check_founder(g))
         return;
-    value_get_str(r->params, "cluster", GUEST_TEXT_BYTES_MAX, &cluster);
+    value_get_str(r->params, "cluster", ENROLL_TEXT_BYTES_MAX, &cluster);
     value_get_u32(r->params, "id", &id);
     value_get_u32(r->params, "to", &to);
     const char *fault = api_other_cluster(a, cluster);
@@ -45,16 +45,16 @@ void serve_found(const struct request *r)
     else if (fault == NULL)
         code = bootstrap_keys_accept(a->config.founding, id, &g->tls, &fault);
     if (code != 0)
-        guest_refuse(g, code, fault);
+        enroll_refuse(g, code, fault);
     else
-        guest_answer(g, NULL,
-                     arena_printf(&g->arena, "has authenticated as initial member %s",
-                                  replica_label(a->config.replica, id).text));
+        enroll_answer(g, NULL,
+                      arena_printf(&g->arena, "has authenticated as initial member %s",
+                                   replica_label(a->config.replica, id).text));
 }
 
 /* ------------------------------------------------------------------ peer.preview */
 
-static void preview(struct guest *g)
+static void preview(struct enrollee *g)
 {
     struct view v = api_view(g->api, replica_cluster(g->api->config.replica));
     struct bytes result = BYTES_INIT;
@@ -70,67 +70,67 @@ static void preview(struct guest *g)
     view_settings(&v, &m.sink);
     sink_str(&m.sink, "nodes");
     view_nodes(&v, &m.sink);
-    guest_answer(g, &result, arena_printf(&g->arena, "prepares to join as node %s", g->name));
+    enroll_answer(g, &result, arena_printf(&g->arena, "prepares to join as node %s", g->name));
     bytes_release(&result);
 }
 
 /* peer.preview: `holdfast node join` asks what it must check and write before the daemon joins. */
 void serve_preview(const struct request *r)
 {
-    struct guest *g = guest_new(r);
+    struct enrollee *g = enroll_new(r);
 
     if (g != NULL)
-        guest_admit(g, INVITE_NODE, preview);
+        enroll_admit(g, INVITE_NODE, preview);
 }
 
 /* -------------------------------------------------------------------- user.join */
 
-/* Answer once this copy has the user, since the guest's next call is judged by it. */
+/* Answer once this copy has the user, since the client's next call is checked by it. */
 static void on_user_known(uint32_t code, void *data)
 {
-    struct guest *g = data;
+    struct enrollee *g = data;
     struct bytes result = BYTES_INIT;
     struct msgpack_sink m;
 
     if (code != 0) {
-        guest_refuse(g, code, NULL);
+        enroll_refuse(g, code, NULL);
         return;
     }
     msgpack_sink_init(&m, &result);
     sink_map(&m.sink, 1);
     sink_kv_str(&m.sink, "name", g->name);
-    guest_answer(g, &result,
-                 arena_printf(&g->arena, "has used its token, and is user %s", g->name));
+    enroll_answer(g, &result,
+                  arena_printf(&g->arena, "has used its token, and is user %s", g->name));
     bytes_release(&result);
 }
 
 static void on_user_joined(uint32_t code, const struct reply *reply, void *data)
 {
-    struct guest *g = data;
+    struct enrollee *g = data;
 
     if (code != 0)
-        guest_refuse(g, code, NULL);
+        enroll_refuse(g, code, NULL);
     else if (reply->code != 0)
-        guest_refuse(g, reply->code, reply->detail);
+        enroll_refuse(g, reply->code, reply->detail);
     else
-        relay_read(g->api->config.relay, GUEST_CHANGE_MS, on_user_known, g);
+        relay_read(g->api->config.relay, ENROLL_CHANGE_MS, on_user_known, g);
 }
 
-static void user_join(struct guest *g)
+static void user_join(struct enrollee *g)
 {
-    g->cmd.by = guest_author(g);
-    g->cmd.user_join.invitation = guest_invitation(g)->id;
+    g->cmd.by = enroll_author(g);
+    g->cmd.user_join.invitation = enroll_invitation(g)->id;
     g->cmd.user_join.key = g->tls.key;
-    relay_change(g->api->config.relay, &g->cmd, GUEST_CHANGE_MS, on_user_joined, g);
+    relay_change(g->api->config.relay, &g->cmd, ENROLL_CHANGE_MS, on_user_joined, g);
 }
 
 /* user.join: the key of this connection becomes the user that the invitation names. */
 void serve_user_join(const struct request *r)
 {
-    struct guest *g = guest_new(r);
+    struct enrollee *g = enroll_new(r);
 
     if (g == NULL)
         return;
     g->cmd.kind = COMMAND_USER_JOIN;
-    guest_admit(g, INVITE_READER, user_join);
+    enroll_admit(g, INVITE_READER, user_join);
 }

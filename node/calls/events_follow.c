@@ -6,7 +6,7 @@
  * at any node.
  *
  * Changes of the registry have numbers of their own, and are not kept. A follower that asks for
- * them gets each one as it is applied, or is told that it has missed some. */
+ * them gets each one as it is applied, or is notified that it has missed some. */
 #include <utlist.h>
 
 #include "api/calls.h"
@@ -143,7 +143,7 @@ static const struct bytes *changes_encoded(uint64_t number, const struct registr
     return params;
 }
 
-/* Tell the followers of the registry that it has reached its present number by `changes`. */
+/* Notify the followers of the registry that it has reached its present number by `changes`. */
 static void send_changes(struct api *a, const struct registry_steps *changes)
 {
     uint64_t number = cluster_registry_number(replica_cluster(a->config.replica));

@@ -205,7 +205,7 @@ static void on_checked_here(uint32_t code, const char *why, void *data)
 {
     struct agent_search *s = data;
 
-    /* If this node has no agents at all, accept the name: this node cannot tell whether it is
+    /* If this node has no agents at all, accept the name: this node cannot know whether it is
      * mistyped. */
     if (code == 0 ||
         (code == ERROR_FILE_NOT_FOUND && s->agent[0] != '/' && !fence_agents_are_installed())) {

@@ -61,7 +61,7 @@ void api_write_caller(const struct api *a, const struct author *who, struct sink
 {
     const struct cluster *c = replica_cluster(a->config.replica);
     char fault[PARAMS_FAULT_BYTES];
-    uint32_t code = rights_judge_access(a, who, ACCESS_READ, fault);
+    uint32_t code = rights_check_access(a, who, ACCESS_READ, fault);
     enum access access = code == 0 ? cluster_access(c, who) : ACCESS_NONE;
 
     sink_map(s, 3);
@@ -77,7 +77,7 @@ void serve_identity(const struct request *r)
     const struct bytes *vouchers = keyring_vouchers(a->config.keyring);
     const struct author *who = &r->caller->author;
     char fault[PARAMS_FAULT_BYTES];
-    uint32_t code = rights_judge_access(a, who, ACCESS_READ, fault);
+    uint32_t code = rights_check_access(a, who, ACCESS_READ, fault);
     struct bytes result = BYTES_INIT;
     struct msgpack_sink m;
     struct sink *s = &m.sink;

@@ -1,7 +1,7 @@
 /* identity.assume: holdfast-web says for which web user a connection speaks.
  *
  * Invariant: a connection on which this call has succeeded has served no other call, and each later
- * call is judged as the web user's alone. The call must be the first of its connection, so nothing
+ * call is checked as the web user's alone. The call must be the first of its connection, so nothing
  * that was begun with the permissions of holdfast-web goes on; and rights_judge() refuses it to a
  * web user, so there is no way back. docs/internals/identity.md has the whole argument. */
 #include <stdlib.h>

@@ -64,7 +64,7 @@ static void sink_members(const struct api *a, const struct node *self, struct si
  * contains the new node. */
 static void joining_known(uint32_t code, void *data)
 {
-    struct guest *g = data;
+    struct enrollee *g = data;
     const struct cluster *c = replica_cluster(g->api->config.replica);
     const struct node *self = cluster_node_by_name(c, g->name);
     bool has_key = g->claim.kind != PROOF_NONE;
@@ -74,7 +74,7 @@ static void joining_known(uint32_t code, void *data)
     if (code == 0 && (self == NULL || strcmp(self->disk, g->disk) != 0))
         code = ERROR_CLUSTER_NODE_NOT_MEMBER; /* The node was evicted again meanwhile. */
     if (code != 0) {
-        guest_refuse(g, code, NULL);
+        enroll_refuse(g, code, NULL);
         return;
     }
     msgpack_sink_init(&m, &result);
@@ -86,13 +86,13 @@ static void joining_known(uint32_t code, void *data)
         sink_str(&m.sink, "welcome");
         keyring_write_welcome(g->api->config.keyring, self->id, &g->tls.key, &m.sink);
     }
-    guest_answer(g, &result, arena_printf(&g->arena, "has joined as node %s", self->name));
+    enroll_answer(g, &result, arena_printf(&g->arena, "has joined as node %s", self->name));
     bytes_release(&result);
 }
 
 /* Refuse a machine that has a member's name and another data directory. Usually the machine is that
  * member, and has lost its directory. */
-static void refuse_namesake(struct guest *g)
+static void refuse_namesake(struct enrollee *g)
 {
     const struct node *n = cluster_node_by_name(replica_cluster(g->api->config.replica), g->name);
     char text[400];
@@ -106,47 +106,47 @@ static void refuse_namesake(struct guest *g)
              "has lost the directory, run `holdfast node join --replace` here; if not, give this "
              "machine another name",
              g->name);
-    guest_refuse(g, ERROR_CLUSTER_NODE_EXISTS, text);
+    enroll_refuse(g, ERROR_CLUSTER_NODE_EXISTS, text);
 }
 
 static void joining_done(uint32_t code, const struct reply *reply, void *data)
 {
-    struct guest *g = data;
+    struct enrollee *g = data;
 
     if (code != 0)
-        guest_refuse(g, code, NULL);
+        enroll_refuse(g, code, NULL);
     else if (reply->code == ERROR_CLUSTER_NODE_EXISTS)
         refuse_namesake(g);
     else if (reply->code != 0)
-        guest_refuse(g, reply->code, reply->detail);
+        enroll_refuse(g, reply->code, reply->detail);
     else
-        relay_read(g->api->config.relay, GUEST_CHANGE_MS, joining_known, g);
+        relay_read(g->api->config.relay, ENROLL_CHANGE_MS, joining_known, g);
 }
 
-static void propose(struct guest *g)
+static void propose(struct enrollee *g)
 {
     struct api *a = g->api;
 
-    /* Below ACCESS_LEVEL a member may be unable to read an author or a key, and would end. The
+    /* Below ACCESS_LEVEL a member may be unable to read an author or a key, and would exit. The
      * cluster is open then, and the new node announces its key later. */
     if (g->claim.kind != PROOF_NONE &&
         cluster_level(replica_cluster(a->config.replica)) >= ACCESS_LEVEL) {
-        g->cmd.by = guest_author(g);
+        g->cmd.by = enroll_author(g);
         g->cmd.join.key = g->tls.key;
     } else {
         g->cmd.join.flags &= ~(uint32_t)NODE_JOIN_REPLACE;
     }
     if (g->claim.kind == PROOF_TOKEN)
-        g->cmd.join.invitation = guest_invitation(g)->id;
+        g->cmd.join.invitation = enroll_invitation(g)->id;
     g->cmd.join.highest_id = consensus_highest_id(a->consensus);
     if (strncmp(a->joining, g->disk, sizeof a->joining - 1) != 0)
         log_info("api", "%s at %s asks to join", g->name, g->cmd.join.address);
     snprintf(a->joining, sizeof a->joining, "%s", g->disk);
-    relay_change(a->config.relay, &g->cmd, GUEST_CHANGE_MS, joining_done, g);
+    relay_change(a->config.relay, &g->cmd, ENROLL_CHANGE_MS, joining_done, g);
 }
 
 /* Refuse a node that would be a member and get no connection. Its invitation stays unused. */
-static void propose_if_fit(struct guest *g)
+static void propose_if_fit(struct enrollee *g)
 {
     const char *fault = g->unfit;
 
@@ -157,11 +157,11 @@ static void propose_if_fit(struct guest *g)
     if (fault == NULL || !keyring_is_secured(g->api->config.keyring))
         propose(g);
     else
-        guest_refuse(g, ERROR_ACCESS_DENIED,
-                     arena_printf(&g->arena,
-                                  "%s. All nodes need the same CA in [tls], or none: fix this "
-                                  "node's configuration, and restart holdfastd",
-                                  fault));
+        enroll_refuse(g, ERROR_ACCESS_DENIED,
+                      arena_printf(&g->arena,
+                                   "%s. All nodes need the same CA in [tls], or none: fix this "
+                                   "node's configuration, and restart holdfastd",
+                                   fault));
 }
 
 /* Get why the caller's file does not fit this cluster, or NULL. */
@@ -179,7 +179,7 @@ static const char *file_fault(struct api *a, const char *cluster, uint32_t lease
 void serve_join(const struct request *r)
 {
     const struct value *params = r->params;
-    struct guest *g = guest_new(r);
+    struct enrollee *g = enroll_new(r);
     const char *cluster, *address;
     uint32_t lease_ms;
     bool witness;
@@ -187,18 +187,18 @@ void serve_join(const struct request *r)
     if (g == NULL)
         return;
     if (g->name == NULL || g->disk == NULL ||
-        !value_get_str(params, "cluster", GUEST_TEXT_BYTES_MAX, &cluster) ||
-        !value_get_str(params, "address", GUEST_TEXT_BYTES_MAX, &address) ||
+        !value_get_str(params, "cluster", ENROLL_TEXT_BYTES_MAX, &cluster) ||
+        !value_get_str(params, "address", ENROLL_TEXT_BYTES_MAX, &address) ||
         !value_get_bool(params, "witness", &witness) ||
         !value_get_u32(params, "lease_ms", &lease_ms)) {
-        guest_refuse(g, ERROR_INVALID_PARAMETER, "malformed peer.join");
+        enroll_refuse(g, ERROR_INVALID_PARAMETER, "malformed peer.join");
         return;
     }
     const char *fault = file_fault(r->api, cluster, lease_ms);
     if (g->claim.kind == PROOF_NONE && keyring_is_secured(r->api->config.keyring))
         fault = JOIN_NEEDS_TOKEN;
     if (fault != NULL) {
-        guest_refuse(g, ERROR_ACCESS_DENIED, fault);
+        enroll_refuse(g, ERROR_ACCESS_DENIED, fault);
         return;
     }
     /* The state refuses a caller without a proof if the cluster is secured meanwhile. */
@@ -215,5 +215,5 @@ void serve_join(const struct request *r)
     }
     if (value_is_true(params, "replace"))
         g->cmd.join.flags |= NODE_JOIN_REPLACE;
-    guest_admit(g, INVITE_NODE, propose_if_fit);
+    enroll_admit(g, INVITE_NODE, propose_if_fit);
 }

@@ -15,7 +15,7 @@
 #include "node/server/rights.h"
 #include "node/server/server.h"
 
-/* Maximum size of a list. It leaves room for the rest of the answer in a frame to a client. */
+/* Maximum size of a list. It leaves space for the rest of the answer in a frame to a client. */
 enum { LIST_BYTES_MAX = 60 << 20, PIECE_PAUSE_MS = 1 };
 
 struct listing {
@@ -117,7 +117,7 @@ static unsigned first_after(const struct group *g, uint64_t resource)
     return from;
 }
 
-/* Write one group, or as many of its resources as there is room for. Look at one resource at least,
+/* Write one group, or as many of its resources as there is space for. Check one resource at least,
  * so that every piece moves the cursor on. Returns true if the group is complete. */
 static bool write_group(struct listing *l, const struct view *v, const struct group *g,
                         unsigned *looked, size_t before)
@@ -257,7 +257,7 @@ void list_answer(struct api *a, struct rpc_request *r, const struct list_wish *w
         uv_timer_start(&a->lists->timer, lists_on_timer, PIECE_PAUSE_MS, 0);
 }
 
-/* ------------------------------------------------------------------------- life */
+/* -------------------------------------------------------------------- lifecycle */
 
 void lists_open(struct api *a)
 {

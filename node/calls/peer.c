@@ -37,7 +37,7 @@ static bool is_replaced(const struct api *a, uint32_t id)
            !consensus_is_changing(a->consensus) && !consensus_role_of(a->consensus, id, &role);
 }
 
-/* Returns 0 if node `id` is a member. Otherwise returns the code that tells the caller that it is
+/* Returns 0 if node `id` is a member. Otherwise returns the code that informs the caller that it is
  * no longer a member. A caller from another epoch is refused because of its epoch, whatever its
  * id. */
 static uint32_t membership_fault(const struct api *a, uint32_t id, uint32_t epoch,
@@ -306,9 +306,9 @@ static void ended_done(uint32_t code, const struct reply *reply, void *data)
         rpc_reply_error(r, code, NULL);
 }
 
-/* peer.ended: a node whose daemon has exited permanently reports that nothing of its incarnation
+/* peer.exited: a node whose daemon has exited permanently reports that nothing of its incarnation
  * runs any more. This has the same effect as the last message of a daemon that stops
- * (node/peers/farewell.h). A node can report only its own end. */
+ * (node/peers/farewell.h). A node can report only its own exit. */
 void serve_ended(const struct request *r)
 {
     enum { ENDED_TIMEOUT_MS = 1500 };

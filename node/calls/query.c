@@ -35,12 +35,12 @@ struct query {
     uint64_t before; /* Id of a story, or number of an event. */
     uint32_t limit;
     uint64_t id;     /* Id of an operation or story. */
-    bool ended;      /* The operation may have ended. */
+    bool ended;      /* The operation may have finished. */
     bool candidates; /* Placement events come with their candidates. */
     char kind[16];   /* Kind of object that `name` names; "": any. */
     char known[NODES_MAX * 17]; /* Digests of cards, of 16 digits each, with separators. */
     struct list_wish list;
-    uint32_t read_code; /* How its barrier has ended. */
+    uint32_t read_code; /* How its barrier has finished. */
 };
 
 uint32_t answer_status(const struct query *q, const struct view *v, struct sink *s)
@@ -360,7 +360,7 @@ static void query_resume(void *data)
         query_finish(q->read_code, q);
 }
 
-/* One barrier may end for thousands of queries. Each is answered in the time of its caller; the
+/* One barrier may finish for thousands of queries. Each is answered in the time of its caller; the
  * state can only be newer by then. */
 static void query_caught_up(uint32_t code, void *data)
 {

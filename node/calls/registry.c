@@ -200,9 +200,9 @@ typedef uint32_t answer_fn(const struct cluster *c, const struct value *params, 
 
 /* A read that waits for its barrier. Its parameters do not fit into a struct query. */
 struct reading {
-    struct deferred *held; /* Its arena holds this struct. */
+    struct deferred *held; /* Owns the arena of this struct. */
     answer_fn *answer;
-    uint32_t code; /* How its barrier has ended. */
+    uint32_t code; /* How its barrier has finished. */
 };
 
 static void reply(const struct request *r, answer_fn *answer, uint32_t code)

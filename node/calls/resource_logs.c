@@ -357,7 +357,7 @@ static void serve_unread(const struct request *request, const struct wish *w)
 }
 
 /* Answer from this node's replica without waiting for a newer one: the caller has just
- * looked at the resource. */
+ * checked the resource. */
 void serve_logs(const struct request *request)
 {
     struct api *a = request->api;

@@ -110,7 +110,7 @@ void retry_free(struct retry *t)
     if (t == NULL)
         return;
     struct api *a = t->call->request.api;
-    bool had_turn = a->retries == t; /* The others in the list are not answered. */
+    bool had_turn = a->retries == t; /* Other calls in the list are not answered. */
 
     if (had_turn)
         LL_DELETE(a->retries, t);

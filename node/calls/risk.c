@@ -21,7 +21,7 @@
 enum {
     REST_FACTOR = 9, /* A rest, in multiples of the CPU time of the round before it. */
     REST_MS_MIN = 100,
-    WORTH_WAITING_MS = 1000, /* A caller waits for a round that is expected to end so soon, */
+    WORTH_WAITING_MS = 1000, /* A caller waits for a round that is expected to finish so soon, */
     PATIENCE_MS = 3000,      /* and for no longer than this. */
 };
 
@@ -108,7 +108,7 @@ static void waiters_refuse(struct risk *r, uint32_t code, const char *why)
     }
 }
 
-/* Answer the callers for which the forecasts are new enough, or whose patience has ended. */
+/* Answer the callers for which the forecasts are new enough, or whose timeout has expired. */
 static void waiters_answer(struct risk *r)
 {
     uint64_t now_ms = uv_now(r->api->config.loop);

@@ -15,7 +15,7 @@ struct risk;
 struct risk *risk_open(struct api *a);
 /* Refuse the callers that wait, and cut a round short. */
 void risk_close(struct risk *r);
-/* Free `r`, after the loop has ended. */
+/* Free `r`, after the loop has exited. */
 void risk_free(struct risk *r);
 
 #endif

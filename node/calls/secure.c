@@ -1,4 +1,4 @@
-/* cluster.secure: secures the cluster, opens it again, or tells who would be refused.
+/* cluster.secure: secures the cluster, opens it again, or reports who would be refused.
  *
  *   peer.unlisted  -> {watched_ms, callers: [{name, kind, address, uid, calls, ago_ms}…], discord}:
  *                     that node's callers of the last day that have no access once it is secured,

@@ -145,7 +145,7 @@ static bool is_described_enough(struct deferred *h, const char *type)
 }
 
 /* Go on even if this copy could not catch up, as long as the command can expect what is read of the
- * resource: the change itself tells the caller what is wrong. But an old copy may lack the secret
+ * resource: the change itself shows the caller what is wrong. But an old copy may lack the secret
  * that a mask stands for. */
 static void on_caught_up(uint32_t code, void *data)
 {

@@ -132,7 +132,7 @@ static void on_peer_answer(uint32_t code, const char *message, const struct valu
                          message != NULL && message[0] != '\0' ? message : error_text(code));
 }
 
-/* Ask a node to look, or to describe. Returns false if there is no connection to it yet. */
+/* Ask a node to scan, or to describe. Returns false if there is no connection to it yet. */
 static bool ask(struct asked *n, bool describe)
 {
     struct search *s = n->search;

@@ -35,7 +35,7 @@
 
 enum {
     STEPS_MAX = 1024,   /* Steps of one dry run. */
-    WAITS_MAX = 64,     /* Waits among them: each looks at all resources. */
+    WAITS_MAX = 64,     /* Waits among them: each checks all resources. */
     REHEARSALS_MAX = 2, /* At once: each takes a thread, and the memory of a copy. */
     TURN_MS = 10,       /* For building commands in one loop iteration. */
 };
@@ -170,7 +170,7 @@ static uint32_t build_at(struct whatif *w, uint32_t i)
     return 0;
 }
 
-/* Build some more steps. Each looks at its resource, which may be large: all of them at once could
+/* Build some more steps. Each checks its resource, which may be large: all of them at once could
  * hold the loop for longer than a lease lasts. */
 static uint32_t build_some(struct whatif *w)
 {

@@ -23,7 +23,7 @@ static void on_change(const struct event *e, uint64_t after_ms, void *data)
 {
     struct whatif *w = data;
 
-    /* The nodes' ends stay: callers take an answer without changes for harmless. */
+    /* The nodes' failures stay: callers take an answer without changes for harmless. */
     if (!w->quorum && e->object != OBJECT_NODE)
         return;
     group_traces_note(&w->traces, w->view.cluster, e);
@@ -127,7 +127,7 @@ static void write_group(const struct whatif *w, const struct group *g, const str
     arena_release(&a);
 }
 
-/* Without a majority, all groups end that run or would have been started. */
+/* Without a majority, all groups stop that run or would have been started. */
 static bool is_concerned(const struct whatif *w, const struct group *g)
 {
     const struct group_trace *b = group_traces_find(&w->traces, g->id);

@@ -13,7 +13,7 @@
 #include "node/server/server.h"
 #include "node/types/redact.h"
 
-/* Limit for all properties of a call. It leaves room in the frame for the rest of the message. */
+/* Limit for all properties of a call. It leaves space in the frame for the rest of the message. */
 enum { CALL_TEXT_BYTES_MAX = (4 << 20) - (64 << 10) };
 
 /* ----------------------------------------------------------- single parameters */
@@ -182,7 +182,7 @@ static uint32_t take_properties(struct building *b, enum object_kind object)
             return code;
         bytes += list[i].text_len;
     }
-    /* Leave room in the frame: the call is forwarded to the leader in a larger message. */
+    /* Leave space in the frame: the call is forwarded to the leader in a larger message. */
     if (bytes > CALL_TEXT_BYTES_MAX) {
         snprintf(b->fault, sizeof b->fault,
                  "the properties have %zu bytes, and one call takes at most %d: set them in "
@@ -379,7 +379,7 @@ uint32_t build_evict(struct building *b)
     build_named(b);
     if ((b->cmd.evict.flags & ~(uint32_t)NODE_EVICT_FORCE) == 0)
         b->cmd.evict.founder = absent_founder_id(b->api, b->cmd.name);
-    if (!b->rehearses) /* This warning looks at all resources, and is no matter for a reader. */
+    if (!b->rehearses) /* This warning checks all resources, and is no matter for a reader. */
         build_warn_of_secrets(b);
     return code;
 }

@@ -22,7 +22,7 @@ struct building {
     struct command cmd;
     enum object_kind object; /* Kind of object whose common properties the call sets; 0: none. */
     char fault[PARAMS_FAULT_BYTES]; /* Why the call is refused; "": the text of the code. */
-    const char *warning;            /* Told to the caller if the call succeeds; NULL: nothing. */
+    const char *warning;            /* Sent to the caller if the call succeeds; NULL: nothing. */
 };
 
 /* Fill b->cmd, whose kind is set. Returns 0, or a code with the reason in b->fault. */

@@ -1,13 +1,13 @@
 /* Adds a TerminateBudget to a command that sets none, if the resource needs one: what it has in the
  * machine must be gone before its group starts on another node, even if the lease of the old node
- * has ended.
+ * has expired.
  *
- * A new resource gets the ending time of its type. As long as its budget equals that time, the
+ * A new resource gets the stop time of its type. As long as its budget equals that time, the
  * budget follows the properties that the time comes from. Any other budget is the administrator's
- * choice and stays; the caller is warned if it is set below the ending time, or the ending time
- * grows beyond it. The text "default" sets it back to the ending time.
+ * choice and stays; the caller is warned if it is set below the stop time, or the stop time
+ * grows beyond it. The text "default" sets it back to the stop time.
  *
- * A process has no ending time. It gets a budget with its first StopCommand. */
+ * A process has no stop time. It gets a budget with its first StopCommand. */
 #include <inttypes.h>
 
 #include "base/format/shell_quote.h"

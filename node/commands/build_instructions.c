@@ -8,7 +8,7 @@
 #include "node/server/server.h"
 #include "resources/schema/types.h"
 
-enum { TOLD_MAX = 3 }; /* Instructions that one warning names. */
+enum { SHOWN_MAX = 3 }; /* Instructions that one warning names. */
 
 /* Get the group whose resources `cmd` takes offline, or NULL. */
 static const struct group *group_to_stop(const struct cluster *c, const struct command *cmd)
@@ -66,12 +66,12 @@ static void warn_not_taken(struct building *b, const struct group *g)
             name = "?";
         why =
             forced ? "a forced offline terminates the resource" : why_not_taken(g, name, &b->arena);
-        if (why != NULL && count++ < TOLD_MAX)
+        if (why != NULL && count++ < SHOWN_MAX)
             build_warn(b,
                        arena_printf(&b->arena, "the instruction \"%s\" is ignored: %s", name, why));
     }
-    if (count > TOLD_MAX)
-        build_warn(b, arena_printf(&b->arena, "%u more are also ignored", count - TOLD_MAX));
+    if (count > SHOWN_MAX)
+        build_warn(b, arena_printf(&b->arena, "%u more are also ignored", count - SHOWN_MAX));
     if (count > 0)
         log_warn("api", "group %s: %s", g->name, b->warning);
 }

@@ -206,7 +206,7 @@ static uint32_t take_name(struct building *b, const struct type *type, const cha
     return ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND;
 }
 
-/* Add the budget. The call's own properties may have left no room for what was added. */
+/* Add the budget. The call's own properties may have left no space for what was added. */
 static uint32_t finish(struct building *b, const struct type *former, const struct type *type,
                        const struct resource *r)
 {
@@ -257,7 +257,7 @@ bool build_reads_resource(const struct value *params, const struct resource *r)
         const char *name = map->pairs[i].key.type == VALUE_STR ? map->pairs[i].key.str : "";
         const struct type_property *known = t != NULL ? type_find_property(t, name) : NULL;
 
-        /* Only the resource's state tells whether it may lose the property: startable.h. */
+        /* Only the resource's state shows whether it may lose the property: startable.h. */
         if (known != NULL && known->required && map->pairs[i].value.len == 0)
             return true;
         /* With these, a budget follows from other properties: build_budget.c. */

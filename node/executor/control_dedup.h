@@ -4,8 +4,8 @@
  * A client has one call at a time, so only its newest is kept.
  *
  * Invariant: a call that may have reached a handler is known for CONTROL_DEDUP_MS after its
- * answer, twice as long as clients repeat it. If there is no room, new clients are refused; no call
- * is forgotten early. Only its output may be, and a repetition then gets an error.
+ * answer, twice as long as clients repeat it. If there is no space, new clients are refused; no
+ * call is forgotten early. Only its output may be, and a repetition then gets an error.
  *
  * No I/O and no clock. Loop thread. */
 #ifndef HOLDFAST_NODE_EXECUTOR_CONTROL_DEDUP_H
@@ -47,7 +47,7 @@ struct control_record *control_dedup_begin(struct control_dedup *m,
 /* Answer all copies of the call. A refusal is not kept: the next copy is a new attempt. */
 void control_dedup_end(struct control_dedup *m, struct control_record *r,
                        const struct control_answer *answer, uint64_t now_ms);
-/* All calls must have ended. */
+/* All calls must have finished. */
 void control_dedup_release(struct control_dedup *m);
 
 #endif

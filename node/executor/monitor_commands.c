@@ -126,7 +126,7 @@ void executor_order_online(struct executor *x, struct local *l, const struct res
     bytes_release(&properties);
 }
 
-/* Order the monitor to take `r` offline. `stop` has what the resource itself does not tell. */
+/* Order the monitor to take `r` offline. `stop` has what the resource itself does not give. */
 static void order_stop(struct executor *x, struct local *l, const struct resource *r,
                        struct monitor_stop stop)
 {
@@ -172,7 +172,7 @@ void executor_order_offline(struct executor *x, struct local *l, const struct re
     stop.insists = l->operation == r->operation;
     l->ordered_online = false;
     executor_tell_instructions(x, l, r);
-    l->instructions_told = false; /* They must be taken back if the resource stays online. */
+    l->instructions_told = false; /* To be withdrawn if the resource stays online. */
     order_stop(x, l, r, stop);
 }
 

@@ -1,9 +1,9 @@
-/* Chooses which resources the executor reconciles, and in which loop iteration. A *look* compares
- * one resource with the state, and orders or reports what is missing (executor_look_at()).
+/* Chooses which resources the executor reconciles, and in which loop iteration. A reconcile pass
+ * compares one resource with the state, and orders or reports what is missing (executor_look_at()).
  *
  * One command may concern all 65,536 resources of a node, for example the one with which the node
- * joins after a power cut. Looking at all of them takes 0.1 s, and the loop has leases to renew. So
- * each loop iteration makes a limited number of looks, in the order in which the resources
+ * joins after a power cut. Checking all of them takes 0.1 s, and the loop has leases to renew. So
+ * each loop iteration makes a limited number of passes, in the order in which the resources
  * changed.
  *
  * Invariant: a late or repeated reconcile pass is harmless, since it compares the desired and the
@@ -16,7 +16,7 @@
 #ifndef LOOKS_A_TURN /* The simulation sets fewer, since its groups have fewer resources. */
 enum { LOOKS_A_TURN = 1024 };
 #endif
-enum { CHANGES_A_TURN = 8 * LOOKS_A_TURN }; /* Applying so many takes as long as the looks. */
+enum { CHANGES_A_TURN = 8 * LOOKS_A_TURN }; /* Applying so many takes as long as the passes. */
 
 static enum look_kind kind_of_resource(const struct executor *x, uint32_t owner)
 {
@@ -76,7 +76,7 @@ void executor_look_at_all(struct executor *x)
 {
     struct local *l, *next;
 
-    x->looks.next = x->looks.count = 0; /* A look at everything replaces those that still wait. */
+    x->looks.next = x->looks.count = 0; /* A full pass replaces those that still wait. */
     for (const struct group *g = cluster_next_group(executor_state(x), NULL); g != NULL;
          g = cluster_next_group(executor_state(x), g))
         if (g->owner == x->self)

@@ -1,6 +1,6 @@
 /* Manages the service logs on this node: limits their size, and removes each with its resource.
  *
- * Every ten seconds a thread of the pool looks at the logs. A log that has become too large is
+ * Every ten seconds a thread of the pool checks the logs. A log that has become too large is
  * rotated (resources/logs/rotate.h). A log whose resource is missing, or was deleted and created
  * again under its name (resources/logs/owner.h), may have to be removed.
  *
@@ -8,7 +8,7 @@
  * all after a start, so a barrier comes first (relay_read()). After the barrier the copy has all
  * that was committed before it. A thread removes the files, since the disk may hang. Meanwhile a
  * resource of the same name may be created. So the thread first takes the lock of the directory; no
- * service here gets its log without that lock. The loop judges which resources are missing only
+ * service here gets its log without that lock. The loop checks which resources are missing only
  * after that. A missing resource cannot have been started here yet: the same loop orders each
  * start, and does so only after it has applied the command that creates the resource. If the
  * resource is started later, it waits for the lock, and gets a new log. Loop thread. */

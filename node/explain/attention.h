@@ -1,4 +1,4 @@
-/* What needs attention in the cluster: the one place that decides it, for the command, consoles and
+/* The only place that decides what needs attention in the cluster, for the command, consoles and
  * alerts. docs/reference/attention.md lists the kinds of item. attention_facts.c gathers the facts,
  * and writes the answer to cluster.attention.
  *
@@ -72,22 +72,22 @@ const struct attention_kind_info *attention_kind_info(enum attention_kind kind);
 
 /* ------------------------------------------------------------------ facts */
 
-/* What the answering node knows of a member besides the state. A text is NULL if there is no such
+/* The answering node's facts about a member besides the state. A text is NULL if there is no such
  * fact. */
 struct member_facts {
     uint32_t id;
     const char *name;
     bool votes;
-    bool deviant;                  /* Its replica differed. */
+    bool deviant;                  /* The node's replica differed. */
     const char *refuses;           /* Why it refuses the answering node. */
     const char *refused;           /* Why a start on its data directory was refused. */
-    const char *trouble, *exposed; /* Its remarks: self_report.h. */
+    const char *trouble, *exposed; /* The node's remarks: self_report.h. */
     const char *misses;            /* The first node that is up, and that it does not reach. */
     const char *aio;               /* aio_limit_warning(). */
     uint64_t certificate_until_ms; /* 0: none, or not known. */
 };
 
-/* All that the judgement rests on. Pointers are borrowed. */
+/* The inputs of the attention list. Pointers are borrowed. */
 struct attention_facts {
     struct cluster *cluster; /* Only read. */
     uint64_t now_ms;         /* Wall-clock time. */
@@ -137,9 +137,9 @@ struct attention_item {
     const char *title; /* "web has failed" */
     const char *text;
     const char *detail; /* A sentence to stand below the title, in the place of `text`. */
-    const char *does;   /* What Holdfast does about it; NULL: nothing. */
-    const char *advice; /* What the operator can do; NULL: `text` has it, or nothing is needed. */
-    const char *resource; /* The resource whose log tells the cause; NULL: none, or several. */
+    const char *does;   /* Holdfast's own response; NULL: nothing. */
+    const char *advice; /* Advice to the operator; NULL: `text` has it, or nothing is needed. */
+    const char *resource; /* The resource whose log shows the cause; NULL: none, or several. */
     struct attention_action actions[ATTENTION_NAMES_MAX]; /* The first one is the main one. */
     unsigned action_count;
 };

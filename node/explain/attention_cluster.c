@@ -1,4 +1,4 @@
-/* What needs attention in the cluster as a whole: its quorum, its votes, its settings. */
+/* Attention items for the cluster as a whole: its quorum, its votes, its settings. */
 #include "base/format/scan.h"
 #include "node/explain/attention_private.h"
 

@@ -10,7 +10,7 @@
 /* The types that mount a file system, with the names of their properties. */
 static const struct mounter {
     const char *type, *kind, *options;
-    const char *device; /* Nothing is mounted without it. Agents may get theirs by Environment. */
+    const char *device; /* Required for a mount. Agents may get theirs by Environment. */
 } mounters[] = {
     {"File System", "Type", "Options", "Device"},
     {"ocf:heartbeat:Filesystem", "fstype", "options", NULL},

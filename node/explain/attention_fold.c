@@ -3,7 +3,7 @@
  *
  * Failures of two groups are usually two matters, however alike. Of such kinds the oldest few
  * groups get an item each, and only the rest is folded. A newer group never displaces an older one,
- * so a group's item does not end because others fail. */
+ * so a group's item does not clear because others fail. */
 #include <stdlib.h>
 
 #include "base/format/shell_quote.h"
@@ -82,7 +82,7 @@ static void tally_fold(struct counters *t, const struct finding *found)
     fold_add(&t->folds[i], found);
 }
 
-/* Put `found` among the oldest. If there is no room, the newest is folded. */
+/* Put `found` among the oldest. If there is no space, the newest is folded. */
 static void tally_rank(struct counters *t, struct finding found)
 {
     for (unsigned i = 0; i < t->own_count; i++) {

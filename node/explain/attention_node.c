@@ -1,4 +1,4 @@
-/* What needs attention on the nodes. */
+/* Attention items for the nodes. */
 #include "base/format/duration.h"
 #include "base/format/shell_quote.h"
 #include "node/explain/attention_private.h"
@@ -165,7 +165,7 @@ static void find_down(const struct finder *f, const struct member_facts *m, cons
                                     item->advice, shell_operand(n->name).text);
 }
 
-/* Return whether `n` was only paused, and not drained. Its state cannot tell: the stop has drained
+/* Return whether `n` was only paused, and not drained. Its state cannot show: the stop has drained
  * it since. A drain is the usual case, and is assumed if the events are not kept any more. */
 static bool was_only_paused(const struct cluster *c, const struct node *n)
 {
@@ -216,7 +216,7 @@ static void find_health(const struct finder *f, const struct member_facts *m, co
     bool is_down = n->state == NODE_DOWN;
     bool is_vacant = is_down && n->disk[0] == '\0';
     /* The state alone chooses among these three kinds. Not every node hears of a failed start, and
-     * each would end the alerts of the others for ever. */
+     * each would clear the alerts of the others for ever. */
     bool is_planned = badge_is_off_as_planned(n);
 
     if (is_vacant)

@@ -9,12 +9,12 @@
 struct finder {
     const struct attention_facts *facts;
     struct attention *found;
-    struct arena *a; /* That of `found`. */
+    struct arena *a; /* The arena of `found`. */
     struct crash_loops streaks;
 };
 
 /* Add an item with the severity of its kind, for the caller to fill in. It is valid until the next
- * one is added. `subject` tells the items of a kind apart; NULL: there is only one. */
+ * one is added. `subject` distinguishes the items of a kind; NULL: there is only one. */
 struct attention_item *attention_add(const struct finder *f, enum attention_kind kind,
                                      const char *subject);
 /* Like attention_add(), for an item about one node or group. */
@@ -44,7 +44,7 @@ void attention_of_disks(const struct finder *f);
 
 /* ----------------------------------------------------------------- groups */
 
-/* What is wrong with one group. */
+/* A problem of one group. */
 struct finding {
     const struct group *group;
     uint32_t cause; /* An enum cause if the rule folds BY_CAUSE; else the group's owner. */

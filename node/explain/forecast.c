@@ -86,7 +86,7 @@ static int compare_id(const void *key, const void *item)
     return (id > other) - (id < other);
 }
 
-/* A preempted group may find capacity elsewhere, and then its state no longer tells of the stop. */
+/* A preempted group may find capacity elsewhere, and then its state no longer shows the stop. */
 static void on_change(const struct event *e, uint64_t after_ms, void *data)
 {
     const struct suspects *s = data;

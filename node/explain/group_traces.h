@@ -11,7 +11,7 @@ struct group_trace {
     enum group_state state; /* Before the dry run. */
     uint64_t changes;       /* Of the group and its resources; 0: none. */
     uint64_t changes_alone; /* The changes that come without any step. */
-    bool ends_maintenance;  /* A resource leaves its maintenance, and was not told to. */
+    bool ends_maintenance;  /* A resource leaves its maintenance, and was not asked to. */
 };
 
 struct group_traces {

@@ -62,7 +62,7 @@ static struct badge standing_of_member(const struct overview *o, const struct ca
                                   : (struct badge){SIGN_WARNING, "has never been up"};
     if (v->peers == NULL)
         return (struct badge){SIGN_WARNING, "not known"};
-    /* Without a leader a node dials all others, so a connection tells who is there. */
+    /* Without a leader a node dials all others, so a connection shows who is there. */
     if (card->id == v->self)
         return (struct badge){SIGN_WARNING, "has no quorum"};
     if (peers_speak_tls(v->peers, card->id, &tls))
@@ -109,7 +109,7 @@ static int compare_tiles(const void *first, const void *second)
     return strcmp(a->group->name, b->group->name);
 }
 
-/* Put the tiles in order: first by card, in one pass, then the few of each card by name. */
+/* Sort the tiles: first by card, in one pass, then the few of each card by name. */
 static void sort_tiles(struct overview *o, const struct tile *found)
 {
     unsigned places = o->card_count + 1;
@@ -187,10 +187,10 @@ static struct badge of_groups(struct overview *o, enum sign sign, unsigned count
                                              count == 1 ? one : many)};
 }
 
-/* The marks of groups tell more than their items: a group that is being restarted has an item, too.
- * But the mark of a group that keeps failing changes with each restart, and the verdict must not.
- */
-static bool is_told_by_marks(enum attention_kind kind)
+/* The badges of groups show more than their items: a group that is being restarted has an item,
+ * too. But the badge of a group that keeps failing changes with each restart, and the verdict must
+ * not. */
+static bool is_shown_by_badges(enum attention_kind kind)
 {
     return attention_kind_info(kind)->object == OBJECT_GROUP && kind != ATTENTION_GROUP_FAILING;
 }
@@ -201,14 +201,14 @@ static const struct attention_item *worst_item(const struct overview *o, enum se
     for (unsigned i = 0; i < o->attention.count; i++) {
         const struct attention_item *item = &o->attention.items[i];
 
-        if (item->severity <= severity && !is_told_by_marks(item->kind) &&
+        if (item->severity <= severity && !is_shown_by_badges(item->kind) &&
             item->kind != ATTENTION_NODE_DOWN)
             return item;
     }
     return NULL;
 }
 
-/* Judge all but the nodes that are down. */
+/* Rate all but the nodes that are down. */
 static struct badge worst_matter(struct overview *o)
 {
     const unsigned *signs = o->signs;

@@ -12,7 +12,7 @@
 const char *settings_warning_of_settings(const struct cluster *c, const struct command *cmd,
                                          struct arena *a);
 
-/* Get why no node can start `r`, as far as its properties tell. */
+/* Get why no node can start `r`, as far as its properties show. */
 const char *settings_warning_of_start(const struct resource *r, struct arena *a);
 
 /* Get the warning about what a deletion of `r` leaves behind on the nodes. */

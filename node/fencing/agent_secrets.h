@@ -13,7 +13,7 @@ struct agent_secrets;
 bool fence_call_has_files(const struct fence_call *call);
 
 /* `call` has the files' contents in place of their paths, and what is left of its time. If it is
- * NULL, `outcome` and `why` tell the failure. All is borrowed during the callback. */
+ * NULL, `outcome` and `why` report the failure. All is borrowed during the callback. */
 typedef void (*fence_files_done)(const struct fence_call *call, enum fence_outcome outcome,
                                  const char *why, void *data);
 

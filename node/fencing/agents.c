@@ -18,7 +18,7 @@ enum { ANSWER_MS = 15000, AGAIN_MS = 60000 };
 struct agent {
     char *name;
     bool has_answered;
-    uint64_t asked_ms; /* When the last question ended. */
+    uint64_t asked_ms; /* When the last question finished. */
     struct fence_metadata metadata;
     struct agent *next;
 };

@@ -17,8 +17,8 @@
  * The commands of a service, such as its CheckCommand, share no code with this (guardian.h). They
  * run under the service's guardian, which forks without libuv, and their output goes to the
  * service's log. A check has no time limit of its own: if it exceeds the resource's limit, the
- * whole service is ended. When an agent's time is over, only the agent is ended, and its output is
- * part of the answer. Agents and commands have only one thing in common: each program gets a
+ * whole service is killed. When an agent's time is over, only the agent is killed, and its output
+ * is part of the answer. Agents and commands have only one thing in common: each program gets a
  * session of its own. */
 #ifndef HOLDFAST_RESOURCES_FENCE_AGENT_H
 #define HOLDFAST_RESOURCES_FENCE_AGENT_H
@@ -32,7 +32,7 @@ enum { FENCE_TEXT_MAX = 200, FENCE_PARAMETERS_MAX = 64, FENCE_WHOLE_MAX = 256 <<
 enum fence_outcome {
     FENCE_DONE,    /* Exit status 0: done. For the actions `status` and `monitor`: on. */
     FENCE_OFF,     /* Exit status 2 for the actions `status` and `monitor`: off. */
-    FENCE_FAILED,  /* Any other end. */
+    FENCE_FAILED,  /* Any other result. */
     FENCE_TIMEOUT, /* Killed at the end of its time. */
 };
 const char *fence_outcome_name(enum fence_outcome o); /* "done", "off", ... */

@@ -25,7 +25,7 @@ struct fence_devices {
     unsigned count, at;
     unsigned tries;  /* Failed tries with the present device. */
     bool checking;   /* The device was switched, and is now asked for its status. */
-    bool over;       /* The work has ended, and its timer is being closed. */
+    bool over;       /* The work has finished, and its timer is being closed. */
     char words[400]; /* The last failure. */
 };
 

@@ -9,20 +9,20 @@
 
 enum { LOOK_MS = 600000, WARN_PERCENT = 90 };
 
-static bool read_number(const char *folder, const char *name, uint64_t *ret)
+static bool read_number(const char *dir, const char *name, uint64_t *ret)
 {
     char path[200];
 
-    snprintf(path, sizeof path, "%s/%s", folder, name);
+    snprintf(path, sizeof path, "%s/%s", dir, name);
     return file_read_number(path, ret);
 }
 
-void aio_limit_look(struct aio_limit *r, const char *folder)
+void aio_limit_look(struct aio_limit *r, const char *dir)
 {
     bool had_warned = r->text[0] != '\0';
     uint64_t used, most;
 
-    if (!read_number(folder, "aio-nr", &used) || !read_number(folder, "aio-max-nr", &most))
+    if (!read_number(dir, "aio-nr", &used) || !read_number(dir, "aio-max-nr", &most))
         return;
     r->text[0] = '\0';
     if (used >= most / 100 * WARN_PERCENT)

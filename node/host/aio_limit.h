@@ -1,7 +1,7 @@
 /* Warns when this machine runs out of asynchronous I/O requests. Raft needs them to write its log.
  *
  * All programs share what fs.aio-max-nr allows; databases can take all of it. If none are left, a
- * daemon cannot start (EXIT_TEMPORARY), and a running daemon ends when it begins the next segment
+ * daemon cannot start (EXIT_TEMPORARY), and a running daemon exits when it begins the next segment
  * of its log. Therefore the daemon checks at its start and every ten minutes, and warns in time.
  * Loop thread. */
 #ifndef HOLDFAST_NODE_HOST_AIO_LIMIT_H
@@ -19,7 +19,7 @@ void aio_limit_close(struct aio_limit *r);
 /* Return the warning, with the remedy; NULL: there are enough requests. */
 const char *aio_limit_warning(const struct aio_limit *r);
 
-/* Read `aio-nr` and `aio-max-nr` in `folder`. Log when the warning begins, and when it ends. */
-void aio_limit_look(struct aio_limit *r, const char *folder);
+/* Read `aio-nr` and `aio-max-nr` in `dir`. Log when the warning begins, and when it ends. */
+void aio_limit_look(struct aio_limit *r, const char *dir);
 
 #endif

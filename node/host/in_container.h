@@ -5,10 +5,10 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-/* Return whether all other processes in the container end when `process` ends. They do if `process`
- * is PID 1, or if PID 1 was started only to run `process`: init programs such as tini end with
- * their child, and the kernel then kills what is left in the container. `proc` is /proc, or another
- * directory for tests. */
+/* Return whether all other processes in the container exit when `process` exits. They do if
+ * `process` is PID 1, or if PID 1 was started only to run `process`: init programs such as tini
+ * exit with their child, and the kernel then kills what is left in the container. `proc` is /proc,
+ * or another directory for tests. */
 bool container_ends_with(const char *proc, pid_t process);
 
 #endif

@@ -48,7 +48,7 @@ void loop_latency_note(struct loop_latency *g, const char *work)
     g->work = work;
 }
 
-/* Go on to `slot`, and empty the slots in which no loop iteration ended. */
+/* Go on to `slot`, and empty the slots in which no loop iteration finished. */
 static void turn_to(struct loop_latency *g, uint64_t slot)
 {
     if (slot - g->slot >= GAP_SLOTS)

@@ -1,5 +1,5 @@
-/* Reads the ids by which the cluster tells whether a node was started again on the same machine and
- * in the same directory.
+/* Reads the ids by which the cluster detects whether a node was started again on the same machine
+ * and in the same directory.
  *
  * machine: no single id will do. Copies of a virtual machine often have the same machine-id. The
  * firmware's id is the same on all boards of some makers, and only root can read it. A container
@@ -109,7 +109,7 @@ static uint64_t machine_digest(const char *root)
     return parts[0] == 0 && parts[2] == 0 ? 0 : digest_bytes(parts, sizeof parts);
 }
 
-static uint64_t folder_digest(const char *data_dir)
+static uint64_t dir_digest(const char *data_dir)
 {
     char *path = xasprintf("%s/monitor.lock", data_dir);
     int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
@@ -130,7 +130,7 @@ void machine_id_read_below(const char *root, const char *data_dir, struct life_f
 {
     char boot[TEXT_BYTES];
 
-    *ret = (struct life_facts){.machine = machine_digest(root), .folder = folder_digest(data_dir)};
+    *ret = (struct life_facts){.machine = machine_digest(root), .folder = dir_digest(data_dir)};
     if (read_line(root, "/proc/sys/kernel/random/boot_id", boot))
         ret->boot = digest_text(boot);
     if (ret->boot == 0)

@@ -49,7 +49,7 @@ static bool look_at_peers(struct search *s)
     return found;
 }
 
-/* Look at the members that the data directory lists. A node that joined has that list once it is a
+/* Check the members that the data directory lists. A node that joined has that list once it is a
  * member, and the addresses in its configuration file may be out of date. */
 static bool look_at_members(struct search *s)
 {

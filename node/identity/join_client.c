@@ -49,7 +49,7 @@ static char *tls_misfit(const struct asking *k, const struct tls_peer *member)
     return text;
 }
 
-/* `member` is the other end of a guest's connection; NULL on a plain one. */
+/* `member` is the other end of a client's connection; NULL on a plain one. */
 static void write_request(const struct asking *k, const struct tls_peer *member, struct bytes *out)
 {
     const struct config *c = k->config;
@@ -118,7 +118,7 @@ static uint32_t take_answer(struct asking *k, const char *seed, const struct val
 /* Ask one member. Returns 0, or a code with the reason in `why`. */
 static uint32_t ask(struct asking *k, const char *seed, struct joined *ret)
 {
-    bool is_guest = k->credential.kind != PROOF_NONE;
+    bool enrolls = k->credential.kind != PROOF_NONE;
     struct bytes request = BYTES_INIT;
     struct arena a = {0};
     struct address address;
@@ -130,15 +130,15 @@ static uint32_t ask(struct asking *k, const char *seed, struct joined *ret)
     if (address_parse(seed, 0, &address) != 0)
         return ERROR_INVALID_PARAMETER;
     uint32_t code =
-        is_guest ? enroll_connect(&address, keyring_own(k->keyring), &k->credential, &client, &text)
-                 : client_open(&address, CONNECT_MS, &client, &text);
+        enrolls ? enroll_connect(&address, keyring_own(k->keyring), &k->credential, &client, &text)
+                : client_open(&address, CONNECT_MS, &client, &text);
     if (code == 0) {
-        write_request(k, is_guest ? client_tls(client) : NULL, &request);
+        write_request(k, enrolls ? client_tls(client) : NULL, &request);
         code = client_call(client, "peer.join", &request, CALL_MS, &a, &result, &message);
     }
     if (code == 0)
         code = take_answer(k, seed, result, ret);
-    else if (is_guest && text != NULL)
+    else if (enrolls && text != NULL)
         snprintf(k->why, sizeof k->why, "%s", text);
     else
         snprintf(k->why, sizeof k->why, "%s: %s%s%s", seed, error_text(code),

@@ -5,7 +5,7 @@
  *   retired HEX                 a bit for each of the ids 1 to 64 that has left
  *   member|founder|departing ID KEY [KEY]
  *
- * The same text is kept on the disk and told to other nodes. Pure; any thread. */
+ * The same text is kept on the disk and sent to other nodes. Pure; any thread. */
 #ifndef HOLDFAST_NODE_IDENTITY_KEY_LIST_H
 #define HOLDFAST_NODE_IDENTITY_KEY_LIST_H
 
@@ -51,7 +51,7 @@ struct key_version key_version_of(const struct cluster *c);
 bool key_version_is_newer(struct key_version a, struct key_version than);
 
 bool key_entry_has(const struct key_entry *e, const struct key_id *key);
-const struct key_entry *key_list_find(const struct key_list *l, uint32_t node); /* Or NULL. */
+const struct key_entry *key_list_find(const struct key_list *l, uint32_t node); /* NULL if none. */
 /* Get the node that has `key` and is not departing; 0: none. */
 uint32_t key_list_node_of(const struct key_list *l, const struct key_id *key);
 /* Return whether an initial member may still claim `node`: the id has no key, and has never

@@ -204,7 +204,7 @@ static uint32_t blame(uint32_t code, const char *dir, const char *name, char **r
     return code;
 }
 
-static uint32_t make_folder(const struct key_store *s, const char *dir, char **ret_why)
+static uint32_t make_dir(const struct key_store *s, const char *dir, char **ret_why)
 {
     if (mkdir(dir, 0700) != 0 && errno != EEXIST)
         return blame(error_from_errno(errno), dir, "", ret_why);
@@ -245,7 +245,7 @@ static uint32_t write_keys(struct key_store *s, const char *dir, const struct ke
                            char **ret_why)
 {
     const struct key_id *own = tls_key_id(r->own);
-    uint32_t code = make_folder(s, dir, ret_why);
+    uint32_t code = make_dir(s, dir, ret_why);
 
     if (code == 0)
         code = finish_promotion(s, dir, ret_why);
@@ -298,7 +298,7 @@ uint32_t key_store_write(struct key_store *s, const struct key_record *r, char *
     }
     if (code == 0)
         code = write_keys(s, dir, r, ret_why);
-    /* An empty file fits on a disk that has no room for the list. With a list that lacks nodes, it
+    /* An empty file fits on a disk that has no space for the list. With a list that lacks nodes, it
      * would lock this node out. */
     if (r->list.secured && !s->marked &&
         (code == 0 || (s->listed > 0 && s->listed >= r->list.count))) {

@@ -307,7 +307,7 @@ uint32_t keyring_take_welcome(struct keyring *k, const struct value *welcome, ch
     return write_now(k, ret_why);
 }
 
-/* ----------------------------------------------------------------------- life */
+/* ------------------------------------------------------------------ lifecycle */
 
 static uint32_t keyring_read(const struct config *config, struct keyring **ret, char **ret_why)
 {

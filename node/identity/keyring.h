@@ -62,7 +62,7 @@ const struct bytes *keyring_vouchers(const struct keyring *k);
 /* Get why the other end of a connection, dialled or accepted, is not taken as node `id`; NULL: it
  * is. `peer` is NULL for a plain connection. `vouchers` are those that the peer sent, or NULL. The
  * sentence has its remedy, and is borrowed until the next call. A connection that was taken is
- * judged again, without vouchers, after each change. */
+ * checked again, without vouchers, after each change. */
 const char *keyring_refuse(struct keyring *k, uint32_t id, const struct tls_peer *peer,
                            const struct value *vouchers);
 /* Return whether a connection with node `id` is as a new one would be: TLS if that is possible, and

@@ -167,7 +167,7 @@ static void obtain_aside(uv_work_t *work)
     warn_of_exposure(r->keyring->config);
 }
 
-/* Let the present key vouch for that of `r`. A chain has room for few vouchers: changes that the
+/* Let the present key vouch for that of `r`. A chain has space for few vouchers: changes that the
  * state has not listed would push out the one that the other nodes can follow. */
 static uint32_t rekey_vouch(const struct keyring *k, struct rekey *r)
 {

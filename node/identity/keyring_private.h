@@ -37,7 +37,7 @@ struct keyring {
 
 /* keyring.c */
 
-/* Note that `now` has changed: write it, and tell the watcher. */
+/* Note that `now` has changed: write it, and notify the watcher. */
 void keyring_changed(struct keyring *k);
 
 /* keyring_verify.c: forget the keys that vouchers no longer lead to. */
@@ -53,7 +53,7 @@ void keyring_warn_of_own(const struct keyring *k);
 /* Put the new key of the rekey into `r`, which is about to be written. Returns false if there is
  * none yet. */
 bool rekey_prepare(const struct keyring *k, struct key_record *r);
-/* End the rekey. If `code` is 0, its key is durable, and is shown from now on. */
+/* Finish the rekey. If `code` is 0, its key is durable, and is shown from now on. */
 void rekey_end(struct keyring *k, uint32_t code, const char *why);
 
 #endif

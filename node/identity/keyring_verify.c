@@ -149,7 +149,7 @@ bool keyring_is_fresh(const struct keyring *k, uint32_t id, const struct tls_pee
            (e == NULL || key_id_is_none(&peer->key) || !key_id_equal(&peer->key, &e->keys[1]));
 }
 
-/* -------------------------------------------------------------------- judging */
+/* ------------------------------------------------------------------- checking */
 
 bool keyring_is_departing(const struct keyring *k, uint32_t id)
 {

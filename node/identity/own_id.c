@@ -132,7 +132,7 @@ static uint32_t check_founding(const struct config *c, const char *mark, char **
 /* Store the epoch of the cluster. Do this before writing the record of having joined: a node that
  * has the record does not ask again, and would never learn the epoch. Refuse if the directory is of
  * a later epoch than the cluster: the cluster's members would conclude that their own epoch is
- * over, and end permanently. */
+ * over, and exit permanently. */
 static uint32_t take_epoch(const struct config *c, struct data_dir *folder, uint32_t epoch,
                            char **ret_why)
 {

@@ -2,7 +2,7 @@
  *
  * At first the ids are the places in the order of the peers' names: that is raft's first
  * configuration. Names and members change later, ids never do. So after the first start the data
- * directory tells the ids: this node's in `member` (own_id.h), the others' in `peers`
+ * directory gives the ids: this node's in `member` (own_id.h), the others' in `peers`
  * (peers_file.h).
  *
  * *Invariant:* once raft has begun in this directory, each id that a peer of `config` has is the
@@ -13,7 +13,7 @@
 
 #include "node/config/config.h"
 
-/* Set the ids that the directory tells. Call it before own_id_find(), which finds this node's own
+/* Set the ids that the directory gives. Call it before own_id_find(), which finds this node's own
  * id. If the first start ended before raft began, this node has not voted under its id. The id is
  * then forgotten, since `peers` may have been corrected. Returns 0, or a code with *ret_why (to
  * free) if the directory cannot be written. */

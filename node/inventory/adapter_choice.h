@@ -14,19 +14,19 @@ struct adapter {
 };
 
 struct adapter_address {
-    uint32_t adapter; /* Its index. */
+    uint32_t adapter; /* Adapter index. */
     struct ip_address address;
-    bool is_brief;     /* Its lifetime is so short that a resource may have added it. */
+    bool is_brief;     /* The lifetime is so short that a resource may have added it. */
     bool is_secondary; /* IPv4: not the first of its subnet. IPv6: temporary. */
 };
 
-/* What one look at the machine has found. */
+/* The result of one scan of the machine. */
 struct adapter_survey {
     const struct adapter *adapters;
     size_t adapter_count;
     const struct adapter_address *addresses;
     size_t address_count;
-    const struct ip_address *own; /* What the node's cluster address resolves to. */
+    const struct ip_address *own; /* The node's resolved cluster address. */
     size_t own_count;
 };
 

@@ -16,14 +16,14 @@
 
 enum {
     SETTLE_MS = 200,  /* Changes come in bunches: wait for the rest. */
-    APART_MS = 1000,  /* Between the starts of two looks. */
-    AGAIN_MS = 30000, /* After a look that failed, or if the kernel does not tell of changes. */
+    APART_MS = 1000,  /* Between the starts of two scans. */
+    AGAIN_MS = 30000, /* After a scan that failed, or if the kernel does not report changes. */
     NOTICES_MAX = 64, /* Read in one loop iteration. */
     OWN_MAX = 8,
     FLAG_LOWER_UP = 0x10000, /* IFF_LOWER_UP, whose header conflicts with <net/if.h>. */
 };
 
-/* One look. The worker thread has it until on_looked(). */
+/* One scan. The worker thread has it until on_looked(). */
 struct look {
     uv_work_t work;
     struct address host;
@@ -41,7 +41,7 @@ struct adapters {
     uv_poll_t poll;
     uv_timer_t timer;
     struct look *last;
-    uint64_t looked_ms; /* When the last look began. */
+    uint64_t looked_ms; /* When the last scan began. */
     bool looking, changed, closing, warned;
     void (*looked)(void *data);
     void *data;
@@ -217,7 +217,7 @@ static void on_timer(uv_timer_t *timer)
         look_free(l);
 }
 
-/* Read some notices. Returns whether one calls for a look. Each address resource renews its address
+/* Read some notices. Returns whether one calls for a scan. Each address resource renews its address
  * every second, which changes no interface. */
 static bool notices_matter(int fd)
 {

@@ -1,6 +1,6 @@
 /* Asks a driver a question: runs it with `probe` or, for a family of types, `list` or `describe
  * NAME`, and collects what it prints. The driver has a session of its own, which is killed when the
- * driver has ended or its time is over. Loop thread; the loop never waits for the driver. */
+ * driver has exited or its time is over. Loop thread; the loop never waits for the driver. */
 #ifndef HOLDFAST_NODE_INVENTORY_DRIVER_QUERY_H
 #define HOLDFAST_NODE_INVENTORY_DRIVER_QUERY_H
 

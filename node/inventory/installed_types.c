@@ -25,7 +25,7 @@ enum {
     PROBE_AGAIN_MS_MAX = 3600000,
     DESCRIBE_MS = 25000,
     DESCRIBING_MAX = 4, /* Drivers that describe at the same time. */
-    FOLDER_DEPTH = 3,
+    DIR_DEPTH = 3,
 };
 
 /* Exit statuses of the dynamic loader: a library or symbol is missing; a version is missing. */
@@ -38,13 +38,13 @@ struct probe {
     uint64_t pause_ms, again_ms; /* 0 after a success. */
 };
 
-/* Results of one look. */
+/* Results of one scan. */
 struct findings {
     struct arena arena;
     const char **programs; /* The driver of each type; NULL: it has none, or that is missing. */
     uint64_t *stamps;      /* Of each driver: changes with its file and the installed libraries. */
     uint64_t stamp;        /* Changes with the files that decide which types there are. */
-    const char **names;    /* Room for NODE_TYPES_MAX. */
+    const char **names;    /* Space for NODE_TYPES_MAX. */
     struct type_set set;
 };
 
@@ -63,7 +63,7 @@ struct installed {
     uv_work_t work;
     struct findings known, next;
     struct probe *probes;       /* One for each type. */
-    unsigned position;          /* Of the type that the look has come to. */
+    unsigned position;          /* Of the type that the scan has come to. */
     struct driver_query *query; /* The probe or list under way, or NULL. */
     uint64_t looks, looks_wanted;
     uint64_t failed_stamp, failed_ms;
@@ -76,7 +76,7 @@ struct installed {
 /* ------------------------------------------------------- in a thread of the pool */
 
 /* Get a number that changes with any file in directory `name` of `parent`, down to `depth`. */
-static uint64_t folder_stamp(int parent, const char *name, unsigned depth)
+static uint64_t dir_stamp(int parent, const char *name, unsigned depth)
 {
     int fd = openat(parent, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
@@ -93,7 +93,7 @@ static uint64_t folder_stamp(int parent, const char *name, unsigned depth)
             continue;
         uint64_t facts[] = {
             digest_bytes(e->d_name, strlen(e->d_name)), s.st_mode, s.st_uid, s.st_gid,
-            S_ISDIR(s.st_mode) && depth > 1 ? folder_stamp(fd, e->d_name, depth - 1) : 0};
+            S_ISDIR(s.st_mode) && depth > 1 ? dir_stamp(fd, e->d_name, depth - 1) : 0};
         stamp += digest_bytes(facts, sizeof facts);
     }
     closedir(dir);
@@ -126,7 +126,7 @@ static void find_files(uv_work_t *work)
         f->programs[k] = t->driver != NULL ? driver_program(t->driver, &f->arena) : NULL;
         f->stamps[k] = f->programs[k] != NULL ? file_stamp(f->programs[k]) + libraries : 0;
         if (f->programs[k] != NULL && t->members_dir != NULL)
-            f->stamp += folder_stamp(AT_FDCWD, t->members_dir(), FOLDER_DEPTH);
+            f->stamp += dir_stamp(AT_FDCWD, t->members_dir(), DIR_DEPTH);
     }
 }
 

@@ -2,7 +2,7 @@
  * whose driver is there and can load its shared libraries, and the members of each family, as its
  * driver lists them.
  *
- * Every few seconds a thread of the pool looks whether any of the files have changed. Only then is
+ * Every few seconds a thread of the pool checks whether any of the files have changed. Only then is
  * a driver run, since starting a program from a large daemon holds up its loop. No agent is run
  * for a list. Loop thread. */
 #ifndef HOLDFAST_NODE_INVENTORY_INSTALLED_TYPES_H
@@ -15,14 +15,14 @@
 
 struct installed;
 
-/* Begin to look. `looked` is called after each look, never from inside these functions. */
+/* Begin to scan. `looked` is called after each scan, never from inside these functions. */
 struct installed *installed_open(uv_loop_t *loop, void (*looked)(void *data), void *data);
 void installed_close(struct installed *i);
 void installed_free(struct installed *i); /* Once the loop has run. */
 
-/* Get the types, borrowed until the next look ends; NULL: they are not known. */
+/* Get the types, borrowed until the next scan finishes; NULL: they are not known. */
 const struct type_set *installed_types(const struct installed *i);
-/* Look as soon as possible. Returns the number that installed_looks() has once a look has ended
+/* Scan as soon as possible. Returns the number that installed_looks() has once a scan has finished
  * that began after this call. */
 uint64_t installed_look(struct installed *i);
 uint64_t installed_looks(const struct installed *i);

@@ -23,7 +23,7 @@ struct interface_report {
     uint32_t self;
     uint64_t incarnation;
     bool telling, closing;
-    bool was_cut, was_held; /* What the log has said, so that it says it once. */
+    bool was_cut, was_held; /* Already logged; each is logged only once. */
     uint64_t told_index;    /* Index of the last command; this copy may not have it yet. */
     uint64_t again_ms;      /* Earliest time for the next command. */
     uint64_t earned_ms;     /* When all reports so far are earned back. */
@@ -56,7 +56,7 @@ static bool must_wait(struct interface_report *r)
     return held || now_ms < r->again_ms;
 }
 
-/* Tell the cluster if that is due. Pulses are applied all the time, so no wait needs a timer. */
+/* Notify the cluster if that is due. Pulses are applied all the time, so no wait needs a timer. */
 static void keep_up(struct interface_report *r)
 {
     const struct cluster *state = replica_cluster(r->replica);

@@ -1,4 +1,4 @@
-/* Tells the cluster which interfaces this node has (COMMAND_NODE_INTERFACES), whenever the state
+/* Reports which interfaces this node has (COMMAND_NODE_INTERFACES), whenever the state
  * says otherwise than node/inventory/adapters.h. So a restart adds nothing to the log, and a
  * command that was lost or overtaken is made good.
  *

@@ -80,7 +80,7 @@ static void report_startable(const struct standby *s, const struct resource *r)
 }
 
 /* A lack may be caused by another resource of the group, and pass whenever the group leaves. If
- * each node then called the group back, its healthy resources would be moved without end. */
+ * each node then called the group back, its healthy resources would be moved forever. */
 static bool may_report(struct subject *j, const struct resource *r)
 {
     const struct group *g = r->group;

@@ -34,14 +34,14 @@ static unsigned write_own(const struct standby *s, struct sink *out)
     return count;
 }
 
-static void tell_all(struct standby *s, uint64_t now_ms)
+static void notify_all(struct standby *s, uint64_t now_ms)
 {
     const struct cluster *c = replica_cluster(s->config.replica);
     struct bytes params = BYTES_INIT;
     struct msgpack_sink m;
 
     msgpack_sink_init(&m, &params);
-    s->tell_at_ms = write_own(s, &m.sink) > 0 ? now_ms + REPEAT_MS : 0;
+    s->send_at_ms = write_own(s, &m.sink) > 0 ? now_ms + REPEAT_MS : 0;
     for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;) {
         struct rpc_conn *conn = n->id != s->config.self ? peers_get(s->config.peers, n->id) : NULL;
 
@@ -55,8 +55,8 @@ void standby_exchange(struct standby *s, bool changed)
 {
     uint64_t now_ms = uv_now(s->config.loop);
 
-    if (changed || (s->tell_at_ms != 0 && now_ms >= s->tell_at_ms))
-        tell_all(s, now_ms);
+    if (changed || (s->send_at_ms != 0 && now_ms >= s->send_at_ms))
+        notify_all(s, now_ms);
     for (struct heard *h = s->heard; h < s->heard + NODES_MAX; h++) {
         if (h->node == 0 || now_ms < h->at_ms + FORGET_MS)
             continue;

@@ -21,7 +21,7 @@ struct standby {
     unsigned running;
     bool changed; /* The subjects have other lacks than `lacks` says. */
     struct lacks lacks;
-    uint64_t tell_at_ms; /* 0: this node has nothing to repeat. */
+    uint64_t send_at_ms; /* 0: this node has nothing to repeat. */
     struct heard {
         uint32_t node; /* 0: this entry is free. */
         uint64_t at_ms;

@@ -92,7 +92,7 @@ static const struct type_set *own_types(const struct type_report *c)
     return c->has_old_monitor ? &c->driverless : installed_types(c->installed);
 }
 
-/* Tell the cluster if that is due. Returns whether the cluster is being told. */
+/* Notify the cluster if that is due. Returns whether the cluster is being notified. */
 static bool keep_up(struct type_report *c)
 {
     const struct cluster *state = replica_cluster(c->replica);

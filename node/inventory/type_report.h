@@ -1,4 +1,4 @@
-/* Tells the cluster which resource types this node has (COMMAND_NODE_TYPES), whenever the state
+/* Reports which resource types this node has (COMMAND_NODE_TYPES), whenever the state
  * says otherwise than node/inventory/installed_types.h. So a restart adds nothing to the log, and a
  * command that was lost or overtaken is made good. Loop thread. */
 #ifndef HOLDFAST_NODE_INVENTORY_TYPE_REPORT_H
@@ -25,8 +25,8 @@ void type_report_on_state(struct type_report *c, uint64_t incarnation);
 /* Call this when a monitor is ready. If it is too old to run drivers, this node has no type that
  * needs one, whatever is installed. */
 void type_report_on_monitor(struct type_report *c, bool runs_drivers);
-/* Look for types now. `done` is called exactly once, when the cluster knows what was found or
- * cannot be told it; maybe before this returns. */
+/* Scan for types now. `done` is called exactly once, when the cluster knows what was found or
+ * cannot be notified; maybe before this returns. */
 void type_report_refresh(struct type_report *c, void (*done)(void *data), void *data);
 
 #endif

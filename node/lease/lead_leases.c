@@ -77,8 +77,8 @@ void pulse_on_renewal(struct pulse *p, const struct value *params)
     lead_gather(p, &r);
 }
 
-/* Tell a node that its renewal was accepted, since it may not see that in its own log. The pulse is
- * committed and applied, so this is true even if this node does not lead any more. */
+/* Notify a node that its renewal was accepted, since it may not see that in its own log. The pulse
+ * is committed and applied, so this is true even if this node does not lead any more. */
 void lead_tell(const struct pulse *p, const struct renewal *r)
 {
     struct rpc_conn *conn = peers_get(p->peers, r->node);
@@ -220,9 +220,9 @@ static uint64_t death_due_ms(const struct pulse *p, const struct node *n, const 
     return due_ms > least_ms ? due_ms : least_ms;
 }
 
-/* Declare nodes down that were silent for the length of their lease. Leases often end shortly after
- * a pulse. So do not wait for the next pulse: if a lease expires before that pulse, set a timer to
- * the end of the lease. */
+/* Declare nodes down that were silent for the length of their lease. Leases often expire shortly
+ * after a pulse. So do not wait for the next pulse: if a lease expires before that pulse, set a
+ * timer to lease expiry. */
 static void propose_deaths(struct pulse *p, uint64_t now)
 {
     uint64_t wait_ms = p->config.config->timing.pulse_ms;
@@ -267,10 +267,10 @@ static void ended_done(uint32_t code, const struct reply *reply, void *data)
 }
 
 /* Report for how long nodes have been down, for groups that wait until their resources on such a
- * node have certainly ended (groupmgr/rules/terminate_budget.c). When this node applied the death
- * of another node, the lease of the dead node had already ended on the dead node's own clock. Take
- * the time since then on this node's clock, and subtract the drift between clocks: at least that
- * much time has passed on the other clock, too. The report may come up to a pulse late, which
+ * node have certainly stopped (groupmgr/rules/terminate_budget.c). When this node applied the death
+ * of another node, the lease of the dead node had already expired on the dead node's own clock.
+ * Take the time since then on this node's clock, and subtract the drift between clocks: at least
+ * that much time has passed on the other clock, too. The report may come up to a pulse late, which
  * matters little for waits of seconds. */
 static void propose_endings(struct pulse *p, uint64_t now)
 {

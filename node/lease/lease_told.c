@@ -6,7 +6,7 @@
 
 /* Get the flags for a node that does not see its renewals in its log. A healthy node sees each
  * renewal there before it sends the next one. A node is behind (RENEWAL_BEHIND) only if the present
- * leader told it a position, and it has not applied that position for a whole lease. Other entries
+ * leader sent it a position, and it has not applied that position for a whole lease. Other entries
  * may just be slow to arrive, for example after an election. */
 static uint32_t told_by_others(struct pulse *p, uint64_t now)
 {
@@ -22,7 +22,7 @@ static uint32_t told_by_others(struct pulse *p, uint64_t now)
 
 /* A node also counts as behind if its log has waited for its disk for a whole lease, even if its
  * state is current. The state does not show the wait in two cases: a leader applies what the others
- * have written, and a node that has just handed over the lead has not been told of any position.
+ * have written, and a node that has just handed over the lead has not been sent any position.
  * The wait matters because a service may need the same disk. */
 uint32_t renewal_flags_now(struct pulse *p, uint64_t now)
 {

@@ -1,14 +1,13 @@
-/* Decides how long leases last: this node's own leases, and the leases of other nodes, whose end it
- * waits for as the leader.
+/* Decides how long leases last: this node's own leases, and the leases of other nodes, whose expiry
+ * it waits for as the leader.
  *
- * At functional level 3 or above, the replicated state holds the lease length of each incarnation,
- * which is one incarnation of a node (groupmgr/commands/former_life.c). For an incarnation that
- * began below that level, the node reports the length once, by NODE_LIFE. Invariant: no lease that
- * this incarnation has at the time of the report, or gets later, is longer than the reported
- * length. So a node reports the longest lease that it was given, and from then on takes none that
- * is longer. A daemon that continues the incarnation of a former daemon does not know that daemon's
- * leases, which may be based on another lease_ms. So it reports the length only after any such
- * lease has expired.
+ * At functional level 3 or above, the replicated state holds the lease length of each incarnation
+ * of a node (groupmgr/commands/former_life.c). For an incarnation that began below that level, the
+ * node reports the length once, by NODE_LIFE. Invariant: no lease that this incarnation has at the
+ * time of the report, or gets later, is longer than the reported length. So a node reports the
+ * longest lease that it was given, and from then on takes none that is longer. A daemon that
+ * continues the incarnation of a former daemon does not know that daemon's leases, which may be
+ * based on another lease_ms. So it reports the length only after any such lease has expired.
  *
  * Below level 3 the state has no place for a length, and each node goes by its own file. Nodes
  * whose files differ refuse each other, but still vote and lead. So each node heeds the lengths
@@ -153,7 +152,7 @@ uint32_t pulse_longest_lease_ms(const struct pulse *p)
     return most_ms;
 }
 
-/* ------------------------------------------------------------ telling the state */
+/* -------------------------------------------------------------------- reporting */
 
 struct life_facts pulse_life_facts(const struct pulse *p, uint32_t lease_ms)
 {
@@ -181,7 +180,7 @@ static void life_said(uint32_t code, const struct reply *reply, void *data)
 }
 
 /* Log which nodes have another lease length in their file. At LIFE_FACTS_LEVEL or above each node
- * may have its own length. So log nothing until this node has the state, which tells the functional
+ * may have its own length. So log nothing until this node has the state, which shows the functional
  * level. */
 static void warn_of_lengths(struct pulse *p)
 {

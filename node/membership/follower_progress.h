@@ -23,7 +23,7 @@ struct follower_progress {
 };
 
 /* Note that server `id` has the log up to `index`, of which the leader has `committed` entries. If
- * there is no room, forget the server that has been silent longest. */
+ * there is no space, forget the server that has been silent longest. */
 void follower_progress_note(struct follower_progress *f, uint32_t id, uint64_t index,
                             uint64_t committed, uint64_t now_ms);
 /* Get the last answer of server `id`; all zero if it never answered. */

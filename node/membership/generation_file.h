@@ -29,7 +29,7 @@ struct mark {
 };
 
 /* How far a node's log reaches: in `term` the node had the leader's entries up to `index` on its
- * disk, and told another node so. As long as the node is in that term its log does not become
+ * disk, and reported that to a peer. As long as the node is in that term its log does not become
  * shorter, since a leader takes back only entries of former leaders. */
 struct reach {
     uint64_t term, index;

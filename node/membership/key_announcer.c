@@ -34,7 +34,7 @@ struct key_announcer {
     uint64_t two_keys_ms;     /* Since when the state lists the old key second; 0: it does not. */
     uint64_t ahead_ms;        /* Since when the keyring is ahead; 0: it is not. */
     struct key_version read_version;     /* Of the keyring, when the read under way began. */
-    uint64_t seen_changes, told_changes; /* The keyring's count at the last look, and last told. */
+    uint64_t seen_changes, sent_changes; /* The keyring's count at the last look, and last sent. */
     bool reading;
     bool refusal_logged, loss_logged;
     bool closing;
@@ -179,7 +179,7 @@ static void look_whether_ahead(struct key_announcer *a, const struct cluster *c,
     relay_read(a->relay, CALL_MS, state_is_current, a);
 }
 
-/* ----------------------------------------------------------------------- life */
+/* ------------------------------------------------------------------ lifecycle */
 
 void key_announcer_on_applied(struct key_announcer *a)
 {
@@ -198,13 +198,13 @@ void key_announcer_on_applied(struct key_announcer *a)
     announce_founders(a, c);
 }
 
-/* A node whose log waits for its disk must refuse an evicted node, too. So the leader tells its
- * list, one look after it has changed: by then the other nodes have it from their logs. */
-static void tell_laggards(struct key_announcer *a)
+/* A node whose log waits for its disk must refuse an evicted node, too. So the leader sends its
+ * list, one poll after it has changed: by then the other nodes have it from their logs. */
+static void notify_laggards(struct key_announcer *a)
 {
-    if (a->seen_changes != a->told_changes && consensus_is_leader(a->consensus)) {
+    if (a->seen_changes != a->sent_changes && consensus_is_leader(a->consensus)) {
         peers_tell_keys(a->peers);
-        a->told_changes = a->seen_changes;
+        a->sent_changes = a->seen_changes;
     }
     a->seen_changes = keyring_status(a->keyring).changes;
 }
@@ -215,7 +215,7 @@ static void on_timer(uv_timer_t *timer)
 
     keyring_flush(a->keyring);
     key_announcer_on_applied(a);
-    tell_laggards(a);
+    notify_laggards(a);
     if (consensus_leader(a->consensus) != 0)
         look_whether_ahead(a, replica_cluster(a->replica), clock_boot_ms());
 }

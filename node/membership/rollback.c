@@ -21,7 +21,7 @@
 enum {
     STEP_MS = 20,          /* Between steps until raft is released. */
     TELL_MS = 250,         /* Afterwards, between reports of how far this node's log reaches, */
-    MEET_MS = 1000,        /* and between searches for nodes that must be told the mark. */
+    MEET_MS = 1000,        /* and between searches for nodes that must be sent the mark. */
     CALL_MS = 5000,        /* Longer than the call that the other node may have to make first. */
     EXPLAIN_MS = 3000,     /* If raft is still held after this time, log the reason. */
     PRECEDENCE_MS = 10000, /* Time after the release in which a node with a longer log may lead. */
@@ -244,7 +244,7 @@ static void ask(struct other *o, struct rpc_conn *conn)
     bytes_release(&params);
 }
 
-/* Compare this node's log with what the other node was told of it, whenever a connection is made: a
+/* Compare this node's log with what the other node knows of it, whenever a connection is made: a
  * virtual machine may have been set back while it ran. */
 static void look_at_reach(struct rollback *m, const struct value *result)
 {
@@ -339,8 +339,8 @@ static struct reach longest_log(const struct rollback *m, bool only_connected)
     return longest;
 }
 
-/* Raise `longest` to what any other node has told to be committed. A non-voter cannot lead, but it
- * shows that a voter that is away has those entries. */
+/* Raise `longest` to what any other node has reported to be committed. A non-voter cannot lead, but
+ * it shows that a voter that is away has those entries. */
 static void raise_to_committed(const struct rollback *m, struct reach *longest)
 {
     for (unsigned i = 0; i < m->other_count; i++)
@@ -541,9 +541,9 @@ static bool is_early_alone(const struct rollback *m, const struct mark_votes *v,
     return v->self && v->voters == 1 && v->is_copy && now - m->began_ms < ALONE_MS;
 }
 
-/* End this node if its own directory shows a fault. The copy of a running node's directory looks
+/* Stop this node if its own directory shows a fault. The copy of a running node's directory looks
  * like a restored directory, since its files were copied at different moments. The others know
- * whether that node lives, and get some time to say so. */
+ * whether that node is up, and get some time to say so. */
 static void end_by_own_fault(struct rollback *m, const struct count *c, uint64_t now)
 {
     if ((c->agree > 0 && !c->owed) || now - m->began_ms >= ALONE_MS)
@@ -601,7 +601,7 @@ void rollback_on_connected(struct rollback *m, uint32_t id)
 
     if (o == NULL || m->consensus == NULL || m->closing)
         return;
-    o->keeps = o->is_old = false; /* A restarted node may have an older folder or new programs. */
+    o->keeps = o->is_old = false; /* A restart may bring older data or new programs. */
     o->told = (struct reach){0};
     if (m->phase == PHASE_ASKING || m->phase == PHASE_TELLING)
         step(m);
@@ -619,7 +619,7 @@ void rollback_on_hello(struct rollback *m, uint32_t id)
     (void)peers_get(m->config.peers, id);
 }
 
-/* ------------------------------------------------------------------------ life */
+/* ------------------------------------------------------------------- lifecycle */
 
 static void on_timer(uv_timer_t *timer)
 {
@@ -630,7 +630,7 @@ static void on_timer(uv_timer_t *timer)
     if (m->phase < PHASE_RELEASED) {
         step(m);
     } else if (m->phase == PHASE_RELEASED) {
-        marks_tell_reach(m);
+        marks_send_reach(m);
         settle_later(m);
         explain_owed(m, now);
         let_longest_lead(m, now);

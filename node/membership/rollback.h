@@ -19,7 +19,7 @@
  * `log_...` is where the answering node's log ends; `your_...` is what the sender knows of the
  * other node.
  *
- * 1. The starting node asks all servers of the newest configuration, and tells them its old mark
+ * 1. The starting node asks all servers of the newest configuration, and sends them its old mark
  *    and where its log ends. The newest configuration is that of the newest log that it hears of,
  *    at first its own. A node refuses if it knows a newer mark, another mark of the same count, or
  *    a longer log in that term. If a node already has a connection to a node with this id, it asks
@@ -42,20 +42,20 @@
  * log.
  *
  * A directory may be a copy and not show it, for example in an image of a whole file system. Then
- * its node is refused if one of the nodes that answer knows a newer mark. So a node tells its mark
- * to every node that it reaches, even after its release. It tells its reach at once to the leader,
- * and four times a second to all nodes. But a non-voter tells only one other non-voter each time,
- * in turn: the voters that must agree to its start know, and 64 nodes would send 4,032 reports for
- * one entry. What a leader acknowledged last shows in the others' logs, which are then longer than
- * its own.
+ * its node is refused if one of the nodes that answer knows a newer mark. So a node sends its mark
+ * to every node that it reaches, even after its release. It sends its reach at once to the leader,
+ * and four times a second to all nodes. But a non-voter notifies only one other non-voter each
+ * time, in turn: the voters that must agree to its start know, and 64 nodes would send 4,032
+ * reports for one entry. What a leader acknowledged last shows in the others' logs, which are then
+ * longer than its own.
  *
- * A running node ends if it meets a node that keeps a newer mark of its directory: it was cut off,
- * and its disk was started elsewhere meanwhile. It also ends if its log is shorter than it had told
- * another node: its machine was set back, including its memory. Connections of raft carry the mark,
- * too.
+ * A running node exits if it meets a node that keeps a newer mark of its directory: it was cut off,
+ * and its disk was started elsewhere meanwhile. It also exits if its log is shorter than it
+ * reported to another node: its machine was set back, including its memory. Connections of raft
+ * carry the mark, too.
  *
  * A node needs no other node's agreement if its directory is from a time when it was the only
- * voter, even if voters were added since. So each node that tells its own mark also tells which
+ * voter, even if voters were added since. So each node that sends its own mark also says which
  * mark of the other node it knows, and a node on a copy of such a directory waits a while for that
  * (ALONE_MS). One gap is left: a node on an image of such a directory runs until the other nodes
  * connect to it. The same holds for a node on a copy, if the other nodes cannot be reached.

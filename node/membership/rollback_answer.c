@@ -92,8 +92,8 @@ static void sink_servers(const struct rollback *m, struct sink *s)
 
 /* Answer "ask" or "keep". `refused` is the reason for refusing the other node's directory, or NULL
  * if that directory is the newest that is known here. `known` is what was kept of that node.
- * `known` is NULL in an answer to "ask", because for "ask" this node has already judged how far the
- * other node's log reaches. */
+ * `known` is NULL in an answer to "ask", because for "ask" this node has already checked how far
+ * the other node's log reaches. */
 static void answer(const struct rollback *m, struct rpc_request *r, bool with_servers,
                    const struct mark_record *known, const char *refused)
 {

@@ -1,4 +1,4 @@
-/* Tells the other nodes how far this node's log reaches, and notes what they tell (rollback.h). */
+/* Reports to peers how far this node's log reaches, and notes what they send (rollback.h). */
 #include "net/msgpack.h"
 #include "net/rpc/rpc.h"
 #include "node/membership/rollback_private.h"
@@ -42,7 +42,7 @@ unsigned marks_choose_hearers(struct rollback *m, struct other *ret[OTHERS_MAX])
     return count;
 }
 
-void marks_tell_reach(struct rollback *m)
+void marks_send_reach(struct rollback *m)
 {
     struct other *hearers[OTHERS_MAX];
     unsigned count = marks_choose_hearers(m, hearers);

@@ -12,7 +12,7 @@ enum {
 
 enum phase { PHASE_ASKING, PHASE_WRITING, PHASE_TELLING, PHASE_RELEASED, PHASE_FORGOTTEN };
 
-/* Another node that is asked and told. */
+/* Another node that is asked and notified. */
 struct other {
     struct rollback *marks;
     uint32_t id;
@@ -22,7 +22,7 @@ struct other {
     bool agrees;                  /* Asked, and has agreed. */
     bool keeps;                   /* Has kept this node's mark, on the present connection. */
     bool is_old;                  /* COMPAT(level 2): has programs that know no marks. */
-    uint64_t spoken_ms;           /* When it was last asked or told. */
+    uint64_t spoken_ms;           /* When it was last asked or notified. */
     uint64_t log_term, log_index; /* Where its log ended when it last answered; 0: not known. */
     struct reach committed;       /* The last entry that it knew to be committed then. */
     struct reach told;            /* This node's reach, as reported on the present connection. */
@@ -40,7 +40,7 @@ struct rollback {
     uv_timer_t timer;
     enum phase phase;
     uint64_t disk;
-    uint64_t process; /* Random number that tells this process from others with the same folder. */
+    uint64_t process; /* Random; distinguishes processes with the same directory. */
     struct mark mark; /* The newest in this directory. */
     char text[48];
     struct other others[OTHERS_MAX];
@@ -69,10 +69,10 @@ static inline bool reach_is_less(const struct reach *a, const struct reach *b)
 }
 
 /* Choose the peers to notify of this node's last log index, skipping those that know it, and return
- * their number. A voter tells all of them; a non-voter tells the voters, and the non-voter whose
- * turn it is. */
+ * their number. A voter notifies all of them; a non-voter notifies the voters, and the non-voter
+ * whose turn it is. */
 unsigned marks_choose_hearers(struct rollback *m, struct other *ret[OTHERS_MAX]);
-void marks_tell_reach(struct rollback *m);
+void marks_send_reach(struct rollback *m);
 
 /* Keep this node out of raft: its directory has forgotten something, as `message` says. */
 void marks_forget(struct rollback *m, const char *message);

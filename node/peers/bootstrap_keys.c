@@ -110,7 +110,7 @@ uint32_t bootstrap_keys_accept(struct bootstrap_keys *f, uint32_t id, const stru
 
 /* ------------------------------------------------------------------- dialling */
 
-/* End this try. `refusal` is NULL if the initial member has not answered, or all went well. */
+/* Finish this try. `refusal` is NULL if the initial member has not answered, or all went well. */
 static void end_try(struct founder *o, const char *refusal)
 {
     char *text = refusal != NULL ? xstrndup(refusal, strnlen(refusal, REFUSAL_BYTES_MAX)) : NULL;
@@ -158,7 +158,7 @@ static void on_found(uint32_t code, const char *message, const struct value *res
     else
         end_try(o, NULL);
     /* Once this node knows other nodes, only these may send it away. Otherwise whoever has the
-     * secret and the address of an initial member that never came could end all the others. */
+     * secret and the address of an initial member that never came could stop all the others. */
     if (code == ERROR_CLUSTER_NODE_NOT_MEMBER && is_alone(o->founding))
         c->expelled(message, c->data);
 }
@@ -243,7 +243,7 @@ static void on_timer(uv_timer_t *timer)
         f->retry_ms += RETRY_MS;
 }
 
-/* ----------------------------------------------------------------------- life */
+/* ------------------------------------------------------------------ lifecycle */
 
 struct bootstrap_keys *bootstrap_keys_open(const struct bootstrap_keys_config *config)
 {

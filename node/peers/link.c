@@ -19,7 +19,7 @@ enum {
     TEXT_BYTES_MAX = 300,
 };
 
-/* --------------------------------------------------------------------- ending */
+/* -------------------------------------------------------------------- closing */
 
 static void link_leave(struct link *l)
 {
@@ -90,8 +90,8 @@ static void link_refuse(struct link *l, const char *fault)
     link_close(l);
 }
 
-/* COMPAT(level 2): a plain connection tells nothing: its other end may be an older program. */
-static uint64_t expiry_to_tell(const struct link *l)
+/* COMPAT(level 2): a plain connection shows nothing: its other end may be an older program. */
+static uint64_t expiry_to_send(const struct link *l)
 {
     const struct peers *ps = l->peer->peers;
 
@@ -106,7 +106,7 @@ void peer_judge(struct peer *p)
         if (l->taken && keyring_refuse(k, p->id, rpc_conn_tls(l->conn), NULL) != NULL) {
             link_close(l);
             p->retry_at_ms = 0;
-        } else if (l->taken && is_in_use(l) && l->told_until_ms != expiry_to_tell(l)) {
+        } else if (l->taken && is_in_use(l) && l->told_until_ms != expiry_to_send(l)) {
             link_say_hello(l);
         }
     p->outdated = p->current != NULL && !keyring_is_fresh(k, p->id, rpc_conn_tls(p->current->conn));
@@ -163,7 +163,7 @@ static const char *answer_fault(const struct peer *p, const struct value *result
 
 /* Return whether this node has changed its key since it dialled `l`. The other node may have
  * dropped the former key by now, and then takes this node for an old copy of its directory. Such a
- * refusal must not end this node: if it is no member, the next connection is refused, too. */
+ * refusal must not stop this node: if it is no member, the next connection is refused, too. */
 static bool shows_former_key(const struct link *l)
 {
     const struct tls_peer *tls = rpc_conn_tls(l->conn);
@@ -218,7 +218,7 @@ void link_say_hello(struct link *l)
     struct msgpack_sink m;
 
     msgpack_sink_init(&m, &params);
-    l->told_until_ms = expiry_to_tell(l);
+    l->told_until_ms = expiry_to_send(l);
     sink_map(&m.sink, (p->peers->hides_address ? 12U : 13U) + (claims ? KEYRING_CLAIM_PAIRS : 0U) +
                           (l->told_until_ms != 0));
     if (l->told_until_ms != 0)

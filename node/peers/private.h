@@ -25,9 +25,9 @@ struct peer {
     struct link *current; /* The link whose hello was answered; or NULL. */
     struct link *coming;  /* Being made; or NULL. */
     bool outdated;        /* `current` is to be replaced: keyring_is_fresh(). */
-    char *address;        /* As the node reported it; NULL: not told. */
+    char *address;        /* As the node reported it; NULL: not reported. */
     char version[VERSION_BYTES_MAX + 1];
-    uint64_t certificate_until_ms; /* As the node reported it; 0: none, or not told. */
+    uint64_t certificate_until_ms; /* As the node reported it; 0: none, or not reported. */
     uint64_t retry_at_ms; /* On the loop's clock. */
     bool refusal_logged;
     char *refusal; /* Why the node refused this one at the last attempt; NULL: it did not. */

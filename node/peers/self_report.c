@@ -27,8 +27,8 @@ struct said {
     bool old_monitor;
     uint32_t misses[NODES_MAX]; /* Ids. */
     unsigned miss_count;
-    uint64_t told; /* The version that node `id` was told over its connection; 0: none. */
-    unsigned vain_looks; /* Looks in a row at which node `id` was up, and not connected. */
+    uint64_t told;       /* The version that node `id` was sent over its connection; 0: none. */
+    unsigned vain_looks; /* Polls in a row at which node `id` was up, and not connected. */
     bool is_missed;
 };
 
@@ -114,7 +114,7 @@ static void note_change(struct self_report *e)
     e->version += UINT64_C(1) << 32;
 }
 
-/* A look counts only if the state has moved on since the last one: a node that is cut off takes all
+/* A poll counts only if the state has moved on since the last one: a node that is cut off takes all
  * others for up. */
 static void look_for_missed(struct self_report *e)
 {
@@ -138,8 +138,8 @@ static void look_for_missed(struct self_report *e)
     }
 }
 
-/* Tell all other nodes what they have not been told. */
-static void tell_all(struct self_report *e)
+/* Send all other nodes what they have not been sent. */
+static void notify_all(struct self_report *e)
 {
     const struct cluster *c = replica_cluster(e->replica);
     const struct node *self = cluster_node(c, e->self), *n = NULL;
@@ -152,7 +152,7 @@ static void tell_all(struct self_report *e)
 static void self_report_on_timer(uv_timer_t *timer)
 {
     look_for_missed(timer->data);
-    tell_all(timer->data);
+    notify_all(timer->data);
 }
 
 struct self_report *self_report_open(uv_loop_t *loop, struct replica *replica, struct peers *peers,
@@ -169,7 +169,7 @@ struct self_report *self_report_open(uv_loop_t *loop, struct replica *replica, s
     return e;
 }
 
-static void tell_all_soon(struct self_report *e)
+static void notify_all_soon(struct self_report *e)
 {
     note_change(e);
     uv_timer_start(&e->timer, self_report_on_timer, 0, TELL_MS);
@@ -186,7 +186,7 @@ void self_report_set(struct self_report *e, const char *text, bool old_monitor)
     free(e->own);
     e->own = xstrdup(text);
     e->old_monitor = old_monitor;
-    tell_all_soon(e);
+    notify_all_soon(e);
 }
 
 void self_report_set_trouble(struct self_report *e, enum trouble_kind kind, const char *text)
@@ -197,7 +197,7 @@ void self_report_set_trouble(struct self_report *e, enum trouble_kind kind, cons
         return;
     free(*trouble);
     *trouble = xstrdup(text);
-    tell_all_soon(e);
+    notify_all_soon(e);
 }
 
 void self_report_on_connected(struct self_report *e, uint32_t id)

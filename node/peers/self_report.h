@@ -8,7 +8,7 @@
  *   peer.exposed  {incarnation, text, old_monitor,   notification to each other node;
  *                  trouble, misses: [name]}          "" in `text`: services do not run on,
  *                                                    "" in `trouble`: there is none
- *   peer.trouble  {text}                             why a daemon that ends does so
+ *   peer.trouble  {text}                             why a daemon that exits does so
  *
  * A node that has nothing to say sends nothing. Loop thread. */
 #ifndef HOLDFAST_NODE_PEERS_SELF_REPORT_H
@@ -34,7 +34,7 @@ struct self_report *self_report_open(uv_loop_t *loop, struct replica *replica, s
  * what to do about it; NULL: they would not. */
 void self_report_set(struct self_report *e, const char *text, bool old_monitor);
 /* Set what keeps this node from its work, or soon will, and what to do about it; NULL: nothing of
- * this kind. If there are troubles of several kinds, the other nodes are told only the first
+ * this kind. If there are troubles of several kinds, the other nodes are sent only the first
  * kind. */
 enum trouble_kind {
     TROUBLE_DISK,
@@ -49,11 +49,11 @@ void self_report_set_trouble(struct self_report *e, enum trouble_kind kind, cons
 void self_report_on_connected(struct self_report *e, uint32_t id);
 /* Node `id` has sent peer.exposed. */
 void self_report_on_remarks(struct self_report *e, uint32_t id, const struct value *params);
-/* The daemon of node `id` has ended, or was refused, and `text` is the reason. */
+/* The daemon of node `id` has exited, or was refused, and `text` is the reason. */
 void self_report_on_last_word(struct self_report *e, uint32_t id, const char *text);
-/* A daemon of node `id` runs: forget why the former one ended. */
+/* A daemon of node `id` runs: forget why the former one exited. */
 void self_report_on_hello(struct self_report *e, uint32_t id);
-/* Node `id` has made a new connection: forget whom it missed. It tells that again, unless it was
+/* Node `id` has made a new connection: forget whom it missed. It reports that again, unless it was
  * restarted and has nothing to say. */
 void self_report_on_first_hello(struct self_report *e, uint32_t id);
 /* Get the remarks of `n` in its present incarnation; NULL or false: none. Borrowed until the next

@@ -20,7 +20,7 @@ struct relay {
     uint32_t self;
     struct consensus *consensus;
     struct peers *peers;
-    struct space *space;           /* NULL: no call is refused for lack of room. */
+    struct space *space;           /* NULL: no call is refused for lack of space. */
     const struct replica *replica; /* NULL: calls get no deadline (until_ms). */
     uint64_t told_now_ms;          /* Highest cluster time seen in a leader's reply. */
     struct pause_meter pause;

@@ -33,12 +33,12 @@ void relay_start(struct relay *relay, struct consensus *consensus, struct peers 
 void relay_close(struct relay *relay);
 void relay_free(struct relay *relay); /* Once the loop has run. */
 
-/* Have this node, as leader, refuse the commands for which there is no room (space_refuses()),
+/* Have this node, as leader, refuse the commands for which there is no space (space_refuses()),
  * before they are proposed. `space` is borrowed. */
 void relay_set_space(struct relay *relay, struct space *space);
 
-/* Take the cluster's time from `replica` (borrowed), to tell clients until when their calls may be
- * applied. */
+/* Take the cluster's time from `replica` (borrowed), to inform clients until when their calls may
+ * be applied. */
 void relay_set_replica(struct relay *relay, const struct replica *replica);
 /* Get the highest value of cluster_call_ms() that this node knows the cluster has reached. */
 uint64_t relay_now_ms(const struct relay *relay);
@@ -48,7 +48,7 @@ uint64_t relay_now_ms(const struct relay *relay);
  * reply. Otherwise `code` says why there is no reply: ERROR_CLUSTER_NO_QUORUM (no leader in all
  * that time; a client's call was not done), ERROR_TIMEOUT (`reply` has only a detail, which says
  * whether a client's call may have been done), ERROR_DISK_FULL. If a client's call may already be
- * in a log, it ends CALL_MS_MAX after it was sent, whatever `timeout_ms` is: see
+ * in a log, it expires CALL_MS_MAX after it was sent, whatever `timeout_ms` is: see
  * node/relay/relay_changes.c. */
 typedef void (*change_done)(uint32_t code, const struct reply *reply, void *data);
 bool relay_change(struct relay *relay, const struct command *cmd, unsigned timeout_ms,

@@ -6,7 +6,7 @@
  * As long as no copy can be in a log, for example while there is no leader, a call may wait as long
  * as its client likes. Each try gets a new `until_ms`. A try that arrives after its `until_ms` is
  * refused, so it is known not to be applied. A call that its client may repeat through other nodes
- * (`again`) always ends CALL_MS_MAX after it came here, since those nodes know nothing of each
+ * (`again`) always expires CALL_MS_MAX after it came here, since those nodes know nothing of each
  * other's tries.
  *
  * Below CALL_UNTIL_LEVEL commands cannot carry the time. The time is then sent beside the command,
@@ -105,7 +105,7 @@ static void change_retry(struct change *ch, uint32_t code)
     relay_schedule_retry(ch->relay);
 }
 
-/* End a client's call without an answer, and report its fate. If `unknown` is true, the call may
+/* Finish a client's call without an answer, and report its fate. If `unknown` is true, the call may
  * have been done; otherwise it was not done. */
 static void change_end_unanswered(struct change *ch, uint32_t code, bool unknown)
 {
@@ -142,8 +142,8 @@ static void change_answered(struct change *ch, uint32_t code, const struct reply
             return;
         }
     }
-    /* The cluster does not remember a refusal for lack of room, so it does not stop an earlier copy
-     * that is still on its way. */
+    /* The cluster does not remember a refusal for lack of space, so it does not stop an earlier
+     * copy that is still on its way. */
     if (code == 0 && reply->code == RPC_S_SERVER_TOO_BUSY && ch->uncertain &&
         ch->dated != CHANGE_OWN) {
         ch->state = CHANGE_WAITING;
@@ -263,7 +263,7 @@ static void change_encode(struct change *ch, const struct command *cmd)
 
 /* Set the time in `cmd` until which it may be applied. `clock_ms` is the time at which it will be
  * sent. Returns false if the change must not be sent now. Either this replica has not reached the
- * level that the client saw elsewhere, or the change is too old and changes_expire() will end
+ * level that the client saw elsewhere, or the change is too old and changes_expire() will fail
  * it. */
 static bool change_date(struct change *ch, struct command *cmd, uint64_t clock_ms)
 {
@@ -278,7 +278,7 @@ static bool change_date(struct change *ch, struct command *cmd, uint64_t clock_m
         return known;
     uint64_t waited_ms = ch->again ? clock_ms - ch->came_ms : 0;
     if (waited_ms >= CALL_MS_MAX)
-        return false; /* changes_expire() ends the change. */
+        return false; /* changes_expire() fails the change. */
     ch->dated_ms -= waited_ms;
     ch->until_ms = relay_now_ms(relay) + CALL_MS_MAX - waited_ms;
     cmd->until_ms = known ? ch->until_ms : 0;
@@ -342,7 +342,7 @@ static void change_send(struct change *ch)
         change_forward(ch, conn, leader);
 }
 
-enum { DATE_BYTES_MAX = 32 }; /* Room for what change_date() may add later. */
+enum { DATE_BYTES_MAX = 32 }; /* Space for what change_date() may add later. */
 
 bool relay_change(struct relay *relay, const struct command *cmd, unsigned timeout_ms,
                   change_done done, void *data)
@@ -370,7 +370,7 @@ bool relay_change(struct relay *relay, const struct command *cmd, unsigned timeo
         return false;
     }
     DL_APPEND(relay->changes, ch);
-    /* The timer also ends changes at their deadline, and answers those that come while closing. */
+    /* The timer also fails changes at their deadline, and answers those that come while closing. */
     relay_schedule_retry(relay);
     if (!relay->closing && goes && !relay->holds_changes && somebody_leads(relay))
         change_send(ch);

@@ -82,7 +82,7 @@ void reads_recall(struct relay *relay, uint32_t leader)
 {
     if (!relay->barrier_running || relay->barrier_leader == leader ||
         relay->barrier_leader == relay->self)
-        return; /* Raft ends this node's own barrier when it steps down. */
+        return; /* Raft fails this node's own barrier when it steps down. */
     relay->barrier_number++;
     barrier_failed(relay);
 }
@@ -313,7 +313,7 @@ void relay_serve_barrier(struct relay *relay, struct rpc_request *request,
     b->relay = relay;
     b->request = request;
     /* The asking node's reads must see what was committed when this request came; the barrier
-     * proves that this node still led then. The message that carried the barrier has told the
+     * proves that this node still led then. The message that carried the barrier has shown the
      * asking node that this position is committed, so that node need not wait for the next message.
      * Until an entry of this term is applied, a former leader may have acknowledged more than is
      * applied here: then the barrier's own position counts. */

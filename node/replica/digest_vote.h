@@ -2,7 +2,7 @@
  *
  * After each pulse (node/lease/pulse.h) every node digests its copy, and sends the digest to the
  * leader. The leader collects the digests for one log position, and writes them into a later entry,
- * the *ballot*. So all nodes read the same ballot, and each judges its own copy by it
+ * the *ballot*. So all nodes read the same ballot, and each checks its own copy by it
  * (node/replica/replica.c).
  *
  * Invariant: a copy is condemned only by a digest that more than half of all nodes have, and that
@@ -10,12 +10,12 @@
  * nothing else gives DIGEST_VOTE_DECIDED. Therefore:
  * - there is at most one such digest at a position, so no two nodes condemn each other;
  * - the voters that condemn are a majority, so the cluster goes on without the condemned node;
- * - if only one node votes, as in most clusters of two nodes, that node does not judge alone;
+ * - if only one node votes, as in most clusters of two nodes, that node does not check alone;
  * - one wrong bit condemns no good copy. A wrong bit in a node's state, even the leader's, changes
  *   only that node's vote. A wrong bit in a ballot changes only one vote. The leader decides
  *   nothing.
  *
- * The connection tells which node a vote comes from, and raft's configuration tells which nodes
+ * The connection shows which node a vote comes from, and raft's configuration shows which nodes
  * there are. Neither is read from the state, since the state may be wrong.
  *
  * Two nodes cannot outvote each other: the result is DIGEST_VOTE_SPLIT, which stops no node. Pure.
@@ -45,7 +45,7 @@ struct ballot {
 /* A node that has a replica, since it gets the log. */
 struct copy_holder {
     uint32_t node;
-    bool votes; /* It votes in raft. */
+    bool votes; /* The node votes in raft. */
 };
 
 /* The votes that this node has received lately. Begin with all zeros. */

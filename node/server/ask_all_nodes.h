@@ -12,7 +12,7 @@ struct api;
 struct request;
 
 struct ask_all_answer {
-    const char *node;           /* Its name. */
+    const char *node;           /* The node's name. */
     const struct value *result; /* NULL: the node is down, or has not answered in time. */
 };
 

@@ -208,7 +208,7 @@ void audit_log_note(struct audit_log *j, const struct audit_log_entry *e)
         loop_timer_start(&j->timer, on_timer, AUDIT_LOG_COUNT_FIRST_MS, AUDIT_LOG_COUNT_FIRST_MS);
 }
 
-/* ------------------------------------------------------------------------ life */
+/* ------------------------------------------------------------------- lifecycle */
 
 struct audit_log *audit_log_open(uv_loop_t *loop)
 {

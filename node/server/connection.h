@@ -8,10 +8,10 @@
 #include "node/server/recent_callers.h"
 #include "node/server/request.h"
 
-/* Why a connection is being ended. */
+/* Why a connection is being closed. */
 struct dismissal {
     uint32_t code;
-    char *why;         /* Owned; NULL: it is not being ended. */
+    char *why;         /* Owned; NULL: it is not being closed. */
     uint64_t until_ms; /* The caller waits for its answers until then; 0: it does not wait. */
 };
 
@@ -23,14 +23,14 @@ struct connection {
     bool with_candidates; /* Placement events are sent with their candidates. */
     uint64_t last_event;  /* Events up to this number are not sent, or not again. */
     bool with_registry;   /* The follower gets the changes of the registry, */
-    uint64_t last_change; /* and has been told of those up to this number. */
+    uint64_t last_change; /* and has been notified of those up to this number. */
     bool admitted;        /* A call that needs access has been served. */
     uint64_t calls;       /* Requests that have arrived. */
     struct arena visitor; /* Texts and groups of caller.author, after identity.assume. */
     struct recent_callers_hint sighting;
     struct dismissal dismissal;
     enum rpc_rank rank;  /* The rank that limits.c has asked the gate for. */
-    bool is_crowded_out; /* The gate had no room for that rank. */
+    bool is_crowded_out; /* The gate had no capacity for that rank. */
     struct connection *next, **at;
     struct connection *prev_follower, *next_follower;
 };
@@ -42,7 +42,7 @@ struct connection *connection_of(const struct request *r);
 void connection_identify(struct connection *c);
 /* Note that a call which needs read or full access is served. The first one is a login. */
 void connection_admit(struct connection *c);
-/* Send no more events. Once the calls under way are answered, or after a second, tell the caller
+/* Send no more events. Once the calls under way are answered, or after a second, send the caller
  * `why`, and close the connection. */
 void connection_dismiss(struct connection *c, uint32_t code, const char *why);
 
@@ -54,7 +54,7 @@ void dispatch_request(struct rpc_conn *conn, struct rpc_request *rpc, const char
                       const struct value *params, void *data);
 void dispatch_notification(struct rpc_conn *conn, const char *method, const struct value *params,
                            void *data);
-/* Judge a call for the last time, and serve or refuse it: see rights_recheck.h. */
+/* Check a call for the last time, and serve or refuse it: see rights_recheck.h. */
 void dispatch_again(const struct request *held);
 
 /* The handler of raft.connect: Raft takes the connection over. */

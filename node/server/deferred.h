@@ -5,7 +5,7 @@
 #include "node/server/request.h"
 
 /* The request has copies of its parameters and of its caller, so that a change keeps its author
- * even if the connection has ended. The copy of the caller has no `tls`. */
+ * even if the connection has closed. The copy of the caller has no `tls`. */
 struct deferred {
     struct request request;
     struct caller caller;

@@ -22,7 +22,7 @@ static uint32_t check_params(const struct request *r, char fault[PARAMS_FAULT_BY
     return ERROR_INVALID_PARAMETER;
 }
 
-/* Return whether a newer state could change the outcome of a call that was judged with `code`. The
+/* Return whether a newer state could change the outcome of a call that was checked with `code`. The
  * answer to identity.get is itself about the caller's access. */
 static bool needs_second_look(const struct request *r, uint32_t code)
 {
@@ -31,14 +31,14 @@ static bool needs_second_look(const struct request *r, uint32_t code)
 
     if (r->method->describes_caller)
         return !value_is_true(r->params, "stale") && rights_may_be_newer(r->api, who) &&
-               rights_judge_access(r->api, who, ACCESS_FULL, fault) != 0;
+               rights_check_access(r->api, who, ACCESS_FULL, fault) != 0;
     return code != 0 && is_for_clients(r->method) && rights_may_be_newer(r->api, who);
 }
 
-static void judge_and_serve(struct connection *c, const struct request *r, bool may_wait)
+static void check_and_serve(struct connection *c, const struct request *r, bool may_wait)
 {
     char fault[PARAMS_FAULT_BYTES];
-    uint32_t code = rights_judge(r, fault);
+    uint32_t code = rights_check(r, fault);
 
     if (may_wait && needs_second_look(r, code) && rights_recheck_take(r))
         return;
@@ -61,7 +61,7 @@ static void refuse_unknown(struct connection *c, struct rpc_request *rpc, const 
 {
     char fault[PARAMS_FAULT_BYTES];
     uint32_t code =
-        c->caller.is_node ? 0 : rights_judge_access(c->api, &c->caller.author, ACCESS_READ, fault);
+        c->caller.is_node ? 0 : rights_check_access(c->api, &c->caller.author, ACCESS_READ, fault);
 
     if (code == ERROR_ACCESS_DENIED)
         caller_journal(c->api, &c->caller.author, AUDIT_LOG_REFUSAL, method, fault);
@@ -109,7 +109,7 @@ void dispatch_request(struct rpc_conn *conn, struct rpc_request *rpc, const char
     /* An array that has no map form stays as it is. check_params() refuses it, once the caller has
      * been found to have the right to hear why. */
     r.params = positional_to_map(r.method, params, &arena);
-    judge_and_serve(c, &r, true);
+    check_and_serve(c, &r, true);
     arena_release(&arena);
 }
 
@@ -123,13 +123,13 @@ void dispatch_again(const struct request *held)
         return;
     if (c == NULL) { /* The try goes into the journal, although nobody reads the answer. */
         char fault[PARAMS_FAULT_BYTES];
-        uint32_t code = rights_judge(&r, fault);
+        uint32_t code = rights_check(&r, fault);
 
         api_refuse(&r, code != 0 ? code : ERROR_CONNECTION_ABORTED, code != 0 ? fault : NULL);
         return;
     }
     r.caller = &c->caller;
-    judge_and_serve(c, &r, false);
+    check_and_serve(c, &r, false);
 }
 
 /* Handle a notification. Drop it if it has a fault, since a notification is not answered. */
@@ -146,7 +146,7 @@ void dispatch_notification(struct rpc_conn *conn, const char *method, const stru
         refuse_unknown(c, NULL, method);
         return;
     }
-    uint32_t code = rights_judge(&r, fault);
+    uint32_t code = rights_check(&r, fault);
     if (code != 0)
         api_refuse(&r, code, fault);
     else if (check_params(&r, fault) == 0)

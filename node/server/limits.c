@@ -61,7 +61,7 @@ static enum rpc_rank rank_of(const struct connection *c)
         return RPC_RANK_PEER;
     if (who->kind == AUTHOR_ROOT)
         return RPC_RANK_LOCAL;
-    code = rights_judge_access(c->api, who, ACCESS_READ, fault);
+    code = rights_check_access(c->api, who, ACCESS_READ, fault);
     /* The node's doubt must not cost a client its connection. A web user does not keep the rank of
      * root, whose connection it may have been. */
     if (code == ERROR_NOT_READY)
@@ -69,8 +69,8 @@ static enum rpc_rank rank_of(const struct connection *c)
     return code == 0 ? RPC_RANK_CLIENT : RPC_RANK_STRANGER;
 }
 
-/* Get the name of a client's share. Anybody can make keys without end, so a key that is not listed
- * counts by its host, as a caller without a key does. */
+/* Get the name of a client's share. Anybody can make keys without limit, so a key that is not
+ * listed counts by its host, as a caller without a key does. */
 static struct author_text share_of(const struct connection *c)
 {
     const struct author *who = &c->caller.author;
@@ -156,7 +156,7 @@ void limits_defer(struct rpc_request *r, void (*work)(void *data), void *data)
     rpc_gate_defer(r, work, data);
 }
 
-/* -------------------------------------------------------------------- life */
+/* --------------------------------------------------------------- lifecycle */
 
 /* free() gives back only the end of the heap, and a flood leaves its holes everywhere. */
 static void on_relieved(void *data)

@@ -20,10 +20,10 @@ void limits_open(struct api *a);
 void limits_close(struct api *a);
 
 /* Answer `r` with RPC_S_SERVER_TOO_BUSY, and return true, if its caller has permissions but there
- * is no room for its connection. */
+ * is no capacity for its connection. */
 bool limits_refuse_call(const struct request *r);
-/* Refuse `r` if there is no room for one more follower of events. Otherwise count the caller as
- * one, until its connection ends. */
+/* Refuse `r` if there is no capacity for one more follower of events. Otherwise count the caller as
+ * one, until its connection closes. */
 bool limits_refuse_follower(const struct request *r);
 
 /* Call `work`, which makes the answer to `r`, in the time of its caller: rpc_gate_defer(). */

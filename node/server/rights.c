@@ -40,9 +40,9 @@ static bool has_identity(const struct author *who)
     return who->address == NULL || !key_id_is_none(&who->key) || author_is_visitor(who);
 }
 
-/* Return whether this node cannot tell what `who` may do. An open cluster's state may be empty
+/* Return whether this node cannot know what `who` may do. An open cluster's state may be empty
  * after a start without a majority, and must not call a good token unknown. */
-static bool cannot_tell(const struct api *a, const struct author *who)
+static bool cannot_know(const struct api *a, const struct author *who)
 {
     if (author_is_above_list(who))
         return false;
@@ -57,12 +57,12 @@ static uint32_t refuse(uint32_t code, const char *why, char fault[PARAMS_FAULT_B
     return code;
 }
 
-uint32_t rights_judge_access(const struct api *a, const struct author *who, enum access needed,
+uint32_t rights_check_access(const struct api *a, const struct author *who, enum access needed,
                              char fault[PARAMS_FAULT_BYTES])
 {
     if (who->kind == AUTHOR_ROOT)
         return 0;
-    if (!cannot_tell(a, who)) {
+    if (!cannot_know(a, who)) {
         if (cluster_access(state_of(a), who) >= needed)
             return 0;
         return refuse(ERROR_ACCESS_DENIED, author_refusal(state_of(a), who, needed).text, fault);
@@ -96,16 +96,16 @@ struct author rights_author(const struct request *r)
     return who;
 }
 
-/* Judge a call that needs more than reading. Scripts and people know the sentence for local users
- * of an open cluster, where the remedy is mostly sudo. */
-static uint32_t judge_full(const struct request *r, char fault[PARAMS_FAULT_BYTES])
+/* Authorize a call that needs more than reading. Scripts and people know the sentence for local
+ * users of an open cluster, where the remedy is mostly sudo. */
+static uint32_t check_full(const struct request *r, char fault[PARAMS_FAULT_BYTES])
 {
     const struct author *who = &r->caller->author;
     enum access needed = r->method->right == RIGHT_OPERATE ? ACCESS_OPERATE : ACCESS_FULL;
 
     if (who->kind == AUTHOR_WEB && r->method->command == COMMAND_REGISTRY_WRITE)
         return 0;
-    uint32_t code = rights_judge_access(r->api, who, needed, fault);
+    uint32_t code = rights_check_access(r->api, who, needed, fault);
     if (code == ERROR_ACCESS_DENIED && who->kind == AUTHOR_UNIX && !rights_are_secured(r->api) &&
         cluster_access(state_of(r->api), who) == ACCESS_READ)
         snprintf(fault, PARAMS_FAULT_BYTES, "%s needs full access: be root or the daemon's user",
@@ -116,13 +116,13 @@ static uint32_t judge_full(const struct request *r, char fault[PARAMS_FAULT_BYTE
     return code;
 }
 
-/* Judge a caller that says which node it is, or wants to be. */
-static uint32_t judge_stranger(const struct request *r, char fault[PARAMS_FAULT_BYTES])
+/* Authorize a caller that says which node it is, or wants to be. */
+static uint32_t check_stranger(const struct request *r, char fault[PARAMS_FAULT_BYTES])
 {
     const struct author *who = &r->caller->author;
 
     if (!rights_are_secured(r->api))
-        return who->kind == AUTHOR_UNIX || who->kind == AUTHOR_WEB ? judge_full(r, fault) : 0;
+        return who->kind == AUTHOR_UNIX || who->kind == AUTHOR_WEB ? check_full(r, fault) : 0;
     if (key_id_is_none(&who->key))
         return refuse(
             ERROR_ACCESS_DENIED,
@@ -160,7 +160,7 @@ static bool is_for_visitors(const struct method *m)
            m->describes_caller;
 }
 
-uint32_t rights_judge(const struct request *r, char fault[PARAMS_FAULT_BYTES])
+uint32_t rights_check(const struct request *r, char fault[PARAMS_FAULT_BYTES])
 {
     const struct caller *c = r->caller;
     const char *why = NULL;
@@ -174,11 +174,11 @@ uint32_t rights_judge(const struct request *r, char fault[PARAMS_FAULT_BYTES])
     case RIGHT_NONE:
         break;
     case RIGHT_READ:
-        return tell_lapse(r, rights_judge_access(r->api, &c->author, ACCESS_READ, fault), fault);
+        return tell_lapse(r, rights_check_access(r->api, &c->author, ACCESS_READ, fault), fault);
     case RIGHT_OPERATE:
     case RIGHT_FULL:
     case RIGHT_DIRECT:
-        return tell_lapse(r, judge_full(r, fault), fault);
+        return tell_lapse(r, check_full(r, fault), fault);
     case RIGHT_WEB:
         if (c->author.kind != AUTHOR_ROOT && c->author.kind != AUTHOR_WEB)
             why = "only root, the daemon's user and `[node] web_user` may act for a web user, and "
@@ -190,7 +190,7 @@ uint32_t rights_judge(const struct request *r, char fault[PARAMS_FAULT_BYTES])
                   "only through the Unix socket";
         break;
     case RIGHT_STRANGER:
-        return judge_stranger(r, fault);
+        return check_stranger(r, fault);
     case RIGHT_KNOWN:
         why = c->is_node ? NULL : "peer.hello must be called first";
         break;
@@ -212,7 +212,7 @@ bool rights_refuse_now(struct api *a, struct rpc_request *rpc, const struct meth
     }
     struct connection *c = rpc_conn_user(conn);
     struct request r = {.api = a, .method = m, .caller = &c->caller, .rpc = rpc};
-    uint32_t code = rights_judge(&r, fault);
+    uint32_t code = rights_check(&r, fault);
     if (code != 0)
         api_refuse(&r, code, fault);
     return code != 0;
@@ -229,7 +229,7 @@ void rights_review(struct api *a)
     for (struct connection *c = a->connections; c != NULL; c = c->next) {
         if (!c->admitted || cluster_access(state_of(a), &c->caller.author) != ACCESS_NONE)
             continue;
-        uint32_t code = rights_judge_access(a, &c->caller.author, ACCESS_READ, fault);
+        uint32_t code = rights_check_access(a, &c->caller.author, ACCESS_READ, fault);
         connection_dismiss(c, code, fault);
     }
 }
@@ -244,8 +244,8 @@ const char *node_fault(const struct api *a, const struct caller *caller)
 
     if (keyring_is_departing(a->config.keyring, caller->node_id))
         return "it was evicted: only its vote is accepted, while quorum depends on it";
-    /* The level is 0 if a node calls only to tell how its daemon ended (farewell.h). It is also 0
-     * for builds that are older than functional levels; these cannot come up
+    /* The level is 0 if a node calls only to report how its daemon exited (farewell.h). It is also
+     * 0 for builds that are older than functional levels; these cannot come up
      * (groupmgr/state/level.h). */
     if (caller->level != 0 && caller->level < cluster_level(c))
         return "its version does not support this cluster's functional level: upgrade it";

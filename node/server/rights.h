@@ -15,22 +15,22 @@
 
 /* Return whether the cluster is secured, by the state or the keyring, whichever knows better. */
 bool rights_are_secured(const struct api *a);
-/* Judge whether `who` has `needed`. Returns 0, ERROR_ACCESS_DENIED, or ERROR_NOT_READY if this node
- * cannot tell; with a code, `fault` gets the reason. */
-uint32_t rights_judge_access(const struct api *a, const struct author *who, enum access needed,
+/* Check whether `who` has `needed`. Returns 0, ERROR_ACCESS_DENIED, or ERROR_NOT_READY if this node
+ * cannot know; with a code, `fault` gets the reason. */
+uint32_t rights_check_access(const struct api *a, const struct author *who, enum access needed,
                              char fault[PARAMS_FAULT_BYTES]);
-/* Judge whether the caller may make the call, as rights_judge_access() does. */
-uint32_t rights_judge(const struct request *r, char fault[PARAMS_FAULT_BYTES]);
+/* Check whether the caller may make the call, as rights_check_access() does. */
+uint32_t rights_check(const struct request *r, char fault[PARAMS_FAULT_BYTES]);
 /* Return whether a state that is newer than this node's could give `who` more access. */
 bool rights_may_be_newer(const struct api *a, const struct author *who);
 /* Get the author for a command of this call, borrowed from the caller. It is AUTHOR_CLUSTER below
  * ACCESS_LEVEL, but not merely because this node's state is still empty after a start. */
 struct author rights_author(const struct request *r);
-/* Judge a call again that has waited, by the state that is about to answer it. If the caller has
+/* Check a call again that has waited, by the state that is about to answer it. If the caller has
  * lost the right, answer `rpc` with the refusal, and return true; also if the caller is gone. */
 bool rights_refuse_now(struct api *a, struct rpc_request *rpc, const struct method *m);
 
-/* End the connections whose callers have no access any more, if permissions have changed. */
+/* Close the connections whose callers have no access any more, if permissions have changed. */
 void rights_review(struct api *a);
 
 #endif

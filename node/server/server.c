@@ -21,7 +21,7 @@
 #include "node/server/limits.h"
 #include "node/server/server.h"
 
-enum { SOCKET_MODE = 0666 }; /* The socket is open to all: dispatch.c judges each call. */
+enum { SOCKET_MODE = 0666 }; /* The socket is open to all: dispatch.c checks each call. */
 
 bool api_tell_refusal(const struct api *a, char *message, size_t size)
 {
@@ -121,7 +121,7 @@ void serve_raft(const struct request *r)
     struct rpc_conn *conn = rpc_request_conn(r->rpc);
     struct connection *c = connection_of(r);
 
-    /* A call that waits is judged again later, by the caller of this connection. */
+    /* A call that waits is checked again later, by the caller of this connection. */
     if (rpc_conn_unanswered(conn) > 1) {
         api_refuse(r, ERROR_ACCESS_DENIED, "raft.connect must be the only call on its connection");
         return;
@@ -139,11 +139,11 @@ static const struct rpc_handlers handlers = {
     .closed = on_closed,
 };
 
-/* ----------------------------------------------------------------------- life */
+/* ------------------------------------------------------------------ lifecycle */
 
 /* Make the socket's directory. If that fails, listening on the socket fails, too, with a message
  * that names its path. */
-static void make_folder_of(const char *socket)
+static void make_dir_of(const char *socket)
 {
     char *folder = xstrdup(socket);
     char *slash = strrchr(folder, '/');
@@ -190,7 +190,7 @@ uint32_t api_open(const struct api_config *config, struct api **ret, char **ret_
         return ERROR_FILENAME_EXCED_RANGE;
     }
     snprintf(local.host, sizeof local.host, "%s", config->socket);
-    make_folder_of(config->socket);
+    make_dir_of(config->socket);
     uint32_t code = rpc_server_open(config->loop, &local, SOCKET_MODE, NULL, &handlers, on_accepted,
                                     a, &a->unix_server);
     if (code != 0) {
@@ -211,7 +211,7 @@ uint32_t api_open(const struct api_config *config, struct api **ret, char **ret_
     *ret = a;
     return 0;
 
-failed: /* The caller ends the process, which closes the servers that are open. */
+failed: /* The caller terminates the process, which closes the servers that are open. */
     free(a);
     return code;
 }

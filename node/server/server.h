@@ -74,7 +74,7 @@ struct api {
     unsigned type_searches;   /* Searches that run, or have questions under way (type_search.c). */
     uint64_t resets_until_ms; /* A watchdog test may reset this node until then (watchdog.c). */
     struct logged_refusal refusals[NODES_MAX];
-    char joining[64]; /* Folder id of the last node that asked to join: retries are not logged. */
+    char joining[64]; /* Disk id of the last node that asked to join: retries are not logged. */
     char other_cluster[OTHER_CLUSTER_BYTES]; /* Last result of api_other_cluster(). */
     bool closing;
 };
@@ -97,7 +97,7 @@ static inline struct view api_view(const struct api *a, struct cluster *cluster)
                          .story_log = replica_story_log(a->config.replica)};
 }
 
-/* caller.c: write to the journal what the caller of `r` has tried, and how it ended. */
+/* caller.c: write to the audit log what the caller of `r` has tried, and how it finished. */
 void api_journal(const struct request *r, enum audit_log_kind kind, const char *outcome);
 void caller_journal(struct api *a, const struct author *who, enum audit_log_kind kind,
                     const char *what, const char *outcome);

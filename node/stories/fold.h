@@ -16,7 +16,7 @@ struct track {
     uint64_t group;
     uint32_t owner;       /* 0: not known. */
     uint64_t moved_index; /* The command that last gave it another owner. */
-    uint64_t settled_ms;  /* When its last effect ended. */
+    uint64_t settled_ms;  /* When its last effect finished. */
     uint64_t noted_index; /* The command of its last event that changed no state, */
     enum cause noted;     /* and the cause of that event. */
     struct effect *last;  /* The newest effect; NULL: none is kept. */
@@ -82,12 +82,12 @@ struct effect *effect_begin(const struct folding *f, struct story *s, struct tra
 void effect_go_to(struct effect *effect, const char *node);
 /* Name the groups in `s` that the drain of the event's node has given up in this command. */
 void effects_leave_behind(const struct folding *f, struct story *s);
-/* Tell the story log's watcher that the group runs again, if it was away. Call this before
+/* Notify the story log's watcher that the group runs again, if it was away. Call this before
  * effects_settle(). */
 void effects_tell_return(const struct story_log *ch, const struct track *t, uint64_t now_ms);
-/* End all open effects of the group: it is as it should be, in the state `outcome`. */
+/* Close all open effects of the group: it is as it should be, in the state `outcome`. */
 void effects_settle(struct track *t, enum group_state outcome, uint64_t now_ms);
-/* End all open effects of all groups, because their ends will not be seen. */
+/* Close all open effects of all groups, because their ends will not be seen. */
 void effects_cut_short(struct story_log *ch);
 /* Let no track point to an effect of `s` any more. */
 void effects_forget(struct story_log *ch, const struct story *s);

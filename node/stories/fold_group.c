@@ -8,7 +8,7 @@
 
 /* ------------------------------------------------------------- beginnings */
 
-/* Get the kind of story that the event begins by itself; STORY_NOTE: none. */
+/* Get the kind of story that the event begins on its own; STORY_NOTE: none. */
 static enum story_kind kind_of(const struct event *e)
 {
     bool is_queued = e->cause >= CAUSE_WAITS_FOR_LOCK && e->cause <= CAUSE_WAITS_FOR_TURN &&
@@ -72,7 +72,7 @@ static struct story *story_of_kind(const struct folding *f, enum story_kind kind
     return s;
 }
 
-/* Return whether the event, whose cause is about a node, tells how the group goes on after it has
+/* Return whether the event, whose cause is about a node, shows how the group goes on after it has
  * left that node. The new owner is not what the cause is about. */
 static bool follows_new_owner(const struct event *e, const struct track *t)
 {
@@ -115,7 +115,7 @@ static bool state_runs(uint32_t state)
     return state == GROUP_ONLINE || state == GROUP_PARTIAL_ONLINE;
 }
 
-/* A group that is told to stop is not missed, and the start of one resource interrupts nothing. */
+/* A group that is asked to stop is not missed, and the start of one resource interrupts nothing. */
 static bool counts_as_away(const struct story *s)
 {
     return s->kind != STORY_STOP && s->kind != STORY_END &&

@@ -151,7 +151,7 @@ static struct story *go_down(const struct folding *f)
     if (outage != NULL && !has_story)
         return outage;
     struct story *s = departure(f);
-    /* The last nodes of a cluster that stops have no majority to tell that they are done. */
+    /* The last nodes of a cluster that stops have no majority to report that they are done. */
     s->cause = s->leaving && e->cause == CAUSE_NODE_RESTARTED && outage_is_recent(f)
                    ? CAUSE_NODE_STOPPED
                    : e->cause;

@@ -29,7 +29,7 @@ void outage_begin_command(struct story_log *ch, const struct cluster *c)
     *still = (struct standstill){.from_ms = from_ms, .to_ms = now_ms, .index = cluster_index(c)};
 }
 
-/* Return whether the standstill is no outage, as far as the nodes' own clocks tell by now. */
+/* Return whether the standstill is no outage, as far as the nodes' own clocks show by now. */
 static bool is_jump(const struct story_log *ch, const struct cluster *c)
 {
     const struct standstill *still = &ch->standstill;

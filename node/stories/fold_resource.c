@@ -53,7 +53,7 @@ static struct story *story_of_lapse(const struct folding *f, struct silence sile
     return s;
 }
 
-/* The monitor has ended the resource because its lease ran out. `open` may be NULL. */
+/* The monitor has stopped the resource because its lease ran out. `open` may be NULL. */
 static struct effect *lapse(const struct folding *f, const struct group *g, struct effect *open)
 {
     uint32_t node = f->event->node;
@@ -70,7 +70,7 @@ static struct effect *lapse(const struct folding *f, const struct group *g, stru
     return effect;
 }
 
-/* Let the story that has just brought the group up tell that this did not last. */
+/* Let the story that has just brought the group up report that this did not last. */
 static void blame_last_start(const struct event *e, const struct track *t)
 {
     struct effect *last = t->last;

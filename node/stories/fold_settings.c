@@ -13,7 +13,7 @@ enum { SCRIPT_MS = 2000 };
 
 static bool is_setting(const struct event *e)
 {
-    /* Nodes find networks and interfaces by themselves. A group changes its state when it gains or
+    /* Nodes find networks and interfaces automatically. A group changes its state when it gains or
      * loses a resource, which has an event of its own. */
     if (e->object == OBJECT_INTERFACE || e->command == COMMAND_NODE_INTERFACES ||
         (e->object == OBJECT_GROUP && e->from != e->to))
@@ -51,7 +51,7 @@ static struct story *story_of_sitting(const struct folding *f)
 {
     struct story *s = story_to_continue(f, STORY_SETTINGS, SITTING_MS);
 
-    /* A story takes only the changes of a script if it has no room to name another, or if it would
+    /* A story takes only the changes of a script if it has no space to name another, or if it would
      * rise above a start: an old creation would then stand after the start of its group. */
     if (s != NULL && (s->sitting->changes.count == STORY_NAMES_MAX ||
                       s->sitting->created_names.count == STORY_NAMES_MAX || is_before_a_start(s)))
@@ -99,7 +99,7 @@ bool fold_access(const struct folding *f)
 {
     const struct event *e = f->event;
 
-    /* A node that joins brings its keys, as do the initial members: other stories tell that. */
+    /* A node that joins brings its keys, as do the initial members: other stories report that. */
     bool has_new_keys = e->cause == CAUSE_KEYS_CHANGED && e->command == COMMAND_NODE_KEYS &&
                         cluster_next_node(f->cluster, NULL) != NULL;
 

@@ -15,7 +15,7 @@ static unsigned position_of(const struct renewal_gaps *s, uint32_t node)
     return i;
 }
 
-/* A lease counts from its request, and ends a guard time early: half of it is long already. */
+/* A lease counts from its request, and expires a guard time early: half of it is long already. */
 static bool is_long(const struct cluster *c, uint32_t node, struct silence silence)
 {
     const struct node *n = cluster_node(c, node);

@@ -16,7 +16,7 @@ struct renewal_gaps {
         uint64_t seq;        /* Of the renewal at `at_ms`: the node's own clock. 0: it came up. */
         struct {
             uint64_t at_ms,
-                seq; /* As at renewal_gaps_mark(); `seq` 0: unknown, or of another life. */
+                seq; /* As at renewal_gaps_mark(); `seq` 0: unknown, or of another incarnation. */
             unsigned renewals;   /* Since then. */
         } mark;
     } nodes[NODES_MAX];
@@ -37,7 +37,7 @@ struct silence renewal_gaps_recent(const struct renewal_gaps *s, const struct cl
                                    uint32_t node);
 
 /* Get how far the stamps have run ahead of the nodes' own clocks since renewal_gaps_mark(), as all
- * nodes say that have lived and renewed since; 0: no node can tell yet. */
+ * nodes say that have lived and renewed since; 0: no node can know yet. */
 uint64_t renewal_gaps_jump_ms(const struct renewal_gaps *s);
 void renewal_gaps_mark(struct renewal_gaps *s);
 /* Take a jump of the stamps by `jump_ms`, just after `at_ms`, out of the silences that span it. */

@@ -25,7 +25,7 @@ enum story_kind {
     STORY_AUTO_START, /* By the cluster, for no cause that another story reports. */
     STORY_FAILBACK,
     STORY_PREEMPTION,
-    STORY_END, /* A resource has stopped by itself. */
+    STORY_END, /* A resource has stopped on its own. */
     /* Without effects. */
     STORY_SETTINGS,
     STORY_ACCESS,
@@ -62,7 +62,7 @@ struct effect {
     bool open;
     bool taken_over; /* Since then only `open` and the times have changed. */
     bool unknown;    /* The end fell into a gap. */
-    bool with_node;  /* `left_ms` is the last sign of life of the story's node. */
+    bool with_node;  /* `left_ms` is the last contact with the story's node. */
     bool then_failed;    /* The group ran, and failed soon after: another story reports that. */
     bool ran_whole;      /* The group was Online when the effect began. */
     bool left_behind;    /* A drain did not move the group; `setback` says why. */
@@ -103,7 +103,7 @@ struct outage {
 struct sitting {
     unsigned created[OBJECT_NETWORK + 1], deleted[OBJECT_NETWORK + 1]; /* By enum object_kind. */
     struct story_names created_names, deleted_names;
-    struct story_names changes; /* Such as "CommandLine of job". */
+    struct story_names changes; /* For example, "CommandLine of job". */
 };
 
 struct story_node {

@@ -1,4 +1,4 @@
-/* Whether a resource can tell when it is ready. */
+/* Whether a resource can report when it is ready. */
 #ifndef HOLDFAST_NODE_TYPES_READINESS_H
 #define HOLDFAST_NODE_TYPES_READINESS_H
 

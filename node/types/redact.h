@@ -12,8 +12,8 @@
 
 struct type;
 
-/* Get the type by which the properties of `r` are judged; NULL if it is unknown. A member of a
- * family whose description the state lacks is judged by its family. */
+/* Get the type by which the properties of `r` are checked; NULL if it is unknown. A member of a
+ * family whose description the state lacks is checked by its family. */
 const struct type *secrets_type_of(const struct cluster *c, const struct resource *r,
                                    struct arena *a);
 /* Return whether the private property `name` is secret. It is unless `t` says otherwise. */

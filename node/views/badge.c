@@ -40,7 +40,7 @@ static const char *word_of_wait(enum cause wait)
     }
 }
 
-/* Judge a group that is Offline and should run. */
+/* Rate a group that is Offline and should run. */
 static struct badge of_missing(const struct view *v, const struct group *g, struct arena *a)
 {
     if (view_group_may_still_run(v, g))

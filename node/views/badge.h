@@ -32,7 +32,7 @@ const struct resource *badge_lost_state(const struct group *g);
 /* Return whether `n` is off for maintenance: it was paused, and then stopped gracefully. */
 bool badge_is_off_as_planned(const struct node *n);
 bool badge_owns_groups(const struct cluster *c, const struct node *n);
-/* Return whether all groups of `n` are Offline. A completed drain does not tell: the move of an
+/* Return whether all groups of `n` are Offline. A completed drain does not show: the move of an
  * earlier drain may fail later, and bring its group back. */
 bool badge_runs_nothing(const struct cluster *c, const struct node *n);
 /* Get since when `n` stands as it does. A pause or drain outlasts a reboot, and so does its age. */

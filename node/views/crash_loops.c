@@ -11,7 +11,7 @@ static struct crash_loop *streak_of(const struct crash_loops *all, uint64_t reso
     return NULL;
 }
 
-/* A service that was ended because its node had lost its lease is not at fault. */
+/* A service that was stopped because its node had lost its lease is not at fault. */
 static bool is_failure(const struct event *e)
 {
     return e->object == OBJECT_RESOURCE && e->to == RESOURCE_FAILED && e->from != e->to &&

@@ -6,7 +6,7 @@
 #include "base/format/reason.h"
 #include "groupmgr/exclusions.h"
 
-enum { NODES_TOLD_MAX = 4 };
+enum { NODES_SHOWN_MAX = 4 };
 
 /* Find a resource of `g` that does not have `node` among its possible owners. */
 static const struct resource *impossible_on(const struct group *g, uint32_t node)
@@ -63,11 +63,11 @@ const char *move_blocker_reason(const struct cluster *c, const struct group *g, 
         if (others[i].rule == PLACEMENT_CHOSEN)
             return NULL;
     const char *text = count == 0 ? "there is no other node" : "";
-    for (unsigned i = 0; i < count && i < NODES_TOLD_MAX; i++)
+    for (unsigned i = 0; i < count && i < NODES_SHOWN_MAX; i++)
         text = arena_printf(a, "%s%s%s", text, i == 0 ? "" : "; ",
                             exclusion_text(c, g, &others[i], a));
-    if (count > NODES_TOLD_MAX)
-        text = arena_printf(a, "%s; and %u more cannot take it", text, count - NODES_TOLD_MAX);
+    if (count > NODES_SHOWN_MAX)
+        text = arena_printf(a, "%s; and %u more cannot take it", text, count - NODES_SHOWN_MAX);
     return text;
 }
 

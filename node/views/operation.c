@@ -1,6 +1,6 @@
-/* Operations that have ended and have no outcome (outcome.c), as the kept events still show
- * them: those that the cluster began by itself, and calls whose outcome is no longer kept. Each
- * operation leaves an event of its group when it ends, and none after that: see
+/* Operations that have finished and have no outcome (outcome.c), as the kept events still show
+ * them: those that the cluster began on its own, and calls whose outcome is no longer kept. Each
+ * operation leaves an event of its group when it finishes, and none after that: see
  * group_update_state(). */
 #include "base/error.h"
 #include "node/views/parts.h"

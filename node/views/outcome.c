@@ -131,7 +131,7 @@ static void view_decided(const struct view *v, const struct outcome *o, struct s
     arena_release(&a);
 }
 
-/* Show a call whose outcome is open as an operation that runs, even if the operation has ended. */
+/* Show a call whose outcome is open as an operation that runs, even if that has finished. */
 static void view_open(const struct view *v, const struct outcome *o, struct sink *s)
 {
     static const enum cause causes[] = {[OPERATION_ONLINE] = CAUSE_REQUESTED_ONLINE,

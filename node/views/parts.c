@@ -88,8 +88,8 @@ static const char *cause_text_of_group(enum cause cause, enum command_kind comma
     }
 }
 
-/* Get a text based on the new state. Used for causes that explain nothing by themselves: the node
- * has reported the state, or an operation has ended. */
+/* Get a text based on the new state. Used for causes that explain nothing alone: the node
+ * has reported the state, or an operation has finished. */
 static const char *cause_text_by_state(enum object_kind object, const char *state)
 {
     if (state == NULL)

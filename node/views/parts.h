@@ -48,7 +48,7 @@ struct said {
 };
 const char *view_cause_text(const struct said *said, struct phrase *ret);
 /* Write `key`: [{node, rule, text, value, best}...]. Set `now` if the decision still holds. Each
- * candidate then also has `until_ms`: the time at which its rule ends by itself, or 0 if there is
+ * candidate then also has `until_ms`: the time at which its rule ends on its own, or 0 if there is
  * no such time. */
 void view_candidates(const struct view *v, const char *key, const struct candidate *candidates,
                      unsigned count, uint32_t owner, bool now, struct sink *s);
@@ -56,7 +56,7 @@ void view_candidates(const struct view *v, const char *key, const struct candida
 void view_node_names(const struct view *v, const char *key, const uint32_t *ids, unsigned count,
                      struct sink *s);
 /* Return whether resources of `g` do not run although they should, and the cluster will soon start
- * them again by itself, on this node or another. */
+ * them again automatically, on this node or another. */
 bool view_group_recovers(const struct view *v, const struct group *g);
 /* Get the time at which another node takes `g` if its owner does not come back after a cold start;
  * 0: `g` does not wait for that. */
@@ -72,7 +72,7 @@ const char *view_open_at(const struct view *v, char *text, size_t size);
 /* Get why this node refused the data directory of `n` when the daemon of `n` was started. NULL
  * unless the refusal may be the reason why `n` is down. */
 const char *view_node_refused(const struct view *v, const struct node *n);
-/* Get the first resource of `g` that is Failed, or whose end waits for something; NULL: none. */
+/* Get the first resource of `g` that is Failed, or whose stop waits for something; NULL: none. */
 const struct resource *view_failed_resource(const struct group *g);
 const struct resource *view_obstructed_resource(const struct group *g);
 /* Write one pair, "interfaces". */

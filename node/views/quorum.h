@@ -1,4 +1,4 @@
-/* Whether the cluster has a majority, and whether it would keep one: the one judgement for all
+/* Whether the cluster has quorum, and whether it would keep it: the one verdict for all
  * answers. No decision depends on it. Loop thread. */
 #ifndef HOLDFAST_NODE_VIEWS_QUORUM_H
 #define HOLDFAST_NODE_VIEWS_QUORUM_H

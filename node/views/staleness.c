@@ -19,7 +19,7 @@ static bool has_services(const struct cluster *c, uint32_t node)
     return false;
 }
 
-/* Get the wall-clock time by which the monitor had ended all services of this node. That is one
+/* Get the wall-clock time by which the monitor had stopped all services of this node. That is one
  * lease after the last entry arrived, because this node asked for its last renewal before that
  * entry arrived; or later, if a service has used its TerminateBudget. Returns 0 if the time is in
  * the future, or is unknown because this process has applied no entry or has no monitor. */

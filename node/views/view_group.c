@@ -18,7 +18,7 @@ static const struct bit_name status_names[] = {
 
 enum { OPERATION_PAIRS = 15 };
 
-/* Write `op`: the operation of `g`, or the next one, which waits until the first has ended. */
+/* Write `op`: the operation of `g`, or the next one, which waits until the first has finished. */
 static void write_operation(const struct view *v, const struct group *g, const struct operation *op,
                             struct sink *s)
 {
@@ -113,8 +113,8 @@ static void view_placement(const struct view *v, const struct group *g, const ch
                     s);
 }
 
-/* An owner that is down may still be ending the services of `g`. Get the cluster's time until which
- * `g` waits for them to end, or 0 if `g` does not wait. */
+/* An owner that is down may still be stopping the services of `g`. Get the cluster's time until
+ * which `g` waits for them to stop, or 0 if `g` does not wait. */
 static uint64_t ending_at_ms(const struct group *g)
 {
     return g->ending_ms == 0 ? 0 : g->ending_since_ms + g->ending_ms;

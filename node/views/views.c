@@ -459,7 +459,7 @@ void view_why_group(const struct view *v, const struct group *g, const struct re
 }
 
 /* Each reason asks placement about all nodes, and a node may have thousands of groups. */
-enum { STAYS_TOLD_MAX = 200 };
+enum { STAYS_SHOWN_MAX = 200 };
 
 static bool concerns_node(const struct group *g, const struct node *n)
 {
@@ -481,7 +481,7 @@ void view_why_node(const struct view *v, const struct node *n, struct sink *s)
     sink_kv_array(s, "groups", count);
     for (g = cluster_next_group(v->cluster, NULL); g != NULL; g = cluster_next_group(v->cluster, g))
         if (concerns_node(g, n)) {
-            bool explains = g->owner == n->id && explained++ < STAYS_TOLD_MAX;
+            bool explains = g->owner == n->id && explained++ < STAYS_SHOWN_MAX;
 
             sink_map(s, 9);
             sink_kv_str(s, "name", g->name);

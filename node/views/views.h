@@ -56,7 +56,7 @@ void view_groups(const struct view *v, struct sink *s);
 void view_group(const struct view *v, const struct group *g, bool whole, struct sink *s);
 void view_group_brief(const struct view *v, const struct group *g, enum view_detail detail,
                       struct sink *s);
-/* Return whether a resource of `g` was lost with its node and is not known to have ended. */
+/* Return whether a resource of `g` was lost with its node and is not known to have stopped. */
 bool view_group_may_still_run(const struct view *v, const struct group *g);
 /* view_operation() writes the operation `op` of `g` (NULL: of a drain); view_operations() writes
  * the operations of all groups. */
@@ -68,12 +68,12 @@ void view_open_call(const struct view *v, const struct group *g, const struct op
 void view_operations(const struct view *v, struct sink *s);
 /* Write the outcome of a call, open or decided. */
 void view_outcome(const struct view *v, const struct outcome *o, struct sink *s);
-/* Write the pairs that say why an operation has ended as it has. */
+/* Write the pairs that say why an operation has finished as it has. */
 enum { VIEW_OUTCOME_REASON_PAIRS = 5 };
 void view_outcome_reason(const struct view *v, const struct outcome_fault *f, const char *message,
                          struct sink *s);
-/* Write how operation `id`, which has no outcome, has ended; it must neither run nor wait. Returns
- * false, and writes nothing, if the kept events do not tell. */
+/* Write how operation `id`, which has no outcome, has finished; it must neither run nor wait.
+ * Returns false, and writes nothing, if the kept events do not show. */
 bool view_ended_operation(const struct view *v, uint64_t id, struct sink *s);
 /* The resources of one group, or all (`g` NULL). */
 void view_resources(const struct view *v, const struct group *g, enum view_detail detail,
