@@ -22,7 +22,7 @@ ERROR_ENTRY(14, ERROR_OUTOFMEMORY, "out of memory", "")
 ERROR_ENTRY(15, ERROR_INVALID_DRIVE, "there is no such drive", "")
 ERROR_ENTRY(18, ERROR_NO_MORE_FILES, "there are no more files", "")
 ERROR_ENTRY(21, ERROR_NOT_READY, "not ready yet", "wait a moment and try again")
-ERROR_ENTRY(23, ERROR_CRC, "a checksum does not match: the data has rotted",
+ERROR_ENTRY(23, ERROR_CRC, "a checksum does not match: the data is corrupt",
             "rejoin this node, so that it gets a new replica from the other nodes")
 ERROR_ENTRY(24, ERROR_BAD_LENGTH, "the length is wrong", "")
 ERROR_ENTRY(31, ERROR_GEN_FAILURE, "a call to the system failed", "read the node's log")
@@ -52,7 +52,7 @@ ERROR_ENTRY(123, ERROR_INVALID_NAME, "the name is not valid",
 ERROR_ENTRY(126, ERROR_MOD_NOT_FOUND, "the library was not found", "")
 ERROR_ENTRY(127, ERROR_PROC_NOT_FOUND, "the function was not found", "")
 ERROR_ENTRY(145, ERROR_DIR_NOT_EMPTY, "it is not empty",
-            "delete its resources first (`holdfast resource delete`)")
+            "delete the group's resources first (`holdfast resource delete`)")
 ERROR_ENTRY(160, ERROR_BAD_ARGUMENTS, "an argument is wrong", "")
 ERROR_ENTRY(161, ERROR_BAD_PATHNAME, "the path is not valid", "")
 ERROR_ENTRY(170, ERROR_BUSY, "it is in use", "wait until the current operation finishes")
@@ -118,7 +118,7 @@ ERROR_ENTRY(1237, ERROR_RETRY, "it did not work now and may later", "try again")
 ERROR_ENTRY(1241, ERROR_INCORRECT_ADDRESS, "this machine does not have that address",
             "`ip address` lists this machine's addresses; correct the configuration file")
 ERROR_ENTRY(1244, ERROR_NOT_AUTHENTICATED, "the user is not authenticated", "")
-ERROR_ENTRY(1247, ERROR_ALREADY_INITIALIZED, "it is initialized already", "")
+ERROR_ENTRY(1247, ERROR_ALREADY_INITIALIZED, "the object is already initialized", "")
 ERROR_ENTRY(1306, ERROR_REVISION_MISMATCH, "the settings have been changed meanwhile",
             "read the settings again, and repeat the change")
 ERROR_ENTRY(1314, ERROR_PRIVILEGE_NOT_HELD, "the caller lacks a privilege", "")
@@ -127,7 +127,7 @@ ERROR_ENTRY(1332, ERROR_NONE_MAPPED, "there is no such account", "")
 ERROR_ENTRY(1338, ERROR_INVALID_SECURITY_DESCR, "the security descriptor is not valid", "")
 ERROR_ENTRY(1359, ERROR_INTERNAL_ERROR, "an error inside Holdfast",
             "report this bug with the node's daemon log")
-ERROR_ENTRY(1372, ERROR_SPECIAL_GROUP, "not allowed on a group of the system", "")
+ERROR_ENTRY(1372, ERROR_SPECIAL_GROUP, "not allowed on a built-in group", "")
 ERROR_ENTRY(1392, ERROR_FILE_CORRUPT, "a file is corrupt",
             "the daemon log names the file; rejoin this node to the cluster")
 ERROR_ENTRY(1413, ERROR_INVALID_INDEX, "the index is not valid", "")
@@ -159,4 +159,4 @@ ERROR_ENTRY(4316, ERROR_RESOURCE_NOT_PRESENT, "there is no such resource", "")
 ERROR_ENTRY(4317, ERROR_INVALID_OPERATION, "the operation is not valid", "")
 #include "base/error_list_cluster.h"
 ERROR_ENTRY(10048, ERROR_ADDRESS_IN_USE, "the address is in use already",
-            "stop the program that listens on it, or choose another port")
+            "stop the program that listens on that address, or choose another port")

@@ -12,10 +12,10 @@ ERROR_ENTRY(5007, ERROR_RESOURCE_NOT_FOUND, "no such resource",
             "check the name with `holdfast resource list`")
 ERROR_ENTRY(5008, ERROR_SHUTDOWN_CLUSTER, "the cluster is being shut down", "")
 ERROR_ENTRY(5009, ERROR_CANT_EVICT_ACTIVE_NODE, "the node is active and cannot be evicted",
-            "move its groups away: `holdfast node pause NODE --drain --wait`")
+            "move the node's groups away: `holdfast node pause NODE --drain --wait`")
 ERROR_ENTRY(5010, ERROR_OBJECT_ALREADY_EXISTS, "the name is taken",
             "choose another name: it must differ from every name and id, ignoring case")
-ERROR_ENTRY(5011, ERROR_OBJECT_IN_LIST, "it is in the list already", "")
+ERROR_ENTRY(5011, ERROR_OBJECT_IN_LIST, "the object is already in the list", "")
 ERROR_ENTRY(5012, ERROR_GROUP_NOT_AVAILABLE, "the group is not available",
             "check the group with `holdfast group show`; it may just have been deleted")
 ERROR_ENTRY(5013, ERROR_GROUP_NOT_FOUND, "no such group",
@@ -30,7 +30,7 @@ ERROR_ENTRY(5017, ERROR_RESMON_CREATE_FAILED, "the monitor process could not be 
             "read the node's daemon log")
 ERROR_ENTRY(5018, ERROR_RESMON_ONLINE_FAILED, "the monitor process did not come up",
             "read the node's daemon log")
-ERROR_ENTRY(5019, ERROR_RESOURCE_ONLINE, "the resource is online", "bring it offline first")
+ERROR_ENTRY(5019, ERROR_RESOURCE_ONLINE, "the resource is online", "take the resource offline first")
 ERROR_ENTRY(5020, ERROR_QUORUM_RESOURCE, "not allowed on the quorum resource", "")
 ERROR_ENTRY(5021, ERROR_NOT_QUORUM_CAPABLE, "the resource cannot provide quorum", "")
 ERROR_ENTRY(5022, ERROR_CLUSTER_SHUTTING_DOWN, "the cluster is shutting down", "")
@@ -44,7 +44,7 @@ ERROR_ENTRY(5025, ERROR_NOT_QUORUM_CLASS, "this resource class cannot provide qu
 ERROR_ENTRY(5026, ERROR_CORE_RESOURCE, "not allowed on a core resource or group", "")
 ERROR_ENTRY(5027, ERROR_QUORUM_RESOURCE_ONLINE_FAILED, "the quorum resource did not come online",
             "")
-ERROR_ENTRY(5028, ERROR_QUORUMLOG_OPEN_FAILED, "the log of the quorum could not be opened", "")
+ERROR_ENTRY(5028, ERROR_QUORUMLOG_OPEN_FAILED, "the quorum log could not be opened", "")
 ERROR_ENTRY(5029, ERROR_CLUSTERLOG_CORRUPT, "the log of the cluster is corrupt",
             "rejoin this node to the cluster")
 ERROR_ENTRY(5030, ERROR_CLUSTERLOG_RECORD_EXCEEDS_MAXSIZE, "a cluster log record is too large", "")
@@ -54,7 +54,7 @@ ERROR_ENTRY(5032, ERROR_CLUSTERLOG_CHKPOINT_NOT_FOUND, "the log of the cluster h
 ERROR_ENTRY(5033, ERROR_CLUSTERLOG_NOT_ENOUGH_SPACE,
             "not enough disk space for the log of the cluster",
             "free space in the node's data directory")
-ERROR_ENTRY(5034, ERROR_QUORUM_OWNER_ALIVE, "the owner of the quorum is alive", "")
+ERROR_ENTRY(5034, ERROR_QUORUM_OWNER_ALIVE, "the owner of the quorum resource is still alive", "")
 ERROR_ENTRY(5035, ERROR_NETWORK_NOT_AVAILABLE, "the network is not available", "")
 ERROR_ENTRY(5036, ERROR_NODE_NOT_AVAILABLE, "the node is not available", "")
 ERROR_ENTRY(5037, ERROR_ALL_NODES_NOT_AVAILABLE, "all nodes must be up for this",
@@ -63,7 +63,7 @@ ERROR_ENTRY(5038, ERROR_RESOURCE_FAILED, "the resource failed",
             "`holdfast resource show` shows the cause")
 ERROR_ENTRY(5039, ERROR_CLUSTER_INVALID_NODE, "not a valid node", "")
 ERROR_ENTRY(5040, ERROR_CLUSTER_NODE_EXISTS, "the node exists already", "")
-ERROR_ENTRY(5041, ERROR_CLUSTER_JOIN_IN_PROGRESS, "a node is joining", "wait until it has joined")
+ERROR_ENTRY(5041, ERROR_CLUSTER_JOIN_IN_PROGRESS, "a node is joining", "wait until the node has joined")
 ERROR_ENTRY(5042, ERROR_CLUSTER_NODE_NOT_FOUND, "no such node",
             "check the name with `holdfast node list`")
 ERROR_ENTRY(5043, ERROR_CLUSTER_LOCAL_NODE_NOT_FOUND, "this node is not in the list of nodes", "")
@@ -78,7 +78,7 @@ ERROR_ENTRY(5050, ERROR_CLUSTER_NODE_DOWN, "the node is down",
 ERROR_ENTRY(5051, ERROR_CLUSTER_NODE_UNREACHABLE, "the node cannot be reached",
             "check the network between the nodes")
 ERROR_ENTRY(5052, ERROR_CLUSTER_NODE_NOT_MEMBER, "the node is not a member of the cluster",
-            "join it with `holdfast node join`")
+            "join the node with `holdfast node join`")
 ERROR_ENTRY(5053, ERROR_CLUSTER_JOIN_NOT_IN_PROGRESS, "no join is in progress", "")
 ERROR_ENTRY(5054, ERROR_CLUSTER_INVALID_NETWORK, "not a valid network", "")
 ERROR_ENTRY(5056, ERROR_CLUSTER_NODE_UP, "the node is up", "")
@@ -98,7 +98,7 @@ ERROR_ENTRY(5067, ERROR_CLUSTER_NETWORK_HAS_DEPENDENTS, "other resources depend 
 ERROR_ENTRY(5068, ERROR_INVALID_OPERATION_ON_QUORUM, "not allowed on the quorum resource", "")
 ERROR_ENTRY(5069, ERROR_DEPENDENCY_NOT_ALLOWED, "the quorum resource cannot have dependencies", "")
 ERROR_ENTRY(5070, ERROR_CLUSTER_NODE_PAUSED, "the node is paused",
-            "resume it with `holdfast node resume`")
+            "resume the node with `holdfast node resume`")
 ERROR_ENTRY(5071, ERROR_NODE_CANT_HOST_RESOURCE, "the node cannot host the resource",
             "choose another node")
 ERROR_ENTRY(5072, ERROR_CLUSTER_NODE_NOT_READY, "the node is not ready to serve yet",
@@ -124,14 +124,14 @@ ERROR_ENTRY(5083, ERROR_CLUSTER_DATABASE_SEQMISMATCH,
             "the database of the cluster is out of sequence", "")
 ERROR_ENTRY(5084, ERROR_RESMON_INVALID_STATE, "the monitor process is in the wrong state", "")
 ERROR_ENTRY(5085, ERROR_CLUSTER_GUM_NOT_LOCKER, "the lock for updates is not held", "")
-ERROR_ENTRY(5086, ERROR_QUORUM_DISK_NOT_FOUND, "the disk of the quorum was not found", "")
+ERROR_ENTRY(5086, ERROR_QUORUM_DISK_NOT_FOUND, "the quorum disk was not found", "")
 ERROR_ENTRY(5087, ERROR_DATABASE_BACKUP_CORRUPT, "the backup of the database is corrupt", "")
 ERROR_ENTRY(5088, ERROR_CLUSTER_NODE_ALREADY_HAS_DFS_ROOT, "the node has a DFS root already", "")
 ERROR_ENTRY(5089, ERROR_RESOURCE_PROPERTY_UNCHANGEABLE, "the property cannot be changed", "")
-ERROR_ENTRY(5090, ERROR_NO_ADMIN_ACCESS_POINT, "there is no access point for administration", "")
+ERROR_ENTRY(5090, ERROR_NO_ADMIN_ACCESS_POINT, "there is no administrative access point", "")
 ERROR_ENTRY(5890, ERROR_CLUSTER_MEMBERSHIP_INVALID_STATE,
-            "not possible in this state of the membership", "")
-ERROR_ENTRY(5891, ERROR_CLUSTER_QUORUMLOG_NOT_FOUND, "the log of the quorum was not found", "")
+            "not possible in the current state of cluster membership", "")
+ERROR_ENTRY(5891, ERROR_CLUSTER_QUORUMLOG_NOT_FOUND, "the quorum log was not found", "")
 ERROR_ENTRY(5892, ERROR_CLUSTER_MEMBERSHIP_HALT, "the membership has halted", "")
 ERROR_ENTRY(5893, ERROR_CLUSTER_INSTANCE_ID_MISMATCH, "the cluster has another instance id",
             "the node belongs to another cluster")
@@ -140,7 +140,7 @@ ERROR_ENTRY(5894, ERROR_CLUSTER_NETWORK_NOT_FOUND_FOR_IP, "no network was found 
 ERROR_ENTRY(5895, ERROR_CLUSTER_PROPERTY_DATA_TYPE_MISMATCH, "the property has another data type",
             "")
 ERROR_ENTRY(5896, ERROR_CLUSTER_EVICT_WITHOUT_CLEANUP,
-            "the node is evicted, but was not cleaned up", "remove its data directory manually")
+            "the node is evicted, but was not cleaned up", "remove the node's data directory manually")
 ERROR_ENTRY(5897, ERROR_CLUSTER_PARAMETER_MISMATCH, "the parameters do not agree", "")
 ERROR_ENTRY(5898, ERROR_NODE_CANNOT_BE_CLUSTERED, "the node cannot be part of a cluster", "")
 ERROR_ENTRY(5899, ERROR_CLUSTER_WRONG_OS_VERSION, "the operating system has the wrong version", "")
@@ -159,12 +159,12 @@ ERROR_ENTRY(5907, ERROR_CLUSTER_POISONED,
 ERROR_ENTRY(5908, ERROR_CLUSTER_GROUP_MOVING, "the group is being moved",
             "wait until the move finishes (`holdfast group show`)")
 ERROR_ENTRY(5909, ERROR_CLUSTER_RESOURCE_TYPE_BUSY, "the resource type is in use",
-            "delete its resources first")
+            "delete the resources of this type first")
 ERROR_ENTRY(5910, ERROR_RESOURCE_CALL_TIMED_OUT, "the call to the handler took too long", "")
 ERROR_ENTRY(5911, ERROR_INVALID_CLUSTER_IPV6_ADDRESS, "not a valid IPv6 address", "")
 ERROR_ENTRY(5912, ERROR_CLUSTER_INTERNAL_INVALID_FUNCTION, "an internal call is not valid", "")
 ERROR_ENTRY(5913, ERROR_CLUSTER_PARAMETER_OUT_OF_BOUNDS, "a parameter is out of bounds", "")
-ERROR_ENTRY(5914, ERROR_CLUSTER_PARTIAL_SEND, "only a part was sent", "")
+ERROR_ENTRY(5914, ERROR_CLUSTER_PARTIAL_SEND, "only part of the message was sent", "")
 ERROR_ENTRY(5915, ERROR_CLUSTER_REGISTRY_INVALID_FUNCTION, "not a valid call on the database", "")
 ERROR_ENTRY(5916, ERROR_CLUSTER_INVALID_STRING_TERMINATION, "a string is not terminated", "")
 ERROR_ENTRY(5917, ERROR_CLUSTER_INVALID_STRING_FORMAT, "a string is malformed", "")
@@ -173,8 +173,8 @@ ERROR_ENTRY(5918, ERROR_CLUSTER_DATABASE_TRANSACTION_IN_PROGRESS,
 ERROR_ENTRY(5919, ERROR_CLUSTER_DATABASE_TRANSACTION_NOT_IN_PROGRESS,
             "no database transaction is in progress", "")
 ERROR_ENTRY(5920, ERROR_CLUSTER_NULL_DATA, "there is no data", "")
-ERROR_ENTRY(5921, ERROR_CLUSTER_PARTIAL_READ, "only a part was read", "")
-ERROR_ENTRY(5922, ERROR_CLUSTER_PARTIAL_WRITE, "only a part was written", "")
+ERROR_ENTRY(5921, ERROR_CLUSTER_PARTIAL_READ, "only part of the data was read", "")
+ERROR_ENTRY(5922, ERROR_CLUSTER_PARTIAL_WRITE, "only part of the data was written", "")
 ERROR_ENTRY(5923, ERROR_CLUSTER_CANT_DESERIALIZE_DATA, "the data could not be decoded", "")
 ERROR_ENTRY(5924, ERROR_DEPENDENT_RESOURCE_PROPERTY_CONFLICT,
             "a property conflicts with one of a dependent resource", "")
@@ -182,7 +182,7 @@ ERROR_ENTRY(5925, ERROR_CLUSTER_NO_QUORUM, "the cluster has no quorum",
             "start nodes until a majority is up; `--stale` shows this node's last known state")
 ERROR_ENTRY(5926, ERROR_CLUSTER_INVALID_IPV6_NETWORK, "not a valid IPv6 network", "")
 ERROR_ENTRY(5927, ERROR_CLUSTER_INVALID_IPV6_TUNNEL_NETWORK, "not a valid IPv6 tunnel network", "")
-ERROR_ENTRY(5928, ERROR_QUORUM_NOT_ALLOWED_IN_THIS_GROUP, "the quorum is not allowed in this group",
+ERROR_ENTRY(5928, ERROR_QUORUM_NOT_ALLOWED_IN_THIS_GROUP, "the quorum resource is not allowed in this group",
             "")
 ERROR_ENTRY(5929, ERROR_DEPENDENCY_TREE_TOO_COMPLEX, "the tree of dependencies is too complex",
             "remove dependencies: they are too many or too deep")
@@ -198,21 +198,21 @@ ERROR_ENTRY(5935, ERROR_CLUSTER_TOO_MANY_NODES, "there are too many nodes", "")
 ERROR_ENTRY(5936, ERROR_CLUSTER_OBJECT_ALREADY_USED, "the object is used already", "")
 ERROR_ENTRY(5937, ERROR_NONCORE_GROUPS_FOUND, "there are groups other than the core ones", "")
 ERROR_ENTRY(5938, ERROR_FILE_SHARE_RESOURCE_CONFLICT, "the file share conflicts with another", "")
-ERROR_ENTRY(5939, ERROR_CLUSTER_EVICT_INVALID_REQUEST, "the node cannot be evicted like this", "")
+ERROR_ENTRY(5939, ERROR_CLUSTER_EVICT_INVALID_REQUEST, "the request to evict the node is not valid", "")
 ERROR_ENTRY(5940, ERROR_CLUSTER_SINGLETON_RESOURCE,
-            "there may be one resource of this type in a cluster", "")
+            "there may be only one resource of this type in a cluster", "")
 ERROR_ENTRY(5941, ERROR_CLUSTER_GROUP_SINGLETON_RESOURCE,
-            "there may be one resource of this type in a group", "")
+            "there may be only one resource of this type in a group", "")
 ERROR_ENTRY(5942, ERROR_CLUSTER_RESOURCE_PROVIDER_FAILED, "a resource that it depends on failed",
             "bring that dependency online first (`holdfast resource show` names it)")
 ERROR_ENTRY(5943, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR, "the resource is configured wrongly",
-            "compare its properties with `holdfast type show`")
+            "compare the resource's properties with `holdfast type show`")
 ERROR_ENTRY(5944, ERROR_CLUSTER_GROUP_BUSY, "the group is busy",
             "wait until the current operation finishes (`holdfast group show`)")
-ERROR_ENTRY(5945, ERROR_CLUSTER_NOT_SHARED_VOLUME, "it is not a shared volume", "")
+ERROR_ENTRY(5945, ERROR_CLUSTER_NOT_SHARED_VOLUME, "the resource is not a shared volume", "")
 ERROR_ENTRY(5946, ERROR_CLUSTER_INVALID_SECURITY_DESCRIPTOR, "not a valid security descriptor", "")
 ERROR_ENTRY(5947, ERROR_CLUSTER_SHARED_VOLUMES_IN_USE, "shared volumes are in use", "")
-ERROR_ENTRY(5948, ERROR_CLUSTER_USE_SHARED_VOLUMES_API, "shared volumes have calls of their own",
+ERROR_ENTRY(5948, ERROR_CLUSTER_USE_SHARED_VOLUMES_API, "shared volumes must be managed through the shared volume API",
             "")
 ERROR_ENTRY(5949, ERROR_CLUSTER_BACKUP_IN_PROGRESS, "a backup is in progress", "")
 ERROR_ENTRY(5950, ERROR_NON_CSV_PATH, "the path is not on a shared volume", "")
@@ -224,7 +224,7 @@ ERROR_ENTRY(5954, ERROR_CLUSTER_INVALID_NODE_WEIGHT, "not a valid weight of a no
 ERROR_ENTRY(5955, ERROR_CLUSTER_RESOURCE_VETOED_CALL, "a resource forbids this",
             "check the resource with `holdfast resource show`")
 ERROR_ENTRY(5956, ERROR_RESMON_SYSTEM_RESOURCES_LACKING,
-            "the system lacks what a monitor process needs", "")
+            "the system lacks the resources to run a monitor process", "")
 ERROR_ENTRY(5957, ERROR_CLUSTER_RESOURCE_VETOED_MOVE_NOT_ENOUGH_RESOURCES_ON_DESTINATION,
             "a resource forbids the move: the target lacks resources", "")
 ERROR_ENTRY(5958, ERROR_CLUSTER_RESOURCE_VETOED_MOVE_NOT_ENOUGH_RESOURCES_ON_SOURCE,
@@ -280,7 +280,7 @@ ERROR_ENTRY(5990, ERROR_CLUSTER_CSV_SUPPORTED_ONLY_ON_COORDINATOR,
             "only the coordinator of the shared volume can do this", "")
 ERROR_ENTRY(5991, ERROR_GROUPSET_NOT_AVAILABLE, "the set of groups is not available", "")
 ERROR_ENTRY(5992, ERROR_GROUPSET_NOT_FOUND, "no such set of groups", "")
-ERROR_ENTRY(5993, ERROR_GROUPSET_CANT_PROVIDE, "a set of groups that it needs cannot be provided",
+ERROR_ENTRY(5993, ERROR_GROUPSET_CANT_PROVIDE, "a required group set is not available",
             "")
 ERROR_ENTRY(5994, ERROR_CLUSTER_FAULT_DOMAIN_PARENT_NOT_FOUND,
             "the parent of the fault domain was not found", "")
@@ -291,6 +291,6 @@ ERROR_ENTRY(5996, ERROR_CLUSTER_FAULT_DOMAIN_FAILED_S2D_VALIDATION,
 ERROR_ENTRY(5997, ERROR_CLUSTER_FAULT_DOMAIN_S2D_CONNECTIVITY_LOSS,
             "the fault domain lost its connection to the storage", "")
 ERROR_ENTRY(5998, ERROR_CLUSTER_INVALID_INFRASTRUCTURE_FILESERVER_NAME,
-            "not a valid name for the file server of the infrastructure", "")
+            "not a valid name for the infrastructure file server", "")
 ERROR_ENTRY(5999, ERROR_CLUSTERSET_MANAGEMENT_CLUSTER_UNREACHABLE,
             "the management cluster of the set cannot be reached", "")

@@ -225,7 +225,7 @@ static void on_monitor_stranded(void *data)
 
 static void on_monitor_failed(uint32_t code, const char *message, void *data)
 {
-    set_trouble(data, TROUBLE_MONITOR, xasprintf("it has no monitor process: %s", message));
+    set_trouble(data, TROUBLE_MONITOR, xasprintf("the node has no monitor process: %s", message));
     log_error("monitor", "no monitor can be reached or started: %s (%s); trying again", message,
               error_name(code));
 }

@@ -200,7 +200,7 @@ static void check_level(const struct daemon *d)
               "the cluster works at functional level %u, and this node accepts at most %u: %s. The "
               "daemon exits; its data is intact",
               level, d->config->functional_level,
-              level <= LEVEL_MAX ? "remove `functional_level` from its configuration file"
+              level <= LEVEL_MAX ? "remove `functional_level` from this node's configuration file"
                                  : "upgrade Holdfast on this node");
     log_exit(EXIT_CONFIG);
 }

@@ -90,7 +90,7 @@ static void apply_entry(struct replica *r, const void *data, size_t len, uint64_
     while (batch_next(&cursor, &command, &len))
         replica_apply(r, position, header.stamp_ms, command, len, NULL);
     if (cluster_level(replica_cluster(r)) > LEVEL_MAX)
-        refuse("it raises the functional level above what this version supports", progress);
+        refuse("the entry raises the functional level above what this version supports", progress);
     replica_applied(r, position);
 }
 

@@ -112,7 +112,7 @@ static bool check_names(struct reading *r, const struct value_pair *p)
 
     for (uint32_t i = 0; ok && i < p->value.len; i++)
         ok = p->value.items[i].type == VALUE_STR;
-    return ok || REFUSE(r, p->key.str, "write it as in [\"a\", \"b\"]",
+    return ok || REFUSE(r, p->key.str, "write the list as in [\"a\", \"b\"]",
                         "`%s` must be a list of names", p->key.str);
 }
 
@@ -158,14 +158,15 @@ static bool read_needs(struct reading *r, struct entry *e, const struct value_pa
     e->needs_key = p->key.str;
     e->needs = p->value.type == VALUE_STR ? p->value.str : needs_all(r->arena, &p->value);
     return e->needs != NULL ||
-           REFUSE(r, p->key.str, "write it as in \"[disk] and [ip]\"",
+           REFUSE(r, p->key.str, "write the dependencies as in \"[disk] and [ip]\"",
                   "`needs` must be an expression, or a list of up to %d names", PROVIDERS_MAX);
 }
 
 static bool read_subnet(struct reading *r, struct entry *e, const struct value_pair *p)
 {
     if (p->value.type != VALUE_STR)
-        return REFUSE(r, p->key.str, "write it as in \"10.0.0.0/24\"", "subnet must be a string");
+        return REFUSE(r, p->key.str, "write the subnet as in \"10.0.0.0/24\"",
+                      "subnet must be a string");
     e->subnet = p->value.str;
     return true;
 }

@@ -41,7 +41,7 @@ static bool find_providers(struct arena *a, const struct entry *group, struct en
         return definition_refuse(
             fault, r->needs_key,
             arena_printf(a, "needs: %s, at character %zu", error.what, error.position),
-            "write it as in \"[disk] and ([ip1] or [ip2])\", or as a list of names");
+            "write the dependencies as in \"[disk] and ([ip1] or [ip2])\", or as a list of names");
     r->providers = arena_alloc(a, (e.count + 1) * sizeof(struct entry *));
     r->provider_count = e.count;
     for (unsigned i = 0; i < e.count; i++) {

@@ -11,10 +11,10 @@ static const struct look_alike {
     uint32_t first, last;
     const char *name, *remedy;
 } look_alikes[] = {
-    {0x00A0, 0x00A0, "a no-break space", "replace it by a plain space"},
-    {0x202F, 0x202F, "a no-break space", "replace it by a plain space"},
-    {0x2000, 0x200A, "a typographic space", "replace it by a plain space"},
-    {0x3000, 0x3000, "a typographic space", "replace it by a plain space"},
+    {0x00A0, 0x00A0, "a no-break space", "replace the character with a plain space"},
+    {0x202F, 0x202F, "a no-break space", "replace the character with a plain space"},
+    {0x2000, 0x200A, "a typographic space", "replace the character with a plain space"},
+    {0x3000, 0x3000, "a typographic space", "replace the character with a plain space"},
     {0x200B, 0x200F, "an invisible character", "type the line again"},
     {0xFEFF, 0xFEFF, "a byte order mark", "type the line again"},
     {0x2010, 0x2015, "a typographic dash", "replace it by -"},
@@ -66,7 +66,7 @@ bool toml_scanner_init(struct toml_scanner *s, const char *text, size_t len, str
                                "save the file with the line endings of Unix or Windows");
         if ((code < ' ' && code != '\t' && code != '\n') || code == 0x7f)
             return toml_refuse(s, arena_printf(a, "the line has the control character %u", code),
-                               "remove it, or write it as \\u00XX in double quotes");
+                               "remove the character, or write it as \\u00XX in double quotes");
         s->line += code == '\n';
         memcpy(copy, text + at, size);
         copy += size;

@@ -29,7 +29,7 @@ const char *proof_refuse_member(const struct credential *c, const struct tls_pee
         if (member->subject != NULL)
             return NULL;
         return member->distrust != NULL ? member->distrust
-                                        : "its certificate is not from a trusted CA";
+                                        : "the peer's certificate is not from a trusted CA";
     }
     if (value_get_bin(answer, "proof", &proof, &len) &&
         proof_is_of_member(&c->keys, member, proof, len))

@@ -76,7 +76,7 @@ static uint32_t connect_unix(const char *path, uint64_t deadline_ms, int *ret_fd
     int rc;
 
     if (code == ERROR_FILENAME_EXCED_RANGE) {
-        bytes_printf(why, "its name is too long");
+        bytes_printf(why, "the socket path is too long");
         return code;
     }
     if (code != ERROR_SUCCESS) {

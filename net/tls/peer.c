@@ -53,7 +53,7 @@ void tls_chain_release(struct tls_chain *chain)
         gnutls_x509_crt_deinit(chain->certificates[--chain->len]);
 }
 
-static const char FOREIGN[] = "its certificate is not signed by the CA";
+static const char FOREIGN[] = "the certificate is not signed by the CA";
 
 bool tls_peer_has_lapsed(const struct tls_peer *peer)
 {
@@ -66,15 +66,15 @@ static const char *distrust_text(unsigned status, enum tls_side side)
     if (status & (GNUTLS_CERT_SIGNER_NOT_FOUND | GNUTLS_CERT_SIGNER_NOT_CA))
         return FOREIGN;
     if (status & GNUTLS_CERT_EXPIRED)
-        return "its certificate, or one in its chain, has expired";
+        return "the certificate, or one in its chain, has expired";
     if (status & GNUTLS_CERT_NOT_ACTIVATED)
-        return "its certificate is not valid yet; compare the clocks";
+        return "the certificate is not valid yet; compare the clocks";
     if (status & GNUTLS_CERT_INSECURE_ALGORITHM)
-        return "its certificate is signed with an insecure algorithm";
+        return "the certificate is signed with an insecure algorithm";
     if (status & GNUTLS_CERT_PURPOSE_MISMATCH)
-        return side == TLS_SERVER ? "its certificate's extended key usage lacks clientAuth"
-                                  : "its certificate's extended key usage lacks serverAuth";
-    return "its certificate does not verify against the CA";
+        return side == TLS_SERVER ? "the certificate's extended key usage lacks clientAuth"
+                                  : "the certificate's extended key usage lacks serverAuth";
+    return "the certificate does not verify against the CA";
 }
 
 void tls_chain_check(struct tls_chain *chain, gnutls_x509_trust_list_t authority,
@@ -89,7 +89,7 @@ void tls_chain_check(struct tls_chain *chain, gnutls_x509_trust_list_t authority
     unsigned status = GNUTLS_CERT_INVALID;
 
     if (chain->len == 0) {
-        *ret_distrust = xstrdup("it presented no certificate");
+        *ret_distrust = xstrdup("the peer presented no certificate");
         return;
     }
     if (gnutls_x509_trust_list_verify_crt2(authority, chain->certificates, chain->len, &purpose, 1,
@@ -100,7 +100,7 @@ void tls_chain_check(struct tls_chain *chain, gnutls_x509_trust_list_t authority
     }
     if (gnutls_x509_crt_get_dn3(chain->certificates[0], &subject, 0) < 0 || subject.size == 0 ||
         memchr(subject.data, '\0', subject.size) != NULL)
-        *ret_distrust = xstrdup("its certificate has no subject that can be read");
+        *ret_distrust = xstrdup("the certificate has no subject that can be read");
     else
         *ret_subject = xstrndup((const char *)subject.data, subject.size);
     gnutls_free(subject.data);

@@ -100,7 +100,7 @@ static void refuse_namesake(struct enrollee *g)
     if (n != NULL && n->state == NODE_DOWN)
         self_report_on_last_word(
             g->api->config.exposure, n->id,
-            "its data directory is empty: run `holdfast node join --replace` there");
+            "the node's data directory is empty: run `holdfast node join --replace` there");
     snprintf(text, sizeof text,
              "%.100s is a member with another data directory. If this machine is that member, and "
              "has lost the directory, run `holdfast node join --replace` here; if not, give this "

@@ -183,7 +183,7 @@ static void show_refusal(const struct request *r, const char *fault)
     n = cluster_node(replica_cluster(r->api->config.replica), id);
     if (n == NULL || n->state != NODE_DOWN || disk[0] == '\0' || strcmp(n->disk, disk) != 0)
         return;
-    text = xasprintf("its daemon connected, and was refused: %s", fault);
+    text = xasprintf("the node's daemon connected, and was refused: %s", fault);
     self_report_on_last_word(r->api->config.exposure, id, text);
     free(text);
 }

@@ -104,7 +104,7 @@ static uint32_t read_params(struct recovering *c, const struct value *params, co
         !value_get_uint(params, "last_term", &c->seen.term) ||
         !value_get_uint(params, "last_index", &c->seen.index))
         return ERROR_INVALID_PARAMETER;
-    *ret_why = "that is not the name of this cluster";
+    *ret_why = "the given name is not the name of this cluster";
     /* Accept the name that the survey showed, and the one that is now in the configuration file. */
     if (!name_equal(name, cluster_name(replica_cluster(c->api->config.replica))) &&
         !name_equal(name, c->api->config.file->cluster))

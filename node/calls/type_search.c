@@ -89,7 +89,7 @@ static void note_description(struct asked *n, struct blob description, const cha
         bytes_append(&s->description, description.data, description.len);
     else
         snprintf(s->why, sizeof s->why, "on %s, %.300s", node != NULL ? node->name : "this node",
-                 why != NULL ? why : "its metadata cannot be read");
+                 why != NULL ? why : "the type's metadata cannot be read");
     arena_release(&a);
     answered(s);
 }
@@ -199,7 +199,7 @@ static void on_timer(uv_timer_t *timer)
     s->done(&(struct type_found){.name = s->is_known ? s->name : NULL,
                                  .description = {s->description.data, s->description.len},
                                  .why = s->why[0] != '\0' ? s->why
-                                        : is_late         ? "no node returned its metadata in time"
+                                        : is_late ? "no node returned the type's metadata in time"
                                                   : "no node with this type can be reached"},
             s->data);
 }

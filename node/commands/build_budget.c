@@ -56,13 +56,14 @@ static void warn_too_short(struct building *b, const struct type *type, uint32_t
         "%s may take %s to stop, but its TerminateBudget is %s: if its node loses the lease, %s; "
         "%s",
         b->cmd.name, measure_text(a, &in_ms, ending_ms), measure_text(a, &in_ms, budget_ms),
-        type_is_member(type->name) ? "it may still run there when its group starts elsewhere"
-                                   : "it is killed sooner",
+        type_is_member(type->name)
+            ? "the resource may still run on that node when its group starts elsewhere"
+            : "the resource is killed sooner",
         ending_ms > budget_property()->max
             ? "no budget can be that long, so give the nodes a fence device"
             : arena_printf(a,
-                           "`holdfast resource set %s TerminateBudget=%" PRIu32 "` gives it "
-                           "that time",
+                           "`holdfast resource set %s TerminateBudget=%" PRIu32
+                           "` gives the resource that time",
                            shell_operand(b->cmd.name).text, ending_ms));
     build_warn(b, text);
 }
@@ -80,13 +81,14 @@ static uint32_t ending_with(struct arena *a, const struct type *type, uint32_t s
 static void warn_long(struct building *b, const struct type *type, uint32_t budget_ms)
 {
     struct arena *a = &b->arena;
-    const char *shorter = "its type's manual page says which properties shorten the wait; ";
+    const char *shorter =
+        "the resource type's manual page says which properties shorten the wait; ";
 
     if (ending_with(a, type, 1) < ending_with(a, type, budget_ms))
-        shorter = arena_printf(
-            a,
-            "if it stops faster, `holdfast resource set %s StopTimeout=TIME` shortens the wait; ",
-            shell_operand(b->cmd.name).text);
+        shorter = arena_printf(a,
+                               "if the resource stops faster, `holdfast resource set %s "
+                               "StopTimeout=TIME` shortens the wait; ",
+                               shell_operand(b->cmd.name).text);
     build_warn(b, arena_printf(a,
                                "after the loss of its node, the group waits %s for %s to stop (its "
                                "TerminateBudget); %sa fence device ends the wait sooner",

@@ -304,8 +304,9 @@ static bool provider_is_ending(const struct executor *x, const struct resource *
 static void refuse_for_provider(struct executor *x, struct local *l, const struct resource *r,
                                 const struct resource *provider)
 {
-    char *text = xasprintf("it needs %s, which has failed in maintenance: repair that first",
-                           provider != NULL ? provider->name : "a resource");
+    char *text =
+        xasprintf("the resource needs %s, which has failed in maintenance: repair that first",
+                  provider != NULL ? provider->name : "a resource");
 
     l->startable_told = false;
     if (report(x, l, REPORT_CANNOT_ONLINE_ANYWHERE, ERROR_CLUSTER_RESOURCE_PROVIDER_FAILED, text,
@@ -365,7 +366,7 @@ static void while_online_pending(struct executor *x, struct local *l, const stru
     if (l->state_lost == r->operation &&
         (l->operation != r->operation || l->state != MONITOR_ONLINE)) {
         report(x, l, REPORT_ONLINE, ERROR_RESOURCE_FAILED,
-               "it started without resuming its saved state", r->operation);
+               "the resource started without resuming its saved state", r->operation);
         return;
     }
     /* Do not start a life again that ended with its monitor. A report that the life has failed may
@@ -401,7 +402,7 @@ static void report_stopped(struct executor *x, struct local *l, const struct res
         report(x, l, REPORT_OFFLINE, 0, l->text, r->operation);
     else if (r->terminate)
         report(x, l, REPORT_OFFLINE, ERROR_PROCESS_ABORTED,
-               "it was terminated before its graceful stop finished", r->operation);
+               "the resource was terminated before its graceful stop finished", r->operation);
     else
         report(x, l, REPORT_OFFLINE, l->code, l->text, r->operation);
 }
@@ -434,7 +435,8 @@ static void while_offline_pending(struct executor *x, struct local *l, const str
     }
     if (has_ended_with_monitor(x, l) && !r->terminate) {
         report(x, l, REPORT_OFFLINE, ERROR_PROCESS_ABORTED,
-               "it was killed during its graceful stop, because its monitor exited", r->operation);
+               "the resource was killed during its graceful stop, because its monitor exited",
+               r->operation);
         return;
     }
     if (l->operation != r->operation) {
@@ -754,7 +756,7 @@ void executor_try_watchdog(const struct executor *x, monitor_trial_done done, vo
     if (x->monitor != NULL)
         monitor_try_watchdog(x->monitor, done, data);
     else
-        done(ERROR_NOT_READY, "its monitor does not answer", NULL, data);
+        done(ERROR_NOT_READY, "the node's monitor does not answer", NULL, data);
 }
 
 const char *executor_obstacle(const struct executor *x, uint64_t *ret_resource)

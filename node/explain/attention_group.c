@@ -233,8 +233,8 @@ static void describe_lost_state(const struct finder *f, const struct fold *fold,
                      : arena_printf(f->a, "%s started without resuming their saved state",
                                     fold_subject(f, fold));
     item->advice = arena_printf(f->a,
-                                "check its data as after a power failure, then acknowledge the "
-                                "loss with `holdfast resource online %s`",
+                                "check the resource's data as after a power failure, then "
+                                "acknowledge the loss with `holdfast resource online %s`",
                                 shell_operand(r->name).text);
     item->resource = fold_is_one(fold) ? r->name : NULL;
 }

@@ -53,7 +53,7 @@ static void find_data(const struct finder *f, const struct member_facts *m)
         add(f, ATTENTION_NODE_DEVIANT, m,
             " exited because its replica differed from the majority's")
             ->advice =
-            "if it does not rejoin automatically, run `holdfast node join --replace` there";
+            "if the node does not rejoin automatically, run `holdfast node join --replace` there";
     if (m->refused != NULL)
         add(f, ATTENTION_NODE_REFUSED, m,
             arena_printf(f->a, ": its data directory was rejected at startup: %s", m->refused));
@@ -132,13 +132,13 @@ static const char *why_down(const struct finder *f, const struct member_facts *m
     const char *how = "It was lost";
 
     if (n->why.cause == CAUSE_NODE_STOPPED)
-        how = "It was stopped gracefully";
+        how = "The node was stopped gracefully";
     else if (n->why.cause == CAUSE_JOINED)
-        how = "It was added, and has not come up yet";
+        how = "The node was added, and has not come up yet";
     else if (n->fencing.state == FENCING_CONFIRMED)
-        how = "It is known to be off";
+        how = "The node is known to be off";
     else if (n->lapse.unheard_ms != 0)
-        how = arena_printf(f->a, "It was declared down after %s of silence",
+        how = arena_printf(f->a, "The node was declared down after %s of silence",
                            text_duration(f->a, n->lapse.unheard_ms));
     return m->trouble != NULL ? arena_printf(f->a, "%s: %s", how, m->trouble) : how;
 }
@@ -161,8 +161,9 @@ static void find_down(const struct finder *f, const struct member_facts *m, cons
         item->advice = "start holdfastd on the node; if it exits, read its log; if it is running, "
                        "check the network";
     if (item->advice != NULL && f->facts->quorum)
-        item->advice = arena_printf(f->a, "%s; if it is permanently lost, `holdfast node evict %s`",
-                                    item->advice, shell_operand(n->name).text);
+        item->advice =
+            arena_printf(f->a, "%s; if the node is permanently lost, `holdfast node evict %s`",
+                         item->advice, shell_operand(n->name).text);
 }
 
 /* Return whether `n` was only paused, and not drained. Its state cannot show: the stop has drained
@@ -187,7 +188,7 @@ static void find_off(const struct finder *f, const struct member_facts *m, const
     struct attention_item *item =
         add(f, ATTENTION_NODE_OFF, m, arena_printf(f->a, " is off for maintenance (%s)", how));
     item->since_ms = n->since_ms;
-    item->detail = arena_printf(f->a, "It was %s, and then stopped gracefully", how);
+    item->detail = arena_printf(f->a, "The node was %s, and then stopped gracefully", how);
     item->advice = "start holdfastd on the node";
     if (f->facts->quorum)
         item->advice = arena_printf(
@@ -198,7 +199,7 @@ static void find_off(const struct finder *f, const struct member_facts *m, const
     item->severity = SEVERITY_WARNING;
     if (f->facts->quorum)
         item->detail =
-            arena_printf(f->a, "%s. Until it is back, no other voter may fail", item->detail);
+            arena_printf(f->a, "%s. Until the node is back, no other voter may fail", item->detail);
 }
 
 static void find_disk(const struct finder *f, const struct member_facts *m, const struct node *n)
@@ -208,7 +209,7 @@ static void find_disk(const struct finder *f, const struct member_facts *m, cons
     const char *rest = n->log != LOG_CURRENT ? ": its Raft log is stalled by a full or slow disk: "
                                                "running services continue, but no new ones start"
                                              : ": its disk has no space for the Raft log";
-    add(f, ATTENTION_NODE_DISK, m, rest)->advice = "free some space in its data directory";
+    add(f, ATTENTION_NODE_DISK, m, rest)->advice = "free some space in the node's data directory";
 }
 
 static void find_health(const struct finder *f, const struct member_facts *m, const struct node *n)
@@ -342,15 +343,15 @@ static void find_fencing(const struct finder *f, const struct member_facts *m, c
         item = add(f, ATTENTION_FENCING_BLOCKS, m,
                    " could not be fenced, and its groups wait for that");
         item->detail = with_words_of_devices(
-            f, n, "Its groups cannot fail over until the node is confirmed off");
+            f, n, "The node's groups cannot fail over until it is confirmed off");
         item->since_ms = n->since_ms;
         item->advice =
             arena_printf(f->a, "make sure that the node is off, then `holdfast fence confirm %s`",
                          shell_operand(n->name).text);
         if (fenceable)
-            item->advice =
-                arena_printf(f->a, "fix its fence devices, then `holdfast fence node %s`; or %s",
-                             shell_operand(n->name).text, item->advice);
+            item->advice = arena_printf(
+                f->a, "fix the node's fence devices, then `holdfast fence node %s`; or %s",
+                shell_operand(n->name).text, item->advice);
     } else if (required && !fenceable && !n->witness) {
         item = add(f, ATTENTION_NO_FENCE_DEVICE, m,
                    " has no fence device, and must be fenced before its groups fail over");
@@ -362,8 +363,8 @@ static void find_fencing(const struct finder *f, const struct member_facts *m, c
                            : " could not be fenced");
         item->detail = with_words_of_devices(
             f, n,
-            is_down ? "Its fence devices have failed; its groups do not wait for them"
-                    : "Its fence devices failed when they were last used");
+            is_down ? "The node's fence devices have failed; its groups do not wait for them"
+                    : "The node's fence devices failed when they were last used");
         /* The failure stays on record even after the device is repaired. */
         if (!is_down)
             item->severity = SEVERITY_NOTICE;

@@ -84,9 +84,10 @@ static const char *wrong_value(const struct command *cmd, const struct type *t,
     bool lacks = type_check_required(t, &after, lack, sizeof lack) != 0;
     if (lacks && r != NULL && r->state == RESOURCE_ONLINE)
         return arena_printf(
-            a, "it is running, but cannot come online again after a stop or failover: %s", lack);
+            a, "the resource is running, but cannot come online again after a stop or failover: %s",
+            lack);
     const char *fault = lacks ? NULL : type_start_fault(t, &after, a);
-    return fault != NULL ? arena_printf(a, "it cannot come online: %s", fault) : NULL;
+    return fault != NULL ? arena_printf(a, "the resource cannot come online: %s", fault) : NULL;
 }
 
 const char *settings_warning_of_settings(const struct cluster *c, const struct command *cmd,

@@ -275,7 +275,8 @@ static void hand_on(struct fence *f, struct job *j, const struct node *n)
     if (!members_has_heir(f->members, n->id)) {
         j->incarnation = n->incarnation;
         j->attempt = n->fencing.attempt;
-        propose_result(j, n, FENCE_RESULT_FAILED, "no other node is available to fence it");
+        propose_result(j, n, FENCE_RESULT_FAILED,
+                       "no other node is available to run the fence agent");
         return;
     }
     if (clock_boot_ms() < f->handed_on_ms + HAND_ON_MS)
@@ -319,7 +320,7 @@ static void attempt_or_give_up(struct job *j, const struct node *n)
     }
     j->incarnation = n->incarnation;
     j->attempt = n->fencing.attempt;
-    propose_result(j, n, FENCE_RESULT_FAILED, "quorum would be lost without its vote");
+    propose_result(j, n, FENCE_RESULT_FAILED, "quorum would be lost without the node's vote");
 }
 
 /* Return whether this node may fence `n`. No node fences itself. An evicted node does not fence any
@@ -344,9 +345,9 @@ static void look_at(struct fence *f, const struct node *n)
     else if (n->fencing.state == FENCING_CONFIRMED && n->fencing.power_on && n->id != f->self)
         work(j, n, FENCE_DEVICES_ON, 0);
     else if (n->id != f->self && is_silent(f, n))
-        propose_fencing(j, n, "it was unreachable for longer than FencingAfter");
+        propose_fencing(j, n, "the node was unreachable for longer than FencingAfter");
     else if (n->id != f->self && fencing_is_due_again(f, n))
-        propose_fencing(j, n, "fencing it failed the last time, and its groups wait");
+        propose_fencing(j, n, "fencing the node failed the last time, and its groups wait");
 }
 
 void fence_look(struct fence *f)

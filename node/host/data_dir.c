@@ -154,8 +154,9 @@ static uint32_t refuse_condemned(const struct data_dir *d, char **ret_why)
         free(why);
         return code;
     }
-    *ret_why = xasprintf("%s must not be used any more: %s", d->dir,
-                         why[0] != '\0' ? why : "it was found to differ from the other nodes");
+    *ret_why = xasprintf(
+        "%s must not be used any more: %s", d->dir,
+        why[0] != '\0' ? why : "this node's replica was found to differ from the other nodes");
     free(why);
     return ERROR_FILE_CORRUPT;
 }

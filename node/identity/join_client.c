@@ -110,7 +110,7 @@ static uint32_t take_answer(struct asking *k, const char *seed, const struct val
         code = keyring_take_welcome(k->keyring, value_get(answer, "welcome"), &text);
     if (code != 0)
         snprintf(k->why, sizeof k->why, "%s: %s", seed,
-                 text != NULL ? text : "its answer is malformed");
+                 text != NULL ? text : "the member's answer is malformed");
     free(text);
     return code;
 }

@@ -261,7 +261,7 @@ const char *keyring_add_founder(struct keyring *k, uint32_t id, const struct key
     if (holder == id && id != 0)
         return NULL;
     if (holder != 0 || key_id_is_none(key) || key_id_equal(key, tls_key_id(k->now.own)))
-        return "it presents no key of its own: each node needs its own data directory";
+        return "the node presents no key of its own: each node needs its own data directory";
     if (e != NULL && e->standing != KEY_DEPARTING)
         return "this node is known by another key. If it has lost its data directory, bring it "
                "back with `holdfast node join --replace`";

@@ -47,9 +47,9 @@ static void on_done(int end, void *data)
 
     q->status = end;
     if (end == SUBPROCESS_TIMED_OUT)
-        note_fault(q, "its driver did not answer in time");
+        note_fault(q, "the type's driver did not answer in time");
     else if (end != 0)
-        note_fault(q, "its driver has failed");
+        note_fault(q, "the type's driver has failed");
     if (q->why[0] != '\0')
         take_last_words(q);
     q->done(&q->printed[OUTPUT], q->why[0] != '\0' ? q->why : NULL, q->data);
@@ -66,7 +66,7 @@ static void on_printed(bool is_error, const char *text, size_t len, void *data)
     bytes_append(printed, text, len);
     if (printed->len <= OUTPUT_BYTES_MAX)
         return;
-    note_fault(q, "its driver's output is too long");
+    note_fault(q, "the output of the type's driver is too long");
     subprocess_kill(q->errand);
 }
 
@@ -86,7 +86,7 @@ struct driver_query *driver_query_start(uv_loop_t *loop, const char *program, co
     q->data = data;
     int rc = subprocess_start(loop, &plan, &q->errand);
     if (rc != 0)
-        snprintf(q->why, sizeof q->why, "its driver cannot be run: %s", uv_strerror(rc));
+        snprintf(q->why, sizeof q->why, "the type's driver cannot be run: %s", uv_strerror(rc));
     return q;
 }
 

@@ -394,7 +394,8 @@ static void describe_next(struct installed *i)
     if (w == NULL)
         return;
     if (i->closing || program == NULL)
-        on_described(NULL, i->closing ? "the node is stopping" : "its driver is not installed", w);
+        on_described(NULL,
+                     i->closing ? "the node is stopping" : "the type's driver is not installed", w);
     else
         w->query =
             driver_query_start(i->loop, program, "describe", w->name, DESCRIBE_MS, on_described, w);

@@ -80,7 +80,8 @@ static void add_refusals(struct lacks *l, const struct lacks *checked, const str
 {
     for (unsigned i = 0; i < r->refused_count; i++)
         if (checked == NULL || lacks_find(checked, r->refused[i], r->id) == NULL)
-            lacks_add(l, r->refused[i], r->id, "its last start there was refused");
+            lacks_add(l, r->refused[i], r->id,
+                      "the resource's last start on that node was refused");
 }
 
 struct lacks lacks_with_refusals(const struct lacks *checked, const struct cluster *c)

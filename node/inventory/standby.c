@@ -218,7 +218,7 @@ static void check(struct subject *j, const struct cluster *c)
 
     j->checked_ms = uv_now(s->config.loop);
     if (!node_has_type_of(cluster_node(c, s->config.self), r)) {
-        char *lack = xasprintf("its type %s is not installed", r->type);
+        char *lack = xasprintf("the resource type %s is not installed", r->type);
 
         note_result(j, r, lack);
         free(lack);

@@ -57,10 +57,9 @@ static void look_at_monitor(struct pulse *p)
                   "one does. If holdfast-monitor hangs, kill it: another one is started",
                   silent_ms);
     if (hangs != p->monitor_hangs)
-        tell_trouble(p, hangs
-                            ? "its monitor does not answer: if holdfast-monitor hangs there, kill "
-                              "it, and another one is started"
-                            : NULL);
+        tell_trouble(p, hangs ? "the node's monitor does not answer: if holdfast-monitor hangs "
+                                "there, kill it, and another one is started"
+                              : NULL);
     if (hangs && p->lapse_cause == CAUSE_LAPSE_FROZEN)
         p->lapse_ms = clamp_ms(silent_ms); /* The hang outlasts the lease. */
     p->monitor_hangs = hangs;
@@ -315,7 +314,7 @@ void pulse_on_crash(struct pulse *p)
 static bool must_wait_to_join(struct pulse *p, const struct node *n, const struct life_facts *life)
 {
     if (node_may_run_elsewhere(pulse_state(p), n, life)) {
-        tell_trouble(p, "it was last up on another machine, or with another copy of its data "
+        tell_trouble(p, "the node was last up on another machine, or with another copy of its data "
                         "directory: it rejoins once no service can still be running there");
         if (is_news(p, "elsewhere"))
             log_warn("pulse",
@@ -327,7 +326,7 @@ static bool must_wait_to_join(struct pulse *p, const struct node *n, const struc
     }
     if (!p->crashed || !has_budgets(p))
         return false;
-    tell_trouble(p, "its monitor was killed, so no StopCommand has run: it rejoins when the "
+    tell_trouble(p, "the node's monitor was killed, so no StopCommand has run: it rejoins when the "
                     "TerminateBudget of its services expires");
     if (is_news(p, "crashed"))
         log_warn("pulse", "services were killed with their monitor, and no StopCommand has run: "

@@ -320,7 +320,7 @@ static void lead(struct members *m, uint64_t now)
     m->roll_call = (struct roll_call){0};
     if (change.kind == VOTER_CHANGE_REMOVE && is_displaced(m, change.id))
         change.why =
-            "it is an initial member that has never been up, and a new node has its address";
+            "the node is an initial member that has never been up, and a new node has its address";
     if (change.kind == VOTER_CHANGE_NONE)
         log_detained(m, &change);
     else if (carry_out(m, &change) == 0)

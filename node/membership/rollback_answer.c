@@ -310,14 +310,14 @@ void rollback_serve(struct rollback *m, struct rpc_request *r, uint32_t id,
 const char *rollback_refuse(struct rollback *m, uint32_t id, const char *mark)
 {
     static const char old_copy[] =
-        "its data directory is an old copy: the node has since run from a newer copy";
+        "the node's data directory is an old copy: the node has since run from a newer copy";
     struct mark_record known;
     struct mark said;
 
     if (!mark_store_get(m->config.store, id, &known))
         return NULL;
     if (!scan_u64(&mark, &said.count) || !scan_text(&mark, "-") || !scan_hex(&mark, &said.token))
-        return "its data directory generation is malformed";
+        return "the node's data directory generation is malformed";
     if (said.count > known.mark.count ||
         (said.count == known.mark.count && said.token == known.mark.token))
         return NULL;

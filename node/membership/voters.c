@@ -140,7 +140,7 @@ static struct voter_change promote(const struct voter_member *m, unsigned count,
 
     if (dead < count)
         return change_of(VOTER_CHANGE_ASSIGN, m[dead].id, VOTER_STANDBY,
-                         "it is down, and another node will vote instead");
+                         "the node is down, and another node will vote instead");
     return change_of(VOTER_CHANGE_ASSIGN, m[standby].id, VOTER_VOTER, why);
 }
 
@@ -177,7 +177,7 @@ static struct voter_change departure(const struct voter_member *m, unsigned coun
             if (replaced && mode == VOTERS_HEARSAY)
                 return (struct voter_change){0};
             if (replaced && up)
-                return promote(m, count, standby, "it replaces an evicted voter");
+                return promote(m, count, standby, "the node replaces an evicted voter");
             if (may_go(&t, &m[i]))
                 return change_of(VOTER_CHANGE_REMOVE, m[i].id, 0, "it was evicted");
             stuck = m[i].id;
@@ -186,7 +186,7 @@ static struct voter_change departure(const struct voter_member *m, unsigned coun
         return change_of(VOTER_CHANGE_ASSIGN, m[standby].id, VOTER_VOTER,
                          "an evicted voter is still needed for quorum");
     return change_of(VOTER_CHANGE_NONE, stuck, 0,
-                     stuck != 0 ? "quorum would be lost without it" : NULL);
+                     stuck != 0 ? "quorum would be lost without the node's vote" : NULL);
 }
 
 static struct voter_change arrival(const struct voter_member *m, unsigned count)
@@ -220,7 +220,7 @@ struct voter_change voters_relieve(const struct voter_member *m, unsigned count)
         for (unsigned i = 0; i < count; i++)
             if (m[i].role == VOTER_VOTER && m[i].up && m[i].leaving && m[i].leader == lead)
                 return change_of(lead ? VOTER_CHANGE_TRANSFER : VOTER_CHANGE_ASSIGN, m[i].id,
-                                 VOTER_STANDBY, "it is about to leave");
+                                 VOTER_STANDBY, "the node is about to leave");
     return (struct voter_change){0};
 }
 
@@ -253,7 +253,7 @@ static struct voter_change balance(const struct voter_member *m, unsigned count)
 
     if (lost < count && standby < count)
         return change_of(VOTER_CHANGE_ASSIGN, m[lost].id, VOTER_STANDBY,
-                         "it is lost, and another node can take its place");
+                         "the node is lost, and another node can take its place");
     /* Do not promote a standby that would be needed for the majority at once: if it died, the
      * others would lose their majority. The exception is growing from one voter to three, where
      * there is no other way. */

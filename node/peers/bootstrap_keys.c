@@ -202,7 +202,7 @@ static void on_dialed(struct rpc_conn *conn, uint32_t code, void *data)
     o->dial = NULL;
     if (code != 0) {
         end_try(o, code == ERROR_NOT_SUPPORTED
-                       ? "it does not speak TLS: upgrade it, and give it the cluster secret"
+                       ? "that node does not speak TLS: upgrade it, and give it the cluster secret"
                        : NULL);
         return;
     }

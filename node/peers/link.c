@@ -154,7 +154,7 @@ static const char *answer_fault(const struct peer *p, const struct value *result
     value_get_u32(result, "epoch", &epoch);
     if (!value_get_u32(result, "id", &id) ||
         !value_get_str(result, "disk", TEXT_BYTES_MAX, &disk) || id != p->id)
-        return "another node answers at its address";
+        return "another node answers at that node's address";
     if (epoch == c->epoch)
         return c->refuse_peer(id, disk, c->data);
     (void)epoch_refusal(epoch, c->epoch, &fault);

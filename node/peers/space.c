@@ -52,11 +52,12 @@ static void tell_others(const struct space *s)
     char *text = NULL;
 
     if (s->waits)
-        text = xasprintf("its Raft log is stalled: %s is full or too slow; free some space there, "
-                         "and it recovers automatically",
+        text = xasprintf("the node's Raft log is stalled: %s is full or too slow; free some space "
+                         "there, and it recovers automatically",
                          dir);
     else if (s->full)
-        text = xasprintf("its disk is full: free some space in %s before its Raft log stalls", dir);
+        text = xasprintf(
+            "the node's disk is full: free some space in %s before its Raft log stalls", dir);
     self_report_set_trouble(s->exposure, TROUBLE_DISK, text);
     free(text);
 }

@@ -248,12 +248,12 @@ const char *node_fault(const struct api *a, const struct caller *caller)
      * 0 for builds that are older than functional levels; these cannot come up
      * (groupmgr/state/level.h). */
     if (caller->level != 0 && caller->level < cluster_level(c))
-        return "its version does not support this cluster's functional level: upgrade it";
+        return "the node's version does not support this cluster's functional level: upgrade it";
     /* At LIFE_FACTS_LEVEL and above, the state holds how long each node's leases last. Below that
      * level, all configuration files must have the same lease_ms. If this replica has no
      * cluster name yet, the cluster's level is not known yet. */
     if (caller->lease_ms == a->config.lease_ms || cluster_name(c)[0] == '\0' ||
         cluster_level(c) >= LIFE_FACTS_LEVEL)
         return NULL;
-    return "its lease_ms is not this node's: with different leases a group could run twice";
+    return "the two nodes differ in lease_ms: with different leases a group could run twice";
 }

@@ -233,13 +233,12 @@ static struct story_text of_kind(const struct story *s, struct arena *a)
     case STORY_NOTE:
         return story_text_of_note(s, a);
     case STORY_GAP:
-        return (struct story_text){
-            "gap", SIGN_OFF, "This node has a gap in its event history",
-            arena_printf(a,
-                         "It resumed from a snapshot, after a start or because "
-                         "it was far behind, and lacks %" PRIu64
-                         " event%s. Another node may know more.",
-                         s->count, plural_s(s->count))};
+        return (struct story_text){"gap", SIGN_OFF, "This node has a gap in its event history",
+                                   arena_printf(a,
+                                                "This node resumed from a snapshot, after a start "
+                                                "or because it was far behind, and lacks %" PRIu64
+                                                " event%s. Another node may know more.",
+                                                s->count, plural_s(s->count))};
     default:
         return of_operation(s, a);
     }

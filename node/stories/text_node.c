@@ -45,9 +45,9 @@ static const char *fencing_in_words(const struct story *s)
     case CAUSE_FENCING_FAILED:
         return "The node could not be powered off";
     case CAUSE_FENCED:
-        return "Its fence devices powered it off";
+        return "The node's fence devices powered it off";
     case CAUSE_FENCING_CONFIRMED:
-        return "An operator confirmed that it is off";
+        return "An operator confirmed that the node is off";
     default:
         return NULL;
     }

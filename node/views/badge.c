@@ -7,7 +7,7 @@
 static struct badge without_quorum(const struct group *g)
 {
     if (g->state == GROUP_OFFLINE && !g->persistent_online)
-        return (struct badge){SIGN_OFF, "Offline, as wanted"};
+        return (struct badge){SIGN_OFF, "Offline, as desired"};
     if (g->state == GROUP_ONLINE || g->state == GROUP_PARTIAL_ONLINE)
         return (struct badge){SIGN_CRITICAL, "was Online"};
     return (struct badge){SIGN_CRITICAL, g->state == GROUP_FAILED    ? "Failed"
@@ -110,7 +110,7 @@ struct badge badge_of_group(const struct view *v, const struct group *g, bool qu
     if (g->state == GROUP_PARTIAL_ONLINE)
         return (struct badge){badge_culprit(g) != NULL ? SIGN_WARNING : SIGN_OK, "Partly online"};
     return g->state == GROUP_ONLINE ? (struct badge){SIGN_OK, "Online"}
-                                    : (struct badge){SIGN_OFF, "Offline, as wanted"};
+                                    : (struct badge){SIGN_OFF, "Offline, as desired"};
 }
 
 bool badge_is_late(const struct group *g, uint64_t now_ms)

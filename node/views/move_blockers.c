@@ -80,13 +80,14 @@ const char *move_blocker_after_drain(const struct cluster *c, const struct group
     if (owner->drain != DRAIN_FAILED)
         return NULL;
     if (g->drain_failed)
-        return g->why.cause == CAUSE_STAYED_ONLINE ? "it could not be stopped, and is still running"
-                                                   : "its move failed, and it came back";
+        return g->why.cause == CAUSE_STAYED_ONLINE
+                   ? "the group could not be stopped, and is still running"
+                   : "the group's move failed, and it came back";
     for (unsigned i = 0; heeds_locks && i < g->resource_count; i++)
         if (g->resources[i]->locked)
             return arena_printf(a, "%s is locked", g->resources[i]->name);
     const char *reason = move_blocker_reason(c, g, a);
-    return reason != NULL ? reason : "it could not move during the drain, but can now";
+    return reason != NULL ? reason : "the group could not move during the drain, but can now";
 }
 
 const char *move_blocker_behind_refusal(const struct cluster *c, const struct reply *reply,

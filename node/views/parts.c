@@ -56,11 +56,13 @@ static const char *cause_text_of_group(enum cause cause, enum command_kind comma
 {
     switch (cause) {
     case CAUSE_CREATED:
-        return command == COMMAND_RESOURCE_CREATE ? "a resource was created in it" : NULL;
+        return command == COMMAND_RESOURCE_CREATE ? "a resource was created in the group" : NULL;
     case CAUSE_DELETED:
-        return command == COMMAND_RESOURCE_DELETE ? "one of its resources was deleted" : NULL;
+        return command == COMMAND_RESOURCE_DELETE ? "one of the group's resources was deleted"
+                                                  : NULL;
     case CAUSE_CONFIGURED:
-        return command == COMMAND_RESOURCE_MOVE ? "a resource was moved to or from it" : NULL;
+        return command == COMMAND_RESOURCE_MOVE ? "a resource was moved to or from the group"
+                                                : NULL;
     case CAUSE_FAILED:
         return "# failed";
     case CAUSE_FAILOVER:
@@ -97,9 +99,9 @@ static const char *cause_text_by_state(enum object_kind object, const char *stat
     if (strcmp(state, "Online") == 0)
         return "it started successfully";
     if (strcmp(state, "Offline") == 0)
-        return "it was taken offline, and has stopped";
+        return "the requested stop has completed";
     if (object == OBJECT_GROUP && strcmp(state, "PartialOnline") == 0)
-        return "some of its resources run, and some do not";
+        return "some of the group's resources run, and some do not";
     if (object == OBJECT_GROUP && strcmp(state, "Failed") == 0)
         return "# has failed, and no recovery is in progress";
     return NULL;
@@ -135,8 +137,9 @@ const char *view_nowhere_text(const struct candidate *candidates, unsigned count
     }
     for (unsigned i = 0; i < count; i++)
         if (candidates[i].rule == PLACEMENT_TYPE_MISSING)
-            return phrase_fill("no other node can take it, and some lack the type of a resource",
-                               owner, NULL, ret);
+            return phrase_fill(
+                "no other node can take the group, and some lack the type of a resource", owner,
+                NULL, ret);
     return cause_text(CAUSE_NO_OTHER_NODE, owner, ret);
 }
 
@@ -235,9 +238,9 @@ static const char *past_cause_text(enum cause cause)
     case CAUSE_NODE_LEAVING:
         return "@ was about to stop";
     case CAUSE_FAILBACK:
-        return "it failed back to a preferred or previously drained node";
+        return "the group failed back to a preferred or previously drained node";
     case CAUSE_RETURNED:
-        return "the move failed: it returned to its previous node";
+        return "the move failed: the group returned to its previous node";
     default:
         return NULL;
     }

@@ -266,11 +266,13 @@ struct mount_users mount_users_signal(const struct mount_table *mounts, dev_t de
 const char *mount_users_explain(const struct mount_users *users, struct arena *a)
 {
     if (users->spared != 0)
-        return arena_printf(
-            a, "process %d uses it, and is not killed because it belongs to systemd or Holdfast",
-            (int)users->spared);
+        return arena_printf(a,
+                            "process %d uses the file system, and is not killed because it belongs "
+                            "to systemd or Holdfast",
+                            (int)users->spared);
     if (users->one != 0)
-        return arena_printf(a, "process %d uses it, and hangs in the kernel", (int)users->one);
-    return "the kernel uses it, for example for a loop device, a swap file, an NFS export, "
-           "fsfreeze or a mount namespace that cannot be reached";
+        return arena_printf(a, "process %d uses the file system, and hangs in the kernel",
+                            (int)users->one);
+    return "the kernel uses the file system, for example for a loop device, a swap file, an NFS "
+           "export, fsfreeze or a mount namespace that cannot be reached";
 }

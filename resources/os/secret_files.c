@@ -158,8 +158,9 @@ bool credentials_write(const char *dir, struct secrets *s, const struct credenti
     if (!written)
         snprintf(s->why, sizeof s->why, "the resource's secrets cannot be written to %s: %s",
                  top_dir(&s->arena),
-                 error == EPERM ? "that is not a private directory of Holdfast's user; remove it"
-                                : strerror(error));
+                 error == EPERM
+                     ? "the path is not a private directory of Holdfast's user; remove it"
+                     : strerror(error));
     errno = error;
     return written;
 }

@@ -50,9 +50,9 @@ static const char *explain(int error)
     case ENOENT:
         return "this node has no such file; put it on each node";
     case EINVAL:
-        return "it is not a regular file";
+        return "the path is not a regular file";
     case EFBIG:
-        return "it is larger than 1 MiB";
+        return "the file is larger than 1 MiB";
     default:
         return strerror(error);
     }

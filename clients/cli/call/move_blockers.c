@@ -246,7 +246,7 @@ static const char *text_held(struct arena *a, const struct value *group)
         if (value_is_true(&resources->items[i], "locked"))
             return arena_printf(a, "%s is locked; ", text_field(a, &resources->items[i], "name"));
     return value_is_str(value_get(placed, "cause"), "returned")
-               ? "its last move failed, and was rolled back; "
+               ? "the group's last move failed, and was rolled back; "
                : "";
 }
 

@@ -38,9 +38,9 @@ static void take_file(struct programs *p, const char *path, struct arena *a)
     const char *fault = NULL;
 
     if (stat(path, &st) != 0 || !S_ISREG(st.st_mode) || access(path, X_OK) != 0)
-        fault = "the user of holdfast-web cannot run it; fix its mode (chmod a+rx)";
+        fault = "the user of holdfast-web cannot run the program; fix its mode (chmod a+rx)";
     else if ((st.st_mode & S_IWOTH) != 0)
-        fault = "it is world-writable (chmod o-w)";
+        fault = "the program is world-writable (chmod o-w)";
     else if (p->count == PROGRAMS_MAX)
         fault = arena_printf(a, "only the first %d programs are run", PROGRAMS_MAX);
     else

@@ -70,7 +70,7 @@ static const struct advice {
      "drain the node first: POST /api/v1/nodes/NODE/pause with `drain`"},
     {ERROR_CLUSTER_NODE_ISOLATED, "wait until the node is fenced or back; `risk_running_twice` "
                                   "overrides this, and can destroy shared data"},
-    {ERROR_DIR_NOT_EMPTY, "delete its resources first"},
+    {ERROR_DIR_NOT_EMPTY, "delete the group's resources first"},
     {ERROR_DEPENDENT_RESOURCE_EXISTS,
      "first delete the dependent resources, or their dependencies"},
     {ERROR_CLUSTER_GROUP_BUSY, "wait for the operation that GET /api/v1/operations lists"},

@@ -10,7 +10,8 @@ static const struct meaning {
     const char *type; /* Of schema.h, if it says more than the table of calls; otherwise NULL. */
     const char *text;
 } meanings[] = {
-    {"whatif.run", "steps", "[Step]", "Changing calls, `node.down`, or `wait`."},
+    {"whatif.run", "steps", "[Step]",
+     "The steps to simulate: calls that make changes, `node.down`, or `wait`."},
     {"registry.write", "steps", "[RegistryStep]", "The steps, which are applied atomically."},
     {"registry.read", "reads", "[RegistryRead]", "The values to read."},
     {"why.get", "kind", "group|resource|node", "The kind of object."},
@@ -24,7 +25,7 @@ static const struct meaning {
     {NULL, "expression", NULL, "The dependencies, such as [a] and ([b] or [c])."},
     {NULL, "after", NULL, "The `next` of the previous page."},
     {NULL, "detail", "all|state|name", "The level of detail of each item."},
-    {NULL, "prefix", NULL, "Only names that begin with this."},
+    {NULL, "prefix", NULL, "Only names that begin with this prefix."},
     {NULL, "at", NULL,
      "Milliseconds since 1970, an ISO time with its zone, or a time ago such as -5min."},
     {NULL, "wait", NULL, "How long to wait for the operation to finish, such as 30s."},

@@ -166,17 +166,19 @@ static enum driver_outcome put_back(struct driver *d)
     int error = 0;
 
     if (clock_boot_ms() >= expiry_ms)
-        return fail_as_gone(
-            "it was removed, or Holdfast stalled for longer than the address's Lifetime");
+        return fail_as_gone("the IP address was removed, or expired because Holdfast stalled for "
+                            "longer than its Lifetime");
     if (driver_in_maintenance())
-        return fail_as_gone("another program has removed it");
+        return fail_as_gone("another program has removed the address");
     if (count_removal() > PUT_BACKS_MAX)
-        return fail_as_gone("another program keeps removing it; check the network manager");
+        return fail_as_gone(
+            "another program keeps removing the address; check the network manager");
     poll(NULL, 0, CONFLICT_PAUSE_MS); /* `ip address flush` repeats until no address is left. */
     if (detects_conflicts(d))
         error = neighbours_probe(&neighbours, probe_ms, mac);
     if (error == EADDRINUSE)
-        return fail_as_gone(arena_printf(&d->call, "the host with MAC address %s now uses it",
+        return fail_as_gone(arena_printf(&d->call,
+                                         "the host with MAC address %s now uses the IP address",
                                          neighbours_format(mac, &d->call)));
     if (check_interface(DRIVER_FAILED, &interface) != DRIVER_DONE)
         return DRIVER_FAILED;

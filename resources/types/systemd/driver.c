@@ -303,11 +303,11 @@ static enum driver_outcome fail_start(struct driver *d, const struct service *s)
     const char *why = "one of the unit's conditions is not met, or it exited immediately";
 
     if (strcmp(manager.job_result, "dependency") == 0)
-        why = "a unit that it requires has failed";
+        why = "a required unit has failed";
     else if (strcmp(s->result, "success") != 0)
         why = service_describe_end(s, &d->call);
     else if (strcmp(manager.job_result, "canceled") == 0)
-        why = "it was stopped outside of the cluster";
+        why = "the unit was stopped outside of the cluster";
     return driver_fail(ERROR_RESOURCE_FAILED, "%s did not start: %s; see `journalctl -u %s`", s->id,
                        why, shell_word(s->id).text);
 }

@@ -371,7 +371,7 @@ const char *keeper_finish(const struct guest *g)
     to = arena_printf(&d->arena, "%s", kept_path(g, d->newest));
     if ((r.has_firmware || strcmp(to, kept_path(g, d->properties)) != 0) &&
         !await_step(d, r.has_firmware ? FINISH_MS : CATCH_UP_MS, to) && r.has_firmware)
-        return "its TPM state or UEFI variables were not copied in time";
+        return "the guest's TPM state or UEFI variables were not copied in time";
     r = last_report();
     return r.failure[0] != '\0' ? arena_printf(&d->call, "%s", r.failure) : NULL;
 }

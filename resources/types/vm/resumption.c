@@ -73,11 +73,11 @@ static const char *loss_in(const struct state *s, const struct state_files *file
         const char *loss;
     } signs[] = {
         {STATE_MOVED, "the paused guest on the live migration's destination is gone"},
-        {STATE_MOVING, "its live migration was interrupted"},
+        {STATE_MOVING, "the guest's live migration was interrupted"},
         {STATE_STOPPING, "the guest was killed before its state was saved or migrated"},
-        {STATE_SAVING, "its save was interrupted"},
+        {STATE_SAVING, "saving the guest was interrupted"},
         {STATE_RESUMING, "the guest was killed while it was being resumed"},
-        {STATE_ASIDE, "its state was set aside when Domain named another guest"},
+        {STATE_ASIDE, "the guest's state was set aside when Domain named another guest"},
     };
     const struct state_file *of = files->newest;
     const char *note = state_note(s, of[STATE_STOPPING].path);

@@ -71,7 +71,8 @@ static const char *shutdown_interruption(const void *guest)
 
     if (qemu_has_ended(&g->qemu, 0))
         return "the guest's QEMU process has exited";
-    return driver_time_left_ms(g->driver) > STEP_MS ? NULL : "its TerminateBudget is used up";
+    return driver_time_left_ms(g->driver) > STEP_MS ? NULL
+                                                    : "the resource's TerminateBudget is used up";
 }
 
 /* libvirt asks the guest agent, or else presses the power button. */
@@ -164,7 +165,7 @@ static const char *save_interruption(const void *driver)
 
     if (driver_time_left_ms(d) > (part_ms < SHUTDOWN_PART_MS_MAX ? part_ms : SHUTDOWN_PART_MS_MAX))
         return NULL;
-    return "its TerminateBudget is nearly used up";
+    return "the resource's TerminateBudget is nearly used up";
 }
 
 /* A migration leaves time for a save, too. */
@@ -174,8 +175,9 @@ static const char *migration_interruption(const void *driver)
 
     if (driver_stop_is_withdrawn())
         return "the move was cancelled or undone";
-    return driver_time_left_ms(d) > d->budget_ms / 2 ? NULL
-                                                     : "half of its TerminateBudget is used up";
+    return driver_time_left_ms(d) > d->budget_ms / 2
+               ? NULL
+               : "half of the resource's TerminateBudget is used up";
 }
 
 /* Wait until libvirt is done with whatever a former driver has asked of it. Returns whether `t` can

@@ -35,7 +35,8 @@ def test_a_frozen_file_system_costs_no_lease(trio: Trio, steady: str) -> None:
 
     def trouble() -> str:
         return ask(n1, "node", "show", "n3")["trouble"] or ""
-    wait_for(lambda: f"its Raft log is stalled: {DATA}" in trouble(), "it says so", 2 * LEASE_S)
+    wait_for(lambda: f"the node's Raft log is stalled: {DATA}" in trouble(),
+             "it says so", 2 * LEASE_S)
     wait_for(lambda: time.monotonic() > end, "a lease without renewals is over", 2 * LEASE_S)
     assert (daemon_of(n3), service_on(n3)) == before
     n3.run("fsfreeze", "--unfreeze", DATA)

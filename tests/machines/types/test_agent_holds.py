@@ -200,7 +200,8 @@ def test_the_log_tells_whether_a_forced_ending_has_succeeded():
         # This process is not one of the machine's, so the node cannot find it.
         with open(n1.path("/srv/x/file"), "w"):
             lose_lease(n1)
-            wait_for(lambda: "is not released yet: the kernel uses it" in log.read_text(),
+            wait_for(lambda: "is not released yet: the kernel uses the file system"
+                     in log.read_text(),
                      "it says what it waits for", 30)
             assert "unmounting it by force" in log.read_text()
             assert "was unmounted" not in log.read_text()
@@ -249,7 +250,8 @@ def test_a_detached_mount_keeps_its_group_until(then):
         n1.holdfast("resource", "offline", resource.name)
         assert says_that_it_is_not_released(resource)
         (user,) = n1.pids("^sleep 4242$")
-        assert f"process {user} uses it" in n1.holdfast("resource", "logs", resource.name)
+        assert (f"process {user} uses the file system"
+                in n1.holdfast("resource", "logs", resource.name))
         if then == "the lease ends":
             due = lose_lease(n1)
             wait_for(lambda: not disk.is_claimed_by(n1.machine), "the disk is free",

@@ -197,7 +197,7 @@ def test_a_saved_guest_goes_on_elsewhere_but_never_from_an_old_state(nodes, vm):
     vm.offline("turn-off")
     saved.write_bytes(old)  # As a former owner would that was frozen just before its rename.
     vm.file("*.ran").with_suffix(".saving").write_bytes(old)  # Whole, but never committed.
-    assert "its save was interrupted" in vm.loses_its_memory()
+    assert "saving the guest was interrupted" in vm.loses_its_memory()
     assert vm.boots() == 2 and vm.states() == []
 
 

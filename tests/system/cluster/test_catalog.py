@@ -127,7 +127,7 @@ def test_a_long_wait_and_a_short_budget_are_told(site):
     told = site.create("n1", "filesystem")[2].stderr
     assert "the group waits" in told and "StopTimeout" not in told
     short = site.run("n1", "resource", "set", name, "TerminateBudget=5s")
-    assert short.returncode == 0 and "may still run there" in short.stderr
+    assert short.returncode == 0 and "may still run on that node" in short.stderr
     assert site.run("n1", "resource", "set", name, "TerminateBudget=5min").stderr == ""
 
 

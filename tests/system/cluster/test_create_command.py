@@ -111,7 +111,7 @@ def test_who_joined_and_lost_its_folder_is_told_of_by_those_that_it_asks():
         empty(c, "n3")
         c.script("start", "--no-wait", "n3")
         remedy = "`holdfast node join --replace`"
-        wait_for(lambda: any(f"its data directory is empty: run {remedy} there" in
+        wait_for(lambda: any(f"the node's data directory is empty: run {remedy} there" in
                              c.cli(name, "cluster", "status").stdout for name in ("n1", "n2")),
                  DEADLINE)
         wait_for_log(c.dir / "n3" / "log", f"has lost the directory, run {remedy}")

@@ -209,7 +209,7 @@ def test_a_disk_is_told_to_be_full_before_the_log_waits_for_it(cluster):
     assert trouble(other) is None
     cluster.disk([victim], "full")
     text = wait_for(lambda: trouble(other), 60)
-    assert "its disk is full" in text and str(cluster.dir / victim) in text, text
+    assert "the node's disk is full" in text and str(cluster.dir / victim) in text, text
     assert wait_for(lambda: trouble(victim), 60) == text
     assert not is_behind(cluster, other, victim)
     cluster.disk([victim], "ok")

@@ -43,7 +43,7 @@ def test_a_frozen_node_and_one_whose_daemon_was_dead_say_so():
         for what in ("g", owner):
             text = c.cli(other, "why", what).stdout
             assert f"{owner} lost its lease: no renewal arrived for" in text, text
-            assert f"its daemon or monitor was frozen, for {lapse['ms']} ms" in text, text
+            assert f"holdfastd or holdfast-monitor was frozen, for {lapse['ms']} ms" in text, text
         events = c.cli(other, "--json", "events").stdout
         assert "lapse-frozen" in events
         c.wait_daemon(owner)

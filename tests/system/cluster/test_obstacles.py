@@ -96,4 +96,4 @@ def test_a_failed_drain_tells_of_a_group_that_came_back():
               "ReadyCommand=[ $HOLDFAST_NODE = n1 ]")
         c.cli("n1", "group", "online", "g", "--node", "n1", "--wait")
         said = refused(c, "node", "pause", "n1", "--drain", "--remain", "--wait")
-        assert "g stays: its last move failed, and was rolled back" in said, said
+        assert "g stays: the group's last move failed, and was rolled back" in said, said

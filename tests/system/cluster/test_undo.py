@@ -89,14 +89,14 @@ def test_the_budget_is_waited_for_where_no_stop_command_could_run(folder, killed
         for file in killed:
             os.kill(int((c.dir / first / file).read_text()), signal.SIGKILL)
         other = next(n for n in c.names if n != first)
-        wait_for(lambda: "its monitor was killed, so no StopCommand has run"
+        wait_for(lambda: "the node's monitor was killed, so no StopCommand has run"
                  in c.cli(other, "cluster", "status").stdout)
         wait_for((folder / "clash").exists)  # Nobody has taken the link away.
         assert (folder / "clash").stat().st_mtime - killed_at >= 3
         wait_for(lambda: c.json(other, "node", "show", first)["state"] == "Paused")
         wait_for(lambda: c.json(other, "node", "show", first)["trouble"] is None)
         if "pid" not in killed:  # A new daemon cannot tell what has ended the former life.
-            assert "reports that its monitor was killed" in c.cli(other, "why", first).stdout
+            assert "reports that holdfast-monitor was killed" in c.cli(other, "why", first).stdout
 
 
 def test_the_budget_is_waited_for_if_the_second_guardian_is_killed_too(folder):
@@ -124,7 +124,7 @@ def test_a_node_whose_monitor_hangs_loses_its_groups_and_stays_down_until_that_a
             wait_for(lambda: [n["state"] for n in c.json("n1", "node", "list")]
                      == ["Up", "Down", "Down"])
             wait_for(lambda: c.cli("n1", "cluster", "status").stdout
-                     .count("its monitor does not answer") == 2)
+                     .count("the node's monitor does not answer") == 2)
             assert "check the network" not in c.cli("n1", "cluster", "status").stdout
         finally:
             os.kill(hung[0], signal.SIGCONT)

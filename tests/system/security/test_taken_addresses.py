@@ -19,7 +19,8 @@ def test_a_founder_that_has_never_been_up_is_invited_and_votes():
         s.wait_until_up("n1", "n2")
         join(s, "n3")
         wait_for(lambda: "node n3 becomes a voter" in s.log("n1") + s.log("n2"))
-        assert "is removed: it is an initial member that has never" in s.log("n1") + s.log("n2")
+        assert ("is removed: the node is an initial member that has never"
+                in s.log("n1") + s.log("n2"))
 
 
 def test_a_node_joins_at_the_address_that_a_member_has_left():

@@ -205,7 +205,7 @@ class Tour(Visitor):
         self.confirm("Resume n3")
         self.see("files", "n3")
         page.press("files", within="#places")
-        page.wait_text("It is on n3 because it failed back", within=DIALOG)
+        page.wait_text("It is on n3 because the group failed back", within=DIALOG)
         self.close_dialogs()
 
     def watches_the_owner_die(self):

@@ -419,7 +419,7 @@ Test(attention_group, a_queued_operation_says_what_it_waits_for)
                                      .name = "db",
                                      .operate.flags = GROUP_MOVE_QUEUE_ENABLED});
     care_expect(&t, "group-queued:waits-for-lock",
-                "group db: its operation is queued: it waits until a resource is unlocked");
+                "group db: its operation is queued: the group waits until a resource is unlocked");
 }
 
 Test(attention_group, resources_in_maintenance_are_one_item)

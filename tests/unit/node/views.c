@@ -551,9 +551,9 @@ Test(views, a_group_is_as_it_is_for_reasons_that_are_true_of_it)
     apply(&t, &(struct command){.kind = COMMAND_RESOURCE_CREATE,
                                 .name = "x",
                                 .settings = {.group = "g", .type = "Dummy"}});
-    expect_reason(&t, "PartialOnline", "a resource was created in it");
+    expect_reason(&t, "PartialOnline", "a resource was created in the group");
     apply(&t, &(struct command){.kind = COMMAND_RESOURCE_DELETE, .name = "x"});
-    expect_reason(&t, "Online", "one of its resources was deleted");
+    expect_reason(&t, "Online", "one of the group's resources was deleted");
     stage_teardown(&t);
 }
 
