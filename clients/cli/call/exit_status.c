@@ -90,7 +90,7 @@ static const char *advice_for_command(struct cli *cli, const struct call_outcome
                             "start nodes or fix the network to restore quorum; `holdfast cluster "
                             "status --stale` names the missing nodes%s",
                             (c->options & OPTION_BIT(STALE)) != 0
-                                ? "; `--stale` shows what this node last knew"
+                                ? "; `--stale` shows this node's last known state"
                                 : "");
     case ERROR_INVALID_PARAMETER:
         if (c->verb == NULL || (strcmp(c->noun, "resource") == 0 && c->rest == REST_SETTINGS))
