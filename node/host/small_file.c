@@ -48,7 +48,9 @@ char *small_file_read(const char *dir, const char *name)
 {
     char *path = xasprintf("%s/%s", dir, name);
     char line[1024] = "";
-    int error = file_find_line(path, "", line, sizeof line) || errno == ENODATA ? 0 : errno;
+    bool found = file_find_line(path, "", line, sizeof line);
+    /* An empty file, or a directory in its place, is damage: another attempt would not help. */
+    int error = found || errno == ENODATA || errno == EISDIR ? 0 : errno;
     char *text = error == ENOENT ? NULL : xstrdup(error == 0 ? line : "");
 
     free(path);

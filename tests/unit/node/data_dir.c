@@ -150,9 +150,9 @@ Test(data_dir, a_read_error_is_not_taken_for_damage)
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
         snprintf(path, sizeof path, "%s/%s", dir, names[i]);
         unlink(path);
-        cr_assert_eq(mkdir(path, 0700), 0); /* It can be opened, but not read. */
+        cr_assert_eq(symlink(path, path), 0); /* Not even root can read a loop. */
         expect_refused(ERROR_IO_DEVICE, "cannot read");
-        cr_assert_eq(rmdir(path), 0);
+        cr_assert_eq(unlink(path), 0);
     }
 }
 
