@@ -210,10 +210,11 @@ static int check_operand(struct cli *cli)
 {
     const struct command *command = cli->command;
     const char *what = command->operand == WORD_NEW_RESOURCE ? "GROUP/NAME"
-                       : command->operand == WORD_INVITATION ? "an invited name, or an id"
-                       : command->operand == WORD_FILE       ? "a file, or - for standard input"
-                       : command->operand == WORD_OPERATION  ? "an operation id"
-                                                             : "a name";
+                       : command->operand == WORD_INVITATION
+                           ? "the name of an invited node or user, or an invitation id"
+                       : command->operand == WORD_FILE      ? "a file, or - for standard input"
+                       : command->operand == WORD_OPERATION ? "an operation id"
+                                                            : "a name";
     const char *slash;
 
     if (command->operand == WORD_NONE) {

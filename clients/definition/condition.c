@@ -80,7 +80,8 @@ static bool refuse_changed(struct remote *r, const struct planned *p, const char
                            const char *what, uint64_t index)
 {
     r->refuse(r, planned_place(r->arena, p, key), ERROR_REVISION_MISMATCH,
-              arena_printf(r->arena, "%s at index %" PRIu64 ", after the plan of index %" PRIu64,
+              arena_printf(r->arena,
+                           "%s at index %" PRIu64 ", after the plan was made at index %" PRIu64,
                            what, index, p->approved_index),
               "run `holdfast plan` again, and review the changes");
     return false;
@@ -164,7 +165,8 @@ bool conditions_check(struct remote *r, const struct planned *p,
     if (p->approved_index > p->index) {
         r->refuse(r, NULL, ERROR_REVISION_MISMATCH,
                   arena_printf(r->arena,
-                               "no plan has index %" PRIu64 ": the cluster is at %" PRIu64,
+                               "no plan has index %" PRIu64
+                               ": the cluster is only at index %" PRIu64,
                                p->approved_index, p->index),
                   "run `holdfast plan` again, against this cluster");
         return false;

@@ -198,7 +198,8 @@ static bool read_type(struct reading *r, struct entry *e, const struct value *ta
     if (value == NULL || !entry_property_info(e, e->type->shorthand_property, &info))
         return true;
     if (tree_find(table, info.name).type != VALUE_NIL)
-        return REFUSE(r, key, "give the value in the type or in the property, not both",
+        return REFUSE(r, key,
+                      "give the value in the type's name or as a separate property, not both",
                       "type %s sets %s already", name, info.name);
     if (value[0] != '\0')
         tree_put(r->arena, &e->properties, info.name, tree_text(value));

@@ -52,7 +52,7 @@ bool planned_make(struct remote *r, struct planned *p, bool deletes)
     if (p->toml.root.type != VALUE_MAP || p->toml.root.len == 0) {
         /* Most likely the command that was to write the text has failed. */
         r->refuse(r, p->path, ERROR_INVALID_DATA, "the file defines nothing",
-                  "`holdfast export` writes a definition to begin with");
+                  "`holdfast export` writes a definition that you can use as a starting point");
         return false;
     }
     if (!answers_for_plan(r, &p->toml.root, &answers))

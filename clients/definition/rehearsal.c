@@ -113,7 +113,8 @@ static bool report_culprit(struct remote *r, const struct planned *p, struct par
     }
     bool ok = run(r, part, refused, step_about(r, p, part->items[refused - 1]), a, &answer);
     if (ok)
-        r->refuse(r, p->path, ERROR_RETRY, "the cluster has changed meanwhile", "try again");
+        r->refuse(r, p->path, ERROR_RETRY, "the cluster has changed during the dry run",
+                  "try again");
     return false;
 }
 

@@ -124,7 +124,7 @@ static bool plan_network(struct planner *p, const struct entry *want)
 
     if (have == NULL)
         return definition_refuse(p->fault, want->name,
-                                 arena_printf(p->arena, "no node is in a network %s",
+                                 arena_printf(p->arena, "no node has an interface in network %s",
                                               want->subnet != NULL ? want->subnet : want->name),
                                  "give the network a subnet from `holdfast network list`, or "
                                  "remove it from the definition");

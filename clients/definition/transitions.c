@@ -76,5 +76,6 @@ void transitions_finish(struct arena *a, struct planned *p)
     arena_release(&scratch);
     if (p->lacks_transitions)
         tree_append(a, &p->warnings,
-                    tree_text("more resources start or stop than a dry run can list"));
+                    tree_text("the plan's list is incomplete: more resources start or stop than a "
+                              "dry run can list"));
 }

@@ -267,8 +267,9 @@ static char *refusal(const struct visit *v, uint32_t code)
                          "cluster is gone, remove the directory",
                          v->where, folder);
     if (v->distrust != NULL)
-        return xasprintf("the CA of the login in %s does not validate %s: %s", folder, v->where,
-                         v->distrust);
+        return xasprintf(
+            "the CA certificate saved with the login in %s does not validate node %s: %s", folder,
+            v->where, v->distrust);
     return xasprintf("%s presents the key %s, which the login in %s does not trust; if the cluster "
                      "was recreated, remove that directory and log in again",
                      v->where, key_id_brief(&v->seen).text, folder);

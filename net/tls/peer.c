@@ -20,7 +20,7 @@ static const char *chain_add(struct tls_chain *chain, const gnutls_datum_t *der)
         return wrong;
     if (gnutls_pubkey_import_x509(key, certificate, 0) >= 0) {
         if (!tls_public_key_is_cheap(key))
-            wrong = "a certificate's key is not ECDSA, EdDSA or usual RSA of at most 8192 bits";
+            wrong = "a certificate's key is not ECDSA, EdDSA or standard RSA of at most 8192 bits";
         else if (chain->len > 1 || tls_public_key_id(key, &chain->key) >= 0)
             wrong = NULL;
     }

@@ -64,8 +64,9 @@ static const struct {
 } advice_by_reason[] = {
     {"refused-by-peer", refused_node_remedy},
     {"runs-on-node", "first move its group to another node: holdfast group move GROUP"},
-    {"awaits-fencing", "repeat this when the wait is over: `holdfast cluster status` shows what "
-                       "the node's groups are waiting for"},
+    {"awaits-fencing",
+     "repeat the command when the wait is over: `holdfast cluster status` shows what "
+     "the node's groups are waiting for"},
     {"node-cant-host-resource", "choose another node: this one is a witness, or has a group with "
                                 "the same AntiAffinityClassNames"},
 };

@@ -71,7 +71,7 @@ static bool find_in_resources(struct arena *a, const struct value *group, bool r
                 a, "`holdfast resource owners %s add %s`", shell_operand(name).text,
                 name[0] == '-' ? shell_word(o->node).text : shell_operand(o->node).text);
         } else if (refusals && value_has_str(value_get_array(r, "refused"), o->node)) {
-            o->text = arena_printf(a, "is where %s could not come online", name);
+            o->text = arena_printf(a, "is the node where %s could not come online", name);
             o->remedy = blockers_refusal_remedy(a, text_field(a, group, "name"), name, o->node);
         }
     }

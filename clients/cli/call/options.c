@@ -177,7 +177,7 @@ static const struct {
     {OPTION_FOLLOW, "resource logs", "Keep printing new log lines."},
     {OPTION_FOLLOW, "events", "Keep printing new events."},
     {OPTION_LIMIT, "events", "Show only the last N events."},
-    {OPTION_LIMIT, "stories", "Show only the last N stories."},
+    {OPTION_LIMIT, "stories", "Show only the last N stories (events grouped by cause)."},
     {OPTION_VERBOSE, "events,replay",
      "Also show each event's command, author and candidate nodes."},
     {OPTION_VERBOSE, "what-if", "Also show the candidate nodes for each placement."},

@@ -33,10 +33,11 @@ const char *replica_services(struct arena *a, const struct value *copy)
     uint64_t ended_ms = value_number(copy, "ended_by_ms");
 
     if (replica_runs_services(copy))
-        return arena_printf(a,
-                            "node %s itself still runs services: it stops them when its lease "
-                            "expires, which may take their TerminateBudget",
-                            node);
+        return arena_printf(
+            a,
+            "node %s itself still runs services: it stops them when its lease "
+            "expires, which may take their TerminateBudget (the time allowed for a forced stop)",
+            node);
     if (!value_is_true(copy, "had_services"))
         return arena_printf(a, "node %s itself runs no services", node);
     return ended_ms == 0 ? arena_printf(a, "node %s itself has stopped its services", node)

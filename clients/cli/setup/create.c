@@ -272,7 +272,7 @@ static int show(struct join *j, const struct choice *c)
         fprintf(out, "%s: open: anyone who can reach %s has full access\n", j->about, j->address);
     fprintf(out, "%s:\n  %s\n",
             address_parse(j->address, 0, &own) == 0 && address_is_loopback(&own)
-                ? "With this address, only nodes on this same machine can join"
+                ? "With this loopback address, only nodes on this same machine can join"
             : is_open ? "Next, on each other machine"
                       : "Next, run this here for each additional node",
             next);

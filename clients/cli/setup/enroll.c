@@ -84,7 +84,8 @@ int visit_take_token(struct visit *v, const struct token *token)
     uint32_t code = proof_derive(token->secret, sizeof token->secret, &v->credential.keys);
 
     if (code != 0) {
-        cli_report(v->cli, v->about, code, "this machine's GnuTLS forbids Ed25519", NULL);
+        cli_report(v->cli, v->about, code,
+                   "this machine's GnuTLS forbids Ed25519, which invitation tokens need", NULL);
         return CLI_FAILED;
     }
     v->credential.kind = PROOF_TOKEN;

@@ -156,7 +156,7 @@ static int check_cluster(struct join *j)
                                 "%s did not send the settings for a new node: it runs an older "
                                 "version, or is not a cluster node",
                                 j->seed),
-                   "name a member that is upgraded already");
+                   "give the HOST:PORT of a member that is upgraded already");
         return CLI_FAILED;
     }
     if (j->cluster != NULL && !name_equal(j->cluster, cluster) &&

@@ -249,7 +249,7 @@ static int differs(struct join *j, const char *key, const char *is, const char *
 
     cli_report(j->cli, "node join", ERROR_ALREADY_EXISTS,
                arena_printf(a, "%s says %s = %s, not %s", j->config, key, is, wanted),
-               "omit the option, use another --config file, or edit the file");
+               "omit the conflicting option, use another --config file, or edit the file");
     return CLI_FAILED;
 }
 
@@ -330,7 +330,7 @@ static int no_seed(const struct join *j)
         j->cli,
         "no cluster to join: give the token from `holdfast node invite`, or HOST:PORT of a "
         "member%s",
-        j->file_exists ? ": the file names no other node"
+        j->file_exists ? ": the configuration file names no other node"
                        : "; if there is no cluster yet, create one with `holdfast cluster create`");
 }
 

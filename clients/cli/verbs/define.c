@@ -158,7 +158,8 @@ int run_plan(struct cli *cli)
         plan_print(cli, &p);
     if (!cli_has(cli, OPTION_JSON) && p.plan.step_count > 0 && p.index != 0)
         fprintf(cli->io->out,
-                "to apply this plan only if nothing has changed: --index %" PRIu64 "\n", p.index);
+                "to apply this plan only if nothing has changed, add --index %" PRIu64 "\n",
+                p.index);
     if (!cli_has(cli, OPTION_JSON))
         plan_print_warnings(cli, &p);
     return p.plan.difference_count > 0 ? CLI_DIFFERS : CLI_DONE;

@@ -121,7 +121,7 @@ int run_fence_delete(struct cli *cli)
 
 int run_fence_confirm(struct cli *cli)
 {
-    return change_named(cli, "fence.confirm", "node", "treated as off from now on");
+    return change_named(cli, "fence.confirm", "node", "treated as powered off from now on");
 }
 
 /* NODE N [DEVICE[:OUTLET],...] */

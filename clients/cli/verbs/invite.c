@@ -135,7 +135,7 @@ static void warn_of_replaced(const struct invite *v)
         fprintf(v->cli->io->err, "! the earlier token for %s is no longer valid\n", name);
     if (v->user != NULL)
         fprintf(v->cli->io->err,
-                "! %s exists, with %s access: the login replaces that user's key. For a second "
+                "! %s exists, with %s access: a new login replaces that user's key. For a second "
                 "machine, invite another name\n",
                 name, text_field(a, v->user, "access"));
 }

@@ -188,7 +188,9 @@ int run_logout(struct cli *cli)
         return remove_login(cli, l);
     if (l != NULL) /* A key that a CA has certified cannot be regenerated. */
         cli_report(cli, "logout", ERROR_NOT_SUPPORTED,
-                   arena_printf(a, "the key in %s has a certificate from a CA, and was not removed",
+                   arena_printf(a,
+                                "the key in %s has a certificate from a CA, and was not removed, "
+                                "since a new login cannot recreate it",
                                 l->folder),
                    "move that directory away manually");
     else

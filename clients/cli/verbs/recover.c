@@ -64,7 +64,7 @@ static void show_survey(const struct cli *cli, const struct value *survey, uint6
             text_field(a, survey, "node"), (unsigned long long)epoch);
     fprintf(out, "this node's Raft log ends with entry %llu of term %s\n", (unsigned long long)last,
             text_field(a, survey, "last_term"));
-    fprintf(out, "the last command in the Raft log is %s, from %s (%s), with %s\n",
+    fprintf(out, "the last command in the Raft log has index %s, from %s (%s), with %s\n",
             text_field(a, survey, "index"), text_time(a, stamp_ms),
             text_ago(a, clock_wall_ms(), stamp_ms), text_group_count(a, survey));
     if (last == known + 1)

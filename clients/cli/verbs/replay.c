@@ -137,7 +137,7 @@ int run_replay(struct cli *cli)
     cli->outdated = value_get(past, "quorum") != NULL && !value_is_true(past, "quorum");
     if (cli->outdated)
         fputs("NO QUORUM at the requested time, so no services ran: this is the last state before "
-              "the loss\n",
+              "the loss of quorum\n",
               out);
     fputc('\n', out);
     show_node_table(cli, a, value_get_array(past, "nodes"));

@@ -26,7 +26,7 @@ enum {
     RECONNECT_MS = 500,
 };
 
-const char feed_too_old[] = "this node's holdfastd is too old to be watched";
+const char feed_too_old[] = "this node's holdfastd is too old for `holdfast watch`";
 
 struct feed {
     struct cli *cli;

@@ -44,7 +44,8 @@ int run_stories(struct cli *cli)
     if (cli->rest_count > 1)
         return cli_usage(cli, "unexpected argument `%s` after `%s`", cli->rest[1], cli->rest[0]);
     if (word != NULL && (!scan_u64(&word, &id) || *word != '\0'))
-        return cli_usage(cli, "`%s` is not a story id", cli->rest[0]);
+        return cli_usage(cli, "`%s` is not a story id; `holdfast stories` lists them",
+                         cli->rest[0]);
     call_init(&call, word != NULL ? "stories.get" : "stories.list", false);
     if (word != NULL)
         call_uint(&call, "id", id);

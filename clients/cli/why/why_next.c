@@ -85,7 +85,7 @@ static void plan_group(struct story *s)
                      : "the group reaches the front of the start queue, and starts");
     plan_add(s, s->group, "failback_at_ms", "the group may fail back to a preferred node");
     plan_add(s, s->group, "refusals_until_ms",
-             "nodes where the group failed to start are no longer ranked last");
+             "nodes where the group failed to start are no longer ranked last for its placement");
     for (uint32_t i = 0; resources != NULL && i < resources->len; i++) {
         const struct value *r = &resources->items[i];
         const char *name = text_field(s->a, r, "name");

@@ -242,7 +242,8 @@ static void print_refusals(const struct story *s, const struct value *r)
             "there.\n",
             refused);
     if (value_number(s->group, "refusals_until_ms") != 0)
-        fputs("    A start is still tried there if no other node is left.\n", s->out);
+        fputs("    A start is still tried there if no other node is left to take the group.\n",
+              s->out);
     fprintf(s->out, "    To fix: %s.\n",
             blockers_refusal_remedy(s->a, text_field(s->a, s->group, "name"),
                                     text_field(s->a, r, "name"), refused));

@@ -28,7 +28,7 @@ static const char *system_text(DWORD id)
         {E_ABORT, "the operation was aborted"},
         {E_FAIL, "unspecified error"},
         {E_UNEXPECTED, "unexpected failure"},
-        {E_PENDING, "the data is not there yet"},
+        {E_PENDING, "the data is not available yet"},
     };
 
     for (size_t i = 0; i < ARRAYSIZE(results); i++) {

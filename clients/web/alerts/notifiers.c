@@ -42,7 +42,7 @@ static void take_file(struct programs *p, const char *path, struct arena *a)
     else if ((st.st_mode & S_IWOTH) != 0)
         fault = "the program is world-writable (chmod o-w)";
     else if (p->count == PROGRAMS_MAX)
-        fault = arena_printf(a, "only the first %d programs are run", PROGRAMS_MAX);
+        fault = arena_printf(a, "only the first %d alert programs are run", PROGRAMS_MAX);
     else
         p->paths[p->count++] = path;
     if (fault != NULL && p->skipped == NULL)

@@ -54,7 +54,7 @@ static uint32_t ask_quorum(struct changes *c, struct arena *a, const char **ret_
     if (code != 0)
         return code;
     if (value_get(v, "copy") == NULL) {
-        *ret_message = "the daemon is older than holdfast-web: restart it";
+        *ret_message = "the daemon is older than holdfast-web: restart holdfastd";
         return ERROR_INVALID_FUNCTION;
     }
     bool quorum = value_is_true(value_get(v, "copy"), "quorum");

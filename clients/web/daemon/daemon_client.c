@@ -129,7 +129,7 @@ uint32_t link_assume(struct client *c, const struct visitor *v, struct arena *a,
         return code;
     /* Any other error of the daemon is a fault of this node, and no refusal of the web user. */
     if (code == ERROR_INVALID_FUNCTION) /* COMPAT(level 2) */
-        *ret_message = "holdfastd is older than holdfast-web: restart it";
+        *ret_message = "holdfastd is older than holdfast-web: restart holdfastd";
     else if (code == ERROR_ACCESS_DENIED)
         *ret_message = "holdfastd does not trust holdfast-web: name its user as web_user in "
                        "section [node] of holdfast.conf, and restart holdfastd";

@@ -124,7 +124,10 @@ static bool load(struct certificate *c, const char *path, const char *key_path)
     struct validity validity = validity_of(credentials);
     log_validity(validity, path);
     if (!may_replace(c->newest, validity)) {
-        log_error("web", "the previous certificate stays in use; a restart would load %s", path);
+        log_error("web",
+                  "the previous certificate stays in use; a restart would load %s, which is not "
+                  "valid now or expires sooner",
+                  path);
         gnutls_certificate_free_credentials(credentials);
         return false;
     }

@@ -197,7 +197,8 @@ bool login_require(struct exchange *x, enum role needed)
         return true;
     if (v->role != ROLE_NONE)
         r = (struct visitor_refusal){403, ERROR_ACCESS_DENIED,
-                                     arena_printf(x->arena, "this needs the role %s, and %s has %s",
+                                     arena_printf(x->arena,
+                                                  "this request needs the role %s, and %s has %s",
                                                   role_name(needed), v->name, role_name(v->role))};
     else if (r.status == 0 && session_is_elsewhere(x))
         r = (struct visitor_refusal){

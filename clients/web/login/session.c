@@ -254,7 +254,8 @@ void login_handle_session(struct exchange *x)
         log_out(x);
     } else if (strcmp(x->method, "GET") != 0) {
         http_add_header(x, "Allow", "GET, HEAD, POST, DELETE");
-        http_problem(x, 405, ERROR_NOT_SUPPORTED, "a session takes GET, POST and DELETE");
+        http_problem(x, 405, ERROR_NOT_SUPPORTED,
+                     "the session endpoint accepts only GET, POST and DELETE");
     } else if (login_require(x, ROLE_READ)) {
         answer_visitor(x);
     }

@@ -48,7 +48,7 @@ static const char *add_instruction(struct arena *a, struct proplist_builder *lis
         return NULL;
     if (v.type == VALUE_STR && proplist_add_sz(list, name, v.str) == 0)
         return NULL;
-    return "a string or a number of 32 bits, under the name of a type";
+    return "a string or a 32-bit number, keyed by the name of a resource type";
 }
 
 static bool decode_instructions(struct rest *r, struct value *v)

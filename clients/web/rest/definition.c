@@ -88,7 +88,7 @@ static bool plan_body(struct rest *r, struct remote *remote, struct planned *ret
     *ret = (struct planned){.path = "the body", .approved_index = r->expect, .toml.root = *r->body};
     ret->risk_running_twice = value_is_true(&r->options, "risk_running_twice");
     if (!is_plain(r->body))
-        return REST_REFUSE(r, "a definition has no null, and no NUL in a string");
+        return REST_REFUSE(r, "a definition may contain no null, and no NUL in a string");
     return (!rest_body_is_toml(r) || read_toml(r, remote, ret)) &&
            rest_claim_plan(r, &ret->toml.root) &&
            planned_make(remote, ret, value_is_true(&r->options, "delete"));

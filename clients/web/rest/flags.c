@@ -13,12 +13,13 @@ static const struct measure_word fence_actions[] = {{"off", 1}, {"reboot", 2}, {
     SWITCH(call, "ignore_locked", 0x1, "Proceed even if a resource is locked.")
 #define IGNORE_AFFINITY(call, bit) \
     SWITCH(call, "ignore_affinity", bit, "Ignore anti-affinity rules.")
-#define BEST_NODE(call, bit) SWITCH(call, "best_node", bit, "Let placement choose the node.")
+#define BEST_NODE(call, bit) SWITCH(call, "best_node", bit, "Let the cluster choose the best node.")
 #define TEMPORARY(call, bit) SWITCH(call, "temporary", bit, "Do not change the desired state.")
 
 static const struct named_flag flags_of_calls[] = {
     SWITCH("node.pause", "remain", 0x1, "With `drain`: groups that cannot move keep running."),
-    SWITCH("node.pause", "avoid", 0x2, "Place groups there only if no other node can take them."),
+    SWITCH("node.pause", "avoid", 0x2,
+           "Place groups on this node only if no other node can take them."),
     SWITCH("node.pause", "retry", 0x4, "With `drain`: retry moves that fail."),
     {"node.resume", "failback", 0, failbacks,
      "Which groups come back: none (the default), all that were drained, or by AutoFailbackType."},
