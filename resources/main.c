@@ -217,7 +217,8 @@ static int serve(const struct options *o, struct monitor_files *files, int ready
     uv_signal_start(&hangup, on_hangup, SIGHUP);
     uv_unref((uv_handle_t *)&hangup); /* The signal handle does not keep the loop running. */
     monitor_files_open(files, &loop);
-    log_info("monitor", "serving node %s in %s, process %d", o->node, o->dir, (int)getpid());
+    log_info("monitor", "monitor started, serving node %s in %s, process %d", o->node, o->dir,
+             (int)getpid());
     if (ready_fd >= 0) {
         if (write(ready_fd, "", 1) != 1)
             log_warn("monitor",
@@ -276,7 +277,7 @@ int main(int argc, char **argv)
         goto free_dir;
     }
     if (chdir("/") != 0)
-        log_warn("monitor", "cannot change to /: %s", strerror(errno));
+        log_warn("monitor", "cannot change the working directory to /: %s", strerror(errno));
     rc = serve(&o, &files, ready_fd);
 
 free_dir:

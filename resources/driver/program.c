@@ -191,7 +191,8 @@ const char *program_describe(const struct program_result *r, struct arena *a)
     if (r->error != 0)
         return arena_printf(a, "cannot be run: %s", strerror(r->error));
     if (r->overtaken)
-        return "was killed: the lease expired, and too little TerminateBudget remains";
+        return "was killed: the lease expired, and too little TerminateBudget remains for it to "
+               "finish";
     if (r->timed_out)
         return "timed out";
     if (r->signal != 0)

@@ -103,14 +103,15 @@ uint32_t driver_order_stop(int fd, uint64_t offset, const struct handler_context
 
     if (!find_instruction(c, instructions, len, &a, &instruction)) {
         code = ERROR_INVALID_DATA;
-        *ret_why = "the resource got a default stop: its stop instruction cannot be read";
+        *ret_why =
+            "the resource was stopped in the default way: its stop instruction cannot be read";
     } else if (instruction.type == VALUE_NIL && preset != NULL) {
         instruction = *preset;
     }
     if (!write_stop(fd, offset, c, c->newest, &instruction)) {
         code = ERROR_DISK_FULL;
         *ret_why = "the resource was stopped with the property values that it was started with, "
-                   "because /run is full";
+                   "not the current ones, because /run is full";
         if (!write_stop(fd, offset, c, c->properties, &instruction)) {
             *ret_why = "the resource was stopped without its stop instruction: /run is full";
             /* This one fits into the reserved space. */

@@ -89,7 +89,7 @@ static void on_feed(uv_timer_t *timer)
     }
     if (rc == 0) {
         if (v->starving)
-            log_info("fence", "the watchdog is fed again");
+            log_info("fence", "the watchdog is fed again, so the pending reset is cancelled");
         v->starving = false;
         return;
     }
@@ -129,10 +129,10 @@ static uint32_t refuse(const struct self_fencing *v, unsigned seconds, uint32_t 
                  v->watchdog.device, seconds, how, (unsigned long long)ms, enough_ms);
         return ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR;
     }
-    snprintf(
-        message, size,
-        "the node's lease is about to expire: the watchdog %s could not reset the node in time",
-        v->watchdog.device);
+    snprintf(message, size,
+             "the node's lease is about to expire: the watchdog %s would be unable to reset the "
+             "node in time",
+             v->watchdog.device);
     return ERROR_RETRY;
 }
 

@@ -156,7 +156,7 @@ static void check_backslash(struct parser *p)
                                 "part of this value. Double the backslash, or indent the next line";
 
     if (isalnum((unsigned char)p->at[1]))
-        warn(p, "a backslash is dropped. Put the value in single quotes to keep it");
+        warn(p, "a backslash is dropped from the value. Put the value in single quotes to keep it");
     if (p->at[1] != '\n' || !looks_like_variable(p->at + 2))
         return;
     if (isalnum((unsigned char)p->at[-1])) /* A Windows path may end with a backslash. */

@@ -128,11 +128,11 @@ void realtime_enter(void)
     if (memory == 0 && priority == 0) {
         if (all_cpus_count != 0)
             log_info("monitor",
-                     "memory locked, real-time priority on %d of %d CPUs, guardian processes on "
-                     "the other CPUs",
+                     "the monitor runs with memory locked, real-time priority on %d of %d CPUs, "
+                     "guardian processes on the other CPUs",
                      all_cpus_count / 2, all_cpus_count);
         else
-            log_info("monitor", "memory locked, real-time priority");
+            log_info("monitor", "the monitor runs with memory locked, real-time priority");
         return;
     }
     if (memory == 0 && has_highest_ordinary_priority()) {

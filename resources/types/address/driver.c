@@ -297,7 +297,7 @@ static enum driver_outcome wait_until_free(struct driver *d)
                                other, address_text);
         if (is_first) {
             driver_progress(timeout_ms + probe_ms, "%s to release %s", other, address_text);
-            driver_log("%s has %s: waiting for that host to release the address", other,
+            driver_log("MAC address %s has %s: waiting for that host to release the address", other,
                        address_text);
         }
         poll(NULL, 0, CONFLICT_PAUSE_MS);

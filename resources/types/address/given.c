@@ -44,7 +44,10 @@ const char *given_address_read(const struct type *t, const struct value *propert
     struct given_address given = {.family = strchr(alone, ':') != NULL ? AF_INET6 : AF_INET};
 
     if (strchr(text, '%') != NULL)
-        return arena_printf(a, "Address %s has a zone: name the link in Interface instead", text);
+        return arena_printf(
+            a,
+            "Address %s has an IPv6 zone suffix: name the network interface in Interface instead",
+            text);
     if (inet_pton(given.family, alone, given.bytes) != 1 || !is_unicast(&given) ||
         (*slash != '\0' && (given.prefix_len = read_prefix_len(slash + 1, &given)) == 0))
         return arena_printf(a,

@@ -121,7 +121,7 @@ static bool scan_members(struct scanner *s, enum scope scope, unsigned depth)
         s->fault = member_fault(s, scope, key);
         for (size_t i = 0; i < count; i++)
             if (strcmp(keys[i], key) == 0)
-                s->fault = "an object has the same key twice; merge the two members";
+                s->fault = "a JSON object has the same key twice; merge the two entries";
         if (count < COMPARED_KEYS_MAX)
             keys[count++] = key;
         if (s->fault != NULL || !scan_value(s, scope_within(scope, key), depth))

@@ -344,7 +344,7 @@ static void serve(struct handler *h, const struct control *control, struct contr
         ret->text = "simulated failure, requested by the control code's data";
         if (!control_read_dword(control, &ret->code))
             *ret = (struct control_answer){.code = ERROR_INVALID_PARAMETER,
-                                           .text = "the data must be one DWORD"};
+                                           .text = "the control code's data must be one DWORD"};
         break;
     case DUMMY_FUNCTION_COUNT:
         for (unsigned i = 0; i < sizeof h->count; i++)

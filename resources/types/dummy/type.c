@@ -33,7 +33,7 @@ static const struct type_property properties[] = {
            "milliseconds online until a simulated failure inside the resource; 0: never",
            MS_OR_NEVER),
     NUMBER("GuestRecoverAfter", 0, UINT32_MAX,
-           "milliseconds until that embedded failure clears; 0: never", MS_OR_NEVER),
+           "milliseconds until the simulated embedded failure clears; 0: never", MS_OR_NEVER),
     SWITCH("HangOnline", 0, "1: the start hangs forever"),
     SWITCH("HangOffline", 0, "1: the stop hangs forever"),
     SWITCH("Silent", 0, "1: report no progress while starting or stopping"),

@@ -144,8 +144,8 @@ static enum driver_outcome check_others(struct driver *d, const struct mount_tab
                               driver_text(d, "Device"), m->point);
         if (is_within && m != found && (found == NULL || strcmp(m->point, point) == 0))
             return driver_say(DRIVER_NOT_HERE, ERROR_BUSY,
-                              "the mount at %s would be hidden: unmount it, or have its resource "
-                              "depend on this one",
+                              "the mount at %s would be hidden by this file system: unmount it, or "
+                              "have its resource depend on this one",
                               m->point);
     }
     return DRIVER_DONE;
@@ -212,8 +212,8 @@ static enum driver_outcome mount_device(struct driver *d, const struct source *s
     if (mount_table_read(AT_FDCWD, "/proc/self/mountinfo", &d->call, &mounts) &&
         mount_table_at(&mounts, point) != NULL && mount_table_find(&mounts, &hold) == NULL)
         return driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
-                          "mount has mounted a device other than %s at %s: correct Type, or leave "
-                          "options such as offset and sizelimit out",
+                          "the mount command mounted a device other than %s at %s: correct Type, "
+                          "or leave options such as offset and sizelimit out",
                           s->name, point);
     return DRIVER_DONE;
 }

@@ -80,12 +80,13 @@ enum driver_outcome mounting_refresh(struct driver *d, const struct source *s)
         driver_progress(UNLIMITED_MS, "LVM to refresh %s", path);
         program_run(&lvm, &r);
         if (r.error == ENOENT) /* As in a container that was given the volume. */
-            driver_log("%s is not refreshed, because lvm is not installed", path);
+            driver_log("the logical volume %s is not refreshed, because lvm is not installed",
+                       path);
         /* LVM refreshes no RAID that has lost a disk. A RAID is active on one node only, so this
          * node's mapping is current. */
         else if (r.status != 0 &&
                  block_is_on_lvm_raid(block_directory(s->device, &d->call), &d->call))
-            driver_log("%s is not refreshed; its RAID may be degraded", path);
+            driver_log("the logical volume %s is not refreshed; its RAID may be degraded", path);
         else if (r.status != 0)
             return driver_say(DRIVER_NOT_HERE, ERROR_IO_DEVICE,
                               "this node's mapping of %s may be outdated, and lvchange --refresh "

@@ -222,5 +222,5 @@ void agent_mount_end(const struct instance *in)
         }
         poll(NULL, 0, is_slow ? SLOW_PAUSE_MS : PAUSE_MS);
     }
-    driver_log("%s was unmounted by force, and is released", hold.path);
+    driver_log("%s was unmounted by force, and is no longer in use", hold.path);
 }

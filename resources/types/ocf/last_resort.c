@@ -166,6 +166,7 @@ const char *last_resort_check_stop(const struct instance *in)
         return agent_mount_release(in);
     if (is_agent(in, "VirtualDomain") && !holds_find(in->d->holds, HOLD_PROCESS, NULL) &&
         holds_find(in->d->holds, HOLD_UNDO, &undo) && find_guest(in, undo.path, &guest))
-        return "the guest's QEMU still runs after a stop that succeeded: is `config` readable?";
+        return "the guest's QEMU still runs after a stop that succeeded: is the agent's `config` "
+               "file readable?";
     return NULL;
 }

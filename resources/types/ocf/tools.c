@@ -236,7 +236,8 @@ static int ha_logger(struct call *c)
 
 static int needs_pacemaker(struct call *c)
 {
-    return refuse(c, "the agent needs Pacemaker's view of the cluster for this");
+    return refuse(c, "the agent needs Pacemaker's view of the cluster for this command, and "
+                     "Holdfast does not provide it");
 }
 
 static const struct tool {

@@ -23,7 +23,7 @@ static const struct type_property properties[] = {
     SWITCH("Validate", 1, "run validate-all before each start"),
     NUMBER("Role", 0, ROLE_UNPROMOTED, "role to run a promotable agent in",
            .measure = {.words = roles}),
-    SWITCH("WithoutNotify", 0, "allow a Role although the agent expects notifications"),
+    SWITCH("WithoutNotify", 0, "allow a Role although the agent expects clone notifications"),
     TEXTS("Environment", "extra environment variables for the agent, each NAME=VALUE",
           .assignments = true),
     CREDENTIALS,

@@ -155,8 +155,9 @@ static bool process_control(struct handler *h, const struct control *control,
 {
     if (h->plan.commands[GUARDIAN_CONTROL] != NULL)
         return control_command_start(&h->control, h->context, h->guardian, control, ret);
-    *ret =
-        control_refusal(ERROR_INVALID_FUNCTION, "the resource came online without ControlCommand");
+    *ret = control_refusal(
+        ERROR_INVALID_FUNCTION,
+        "the resource came online without ControlCommand, so it cannot handle control codes");
     return true;
 }
 

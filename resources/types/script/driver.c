@@ -149,7 +149,8 @@ static enum driver_outcome script_online(struct driver *d)
         return driver_fail(error_from_errno(errno), "cannot write cleanup record: %s",
                            strerror(errno));
     if (runs)
-        return driver_say(DRIVER_DONE, 0, "taken over: is-alive succeeded before online was run");
+        return driver_say(DRIVER_DONE, 0,
+                          "taken over: the script's is-alive found the service already running");
     return run(d, "online", "StartTimeout", &r) ? DRIVER_DONE : say(d, DRIVER_FAILED, "online", &r);
 }
 
@@ -200,7 +201,8 @@ static void script_clean_up(struct driver *d)
     if (!terminated)
         driver_log("the script's terminate %s", program_describe(&r, &d->call));
     if (run(d, "is-alive", "CheckTimeout", &r))
-        driver_log("the script's is-alive still succeeds after terminate");
+        driver_log(
+            "the script's is-alive still succeeds after terminate: the service is still running");
     else if (terminated || says_gone(d, &r))
         holds_drop(d->holds, HOLD_UNDO);
 }

@@ -134,10 +134,11 @@ enum driver_outcome companions_admit(struct companions *c, struct driver *d, str
             continue;
         manager_order(m, "ResetFailedUnit", "s", unit); /* Clears the unit's start count. */
         if (!admit(d, m->unit, &p->unit) && p->is_required)
-            return driver_fail(error_from_errno(errno),
-                               "cannot start %s along with %s (%s): depend on resource %s", unit,
-                               m->unit, errno == ENOSPC ? "too many units" : strerror(errno),
-                               roster_text(p->resource, "name"));
+            return driver_fail(
+                error_from_errno(errno),
+                "cannot start %s along with %s (%s): add a dependency on resource %s", unit,
+                m->unit, errno == ENOSPC ? "too many units" : strerror(errno),
+                roster_text(p->resource, "name"));
     }
     return DRIVER_DONE;
 }

@@ -81,7 +81,7 @@ static void check(struct walk *w, struct driver *d, const struct roster *roster,
     else if (!is_due)
         forbid(p, PULLED_OFFLINE, "is set to stay offline: bring the whole group online");
     else if (*type_get_strings(d->type, value_get(r, "properties"), "Secrets", w->arena) != NULL)
-        forbid(p, PULLED_LATER, "has Secrets, so it must start first: depend on it");
+        forbid(p, PULLED_LATER, "has Secrets, so it must start first: add a dependency on it");
 }
 
 static bool starts_along(const struct walk *w, const struct value *resource)

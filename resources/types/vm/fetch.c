@@ -20,7 +20,7 @@ static bool find_copy(struct guest *copy, uint64_t ticket, char error[CONNECTION
     await.domain = copy->domain = virDomainLookupByName(copy->connection, copy->name);
     if (copy->domain != NULL)
         transfer_run(&await, error);
-    snprintf(error, CONNECTION_ERROR_BYTES, "the guest is no longer there");
+    snprintf(error, CONNECTION_ERROR_BYTES, "the guest is no longer on that node");
     return copy->domain != NULL && guest_has_ticket(copy, ticket);
 }
 
@@ -35,8 +35,8 @@ static enum driver_outcome save_copy(struct guest *copy, const char *saving,
 
     if (guest_state(copy, NULL) == VIR_DOMAIN_RUNNING)
         return driver_say(DRIVER_NOT_HERE, ERROR_INVALID_STATE,
-                          "the guest runs at %s, where somebody has resumed it after its live "
-                          "migration; bring the group online on that node",
+                          "the guest runs on the host %s, where somebody has resumed it after its "
+                          "live migration; bring the group online on that node",
                           copy->uri);
     guest_activate_disks(copy);
     if (transfer_run(&save, error) == TRANSFER_DONE || guest_state(copy, NULL) != VIR_DOMAIN_PAUSED)
@@ -80,8 +80,11 @@ enum driver_outcome fetch_migrated(struct resumption *r)
     files[STATE_SAVED].path = state_path(s, STATE_SAVED, 0);
     driver_progress(STATE_SYNC_MS, "the disk of %s", s->dir);
     if (!state_commit(s, saving, files[STATE_SAVED].path))
-        return driver_fail(error_from_errno(errno), "cannot complete %s: %s; the state is kept",
-                           saving, strerror(errno));
-    driver_log("saved the paused guest at %s, the destination of its live migration", copy.uri);
+        return driver_fail(error_from_errno(errno),
+                           "cannot finalize the state file %s: %s; the state is kept", saving,
+                           strerror(errno));
+    driver_log("saved the paused guest at %s, the destination host of its live migration, in order "
+               "to restore it on this node",
+               copy.uri);
     return DRIVER_DONE;
 }

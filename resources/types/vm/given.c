@@ -16,8 +16,8 @@ const char *given_local_uri_fault(const char *text, struct arena *a)
     (void)a;
     if (strncmp(text, "qemu:///system", 14) == 0 || strncmp(text, "qemu+unix:///system", 19) == 0)
         return NULL;
-    return "give qemu:///system or qemu+unix:///system?socket=PATH: a node can stop only local "
-           "guests in time";
+    return "give qemu:///system or qemu+unix:///system?socket=PATH: a node could not stop a remote "
+           "guest in time when its lease expires";
 }
 
 const char *given_migration_uri_fault(const char *text, struct arena *a)
@@ -25,6 +25,6 @@ const char *given_migration_uri_fault(const char *text, struct arena *a)
     (void)a;
     for (const char *at = strchr(text, '{'); at != NULL; at = strchr(at + 1, '{'))
         if (strncmp(at, "{node}", 6) != 0 && strncmp(at, "{host}", 6) != 0)
-            return "only {node} and {host} are replaced";
+            return "unknown placeholder: only {node} and {host} are replaced";
     return NULL;
 }

@@ -37,7 +37,7 @@ static bool attempt(virDomainPtr domain)
         return true;
     clock_gettime(CLOCK_REALTIME, &now);
     if (virDomainSetTime(domain, now.tv_sec, (unsigned)now.tv_nsec, 0) == 0)
-        driver_log("set the guest's clock, which had stood still");
+        driver_log("set the guest's clock, which had stood still while the guest was not running");
     else if (virGetLastErrorCode() == VIR_ERR_ARGUMENT_UNSUPPORTED)
         driver_log("the guest's clock has stood still, and there is no guest agent to set it");
     else

@@ -127,13 +127,14 @@ static void compare(struct keeper *k, const struct devices *devices, const struc
     if (devices->definition == NULL)
         f->risk = "the guest's definition is missing or malformed, so it could not boot here again";
     else if (overlay != NULL)
-        f->risk = arena_printf(&f->arena,
-                               "the next boot would lose the data in %s, because the guest's "
-                               "definition names its backing file again; correct the definition",
-                               overlay);
+        f->risk =
+            arena_printf(&f->arena,
+                         "the next boot would lose the data in %s, because the guest's definition "
+                         "names that overlay's backing file instead; correct the definition",
+                         overlay);
     else if (k->state_path[0] == '\0' && devices_have_changed(devices, k->given[0] == '/'))
-        f->risk = "the guest's devices were changed, and another node would boot it as it is "
-                  "defined there; set StatePath, and restart the resource";
+        f->risk = "the guest's devices were changed, and another node would boot it without these "
+                  "changes; set StatePath, and restart the resource";
     else if (unkept != NULL)
         f->risk = arena_printf(&f->arena,
                                "the next boot would undo a change of <%s> in the running guest; "

@@ -185,9 +185,10 @@ enum driver_outcome launch_paused(const struct launch *l, const char *saved)
                               : fail_to_create(l, TRANSFER_FAILED, saved, virGetLastErrorMessage());
     }
     if (l->unread != NULL)
-        return driver_say(DRIVER_NOT_HERE, ERROR_INVALID_DATA,
-                          "%s; remove it if the definition lists the guest's current disks",
-                          l->unread);
+        return driver_say(
+            DRIVER_NOT_HERE, ERROR_INVALID_DATA,
+            "%s; remove that file if the libvirt definition lists the guest's current disks",
+            l->unread);
     domain = devices_apply(&l->devices, &changes);
     if (domain == NULL)
         return driver_say(DRIVER_NOT_HERE, ERROR_NOT_FOUND,

@@ -77,7 +77,7 @@ static const char *loss_in(const struct state *s, const struct state_files *file
         {STATE_STOPPING, "the guest was killed before its state was saved or migrated"},
         {STATE_SAVING, "saving the guest was interrupted"},
         {STATE_RESUMING, "the guest was killed while it was being resumed"},
-        {STATE_ASIDE, "the guest's state was set aside when Domain named another guest"},
+        {STATE_ASIDE, "the guest's state was set aside when Domain was changed to another guest"},
     };
     const struct state_file *of = files->newest;
     const char *note = state_note(s, of[STATE_STOPPING].path);
@@ -185,11 +185,12 @@ static enum driver_outcome evaluate_change(struct resumption *r, const struct se
 
     for (unsigned i = 0; is_doubtful && &r->dirs[i] != r->source; i++)
         if (search->files[i].newest[STATE_RAN].token >= resumable(&r->files)->token)
-            return driver_say(DRIVER_NOWHERE, ERROR_INVALID_STATE,
-                              "%s may be older than the guest's last run with StatePath %s; remove "
-                              "it to cold boot the guest, or, if it is the last state, remove %s",
-                              resumable(&r->files)->path, r->dirs[i].dir,
-                              search->files[i].newest[STATE_RAN].path);
+            return driver_say(
+                DRIVER_NOWHERE, ERROR_INVALID_STATE,
+                "%s may be older than the guest's last run with StatePath %s; remove it to cold "
+                "boot the guest, or, if it is the newest saved state, remove %s",
+                resumable(&r->files)->path, r->dirs[i].dir,
+                search->files[i].newest[STATE_RAN].path);
     if (r->source != NULL || r->loss != NULL)
         return DRIVER_DONE;
     if (!search->is_new && r->is_known &&
@@ -286,8 +287,9 @@ static bool set_guest_aside(const struct driver *d, struct state s, const char *
         return true;
     state = resumable(&files);
     if (state != NULL || loss_in(&s, &files, 0) != NULL)
-        *loss = arena_printf(s.arena, "Domain no longer names guest %s, which was to be resumed",
-                             s.guest);
+        *loss = arena_printf(
+            s.arena, "the property Domain no longer names guest %s, which was to be resumed",
+            s.guest);
     if (state != NULL) {
         s.token = state->token;
         if (!state_commit(&s, state->path, state_path(&s, STATE_ASIDE, 0)))

@@ -139,7 +139,7 @@ static enum driver_outcome create_paused(struct start *s)
     struct qemu q;
 
     if (g->domain != NULL && virDomainHasManagedSaveImage(g->domain, 0) == 1)
-        s->from.loss = "libvirt's managed save image may have been older than its disks";
+        s->from.loss = "libvirt's managed save image may have been older than the guest's disks";
     snprintf(undo.path, sizeof undo.path, UNDO_WORDS "%s", g->name);
     if (!holds_take(d->holds, &undo))
         return driver_fail(error_from_errno(errno), "cannot write cleanup record: %s",
@@ -278,7 +278,7 @@ enum driver_outcome guest_start(struct guest *g)
     if (g->uri == NULL)
         return driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
                           "Uri must be qemu:///system or qemu+unix:///system?socket=PATH: a node "
-                          "can stop only local guests in time");
+                          "could not stop a remote guest in time when its lease expires");
     if (g->qemu.fd < 0)
         holds_drop(d->holds, HOLD_PROCESS); /* A former driver's guest has stopped. */
     outcome = guest_identify(g);
@@ -393,6 +393,7 @@ void guest_undo_start(struct guest *g)
     if (undo_in_libvirt(g) && undo_process(g))
         holds_drop(d->holds, HOLD_UNDO);
     else
-        driver_log("libvirtd may still be starting guest %s, paused; restart libvirtd if it hangs",
+        driver_log("libvirtd may still be starting guest %s in a paused state; restart libvirtd if "
+                   "it hangs",
                    g->name);
 }

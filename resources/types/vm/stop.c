@@ -111,8 +111,9 @@ static enum driver_outcome evaluate_shutdown(struct stop *s)
 
     if (ending == ENDING_SHUT_DOWN || ending == ENDING_UNKNOWN)
         return done(s, "shut down");
-    return driver_fail(ERROR_PROCESS_ABORTED,
-                       "the guest stopped before it had shut down; see libvirt's log of the guest");
+    return driver_fail(
+        ERROR_PROCESS_ABORTED,
+        "the guest stopped before it had shut down cleanly; see libvirt's log of the guest");
 }
 
 static enum driver_outcome shut_down(struct stop *s)
@@ -220,8 +221,9 @@ static enum driver_outcome commit(const struct state *s, const char *from, const
     driver_progress(STATE_SYNC_MS, "the disk of %s", s->dir);
     if (state_commit(s, from, to))
         return DRIVER_DONE;
-    return driver_fail(error_from_errno(errno), "cannot complete %s: %s; the guest will cold boot",
-                       from, strerror(errno));
+    return driver_fail(error_from_errno(errno),
+                       "cannot finalize the state file %s: %s; the guest will cold boot", from,
+                       strerror(errno));
 }
 
 /* Return whether the directory has less space than the guest has memory. */
@@ -348,10 +350,10 @@ static enum driver_outcome stay_unmigrated(struct stop *s, enum transfer_result 
         return stays(s, ERROR_CANCELLED,
                      words(s, "the live migration to %s was aborted", d->destination),
                      "the guest keeps running");
-    return stays(
-        s, ERROR_RESOURCE_FAILED,
-        words(s, "cannot migrate the guest to %s: %s", d->destination, error),
-        "the guest keeps running: check MigrationUri and libvirt there, or move with save");
+    return stays(s, ERROR_RESOURCE_FAILED,
+                 words(s, "cannot migrate the guest to %s: %s", d->destination, error),
+                 "the guest keeps running: check MigrationUri and libvirt there, or move with "
+                 "--set vm=save");
 }
 
 static enum driver_outcome migrate(struct stop *s)
@@ -465,8 +467,9 @@ static enum driver_outcome attempt_offline_action(struct stop *s, struct attempt
         return attempt(s, a, way);
     outcome = attempt(s, a, ACTION_SHUT_DOWN_FORCE);
     a->code = a->code != 0 ? a->code : s->code; /* Force was not requested. */
-    return outcome == DRIVER_DONE ? done(s, words(s, "%s; set StatePath to have it saved", s->how))
-                                  : outcome;
+    return outcome == DRIVER_DONE
+               ? done(s, words(s, "%s; set StatePath to have its memory saved", s->how))
+               : outcome;
 }
 
 /* Take the way that the call or the properties have chosen. LiveMigration is a wish, not an order:
@@ -555,7 +558,7 @@ enum driver_outcome guest_stop(struct guest *g)
     if (holds_find(d->holds, HOLD_UNDO, NULL) && !guest_restart_is_expected(g) &&
         !guest_complete_resumption(g)) {
         turn_off(&s);
-        return driver_say(DRIVER_DONE, 0, "the guest was stopped before it had run");
+        return driver_say(DRIVER_DONE, 0, "the guest was stopped before its start had completed");
     }
     watch_resume(false);
     keeper_start(g);
