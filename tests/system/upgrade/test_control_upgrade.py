@@ -25,5 +25,5 @@ def test_an_old_owner_or_monitor_is_named_and_its_resource_is_left_alone():
         assert "n1, runs an older Holdfast" in refusal()
         c.take_over("n1", NEW)
         client.wait_group("g", "Online")
-        assert "monitor is older" in refusal()
+        assert "monitor on the owner node is older" in refusal()
         assert client.group("g")["state"] == "Online"

@@ -307,7 +307,7 @@ class Tour(Visitor):
         page.wait_text("The daemon of n2 does not answer", within="#verdict")
         page.driver.refresh()
         text = page.wait_text("The daemon of n2 does not answer", "The other nodes: n1, n3")
-        assert "What runs where" not in text and "What happened last" not in text
+        assert "What runs where" not in text and "Recent events" not in text
 
     def sees_two_come_back_and_evicts_the_third(self):
         self.cluster.script("start", "--no-wait", "n2")

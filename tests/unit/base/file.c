@@ -100,10 +100,11 @@ Test(file, lines_and_numbers_are_read)
 
 Test(file, a_file_is_loaded_up_to_the_limit)
 {
-    static const char large[100000] = {[99999] = 'z'};
+    static char large[100000];
     struct bytes all = BYTES_INIT;
     int fd = creat(path, 0600);
 
+    large[sizeof large - 1] = 'z';
     cr_assert(file_write_all(fd, large, sizeof large));
     close(fd);
     cr_assert(file_load(path, 0, sizeof large, &all));
