@@ -81,7 +81,7 @@ const char *daemon_refuse_peer(uint32_t id, const char *disk, void *data)
      * leader, and the only members that are left may have joined later than this node. */
     if (cluster_index(replica_cluster(d->replica)) == 0 && d->joined.count > 0 && !has_log(d) &&
         !own_id_admits(&d->joined, id, disk) && !has_joined_later(d, id, disk))
-        return "the caller is not one of the members that let this node join";
+        return "the caller is not one of the members that let this node join the cluster";
     /* For a node that is to be replaced, the state does not say which data directory it has. */
     bool known = cluster_is_vacant(replica_cluster(d->replica), id)
                      ? rollback_know_disk(d->marks, id, disk) || own_id_admits(&d->joined, id, disk)

@@ -212,7 +212,8 @@ static void warn_of_secret(const char *path, const struct config *config)
     uint32_t code = proof_read_secret(config->secret, &keys, &why);
     if (why != NULL)
         fprintf(stderr, "%s: warning: %s%s\n", path, why,
-                code != 0 ? "; a node that has not joined yet cannot start like this" : "");
+                code != 0 ? "; a node that has not joined yet cannot start until this is fixed"
+                          : "");
     explicit_bzero(&keys, sizeof keys);
     free(why);
 }

@@ -424,7 +424,7 @@ static void stop_advance(struct stop *s)
         enter(s, STOP_ENDING_MONITOR, MONITOR_MS_MAX);
         end_monitor(s);
     } else if (s->step == STOP_ENDING_MONITOR && now >= s->deadline_ms) {
-        log_warn("daemon", "the monitor did not exit in time");
+        log_warn("daemon", "holdfast-monitor did not exit in time");
         monitor_ended(s);
     }
 }

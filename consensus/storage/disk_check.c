@@ -68,7 +68,9 @@ static uint32_t check_closed(const struct raft_file *f, uint64_t first, uint64_t
         entries += batch.entries;
     }
     if (last < first || entries != last - first + 1)
-        return corrupt(f, f->len, "the entry count does not match the file name", ret_why);
+        return corrupt(f, f->len,
+                       "the entry count does not match the file name of the Raft log segment",
+                       ret_why);
     note_closed(log, first, last);
     return 0;
 }

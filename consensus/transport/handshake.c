@@ -83,7 +83,7 @@ const char *handshake_key_fault(const struct transport_config *c, uint32_t id,
                                 const struct tls_peer *peer, const struct value *said)
 {
     if (peer != NULL && said != NULL && !handshake_keeps_rpc(said))
-        return "over TLS, raft.connect needs `wire: 2`";
+        return "over TLS, raft.connect needs `wire: 2` (the protocol version)";
     if (c->refuse_key == NULL)
         return NULL;
     return c->refuse_key(id, peer, value_get(said, "vouchers"), c->data);

@@ -51,7 +51,7 @@ static const struct measure_word nothing[] = {{"none", UINT32_MAX}, {NULL, 0}};
 
 /* clang-format off */
 static const struct common_meaning resource_meanings[] = {
-    {"RestartAction", "action when the resource fails; failover: restart first, then fail over", CHOICE(restart_actions)},
+    {"RestartAction", "action when the resource fails; `failover` tries restarts first", CHOICE(restart_actions)},
     {"RestartThreshold", "restarts allowed per RestartPeriod before a failover", PLAIN},
     {"RestartPeriod", "period over which restarts are counted", IN(MS)},
     {"RestartDelay", "delay before a failed resource is restarted", IN(MS)},
@@ -60,8 +60,8 @@ static const struct common_meaning resource_meanings[] = {
     {"SeparateMonitor", "accepted, but has no effect", SWITCH},
     {"PendingTimeout", "a start or stop fails after this long without progress", IN(MS)},
     {"DeadlockTimeout", "accepted, but has no effect", IN(MS)},
-    {"LooksAlivePollInterval", "interval of the quick health check; type: the type's default", IN_OR(MS, of_type)},
-    {"IsAlivePollInterval", "interval of the thorough health check; type: the type's default", IN_OR(MS, of_type)},
+    {"LooksAlivePollInterval", "interval of the quick health check; `type` uses the type's default", IN_OR(MS, of_type)},
+    {"IsAlivePollInterval", "interval of the thorough health check; `type` uses the type's default", IN_OR(MS, of_type)},
     {"TerminateBudget", "time allowed for stopping after the node's lease expires", IN(MS)},
     {"SelfFencing", "run only on nodes that can self-fence (reset) in time", SWITCH},
     {"Description", "free-form comment", PLAIN},
@@ -69,15 +69,15 @@ static const struct common_meaning resource_meanings[] = {
 
 static const struct common_meaning group_meanings[] = {
     {"Description", "free-form comment", PLAIN},
-    {"FailoverThreshold", "failovers allowed per FailoverPeriod; nodes: one for each other node", CHOICE(per_node)},
+    {"FailoverThreshold", "failovers allowed per FailoverPeriod; `nodes` allows one per other node", CHOICE(per_node)},
     {"FailoverPeriod", "period over which failovers are counted", IN(H)},
     {"Priority", "precedence for starts and capacity; disabled: never started automatically", CHOICE(priorities)},
     {"AutoFailbackType", "fail back to a preferred node when that node returns", SWITCH},
     {"FailbackWindowStart", "hour of the day from which failback is allowed", CHOICE(nothing)},
     {"FailbackWindowEnd", "hour of the day until which failback is allowed", CHOICE(nothing)},
     {"DefaultOwner", "id of the node that an operator last chose for the group", CHOICE(nothing)},
-    {"ColdStartSetting", "start after all nodes were down; always, allowed: if desired Online", CHOICE(cold_starts)},
-    {"ResiliencyPeriod", "wait for a lost node before failover; cluster: ResiliencyDefaultPeriod", IN_OR(S, of_cluster)},
+    {"ColdStartSetting", "whether an Online group starts again after all nodes were down", CHOICE(cold_starts)},
+    {"ResiliencyPeriod", "time to wait for a lost node; `cluster` uses ResiliencyDefaultPeriod", IN_OR(S, of_cluster)},
     {"GroupStartDelay", "delay before the group is started automatically", IN(MS)},
     {"PreferredSite", "prefer nodes with this Site", PLAIN},
     {"AntiAffinityClassNames", "avoid nodes with a group that shares one of these names", PLAIN},
@@ -93,13 +93,13 @@ static const struct common_meaning node_meanings[] = {
     {"AvoidPlacement", "place groups here only if no other node can run them", SWITCH},
     {"FencingRequired", "fail over only once this node is confirmed off", SWITCH},
     {"FencingStaysOff", "leave the node powered off after fencing", SWITCH},
-    {"FencingAfter", "fence the node after this long without contact; lease: at lease expiry", IN_OR(MS, of_lease)},
+    {"FencingAfter", "fence the node after this long without contact, or at `lease` expiry", IN_OR(MS, of_lease)},
     {"FencingDelay", "delay before the node's first fence device is used", IN(MS)},
 };
 
 static const struct common_meaning network_meanings[] = {
     {"Description", "free-form comment", PLAIN},
-    {"Role", "use of the network; only `all` allows floating IPs in it", CHOICE(network_roles)},
+    {"Role", "what the network is used for; floating IPs need `all`", CHOICE(network_roles)},
 };
 
 static const struct common_meaning cluster_meanings[] = {
@@ -116,7 +116,7 @@ static const struct common_meaning cluster_meanings[] = {
     {"IgnorePersistentStateOnStartup", "start no groups after all nodes were down", SWITCH},
     {"FencingRequired", "fail over only once the lost node is confirmed off", SWITCH},
     {"UtcOffset", "offset of local time from UTC, for failback windows", IN(MIN)},
-    {"JoinSecret", "who may join with the cluster secret; founding: initial members; always: any node", CHOICE(join_secrets)},
+    {"JoinSecret", "who may join with the cluster secret: initial members (founding) or all (always)", CHOICE(join_secrets)},
 };
 
 static const struct common_meaning fence_meanings[] = {

@@ -172,7 +172,8 @@ static void ask_there(struct call *c, const struct node *owner, uint64_t id, uns
         return;
     }
     if (rpc_conn_waiting(conn) > BACKLOG_BYTES_MAX) {
-        fail_for_owner(c, RPC_S_SERVER_TOO_BUSY, "has not yet read earlier requests");
+        fail_for_owner(c, RPC_S_SERVER_TOO_BUSY,
+                       "has not yet read earlier requests from this node");
         return;
     }
     msgpack_sink_init(&m, &params);

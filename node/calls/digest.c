@@ -149,8 +149,9 @@ static void digest_judge(struct digest_query *q, const struct cluster *c)
 
         next = h->next;
         if (has_secrets && cluster_access(c, &r->caller->author) != ACCESS_FULL) {
-            api_refuse(r, ERROR_ACCESS_DENIED,
-                       "full access is required: the state's digest could reveal secrets");
+            api_refuse(
+                r, ERROR_ACCESS_DENIED,
+                "full access is required: the cluster state's checksum could reveal secrets");
         } else if (!rights_refuse_now(q->api, r->rpc, r->method)) {
             LL_PREPEND(q->calls, h);
             continue;

@@ -294,7 +294,8 @@ static void prove(struct enrollee *g, const uint8_t member_key[PROOF_KEY_BYTES])
     sink_map(&m.sink, g->claim.kind != PROOF_AUTHORITY);
     if (g->claim.kind != PROOF_AUTHORITY)
         sink_kv_bin(&m.sink, "proof", proof, sizeof proof);
-    enroll_answer(g, &result, "this node has authenticated itself to an enrolling client");
+    enroll_answer(g, &result,
+                  "this node has authenticated itself to a client that wants to join or log in");
     bytes_release(&result);
 }
 

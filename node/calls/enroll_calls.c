@@ -37,7 +37,7 @@ void serve_found(const struct request *r)
     if (fault == NULL)
         fault = founders_refusal(value_number(r->params, "founders"), a->config.founders);
     if (fault == NULL && g->claim.kind != PROOF_SECRET)
-        fault = "peer.found needs the cluster secret";
+        fault = "peer.found (forming a new cluster) needs the cluster secret";
     if (fault == NULL && to != a->config.self)
         fault = "the requested node is not at this address";
     if (fault == NULL && is_open_on_purpose(a))

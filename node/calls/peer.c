@@ -320,7 +320,7 @@ void serve_ended(const struct request *r)
     if (!value_get_uint(r->params, "incarnation", &cmd.node_down.incarnation) ||
         cmd.node_down.incarnation == 0) {
         rpc_reply_error(r->rpc, ERROR_INVALID_PARAMETER,
-                        "peer.ended needs the `incarnation` that has ended");
+                        "peer.ended needs the `incarnation` (run number) of the node that stopped");
         return;
     }
     relay_change(r->api->config.relay, &cmd, ENDED_TIMEOUT_MS, ended_done, r->rpc);

@@ -109,7 +109,7 @@ static uint32_t read_params(struct recovering *c, const struct value *params, co
     if (!name_equal(name, cluster_name(replica_cluster(c->api->config.replica))) &&
         !name_equal(name, c->api->config.file->cluster))
         return ERROR_INVALID_PARAMETER;
-    *ret_why = "the new epoch must be the current epoch plus 1";
+    *ret_why = "the new epoch (recovery count) must be the current epoch plus 1";
     return c->epoch <= c->api->config.epoch + 1 ? 0 : ERROR_INVALID_PARAMETER;
 }
 

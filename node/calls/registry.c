@@ -70,8 +70,8 @@ uint32_t build_registry_write(struct building *b)
     const struct value *list = value_get(b->params, "steps");
 
     if (list->len > REGISTRY_STEPS_MAX)
-        return fault_with(b->fault, ERROR_INVALID_PARAMETER, "one call must have at most %d steps",
-                          REGISTRY_STEPS_MAX);
+        return fault_with(b->fault, ERROR_INVALID_PARAMETER,
+                          "one registry call must have at most %d steps", REGISTRY_STEPS_MAX);
     struct registry_step *steps = arena_alloc(&b->arena, (list->len + 1) * sizeof *steps);
     for (uint32_t i = 0; i < list->len; i++) {
         const char *fault = step_read(&list->items[i], &steps[i]);
@@ -163,8 +163,8 @@ static uint32_t answer_read(const struct cluster *c, const struct value *params,
     size_t bytes = 0;
 
     if (list->len > REGISTRY_STEPS_MAX)
-        return fault_with(fault, ERROR_INVALID_PARAMETER, "one call must have at most %d reads",
-                          REGISTRY_STEPS_MAX);
+        return fault_with(fault, ERROR_INVALID_PARAMETER,
+                          "one registry call must have at most %d reads", REGISTRY_STEPS_MAX);
     sink_array(s, list->len);
     for (uint32_t i = 0; i < list->len; i++) {
         const struct value *item = &list->items[i];
@@ -172,9 +172,10 @@ static uint32_t answer_read(const struct cluster *c, const struct value *params,
 
         if (item->type != VALUE_MAP || !has_only_keys(item, keys) ||
             names_read(item, &read) != NULL)
-            return fault_with(
-                fault, ERROR_INVALID_PARAMETER,
-                FORMAT_STEP_REFUSED "a read must be a map of the strings `key` and `value`", i);
+            return fault_with(fault, ERROR_INVALID_PARAMETER,
+                              FORMAT_STEP_REFUSED
+                              "each registry read must be a map of the strings `key` and `value`",
+                              i);
         const struct registry_value *v =
             registry_key_value(cluster_registry_key(c, read.key), read.value);
         if (v == NULL) {
@@ -184,7 +185,7 @@ static uint32_t answer_read(const struct cluster *c, const struct value *params,
         bytes += v->len;
         if (bytes > READ_BYTES_MAX)
             return fault_with(fault, ERROR_MORE_DATA,
-                              FORMAT_STEP_REFUSED "one call reads at most %d MiB", i,
+                              FORMAT_STEP_REFUSED "one registry call reads at most %d MiB", i,
                               READ_BYTES_MAX >> 20);
         sink_map(s, 2);
         sink_kv_uint(s, "type", v->type);

@@ -49,7 +49,8 @@ static uint32_t take_how(struct building *b)
     }
     uint32_t code = proplist_check(list->bin, list->len, PROPLIST_UTF16);
     if (code != 0) {
-        snprintf(b->fault, sizeof b->fault, "the instructions are not a property list");
+        snprintf(b->fault, sizeof b->fault,
+                 "the instructions are not a property list (names with values)");
         return code;
     }
     b->cmd.operate.instructions =

@@ -78,7 +78,8 @@ bool control_dedup_repeat(struct control_dedup *m, const struct control_caller *
     if (r == NULL || r->seq < caller->seq || (r->seq == caller->seq && r->refused))
         return false;
     if (r->seq > caller->seq) {
-        refuse(caller, ERROR_INVALID_PARAMETER, "this client has sent a later `seq` since");
+        refuse(caller, ERROR_INVALID_PARAMETER,
+               "this client has sent a later `seq` since, so this request is outdated");
     } else if (r->waiter_count == CONTROL_DEDUP_WAITERS_MAX) {
         refuse(caller, RPC_S_SERVER_TOO_BUSY, "an earlier attempt of this call is still running");
     } else if (r->waiter_count > 0) {

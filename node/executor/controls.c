@@ -28,9 +28,10 @@ static void on_answer(const struct control_answer *answer, void *data)
 static struct control_answer judge(const struct executor *x, uint64_t until_ms)
 {
     if (until_ms != 0 && cluster_now_ms(executor_state(x)) > until_ms)
-        return control_refusal(RPC_S_CALL_FAILED_DNE, "this attempt of the call arrived too late");
+        return control_refusal(RPC_S_CALL_FAILED_DNE,
+                               "this attempt of the call arrived too late, after its deadline");
     if (x->monitor == NULL)
-        return control_refusal(ERROR_NOT_READY, "the owner's monitor is not ready");
+        return control_refusal(ERROR_NOT_READY, "the owner node's holdfast-monitor is not ready");
     if (x->controls_running >= EXECUTOR_CONTROLS_MAX)
         return control_refusal(RPC_S_SERVER_TOO_BUSY,
                                "too many control requests are running on the owner");

@@ -260,7 +260,7 @@ static void describe_queued(const struct finder *f, const struct fold *fold,
     item->text = arena_printf(f->a, "%s: %s operation is queued: %s", fold_subject(f, fold),
                               fold_is_one(fold) ? "its" : "each one's",
                               cause_text(fold->oldest.group->operation.wait, NULL, &phrase));
-    item->does = "begins the operation as soon as it can";
+    item->does = "begins the queued operation as soon as it can";
     item->advice = fold_ask_why(f, fold);
 }
 

@@ -247,7 +247,7 @@ static const char *groups_left(const struct finder *f, const struct node *n)
                                 move_blocker_after_drain(c, g, f->a));
     if (count > ATTENTION_NAMES_MAX)
         return arena_printf(f->a, "%s. So do %u more", text, count - ATTENTION_NAMES_MAX);
-    return count > 0 ? text : "The groups that could not move away have left since";
+    return count > 0 ? text : "The groups that the drain could not move have since left the node";
 }
 
 static void find_pause(const struct finder *f, const struct member_facts *m, const struct node *n)

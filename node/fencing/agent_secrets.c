@@ -142,7 +142,8 @@ struct agent_secrets *agent_secrets_read(uv_loop_t *loop, const struct fence_cal
         pthread_detach(thread);
         return f;
     }
-    snprintf(f->secrets.why, sizeof f->secrets.why, "no thread is left to read a secret's file");
+    snprintf(f->secrets.why, sizeof f->secrets.why,
+             "no thread is available to read the fence device's secret file");
     f->holders--;
     wake_loop(f);
     return f;

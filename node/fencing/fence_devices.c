@@ -124,7 +124,7 @@ static void on_agent_done(enum fence_outcome outcome, const char *text, void *da
     } else {
         /* The step also fails if the agent said "done", but the device's status has not changed. */
         step_failed(w,
-                    outcome == FENCE_DONE  ? "the power is still on"
+                    outcome == FENCE_DONE  ? "the power is still on after the power-off"
                     : outcome == FENCE_OFF ? "it is off"
                                            : fence_outcome_name(outcome),
                     text);

@@ -38,5 +38,6 @@ void divergence_retry_settle(struct divergence_retry *d, uint64_t position)
     if (small_file_remove(d->dir, "doubted") != 0)
         return; /* The next confirmation tries again. */
     d->position = 0;
-    log_info("replica", "the reloaded replica matches the majority: the data on disk was intact");
+    log_info("replica", "after a reload, this node's cluster state matches the majority: the data "
+                        "on disk was intact");
 }

@@ -81,7 +81,7 @@ static uint32_t vouch(const struct keyring *k, const struct tls_key *next, uint3
     uint32_t code = voucher_append(chain, &v, k->now.own);
 
     if (code != 0)
-        *ret_why = xasprintf("the old key cannot sign the new one: %s", error_text(code));
+        *ret_why = xasprintf("this node's old key cannot sign its new key: %s", error_text(code));
     return code;
 }
 

@@ -106,8 +106,10 @@ static void note_result(struct subject *j, const struct resource *r, const char 
     if (may_report(j, r))
         report_startable(j->standby, r);
     else
-        log_info("standby", "not retrying resource %s early: previous early retries failed",
-                 r->name);
+        log_info(
+            "standby",
+            "not retrying resource %s before its scheduled retry: previous early retries failed",
+            r->name);
 }
 
 static void on_checked(const char *lack, void *data)

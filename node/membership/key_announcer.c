@@ -162,7 +162,9 @@ static void state_is_current(uint32_t code, void *data)
         secure_again(a, c);
         return;
     }
-    log_warn("keys", "this node's key list does not match the Raft log: using the Raft log's list");
+    log_warn(
+        "keys",
+        "this node's list of node keys does not match the Raft log: using the Raft log's list");
     keyring_yield(a->keyring, c);
 }
 

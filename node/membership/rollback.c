@@ -317,7 +317,8 @@ static void mark_written(uv_work_t *work, int status)
     if (m->closing || m->phase != PHASE_WRITING) /* This node was closed, or refused, meanwhile. */
         return;
     if (m->write_code != 0)
-        log_error("marks", "cannot record this start in the data directory: %s; trying again",
+        log_error("marks",
+                  "cannot record this daemon start in the data directory: %s; trying again",
                   error_text(m->write_code));
     m->phase = m->write_code == 0 ? PHASE_TELLING : PHASE_ASKING;
     if (m->write_code == 0)
@@ -454,7 +455,7 @@ static void explain(struct rollback *m, unsigned agree, unsigned needed, uint64_
              "not an old copy, and %u did%s",
              needed, plural_s(needed), agree,
              mark_store_is_copy(m->config.store)
-                 ? ". All must confirm, because its files were copied"
+                 ? ". All must confirm, because the directory's files were copied"
                  : "");
 }
 

@@ -220,8 +220,9 @@ static void kept(uv_work_t *work, int status)
         answer(q->marks, q->request, q->wants_servers,
                mark_store_get(q->marks->config.store, q->id, &known) ? &known : NULL, NULL);
     else
-        rpc_reply_error(q->request, q->code,
-                        "this node cannot record the caller's data directory generation");
+        rpc_reply_error(
+            q->request, q->code,
+            "this node cannot record the caller's data directory generation (start count)");
     free(q);
 }
 
@@ -317,7 +318,7 @@ const char *rollback_refuse(struct rollback *m, uint32_t id, const char *mark)
     if (!mark_store_get(m->config.store, id, &known))
         return NULL;
     if (!scan_u64(&mark, &said.count) || !scan_text(&mark, "-") || !scan_hex(&mark, &said.token))
-        return "the node's data directory generation is malformed";
+        return "the node's data directory generation (start count) is malformed";
     if (said.count > known.mark.count ||
         (said.count == known.mark.count && said.token == known.mark.token))
         return NULL;

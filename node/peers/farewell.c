@@ -82,7 +82,7 @@ static uint64_t shut_monitor(const struct config *config)
     msgpack_sink_init(&m, &params);
     sink_map(&m.sink, 0);
     if (client_call(c, "shutdown", &params, CALL_MS, &arena, &result, &message) != 0)
-        log_warn("farewell", "the monitor did not answer the shutdown request");
+        log_warn("farewell", "holdfast-monitor did not answer the shutdown request");
 
 release:
     client_close(c);

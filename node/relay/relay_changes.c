@@ -501,7 +501,7 @@ void relay_serve_propose(struct relay *relay, struct rpc_request *request,
         until_ms < relay_now_ms(relay)) {
         /* At CALL_UNTIL_LEVEL or above, the state machine gives the same answer. */
         struct reply late = {.code = RPC_S_CALL_FAILED_DNE,
-                             .detail = "the request arrived too late"};
+                             .detail = "the request arrived too late, after its deadline"};
         answer_forwarded(relay, request, &late);
         return;
     }

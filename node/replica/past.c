@@ -167,9 +167,9 @@ static uint32_t judge(const struct past *p, char **ret_why)
     if (p->overshot || index == p->at.index)
         return 0;
     if (index < p->limit && p->limit != UINT64_MAX) {
-        *ret_why =
-            xasprintf("the Raft log ends at index %" PRIu64 " of %" PRIu64 ": it was being written",
-                      index, p->limit);
+        *ret_why = xasprintf("the Raft log ends at index %" PRIu64 " of %" PRIu64
+                             ": it was being written; try again",
+                             index, p->limit);
         return ERROR_RETRY;
     }
     if (p->at.index != UINT64_MAX) {

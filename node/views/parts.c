@@ -114,7 +114,7 @@ const char *view_cause_text(const struct said *said, struct phrase *ret)
     if (said->object == OBJECT_GROUP)
         text = cause_text_of_group(said->cause, said->command);
     if (said->object == OBJECT_INTERFACE && said->cause == CAUSE_CONFIGURED)
-        text = "its node reports changed settings";
+        text = "its node reports changed settings for the interface";
     if (said->object == OBJECT_INTERFACE && said->cause == CAUSE_RENAMED)
         text = "its node was renamed";
     if (said->cause == CAUSE_REPORTED ||
