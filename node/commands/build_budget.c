@@ -58,7 +58,7 @@ static void warn_too_short(struct building *b, const struct type *type, uint32_t
         b->cmd.name, measure_text(a, &in_ms, ending_ms), measure_text(a, &in_ms, budget_ms),
         type_is_member(type->name)
             ? "the resource may still run on that node when its group starts elsewhere"
-            : "the resource is killed sooner than its stop may finish",
+            : "the resource may be killed before its stop has finished",
         ending_ms > budget_property()->max
             ? "TerminateBudget cannot be set that high, so give the nodes a fence device"
             : arena_printf(a,

@@ -5,7 +5,8 @@ import subprocess
 
 def hold_back(cluster, name, level):
     conf = cluster.dir / name / "holdfast.conf"
-    lines = [l for l in conf.read_text().splitlines() if not l.startswith("functional_level")]
+    lines = [line for line in conf.read_text().splitlines()
+             if not line.startswith("functional_level")]
     if level is not None:
         lines.insert(lines.index("[node]") + 1, f"functional_level = {level}")
     conf.write_text("\n".join(lines) + "\n")

@@ -110,8 +110,11 @@ def test_a_program_goes_on_through_the_death_of_any_node(clusapi):
         c.script("start", "n1")
         for node in ("n2", "n3", "n1"):
             wait_for(lambda: all(n["state"] == "Up" for n in c.json("n1", "node", "list")))
+            accepted = {0, ERROR_IO_PENDING}
+            if c.json("n1", "group", "show", "g")["owner"] == node:
+                accepted.add(995)  # Aborted: the owner may be declared down while the call waits.
             c.script("kill", node)
-            assert clusapi.OnlineClusterGroup(group, None) in (0, ERROR_IO_PENDING)
+            assert clusapi.OnlineClusterGroup(group, None) in accepted
             wait_for(lambda: clusapi.GetClusterGroupState(group, None, None) == ONLINE)
             assert clusapi.OfflineClusterGroup(group) in (0, ERROR_IO_PENDING)
             wait_for(lambda: clusapi.GetClusterGroupState(group, None, None) == OFFLINE)

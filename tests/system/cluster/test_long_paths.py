@@ -19,7 +19,7 @@ def test_node_runs_in_a_folder_with_a_long_path(tmp_path, by_link):
                     f"[cluster]\nname = x\npeers = n1=127.0.0.1:{ports.free_ports(1)[0]}\n")
     daemon = subprocess.Popen([BIN / "holdfastd", "--config", conf, "--foreground"])
     try:
-        wait_for(lambda: log.exists() and "monitor: ready" in log.read_text(),
+        wait_for(lambda: log.exists() and "monitor ready" in log.read_text(),
                  describe=lambda: (deep / "monitor.log").read_text())
         holdfast = [BIN / "holdfast", "--socket", data / "api.sock"]
         wait_for(lambda: subprocess.run([*holdfast, "group", "create", "g"], check=False,

@@ -359,9 +359,8 @@ Test(policy, why_tells_the_command_the_rule_the_nodes_and_what_comes)
 {
     static const char *const lines[] = {
         "group DemoGroup: Failed on n1; desired state Online\n",
-        "The group is on n1 because its node was not heard of for a lease,\n  by command 42 "
-        "(node-down) "
-        "at ",
+        ("The group is on n1 because its node was not heard of for a lease,\n"
+         "  by command 42 (node-down) at "),
         "    n22  was chosen\n",
         "    n1   has more groups (5 against 3)\n",
         "    n3   is down\n",
