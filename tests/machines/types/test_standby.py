@@ -101,4 +101,4 @@ def test_a_lack_that_comes_and_goes_does_not_keep_recalling_the_group():
             n2.sh("mkdir /srv/app")
             logged("app can start on this node again", times)
             n2.sh(f"rmdir /srv/app; holdfast resource set app Environment=ROUND={times}")
-        logged("not retrying resource app early", 1)
+        logged("not retrying resource app before its scheduled retry", 1)
