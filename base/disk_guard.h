@@ -1,0 +1,38 @@
+/* Disk fencing: what keeps a former owner from writing to a shared disk. The replicated state, the
+ * monitor and the drivers share these numbers. They are stored and sent, so they never change. */
+#ifndef HOLDFAST_BASE_DISK_GUARD_H
+#define HOLDFAST_BASE_DISK_GUARD_H
+
+#include <stdbool.h>
+
+/* What the user asks for: the values of the property DiskFencing. */
+enum disk_fencing {
+    DISK_FENCING_NONE, /* Also what a message without the field means. */
+    DISK_FENCING_AUTO, /* The first of the next three that is possible and safe. */
+    DISK_FENCING_RESERVATION,
+    DISK_FENCING_WATCHDOG,
+    DISK_FENCING_WAIT,
+    DISK_FENCING_COUNT,
+};
+
+/* What protects one instance of a resource. */
+enum disk_guard {
+    DISK_GUARD_UNKNOWN,     /* Nothing was reported. */
+    DISK_GUARD_RESERVATION, /* The disk refuses the node once another node has taken it. */
+    DISK_GUARD_WATCHDOG,    /* The node is reset unless it stops the resource in time. */
+    DISK_GUARD_WAIT,        /* The group waits until the node is known to be off. */
+    DISK_GUARD_NONE,        /* Only the lease, by the user's choice. */
+    DISK_GUARD_UNNEEDED,    /* The resource writes to no shared storage. */
+    DISK_GUARD_COUNT,
+};
+
+/* The least TerminateBudget under DISK_GUARD_WATCHDOG. Intel's timer cannot reset much sooner. */
+enum { DISK_WATCHDOG_BUDGET_MS = 5000 };
+
+/* Get the word that users see, such as "reservation". */
+const char *disk_fencing_name(enum disk_fencing fencing);
+const char *disk_guard_name(enum disk_guard guard);
+/* Parse a value of DiskFencing, in any letter case. Returns false if `name` is no such value. */
+bool disk_fencing_parse(const char *name, enum disk_fencing *ret);
+
+#endif
