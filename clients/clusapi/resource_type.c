@@ -125,7 +125,7 @@ uint32_t type_resources(struct session *s, const struct type *t, struct arena *a
 
 CLUSTER_RESOURCE_CLASS type_class(const char *name)
 {
-    if (name_equal(name, "File System"))
+    if (name_equal(name, "File System") || name_equal(name, "Physical Disk"))
         return CLUS_RESCLASS_STORAGE;
     return name_equal(name, "IP Address") ? CLUS_RESCLASS_NETWORK : CLUS_RESCLASS_UNKNOWN;
 }

@@ -8,6 +8,7 @@ static const struct naming {
     enum claim_kind kind;
 } namings[] = {
     {"File System", "Device", CLAIM_DISK},
+    {"Physical Disk", "Device", CLAIM_DISK},
     {"ocf:heartbeat:Filesystem", "device", CLAIM_DISK},
     {"ocf:heartbeat:LVM-activate", "vgname", CLAIM_VOLUME_GROUP},
     {"IP Address", "Address", CLAIM_ADDRESS},

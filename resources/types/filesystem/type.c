@@ -1,6 +1,7 @@
 /* Describes the type "File System". */
 #include "resources/schema/describe.h"
 #include "resources/schema/filesystem_kinds.h"
+#include "resources/types/disk/given.h"
 #include "resources/types/filesystem/given.h"
 
 enum {
@@ -24,6 +25,7 @@ static const struct type_property properties[] = {
     NUMBER("CheckTimeout", 20000, UINT32_MAX, "timeout of the is-alive check", MS, .min = 1),
     NUMBER("StopTimeout", 5000, UINT32_MAX,
            "time between SIGTERM and SIGKILL for processes that block the unmount", MS),
+    DISK_FENCING_PROPERTY,
 };
 
 static uint32_t ending_ms_for(const struct type *t, const struct value *set)

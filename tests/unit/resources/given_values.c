@@ -15,6 +15,8 @@ static const struct sample {
      {"/var/lib/mysql", "/etcd", "/devel"},
      {"srv", "/", "/var/", "/proc/a"}},
     {"filesystem", "Device", {"LABEL=a b", "server:/a", "//server/a"}, {"sdb1", "UUID="}},
+    {"filesystem", "DiskFencing", {"auto", "Wait", "none"}, {"off"}},
+    {"disk", "Device", {"/dev/sdb", "UUID=1"}, {"sdb", "UUID=", "server:/a"}},
     {"filesystem", "Type", {"xfs"}, {"nfs"}},
     {"filesystem", "Options", {"ro,subvol=a b"}, {"ro nodev", "size=1m, ro"}},
     {"docker",

@@ -1,0 +1,14 @@
+/* Describes DiskFencing, which "Physical Disk" and "File System" share. Pure. */
+#ifndef HOLDFAST_RESOURCES_TYPES_DISK_GIVEN_H
+#define HOLDFAST_RESOURCES_TYPES_DISK_GIVEN_H
+
+#include "resources/schema/describe.h"
+
+#define DISK_FENCING_PROPERTY                                                                  \
+    TEXT("DiskFencing", "auto",                                                                \
+         "what keeps a former owner from writing: auto, reservation, watchdog, wait or none", \
+         .level = 4, .fault = given_disk_fencing_fault)
+
+const char *given_disk_fencing_fault(const char *text, struct arena *a);
+
+#endif

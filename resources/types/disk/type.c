@@ -1,0 +1,43 @@
+/* Describes the type "Physical Disk". */
+#include "base/disk_guard.h"
+#include "resources/schema/filesystem_kinds.h"
+#include "resources/types/disk/given.h"
+
+enum { IN_FLIGHT_MS = 250 }; /* For writes that the disk has been given already. */
+
+const char *given_disk_fencing_fault(const char *text, struct arena *a)
+{
+    enum disk_fencing fencing;
+
+    (void)a;
+    return disk_fencing_parse(text, &fencing) ? NULL
+                                              : "give auto, reservation, watchdog, wait or none";
+}
+
+static const char *device_fault(const char *text, struct arena *a)
+{
+    (void)a;
+    if (text[0] == '/' || (device_is_tag(text) && text[strcspn(text, "=") + 1] != '\0'))
+        return NULL;
+    return "give a path such as /dev/disk/by-id/..., LABEL=... or UUID=...";
+}
+
+static const struct type_property properties[] = {
+    TEXT("Device", "", "block device such as /dev/disk/by-id/..., LABEL=... or UUID=...",
+         .required = true, .fault = device_fault),
+    DISK_FENCING_PROPERTY,
+};
+
+const struct type disk_type = {
+    .name = "Physical Disk",
+    .alias = "disk",
+    .description = "a shared disk that only the owner of its group may write to",
+    .level = 4,
+    .looks_alive_ms = 5000,
+    .is_alive_ms = 60000,
+    .properties = properties,
+    .property_count = COUNT(properties),
+    .driver = "disk",
+    .ending_ms = IN_FLIGHT_MS,
+    .ends_at_once = true,
+};
