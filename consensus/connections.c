@@ -169,3 +169,8 @@ void consensus_judge_connections(struct consensus *c)
 {
     transport_judge(c->transport);
 }
+
+void consensus_redial(struct consensus *c, uint32_t id)
+{
+    transport_redial(c->transport, id);
+}

@@ -281,5 +281,7 @@ const char *consensus_accept(struct consensus *c, struct rpc_conn *conn,
  * key_for() gives now, or with none, is replaced, and serves until its successor is there. May be
  * called from any callback but those three. */
 void consensus_judge_connections(struct consensus *c);
+/* Close the connection to server `id`, which has moved to another machine. */
+void consensus_redial(struct consensus *c, uint32_t id);
 
 #endif

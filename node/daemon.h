@@ -63,6 +63,7 @@ struct daemon {
     struct rollback *marks;
     struct pulse *pulse;
     struct members *members;
+    struct witness_host *witness_host;
     struct metrics *metrics;
     struct space *space;
     struct log_keeper *log_keeper;

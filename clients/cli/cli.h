@@ -141,13 +141,17 @@ enum option_id {
     OPTION_INDEX,
     OPTION_EXPECT,
     OPTION_RISK_TWICE,
+    OPTION_DISK,
+    OPTION_PORT,
+    OPTION_REMOVE,
     OPTION_COUNT
 };
-_Static_assert(OPTION_COUNT <= 64, "a command has its options as the bits of a uint64_t");
-#define OPTION_BIT(id) (UINT64_C(1) << OPTION_##id)
+/* The options before OPTION_STALE are allowed with every command, and have no bit. */
+_Static_assert(OPTION_COUNT - OPTION_STALE <= 64, "a command's options are the bits of a uint64_t");
+#define OPTION_BIT(id) (UINT64_C(1) << (OPTION_##id - OPTION_STALE))
 static inline uint64_t option_bit(unsigned id)
 {
-    return UINT64_C(1) << id;
+    return id < OPTION_STALE ? 0 : UINT64_C(1) << (id - OPTION_STALE);
 }
 
 struct option_spec {
@@ -305,6 +309,7 @@ int run_cluster_get(struct cli *cli);
 int run_cluster_set(struct cli *cli);
 int run_cluster_update_level(struct cli *cli);
 int run_cluster_recover(struct cli *cli);
+int run_cluster_witness(struct cli *cli);
 int run_cluster_create(struct cli *cli);
 int run_node_list(struct cli *cli);
 int run_node_show(struct cli *cli);

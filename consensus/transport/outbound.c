@@ -309,6 +309,19 @@ void outlets_hurry(struct transport *t, uint32_t id)
     go_on_in(o, 0);
 }
 
+void transport_redial(struct transport *t, uint32_t id)
+{
+    if (t->closing)
+        return;
+    struct outlet *o = outlet_of(t, id);
+
+    disconnect(o, false);
+    if (o->coming != NULL)
+        channel_close(o->coming, false);
+    o->coming = NULL;
+    outlets_hurry(t, id);
+}
+
 void outlets_judge(struct transport *t)
 {
     for (struct outlet *o = t->outlets; o != NULL; o = o->next) {

@@ -87,5 +87,7 @@ const char *transport_accept(struct transport *t, struct rpc_conn *conn,
                              struct rpc_request *request, const struct value *params);
 /* See consensus_judge_connections(). */
 void transport_judge(struct transport *t);
+/* See consensus_redial(). */
+void transport_redial(struct transport *t, uint32_t id);
 
 #endif

@@ -52,6 +52,7 @@ struct config {
     bool listen_given;
     struct address
         reached; /* Also listen here if others cannot reach `listen`: advertise_address.h. */
+    uint32_t witness_host; /* In a disk witness: the node that runs it (node/witness/voter.h). */
     bool debug;
     unsigned service_log_mib;  /* The log of a service is rotated at this size. */
     unsigned functional_level; /* Highest level that this node accepts; default: LEVEL_MAX. */

@@ -158,6 +158,8 @@ static void sink_claim(const struct rollback *m, struct sink *s, const char *sta
     sink_kv_uint(s, "disk", m->disk);
     sink_kv_uint(s, "count", m->mark.count);
     sink_kv_uint(s, "token", m->mark.token);
+    if (m->config.moves)
+        sink_kv_bool(s, "moves", true);
 }
 
 /* Evaluate the answer to "ask" or "keep". Returns true if the other node agrees. */
@@ -231,7 +233,7 @@ static void ask(struct other *o, struct rpc_conn *conn)
 
     consensus_log_end(m->consensus, &end);
     msgpack_sink_init(&s, &params);
-    sink_map(&s.sink, 8);
+    sink_map(&s.sink, 8U + m->config.moves);
     sink_claim(m, &s.sink, "ask");
     sink_kv_uint(&s.sink, "term", end.reached);
     sink_kv_uint(&s.sink, "index", end.index);
@@ -287,7 +289,7 @@ static void tell(struct other *o, struct rpc_conn *conn)
     bool knows = mark_store_get(m->config.store, o->id, &known);
 
     msgpack_sink_init(&s, &params);
-    sink_map(&s.sink, knows ? 9 : 6);
+    sink_map(&s.sink, (knows ? 9U : 6U) + m->config.moves);
     if (knows) {
         sink_kv_uint(&s.sink, "your_disk", known.disk);
         sink_kv_uint(&s.sink, "your_count", known.mark.count);
@@ -531,7 +533,7 @@ static void release(struct rollback *m, uint64_t now)
     m->released_ms = now;
     let_longest_lead(m, now);
     log_info("marks", "the data directory is up to date (start number %" PRIu64 ")", m->mark.count);
-    peers_tell_address(m->config.peers, true);
+    peers_tell_address(m->config.peers, !m->config.moves);
     m->config.released(m->config.data);
 }
 

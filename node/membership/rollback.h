@@ -89,6 +89,11 @@ struct rollback_config {
     /* The log was cut off on purpose (salvage.h), so it is shorter than the marks say. Unless this
      * start `recovers` the cluster, the node asks nobody and is never released. */
     bool salvaged, recovers;
+    /* The directory is on a reserved disk, and moves between machines with the reservation. A
+     * former process may still answer, but cannot write. So "ask" and "keep" carry `moves`, and the
+     * peers do not look for such a process. Only "keep" gives them the address, since they refuse
+     * a former process's mark. */
+    bool moves;
     /* See peers_config.label_of. */
     const char *(*label_of)(uint32_t id, void *data);
     /* This node's mark is in place: raft may take part. Called once. */

@@ -197,7 +197,7 @@ static void serve_ask(struct rollback *m, struct rpc_request *r, uint32_t id, ch
     *q = (struct question){.marks = m, .request = r, .id = id, .fault = fault};
     value_get_uint(params, "process", &q->process);
     q->wants_servers = value_get(params, "conf") != NULL;
-    if (conn != NULL)
+    if (conn != NULL && !value_is_true(params, "moves"))
         meet(q, conn);
     else
         question_end(q);
@@ -242,6 +242,19 @@ static void hear_of_own(struct rollback *m, const struct value *params)
     free(why);
 }
 
+/* The kernel of a frozen former host keeps the connections to the old address open. */
+static void learn_address(struct rollback *m, uint32_t id, const char *address, bool moves)
+{
+    const char *former = peers_address(m->config.peers, id);
+    bool has_moved = moves && (former == NULL || strcmp(former, address) != 0);
+
+    peers_learn_address(m->config.peers, id, address);
+    if (!has_moved || m->consensus == NULL)
+        return;
+    peers_redial(m->config.peers, id);
+    consensus_redial(m->consensus, id);
+}
+
 static void serve_keep(struct rollback *m, struct rpc_request *r, uint32_t id,
                        const struct mark_claim *claim, const struct value *params)
 {
@@ -250,7 +263,7 @@ static void serve_keep(struct rollback *m, struct rpc_request *r, uint32_t id,
 
     forget_refusal(refusal_of(m, id));
     if (value_get_str(params, "address", TEXT_BYTES_MAX, &address))
-        peers_learn_address(m->config.peers, id, address);
+        learn_address(m, id, address, value_is_true(params, "moves"));
     if (!mark_store_get(m->config.store, id, &known) || known.mark.count != claim->mark.count)
         mark_store_put(m->config.store, id, claim->disk, &claim->mark);
     struct question *q = xcalloc(1, sizeof *q);

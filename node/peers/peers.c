@@ -59,6 +59,13 @@ void peers_hurry(struct peers *ps, uint32_t id)
         peer_of(ps, id)->retry_at_ms = 0;
 }
 
+void peers_redial(struct peers *ps, uint32_t id)
+{
+    for (unsigned i = 0; !ps->closing && i < LINKS_MAX; i++)
+        link_close(&peer_of(ps, id)->links[i]);
+    peers_hurry(ps, id);
+}
+
 void peers_tell_address(struct peers *ps, bool tell)
 {
     ps->hides_address = !tell;

@@ -87,6 +87,8 @@ struct rpc_conn *peers_get(struct peers *p, uint32_t id);
 bool peers_is_dialling(const struct peers *p, uint32_t id);
 /* Node `id` answers again: the next peers_get() does not wait out the pause after a failure. */
 void peers_hurry(struct peers *p, uint32_t id);
+/* Close the connections to node `id`, which has moved to another machine. */
+void peers_redial(struct peers *p, uint32_t id);
 /* Node `id` has told where it is to be dialled. This address counts from now on: the node may have
  * been moved, and can tell the cluster of the move only once it is reached at the new address. */
 void peers_learn_address(struct peers *p, uint32_t id, const char *address);

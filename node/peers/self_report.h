@@ -41,6 +41,7 @@ enum trouble_kind {
     TROUBLE_MONITOR,
     TROUBLE_ENDING,
     TROUBLE_MEMBERSHIP,
+    TROUBLE_WITNESS,
     TROUBLE_KINDS
 };
 void self_report_set_trouble(struct self_report *e, enum trouble_kind kind, const char *text);

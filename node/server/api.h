@@ -72,6 +72,7 @@ struct api_config {
     struct type_report *catalog;
     struct peers *peers;
     struct rollback *marks;
+    struct witness_host *witness_host;
     bool witness; /* This node's file makes it a witness. */
     const struct api_calls *calls;
     const char *(*refuse_peer)(uint32_t id, const char *disk, void *data);
