@@ -490,6 +490,7 @@ static void while_online(struct executor *x, struct local *l, const struct resou
                ours ? l->text : "its monitor exited", r->operation);
         return;
     }
+    executor_free_failed_disk(x, l, r);
     if (l->state == MONITOR_ONLINE && l->unwatched != r->maintenance)
         monitor_watch(x->monitor, r->id, r->operation, !r->maintenance);
     if (r->fail_requested)

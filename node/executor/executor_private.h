@@ -123,6 +123,9 @@ struct local *executor_local(const struct executor *x, uint64_t id); /* NULL if 
 
 /* Get a resource that `r` needs, directly or not, and that has failed in maintenance; else NULL. */
 const struct resource *executor_ailing_provider(struct executor *x, const struct resource *r);
+/* If `disk`, which is Online in the state, is a failed disk that waits for its users: fail them. */
+void executor_free_failed_disk(struct executor *x, const struct local *l,
+                               const struct resource *disk);
 
 /* Compare resource `id` with what the state wants, and do or report what is missing. */
 void executor_look_at(struct executor *x, uint64_t id);

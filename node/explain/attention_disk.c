@@ -17,19 +17,6 @@ static const struct mounter {
     {"ocf:heartbeat:ZFS", "", "", NULL},
 };
 
-/* Of `ro` and `rw`, mount(8) obeys the last. */
-static bool options_read_only(const char *list)
-{
-    bool read_only = false;
-
-    for (size_t len; *list != '\0'; list += len + (list[len] == ',')) {
-        len = strcspn(list, ",");
-        if (len == 2 && (strncmp(list, "ro", len) == 0 || strncmp(list, "rw", len) == 0))
-            read_only = list[1] == 'o';
-    }
-    return read_only;
-}
-
 typedef const char *text_fn(const struct resource *r, const char *name);
 
 static const char *text_in_force(const struct resource *r, const char *name)
@@ -42,10 +29,8 @@ static const char *text_in_force(const struct resource *r, const char *name)
 
 static bool mounts_writable(const struct resource *r, const struct mounter *m, text_fn *text)
 {
-    const char *options = text(r, m->options);
-
-    return (m->device == NULL || text(r, m->device)[0] != '\0') && !options_read_only(options) &&
-           !options_bind(options) && !list_has("tmpfs,ramfs,iso9660,squashfs", text(r, m->kind));
+    return (m->device == NULL || text(r, m->device)[0] != '\0') &&
+           mount_needs_guard(text(r, m->kind), text(r, m->options));
 }
 
 /* Return whether `r` writes to storage that other nodes may reach, now or from its next start. */

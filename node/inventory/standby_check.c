@@ -6,9 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/disk_guard.h"
 #include "base/memory.h"
 #include "base/secret.h"
 #include "base/text.h"
+#include "groupmgr/claim.h"
 #include "net/msgpack.h"
 #include "node/config/config.h"
 #include "node/executor/stop_timeouts.h"
@@ -61,7 +63,8 @@ static void write_mounts(const struct resource *r, struct sink *s)
 static bool is_maker(const struct resource *r)
 {
     return mount_point(r) == NULL && !name_equal(r->type, "IP Address") &&
-           !name_equal(r->type, "ocf:heartbeat:IPaddr2") && !name_equal(r->type, "Dummy");
+           !name_equal(r->type, "ocf:heartbeat:IPaddr2") && !name_equal(r->type, "Dummy") &&
+           !name_equal(r->type, "Physical Disk");
 }
 
 /* Return whether `r` depends on a maker, directly or not. Too many providers count as one. */
@@ -77,6 +80,33 @@ static bool has_maker(const struct resource *r)
         }
     }
     return false;
+}
+
+static bool reserves_disk(const struct resource *r)
+{
+    enum disk_fencing fencing = DISK_FENCING_AUTO;
+
+    disk_fencing_parse(resource_private_text(r, "DiskFencing"), &fencing);
+    return name_equal(r->type, "Physical Disk") &&
+           (fencing == DISK_FENCING_AUTO || fencing == DISK_FENCING_RESERVATION);
+}
+
+/* Write the Device of each disk that is to be reserved before `r` starts. */
+static void write_disks(const struct resource *r, struct sink *s)
+{
+    const struct resource *seen[PROVIDERS_SEEN_MAX] = {r};
+    unsigned count = 1, disks = 0;
+
+    for (unsigned next = 0; next < count; next++) {
+        for (unsigned i = 0; i < seen[next]->provider_count && count < PROVIDERS_SEEN_MAX; i++) {
+            seen[count++] = seen[next]->providers[i];
+            disks += reserves_disk(seen[next]->providers[i]);
+        }
+    }
+    sink_kv_array(s, "disks", disks);
+    for (unsigned i = 1; i < count; i++)
+        if (reserves_disk(seen[i]))
+            sink_str(s, resource_private_text(seen[i], "Device"));
 }
 
 struct secret_files {
@@ -121,7 +151,7 @@ static void write_properties(const struct cluster *c, const struct resource *r, 
 static void write_question(const struct standby_config *config, const struct resource *r,
                            struct arena *a, struct sink *s)
 {
-    sink_map(s, 10);
+    sink_map(s, 11);
     sink_kv_str(s, "type", r->type);
     sink_kv_str(s, "node", config->file->node);
     sink_kv_str(s, "group", r->group->name);
@@ -130,6 +160,7 @@ static void write_question(const struct standby_config *config, const struct res
     sink_kv_uint(s, "id", r->id);
     sink_kv_bool(s, "has_maker", has_maker(r));
     write_mounts(r, s);
+    write_disks(r, s);
     write_properties(replica_cluster(config->replica), r, a, s);
 }
 

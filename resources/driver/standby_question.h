@@ -2,6 +2,7 @@
  * an order (resources/driver/protocol.h) with more fields:
  *
  *   mounts        the directories at which other resources of the group mount file systems
+ *   disks         the Device of each "Physical Disk" that it depends on, and that is to be reserved
  *   has_maker     the resource depends on a program, which may create files, devices or links
  *   secret_files  the files that hold its secrets
  *

@@ -1,0 +1,57 @@
+/* A "Physical Disk" without a reservation has stopped only when nothing uses the disk. But the
+ * state stops dependents only once their provider is reported as Failed. After a failure of such a
+ * disk each would wait for the other, so the executor fails the dependents itself. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/memory.h"
+#include "node/executor/executor_private.h"
+
+static bool is_among(const struct resource *r, const struct resource **list)
+{
+    while (*list != NULL && *list != r)
+        list++;
+    return *list != NULL;
+}
+
+static bool needs_one_of(const struct resource *r, const struct resource **lost,
+                         const struct executor *x)
+{
+    bool there[PROVIDERS_MAX], any = false;
+
+    for (unsigned i = 0; i < r->provider_count; i++) {
+        const struct local *l = executor_local(x, r->providers[i]->id);
+        bool is_lost = is_among(r->providers[i], lost);
+
+        any |= is_lost;
+        there[i] = !is_lost && l != NULL && l->state == MONITOR_ONLINE;
+    }
+    return any && !resource_has_what_it_needs(r, there);
+}
+
+void executor_free_failed_disk(struct executor *x, const struct local *l,
+                               const struct resource *disk)
+{
+    if (l->state != MONITOR_TERMINATING || l->obstacle == NULL ||
+        strcmp(disk->type, "Physical Disk") != 0)
+        return;
+    const struct group *g = disk->group;
+    const struct resource **lost = xcalloc(g->resource_count + 1, sizeof *lost);
+
+    lost[0] = disk;
+    for (unsigned before = 0, count = 1; before < count;) {
+        before = count;
+        for (unsigned i = 0; i < g->resource_count; i++) {
+            const struct resource *r = g->resources[i];
+            const struct local *user = executor_local(x, r->id);
+
+            if (is_among(r, lost) || !needs_one_of(r, lost, x))
+                continue;
+            lost[count++] = r;
+            if (user != NULL &&
+                (user->state == MONITOR_ONLINE || user->state == MONITOR_ONLINE_PENDING))
+                monitor_fail(x->monitor, r->id, user->operation);
+        }
+    }
+    free(lost);
+}
