@@ -4,6 +4,7 @@
 #define HOLDFAST_BASE_DISK_GUARD_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 /* What the user asks for: the values of the property DiskFencing. */
 enum disk_fencing {
@@ -28,6 +29,31 @@ enum disk_guard {
 
 /* The least TerminateBudget under DISK_GUARD_WATCHDOG. Intel's timer cannot reset much sooner. */
 enum { DISK_WATCHDOG_BUDGET_MS = 5000 };
+
+/* The part of a start order that concerns the disk. All zero: no disk fencing. */
+struct disk_order {
+    enum disk_fencing fencing;
+    bool must_reserve; /* A former owner has reserved the disk, so no other guard will do. */
+    uint16_t key_tag;  /* Stands for cluster and group in a reservation key. */
+};
+
+/* Facts that limit a guard: the bits of disk_report.flags. */
+enum {
+    DISK_FLAG_VIRTUAL = 1 << 0,   /* The node is a virtual machine or container, or may be one. */
+    DISK_FLAG_SOFTDOG = 1 << 1,   /* The watchdog is a timer of the kernel, not a device. */
+    DISK_FLAG_FORGETS = 1 << 2,   /* The target forgets reservations when it restarts. */
+    DISK_FLAG_NO_ABORT = 1 << 3,  /* The target cannot abort the commands of a former owner. */
+    DISK_FLAG_MULTIPATH = 1 << 4, /* The disk is a multipath map. */
+};
+
+enum { DISK_WHY_BYTES_MAX = 495 };
+
+/* What a node reports or predicts about the guard of a resource. */
+struct disk_report {
+    enum disk_guard guard;
+    uint32_t flags;
+    const char *why; /* Why no better guard applies, or "". May be NULL if the guard is unknown. */
+};
 
 /* Get the word that users see, such as "reservation". */
 const char *disk_fencing_name(enum disk_fencing fencing);

@@ -26,7 +26,7 @@
 
 static const char usage[] =
     "usage: holdfast-monitor --dir DIR --node NAME [--log FILE] [--detach]\n"
-    "                        [--self-fence none|watchdog|reboot] [--watchdog DEVICE]\n"
+    "                        [--self-fence auto|none|watchdog|reboot] [--watchdog DEVICE]\n"
     "                        [--log-format text|json|journal]\n"
     "\n"
     "Runs the resources of node NAME. Its socket, lock and pid file are in DIR.\n"
@@ -37,7 +37,7 @@ static const char usage[] =
     "  --log-format FORMAT  lines of text, lines of JSON, or entries of the journal\n"
     "  --detach      run in the background; return as soon as it is ready\n"
     "  --self-fence HOW   how to reset this machine if a service outlives the lease\n"
-    "  --watchdog DEVICE  for --self-fence watchdog; default: /dev/watchdog\n"
+    "  --watchdog DEVICE  default: /dev/watchdog, or with auto a free one\n"
     "  --help        this text\n";
 
 struct options {
@@ -237,7 +237,7 @@ static int serve(const struct options *o, struct monitor_files *files, int ready
 
 int main(int argc, char **argv)
 {
-    struct options o = {.watchdog = "/dev/watchdog"};
+    struct options o = {.self_fence = SELF_FENCE_AUTO};
     static struct monitor_files files; /* The lock lasts until the process ends. */
     int rc, ready_fd = -1;
     uint32_t code;

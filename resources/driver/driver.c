@@ -15,9 +15,12 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "net/msgpack.h"
+#include "resources/driver/private.h"
 #include "resources/driver/secrets.h"
 #include "resources/driver/standby_question.h"
 #include "resources/guardian/guardian.h"
+#include "resources/os/machine_kind.h"
+#include "resources/schema/disk_order.h"
 
 enum { WATCHED_MAX = 4, UNDO_GROWTH = 4, UNDO_ENOUGH_MS = 60000 };
 enum { RESERVE_PARTS = 10, RESERVE_MS_MAX = 1000 }; /* See driver_stop_ms(). */
@@ -32,6 +35,7 @@ static uint64_t wake_ms; /* 0: none. */
 static bool serving;     /* False in clean_up(), where no monitor listens. */
 static bool in_maintenance, wakes_for_maintenance;
 static struct driver_message notices[DRIVER_TOPICS]; /* As last sent; `news` 0: none was. */
+static struct disk_report prediction;                /* Of could_start(). */
 
 /* ------------------------------------------------------------ to the monitor */
 
@@ -134,6 +138,20 @@ void driver_drop_notice(unsigned topic)
     driver_report_notice(topic, NOTICE_INFO, "%s", "");
 }
 
+void driver_report_guard(struct driver *d, enum disk_guard guard, uint32_t flags, const char *why)
+{
+    char *struck = driver_secrets_struck(why, false);
+
+    if (machine_kind("") != MACHINE_PHYSICAL)
+        flags |= DISK_FLAG_VIRTUAL;
+    d->guard = guard;
+    if (d->question != NULL)
+        prediction = (struct disk_report){guard, flags, arena_printf(&d->arena, "%s", struck)};
+    else
+        send_news(DRIVER_GUARD, guard, flags, struck);
+    free(struck);
+}
+
 void driver_log(const char *format, ...)
 {
     char text[1024], when[32];
@@ -200,6 +218,26 @@ static void note_maintenance(bool on)
     if (on != in_maintenance && wakes_for_maintenance)
         driver_wake_in(0);
     in_maintenance = on;
+}
+
+void driver_ask(enum driver_news request, struct driver_reply *ret)
+{
+    union {
+        struct driver_reply reply;
+        struct driver_call call;
+    } got = {0};
+
+    assert(serving);
+    send_news(request, 0, 0, "");
+    while (got.reply.verb != DRIVER_REPLY) {
+        ssize_t n = recv(GUARDIAN_DRIVER_LINK, &got, sizeof got, 0);
+
+        if (n == 0 || (n < 0 && errno != EINTR))
+            _exit(0); /* The monitor is gone, and the guardian kills everything. */
+        if (got.call.verb == DRIVER_MAINTENANCE)
+            note_maintenance(got.call.in_maintenance != 0);
+    }
+    *ret = got.reply;
 }
 
 static int ms_until_wake(void)
@@ -338,7 +376,7 @@ static bool take_order(struct driver *d, const struct value *order, bool is_firs
     if (!value_get_u32(order, "kill_after_ms", &d->kill_after_ms))
         d->kill_after_ms = d->budget_ms;
     d->type = d->type_name != NULL ? type_find(d->type_name) : NULL;
-    return d->type != NULL && d->dir != NULL;
+    return d->type != NULL && d->dir != NULL && disk_order_read(order, &d->disk);
 }
 
 static bool read_order(struct driver *d, uint64_t offset)
@@ -372,6 +410,8 @@ static enum driver_outcome stop(struct driver *d, const struct driver_ops *ops, 
 static enum driver_outcome carry_out(struct driver *d, const struct driver_ops *ops,
                                      const struct driver_call *call)
 {
+    if (d->guard == DISK_GUARD_UNKNOWN && call->guard < DISK_GUARD_COUNT)
+        d->guard = (enum disk_guard)call->guard;
     switch (call->verb) {
     case DRIVER_ONLINE:
         return ops->online(d);
@@ -457,6 +497,10 @@ bool driver_may_be_provided(const struct driver *d, const char *path)
 
 static int answer_standby(struct driver *d, const struct driver_ops *ops)
 {
+    /* program_run() writes to this descriptor, so no disk that is opened later may get it. */
+    if (dup3(open("/dev/null", O_RDONLY | O_CLOEXEC), GUARDIAN_DRIVER_HOLDS, O_CLOEXEC) < 0 &&
+        errno != EINVAL)
+        return 2;
     d->holds = -1;
     d->question = standby_read_question(&d->arena);
     if (d->question == NULL || !take_order(d, d->question, true))
@@ -464,6 +508,9 @@ static int answer_standby(struct driver *d, const struct driver_ops *ops)
     const char *lack = ops->could_start != NULL && ops->could_start(d) != DRIVER_DONE
                            ? answer.text
                            : standby_lacks_secret(d->question, &d->call);
+    /* COMPAT(level 3): a daemon that does not ask about the disk takes any output for a lack. */
+    if (prediction.guard != DISK_GUARD_UNKNOWN && value_get(d->question, "disk") != NULL)
+        standby_print_guard(&prediction);
     if (lack != NULL)
         puts(lack);
     return 0;

@@ -24,6 +24,7 @@
 #ifndef HOLDFAST_RESOURCES_DRIVER_H
 #define HOLDFAST_RESOURCES_DRIVER_H
 
+#include "base/disk_guard.h"
 #include "base/value.h"
 #include "resources/driver/protocol.h"
 #include "resources/holds/holds.h"
@@ -40,6 +41,8 @@ struct driver {
     uint32_t budget_ms;             /* TerminateBudget. */
     uint32_t kill_after_ms;         /* Use driver_time_left_ms(). */
     bool must_stop;                 /* Use driver_must_stop(). */
+    struct disk_order disk;         /* Obey this, not the property DiskFencing. */
+    enum disk_guard guard;          /* As last reported in this run, also by a former driver. */
     const struct value *properties; /* The properties that the resource came online with. */
     const struct value *newest;     /* The current properties in offline(); else `properties`. */
     /* The instruction for this type in the call's property list, a number or a text; NULL: none. */
@@ -120,6 +123,15 @@ void driver_report_locked(bool locked);
 void driver_report_notice(unsigned topic, enum notice_level level, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 void driver_drop_notice(unsigned topic);
+/* Report what guards the resource's disk; in could_start(), what would guard it. Report a guard
+ * only once it is in force: the other nodes rely on it. `why` says why no better guard applies, or
+ * is "". DISK_FLAG_VIRTUAL is added for the caller, and so is DISK_FLAG_SOFTDOG in a run. */
+void driver_report_guard(struct driver *d, enum disk_guard guard, uint32_t flags, const char *why);
+/* In online(), before anything writes to the disk: have the monitor hold the node's watchdog until
+ * this run has ended. In could_start(): only predict whether it would. With DISK_FENCING_AUTO that
+ * needs a physical machine. Returns NULL on success, else a clause such as "n1 is a virtual
+ * machine", which lives as long as the call. May be repeated. */
+const char *driver_hold_watchdog(struct driver *d);
 /* Write a line, with the time, to the resource's log. */
 void driver_log(const char *format, ...) __attribute__((format(printf, 1, 2)));
 

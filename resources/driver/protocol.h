@@ -7,7 +7,7 @@
  *
  *   {type, node, group, resource, dir, cgroup, id, token, budget_ms, properties,
  *    instruction: a number or a text, if one was given, destination, destination_host,
- *    state_paths, kill_after_ms, must_stop, run, last_run}
+ *    state_paths, kill_after_ms, must_stop, run, last_run, disk}
  *
  * The daemon starts `PROGRAM could-start` with such an order on standard input
  * (resources/driver/standby_question.h). The driver prints what this node lacks, or nothing.
@@ -29,6 +29,7 @@ enum driver_verb {
     /* No call, and never answered: it follows a DRIVER_OFFLINE; see driver_stop_is_withdrawn(). */
     DRIVER_WITHDRAW,
     DRIVER_MAINTENANCE, /* No call, and never answered: `in_maintenance` has changed. */
+    DRIVER_REPLY,       /* No call: a struct driver_reply. */
 };
 
 struct driver_call {
@@ -36,6 +37,7 @@ struct driver_call {
     uint32_t number; /* Repeated in all messages about this call. */
     uint64_t order;  /* Offset of the newest order. */
     uint64_t in_maintenance;
+    uint64_t guard; /* The enum disk_guard that was last reported in this run. */
 };
 
 enum driver_outcome {
@@ -56,6 +58,8 @@ enum driver_news {
     DRIVER_EMBEDDED,  /* value: 1 failed, 0 well again; text */
     DRIVER_LOCKED,    /* value */
     DRIVER_NOTICE,    /* value: topic; code: enum notice_level; text, or "" to drop the notice */
+    DRIVER_GUARD,     /* value, code, text: the members of struct disk_report */
+    DRIVER_WATCHDOG,  /* Asks the monitor to hold the watchdog. DRIVER_REPLY follows. */
 };
 
 enum notice_level { NOTICE_INFO, NOTICE_WARNING };
@@ -66,6 +70,12 @@ struct driver_message {
     uint32_t news;
     uint32_t number; /* Of the call, or of the last one. */
     uint32_t value;
+    uint32_t code;
+    char text[DRIVER_TEXT_BYTES];
+};
+
+struct driver_reply {
+    uint32_t verb; /* DRIVER_REPLY */
     uint32_t code;
     char text[DRIVER_TEXT_BYTES];
 };

@@ -3,6 +3,8 @@
 #include <errno.h>
 #include <limits.h>
 #include <pwd.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -10,6 +12,9 @@
 #include "base/os/script_flaw.h"
 #include "net/msgpack.h"
 #include "resources/holds/mount_table.h"
+#include "resources/os/foreign_text.h"
+
+#define GUARD_PREFIX "guard="
 
 enum { LINKS_MAX = 40 };
 
@@ -121,4 +126,28 @@ const char *standby_lacks_user(const char *user, struct arena *a)
     if (user[0] == '\0' || getpwnam(user) != NULL)
         return NULL;
     return arena_printf(a, "the user %s does not exist", user);
+}
+
+void standby_print_guard(const struct disk_report *report)
+{
+    char why[DISK_WHY_BYTES_MAX + 1];
+
+    snprintf(why, sizeof why, "%.*s", (int)strcspn(report->why, "\n"), report->why);
+    foreign_text_sanitize(why, sizeof why);
+    printf(GUARD_PREFIX "%u %u %s\n", (unsigned)report->guard, report->flags, why);
+}
+
+char *standby_parse_guard(char *answer, struct disk_report *ret)
+{
+    *ret = (struct disk_report){.why = ""};
+    if (strncmp(answer, GUARD_PREFIX, strlen(GUARD_PREFIX)) != 0)
+        return answer;
+    char *at = answer + strlen(GUARD_PREFIX), *rest = strchrnul(answer, '\n');
+    if (*rest != '\0')
+        *rest++ = '\0';
+    unsigned long guard = strtoul(at, &at, 10);
+    uint32_t flags = (uint32_t)strtoul(at, &at, 10);
+    if (guard < DISK_GUARD_COUNT)
+        *ret = (struct disk_report){(enum disk_guard)guard, flags, at + strspn(at, " ")};
+    return rest;
 }

@@ -5,11 +5,15 @@
  *   disks         the Device of each "Physical Disk" that it depends on, and that is to be reserved
  *   has_maker     the resource depends on a program, which may create files, devices or links
  *   secret_files  the files that hold its secrets
+ *   self_fence, watchdog  the node's [fencing] self and watchdog, if set
+ *
+ * If the question has `disk`, the answer may begin with a line that predicts the guard.
  *
  * These functions may block. */
 #ifndef HOLDFAST_RESOURCES_STANDBY_QUESTION_H
 #define HOLDFAST_RESOURCES_STANDBY_QUESTION_H
 
+#include "base/disk_guard.h"
 #include "base/value.h"
 
 /* Read the question from standard input into `a`; NULL if it is malformed. */
@@ -25,5 +29,11 @@ const char *standby_lacks_file(const struct value *question, const char *what, c
 const char *standby_lacks_program(const struct value *question, const char *path, struct arena *a);
 const char *standby_lacks_secret(const struct value *question, struct arena *a);
 const char *standby_lacks_user(const char *user, struct arena *a);
+
+/* Print the line that predicts the guard. */
+void standby_print_guard(const struct disk_report *report);
+/* Split that line off `answer`, in place, and return the rest. `ret->why` borrows from `answer`.
+ * Without such a line the guard is unknown. Does not block. */
+char *standby_parse_guard(char *answer, struct disk_report *ret);
 
 #endif

@@ -29,7 +29,7 @@ static enum driver_verb next_verb(const struct handler *h)
 void driven_withdraw(struct handler *h)
 {
     const struct driver_call word = {DRIVER_WITHDRAW, h->call.number, h->order,
-                                     h->context->unwatched};
+                                     h->context->unwatched, h->guard};
 
     if (h->call.verb == DRIVER_OFFLINE && h->context->withdrawn)
         send(h->link, &word, sizeof word, MSG_DONTWAIT | MSG_NOSIGNAL);
@@ -39,8 +39,8 @@ void driven_call_next(struct handler *h)
 {
     if (driven_is_over(h) || !h->ready || h->call.verb != 0 || next_verb(h) == 0)
         return;
-    h->call =
-        (struct driver_call){next_verb(h), h->call.number + 1, h->order, h->context->unwatched};
+    h->call = (struct driver_call){next_verb(h), h->call.number + 1, h->order,
+                                   h->context->unwatched, h->guard};
     h->text[0] = '\0';
     h->heard = 0;
     /* If the call is lost, the driver is silent, and is replaced. */
@@ -161,6 +161,21 @@ static void hear_answer(struct handler *h, const struct driver_message *m)
     }
 }
 
+static void hear_guard(struct handler *h, const struct driver_message *m)
+{
+    h->guard = m->value < DISK_GUARD_COUNT ? (enum disk_guard)m->value : DISK_GUARD_UNKNOWN;
+    h->context->events->guard(&(struct disk_report){h->guard, m->code, m->text}, h->context->data);
+}
+
+/* If the reply is lost, the driver is silent, and is replaced. */
+static void hear_watchdog_request(const struct handler *h)
+{
+    struct driver_reply reply = {.verb = DRIVER_REPLY};
+
+    reply.code = h->context->events->hold_watchdog(reply.text, sizeof reply.text, h->context->data);
+    send(h->link, &reply, sizeof reply, MSG_DONTWAIT | MSG_NOSIGNAL);
+}
+
 static void hear(struct handler *h, const struct driver_message *m)
 {
     const struct handler_events *events = h->context->events;
@@ -185,6 +200,10 @@ static void hear(struct handler *h, const struct driver_message *m)
         events->locked(m->value != 0, h->context->data);
     } else if (m->news == DRIVER_NOTICE && m->value < DRIVER_TOPICS) {
         events->notice(m->value, m->code == NOTICE_WARNING, m->text, h->context->data);
+    } else if (m->news == DRIVER_GUARD) {
+        hear_guard(h, m);
+    } else if (m->news == DRIVER_WATCHDOG && is_about_call) {
+        hear_watchdog_request(h);
     }
 }
 

@@ -63,7 +63,7 @@ void driven_run_later(struct handler *h)
 void driven_watch_changed(struct handler *h)
 {
     const struct driver_call word = {DRIVER_MAINTENANCE, h->call.number, h->order,
-                                     h->context->unwatched};
+                                     h->context->unwatched, h->guard};
 
     if (h->state != DRIVEN_ONLINE || !h->ready) /* The next driver's first call carries it. */
         return;

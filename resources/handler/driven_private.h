@@ -30,6 +30,7 @@ struct handler {
     bool ready;     /* The present driver takes calls. */
     bool replacing; /* The present driver is being killed. */
     bool knows;     /* The present driver has brought the resource online, or found it. */
+    enum disk_guard guard; /* As last reported, for the next driver. */
     uint32_t checkpoint;
     unsigned heard; /* Messages since `heard_since_ms`, or since the call if that is later. */
     uint64_t heard_since_ms;

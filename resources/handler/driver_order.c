@@ -3,6 +3,7 @@
 #include "base/error.h"
 #include "net/msgpack.h"
 #include "resources/holds/holds.h"
+#include "resources/schema/disk_order.h"
 
 /* Bytes by which the order to stop may be longer than the first one. The destination needs a part
  * of it; the rest is for the instruction, and for properties that have grown. */
@@ -37,7 +38,7 @@ static void encode(const struct handler_context *c, const struct value *properti
     struct sink *s = &m.sink;
 
     msgpack_sink_init(&m, order);
-    sink_map(s, instruction->type != VALUE_NIL ? 18 : 17);
+    sink_map(s, instruction->type != VALUE_NIL ? 19 : 18);
     sink_kv_str(s, "type", c->type_name);
     sink_kv_str(s, "node", c->node);
     sink_kv_str(s, "group", c->group);
@@ -53,6 +54,7 @@ static void encode(const struct handler_context *c, const struct value *properti
     sink_kv_bool(s, "must_stop", c->must_stop);
     sink_kv_str(s, "destination", c->destination);
     sink_kv_str(s, "destination_host", c->destination_host);
+    disk_order_write(&c->disk, s);
     sink_str(s, "state_paths");
     sink_value(s, c->state_paths != NULL ? c->state_paths : &(struct value){.type = VALUE_ARRAY});
     sink_str(s, "properties");

@@ -14,6 +14,7 @@
 #include <stdint.h>
 #include <uv.h>
 
+#include "base/disk_guard.h"
 #include "base/proplist.h"
 #include "base/value.h"
 #include "resources/guardian/guardian.h"
@@ -70,6 +71,11 @@ struct handler_events {
     /* Show operators a fact about the running resource; "" drops it. There is one notice for each
      * `topic` below HANDLER_TOPICS. A warning needs attention. May come from inside a call. */
     void (*notice)(unsigned topic, bool warns, const char *text, void *data);
+    /* Report what guards the resource's disk. The report is copied. */
+    void (*guard)(const struct disk_report *report, void *data);
+    /* Hold the node's watchdog until this run has ended, which may raise the context's budget.
+     * Returns 0 or an error as self_fencing_admit_disk() does. Calls nothing of the handler. */
+    uint32_t (*hold_watchdog)(char *message, size_t size, void *data);
 };
 
 /* The context of one run. Borrowed until close() returns. */
@@ -89,6 +95,7 @@ struct handler_context {
     /* When the monitor kills the resource, counted from the end of the lease; at most `budget_ms`.
      */
     uint32_t kill_after_ms;
+    struct disk_order disk;
     /* During offline(): the stop is unavoidable, for example because the node stops or the lease
      * has expired. If the chosen way fails, take the gentlest one that is left, and report OFFLINE
      * with a code. If this becomes true during a stop that ends with STAYS_ONLINE, offline() comes

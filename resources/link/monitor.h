@@ -15,6 +15,7 @@
 #include <stdint.h>
 #include <uv.h>
 
+#include "base/disk_guard.h"
 #include "base/value.h"
 #include "resources/schema/control.h"
 
@@ -57,6 +58,9 @@ struct monitor_resource {
     const char *obstacle;  /* Reason why the resource cannot end yet; NULL: none. */
     const char *notice;    /* The notices of its handler, joined; NULL: none. */
     bool notice_warns;     /* A notice is a warning. */
+    /* The guard of the present or last run; unknown after each start until the driver reports it.
+     * DISK_GUARD_WATCHDOG means that the monitor holds the watchdog until this run has ended. */
+    struct disk_report disk;
 };
 
 enum { MONITOR_OBSTACLE_BYTES_MAX = 800, MONITOR_NOTICE_BYTES_MAX = 800 };
@@ -86,8 +90,8 @@ struct monitor_config {
                           * resources' logs. */
     const char *program; /* Path of holdfast-monitor. */
     const char *node_name;
-    const char *self_fence; /* none, watchdog or reboot; NULL: none. */
-    const char *watchdog;   /* The watchdog's device; NULL: /dev/watchdog. */
+    const char *self_fence; /* auto, none, watchdog or reboot; NULL: none. */
+    const char *watchdog;   /* The watchdog's device; NULL: the monitor chooses. */
     const char *log_format; /* text, json or journal; NULL: text. */
 };
 
@@ -111,6 +115,10 @@ struct monitor_order {
     /* As in struct handler_context. A monitor that is too old ignores both. */
     const struct value *state_paths;
     uint64_t last_run;
+    struct disk_order disk; /* Must be zero unless monitor_guards_disks(). */
+    /* Under DISK_GUARD_WATCHDOG the budget is the largest of this, `budget_ms` and
+     * DISK_WATCHDOG_BUDGET_MS. The other nodes must wait as long. */
+    uint32_t watchdog_budget_ms;
 };
 
 /* An order to take a resource offline. Everything is copied. */
@@ -146,6 +154,9 @@ bool monitor_feeds_watchdog(const struct monitor *m);
 bool monitor_runs_drivers(const struct monitor *m);
 /* Return whether the monitor knows `insists`. Valid while the link is ready. */
 bool monitor_takes_insistence(const struct monitor *m);
+/* Return whether the monitor knows `disk`. An older one would start the resource without a guard.
+ * Valid while the link is ready. */
+bool monitor_guards_disks(const struct monitor *m);
 
 /* Get a text that says why this node's services would keep running if all its Holdfast processes
  * were killed at once, and how to fix that. NULL: the services would end, or this is not known.

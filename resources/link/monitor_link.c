@@ -332,13 +332,15 @@ static void monitor_on_spawn_ended(uv_process_t *process, int64_t status, int si
 
 static int spawn_process(struct monitor *m, int log_fd)
 {
-    char *const args[] = {m->program, (char[]){"--dir"}, m->dir, (char[]){"--node"}, m->node_name,
-                          (char[]){"--detach"}, (char[]){"--self-fence"}, m->self_fence,
-                          (char[]){"--watchdog"}, m->watchdog,
-                          /* COMPAT(level 2): monitors of the first release do not know this
-                           * option. */
-                          m->log_format != NULL ? (char[]){"--log-format"} : NULL, m->log_format,
-                          NULL};
+    /* COMPAT(level 3): leave defaults out. Older monitors know neither "auto" nor a log format. */
+    char *const optional[][2] = {
+        {(char[]){"--self-fence"}, strcmp(m->self_fence, "auto") != 0 ? m->self_fence : NULL},
+        {(char[]){"--watchdog"}, m->watchdog},
+        {(char[]){"--log-format"}, m->log_format},
+    };
+    char *args[16] = {m->program,         (char[]){"--dir"}, m->dir,
+                      (char[]){"--node"}, m->node_name,      (char[]){"--detach"}};
+    char **next = args + 6;
     uv_stdio_container_t stdio[] = {
         {.flags = UV_IGNORE},
         {.flags = UV_INHERIT_FD, .data.fd = log_fd},
@@ -346,13 +348,19 @@ static int spawn_process(struct monitor *m, int log_fd)
     };
     uv_process_options_t options = {
         .file = m->program,
-        .args = (char **)(uintptr_t)args,
+        .args = args,
         .flags = UV_PROCESS_DETACHED,
         .stdio = stdio,
         .stdio_count = 3,
         .exit_cb = monitor_on_spawn_ended,
     };
 
+    for (size_t i = 0; i < sizeof optional / sizeof optional[0]; i++) {
+        if (optional[i][1] != NULL) {
+            *next++ = optional[i][0];
+            *next++ = optional[i][1];
+        }
+    }
     return uv_spawn(m->loop, m->process, &options);
 }
 
@@ -539,7 +547,7 @@ uint32_t monitor_open(uv_loop_t *loop, const struct monitor_config *config,
     m->node_name = xstrdup(config->node_name);
     m->self_fence = xstrdup(config->self_fence != NULL ? config->self_fence : "none");
     m->log_format = xstrdup(config->log_format);
-    m->watchdog = xstrdup(config->watchdog != NULL ? config->watchdog : "/dev/watchdog");
+    m->watchdog = xstrdup(config->watchdog);
     m->callbacks = *callbacks;
     m->data = data;
     m->open = 1;
@@ -619,6 +627,11 @@ bool monitor_knows_withdraw(const struct monitor *m)
 bool monitor_takes_insistence(const struct monitor *m)
 {
     return m->revision >= 8;
+}
+
+bool monitor_guards_disks(const struct monitor *m)
+{
+    return m->revision >= 9;
 }
 
 void monitor_shutdown(struct monitor *m, void (*done)(void *data), void *data)

@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "base/text.h"
+#include "resources/schema/disk_order.h"
 
 /* Longest text of a handler. Longer ones are cut: readers would refuse the whole message. */
 enum { TEXT_BYTES_MAX = 65536 };
@@ -17,8 +18,12 @@ const struct rpc_limits monitor_rpc_limits = {
 void monitor_order_write(const struct monitor_order *order, struct sink *s)
 {
     bool has = order->properties != NULL;
+    bool has_disk = order->disk.fencing != DISK_FENCING_NONE || order->disk.must_reserve ||
+                    order->disk.key_tag != 0;
     uint32_t more = order->budget_ms != 0;
 
+    more += has_disk;
+    more += order->watchdog_budget_ms != 0;
     more += order->self_fencing;
     more += order->state_paths != NULL;
     more += order->last_run != 0;
@@ -39,6 +44,10 @@ void monitor_order_write(const struct monitor_order *order, struct sink *s)
         sink_kv_uint(s, "budget_ms", order->budget_ms);
     if (order->self_fencing)
         sink_kv_bool(s, "self_fencing", true);
+    if (has_disk)
+        disk_order_write(&order->disk, s);
+    if (order->watchdog_budget_ms != 0)
+        sink_kv_uint(s, "watchdog_budget_ms", order->watchdog_budget_ms);
     if (order->last_run != 0)
         sink_kv_uint(s, "last_run", order->last_run);
     if (order->state_paths != NULL) {
@@ -71,12 +80,14 @@ uint32_t monitor_order_read(const struct value *v, struct bytes *ret_bytes,
         !value_get_u32(v, "looks_alive_ms", &o.looks_alive_ms) ||
         !value_get_u32(v, "is_alive_ms", &o.is_alive_ms) ||
         !value_get_bin(v, "properties", &properties, &len) ||
-        !value_get_bin(v, "instructions", &o.instructions, &o.instructions_len))
+        !value_get_bin(v, "instructions", &o.instructions, &o.instructions_len) ||
+        !disk_order_read(v, &o.disk))
         return ERROR_INVALID_PARAMETER;
     o.state_paths = value_get(v, "state_paths");
     if (o.operation == 0 || (o.state_paths != NULL && !is_list_of_texts(o.state_paths)))
         return ERROR_INVALID_PARAMETER;
     value_get_u32(v, "budget_ms", &o.budget_ms);
+    value_get_u32(v, "watchdog_budget_ms", &o.watchdog_budget_ms);
     value_get_bool(v, "self_fencing", &o.self_fencing);
     value_get_uint(v, "last_run", &o.last_run);
     /* Nothing writes to these bytes, although the cast drops `const`. */
@@ -157,6 +168,7 @@ void monitor_resource_write(const struct monitor_resource *r, struct sink *s)
     more += r->state_lost;
     more += r->obstacle != NULL;
     more += r->notice != NULL ? 2 : 0;
+    more += r->disk.guard != DISK_GUARD_UNKNOWN ? 3 : 0;
     sink_map(s, 8 + more);
     sink_kv_uint(s, "id", r->id);
     sink_kv_uint(s, "operation", r->operation);
@@ -185,6 +197,25 @@ void monitor_resource_write(const struct monitor_resource *r, struct sink *s)
         sink_kv_str(s, "notice", r->notice);
         sink_kv_bool(s, "notice_warns", r->notice_warns);
     }
+    if (r->disk.guard != DISK_GUARD_UNKNOWN) {
+        sink_kv_uint(s, "guard", r->disk.guard);
+        sink_kv_uint(s, "guard_flags", r->disk.flags);
+        sink_kv_str(s, "guard_why", r->disk.why);
+    }
+}
+
+/* A guard that this program does not know counts as not reported. */
+static struct disk_report read_guard(const struct value *v)
+{
+    struct disk_report disk = {.why = ""};
+    uint32_t guard;
+
+    if (value_get_u32(v, "guard", &guard) && guard < DISK_GUARD_COUNT) {
+        disk.guard = (enum disk_guard)guard;
+        value_get_u32(v, "guard_flags", &disk.flags);
+        value_get_str(v, "guard_why", DISK_WHY_BYTES_MAX, &disk.why);
+    }
+    return disk;
 }
 
 uint32_t monitor_resource_read(const struct value *v, struct monitor_resource *ret)
@@ -211,6 +242,7 @@ uint32_t monitor_resource_read(const struct value *v, struct monitor_resource *r
     value_get_str(v, "obstacle", MONITOR_OBSTACLE_BYTES_MAX, &r.obstacle);
     if (value_get_str(v, "notice", MONITOR_NOTICE_BYTES_MAX, &r.notice))
         value_get_bool(v, "notice_warns", &r.notice_warns);
+    r.disk = read_guard(v);
     r.refusal = (enum monitor_refusal)refusal;
     r.state = (enum monitor_resource_state)state;
     r.pid = (long)pid;

@@ -9,8 +9,9 @@
  *                    after_crash: monitor_follows_crash()}
  *   online     {id, operation, token, name, group, type, pending_timeout_ms,
  *               looks_alive_ms, is_alive_ms, properties: bin, instructions: bin,
- *               budget_ms, self_fencing, state_paths: [text...], last_run}
- *                                             the last four only if not 0, false or NULL
+ *               budget_ms, self_fencing, state_paths: [text...], last_run,
+ *               watchdog_budget_ms, disk: {fencing, must_reserve, key_tag}}
+ *                                             the last six only if not 0, false or NULL
  *   offline    {id, next, pending_timeout_ms, instructions: bin, properties: bin,
  *               destination, destination_host, may_stay, insists}
  *                                             properties: the present ones, if known; the last
@@ -40,7 +41,8 @@
  *   from the monitor, notification
  *   changed    resource: {id, operation, state, locked, code, text, pid, checkpoint,
  *               refusal, embedded, unwatched, ended, state_lost, obstacle, notice, notice_warns,
- *               ailing}                       from `refusal` on only if not 0, false or NULL
+ *               ailing, guard, guard_flags, guard_why}
+ *                                             from `refusal` on only if not 0, false or NULL
  *
  * An empty `bin` means that there is none. The numbers of states are those of enum
  * monitor_resource_state.
@@ -59,6 +61,7 @@
  *   7            knows controls with a time, an output, and the codes of programs
  *   8            tells with `code` that a start or stop has not gone as it was told; knows
  *                `instruct`, `insists`, `withdraw`, `state_paths` and `last_run`
+ *   9            knows `disk` and `watchdog_budget_ms`; reports `guard`
  *
  * A monitor that does not know `budget_ms` uses 0: it ends resources sooner than the other nodes
  * expect, which is safe. One that does not know `may_stay` has no type that could stay. A daemon
@@ -71,7 +74,7 @@
 #include "net/rpc/rpc.h"
 #include "resources/link/monitor.h"
 
-enum { MONITOR_PROTOCOL_VERSION = 1, MONITOR_PROTOCOL_REVISION = 8 };
+enum { MONITOR_PROTOCOL_VERSION = 1, MONITOR_PROTOCOL_REVISION = 9 };
 
 /* Limits for both sides. The answer to `attach` may list the 65536 resources that a node can
  * have. */

@@ -22,6 +22,7 @@
 #include "resources/monitor/host_private.h"
 #include "resources/monitor/mark_writer.h"
 #include "resources/os/cgroup.h"
+#include "resources/os/machine_kind.h"
 
 /* --------------------------------------------------------------------- table */
 
@@ -485,6 +486,7 @@ static void host_fill_env(struct host *h)
         .node = h->node,
         .cgroup_prefix = h->cgroup_prefix,
         .may_start = host_may_start,
+        .hold_watchdog = host_hold_watchdog,
         .changed = host_on_changed,
         .forgotten = host_on_forgotten,
         .data = h,
@@ -509,7 +511,8 @@ uint32_t host_open(uv_loop_t *loop, const struct host_config *config, struct hos
         snprintf(message, size, "cannot create a timer: %s", error_text(rc));
         goto release;
     }
-    if (config->self_fence == SELF_FENCE_WATCHDOG)
+    if (config->self_fence == SELF_FENCE_WATCHDOG ||
+        (config->self_fence == SELF_FENCE_AUTO && !machine_is_container("")))
         h->marks = mark_writer_open(h->dir, config->lock_fd);
     rc = guardians_open(loop, config->lock_fd, lease_deadline(h->lease), &h->guardians);
     if (rc != 0) {

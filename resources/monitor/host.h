@@ -20,7 +20,7 @@ struct host_config {
     bool after_crash; /* The last monitor of this directory did not exit cleanly. */
     /* How to self-fence if a resource outlives the lease (watchdog.h). */
     enum self_fence self_fence;
-    const char *watchdog; /* Borrowed. */
+    const char *watchdog; /* Borrowed; NULL: the default. */
 };
 
 /* Listen on DIR/monitor.sock. Kills what an earlier monitor of this directory may

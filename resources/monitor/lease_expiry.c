@@ -36,6 +36,14 @@ bool host_may_start(const struct life *life, struct unit_refusal *ret, void *dat
     return ret->code == 0;
 }
 
+uint32_t host_hold_watchdog(uint32_t budget_ms, uint32_t *ret_flags, char *message, size_t size,
+                            void *data)
+{
+    struct host *h = data;
+
+    return self_fencing_admit_disk(&h->fencing, budget_ms, ret_flags, message, size);
+}
+
 void host_try_watchdog(struct host *h, struct rpc_request *r)
 {
     struct bytes b = BYTES_INIT;
@@ -57,11 +65,12 @@ void host_try_watchdog(struct host *h, struct rpc_request *r)
     bytes_release(&b);
 }
 
-static bool is_guarded(const struct unit *u)
+static bool is_guarded(const struct host *h, const struct unit *u)
 {
     uint32_t budget_ms;
 
-    return unit_is_expired(u) || unit_needs_watchdog(u, &budget_ms);
+    return (unit_is_expired(u) && h->fencing.watchdog.how != SELF_FENCE_AUTO) ||
+           unit_needs_watchdog(u, &budget_ms);
 }
 
 void host_update_fencing(struct host *h)
@@ -74,7 +83,7 @@ void host_update_fencing(struct host *h)
         return; /* Without self-fencing nothing can be guarded. */
     HASH_ITER(hh, h->entries, e, next)
     {
-        e->guarded = is_guarded(e->unit);
+        e->guarded = is_guarded(h, e->unit);
         facts.overdue |= unit_is_expired(e->unit);
         if (!unit_needs_watchdog(e->unit, &budget_ms))
             continue;
@@ -90,7 +99,7 @@ void host_update_fencing_for(struct host *h, uint64_t id)
     struct entry *e;
 
     HASH_FIND(hh, h->entries, &id, sizeof id, e);
-    if (e != NULL && (e->guarded || is_guarded(e->unit)))
+    if (e != NULL && (e->guarded || is_guarded(h, e->unit)))
         host_update_fencing(h);
 }
 

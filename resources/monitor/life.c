@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/error.h"
 #include "base/memory.h"
@@ -74,6 +75,14 @@ uint64_t life_hard_ms(const struct life *l)
     return budget_ms > SELF_FENCING_MARGIN_MS ? budget_ms - SELF_FENCING_MARGIN_MS : 1;
 }
 
+static uint32_t watchdog_budget_ms(const struct monitor_order *order)
+{
+    /* With SelfFencing the other nodes rely on the reset from the start, by the plain budget. */
+    if (order->self_fencing)
+        return order->budget_ms;
+    return MAX(MAX(order->budget_ms, order->watchdog_budget_ms), (uint32_t)DISK_WATCHDOG_BUDGET_MS);
+}
+
 struct life *life_new(const struct unit_env *env, const struct monitor_order *order)
 {
     struct life *l = xcalloc(1, sizeof *l);
@@ -82,7 +91,9 @@ struct life *life_new(const struct unit_env *env, const struct monitor_order *or
     l->operation = order->operation;
     l->pending_timeout_ms = order->pending_timeout_ms;
     l->self_fencing = order->self_fencing;
+    l->watchdog_budget_ms = watchdog_budget_ms(order);
     l->text = "";
+    c->disk = order->disk;
     c->loop = env->loop;
     c->guardians = env->guardians;
     c->dir = env->dir;

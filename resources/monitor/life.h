@@ -13,7 +13,10 @@ struct life {
     uint32_t pending_timeout_ms;
     uint32_t looks_alive_ms; /* The type's interval, if the order left it to the type. */
     uint32_t is_alive_ms;
-    bool self_fencing;           /* SelfFencing is set: see self_fencing.h. */
+    bool self_fencing;           /* SelfFencing is set, or `guards_disk`: see self_fencing.h. */
+    bool guards_disk;            /* The watchdog is held for the resource's disk. */
+    uint32_t watchdog_budget_ms; /* The budget from then on. */
+    uint32_t watchdog_flags;     /* DISK_FLAG_* bits of that watchdog. */
     const uint8_t *instructions; /* Instructions of the online order; NULL: none. */
     size_t instructions_len;
     struct bytes stop_instructions; /* Of the stop that is under way, or of the next one. */

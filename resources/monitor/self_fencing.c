@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "base/clock.h"
+#include "base/disk_guard.h"
 #include "base/error.h"
 #include "base/log/log.h"
 #include "resources/monitor/lease.h"
@@ -72,7 +73,7 @@ static void report_starving(struct self_fencing *v)
     if (!v->starving)
         log_warn("fence",
                  "the lease is expiring: the watchdog is not fed, and will reset this node in %u s "
-                 "unless the lease is renewed or all resources with SelfFencing stop",
+                 "unless the lease is renewed or all resources that need the watchdog stop",
                  v->watchdog.timeout_s);
     v->starving = true;
 }
@@ -193,12 +194,26 @@ static uint32_t hold(struct self_fencing *v, unsigned seconds, uint32_t budget_m
     return 0;
 }
 
-uint32_t self_fencing_admit(struct self_fencing *v, uint32_t budget_ms, char *message, size_t size)
+static uint32_t admit(struct self_fencing *v, uint32_t budget_ms, char *message, size_t size)
 {
     uint32_t least_ms =
         v->facts.guarded && v->facts.budget_ms < budget_ms ? v->facts.budget_ms : budget_ms;
     uint32_t rc;
 
+    if (watchdog_is_armed(&v->watchdog) && !v->watchdog.held) {
+        snprintf(message, size, "this node is about to fence itself");
+        return ERROR_INVALID_STATE;
+    }
+    rc = mark(v, message, size);
+    if (rc == 0)
+        rc = hold(v, wanted_timeout_s(v, least_ms), least_ms, message, size);
+    if (rc != 0 && !v->facts.guarded)
+        unmark(v);
+    return rc;
+}
+
+uint32_t self_fencing_admit(struct self_fencing *v, uint32_t budget_ms, char *message, size_t size)
+{
     if (v->watchdog.how != SELF_FENCE_WATCHDOG) {
         snprintf(
             message, size,
@@ -210,16 +225,54 @@ uint32_t self_fencing_admit(struct self_fencing *v, uint32_t budget_ms, char *me
                  (unsigned)SELF_FENCING_BUDGET_MS_MIN);
         return ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR;
     }
-    if (watchdog_is_armed(&v->watchdog) && !v->watchdog.held) {
-        snprintf(message, size, "this node is about to fence itself");
+    return admit(v, budget_ms, message, size);
+}
+
+/* ---------------------------------------------------------------------- disks */
+
+/* Admit a disk with the present device. Older kernels show some flaws only once it is open. */
+static uint32_t admit_disk(struct self_fencing *v, uint32_t budget_ms, char *message, size_t size)
+{
+    const struct self_fencing_facts before = v->facts;
+    uint32_t rc = admit(v, budget_ms, message, size);
+    const char *flaw = rc == 0 ? watchdog_flaw(&v->watchdog) : NULL;
+
+    if (flaw == NULL)
+        return rc;
+    snprintf(message, size, "the watchdog %s %s", v->watchdog.device, flaw);
+    self_fencing_update(v, &before);
+    return ERROR_NOT_SUPPORTED;
+}
+
+uint32_t self_fencing_admit_disk(struct self_fencing *v, uint32_t budget_ms, uint32_t *ret_flags,
+                                 char *message, size_t size)
+{
+    struct watchdog *w = &v->watchdog;
+    bool is_open = watchdog_is_armed(w);
+    bool chooses = w->how == SELF_FENCE_AUTO && w->configured == NULL && !is_open;
+    struct watchdog_list list;
+
+    if (self_fencing_is_trying(v)) {
+        snprintf(message, size, "a watchdog test is about to reset the node");
         return ERROR_INVALID_STATE;
     }
-    rc = mark(v, message, size);
-    if (rc == 0)
-        rc = hold(v, wanted_timeout_s(v, least_ms), least_ms, message, size);
-    if (rc != 0 && !v->facts.guarded)
-        unmark(v);
-    return rc;
+    watchdog_list(w->root, w->how, chooses ? NULL : w->device, is_open, &list);
+    snprintf(message, size, "%s", list.why);
+    for (unsigned i = 0; v->marks != NULL && i < list.count; i++) {
+        if (chooses) {
+            v->chosen = list.entries[i];
+            w->device = v->chosen.path;
+        }
+        uint32_t rc = admit_disk(v, budget_ms, message, size);
+        if (rc == 0)
+            *ret_flags = list.entries[i].is_softdog ? DISK_FLAG_SOFTDOG : 0;
+        if (rc == 0 && !is_open)
+            log_info("fence", "holding the watchdog %s, with a timeout of %u s", w->device,
+                     w->timeout_s);
+        if (rc == 0 || rc == ERROR_RETRY)
+            return rc;
+    }
+    return list.softdog_helps ? ERROR_NOT_FOUND : ERROR_NOT_SUPPORTED;
 }
 
 /* -------------------------------------------------------------------- testing */
@@ -247,8 +300,10 @@ static void on_trial_over(void *data)
 static uint32_t feed_last(struct self_fencing *v, char *message, size_t size)
 {
     unsigned seconds = 1;
-    uint32_t rc;
+    uint32_t rc, flags;
 
+    if (!v->watchdog.held && v->watchdog.how == SELF_FENCE_AUTO) /* Test what a disk would get. */
+        return self_fencing_admit_disk(v, DISK_WATCHDOG_BUDGET_MS, &flags, message, size);
     if (!v->watchdog.held)
         return watchdog_hold(&v->watchdog, &seconds, UINT_MAX, UINT64_MAX, message, size);
     rc = watchdog_feed(&v->watchdog, latest_ms(v, v->facts.budget_ms));
@@ -264,7 +319,7 @@ uint32_t self_fencing_try(struct self_fencing *v, unsigned *ret_timeout_s, uint3
 {
     uint32_t rc;
 
-    if (v->watchdog.how != SELF_FENCE_WATCHDOG) {
+    if (v->watchdog.how != SELF_FENCE_WATCHDOG && v->watchdog.how != SELF_FENCE_AUTO) {
         snprintf(message, size,
                  "the node uses no watchdog: set [fencing] self = watchdog in its configuration, "
                  "drain it, and restart its holdfastd");
@@ -321,7 +376,7 @@ void self_fencing_update(struct self_fencing *v, const struct self_fencing_facts
 
     v->facts = *facts;
     if (facts->overdue && !armed && v->watchdog.how != SELF_FENCE_NONE &&
-        !loop_timer_is_pending(&v->overdue))
+        v->watchdog.how != SELF_FENCE_AUTO && !loop_timer_is_pending(&v->overdue))
         loop_timer_start(&v->overdue, on_almost_overdue, OVERDUE_MS - LAST_READ_MS, 0);
     if (!facts->overdue)
         loop_timer_stop(&v->overdue);

@@ -9,6 +9,9 @@
  * holds the watchdog open and feeds it, but only as long as a countdown that begins now would still
  * reset the node in time.
  *
+ * A resource whose disk has the guard `watchdog` is such a resource, too, from its driver's request
+ * on. With SELF_FENCE_AUTO nothing else opens a watchdog, except a test that the operator asks for.
+ *
  * Invariant: if such a resource does not stop, its node is reset before a limit: lease expiry plus
  * the resource's budget. This holds whatever happens to the monitor or the kernel, because the
  * watchdog is fed at time t only if t + its timeout is not later than that limit. The expiry time
@@ -71,6 +74,7 @@ struct self_fencing_facts {
 
 struct self_fencing { /* Embedded; private. */
     struct watchdog watchdog;
+    struct watchdog_entry chosen; /* What `watchdog.device` points to, if none is configured. */
     const struct lease *lease;
     struct mark_writer *marks;
     struct self_fencing_facts facts;
@@ -91,6 +95,11 @@ void self_fencing_init(struct self_fencing *v, uv_loop_t *loop, const struct wat
  * success. Returns ERROR_RETRY if the resource must wait until the lease is renewed or the disk
  * answers. Any other error code comes with the reason in `message`. */
 uint32_t self_fencing_admit(struct self_fencing *v, uint32_t budget_ms, char *message, size_t size);
+/* Like self_fencing_admit(), for the guard of a disk: take the first watchdog that is fit for that
+ * and fast enough. *ret_flags gets its DISK_FLAG_* bits. Returns ERROR_NOT_FOUND only if loading
+ * softdog would help. */
+uint32_t self_fencing_admit_disk(struct self_fencing *v, uint32_t budget_ms, uint32_t *ret_flags,
+                                 char *message, size_t size);
 /* Test whether the watchdog resets the node: feed it once more and then stop feeding it. According
  * to the driver, the reset is due within *ret_timeout_s. If the node has not been reset
  * *ret_lasts_ms after that feed, the test is over, and everything goes on as before. Start no

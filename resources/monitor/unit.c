@@ -315,6 +315,8 @@ static const struct handler_events unit_events = {
     .pid = unit_on_pid,
     .note = unit_on_note,
     .notice = unit_on_notice,
+    .guard = unit_on_guard,
+    .hold_watchdog = unit_on_hold_watchdog,
 };
 
 /* -------------------------------------------------------------------- orders */
@@ -332,6 +334,7 @@ static void unit_start(struct unit *u, struct life *life)
     u->operation = life->operation;
     u->checkpoint = 0;
     u->state_lost = false;
+    u->guard = DISK_GUARD_UNKNOWN;
     u->refusal = MONITOR_REFUSES_NOTHING;
     u->forget = false;
     u->ended = u->was_online = u->must_end = u->may_retry = false;
@@ -548,6 +551,7 @@ void unit_describe(const struct unit *u, struct monitor_resource *ret)
         .obstacle = u->obstacle,
         .notice = u->notice.text,
         .notice_warns = u->notice.warns,
+        .disk = {u->guard, u->guard_flags, u->guard_why},
     };
 }
 
@@ -572,6 +576,7 @@ static void unit_on_closed(uv_handle_t *handle)
 
     if (--u->open_handles > 0)
         return;
+    free(u->guard_why);
     free(u->end_text);
     free(u->text);
     free(u->name);

@@ -40,6 +40,9 @@ struct unit_env {
     /* Return whether a run may begin now. If not, *ret says why; its text is valid until the next
      * call. */
     bool (*may_start)(const struct life *life, struct unit_refusal *ret, void *data);
+    /* Hold the watchdog for a disk, as self_fencing_admit_disk() does. changed() must follow. */
+    uint32_t (*hold_watchdog)(uint32_t budget_ms, uint32_t *ret_flags, char *message, size_t size,
+                              void *data);
     void (*changed)(const struct unit *u, void *data);
     /* The unit has stopped and need not be remembered: call unit_free(). */
     void (*forgotten)(struct unit *u, void *data);

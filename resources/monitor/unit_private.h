@@ -39,6 +39,9 @@ struct unit {
     uint32_t checkpoint;
     struct unit_notice topics[HANDLER_TOPICS];
     struct unit_notice notice; /* All topics, joined. */
+    enum disk_guard guard;     /* These three outlast the run: the daemon may be away meanwhile. */
+    uint32_t guard_flags;
+    char *guard_why;
 
     struct life *life;       /* The present run; NULL when nothing runs. */
     struct handler *handler; /* NULL when nothing runs. */
@@ -81,6 +84,10 @@ void unit_limit_end(struct unit *u);
 /* Called with a notice of the handler. Logs and reports only a change. */
 void unit_on_notice(unsigned topic, bool warns, const char *text, void *data);
 void unit_drop_notices(struct unit *u);
+
+/* Callbacks guard() and hold_watchdog() of struct handler_events. */
+void unit_on_guard(const struct disk_report *report, void *data);
+uint32_t unit_on_hold_watchdog(char *message, size_t size, void *data);
 
 /* Set how long the resource may take to start without reporting progress. */
 void unit_limit_start(struct unit *u, uint32_t pending_timeout_ms);

@@ -18,18 +18,6 @@ enum { TIMEOUT_S = 1 }; /* The shortest timeout: the resource has outlived its l
 enum { TRIES_S = 60 };  /* Longest timeout to try if the driver does not report its current one. */
 enum { TOO_LATE = -1 }; /* Differs from every errno. */
 
-bool self_fence_parse(const char *name, enum self_fence *ret)
-{
-    static const char *const names[] = {"none", "watchdog", "reboot"};
-
-    for (unsigned i = 0; i < sizeof names / sizeof names[0]; i++)
-        if (strcmp(names[i], name) == 0) {
-            *ret = (enum self_fence)i;
-            return true;
-        }
-    return false;
-}
-
 static int device_control(int fd, unsigned long request, void *argument)
 {
     return ioctl(fd, request, argument);
@@ -38,7 +26,9 @@ static int device_control(int fd, unsigned long request, void *argument)
 void watchdog_init(struct watchdog *w, enum self_fence how, const char *device, const char *sysrq)
 {
     *w = (struct watchdog){.how = how,
-                           .device = device,
+                           .device = device != NULL ? device : "/dev/watchdog",
+                           .configured = device,
+                           .root = "",
                            .sysrq = sysrq,
                            .fd = -1,
                            .expiries = 1,
@@ -76,6 +66,14 @@ static unsigned device_expiries(const struct watchdog *w)
         if (strncmp((const char *)info.identity, twice[i], sizeof info.identity) == 0)
             return 2;
     return 1;
+}
+
+const char *watchdog_flaw(const struct watchdog *w)
+{
+    struct watchdog_info info = {0};
+
+    w->control(w->fd, WDIOC_GETSUPPORT, &info);
+    return watchdog_options_flaw(info.options);
 }
 
 /* O_NONBLOCK: a path that is a pipe without a reader must not stop the monitor. */

@@ -28,13 +28,13 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum self_fence { SELF_FENCE_NONE, SELF_FENCE_WATCHDOG, SELF_FENCE_REBOOT };
-/* Parse "none", "watchdog" or "reboot"; false if `name` is none of them. */
-bool self_fence_parse(const char *name, enum self_fence *ret);
+#include "resources/os/watchdog_list.h"
 
 struct watchdog {
     enum self_fence how;
     const char *device; /* Path, usually /dev/watchdog; borrowed. */
+    const char *configured; /* The path that the configuration names; NULL: none. */
+    const char *root;       /* For watchdog_list(). */
     const char *sysrq;  /* Path, usually /proc/sysrq-trigger; borrowed. */
     int fd;             /* -1: not armed and not held. */
     bool held;
@@ -52,6 +52,8 @@ void watchdog_init(struct watchdog *w, enum self_fence how, const char *device, 
  * timeout only if that brings the reset forward. Returns 0, or why the node cannot be reset. */
 uint32_t watchdog_arm(struct watchdog *w);
 bool watchdog_is_armed(const struct watchdog *w);
+/* Get why the open watchdog cannot guard a disk; NULL if it can. */
+const char *watchdog_flaw(const struct watchdog *w);
 /* Open the watchdog and hold it. Set the shortest timeout of at least `*seconds` that the driver
  * accepts. If that is more than `most_s`, set the driver's shortest timeout instead. *seconds
  * receives the timeout that was set. From now on, call watchdog_feed() at intervals shorter than

@@ -1,0 +1,10 @@
+/* What driver.c offers to the other files of its directory. */
+#ifndef HOLDFAST_RESOURCES_DRIVER_PRIVATE_H
+#define HOLDFAST_RESOURCES_DRIVER_PRIVATE_H
+
+#include "resources/driver/protocol.h"
+
+/* Send `request` to the monitor during a call, and wait for the reply. */
+void driver_ask(enum driver_news request, struct driver_reply *ret);
+
+#endif

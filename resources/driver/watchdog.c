@@ -1,0 +1,87 @@
+/* Gets the node's watchdog as the guard of a disk: driver_hold_watchdog(). */
+#include <poll.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/os/reset_mark.h"
+#include "resources/driver/driver.h"
+#include "resources/driver/private.h"
+#include "resources/driver/program.h"
+#include "resources/os/machine_kind.h"
+#include "resources/os/watchdog_list.h"
+
+enum { RETRY_MS = 100, RETRIES_MS = 20000, MODPROBE_MS = 20000, DRY_RUN_MS = 5000 };
+
+/* Load softdog only when a disk needs it. Loaded at boot, it would also appear on nodes that never
+ * asked for it, and could take /dev/watchdog from the hardware. The options override modprobe.d. */
+static bool load_softdog(bool dry_run)
+{
+    const char *const argv[] = {"/sbin/modprobe", dry_run ? "-qn" : "-v", "softdog",
+                                "nowayout=0",     "soft_noboot=0",        NULL};
+    struct program_result result;
+
+    program_run(&(struct program){.argv = argv,
+                                  .limit_ms = dry_run ? DRY_RUN_MS : MODPROBE_MS,
+                                  .progress = dry_run ? NULL : "modprobe softdog"},
+                &result);
+    return result.error == 0 && result.status == 0;
+}
+
+static const char *without_softdog(struct driver *d, const char *why)
+{
+    return arena_printf(&d->call, "%s, and `modprobe softdog` fails", why);
+}
+
+static const char *predict(struct driver *d)
+{
+    const char *name = "auto", *device = NULL;
+    enum self_fence how = SELF_FENCE_NONE;
+    struct watchdog_list list;
+
+    value_get_str(d->question, "self_fence", SIZE_MAX, &name);
+    value_get_str(d->question, "watchdog", SIZE_MAX, &device);
+    self_fence_parse(name, &how);
+    watchdog_list("", how, device, reset_mark_is_set(d->dir), &list);
+    if (list.count > 0)
+        return NULL;
+    if (list.softdog_helps)
+        return load_softdog(true) ? NULL : without_softdog(d, list.why);
+    return arena_printf(&d->call, "%s", list.why);
+}
+
+/* A late renewal or a slow disk must not cost the resource its guard for the whole run. */
+static void ask_patiently(struct driver_reply *ret)
+{
+    uint64_t until_ms = clock_boot_ms() + RETRIES_MS;
+
+    driver_ask(DRIVER_WATCHDOG, ret);
+    if (ret->code == ERROR_RETRY)
+        driver_progress(RETRIES_MS, "the node's watchdog");
+    while (ret->code == ERROR_RETRY && clock_boot_ms() < until_ms) {
+        poll(NULL, 0, RETRY_MS);
+        driver_ask(DRIVER_WATCHDOG, ret);
+    }
+}
+
+const char *driver_hold_watchdog(struct driver *d)
+{
+    static const char *const unfit[] = {
+        [MACHINE_UNKNOWN] = "may be a virtual machine",
+        [MACHINE_VIRTUAL] = "is a virtual machine",
+        [MACHINE_CONTAINER] = "runs in a container",
+    };
+    enum machine_kind kind = machine_kind("");
+    struct driver_reply reply;
+
+    if (d->disk.fencing == DISK_FENCING_AUTO && kind != MACHINE_PHYSICAL)
+        return arena_printf(&d->call, "%s %s", d->node, unfit[kind]);
+    if (d->question != NULL)
+        return predict(d);
+    ask_patiently(&reply);
+    if (reply.code == ERROR_NOT_FOUND) {
+        if (!load_softdog(false))
+            return without_softdog(d, reply.text);
+        ask_patiently(&reply);
+    }
+    return reply.code == 0 ? NULL : arena_printf(&d->call, "%s", reply.text);
+}

@@ -1,0 +1,125 @@
+#include "resources/os/machine_kind.h"
+
+#include <errno.h>
+#include <glob.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/file.h"
+
+#define DMI "/sys/class/dmi/id/"
+#define DEVICE_TREE "/sys/firmware/devicetree/base/"
+
+enum { TEXT_BYTES = 4096 };
+
+struct path {
+    char text[PATH_MAX];
+};
+
+static const char *below(const char *root, const char *name, struct path *ret)
+{
+    snprintf(ret->text, sizeof ret->text, "%s%s", root, name);
+    return ret->text;
+}
+
+static bool exists(const char *root, const char *pattern)
+{
+    struct path path;
+    glob_t found = {0};
+    bool any = glob(below(root, pattern, &path), GLOB_NOSORT, NULL, &found) == 0;
+
+    globfree(&found);
+    return any;
+}
+
+/* Return whether the file has one of `words`. A device tree separates its strings by NUL. */
+static bool mentions(const char *root, const char *name, const char *const *words)
+{
+    char text[TEXT_BYTES];
+    struct path path;
+    ssize_t len = file_read_start(below(root, name, &path), text, sizeof text);
+
+    for (ssize_t at = 0; at < len; at += (ssize_t)strlen(text + at) + 1)
+        for (const char *const *word = words; *word != NULL; word++)
+            if (strcasestr(text + at, *word) != NULL)
+                return true;
+    return false;
+}
+
+/* The kernel's first namespaces have fixed numbers. A kernel without one kind has no link. */
+static bool is_in_other_namespace(const char *root, const char *link, const char *first)
+{
+    char target[64] = "";
+    struct path path;
+
+    if (readlink(below(root, link, &path), target, sizeof target - 1) < 0)
+        return errno != ENOENT;
+    return strcmp(target, first) != 0;
+}
+
+bool machine_is_container(const char *root)
+{
+    struct stat own, first;
+    struct path path;
+
+    if (is_in_other_namespace(root, "/proc/self/ns/pid", "pid:[4026531836]") ||
+        is_in_other_namespace(root, "/proc/self/ns/user", "user:[4026531837]") ||
+        stat(below(root, "/", &path), &own) != 0)
+        return true;
+    /* A container that shares its host's processes still has another root directory. */
+    return stat(below(root, "/proc/1/root", &path), &first) != 0 || own.st_dev != first.st_dev ||
+           own.st_ino != first.st_ino;
+}
+
+/* SMBIOS, BIOS Information, the second extension byte of the characteristics. */
+static bool smbios_says_virtual(const char *root)
+{
+    enum { LENGTH = 1, EXTENSION_2 = 0x13, IS_VIRTUAL = 1 << 4 };
+    unsigned char raw[64];
+    struct path path;
+    ssize_t len = file_read_start(below(root, "/sys/firmware/dmi/entries/0-0/raw", &path),
+                                  (char *)raw, sizeof raw);
+
+    return len > EXTENSION_2 && raw[LENGTH] > EXTENSION_2 && (raw[EXTENSION_2] & IS_VIRTUAL) != 0;
+}
+
+static bool shows_hypervisor(const char *root)
+{
+    static const char *const traces[] = {
+        "/sys/hypervisor/type",       "/sys/bus/virtio/devices/*",
+        "/sys/bus/vmbus/devices/*",   "/sys/bus/acpi/devices/QEMU*",
+        DEVICE_TREE "hypervisor",     DEVICE_TREE "fw-cfg*",
+        DEVICE_TREE "ibm,partition*", "/proc/sysinfo", /* Partitions of POWER and s390. */
+    };
+    static const char *const descriptions[] = {
+        DMI "sys_vendor",  DMI "product_name",       DMI "board_vendor",
+        DMI "bios_vendor", DEVICE_TREE "compatible", DEVICE_TREE "model",
+    };
+    static const char *const makers[] = {
+        "virt",  "qemu",    "kvm",    "xen",    "vmware",    "bochs",     "bhyve",   "innotek",
+        "hyper", "nutanix", "cloud",  "amazon", "google",    "parallels", "seabios", "edk ii",
+        "ovmf",  "pseries", "crosvm", "acrn",   "openstack", NULL};
+
+    for (size_t i = 0; i < sizeof traces / sizeof traces[0]; i++)
+        if (exists(root, traces[i]))
+            return true;
+    for (size_t i = 0; i < sizeof descriptions / sizeof descriptions[0]; i++)
+        if (mentions(root, descriptions[i], makers))
+            return true;
+    return smbios_says_virtual(root) ||
+           mentions(root, DEVICE_TREE "psci/method", (const char *const[]){"hvc", NULL}) ||
+           mentions(root, "/proc/cpuinfo", (const char *const[]){" hypervisor", "qemu", NULL});
+}
+
+enum machine_kind machine_kind(const char *root)
+{
+    if (machine_is_container(root))
+        return MACHINE_CONTAINER;
+    if (shows_hypervisor(root))
+        return MACHINE_VIRTUAL;
+    return exists(root, DMI "sys_vendor") || exists(root, DEVICE_TREE "model") ? MACHINE_PHYSICAL
+                                                                               : MACHINE_UNKNOWN;
+}

@@ -1,0 +1,130 @@
+#include "resources/os/watchdog_list.h"
+
+#include <limits.h>
+#include <linux/watchdog.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "resources/os/machine_kind.h"
+
+enum { NUMBERS = 32 }; /* The kernel's limit of watchdogs. */
+
+/* One watchdog in /sys/class/watchdog. */
+struct sysfs {
+    const char *root;
+    unsigned number; /* NUMBERS: it is not there. */
+    char value[64];
+};
+
+bool self_fence_parse(const char *name, enum self_fence *ret)
+{
+    static const char *const names[] = {"none", "watchdog", "reboot", "auto"};
+
+    for (unsigned i = 0; i < sizeof names / sizeof names[0]; i++)
+        if (strcmp(names[i], name) == 0) {
+            *ret = (enum self_fence)i;
+            return true;
+        }
+    return false;
+}
+
+const char *watchdog_options_flaw(unsigned long options)
+{
+    if ((options & WDIOF_ALARMONLY) != 0)
+        return "only raises an alarm";
+    if (options != 0 && (options & WDIOF_MAGICCLOSE) == 0)
+        return "would stop counting if the monitor were killed";
+    return NULL;
+}
+
+/* Read an attribute; "" if there is none. Valid until the next call. */
+static const char *attribute(struct sysfs *s, const char *name)
+{
+    char path[PATH_MAX];
+
+    snprintf(path, sizeof path, "%s/sys/class/watchdog/watchdog%u/%s", s->root, s->number, name);
+    file_read_line(path, s->value, sizeof s->value);
+    return s->value;
+}
+
+static bool is_softdog(struct sysfs *s)
+{
+    return strcmp(attribute(s, "identity"), "Software Watchdog") == 0;
+}
+
+static const char *flaw_of(struct sysfs *s, const char *path, bool is_held)
+{
+    if (access(path, W_OK) != 0)
+        return "is missing or not writable";
+    if (!is_held && strcmp(attribute(s, "state"), "active") == 0)
+        return "is used by another program, such as systemd or sbd";
+    if (strcmp(attribute(s, "nowayout"), "1") == 0)
+        return "cannot be disarmed (nowayout)";
+    return watchdog_options_flaw(strtoul(attribute(s, "options"), NULL, 0));
+}
+
+static void consider(struct watchdog_list *l, struct sysfs *s, const char *path, const char *flaw)
+{
+    if (flaw != NULL) {
+        snprintf(l->why, sizeof l->why, "the watchdog %s %s", path, flaw);
+    } else if (l->count < WATCHDOGS_MAX) {
+        snprintf(l->entries[l->count].path, WATCHDOG_PATH_BYTES, "%s", path);
+        l->entries[l->count++].is_softdog = is_softdog(s);
+    }
+}
+
+/* /dev/watchdog is another name of watchdog0. */
+static void list_named(struct watchdog_list *l, const char *root, const char *path, bool is_held)
+{
+    static const char stem[] = "/dev/watchdog";
+    char real[PATH_MAX];
+    const char *name = realpath(path, real) != NULL ? strstr(real, stem) : NULL;
+    struct sysfs s = {.root = root, .number = NUMBERS};
+
+    if (name != NULL)
+        s.number = (unsigned)strtoul(name + strlen(stem), NULL, 10);
+    consider(l, &s, path, flaw_of(&s, path, is_held));
+}
+
+/* Returns whether the machine has any watchdog of this kind. */
+static bool list_kind(struct watchdog_list *l, const char *root, bool soft, bool is_held)
+{
+    char path[WATCHDOG_PATH_BYTES];
+    bool any = false;
+
+    for (struct sysfs s = {.root = root}; s.number < NUMBERS; s.number++) {
+        if (attribute(&s, "dev")[0] == '\0' || is_softdog(&s) != soft)
+            continue;
+        any = true;
+        snprintf(path, sizeof path, "%s/dev/watchdog%u", root, s.number);
+        /* Without CONFIG_WATCHDOG_SYSFS, the first unmount might reset the machine. */
+        consider(l, &s, path,
+                 attribute(&s, "nowayout")[0] == '\0'
+                     ? "does not show whether it can be disarmed; if it can, name it as "
+                       "[fencing] watchdog"
+                     : flaw_of(&s, path, is_held));
+    }
+    return any;
+}
+
+void watchdog_list(const char *root, enum self_fence how, const char *device, bool is_held,
+                   struct watchdog_list *ret)
+{
+    *ret = (struct watchdog_list){.why = "the node has no watchdog"};
+    if (how == SELF_FENCE_NONE || how == SELF_FENCE_REBOOT) {
+        snprintf(ret->why, sizeof ret->why,
+                 "the node uses no watchdog, since its monitor has [fencing] self = %s",
+                 how == SELF_FENCE_NONE ? "none" : "reboot");
+    } else if (how == SELF_FENCE_AUTO && machine_is_container(root)) {
+        snprintf(ret->why, sizeof ret->why,
+                 "the node uses no watchdog, since it runs in a container or without root");
+    } else if (how == SELF_FENCE_WATCHDOG || device != NULL) {
+        list_named(ret, root, device != NULL ? device : "/dev/watchdog", is_held);
+    } else {
+        list_kind(ret, root, false, is_held);
+        ret->softdog_helps = !list_kind(ret, root, true, is_held);
+    }
+}
