@@ -1,0 +1,189 @@
+#include "resources/disk/block.h"
+
+#include <glob.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+
+#include "base/file.h"
+
+enum { STACKED_MAX = 256 };
+
+const char *block_directory(dev_t device, struct arena *a)
+{
+    return arena_printf(a, "/sys/dev/block/%u:%u", major(device), minor(device));
+}
+
+const char *block_attribute(const char *directory, const char *name, struct arena *a)
+{
+    char line[512];
+
+    file_read_line(arena_printf(a, "%s/%s", directory, name), line, sizeof line);
+    return arena_strndup(a, line, strlen(line));
+}
+
+const char **block_list(const char *directory, const char *name, struct arena *a)
+{
+    glob_t found = {0};
+
+    glob(arena_printf(a, "%s/%s/*", directory, name), 0, NULL, &found);
+    const char **paths = arena_alloc(a, (found.gl_pathc + 1) * sizeof *paths);
+    for (size_t i = 0; i < found.gl_pathc; i++)
+        paths[i] = arena_printf(a, "%s", found.gl_pathv[i]);
+    globfree(&found);
+    return paths;
+}
+
+const char **block_logical_volumes(dev_t device, struct arena *a)
+{
+    const char *stacked[STACKED_MAX] = {block_directory(device, a)};
+    const char **names = arena_alloc(a, (STACKED_MAX + 1) * sizeof *names), **next = names;
+
+    for (size_t i = 0, count = 1; i < count; i++) {
+        if (strncmp(block_attribute(stacked[i], "dm/uuid", a), "LVM-", 4) == 0) {
+            *next++ = block_attribute(stacked[i], "dm/name", a);
+            continue;
+        }
+        /* Below other drivers, such as DRBD, a volume belongs to this node alone. */
+        if (block_attribute(stacked[i], "dm/name", a)[0] == '\0')
+            continue;
+        for (const char **below = block_list(stacked[i], "slaves", a);
+             *below != NULL && count < STACKED_MAX; below++)
+            stacked[count++] = *below;
+    }
+    return names;
+}
+
+/* LVM reserves these parts of a name for the legs. */
+bool block_is_on_lvm_raid(const char *directory, struct arena *a)
+{
+    const char *name = block_attribute(directory, "dm/name", a);
+
+    for (const char **below = block_list(directory, "slaves", a); *below != NULL; below++)
+        if (block_is_on_lvm_raid(*below, a))
+            return true;
+    return strstr(name, "_rimage_") != NULL || strstr(name, "_mimage_") != NULL;
+}
+
+dev_t block_number(const char *directory, struct arena *a)
+{
+    unsigned high, low;
+
+    return sscanf(block_attribute(directory, "dev", a), "%u:%u", &high, &low) == 2
+               ? makedev(high, low)
+               : 0;
+}
+
+static const char *canonical(const char *directory, struct arena *a)
+{
+    char path[PATH_MAX];
+
+    return realpath(directory, path) != NULL ? arena_printf(a, "%s", path) : directory;
+}
+
+static bool is_node_of(const char *path, dev_t device)
+{
+    struct stat s;
+
+    return stat(path, &s) == 0 && S_ISBLK(s.st_mode) && s.st_rdev == device;
+}
+
+const char *block_node(const char *directory, struct arena *a)
+{
+    const char *mapped =
+        arena_printf(a, "/dev/mapper/%s", block_attribute(directory, "dm/name", a));
+    const char *usual = arena_printf(a, "/dev%s", strrchr(canonical(directory, a), '/'));
+    dev_t device = block_number(directory, a);
+
+    if (is_node_of(mapped, device))
+        return mapped;
+    if (is_node_of(usual, device))
+        return usual;
+    /* A container may have the device under another name, and another device under this name. */
+    for (const char **node = block_list("", "dev", a); *node != NULL; node++)
+        if (is_node_of(*node, device))
+            return *node;
+    return arena_printf(a, "/dev/block/%u:%u", major(device), minor(device));
+}
+
+/* kpartx makes the partitions of a multipath map. */
+bool block_is_partition(const char *directory, struct arena *a)
+{
+    return block_attribute(directory, "partition", a)[0] != '\0' ||
+           strncmp(block_attribute(directory, "dm/uuid", a), "part", 4) == 0;
+}
+
+/* Append `directory` to a list with NULL after the last, unless it is there. */
+static void add_once(const char ***list, const char *directory, struct arena *a)
+{
+    size_t count = 0;
+
+    directory = canonical(directory, a);
+    for (; *list != NULL && (*list)[count] != NULL; count++)
+        if (strcmp((*list)[count], directory) == 0)
+            return;
+    if ((count & (count - 1)) == 0) { /* Grow at each power of two. */
+        const char **longer = arena_alloc(a, (2 * count + 2) * sizeof *longer);
+
+        for (size_t i = 0; i < count; i++)
+            longer[i] = (*list)[i];
+        *list = longer;
+    }
+    (*list)[count] = directory;
+}
+
+const char **block_above(const char *directory, struct arena *a)
+{
+    const char **all = NULL;
+
+    add_once(&all, directory, a);
+    for (size_t i = 0; all[i] != NULL; i++) {
+        for (const char **one = block_list(all[i], "holders", a); *one != NULL; one++)
+            add_once(&all, *one, a);
+        for (const char **one = block_list(all[i], ".", a); *one != NULL; one++)
+            if (block_attribute(*one, "partition", a)[0] != '\0')
+                add_once(&all, *one, a);
+    }
+    return all;
+}
+
+static void add_disks(const char ***disks, const char *directory, struct arena *a)
+{
+    const char **below = block_list(directory, "slaves", a);
+    bool is_layer = block_attribute(directory, "dm/name", a)[0] != '\0'
+                        ? strncmp(block_attribute(directory, "dm/uuid", a), "mpath-", 6) != 0
+                        : block_attribute(directory, "md/level", a)[0] != '\0';
+
+    if (block_attribute(directory, "partition", a)[0] != '\0')
+        add_disks(disks, arena_printf(a, "%s/..", directory), a);
+    else if (!is_layer || *below == NULL)
+        add_once(disks, directory, a);
+    else
+        for (; *below != NULL; below++)
+            add_disks(disks, *below, a);
+}
+
+const char **block_disks(const char *directory, struct arena *a)
+{
+    const char **disks = NULL;
+
+    add_disks(&disks, directory, a);
+    return disks;
+}
+
+bool block_fills_disk(const char *directory, struct arena *a)
+{
+    const char **all = block_above(*block_disks(directory, a), a);
+
+    directory = canonical(directory, a);
+    if (strcmp(all[0], directory) == 0)
+        return true;
+    /* All else on the disk must lie on this partition. */
+    for (const char **own = block_above(directory, a); *own != NULL; own++)
+        if (*++all == NULL || strcmp(*all, *own) != 0)
+            return false;
+    return all[1] == NULL && block_is_partition(directory, a);
+}

@@ -1,0 +1,33 @@
+/* Reads what sysfs says about block devices, without any I/O on them. A device is named by its
+ * directory in sysfs. Results live in `a`. */
+#ifndef HOLDFAST_RESOURCES_DISK_BLOCK_H
+#define HOLDFAST_RESOURCES_DISK_BLOCK_H
+
+#include <sys/types.h>
+
+#include "base/value.h"
+
+const char *block_directory(dev_t device, struct arena *a);
+/* Get the first line of an attribute such as "dm/uuid"; "" if there is none. */
+const char *block_attribute(const char *directory, const char *name, struct arena *a);
+/* List the paths in the subdirectory `name`, such as "slaves" or "holders"; NULL after the last. */
+const char **block_list(const char *directory, const char *name, struct arena *a);
+/* List the names of the topmost logical volumes of LVM that the device is, or lies on, as in
+ * /dev/mapper; NULL after the last. */
+const char **block_logical_volumes(dev_t device, struct arena *a);
+/* Return whether the device is a RAID or mirror volume of LVM, or lies on one. */
+bool block_is_on_lvm_raid(const char *directory, struct arena *a);
+
+dev_t block_number(const char *directory, struct arena *a); /* 0: the device is gone. */
+/* Get the device's path in /dev. If it has none, the result does not exist. */
+const char *block_node(const char *directory, struct arena *a);
+bool block_is_partition(const char *directory, struct arena *a);
+/* List the device, and then all partitions and volumes that lie on it; NULL after the last. */
+const char **block_above(const char *directory, struct arena *a);
+/* List the whole disks below partitions, mappings and md arrays: at least one, and NULL after the
+ * last. A multipath map is a disk. So is DRBD, whose other copy lies below another node. */
+const char **block_disks(const char *directory, struct arena *a);
+/* Return whether the device is a whole disk, or the only partition of one. */
+bool block_fills_disk(const char *directory, struct arena *a);
+
+#endif

@@ -1,0 +1,152 @@
+#include "resources/disk/commands.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "resources/disk/transport.h"
+
+enum disk_result disk_fail(struct disk *d, enum disk_result result, const char *format, ...)
+{
+    char text[DISK_ERROR_BYTES];
+    va_list arguments;
+
+    va_start(arguments, format);
+    vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    memcpy(d->error, text, strlen(text) + 1);
+    return result;
+}
+
+const char *disk_action_name(enum disk_action action)
+{
+    static const char *const names[] = {
+        [DISK_REPLACE_KEY] = "update a key",         [DISK_RESERVE] = "reserve the disk",
+        [DISK_CLEAR] = "clear the reservation",      [DISK_PREEMPT] = "preempt a key",
+        [DISK_PREEMPT_ABORT] = "preempt a key",      [DISK_REGISTER] = "register a key",
+        [DISK_READ_HOLDER] = "read the reservation", [DISK_READ_KEYS] = "read the keys",
+    };
+
+    return names[action];
+}
+
+bool disk_keys_have(const struct disk_keys *keys, uint64_t key)
+{
+    for (unsigned i = 0; i < keys->count; i++)
+        if (keys->keys[i] == key)
+            return true;
+    return false;
+}
+
+bool disk_keys_add(struct disk_keys *keys, uint64_t key)
+{
+    if (disk_keys_have(keys, key))
+        return true;
+    if (keys->count == DISK_KEYS_MAX)
+        return false;
+    keys->keys[keys->count++] = key;
+    return true;
+}
+
+static unsigned find_paths(struct disk *d)
+{
+    unsigned count = d->multipath ? d->transport->find_paths(d) : 1;
+
+    if (count == 0)
+        disk_fail(d, DISK_UNAVAILABLE, DISK_NO_PATH, d->path);
+    return count;
+}
+
+/* Send over one path after the other, until the command succeeds. Repeating a command is safe, as
+ * each names the keys that it expects. A conflict may concern only one unregistered path. */
+static enum disk_result send_any(struct disk *d, struct disk_command command)
+{
+    enum disk_result result = DISK_UNAVAILABLE;
+    bool conflict = false;
+
+    for (unsigned path = 0, count = find_paths(d); path < count; path++) {
+        if (command.keys != NULL)
+            command.keys->count = 0;
+        result = d->transport->send(d, path, &command);
+        if (result == DISK_OK || result == DISK_UNSUPPORTED)
+            return result;
+        conflict |= result == DISK_CONFLICT;
+    }
+    return conflict ? DISK_CONFLICT : result;
+}
+
+/* Some targets announce persistence, and then refuse it. */
+static enum disk_result send_registration(struct disk *d, unsigned path,
+                                          struct disk_command command)
+{
+    enum disk_result result = d->transport->send(d, path, &command);
+
+    if (result != DISK_UNSUPPORTED || !d->persists)
+        return result;
+    d->persists = false;
+    return d->transport->send(d, path, &command);
+}
+
+enum disk_result disk_read_holder(struct disk *d, struct disk_holder *ret)
+{
+    return send_any(d, (struct disk_command){.action = DISK_READ_HOLDER, .holder = ret});
+}
+
+enum disk_result disk_read_keys(struct disk *d, struct disk_keys *ret)
+{
+    return send_any(d, (struct disk_command){.action = DISK_READ_KEYS, .keys = ret});
+}
+
+enum disk_result disk_register(struct disk *d, uint64_t key)
+{
+    return send_registration(d, 0, (struct disk_command){.action = DISK_REGISTER, .other = key});
+}
+
+enum disk_result disk_replace_key(struct disk *d, uint64_t from, uint64_t to)
+{
+    struct disk_command command = {.action = DISK_REPLACE_KEY, .key = from, .other = to};
+    enum disk_result result = DISK_UNAVAILABLE;
+
+    for (unsigned path = 0, count = find_paths(d); path < count; path++) {
+        enum disk_result one = send_registration(d, path, command);
+
+        if (one != DISK_UNAVAILABLE && result != DISK_CONFLICT)
+            result = one;
+    }
+    return result;
+}
+
+enum disk_result disk_unregister(struct disk *d, uint64_t key)
+{
+    enum disk_result result = disk_replace_key(d, key, 0);
+
+    return result == DISK_CONFLICT ? DISK_OK : result;
+}
+
+enum disk_result disk_reserve(struct disk *d, uint64_t key)
+{
+    return send_any(
+        d, (struct disk_command){.action = DISK_RESERVE, .key = key, .type = disk_type(d)});
+}
+
+enum disk_result disk_preempt(struct disk *d, uint64_t key, uint64_t victim)
+{
+    struct disk_command command = {
+        .action = DISK_PREEMPT_ABORT, .key = key, .other = victim, .type = disk_type(d)};
+
+    /* A node that preempts its own key does not abort its own commands. */
+    if (!d->cannot_abort && victim != key) {
+        enum disk_result result = send_any(d, command);
+
+        if (result != DISK_UNSUPPORTED)
+            return result;
+        d->cannot_abort = true;
+    }
+    command.action = DISK_PREEMPT;
+    return send_any(d, command);
+}
+
+enum disk_result disk_clear(struct disk *d, uint64_t key)
+{
+    return send_any(d, (struct disk_command){.action = DISK_CLEAR, .key = key});
+}

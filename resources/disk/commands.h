@@ -1,0 +1,47 @@
+/* The single commands of persistent reservations. They check no invariant; reservation.h does.
+ *
+ * A disk with one path gets the type "write exclusive": only the holder writes. A multipath map
+ * gets "write exclusive, registrants only": every registered path of ANY node writes. */
+#ifndef HOLDFAST_RESOURCES_DISK_COMMANDS_H
+#define HOLDFAST_RESOURCES_DISK_COMMANDS_H
+
+#include "resources/disk/disk.h"
+
+enum { DISK_TYPE_EXCLUSIVE = 1, DISK_TYPE_REGISTRANTS = 5 };
+enum { DISK_KEYS_MAX = 255 };
+
+struct disk_holder {
+    unsigned type; /* 0: the disk is not reserved. */
+    uint64_t key;  /* 0 also under the types "all registrants", which only other programs use. */
+};
+
+struct disk_keys {
+    unsigned count;
+    uint64_t keys[DISK_KEYS_MAX]; /* Each key once, however many paths have registered it. */
+};
+
+static inline unsigned disk_type(const struct disk *d)
+{
+    return d->multipath ? DISK_TYPE_REGISTRANTS : DISK_TYPE_EXCLUSIVE;
+}
+
+enum disk_result disk_read_holder(struct disk *d, struct disk_holder *ret);
+enum disk_result disk_read_keys(struct disk *d, struct disk_keys *ret);
+bool disk_keys_have(const struct disk_keys *keys, uint64_t key);
+
+/* Register `key` for this node. It replaces the node's former key, also as the holder. */
+enum disk_result disk_register(struct disk *d, uint64_t key);
+/* Change the key of each working path that has the key `from`; 0 stands for no registration.
+ * DISK_CONFLICT: a path has another key. */
+enum disk_result disk_replace_key(struct disk *d, uint64_t from, uint64_t to);
+/* Remove this node's registration if it has `key`. That releases the disk if the node holds it. */
+enum disk_result disk_unregister(struct disk *d, uint64_t key);
+/* Reserve a free disk. Succeeds also if this node holds the disk already. */
+enum disk_result disk_reserve(struct disk *d, uint64_t key);
+/* Remove the registrations of `victim`, and abort its commands unless `cannot_abort` gets set. This
+ * node becomes the holder only if `victim` was: read the holder afterwards. */
+enum disk_result disk_preempt(struct disk *d, uint64_t key, uint64_t victim);
+/* Remove the reservation and all registrations. This node must be registered with `key`. */
+enum disk_result disk_clear(struct disk *d, uint64_t key);
+
+#endif

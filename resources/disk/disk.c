@@ -1,0 +1,242 @@
+#include "resources/disk/disk.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/fs.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/memory.h"
+#include "resources/disk/block.h"
+#include "resources/disk/multipath.h"
+#include "resources/disk/private.h"
+
+enum { BLOCK_BYTES_MAX = 65536 };
+
+struct device {
+    dev_t number;
+    /* Open for reading, which is enough for root. Closing a writable descriptor would make udev
+     * scan the disk, and briefly remove its partitions. */
+    int fd;
+    const char **paths; /* Of a multipath map, in `arena`. They are open only during a command. */
+    struct arena arena;
+};
+
+enum disk_result disk_fail_ioctl(struct disk *d, const char *what, int error)
+{
+    if (error == ENOTTY || error == EINVAL || error == EOPNOTSUPP || error == ENOSYS)
+        return disk_fail(d, DISK_UNSUPPORTED, "%s takes no reservations", d->path);
+    if (error == EPERM || error == EACCES)
+        return disk_fail(d, DISK_UNSUPPORTED,
+                         "the kernel does not permit reservation commands on %s. Run Holdfast as "
+                         "root, with CAP_SYS_RAWIO",
+                         d->path);
+    return disk_fail(d, DISK_UNAVAILABLE,
+                     "%s did not answer the command to %s: %s. Check the connection to the storage",
+                     d->path, what, strerror(error));
+}
+
+static enum disk_result fail_open(struct disk *d, const char *path)
+{
+    bool denied = errno == EPERM || errno == EACCES;
+
+    return disk_fail(d, denied ? DISK_UNSUPPORTED : DISK_UNAVAILABLE, "%s cannot be opened: %s. %s",
+                     path, strerror(errno),
+                     denied ? "Run Holdfast as root, with access to the device"
+                            : "Check that the disk is attached to this node");
+}
+
+static unsigned find_paths(struct disk *d)
+{
+    struct device *v = d->data;
+    unsigned count = 0;
+
+    if (!d->multipath)
+        return 1;
+    arena_release(&v->arena);
+    v->paths = multipath_paths(block_directory(v->number, &v->arena), &v->arena);
+    while (v->paths[count] != NULL)
+        count++;
+    return count;
+}
+
+/* Without a command, probe the disk. */
+static enum disk_result send_to(struct disk *d, int fd, const struct disk_command *command)
+{
+    return command != NULL ? scsi_send(d, fd, command) : scsi_probe(d, fd);
+}
+
+static enum disk_result send_over(struct disk *d, unsigned path, const struct disk_command *command)
+{
+    const struct device *v = d->data;
+
+    if (!d->multipath)
+        return send_to(d, v->fd, command);
+    if (command != NULL && command->action == DISK_REGISTER)
+        return multipath_register(d, command->other);
+    int fd = open(v->paths[path], O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    if (fd < 0)
+        return fail_open(d, v->paths[path]);
+    enum disk_result result = send_to(d, fd, command);
+    close(fd);
+    return result;
+}
+
+/* Find the whole disk. The kernel would pass commands from a partition or a volume down to the
+ * disk, and the reservation would lock out the users of the disk's other parts. */
+static enum disk_result locate(struct disk *d, dev_t *number, struct arena *a)
+{
+    const char *named = block_directory(*number, a), *whole = *block_disks(named, a);
+
+    for (const char **above = block_list(whole, "holders", a); *above != NULL; above++)
+        if (multipath_is_map(*above, a))
+            return disk_fail(d, DISK_INVALID,
+                             "%s uses only one path of the multipath map %s. Use the map instead",
+                             d->path, block_node(*above, a));
+    if (!block_fills_disk(named, a))
+        return disk_fail(d, DISK_UNSUPPORTED,
+                         "%s is neither a whole disk nor its only partition, and a reservation "
+                         "would cover all of %s",
+                         d->path, block_node(whole, a));
+    d->multipath = multipath_is_map(whole, a);
+    d->by_partition = block_is_partition(named, a);
+    if (d->by_partition) {
+        *number = block_number(whole, a);
+        snprintf(d->path, sizeof d->path, "%s", block_node(whole, a));
+        if (access(d->path, F_OK) != 0)
+            return disk_fail(d, DISK_UNSUPPORTED,
+                             "a reservation needs the whole disk %s, which is missing from /dev",
+                             d->path);
+    }
+    return DISK_OK;
+}
+
+static enum disk_result probe(struct disk *d)
+{
+    struct disk_holder holder;
+    enum disk_result result = disk_read_holder(d, &holder);
+
+    if (result != DISK_OK)
+        return result;
+    result = disk_fail(d, DISK_UNAVAILABLE, DISK_NO_PATH, d->path);
+    for (unsigned i = 0, count = find_paths(d); i < count && result == DISK_UNAVAILABLE; i++)
+        result = send_over(d, i, NULL);
+    return result;
+}
+
+enum disk_result disk_open(struct disk *d, const char *path)
+{
+    static const struct disk_transport transport = {find_paths, send_over};
+    struct stat s;
+
+    *d = (struct disk){.transport = &transport};
+    snprintf(d->path, sizeof d->path, "%s", path);
+    if (stat(path, &s) != 0)
+        return fail_open(d, path);
+    if (!S_ISBLK(s.st_mode))
+        return disk_fail(d, DISK_UNSUPPORTED, "%s is not a block device, and takes no reservations",
+                         path);
+
+    struct device *v = d->data = xmalloc(sizeof *v);
+    *v = (struct device){.number = s.st_rdev, .fd = -1};
+    if (strlen(path) >= sizeof d->path)
+        snprintf(d->path, sizeof d->path, "%s",
+                 block_node(block_directory(v->number, &v->arena), &v->arena));
+    enum disk_result result = locate(d, &v->number, &v->arena);
+    if (result == DISK_OK) {
+        v->fd = open(d->path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+        result = v->fd >= 0 ? probe(d) : fail_open(d, d->path);
+    }
+    if (result != DISK_OK)
+        disk_close(d);
+    return result;
+}
+
+/* Any disk may hang, so ask only those that may be the one. If the kernel knows a WWID of the same
+ * form, it has chosen the same designator. */
+static bool may_have_id(const char *directory, const char *id, struct arena *a)
+{
+    const char **paths = block_list(directory, "slaves", a);
+    const char *known = block_attribute(*paths != NULL ? *paths : directory, "device/wwid", a);
+
+    if (strcmp(block_attribute(directory, "size", a), "0") == 0 ||
+        (*paths != NULL && !multipath_is_map(directory, a)))
+        return false;
+    return strncmp(known, "naa.6", 5) != 0 || strcmp(known, id) == 0;
+}
+
+enum disk_result disk_open_id(struct disk *d, const char *id)
+{
+    struct arena a = {0};
+    bool found = false;
+
+    *d = (struct disk){0};
+    for (const char **one = block_list("/sys", "block", &a); *one != NULL && *id != '\0' && !found;
+         one++) {
+        found = may_have_id(*one, id, &a) && disk_open(d, block_node(*one, &a)) == DISK_OK &&
+                strcmp(d->id, id) == 0;
+        if (!found)
+            disk_close(d);
+    }
+    arena_release(&a);
+    return found ? DISK_OK
+                 : disk_fail(d, DISK_UNAVAILABLE,
+                             "no disk with the WWID %s answers. Check that the disk is attached to "
+                             "this node",
+                             id);
+}
+
+void disk_close(struct disk *d)
+{
+    struct device *v = d->data;
+
+    if (v == NULL)
+        return;
+    if (v->fd >= 0)
+        close(v->fd);
+    arena_release(&v->arena);
+    free(v);
+    d->data = NULL;
+}
+
+enum disk_result disk_check_setup(struct disk *d)
+{
+    return d->multipath ? multipath_check_setup(d) : DISK_OK;
+}
+
+/* It takes a real block: qemu acknowledges a write of no blocks without asking the disk. */
+static enum disk_result write_back(struct disk *d, const char *path)
+{
+    _Alignas(4096) uint8_t block[BLOCK_BYTES_MAX];
+    int fd = open(path, O_RDWR | O_DIRECT | O_CLOEXEC), size = 0;
+
+    if (fd < 0)
+        return fail_open(d, path);
+    errno = EIO; /* For a short transfer. */
+    bool was_read = ioctl(fd, BLKSSZGET, &size) == 0 && size > 0 && size <= BLOCK_BYTES_MAX &&
+                    pread(fd, block, (size_t)size, 0) == size;
+    int error = was_read && pwrite(fd, block, (size_t)size, 0) == size ? 0 : errno;
+    close(fd);
+    if (error == 0)
+        return DISK_OK;
+    if (error == EBADE)
+        return disk_fail(d, DISK_CONFLICT, "%s refused a write: reservation conflict", d->path);
+    return disk_fail(d, DISK_UNAVAILABLE,
+                     "%s cannot be %s: %s. Check the storage and the kernel's log", path,
+                     was_read ? "written" : "read", strerror(error));
+}
+
+enum disk_result disk_try_write(struct disk *d)
+{
+    const struct device *v = d->data;
+    enum disk_result result = disk_fail(d, DISK_UNAVAILABLE, DISK_NO_PATH, d->path);
+
+    for (unsigned i = 0, count = find_paths(d); i < count; i++)
+        if ((result = write_back(d, d->multipath ? v->paths[i] : d->path)) != DISK_CONFLICT)
+            break;
+    return result;
+}

@@ -1,0 +1,60 @@
+/* A shared disk that takes persistent reservations: opening it, and what is known about it.
+ * reservation.h takes and releases the disk; commands.h has the single commands.
+ *
+ * All functions block while the storage hangs, need root, and log nothing. After any result but
+ * DISK_OK, `error` has the cause and the remedy, without a final period. One thread per disk. */
+#ifndef HOLDFAST_RESOURCES_DISK_DISK_H
+#define HOLDFAST_RESOURCES_DISK_DISK_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum disk_result {
+    DISK_OK,
+    /* This node cannot reserve the disk until its setup changes. Only this result justifies
+     * another guard. */
+    DISK_UNSUPPORTED,
+    /* No usable answer now. It says nothing about the holder, and a command may have had effect. */
+    DISK_UNAVAILABLE,
+    DISK_INVALID,    /* The caller named a wrong device or key. */
+    DISK_CONFLICT,   /* The disk refuses this node: its key, or the key that it named, is gone. */
+    DISK_SUPERSEDED, /* A later owner of the same group holds the disk. */
+    DISK_FOREIGN,    /* Another group, cluster or program uses the disk. */
+};
+
+enum { DISK_PATH_BYTES = 256, DISK_ID_BYTES = 160, DISK_ERROR_BYTES = 768 };
+
+struct disk {
+    char path[DISK_PATH_BYTES]; /* Of the whole disk. */
+    /* The WWID, such as "naa.6001405...": equal on all nodes and paths, printable, and without
+     * spaces. "" if the disk reports none. */
+    char id[DISK_ID_BYTES];
+    bool by_partition; /* The caller named the disk's only partition. */
+    bool multipath;    /* It is a map of dm-multipath. */
+    bool persists;     /* Reservations survive a restart of the target. Final after a take. */
+    bool cannot_abort; /* A preempt had to leave the victim's outstanding commands running. */
+    char error[DISK_ERROR_BYTES];
+
+    const struct disk_transport *transport; /* transport.h */
+    void *data;                             /* The transport's. */
+};
+
+/* Open a whole disk or a multipath map, or its only partition, and find out whether it takes
+ * reservations. Changes nothing on the disk. Files, volumes and other partitions are
+ * DISK_UNSUPPORTED: block_disks() finds the disks below them. One path of a map is DISK_INVALID. */
+enum disk_result disk_open(struct disk *d, const char *path);
+/* Open the disk that has this WWID. DISK_UNAVAILABLE: this node does not see it. */
+enum disk_result disk_open_id(struct disk *d, const char *id);
+/* Leaves the reservation and the public fields. Harmless if `d` is zeroed or failed to open. */
+void disk_close(struct disk *d);
+
+/* Check that this node has what disk_take() needs besides the disk: for a multipath map,
+ * mpathpersist, and multipathd with `reservation_key file`. Changes nothing. */
+enum disk_result disk_check_setup(struct disk *d);
+
+/* Read the first block and write it back, bypassing the cache, over each working path. Nothing else
+ * may write to the disk meanwhile. DISK_OK: a write was accepted. DISK_CONFLICT: the reservation
+ * refused all. */
+enum disk_result disk_try_write(struct disk *d);
+
+#endif

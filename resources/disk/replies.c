@@ -1,0 +1,92 @@
+#include "resources/disk/replies.h"
+
+#include <stdio.h>
+
+#include "resources/disk/transport.h"
+
+static uint64_t big_endian(const uint8_t *data, size_t len)
+{
+    uint64_t number = 0;
+
+    for (size_t i = 0; i < len; i++)
+        number = number << 8 | data[i];
+    return number;
+}
+
+bool scsi_decode_sense(const uint8_t *data, size_t len, struct scsi_sense *ret)
+{
+    if (len < 4 || (data[0] & 0x7c) != 0x70)
+        return false;
+    if ((data[0] & 2) != 0) /* The descriptor format. */
+        *ret = (struct scsi_sense){data[1] & 15, data[2], data[3]};
+    else
+        *ret = (struct scsi_sense){data[2] & 15, len > 12 ? data[12] : 0, len > 13 ? data[13] : 0};
+    return true;
+}
+
+bool scsi_decode_holder(const uint8_t *data, size_t len, struct disk_holder *ret)
+{
+    if (len >= 8 && big_endian(data + 4, 4) == 0) {
+        *ret = (struct disk_holder){0};
+        return true;
+    }
+    if (len < 22 || big_endian(data + 4, 4) < 16 || (data[21] & 15) == 0)
+        return false;
+    *ret = (struct disk_holder){.type = data[21] & 15, .key = big_endian(data + 8, 8)};
+    return true;
+}
+
+bool scsi_decode_keys(const uint8_t *data, size_t len, struct disk_keys *keys)
+{
+    if (len < 8)
+        return false;
+    uint64_t end = 8 + big_endian(data + 4, 4);
+    if (end > len || end % 8 != 0)
+        return false;
+    keys->count = 0;
+    for (size_t at = 8; at < end; at += 8)
+        if (!disk_keys_add(keys, big_endian(data + at, 8)))
+            return false;
+    return true;
+}
+
+bool scsi_decode_capabilities(const uint8_t *data, size_t len, struct scsi_capabilities *ret)
+{
+    if (len < 6 || big_endian(data, 2) < 6)
+        return false;
+    ret->persists = (data[2] & 1) != 0;
+    ret->types = (data[3] & 0x80) != 0 ? data[4] : ~0u;
+    return true;
+}
+
+enum { ID_T10 = 1, ID_EUI, ID_NAA, ID_VALUE_MAX = (DISK_ID_BYTES - sizeof "naa.") / 2 };
+
+/* Prefer NAA to EUI-64 to a vendor's name, and then the longer name. 0: the designator is useless,
+ * for instance because it names a port. */
+static unsigned id_rank(const uint8_t *designator)
+{
+    unsigned kind = designator[1] & 0x3f, len = designator[3];
+
+    return kind >= ID_T10 && kind <= ID_NAA && len > 0 && len <= ID_VALUE_MAX ? kind << 8 | len : 0;
+}
+
+bool scsi_decode_id(const uint8_t *data, size_t len, char ret[DISK_ID_BYTES])
+{
+    static const char *const prefixes[] = {[ID_T10] = "t10", [ID_EUI] = "eui", [ID_NAA] = "naa"};
+    const uint8_t *best = NULL;
+
+    if (len < 4 || data[1] != 0x83)
+        return false;
+    size_t end = 4 + (size_t)big_endian(data + 2, 2);
+    if (end > len)
+        end = len;
+    for (size_t at = 4; at + 4 <= end && at + 4 + data[at + 3] <= end; at += 4u + data[at + 3])
+        if (id_rank(data + at) > (best != NULL ? id_rank(best) : 0))
+            best = data + at;
+    if (best == NULL)
+        return false;
+    snprintf(ret, DISK_ID_BYTES, "%s.", prefixes[best[1] & 3]);
+    for (size_t i = 0; i < best[3]; i++)
+        snprintf(ret + 4 + 2 * i, 3, "%02x", best[4 + i]);
+    return true;
+}

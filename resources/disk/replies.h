@@ -1,0 +1,26 @@
+/* Decodes the replies of disks, which may contain anything. Each function returns false if the
+ * reply is malformed or incomplete. Pure. */
+#ifndef HOLDFAST_RESOURCES_DISK_REPLIES_H
+#define HOLDFAST_RESOURCES_DISK_REPLIES_H
+
+#include <stddef.h>
+
+#include "resources/disk/commands.h"
+
+struct scsi_sense {
+    uint8_t key, code, qualifier;
+};
+
+struct scsi_capabilities {
+    bool persists;
+    unsigned types; /* Bit N: the disk takes type N, or does not say. */
+};
+
+bool scsi_decode_sense(const uint8_t *data, size_t len, struct scsi_sense *ret);
+bool scsi_decode_holder(const uint8_t *data, size_t len, struct disk_holder *ret);
+bool scsi_decode_keys(const uint8_t *data, size_t len, struct disk_keys *keys);
+bool scsi_decode_capabilities(const uint8_t *data, size_t len, struct scsi_capabilities *ret);
+/* Choose the best name of the logical unit from the VPD page 0x83. */
+bool scsi_decode_id(const uint8_t *data, size_t len, char ret[DISK_ID_BYTES]);
+
+#endif

@@ -1,0 +1,244 @@
+#include "resources/disk/reservation.h"
+
+#include <inttypes.h>
+#include <stddef.h>
+
+#include "resources/disk/transport.h"
+
+/* A round is repeated only if another node or a path has interfered. */
+enum { ROUNDS_MAX = 8 };
+
+#define KEY "0x%016" PRIx64
+
+static bool is_foreign(uint64_t other, uint64_t key)
+{
+    return other == 0 || disk_key_tag(other) != disk_key_tag(key);
+}
+
+static enum disk_result refuse_foreign(struct disk *d, const char *verb, uint64_t other)
+{
+    if (disk_key_tag(other) == DISK_TAG_WITNESS)
+        return disk_fail(d, DISK_FOREIGN,
+                         "%s is the witness disk of a cluster. Use another disk, or run `holdfast "
+                         "cluster witness --remove` in that cluster",
+                         d->path);
+    return disk_fail(d, DISK_FOREIGN,
+                     "%s is %s by another group, cluster or program (key " KEY
+                     "). If nothing else uses the disk any more, run `holdfast disk release %s`",
+                     d->path, verb, other, d->path);
+}
+
+/* Read the holder, and refuse one that `key` must not preempt. */
+static enum disk_result read_holder(struct disk *d, uint64_t key, struct disk_holder *holder)
+{
+    enum disk_result result = disk_read_holder(d, holder);
+
+    if (result != DISK_OK || holder->type == 0)
+        return result;
+    if (is_foreign(holder->key, key))
+        return refuse_foreign(d, "reserved", holder->key);
+    if (holder->key > key)
+        return disk_fail(
+            d, DISK_SUPERSEDED,
+            "%s is reserved by a later owner of the group (token %" PRIu64
+            "; this node has %" PRIu64
+            "). If the cluster was restored from a backup, run `holdfast disk release %s`",
+            d->path, disk_key_token(holder->key), disk_key_token(key), d->path);
+    return DISK_OK;
+}
+
+static enum disk_result may_take(struct disk *d, uint64_t key, struct disk_holder *holder)
+{
+    struct disk_keys keys;
+
+    if (key == 0)
+        return disk_fail(d, DISK_INVALID,
+                         "the fencing token does not fit into a reservation key for %s. Set "
+                         "DiskFencing=wait",
+                         d->path);
+    enum disk_result result = read_holder(d, key, holder);
+    if (result != DISK_OK || !d->multipath)
+        return result;
+    /* Our reservation would let a foreign registrant write, and we must not remove its key. */
+    result = disk_read_keys(d, &keys);
+    for (unsigned i = 0; result == DISK_OK && i < keys.count; i++)
+        if (is_foreign(keys.keys[i], key))
+            result = refuse_foreign(d, "registered", keys.keys[i]);
+    return result;
+}
+
+enum disk_result disk_may_take(struct disk *d, uint64_t key)
+{
+    struct disk_holder holder;
+
+    return may_take(d, key, &holder);
+}
+
+/* Preempting the holder is not enough: a path that was down when its node changed keys still has
+ * the older key, and can write under "registrants only". Higher keys belong to a successor. */
+static enum disk_result remove_former_owners(struct disk *d, uint64_t key)
+{
+    struct disk_keys keys;
+    enum disk_result result = disk_read_keys(d, &keys);
+
+    for (unsigned i = 0; result == DISK_OK && i < keys.count; i++)
+        if (!is_foreign(keys.keys[i], key) && keys.keys[i] < key)
+            result = disk_preempt(d, key, keys.keys[i]);
+    return result;
+}
+
+/* Reading `key` as the holder does not prove that this node can write: the registration may belong
+ * to a session that is gone. Neither command registers a path that is not registered. */
+static enum disk_result prove_access(struct disk *d, uint64_t key)
+{
+    return d->multipath ? disk_replace_key(d, key, key) : disk_reserve(d, key);
+}
+
+/* Complete a take. DISK_CONFLICT: this node does not hold the disk yet. */
+static enum disk_result confirm(struct disk *d, uint64_t key, struct disk_holder holder)
+{
+    if (holder.key != key || holder.type != disk_type(d))
+        return DISK_CONFLICT;
+    enum disk_result result = prove_access(d, key);
+    return result == DISK_OK ? remove_former_owners(d, key) : result;
+}
+
+/* Register, and try once to become the holder. `holder` is read again at the end. */
+static enum disk_result acquire(struct disk *d, uint64_t key, struct disk_holder *holder)
+{
+    enum disk_result result = disk_register(d, key);
+
+    if (result == DISK_OK)
+        result = read_holder(d, key, holder);
+    if (result != DISK_OK)
+        return result;
+    /* Preempting our own key would remove the registrations of our other paths. */
+    if (holder->key == key && d->multipath && holder->type == DISK_TYPE_REGISTRANTS)
+        return DISK_OK;
+    result = holder->type == 0 || holder->key == key ? disk_reserve(d, key) : DISK_CONFLICT;
+    if (result == DISK_CONFLICT && holder->type != 0)
+        result = disk_preempt(d, key, holder->key);
+    return result == DISK_OK || result == DISK_CONFLICT ? read_holder(d, key, holder) : result;
+}
+
+/* Remove this node's registration, and keep the message. Only while another key holds the disk. */
+static void withdraw(const struct disk *d, uint64_t key)
+{
+    struct disk copy = *d;
+
+    disk_unregister(&copy, key);
+}
+
+enum disk_result disk_take(struct disk *d, uint64_t key, uint64_t *ret_former)
+{
+    struct disk_holder holder = {0};
+    enum disk_result result = may_take(d, key, &holder);
+    uint64_t former = holder.key;
+
+    if (result != DISK_OK)
+        return result;
+    result = confirm(d, key, holder);
+    for (unsigned round = 0; result == DISK_CONFLICT && round < ROUNDS_MAX; round++) {
+        /* If a successor has caused the conflict, do not register again. */
+        result = holder.key == key ? read_holder(d, key, &holder) : DISK_OK;
+        if (result == DISK_OK)
+            result = acquire(d, key, &holder);
+        if (result == DISK_OK)
+            result = confirm(d, key, holder);
+    }
+    if (result == DISK_SUPERSEDED || result == DISK_FOREIGN)
+        withdraw(d, key);
+    if (result == DISK_CONFLICT)
+        return disk_fail(
+            d, result,
+            "%s did not keep this node's reservation in %d attempts. Check that no other "
+            "program reserves the disk, and that each node has its own initiator name",
+            d->path, ROUNDS_MAX);
+    if (result == DISK_OK && ret_former != NULL)
+        *ret_former = former;
+    return result;
+}
+
+enum disk_result disk_check(struct disk *d, uint64_t key)
+{
+    struct disk_holder holder;
+    enum disk_result result = read_holder(d, key, &holder);
+
+    if (result != DISK_OK)
+        return result;
+    if (holder.type == 0 || holder.key != key)
+        return disk_fail(d, DISK_CONFLICT,
+                         "%s has lost this node's reservation: the target has restarted, or the "
+                         "reservation was cleared. The next start takes the disk again",
+                         d->path);
+    if (holder.type != DISK_TYPE_REGISTRANTS)
+        return DISK_OK;
+    /* A former owner that withdraws its key meanwhile causes a conflict, too. */
+    result = remove_former_owners(d, key);
+    return result == DISK_CONFLICT ? DISK_OK : result;
+}
+
+enum disk_result disk_verify(struct disk *d, uint64_t key)
+{
+    enum disk_result result = disk_check(d, key);
+
+    if (result != DISK_OK)
+        return result;
+    result = prove_access(d, key);
+    if (result != DISK_CONFLICT)
+        return result;
+    return disk_fail(
+        d, result,
+        "%s no longer accepts this node's reservation%s, as after a reconnect to a target "
+        "that forgets sessions. The next start takes the disk again",
+        d->path, d->multipath ? " on every path" : "");
+}
+
+/* Read the holder; DISK_CONFLICT unless it is `expected`. */
+static enum disk_result expect_holder(struct disk *d, uint64_t expected)
+{
+    struct disk_holder holder;
+    enum disk_result result = disk_read_holder(d, &holder);
+
+    return result == DISK_OK && holder.key != expected ? DISK_CONFLICT : result;
+}
+
+/* CLEAR needs a registration, and this node borrows a key that is on the disk already. A node that
+ * takes the disk removes such keys. So a release that was paused cannot open the new owner's disk.
+ */
+static enum disk_result clear(struct disk *d, uint64_t holder, const struct disk_keys *keys)
+{
+    uint64_t borrowed = holder != 0 ? holder : keys->keys[0];
+    enum disk_result result = disk_replace_key(d, 0, borrowed);
+    bool registered = result == DISK_OK;
+
+    if (registered || result == DISK_CONFLICT)
+        result = expect_holder(d, holder);
+    if (result == DISK_CONFLICT && registered)
+        withdraw(d, borrowed);
+    if (result != DISK_OK)
+        return result;
+    result = disk_clear(d, borrowed);
+    /* This node had a registration already, under one of the other keys. */
+    for (unsigned i = 0; !registered && result == DISK_CONFLICT && i < keys->count; i++)
+        result = disk_clear(d, keys->keys[i]);
+    return result;
+}
+
+enum disk_result disk_release(struct disk *d, uint64_t holder)
+{
+    struct disk_keys keys;
+    enum disk_result result = disk_read_keys(d, &keys);
+
+    if (result != DISK_OK || keys.count == 0)
+        return result;
+    result = expect_holder(d, holder);
+    if (result == DISK_OK)
+        result = clear(d, holder, &keys);
+    if (result != DISK_CONFLICT)
+        return result;
+    return disk_fail(d, result,
+                     "%s was not released, because a node has reserved it meanwhile. Find out what "
+                     "uses the disk",
+                     d->path);
+}

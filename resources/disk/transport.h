@@ -1,0 +1,47 @@
+/* How commands reach a disk. commands.c and reservation.c do no I/O but through this interface, and
+ * read no clock. So a test fills a struct disk with its own transport, and can pause a node before
+ * each command. */
+#ifndef HOLDFAST_RESOURCES_DISK_TRANSPORT_H
+#define HOLDFAST_RESOURCES_DISK_TRANSPORT_H
+
+#include "resources/disk/commands.h"
+
+/* The actions that write have the numbers of SCSI's PERSISTENT RESERVE OUT. */
+enum disk_action {
+    DISK_REPLACE_KEY = 0, /* REGISTER: from `key` to `other`. */
+    DISK_RESERVE = 1,
+    DISK_CLEAR = 3,
+    DISK_PREEMPT = 4, /* `other` is the victim. */
+    DISK_PREEMPT_ABORT = 5,
+    DISK_REGISTER = 6, /* REGISTER AND IGNORE EXISTING KEY: to `other`, on ALL working paths. */
+    DISK_READ_HOLDER,
+    DISK_READ_KEYS,
+};
+
+struct disk_command {
+    enum disk_action action;
+    uint64_t key, other;
+    unsigned type;
+    struct disk_holder *holder; /* Receives the answer to DISK_READ_HOLDER. */
+    struct disk_keys *keys;     /* Receives the answer to DISK_READ_KEYS; empty before. */
+};
+
+struct disk_transport {
+    /* Find the paths that work now, and return their number. Called only for a multipath map. */
+    unsigned (*find_paths)(struct disk *d);
+    /* Send a command over one of those paths. Registrations ask for persistence if `d->persists`.
+     * Returns DISK_OK, DISK_CONFLICT, DISK_UNSUPPORTED or DISK_UNAVAILABLE. */
+    enum disk_result (*send)(struct disk *d, unsigned path, const struct disk_command *command);
+};
+
+#define DISK_NO_PATH "%s has no working path. Check `multipath -ll`"
+
+/* Set `d->error`, which may be among the arguments, and return `result`. */
+enum disk_result disk_fail(struct disk *d, enum disk_result result, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+/* Name an action for messages, such as "register a key". */
+const char *disk_action_name(enum disk_action action);
+/* Add a key unless it is there. Returns false if the list is full. */
+bool disk_keys_add(struct disk_keys *keys, uint64_t key);
+
+#endif
