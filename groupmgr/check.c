@@ -7,6 +7,7 @@
 #include "groupmgr/rules/cold_start.h"
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/drain.h"
+#include "groupmgr/rules/lost_disk.h"
 #include "groupmgr/rules/placement.h"
 #include "groupmgr/rules/queue_sleep.h"
 #include "groupmgr/rules/rescue.h"
@@ -350,6 +351,8 @@ static const char *group_fault(const struct cluster *c, const struct group_recor
         fault = owner_fault(c, g);
     if (fault == NULL)
         fault = plans_fault(c, g);
+    if (fault == NULL)
+        fault = disks_fault(c, g);
     if (fault == NULL)
         fault = tried_fault(c, &g->group);
     if (fault == NULL)

@@ -58,6 +58,16 @@ enum node_up_flags { NODE_UP_WITNESS = 0x1 }; /* A witness votes and owns no gro
 enum node_join_flags { NODE_JOIN_REPLACE = 0x2 };
 /* What GROUP_SET and RESOURCE_SET do to the wanted state: see persistent.h. */
 enum persistent_change { PERSISTENT_KEEP, PERSISTENT_OFFLINE, PERSISTENT_ONLINE };
+/* DISK_LOCK takes or renews the lock for DISK_LOCK_MS, unless it has the flag END. */
+enum disk_lock_flags {
+    DISK_LOCK_END = 0x1,
+    DISK_LOCK_RESERVED = 0x2, /* The disk is about to be reserved. */
+    DISK_LOCK_RELEASED = 0x4, /* The disk has no reservation any more. */
+    DISK_LOCK_PASSED = 0x8,   /* The result of a test. */
+    DISK_LOCK_FAILED = 0x10,
+    DISK_LOCK_FLAGS_ALL = 0x1F,
+};
+enum { DISK_LOCK_MS = 60 * 1000 };
 enum fence_action {
     FENCE_AS_CONFIGURED = 0,
     FENCE_TURN_OFF = 1,
@@ -92,8 +102,12 @@ enum report_event {
     REPORT_STARTABLE,
     /* Since NOTICE_LEVEL: `text` is the resource's notice, or NULL. With a code it is a warning. */
     REPORT_NOTICE,
+    /* Since DISK_FENCING_LEVEL: `code` has the enum disk_guard in its low REPORT_GUARD_BITS, and
+     * the driver's flags above them. `text` says why no better guard applies. */
+    REPORT_DISK_GUARD,
     REPORT_EVENT_END
 };
+enum { REPORT_GUARD_BITS = 8 };
 
 /* The code of a REPORT_ONLINE that says only that the service was started: it cannot tell when it
  * is ready. Any other code of that report says that the resource has lost the state that it was to
@@ -214,6 +228,10 @@ struct command {
         struct {         /* RESOURCE_MAINTENANCE. */
             uint32_t on; /* 1 begin, 0 end. */
         } maintenance;
+        struct {            /* DISK_LOCK. */
+            uint32_t flags; /* enum disk_lock_flags. */
+            uint64_t token; /* disk_state.lock after the caller's last DISK_LOCK; 0: its first. */
+        } disk_lock;
 
         struct {                /* NODE_PAUSE. */
             bool drain;         /* Move all groups away. */

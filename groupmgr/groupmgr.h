@@ -170,6 +170,9 @@ const struct fence_device *cluster_next_fence_device(const struct cluster *c,
                                                      const struct fence_device *after);
 /* Return whether the groups of `n`, which is down, wait until it is known to be off. */
 bool node_awaits_fencing(const struct cluster *c, const struct node *n);
+/* Return whether `g` waits until its owner is known to be off. For a disk only its own group waits
+ * (disk_fencing.h), but node_awaits_fencing() is true then, too. */
+bool group_awaits_fencing(const struct group *g);
 
 /* Return whether `n` has the resource type, or the type of `r`. A node that has not said which
  * types it has counts as having all. Names of types compare with case. */

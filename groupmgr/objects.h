@@ -10,6 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/disk_guard.h"
 #include "base/text.h" /* NAME_BYTES_MAX: of a node, group, resource or type, in UTF-8. */
 #include "groupmgr/access.h"
 #include "groupmgr/names.h"
@@ -278,6 +279,10 @@ struct group {
      * that TerminateBudget. `ending_since_ms` is the stamp at which the owner was declared down. */
     uint32_t ending_ms;
     uint64_t ending_resource, ending_since_ms;
+    /* Id of the resource for whose disk the group waits until its lost owner is known to be off; 0:
+     * none. The resource may have been deleted since, at the client's risk. */
+    uint64_t fencing_resource;
+    uint16_t disk_tag;      /* For resource_disk_tag(); 0: the group has never had a disk. */
     uint64_t changed_index; /* As in struct settings; its resources count, too. */
     uint64_t wanted_index;  /* Last change of what is wanted online of it: state/changed.h. */
     /* Common properties (docs/reference/properties.md for each). */
@@ -302,6 +307,26 @@ struct group {
  * token is an index into `providers`, or one of: */
 #define EXPRESSION_AND 0xFFFFFFFEu /* Joins the two operands before it. */
 #define EXPRESSION_OR 0xFFFFFFFFu
+
+/* Disk fencing of a resource: disk_fencing.h. All 0 until its first start or lock. */
+struct disk_state {
+    /* The terms of the last start. */
+    uint16_t tag;
+    enum disk_fencing fencing;
+    enum disk_guard presumed; /* Counts until the node reports. RESERVATION: it must reserve. */
+    uint32_t watchdog_ms;     /* Replaces `budget_ms` under DISK_GUARD_WATCHDOG. */
+    /* What the node has reported since that start. It stays after the stop. */
+    enum disk_guard guard;
+    uint32_t flags; /* The driver's remarks on the guard. */
+    char *reason;   /* Why no better guard applies; may be NULL. */
+
+    char *reserved; /* The Device that has a reservation; NULL: none. */
+    uint32_t *lost; /* Nodes that were lost under it, and are not known to be off. */
+    unsigned lost_count;
+    uint64_t lock;      /* Fencing token of the last DISK_LOCK since that start; 0: none. */
+    uint64_t locked_ms; /* Its stamp; 0: the lock was given back. */
+    uint64_t tested_ms; /* Stamp at which the present Device passed a test; 0: it has not. */
+};
 
 struct resource {
     uint64_t id; /* Index of the command that created it. */
@@ -362,6 +387,7 @@ struct resource {
     uint64_t restart_at_ms; /* Stamp of the next restart; 0: not planned. */
     uint64_t retry_at_ms;   /* Stamp of the retry (RetryPeriodOnFailure); 0: not planned. */
     bool retry_early;       /* The next retry is early: rules/retry.h. */
+    struct disk_state disk;
 };
 
 /* Duties of the owner towards a resource, by the state of the resource.

@@ -2,6 +2,7 @@
 #include <inttypes.h>
 
 #include "base/secret.h"
+#include "base/text.h"
 #include "clients/definition/planner.h"
 
 struct comparison {
@@ -127,6 +128,13 @@ static void compare_budget(struct comparison *c)
         tree_put(c->planner->arena, &c->properties, BUDGET_PROPERTY, tree_number(want->budget_ms));
 }
 
+/* COMPAT(level 3): raising the level sets DiskFencing=none, which earlier files lack. Applying such
+ * a file must not reserve a disk or hold a failover back. */
+static bool stays_if_omitted(const struct value_pair *present)
+{
+    return name_equal(present->key.str, "DiskFencing") && value_is_str(&present->value, "none");
+}
+
 bool planner_properties(struct planner *p, const struct entry *want, const struct entry *have,
                         struct value *settings, struct value *ret)
 {
@@ -138,7 +146,8 @@ bool planner_properties(struct planner *p, const struct entry *want, const struc
     for (uint32_t i = 0; have != NULL && i < have->properties.len; i++) {
         const char *name = have->properties.pairs[i].key.str;
 
-        if (tree_find(&want->properties, name).type == VALUE_NIL)
+        if (tree_find(&want->properties, name).type == VALUE_NIL &&
+            !stays_if_omitted(&have->properties.pairs[i]))
             compare(&c, name, TREE_NIL);
     }
     compare_budget(&c);

@@ -3,6 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "groupmgr/disk_fencing.h"
+#include "groupmgr/rules/lost_disk.h"
 #include "groupmgr/rules/terminate_budget.h"
 #include "groupmgr/state/common_property.h"
 #include "groupmgr/state/dependency.h"
@@ -18,6 +20,7 @@ struct inquiry {
     const struct group_record *waiting; /* The group whose wait is in the way; NULL: none. */
     const struct resource *resource;    /* The resource of it that is; NULL: the whole group. */
     struct claim claim; /* What that resource shares with one of the command; len 0: nothing. */
+    const struct node *lost; /* Where the resource may still run; NULL: on its owner. */
 };
 
 /* ---------------------------------------- commands that end or evade a wait */
@@ -34,6 +37,24 @@ static void ask_resource(struct inquiry *q)
 
     if (r != NULL && resource_may_still_run(&r->resource))
         blame(q, &r->resource);
+}
+
+/* Blame `r` if only its reservation keeps a lost node from writing: see lost_disk.h. */
+static void ask_reservation(struct inquiry *q, const struct resource *r)
+{
+    if (q->waiting != NULL || r == NULL || r->disk.lost_count == 0)
+        return;
+    blame(q, r);
+    q->lost = resource_lost_writer(r);
+}
+
+static void ask_resource_delete(struct inquiry *q)
+{
+    const struct resource_record *r = find_resource_by_name(q->c, q->cmd->name);
+
+    ask_resource(q);
+    if (r != NULL)
+        ask_reservation(q, &r->resource);
 }
 
 static void ask_group(struct inquiry *q)
@@ -66,6 +87,8 @@ static void ask_evict(struct inquiry *q)
         if (group_may_still_run(n->groups[i]) &&
             (q->waiting == NULL || n->groups[i]->group.id < q->waiting->group.id))
             q->waiting = n->groups[i];
+    ask_reservation(q, disk_lost_with(q->c, n));
+    q->lost = &n->node;
 }
 
 /* Store the FencingRequired that the command sets, if it does, in `copy` of the cluster's settings
@@ -279,6 +302,8 @@ static void ask_resource_set(struct inquiry *q)
         blame(q, &r->resource);
     else if (changes || wants)
         ask_claims(q, group_record(r->resource.group), &after, after.len > 0);
+    if (changes)
+        ask_reservation(q, &r->resource);
 }
 
 /* ---------------------------------------------------------------- the table */
@@ -321,7 +346,7 @@ uint32_t double_run_check(struct cluster *c, const struct command *cmd, struct r
     if (q.waiting == NULL)
         return 0;
     const char *name = q.resource != NULL ? q.resource->name : q.waiting->group.name;
-    const char *node = q.waiting->owner->node.name;
+    const char *node = q.lost != NULL ? q.lost->name : q.waiting->owner->node.name;
     if (q.claim.len > 0 && strcmp(q.claim.name, name) == 0) /* Avoid "nginx ... with nginx". */
         q.claim.len = 0;
     const char *claim = q.claim.len > 0 ? q.claim.name : "";

@@ -7,6 +7,7 @@
 #include "groupmgr/rules/retry.h"
 #include "groupmgr/state/changed.h"
 #include "groupmgr/state/digest.h"
+#include "groupmgr/state/disk_state.h"
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/outcome_store.h"
 #include "groupmgr/state/predicates.h"
@@ -47,6 +48,7 @@ static uint32_t refuse_for_nodes(const struct cluster *c, uint32_t level, struct
 void level_enter(struct cluster *c, uint32_t level)
 {
     bool retries_change = c->level < EARLY_RETRY_LEVEL && level >= EARLY_RETRY_LEVEL;
+    bool disks_change = c->level < DISK_FENCING_LEVEL && level >= DISK_FENCING_LEVEL;
     struct group_record *g;
 
     assert(level > c->level);
@@ -68,6 +70,8 @@ void level_enter(struct cluster *c, uint32_t level)
         struct resource_record *r = resource_record(g->group.resources[i]);
 
         resource_private_adopt(r, level);
+        if (disks_change)
+            disk_migrate(c, r);
         if (r->resource.operation != 0) /* A guest may have been saved at the former level. */
             state_paths_add(c, r);
         if (level >= RETRY_FAILED_LEVEL && r->resource.state != RESOURCE_FAILED)

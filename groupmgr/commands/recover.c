@@ -31,6 +31,7 @@
 #include "groupmgr/commands/replace.h"
 #include "groupmgr/liveness/hosting.h"
 #include "groupmgr/rules/drain.h"
+#include "groupmgr/rules/lost_disk.h"
 #include "groupmgr/rules/rescue.h"
 #include "groupmgr/rules/terminate_budget.h"
 #include "groupmgr/rules/transfer.h"
@@ -89,6 +90,8 @@ static void life_end(struct cluster *c, struct node_record *n, bool is_off)
     n->node.fencing = (struct fencing){0};
     if (is_off)
         endings_forget(c, n);
+    else
+        disks_forget_node(c, n); /* The node applies this command, so it is not paused. */
     node_retire(c, n, CAUSE_RECOVERED);
     n->node.paused = paused; /* An operator has paused the node: that stays while it is down. */
     if (!paused)

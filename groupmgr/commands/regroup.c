@@ -7,6 +7,7 @@
 #include "groupmgr/rules/target.h"
 #include "groupmgr/rules/terminate_budget.h"
 #include "groupmgr/state/changed.h"
+#include "groupmgr/state/disk_state.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"
@@ -144,6 +145,7 @@ static void member_move(struct cluster *c, struct resource_record *r, struct gro
     list_leave(r->resource.group, &r->resource);
     r->resource.group = &to->group;
     list_enter(&to->group, &r->resource);
+    disk_join_group(c, r);
     /* Keep the resource wanted as before: a running one must not lose its recovery because the
      * new group was never brought online, and a stopped one must not be started because the new
      * group was brought online. */
@@ -183,6 +185,10 @@ uint32_t apply_resource_move(struct cluster *c, const struct command *cmd, struc
         return code;
     /* Storage that has seen the old group's token would take the resource for a former owner. */
     if (c->level >= MOVED_TOKEN_LEVEL && to->group.token < from->group.token)
+        group_take_token(c, to);
+    /* Groups that were placed by one command have equal tokens. Two nodes must not share a key. */
+    if (from->group.disk_tag != 0 && to->group.token == from->group.token &&
+        to->owner != from->owner)
         group_take_token(c, to);
     /* A group with a running resource is no longer held back by a cold start. */
     if (c->level >= HELD_MOVE_LEVEL && group_runs(to))

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "groupmgr/liveness/quarantine.h"
+#include "groupmgr/rules/lost_disk.h"
 #include "groupmgr/state/access_list.h"
 #include "groupmgr/state/departed.h"
 #include "groupmgr/state/digest.h"
@@ -42,6 +43,11 @@ uint32_t vacate_check(const struct cluster *c, const struct node_record *n, stru
                           "%s may still be ending services: wait, or say with `fence confirm` that "
                           "it is off",
                           n->node.name);
+    if (disk_lost_with(c, n) != NULL)
+        return refuse(reply, ERROR_CANT_EVICT_ACTIVE_NODE,
+                      "%s may still have a shared disk in use: switch it off, and say so with "
+                      "`fence confirm`",
+                      n->node.name);
     return 0;
 }
 

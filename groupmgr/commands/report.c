@@ -14,6 +14,7 @@
 #include "groupmgr/rules/outcome.h"
 #include "groupmgr/rules/retry.h"
 #include "groupmgr/state/digest.h"
+#include "groupmgr/state/disk_state.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/transition.h"
@@ -141,6 +142,7 @@ static void report_count(struct cluster *c, struct resource_record *r, const str
         [REPORT_CANNOT_ONLINE_ANYWHERE] = CAUSE_CANNOT_ONLINE_ANYWHERE,
     };
     enum resource_state state = r->resource.state;
+    char buf[REPORT_TEXT_BYTES_MAX + 1];
 
     switch (report->event) {
     case REPORT_ONLINE:
@@ -176,6 +178,9 @@ static void report_count(struct cluster *c, struct resource_record *r, const str
         break;
     case REPORT_NOTICE:
         report_notice(c, r, report);
+        break;
+    case REPORT_DISK_GUARD:
+        disk_report(c, r, report->code, report_text(report, buf));
         break;
     case REPORT_STARTABLE:
     case REPORT_EVENT_END:

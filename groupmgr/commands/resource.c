@@ -7,6 +7,7 @@
 #include "groupmgr/double_run.h"
 #include "groupmgr/rules/failure.h"
 #include "groupmgr/state/changed.h"
+#include "groupmgr/state/disk_state.h"
 #include "groupmgr/state/in_force.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/property.h"
@@ -53,6 +54,7 @@ uint32_t apply_resource_create(struct cluster *c, const struct command *cmd, str
     r->resource.since_ms = c->now_ms;
     r->resource.why = why_now(c, CAUSE_CREATED);
     resource_properties_set(c, r, &cmd->settings.properties);
+    disk_join_group(c, r);
     changed_resource(c, r);
     resource_note(c, r, CAUSE_CREATED);
     group_touch(c, group_record(r->resource.group), CAUSE_CREATED);
@@ -141,6 +143,8 @@ uint32_t apply_resource_set(struct cluster *c, const struct command *cmd, struct
 
     if (code == 0)
         code = resource_properties_check(c, r, &cmd->settings.properties, reply);
+    if (code == 0)
+        code = disk_settings_check(r, &cmd->settings.properties, reply);
     if (code == 0 && cmd->settings.has_owners)
         code = owners_check(c, r, &cmd->settings.owners, reply);
     if (code == 0 && c->level >= PLANNED_START_LEVEL)
@@ -156,6 +160,7 @@ uint32_t apply_resource_set(struct cluster *c, const struct command *cmd, struct
                      cmd->settings.described.len);
     if (resource_may_still_run(&r->resource))
         claim_keep(c, r);
+    disk_settings_follow(r, &cmd->settings.properties);
     const struct resource old = r->resource;
     for_handler = properties_change(c, r, &cmd->settings.properties);
     if (!persistent_is_all(cmd)) {

@@ -1,6 +1,7 @@
 #include "groupmgr/liveness/fencing.h"
 
 #include "groupmgr/liveness/hosting.h"
+#include "groupmgr/rules/lost_disk.h"
 #include "groupmgr/rules/rescue.h"
 #include "groupmgr/rules/terminate_budget.h"
 #include "groupmgr/state/predicates.h"
@@ -78,7 +79,7 @@ void fencing_on_death(struct cluster *c, struct node_record *n, enum cause cause
             fencing_forget(n);
     } else if (!under_way && n->node.fence_levels.len > 0) {
         fencing_begin(c, n, n->node.fencing_off == 0);
-    } else if (!under_way && node_requires_fencing(c, &n->node)) {
+    } else if (!under_way && (node_requires_fencing(c, &n->node) || disks_need_fencing(n))) {
         fencing_enter(c, n, FENCING_FAILED, CAUSE_FENCING_FAILED, "it has no fence devices");
     }
 }

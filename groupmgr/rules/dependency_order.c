@@ -1,5 +1,6 @@
 #include "groupmgr/rules/dependency_order.h"
 
+#include "groupmgr/disk_fencing.h"
 #include "groupmgr/rules/drain.h"
 #include "groupmgr/rules/failure.h"
 #include "groupmgr/rules/preempt.h"
@@ -165,7 +166,10 @@ static void start(struct cluster *c, struct resource_record *r)
 {
     const struct resource *res = &r->resource;
 
-    if (c->level < PLANNED_START_LEVEL || resource_may_start_here(r))
+    if (resource_disk_is_locked(res))
+        resource_fails(c, r, CAUSE_CANNOT_ONLINE_ANYWHERE, ERROR_INVALID_STATE,
+                       "not started: its disk is being tested or released");
+    else if (c->level < PLANNED_START_LEVEL || resource_may_start_here(r))
         resource_enter(c, r, RESOURCE_ONLINE_PENDING, r->plan_cause);
     else if (resource_possible_on(res, res->group->owner))
         resource_fails(c, r, CAUSE_CANNOT_ONLINE_HERE, ERROR_CLUSTER_RESTYPE_NOT_SUPPORTED,

@@ -87,8 +87,7 @@ static void judge_exclusion(struct judging *j, struct judged *one)
         one->rule = PLACEMENT_CHOSEN;
     /* While the owner may still run the group, no node may take it, or the group would run twice.
      * Only this place checks that; group_give() asserts it. */
-    if (one->rule == PLACEMENT_CHOSEN && j->g->owner != NULL &&
-        node_awaits_fencing(j->c, &j->g->owner->node))
+    if (one->rule == PLACEMENT_CHOSEN && j->g->owner != NULL && group_awaits_fencing(g))
         one->rule = PLACEMENT_OWNER_NOT_FENCED;
     else if (one->rule == PLACEMENT_CHOSEN && g->ending_ms != 0)
         one->rule = PLACEMENT_OWNER_ENDING;

@@ -24,7 +24,7 @@ static bool node_premises_renew(const struct cluster *c, const struct node_recor
                                 .id = n->node.id,
                                 .slot = n->slot,
                                 .host_code = node_host_code(n),
-                                .awaits_fencing = node_awaits_fencing(c, &n->node),
+                                .awaits_fencing = all_groups_await_fencing(c, &n->node),
                                 .holds_groups = node_is_up(n) && host_is_presumed_down(c, n)};
     return p->types != was.types || p->id != was.id || p->slot != was.slot ||
            p->host_code != was.host_code || p->awaits_fencing != was.awaits_fencing ||

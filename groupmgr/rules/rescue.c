@@ -5,6 +5,7 @@
 #include "groupmgr/rules/auto_start.h"
 #include "groupmgr/rules/cold_start.h"
 #include "groupmgr/rules/dependency_order.h"
+#include "groupmgr/rules/lost_disk.h"
 #include "groupmgr/rules/placement.h"
 #include "groupmgr/rules/preempt.h"
 #include "groupmgr/rules/terminate_budget.h"
@@ -67,8 +68,10 @@ static void group_lose_owner(struct cluster *c, struct group_record *g, enum cau
 {
     uint64_t wait_ms = resiliency_ms(c, &g->group);
 
-    if (cause == CAUSE_NODE_LEASE_EXPIRED)
+    if (cause == CAUSE_NODE_LEASE_EXPIRED) {
         ending_begin(c, g); /* Do this before the group's resources are marked as Offline. */
+        disks_lose_owner(c, g);
+    }
     group_outlive_owner(c, g, cause);
     /* Wait for the owner only if it went silent: then it may be back in a moment. */
     if (cause == CAUSE_NODE_LEASE_EXPIRED && wait_ms > 0) {

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "groupmgr/double_run.h"
+#include "groupmgr/rules/lost_disk.h"
 #include "groupmgr/rules/rescue.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/predicates.h"
@@ -26,7 +27,7 @@ static void budgets_settle(struct cluster *c, struct group_record *g)
 
 bool group_may_still_run(const struct group_record *g)
 {
-    return g->group.ending_ms != 0 || node_awaits_fencing(g->cluster, &g->owner->node);
+    return g->group.ending_ms != 0 || group_awaits_fencing(&g->group);
 }
 
 bool resource_may_still_run(const struct resource *r)
@@ -41,7 +42,7 @@ bool resource_may_still_run(const struct resource *r)
     /* A resource that was lost with an earlier owner is known to have stopped. */
     if (r->why.cause != CAUSE_NODE_LEASE_EXPIRED || r->why.index < owner->why.index)
         return false;
-    return node_awaits_fencing(g->cluster, owner) || r->budget_ms > 0;
+    return group_awaits_fencing(&g->group) || r->budget_ms > 0;
 }
 
 /* Get the running resource with the longest budget; NULL: none has one. */
@@ -116,13 +117,17 @@ bool endings_end(struct cluster *c, struct node_record *n, uint32_t ms)
 
 void endings_forget(struct cluster *c, struct node_record *n)
 {
+    disks_forget_node(c, n);
     endings_end(c, n, UINT32_MAX);
 }
 
 bool ending_confirm(struct cluster *c, struct node_record *n, const struct command *cmd)
 {
     if (n == NULL || node_is_up(n) || cmd->node_down.cause != CAUSE_NODE_STOPPED ||
-        cmd->node_down.incarnation != n->node.incarnation || !endings_end(c, n, UINT32_MAX))
+        cmd->node_down.incarnation != n->node.incarnation)
+        return false;
+    bool had_disks = disks_forget_node(c, n);
+    if (!endings_end(c, n, UINT32_MAX) && !had_disks)
         return false;
     if (c->forming_until_ms == 0)
         rescue_stranded(c);

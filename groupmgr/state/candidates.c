@@ -117,3 +117,10 @@ unsigned numbers_read(struct field_reader *r, const char *key, unsigned max, uin
     }
     return count;
 }
+
+void numbers_write(struct field_writer *w, const char *key, const uint32_t *numbers, unsigned count)
+{
+    if (field_array(w, key, count))
+        for (unsigned i = 0; i < count; i++)
+            sink_uint(w->s, numbers[i]);
+}

@@ -16,5 +16,7 @@ bool text_take(char **field, const char *text);
 void why_read(struct field_reader *r, const char *key, struct why *ret);
 /* Read an array of at most `max` numbers; returns how many. The caller frees *ret. */
 unsigned numbers_read(struct field_reader *r, const char *key, unsigned max, uint32_t **ret);
+void numbers_write(struct field_writer *w, const char *key, const uint32_t *numbers,
+                   unsigned count);
 
 #endif

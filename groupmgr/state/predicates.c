@@ -199,10 +199,31 @@ bool node_requires_fencing(const struct cluster *c, const struct node *n)
     return n->fencing_required != 0 || c->settings.fencing_required != 0;
 }
 
-bool node_awaits_fencing(const struct cluster *c, const struct node *n)
+bool all_groups_await_fencing(const struct cluster *c, const struct node *n)
 {
     if (n->state != NODE_DOWN)
         return false;
     return n->fencing.state == FENCING_UNDER_WAY ||
            (n->fencing.state == FENCING_FAILED && node_requires_fencing(c, n));
+}
+
+bool group_awaits_fencing(const struct group *g)
+{
+    const struct group_record *record = group_record(g);
+
+    return g->fencing_resource != 0 ||
+           all_groups_await_fencing(record->cluster, &record->owner->node);
+}
+
+bool node_awaits_fencing(const struct cluster *c, const struct node *n)
+{
+    if (all_groups_await_fencing(c, n))
+        return true;
+    if (n->state != NODE_DOWN || n->fencing.state != FENCING_FAILED)
+        return false;
+    const struct node_record *record = find_node(c, n->id);
+    for (unsigned i = 0; i < record->group_count; i++)
+        if (record->groups[i]->group.fencing_resource != 0)
+            return true;
+    return false;
 }

@@ -78,5 +78,7 @@ bool resource_is_retried_early(const struct resource_record *r);
 
 /* Return whether FencingRequired is set for `n` or for the cluster. */
 bool node_requires_fencing(const struct cluster *c, const struct node *n);
+/* Like node_awaits_fencing(), but a wait for a disk does not count. */
+bool all_groups_await_fencing(const struct cluster *c, const struct node *n);
 
 #endif

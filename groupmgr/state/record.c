@@ -16,6 +16,7 @@
 #include "groupmgr/state/session.h"
 #include "groupmgr/state/transition.h"
 
+#include "groupmgr/state/disk_state.h"
 #include "groupmgr/state/full_table.h" /* Must be the last include. */
 #include "groupmgr/state/state_path_list.h"
 
@@ -437,6 +438,7 @@ static void resource_free(struct cluster *c, struct resource_record *r)
     free(r->resource.obstacle);
     free(r->resource.notice);
     free(r->former_claim);
+    disk_state_release(&r->resource.disk);
     state_paths_forget(r);
     free(r->resource.providers);
     free(r->resource.expression);

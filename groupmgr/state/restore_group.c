@@ -6,6 +6,7 @@
 #include "groupmgr/state/candidates.h"
 #include "groupmgr/state/changed.h"
 #include "groupmgr/state/common_property.h"
+#include "groupmgr/state/disk_state.h"
 #include "groupmgr/state/fields.h"
 #include "groupmgr/state/in_force.h"
 #include "groupmgr/state/property.h"
@@ -140,6 +141,8 @@ bool group_read(struct cluster *c, const struct value *v)
     group->ending_ms = read_u32(&r, "ending_ms");
     group->ending_resource = read_uint(&r, "ending_resource", UINT64_MAX);
     group->ending_since_ms = read_uint(&r, "ending_since_ms", UINT64_MAX);
+    group->fencing_resource = read_uint(&r, "fencing_resource", UINT64_MAX);
+    group->disk_tag = (uint16_t)read_uint(&r, "disk_tag", UINT16_MAX - 1);
     /* COMPAT(level 2): older builds wrote Offline here, whatever the level. */
     if (group->ending_ms != 0 && c->level >= ENDING_SHOWN_LEVEL)
         group->state = GROUP_PENDING;
@@ -247,6 +250,7 @@ static bool resource_read_life(struct field_reader *r, struct resource_record *r
     res->notice_warns = read_bool(r, "notice_warns");
     record->former_claim = xstrdup(read_str(r, "former_claim"));
     state_paths_read(r, record);
+    disk_state_read(r, &res->disk);
     record->plan = (enum plan)read_uint(r, "plan", PLAN_CYCLE);
     record->plan_cause = (enum cause)read_uint(r, "plan_cause", CAUSE_COUNT - 1);
     record->waits = read_bool(r, "waits");

@@ -8,6 +8,7 @@
 #include "groupmgr/state/access_list.h"
 #include "groupmgr/state/candidates.h"
 #include "groupmgr/state/common_property.h"
+#include "groupmgr/state/disk_state.h"
 #include "groupmgr/state/fields.h"
 #include "groupmgr/state/node_types.h"
 #include "groupmgr/state/outcome_store.h"
@@ -28,14 +29,6 @@ static void why_write(struct field_writer *w, const char *key, const struct why 
 {
     if (field_object(w, key, why->index != 0))
         fields_write(why, why_fields, w->s);
-}
-
-static void numbers_write(struct field_writer *w, const char *key, const uint32_t *numbers,
-                          unsigned count)
-{
-    if (field_array(w, key, count))
-        for (unsigned i = 0; i < count; i++)
-            sink_uint(w->s, numbers[i]);
 }
 
 static void fencing_fields(const void *object, struct field_writer *w)
@@ -209,6 +202,8 @@ static void group_fields(const void *object, struct field_writer *w)
     field_uint(w, "ending_ms", g->ending_ms);
     field_uint(w, "ending_resource", g->ending_resource);
     field_uint(w, "ending_since_ms", g->ending_since_ms);
+    field_uint(w, "fencing_resource", g->fencing_resource);
+    field_uint(w, "disk_tag", g->disk_tag);
     field_uint(w, "changed", g->changed_index);
     field_uint(w, "wanted", g->wanted_index);
     commons_write(OBJECT_GROUP, g, w);
@@ -262,6 +257,7 @@ static void resource_fields(const void *object, struct field_writer *w)
     field_bool(w, "notice_warns", r->notice_warns);
     field_str(w, "former_claim", record->former_claim);
     state_paths_write(record, w);
+    disk_state_write(&r->disk, w);
     field_uint(w, "plan", (uint64_t)record->plan);
     field_uint(w, "plan_cause", (uint64_t)record->plan_cause);
     field_bool(w, "waits", record->waits);

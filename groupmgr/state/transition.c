@@ -5,6 +5,7 @@
 #include "groupmgr/state/authorship.h"
 #include "groupmgr/state/decision.h"
 #include "groupmgr/state/digest.h"
+#include "groupmgr/state/disk_state.h"
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/in_force.h"
 #include "groupmgr/state/network.h"
@@ -103,7 +104,8 @@ static bool resource_may_enter(const struct resource_record *r, enum resource_st
         return resource_runs(r);
     if (next == RESOURCE_ONLINE && cause == CAUSE_STAYED_ONLINE)
         return r->resource.state == RESOURCE_OFFLINE_PENDING;
-    if (next == RESOURCE_FAILED && cause == CAUSE_CANNOT_ONLINE_HERE && r->plan == PLAN_START)
+    if (next == RESOURCE_FAILED && r->plan == PLAN_START &&
+        (cause == CAUSE_CANNOT_ONLINE_HERE || cause == CAUSE_CANNOT_ONLINE_ANYWHERE))
         return true; /* A resource may fail before it was started. */
     return (resource_next[SLOT(r->resource.state)] & (1u << SLOT(next))) != 0;
 }
@@ -198,6 +200,7 @@ static void resource_move(struct cluster *c, struct resource_record *r, enum res
     if (next == RESOURCE_ONLINE_PENDING) {
         res->budget_ms = res->terminate_budget_ms;
         res->fenced_by_self = res->self_fencing != 0;
+        disk_start(c, r);
     }
     /* Clear the marks that the handler or an operator has set when the resource stops or fails. */
     if (next != RESOURCE_ONLINE)

@@ -58,6 +58,7 @@ static void local_free(struct executor *x, struct local *l)
     x->in_slot[l->id % LOCAL_SLOTS]--;
     local_set_obstacle(x, l, NULL);
     free(l->notice);
+    free(l->guard_why);
     free(l->text);
     free(l);
 }
@@ -95,6 +96,10 @@ static void local_set(struct executor *x, const struct monitor_resource *m)
     free(l->notice);
     l->notice = xstrdup(m->notice);
     l->notice_warns = m->notice_warns;
+    l->guard = m->disk.guard;
+    l->guard_flags = m->disk.flags;
+    free(l->guard_why);
+    l->guard_why = m->disk.guard != DISK_GUARD_UNKNOWN ? xstrdup(m->disk.why) : NULL;
 }
 
 /* Return whether the resource runs, or an order to start it is on its way. */
@@ -359,6 +364,43 @@ static void report_notice(struct executor *x, struct local *l, const struct reso
         report(x, l, REPORT_NOTICE, l->notice_warns, l->notice, r->operation);
 }
 
+#define OLD_MONITOR(feature)                                                     \
+    "this node's monitor is older than its daemon and does not support " feature \
+    ": drain the node and restart it"
+
+/* Get why the monitor cannot give `r` a guard that other nodes count on; NULL: it can. */
+static const char *monitor_lack(const struct executor *x, const struct resource *r)
+{
+    if (r->fenced_by_self && !monitor_feeds_watchdog(x->monitor))
+        return OLD_MONITOR("SelfFencing");
+    if ((r->disk.presumed == DISK_GUARD_RESERVATION || r->disk.presumed == DISK_GUARD_WATCHDOG) &&
+        !monitor_guards_disks(x->monitor))
+        return OLD_MONITOR("DiskFencing");
+    return NULL;
+}
+
+/* Call this before other reports: a start that has failed may have reserved the disk. */
+static void report_guard(struct executor *x, const struct resource *r)
+{
+    struct local *l = executor_local(x, r->id);
+
+    if (r->disk.fencing == DISK_FENCING_NONE || l == NULL || l->operation != r->operation ||
+        r->state == RESOURCE_OFFLINE || r->state == RESOURCE_FAILED)
+        return;
+    /* If a stop found nothing to do, the monitor's guard is that of an earlier run. */
+    if (r->state == RESOURCE_OFFLINE_PENDING && !local_runs(l))
+        return;
+    struct disk_report now = {l->guard, l->guard_flags & UINT32_MAX >> REPORT_GUARD_BITS,
+                              l->guard_why};
+    /* COMPAT(e6146c99): the wait needs nothing of the monitor. */
+    if (r->disk.presumed == DISK_GUARD_WAIT && !monitor_guards_disks(x->monitor))
+        now = (struct disk_report){DISK_GUARD_WAIT, 0, OLD_MONITOR("DiskFencing")};
+    if (now.guard != DISK_GUARD_UNKNOWN && now.guard != DISK_GUARD_NONE &&
+        (now.guard != r->disk.guard || now.flags != r->disk.flags))
+        report(x, l, REPORT_DISK_GUARD, now.guard | now.flags << REPORT_GUARD_BITS, now.why,
+               r->operation);
+}
+
 static void while_online_pending(struct executor *x, struct local *l, const struct resource *r)
 {
     /* The cluster must hear of a lost state, also if the resource has ended since: a restart would
@@ -377,11 +419,9 @@ static void while_online_pending(struct executor *x, struct local *l, const stru
         return;
     }
     if (l->operation != r->operation) {
-        if (r->fenced_by_self && !monitor_feeds_watchdog(x->monitor))
+        if (monitor_lack(x, r) != NULL)
             report(x, l, REPORT_CANNOT_ONLINE_HERE, ERROR_CLUSTER_INCOMPATIBLE_VERSIONS,
-                   "this node's monitor is older than its daemon and does not support SelfFencing: "
-                   "drain the node and restart it",
-                   r->operation);
+                   monitor_lack(x, r), r->operation);
         else if (l->ordered != r->operation || !l->ordered_online)
             order_or_hold(x, l, r);
         return;
@@ -574,8 +614,10 @@ void executor_look_at(struct executor *x, uint64_t id)
         return;
     if (end_wind_down_life(x, id, !mine || r->terminate || r->fail_requested))
         return;
-    if (mine)
+    if (mine) {
         keep_stop_timeout(x, r);
+        report_guard(x, r);
+    }
     if (mine && r->state == RESOURCE_ONLINE_PENDING) {
         while_online_pending(x, local_get(x, id), r);
         report_lock(x, local_get(x, id), r);
@@ -630,6 +672,7 @@ static void forget_states(struct executor *x, bool lost)
         hold(x, l, false);
         local_set_obstacle(x, l, NULL);
         free(l->notice);
+        free(l->guard_why);
         free(l->text);
         *l = (struct local){
             .id = l->id, .state = MONITOR_OFFLINE, .lost = l->lost, .idle = l->idle, .hh = l->hh};

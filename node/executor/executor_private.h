@@ -36,6 +36,9 @@ struct local {
     char *obstacle; /* Reason why the resource cannot end yet; NULL: none. */
     char *notice;   /* As in struct monitor_resource. */
     bool notice_warns;
+    enum disk_guard guard; /* As in struct disk_report. */
+    uint32_t guard_flags;
+    char *guard_why;
     char *text;
     long pid;
     uint64_t ordered;    /* Life of the last order to the monitor; 0: none. */

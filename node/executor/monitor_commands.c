@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "groupmgr/disk_fencing.h"
 #include "groupmgr/next_stop.h"
 #include "groupmgr/state_paths.h"
 #include "net/address.h"
@@ -9,15 +10,28 @@
 #include "node/executor/executor_private.h"
 #include "node/executor/stop_timeouts.h"
 
-static void write_properties(const struct resource *r, struct bytes *out)
+/* COMPAT(e6146c99): a monitor refuses a property that it does not know. */
+static bool is_withheld(const struct executor *x, const struct resource *r,
+                        const struct property *p)
+{
+    return !monitor_guards_disks(x->monitor) && resource_has_disk(r) &&
+           name_equal(p->name, "DiskFencing");
+}
+
+static void write_properties(const struct executor *x, const struct resource *r, struct bytes *out)
 {
     struct msgpack_sink m;
     struct sink *s = &m.sink;
+    uint32_t sent = 0;
 
+    for (unsigned i = 0; i < r->property_count; i++)
+        sent += !is_withheld(x, r, &r->properties[i]);
     msgpack_sink_init(&m, out);
-    sink_map(s, r->property_count);
+    sink_map(s, sent);
     for (unsigned i = 0; i < r->property_count; i++) {
         const struct property *p = &r->properties[i];
+        if (is_withheld(x, r, p))
+            continue;
         if (p->type == PROPERTY_DWORD) {
             sink_kv_uint(s, p->name, p->dword);
         } else if (p->type == PROPERTY_SZ) {
@@ -58,7 +72,7 @@ void executor_tell_stop_timeout(struct executor *x, struct local *l, const struc
 
     if (!note_stop_timeout(l, r))
         return;
-    write_properties(r, &properties);
+    write_properties(x, r, &properties);
     monitor_configure(x->monitor, r->id, &properties);
     bytes_release(&properties);
 }
@@ -97,7 +111,7 @@ void executor_order_online(struct executor *x, struct local *l, const struct res
     const struct value state_paths = state_paths_of(r, paths);
     struct bytes properties = BYTES_INIT;
 
-    write_properties(r, &properties);
+    write_properties(x, r, &properties);
     struct monitor_order order = {
         .id = r->id,
         .operation = r->operation,
@@ -116,6 +130,12 @@ void executor_order_online(struct executor *x, struct local *l, const struct res
         .instructions = runs ? op->instructions : NULL,
         .instructions_len = runs ? op->instructions_len : 0,
     };
+    if (r->disk.fencing != DISK_FENCING_NONE && monitor_guards_disks(x->monitor)) {
+        order.disk = (struct disk_order){.fencing = r->disk.fencing,
+                                         .must_reserve = r->disk.presumed == DISK_GUARD_RESERVATION,
+                                         .key_tag = r->disk.tag};
+        order.watchdog_budget_ms = r->disk.watchdog_ms;
+    }
     l->ordered = r->operation;
     l->ordered_online = true;
     l->idle = false;
@@ -132,7 +152,7 @@ static void order_stop(struct executor *x, struct local *l, const struct resourc
 {
     struct bytes properties = BYTES_INIT;
 
-    write_properties(r, &properties);
+    write_properties(x, r, &properties);
     stop.id = r->id;
     stop.pending_timeout_ms = r->pending_timeout_ms;
     stop.properties = &properties;

@@ -109,6 +109,10 @@ static inline void draft_take_object(const struct draft *d, struct command *cmd)
     case COMMAND_NETWORK_RENAME:
         cmd->rename.new_name = d->other;
         break;
+    case COMMAND_DISK_LOCK:
+        cmd->disk_lock.flags = d->flags;
+        cmd->disk_lock.token = d->attempt;
+        break;
     case COMMAND_RESOURCE_DEPEND:
     case COMMAND_RESOURCE_UNDEPEND:
         cmd->depend.provider = d->other;

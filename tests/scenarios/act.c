@@ -313,6 +313,7 @@ static const struct {
     {"ended", REPORT_ENDED},
     {"startable", REPORT_STARTABLE},
     {"obstacle", REPORT_OBSTACLE},
+    {"guard", REPORT_DISK_GUARD},
 };
 
 static enum report_event take_event(struct stage *s, struct words *w)
@@ -358,6 +359,9 @@ static void act_report(struct stage *s, struct words *w)
                           .report = {.node = r->group->owner, .reports = {&report, 1}}};
 
     report.event = take_event(s, w);
+    for (unsigned guard = 0; report.event == REPORT_DISK_GUARD && guard < DISK_GUARD_COUNT; guard++)
+        if (words_take(w, disk_guard_name(guard)))
+            report.code = guard;
     cmd.report.incarnation = cluster_node(s->cluster, cmd.report.node)->incarnation;
     while (!words_done(w)) {
         if (words_take(w, "code"))

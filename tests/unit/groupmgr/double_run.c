@@ -37,6 +37,7 @@ static void setup(struct world *w, uint32_t level, enum wait wait)
     check_code(world_apply(w, &(struct command)CREATE("disk", "db", "LABEL=db")), 0);
     check_code(world_apply(w, &(struct command)CREATE("same", "twin", "/dev/disk/by-label/db")), 0);
     check_code(world_apply(w, &(struct command)CREATE("other", "web", "LABEL=web")), 0);
+    check_code(world_apply(w, &(struct command)SET("disk", "DiskFencing", "none")), 0);
     world_do(w, "depend user same");
     world_do(w, wait == FOR_BUDGET ? "set disk TerminateBudget 5000" : "cluster FencingRequired 1");
     world_do(w, "online db");

@@ -125,6 +125,12 @@ Test(random, clusters_stay_equal_and_sound_seeds_6_to_10)
         play(seed, 3000, throw_any);
 }
 
+Test(random, clusters_stay_equal_and_sound_with_disks)
+{
+    for (uint64_t seed = 21; seed <= 25; seed++)
+        play(seed, 3000, throw_with_disks);
+}
+
 Test(random, clusters_stay_equal_and_sound_with_authors)
 {
     for (uint64_t seed = 11; seed <= 15; seed++)

@@ -392,6 +392,41 @@ void throw_any(const struct cluster *c, struct dice *d, struct throw *t)
         t->cmd.settings.described = (struct blob){t->instructions, roll(d, 3)};
 }
 
+static void throw_disk_property(struct dice *d, struct throw *t)
+{
+    static const char *const devices[] = {"/dev/sdb", "/dev/sdc"};
+    bool is_device = roll(d, 2) == 0;
+    const char *text =
+        is_device ? PICK(d, devices) : disk_fencing_name((unsigned)roll(d, DISK_FENCING_COUNT));
+
+    t->property = (struct property){.name = (char *)(is_device ? "Device" : "DiskFencing"),
+                                    .text = (char *)text,
+                                    .text_len = strlen(text)};
+    t->cmd.settings.properties = (struct property_list){&t->property, 1};
+}
+
+void throw_with_disks(const struct cluster *c, struct dice *d, struct throw *t)
+{
+    throw_any(c, d, t);
+    if (t->cmd.kind == COMMAND_NODE_TYPES) { /* These lists lack the type. */
+        const char *name = PICK(d, resources);
+        const struct resource *r = cluster_resource_by_name(c, name);
+
+        t->cmd = (struct command){.kind = COMMAND_DISK_LOCK, .name = name};
+        t->cmd.disk_lock.flags = (uint32_t)roll(d, DISK_LOCK_FLAGS_ALL + 2);
+        t->cmd.disk_lock.token = r != NULL && r->disk.locked_ms != 0 ? r->disk.lock : 0;
+    }
+    if (t->cmd.kind == COMMAND_RESOURCE_CREATE && roll(d, 3) > 0)
+        t->cmd.settings.type = "Physical Disk";
+    if (t->cmd.kind == COMMAND_RESOURCE_CREATE || t->cmd.kind == COMMAND_RESOURCE_SET)
+        throw_disk_property(d, t);
+    if (t->cmd.kind == COMMAND_REPORT && roll(d, 2) == 0) {
+        t->reports[0].event = REPORT_DISK_GUARD;
+        t->reports[0].code = (uint32_t)roll(d, DISK_GUARD_COUNT + 1);
+    }
+    t->cmd.risk_running_twice = roll(d, 4) == 0;
+}
+
 void throw_with_access(const struct cluster *c, struct dice *d, struct throw *t)
 {
     const struct chooser chooser = {roll_below, d};

@@ -30,6 +30,8 @@ struct throw
 
 /* The nodes have the ids 1 to 4 and the names A to D. */
 void throw_any(const struct cluster *c, struct dice *d, struct throw *t);
+/* As throw_any(), but most resources are disks. */
+void throw_with_disks(const struct cluster *c, struct dice *d, struct throw *t);
 /* As throw_any(), with an author; a third of the commands are about access. */
 void throw_with_access(const struct cluster *c, struct dice *d, struct throw *t);
 

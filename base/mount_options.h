@@ -1,0 +1,45 @@
+/* What the type and options of a mount imply. The replicated state decides by these functions, so
+ * another result needs a new functional level. */
+#ifndef HOLDFAST_BASE_MOUNT_OPTIONS_H
+#define HOLDFAST_BASE_MOUNT_OPTIONS_H
+
+#include <stdbool.h>
+#include <string.h>
+
+/* Return whether `word` is one of the words of `list`, which commas separate. */
+static inline bool list_has(const char *list, const char *word)
+{
+    for (size_t len; *list != '\0'; list += len + (list[len] == ',')) {
+        len = strcspn(list, ",");
+        if (len == strlen(word) && strncmp(list, word, len) == 0)
+            return true;
+    }
+    return false;
+}
+
+static inline bool options_bind(const char *options)
+{
+    return list_has(options, "bind") || list_has(options, "rbind");
+}
+
+/* Of `ro` and `rw`, mount(8) obeys the last. */
+static inline bool options_read_only(const char *list)
+{
+    bool read_only = false;
+
+    for (size_t len; *list != '\0'; list += len + (list[len] == ',')) {
+        len = strcspn(list, ",");
+        if (len == 2 && (strncmp(list, "ro", len) == 0 || strncmp(list, "rw", len) == 0))
+            read_only = list[1] == 'o';
+    }
+    return read_only;
+}
+
+/* Return whether such a mount can write to storage that other nodes reach. */
+static inline bool mount_needs_guard(const char *type, const char *options)
+{
+    return !options_read_only(options) && !options_bind(options) &&
+           !list_has("tmpfs,ramfs,iso9660,squashfs,erofs", type);
+}
+
+#endif

@@ -1,0 +1,37 @@
+/* Disk fencing as the replicated state knows it: what guards a resource's disk, and what the loss
+ * of its node means. Pure queries; rules/lost_disk.h has the invariants. */
+#ifndef HOLDFAST_GROUPMGR_DISK_FENCING_H
+#define HOLDFAST_GROUPMGR_DISK_FENCING_H
+
+#include "groupmgr/groupmgr.h"
+
+/* Return whether the type of `r` has the private property DiskFencing. */
+bool resource_has_disk(const struct resource *r);
+
+/* Get DiskFencing for the next start of `r`; NONE for other types and below DISK_FENCING_LEVEL. */
+enum disk_fencing resource_disk_fencing(const struct resource *r);
+/* Return whether the next start of `r` fails unless it gets a reservation. */
+bool resource_must_reserve(const struct resource *r);
+/* Get the upper 16 bits of the reservation keys of `r`: neither 0 nor 0xFFFF, which is the witness
+ * disk's. Returns 0 for other types and below DISK_FENCING_LEVEL. */
+uint16_t resource_disk_tag(const struct resource *r);
+/* Get the guard of the next start; UNKNOWN if the node will choose it. */
+enum disk_guard resource_next_guard(const struct resource *r);
+
+/* Return whether the owner may be writing to the disk of `r`. */
+bool resource_uses_disk(const struct resource *r);
+/* Get the guard that counts if the owner is lost now; UNKNOWN unless resource_uses_disk(). */
+enum disk_guard resource_guard(const struct resource *r);
+/* Get the first resource for which `g` would wait if its owner were lost now; NULL: none. After the
+ * loss, see group.fencing_resource. */
+const struct resource *group_would_wait_for(const struct group *g);
+
+/* Get a lost node that may still have the disk of `r` in use; NULL: none. */
+const struct node *resource_lost_writer(const struct resource *r);
+/* Return whether a test or release has the disk, so that `r` cannot start. */
+bool resource_disk_is_locked(const struct resource *r);
+/* Check whether the disk of `r` may be tested or released: no resource with its Device uses it, or
+ * may still do so on a lost node. Returns 0, or an error code with detail. Visits all resources. */
+uint32_t disk_idle_check(const struct resource *r, struct reply *ret);
+
+#endif
