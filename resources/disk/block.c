@@ -176,11 +176,11 @@ const char **block_disks(const char *directory, struct arena *a)
 
 bool block_fills_disk(const char *directory, struct arena *a)
 {
-    const char **all = block_above(*block_disks(directory, a), a);
+    const char *disk = *block_disks(directory, a);
 
-    directory = canonical(directory, a);
-    if (strcmp(all[0], directory) == 0)
+    if (strcmp(disk, canonical(directory, a)) == 0)
         return true;
+    const char **all = block_above(disk, a);
     /* All else on the disk must lie on this partition. */
     for (const char **own = block_above(directory, a); *own != NULL; own++)
         if (*++all == NULL || strcmp(*all, *own) != 0)

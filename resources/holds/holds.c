@@ -295,6 +295,8 @@ void holds_describe(int fd, char *text, size_t size)
         snprintf(text, size, "an object recorded by a newer version of the driver");
     else if (hold.kind == HOLD_PROCESS)
         snprintf(text, size, "process %d", (int)hold.process.pid);
+    else if (hold.kind == HOLD_UNDO && strncmp(hold.path, "/sys/dev/block/", 15) == 0)
+        snprintf(text, size, "the users of the disk, which the resource's log names");
     else
         snprintf(text, size, "%s%s", names[hold.kind], hold.kind != HOLD_UNDO ? hold.path : "");
 }

@@ -4,8 +4,8 @@
 
 #include "resources/schema/describe.h"
 
-#define DISK_FENCING_PROPERTY                                                                  \
-    TEXT("DiskFencing", "auto",                                                                \
+#define DISK_FENCING_PROPERTY                                                                 \
+    TEXT("DiskFencing", "auto",                                                               \
          "what keeps a former owner from writing: auto, reservation, watchdog, wait or none", \
          .level = 4, .fault = given_disk_fencing_fault)
 

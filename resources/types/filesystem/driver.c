@@ -8,6 +8,9 @@
  * Invariant: a hold is taken only on a device that is unused, or mounted at Directory and nowhere
  * else. So releasing it never shuts down or unmounts a foreign file system.
  *
+ * Invariant: the guard is in force before the cache is dropped for the last time, and so before
+ * fsck and mount. All that they read is newer than the last write of a former owner.
+ *
  * mount(8) may put another device at Directory than the held one: a loop device of its own, or that
  * of a helper. So a second hold, on the bare path, stands until the mount was seen to be right. */
 #include <errno.h>
@@ -18,16 +21,19 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "resources/disk/block.h"
 #include "resources/driver/claim.h"
 #include "resources/driver/machine.h"
 #include "resources/driver/secrets.h"
+#include "resources/guard/duplicates.h"
+#include "resources/guard/holder_check.h"
 #include "resources/holds/mount.h"
 #include "resources/schema/filesystem_kinds.h"
-#include "resources/types/filesystem/block.h"
 #include "resources/types/filesystem/checks.h"
 #include "resources/types/filesystem/directory.h"
-#include "resources/types/filesystem/duplicates.h"
+#include "resources/types/filesystem/fencing.h"
 #include "resources/types/filesystem/mounting.h"
+#include "resources/types/filesystem/protection.h"
 #include "resources/types/filesystem/release.h"
 #include "resources/types/filesystem/renumbering.h"
 #include "resources/types/filesystem/size.h"
@@ -85,8 +91,10 @@ static enum driver_outcome filesystem_wake(struct driver *d)
 
 static enum driver_outcome filesystem_check(struct driver *d, bool thorough)
 {
-    enum driver_outcome outcome = check_mounted(d, &hold);
+    enum driver_outcome outcome = holder_check(d, hold.mount.device, thorough);
 
+    if (outcome == DRIVER_DONE)
+        outcome = check_mounted(d, &hold);
     return outcome == DRIVER_DONE && thorough ? check_working(d, &hold) : outcome;
 }
 
@@ -101,6 +109,8 @@ static enum driver_outcome filesystem_find(struct driver *d)
         return driver_fail(ERROR_RESOURCE_FAILED, "%s is not mounted at %s",
                            driver_text(d, "Device"), hold.path);
     enum driver_outcome outcome = claim_both(d, hold.path, hold.mount.device);
+    if (outcome == DRIVER_DONE)
+        outcome = holder_check(d, hold.mount.device, true);
     return outcome == DRIVER_DONE ? begin_watching(d) : outcome;
 }
 
@@ -196,6 +206,18 @@ static struct hold path_hold(void)
     return bare;
 }
 
+static enum driver_outcome mount_protected(struct driver *d, const struct source *s,
+                                           const char *point)
+{
+    enum driver_outcome outcome = protection_begin(d, s->name);
+
+    if (outcome == DRIVER_DONE && (outcome = mounting_mount(d, s, point)) != DRIVER_DONE)
+        driver_say_more(" (a read-only mount may not replay a journal: if the file system needs "
+                        "recovery, start it once without the option ro)");
+    protection_end(d);
+    return outcome;
+}
+
 static enum driver_outcome mount_device(struct driver *d, const struct source *s, const char *point)
 {
     const struct hold bare = path_hold();
@@ -207,7 +229,9 @@ static enum driver_outcome mount_device(struct driver *d, const struct source *s
     if (!holds_take(d->holds, &bare))
         return driver_fail(error_from_errno(errno), "cannot write cleanup record: %s",
                            strerror(errno));
-    if ((outcome = mounting_mount(d, s, point)) != DRIVER_DONE)
+    outcome =
+        fencing_forbids_writes(d) ? mount_protected(d, s, point) : mounting_mount(d, s, point);
+    if (outcome != DRIVER_DONE)
         return outcome;
     if (mount_table_read(AT_FDCWD, "/proc/self/mountinfo", &d->call, &mounts) &&
         mount_table_at(&mounts, point) != NULL && mount_table_find(&mounts, &hold) == NULL)
@@ -225,8 +249,8 @@ static enum driver_outcome prepare_device(struct driver *d, struct source *s)
 
     if (outcome == DRIVER_DONE)
         outcome = source_probe(d, s);
-    if (outcome == DRIVER_DONE)
-        outcome = duplicates_check(d, s);
+    if (outcome == DRIVER_DONE && !s->is_unique)
+        outcome = duplicates_check(d, s->name, s->device);
     return outcome == DRIVER_DONE ? size_check(d, s) : outcome;
 }
 
@@ -239,6 +263,8 @@ static enum driver_outcome mount_fresh(struct driver *d, struct source *s, const
                           "%s is in use on this node, for example by a container, a lazy unmount, "
                           "fsck, LVM or multipath: release the device, or correct Device",
                           driver_text(d, "Device"));
+    if (outcome == DRIVER_DONE)
+        outcome = fencing_apply(d, s, NULL);
     if (outcome == DRIVER_DONE && s->device != 0)
         outcome = prepare_device(d, s);
     if (outcome == DRIVER_DONE)
@@ -262,6 +288,9 @@ static enum driver_outcome take_over(struct driver *d, struct source *s,
                           driver_text(d, "Device"), found->point, found->type);
     if (s->device != 0)
         s->type = found->type;
+    /* No other node may try if the mount stays. */
+    if (fencing_apply(d, s, found) != DRIVER_DONE)
+        return holds_find(d->holds, HOLD_MOUNT, NULL) ? DRIVER_FAILED : DRIVER_NOWHERE;
     return take_hold(d, s, found->point);
 }
 
@@ -307,6 +336,7 @@ static enum driver_outcome start(struct driver *d)
 
     if (holds_find(d->holds, HOLD_MOUNT, &hold))
         wait_for_former(d);
+    protection_end(d);
     driver_progress(UNLIMITED_MS, "%s to answer", driver_text(d, "Device"));
     if ((outcome = directory_prepare(d, &point)) != DRIVER_DONE)
         return outcome;
@@ -326,6 +356,8 @@ static enum driver_outcome start(struct driver *d)
     }
     if (s.loop >= 0)
         close(s.loop);
+    if (outcome != DRIVER_DONE && s.doubt != NULL)
+        driver_say_more("; a likely cause: %s", s.doubt);
     if (outcome != DRIVER_DONE || (outcome = begin_watching(d)) != DRIVER_DONE)
         return outcome;
     const struct hold bare = path_hold();
@@ -353,9 +385,14 @@ static enum driver_outcome filesystem_could_start(struct driver *d)
     struct mount_table mounts;
     struct source s;
 
-    if (driver_may_be_provided(d, driver_text(d, "Device")))
+    if (driver_may_be_provided(d, driver_text(d, "Device"))) {
+        if (source_locate(d, &s) == DRIVER_DONE)
+            fencing_apply(d, &s, NULL);
         return DRIVER_DONE;
+    }
     enum driver_outcome outcome = source_locate(d, &s);
+    if (outcome == DRIVER_DONE)
+        outcome = fencing_apply(d, &s, NULL);
     if (outcome == DRIVER_DONE)
         outcome = mounting_check_programs(d, &s);
     if (outcome == DRIVER_DONE && !s.is_image &&
@@ -365,7 +402,7 @@ static enum driver_outcome filesystem_could_start(struct driver *d)
         return outcome;
     if (*block_logical_volumes(s.device, &d->call) == NULL) /* A start would refresh those. */
         outcome = size_check(d, &s);
-    return outcome == DRIVER_DONE ? duplicates_check(d, &s) : outcome;
+    return outcome == DRIVER_DONE ? duplicates_check(d, s.name, s.device) : outcome;
 }
 
 int main(int argc, char **argv)
@@ -376,6 +413,7 @@ int main(int argc, char **argv)
         .offline = filesystem_offline,
         .check = filesystem_check,
         .wake = filesystem_wake,
+        .clean_up = protection_end,
         .could_start = filesystem_could_start,
     };
 

@@ -9,10 +9,10 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "resources/disk/block.h"
 #include "resources/driver/program.h"
 #include "resources/driver/secrets.h"
 #include "resources/schema/filesystem_kinds.h"
-#include "resources/types/filesystem/block.h"
 
 enum {
     FSCK_REPAIRED = 1 | 2, /* Bits of the exit status: fsck(8). */

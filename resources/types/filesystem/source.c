@@ -174,24 +174,30 @@ bool source_is_mounted_as(const struct source *s, const struct mount_entry *m)
     return len == len_without_slashes(m->source) && strncmp(s->name, m->source, len) == 0;
 }
 
-enum driver_outcome source_probe(struct driver *d, struct source *s)
+enum driver_outcome source_drop_cache(const struct source *s)
 {
     int fd = open(s->name, O_RDONLY | O_CLOEXEC);
+    int error = fd < 0 || ioctl(fd, BLKFLSBUF, 0) != 0 ? errno : 0;
+
+    if (fd >= 0)
+        close(fd);
+    if (error == 0)
+        return DRIVER_DONE;
+    return driver_fail(error_from_errno(error), "cannot use %s: %s", s->name, strerror(error));
+}
+
+enum driver_outcome source_probe(struct driver *d, struct source *s)
+{
+    enum driver_outcome outcome = source_drop_cache(s);
     const char *type = NULL;
 
-    if (fd < 0 || ioctl(fd, BLKFLSBUF, 0) != 0) {
-        int error = errno;
-
-        if (fd >= 0)
-            close(fd);
-        return driver_fail(error_from_errno(error), "cannot use %s: %s", s->name, strerror(error));
-    }
-    blkid_probe probe = s->type[0] == '\0' ? blkid_new_probe() : NULL;
-    if (probe != NULL && blkid_probe_set_device(probe, fd, 0, 0) == 0 &&
-        blkid_do_safeprobe(probe) == 0 && blkid_probe_lookup_value(probe, "TYPE", &type, NULL) == 0)
+    if (outcome != DRIVER_DONE)
+        return outcome;
+    blkid_probe probe = s->type[0] == '\0' ? blkid_new_probe_from_filename(s->name) : NULL;
+    if (probe != NULL && blkid_do_safeprobe(probe) == 0 &&
+        blkid_probe_lookup_value(probe, "TYPE", &type, NULL) == 0)
         s->type = arena_printf(&d->call, "%s", type);
     blkid_free_probe(probe);
-    close(fd);
     if (s->type[0] != '\0')
         return DRIVER_DONE;
     return driver_fail(ERROR_FILE_CORRUPT,

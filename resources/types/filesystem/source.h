@@ -11,6 +11,8 @@ struct source {
     const char *type; /* "": mount(8) finds it out. */
     dev_t device;     /* 0: it is no block device. */
     bool is_bind, is_image;
+    bool is_unique;    /* duplicates_check() is done. */
+    const char *doubt; /* Why writes may fail, or NULL. */
     /* For an image file that is not mounted yet, a descriptor of its new loop device; else -1. The
      * kernel detaches the image when this is closed and the device is not mounted. */
     int loop;
@@ -26,8 +28,9 @@ enum driver_outcome source_find(struct driver *d, const struct mount_table *moun
 const char *source_node(struct driver *d, const struct mount_table *mounts);
 /* Return whether `m` is a mount of the source. */
 bool source_is_mounted_as(const struct source *s, const struct mount_entry *m);
-/* Drop what the kernel has cached of the block device, since other nodes have written to it, and
- * set `s->type` if it is "". The device must not be mounted. */
+/* Drop what the kernel has cached of the block device, since other nodes have written to it. */
+enum driver_outcome source_drop_cache(const struct source *s);
+/* Drop the cache, and set `s->type` if it is "". The device must not be mounted. */
 enum driver_outcome source_probe(struct driver *d, struct source *s);
 
 #endif

@@ -11,6 +11,9 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "resources/guard/disk_claim.h"
+#include "resources/types/vm/definition.h"
+#include "resources/types/vm/devices.h"
 #include "resources/types/vm/given.h"
 #include "resources/types/vm/keeper.h"
 #include "resources/types/vm/resumption.h"
@@ -300,6 +303,23 @@ static const char *destination_uri(const struct guest *g, const char *property)
                         &d->call);
 }
 
+/* The other node would open such a disk, and could write to it, before it has the guard. */
+static bool has_guarded_disk(struct guest *g, char error[CONNECTION_ERROR_BYTES])
+{
+    struct arena *a = &g->driver->call;
+    const struct xml *live = definition_read_live(g->domain, a);
+
+    for (const struct xml *e = xml_find(live, "devices/disk"); e != NULL; e = xml_next(e)) {
+        if (!disk_claim_covers(devices_disk_path(e), a))
+            continue;
+        snprintf(error, CONNECTION_ERROR_BYTES,
+                 "a resource of type `disk` lets only one node at a time use %s",
+                 devices_disk_path(e));
+        return true;
+    }
+    return false;
+}
+
 static enum transfer_result send_guest(struct stop *s, char error[CONNECTION_ERROR_BYTES])
 {
     struct guest *g = s->guest;
@@ -313,7 +333,7 @@ static enum transfer_result send_guest(struct stop *s, char error[CONNECTION_ERR
                          .data = g->driver};
     enum transfer_result result = TRANSFER_FAILED;
 
-    if (!prepare(s, &t, error))
+    if (!prepare(s, &t, error) || has_guarded_disk(g, error))
         return TRANSFER_FAILED;
     if (!state_set_note(state_path(&s->state, STATE_MOVING, ticket), t.text))
         snprintf(error, CONNECTION_ERROR_BYTES, "%s: %s", s->state.dir, strerror(errno));

@@ -1,4 +1,4 @@
-#include "resources/types/filesystem/duplicates.h"
+#include "resources/guard/duplicates.h"
 
 #include <blkid/blkid.h>
 #include <fnmatch.h>
@@ -8,7 +8,7 @@
 #include <sys/sysmacros.h>
 
 #include "base/error.h"
-#include "resources/types/filesystem/block.h"
+#include "resources/disk/block.h"
 
 static const struct tag {
     const char *pattern, *link_pattern; /* The two ways to write Device. */
@@ -110,9 +110,10 @@ static bool is_other_disk(dev_t own, dev_t other, struct arena *a)
            (name[0] == '\0' || strcmp(name, worldwide_name(block_directory(own, a), a)) != 0);
 }
 
-static const char *find_duplicate(const struct source *s, const struct tag *tag, struct arena *a)
+static const char *find_duplicate(const char *name, dev_t number, const struct tag *tag,
+                                  struct arena *a)
 {
-    const struct identity own = identify(s->name, tag, a);
+    const struct identity own = identify(name, tag, a);
     struct stat file;
 
     if (own.value[0] == '\0')
@@ -120,7 +121,7 @@ static const char *find_duplicate(const struct source *s, const struct tag *tag,
     for (const char **node = block_list("", "dev", a); *node != NULL; node++) {
         if (lstat(*node, &file) != 0 || !S_ISBLK(file.st_mode) ||
             udev_rules_out(file.st_rdev, tag, own.value, a) ||
-            !is_other_disk(s->device, file.st_rdev, a))
+            !is_other_disk(number, file.st_rdev, a))
             continue;
         const struct identity other = identify(*node, tag, a);
         bool is_member = strcmp(own.uuid, other.uuid) == 0 && strcmp(own.member, other.member) != 0;
@@ -131,16 +132,16 @@ static const char *find_duplicate(const struct source *s, const struct tag *tag,
     return NULL;
 }
 
-enum driver_outcome duplicates_check(struct driver *d, const struct source *s)
+enum driver_outcome duplicates_check(struct driver *d, const char *node, dev_t number)
 {
     const char *device = driver_text(d, "Device");
     const struct tag *tag = tag_of(device);
-    const char *other = tag != NULL ? find_duplicate(s, tag, &d->call) : NULL;
+    const char *other = tag != NULL ? find_duplicate(node, number, tag, &d->call) : NULL;
 
     if (other == NULL)
         return DRIVER_DONE;
     return driver_say(DRIVER_NOT_HERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
                       "%s matches both %s and %s, and one may be an old copy: detach or relabel "
                       "the copy, or name the disk by its path in /dev/disk/by-id",
-                      device, s->name, other);
+                      device, node, other);
 }

@@ -1,0 +1,41 @@
+#include "resources/guard/disk_claim.h"
+
+#include <inttypes.h>
+#include <sys/stat.h>
+
+#include "resources/disk/block.h"
+#include "resources/driver/claim.h"
+
+static const char *name_of(uint64_t device, uint64_t key, struct arena *a)
+{
+    return arena_printf(a, "disk %" PRIu64 " %" PRIu64, device, key);
+}
+
+dev_t disk_claim_number(dev_t device, struct arena *a)
+{
+    const char *directory = block_directory(device, a);
+
+    return block_fills_disk(directory, a) ? block_number(*block_disks(directory, a), a) : device;
+}
+
+bool disk_claim_take(dev_t device, uint64_t key, struct arena *a)
+{
+    return claim_take(name_of(disk_claim_number(device, a), key, a));
+}
+
+bool disk_claim_has_key(const char *directory, uint64_t key, struct arena *a)
+{
+    return key != 0 && claim_is_taken(name_of(block_number(directory, a), key, a));
+}
+
+bool disk_claim_covers(const char *path, struct arena *a)
+{
+    struct stat s;
+
+    if (stat(path, &s) != 0 || !S_ISBLK(s.st_mode))
+        return false;
+    for (const char **one = block_disks(block_directory(s.st_rdev, a), a); *one != NULL; one++)
+        if (claim_is_taken(name_of(block_number(*one, a), 0, a)))
+            return true;
+    return claim_is_taken(name_of(s.st_rdev, 0, a));
+}

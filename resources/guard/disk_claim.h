@@ -1,0 +1,18 @@
+/* The claims (resources/driver/claim.h) by which a running "Physical Disk" shows the other drivers
+ * of its node what it guards. `directory` names a device as in resources/disk/block.h. */
+#ifndef HOLDFAST_RESOURCES_GUARD_DISK_CLAIM_H
+#define HOLDFAST_RESOURCES_GUARD_DISK_CLAIM_H
+
+#include <sys/types.h>
+
+#include "base/value.h"
+
+/* Get the device that a claim on `device` names: the whole disk for its only partition. */
+dev_t disk_claim_number(dev_t device, struct arena *a);
+/* Claim the device (`key` is 0), or say that it is reserved with `key`. As claim_take(). */
+bool disk_claim_take(dev_t device, uint64_t key, struct arena *a);
+bool disk_claim_has_key(const char *directory, uint64_t key, struct arena *a);
+/* Return whether the file `path` is a claimed device, or a device on a claimed disk. */
+bool disk_claim_covers(const char *path, struct arena *a);
+
+#endif

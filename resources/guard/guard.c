@@ -1,0 +1,241 @@
+#include "resources/guard/guard.h"
+
+#include <sys/stat.h>
+
+#include "base/error.h"
+#include "resources/disk/block.h"
+#include "resources/disk/reservation.h"
+#include "resources/driver/machine.h"
+#include "resources/guard/disk_claim.h"
+
+static bool predicts(const struct driver *d)
+{
+    return d->question != NULL;
+}
+
+static bool must_reserve(const struct driver *d)
+{
+    return d->disk.must_reserve || d->disk.fencing == DISK_FENCING_RESERVATION ||
+           d->guard == DISK_GUARD_RESERVATION;
+}
+
+bool guard_wants_reservation(const struct driver *d)
+{
+    return d->disk.fencing == DISK_FENCING_AUTO || must_reserve(d);
+}
+
+static uint64_t key_of(const struct driver *d)
+{
+    return disk_key(d->disk.key_tag, d->token);
+}
+
+static uint32_t flags_of(const struct disk *disk)
+{
+    return (disk->persists ? 0U : DISK_FLAG_FORGETS) |
+           (disk->cannot_abort ? DISK_FLAG_NO_ABORT : 0U) |
+           (disk->multipath ? DISK_FLAG_MULTIPATH : 0U);
+}
+
+static enum driver_outcome refuse(const struct disk *disk, enum disk_result result)
+{
+    if (result == DISK_UNAVAILABLE || result == DISK_CONFLICT)
+        return driver_fail(ERROR_IO_DEVICE, "%s", disk->error);
+    return driver_say(DRIVER_NOT_HERE,
+                      result == DISK_FOREIGN || result == DISK_SUPERSEDED
+                          ? ERROR_BUSY
+                          : ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
+                      "%s", disk->error);
+}
+
+/* ------------------------------------------------- disks of other resources */
+
+static bool will_be_held(struct driver *d, const char *directory)
+{
+    const struct value *disks = value_get_array(d->question, "disks");
+    struct stat s;
+
+    for (uint32_t i = 0; disks != NULL && i < disks->len; i++) {
+        const struct value *one = &disks->items[i];
+        const char *path = one->type == VALUE_STR ? machine_resolve(one->str, &d->call) : NULL;
+
+        if (path != NULL && stat(path, &s) == 0 && S_ISBLK(s.st_mode) &&
+            disk_claim_number(s.st_rdev, &d->call) == block_number(directory, &d->call))
+            return true;
+    }
+    return false;
+}
+
+/* Return whether a "Physical Disk" of this group holds the disk on this node. Its key may be older
+ * than this start's: a group can get a new token while it runs. */
+static bool is_held_below(struct driver *d, const char *directory, struct disk_holder holder)
+{
+    if (predicts(d))
+        return will_be_held(d, directory);
+    return disk_key_tag(holder.key) == d->disk.key_tag &&
+           disk_claim_has_key(directory, holder.key, &d->call);
+}
+
+static enum disk_result open_whole(struct driver *d, const char *directory, struct disk *disk,
+                                   struct disk_holder *holder)
+{
+    const char *node = block_node(directory, &d->call);
+    struct stat s;
+
+    disk_close(disk);
+    enum disk_result result = disk_open(disk, node);
+    if (result == DISK_OK)
+        return disk_read_holder(disk, holder);
+    /* A container may have been given a volume without its disks. */
+    return stat(node, &s) != 0 ? DISK_UNSUPPORTED : result;
+}
+
+/* ------------------------------------------------------------------ planning */
+
+/* Plan for the open disk, which no other resource holds. */
+static enum disk_result plan_own(struct driver *d, struct guard *g, struct disk_holder holder)
+{
+    if (!g->is_mounted) {
+        enum disk_result result = disk_check_setup(&g->disk);
+
+        g->takes_disk = result == DISK_OK;
+        g->is_groups = disk_key_tag(holder.key) == d->disk.key_tag;
+        return g->takes_disk && !g->is_groups ? disk_may_take(&g->disk, key_of(d)) : result;
+    }
+    if (holder.key == key_of(d))
+        return disk_verify(&g->disk, holder.key);
+    g->why = arena_printf(&d->call,
+                          "%s was mounted already, and can be reserved only by a start that finds "
+                          "it unmounted",
+                          g->name);
+    return DISK_OK;
+}
+
+static enum disk_result plan_reservation(struct driver *d, struct guard *g)
+{
+    const char *directory = block_directory(g->device, &d->call), *unheld = NULL;
+    struct disk_holder holder = {0};
+
+    for (const char **one = block_disks(directory, &d->call); *one != NULL; one++) {
+        enum disk_result result = open_whole(d, *one, &g->disk, &holder);
+
+        if (result != DISK_OK)
+            return result;
+        if (is_held_below(d, *one, holder))
+            result = predicts(d) ? disk_check_setup(&g->disk) : disk_verify(&g->disk, holder.key);
+        else if (block_fills_disk(directory, &d->call))
+            result = plan_own(d, g, holder);
+        else
+            unheld = arena_printf(&d->call, "%s%s%s", unheld != NULL ? unheld : "",
+                                  unheld != NULL ? " and one for " : "", g->disk.path);
+        if (result != DISK_OK)
+            return result;
+        g->flags |= flags_of(&g->disk);
+    }
+    if (unheld != NULL)
+        g->why = arena_printf(&d->call,
+                              "%s is not a whole disk (for a reservation, make %s depend on a "
+                              "resource of type `disk` for %s)",
+                              g->name, d->resource, unheld);
+    return DISK_OK;
+}
+
+/* Refuse a reservation that nothing will move along with the group. Even if this node can write,
+ * the next owner could not. With `none`, another program may manage reservations of its own. */
+static enum driver_outcome check_unreserved(struct driver *d, struct guard *g)
+{
+    struct disk_holder holder = {0};
+
+    for (const char **one = block_disks(block_directory(g->device, &d->call), &d->call);
+         *one != NULL; one++) {
+        if (open_whole(d, *one, &g->disk, &holder) != DISK_OK || holder.type == 0 ||
+            is_held_below(d, *one, holder))
+            continue;
+        if (disk_may_take(&g->disk, key_of(d)) != DISK_FOREIGN)
+            return driver_fail(ERROR_BUSY,
+                               "%s is still reserved for this group, but %s. To use the disk "
+                               "without a reservation, run `holdfast disk release %s`",
+                               g->disk.path, g->why, g->disk.path);
+        if (d->disk.fencing != DISK_FENCING_NONE)
+            return refuse(&g->disk, DISK_FOREIGN);
+        g->doubt = arena_printf(&d->call, "%s", g->disk.error);
+    }
+    return DRIVER_DONE;
+}
+
+enum driver_outcome guard_plan(struct driver *d, struct guard *g)
+{
+    enum disk_result result = DISK_OK;
+
+    if (!guard_wants_reservation(d))
+        g->why = arena_printf(&d->call, "DiskFencing is %s", disk_fencing_name(d->disk.fencing));
+    else if (g->device == 0 || g->obstacle != NULL)
+        g->why = arena_printf(&d->call, "%s %s", g->name,
+                              g->obstacle != NULL ? g->obstacle : "takes no reservations");
+    else
+        result = plan_reservation(d, g);
+    if (result == DISK_UNSUPPORTED)
+        g->why = arena_printf(&d->call, "%s", g->disk.error);
+    else if (result != DISK_OK)
+        return refuse(&g->disk, result);
+    if (g->why == NULL)
+        return DRIVER_DONE;
+    g->takes_disk = false;
+    /* Another try on this node may find a "Physical Disk" online. */
+    if (must_reserve(d))
+        return driver_fail(ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
+                           "%s needs a reservation, but %s. To use another guard, %s", d->resource,
+                           g->why,
+                           d->disk.fencing == DISK_FENCING_RESERVATION
+                               ? "set DiskFencing=auto"
+                               : "run `holdfast disk release` for the disk");
+    /* COMPAT(level 3): an order without a tag is from a cluster that reserves no disks. */
+    return g->device != 0 && d->disk.key_tag != 0 ? check_unreserved(d, g) : DRIVER_DONE;
+}
+
+/* ------------------------------------------------------------------ applying */
+
+static enum driver_outcome apply_reservation(struct driver *d, struct guard *g)
+{
+    if (g->takes_disk && !predicts(d)) {
+        driver_progress(INT32_MAX, "the reservation of %s", g->disk.path);
+        /* A take that fails may have had effect, so no other guard follows it. */
+        enum disk_result result = disk_take(&g->disk, key_of(d), NULL);
+        if (result != DISK_OK)
+            return refuse(&g->disk, result);
+        g->flags = flags_of(&g->disk);
+    }
+    driver_report_guard(d, DISK_GUARD_RESERVATION, g->flags, "");
+    return DRIVER_DONE;
+}
+
+enum driver_outcome guard_apply(struct driver *d, struct guard *g)
+{
+    enum disk_fencing fencing = d->disk.fencing;
+
+    if (g->why == NULL)
+        return apply_reservation(d, g);
+    if (fencing == DISK_FENCING_NONE || fencing == DISK_FENCING_WAIT) {
+        driver_report_guard(d, fencing == DISK_FENCING_NONE ? DISK_GUARD_NONE : DISK_GUARD_WAIT, 0,
+                            "");
+        return DRIVER_DONE;
+    }
+    const char *why_not = driver_hold_watchdog(d);
+    if (why_not == NULL)
+        driver_report_guard(d, DISK_GUARD_WATCHDOG, 0, fencing == DISK_FENCING_AUTO ? g->why : "");
+    else if (fencing == DISK_FENCING_AUTO && d->guard != DISK_GUARD_WATCHDOG)
+        driver_report_guard(d, DISK_GUARD_WAIT, 0,
+                            arena_printf(&d->call, "%s%s %s", g->why,
+                                         strstr(g->why, ". ") != NULL ? ". Also," : ", and",
+                                         why_not));
+    else
+        return driver_say(DRIVER_NOT_HERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
+                          "%s needs a watchdog, but %s. Give the node a watchdog, or set "
+                          "DiskFencing=wait",
+                          d->resource, why_not);
+    return DRIVER_DONE;
+}
+
+void guard_release(struct guard *g)
+{
+    disk_close(&g->disk);
+}

@@ -1,0 +1,39 @@
+/* Chooses the guard (base/disk_guard.h) of a "File System" or a "Physical Disk", and puts it in
+ * force. holder_check.h keeps watch afterwards. Blocks.
+ *
+ * - A guard is reported only once it is in force, and the caller writes nothing before that.
+ * - Only a definite refusal leads to the next guard, never a disk that does not answer. Nothing
+ *   does if the cluster relies on one guard: other nodes may not have waited for the former owner.
+ * - A disk that is in use here is never taken. Its user may be from an earlier run, with stale
+ *   data that the registration would let through.
+ * - Nothing here releases a disk. A former owner that resumes later would find it open. */
+#ifndef HOLDFAST_RESOURCES_GUARD_GUARD_H
+#define HOLDFAST_RESOURCES_GUARD_GUARD_H
+
+#include "resources/disk/disk.h"
+#include "resources/driver/driver.h"
+
+/* The storage of one start. The caller sets the first group of members, and zeroes the rest. */
+struct guard {
+    const char *name;     /* The path of the block device, or any other source. */
+    dev_t device;         /* 0: it is no block device. */
+    const char *obstacle; /* Why it must not be reserved, to follow `name`; NULL: it may be. */
+    bool is_mounted;
+
+    bool takes_disk; /* guard_apply() will reserve the disk: make sure that it is the right one. */
+    bool is_groups;  /* That disk is reserved for an owner of this group already. */
+    const char *doubt; /* Why writes may fail although the start goes on; NULL: no reason. */
+
+    const char *why; /* Why no reservation applies; NULL: one does. */
+    uint32_t flags;
+    struct disk disk;
+};
+
+bool guard_wants_reservation(const struct driver *d);
+/* Choose the guard, or refuse the start. Changes nothing. Call guard_release() in any case. */
+enum driver_outcome guard_plan(struct driver *d, struct guard *g);
+/* Put the guard in force and report it. In could_start(), only report it. */
+enum driver_outcome guard_apply(struct driver *d, struct guard *g);
+void guard_release(struct guard *g);
+
+#endif

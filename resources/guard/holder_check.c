@@ -1,0 +1,96 @@
+#include "resources/guard/holder_check.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/error.h"
+#include "resources/disk/block.h"
+#include "resources/disk/reservation.h"
+#include "resources/guard/disk_claim.h"
+
+enum { ANSWER_MS = 1000 };
+
+/* A process is the driver of one resource, so these are the state of the process. */
+static pid_t child;
+static int answer = -1; /* The child's output: nothing, or how the disk was lost. */
+static char loss[DISK_ERROR_BYTES];
+
+static enum disk_result check_disk(struct driver *d, const char *directory, bool thorough,
+                                   struct disk *disk)
+{
+    uint64_t key = disk_key(d->disk.key_tag, d->token);
+    struct disk_holder holder;
+
+    if (disk_open(disk, block_node(directory, &d->call)) != DISK_OK ||
+        disk_read_holder(disk, &holder) != DISK_OK)
+        return DISK_UNAVAILABLE;
+    /* The "Physical Disk" below may have an older key. Its claim lapses while its driver is being
+     * replaced. */
+    if (holder.key < key && disk_key_tag(holder.key) == d->disk.key_tag &&
+        (disk_claim_has_key(directory, holder.key, &d->call) ||
+         (poll(NULL, 0, DRIVER_PATIENCE_MS) == 0 &&
+          disk_claim_has_key(directory, holder.key, &d->call))))
+        key = holder.key;
+    return thorough ? disk_verify(disk, key) : disk_check(disk, key);
+}
+
+static _Noreturn void ask(struct driver *d, dev_t device, bool thorough, int output)
+{
+    struct disk disk;
+
+    prctl(PR_SET_PDEATHSIG, SIGKILL);
+    dup2(output, STDOUT_FILENO);
+    closefrom(STDERR_FILENO + 1); /* If it hangs, it must not keep the driver's claims. */
+    for (const char **one = block_disks(block_directory(device, &d->call), &d->call); *one != NULL;
+         one++) {
+        enum disk_result result = check_disk(d, *one, thorough, &disk);
+
+        disk_close(&disk);
+        if (result == DISK_CONFLICT || result == DISK_SUPERSEDED || result == DISK_FOREIGN) {
+            dprintf(STDOUT_FILENO, "%s", disk.error);
+            break;
+        }
+    }
+    _exit(0);
+}
+
+static void begin(struct driver *d, dev_t device, bool thorough)
+{
+    int ends[2];
+
+    if (pipe2(ends, O_CLOEXEC) != 0)
+        return;
+    child = fork();
+    if (child == 0)
+        ask(d, device, thorough, ends[1]);
+    close(ends[1]);
+    if (child > 0)
+        answer = ends[0];
+    else
+        close(ends[0]);
+}
+
+static void collect(int wait_ms)
+{
+    if (answer < 0 || poll(&(struct pollfd){.fd = answer, .events = POLLIN}, 1, wait_ms) <= 0 ||
+        read(answer, loss, sizeof loss - 1) < 0)
+        return;
+    close(answer);
+    answer = -1;
+    waitpid(child, NULL, 0);
+}
+
+enum driver_outcome holder_check(struct driver *d, dev_t device, bool thorough)
+{
+    collect(0);
+    if (d->guard == DISK_GUARD_RESERVATION && answer < 0 && loss[0] == '\0') {
+        begin(d, device, thorough);
+        collect(ANSWER_MS);
+    }
+    return loss[0] == '\0' ? DRIVER_DONE : driver_fail(ERROR_IO_DEVICE, "%s", loss);
+}

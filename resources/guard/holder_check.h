@@ -1,0 +1,15 @@
+/* Checks that this node still holds the disks below a resource. Never registers a key.
+ *
+ * Only an answer that says so counts as a loss. A command can hang for minutes while a target fails
+ * over, and a driver that hung with it would fail a service that is merely waiting. So a child
+ * process asks, and an answer that is late counts in a later check. */
+#ifndef HOLDFAST_RESOURCES_GUARD_HOLDER_CHECK_H
+#define HOLDFAST_RESOURCES_GUARD_HOLDER_CHECK_H
+
+#include "resources/driver/driver.h"
+
+/* Blocks for a second at most. Does nothing unless the guard is a reservation. A loss is final for
+ * this process, so the thorough check confirms what the quick one has found. */
+enum driver_outcome holder_check(struct driver *d, dev_t device, bool thorough);
+
+#endif

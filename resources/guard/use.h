@@ -1,0 +1,17 @@
+/* Finds out how this machine uses a block device, its partitions and the volumes on them. A device
+ * is named by its directory in sysfs. Texts live in `a`. Needs root. */
+#ifndef HOLDFAST_RESOURCES_GUARD_USE_H
+#define HOLDFAST_RESOURCES_GUARD_USE_H
+
+#include "base/value.h"
+
+/* Describe something that may write to the device; NULL if there is nothing. Readers such as udev,
+ * and mappings that only pass writes on, do not count. Claims each device for an instant. */
+const char *use_find(const char *directory, struct arena *a);
+/* Like use_find(), but only for what writes without any user and keeps its metadata in memory, such
+ * as a RAID or a thin pool. Opens no device. */
+const char *use_find_array(const char *directory, struct arena *a);
+/* Write out and drop the caches of all these devices. Returns 0 or the first errno. Blocks. */
+int use_drop_caches(const char *directory, struct arena *a);
+
+#endif

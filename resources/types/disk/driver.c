@@ -1,0 +1,270 @@
+/* The driver of "Physical Disk". It guards a device that other resources use, and stops none of
+ * them.
+ *
+ * Invariant: without a reservation, the resource has not stopped while anything on this node may
+ * write to the device, since the next owner relies on that alone. A HOLD_UNDO stands from before
+ * the resource is online until clean_up() finds the device unused. The monitor keeps the watchdog
+ * for as long. With a reservation the next owner locks this node out, so nothing is waited for. */
+#include <errno.h>
+#include <poll.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "resources/disk/block.h"
+#include "resources/disk/reservation.h"
+#include "resources/driver/machine.h"
+#include "resources/guard/disk_claim.h"
+#include "resources/guard/duplicates.h"
+#include "resources/guard/guard.h"
+#include "resources/guard/holder_check.h"
+#include "resources/guard/use.h"
+
+enum {
+    BRIEF_USE_MS = 1000, /* Programs such as udev's claim a device for a moment. */
+    LOOK_MS = 100,
+    CLEAN_UP_MS = 600000, /* The pauses between two clean-ups would use up a watchdog's budget. */
+    TOPIC_NAME = 0,
+};
+
+/* A process is the driver of one resource, so these are the state of the process. */
+static dev_t named;  /* What Device stands for. */
+static dev_t device; /* What is guarded: `named`, or the disk whose only partition that is. */
+
+static const char *directory(struct driver *d)
+{
+    return block_directory(device, &d->call);
+}
+
+/* Set `named` and `device`, and get the path of `named`. */
+static enum driver_outcome locate(struct driver *d, const char **ret)
+{
+    const char *given = driver_text(d, "Device");
+    struct stat s;
+
+    if ((*ret = machine_resolve(given, &d->call)) == NULL || stat(*ret, &s) != 0)
+        return driver_say(DRIVER_NOT_HERE, ERROR_FILE_NOT_FOUND,
+                          "this node has no %s: connect the disk to it, or correct Device", given);
+    if (!S_ISBLK(s.st_mode))
+        return driver_say(DRIVER_NOT_HERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
+                          "%s is not a block device: correct Device", given);
+    named = s.st_rdev;
+    device = disk_claim_number(named, &d->call);
+    return DRIVER_DONE;
+}
+
+/* Wait until the device at `where` is unused; else describe its use after `ms`. */
+static const char *use_after(struct driver *d, const char *where, uint32_t ms)
+{
+    for (uint64_t end_ms = clock_boot_ms() + ms; clock_boot_ms() < end_ms; poll(NULL, 0, LOOK_MS)) {
+        struct arena a = {0};
+        bool is_used = use_find(where, &a) != NULL;
+
+        arena_release(&a);
+        if (!is_used)
+            return NULL;
+    }
+    return use_find(where, &d->call);
+}
+
+static enum driver_outcome claim(struct driver *d, uint64_t key)
+{
+    if (d->disk.fencing == DISK_FENCING_NONE || disk_claim_take(device, key, &d->call))
+        return DRIVER_DONE;
+    if (errno != EWOULDBLOCK)
+        return driver_fail(error_from_errno(errno), "cannot claim the resource's Device: %s",
+                           strerror(errno));
+    return driver_say(DRIVER_NOWHERE, ERROR_BUSY,
+                      "another resource has %s on this node: a disk needs only one resource of "
+                      "type `disk`",
+                      driver_text(d, "Device"));
+}
+
+/* Record the guarded device, for other drivers and for clean_up(). It replaces a former record. */
+static enum driver_outcome record(struct driver *d)
+{
+    struct hold hold, former;
+    bool has_former = holds_find(d->holds, HOLD_UNDO, &former);
+
+    memset(&hold, 0, sizeof hold);
+    hold.kind = HOLD_UNDO;
+    hold.undo.limit_ms = 2 * CLEAN_UP_MS;
+    hold.undo.note = d->guard == DISK_GUARD_WAIT || d->guard == DISK_GUARD_WATCHDOG;
+    snprintf(hold.path, sizeof hold.path, "%s", directory(d));
+    if (!holds_take(d->holds, &hold))
+        return driver_fail(error_from_errno(errno), "cannot write cleanup record: %s",
+                           strerror(errno));
+    if (has_former && strcmp(former.path, hold.path) != 0)
+        holds_drop_one(d->holds, &former);
+    return d->guard == DISK_GUARD_RESERVATION ? claim(d, disk_key(d->disk.key_tag, d->token))
+                                              : DRIVER_DONE;
+}
+
+/* ------------------------------------------------------------------ starting */
+
+static enum driver_outcome check_identity(struct driver *d, const char *node)
+{
+    for (const char **one = block_above(directory(d), &d->call); *one != NULL; one++)
+        if (machine_mounts(block_number(*one, &d->call), "", &d->call))
+            return driver_say(DRIVER_NOT_HERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
+                              "%s is in /etc/fstab, so this node uses it outside the cluster's "
+                              "control: correct Device, or remove the entry on every node",
+                              block_node(*one, &d->call));
+    return duplicates_check(d, node, named);
+}
+
+/* Unless a reservation keeps this node out, no other node may try. */
+static enum driver_outcome refuse_use(struct driver *d, const char *use)
+{
+    if (use == NULL || d->disk.fencing == DISK_FENCING_NONE)
+        return DRIVER_DONE;
+    return driver_say(d->disk.must_reserve ? DRIVER_NOT_HERE : DRIVER_NOWHERE, ERROR_BUSY,
+                      "%s is in use on this node: %s. Stop that use, and leave it to a resource "
+                      "that depends on %s; or correct Device",
+                      driver_text(d, "Device"), use, d->resource);
+}
+
+/* Nothing on a raw disk shows that it is the wrong one. */
+static void warn_of_name(struct driver *d, const char *node)
+{
+    if (strcmp(driver_text(d, "Device"), node) != 0 || strncmp(node, "/dev/drbd", 9) == 0)
+        return;
+    for (const char **link = block_list("/dev/disk", "by-id", &d->call); *link != NULL; link++) {
+        if (!machine_is_same_file(*link, node))
+            continue;
+        driver_report_notice(TOPIC_NAME, NOTICE_WARNING,
+                             "%s may be another disk on another node or after a reboot: set "
+                             "Device=%s",
+                             node, *link);
+        return;
+    }
+}
+
+static enum driver_outcome guard(struct driver *d, const char *node)
+{
+    struct guard g = {.name = node, .device = device};
+    enum driver_outcome outcome = guard_plan(d, &g);
+
+    /* Unwritten data of an earlier run must meet the disk while that still refuses this node. */
+    if (outcome == DRIVER_DONE && g.takes_disk && d->question == NULL)
+        use_drop_caches(directory(d), &d->call);
+    if (outcome == DRIVER_DONE)
+        outcome = guard_apply(d, &g);
+    guard_release(&g);
+    return outcome;
+}
+
+static enum driver_outcome disk_online(struct driver *d)
+{
+    enum driver_outcome outcome;
+    const char *node;
+    int error;
+
+    if (geteuid() != 0)
+        return driver_say(DRIVER_NOT_HERE, ERROR_ACCESS_DENIED,
+                          "only root can guard a disk: holdfastd must run as root");
+    driver_progress(INT32_MAX, "%s to answer", driver_text(d, "Device"));
+    if ((outcome = locate(d, &node)) != DRIVER_DONE || (outcome = claim(d, 0)) != DRIVER_DONE ||
+        (outcome = refuse_use(d, use_after(d, directory(d), BRIEF_USE_MS))) != DRIVER_DONE ||
+        (outcome = check_identity(d, node)) != DRIVER_DONE ||
+        (outcome = guard(d, node)) != DRIVER_DONE)
+        return outcome;
+    if ((error = use_drop_caches(directory(d), &d->call)) != 0)
+        return driver_fail(error_from_errno(error), "cannot drop this node's cache of %s: %s", node,
+                           strerror(error));
+    warn_of_name(d, node);
+    outcome = record(d);
+    return outcome == DRIVER_DONE ? driver_say(DRIVER_DONE, 0, "%s", node) : outcome;
+}
+
+static enum driver_outcome disk_could_start(struct driver *d)
+{
+    const char *node;
+    enum driver_outcome outcome = locate(d, &node);
+
+    if (outcome != DRIVER_DONE)
+        return driver_may_be_provided(d, driver_text(d, "Device")) ? DRIVER_DONE : outcome;
+    if ((outcome = check_identity(d, node)) != DRIVER_DONE ||
+        (outcome = guard(d, node)) != DRIVER_DONE || disk_claim_covers(node, &d->call))
+        return outcome;
+    return refuse_use(d, use_find_array(directory(d), &d->call));
+}
+
+/* ------------------------------------------------------------------ watching */
+
+static enum driver_outcome disk_is_well(struct driver *d, bool thorough)
+{
+    if (block_number(directory(d), &d->call) == 0)
+        return driver_fail(ERROR_IO_DEVICE,
+                           "%s has disappeared from this node: see the kernel's log",
+                           driver_text(d, "Device"));
+    return holder_check(d, device, thorough);
+}
+
+/* Stay with the recorded device while it is in use: its users may have changed its label. Else it
+ * may have come back under another number after maintenance. */
+static enum driver_outcome disk_find(struct driver *d)
+{
+    enum driver_outcome outcome;
+    const char *node;
+    struct hold hold;
+
+    if (!holds_find(d->holds, HOLD_UNDO, &hold))
+        return driver_fail(ERROR_RESOURCE_FAILED, "the cleanup record of the disk is missing");
+    device = block_number(hold.path, &d->call);
+    if ((device == 0 || use_find(hold.path, &d->call) == NULL) && locate(d, &node) != DRIVER_DONE)
+        return DRIVER_FAILED;
+    if ((outcome = claim(d, 0)) != DRIVER_DONE || (outcome = record(d)) != DRIVER_DONE)
+        return outcome;
+    return disk_is_well(d, true);
+}
+
+/* ------------------------------------------------------------------ stopping */
+
+static enum driver_outcome disk_offline(struct driver *d)
+{
+    struct hold hold;
+
+    if (!holds_find(d->holds, HOLD_UNDO, &hold))
+        return DRIVER_DONE;
+    driver_progress(INT32_MAX, "the last writes to %s", driver_text(d, "Device"));
+    use_drop_caches(hold.path, &d->call);
+    if (hold.undo.note == 0)
+        holds_drop(d->holds, HOLD_UNDO);
+    return DRIVER_DONE;
+}
+
+static void disk_clean_up(struct driver *d)
+{
+    struct hold hold;
+
+    for (unsigned cursor = 0; holds_next(d->holds, HOLD_UNDO, &cursor, &hold);) {
+        const char *use = hold.undo.note != 0 ? use_after(d, hold.path, BRIEF_USE_MS) : NULL;
+
+        if (use != NULL) {
+            driver_log("the stop waits until %s is unused: %s", driver_text(d, "Device"), use);
+            if (use_after(d, hold.path, CLEAN_UP_MS) != NULL)
+                return;
+        }
+        /* A reader keeps the cache alive, and the kernel would write it under the next owner. */
+        if (hold.undo.note != 0)
+            use_drop_caches(hold.path, &d->call);
+        holds_drop_one(d->holds, &hold);
+    }
+}
+
+int main(int argc, char **argv)
+{
+    static const struct driver_ops ops = {
+        .online = disk_online,
+        .find = disk_find,
+        .offline = disk_offline,
+        .check = disk_is_well,
+        .clean_up = disk_clean_up,
+        .could_start = disk_could_start,
+    };
+
+    return driver_main(argc, argv, &ops);
+}

@@ -1,0 +1,15 @@
+/* Reads what is on the block device of a "File System", before its disk is reserved. Blocks. */
+#ifndef HOLDFAST_RESOURCES_FILESYSTEM_CONTENT_H
+#define HOLDFAST_RESOURCES_FILESYSTEM_CONTENT_H
+
+#include "resources/types/filesystem/source.h"
+
+struct content {
+    bool fits; /* The device has a file system that Type may stand for. */
+    /* Why a reservation of its disk cannot guard that file system; NULL: it can. Static. */
+    const char *obstacle;
+};
+
+struct content content_read(struct driver *d, const struct source *s);
+
+#endif

@@ -1,0 +1,14 @@
+/* Applies DiskFencing to the source of a "File System" (resources/guard/guard.h). Blocks. */
+#ifndef HOLDFAST_RESOURCES_FILESYSTEM_FENCING_H
+#define HOLDFAST_RESOURCES_FILESYSTEM_FENCING_H
+
+#include "resources/types/filesystem/source.h"
+
+/* Put the guard in force, or predict it in could_start(). `found` is the mount that is taken over;
+ * if it is NULL, the caller has found the device unclaimed. Sets `is_unique` and `doubt` of `s`. */
+enum driver_outcome fencing_apply(struct driver *d, struct source *s,
+                                  const struct mount_entry *found);
+/* Return whether only the option "ro" spares the mount its guard, so that it must write nothing. */
+bool fencing_forbids_writes(struct driver *d);
+
+#endif
