@@ -229,7 +229,7 @@ uint32_t consensus_open_dir(const char *dir, struct acked **acked, char **ret_wh
     code = finish_cut(*acked, dir, ret_why);
     if (code == 0)
         code = segments_close_left(dir, acked_open_segment(*acked), ret_why);
-    return code != 0 ? code : disk_check(dir, acked_index(*acked), ret_why);
+    return code != 0 ? code : raft_files_check(dir, acked_index(*acked), ret_why);
 }
 
 static bool has_room(uint64_t bytes, void *data)

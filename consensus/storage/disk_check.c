@@ -25,7 +25,7 @@ static uint32_t corrupt(const struct raft_file *f, size_t offset, const char *fa
 /* How far the check has come in the log. */
 struct log_position {
     uint64_t next;   /* Index of the entry that the next open segment begins with. */
-    uint64_t acked;  /* See disk_check(). */
+    uint64_t acked;  /* See raft_files_check(). */
     uint64_t closed; /* Index of the last entry in closed segments; 0: none yet. */
     struct {
         uint64_t first, count;
@@ -208,7 +208,7 @@ static uint32_t check_file(const char *dir, const char *name, struct raft_file *
     return code;
 }
 
-uint32_t disk_check(const char *dir, uint64_t acked, char **ret_why)
+uint32_t raft_files_check(const char *dir, uint64_t acked, char **ret_why)
 {
     struct dirent **names = NULL;
     struct raft_file file = {0};

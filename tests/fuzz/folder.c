@@ -98,7 +98,7 @@ static void read_raft(const char *dir)
     struct cluster *past;
     char *why = NULL;
 
-    MUST(disk_check(dir, 0, &why) == 0 || why != NULL);
+    MUST(raft_files_check(dir, 0, &why) == 0 || why != NULL);
     free(why);
     why = NULL;
     disk_has_begun(dir);

@@ -32,6 +32,7 @@ enum feature {
     FEATURE_COUNTED,
     FEATURE_GUESTS,
     FEATURE_LACKS,
+    FEATURE_DISKS,
     FEATURES
 };
 
@@ -50,7 +51,7 @@ static struct {
     [FEATURE_TYPED] = {"typed", 300, true},         [FEATURE_WIRED] = {"wired", 500, true},
     [FEATURE_KEYED] = {"keyed", 400, true},         [FEATURE_LINKED] = {"linked", 300, true},
     [FEATURE_COUNTED] = {"counted", 300, true},     [FEATURE_GUESTS] = {"guests", 400, true},
-    [FEATURE_LACKS] = {"lacks", 300, true},
+    [FEATURE_LACKS] = {"lacks", 300, true},         [FEATURE_DISKS] = {"disks", 300, true},
 };
 
 int feature_find(const char *name)
@@ -168,6 +169,8 @@ void profile_choose(struct profile *s, uint64_t seed)
         recovered_choose(s, seed);
     if (has_feature(seed, FEATURE_PAIR))
         pair_choose(s);
+    /* A recovery takes the lost nodes for off, which they often are not in these histories. */
+    s->disks = has_feature(seed, FEATURE_DISKS) && s->level == LEVEL_MAX && s->recovered == 0;
     s->backlog_us = has_feature(seed, FEATURE_BACKLOG) ? backlog_us_choose(seed) : 0;
     s->stays = has_feature(seed, FEATURE_OUTCOMES) ? (unsigned)rng_range(&r, 50, 700) : 0;
     s->ends = has_feature(seed, FEATURE_OUTCOMES) ? (unsigned)rng_range(&r, 0, 200) : 0;
@@ -872,7 +875,8 @@ void schedule_generate(struct schedule *to, uint64_t seed, const struct profile 
     uint64_t fault_gap = rng_chance(&trouble, 250) ? rng_range(&trouble, 200, 1000)
                                                    : rng_range(&trouble, 1000, 8000);
     uint64_t mishap_gap = rng_range(&trouble, 1000, 10000);
-    if (s->guests != 0) /* The episodes bring their own faults, and need guests that run. */
+    /* The episodes bring their own faults, and need resources that run. */
+    if (s->guests != 0 || s->disks != 0)
         fault_gap *= 3;
     for (at = ready; at < DURATION_MS; at += rng_range(&calls, 1, 2 * call_gap))
         workload_call(m, to, at);
@@ -906,5 +910,7 @@ void schedule_generate(struct schedule *to, uint64_t seed, const struct profile 
     plan_keys(to, seed, s, ready);
     if (s->guests != 0)
         episodes_plan(to, ready);
+    if (s->disks != 0)
+        disk_episodes_plan(to, ready);
     schedule_sort(to);
 }

@@ -14,6 +14,7 @@
 #include "tests/sim/oracle.h"
 #include "tests/sim/redirect.h"
 #include "tests/sim/runs.h"
+#include "tests/sim/shared_disk.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/truth.h"
 
@@ -30,6 +31,7 @@ struct running {
     struct machine *machine;
     struct handler *handler;
     struct run *run;
+    struct mount *mount; /* NULL: it is no disk. */
     bool ending;   /* Terminated; its processes are on their way out. */
     bool outlives; /* Them, until its machine is off (SelfFencing). */
     struct running *prev, *next;
@@ -205,6 +207,7 @@ void truth_on_group_deleted(const char *name)
 static void truth_end(struct running *r, enum run_end end)
 {
     run_on_end(r->run, end);
+    mount_end(r->mount);
     trace(1, "%s process of %s has ended", r->machine->name, r->name);
     if (r->next != NULL)
         r->next->prev = r->prev;
@@ -509,12 +512,41 @@ static void check_begins_once(const struct handler *h)
     *last = (struct begun){h->context->id, life->operation, m->folders};
 }
 
+/* Follow the driver of a disk: its start, and then its checks. */
+static void on_mount(uv_timer_t *t)
+{
+    struct handler *h = t->data;
+    const struct life *life =
+        (const void *)((const char *)h->context - offsetof(struct life, context));
+
+    if (h->running->mount == NULL) {
+        h->running->mount = mount_begin(h->context);
+        h->running->outlives = life->self_fencing;
+        return;
+    }
+    enum mount_state state = mount_poll(h->running->mount, h->context);
+    if (state == MOUNT_FAILED) {
+        stop_timers(h);
+        h->online = false;
+        status(h, HANDLER_FAILED, ERROR_RESOURCE_FAILED, "it does not hold its disk");
+    } else if (state == MOUNT_WRITING && !h->online) {
+        h->online = true;
+        uv_timer_start(&h->step, on_mount, 1000, 1000);
+        run_on_online(h->running->run, h->context);
+        status(h, HANDLER_ONLINE, 0, "");
+    }
+}
+
 static void handler_online(struct handler *h, const uint8_t *instructions, size_t len)
 {
     (void)instructions;
     (void)len;
     check_begins_once(h);
     truth_begin(h);
+    if (strcmp(h->context->type_name, DISK_TYPE) == 0 && sim.profile.level >= DISK_FENCING_LEVEL) {
+        uv_timer_start(&h->step, on_mount, 1, 20);
+        return;
+    }
     begin(h, rng_skewed(script(), 2, sim.profile.slow_ms_max), chance(sim.profile.online_hangs),
           on_online);
 }

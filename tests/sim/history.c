@@ -25,6 +25,7 @@ static void begin(const struct schedule *s, int trace_level)
     oracle_init();
     recover_init();
     moment_init();
+    mounts_init();
     links_mend();
     trace(1, "seed %" PRIu64 ": %u machines, %u voters, lease %u ms", seed, sim.profile.machines,
           sim.profile.voters, sim.profile.lease_ms);

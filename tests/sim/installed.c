@@ -7,6 +7,7 @@
 #include "base/memory.h"
 #include "tests/sim/redirect.h"
 #include "tests/sim/runs.h"
+#include "tests/sim/shared_disk.h"
 
 enum { LOOK_EVERY_MS = 3000 };
 
@@ -21,11 +22,16 @@ static void on_look(uv_timer_t *timer)
 {
     static const char *const plain[] = {"Dummy", "Other"};
     static const char *const with_guests[] = {"Dummy", SERVICE_TYPE, GUEST_TYPE};
+    static const char *const with_disks[] = {"Dummy", SERVICE_TYPE, DISK_TYPE, GUEST_TYPE};
     const char *const *names = sim.profile.guests != 0 ? with_guests : plain;
     struct installed *i = timer->data;
     unsigned first = sim.current->machine->lacks_type ? 1 : 0;
     unsigned count = (sim.profile.guests != 0 ? 3 : 2) - first;
 
+    if (sim.profile.disks != 0) {
+        names = with_disks;
+        count = 4 - first;
+    }
     i->set =
         (struct type_set){.digest = type_names_digest(&(struct name_list){names + first, count}),
                           .names = names + first,

@@ -301,6 +301,7 @@ void machine_thaw(struct machine *m)
     m->woke_ns = sim.now_ns;
     if (m->paused_ns != 0)
         clocks_go_on(m);
+    mounts_on_thaw(m);
     if (m->monitor != NULL) { /* Something wakes it, be it only its own timer. */
         event_at(sim.now_ns, m->monitor, nothing, NULL, NULL);
         events_deferred(m->monitor, true);

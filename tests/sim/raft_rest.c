@@ -111,7 +111,7 @@ bool room_for_snapshot(const char *dir, uint64_t bytes)
     return room_free(dir) >= bytes;
 }
 
-uint32_t disk_check(const char *dir, uint64_t acked, char **ret_why)
+uint32_t raft_files_check(const char *dir, uint64_t acked, char **ret_why)
 {
     (void)dir;
     (void)acked;

@@ -94,6 +94,7 @@ static const struct {
     NUMBER(linked),
     NUMBER(wired),
     NUMBER(guests),
+    NUMBER(disks),
 };
 #undef NUMBER
 enum { NUMBERS = sizeof numbers / sizeof numbers[0] };

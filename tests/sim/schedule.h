@@ -58,6 +58,8 @@ const char *model_resource(struct model *m);
 
 /* episodes.c: add the steps of the feature `guests`, from `at_ms` on. */
 void episodes_plan(struct schedule *to, uint64_t at_ms);
+/* disk_episodes.c: the same for the feature `disks`. */
+void disk_episodes_plan(struct schedule *to, uint64_t at_ms);
 
 /* step.c */
 void step_run(const char *text);

@@ -161,6 +161,7 @@ struct profile {
     unsigned linked; /* 1: nodes say which interfaces they have (adapters.c). */
     unsigned wired; /* 1: raft uses the product's transport (raft_wire.c). */
     unsigned guests; /* 1: there are guests, and their calls are disturbed (episodes.c). */
+    unsigned disks;  /* 1: there are shared disks (disk_episodes.c). */
 };
 
 struct sim {
@@ -328,6 +329,13 @@ void truth_heal(void);
 /* Things that resources do by themselves; true if there was one to do it. */
 bool truth_fail(const char *resource);
 bool truth_lock(const char *resource, bool locked);
+
+/* disk_driver.c */
+void mounts_init(void);
+/* Let the machine's drivers and kernel run before its monitor does. */
+void mounts_on_thaw(const struct machine *machine);
+/* Before step `step` of the next start on `disk`, pause that machine, or else thaw all others. */
+void mounts_trap(unsigned disk, unsigned step, bool pauses);
 
 /* watchdog.c */
 enum { WATCHDOG_FD = 79 };

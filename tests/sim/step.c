@@ -480,6 +480,12 @@ static void verb_lock(const struct words *w)
     truth_lock(w->word[1], strcmp(w->word[0], "lock") == 0);
 }
 
+/* pause-start DISK STEP, thaw-start DISK STEP */
+static void verb_trap(const struct words *w)
+{
+    mounts_trap((unsigned)atoi(w->word[1]), (unsigned)atoi(w->word[2]), w->word[0][0] == 'p');
+}
+
 static void verb_fell(const struct words *w)
 {
     (void)w;
@@ -513,6 +519,8 @@ static const struct {
     {"freeze", verb_freeze, 2, true},
     {"pause", verb_pause, 2, true},
     {"thaw", verb_thaw, 2, false},
+    {"pause-start", verb_trap, 3, true},
+    {"thaw-start", verb_trap, 3, false},
     {"freeze-daemon", verb_freeze_daemon, 2, true},
     {"thaw-daemon", verb_thaw_daemon, 2, false},
     {"stop", verb_stop, 2, true},

@@ -6,6 +6,8 @@
 
 #include "base/os/reset_mark.h"
 #include "resources/monitor/mark_writer.h"
+#include "resources/os/machine_kind.h"
+#include "resources/os/watchdog_list.h"
 #include "tests/sim/redirect.h"
 #include "tests/sim/sim.h"
 
@@ -101,6 +103,25 @@ void watchdog_device_on_power_cut(struct machine *m)
 {
     stop(m);
     m->watchdog.marked = false; /* Void with the boot. */
+}
+
+bool machine_is_container(const char *root)
+{
+    (void)root;
+    return false;
+}
+
+void watchdog_list(const char *root, enum self_fence how, const char *device, bool is_held,
+                   struct watchdog_list *ret)
+{
+    (void)root, (void)device, (void)is_held;
+    *ret = (struct watchdog_list){.count = how == SELF_FENCE_WATCHDOG};
+}
+
+const char *watchdog_options_flaw(unsigned long options)
+{
+    (void)options;
+    return NULL;
 }
 
 uint32_t reset_mark_set(const char *dir)

@@ -108,7 +108,7 @@ static void mend_folder(struct log *l)
     if (cut != 0 && (segments_repair(dir, cut, &why) != 0 || acked_set_cut(l->acked, 0) != 0))
         fail(l, "the cut before %" PRIu64 " cannot be finished: %s", cut, why);
     if (segments_close_left(dir, acked_open_segment(l->acked), &why) != 0 ||
-        disk_check(dir, acked_index(l->acked), &why) != 0)
+        raft_files_check(dir, acked_index(l->acked), &why) != 0)
         fail(l, "the folder is refused: %s", why);
 }
 

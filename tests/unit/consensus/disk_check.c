@@ -46,7 +46,7 @@ static uint64_t read_mark(void)
 static uint32_t check_at(uint64_t acked, char **why)
 {
     *why = NULL;
-    return disk_check(n->dir, acked, why);
+    return raft_files_check(n->dir, acked, why);
 }
 
 static uint32_t check(char **why)
@@ -353,7 +353,7 @@ Test(disk_check, other_files_are_left_alone)
     snprintf(path, sizeof path, "%s/open-1x", n->dir);
     file_write(path, "half", 4);
     cr_assert_eq(check(&why), 0);
-    cr_assert_neq(disk_check("/nonexistent/folder", 0, &why), 0);
+    cr_assert_neq(raft_files_check("/nonexistent/folder", 0, &why), 0);
     cr_assert_not_null(strstr(why, "/nonexistent/folder"));
     free(why);
 }

@@ -1,0 +1,71 @@
+/* The feature `disks`: group dN has the disk dN.d and the service dN.s. In each episode its owner
+ * stands still for longer than a lease, and the operator does something meanwhile. */
+#include "tests/sim/schedule.h"
+#include "tests/sim/shared_disk.h"
+
+#define CALL(format, ...) schedule_add(to, at_ms, "call c%u " format, 1 + d, __VA_ARGS__)
+
+/* Create what the group lacks; the other calls are refused. */
+static void create_group(struct schedule *to, uint64_t at_ms, unsigned d)
+{
+    CALL("group-create name=d%u FailoverThreshold:100", d);
+    CALL("resource-create name=d%u.d other=d%u type=Physical_Disk Device:/dev/d%u "
+         "PendingTimeout:2000 TerminateBudget:250",
+         d, d, d);
+    CALL("resource-create name=d%u.s other=d%u type=Dummy PendingTimeout:2000", d, d);
+    CALL("resource-depend name=d%u.s other=d%u.d", d, d);
+    CALL("group-online name=d%u flags=1", d);
+}
+
+static void meddle(struct schedule *to, struct rng *r, uint64_t at_ms, unsigned d)
+{
+    switch (rng_below(r, 6)) {
+    case 0:
+    case 1:
+        CALL("group-offline name=d%u flags=1", d);
+        break;
+    case 2:
+        CALL("resource-set name=d%u.d DiskFencing:wait", d);
+        CALL("group-move name=d%u flags=1", d);
+        at_ms += 2000;
+        CALL("resource-set name=d%u.d DiskFencing:auto", d);
+        break;
+    case 3:
+        CALL("group-online name=d%u other=n%u flags=1", d,
+             1 + (unsigned)rng_below(r, to->profile.machines));
+        break;
+    default:
+        break;
+    }
+}
+
+/* Returns the time of the episode's end. */
+static uint64_t episode(struct schedule *to, struct rng *r, uint64_t at_ms, unsigned d)
+{
+    if (rng_chance(r, 500)) {
+        schedule_add(to, at_ms, "pause-start %u %u", d,
+                     (unsigned)rng_range(r, 1, d == DISK_PLAIN ? 3 : 9));
+        CALL("group-move name=d%u flags=1", d);
+    } else {
+        schedule_add(to, at_ms, "%s owner:d%u", to->profile.watchdog_s > 0 ? "freeze" : "pause", d);
+        if (rng_chance(r, 400))
+            schedule_add(to, at_ms, "thaw-start %u %u", d, (unsigned)rng_range(r, 1, 9));
+    }
+    at_ms += to->profile.lease_ms + rng_range(r, 500, 3000);
+    meddle(to, r, at_ms, d);
+    at_ms += rng_range(r, 500, 4000);
+    schedule_add(to, at_ms, "thaw all");
+    create_group(to, at_ms + 500, d);
+    return at_ms;
+}
+
+void disk_episodes_plan(struct schedule *to, uint64_t at_ms)
+{
+    struct rng r;
+
+    rng_seed(&r, to->seed, 181);
+    for (unsigned d = 0; d < SHARED_DISKS; d++)
+        create_group(to, at_ms, d);
+    while ((at_ms += rng_range(&r, 1000, 4000)) < DURATION_MS)
+        at_ms = episode(to, &r, at_ms, (unsigned)rng_below(&r, SHARED_DISKS));
+}
