@@ -225,12 +225,13 @@ static void on_monitor_retry(uv_timer_t *timer)
 
 static void open_monitor(struct daemon *d)
 {
-    struct monitor_config config = {.dir = d->config->data_dir,
-                                    .program = d->config->monitor,
-                                    .node_name = d->config->node,
-                                    .self_fence = d->config->self_fence,
-                                    .watchdog = d->config->watchdog,
-                                    .log_format = d->config->log_format};
+    struct monitor_config config = {
+        .dir = d->config->data_dir,
+        .program = d->config->monitor,
+        .node_name = d->config->node,
+        .self_fence = d->config->self_fence != NULL ? d->config->self_fence : "auto",
+        .watchdog = d->config->watchdog,
+        .log_format = d->config->log_format};
     uint32_t code = monitor_open(&d->loop, &config, &daemon_monitor_callbacks, d, &d->monitor);
 
     if (code != 0) {

@@ -217,10 +217,11 @@ static void on_monitor_stranded(void *data)
     d->stranded = true;
     pulse_stop(d->pulse);
     executor_on_stranded(d->executor);
-    log_error("monitor",
-              "the monitor died while a resource with SelfFencing ran, and only a reset of this "
-              "machine is sure to stop that resource. Until then no other monitor is started, and "
-              "the lease is not renewed. If the watchdog does not reset this machine, reboot it");
+    log_error(
+        "monitor",
+        "the monitor died while a resource that needs the watchdog ran, and only a reset of this "
+        "machine is sure to stop that resource. Until then no other monitor is started, and "
+        "the lease is not renewed. If the watchdog does not reset this machine, reboot it");
 }
 
 static void on_monitor_failed(uint32_t code, const char *message, void *data)

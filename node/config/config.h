@@ -82,8 +82,8 @@ struct config {
     bool profile_unused;          /* The profile has no effect: [timing] sets all numbers. */
     const char *profile_in_force; /* Profile whose numbers are all in force; NULL: none. */
     /* [fencing]: how a node fences itself. */
-    char *watchdog;   /* NULL: /dev/watchdog. */
-    char *self_fence; /* "none", "watchdog", "reboot"; NULL: none. */
+    char *watchdog;   /* NULL: the monitor chooses. */
+    char *self_fence; /* "auto", "none", "watchdog", "reboot"; NULL: auto. */
 };
 
 /* Read `path`. Errors go to `errors`, a line each: "FILE:LINE: text". Returns 0 with a config to

@@ -9,7 +9,7 @@
 #include "base/text.h"
 #include "groupmgr/groupmgr.h"
 #include "node/config/config_private.h"
-#include "resources/monitor/watchdog.h"
+#include "resources/os/watchdog_list.h"
 
 /* ------------------------------------------------------------------ profiles */
 
@@ -191,7 +191,8 @@ static void set_self_fence(struct loading *l, const char *value, void *field)
     if (self_fence_parse(value, &how))
         set_text(l, value, field);
     else
-        config_complain(l, l->line, "self must be \"none\", \"watchdog\" or \"reboot\", not \"%s\"",
+        config_complain(l, l->line,
+                        "self must be \"auto\", \"none\", \"watchdog\" or \"reboot\", not \"%s\"",
                         value);
 }
 

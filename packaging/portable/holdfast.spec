@@ -16,7 +16,7 @@ License: LGPL-3.0-or-later AND LGPL-3.0-only WITH LGPL-3.0-linking-exception AND
 Requires: systemd, util-linux
 Requires(post): systemd, coreutils
 Requires(preun): systemd
-Recommends: e2fsprogs, iputils, logrotate, nftables
+Recommends: e2fsprogs, iputils, kmod, logrotate, nftables
 Suggests: holdfast-libvirt, podman, resource-agents
 
 %description

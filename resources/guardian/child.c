@@ -64,6 +64,9 @@ static void obey(struct child *w, const struct guardian_request *r, const int fd
     case GUARDIAN_STOP_SOFTLY:
     case GUARDIAN_GO_ON:
         w->stopping = r->order == GUARDIAN_STOP_SOFTLY;
+        /* After lease expiry there is no time to replace a driver that has got SIGSTOP. */
+        if (w->plan->driver != NULL && w->main != 0 && child_is_too_late(w))
+            kill(w->main, SIGCONT);
         return;
     case GUARDIAN_TERMINATE:
         w->stopping = true;

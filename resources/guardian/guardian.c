@@ -248,12 +248,35 @@ void guardian_kill_at_once(struct guardian *g)
     order_kill(g, GUARDIAN_KILL_AT_ONCE);
 }
 
+/* Undo a SIGSTOP. These processes block SIGCONT, so it does not disturb one that runs. */
+static void wake_all(const struct guardians *gs)
+{
+    for (const struct guardian *g = gs->first; g != NULL; g = g->next)
+        if (g->pid != 0 && !g->lost && !g->ended)
+            kill(g->pid, SIGCONT);
+    if (gs->space != NULL && pid_namespace_init(gs->space) != 0)
+        kill(pid_namespace_init(gs->space), SIGCONT);
+}
+
+/* The waker also needs this handler to repeat: the kernel suspends a timer whose signal is
+ * ignored. */
+static void guardians_on_woken(uv_signal_t *handle, int signal_number)
+{
+    const struct guardians *gs = handle->data;
+    uint64_t end_ms = gs->deadline != NULL ? atomic_load(&gs->deadline->at_ms) : 0;
+
+    (void)signal_number;
+    if (end_ms != 0 && clock_boot_ms() >= end_ms)
+        wake_all(gs);
+}
+
 void guardians_kill(struct guardians *gs)
 {
     for (struct guardian *g = gs->first; g != NULL; g = g->next) {
         if (!g->lost && !g->ended && g->plan.budget_ms == 0)
             guardian_kill_at_once(g);
     }
+    wake_all(gs);
 }
 
 unsigned guardians_count(const struct guardians *gs)
@@ -313,7 +336,7 @@ uint32_t guardians_open(uv_loop_t *loop, int lock_fd, const struct lease_end *de
     gs->loop = loop;
     gs->lock_fd = lock_fd;
     gs->deadline = deadline;
-    gs->open_handles = 4;
+    gs->open_handles = 5;
     guardians_watch_init(gs);
     uv_timer_init(loop, &gs->relief);
     gs->relief.data = gs;
@@ -323,6 +346,9 @@ uint32_t guardians_open(uv_loop_t *loop, int lock_fd, const struct lease_end *de
     uv_signal_init(loop, &gs->child);
     gs->child.data = gs;
     uv_signal_start(&gs->child, guardians_on_child, SIGCHLD);
+    uv_signal_init(loop, &gs->woken);
+    gs->woken.data = gs;
+    uv_signal_start(&gs->woken, guardians_on_woken, SIGCONT);
     *ret = gs;
     return 0;
 }
@@ -345,4 +371,5 @@ void guardians_close(struct guardians *gs)
     guardians_watch_close(gs, guardians_on_closed);
     pace_close(&gs->pace, guardians_on_closed, gs);
     uv_close((uv_handle_t *)&gs->child, guardians_on_closed);
+    uv_close((uv_handle_t *)&gs->woken, guardians_on_closed);
 }

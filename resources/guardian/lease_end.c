@@ -1,6 +1,7 @@
 #include "resources/guardian/lease_end.h"
 
 #include <poll.h>
+#include <signal.h>
 #include <stddef.h>
 #include <sys/mman.h>
 #include <sys/timerfd.h>
@@ -8,27 +9,33 @@
 
 #include "base/clock.h"
 
+enum { WAKE_AGAIN_NS = 50000000 };
+
 struct lease_end *lease_end_new(void)
 {
+    struct sigevent wake = {.sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGCONT};
     struct lease_end *d =
         mmap(NULL, sizeof *d, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 
     if (d == MAP_FAILED)
         return NULL;
     d->alarm = timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC | TFD_NONBLOCK);
-    if (d->alarm >= 0)
+    if (d->alarm >= 0 && timer_create(CLOCK_BOOTTIME, &wake, &d->waker) == 0)
         return d;
+    if (d->alarm >= 0)
+        close(d->alarm);
     munmap(d, sizeof *d);
     return NULL;
 }
 
 void lease_end_free(struct lease_end *d)
 {
+    timer_delete(d->waker);
     close(d->alarm);
     munmap(d, sizeof *d);
 }
 
-void lease_end_arm(int timer, uint64_t at_ms)
+static struct itimerspec timer_setting(uint64_t at_ms)
 {
     struct itimerspec at = {0};
 
@@ -37,7 +44,23 @@ void lease_end_arm(int timer, uint64_t at_ms)
         at.it_value.tv_sec = (time_t)(at_ms / 1000);
         at.it_value.tv_nsec = (long)(at_ms % 1000 * 1000000);
     }
+    return at;
+}
+
+void lease_end_arm(int timer, uint64_t at_ms)
+{
+    const struct itimerspec at = timer_setting(at_ms);
+
     timerfd_settime(timer, TFD_TIMER_ABSTIME, &at, NULL);
+}
+
+static void arm_alarm_and_waker(const struct lease_end *d, uint64_t at_ms)
+{
+    struct itimerspec at = timer_setting(at_ms);
+
+    timerfd_settime(d->alarm, TFD_TIMER_ABSTIME, &at, NULL);
+    at.it_interval.tv_nsec = WAKE_AGAIN_NS;
+    timer_settime(d->waker, TIMER_ABSTIME, &at, NULL);
 }
 
 /* The monitor may be frozen between any two steps. Their order keeps the alarm no later than the
@@ -50,10 +73,10 @@ void lease_end_set(struct lease_end *d, uint64_t at_ms)
     if (at_ms == before_ms)
         return;
     if (is_earlier)
-        lease_end_arm(d->alarm, at_ms);
+        arm_alarm_and_waker(d, at_ms);
     atomic_store(&d->at_ms, at_ms);
     if (!is_earlier)
-        lease_end_arm(d->alarm, at_ms);
+        arm_alarm_and_waker(d, at_ms);
 }
 
 void lease_end_ring(const struct lease_end *d)

@@ -21,6 +21,12 @@
  * (realtime.h). Therefore a few guardians, the lookouts, never rest. They ring the alarm from their
  * own CPU when expiry is near.
  *
+ * SIGSTOP may hit the monitor and its guardians together. So a second timer, the waker, moves with
+ * the alarm and sends SIGCONT to the monitor, which then wakes the guardians. It repeats until the
+ * next renewal, since SIGSTOP may also come while services are being stopped. It does not help
+ * against ptrace, the cgroup freezer or a paused machine, and a SIGSTOP that comes between the
+ * sending and the delivery of its signal ends the repeats.
+ *
  * The mapping survives fork(), not exec(). Any process, any thread. */
 #ifndef HOLDFAST_RESOURCES_LEASE_END_H
 #define HOLDFAST_RESOURCES_LEASE_END_H
@@ -28,10 +34,12 @@
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
+#include <time.h>
 
 struct lease_end {
     _Atomic uint64_t at_ms; /* clock_boot_ms(); 0: not enforced. */
     int alarm;              /* A timerfd that is never read: it stays readable while it rings. */
+    timer_t waker;          /* Exists only in the process that has called lease_end_new(). */
 };
 
 /* Map the memory. NULL with errno if there is none. At first no deadline is enforced. */

@@ -48,6 +48,7 @@ struct guardians {
                                        * namespace; else NULL. */
     struct pid_namespace *space;      /* NULL: none; if `dir` is set, the next start opens one. */
     uv_signal_t child;
+    uv_signal_t woken; /* SIGCONT: see the waker in lease_end.h. */
     uv_timer_t sweep;
     uv_timer_t relief; /* Replaces lookouts. */
     unsigned lookouts;

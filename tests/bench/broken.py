@@ -17,6 +17,7 @@ import subprocess
 import time
 
 from contenders import Failed, free_ports
+from faults import tracer
 from faults.identities import make_secret
 from harness import Broken, Refused, Rpc
 from paths import TOP
@@ -189,6 +190,7 @@ class Cluster:
             (self.dir / n / "holdfast.conf").write_text(
                 f"[node]\nname = {n}\ndata = {self.dir / n}\nsocket = {self.socket(n)}\n"
                 f"log = {self.dir / n}/log\nlevel = {level}\n\n"
+                "[fencing]\nself = none\n"
                 f"[cluster]\nname = bench\npeers = {peers}\nprofile = {profile}\n{secret}")
 
     def socket(self, node):
@@ -352,12 +354,13 @@ class Cluster:
         family = self.family(node)
         begin = now_ns()
         send(family, signal.SIGSTOP)
+        tracer.hold(int((self.dir / node / "monitor.pid").read_text()))
         return begin, family
 
     @staticmethod
     def thaw(family):
         """In no order that would favour anybody. Returns {pid: when}."""
-        family = list(family)
+        family = [*family, *tracer.tracers(family)]
         random.shuffle(family)
         times = {}
         for pid in family:

@@ -127,8 +127,10 @@ def cut(database: Database, victim: Host) -> Iterator[None]:
 def frozen_node(database: Database, victim: Host) -> Iterator[None]:
     """Daemon and monitor stand still, and leave it to the guardians."""
     pids = " ".join(map(str, victim.pids("^[^ ]*(holdfastd|holdfast-monitor)")))
+    victim.freeze_monitor()
     victim.sh(f"kill -STOP {pids} || :")  # A standby check among them ends by itself.
     yield
+    victim.freeze_monitor(False)
     victim.sh(f"kill -CONT {pids} || :")
 
 

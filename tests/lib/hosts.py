@@ -127,6 +127,12 @@ class Host:
         """All its processes stand still; its kernel goes on."""
         (self.machine.site.cgroup / self.name / "cgroup.freeze").write_text(str(int(frozen)))
 
+    def freeze_monitor(self, frozen: bool = True) -> None:
+        """Unlike SIGSTOP, this lasts beyond the lease."""
+        self.write("/tmp/tracer.py", (TOP / "clients/faults/faults/tracer.py").read_text())
+        verb = "hold" if frozen else "release"
+        self.sh(f"/usr/bin/python3 -IS /tmp/tracer.py {verb} $(cat {DATA}/monitor.pid)")
+
     def tell_logs(self) -> None:
         data = self.path(DATA)
         for log in [data / "monitor.log", *data.glob("resources/*.log")]:
@@ -137,6 +143,7 @@ class Host:
 
 def config(own: Machine, peers: list[Machine], lease_ms: int | None) -> str:
     text = f"[node]\nname = {own.name}\ndata = {DATA}\n"
+    text += "[fencing]\nself = none\n"
     text += "[cluster]\nname = types\n"
     text += f"secret = {SECRET_FILE}\n"
     text += "".join(f"peers = {peer.name}={peer.address}:7400\n" for peer in peers)

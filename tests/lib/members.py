@@ -19,6 +19,7 @@ def prepare(cluster, name, role=""):
     (folder / "holdfast.conf").write_text(
         f"[node]\nname = {name}\ndata = {folder}\nsocket = {folder}/api.sock\nlog = {folder}/log\n"
         f"address = 127.0.0.1:{free_port()}{role}\n"
+        "[fencing]\nself = none\n"
         f"[cluster]\nname = local\njoin = 127.0.0.1:{cluster.port('n1')}\n"
         f"{cluster.admit_by_secret()}{TIMING}{cluster.timing()}")
 

@@ -193,6 +193,17 @@ class Nemesis:
     def do_freeze_monitor(self, nodes):
         self.cluster.freeze([n for n in nodes if n not in self.frozen] or self.none(), "monitor")
 
+    def do_freeze_programs(self, nodes, seconds):
+        """The services run on, and no overlap is excused: the monitor must wake and stop them. A
+        monitor that is also killed or held could not, so no other fault comes meanwhile."""
+        frozen = self.cluster.state.read()["frozen"]
+        nodes = [n for n in nodes if n not in frozen and self.cluster.processes(n).pid("monitor")]
+        if not nodes:
+            raise FaultError("none of them has a monitor that runs")
+        self.cluster.freeze(nodes, "programs")
+        time.sleep(seconds)
+        self.cluster.thaw(nodes)
+
     def do_freeze_daemon(self, nodes):
         # One that is frozen as a whole stays so.
         self.cluster.freeze([n for n in nodes if n not in self.frozen] or self.none(), "daemon")

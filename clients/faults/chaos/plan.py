@@ -47,6 +47,7 @@ KINDS = {
     "rekey": (3, [{}]),
     "revoke": (4, [{"how": how} for how in ("read", "deny", "remove")]),
     "delete_log": (3, [{}]),
+    "freeze_programs": (2, [{"seconds": s} for s in (1, 4)]),
 }
 ON_REQUEST = {"lack": (5, [{}])}  # Only if named: healing these takes many seconds.
 SECURED = ("rekey", "revoke")  # An open cluster cannot have these.

@@ -9,7 +9,7 @@ import time
 
 from . import identities, memory, places, rot
 from .errors import FaultError, Impossible, Wrong
-from .processes import FREEZABLE, PARTS
+from .processes import PARTS
 from .rpc import Broken, Refused, ask
 from .told import listed
 
@@ -212,7 +212,7 @@ class Backend(abc.ABC):
         return self._running(*self.check([node]))
 
     def freeze(self, nodes, part="all"):
-        self.check_word(part, FREEZABLE, "part of a node")
+        self.check_word(part, PARTS, "part of a node")
         nodes = self.check(nodes)
         down = [n for n in nodes if not self._running(n)]
         if down:

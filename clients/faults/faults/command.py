@@ -4,7 +4,7 @@ Usage: holdfast-faults [CLUSTER] VERB ...
 
   kill NODES [daemon|monitor|programs|all]  as a power cut (all)
   stop NODES                           stop gracefully, and wait
-  freeze NODES [daemon|monitor|all]
+  freeze NODES [daemon|monitor|programs|all]
   thaw [NODES]
   partition NODES [/ NODES] [--one-way]
   drop NODES SHARE%                    lose packets; 0% ends it
@@ -68,7 +68,7 @@ import sys
 from . import adopt, claim, compose, engine, make, notes, open_cluster, places, told
 from .backend import CORRUPTIBLE, DISK_MODES, KINDS
 from .errors import FaultError, Gone, Wrong, in_words
-from .processes import FREEZABLE, PARTS
+from .processes import PARTS
 from .state import State
 
 
@@ -155,9 +155,9 @@ def do_stop(c, words, _):
 
 
 def do_freeze(c, words, _):
-    nodes, part = arguments(words, 1, 2, f"freeze NODES [{'|'.join(FREEZABLE)}]")
+    nodes, part = arguments(words, 1, 2, f"freeze NODES [{'|'.join(PARTS)}]")
     nodes = nodes_of(c, nodes)
-    c.check_word(part or "all", FREEZABLE, "part of a node")
+    c.check_word(part or "all", PARTS, "part of a node")
     warn_before(c, nodes)
     c.freeze(nodes, part or "all")
     say(f"{told.parts(nodes, part)} frozen; `thaw` or `heal` undoes this")
@@ -511,7 +511,7 @@ def parse(argv):
 
 
 # What can stand after a verb and its nodes.
-WORDS = {"kill": PARTS, "freeze": FREEZABLE, "disk": ("slow", *DISK_MODES[2:], "ok"),
+WORDS = {"kill": PARTS, "freeze": PARTS, "disk": ("slow", *DISK_MODES[2:], "ok"),
          "corrupt": CORRUPTIBLE, "heal": KINDS}
 OPTIONS = ("--project", "--label", "--container", "--dir")
 

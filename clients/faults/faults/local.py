@@ -149,6 +149,8 @@ class Local(Backend):
         sections = {
             "node": [f"name = {node}", f"data = {folder}", f"socket = {folder}/api.sock",
                      f"log = {folder}/log", f"listen = {self.addresses(node)[1]}", *own],
+            # A watchdog would reset the machine that runs the test.
+            "fencing": [] if "self" in settings.get("fencing", {}) else ["self = none"],
             "cluster": ["name = local", f"profile = {s['profile']}", *cluster]}
         for section, values in settings.items():
             sections.setdefault(section, []).extend(f"{k} = {v}" for k, v in values.items())

@@ -11,10 +11,10 @@ import signal
 import subprocess
 import time
 
+from . import tracer
 from .errors import FaultError
 
 PARTS = ("daemon", "monitor", "programs", "all")
-FREEZABLE = ("daemon", "monitor", "all")
 END_SECONDS = 10
 
 
@@ -141,10 +141,16 @@ class NodeProcesses:
         return [p for p in map(self.pid, ("supervisor", "daemon", "monitor")) if p]
 
     def freeze(self, part):
-        """Until all are stopped: one that is not stopped yet may start another."""
+        """Until all are stopped: one that is not stopped yet may start another. The
+        `programs` get only SIGSTOP, from which the monitor wakes when its lease expires."""
         if not self.of(part):
             raise FaultError(f"{self.name}: its {part} is not running, so nothing can be "
                              f"frozen; start the node first")
+        if part == "programs":
+            send_at_once("STOP", reversed(self.of(part)))
+            return
+        if part != "daemon" and (monitor := self.pid("monitor")):
+            tracer.hold(monitor)
         end = time.monotonic() + END_SECONDS
         while any(status_of(p) not in ("T", "t", "Z", "") for p in self.of(part)):
             # Services first: none is awake longer than those who are to end it.
@@ -155,7 +161,10 @@ class NodeProcesses:
 
     def thaw(self):
         """Children first: a parent that wakes may end or wait for them."""
-        send_at_once("CONT", reversed(self.of("all")))
+        monitors = self.of("monitor")
+        send_at_once("CONT", [*reversed(self.of("all")), *tracer.tracers(monitors)])
+        for monitor in monitors:
+            tracer.release(monitor)
 
     def kill(self, part):
         """As a power cut: at once, nobody gets to clean up."""

@@ -48,7 +48,10 @@ def test_without_holdfast_a_node_is_reset_before_others_go_on(trio: Trio, signal
     n1.run("holdfast", "resource", "create", f"{group}/{group}", "--type", "process",
            "CommandLine=exec sleep 86400", "SelfFencing=1", f"TerminateBudget={budget_s * 1000}")
     n1.run("holdfast", "group", "online", group, "--node", "n3", "--wait")
-    n3.try_run("pkill", f"-{signal}", "^(holdfast|hf-)")
+    if signal == "STOP":  # The monitor would wake from the signal itself.
+        n3.run("sh", "-c", "echo 1 >/sys/fs/cgroup/system.slice/holdfastd.service/cgroup.freeze")
+    else:
+        n3.try_run("pkill", f"-{signal}", "^(holdfast|hf-)")
     stopped = time.time()
     assert n3.wait_for_reset(2 * LEASE_S) < stopped + LEASE_S + budget_s
     assert ask(n1, "group", "show", group)["owner"] == "n3"

@@ -124,7 +124,10 @@ def frozen_user(node, folder):
 
 def lose_lease(node, frozen="holdfastd"):
     """Gives a time by which the budget is over."""
-    node.sh(f"kill -STOP $(pgrep -of '^[^ ]*{frozen}( |$)')")
+    if frozen == "holdfast-monitor":
+        node.freeze_monitor()
+    else:
+        node.sh(f"kill -STOP $(pgrep -of '^[^ ]*{frozen}( |$)')")
     return time.monotonic() + LEASE_S + BUDGET_S
 
 

@@ -9,6 +9,7 @@ import textwrap
 import threading
 
 import pytest
+from faults import tracer
 from hosts import cluster, wait_for
 from paths import TOP
 
@@ -194,13 +195,14 @@ def test_a_primary_that_thaws_commits_nothing(db):
     ours = [int(pid) for procs in machine.rglob("cgroup.procs") for pid in procs.read_text().split()
             if pathlib.Path(f"/proc/{pid}/comm").read_text().startswith(("holdfast", "hf-guard"))]
     for pid in ours:
+        if tracer.status(pid, "Name").startswith("holdfast-mon"):
+            tracer.hold(pid)
         os.kill(pid, signal.SIGSTOP)
     primary.freeze(False)
     assert not db.is_standby(primary)
     assert db.sql("INSERT INTO numbers VALUES (-2)", primary.address, seconds=3) is None
     for pid in ours:
-        with contextlib.suppress(ProcessLookupError):
-            os.kill(pid, signal.SIGCONT)
+        tracer.release(pid)
     db.is_whole()
 
 

@@ -263,7 +263,7 @@ def test_what_has_stayed_online_ends_with_the_lease_under_a_frozen_monitor():
         service.online()
         service.file("offline").write_text("exit 75")
         assert node.ask("resource", "offline", service.name, "--wait") is None
-        node.sh("kill -STOP $(cat /var/lib/holdfast/monitor.pid)")
+        node.freeze_monitor()
         # A guardian that still believed in the stop would wait for the whole budget.
         wait_for(lambda: not service.daemons(), "its guardian has ended it", 60)
 

@@ -60,6 +60,8 @@ def test_a_stop_that_keeps_to_its_time_out_ends_within_the_budget(fault):
         node.holdfast("resource", "fail", failing.name)
         for file in (starting.file("up"), stopping.file("told"), failing.file("told")):
             wait_for(file.exists, "the action has begun")
+        if fault == "kill -STOP $daemon $monitor":
+            node.freeze_monitor()
         begin = seconds(node.sh(f"""daemon=$(systemctl show -P MainPID holdfastd)
             monitor=$(cat {DATA}/monitor.pid); {fault}; cat /proc/uptime"""))
         for puppet in (usual, *puppets):

@@ -358,8 +358,9 @@ class Machine:
         os.mkfifo(self.dir / "watchdog")
         self.pipe = os.open(self.dir / "watchdog", os.O_RDONLY | os.O_NONBLOCK)
         cluster.script("stop", node)
-        with (self.dir / "holdfast.conf").open("a") as f:
-            f.write(f"\n[fencing]\nself = watchdog\nwatchdog = {self.dir}/watchdog\n")
+        config = self.dir / "holdfast.conf"
+        config.write_text(config.read_text().replace(
+            "self = none", f"self = watchdog\nwatchdog = {self.dir}/watchdog"))
         cluster.script("start", node)
         self.thread = threading.Thread(target=self.count)
 

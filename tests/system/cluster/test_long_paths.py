@@ -16,6 +16,7 @@ def test_node_runs_in_a_folder_with_a_long_path(tmp_path, by_link):
         data.symlink_to(deep)
     conf, log = tmp_path / "conf", tmp_path / "log"
     conf.write_text(f"[node]\nname = n1\ndata = {data}\nsocket = {data}/api.sock\nlog = {log}\n"
+                    "[fencing]\nself = none\n"
                     f"[cluster]\nname = x\npeers = n1=127.0.0.1:{ports.free_ports(1)[0]}\n")
     daemon = subprocess.Popen([BIN / "holdfastd", "--config", conf, "--foreground"])
     try:

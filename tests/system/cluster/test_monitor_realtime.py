@@ -7,6 +7,8 @@ import signal
 import subprocess
 
 import pytest
+from faults import tracer
+from faults.processes import NodeProcesses, is_alive
 from harness import BIN, MODE, Client, Cluster, wait_for, wait_for_log
 from workloads import beats, make_beating, strays
 
@@ -27,20 +29,51 @@ def test_a_frozen_monitor_does_not_keep_its_services_past_the_lease(tmp_path):
         owner = client.group("g")["owner"]
         client.close()
         folder = c.dir / owner
-        stopped = [c.pid(owner), int((folder / "supervisor.pid").read_text()),
-                   int((folder / "monitor.pid").read_text())]
+        stopped = [c.pid(owner), int((folder / "supervisor.pid").read_text())]
+        monitor = int((folder / "monitor.pid").read_text())
+        tracer.hold(monitor)
         for pid in stopped:
             os.kill(pid, signal.SIGSTOP)
         try:
             wait_for(lambda: beats(journal)[-1][1] != owner)
             assert not strays(beats(journal), owner)
         finally:
+            tracer.release(monitor)
             for pid in stopped:
                 os.kill(pid, signal.SIGCONT)
         c.wait_daemon(owner)
         assert not strays(beats(journal), owner)
         wait_for_log(folder / "monitor.log", "the monitor did not react")
         c.assert_equal_copies()
+
+
+def test_services_stop_in_time_although_all_of_holdfast_has_sigstop(tmp_path):
+    journal = tmp_path / "journal"
+    with Cluster() as c:
+        client = Client(c)
+        make_beating(client, journal)
+        owner = client.group("g")["owner"]
+        client.close()
+        service = beats(journal)[-1][2]
+        NodeProcesses(c.dir / owner).freeze("programs")
+        wait_for(lambda: beats(journal)[-1][1] != owner and not is_alive(service))
+        assert not strays(beats(journal), owner)
+
+
+def test_a_node_that_the_script_has_frozen_stays_frozen_past_its_lease(tmp_path):
+    journal = tmp_path / "journal"
+    with Cluster() as c:
+        client = Client(c)
+        make_beating(client, journal)
+        owner = client.group("g")["owner"]
+        client.close()
+        service = beats(journal)[-1][2]
+        c.script("freeze", owner)
+        wait_for(lambda: beats(journal)[-1][1] != owner)
+        assert NodeProcesses(c.dir / owner).frozen() == ["daemon", "monitor"]
+        c.script("thaw", owner)
+        wait_for(lambda: not is_alive(service))
+        c.wait_daemon(owner)
 
 
 def test_locks_are_the_monitors_alone_and_priority_not_for_services(tmp_path):

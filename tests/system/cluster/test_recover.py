@@ -73,6 +73,7 @@ def join_empty(cluster, name, seed):
     (folder / "holdfast.conf").write_text(
         f"[node]\nname = {name}\ndata = {folder}\nsocket = {folder}/api.sock\nlog = {folder}/log\n"
         f"address = 127.0.0.1:{free_port()}\n"
+        "[fencing]\nself = none\n"
         f"[cluster]\nname = local\njoin = 127.0.0.1:{cluster.port(seed)}\nprofile = fast\n"
         f"{cluster.admit_by_secret(seed)}{cluster.timing()}")
     start(cluster, name)

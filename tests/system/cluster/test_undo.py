@@ -7,6 +7,7 @@ import signal
 import time
 
 import pytest
+from faults import tracer
 from harness import IO_PENDING, Client, Cluster, wait_for, wait_for_log
 
 TAKE = "ln -s $HOLDFAST_NODE {0}/address || echo $HOLDFAST_NODE >>{0}/clash; exec sleep 1000"
@@ -117,7 +118,7 @@ def test_a_node_whose_monitor_hangs_loses_its_groups_and_stays_down_until_that_a
         c.cli("n1", "group", "online", "g", "--node", "n2", "--wait")
         hung = [monitor_pid(c, "n2"), monitor_pid(c, "n3")]  # One of them runs nothing.
         for pid in hung:
-            os.kill(pid, signal.SIGSTOP)
+            tracer.hold(pid)
         try:
             wait_for(lambda: [(g["state"], g["owner"]) for g in c.json("n1", "group", "list")]
                      == [("Online", "n1")])
@@ -127,7 +128,7 @@ def test_a_node_whose_monitor_hangs_loses_its_groups_and_stays_down_until_that_a
                      .count("the node's monitor does not answer") == 2)
             assert "check the network" not in c.cli("n1", "cluster", "status").stdout
         finally:
-            os.kill(hung[0], signal.SIGCONT)
+            tracer.release(hung[0])
             os.kill(hung[1], signal.SIGKILL)
         wait_for(lambda: all(n["state"] == "Up" for n in c.json("n1", "node", "list")))
         assert "monitor was frozen" in c.cli("n1", "why", "n2").stdout

@@ -319,7 +319,7 @@ def test_what_was_prepared_goes_with_the_containers_and_knows_of_nodes_to_come(
 
 
 @pytest.mark.parametrize("words", [
-    "disk n1 ful", "disk n1 slow 0", "kill n1 demon", "freeze n1 programs", "drop n1 130%",
+    "disk n1 ful", "disk n1 slow 0", "kill n1 demon", "freeze n1 services", "drop n1 130%",
     "memory n1 64", "clock n1 +99999999999", "corrupt n1 log", "partition n1 / n1", "kill ,",
     "heal demon", "random --faults demon", "up --backend qemu", "up -n 0", "up --profile quick",
     "up --mode fast"])

@@ -68,6 +68,7 @@ def daemon(tree, directory, name, peers):
     config = directory / f"{name}.conf"
     config.write_text(f"[node]\nname = {name}\ndata = {directory / name}\n"
                       f"socket = {directory / name}/api.sock\n"
+                      "[fencing]\nself = none\n"
                       f"[cluster]\nname = lab\npeers = {peers}\n[timing]\nlease_ms = 20000\n")
     with subprocess.Popen([tree / "sbin/holdfastd", "--config", config]) as process:
         try:

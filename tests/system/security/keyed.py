@@ -49,6 +49,7 @@ class Keyed(Cluster):
             home.mkdir(exist_ok=True)
             (home / "holdfast.conf").write_text(
                 f"[node]\nname = {n}\ndata = {home}\nsocket = {home}/api.sock\nlog = {home}/log\n"
+                "[fencing]\nself = none\n"
                 f"[cluster]\nname = local\n{peers}{self.timing()}")
         return self
 

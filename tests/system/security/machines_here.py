@@ -63,7 +63,8 @@ class Site:
         data = self.dir / name
         self.config(name).write_text(
             f"[node]\nname = {name}\ndata = {data}\nsocket = {data}/api.sock\nlog = {data}/log\n"
-            f"{node}[cluster]\nname = site\nprofile = {self.profile}\n{cluster}")
+            f"{node}[fencing]\nself = none\n"
+            f"[cluster]\nname = site\nprofile = {self.profile}\n{cluster}")
 
     def found(self, name: str, founders: list[str], more: str) -> None:
         peers = " ".join(f"{n}={self.address(n)}" for n in founders)

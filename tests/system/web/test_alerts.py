@@ -8,12 +8,12 @@ import http.server
 import json
 import os
 import re
-import signal
 import subprocess
 import threading
 
 import pytest
 from console import Web, WebCluster
+from faults import tracer
 from harness import BIN, Cluster, wait_for
 from paths import TOP
 
@@ -488,7 +488,7 @@ def test_what_only_a_node_sees_that_is_down_and_runs_is_told_once(box):
     box.program("note", box.note)
     with WebCluster(lease_ms=None) as cluster, box.web(cluster, "n1"):
         monitor = int((cluster.dir / "n3" / "monitor.pid").read_text())
-        os.kill(monitor, signal.SIGSTOP)
+        tracer.hold(monitor)
         try:
             box.wait(kind="node-down")
             with box.web(cluster, "n3", alert_severity="notice"):
@@ -497,7 +497,7 @@ def test_what_only_a_node_sees_that_is_down_and_runs_is_told_once(box):
                     box.wait(names=["meanwhile"])
                 box.wait(names=["meanwhile"], state="ends")
                 assert [m["state"] for m in box.told(kind="no-reserve")] == ["begins"]
-                os.kill(monitor, signal.SIGCONT)
+                tracer.release(monitor)
                 box.wait(kind="no-reserve", state="ends")
         finally:
-            os.kill(monitor, signal.SIGCONT)
+            tracer.release(monitor)

@@ -130,10 +130,28 @@ Test(budget, is_kept_by_the_guardian_of_a_frozen_monitor)
     world_wait_file(&w, "up", "up");
     pid = world_resource(&w, RES)->pid;
     monitor = world_monitor_pid(&w);
-    kill((pid_t)monitor, SIGSTOP);
+    process_freeze(monitor);
     world_wait_dead(&w, pid);
     cr_assert_geq(clock_boot_ms(), end_ms + 1500);
-    kill((pid_t)monitor, SIGCONT);
+    process_thaw(monitor);
+    world_wait_state(&w, RES, MONITOR_FAILED);
+    world_teardown(&w);
+}
+
+Test(budget, is_kept_if_monitor_and_guardian_are_stopped_after_lease_expiry)
+{
+    struct world w;
+
+    world_setup(&w);
+    begin(&w, RES, STUBBORN, 1000);
+    world_wait_file(&w, "up", "up");
+    world_wait_state(&w, RES, MONITOR_ONLINE);
+    long pid = world_resource(&w, RES)->pid, guardian = process_parent(pid);
+    monitor_set_lease(w.link.monitor, 42, clock_boot_ms(), clock_boot_ms() - 1);
+    world_settle(&w);
+    kill((pid_t)world_monitor_pid(&w), SIGSTOP);
+    kill((pid_t)guardian, SIGSTOP);
+    world_wait_dead(&w, pid);
     world_wait_state(&w, RES, MONITOR_FAILED);
     world_teardown(&w);
 }

@@ -40,9 +40,9 @@ static void freeze_monitor_until_terminated(struct world *w)
 {
     monitor_set_lease(w->link.monitor, 42, clock_boot_ms(), clock_boot_ms() + 1000);
     world_settle(w);
-    kill((pid_t)world_monitor_pid(w), SIGSTOP);
+    process_freeze(world_monitor_pid(w));
     world_wait_file(w, "calls", "terminate");
-    kill((pid_t)world_monitor_pid(w), SIGCONT);
+    process_thaw(world_monitor_pid(w));
     world_wait_state(w, RES, MONITOR_FAILED);
     cr_expect_str_eq(world_resource(w, RES)->text, "lease expired");
     cr_expect_not(is_up(w));
@@ -119,5 +119,26 @@ Test(driven, is_ended_though_its_guardian_was_stopped)
     monitor_set_lease(w.link.monitor, 42, clock_boot_ms(), clock_boot_ms() - 1);
     world_wait_state(&w, RES, MONITOR_FAILED);
     cr_expect_not(is_up(&w));
+    world_teardown(&w);
+}
+
+Test(driven, is_ended_though_monitor_guardian_and_driver_were_stopped)
+{
+    struct world w;
+
+    world_setup(&w);
+    begin(&w, "", LONG_MS);
+    world_wait_state(&w, RES, MONITOR_ONLINE);
+    long driver = world_read_pid(&w, "online.driver");
+    kill((pid_t)driver, SIGSTOP);
+    kill((pid_t)process_parent(driver), SIGSTOP);
+    monitor_set_lease(w.link.monitor, 42, clock_boot_ms(), clock_boot_ms() + 500);
+    world_settle(&w);
+    kill((pid_t)world_monitor_pid(&w), SIGSTOP);
+    world_wait_state(&w, RES, MONITOR_FAILED);
+    cr_expect_not(is_up(&w));
+    char *log = world_read(&w, "monitor.log");
+    cr_expect_null(strstr(log, "its driver hung"), "%s", log);
+    free(log);
     world_teardown(&w);
 }

@@ -229,7 +229,7 @@ Test(monitor, arms_the_watchdog_while_something_outlives_the_lease)
     monitor_set_lease(w.link.monitor, 42, clock_boot_ms(), clock_boot_ms() + 60000);
     service(&w, RES);
     guardian = (pid_t)process_parent(world_resource(&w, RES)->pid);
-    kill(guardian, SIGSTOP);
+    process_freeze(guardian);
     cr_assert_not(watchdog_is_written(&device));
     monitor_set_lease(w.link.monitor, 43, clock_boot_ms(), clock_boot_ms() - 1);
     world_wait(&w, watchdog_is_written, &device, "the watchdog to be armed");
@@ -237,7 +237,7 @@ Test(monitor, arms_the_watchdog_while_something_outlives_the_lease)
     world_run_for(&w, 300);
     cr_assert_not(watchdog_is_written(&device)); /* Not fed, */
     cr_assert_not(device.ended);                 /* and not let go. */
-    kill(guardian, SIGCONT);
+    process_thaw(guardian);
     world_wait(&w, watchdog_is_written, &device, "the watchdog to be disarmed");
     cr_assert_eq(device.last, 'V');
     close(device.fd);
@@ -292,11 +292,11 @@ Test(monitor, leaves_the_watchdog_alone_if_all_has_ended_while_it_was_frozen)
     pid_t monitor = (pid_t)world_monitor_pid(&w);
     monitor_set_lease(w.link.monitor, 43, clock_boot_ms(), clock_boot_ms() + 1000);
     world_settle(&w);
-    kill(monitor, SIGSTOP);
+    process_freeze(monitor);
     world_wait_dead(&w, pid);
     world_run_for(&w, 600);
     uint64_t thawed_ms = clock_boot_ms();
-    kill(monitor, SIGCONT);
+    process_thaw(monitor);
     world_wait_state(&w, RES, MONITOR_FAILED);
     bool in_time = clock_boot_ms() <= thawed_ms + 400;
     bool written = watchdog_is_written(&device);
@@ -588,11 +588,11 @@ Test(lease_in_monitor, a_frozen_monitor_acts_on_the_lease_before_it_reads)
     monitor_set_lease(w.link.monitor, 42, clock_boot_ms(), clock_boot_ms() + 300);
     world_settle(&w);
     monitor = world_monitor_pid(&w);
-    kill((pid_t)monitor, SIGSTOP);
+    process_freeze(monitor);
     monitor_set_lease(w.link.monitor, 42, clock_boot_ms(), clock_boot_ms() + 60000);
     uv_run(&w.loop, UV_RUN_NOWAIT);
     usleep(400000);
-    kill((pid_t)monitor, SIGCONT);
+    process_thaw(monitor);
     world_wait_life(&w, DUMMY, up, MONITOR_FAILED);
     cr_assert_str_eq(world_resource(&w, DUMMY)->text, "lease expired");
     world_teardown(&w);

@@ -368,9 +368,9 @@ Test(one_shot, is_undone_within_its_budget_though_the_monitor_is_frozen)
     world_wait_state(&w, RES, MONITOR_ONLINE);
     monitor_set_lease(w.link.monitor, 42, clock_boot_ms(), clock_boot_ms() + 1000);
     world_settle(&w);
-    kill((pid_t)world_monitor_pid(&w), SIGSTOP);
+    process_freeze(world_monitor_pid(&w));
     world_wait_file(&w, "did", "undone");
-    kill((pid_t)world_monitor_pid(&w), SIGCONT);
+    process_thaw(world_monitor_pid(&w));
     world_wait_state(&w, RES, MONITOR_FAILED);
     world_teardown(&w);
 }

@@ -14,6 +14,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mount.h>
+#include <sys/ptrace.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -641,6 +643,26 @@ bool process_lives(long pid)
     char state;
 
     return process_stat(pid, &state, &parent) && state != 'Z' && state != 'X';
+}
+
+void process_freeze(long pid)
+{
+    siginfo_t info;
+
+    cr_assert_eq(ptrace(PTRACE_SEIZE, (pid_t)pid, NULL, NULL), 0,
+                 "ptrace is refused: run as root, or set kernel.yama.ptrace_scope to 0");
+    cr_assert_eq(ptrace(PTRACE_INTERRUPT, (pid_t)pid, NULL, NULL), 0);
+    cr_assert_eq(waitid(P_PID, (id_t)pid, &info, WSTOPPED | WNOWAIT), 0);
+}
+
+void process_thaw(long pid)
+{
+    int status;
+
+    cr_assert_eq(waitpid((pid_t)pid, &status, 0), pid);
+    /* Pass on a signal that the process was just taking. */
+    long number = status >> 16 == 0 ? WSTOPSIG(status) : 0;
+    cr_assert_eq(ptrace(PTRACE_DETACH, (pid_t)pid, NULL, number), 0);
 }
 
 long process_parent(long pid)

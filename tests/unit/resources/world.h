@@ -95,5 +95,8 @@ void world_wait_no_processes(struct world *w);
 bool process_lives(long pid);
 void world_wait_dead(struct world *w, long pid);
 long process_parent(long pid);
+/* Freeze a process with ptrace, so that the SIGCONT at lease expiry does not wake it. */
+void process_freeze(long pid);
+void process_thaw(long pid);
 
 #endif

@@ -21,7 +21,7 @@ from typing import Any
 from chaos import verdict
 from chaos.plan import ROLES, Fault
 from chaos.revocation import Revocations
-from faults import FaultError, identities
+from faults import FaultError, identities, tracer
 from faults.rpc import Broken, Refused
 from hosts import Host, at_once
 
@@ -127,7 +127,8 @@ class Nemesis:
         signal_all(host, DAEMON, signal.SIGSTOP)
 
     def freeze_monitor(self, host: Host) -> None:
-        signal_all(host, MONITOR, signal.SIGSTOP)
+        for pid in signal_all(host, MONITOR):
+            tracer.hold(pid)
 
     def freeze_drivers(self, host: Host) -> None:
         signal_all(host, DRIVERS, signal.SIGSTOP)
@@ -199,6 +200,8 @@ class Nemesis:
         machine.site.run(f"ip link set {host.name} master site")
         host.freeze(False)
         signal_all(host, "|".join((DAEMON, MONITOR, DRIVERS, LIBVIRT, ENGINE)), signal.SIGCONT)
+        for pid in signal_all(host, MONITOR):
+            tracer.release(pid)
         if "freeze" in made and "kill" not in made:  # Before systemd is waited for.
             self.excuse(host.name, {k: at for k, at in made.items() if k in ("freeze", "unplug")})
         host.sh("systemctl start --no-block holdfastd" + " guests" * bool(self.site.guests))
