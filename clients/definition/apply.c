@@ -139,6 +139,7 @@ static bool take_step(struct remote *r, struct planned *p, const struct step *st
     if (ok) {
         p->indexes[p->steps_done] = value_number(answer, "index");
         conditions_follow(p, step, p->indexes[p->steps_done]);
+        disk_guards_take(r, p, call.about, value_get_map(answer, "disk_guard"));
     }
     if (ok && value_get(answer, "warning") != NULL)
         warnings_take(r, p, call.about, tree_text_at(answer, "warning"));

@@ -83,6 +83,13 @@ bool warnings_of_agents(struct remote *r, struct planned *p);
 /* Add and report the warning that a step was answered with, unless it was foreseen. */
 void warnings_take(struct remote *r, struct planned *p, const char *about, const char *text);
 
+/* ------------------------------------------------------------ disk_guards.c */
+
+bool disk_guards_foresee(struct remote *r, struct planned *p);
+/* Warn of the `guard` that a step was answered with, unless it was foreseen. It may be NULL. */
+void disk_guards_take(struct remote *r, struct planned *p, const char *about,
+                      const struct value *guard);
+
 /* -------------------------------------------------------------- condition.c */
 
 /* Note `index`, and the `changed_index` of all that the plan is about. */

@@ -69,7 +69,7 @@ bool planned_make(struct remote *r, struct planned *p, bool deletes)
     if (!conditions_check(r, p, &answers) || !planned_rehearse(r, p, &answers))
         return false;
     shortfalls_settle(r->arena, p);
-    return true;
+    return disk_guards_foresee(r, p);
 }
 
 bool planned_defers(const struct planned *p, const struct difference *d)
@@ -116,6 +116,8 @@ struct value planned_document(struct arena *a, const struct planned *p, bool app
     tree_put(a, &document, "resources", p->transitions);
     tree_put(a, &document, "unmet", planned_unmet(a, p));
     tree_put(a, &document, "warnings", p->warnings);
+    if (p->disk_guards.len > 0)
+        tree_put(a, &document, "disk_guards", p->disk_guards);
     tree_put(a, &document, "rehearsed", tree_bool(p->is_rehearsed));
     tree_put(a, &document, "applied", tree_bool(applied));
     return document;

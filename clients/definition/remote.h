@@ -59,6 +59,8 @@ struct planned {
     struct value unstarted; /* A sorted map of the resources with SHORTFALL_NOT_STARTED. */
     struct value warnings;  /* An array of texts; planned_apply() may add more. */
     struct value foreseen;  /* Private to warnings.c. */
+    struct value disk_guards; /* An array of DiskGuard, for the disks that the steps create. */
+    struct value predicted;   /* Private to disk_guards.c. */
     bool is_rehearsed;     /* false: not all steps could be rehearsed. */
     unsigned steps_done;
     uint64_t *indexes;                /* Of the commands of the steps that are done. */

@@ -19,6 +19,7 @@
 #include "node/relay/relay.h"
 #include "node/replica/replica.h"
 #include "node/server/connection.h"
+#include "node/server/disk_prediction.h"
 #include "node/server/rights.h"
 #include "node/server/server.h"
 #include "node/views/move_blockers.h"
@@ -55,7 +56,18 @@ struct submitted {
     struct lent_client lent; /* Id 0: the call came with a client id. */
     char *warning;           /* Owned; NULL: none. */
     struct retry *retry;     /* Owned; NULL: the call is not tried again. */
+    struct deferred *disk;   /* Owned: the call, if its answer reports a disk's guard; else NULL. */
+    struct reply *reply;     /* In the arena of `disk`, while that guard is predicted. */
 };
+
+static void submitted_free(struct submitted *p)
+{
+    retry_free(p->retry);
+    if (p->disk != NULL)
+        deferred_free(p->disk);
+    free(p->warning);
+    free(p);
+}
 
 bool change_succeeds(uint32_t code)
 {
@@ -91,11 +103,40 @@ static void answer_refusal(const struct submitted *p, const struct reply *reply)
     arena_release(&a);
 }
 
+static void answer_success(const struct submitted *p, const struct reply *reply,
+                           const struct bytes *disk_guard)
+{
+    struct bytes result = BYTES_INIT;
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &result);
+    sink_map(&m.sink, 3u + (p->warning != NULL) + (disk_guard != NULL));
+    sink_kv_uint(&m.sink, "code", reply->code);
+    sink_kv_uint(&m.sink, "index", reply->index);
+    sink_kv_str(&m.sink, "detail", reply->detail);
+    if (p->warning != NULL)
+        sink_kv_str(&m.sink, "warning", p->warning);
+    if (disk_guard != NULL) {
+        sink_str(&m.sink, "disk_guard");
+        bytes_append(&result, disk_guard->data, disk_guard->len);
+    }
+    rpc_reply(p->request, &result);
+    bytes_release(&result);
+}
+
+/* The change has been made, even if the prediction has failed. */
+static void on_predicted(uint32_t code, const struct bytes *view, void *data)
+{
+    struct submitted *p = data;
+
+    (void)code;
+    answer_success(p, p->reply, view);
+    submitted_free(p);
+}
+
 static void change_answer(uint32_t code, const struct reply *reply, void *data)
 {
     struct submitted *p = data;
-    struct bytes result = BYTES_INIT;
-    struct msgpack_sink m;
     char refusal[READ_FAILURE_BYTES];
 
     if (p->lent.id != 0 && code == 0)
@@ -111,20 +152,15 @@ static void change_answer(uint32_t code, const struct reply *reply, void *data)
                         reply != NULL && reply->detail[0] != '\0' ? reply->detail : NULL);
     } else if (!change_succeeds(reply->code)) {
         answer_refusal(p, reply);
+    } else if (p->disk != NULL) {
+        p->reply = arena_alloc(&p->disk->arena, sizeof *p->reply);
+        *p->reply = *reply;
+        disk_predict(&p->disk->request, on_predicted, p);
+        return;
     } else {
-        msgpack_sink_init(&m, &result);
-        sink_map(&m.sink, p->warning != NULL ? 4 : 3);
-        sink_kv_uint(&m.sink, "code", reply->code);
-        sink_kv_uint(&m.sink, "index", reply->index);
-        sink_kv_str(&m.sink, "detail", reply->detail);
-        if (p->warning != NULL)
-            sink_kv_str(&m.sink, "warning", p->warning);
-        rpc_reply(p->request, &result);
-        bytes_release(&result);
+        answer_success(p, reply, NULL);
     }
-    retry_free(p->retry);
-    free(p->warning);
-    free(p);
+    submitted_free(p);
 }
 
 static void submit(struct building *b, const struct request *r, struct retry *t)
@@ -141,6 +177,8 @@ static void submit(struct building *b, const struct request *r, struct retry *t)
     p->request = r->rpc;
     p->method = r->method;
     p->warning = b->warning != NULL ? xstrdup(b->warning) : NULL;
+    if (disk_prediction_is_due(replica_cluster(b->api->config.replica), &b->cmd))
+        p->disk = deferred_new(r);
     if (b->cmd.client == 0) {
         p->lent = lend_client(b->api);
         b->cmd.client = p->lent.id;
@@ -157,9 +195,7 @@ static void submit(struct building *b, const struct request *r, struct retry *t)
                  b->cmd.name != NULL ? b->cmd.name : "");
     if (!relay_change(b->api->config.relay, &b->cmd, timeout_ms, change_answer, p)) {
         rpc_reply_error(r->rpc, ERROR_INVALID_PARAMETER, "the request is too large");
-        retry_free(t);
-        free(p->warning);
-        free(p);
+        submitted_free(p);
     }
 }
 

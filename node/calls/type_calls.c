@@ -1,5 +1,6 @@
 /* Serves the calls that may need the description of a type first: type.get, resource.create and
- * resource.set. For the built-in types they wait for nothing. */
+ * resource.set. For the built-in types they wait for nothing. resource.predict_guard asks the
+ * drivers of a type, too. */
 #include <stdio.h>
 
 #include "base/error.h"
@@ -11,6 +12,7 @@
 #include "node/relay/relay.h"
 #include "node/replica/replica.h"
 #include "node/server/deferred.h"
+#include "node/server/disk_prediction.h"
 #include "node/server/server.h"
 #include "node/types/redact.h"
 #include "node/types/type_names.h"
@@ -177,4 +179,39 @@ void serve_resource_set(const struct request *r)
                    on_caught_up, deferred_new(r));
     else
         change(r, NULL);
+}
+
+/* -------------------------------------------------------- resource.predict_guard */
+
+static void on_predicted(uint32_t code, const struct bytes *view, void *data)
+{
+    struct deferred *h = data;
+    struct bytes result = BYTES_INIT;
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &result);
+    sink_map(&m.sink, 1);
+    sink_str(&m.sink, "disk_guard");
+    if (view != NULL)
+        bytes_append(&result, view->data, view->len);
+    else
+        sink_nil(&m.sink);
+    if (code != 0)
+        rpc_reply_error(h->request.rpc, code, NULL);
+    else
+        rpc_reply(h->request.rpc, &result);
+    bytes_release(&result);
+    deferred_free(h);
+}
+
+void serve_predict_guard(const struct request *r)
+{
+    struct deferred *h = deferred_new(r);
+
+    disk_predict(&h->request, on_predicted, h);
+}
+
+void serve_peer_predict_guard(const struct request *r)
+{
+    disk_prediction_serve(r);
 }

@@ -54,6 +54,7 @@ static void whatif_free(struct whatif *w)
     state_copy_release(&w->state);
     bytes_release(&w->commands);
     bytes_release(&w->changes);
+    bytes_release(&w->disk_guards);
     bytes_release(&w->answer);
     group_traces_release(&w->traces);
     free(w);

@@ -10,11 +10,13 @@
 #include "node/commands/build.h"
 #include "node/explain/settings_warnings.h"
 #include "node/explain/startable.h"
+#include "node/views/disk_verdict.h"
 #include "node/views/move_blockers.h"
 
 enum {
     CHANGES_MAX = 4000, /* Changes in an answer of at most 4 MiB; more are only counted. */
     CHANGES_BYTES_MAX = 2 << 20,
+    DISK_GUARDS_MAX = 100,
 };
 
 /* ------------------------------------------------------------- what is played */
@@ -150,6 +152,35 @@ static void write_groups(const struct whatif *w, struct sink *s)
             write_group(w, g, group_traces_find(&w->traces, g->id), s);
 }
 
+/* Note the guards of the disks that run on `n`, before a step takes it down. */
+static void note_disks_of(struct whatif *w, const struct node *n)
+{
+    const struct cluster *c = w->view.cluster;
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &w->disk_guards);
+    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;) {
+        for (unsigned i = 0; g->owner == n->id && i < g->resource_count; i++) {
+            const struct resource *r = g->resources[i];
+
+            if (r->state == RESOURCE_OFFLINE || w->disk_guard_count == DISK_GUARDS_MAX ||
+                !disk_verdict_applies(r))
+                continue;
+            view_disk_guard(c, NULL, r, n, &m.sink);
+            w->disk_guard_count++;
+        }
+    }
+}
+
+static void note_disks(struct whatif *w)
+{
+    unsigned position = 0;
+
+    for (const struct node *n = NULL; (n = cluster_next_node(w->view.cluster, n)) != NULL;)
+        if (w->quorum && (w->down >> position++ & 1) != 0)
+            note_disks_of(w, n);
+}
+
 static void write_answer(struct whatif *w, const struct rehearsal_result *result,
                          const struct reply *replies, unsigned count, uint64_t index,
                          uint64_t began_ms)
@@ -157,7 +188,7 @@ static void write_answer(struct whatif *w, const struct rehearsal_result *result
     struct msgpack_sink m;
 
     msgpack_sink_init(&m, &w->answer);
-    sink_map(&m.sink, 12);
+    sink_map(&m.sink, 13);
     sink_kv_uint(&m.sink, "index", index);
     sink_kv_uint(&m.sink, "began_ms", began_ms);
     sink_kv_uint(&m.sink, "horizon_ms", w->horizon_ms);
@@ -172,6 +203,9 @@ static void write_answer(struct whatif *w, const struct rehearsal_result *result
     sink_kv_bool(&m.sink, "outdated", w->outdated);
     write_replies(w, replies, count, &m.sink);
     write_groups(w, &m.sink);
+    sink_kv_array(&m.sink, "disk_guards", w->disk_guard_count);
+    if (w->disk_guard_count > 0)
+        bytes_append(&w->answer, w->disk_guards.data, w->disk_guards.len);
     sink_kv_uint(&m.sink, "dropped", w->dropped);
     sink_kv_array(&m.sink, "changes", w->change_count);
     bytes_append(&w->answer, w->changes.data, w->changes.len);
@@ -292,6 +326,7 @@ void whatif_play(uv_work_t *work)
         uint64_t index = cluster_index(copy), began_ms = cluster_now_ms(copy);
 
         w->view.cluster = copy;
+        note_disks(w);
         msgpack_sink_init(&w->to, &w->changes);
         struct rehearsal_result result = script_play(w, copy, &script);
         write_answer(w, &result, script.replies, script.list->len, index, began_ms);

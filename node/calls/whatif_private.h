@@ -41,6 +41,8 @@ struct whatif {
     char fault[READ_FAILURE_BYTES];
     /* Used only in the other thread. */
     struct view view;
+    struct bytes disk_guards; /* Encoded, of the disks on the nodes that the steps take down. */
+    uint32_t disk_guard_count;
     struct group_traces traces;
     const struct command *first_command;
     struct arena fault_arena; /* Has the latest answer of on_start(). */

@@ -55,6 +55,8 @@ static const struct attention_kind_info kinds[ATTENTION_KIND_COUNT] = {
     KIND(GROUP_ENDING, "group-ending", NOTICE, GROUP),
     KIND(GROUP_QUEUED, "group-queued", NOTICE, GROUP),
     KIND(FAILOVERS_USED_UP, "failovers-used-up", NOTICE, GROUP),
+    KIND(FAILOVER_WAITS, "failover-waits", NOTICE, RESOURCE),
+    KIND(DISK_UNTESTED, "disk-untested", NOTICE, RESOURCE),
     KIND(MAINTENANCE, "maintenance", NOTICE, RESOURCE),
     KIND(EXPOSED, "exposed", NOTICE, NODE),
     KIND(OPEN, "open", NOTICE, CLUSTER),

@@ -56,6 +56,8 @@ enum attention_kind {
     ATTENTION_GROUP_ENDING,
     ATTENTION_GROUP_QUEUED,
     ATTENTION_FAILOVERS_USED_UP,
+    ATTENTION_FAILOVER_WAITS,
+    ATTENTION_DISK_UNTESTED,
     ATTENTION_MAINTENANCE,
     ATTENTION_EXPOSED,
     ATTENTION_OPEN,
@@ -100,7 +102,7 @@ struct attention_facts {
      * this node has not read its data yet. */
     const struct member_facts *members;
     unsigned member_count;
-    const struct lacks *lacks; /* The results of the standby checks; NULL: none. */
+    const struct lacks *lacks, *predictions; /* The results of the standby checks; NULL: none. */
 };
 
 /* ------------------------------------------------------------------ items */

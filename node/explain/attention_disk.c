@@ -1,104 +1,110 @@
-/* File systems that two nodes could write to at once.
- *
- * A lease expires a mount only if its node gets a processor in time. A paused machine writes first,
- * and learns of its lost lease later. Its watchdog stands still with it, and the cluster does not
- * know which nodes are virtual machines. So only FencingRequired counts as a guard. */
-#include "groupmgr/claim.h"
+/* Shared storage that two nodes could write to at once, or whose group would not fail over without
+ * a person. node/views/disk_verdict.h decides that, and words the remedies. */
 #include "node/explain/attention_private.h"
-#include "resources/schema/filesystem_kinds.h"
+#include "node/types/disk_settings.h"
+#include "node/views/disk_verdict.h"
 
-/* The types that mount a file system, with the names of their properties. */
-static const struct mounter {
-    const char *type, *kind, *options;
-    const char *device; /* Required for a mount. Agents may get theirs by Environment. */
-} mounters[] = {
-    {"File System", "Type", "Options", "Device"},
-    {"ocf:heartbeat:Filesystem", "fstype", "options", NULL},
-    {"ocf:heartbeat:ZFS", "", "", NULL},
+/* Each matter has one item, which names all its resources, and explains the first. */
+enum matter { NO_GUARD, PAUSED_WATCHDOG, WAITS, UNTESTED, MATTER_COUNT };
+
+struct affected {
+    struct attention_names resources, nodes; /* `nodes`: of the first resource. */
+    struct disk_verdict first;
+    const struct resource *last;
 };
 
-typedef const char *text_fn(const struct resource *r, const char *name);
-
-static const char *text_in_force(const struct resource *r, const char *name)
+static enum matter matter_of(const struct disk_verdict *d)
 {
-    for (unsigned i = 0; i < r->in_force_count; i++)
-        if (name_equal(r->in_force[i].name, name) && r->in_force[i].type == PROPERTY_SZ)
-            return r->in_force[i].text;
-    return resource_private_text(r, name);
+    if (d->loss == LOSS_UNGUARDED)
+        return d->guard == DISK_GUARD_WATCHDOG ? PAUSED_WATCHDOG : NO_GUARD;
+    /* The items no-fence-device and group-unfenced report the other waits. */
+    if (d->loss == LOSS_WAITS && d->guard == DISK_GUARD_WAIT && !d->required &&
+        d->node->state != NODE_DOWN && d->resource->group->fencing_resource == 0)
+        return WAITS;
+    return d->untested ? UNTESTED : MATTER_COUNT;
 }
 
-static bool mounts_writable(const struct resource *r, const struct mounter *m, text_fn *text)
+static void affected_add(struct affected *all, const struct disk_verdict *d)
 {
-    return (m->device == NULL || text(r, m->device)[0] != '\0') &&
-           mount_needs_guard(text(r, m->kind), text(r, m->options));
+    if (all->last == NULL)
+        all->first = *d;
+    if (all->last != d->resource)
+        attention_names_add(&all->resources, d->resource->name);
+    if (all->first.resource == d->resource)
+        attention_names_add(&all->nodes, d->node->name);
+    all->last = d->resource;
 }
 
-/* Return whether `r` writes to storage that other nodes may reach, now or from its next start. */
-static bool writes_to_disk(const struct resource *r)
+static void examine_group(const struct finder *f, const struct group *g, struct affected *matters)
 {
-    for (size_t i = 0; i < sizeof mounters / sizeof mounters[0]; i++)
-        if (strcmp(r->type, mounters[i].type) == 0)
-            return mounts_writable(r, &mounters[i], resource_private_text) ||
-                   mounts_writable(r, &mounters[i], text_in_force);
-    return false;
-}
+    struct disk_hosts hosts;
+    bool has_hosts = false;
 
-static bool may_own(const struct group *g, const struct node *n)
-{
-    for (unsigned i = 0; i < g->resource_count; i++)
-        if (!resource_possible_on(g->resources[i], n->id))
-            return false;
-    return !n->witness;
-}
-
-/* Return whether `g` could leave a lost node that is not known to be off. */
-static bool fails_over_unfenced(const struct cluster *c, const struct group *g)
-{
-    unsigned hosts = 0;
-    bool unfenced = false;
-
-    for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;) {
-        if (n->id != g->owner && !may_own(g, n))
+    for (unsigned i = 0; i < g->resource_count; i++) {
+        if (!disk_verdict_applies(g->resources[i]))
             continue;
-        unfenced |= n->fencing_required == 0;
-        if (++hosts > 1 && unfenced)
-            return true;
+        if (!has_hosts)
+            disk_hosts_find(f->facts->cluster, f->facts->predictions, g, &hosts);
+        has_hosts = true;
+        for (unsigned k = 0; k < hosts.count; k++) {
+            const struct disk_verdict d = disk_verdict_on(&hosts, g->resources[i], k);
+
+            if (matter_of(&d) != MATTER_COUNT)
+                affected_add(&matters[matter_of(&d)], &d);
+        }
     }
-    return false;
 }
 
-static void add_unguarded(const struct cluster *c, const struct group *g,
-                          struct attention_names *names)
+static const char *text_of(const struct finder *f, enum matter matter, const struct affected *all,
+                           const struct disk_words *w)
 {
-    unsigned i = 0;
+    const char *names = attention_names_text(f, &all->resources);
+    const char *s = plural_s(all->resources.count);
 
-    while (i < g->resource_count && !writes_to_disk(g->resources[i]))
-        i++;
-    if (i == g->resource_count || !fails_over_unfenced(c, g))
-        return;
-    for (; i < g->resource_count; i++)
-        if (writes_to_disk(g->resources[i]))
-            attention_names_add(names, g->resources[i]->name);
+    if (matter == NO_GUARD)
+        return arena_printf(
+            f->a,
+            "%s%s %s can fail over without fencing: a node that was frozen or "
+            "paused would write at the same time as the new owner, and destroy data",
+            disk_type_mounts(all->first.resource->type) ? "file system" : "resource", s, names);
+    if (matter == UNTESTED)
+        return arena_printf(f->a,
+                            "the reservation of resource%s %s has not been tested, and does not "
+                            "separate virtual machines that share their host's initiator",
+                            s, names);
+    return arena_printf(
+        f->a, "resource%s %s %s the guard %s%s: %s", s, names,
+        all->resources.count == 1 ? "has" : "have", disk_guard_name(all->first.guard),
+        w->reason != NULL ? arena_printf(f->a, " (%s)", w->reason) : "", w->consequence);
+}
+
+static void add_item(const struct finder *f, enum matter matter, const struct affected *all)
+{
+    static const enum attention_kind kinds[] = {[NO_GUARD] = ATTENTION_DISK_UNGUARDED,
+                                                [PAUSED_WATCHDOG] = ATTENTION_DISK_UNGUARDED,
+                                                [WAITS] = ATTENTION_FAILOVER_WAITS,
+                                                [UNTESTED] = ATTENTION_DISK_UNTESTED};
+    const char *nodes = attention_names_text(f, &all->nodes);
+
+    if (all->nodes.count > 1)
+        nodes = arena_printf(f->a, "its owner (any of %s)", nodes);
+    else if (all->first.predicted)
+        nodes = arena_printf(f->a, "%s takes it over and", nodes);
+    const struct disk_words w = disk_verdict_words(f->facts->cluster, &all->first, nodes, f->a);
+    struct attention_item *item =
+        attention_add(f, kinds[matter], matter == PAUSED_WATCHDOG ? "watchdog" : NULL);
+    item->names = all->resources;
+    item->text = text_of(f, matter, all, &w);
+    item->advice = w.remedy;
 }
 
 void attention_of_disks(const struct finder *f)
 {
-    const struct cluster *c = f->facts->cluster;
-    struct attention_names names = {0};
+    struct affected matters[MATTER_COUNT] = {0};
 
-    if (cluster_settings(c)->fencing_required != 0)
-        return;
-    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
-        add_unguarded(c, g, &names);
-    if (names.count == 0)
-        return;
-    struct attention_item *item = attention_add(f, ATTENTION_DISK_UNGUARDED, NULL);
-    item->names = names;
-    item->text =
-        arena_printf(f->a,
-                     "file system%s %s can fail over without fencing: a node that was frozen or "
-                     "paused would write at the same time as the new owner, and destroy data",
-                     plural_s(names.count), attention_names_text(f, &names));
-    item->advice = "`holdfast cluster set FencingRequired=on`; the groups of a lost node then wait "
-                   "until it is fenced, is back, or you confirm that it is off";
+    for (const struct group *g = NULL; (g = cluster_next_group(f->facts->cluster, g)) != NULL;)
+        examine_group(f, g, matters);
+    for (enum matter matter = 0; matter < MATTER_COUNT; matter++)
+        if (matters[matter].last != NULL)
+            add_item(f, matter, &matters[matter]);
 }

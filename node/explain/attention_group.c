@@ -3,6 +3,7 @@
 #include "base/format/shell_quote.h"
 #include "node/explain/attention_private.h"
 #include "node/views/badge.h"
+#include "node/views/disk_verdict.h"
 #include "node/views/parts.h"
 
 static const char *owner_name(const struct finder *f, const struct fold *fold)
@@ -54,7 +55,7 @@ static bool is_ending(const struct finder *f, struct finding *found)
     (void)f;
     found->since_ms = g->ending_since_ms;
     found->until_ms = g->ending_since_ms + g->ending_ms;
-    return g->ending_ms != 0;
+    return g->ending_ms != 0 && g->fencing_resource == 0;
 }
 
 static void describe_ending(const struct finder *f, const struct fold *fold,
@@ -77,7 +78,7 @@ static bool is_unfenced(const struct finder *f, struct finding *found)
 {
     const struct group *g = found->group;
 
-    if (g->ending_ms != 0 || !may_still_run(f, g))
+    if ((g->ending_ms != 0 && g->fencing_resource == 0) || !may_still_run(f, g))
         return false;
     found->since_ms = cluster_node(f->facts->cluster, g->owner)->since_ms;
     return true;
@@ -95,7 +96,15 @@ static void describe_unfenced(const struct finder *f, const struct fold *fold,
                               fold_is_one(fold) ? "starts" : "start");
     if (owner->fencing.state == FENCING_UNDER_WAY)
         item->does = arena_printf(f->a, "fences node %s", owner->name);
+    const char *cause = disk_wait_cause(f->facts->cluster, fold->oldest.group, f->a);
+    if (cause != NULL)
+        item->text = arena_printf(f->a, "%s, because %s", item->text, cause);
     item->advice = fold_ask_why(f, fold);
+    if (cause != NULL && item->does == NULL)
+        item->advice = arena_printf(f->a,
+                                    "start %s again, or make sure that it is powered off and run "
+                                    "`holdfast fence confirm %s`; see %s",
+                                    owner->name, shell_operand(owner->name).text, item->advice);
 }
 
 const struct group_rule attention_unfenced_rule = {ATTENTION_GROUP_UNFENCED, BY_OWNER, false,

@@ -339,11 +339,17 @@ static void find_fencing(const struct finder *f, const struct member_facts *m, c
     bool fenceable = n->fence_levels.len > 0;
     struct attention_item *item;
 
-    if (failed && node_awaits_fencing(c, n) && badge_owns_groups(c, n)) {
-        item = add(f, ATTENTION_FENCING_BLOCKS, m,
-                   " could not be fenced, and its groups wait for that");
+    /* Without a device or FencingRequired nothing has failed, and group-unfenced says all. */
+    if (failed && (required || fenceable) && node_awaits_fencing(c, n) && badge_owns_groups(c, n)) {
+        item =
+            add(f, ATTENTION_FENCING_BLOCKS, m,
+                required ? " could not be fenced, and its groups wait for that"
+                         : " could not be fenced, and groups with the disk guard wait need that");
         item->detail = with_words_of_devices(
-            f, n, "The node's groups cannot fail over until it is confirmed off");
+            f, n,
+            required ? "The node's groups cannot fail over until it is confirmed off"
+                     : "Groups with the disk guard wait cannot fail over until the node is "
+                       "confirmed off");
         item->since_ms = n->since_ms;
         item->advice =
             arena_printf(f->a, "make sure that the node is off, then `holdfast fence confirm %s`",

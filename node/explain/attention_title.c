@@ -54,6 +54,8 @@ static const struct {
     [ATTENTION_GROUP_ENDING] = {"@ waits for a lost node", "@ wait for a lost node"},
     [ATTENTION_GROUP_QUEUED] = {"@ has a queued operation", "@ have queued operations"},
     [ATTENTION_FAILOVERS_USED_UP] = {"@ has no failover left", "@ have no failover left"},
+    [ATTENTION_FAILOVER_WAITS] = {"@ would not fail over automatically", NULL},
+    [ATTENTION_DISK_UNTESTED] = {"The reservation of @ is untested", NULL},
     [ATTENTION_MAINTENANCE] = {"@ is in maintenance", "@ are in maintenance"},
     [ATTENTION_EXPOSED] = {"Services on @ could run twice", NULL},
     [ATTENTION_OPEN] = {"The cluster has no authentication", NULL},

@@ -120,7 +120,7 @@ static void note_waits(const struct cluster *c, const struct suspects *all)
     for (struct suspect *s = all->all; s < all->all + all->count; s++) {
         const struct group *g = s->on_node ? cluster_group(c, s->id) : NULL;
 
-        if (g == NULL)
+        if (g == NULL || group_awaits_fencing(g))
             continue;
         if (group_awaits_owner(c, g)) {
             s->wait = CAUSE_ISOLATED;
@@ -183,6 +183,16 @@ static void judge(const struct cluster *c, const struct suspect *s, struct arena
     }
 }
 
+static void note_held(const struct cluster *c, const struct node *n, struct arena *a,
+                      struct fated *held)
+{
+    if (n->fencing_required != 0 || cluster_settings(c)->fencing_required != 0)
+        return;
+    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
+        if (g->owner == n->id && group_awaits_fencing(g))
+            add_fate(held, a, (struct fated_group){.name = g->name});
+}
+
 void forecast_make(struct cluster *copy, const struct lacks *lacks, uint32_t id, struct arena *a,
                    struct forecast *ret)
 {
@@ -201,6 +211,9 @@ void forecast_make(struct cluster *copy, const struct lacks *lacks, uint32_t id,
     rehearse(copy, &how, &cmd, 1, &reply);
     if (node_awaits_fencing(copy, n)) {
         ret->fencing = n->fencing.state == FENCING_FAILED ? FORECAST_BY_HAND : FORECAST_BY_DEVICE;
+        note_held(copy, n, a, &ret->held);
+        if (ret->held.count > 0) /* The other groups do not wait for the confirmation. */
+            note_waits(copy, &suspects);
         cmd = (struct command){.kind = COMMAND_FENCE_CONFIRM, .name = n->name};
         rehearse(copy, &how, &cmd, 1, &reply);
     }

@@ -35,16 +35,17 @@ struct fated {
     unsigned count;                               /* All groups, named or not. */
 };
 
-/* The step needed before any group of the node goes on. The fates are those after it. */
+/* The step needed before the groups of the node go on. The fates are those after it. */
 enum forecast_fencing {
     FORECAST_UNFENCED,
     FORECAST_BY_DEVICE, /* Fence devices switch the node off. */
-    FORECAST_BY_HAND,   /* FencingRequired without a device: an operator confirms that it is off. */
+    FORECAST_BY_HAND,   /* There is no device: an operator confirms that it is off. */
 };
 
 struct forecast {
     uint32_t node;
     enum forecast_fencing fencing;
+    struct fated held; /* If any: only these groups need that step, because of their disks. */
     struct fated fates[FATE_COUNT];
 };
 

@@ -141,6 +141,13 @@ static const char *moves_clause(struct arena *a, const struct fated *f)
     return text;
 }
 
+static const char *held_clause(struct arena *a, const struct forecast *f)
+{
+    return arena_printf(a, "%s until %s", clause(a, &f->held, "waits", "wait"),
+                        f->fencing == FORECAST_BY_HAND ? "you confirm that the node is off"
+                                                       : "the node is fenced");
+}
+
 /* Get what follows "If it fails now:", the worst first. */
 static const char *forecast_text(struct arena *a, const struct forecast *f)
 {
@@ -150,9 +157,11 @@ static const char *forecast_text(struct arena *a, const struct forecast *f)
         [FORECAST_BY_HAND] = "nothing moves until you confirm that it is off; then ",
     };
     const struct fated *fates = f->fates;
-    const char *clauses[FATE_COUNT], *text = before[f->fencing];
+    const char *clauses[FATE_COUNT + 1], *text = f->held.count > 0 ? "" : before[f->fencing];
     unsigned count = 0;
 
+    if (f->held.count > 0)
+        clauses[count++] = held_clause(a, f);
     if (fates[FATE_FAILS].count > 0)
         clauses[count++] = fails_clause(a, f);
     if (fates[FATE_STRANDED].count > 0)
@@ -212,6 +221,9 @@ static const char *summary(struct risks *all, enum danger worst)
         effect = count == 1 ? fails_clause(a, f) : "some groups cannot start again";
     else if (worst == DANGER_STRANDS)
         effect = count == 1 ? stranded_clause(a, f) : "some groups have nowhere to go";
+    else if (worst == DANGER_BY_HAND && f->held.count > 0)
+        effect =
+            count == 1 ? held_clause(a, f) : "some groups wait until you confirm that it is off";
     else if (worst == DANGER_BY_HAND)
         effect = "its groups wait until you confirm that it is off";
     else if (worst == DANGER_PREEMPTS)

@@ -13,14 +13,15 @@ static uint64_t digest_of(const struct lack *lack)
     return (mixed ^ (mixed >> 32)) * odd;
 }
 
-void lacks_add(struct lacks *l, uint32_t node, uint64_t resource, const char *text)
+struct lack *lacks_add(struct lacks *l, uint32_t node, uint64_t resource, const char *text)
 {
     if (l->count == l->room) {
         l->room = 2 * l->room + 8;
         l->items = xrealloc(l->items, l->room * sizeof *l->items);
     }
-    l->items[l->count] = (struct lack){node, resource, xstrdup(text)};
-    l->digest += digest_of(&l->items[l->count++]);
+    l->items[l->count] = (struct lack){.node = node, .resource = resource, .text = xstrdup(text)};
+    l->digest += digest_of(&l->items[l->count]);
+    return &l->items[l->count++];
 }
 
 void lacks_add_all(struct lacks *l, const struct lacks *from)
@@ -59,12 +60,19 @@ void lacks_drop_node(struct lacks *l, uint32_t node)
     l->count = kept;
 }
 
+const struct lack *lacks_get(const struct lacks *l, uint32_t node, uint64_t resource)
+{
+    const struct lack key = {.node = node, .resource = resource};
+
+    if (l == NULL || l->count == 0)
+        return NULL;
+    return bsearch(&key, l->items, l->count, sizeof key, compare_lacks);
+}
+
 const char *lacks_find(const struct lacks *l, uint32_t node, uint64_t resource)
 {
-    const struct lack key = {node, resource, NULL}, *found = NULL;
+    const struct lack *found = lacks_get(l, node, resource);
 
-    if (l->count > 0)
-        found = bsearch(&key, l->items, l->count, sizeof key, compare_lacks);
     return found != NULL ? found->text : NULL;
 }
 

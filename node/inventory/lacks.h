@@ -4,10 +4,21 @@
 
 #include <stdint.h>
 
+#include "base/disk_guard.h"
+
+/* The guard that a start would get. A list of predictions has the driver's reason as `text` or,
+ * with DISK_GUARD_UNKNOWN, what the node lacks. */
+struct guard_prediction {
+    enum disk_fencing setting; /* The prediction holds only for this DiskFencing. */
+    enum disk_guard guard;
+    uint32_t flags;
+};
+
 struct lack {
     uint32_t node;
     uint64_t resource;
     char *text; /* Owned: "interface eth1 has no carrier". */
+    struct guard_prediction prediction;
 };
 
 /* A zeroed struct is an empty list. */
@@ -18,12 +29,14 @@ struct lacks {
 };
 
 /* Add a copy of `text`. Call lacks_sort() after the last addition. */
-void lacks_add(struct lacks *l, uint32_t node, uint64_t resource, const char *text);
+struct lack *lacks_add(struct lacks *l, uint32_t node, uint64_t resource, const char *text);
 void lacks_add_all(struct lacks *l, const struct lacks *from); /* `from` may be NULL. */
 void lacks_sort(struct lacks *l);                              /* By node, then by resource. */
 void lacks_drop_node(struct lacks *l, uint32_t node);
 /* Get what `node` lacks for `resource`; NULL: nothing is known. */
 const char *lacks_find(const struct lacks *l, uint32_t node, uint64_t resource);
+/* Like lacks_find(), for the whole item. `l` may be NULL. */
+const struct lack *lacks_get(const struct lacks *l, uint32_t node, uint64_t resource);
 void lacks_release(struct lacks *l);
 
 struct cluster;

@@ -12,6 +12,7 @@
 #include "node/inventory/standby_private.h"
 #include "node/relay/relay.h"
 #include "node/replica/replica.h"
+#include "node/types/disk_settings.h"
 
 enum {
     TICK_MS = 1000,
@@ -39,6 +40,10 @@ struct subject {
     unsigned recalls;    /* Reports that may move the group, since it was last Online. */
     char *lack;          /* NULL: none. */
     struct standby_check *check; /* NULL: none runs. */
+    bool needed;                 /* false: it is checked only for its prediction. */
+    struct disk_order disk;      /* The terms of its last check. */
+    struct guard_prediction prediction;
+    char *reason; /* Of `prediction`; NULL: there is no prediction. */
     UT_hash_handle hh;
 };
 
@@ -112,7 +117,18 @@ static void note_result(struct subject *j, const struct resource *r, const char 
             r->name);
 }
 
-static void on_checked(const char *lack, void *data)
+static void note_prediction(struct subject *j, const struct disk_report *disk)
+{
+    const struct guard_prediction next = {j->disk.fencing, disk->guard, disk->flags};
+
+    j->standby->changed |= j->reason == NULL || strcmp(j->reason, disk->why) != 0 ||
+                           memcmp(&j->prediction, &next, sizeof next) != 0;
+    j->prediction = next;
+    free(j->reason);
+    j->reason = xstrdup(disk->why);
+}
+
+static void on_checked(const char *lack, const struct disk_report *disk, void *data)
 {
     struct subject *j = data;
     struct standby *s = j->standby;
@@ -122,7 +138,11 @@ static void on_checked(const char *lack, void *data)
     if (s->closing || lack == NULL)
         return;
     const struct resource *r = cluster_resource(replica_cluster(s->config.replica), j->id);
-    if (r != NULL && !runs_here(s, r))
+    if (r == NULL || runs_here(s, r))
+        return;
+    if (j->disk.fencing != DISK_FENCING_NONE)
+        note_prediction(j, disk);
+    if (j->needed)
         note_result(j, r, lack);
 }
 
@@ -135,6 +155,13 @@ static void publish(struct standby *s)
         if (j->lack != NULL && count++ < LACKS_PER_NODE_MAX)
             lacks_add(&s->lacks, s->config.self, j->id, j->lack);
     lacks_sort(&s->lacks);
+    count = 0;
+    lacks_drop_node(&s->predictions, s->config.self);
+    for (const struct subject *j = s->subjects; j != NULL; j = j->hh.next)
+        if (j->reason != NULL && count++ < PREDICTIONS_PER_NODE_MAX)
+            lacks_add(&s->predictions, s->config.self, j->id, j->reason)->prediction =
+                j->prediction;
+    lacks_sort(&s->predictions);
 }
 
 /* ------------------------------------------------------------------- subjects */
@@ -162,10 +189,11 @@ static void end_pass(struct standby *s)
     {
         if (j->pass == s->pass || j->check != NULL)
             continue;
-        s->changed |= j->lack != NULL;
+        s->changed |= j->lack != NULL || j->reason != NULL;
         /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): it does not follow uthash's links. */
         HASH_DEL(s->subjects, j);
         free(j->lack);
+        free(j->reason);
         free(j);
     }
     s->pass++;
@@ -179,6 +207,26 @@ static bool may_have_to_start(const struct standby *s, const struct resource *r)
            !(r->state == RESOURCE_ONLINE && runs_here(s, r));
 }
 
+/* A disk remains a subject while it is offline or runs here, so that its guard is always known. */
+static void follow_disk(struct subject *j, const struct resource *r)
+{
+    struct standby *s = j->standby;
+    bool needed = may_have_to_start(s, r);
+
+    if (needed != j->needed || runs_here(s, r) || resource_must_reserve(r) != j->disk.must_reserve)
+        j->checked_ms = 0;
+    if (!needed && j->lack != NULL) {
+        free(j->lack);
+        j->lack = NULL;
+        s->changed = true;
+    }
+    if (r->state == RESOURCE_ONLINE && runs_here(s, r) && r->disk.guard != DISK_GUARD_UNKNOWN) {
+        j->disk.fencing = r->disk.fencing;
+        note_prediction(j, &(struct disk_report){r->disk.guard, r->disk.flags,
+                                                 r->disk.reason != NULL ? r->disk.reason : ""});
+    }
+}
+
 /* Put `r` into its lane of `chosen`, if it is due and has waited longest. */
 static void visit(struct standby *s, const struct resource *r, struct subject *chosen[LANE_COUNT])
 {
@@ -188,6 +236,9 @@ static void visit(struct standby *s, const struct resource *r, struct subject *c
     uint64_t pause_ms = j->lack == NULL ? ROUTINE_MS : has_failed ? FAILED_MS : LACKING_MS;
 
     j->pass = s->pass;
+    if (resource_has_disk(r))
+        follow_disk(j, r);
+    j->needed = may_have_to_start(s, r);
     if (r->state == RESOURCE_ONLINE)
         j->recalls = 0;
     if (j->settings != r->group->changed_index || (has_failed && j->failure != r->operation))
@@ -209,7 +260,8 @@ static void visit_group(struct standby *s, const struct group *g,
         if (!resource_possible_on(g->resources[i], s->config.self))
             return;
     for (unsigned i = 0; i < g->resource_count; i++)
-        if (may_have_to_start(s, g->resources[i]))
+        if (may_have_to_start(s, g->resources[i]) ||
+            disk_needs_prediction(replica_cluster(s->config.replica), g->resources[i]))
             visit(s, g->resources[i], chosen);
 }
 
@@ -219,10 +271,12 @@ static void check(struct subject *j, const struct cluster *c)
     const struct resource *r = cluster_resource(c, j->id);
 
     j->checked_ms = uv_now(s->config.loop);
+    j->disk = disk_next_order(c, r);
     if (!node_has_type_of(cluster_node(c, s->config.self), r)) {
         char *lack = xasprintf("the resource type %s is not installed", r->type);
 
-        note_result(j, r, lack);
+        if (j->needed)
+            note_result(j, r, lack);
         free(lack);
         return;
     }
@@ -265,6 +319,33 @@ static void on_tick(uv_timer_t *timer)
     s->changed = false;
 }
 
+/* ---------------------------------------------------------- checks on request */
+
+static void on_requested(const char *lack, const struct disk_report *disk, void *data)
+{
+    struct requested *q = data;
+
+    (void)lack;
+    q->check = NULL;
+    q->done(&(struct guard_prediction){.guard = disk->guard, .flags = disk->flags}, disk->why,
+            q->data);
+}
+
+void standby_predict(struct standby *s, const struct value *question, standby_predicted done,
+                     void *data)
+{
+    for (unsigned i = 0; s != NULL && !s->closing && question != NULL && i < REQUESTS_MAX; i++) {
+        struct requested *q = &s->requested[i];
+
+        if (q->check == NULL) {
+            *q = (struct requested){standby_check_ask(&s->config, question, on_requested, q), done,
+                                    data};
+            return;
+        }
+    }
+    done(&(struct guard_prediction){0}, "", data);
+}
+
 /* -------------------------------------------------------- opening and closing */
 
 struct standby *standby_open(const struct standby_config *config)
@@ -285,6 +366,9 @@ void standby_close(struct standby *s)
     for (const struct subject *j = s->subjects; j != NULL; j = j->hh.next)
         if (j->check != NULL)
             standby_check_kill(j->check);
+    for (unsigned i = 0; i < REQUESTS_MAX; i++)
+        if (s->requested[i].check != NULL)
+            standby_check_kill(s->requested[i].check);
 }
 
 void standby_free(struct standby *s)
@@ -292,5 +376,6 @@ void standby_free(struct standby *s)
     s->pass++;
     end_pass(s);
     lacks_release(&s->lacks);
+    lacks_release(&s->predictions);
     free(s);
 }

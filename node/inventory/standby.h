@@ -2,7 +2,8 @@
  * results of all nodes. Each check is a short read-only process: could_start() of
  * resources/driver/driver.h.
  *
- *   peer.lacks  {lacks: [{resource, text}]}   notification to each other node; replaces the last
+ *   peer.lacks  {lacks: [{resource, text}], guards: [{resource, setting, guard, flags, text}]}
+ *               notification to each other node; replaces the last
  *
  * A check can be wrong, so no placement depends on it, and the results are not in the state. They
  * serve cluster.attention and cluster.risk. Only the end of a lack is replicated
@@ -16,6 +17,7 @@
 #include "base/value.h"
 #include "node/inventory/lacks.h"
 
+struct resource;
 struct standby;
 
 /* Everything is borrowed. */
@@ -35,7 +37,22 @@ void standby_free(struct standby *s); /* Once the loop has run. */
 /* Get what the nodes lack; an empty list if `s` is NULL. It may name nodes and resources that are
  * gone. Borrowed until the next loop iteration. */
 const struct lacks *standby_lacks(const struct standby *s);
+/* Like standby_lacks(), for the guards that disks would get; NULL if `s` is NULL. */
+const struct lacks *standby_predictions(const struct standby *s);
 /* Node `id` has sent peer.lacks. `s` may be NULL. */
 void standby_on_lacks(struct standby *s, uint32_t id, const struct value *params);
+
+/* Write the part of the question about `r` that is the same for all nodes. `r` may be a draft. */
+void standby_write_question(const struct cluster *c, const struct resource *r, struct sink *s);
+/* Check `question` now. `done` is called once: at once if too many such checks are running. Its
+ * arguments are as in a list of predictions, but without the setting. */
+typedef void (*standby_predicted)(const struct guard_prediction *guard, const char *text,
+                                  void *data);
+void standby_predict(struct standby *s, const struct value *question, standby_predicted done,
+                     void *data);
+void standby_write_prediction(uint64_t resource, const struct guard_prediction *guard,
+                              const char *text, struct sink *s);
+/* `item` may be anything, or NULL. *ret_text borrows from it. */
+struct guard_prediction standby_read_prediction(const struct value *item, const char **ret_text);
 
 #endif

@@ -16,19 +16,22 @@
 #include "node/executor/stop_timeouts.h"
 #include "node/inventory/standby_private.h"
 #include "node/replica/replica.h"
+#include "node/types/disk_settings.h"
 #include "node/types/redact.h"
+#include "resources/driver/standby_question.h"
 #include "resources/handler/driven.h"
 #include "resources/handler/driver_program.h"
 #include "resources/os/foreign_text.h"
 #include "resources/os/subprocess.h"
+#include "resources/schema/disk_order.h"
 #include "resources/schema/types.h"
 
-enum { PROVIDERS_SEEN_MAX = 200, SECRET_FILES_MAX = 64 };
+enum { PROVIDERS_SEEN_MAX = 200, SECRET_FILES_MAX = 64, OUTPUT_BYTES_MAX = 2048 };
 
 struct standby_check {
     struct subprocess *errand;
     struct bytes question;
-    char lack[LACK_BYTES_MAX + 1];
+    char output[OUTPUT_BYTES_MAX + 1];
     size_t len;
     standby_check_done done;
     void *data;
@@ -148,20 +151,35 @@ static void write_properties(const struct cluster *c, const struct resource *r, 
         sink_str(s, files.paths[i]);
 }
 
-static void write_question(const struct standby_config *config, const struct resource *r,
-                           struct arena *a, struct sink *s)
+void standby_write_question(const struct cluster *c, const struct resource *r, struct sink *s)
 {
-    sink_map(s, 11);
+    const struct disk_order disk = disk_next_order(c, r);
+    struct arena a = {0};
+
+    sink_map(s, 10);
     sink_kv_str(s, "type", r->type);
-    sink_kv_str(s, "node", config->file->node);
     sink_kv_str(s, "group", r->group->name);
     sink_kv_str(s, "resource", r->name);
-    sink_kv_str(s, "dir", config->file->data_dir);
     sink_kv_uint(s, "id", r->id);
     sink_kv_bool(s, "has_maker", has_maker(r));
+    disk_order_write(&disk, s);
     write_mounts(r, s);
     write_disks(r, s);
-    write_properties(replica_cluster(config->replica), r, a, s);
+    write_properties(c, r, &a, s);
+    arena_release(&a);
+}
+
+static void write_for_node(const struct config *file, const struct value *question, struct sink *s)
+{
+    sink_map(s, 4 + question->len);
+    sink_kv_str(s, "node", file->node);
+    sink_kv_str(s, "dir", file->data_dir);
+    sink_kv_str(s, "self_fence", file->self_fence);
+    sink_kv_str(s, "watchdog", file->watchdog);
+    for (uint32_t i = 0; i < question->len; i++) {
+        sink_value(s, &question->pairs[i].key);
+        sink_value(s, &question->pairs[i].value);
+    }
 }
 
 /* ---------------------------------------------------------------- the program */
@@ -169,21 +187,35 @@ static void write_question(const struct standby_config *config, const struct res
 static void on_printed(bool is_error, const char *text, size_t len, void *data)
 {
     struct standby_check *k = data;
-    size_t taken = len < LACK_BYTES_MAX - k->len ? len : LACK_BYTES_MAX - k->len;
+    size_t taken = len < OUTPUT_BYTES_MAX - k->len ? len : OUTPUT_BYTES_MAX - k->len;
 
     if (is_error)
         return;
-    memcpy(k->lack + k->len, text, taken);
+    memcpy(k->output + k->len, text, taken);
     k->len += taken;
+}
+
+static void copy_line(char to[LACK_BYTES_MAX + 1], const char *from)
+{
+    size_t len = strcspn(from, "\n");
+
+    memcpy(to, from, len < LACK_BYTES_MAX ? len : LACK_BYTES_MAX);
+    foreign_text_sanitize(to, LACK_BYTES_MAX + 1);
 }
 
 static void on_done(int end, void *data)
 {
     struct standby_check *k = data;
+    char lack[LACK_BYTES_MAX + 1] = "", why[LACK_BYTES_MAX + 1] = "";
+    struct disk_report disk = {0};
 
-    k->lack[strcspn(k->lack, "\n")] = '\0';
-    foreign_text_sanitize(k->lack, sizeof k->lack);
-    k->done(end == 0 ? k->lack : NULL, k->data);
+    if (end == 0)
+        copy_line(lack, standby_parse_guard(k->output, &disk));
+    if (lack[0] != '\0')
+        disk.guard = DISK_GUARD_UNKNOWN;
+    copy_line(why, disk.guard != DISK_GUARD_UNKNOWN ? disk.why : lack);
+    disk.why = why;
+    k->done(end == 0 ? lack : NULL, &disk, k->data);
     bytes_release(&k->question);
     free(k);
 }
@@ -197,7 +229,30 @@ struct standby_check *standby_check_start(const struct standby_config *config,
                                           const struct resource *r, standby_check_done done,
                                           void *data)
 {
-    const struct type *t = type_find(r->type);
+    struct bytes encoded = BYTES_INIT;
+    const struct value *question;
+    struct arena a = {0};
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &encoded);
+    standby_write_question(replica_cluster(config->replica), r, &m.sink);
+    const struct value empty = {.type = VALUE_MAP}; /* Its check fails. */
+    if (msgpack_read(encoded.data, encoded.len, &a, &question) != 0)
+        question = &empty;
+    struct standby_check *k = standby_check_ask(config, question, done, data);
+    arena_release(&a);
+    bytes_release(&encoded);
+    return k;
+}
+
+struct standby_check *standby_check_ask(const struct standby_config *config,
+                                        const struct value *question, standby_check_done done,
+                                        void *data)
+{
+    const char *type = "";
+
+    value_get_str(question, "type", NAME_BYTES_MAX, &type);
+    const struct type *t = type_find(type);
     struct standby_check *k = xcalloc(1, sizeof *k);
     struct arena a = {0};
     struct msgpack_sink m;
@@ -213,7 +268,7 @@ struct standby_check *standby_check_start(const struct standby_config *config,
     k->done = done;
     k->data = data;
     msgpack_sink_init(&m, &k->question);
-    write_question(config, r, &a, &m.sink);
+    write_for_node(config->file, question, &m.sink);
     subprocess_start(config->loop, &plan, &k->errand);
     arena_release(&a);
     return k;

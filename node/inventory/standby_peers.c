@@ -15,14 +15,56 @@ const struct lacks *standby_lacks(const struct standby *s)
     return s != NULL ? &s->lacks : &none;
 }
 
-/* Returns the number of this node's lacks. */
+const struct lacks *standby_predictions(const struct standby *s)
+{
+    return s != NULL ? &s->predictions : NULL;
+}
+
+void standby_write_prediction(uint64_t resource, const struct guard_prediction *guard,
+                              const char *text, struct sink *s)
+{
+    sink_map(s, 5);
+    sink_kv_uint(s, "resource", resource);
+    sink_kv_uint(s, "setting", guard->setting);
+    sink_kv_uint(s, "guard", guard->guard);
+    sink_kv_uint(s, "flags", guard->flags);
+    sink_kv_str(s, "text", text);
+}
+
+struct guard_prediction standby_read_prediction(const struct value *item, const char **ret_text)
+{
+    uint64_t setting = value_number(item, "setting"), guard = value_number(item, "guard");
+
+    *ret_text = "";
+    if (setting >= DISK_FENCING_COUNT || guard >= DISK_GUARD_COUNT)
+        return (struct guard_prediction){0};
+    value_get_str(item, "text", LACK_BYTES_MAX, ret_text);
+    return (struct guard_prediction){(enum disk_fencing)setting, (enum disk_guard)guard,
+                                     (uint32_t)value_number(item, "flags")};
+}
+
+static unsigned write_own_predictions(const struct standby *s, struct sink *out)
+{
+    const struct lack *all = s->predictions.items;
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < s->predictions.count; i++)
+        count += all[i].node == s->config.self;
+    sink_kv_array(out, "guards", count);
+    for (unsigned i = 0; i < s->predictions.count; i++)
+        if (all[i].node == s->config.self)
+            standby_write_prediction(all[i].resource, &all[i].prediction, all[i].text, out);
+    return count;
+}
+
+/* Returns the number of this node's lacks and predictions. */
 static unsigned write_own(const struct standby *s, struct sink *out)
 {
     unsigned count = 0;
 
     for (unsigned i = 0; i < s->lacks.count; i++)
         count += s->lacks.items[i].node == s->config.self;
-    sink_map(out, 1);
+    sink_map(out, 2);
     sink_kv_array(out, "lacks", count);
     for (unsigned i = 0; i < s->lacks.count; i++) {
         if (s->lacks.items[i].node != s->config.self)
@@ -31,7 +73,7 @@ static unsigned write_own(const struct standby *s, struct sink *out)
         sink_kv_uint(out, "resource", s->lacks.items[i].resource);
         sink_kv_str(out, "text", s->lacks.items[i].text);
     }
-    return count;
+    return count + write_own_predictions(s, out);
 }
 
 static void notify_all(struct standby *s, uint64_t now_ms)
@@ -61,6 +103,7 @@ void standby_exchange(struct standby *s, bool changed)
         if (h->node == 0 || now_ms < h->at_ms + FORGET_MS)
             continue;
         lacks_drop_node(&s->lacks, h->node);
+        lacks_drop_node(&s->predictions, h->node);
         *h = (struct heard){0};
     }
 }
@@ -87,9 +130,18 @@ void standby_on_lacks(struct standby *s, uint32_t id, const struct value *params
         return;
     struct heard *h = entry_for(s, id);
     lacks_drop_node(&s->lacks, h->node);
+    lacks_drop_node(&s->predictions, h->node);
     *h = (struct heard){id, uv_now(s->config.loop)};
     for (uint32_t i = 0; i < list->len && i < LACKS_PER_NODE_MAX; i++)
         if (value_get_str(&list->items[i], "text", LACK_BYTES_MAX, &text))
             lacks_add(&s->lacks, id, value_number(&list->items[i], "resource"), text);
     lacks_sort(&s->lacks);
+    list = value_get_array(params, "guards");
+    for (uint32_t i = 0; list != NULL && i < list->len && i < PREDICTIONS_PER_NODE_MAX; i++) {
+        const struct guard_prediction guard = standby_read_prediction(&list->items[i], &text);
+
+        lacks_add(&s->predictions, id, value_number(&list->items[i], "resource"), text)
+            ->prediction = guard;
+    }
+    lacks_sort(&s->predictions);
 }

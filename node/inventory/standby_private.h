@@ -9,6 +9,8 @@
 enum {
     LACK_BYTES_MAX = 500,
     LACKS_PER_NODE_MAX = 100, /* A node publishes no more; the next show when these are fixed. */
+    PREDICTIONS_PER_NODE_MAX = 256,
+    REQUESTS_MAX = 8,
 };
 
 struct standby {
@@ -20,7 +22,12 @@ struct standby {
     uint64_t pass;
     unsigned running;
     bool changed; /* The subjects have other lacks than `lacks` says. */
-    struct lacks lacks;
+    struct lacks lacks, predictions;
+    struct requested {               /* Checks of standby_predict(). */
+        struct standby_check *check; /* NULL: this entry is free. */
+        standby_predicted done;
+        void *data;
+    } requested[REQUESTS_MAX];
     uint64_t send_at_ms; /* 0: this node has nothing to repeat. */
     struct heard {
         uint32_t node; /* 0: this entry is free. */
@@ -31,14 +38,19 @@ struct standby {
 /* standby_check.c */
 
 struct standby_check;
-/* `lack` is "" if the resource could start, and NULL if the check has failed. */
-typedef void (*standby_check_done)(const char *lack, void *data);
+/* `lack` is "" if the resource could start, and NULL if the check has failed. With a lack,
+ * `disk` has an unknown guard, and the lack as its reason. */
+typedef void (*standby_check_done)(const char *lack, const struct disk_report *disk, void *data);
 /* Return whether the type of `r` may lack anything on a node that has the type. */
 bool standby_check_applies(const struct resource *r);
 /* Start a check of `r`. `done` is called once, later. */
 struct standby_check *standby_check_start(const struct standby_config *config,
                                           const struct resource *r, standby_check_done done,
                                           void *data);
+/* Like standby_check_start(), for a map that standby_write_question() has written. */
+struct standby_check *standby_check_ask(const struct standby_config *config,
+                                        const struct value *question, standby_check_done done,
+                                        void *data);
 void standby_check_kill(struct standby_check *k);
 
 /* standby_peers.c */

@@ -1,5 +1,6 @@
 /* Groups and their operations, as the API shows them. */
 #include "groupmgr/double_run.h"
+#include "node/views/disk_verdict.h"
 #include "node/views/parts.h"
 
 #define COUNT(array) ((unsigned)(sizeof(array) / sizeof((array)[0])))
@@ -98,7 +99,7 @@ void view_operations(const struct view *v, struct sink *s)
 
 /* Number of extra pairs in the view of a single group. Lists leave them out, so that a list of
  * thousands of groups stays cheap. */
-enum { WHOLE_PAIRS = 22 };
+enum { WHOLE_PAIRS = 24 };
 
 static void view_placement(const struct view *v, const struct group *g, const char *key,
                            const struct placement *p, struct sink *s)
@@ -178,6 +179,7 @@ uint64_t view_cold_start_at_ms(const struct view *v, const struct group *g)
 static void view_whole(const struct view *v, const struct group *g, struct sink *s)
 {
     const struct resource *ending = cluster_resource(v->cluster, g->ending_resource);
+    struct arena a = {0};
 
     sink_kv_str(s, "cause", cause_name(g->why.cause));
     view_why_group_is(v, "why", g, &g->why, group_state_name(g->state), s);
@@ -192,6 +194,9 @@ static void view_whole(const struct view *v, const struct group *g, struct sink 
     sink_kv_uint(s, "start_at_ms", g->start_at_ms);
     sink_kv_uint(s, "rescue_at_ms", g->rescue_at_ms);
     sink_kv_bool(s, "awaits_owner", group_awaits_owner(v->cluster, g));
+    sink_kv_bool(s, "awaits_fencing", group_awaits_fencing(g));
+    sink_kv_str(s, "fencing_reason", disk_wait_cause(v->cluster, g, &a));
+    arena_release(&a);
     sink_kv_uint(s, "failback_at_ms", g->failback_at_ms);
     sink_kv_uint(s, "refusals_until_ms", g->refusals_until_ms);
     sink_kv_uint(s, "cold_start_at_ms", view_cold_start_at_ms(v, g));

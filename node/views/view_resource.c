@@ -4,8 +4,10 @@
 #include "base/bytes.h"
 #include "groupmgr/double_run.h"
 #include "node/executor/executor.h"
+#include "node/inventory/standby.h"
 #include "node/types/readiness.h"
 #include "node/types/redact.h"
+#include "node/views/disk_verdict.h"
 #include "node/views/parts.h"
 #include "resources/schema/types.h"
 
@@ -191,7 +193,8 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
         view_resource_name(r, s);
         return;
     }
-    sink_map(s, 21 + POLICY_PAIRS + 5 * (detail == VIEW_ALL));
+    bool has_disk = detail == VIEW_ALL && disk_verdict_applies(r);
+    sink_map(s, 21u + POLICY_PAIRS + 5u * (detail == VIEW_ALL) + has_disk);
     sink_kv_uint(s, "id", r->id);
     sink_kv_str(s, "name", r->name);
     sink_kv_str(s, "group", r->group->name);
@@ -231,6 +234,10 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
         view_pending(t, r, s);
         arena_release(&a);
         view_nodes_without(v, "type_missing_on", r->type, s);
+    }
+    if (has_disk) {
+        sink_str(s, "disk_guard");
+        view_disk_guard(v->cluster, standby_predictions(v->standby), r, NULL, s);
     }
 }
 

@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/format/shell_quote.h"
 #include "clients/cli/call/call.h"
+#include "clients/cli/output/disk_guard.h"
 #include "clients/cli/output/output.h"
 #include "clients/cli/wait/wait.h"
 
@@ -41,6 +42,9 @@ static int say(struct cli *cli, const struct change *change, const struct value 
     if (strcmp(detail, "-") != 0)
         fprintf(out, ": %s", detail);
     fputc('\n', out);
+    if (value_get_map(answer, "disk_guard") != NULL)
+        fflush(out);
+    disk_guards_print(a, answer, "", cli->io->err);
     return CLI_DONE;
 }
 

@@ -52,7 +52,8 @@ static bool explain_held(struct cli *cli, uint32_t code)
     const char *owner = text_field(a, group, "owner");
     node = cli_read_quietly(cli, "node.get", owner);
     value_get_uint(group, "ending_at_ms", &ending_at_ms);
-    value_get_bool(node, "awaits_fencing", &awaits_fencing);
+    value_get_bool(node, "awaits_fencing", &awaits_fencing); /* COMPAT(level 3) */
+    value_get_bool(group, "awaits_fencing", &awaits_fencing);
     if (ending_at_ms == 0 && !awaits_fencing)
         return false;
     cli_report(

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/format/shell_quote.h"
 #include "base/text.h"
 #include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
@@ -93,6 +94,27 @@ static const char *find_level(struct cli *cli, const struct change *change, uint
                         (unsigned long long)level, (unsigned long long)newest, older);
 }
 
+/* Name the disks that have DiskFencing=none, as all do that are older than that property. */
+static void tell_unguarded(struct cli *cli)
+{
+    const struct value *list;
+
+    fflush(cli->io->out);
+    if (cli_read_list(cli, &(struct list_call){.method = "resource.list"}, &list) != CLI_DONE)
+        return;
+    for (uint32_t i = 0; list->type == VALUE_ARRAY && i < list->len; i++) {
+        const struct value *r = &list->items[i];
+        const char *name = text_field(&cli->arena, r, "name");
+
+        if (value_get_map(r, "disk_guard") != NULL &&
+            value_is_str(value_get(value_get_map(r, "properties"), "DiskFencing"), "none"))
+            fprintf(cli->io->err,
+                    "! resource %s has DiskFencing=none: to guard its disk from its next start, "
+                    "run `holdfast resource set %s DiskFencing=auto`\n",
+                    name, shell_operand(name).text);
+    }
+}
+
 int run_cluster_update_level(struct cli *cli)
 {
     const char *level = cli->options[OPTION_LEVEL];
@@ -101,7 +123,7 @@ int run_cluster_update_level(struct cli *cli)
     call_init(&call, "cluster.update_level", true);
     if (level != NULL)
         call_uint(&call, "level", strtoull(level, NULL, 10)); /* Checked by the parser. */
-    return cli_change(
+    int status = cli_change(
         cli, &call, CLI_DONE,
         &(struct change){.kind = "the",
                          .name = "cluster",
@@ -110,6 +132,9 @@ int run_cluster_update_level(struct cli *cli)
                          .done = level != NULL
                                      ? arena_printf(&cli->arena, "at functional level %s", level)
                                      : "at the highest functional level that all nodes support"});
+    if (status == CLI_DONE && !cli_has(cli, OPTION_JSON))
+        tell_unguarded(cli);
+    return status;
 }
 
 int run_cluster_set(struct cli *cli)

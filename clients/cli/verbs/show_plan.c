@@ -1,5 +1,6 @@
 #include "clients/cli/verbs/show_plan.h"
 
+#include "clients/cli/output/disk_guard.h"
 #include "clients/cli/output/output.h"
 #include "clients/common/tree.h"
 
@@ -119,6 +120,8 @@ void plan_print_warnings(struct cli *cli, const struct planned *p)
     for (uint32_t i = 0; i < p->warnings.len; i++)
         fprintf(cli->io->err, "! %s\n",
                 text_clean(&cli->arena, p->warnings.items[i].str, p->warnings.items[i].len));
+    for (uint32_t i = 0; i < p->disk_guards.len; i++)
+        disk_guard_print(&cli->arena, &p->disk_guards.items[i], cli->io->err);
     for (uint32_t i = 0; i < unmet.len; i++)
         fprintf(cli->io->err, "! %s\n", text_field(&cli->arena, &unmet.items[i], "text"));
 }

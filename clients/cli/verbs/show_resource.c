@@ -2,6 +2,7 @@
 
 #include "clients/cli/call/call.h"
 #include "clients/cli/call/properties.h"
+#include "clients/cli/output/disk_guard.h"
 #include "clients/cli/output/output.h"
 
 static int read_list(struct cli *cli, const struct value **ret)
@@ -136,6 +137,7 @@ int run_resource_show(struct cli *cli)
     if (strcmp(text_pid(a, r), "-") != 0)
         pairs_add(&t, "pid", text_pid(a, r));
     table_print(&t, cli);
+    disk_guards_print(a, r, "\ndisk guard\n", cli->io->out);
     show_properties(cli, r);
     return CLI_DONE;
 }

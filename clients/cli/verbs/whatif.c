@@ -6,6 +6,7 @@
 #include "clients/cli/call/call.h"
 #include "clients/cli/call/move_blockers.h"
 #include "clients/cli/call/suggest.h"
+#include "clients/cli/output/disk_guard.h"
 #include "clients/cli/output/output.h"
 
 /* The calls to rehearse, each with its parameters. */
@@ -208,6 +209,7 @@ static int rehearse(struct cli *cli, struct steps *steps, int status)
         fputs("nothing would change\n", cli->io->out);
     show_changes(cli, a, changes);
     show_outcome(cli, a, answer);
+    disk_guards_print(a, answer, "\ndisk guards\n", cli->io->out);
     tell_maintenance(cli, a, answer);
     show_end(cli, a, answer);
     return CLI_DONE;

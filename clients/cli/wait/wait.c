@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "base/format/shell_quote.h"
 #include "base/text.h"
+#include "clients/cli/output/disk_guard.h"
 #include "clients/cli/output/output.h"
 
 enum { FAILURES_SHOWN = 4 };
@@ -210,6 +211,9 @@ static int end_well(const struct wait *w, struct arena *a, const struct value *o
     fprintf(cli->io->out, "%s: %s on %s after %s\n", text_clean(a, w->about, strlen(w->about)),
             text_field(a, object, "state"), text_field(a, object, "owner"), wait_duration(w, a));
     print_notices(cli, a, object);
+    fflush(cli->io->out);
+    if (!value_is_str(value_get(object, "state"), "Offline"))
+        disk_guards_print(a, object, "", cli->io->err);
     return CLI_DONE;
 }
 

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "clients/cli/call/call.h"
 #include "clients/cli/call/properties.h"
+#include "clients/cli/output/disk_guard.h"
 #include "clients/cli/output/output.h"
 
 static void tell_operation(const struct story *s)
@@ -149,6 +150,8 @@ static void tell_group(struct story *s)
     tell_status(s);
     tell_operation(s);
     why_print_resources(s, resource);
+    if (!story_is_past(s))
+        disk_guards_print(s->a, s->group, "\nDisk guards:\n", s->out);
     why_print_next(s);
 }
 

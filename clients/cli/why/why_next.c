@@ -130,8 +130,9 @@ static unsigned print_fencing(const struct story *s)
     const struct value *node = value_get_map(s->answer, "node");
     const char *owner = text_field(s->a, s->group, "owner"),
                *fencing = text_field(s->a, node, "fencing");
-    bool waits = value_is_true(node, "awaits_fencing");
+    bool waits = value_is_true(node, "awaits_fencing"); /* COMPAT(level 3) */
 
+    value_get_bool(s->group, "awaits_fencing", &waits);
     if (waits)
         fprintf(s->out, "  when %s is known to be off%s\n", owner,
                 strcmp(fencing, "under-way") == 0 ? ": it is being fenced" : "");

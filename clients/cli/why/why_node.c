@@ -118,8 +118,12 @@ static void print_fencing_failed(const struct story *s, const struct value *node
 
     if (value_is_true(node, "awaits_fencing"))
         fprintf(s->out,
-                "  The node's groups wait for fencing: verify that it is powered off, then run "
+                "  The node's groups%s wait for fencing: verify that it is powered off, then run "
                 "`holdfast fence confirm %s`.\n",
+                value_get(node, "fencing_required") == NULL ||
+                        value_is_true(node, "fencing_required")
+                    ? ""
+                    : " with the disk guard `wait`",
                 shell_operand(name).text);
     else if (value_is_str(value_get(node, "state"), "Down"))
         fputs("  The node's groups do not wait for fencing, since FencingRequired is off.\n",

@@ -56,6 +56,7 @@ KINDS = {
     "group.rename": Kind.COMMAND,
     "resource.list": Kind.READS,
     "resource.get": Kind.READS,
+    "resource.predict_guard": Kind.READS,
     "resource.logs": Kind.READS,
     "resource.control": Kind.ACTS,
     "resource.create": Kind.COMMAND,
@@ -426,6 +427,25 @@ class ResourceCalls(Family[Read, Changed]):
 
     def get(self, name: str, *, stale: bool | None = None) -> Read:
         return self._read("resource.get", {"name": name, "stale": stale})
+
+    def predict_guard(
+        self,
+        name: str,
+        *,
+        group: str | None = None,
+        type: str | None = None,
+        properties: Mapping[str, Any] | None = None,
+        providers: Sequence[Any] | None = None,
+        stale: bool | None = None,
+    ) -> Read:
+        return self._read("resource.predict_guard", {
+            "name": name,
+            "group": group,
+            "type": type,
+            "properties": properties,
+            "providers": providers,
+            "stale": stale,
+        })
 
     def logs(
         self,

@@ -28,6 +28,7 @@ declare namespace answers {
         index?: number;
         detail?: string;
         warning?: string;
+        disk_guard?: DiskGuard;
     }
     interface Definition {
         cluster?: Record<string, unknown>;
@@ -78,6 +79,7 @@ declare namespace answers {
         resources?: PlannedTransition[];
         unmet?: Unmet[];
         warnings?: string[];
+        disk_guards?: DiskGuard[];
     }
     interface Unmet {
         name?: string;
@@ -313,6 +315,8 @@ declare namespace answers {
         recovers?: boolean;
         rescue_at_ms?: number;
         awaits_owner?: boolean;
+        awaits_fencing?: boolean;
+        fencing_reason?: string;
         cold_start_at_ms?: number;
         nowhere?: Placement;
     }
@@ -362,6 +366,26 @@ declare namespace answers {
         obstacle?: string;
         cause?: string;
         pending_properties?: Record<string, unknown>;
+        disk_guard?: DiskGuard;
+    }
+    interface DiskGuard {
+        resource?: string;
+        cases?: DiskCase[];
+        notes?: string[];
+    }
+    interface DiskCase {
+        nodes?: string[];
+        predicted?: boolean;
+        setting?: string;
+        guard?: string;
+        after_loss?: string;
+        mark?: Mark;
+        reason?: string;
+        consequence?: string;
+        caveat?: string;
+        remedy?: string;
+        command?: string;
+        text?: string;
     }
     interface Notice {
         text: string;
@@ -584,6 +608,7 @@ declare namespace answers {
         after_ms?: number;
         next_ms?: number;
         replies?: StepReply[];
+        disk_guards?: DiskGuard[];
         groups?: Effect[];
         changes?: RehearsedEvent[];
         dropped?: number;

@@ -3,6 +3,7 @@
 import { path, problemOf, read, request } from './api.js';
 import { duration } from './clock.js';
 import { openDialog } from './dialog.js';
+import { diskGuardsView } from './disk_guard.js';
 import { h } from './dom.js';
 import { commandLine, cutTable, doubtText, ended, mark, note, stateText } from './parts.js';
 
@@ -181,6 +182,7 @@ export function forecastView(forecast, drained) {
         groups.some(group => group.state_before === 'Failed' && group.state === 'Online') &&
         note('warning', 'A dry run assumes that every start succeeds. The last start failed, ',
             'and this one may, too, unless the cause was fixed.'),
+        diskGuardsView(forecast.disk_guards),
     ];
 }
 

@@ -1,6 +1,7 @@
 // The dialog of a group: why it is where it is, its resources, what comes next, its buttons.
 import { lasting, until } from './clock.js';
 import { openDialog } from './dialog.js';
+import { diskGuardsView } from './disk_guard.js';
 import { h } from './dom.js';
 import { logButton } from './logs.js';
 import {
@@ -24,7 +25,7 @@ import { failureView, noticeView, resourceMark, showResource } from './why_resou
 /** @typedef {import('./dom.js').View} View */
 
 /** Types that only support a service, and write next to nothing. */
-const SUPPORTS = ['IP Address', 'File System'];
+const SUPPORTS = ['IP Address', 'File System', 'Physical Disk'];
 
 /** @type {(group: Group) => View} */
 function nextView(group) {
@@ -108,6 +109,7 @@ function body(answer) {
         !old && [resources.map(failureView), resources.map(noticeView), nextView(group)],
         !explained && because(`It is ${stateText(state)}`, group.why),
         !old && answer.stays && note('notice', `It cannot leave ${owner}: ${ended(answer.stays)}`),
+        !old && diskGuardsView(resources.map(resource => resource.disk_guard)),
         nowhere?.candidates?.length && h('h3', {}, 'No node can take it'),
         candidateTable(nowhere?.candidates),
         because(`It ${old ? 'was' : 'is'} on ${owner}`, placement?.why),

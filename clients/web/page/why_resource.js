@@ -2,6 +2,7 @@
 import { path, problemOf, read } from './api.js';
 import { lasting, until } from './clock.js';
 import { openDialog } from './dialog.js';
+import { diskGuardsView } from './disk_guard.js';
 import { h } from './dom.js';
 import { logButton } from './logs.js';
 import { because, commandLine, doubtText, ended, mark, note } from './parts.js';
@@ -81,6 +82,7 @@ function body(answer) {
         locked && note('busy', 'It is locked: it asks not to be stopped or moved now.'),
         state === 'Failed' ? failureView(resource) :
         why?.cause !== 'reported' && because(`It ${isOld(answer) ? word : `is ${word}`}`, why),
+        !isOld(answer) && diskGuardsView([resource.disk_guard]),
         propertiesView(resource, answer.settings?.properties),
     ];
 }

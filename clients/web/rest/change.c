@@ -51,6 +51,7 @@ static void write_steady(const struct value *v, struct bytes *out)
         if (v->type == VALUE_ARRAY) {
             write_steady(&v->items[i], out);
         } else if (!value_is_str(&v->pairs[i].key, "changed_index") &&
+                   !value_is_str(&v->pairs[i].key, "disk_guard") &&
                    !value_is_str(&v->pairs[i].key, "last_seen")) {
             write_steady(&v->pairs[i].key, out);
             write_steady(&v->pairs[i].value, out);

@@ -166,6 +166,7 @@ const struct unrouted unrouted_calls[] = {
     {"fence.watchdog", "resets a machine, in a test that `holdfast fence` runs"},
     {"node.rekey", "rotates the key that identifies a node, and has no dry run"},
     {"node.down", "is only a step of POST /whatif"},
+    {"resource.predict_guard", "is part of the answers to plans and creations"},
     {"resource.control", "carries the binary control codes of the C API, and has no dry run"},
     {"events.follow", "is GET /events with Accept: text/event-stream"},
     {"invitation.create", "needs a token that the caller makes, as `holdfast node invite` does"},

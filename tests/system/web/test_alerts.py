@@ -182,9 +182,9 @@ def test_a_file_system_without_fencing_is_an_alert(cluster, box):
     cluster.cli("n1", "group", "create", "files")
     with box.web(cluster, "n1"):
         cluster.cli("n1", "resource", "create", "files/data", "--type", "filesystem",
-                    "Device=/dev/none")
+                    "Device=/dev/none", "DiskFencing=none")
         try:
-            assert "FencingRequired=on" in box.wait(kind="disk-unguarded")["advice"]
+            assert "DiskFencing=auto" in box.wait(kind="disk-unguarded")["advice"]
         finally:
             cluster.cli("n1", "resource", "delete", "data")
         box.wait(kind="disk-unguarded", state="ends")

@@ -1,25 +1,41 @@
-/* Which file systems need attention because nothing guards them. */
+/* Which storage needs attention: below functional level 4, and with each guard. */
 #include <criterion/criterion.h>
 #include <string.h>
 
+#include "node/views/disk_verdict.h"
 #include "tests/unit/node/attention_stage.h"
 
 #define KEY "disk-unguarded"
 
 static struct care t;
 
+static struct lacks predictions;
+
+static void setup_at(uint32_t level)
+{
+    care_setup_at(&t, 3, level);
+    t.facts.predictions = &predictions;
+    care_apply(&t, &(struct command){.kind = COMMAND_GROUP_CREATE, .name = "db"});
+}
+
+static void setup_old(void)
+{
+    setup_at(DISK_FENCING_LEVEL - 1);
+}
+
 static void setup(void)
 {
-    care_setup(&t);
-    care_apply(&t, &(struct command){.kind = COMMAND_GROUP_CREATE, .name = "db"});
+    setup_at(LEVEL_MAX);
 }
 
 static void teardown(void)
 {
+    lacks_release(&predictions);
     care_teardown(&t);
 }
 
-TestSuite(attention_disk, .init = setup, .fini = teardown);
+TestSuite(attention_disk, .init = setup_old, .fini = teardown);
+TestSuite(attention_guard, .init = setup, .fini = teardown);
 
 static void set(const char *resource, const char *name, const char *text)
 {
@@ -133,4 +149,156 @@ Test(attention_disk, a_watchdog_is_no_guard)
     create("data", "File System", "Device");
     switch_on(COMMAND_RESOURCE_SET, "data", "SelfFencing");
     cr_expect_not_null(care_find(&t, KEY));
+}
+
+static const struct resource *data(void)
+{
+    return cluster_resource_by_name(t.cluster, "data");
+}
+
+static void start(void)
+{
+    care_apply(&t, &(struct command){.kind = COMMAND_GROUP_ONLINE, .name = "db"});
+    cr_assert_eq(data()->group->owner, A);
+}
+
+static void come_online(const char *name, enum disk_guard guard, uint32_t flags, const char *why)
+{
+    const struct resource *r = cluster_resource_by_name(t.cluster, name);
+    const struct report report = {.resource = r->id,
+                                  .operation = r->operation,
+                                  .event = REPORT_DISK_GUARD,
+                                  .code = guard | flags << REPORT_GUARD_BITS,
+                                  .text = why};
+
+    care_apply(&t, &(struct command){.kind = COMMAND_REPORT,
+                                     .report = {.node = A,
+                                                .incarnation = care_node(&t, A)->incarnation,
+                                                .reports = {&report, 1}}});
+    care_report(&t, name, REPORT_ONLINE, NULL);
+}
+
+static void run_with(const char *setting, enum disk_guard guard, uint32_t flags, const char *why)
+{
+    create("data", "File System", "Device");
+    set("data", "DiskFencing", setting);
+    set("data", "Directory", "/srv/db");
+    start();
+    come_online("data", guard, flags, why);
+}
+
+static void predict(uint32_t node, enum disk_guard guard, const char *why)
+{
+    lacks_add(&predictions, node, data()->id, why)->prediction =
+        (struct guard_prediction){DISK_FENCING_AUTO, guard, 0};
+    lacks_sort(&predictions);
+}
+
+static struct disk_verdict verdict(uint32_t node)
+{
+    struct disk_hosts hosts;
+
+    disk_hosts_find(t.cluster, &predictions, data()->group, &hosts);
+    return disk_verdict_on(&hosts, data(), node - A);
+}
+
+static void expect_advice(const char *key, const char *text, const char *advice)
+{
+    const char *given = care_expect(&t, key, text)->advice;
+
+    cr_expect_not_null(strstr(given, advice), "%s", given);
+}
+
+Test(attention_disk, the_warning_outlasts_the_upgrade_until_a_start_with_a_guard)
+{
+    create("data", "File System", "Device");
+    start();
+    care_report(&t, "data", REPORT_ONLINE, NULL);
+    care_apply(&t, &(struct command){.kind = COMMAND_CLUSTER_LEVEL, .cluster.level = LEVEL_MAX});
+    expect_advice(KEY, "data", "`holdfast resource set data DiskFencing=auto`");
+    set("data", "DiskFencing", "auto");
+    expect_advice(KEY, "data", "`holdfast resource restart data`");
+    care_apply(&t, &(struct command){.kind = COMMAND_RESOURCE_RESTART, .name = "data"});
+    care_report(&t, "data", REPORT_OFFLINE, NULL);
+    care_expect_keys(&t, "");
+    come_online("data", DISK_GUARD_RESERVATION, 0, NULL);
+    care_expect_keys(&t, "");
+}
+
+Test(attention_guard, a_wait_is_announced_and_after_the_loss_explained)
+{
+    run_with("auto", DISK_GUARD_WAIT, DISK_FLAG_VIRTUAL, "no reservations");
+    expect_advice("failover-waits", "(no reservations): if a is lost, db waits", "fence device");
+    care_node_lost(&t, A);
+    expect_advice("group-unfenced:node-1", "because data has the guard wait (no reservations)",
+                  "`holdfast fence confirm a`");
+    care_expect_keys(&t, "group-unfenced:node-1 node-down:1 no-reserve");
+}
+
+Test(attention_guard, a_loss_within_the_start_names_the_missing_report)
+{
+    create("data", "File System", "Device");
+    start();
+    care_node_lost(&t, A);
+    care_expect(&t, "group-unfenced:node-1", "has not reported a better guard");
+}
+
+Test(attention_guard, a_standby_with_a_worse_guard_is_named)
+{
+    run_with("auto", DISK_GUARD_WATCHDOG, 0, "no reservations");
+    predict(B, DISK_GUARD_WATCHDOG, "");
+    care_expect_keys(&t, "");
+    cr_expect_eq(verdict(C).loss, LOSS_UNKNOWN);
+    predict(C, DISK_GUARD_WAIT, "no watchdog");
+    care_expect(&t, "failover-waits", "(no watchdog): if c takes it over and is lost, db waits");
+    set("data", "DiskFencing", "watchdog"); /* The prediction was for `auto`. */
+    care_expect_keys(&t, "");
+}
+
+Test(attention_guard, a_reserved_disk_has_no_other_guard_on_a_standby)
+{
+    run_with("auto", DISK_GUARD_RESERVATION, 0, NULL);
+    predict(B, DISK_GUARD_WAIT, "no reservations");
+    cr_expect_eq(verdict(B).loss, LOSS_CANNOT_START);
+    cr_expect_eq(verdict(C).guard, DISK_GUARD_RESERVATION);
+}
+
+Test(attention_guard, a_watchdog_in_a_guest_is_a_warning)
+{
+    run_with("watchdog", DISK_GUARD_WATCHDOG, DISK_FLAG_VIRTUAL, NULL);
+    expect_advice(KEY ":watchdog", "paused virtual machine", "DiskFencing=auto");
+    switch_on(COMMAND_CLUSTER_SET, NULL, "FencingRequired");
+    cr_expect_null(care_find(&t, KEY ":watchdog"));
+}
+
+Test(attention_guard, a_reservation_in_a_guest_asks_for_a_test_and_tells_what_the_target_forgets)
+{
+    run_with("auto", DISK_GUARD_RESERVATION, DISK_FLAG_VIRTUAL | DISK_FLAG_FORGETS, NULL);
+    expect_advice("disk-untested", "data", "`holdfast disk test data`");
+    const struct disk_verdict d = verdict(A);
+    cr_expect_not_null(
+        strstr(disk_verdict_words(t.cluster, &d, "a", &t.found.arena).caveat, "forgets"));
+}
+
+Test(attention_guard, a_reserved_disk_promises_no_failover_if_another_disk_of_its_group_waits)
+{
+    create("logs", "File System", "Device");
+    set("logs", "Device", "/dev/sdy");
+    run_with("auto", DISK_GUARD_RESERVATION, 0, NULL);
+    come_online("logs", DISK_GUARD_WAIT, 0, NULL);
+    cr_expect_eq(verdict(A).loss, LOSS_WAITS);
+    cr_expect_eq(care_expect(&t, "failover-waits", "logs")->names.count, 1);
+}
+
+Test(attention_guard, agents_are_unguarded_until_they_depend_on_a_disk)
+{
+    create("lun", "Physical Disk", "Device");
+    create("vg", "ocf:heartbeat:LVM-activate", "vgname");
+    create("data", "ocf:heartbeat:Filesystem", "device");
+    care_apply(&t, &(struct command){
+                       .kind = COMMAND_RESOURCE_DEPEND, .name = "data", .depend.provider = "vg"});
+    expect_advice(KEY, "resources vg, data", "the type disk");
+    care_apply(&t, &(struct command){
+                       .kind = COMMAND_RESOURCE_DEPEND, .name = "vg", .depend.provider = "lun"});
+    cr_expect_null(care_find(&t, KEY));
 }

@@ -1,0 +1,14 @@
+/* The lines about DiskGuard (docs/api/calls.md). The node words them. */
+#ifndef HOLDFAST_CLIENTS_CLI_OUTPUT_DISK_GUARD_H
+#define HOLDFAST_CLIENTS_CLI_OUTPUT_DISK_GUARD_H
+
+#include <stdio.h>
+
+#include "base/value.h"
+
+void disk_guard_print(struct arena *a, const struct value *guard, FILE *out);
+/* Print the `disk_guard` or `disk_guards` of `object`, or those of its `resources`. `heading` comes
+ * first, if there are any. */
+void disk_guards_print(struct arena *a, const struct value *object, const char *heading, FILE *out);
+
+#endif

@@ -1,0 +1,92 @@
+/* Asks which guards the disks would get that a plan creates. */
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/text.h"
+#include "clients/definition/calls.h"
+#include "groupmgr/claim.h"
+
+/* A slow node delays each question. The steps themselves report the disks that are left out. */
+enum { PATIENCE_MS = 5000, PROVIDERS_MAX = 64 };
+
+static const struct step *find_step(const struct plan *plan, const char *method, const char *name)
+{
+    for (const struct step *s = plan->steps; s < plan->steps + plan->step_count; s++)
+        if (strcmp(s->method, method) == 0 && name_equal(s->name, name))
+            return s;
+    return NULL;
+}
+
+static struct value describe(struct arena *a, const struct plan *plan, const char *name)
+{
+    static const char *const keys[] = {"group", "type", "properties"};
+    const struct step *step = find_step(plan, "resource.create", name);
+    struct value map = tree_map_of(a, "name", tree_text(name));
+
+    for (size_t i = 0; step != NULL && i < sizeof keys / sizeof keys[0]; i++)
+        if (value_get(&step->params, keys[i]) != NULL)
+            tree_put(a, &map, keys[i], *value_get(&step->params, keys[i]));
+    return map;
+}
+
+/* Add the resources that `name` will depend on, directly or not. */
+static void add_providers(struct arena *a, const struct plan *plan, const char *name,
+                          struct value *providers)
+{
+    const struct step *step = find_step(plan, "resource.dependencies", name);
+    const char *at = step != NULL ? tree_text_at(&step->params, "expression") : "";
+
+    while ((at = strchr(at, '[')) != NULL && providers->len < PROVIDERS_MAX) {
+        at++;
+        const char *provider = arena_strndup(a, at, strcspn(at, "]"));
+        if (tree_find_named(providers, provider) != NULL)
+            continue;
+        tree_append(a, providers, describe(a, plan, provider));
+        add_providers(a, plan, provider, providers);
+    }
+}
+
+/* An older node lacks the call, and a reader may not make it. The plan is valid all the same. */
+static bool tolerates_all(uint32_t code)
+{
+    return code != 0;
+}
+
+bool disk_guards_foresee(struct remote *r, struct planned *p)
+{
+    uint64_t until_ms = clock_boot_ms() + PATIENCE_MS;
+
+    p->disk_guards = TREE_ARRAY;
+    p->predicted = TREE_MAP;
+    for (const struct step *s = p->plan.steps; s < p->plan.steps + p->plan.step_count; s++) {
+        struct remote_call call = {.method = "resource.predict_guard", .tolerates = tolerates_all};
+        struct value providers = TREE_ARRAY;
+        const struct value *answer;
+
+        if (r->stale || strcmp(s->method, "resource.create") != 0 ||
+            !(claim_types_overlap(s->type, "File System") ||
+              claim_types_overlap(s->type, "ocf:heartbeat:LVM-activate")) ||
+            clock_boot_ms() >= until_ms)
+            continue;
+        call.params = describe(r->arena, &p->plan, s->name);
+        add_providers(r->arena, &p->plan, s->name, &providers);
+        tree_put(r->arena, &call.params, "providers", providers);
+        if (!r->call(r, &call, r->arena, &answer))
+            return call.refused != 0;
+        tree_put(r->arena, &p->predicted, s->name, tree_bool(true));
+        if (value_get_map(answer, "disk_guard") != NULL)
+            tree_append(r->arena, &p->disk_guards, *value_get(answer, "disk_guard"));
+    }
+    return true;
+}
+
+void disk_guards_take(struct remote *r, struct planned *p, const char *about,
+                      const struct value *guard)
+{
+    const struct value cases = tree_array_at(guard, "cases");
+
+    for (uint32_t i = 0; i < cases.len; i++)
+        if (value_is_str(value_get(&cases.items[i], "mark"), "warning") &&
+            tree_find(&p->predicted, tree_text_at(guard, "resource")).type == VALUE_NIL)
+            warnings_take(r, p, about, tree_text_at(&cases.items[i], "text"));
+}

@@ -1,0 +1,24 @@
+/* Asks the possible owners of a resource which guard its disk would get there, without waiting for
+ * their routine checks (node/inventory/standby.h). The resource need not exist. Loop thread.
+ *
+ *   peer.predict_guard  {question}  ->  {guard, flags, text} */
+#ifndef HOLDFAST_NODE_SERVER_DISK_PREDICTION_H
+#define HOLDFAST_NODE_SERVER_DISK_PREDICTION_H
+
+#include "base/bytes.h"
+#include "groupmgr/groupmgr.h"
+#include "node/server/deferred.h"
+
+/* Return whether `cmd` may change what guards the resource that it names. */
+bool disk_prediction_is_due(const struct cluster *c, const struct command *cmd);
+
+/* `view` is an encoded DiskGuard, borrowed during the call; NULL: there is none. */
+typedef void (*disk_prediction_done)(uint32_t code, const struct bytes *view, void *data);
+/* Predict for the resource that the parameters describe (node/types/resource_draft.h). `r` is
+ * borrowed until `done`, which is called once, within two seconds and a quarter of the call's
+ * timeout. A node that is slower has an unknown guard. */
+void disk_predict(const struct request *r, disk_prediction_done done, void *data);
+/* Answer peer.predict_guard. */
+void disk_prediction_serve(const struct request *r);
+
+#endif

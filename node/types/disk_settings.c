@@ -1,0 +1,92 @@
+#include "node/types/disk_settings.h"
+
+#include "base/mount_options.h"
+
+enum { PROVIDERS_SEEN_MAX = 200 };
+
+/* The types that use storage, with the names of their properties. */
+static const struct storage_type {
+    const char *type, *kind, *options;
+    const char *device; /* Required for a start. Agents may get theirs by Environment. */
+    bool mounts;
+} storage_types[] = {
+    {"File System", "Type", "Options", "Device", true},
+    {"Physical Disk", "", "", "Device", false},
+    {"ocf:heartbeat:Filesystem", "fstype", "options", NULL, true},
+    {"ocf:heartbeat:ZFS", "", "", NULL, true},
+    {"ocf:heartbeat:LVM-activate", "", "", NULL, false},
+    {"ocf:heartbeat:LVM", "", "", NULL, false},
+    {"ocf:heartbeat:Raid1", "", "", NULL, false},
+    {"ocf:heartbeat:mdraid", "", "", NULL, false},
+};
+
+static const struct storage_type *storage_type(const char *type)
+{
+    for (size_t i = 0; i < sizeof storage_types / sizeof storage_types[0]; i++)
+        if (type[0] == storage_types[i].type[0] && strcmp(type, storage_types[i].type) == 0)
+            return &storage_types[i];
+    return NULL;
+}
+
+bool disk_type_uses_storage(const char *type)
+{
+    return storage_type(type) != NULL;
+}
+
+bool disk_type_mounts(const char *type)
+{
+    const struct storage_type *t = storage_type(type);
+
+    return t != NULL && t->mounts;
+}
+
+static const char *text_of(const struct resource *r, const char *name, bool in_force)
+{
+    for (unsigned i = 0; in_force && i < r->in_force_count; i++)
+        if (name_equal(r->in_force[i].name, name) && r->in_force[i].type == PROPERTY_SZ)
+            return r->in_force[i].text;
+    return resource_private_text(r, name);
+}
+
+bool disk_is_written(const struct resource *r, bool in_force)
+{
+    const struct storage_type *t = storage_type(r->type);
+
+    return t != NULL && (t->device == NULL || text_of(r, t->device, in_force)[0] != '\0') &&
+           mount_needs_guard(text_of(r, t->kind, in_force), text_of(r, t->options, in_force));
+}
+
+bool disk_is_below(const struct resource *r)
+{
+    const struct resource *seen[PROVIDERS_SEEN_MAX] = {r};
+
+    for (unsigned next = 0, count = 1; next < count; next++) {
+        for (unsigned i = 0; i < seen[next]->provider_count && count < PROVIDERS_SEEN_MAX; i++) {
+            if (strcmp(seen[next]->providers[i]->type, "Physical Disk") == 0)
+                return true;
+            seen[count++] = seen[next]->providers[i];
+        }
+    }
+    return false;
+}
+
+struct disk_order disk_next_order(const struct cluster *c, const struct resource *r)
+{
+    enum disk_fencing fencing = DISK_FENCING_AUTO;
+
+    if (!resource_has_disk(r) || cluster_level(c) < DISK_FENCING_LEVEL)
+        return (struct disk_order){0};
+    if (r->id != 0)
+        return (struct disk_order){resource_disk_fencing(r), resource_must_reserve(r),
+                                   resource_disk_tag(r)};
+    disk_fencing_parse(resource_private_text(r, "DiskFencing"), &fencing);
+    return (struct disk_order){fencing, fencing == DISK_FENCING_RESERVATION, r->group->disk_tag};
+}
+
+bool disk_needs_prediction(const struct cluster *c, const struct resource *r)
+{
+    enum disk_fencing fencing = disk_next_order(c, r).fencing;
+
+    return fencing != DISK_FENCING_NONE && fencing != DISK_FENCING_WAIT &&
+           disk_is_written(r, false);
+}

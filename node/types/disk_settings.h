@@ -1,0 +1,22 @@
+/* What the settings of a resource say about its storage. Unlike groupmgr/disk_fencing.h, this also
+ * covers agents and drafts (resource_draft.h). Pure. */
+#ifndef HOLDFAST_NODE_TYPES_DISK_SETTINGS_H
+#define HOLDFAST_NODE_TYPES_DISK_SETTINGS_H
+
+#include "groupmgr/disk_fencing.h"
+
+/* Return whether resources of `type` mount or activate storage. */
+bool disk_type_uses_storage(const char *type);
+bool disk_type_mounts(const char *type);
+/* Return whether `r` writes to storage that other nodes may reach, from its next start or, with
+ * `in_force`, by the properties that it runs with. */
+bool disk_is_written(const struct resource *r, bool in_force);
+/* Return whether `r` depends on a "Physical Disk", directly or not. */
+bool disk_is_below(const struct resource *r);
+
+/* Get the terms of the next start. */
+struct disk_order disk_next_order(const struct cluster *c, const struct resource *r);
+/* Return whether the guard of the next start depends on the node. */
+bool disk_needs_prediction(const struct cluster *c, const struct resource *r);
+
+#endif

@@ -1,0 +1,91 @@
+#include "node/types/resource_draft.h"
+
+#include "base/text.h"
+#include "node/types/type_names.h"
+#include "resources/schema/types.h"
+
+enum { ITEMS_MAX = 64 }; /* Further properties and providers are ignored. */
+
+static unsigned bounded_len(const struct value *v)
+{
+    return v == NULL ? 0 : v->len < ITEMS_MAX ? v->len : ITEMS_MAX;
+}
+
+static void set_properties(struct resource *r, const struct value *map, struct arena *a)
+{
+    struct property *all = arena_alloc(a, ITEMS_MAX * sizeof *all);
+    const struct type *t = type_find(r->type);
+
+    r->properties = all;
+    for (unsigned i = 0; i < bounded_len(map); i++) {
+        const struct value *key = &map->pairs[i].key, *text = &map->pairs[i].value;
+        unsigned k = 0;
+
+        if (key->type != VALUE_STR || text->type != VALUE_STR || t == NULL)
+            continue;
+        const struct type_property *known = type_find_property(t, key->str);
+        if (known != NULL ? known->kind != TYPE_SZ : !type_is_member(r->type))
+            continue;
+        while (k < r->property_count && !name_equal(all[k].name, key->str))
+            k++;
+        r->property_count += k == r->property_count;
+        all[k] = (struct property){.name = arena_strndup(a, key->str, key->len),
+                                   .type = PROPERTY_SZ,
+                                   .text = arena_strndup(a, text->str, text->len),
+                                   .text_len = text->len};
+    }
+}
+
+static struct resource *draft_in(const struct cluster *c, const struct value *params,
+                                 struct group *g, struct arena *a)
+{
+    struct resource *r = arena_alloc(a, sizeof *r);
+    const char *name = "", *type = "";
+
+    value_get_str(params, "name", NAME_BYTES_MAX, &name);
+    value_get_str(params, "type", NAME_BYTES_MAX, &type);
+    if (cluster_resource_by_name(c, name) != NULL) {
+        *r = *cluster_resource_by_name(c, name);
+        r->id = 0;
+        return r;
+    }
+    if (type_find(type) == NULL)
+        return NULL;
+    *r = (struct resource){
+        .name = arena_printf(a, "%s", name),
+        .type = arena_printf(a, "%s", type_is_member(type) ? type : type_find(type)->name),
+        .group = g,
+        .state = RESOURCE_OFFLINE};
+    set_properties(r, value_get_map(params, "properties"), a);
+    return r;
+}
+
+const struct resource *resource_draft(const struct cluster *c, const struct value *params,
+                                      struct arena *a)
+{
+    const struct value *providers = value_get_array(params, "providers");
+    struct group *g = arena_alloc(a, sizeof *g);
+    const char *group = "its group", *name = "";
+
+    value_get_str(params, "name", NAME_BYTES_MAX, &name);
+    if (cluster_resource_by_name(c, name) != NULL)
+        return cluster_resource_by_name(c, name);
+    value_get_str(params, "group", NAME_BYTES_MAX, &group);
+    if (cluster_group_by_name(c, group) != NULL)
+        *g = *cluster_group_by_name(c, group);
+    else
+        g->name = arena_printf(a, "%s", group);
+    struct resource *r = draft_in(c, params, g, a);
+    if (r == NULL || providers == NULL)
+        return r;
+    r->providers = arena_alloc(a, ITEMS_MAX * sizeof(struct resource *));
+    for (unsigned i = 0; i < bounded_len(providers); i++) {
+        r->providers[r->provider_count] = draft_in(c, &providers->items[i], g, a);
+        r->provider_count += r->providers[r->provider_count] != NULL;
+    }
+    if (g->resource_count == 0) {
+        g->resources = r->providers;
+        g->resource_count = r->provider_count;
+    }
+    return r;
+}

@@ -1,0 +1,150 @@
+#include "node/views/disk_verdict.h"
+
+#include "node/types/disk_settings.h"
+
+/* Disks of a group whose waits count for its other disks. Each view of a resource visits them. */
+enum { SIBLINGS_MAX = 32 };
+
+bool disk_verdict_applies(const struct resource *r)
+{
+    return disk_type_uses_storage(r->type) &&
+           (disk_is_written(r, false) || disk_is_written(r, true)) &&
+           (resource_has_disk(r) || !disk_is_below(r));
+}
+
+static void take_report(struct disk_verdict *d, uint32_t flags, const char *reason)
+{
+    d->in_guest = (flags & DISK_FLAG_VIRTUAL) != 0;
+    d->forgets = (flags & DISK_FLAG_FORGETS) != 0;
+    d->reason = reason != NULL && reason[0] != '\0' ? reason : NULL;
+}
+
+/* Fill in the guard of an instance that runs on the node, or was lost with it. A start that has not
+ * reported yet is left to the prediction, or each start would raise an item for a moment. */
+static bool find_present(struct disk_verdict *d)
+{
+    const struct resource *r = d->resource;
+    bool is_lost = r->group->fencing_resource == r->id;
+    bool is_reported = r->disk.guard != DISK_GUARD_UNKNOWN;
+
+    if (r->id == 0 || r->group->owner != d->node->id ||
+        (!is_lost && !resource_uses_disk(r) &&
+         (resource_has_disk(r) || r->state != RESOURCE_ONLINE)))
+        return false;
+    if (r->state == RESOURCE_ONLINE_PENDING && !is_reported && r->disk.fencing != DISK_FENCING_NONE)
+        return false;
+    d->setting = r->disk.fencing;
+    d->guard = is_lost ? DISK_GUARD_WAIT : resource_guard(r);
+    if (!is_lost && d->setting == DISK_FENCING_NONE)
+        d->guard = disk_is_written(r, true) ? DISK_GUARD_NONE : DISK_GUARD_UNNEEDED;
+    take_report(d, r->disk.flags, r->disk.reason);
+    if (d->guard == DISK_GUARD_WAIT && d->setting != DISK_FENCING_WAIT &&
+        r->disk.guard != DISK_GUARD_WAIT)
+        d->reason = is_reported ? "the watchdog guards it only while it runs"
+                                : "its node has not reported a better guard";
+    return true;
+}
+
+static void find_next(const struct disk_hosts *hosts, struct disk_verdict *d)
+{
+    static const enum disk_guard guards[DISK_FENCING_COUNT] = {
+        [DISK_FENCING_NONE] = DISK_GUARD_NONE,
+        [DISK_FENCING_WATCHDOG] = DISK_GUARD_WATCHDOG,
+        [DISK_FENCING_WAIT] = DISK_GUARD_WAIT,
+    };
+    const struct disk_order order = disk_next_order(hosts->cluster, d->resource);
+    const struct lack *said = lacks_get(hosts->predictions, d->node->id, d->resource->id);
+
+    d->predicted = true;
+    d->setting = order.fencing;
+    d->guard = order.must_reserve ? DISK_GUARD_RESERVATION : guards[order.fencing];
+    if (!disk_is_written(d->resource, false))
+        d->guard = DISK_GUARD_UNNEEDED;
+    if (said == NULL || said->prediction.setting != order.fencing ||
+        d->guard == DISK_GUARD_UNNEEDED)
+        return;
+    enum disk_guard guard = said->prediction.guard;
+    take_report(d, said->prediction.flags, said->text);
+    if (guard == DISK_GUARD_UNKNOWN ? d->reason != NULL
+                                    : order.must_reserve && guard != DISK_GUARD_RESERVATION) {
+        d->loss = LOSS_CANNOT_START;
+        d->guard = DISK_GUARD_UNKNOWN;
+    } else if (guard != DISK_GUARD_UNKNOWN) {
+        d->guard = guard;
+    }
+}
+
+static struct disk_verdict find_guard(const struct disk_hosts *hosts, const struct resource *r,
+                                      unsigned position)
+{
+    struct disk_verdict d = {.resource = r, .node = hosts->nodes[position]};
+
+    if (!find_present(&d))
+        find_next(hosts, &d);
+    return d;
+}
+
+static bool may_own(const struct group *g, const struct node *n)
+{
+    for (unsigned i = 0; i < g->resource_count; i++)
+        if (!resource_possible_on(g->resources[i], n->id))
+            return false;
+    return !n->witness;
+}
+
+/* A resource that stays offline while its group runs holds nothing back. */
+static void note_waits(struct disk_hosts *hosts, const struct resource *r)
+{
+    for (unsigned i = 0; i < hosts->count; i++) {
+        const struct disk_verdict d = find_guard(hosts, r, i);
+
+        if (hosts->waits_for[i] == NULL && d.guard == DISK_GUARD_WAIT &&
+            (!d.predicted || r->state != RESOURCE_OFFLINE || r->group->state == GROUP_OFFLINE))
+            hosts->waits_for[i] = r;
+    }
+}
+
+void disk_hosts_find(const struct cluster *c, const struct lacks *predictions,
+                     const struct group *g, struct disk_hosts *ret)
+{
+    *ret = (struct disk_hosts){.cluster = c, .predictions = predictions};
+    if (cluster_node(c, g->owner) != NULL)
+        ret->nodes[ret->count++] = cluster_node(c, g->owner);
+    for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;)
+        if (n->id != g->owner && may_own(g, n))
+            ret->nodes[ret->count++] = n;
+    for (unsigned i = 0, disks = 0; i < g->resource_count && disks < SIBLINGS_MAX; i++) {
+        if (g->resources[i]->id != 0 && resource_has_disk(g->resources[i])) {
+            note_waits(ret, g->resources[i]);
+            disks++;
+        }
+    }
+}
+
+/* SelfFencing is no guard: a paused virtual machine pauses its watchdog, and without DiskFencing
+ * the cluster does not learn which nodes are virtual machines. */
+static enum after_loss loss_of(const struct disk_hosts *hosts, const struct disk_verdict *d)
+{
+    if (hosts->count < 2)
+        return LOSS_STAYS;
+    if (d->required || d->guard == DISK_GUARD_WAIT || d->waits_for != NULL)
+        return d->node->fence_levels.len > 0 ? LOSS_FENCES : LOSS_WAITS;
+    if (d->guard == DISK_GUARD_NONE || (d->guard == DISK_GUARD_WATCHDOG && d->in_guest))
+        return LOSS_UNGUARDED;
+    return d->guard == DISK_GUARD_UNKNOWN ? LOSS_UNKNOWN : LOSS_FAILS_OVER;
+}
+
+struct disk_verdict disk_verdict_on(const struct disk_hosts *hosts, const struct resource *r,
+                                    unsigned position)
+{
+    struct disk_verdict d = find_guard(hosts, r, position);
+
+    d.required =
+        d.node->fencing_required != 0 || cluster_settings(hosts->cluster)->fencing_required != 0;
+    d.waits_for = hosts->waits_for[position];
+    if (d.loss != LOSS_CANNOT_START)
+        d.loss = loss_of(hosts, &d);
+    d.untested = d.loss == LOSS_FAILS_OVER && d.guard == DISK_GUARD_RESERVATION && d.in_guest &&
+                 r->disk.tested_ms == 0 && !disk_is_below(r);
+    return d;
+}

@@ -1,0 +1,317 @@
+/* The wording of disk verdicts, and their form in answers. */
+#include <ctype.h>
+#include <string.h>
+
+#include "base/format/shell_quote.h"
+#include "node/types/disk_settings.h"
+#include "node/views/disk_verdict.h"
+
+enum { NAMED_MAX = 4 }; /* Nodes and reasons in one sentence. */
+
+static const char *reason_of(const struct cluster *c, const struct disk_verdict *d, struct arena *a)
+{
+    if (!resource_has_disk(d->resource))
+        return "agents guard no disks";
+    if (cluster_level(c) < DISK_FENCING_LEVEL)
+        return "DiskFencing needs functional level 4";
+    if (d->reason == NULL && d->setting != DISK_FENCING_AUTO && d->guard != DISK_GUARD_RESERVATION)
+        return arena_printf(a, "DiskFencing is %s", disk_fencing_name(d->setting));
+    return d->reason;
+}
+
+static const char *wait_of(const struct disk_verdict *d, struct arena *a)
+{
+    const char *wait = d->loss == LOSS_FENCES ? "fails over once that node is fenced"
+                                              : "waits until that node is known to be off";
+
+    if (d->guard == DISK_GUARD_WAIT)
+        return wait;
+    return arena_printf(a, "%s, because of %s", wait,
+                        d->required ? "FencingRequired" : d->waits_for->name);
+}
+
+static const char *effect_of(const struct disk_verdict *d, struct arena *a)
+{
+    switch (d->loss) {
+    case LOSS_STAYS:
+        return "stays down, because it has no other possible owner";
+    case LOSS_FAILS_OVER:
+        return d->guard == DISK_GUARD_RESERVATION
+                   ? "fails over, and the disk refuses that node's writes"
+                   : "fails over once the watchdog has had time to reset that node";
+    case LOSS_FENCES:
+    case LOSS_WAITS:
+        return wait_of(d, a);
+    case LOSS_UNGUARDED:
+        return d->guard == DISK_GUARD_WATCHDOG
+                   ? "fails over, but a paused virtual machine pauses its watchdog too, and can "
+                     "destroy data when it resumes"
+                   : "fails over, but a node that was only frozen or paused can still write, and "
+                     "destroy data";
+    default:
+        return "may have to wait until that node is known to be off";
+    }
+}
+
+static const char *caveat_of(const struct disk_verdict *d)
+{
+    if (d->loss != LOSS_FAILS_OVER)
+        return NULL;
+    if (d->guard == DISK_GUARD_WATCHDOG)
+        return "a watchdog does not stop writes that a storage path has delayed, and softdog does "
+               "not reset a kernel that hangs";
+    return d->forgets ? "the target forgets reservations when it restarts: the disk is then "
+                        "unguarded until the next check fails the resource"
+                      : NULL;
+}
+
+static void advise(struct disk_words *w, struct arena *a, const char *before, const char *command,
+                   const char *after)
+{
+    w->command = arena_printf(a, "holdfast %s", command);
+    w->remedy = arena_printf(a, "%s `%s`%s", before, w->command, after);
+}
+
+static void find_remedy(const struct cluster *c, const struct disk_verdict *d, struct arena *a,
+                        struct disk_words *w)
+{
+    const struct resource *r = d->resource;
+    const char *name = arena_printf(a, "%s", shell_operand(r->name).text);
+    const char *set_auto = arena_printf(a, "resource set %s DiskFencing=auto", name);
+    const char *then_waits = "; the groups of a lost node then wait until it is fenced, is back, "
+                             "or you confirm that it is off";
+    const char *or_risk = arena_printf(
+        a, ", or accept the risk of data loss with `holdfast resource set %s DiskFencing=none`",
+        name);
+    bool own_wait = d->loss == LOSS_WAITS && d->guard == DISK_GUARD_WAIT && !d->required;
+
+    if (d->setting != disk_next_order(c, r).fencing && r->state == RESOURCE_ONLINE)
+        advise(w, a, "to put the new DiskFencing into force, run",
+               arena_printf(a, "resource restart %s", name), "");
+    else if (d->loss == LOSS_UNGUARDED && cluster_level(c) < DISK_FENCING_LEVEL)
+        advise(w, a, "run", "cluster set FencingRequired=on", then_waits);
+    else if (d->loss == LOSS_UNGUARDED && !resource_has_disk(r))
+        advise(w, a,
+               arena_printf(a, "make %s depend on a resource of the type disk, or run", r->name),
+               "cluster set FencingRequired=on", then_waits);
+    else if (d->loss == LOSS_UNGUARDED)
+        advise(w, a, "to guard the disk from its next start, run", set_auto, "");
+    else if (own_wait && d->setting == DISK_FENCING_WAIT)
+        advise(w, a, "for an automatic failover, give each node a fence device, or try", set_auto,
+               "");
+    else if (d->loss == LOSS_WAITS)
+        advise(w, a, "for an automatic failover, give each node a fence device, as shown by",
+               "fence create --help", own_wait ? or_risk : "");
+    else if (d->loss == LOSS_UNKNOWN)
+        advise(w, a, "check later with", arena_printf(a, "resource show %s", name), "");
+    else if (d->untested)
+        advise(w, a,
+               arena_printf(a, "to prove that the disk distinguishes these virtual machines, %srun",
+                            r->state == RESOURCE_OFFLINE ? "" : "take the group offline and "),
+               arena_printf(a, "disk test %s", name), "");
+}
+
+struct disk_words disk_verdict_words(const struct cluster *c, const struct disk_verdict *d,
+                                     const char *nodes, struct arena *a)
+{
+    const char *group = d->resource->group->name;
+    struct disk_words w = {.reason = reason_of(c, d, a), .caveat = caveat_of(d)};
+
+    if (d->node->state == NODE_DOWN && !d->predicted && d->guard == DISK_GUARD_WAIT) {
+        w.consequence = arena_printf(
+            a, "since %s is down, %s waits until that node is known to be off", nodes, group);
+        advise(&w, a, arena_printf(a, "make sure that %s is powered off, then run", d->node->name),
+               arena_printf(a, "fence confirm %s", shell_operand(d->node->name).text), "");
+        return w;
+    }
+    w.consequence = d->loss == LOSS_CANNOT_START
+                        ? arena_printf(a, "until that is fixed, %s cannot run there", group)
+                        : arena_printf(a, "if %s is lost, %s %s", nodes, group, effect_of(d, a));
+    find_remedy(c, d, a, &w);
+    return w;
+}
+
+const char *disk_wait_cause(const struct cluster *c, const struct group *g, struct arena *a)
+{
+    const struct node *owner = cluster_node(c, g->owner);
+    const struct resource *r = cluster_resource(c, g->fencing_resource);
+    const struct disk_hosts hosts = {.cluster = c, .nodes = {owner}, .count = 1};
+
+    if (owner == NULL || !group_awaits_fencing(g))
+        return NULL;
+    if (owner->fencing_required != 0 || cluster_settings(c)->fencing_required != 0)
+        return "FencingRequired is on";
+    if (r == NULL)
+        return "a deleted resource had the guard wait";
+    const struct disk_verdict d = disk_verdict_on(&hosts, r, 0);
+    const char *reason = reason_of(c, &d, a);
+    const char *cause = arena_printf(a, "%s has the guard wait", d.resource->name);
+    return reason != NULL ? arena_printf(a, "%s (%s)", cause, reason) : cause;
+}
+
+/* ------------------------------------------------------------------ answers */
+
+/* The nodes that have the same verdict, apart from its reason. */
+struct disk_case {
+    struct disk_verdict verdict;
+    const char *nodes[NODES_MAX];
+    unsigned count, reasons;
+};
+
+static bool is_alike(const struct disk_verdict *a, const struct disk_verdict *b)
+{
+    return a->guard == b->guard && a->loss == b->loss && a->setting == b->setting &&
+           a->predicted == b->predicted && a->forgets == b->forgets && a->untested == b->untested &&
+           a->required == b->required;
+}
+
+/* Get the reason with "the node" for the node's name, so that equal reasons are shown once. */
+static const char *general_reason(const struct disk_verdict *d, struct arena *a)
+{
+    const char *word = arena_printf(a, " %s ", d->node->name);
+    const char *at = d->reason != NULL ? strstr(d->reason, word) : NULL;
+
+    if (at == NULL)
+        return d->reason;
+    return arena_printf(a, "%.*s the node %s", (int)(at - d->reason), d->reason, at + strlen(word));
+}
+
+static void case_add(struct disk_case *k, const struct disk_verdict *d, struct arena *a)
+{
+    const char *known = k->verdict.reason, *reason = general_reason(d, a);
+
+    if (known == NULL) {
+        k->verdict = *d;
+        k->verdict.reason = reason;
+    } else if (reason != NULL && strstr(known, reason) == NULL && ++k->reasons < NAMED_MAX) {
+        k->verdict.reason = arena_printf(a, "%s; on %s, %s", known, d->node->name, reason);
+    }
+    k->nodes[k->count++] = d->node->name;
+}
+
+static const char *case_nodes(const struct disk_case *k, const char *conjunction, struct arena *a)
+{
+    const char *text = k->nodes[0];
+
+    for (unsigned i = 1; i < k->count && i < NAMED_MAX; i++)
+        text = arena_printf(a, "%s%s%s", text, i + 1 < k->count ? ", " : conjunction, k->nodes[i]);
+    if (k->count > NAMED_MAX)
+        text = arena_printf(a, "%s%s%u more", text, conjunction, k->count - NAMED_MAX);
+    return text;
+}
+
+/* Get "data has the guard wait on n1". */
+static const char *case_title(const struct disk_case *k, struct arena *a)
+{
+    const struct disk_verdict *d = &k->verdict;
+    const char *name = d->resource->name, *nodes = case_nodes(k, " and ", a);
+    const char *has = d->predicted ? "will have" : "has";
+
+    if (d->loss == LOSS_CANNOT_START)
+        return arena_printf(a, "%s could not start on %s", name, nodes);
+    if (d->guard == DISK_GUARD_UNKNOWN)
+        return arena_printf(a, "The guard of %s on %s is not known yet", name, nodes);
+    if (d->guard == DISK_GUARD_NONE)
+        return arena_printf(a, "%s %s no guard on %s", name, has, nodes);
+    return arena_printf(a, "%s %s the guard %s on %s", name, has, disk_guard_name(d->guard), nodes);
+}
+
+static const char *with_sentence(const char *text, const char *clause, struct arena *a)
+{
+    if (clause == NULL)
+        return text;
+    return arena_printf(a, "%s %c%s.", text, toupper((unsigned char)clause[0]), clause + 1);
+}
+
+static void write_case(const struct cluster *c, const struct disk_case *k, struct arena *a,
+                       struct sink *s)
+{
+    static const struct {
+        const char *name, *mark;
+    } losses[] = {
+        [LOSS_UNKNOWN] = {"unknown", "busy"},
+        [LOSS_CANNOT_START] = {"cannot-start", "warning"},
+        [LOSS_STAYS] = {"stays", "ok"},
+        [LOSS_FAILS_OVER] = {"fails-over", "ok"},
+        [LOSS_FENCES] = {"fences", "ok"},
+        [LOSS_WAITS] = {"waits", "warning"},
+        [LOSS_UNGUARDED] = {"unguarded", "warning"},
+    };
+    const struct disk_verdict *d = &k->verdict;
+    const struct disk_words w = disk_verdict_words(c, d, case_nodes(k, " or ", a), a);
+    const char *text = arena_printf(a, "%s%s%s.", case_title(k, a), w.reason != NULL ? ": " : "",
+                                    w.reason != NULL ? w.reason : "");
+
+    sink_map(s, 12);
+    sink_kv_array(s, "nodes", k->count);
+    for (unsigned i = 0; i < k->count; i++)
+        sink_str(s, k->nodes[i]);
+    sink_kv_bool(s, "predicted", d->predicted);
+    sink_kv_str(s, "setting", disk_fencing_name(d->setting));
+    sink_kv_str(s, "guard", d->guard != DISK_GUARD_UNKNOWN ? disk_guard_name(d->guard) : NULL);
+    sink_kv_str(s, "after_loss", losses[d->loss].name);
+    sink_kv_str(s, "mark", losses[d->loss].mark);
+    sink_kv_str(s, "reason", w.reason);
+    sink_kv_str(s, "consequence", w.consequence);
+    sink_kv_str(s, "caveat", w.caveat);
+    sink_kv_str(s, "remedy", w.remedy);
+    sink_kv_str(s, "command", w.command);
+    sink_kv_str(s, "text", with_sentence(text, w.consequence, a));
+}
+
+/* Write the caveats and remedies of all cases as sentences, each once. */
+static void write_notes(const struct cluster *c, const struct disk_case *cases, unsigned count,
+                        struct arena *a, struct sink *s)
+{
+    const char *notes[2 * NODES_MAX + 1];
+    unsigned len = 0, guards = 0;
+
+    for (unsigned i = 0; i < count; i++)
+        guards |= (unsigned)cases[i].verdict.predicted << cases[i].verdict.guard;
+    if ((guards & 1u << DISK_GUARD_RESERVATION) != 0 &&
+        (guards & (1u << DISK_GUARD_WATCHDOG | 1u << DISK_GUARD_WAIT)) != 0)
+        notes[len++] = "once a node has reserved the disk, the nodes that cannot reserve it do not "
+                       "start the resource";
+    for (unsigned i = 0; i < 2 * count; i++) {
+        const struct disk_words w = disk_verdict_words(c, &cases[i % count].verdict, "", a);
+        const char *note = i < count ? w.caveat : w.remedy;
+
+        for (unsigned k = 0; note != NULL && k < len; k++)
+            note = strcmp(notes[k], note) == 0 ? NULL : note;
+        if (note != NULL)
+            notes[len++] = note;
+    }
+    sink_kv_array(s, "notes", len);
+    for (unsigned i = 0; i < len; i++)
+        sink_str(s, with_sentence("", notes[i], a) + 1);
+}
+
+void view_disk_guard(const struct cluster *c, const struct lacks *predictions,
+                     const struct resource *r, const struct node *only, struct sink *s)
+{
+    struct disk_hosts hosts;
+    struct arena a = {0};
+    unsigned count = 0;
+
+    disk_hosts_find(c, predictions, r->group, &hosts);
+    struct disk_case *cases = arena_alloc(&a, (hosts.count + 1) * sizeof *cases);
+    for (unsigned i = 0; i < hosts.count; i++) {
+        const struct disk_verdict d = disk_verdict_on(&hosts, r, i);
+        unsigned k = 0;
+
+        if ((only != NULL && d.node != only) || d.guard == DISK_GUARD_UNNEEDED ||
+            (d.predicted && (d.node->state == NODE_DOWN || !resource_possible_on(r, d.node->id))))
+            continue;
+        while (k < count && !is_alike(&cases[k].verdict, &d))
+            k++;
+        count += k == count;
+        case_add(&cases[k], &d, &a);
+    }
+    sink_map(s, 3);
+    sink_kv_str(s, "resource", r->name);
+    sink_kv_array(s, "cases", count);
+    for (unsigned k = 0; k < count; k++)
+        write_case(c, &cases[k], &a, s);
+    write_notes(c, cases, count, &a, s);
+    arena_release(&a);
+}
