@@ -20,8 +20,10 @@
 #include "node/identity/credential.h"
 #include "node/identity/peer_ids.h"
 #include "node/inventory/standby.h"
+#include "node/membership/disk_witness.h"
 #include "node/membership/rejoin_advice.h"
 #include "node/peers/farewell.h"
+#include "node/witness/host.h"
 
 /* -------------------------------------------------------------------- opening */
 
@@ -86,8 +88,12 @@ static void open_core(struct daemon *d)
                                     .election_ms = t->election_ms,
                                     .salvaged = d->recovery.salvaged,
                                     .recovers = d->recovery.pending,
+                                    .moves = daemon_is_disk_witness(d),
                                     .data = d};
-    machine_id_read(d->config->data_dir, &pulse.place);
+    if (daemon_is_disk_witness(d))
+        pulse.place = disk_witness_life(d->config->witness_host);
+    else
+        machine_id_read(d->config->data_dir, &pulse.place);
 
     daemon_set_peers_callbacks(&peers);
     daemon_hear_marks(&marks);
@@ -117,6 +123,8 @@ static void open_core(struct daemon *d)
     d->interface_report = interface_report_open(&d->loop, d->replica, d->relay, d->self,
                                                 config_self(d->config)->address);
     d->fence = fence_open(&d->loop, d->replica, d->relay, d->pulse, d->members, d->self);
+    d->witness_host = witness_host_open(&(struct witness_host_config){
+        &d->loop, d->config, d->replica, d->exposure, d->pulse, d->self});
 }
 
 static uint32_t open_consensus(struct daemon *d, char **ret_why)
@@ -198,6 +206,7 @@ static uint32_t open_api(struct daemon *d, char **ret_why)
                                 .founding = d->founding,
                                 .peers = d->peers,
                                 .marks = d->marks,
+                                .witness_host = d->witness_host,
                                 .witness = config_self(d->config)->witness,
                                 .relay = d->relay,
                                 .pulse = d->pulse,
@@ -284,6 +293,7 @@ void daemon_close(struct daemon *d)
     loop_latency_close(&d->gap);
     aio_limit_close(&d->aio_room);
     fence_close(d->fence); /* Before api_close(): fence_close() answers pending requests. */
+    witness_host_close(d->witness_host);
     api_close(d->api);
     standby_close(d->standby);
     type_report_close(d->catalog);
@@ -315,6 +325,7 @@ static void free_all(struct daemon *d)
     dir_keeper_free(d->dir_keeper);
     api_free(d->api);
     fence_free(d->fence);
+    witness_host_free(d->witness_host);
     standby_free(d->standby);
     type_report_free(d->catalog);
     interface_report_free(d->interface_report);
@@ -371,7 +382,7 @@ void daemon_start(struct daemon *d, struct config *config)
     char *why = NULL;
 
     *d = (struct daemon){.config = config};
-    uint32_t code = advertise_address_look(config, &why);
+    uint32_t code = daemon_is_disk_witness(d) ? 0 : advertise_address_look(config, &why);
     if (code == 0)
         code = data_dir_open(config->data_dir, &d->folder, &why);
     if (code == 0)
@@ -419,13 +430,17 @@ void daemon_start(struct daemon *d, struct config *config)
     space_start(d->space, d->consensus, d->exposure);
     relay_set_space(d->relay, d->space);
     fence_start(d->fence, d->consensus);
+    witness_host_start(d->witness_host, d->consensus);
     api_start(d->api, d->consensus);
     stop_marker_set(config->socket, STOP_MARKER_NONE);
     keyring_watch(d->keyring, daemon_on_keys, d);
     daemon_on_keys(d);
     open_signals(d);
-    open_monitor(d);
+    if (!daemon_is_disk_witness(d))
+        open_monitor(d);
     rollback_start(d->marks, d->consensus);
+    if (daemon_is_disk_witness(d))
+        daemon_on_lost(d); /* It has no monitor whose incarnation it could resume. */
     if (config->profile_unused)
         log_warn("daemon", "profile = %s has no effect: [timing] overrides all its values",
                  config->profile);

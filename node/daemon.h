@@ -105,6 +105,11 @@ struct daemon {
     int exit_status;
 };
 
+static inline bool daemon_is_disk_witness(const struct daemon *d)
+{
+    return d->config->witness_host != 0;
+}
+
 /* Note in the data folder which starts this daemon's stop breaks off. If this daemon is killed
  * before the state knows that they were broken off, its successor must not begin those lives
  * again. */

@@ -88,8 +88,8 @@ void daemon_tell_of_obstacle(struct daemon *d)
 static void join_when_idle(struct daemon *d)
 {
     daemon_tell_of_obstacle(d);
-    if (!d->lost || d->stop != NULL || !monitor_is_ready(d->monitor) ||
-        !executor_is_idle(d->executor))
+    if (!d->lost || d->stop != NULL || !executor_is_idle(d->executor) ||
+        (!daemon_is_disk_witness(d) && !monitor_is_ready(d->monitor)))
         return;
     d->lost = false;
     d->joining = true;
@@ -265,7 +265,8 @@ static void on_joined(uint64_t incarnation, bool resumed, void *data)
     give_lease(d); /* The monitor needs it before any order. */
     executor_set_incarnation(d->executor, incarnation);
     type_report_on_state(d->catalog, incarnation);
-    interface_report_on_state(d->interface_report, incarnation);
+    if (!daemon_is_disk_witness(d))
+        interface_report_on_state(d->interface_report, incarnation);
     daemon_tell_status(d);
 }
 

@@ -135,7 +135,8 @@ void daemon_on_majority_ends(uint32_t id, void *data)
     struct daemon *d = data;
     const struct node *n = cluster_node(replica_cluster(d->replica), id);
 
-    if (d->stop != NULL || d->incarnation == 0 || n == NULL || n->state != NODE_DOWN)
+    if (d->stop != NULL || d->incarnation == 0 || n == NULL || n->state != NODE_DOWN ||
+        daemon_is_disk_witness(d))
         return;
     log_warn("daemon",
              "%s is stopping, and quorum will be lost without it: stopping this node's services",

@@ -261,7 +261,8 @@ static void on_applied(void *data)
     if (d->lost)
         daemon_tell_of_obstacle(d);
     type_report_on_state(d->catalog, d->incarnation);
-    interface_report_on_state(d->interface_report, d->incarnation);
+    if (!daemon_is_disk_witness(d))
+        interface_report_on_state(d->interface_report, d->incarnation);
     fence_look(d->fence);
     if (d->stop != NULL)
         stop_on_applied(d->stop);

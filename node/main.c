@@ -25,6 +25,8 @@
 #include "node/peers/farewell.h"
 #include "node/salvage.h"
 #include "node/server/limits.h"
+#include "node/witness/arbiter.h"
+#include "node/witness/steps.h"
 #include "resources/os/process_setup.h"
 
 static const char usage[] =
@@ -108,10 +110,8 @@ static void reload_config(void *data)
     *l->config = fresh;
 }
 
-static int run(void *data)
+static int run_daemon(struct config *config)
 {
-    const struct launch *l = data;
-
     /* Give large answers and snapshots mappings of their own, which go back to the system when they
      * are freed. By default malloc() takes ever larger blocks from its heap, and cannot give them
      * back when something else was allocated behind them. */
@@ -125,7 +125,14 @@ static int run(void *data)
     mallopt(M_ARENA_MAX, 1);
     self_open_up_to(LIMITS_OPEN_FILES);
     take_threads();
-    return daemon_run(l->config);
+    return daemon_run(config);
+}
+
+static int run(void *data)
+{
+    const struct launch *l = data;
+
+    return run_daemon(l->config);
 }
 
 static void on_early_hangup(int signum)
@@ -146,12 +153,16 @@ static bool library_fits(void)
     return false;
 }
 
+enum role { ROLE_SUPERVISOR, ROLE_DAEMON, ROLE_ARBITER, ROLE_WITNESS_STEP };
+
 /* Run the node until it is told to stop. `log_format` is that of the arguments, or NULL. Returns
  * the exit status. */
-static int serve(const char *path, struct config *config, bool foreground, const char *log_format)
+static int serve(const char *path, struct config *config, enum role role, const char *log_format)
 {
     enum log_format format = LOG_FORMAT_TEXT;
 
+    if (role == ROLE_WITNESS_STEP)
+        return witness_step_run(config);
     if (log_format != NULL) {
         free(config->log_format);
         config->log_format = xstrdup(log_format);
@@ -173,7 +184,9 @@ static int serve(const char *path, struct config *config, bool foreground, const
     signal(SIGPIPE, SIG_IGN);
     signal(SIGXFSZ, SIG_IGN);        /* A write beyond the file size limit fails instead. */
     signal(SIGHUP, on_early_hangup); /* Until the daemon has its loop: node/daemon_sighup.h. */
-    bool supervised = foreground || notify_is_supervised();
+    if (role == ROLE_ARBITER)
+        return arbiter_run(config, run_daemon);
+    bool supervised = role == ROLE_DAEMON || notify_is_supervised();
     struct launch launch = {path, config};
     int status = supervised ? run(&launch) : supervise(run, reload_config, &launch);
     if (!supervised)
@@ -260,6 +273,8 @@ static const struct option options[] = {
     {"salvage", no_argument, NULL, 's'},
     {"before", required_argument, NULL, 'b'},
     {"yes", no_argument, NULL, 'y'},
+    {"witness-arbiter", no_argument, NULL, 'A'}, /* Only the daemon uses these two. */
+    {"witness-step", no_argument, NULL, 'W'},
     {"help", no_argument, NULL, 'h'},
     {"version", no_argument, NULL, 'V'},
     {0},
@@ -268,7 +283,8 @@ static const struct option options[] = {
 int main(int argc, char **argv)
 {
     const char *path = NULL, *log_format = NULL;
-    bool check = false, print = false, foreground = false, salvage = false;
+    bool check = false, print = false, salvage = false;
+    enum role role = ROLE_SUPERVISOR;
     struct salvage_request request = {0};
     struct config config;
     char version[VERSION_BYTES_MAX + 1];
@@ -286,7 +302,13 @@ int main(int argc, char **argv)
             print = true;
             break;
         case 'f':
-            foreground = true;
+            role = ROLE_DAEMON;
+            break;
+        case 'A':
+            role = ROLE_ARBITER;
+            break;
+        case 'W':
+            role = ROLE_WITNESS_STEP;
             break;
         case 'F':
             log_format = optarg;
@@ -342,7 +364,7 @@ int main(int argc, char **argv)
     setenv("HOLDFAST_NODE_SOCKET", config.socket, 1); /* The monitor passes it on to drivers. */
     int status = check     ? check_file(path, &config)
                  : salvage ? salvage_node(&config, request)
-                           : serve(path, &config, foreground, log_format);
+                           : serve(path, &config, role, log_format);
     config_release(&config);
     return status;
 }

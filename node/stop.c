@@ -31,6 +31,7 @@
 #include "node/daemon.h"
 #include "node/executor/stop_timeouts.h"
 #include "node/host/notify.h"
+#include "node/witness/host.h"
 
 enum {
     STEP_MS = 20,
@@ -176,6 +177,10 @@ static bool hand_over_step(struct stop *s)
 
     if (d->incarnation == 0 || is_alone(s))
         return true;
+    if (!witness_host_leave(d->witness_host) && !s->for_majority) {
+        enter(s, STOP_HANDING_OVER, s->patience_ms); /* The groups get their whole time later. */
+        return false;
+    }
     if (!s->leaving_sent) {
         struct command cmd = {.kind = COMMAND_NODE_LEAVING,
                               .node_leaving = {.node = d->self, .incarnation = d->incarnation}};
@@ -203,6 +208,8 @@ static bool lead_is_passed_on(const struct daemon *d)
  * monitor was killed, the next one first ends what is left, and that may take any time. */
 static bool nothing_runs(const struct daemon *d)
 {
+    if (daemon_is_disk_witness(d))
+        return true;
     return !d->stranded && d->monitor != NULL && monitor_is_ready(d->monitor) &&
            executor_is_idle(d->executor);
 }
@@ -256,7 +263,8 @@ static void say_goodbye(struct stop *s)
      * finds no incarnation to take over, and begins a new one. So the goodbye is true, however late
      * it is applied. */
     d->released = true;
-    monitor_set_lease(d->monitor, 0, 0, 0); /* Not enforced: nothing runs here, or will. */
+    if (d->monitor != NULL)
+        monitor_set_lease(d->monitor, 0, 0, 0); /* Not enforced: nothing runs here, or will. */
     struct command cmd = {.kind = COMMAND_NODE_DOWN,
                           .node_down = {.node = d->self,
                                         .incarnation = d->incarnation,
@@ -336,6 +344,8 @@ static bool linger_step(struct stop *s)
     struct daemon *d = s->daemon;
 
     if (is_alone(s) || d->exit_status == EXIT_UNUSABLE) /* Unusable data must not vote. */
+        return true;
+    if (daemon_is_disk_witness(d)) /* If the witness is needed, a node starts it again. */
         return true;
     if (s->for_majority) /* If this daemon exited, the next would restart all services. */
         return false;

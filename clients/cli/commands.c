@@ -76,6 +76,10 @@ static const char login_notes[] =
     "TOKEN comes from `holdfast user invite NAME`; `-` reads it from standard input. The new\n"
     "key is saved in ~/.config/holdfast/CLUSTER, where later commands find it.\n";
 
+static const char witness_notes[] =
+    "Without options, shows the witness. DEVICE is an empty SCSI disk of at least\n"
+    "128 MiB that both nodes see. The command tests the disk and the port from both\n"
+    "nodes, formats the disk, and waits until the witness votes. It can be repeated.\n";
 static const char recover_notes[] =
     "Use this only if a majority of the voters is permanently lost. Run it as root on the\n"
     "surviving node with the newest Raft log. It shows what would be lost and asks for\n"
@@ -167,6 +171,10 @@ const struct command commands[] = {
      0, found_notes, run_cluster_create},
     {"cluster", "secure", "require all clients and nodes to authenticate", WORD_NONE, REST_NONE,
      OPTION_BIT(CHECK) | OPTION_BIT(OFF), 0, secure_notes, run_cluster_secure},
+    {"cluster", "witness", "give two nodes a third vote on a shared disk", WORD_NONE, REST_NONE,
+     OPTION_BIT(DISK) | OPTION_BIT(PORT) | OPTION_BIT(FORCE) | OPTION_BIT(REPLACE) |
+         OPTION_BIT(REMOVE),
+     0, witness_notes, run_cluster_witness},
     {"cluster", "recover", "force quorum after most voters are permanently lost", WORD_NONE,
      REST_NONE, OPTION_BIT(YES) | OPTION_BIT(FORCE), 0, recover_notes, run_cluster_recover},
 

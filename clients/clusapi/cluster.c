@@ -1,4 +1,5 @@
 /* OpenCluster() and the other calls about a cluster as a whole. */
+#include "api/witness.h"
 #include "clients/clusapi/access.h"
 #include "clients/clusapi/listing.h"
 #include "clients/clusapi/locate.h"
@@ -80,21 +81,34 @@ DWORD WINAPI GetNodeClusterState(LPCWSTR lpszNodeName, LPDWORD pdwClusterState)
                                    : ERROR_INVALID_PARAMETER;
 }
 
+/* Find out whether the cluster of `o` has a disk witness. Needs quorum. */
+static uint32_t read_has_disk(const struct object *o, bool *ret)
+{
+    const struct value *node = NULL;
+    struct arena a = {0};
+    uint32_t code = object_look_up(o->session, HANDLE_NODE, WITNESS_NAME, &a, &node);
+
+    *ret = code == ERROR_SUCCESS && value_is_true(node, "witness");
+    arena_release(&a);
+    return object_is_missing(HANDLE_NODE, code) ? ERROR_SUCCESS : code;
+}
+
 DWORD WINAPI GetClusterQuorumResource(HCLUSTER hCluster, LPWSTR lpszResourceName,
                                       LPDWORD lpcchResourceName, LPWSTR lpszDeviceName,
                                       LPDWORD lpcchDeviceName, LPDWORD lpdwMaxQuorumLogSize)
 {
-    const struct value *cluster;
-    struct arena a = {0};
-    uint32_t code = object_read(hCluster, HANDLE_CLUSTER, &a, &cluster); /* Needs a quorum. */
+    struct object *cluster = handle_get(hCluster, HANDLE_CLUSTER);
+    bool has_disk = false;
+    uint32_t code = cluster != NULL ? read_has_disk(cluster, &has_disk) : ERROR_INVALID_HANDLE;
 
-    arena_release(&a);
+    handled_release(cluster);
     if (code != ERROR_SUCCESS)
         return code;
     if (lpdwMaxQuorumLogSize != NULL)
-        *lpdwMaxQuorumLogSize = CLUS_NODE_MAJORITY_QUORUM;
+        *lpdwMaxQuorumLogSize = has_disk ? CLUS_HYBRID_QUORUM : CLUS_NODE_MAJORITY_QUORUM;
     code = wide_copy_out("", lpszResourceName, lpcchResourceName);
-    uint32_t device_code = wide_copy_out("", lpszDeviceName, lpcchDeviceName);
+    uint32_t device_code =
+        wide_copy_out(has_disk ? WITNESS_NAME : "", lpszDeviceName, lpcchDeviceName);
     return code != ERROR_SUCCESS ? code : device_code;
 }
 
@@ -103,9 +117,14 @@ DWORD WINAPI SetClusterQuorumResource(HRESOURCE hResource, LPCWSTR lpszDeviceNam
 {
     struct object *resource = NULL;
     uint32_t code = object_get_for_change(hResource, HANDLE_RESOURCE, &resource);
+    bool has_disk = false;
 
     (void)lpszDeviceName;
+    if (code == ERROR_SUCCESS)
+        code = read_has_disk(resource, &has_disk);
     handled_release(resource);
+    if (has_disk)
+        return ERROR_NOT_SUPPORTED; /* Only `holdfast cluster witness` changes the disk. */
     if (code == ERROR_SUCCESS && dwMaxQuoLogSize != CLUS_NODE_MAJORITY_QUORUM)
         code = ERROR_NOT_QUORUM_CAPABLE;
     return code;

@@ -238,6 +238,7 @@ static void whatif_begin(uv_work_t *work, int status)
     /* The state machine knows nothing of majorities. With no node taken down, the majority that has
      * just answered counts, even if the state does not have all its nodes as up yet. */
     w->quorum = (w->down == 0 && quorum_stands(&v)) || quorum_outlives(&v, w->down);
+    w->witness_moves = quorum_needs_takeover(&v, w->down);
     w->outdated = !quorum_stands(&v);
     state_copy_take(&w->state, a->config.replica);
     if (uv_queue_work(a->config.loop, work, whatif_play, played) != 0)

@@ -188,7 +188,9 @@ static void write_answer(struct whatif *w, const struct rehearsal_result *result
     struct msgpack_sink m;
 
     msgpack_sink_init(&m, &w->answer);
-    sink_map(&m.sink, 13);
+    sink_map(&m.sink, 13U + w->witness_moves);
+    if (w->witness_moves)
+        sink_kv_bool(&m.sink, "witness_moves", true);
     sink_kv_uint(&m.sink, "index", index);
     sink_kv_uint(&m.sink, "began_ms", began_ms);
     sink_kv_uint(&m.sink, "horizon_ms", w->horizon_ms);

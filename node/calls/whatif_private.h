@@ -33,6 +33,7 @@ struct whatif {
     uint64_t down;         /* Nodes taken down by the steps: bits in the order of
                             * cluster_next_node(). */
     bool quorum;           /* A majority of the voters would be left. */
+    bool witness_moves;    /* But only once another node has taken the witness disk. */
     bool outdated;         /* This node reaches no majority now. */
     struct bytes changes, answer;
     uint32_t change_count, dropped;

@@ -47,6 +47,7 @@ static const struct attention_kind_info kinds[ATTENTION_KIND_COUNT] = {
     KIND(DISK_UNGUARDED, "disk-unguarded", WARNING, RESOURCE),
     KIND(CERTIFICATE, "certificate", WARNING, NODE),
     KIND(ALERTS_FAIL, "alerts-fail", WARNING, CLUSTER),
+    KIND(WITNESS_UNUSED, "witness-unused", WARNING, CLUSTER),
     KIND(NODE_OFF, "node-off", NOTICE, NODE),
     KIND(NO_RESERVE, "no-reserve", NOTICE, CLUSTER),
     KIND(NODE_DRAINING, "node-draining", NOTICE, NODE),

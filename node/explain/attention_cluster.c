@@ -1,6 +1,7 @@
 /* Attention items for the cluster as a whole: its quorum, its votes, its settings. */
 #include "base/format/scan.h"
 #include "node/explain/attention_private.h"
+#include "node/membership/disk_witness.h"
 
 static bool is_refused(const struct attention_facts *facts)
 {
@@ -91,8 +92,8 @@ static void find_no_reserve(const struct finder *f)
     const char *const *names = v.known.first;
     const char *text;
     const char *advice =
-        v.nodes == 2 ? "add a third node, or a witness: `holdfast node invite "
-                       "NAME`, then `holdfast node join` there"
+        v.nodes == 2 ? "add a third node with `holdfast node invite NAME`, or a shared disk as the "
+                       "witness with `holdfast cluster witness --disk DEVICE`"
                      : "other nodes become voters, in pairs, once they are up and have caught up";
 
     if (v.nodes == 1 && v.up == 1) {
@@ -117,6 +118,23 @@ static void find_no_reserve(const struct finder *f)
     item->since_ms = v.lost_ms;
     item->text = text;
     item->advice = advice;
+}
+
+/* A disk witness that is a member, but down, has the item of a node. */
+static void find_witness(const struct finder *f)
+{
+    bool is_member = disk_witness_of(f->facts->cluster) != NULL;
+    struct witness_setting setting;
+
+    if (!witness_setting_of(f->facts->cluster, &setting) ||
+        (is_member && count_votes(f->facts).nodes == 3))
+        return;
+    struct attention_item *item = attention_add(f, ATTENTION_WITNESS_UNUSED, NULL);
+    item->text = is_member ? "the witness disk is meant for a cluster of exactly two nodes"
+                           : "the cluster has a witness disk, but its witness is not a member";
+    item->advice = is_member ? "`holdfast cluster witness --remove`"
+                             : "repeat `holdfast cluster witness --disk DEVICE`, or run `holdfast "
+                               "cluster witness --remove`";
 }
 
 /* Report if an upgrade lacks only its last step, the new functional level. */
@@ -215,6 +233,7 @@ void attention_of_cluster(const struct finder *f)
             arena_printf(f->a, "nothing can be changed: %s", facts->read_only);
     if (facts->copies_differ != NULL)
         attention_add(f, ATTENTION_COPIES_DIFFER, NULL)->text = facts->copies_differ;
+    find_witness(f);
     find_failed_alerts(f);
     find_web_certificates(f);
     find_open(f);

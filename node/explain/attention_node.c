@@ -2,8 +2,13 @@
 #include "base/format/duration.h"
 #include "base/format/shell_quote.h"
 #include "node/explain/attention_private.h"
+#include "node/membership/disk_witness.h"
 #include "node/views/badge.h"
 #include "node/views/move_blockers.h"
+
+#define WITNESS_ADVICE                                                                          \
+    "check the nodes' connections to the witness disk; if the disk is lost, `holdfast cluster " \
+    "witness --disk DEVICE --replace`"
 
 /* Add an item whose text is "node NAME" and then `rest`. */
 static struct attention_item *add(const struct finder *f, enum attention_kind kind,
@@ -124,6 +129,8 @@ static void find_vacant(const struct finder *f, const struct member_facts *m, co
                                 "run `holdfast node join --replace --wait` there; if it is "
                                 "permanently lost, `holdfast node evict %s`",
                                 shell_operand(n->name).text);
+    if (n->witness && strcmp(n->name, WITNESS_NAME) == 0)
+        item->advice = "once both nodes are up, run `holdfast cluster witness --disk DEVICE`";
 }
 
 static const char *why_down(const struct finder *f, const struct member_facts *m,
@@ -164,6 +171,8 @@ static void find_down(const struct finder *f, const struct member_facts *m, cons
         item->advice =
             arena_printf(f->a, "%s; if the node is permanently lost, `holdfast node evict %s`",
                          item->advice, shell_operand(n->name).text);
+    if (n == disk_witness_of(f->facts->cluster))
+        item->advice = WITNESS_ADVICE;
 }
 
 /* Return whether `n` was only paused, and not drained. Its state cannot show: the stop has drained
@@ -209,7 +218,9 @@ static void find_disk(const struct finder *f, const struct member_facts *m, cons
     const char *rest = n->log != LOG_CURRENT ? ": its Raft log is stalled by a full or slow disk: "
                                                "running services continue, but no new ones start"
                                              : ": its disk has no space for the Raft log";
-    add(f, ATTENTION_NODE_DISK, m, rest)->advice = "free some space in the node's data directory";
+    add(f, ATTENTION_NODE_DISK, m, rest)->advice =
+        n == disk_witness_of(f->facts->cluster) ? WITNESS_ADVICE
+                                                : "free some space in the node's data directory";
 }
 
 static void find_health(const struct finder *f, const struct member_facts *m, const struct node *n)

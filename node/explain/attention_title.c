@@ -46,6 +46,7 @@ static const struct {
     [ATTENTION_DISK_UNGUARDED] = {"@ could be mounted on two nodes", NULL},
     [ATTENTION_CERTIFICATE] = {"@ needs a new certificate", NULL},
     [ATTENTION_ALERTS_FAIL] = {"Alerts cannot be delivered", NULL},
+    [ATTENTION_WITNESS_UNUSED] = {"The witness disk is of no use", NULL},
     [ATTENTION_NODE_OFF] = {"@ is off for maintenance", NULL},
     [ATTENTION_NO_RESERVE] = {"One more voter failure loses quorum", NULL},
     [ATTENTION_NODE_DRAINING] = {"@ is being drained", NULL},

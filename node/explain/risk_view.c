@@ -23,6 +23,7 @@ struct node_risk {
     bool stands;                     /* The node is up, and the cluster has a majority. */
     enum danger danger;              /* DANGER_NONE unless it stands. */
     const struct forecast *forecast; /* Never NULL; empty if there is nothing to report. */
+    bool moves_witness;
 };
 
 struct risks {
@@ -53,7 +54,8 @@ static void gather(const struct view *v, const struct forecasts *f, struct risks
         struct node_risk *r = &ret->of[ret->count++];
         enum consensus_role role;
 
-        *r = (struct node_risk){n, ret->quorum && n->state != NODE_DOWN, DANGER_NONE, &no_forecast};
+        *r = (struct node_risk){n, ret->quorum && n->state != NODE_DOWN, DANGER_NONE, &no_forecast,
+                                quorum_needs_takeover(v, UINT64_C(1) << (r - ret->of))};
         if (!r->stands)
             continue;
         if (consensus_role_of(v->consensus, n->id, &role) && role == CONSENSUS_VOTER &&
@@ -195,6 +197,11 @@ static const char *node_text(struct risks *all, const struct node_risk *r)
         return "everything stops";
     if (r->danger == DANGER_UNKNOWN)
         return "not computed yet";
+    if (r->moves_witness)
+        return arena_printf(&all->arena,
+                            "the other node takes the witness disk, and its services may restart; "
+                            "apart from that, %s",
+                            forecast_text(&all->arena, r->forecast));
     return forecast_text(&all->arena, r->forecast);
 }
 

@@ -12,6 +12,7 @@
 #include "node/config/config.h"
 #include "node/host/peers_file.h"
 #include "node/membership/absent_founder.h"
+#include "node/membership/disk_witness.h"
 #include "node/membership/follower_progress.h"
 #include "node/membership/voters.h"
 #include "node/peers/peers.h"
@@ -121,6 +122,19 @@ static bool is_departing(const struct members *m, uint32_t id)
     return cluster_departed(c, id, NULL) || cluster_is_vacant(c, id) || is_displaced(m, id);
 }
 
+/* Return whether a voter that stops keeps its vote. Two nodes and their disk witness do: a sole
+ * voter would be needed for the next start, for which any two of the three must suffice. */
+static bool keeps_votes(const struct members *m)
+{
+    const struct node *witness = disk_witness_of(replica_cluster(m->replica));
+    struct consensus_server fourth;
+    enum consensus_role role;
+
+    return m->config->fixed_roles ||
+           (witness != NULL && consensus_role_of(m->consensus, witness->id, &role) &&
+            role == CONSENSUS_VOTER && !consensus_server_at(m->consensus, 3, &fourth));
+}
+
 /* Describe a server of the configuration. A node of the first configuration that has never come up
  * is not in the state yet. */
 static struct voter_member member_of(const struct members *m, uint32_t id, enum voter_role role)
@@ -138,7 +152,7 @@ static struct voter_member member_of(const struct members *m, uint32_t id, enum 
     if (n == NULL)
         return v;
     v.lost = v.lost && n->state == NODE_DOWN && cluster_now_ms(c) - n->since_ms >= grace_ms;
-    v.leaving = (n->leaving || n->fencing.state == FENCING_UNDER_WAY) && !m->config->fixed_roles;
+    v.leaving = (n->leaving || n->fencing.state == FENCING_UNDER_WAY) && !keeps_votes(m);
     v.gone = n->state == NODE_DOWN;
     v.witness = n->witness;
     v.site = n->site;
@@ -358,6 +372,8 @@ bool members_can_spare(const struct members *m)
         const struct node *n = cluster_node(c, s.id);
 
         voters += s.role == CONSENSUS_VOTER;
+        if (self != NULL && disk_witness_host(c, n) == self)
+            continue; /* The witness stops with this node. */
         stay += s.role == CONSENSUS_VOTER && s.id != m->self && n != NULL &&
                 n->state != NODE_DOWN && n->log == LOG_CURRENT && (has_ended || !n->leaving);
     }

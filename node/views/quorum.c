@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "consensus/consensus.h"
+#include "node/membership/disk_witness.h"
 #include "node/peers/self_report.h"
 #include "node/stories/renewal_gaps.h"
 
@@ -53,7 +54,7 @@ void quorum_count_voters(const struct view *v, unsigned *ret_all, unsigned *ret_
     *ret_up = find_voters(v, 0, up);
 }
 
-bool quorum_outlives(const struct view *v, uint64_t down)
+static bool is_majority_left(const struct view *v, uint64_t down)
 {
     const struct node *left[NODES_MAX];
     unsigned count = find_voters(v, down, left), half = count_all_voters(v) / 2;
@@ -68,4 +69,64 @@ bool quorum_outlives(const struct view *v, uint64_t down)
             return true;
     }
     return false;
+}
+
+/* Get `down` with the disk witness, if its host is in `down`. *ret_has_heir: another node can take
+ * the disk. */
+static uint64_t with_witness(const struct view *v, uint64_t down, bool *ret_has_heir)
+{
+    const struct node *witness = disk_witness_of(v->cluster);
+    const struct node *host = disk_witness_host(v->cluster, witness);
+    uint64_t bit = 1, witness_bit = 0, host_bit = 0;
+
+    *ret_has_heir = false;
+    for (const struct node *n = NULL; (n = cluster_next_node(v->cluster, n)) != NULL; bit <<= 1) {
+        witness_bit |= n == witness ? bit : 0;
+        host_bit |= n == host ? bit : 0;
+        *ret_has_heir |= host != NULL && !n->witness && n->state != NODE_DOWN &&
+                         (down & bit) == 0 && self_report_trouble_of(v->exposure, n) == NULL;
+    }
+    return (down & host_bit) != 0 || (host != NULL && witness->log != LOG_CURRENT)
+               ? down | witness_bit
+               : down;
+}
+
+bool quorum_needs_takeover(const struct view *v, uint64_t down)
+{
+    bool has_heir;
+
+    return !is_majority_left(v, with_witness(v, down, &has_heir)) && has_heir &&
+           disk_witness_of(v->cluster)->log == LOG_CURRENT && is_majority_left(v, down);
+}
+
+bool quorum_outlives(const struct view *v, uint64_t down)
+{
+    bool has_heir;
+
+    return is_majority_left(v, with_witness(v, down, &has_heir)) || quorum_needs_takeover(v, down);
+}
+
+void quorum_view_witness(const struct view *v, struct sink *s)
+{
+    const struct node *witness = disk_witness_of(v->cluster);
+    const struct node *host = disk_witness_host(v->cluster, witness);
+    struct witness_setting setting;
+    enum consensus_role role;
+
+    sink_str(s, "witness");
+    if (!witness_setting_of(v->cluster, &setting)) {
+        sink_nil(s);
+        return;
+    }
+    sink_map(s, 7);
+    sink_kv_str(s, "node", WITNESS_NAME);
+    sink_kv_str(s, "disk", setting.disk);
+    sink_kv_str(s, "uuid", setting.uuid);
+    sink_kv_uint(s, "port", setting.port);
+    sink_kv_str(s, "host", host != NULL ? host->name : NULL);
+    sink_kv_bool(s, "member", witness != NULL);
+    sink_kv_bool(s, "votes",
+                 host != NULL && witness->log == LOG_CURRENT && !witness->leaving &&
+                     consensus_role_of(v->consensus, witness->id, &role) &&
+                     role == CONSENSUS_VOTER);
 }

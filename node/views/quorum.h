@@ -17,5 +17,9 @@ void quorum_count_voters(const struct view *v, unsigned *ret_all, unsigned *ret_
 /* Return whether, without the nodes of `down`, a voter that is up reaches a majority. `down` has
  * one bit per node, in the order of cluster_next_node(). */
 bool quorum_outlives(const struct view *v, uint64_t down);
+/* Return whether quorum outlives `down` only after another node has taken the witness disk. */
+bool quorum_needs_takeover(const struct view *v, uint64_t down);
+/* Write the pair `witness` of cluster.status. */
+void quorum_view_witness(const struct view *v, struct sink *s);
 
 #endif

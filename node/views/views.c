@@ -8,6 +8,7 @@
 #include "node/host/aio_limit.h"
 #include "node/host/loop_latency.h"
 #include "node/identity/keyring.h"
+#include "node/membership/disk_witness.h"
 #include "node/membership/rollback.h"
 #include "node/peers/peers.h"
 #include "node/peers/self_report.h"
@@ -140,6 +141,8 @@ const char *view_node_refused(const struct view *v, const struct node *n)
     uint64_t now_ms = cluster_now_ms(v->cluster);
     uint64_t down_ms = n->state == NODE_DOWN && n->since_ms < now_ms ? now_ms - n->since_ms : 0;
 
+    if (disk_witness_host(v->cluster, n) != NULL)
+        return NULL; /* Its process on the former host was refused, as it should be. */
     return v->marks != NULL ? rollback_refusal(v->marks, n->id, down_ms) : NULL;
 }
 
@@ -308,7 +311,8 @@ void view_status(const struct view *v, struct sink *s)
     bool lacking = space_is_lacking(v->cluster, v->consensus, text, sizeof text);
 
     quorum_count_voters(v, &voters, &voters_up);
-    sink_map(s, 21);
+    sink_map(s, 22);
+    quorum_view_witness(v, s);
     view_level(v, s);
     view_security(v, s);
     view_refused_by(v, s);

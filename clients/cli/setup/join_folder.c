@@ -282,7 +282,7 @@ int join_set_aside(struct join *j)
 {
     static const char *const parts[] = {"raft",    "member", "identity",  "epoch",
                                         "recover", "peers",  "resources", "monitor.sock",
-                                        "marks",   "keys",   "secured"};
+                                        "marks",   "keys",   "secured",   "witness"};
     int status;
 
     if (j->disk == NULL && !j->begun && !exists(j, "raft") && !exists(j, "epoch") &&

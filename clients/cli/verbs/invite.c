@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
+#include "clients/cli/verbs/invite.h"
 #include "groupmgr/access.h"
 #include "net/auth/join_token.h"
 #include "net/auth/proof.h"
@@ -185,6 +186,37 @@ static int show(const struct invite *v, const char *token)
     return CLI_DONE;
 }
 
+static int make_token(struct invite *v)
+{
+    uint32_t code = token_make(&v->token);
+    if (code == 0)
+        code = proof_derive(v->token.secret, sizeof v->token.secret, &v->keys);
+    if (code != 0) {
+        cli_report(v->cli, v->about, code, "cannot generate a token", NULL);
+        return CLI_FAILED;
+    }
+    return choose_members(v);
+}
+
+int cli_invite_node(struct cli *cli, const char *name, const char **ret_token)
+{
+    struct invite v = {.cli = cli,
+                       .about = name,
+                       .name = name,
+                       .role = "node",
+                       .valid_ms = INVITATION_VALID_S * UINT64_C(1000)};
+    int status = make_token(&v);
+
+    if (status == CLI_DONE)
+        status = create(&v);
+    if (status != CLI_DONE)
+        return status;
+    char *token = token_format(&v.token);
+    *ret_token = arena_printf(&cli->arena, "%s", token);
+    free(token);
+    return CLI_DONE;
+}
+
 static int invite(struct cli *cli, const char *noun, const char *role)
 {
     struct invite v = {.cli = cli,
@@ -198,14 +230,7 @@ static int invite(struct cli *cli, const char *noun, const char *role)
         !duration_parse(valid, 1000, VALID_DAYS_MAX * UINT64_C(86400000), &v.valid_ms))
         return cli_usage(cli, "--valid %s: not a time from 1s to %dd, such as 10min or 2d", valid,
                          VALID_DAYS_MAX);
-    uint32_t code = token_make(&v.token);
-    if (code == 0)
-        code = proof_derive(v.token.secret, sizeof v.token.secret, &v.keys);
-    if (code != 0) {
-        cli_report(cli, v.about, code, "cannot generate a token", NULL);
-        return CLI_FAILED;
-    }
-    int status = choose_members(&v);
+    int status = make_token(&v);
     if (status == CLI_DONE && !is_for_node(&v))
         status = find_user(&v);
     if (status != CLI_DONE)

@@ -139,6 +139,10 @@ static bool tell_standstill(const struct cli *cli, const struct value *answer)
         fputs("! quorum would be lost: each remaining node would stop all its services when its "
               "lease expires, and nothing would start until quorum is restored\n",
               cli->io->out);
+    if (value_is_true(answer, "witness_moves"))
+        fputs("! the other node would first take over the witness disk: quorum would be lost for "
+              "some seconds, and that node's services may restart\n",
+              cli->io->out);
     return !quorum;
 }
 

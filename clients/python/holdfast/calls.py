@@ -44,6 +44,8 @@ KINDS = {
     "fence.list": Kind.READS,
     "fence.test": Kind.READS,
     "fence.watchdog": Kind.ACTS,
+    "witness.step": Kind.ACTS,
+    "witness.poll": Kind.READS,
     "group.list": Kind.READS,
     "group.get": Kind.READS,
     "group.create": Kind.COMMAND,
@@ -271,6 +273,42 @@ class FenceCalls(Family[Read, Changed]):
         force: bool | None = None,
     ) -> Changed:
         return self._change("fence.watchdog", {"name": name, "begin": begin, "force": force})
+
+
+class WitnessCalls(Family[Read, Changed]):
+    def step(
+        self,
+        name: str,
+        step: str,
+        *,
+        device: str | None = None,
+        disk: str | None = None,
+        uuid: str | None = None,
+        token: str | None = None,
+        address: str | None = None,
+        port: int | None = None,
+        force: bool | None = None,
+    ) -> Changed:
+        return self._change("witness.step", {
+            "name": name,
+            "step": step,
+            "device": device,
+            "disk": disk,
+            "uuid": uuid,
+            "token": token,
+            "address": address,
+            "port": port,
+            "force": force,
+        })
+
+    def poll(
+        self,
+        *,
+        uuid: str | None = None,
+        trouble: str | None = None,
+        stale: bool | None = None,
+    ) -> Read:
+        return self._read("witness.poll", {"uuid": uuid, "trouble": trouble, "stale": stale})
 
 
 class GroupCalls(Family[Read, Changed]):
@@ -858,6 +896,10 @@ class ClusterCalls(Family[Read, Changed]):
     @property
     def fence(self) -> FenceCalls[Read, Changed]:
         return FenceCalls(self._read, self._change)
+
+    @property
+    def witness(self) -> WitnessCalls[Read, Changed]:
+        return WitnessCalls(self._read, self._change)
 
     @property
     def group(self) -> GroupCalls[Read, Changed]:

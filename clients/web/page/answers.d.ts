@@ -181,6 +181,16 @@ declare namespace answers {
         open_at?: string;
         refused_by?: Record<string, unknown>[];
         maintenance?: string[];
+        witness?: Witness;
+    }
+    interface Witness {
+        node?: string;
+        disk?: string;
+        uuid?: string;
+        port?: number;
+        host?: string;
+        member?: boolean;
+        votes?: boolean;
     }
     interface Cluster {
         name?: string;
@@ -615,6 +625,7 @@ declare namespace answers {
         end?: string;
         quorum?: boolean;
         outdated?: boolean;
+        witness_moves?: boolean;
     }
     interface RehearsedEvent {
         after_ms?: number;

@@ -1,0 +1,10 @@
+/* Invitations that a command uses itself. */
+#ifndef HOLDFAST_CLIENTS_CLI_VERBS_INVITE_H
+#define HOLDFAST_CLIENTS_CLI_VERBS_INVITE_H
+
+struct cli;
+
+/* Invite the node `name`. The token is in the arena. Returns as cli_call(). */
+int cli_invite_node(struct cli *cli, const char *name, const char **ret_token);
+
+#endif

@@ -1,0 +1,381 @@
+/* `holdfast cluster witness`: shows, adds, replaces and removes the witness on a shared disk.
+ *
+ * The nodes test and format the disk (node/witness/steps.h). Then one write to the registry makes
+ * it the witness disk, and the nodes do the rest. A removal deletes that value last. So the command
+ * can be repeated after an interruption at any point. */
+#include "api/witness.h"
+
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/format/scan.h"
+#include "clients/cli/call/call.h"
+#include "clients/cli/output/output.h"
+#include "clients/cli/verbs/invite.h"
+#include "clients/common/tree.h"
+
+#define ABOUT "witness"
+
+enum { POLL_MS = 200, REG_BINARY_TYPE = 3 };
+
+struct setup {
+    struct cli *cli;
+    /* From the last cluster.status: */
+    const struct value *status;
+    const struct value *witness; /* NULL: the cluster has no witness disk. */
+    const struct value *member;  /* The witness among the nodes, or NULL. */
+    const char *hosts[2];        /* The answering node, and another one. */
+    unsigned node_count;         /* Without the disk witness. */
+    const char *down;            /* One of them that is down, or NULL. */
+    /* The parameters of the steps; NULL until they are known. */
+    const char *disk, *uuid, *token, *address;
+    uint32_t port;
+    bool forgets;
+    const struct value *answer; /* Of the last step. */
+};
+
+static int refuse(const struct setup *s, const char *message, const char *advice)
+{
+    cli_report(s->cli, ABOUT, ERROR_INVALID_STATE, message, advice);
+    return CLI_FAILED;
+}
+
+static int read_status(struct setup *s)
+{
+    int status = cli_read(s->cli, "cluster.status", NULL, ABOUT, &s->status);
+
+    if (status != CLI_DONE)
+        return status;
+    const struct value nodes = tree_array_at(s->status, "nodes");
+    s->witness = value_get_map(s->status, "witness");
+    s->member = s->witness != NULL ? tree_find_named(&nodes, WITNESS_NAME) : NULL;
+    s->hosts[0] = s->hosts[1] = tree_text_at(s->status, "node");
+    s->node_count = 0;
+    s->down = NULL;
+    for (uint32_t i = 0; i < nodes.len; i++) {
+        const char *name = tree_text_at(&nodes.items[i], "name");
+
+        if (&nodes.items[i] == s->member)
+            continue;
+        s->node_count++;
+        if (value_is_str(value_get(&nodes.items[i], "state"), "Down"))
+            s->down = name;
+        else if (strcmp(name, s->hosts[0]) != 0 && !value_is_true(&nodes.items[i], "witness"))
+            s->hosts[1] = name;
+    }
+    return CLI_DONE;
+}
+
+static int step(struct setup *s, unsigned host, const char *name)
+{
+    struct cli *cli = s->cli;
+    struct call call;
+
+    call_init(&call, "witness.step", false);
+    call.begins = true;
+    call_str(&call, "name", s->hosts[host]);
+    call_str(&call, "step", name);
+    call_str(&call, "device", s->disk == NULL ? cli->options[OPTION_DISK] : NULL);
+    call_str(&call, "disk", s->disk);
+    call_str(&call, "uuid", s->uuid);
+    call_str(&call, "token", s->token);
+    call_str(&call, "address", s->address);
+    call_uint(&call, "port", s->port);
+    if (cli_has(cli, OPTION_FORCE))
+        call_true(&call, "force");
+    return cli_call(cli, &call, arena_printf(&cli->arena, "node %s", s->hosts[host]), &cli->arena,
+                    &s->answer);
+}
+
+static bool try_step(struct setup *s, unsigned host, const char *name)
+{
+    s->cli->quiet = true;
+    int status = step(s, host, name);
+    s->cli->quiet = false;
+    return status == CLI_DONE;
+}
+
+/* Set the registry value, which must not exist; or delete it if `text` is NULL. */
+static int write_setting(struct setup *s, const char *text)
+{
+    const struct value *result;
+    struct call call;
+
+    call_init(&call, "registry.write", true);
+    struct sink *to = call_value(&call, "steps");
+    sink_array(to, text != NULL ? 2 : 1);
+    sink_value(to, TREE_OF(TREE_PAIR("do", tree_text(text != NULL ? "absent" : "delete")),
+                           TREE_PAIR("key", tree_text(WITNESS_KEY)),
+                           TREE_PAIR("value", tree_text(WITNESS_VALUE))));
+    if (text != NULL) {
+        sink_map(to, 5);
+        sink_kv_str(to, "do", "set");
+        sink_kv_str(to, "key", WITNESS_KEY);
+        sink_kv_str(to, "value", WITNESS_VALUE);
+        sink_kv_uint(to, "type", REG_BINARY_TYPE);
+        sink_kv_bin(to, "data", text, strlen(text));
+    }
+    return cli_call(s->cli, &call, ABOUT, &s->cli->arena, &result);
+}
+
+/* --------------------------------------------------------------------- waiting */
+
+/* Return whether both nodes could run the witness `uuid` without quorum; "": neither runs any. */
+static bool hosts_know(struct setup *s, const char *uuid)
+{
+    for (unsigned i = 0; i < 2; i++)
+        if (!try_step(s, i, "status") || !value_is_str(value_get(s->answer, "uuid"), uuid))
+            return false;
+    return true;
+}
+
+static bool is_idle(struct setup *s)
+{
+    for (unsigned i = 0; i < 2; i++)
+        if (try_step(s, i, "status") && value_is_true(s->answer, "busy"))
+            return false;
+    return true;
+}
+
+static bool is_complete(struct setup *s)
+{
+    return value_is_true(s->witness, "votes") && value_number(s->status, "voters_up") >= 3 &&
+           hosts_know(s, tree_text_at(s->witness, "uuid"));
+}
+
+/* An evicted member is no longer listed, but counts as a voter until Raft has removed it. */
+static bool has_lost_vote(struct setup *s)
+{
+    const struct value nodes = tree_array_at(s->status, "nodes");
+    uint64_t listed = 0;
+
+    for (uint32_t i = 0; i < nodes.len; i++)
+        listed += value_is_str(value_get(&nodes.items[i], "role"), "voter");
+    return listed == value_number(s->status, "voters");
+}
+
+static bool is_forgotten(struct setup *s)
+{
+    return hosts_know(s, "");
+}
+
+static int wait_until(struct setup *s, bool (*is_done)(struct setup *), const char *otherwise)
+{
+    uint64_t end_ms =
+        s->cli->deadline_ms != 0 ? s->cli->deadline_ms : clock_boot_ms() + WITNESS_STEP_MS;
+    int status;
+
+    while ((status = read_status(s)) == CLI_DONE && !is_done(s)) {
+        if (clock_boot_ms() + POLL_MS >= end_ms) {
+            cli_report(s->cli, ABOUT, ERROR_TIMEOUT, otherwise,
+                       "fix what `holdfast cluster status` reports, and repeat this command");
+            return CLI_TIMED_OUT;
+        }
+        sleep_ms(POLL_MS);
+    }
+    return status;
+}
+
+/* -------------------------------------------------------------------- removing */
+
+static int evict(struct setup *s)
+{
+    const struct value *result;
+    struct call call;
+
+    if (s->down != NULL && value_is_str(value_get(s->member, "role"), "voter"))
+        return refuse(s,
+                      arena_printf(&s->cli->arena,
+                                   "%s is down, so quorum may depend on the witness", s->down),
+                      "start that node, or evict it if it is permanently lost");
+    call_init(&call, "node.evict", true);
+    call_str(&call, "name", WITNESS_NAME);
+    return cli_call(s->cli, &call, ABOUT, &s->cli->arena, &result);
+}
+
+/* A disk that has died must not keep the cluster from getting rid of it. */
+static int remove_witness(const struct setup *from, bool wipes)
+{
+    struct setup s = *from;
+    bool works = value_is_true(s.witness, "votes");
+
+    s.disk = tree_text_at(s.witness, "disk");
+    s.uuid = tree_text_at(s.witness, "uuid");
+    int status = s.member != NULL ? evict(&s) : CLI_DONE;
+    if (status == CLI_DONE)
+        status = wait_until(&s, has_lost_vote, "the evicted witness still has its vote");
+    if (status == CLI_DONE)
+        status = write_setting(&s, NULL);
+    if (status == CLI_DONE && (works || !wipes))
+        status = wait_until(&s, is_forgotten, "a node still uses the former witness disk");
+    if (status == CLI_DONE && wipes && !(works && try_step(&s, 0, "wipe")))
+        fprintf(s.cli->io->err,
+                "! the former witness disk %s may still be reserved: before you reuse it, run "
+                "`holdfast disk release`\n",
+                s.disk);
+    return status;
+}
+
+/* ---------------------------------------------------------------------- adding */
+
+static int inspect(struct setup *s)
+{
+    int status = step(s, 0, "inspect");
+
+    if (status != CLI_DONE)
+        return status;
+    const char *key = tree_text_at(s->answer, "key");
+    s->disk = tree_text_at(s->answer, "disk");
+    s->uuid = tree_text_at(s->answer, "uuid");
+    status = step(s, 1, "inspect");
+    if (status == CLI_DONE && strcmp(key, tree_text_at(s->answer, "key")) != 0)
+        return refuse(s, "the nodes have different files " WITNESS_NAME ".key",
+                      "copy the witness's key and certificate from one node to the other");
+    return status;
+}
+
+static int test_port(struct setup *s)
+{
+    int status = CLI_DONE;
+
+    for (unsigned i = 0; i < 2 && status == CLI_DONE; i++) {
+        status = step(s, i, "listen");
+        if (status != CLI_DONE)
+            break;
+        s->address = tree_text_at(s->answer, "address");
+        status = step(s, 1 - i, "dial");
+    }
+    return status;
+}
+
+/* Each node takes the disk from the other one, which must then fail to write. */
+static int prepare_disk(struct setup *s)
+{
+    static const struct {
+        unsigned host;
+        const char *name;
+    } steps[] = {{0, "take"},       {1, "take"},   {0, "locked-out"}, {0, "take"},
+                 {1, "locked-out"}, {0, "format"}, {1, "read"}};
+    int status = cli_invite_node(s->cli, WITNESS_NAME, &s->token);
+
+    for (size_t i = 0; i < sizeof steps / sizeof steps[0] && status == CLI_DONE; i++) {
+        status = step(s, steps[i].host, steps[i].name);
+        s->forgets |= status == CLI_DONE && value_is_true(s->answer, "forgets");
+    }
+    if (status != CLI_DONE)
+        (void)try_step(s, 0, "release");
+    return status;
+}
+
+/* A former witness on another disk stays until the new disk has passed its tests. */
+static int install(struct setup *s, bool is_same)
+{
+    bool is_tested = value_number(s->witness, "port") == s->port;
+    int status = is_tested ? CLI_DONE : test_port(s);
+
+    if (status == CLI_DONE && !is_same)
+        status = prepare_disk(s);
+    if (status == CLI_DONE && s->witness != NULL)
+        status = remove_witness(s, !is_same);
+    if (status == CLI_DONE && is_same)
+        status = prepare_disk(s);
+    if (status == CLI_DONE)
+        status = write_setting(
+            s, arena_printf(&s->cli->arena, WITNESS_FORMAT, s->disk, s->port, s->uuid));
+    return status;
+}
+
+static int check_cluster(const struct setup *s)
+{
+    if (value_number(s->status, "level") < WITNESS_LEVEL)
+        return refuse(s, "a witness disk needs functional level 4",
+                      "upgrade both nodes, then run `holdfast cluster update-level`");
+    if (s->node_count == 2 && s->down != NULL)
+        return refuse(s,
+                      arena_printf(&s->cli->arena, "%s is down, and cannot test the disk", s->down),
+                      "start holdfastd there");
+    if (s->node_count != 2 || s->hosts[0] == s->hosts[1])
+        return refuse(s, "a witness disk is for a cluster of exactly two nodes that run groups",
+                      "holdfast node list");
+    return CLI_DONE;
+}
+
+static int add_witness(struct setup *s)
+{
+    int status = check_cluster(s);
+
+    if (s->port == 0)
+        s->port = s->witness != NULL ? (uint32_t)value_number(s->witness, "port") : WITNESS_PORT;
+    if (status == CLI_DONE)
+        status = wait_until(s, is_idle, "an earlier `cluster witness` still waits for a disk");
+    if (status == CLI_DONE)
+        status = inspect(s);
+    if (status != CLI_DONE)
+        return status;
+    bool is_same = value_is_str(value_get(s->witness, "disk"), s->disk);
+    bool keeps = value_is_true(s->witness, "member") && !cli_has(s->cli, OPTION_REPLACE);
+    if (keeps && (!is_same || value_number(s->witness, "port") != s->port))
+        return refuse(s, "the cluster has a witness with another disk or port",
+                      "add --replace to replace it");
+    if (!keeps)
+        status = install(s, is_same);
+    if (status == CLI_DONE)
+        status = wait_until(s, is_complete, "the witness does not vote yet");
+    if (status == CLI_DONE && s->forgets)
+        fputs("! this storage forgets reservations when it restarts. If it restarts while a node "
+              "is paused or frozen, power that node off instead of resuming it\n",
+              s->cli->io->err);
+    return status;
+}
+
+/* ----------------------------------------------------------------- the command */
+
+static int show(const struct setup *s)
+{
+    struct arena *a = &s->cli->arena;
+    FILE *out = s->cli->io->out;
+    const char *host = tree_text_at(s->witness, "host");
+
+    if (cli_has(s->cli, OPTION_JSON))
+        return json_print_value(s->cli, s->witness != NULL ? s->witness : &TREE_NIL);
+    if (s->witness == NULL) {
+        fputs("The cluster has no witness disk.\n", out);
+        return CLI_DONE;
+    }
+    fprintf(out, "The witness on disk %s ", text_field(a, s->witness, "disk"));
+    if (host[0] == '\0')
+        fputs("is not running. `holdfast cluster status` shows why.\n", out);
+    else
+        fprintf(out, "runs on %s, port %s, and %s.\n", text_field(a, s->witness, "host"),
+                text_field(a, s->witness, "port"),
+                value_is_true(s->witness, "votes") ? "votes" : "does not vote");
+    return CLI_DONE;
+}
+
+int run_cluster_witness(struct cli *cli)
+{
+    const char *port = cli->options[OPTION_PORT], *device = cli->options[OPTION_DISK];
+    struct setup s = {.cli = cli};
+
+    if (device != NULL && cli_has(cli, OPTION_REMOVE))
+        return cli_usage(cli, "--disk and --remove cannot be used together");
+    if (device == NULL &&
+        (port != NULL || cli_has(cli, OPTION_FORCE) || cli_has(cli, OPTION_REPLACE)))
+        return cli_usage(cli, "--port, --force and --replace need --disk");
+    if (device != NULL && device[0] != '/')
+        return cli_usage(cli, "--disk needs the absolute path of a device");
+    if (port != NULL &&
+        (!scan_u32(&port, &s.port) || *port != '\0' || s.port == 0 || s.port > UINT16_MAX))
+        return cli_usage(cli, "--port needs a number from 1 to 65535");
+    int status = read_status(&s);
+    if (!cli_has(cli, OPTION_TIMEOUT))
+        cli->timeout_ms = WITNESS_STEP_MS + CALL_TIMEOUT_MS;
+    if (status == CLI_DONE && device != NULL)
+        status = add_witness(&s);
+    if (status == CLI_DONE && cli_has(cli, OPTION_REMOVE) && s.witness != NULL) {
+        status = remove_witness(&s, true);
+        s.witness = NULL;
+    }
+    return status == CLI_DONE ? show(&s) : status;
+}

@@ -1,0 +1,77 @@
+/* witness.poll (node/witness/host.h), and witness.step (node/witness/steps.h), which the called
+ * node passes on to the named node as peer.witness. */
+#include "api/witness.h"
+
+#include "base/error.h"
+#include "net/msgpack.h"
+#include "node/calls/handlers.h"
+#include "node/membership/rollback.h"
+#include "node/peers/peers.h"
+#include "node/server/server.h"
+#include "node/views/quorum.h"
+#include "node/witness/host.h"
+
+void serve_witness_poll(const struct request *r)
+{
+    const struct view v = api_view(r->api, replica_cluster(r->api->config.replica));
+
+    witness_host_poll(r->api->config.witness_host, r->rpc, r->params, quorum_stands(&v));
+}
+
+void serve_own_witness_step(const struct request *r)
+{
+    const struct api_config *c = &r->api->config;
+
+    witness_host_step(c->witness_host, r->rpc, r->params, rollback_origin(c->marks));
+}
+
+static void on_answer(uint32_t code, const char *message, const struct value *result, void *data)
+{
+    struct bytes answer = BYTES_INIT;
+    struct msgpack_sink m;
+
+    if (code != 0) {
+        rpc_reply_error(data, code, message);
+        return;
+    }
+    msgpack_sink_init(&m, &answer);
+    sink_value(&m.sink, result);
+    rpc_reply(data, &answer);
+    bytes_release(&answer);
+}
+
+static void pass_on(const struct request *r, const struct node *n)
+{
+    enum { ANSWER_MS = 5000 };
+    struct rpc_conn *conn = peers_get(r->api->config.peers, n->id);
+    struct bytes params = BYTES_INIT;
+    struct msgpack_sink m;
+
+    if (conn == NULL) {
+        rpc_reply_error(r->rpc, n->state == NODE_DOWN ? ERROR_HOST_NODE_NOT_AVAILABLE : ERROR_RETRY,
+                        "the node is not connected");
+        return;
+    }
+    msgpack_sink_init(&m, &params);
+    sink_value(&m.sink, r->params);
+    rpc_call(conn, "peer.witness", &params, WITNESS_STEP_MS + ANSWER_MS, on_answer, r->rpc);
+    bytes_release(&params);
+}
+
+void serve_witness_step(const struct request *r)
+{
+    const struct cluster *c = replica_cluster(r->api->config.replica);
+    const char *name = "";
+
+    value_get_str(r->params, "name", NAME_BYTES_MAX, &name);
+    const struct node *n = cluster_node_by_name(c, name);
+    if (cluster_level(c) < WITNESS_LEVEL)
+        rpc_reply_error(r->rpc, ERROR_CLUSTER_INCOMPATIBLE_VERSIONS,
+                        "a witness disk needs functional level 4");
+    else if (n == NULL)
+        rpc_reply_error(r->rpc, ERROR_CLUSTER_NODE_NOT_FOUND, name);
+    else if (n->id == r->api->config.self)
+        serve_own_witness_step(r);
+    else
+        pass_on(r, n);
+}

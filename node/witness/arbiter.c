@@ -1,0 +1,327 @@
+#include "node/witness/arbiter.h"
+
+#include <fcntl.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/file.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/log/log.h"
+#include "base/os/stop_marker.h"
+#include "base/version.h"
+#include "net/client/client.h"
+#include "net/msgpack.h"
+#include "node/host/loop_priority.h"
+#include "node/host/small_file.h"
+#include "node/membership/disk_witness.h"
+#include "node/witness/arbitration.h"
+
+enum {
+    TICK_MS = 250,
+    POLL_MS = 500,
+    CHALLENGE_MS_MIN = 2000, /* More than a tick in which both polls time out. */
+    CHECK_MS = 2000,         /* How often a node that does not have the disk reads it. */
+    LOADING_MS = 60000,      /* A witness answers no poll while it reads its log. */
+    STEADY_MS = 30000,       /* A witness that has run for this long is restarted at once. */
+    STOP_MS = 10000,
+    /* In challenge periods: */
+    DEFENCE_PERIODS = 5, /* Enough for several elections. */
+    REST_PERIODS = 3,    /* Enough for the other node to win a challenge. */
+};
+
+/* A daemon that is polled. */
+struct polled {
+    struct address socket;
+    struct client *client;
+    struct arena arena;
+    const struct value *answer; /* To the last poll; NULL: none. */
+    bool is_gone;               /* Nobody listens. */
+};
+
+struct arbiter {
+    const struct config *config;
+    voter_main run;
+    uint64_t challenge_ms;
+    struct polled daemon, witness;
+    struct witness_setting setting; /* An empty `uuid`: none. */
+    bool is_stored;                 /* The setting is in ARBITER_FILE. */
+    struct volume volume;
+    struct arbitration arbitration;
+    char trouble[VOLUME_WHY_BYTES + 50];
+    bool has_failed; /* The last attempt to run the witness here has failed. */
+    uint64_t checked_ms, rest_until_ms;
+
+    pid_t child; /* The witness; 0: none. */
+    uint64_t started_ms, defend_until_ms;
+    uint64_t answered_ms; /* 0: it has never answered. */
+    uint64_t kill_at_ms;  /* 0: it was not told to stop. */
+    bool is_exiting;
+};
+
+static void set_trouble(struct arbiter *a, const char *why)
+{
+    char text[sizeof a->trouble];
+
+    snprintf(text, sizeof text, "the node cannot run the disk witness: %s", why);
+    if (strcmp(text, a->trouble) != 0)
+        log_error("witness", "%s", text);
+    memcpy(a->trouble, text, sizeof text);
+}
+
+static void poll_daemon(struct polled *p, const char *uuid, const char *trouble)
+{
+    struct bytes params = BYTES_INIT;
+    struct msgpack_sink m;
+    const char *message;
+
+    arena_release(&p->arena);
+    p->answer = NULL;
+    p->is_gone = p->client == NULL && client_open(&p->socket, POLL_MS, &p->client, NULL) != 0;
+    if (p->is_gone)
+        return;
+    msgpack_sink_init(&m, &params);
+    sink_map(&m.sink, 2);
+    sink_kv_str(&m.sink, "uuid", uuid);
+    sink_kv_str(&m.sink, "trouble", trouble[0] != '\0' ? trouble : NULL);
+    if (client_call(p->client, "witness.poll", &params, POLL_MS, &p->arena, &p->answer, &message) !=
+        0) {
+        client_close(p->client);
+        p->client = NULL;
+        p->answer = NULL;
+    }
+    bytes_release(&params);
+}
+
+static bool daemon_says(const struct arbiter *a, const char *what)
+{
+    return value_is_true(a->daemon.answer, what);
+}
+
+/* ------------------------------------------------------------- with the disk */
+
+static void rest(struct arbiter *a)
+{
+    a->rest_until_ms = clock_boot_ms() + REST_PERIODS * a->challenge_ms;
+}
+
+static void fail(struct arbiter *a, const char *why)
+{
+    set_trouble(a, why);
+    a->has_failed = true;
+    rest(a);
+}
+
+static void start_witness(struct arbiter *a, uint32_t node)
+{
+    log_info("witness", "this node has taken the witness disk %s", a->volume.disk.path);
+    bool is_mounted = volume_mount(&a->volume);
+    pid_t pid =
+        is_mounted ? voter_start(a->config, node, a->setting.port, a->volume.mount_fd, a->run) : -1;
+
+    if (pid < 0) {
+        fail(a, is_mounted ? "it cannot start another process" : a->volume.why);
+        volume_close(&a->volume);
+        return;
+    }
+    a->child = pid;
+    a->started_ms = clock_boot_ms();
+    a->defend_until_ms = a->started_ms + LOADING_MS;
+    a->answered_ms = a->kill_at_ms = 0;
+}
+
+static void stop_witness(struct arbiter *a, int signum, const char *why)
+{
+    if (a->kill_at_ms == 0) {
+        log_info("witness", "stopping the witness on this node: %s", why);
+        a->kill_at_ms = clock_boot_ms() + STOP_MS;
+    }
+    kill(a->child, signum);
+}
+
+static bool reap_witness(struct arbiter *a)
+{
+    if (waitpid(a->child, NULL, WNOHANG) != a->child)
+        return false;
+    a->child = 0;
+    bool has_lost = arbitration_hold(&a->arbitration, &a->volume, false) == ARBITRATION_LOST;
+    volume_close(&a->volume);
+    if (a->kill_at_ms != 0 || has_lost)
+        rest(a);
+    else if (clock_boot_ms() - a->started_ms < STEADY_MS)
+        fail(a, "the witness exits soon after its start; read the daemon's log");
+    return true;
+}
+
+static void tend_witness(struct arbiter *a)
+{
+    poll_daemon(&a->witness, NULL, "");
+    bool works = value_is_true(a->witness.answer, "quorum");
+    uint64_t now = clock_boot_ms();
+
+    if (works || (a->witness.answer != NULL && a->answered_ms == 0))
+        a->defend_until_ms = now + DEFENCE_PERIODS * a->challenge_ms;
+    if (a->witness.answer != NULL)
+        a->answered_ms = now;
+    enum arbitration_result result = arbitration_hold(
+        &a->arbitration, &a->volume, now < a->defend_until_ms && a->kill_at_ms == 0);
+    if (result == ARBITRATION_FAILED) {
+        set_trouble(a, a->volume.why); /* The witness exits if its writes fail, too. */
+    } else if (works && a->is_stored) {
+        a->trouble[0] = '\0';
+        a->has_failed = false;
+    }
+    if (result == ARBITRATION_LOST) {
+        stop_witness(a, SIGKILL, "this node has lost the disk's reservation");
+        volume_stop_writes(&a->volume);
+    } else if (a->kill_at_ms != 0 ? now >= a->kill_at_ms
+                                  : a->answered_ms != 0 && now - a->answered_ms >= LOADING_MS) {
+        stop_witness(a, SIGKILL, "it does not answer");
+    } else if (daemon_says(a, "hand_over")) {
+        stop_witness(a, SIGTERM, "the other node is to run it");
+    }
+}
+
+/* ---------------------------------------------------------- without the disk */
+
+/* Check that the disk is there, and still has this cluster's witness. */
+static bool check_disk(struct arbiter *a)
+{
+    if (clock_boot_ms() - a->checked_ms < CHECK_MS)
+        return volume_is_open(&a->volume);
+    a->checked_ms = clock_boot_ms();
+    if ((!volume_is_open(&a->volume) && !volume_find(&a->volume, a->setting.disk)) ||
+        !volume_has_uuid(&a->volume, a->setting.uuid)) {
+        set_trouble(a, a->volume.why);
+        volume_close(&a->volume);
+        return false;
+    }
+    if (daemon_says(a, "quorum") && !daemon_says(a, "missing"))
+        a->has_failed = false;
+    if (!a->has_failed && a->is_stored)
+        a->trouble[0] = '\0';
+    return true;
+}
+
+static bool wants_disk(const struct arbiter *a)
+{
+    bool rests = clock_boot_ms() < a->rest_until_ms;
+
+    if (!daemon_says(a, "quorum"))
+        return !(rests && a->has_failed);
+    return daemon_says(a, "missing") && !daemon_says(a, "stopping") && !rests;
+}
+
+static void compete(struct arbiter *a)
+{
+    uint32_t node = (uint32_t)value_number(a->daemon.answer, "node");
+
+    if (!check_disk(a))
+        return;
+    if (!wants_disk(a)) {
+        arbitration_withdraw(&a->arbitration, &a->volume);
+        return;
+    }
+    enum arbitration_result result =
+        arbitration_compete(&a->arbitration, &a->volume, node, a->challenge_ms);
+    if (result == ARBITRATION_WON)
+        start_witness(a, node);
+    else if (result == ARBITRATION_FAILED)
+        fail(a, a->volume.why);
+}
+
+/* ------------------------------------------------------------------ the process */
+
+static void begin_exit(struct arbiter *a, int signum, const char *why)
+{
+    a->is_exiting = true;
+    if (a->child != 0)
+        stop_witness(a, signum, why);
+}
+
+/* Keep the file equal to the state. An arbiter serves one witness: for another one, the daemon
+ * starts another arbiter. */
+static void follow_setting(struct arbiter *a)
+{
+    const char *dir = a->config->data_dir;
+    char *stored = small_file_read(dir, ARBITER_FILE);
+    const char *text = stored;
+    struct witness_setting next;
+
+    value_get_str(a->daemon.answer, "setting", WITNESS_TEXT_BYTES, &text);
+    if (text != NULL && text[0] == '\0' && text != stored) {
+        (void)small_file_remove(dir, ARBITER_FILE);
+        begin_exit(a, SIGKILL, "it was removed");
+    } else if (text != NULL && witness_setting_parse(text, &next)) {
+        a->is_stored = (stored != NULL && strcmp(stored, text) == 0) ||
+                       small_file_write(dir, ARBITER_FILE, text) == 0;
+        if (!a->is_stored)
+            set_trouble(a, "it cannot note the disk in its data directory; free some space there");
+        if (a->setting.uuid[0] == '\0')
+            a->setting = next;
+        else if (strcmp(a->setting.uuid, next.uuid) != 0)
+            begin_exit(a, SIGKILL, "it was replaced");
+    }
+    free(stored);
+}
+
+static void follow_daemon(struct arbiter *a)
+{
+    char version[VERSION_BYTES_MAX + 1];
+    bool is_ready = a->is_stored && volume_is_open(&a->volume);
+
+    poll_daemon(&a->daemon, is_ready ? a->setting.uuid : "", a->trouble);
+    program_version(version);
+    if (a->daemon.is_gone && (a->child == 0 || clock_boot_ms() >= a->defend_until_ms ||
+                              stop_marker_get(a->config->socket) != STOP_MARKER_NONE))
+        begin_exit(a, SIGKILL, "the daemon has stopped");
+    if (daemon_says(a, "spare") && !value_is_str(value_get(a->daemon.answer, "version"), version))
+        begin_exit(a, SIGTERM, "the daemon has another version now");
+    if (a->daemon.answer != NULL)
+        follow_setting(a);
+}
+
+/* The witness inherits the lock, so the next arbiter waits for its exit, too. */
+static bool take_lock(const struct config *config, struct arena *arena)
+{
+    int fd = open(arena_printf(arena, "%s/witness.lock", config->data_dir),
+                  O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+
+    return fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) == 0;
+}
+
+int arbiter_run(struct config *config, voter_main run)
+{
+    struct arbiter a = {.config = config, .run = run, .volume = VOLUME_INIT};
+    struct arena arena = {0};
+    bool is_alone = take_lock(config, &arena);
+
+    a.challenge_ms = UINT64_C(2) * config->timing.election_ms;
+    if (a.challenge_ms < CHALLENGE_MS_MIN)
+        a.challenge_ms = CHALLENGE_MS_MIN;
+    a.daemon.socket.is_unix = a.witness.socket.is_unix = true;
+    snprintf(a.daemon.socket.host, sizeof a.daemon.socket.host, "%s", config->socket);
+    snprintf(a.witness.socket.host, sizeof a.witness.socket.host, "%s",
+             voter_socket(config, &arena));
+    arena_release(&arena);
+    if (!is_alone)
+        return 0;
+    prctl(PR_SET_NAME, "holdfast-arbit");
+    unsetenv("NOTIFY_SOCKET");
+    loop_priority_take();
+    for (unsigned tick = 1; !a.is_exiting || a.child != 0; tick++) {
+        follow_daemon(&a);
+        if (a.child != 0 && !reap_witness(&a))
+            tend_witness(&a);
+        else if (!a.is_exiting && a.daemon.answer != NULL && a.setting.uuid[0] != '\0')
+            compete(&a);
+        if (tick % (STOP_MS / TICK_MS) == 0)
+            (void)log_reopen(); /* logrotate signals only the daemon. */
+        uv_sleep(a.is_exiting ? TICK_MS / 10 : TICK_MS);
+    }
+    if (volume_is_open(&a.volume))
+        arbitration_withdraw(&a.arbitration, &a.volume);
+    log_exit(0);
+}

@@ -1,0 +1,110 @@
+#include "node/witness/arbitration.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/random.h>
+#include <uv.h>
+
+#include "base/clock.h"
+#include "resources/disk/reservation.h"
+
+enum { DRAIN_MS = 250 }; /* For the former holder's writes, on a disk that cannot abort them. */
+
+/* A key has the witness's tag, 16 bits of the node's id, and 32 random bits. */
+static uint64_t new_key(uint32_t node)
+{
+    uint32_t random;
+
+    if (getrandom(&random, sizeof random, 0) != (ssize_t)sizeof random)
+        abort(); /* The kernel has random numbers once it has booted. */
+    return disk_key(DISK_TAG_WITNESS, (uint64_t)(uint16_t)node << 32 | random);
+}
+
+static bool is_of_same_node(uint64_t key, uint64_t other)
+{
+    return key >> 32 == other >> 32;
+}
+
+bool arbitration_read_holder(struct volume *v, uint64_t *ret)
+{
+    struct disk_holder holder;
+
+    if (!volume_check(v, disk_read_holder(&v->disk, &holder)))
+        return false;
+    *ret = holder.key;
+    return holder.type == 0 ||
+           (holder.type == DISK_TYPE_EXCLUSIVE && disk_key_tag(holder.key) == DISK_TAG_WITNESS) ||
+           volume_fail(v,
+                       "%s is reserved by a resource or another program (key 0x%" PRIx64
+                       "). If it is no longer used, see `holdfast disk release --help`",
+                       v->disk.path, holder.key);
+}
+
+static bool begin_challenge(struct arbitration *a, struct volume *v, uint32_t node)
+{
+    a->key = new_key(node);
+    a->is_challenging = volume_is_unused(v) && volume_check(v, disk_register(&v->disk, a->key)) &&
+                        arbitration_read_holder(v, &a->rival);
+    a->since_ms = clock_boot_ms();
+    return a->is_challenging;
+}
+
+static enum arbitration_result take(struct arbitration *a, struct volume *v)
+{
+    enum disk_result result = DISK_OK;
+
+    a->is_challenging = false;
+    if (a->rival != 0 && a->rival != a->key)
+        result = disk_preempt(&v->disk, a->key, a->rival);
+    if (result == DISK_OK) /* After a preempt, this proves that this node holds the disk. */
+        result = disk_reserve(&v->disk, a->key);
+    if (result == DISK_CONFLICT)
+        return ARBITRATION_LOST;
+    if (!volume_check(v, result))
+        return ARBITRATION_FAILED;
+    if (v->disk.cannot_abort)
+        uv_sleep(DRAIN_MS);
+    return arbitration_hold(a, v, false);
+}
+
+enum arbitration_result arbitration_compete(struct arbitration *a, struct volume *v, uint32_t node,
+                                            uint64_t wait_ms)
+{
+    struct disk_keys keys;
+    uint64_t holder;
+
+    if (!arbitration_read_holder(v, &holder) || !volume_check(v, disk_read_keys(&v->disk, &keys)))
+        return ARBITRATION_FAILED;
+    bool stands = a->is_challenging && holder == a->rival && disk_keys_have(&keys, a->key);
+    if (!stands && !begin_challenge(a, v, node))
+        return ARBITRATION_FAILED;
+    if (a->rival != 0 && !is_of_same_node(a->rival, a->key) &&
+        clock_boot_ms() - a->since_ms < wait_ms)
+        return ARBITRATION_LOST;
+    return take(a, v);
+}
+
+/* This releases nothing: only take() can make a challenger's key the holder. */
+void arbitration_withdraw(struct arbitration *a, struct volume *v)
+{
+    if (a->is_challenging)
+        (void)disk_unregister(&v->disk, a->key); /* A key that stays cannot write. */
+    a->is_challenging = false;
+}
+
+enum arbitration_result arbitration_hold(struct arbitration *a, struct volume *v, bool defends)
+{
+    struct disk_holder holder;
+    struct disk_keys keys = {0};
+
+    if (!volume_check(v, disk_read_holder(&v->disk, &holder)))
+        return ARBITRATION_FAILED;
+    if (holder.key != a->key)
+        return ARBITRATION_LOST;
+    if (defends && !volume_check(v, disk_read_keys(&v->disk, &keys)))
+        return ARBITRATION_FAILED;
+    for (unsigned i = 0; i < keys.count; i++)
+        if (keys.keys[i] != a->key) /* The next call shows whether this came too late. */
+            (void)disk_preempt(&v->disk, a->key, keys.keys[i]);
+    return ARBITRATION_WON;
+}

@@ -1,0 +1,36 @@
+/* How two nodes compete for the witness disk. A challenger registers a new key. The holder defends
+ * the disk by removing such keys. A challenger whose key has survived long enough preempts the
+ * holder that it has challenged.
+ *
+ * Invariant: a mount that has lost the disk never writes again. Only the holder can write; the
+ * reservation is never released; and a node registers only while it has no mount. Every later
+ * command names the node's key, which the disk refuses once it is removed. So a node may pause
+ * anywhere. tests/model/witness.pml has the model. */
+#ifndef HOLDFAST_NODE_WITNESS_ARBITRATION_H
+#define HOLDFAST_NODE_WITNESS_ARBITRATION_H
+
+#include "node/witness/volume.h"
+
+struct arbitration {
+    uint64_t key;
+    bool is_challenging;
+    uint64_t rival, since_ms; /* The challenged key, and since when. */
+};
+
+enum arbitration_result {
+    ARBITRATION_WON,
+    ARBITRATION_LOST,   /* For now. */
+    ARBITRATION_FAILED, /* Nothing is known; see the volume's `why`. */
+};
+
+/* Begin or continue a challenge of `wait_ms`. A disk that is free, or held by a former key of
+ * `node`, is taken at once. One that a resource or another program holds is never taken. */
+enum arbitration_result arbitration_compete(struct arbitration *a, struct volume *v, uint32_t node,
+                                            uint64_t wait_ms);
+void arbitration_withdraw(struct arbitration *a, struct volume *v);
+/* Check that this node still holds the disk. If it `defends`, remove the challengers. */
+enum arbitration_result arbitration_hold(struct arbitration *a, struct volume *v, bool defends);
+/* Read the holder's key, or 0. Fails if the holder is no witness. */
+bool arbitration_read_holder(struct volume *v, uint64_t *ret);
+
+#endif

@@ -1,0 +1,301 @@
+#include "node/witness/host.h"
+
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/log/log.h"
+#include "base/memory.h"
+#include "base/version.h"
+#include "net/msgpack.h"
+#include "net/rpc/rpc.h"
+#include "node/config/config.h"
+#include "node/host/small_file.h"
+#include "node/lease/pulse.h"
+#include "node/peers/self_report.h"
+#include "node/replica/replica.h"
+#include "node/witness/arbiter.h"
+#include "node/witness/private.h"
+#include "resources/os/subprocess.h"
+
+enum {
+    TICK_MS = 250,
+    SPAWN_MS = 1000,
+    SILENT_MS = 10000,    /* An arbiter that does not poll for this long is reported. */
+    MISPLACED_MS = 10000, /* Groups must have settled before the witness follows them. */
+    RETRY_MS = 600000,    /* After a move of the witness that has failed. */
+    MOVE_MS = 20000,      /* With ten election timeouts: how long a stop waits for the move. */
+};
+
+static const struct cluster *state_of(const struct witness_host *h)
+{
+    return replica_cluster(h->config.replica);
+}
+
+/* ------------------------------------------------------- where the witness runs */
+
+static bool is_working_voter(const struct witness_host *h, const struct node *n)
+{
+    enum consensus_role role;
+
+    return n != NULL && n->state != NODE_DOWN && !n->leaving && n->log == LOG_CURRENT &&
+           consensus_role_of(h->consensus, n->id, &role) && role == CONSENSUS_VOTER;
+}
+
+/* Find a node that keeps quorum with this one while the witness moves, and can run the witness. */
+static const struct node *find_partner(const struct witness_host *h)
+{
+    for (const struct node *n = NULL; (n = cluster_next_node(state_of(h), n)) != NULL;)
+        if (n->id != h->config.self && !n->witness && is_working_voter(h, n) &&
+            self_report_trouble_of(h->config.reports, n) == NULL)
+            return n;
+    return NULL;
+}
+
+static const struct node *find_host(const struct witness_host *h)
+{
+    return disk_witness_host(state_of(h), disk_witness_of(state_of(h)));
+}
+
+static bool runs_groups(const struct cluster *c, const struct node *n)
+{
+    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
+        if (g->owner == n->id && g->state != GROUP_OFFLINE && g->state != GROUP_FAILED)
+            return true;
+    return false;
+}
+
+/* At most one of two nodes finds the other one better, so the witness comes to rest. */
+static bool is_better_host(const struct cluster *c, const struct node *n, const struct node *than)
+{
+    return n->paused != than->paused ? than->paused : !runs_groups(c, than) && runs_groups(c, n);
+}
+
+static bool decide_hand_over(struct witness_host *h)
+{
+    const struct node *host = find_host(h), *partner = find_partner(h);
+    bool can = host != NULL && host->id == h->config.self && partner != NULL;
+    uint64_t now = clock_boot_ms();
+
+    if (h->stopping_ms != 0)
+        return can && !h->has_left;
+    if (host != NULL && host->id != h->config.self)
+        h->gave_ms = 0;
+    if (!can || !is_better_host(state_of(h), partner, host)) {
+        h->misplaced_ms = 0;
+        return false;
+    }
+    if (h->misplaced_ms == 0)
+        h->misplaced_ms = now;
+    if (h->gave_ms != 0 && now - h->gave_ms < RETRY_MS)
+        return now - h->gave_ms < SILENT_MS; /* The arbiter may have missed the answer. */
+    if (!host->paused && now - h->misplaced_ms < MISPLACED_MS)
+        return false;
+    h->gave_ms = now;
+    return true;
+}
+
+bool witness_host_leave(struct witness_host *h)
+{
+    const struct node *witness = disk_witness_of(state_of(h)), *host = find_host(h);
+    uint64_t limit_ms = MOVE_MS + UINT64_C(10) * h->config.config->timing.election_ms;
+    uint64_t now = clock_boot_ms();
+
+    if (h->stopping_ms == 0)
+        h->stopping_ms = now;
+    if (h->has_left || witness == NULL || witness->id == h->config.self)
+        return true;
+    /* A witness that has just gone down may be on its way to either node. */
+    bool waits = host != NULL ? host->id == h->config.self || witness->leaving
+                              : cluster_now_ms(state_of(h)) - witness->since_ms < limit_ms;
+    h->has_left = !waits || find_partner(h) == NULL || now - h->stopping_ms >= limit_ms;
+    return h->has_left;
+}
+
+/* The witness must lead when it has the longest log. But a leader's hanging disk delays renewals,
+ * so the witness passes the leadership on. It keeps it while a node stops or is fenced, since that
+ * node would pass it back. */
+static void pass_leadership(struct witness_host *h, uint64_t now)
+{
+    bool has_heir = false;
+
+    if (!consensus_is_settled(h->consensus))
+        h->passed_ms = now;
+    if (now - h->passed_ms < UINT64_C(2) * h->config.config->timing.lease_ms)
+        return;
+    for (const struct node *n = NULL; (n = cluster_next_node(state_of(h), n)) != NULL;) {
+        if ((n->state != NODE_DOWN && n->leaving) || n->fencing.state == FENCING_UNDER_WAY)
+            return;
+        has_heir |=
+            !n->witness && is_working_voter(h, n) && pulse_silence_ms(h->config.pulse, n->id) == 0;
+    }
+    if (!has_heir)
+        return;
+    h->passed_ms = now;
+    consensus_transfer(h->consensus);
+}
+
+/* ------------------------------------------------------------------ the arbiter */
+
+/* Get the text of the setting; NULL while the replica may be an old one that is being replayed. */
+static const char *setting_text(const struct witness_host *h, char text[WITNESS_TEXT_BYTES])
+{
+    struct witness_setting s;
+
+    if (!replica_is_live(h->config.replica))
+        return NULL;
+    if (!witness_setting_of(state_of(h), &s))
+        return "";
+    snprintf(text, WITNESS_TEXT_BYTES, WITNESS_FORMAT, s.disk, s.port, s.uuid);
+    return text;
+}
+
+void witness_host_poll(struct witness_host *h, struct rpc_request *r, const struct value *params,
+                       bool quorum)
+{
+    const struct node *witness = disk_witness_of(state_of(h));
+    char text[WITNESS_TEXT_BYTES], version[VERSION_BYTES_MAX + 1];
+    const char *trouble = NULL, *uuid = "", *setting = setting_text(h, text);
+    bool is_sure = quorum && setting != NULL;
+    struct bytes answer = BYTES_INIT;
+    struct msgpack_sink m;
+
+    value_get_str(params, "trouble", SELF_REPORT_TEXT_BYTES_MAX, &trouble);
+    value_get_str(params, "uuid", WITNESS_UUID_DIGITS, &uuid);
+    self_report_set_trouble(h->config.reports, TROUBLE_WITNESS, trouble);
+    snprintf(h->uuid, sizeof h->uuid, "%s", uuid);
+    h->polled_ms = clock_boot_ms();
+    h->has_file = setting == NULL || setting[0] != '\0';
+    if (h->config.config->witness_host != 0)
+        quorum &= consensus_writing_ms(h->consensus) < h->config.config->timing.lease_ms;
+    program_version(version);
+    msgpack_sink_init(&m, &answer);
+    sink_map(&m.sink, 8);
+    sink_kv_uint(&m.sink, "node", h->config.self);
+    sink_kv_str(&m.sink, "version", version);
+    sink_kv_bool(&m.sink, "quorum", quorum);
+    sink_kv_bool(&m.sink, "stopping", h->stopping_ms != 0);
+    sink_kv_str(&m.sink, "setting", setting);
+    sink_kv_bool(&m.sink, "missing",
+                 is_sure && (find_host(h) == NULL || witness->log != LOG_CURRENT));
+    sink_kv_bool(&m.sink, "spare", is_sure && find_partner(h) != NULL);
+    sink_kv_bool(&m.sink, "hand_over", is_sure && decide_hand_over(h));
+    rpc_reply(r, &answer);
+    bytes_release(&answer);
+}
+
+static void on_child_closed(uv_handle_t *handle)
+{
+    struct witness_host *h = handle->data;
+
+    h->has_child = false;
+}
+
+static void on_child_exit(uv_process_t *child, int64_t status, int signum)
+{
+    (void)status;
+    if (signum != 0)
+        log_warn("witness", "the arbiter of the witness disk was killed by signal %d", signum);
+    uv_close((uv_handle_t *)child, on_child_closed);
+}
+
+/* The new process exits at once if an arbiter of a former daemon still runs. */
+static void spawn_arbiter(struct witness_host *h)
+{
+    const struct config *c = h->config.config;
+    char *args[] = {"holdfast-arbiter",
+                    "--witness-arbiter",
+                    "--config",
+                    c->path,
+                    c->log_format != NULL ? "--log-format" : NULL,
+                    c->log_format,
+                    NULL};
+    uv_stdio_container_t stdio[] = {
+        {.flags = UV_IGNORE},
+        {.flags = UV_IGNORE},
+        {.flags = c->log == NULL ? UV_INHERIT_FD : UV_IGNORE, .data.fd = STDERR_FILENO}};
+    const uv_process_options_t options = {.file = OWN_PROGRAM,
+                                          .args = args,
+                                          .flags = UV_PROCESS_DETACHED,
+                                          .stdio = stdio,
+                                          .stdio_count = 3,
+                                          .exit_cb = on_child_exit};
+    int rc = uv_spawn(h->config.loop, &h->arbiter, &options);
+
+    h->arbiter.data = h;
+    h->has_child = true;
+    if (rc == 0)
+        return;
+    log_error("witness", "cannot start the arbiter of the witness disk: %s", uv_strerror(rc));
+    uv_close((uv_handle_t *)&h->arbiter, on_child_closed);
+}
+
+static void keep_arbiter(struct witness_host *h, uint64_t now)
+{
+    char text[WITNESS_TEXT_BYTES];
+    const char *setting = setting_text(h, text);
+    bool is_removed = setting != NULL && setting[0] == '\0';
+
+    if (is_removed && h->spawned_ms != 0)
+        self_report_set_trouble(h->config.reports, TROUBLE_WITNESS, NULL);
+    if (!h->has_file && (setting == NULL || is_removed)) {
+        h->polled_ms = now;
+        return;
+    }
+    if (now - h->polled_ms >= SILENT_MS && !is_removed)
+        self_report_set_trouble(h->config.reports, TROUBLE_WITNESS,
+                                "the node cannot run the disk witness: its arbiter process hangs "
+                                "or cannot start. Check its connection to the witness disk, and "
+                                "run `holdfastd --check` there");
+    if (h->has_child || now - h->spawned_ms < SPAWN_MS ||
+        (h->spawned_ms != 0 && now - h->polled_ms < SPAWN_MS))
+        return;
+    h->spawned_ms = now;
+    spawn_arbiter(h);
+}
+
+/* -------------------------------------------------------------------- lifecycle */
+
+static void on_timer(uv_timer_t *timer)
+{
+    struct witness_host *h = timer->data;
+
+    if (h->config.config->witness_host != 0)
+        pass_leadership(h, clock_boot_ms());
+    else if (!config_self(h->config.config)->witness)
+        keep_arbiter(h, clock_boot_ms());
+}
+
+struct witness_host *witness_host_open(const struct witness_host_config *config)
+{
+    struct witness_host *h = xcalloc(1, sizeof *h);
+    char *text = small_file_read(config->config->data_dir, ARBITER_FILE);
+
+    h->config = *config;
+    h->has_file = text != NULL;
+    free(text);
+    uv_timer_init(config->loop, &h->timer);
+    h->timer.data = h;
+    return h;
+}
+
+void witness_host_start(struct witness_host *h, struct consensus *consensus)
+{
+    h->consensus = consensus;
+    h->polled_ms = clock_boot_ms();
+    uv_timer_start(&h->timer, on_timer, 0, TICK_MS);
+}
+
+void witness_host_close(struct witness_host *h)
+{
+    uv_close((uv_handle_t *)&h->timer, NULL);
+    if (h->has_child && !uv_is_closing((uv_handle_t *)&h->arbiter))
+        uv_close((uv_handle_t *)&h->arbiter, NULL);
+    if (h->step != NULL)
+        subprocess_kill(h->step);
+}
+
+void witness_host_free(struct witness_host *h)
+{
+    free(h);
+}

@@ -1,0 +1,49 @@
+/* The daemon's part in running a disk witness: it starts this node's arbiter (arbiter.h), and
+ * decides when the witness is to move to the other node. Nothing here touches the shared disk.
+ *
+ *   witness.poll {uuid, trouble}    from the arbiter, four times a second
+ *     -> {node, version, quorum, stopping, setting, missing, spare, hand_over}
+ *
+ * `setting` is nil until this node's replica is current, and "" if the cluster has no witness disk.
+ * `missing`: the witness does not work. `spare`: quorum does not depend on the witness. The arbiter
+ * also polls the witness's own daemon, for its `quorum`.
+ *
+ * The loss of the witness's host costs the other node its lease. So the witness leaves a node that
+ * stops or is paused, and one that runs nothing while the other does. Loop thread. */
+#ifndef HOLDFAST_NODE_WITNESS_HOST_H
+#define HOLDFAST_NODE_WITNESS_HOST_H
+
+#include <uv.h>
+
+#include "base/value.h"
+
+struct rpc_request;
+struct witness_host;
+
+struct witness_host_config { /* All borrowed. */
+    uv_loop_t *loop;
+    const struct config *config;
+    struct replica *replica;
+    struct self_report *reports;
+    struct pulse *pulse;
+    uint32_t self;
+};
+struct consensus;
+
+struct witness_host *witness_host_open(const struct witness_host_config *config);
+void witness_host_start(struct witness_host *h, struct consensus *consensus);
+void witness_host_close(struct witness_host *h);
+void witness_host_free(struct witness_host *h); /* Once the loop has run. */
+
+/* This node is stopping. Returns false while it must wait for the witness to move away, which is
+ * for a limited time. */
+bool witness_host_leave(struct witness_host *h);
+
+/* Answer witness.poll. */
+void witness_host_poll(struct witness_host *h, struct rpc_request *r, const struct value *params,
+                       bool quorum);
+/* Answer witness.step for this node: steps.h. `origin` identifies the cluster. */
+void witness_host_step(struct witness_host *h, struct rpc_request *r, const struct value *params,
+                       uint64_t origin);
+
+#endif

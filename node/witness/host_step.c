@@ -1,0 +1,114 @@
+/* Runs a step of steps.h in a process of its own, since the disk may hang. */
+#include "base/error.h"
+#include "base/text.h"
+#include "net/msgpack.h"
+#include "net/rpc/rpc.h"
+#include "node/config/config.h"
+#include "node/replica/replica.h"
+#include "node/witness/private.h"
+#include "resources/os/subprocess.h"
+
+/* Write the devices that resources name, as pairs of resource and device. `s` NULL: only count. */
+static uint32_t sink_devices(const struct cluster *c, struct sink *s)
+{
+    uint32_t count = 0;
+
+    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
+        for (unsigned i = 0; i < g->resource_count; i++) {
+            const struct resource *r = g->resources[i];
+
+            for (unsigned k = 0; k < r->property_count; k++) {
+                const struct property *p = &r->properties[k];
+
+                if (p->type != PROPERTY_SZ || !name_equal(p->name, "Device"))
+                    continue;
+                count++;
+                if (s != NULL)
+                    sink_kv_str(s, r->name, p->text);
+            }
+        }
+    return count;
+}
+
+static void write_input(struct witness_host *h, const struct value *params, uint64_t origin)
+{
+    const struct cluster *c = replica_cluster(h->config.replica);
+    struct witness_setting setting;
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &h->input);
+    sink_map(&m.sink, 5);
+    sink_str(&m.sink, "params");
+    sink_value(&m.sink, params);
+    sink_kv_uint(&m.sink, "node", h->config.self);
+    sink_kv_uint(&m.sink, "origin", origin);
+    sink_kv_str(&m.sink, "in_use", witness_setting_of(c, &setting) ? setting.disk : "");
+    sink_kv_map(&m.sink, "devices", sink_devices(c, NULL));
+    sink_devices(c, &m.sink);
+}
+
+static void on_printed(bool is_error, const char *text, size_t len, void *data)
+{
+    struct witness_host *h = data;
+
+    if (!is_error)
+        bytes_append(&h->output, text, len);
+}
+
+static void on_done(int end, void *data)
+{
+    struct witness_host *h = data;
+    const struct value *answer;
+    struct arena a = {0};
+    const char *fault;
+
+    if (end == SUBPROCESS_TIMED_OUT)
+        rpc_reply_error(h->request, ERROR_IO_DEVICE, "the disk does not answer");
+    else if (end != 0 || msgpack_read(h->output.data, h->output.len, &a, &answer) != 0)
+        rpc_reply_error(h->request, ERROR_GEN_FAILURE,
+                        "the process that prepares the disk has failed: run `holdfastd --check`");
+    else if (value_get_str(answer, "fault", SIZE_MAX, &fault))
+        rpc_reply_error(h->request, ERROR_NOT_QUORUM_CAPABLE, fault);
+    else
+        rpc_reply(h->request, &h->output);
+    arena_release(&a);
+    bytes_release(&h->input);
+    bytes_release(&h->output);
+    h->step = NULL;
+}
+
+static void reply_status(const struct witness_host *h, struct rpc_request *r)
+{
+    struct bytes answer = BYTES_INIT;
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &answer);
+    sink_map(&m.sink, 2);
+    sink_kv_str(&m.sink, "uuid", h->has_file ? h->uuid : "");
+    sink_kv_bool(&m.sink, "busy", h->step != NULL);
+    rpc_reply(r, &answer);
+    bytes_release(&answer);
+}
+
+void witness_host_step(struct witness_host *h, struct rpc_request *r, const struct value *params,
+                       uint64_t origin)
+{
+    char *args[] = {OWN_PROGRAM, "--witness-step", "--config", h->config.config->path, NULL};
+    const struct subprocess_plan plan = {.args = args,
+                                         .input = &h->input,
+                                         .timeout_ms = WITNESS_STEP_MS,
+                                         .printed = on_printed,
+                                         .done = on_done,
+                                         .data = h};
+
+    if (value_is_str(value_get(params, "step"), "status")) {
+        reply_status(h, r);
+    } else if (h->step != NULL) {
+        rpc_reply_error(r, ERROR_INVALID_STATE,
+                        "an earlier `cluster witness` still waits for a disk: try again later");
+    } else {
+        h->request = r;
+        write_input(h, params, origin);
+        (void)subprocess_start(h->config.loop, &plan, &h->step); /* on_done() reports a failure. */
+    }
+}

@@ -1,0 +1,362 @@
+#include "node/witness/steps.h"
+
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/random.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/format/scan.h"
+#include "net/auth/join_token.h"
+#include "net/client/client.h"
+#include "net/msgpack.h"
+#include "net/rpc/rpc.h"
+#include "net/tls/check_own_certificate.h"
+#include "node/host/small_file.h"
+#include "node/witness/arbitration.h"
+#include "node/witness/voter.h"
+#include "resources/disk/block.h"
+#include "resources/disk/reservation.h"
+
+enum { INPUT_BYTES_MAX = 64 << 20, DIAL_MS = 5000, LISTEN_S = 30, UNMOUNT_MS = 5000 };
+
+struct step {
+    const struct config *config;
+    const struct value *input, *params;
+    struct arena arena;
+    struct volume volume;
+    struct arbitration arbitration;
+    const char *uuid, *key, *address; /* For the answer. */
+    bool forgets;
+};
+
+static const char *param(const struct step *s, const char *name)
+{
+    const char *text = "";
+
+    value_get_str(s->params, name, TOKEN_TEXT_BYTES_MAX, &text);
+    return text;
+}
+
+static struct config config_of_witness(struct step *s)
+{
+    return voter_config(s->config, (uint32_t)value_number(s->params, "port"), &s->arena);
+}
+
+/* ---------------------------------------------------------------------- checks */
+
+/* The UUIDs of a cluster's witnesses begin alike, so the cluster recognizes its own leftovers. */
+static const char *uuid_prefix(struct step *s)
+{
+    return arena_printf(&s->arena, "%016" PRIx64, value_number(s->input, "origin") | 1);
+}
+
+static bool open_disk(struct step *s)
+{
+    if (geteuid() != 0)
+        return volume_fail(&s->volume, "holdfastd must run as root to reserve and mount a disk");
+    return param(s, "disk")[0] != '\0' ? volume_find(&s->volume, param(s, "disk"))
+                                       : volume_open(&s->volume, param(s, "device"));
+}
+
+static bool is_present_witness(const struct step *s)
+{
+    return value_is_str(value_get(s->input, "in_use"), s->volume.disk.id);
+}
+
+/* Return whether the Device of a resource is the disk, or lies on it. */
+static bool is_on_disk(struct step *s, const char *device)
+{
+    static const char *const links[][2] = {{"LABEL=", "label"},
+                                           {"UUID=", "uuid"},
+                                           {"PARTLABEL=", "partlabel"},
+                                           {"PARTUUID=", "partuuid"}};
+    struct arena *a = &s->arena;
+    struct stat own, named;
+
+    for (size_t i = 0; i < sizeof links / sizeof links[0]; i++)
+        if (scan_text(&device, links[i][0]))
+            device = arena_printf(a, "/dev/disk/by-%s/%s", links[i][1], device);
+    if (strncmp(device, "/dev/", 5) != 0 || stat(device, &named) != 0 || !S_ISBLK(named.st_mode) ||
+        fstat(s->volume.fd, &own) != 0)
+        return false;
+    for (const char **d = block_disks(block_directory(named.st_rdev, a), a); *d != NULL; d++)
+        if (block_number(*d, a) == own.st_rdev)
+            return true;
+    return false;
+}
+
+static bool has_no_foreign_data(struct step *s)
+{
+    const struct value *devices = value_get_map(s->input, "devices");
+    struct volume *v = &s->volume;
+    uint64_t holder;
+
+    for (uint32_t i = 0; devices != NULL && i < devices->len; i++)
+        if (is_on_disk(s, devices->pairs[i].value.str))
+            return volume_fail(v, "resource %s uses %s: the witness needs a disk of its own",
+                               devices->pairs[i].key.str, v->disk.path);
+    return arbitration_read_holder(v, &holder) &&
+           (value_is_true(s->params, "force") || volume_has_uuid(v, uuid_prefix(s)) ||
+            volume_is_blank(v));
+}
+
+static bool open_to_change(struct step *s)
+{
+    uint64_t until_ms = clock_boot_ms() + UNMOUNT_MS;
+
+    if (!open_disk(s) || !has_no_foreign_data(s))
+        return false;
+    if (is_present_witness(s))
+        return volume_fail(&s->volume, "%s is the witness disk already", s->volume.disk.path);
+    while (!volume_is_unused(&s->volume)) { /* A witness that was just removed may be exiting. */
+        if (clock_boot_ms() >= until_ms)
+            return false;
+        uv_sleep(100);
+    }
+    return true;
+}
+
+static bool has_certificate(struct step *s)
+{
+    const struct config c = config_of_witness(s);
+    const struct tls_files files = {c.tls.key, c.tls.certificate, c.tls.authority};
+    struct tls_key *key = NULL;
+    char *why = NULL;
+
+    if (files.key == NULL)
+        return true;
+    if (tls_key_load(&files, &key, &why) == 0 && (why = tls_own_fault(key)) == NULL)
+        s->key = arena_printf(&s->arena, "%s", key_id_text(tls_key_id(key)).text);
+    else
+        volume_fail(&s->volume,
+                    "with [tls], the witness needs its own " WITNESS_NAME ".key and " WITNESS_NAME
+                    ".crt beside each node's key: %s",
+                    why);
+    tls_key_drop(key);
+    free(why);
+    return s->key != NULL;
+}
+
+static bool inspect(struct step *s)
+{
+    uint64_t random;
+
+    if (getrandom(&random, sizeof random, 0) != (ssize_t)sizeof random)
+        abort();
+    s->uuid = arena_printf(&s->arena, "%s%016" PRIx64, uuid_prefix(s), random);
+    if (s->config->fixed_roles)
+        return volume_fail(&s->volume,
+                           "the witness would get no vote: remove `voters = fixed` from "
+                           "%s, and restart holdfastd",
+                           s->config->path);
+    if (config_self(s->config)->witness)
+        return volume_fail(&s->volume, "this node is a witness itself");
+    return has_certificate(s) && open_disk(s) &&
+           (is_present_witness(s) || volume_is_unused(&s->volume)) && has_no_foreign_data(s);
+}
+
+/* -------------------------------------------------------------------- the port */
+
+static void on_accepted(struct rpc_conn *conn, void *data)
+{
+    (void)conn;
+    (void)data;
+    _exit(0);
+}
+
+/* Report through `ready` whether the port is open, and wait for a connection. */
+static void be_listener(const struct address *address, int ready)
+{
+    static const struct rpc_handlers none;
+    struct rpc_server *server;
+    uv_loop_t loop;
+
+    setsid(); /* The daemon kills the step's process group. */
+    alarm(LISTEN_S);
+    uv_loop_init(&loop);
+    uint32_t code = rpc_server_open(&loop, address, 0, NULL, &none, on_accepted, NULL, &server);
+    close(STDERR_FILENO);
+    close(STDOUT_FILENO);
+    if (file_write_all(ready, &code, sizeof code) && code == 0)
+        uv_run(&loop, UV_RUN_DEFAULT);
+    _exit(0);
+}
+
+static uint32_t start_listener(const struct address *address)
+{
+    uint32_t code = ERROR_GEN_FAILURE;
+    int ends[2];
+
+    if (pipe2(ends, O_CLOEXEC) != 0)
+        return code;
+    if (fork() == 0)
+        be_listener(address, ends[1]);
+    close(ends[1]);
+    (void)!read(ends[0], &code, sizeof code);
+    close(ends[0]);
+    return code;
+}
+
+static bool connects_to(const struct address *address)
+{
+    struct client *client = NULL;
+    uint32_t code = client_open(address, DIAL_MS, &client, NULL);
+
+    client_close(client);
+    return code == 0;
+}
+
+static bool listen_once(struct step *s)
+{
+    const struct config c = config_of_witness(s);
+    const struct address *address = c.reached.host[0] != '\0' ? &c.reached : &c.listen;
+    uint32_t code = start_listener(address);
+
+    /* The listener of a failed test exits with its first connection. */
+    for (int i = 0; code == ERROR_ADDRESS_IN_USE && i < 10; i++) {
+        (void)connects_to(address);
+        uv_sleep(100);
+        code = start_listener(address);
+    }
+    s->address = c.address;
+    return code == 0 ||
+           volume_fail(&s->volume, "the witness cannot listen on %s: %s. Choose another --port",
+                       c.address, error_text(code));
+}
+
+static bool dial(struct step *s)
+{
+    struct address to;
+
+    return (address_parse(param(s, "address"), 0, &to) == 0 && !to.is_unix && connects_to(&to)) ||
+           volume_fail(&s->volume,
+                       "this node cannot connect to %s. Open that TCP port between the "
+                       "nodes, or choose another --port",
+                       param(s, "address"));
+}
+
+/* -------------------------------------------------------------------- the disk */
+
+static enum arbitration_result compete(struct step *s, uint64_t wait_ms)
+{
+    return arbitration_compete(&s->arbitration, &s->volume,
+                               (uint32_t)value_number(s->input, "node"), wait_ms);
+}
+
+static bool seize(struct step *s)
+{
+    enum arbitration_result result = compete(s, 0);
+
+    if (result == ARBITRATION_LOST)
+        return volume_fail(&s->volume, "another machine competes for %s", s->volume.disk.path);
+    s->forgets = !s->volume.disk.persists;
+    return result == ARBITRATION_WON;
+}
+
+static bool take(struct step *s)
+{
+    return open_to_change(s) && seize(s) &&
+           volume_check(&s->volume, disk_try_write(&s->volume.disk));
+}
+
+static bool is_locked_out(struct step *s)
+{
+    struct volume *v = &s->volume;
+
+    if (!open_to_change(s) || compete(s, UINT64_MAX) == ARBITRATION_FAILED)
+        return false;
+    enum disk_result result = disk_try_write(&v->disk);
+    arbitration_withdraw(&s->arbitration, v);
+    if (result == DISK_OK)
+        return volume_fail(v,
+                           "%s accepts this node's writes although the other node has reserved "
+                           "it. Check that it is one disk, and that each node has its own "
+                           "initiator name",
+                           v->disk.path);
+    return result == DISK_CONFLICT || volume_check(v, result);
+}
+
+static bool has_valid_uuid(struct step *s)
+{
+    return strlen(param(s, "uuid")) == WITNESS_UUID_DIGITS ||
+           volume_fail(&s->volume, "`uuid` must have %d digits", WITNESS_UUID_DIGITS);
+}
+
+static bool format(struct step *s)
+{
+    struct volume *v = &s->volume;
+
+    if (!has_valid_uuid(s) || !open_to_change(s) || !seize(s) || !volume_blank(v) ||
+        !volume_format(v, param(s, "uuid")) || !volume_mount(v))
+        return false;
+    const char *dir = voter_data_dir(v->mount_fd, &s->arena);
+    return (mkdir(dir, 0700) == 0 && small_file_write(dir, "identity", param(s, "uuid")) == 0 &&
+            small_file_write(dir, TOKEN_FILE, param(s, "token")) == 0) ||
+           volume_fail(v, "cannot write to the new file system on %s", v->disk.path);
+}
+
+static bool read_back(struct step *s)
+{
+    return has_valid_uuid(s) && open_disk(s) && volume_has_uuid(&s->volume, param(s, "uuid"));
+}
+
+static bool release(struct step *s)
+{
+    return open_to_change(s) && seize(s) &&
+           volume_check(&s->volume, disk_clear(&s->volume.disk, s->arbitration.key));
+}
+
+static bool wipe(struct step *s)
+{
+    struct volume *v = &s->volume;
+
+    return has_valid_uuid(s) && open_to_change(s) && volume_has_uuid(v, param(s, "uuid")) &&
+           seize(s) && volume_blank(v) && volume_check(v, disk_clear(&v->disk, s->arbitration.key));
+}
+
+/* ----------------------------------------------------------------- the process */
+
+static bool run_step(struct step *s)
+{
+    static const struct {
+        const char *name;
+        bool (*run)(struct step *);
+    } steps[] = {{"inspect", inspect}, {"listen", listen_once},       {"dial", dial},
+                 {"take", take},       {"locked-out", is_locked_out}, {"format", format},
+                 {"read", read_back},  {"release", release},          {"wipe", wipe}};
+
+    for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++)
+        if (strcmp(steps[i].name, param(s, "step")) == 0)
+            return steps[i].run(s);
+    return volume_fail(&s->volume, "there is no such step");
+}
+
+int witness_step_run(const struct config *config)
+{
+    struct step s = {.config = config, .volume = VOLUME_INIT};
+    struct bytes input = BYTES_INIT, output = BYTES_INIT;
+    struct msgpack_sink m;
+
+    if (file_load_fd(STDIN_FILENO, INPUT_BYTES_MAX, &input) &&
+        msgpack_read(input.data, input.len, &s.arena, &s.input) == 0)
+        s.params = value_get(s.input, "params");
+    bool done = run_step(&s);
+    volume_close(&s.volume);
+    msgpack_sink_init(&m, &output);
+    sink_map(&m.sink, 6);
+    sink_kv_str(&m.sink, "fault", done ? NULL : s.volume.why);
+    sink_kv_str(&m.sink, "disk", s.volume.disk.id);
+    sink_kv_str(&m.sink, "uuid", s.uuid);
+    sink_kv_str(&m.sink, "key", s.key);
+    sink_kv_str(&m.sink, "address", s.address);
+    sink_kv_bool(&m.sink, "forgets", s.forgets);
+    done = file_write_all(STDOUT_FILENO, output.data, output.len);
+    bytes_release(&input);
+    bytes_release(&output);
+    arena_release(&s.arena);
+    return done ? 0 : 1;
+}

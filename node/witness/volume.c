@@ -1,0 +1,219 @@
+#include "node/witness/volume.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/fs.h>
+#include <linux/mount.h>
+#include <spawn.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/file.h"
+
+enum { BLOCK_BYTES = 4096, CHUNK_BYTES = 64 << 10, MIB = 1 << 20 };
+
+bool volume_fail(struct volume *v, const char *format, ...)
+{
+    va_list args;
+
+    va_start(args, format);
+    vsnprintf(v->why, sizeof v->why, format, args);
+    va_end(args);
+    return false;
+}
+
+static bool fail_to(struct volume *v, const char *what)
+{
+    return volume_fail(v, "cannot %s %s: %s", what, v->disk.path, strerror(errno));
+}
+
+bool volume_check(struct volume *v, enum disk_result result)
+{
+    return result == DISK_OK || volume_fail(v, "%s", v->disk.error);
+}
+
+/* --------------------------------------------------------------------- opening */
+
+static off_t size_of(const struct volume *v)
+{
+    return lseek(v->fd, 0, SEEK_END) / BLOCK_BYTES * BLOCK_BYTES;
+}
+
+static bool finish_open(struct volume *v)
+{
+    const char *path = v->disk.path;
+
+    /* On a map every registered node may write, and a challenger must register. */
+    if (v->disk.multipath)
+        return volume_fail(v,
+                           "%s is a multipath device, but a witness disk must have one path from "
+                           "each node. Use another disk, or a third machine",
+                           path);
+    if (v->disk.by_partition)
+        return volume_fail(v, "the witness needs a whole disk, not a partition of %s", path);
+    if (v->disk.id[0] == '\0')
+        return volume_fail(v, "%s reports no WWID, so the other node cannot find it", path);
+    v->fd = open(path, O_RDONLY | O_DIRECT | O_CLOEXEC);
+    if (v->fd < 0)
+        return fail_to(v, "open");
+    return size_of(v) >= (off_t)VOLUME_MIB_MIN * MIB ||
+           volume_fail(v, "%s is smaller than %d MiB", path, VOLUME_MIB_MIN);
+}
+
+bool volume_open(struct volume *v, const char *path)
+{
+    return volume_check(v, disk_open(&v->disk, path)) && finish_open(v);
+}
+
+bool volume_find(struct volume *v, const char *id)
+{
+    return volume_check(v, disk_open_id(&v->disk, id)) && finish_open(v);
+}
+
+void volume_close(struct volume *v)
+{
+    if (v->mount_fd >= 0)
+        close(v->mount_fd);
+    if (v->fd >= 0)
+        close(v->fd);
+    v->fd = v->mount_fd = -1;
+    disk_close(&v->disk);
+}
+
+/* -------------------------------------------------------------------- contents */
+
+static bool read_at(struct volume *v, off_t at, uint8_t *ret, size_t len)
+{
+    errno = EIO;
+    return pread(v->fd, ret, len, at) == (ssize_t)len || fail_to(v, "read");
+}
+
+bool volume_has_uuid(struct volume *v, const char *digits)
+{
+    enum { EXT4_UUID_AT = 1024 + 0x68 };
+    _Alignas(BLOCK_BYTES) uint8_t block[BLOCK_BYTES];
+    char uuid[WITNESS_UUID_DIGITS + 1];
+
+    if (!read_at(v, 0, block, sizeof block))
+        return false;
+    for (size_t i = 0; i < WITNESS_UUID_DIGITS / 2; i++)
+        snprintf(uuid + 2 * i, 3, "%02x", block[EXT4_UUID_AT + i]);
+    return strncmp(uuid, digits, strlen(digits)) == 0 ||
+           volume_fail(v,
+                       "%s does not have the witness's file system: it was overwritten, or is "
+                       "another disk with the same WWID",
+                       v->disk.path);
+}
+
+/* Get the place of byte `at` of the first and the last MiB together. */
+static off_t in_ends(const struct volume *v, off_t at)
+{
+    return at < MIB ? at : size_of(v) - MIB + (at - MIB);
+}
+
+bool volume_is_blank(struct volume *v)
+{
+    _Alignas(BLOCK_BYTES) uint8_t chunk[CHUNK_BYTES];
+
+    for (off_t at = 0; at < (off_t)2 * MIB; at += CHUNK_BYTES) {
+        if (!read_at(v, in_ends(v, at), chunk, sizeof chunk))
+            return false;
+        if (chunk[0] != 0 || memcmp(chunk, chunk + 1, sizeof chunk - 1) != 0)
+            return volume_fail(v,
+                               "%s is not empty. Check it with `lsblk -f`; --force formats it, "
+                               "and destroys its data",
+                               v->disk.path);
+    }
+    return true;
+}
+
+bool volume_is_unused(struct volume *v)
+{
+    int fd = open(v->disk.path, O_RDONLY | O_EXCL | O_CLOEXEC);
+
+    if (fd < 0 && errno == EBUSY)
+        return volume_fail(v, "%s is mounted or otherwise in use on this node", v->disk.path);
+    if (fd < 0)
+        return fail_to(v, "open");
+    bool done = ioctl(fd, BLKFLSBUF, 0) == 0 || fail_to(v, "drop the cache of");
+    close(fd);
+    return done;
+}
+
+bool volume_blank(struct volume *v)
+{
+    static const uint8_t zeros[BLOCK_BYTES];
+    int fd = open(v->disk.path, O_WRONLY | O_EXCL | O_CLOEXEC);
+    bool done = fd >= 0;
+
+    for (off_t at = 0; done && at < (off_t)2 * MIB; at += BLOCK_BYTES)
+        done = pwrite(fd, zeros, sizeof zeros, in_ends(v, at)) == sizeof zeros;
+    done = (done && fsync(fd) == 0) || fail_to(v, "write to");
+    if (fd >= 0)
+        close(fd);
+    return done;
+}
+
+bool volume_format(struct volume *v, const char *uuid)
+{
+    char dashed[WITNESS_UUID_DIGITS + 5];
+    /* Inodes of 256 bytes have the time of birth that generation_file.h uses. */
+    char *const argv[] = {"mkfs.ext4",   "-qF",          "-b4096",
+                          "-I256",       "-N4096",       "-m0",
+                          "-Enodiscard", "-eremount-ro", "-Lholdfast-witness",
+                          "-U",          dashed,         v->disk.path,
+                          NULL};
+    posix_spawn_file_actions_t actions;
+    int status;
+    pid_t pid;
+
+    snprintf(dashed, sizeof dashed, "%.8s-%.4s-%.4s-%.4s-%.12s", uuid, uuid + 8, uuid + 12,
+             uuid + 16, uuid + 20);
+    posix_spawn_file_actions_init(&actions);
+    posix_spawn_file_actions_adddup2(&actions, STDERR_FILENO, STDOUT_FILENO);
+    int error = posix_spawnp(&pid, argv[0], &actions, NULL, argv, environ);
+    posix_spawn_file_actions_destroy(&actions);
+    if (error != 0)
+        return volume_fail(v, "cannot run mkfs.ext4: %s. Install e2fsprogs", strerror(error));
+    return (waitpid(pid, &status, 0) == pid && status == 0) ||
+           volume_fail(v, "mkfs.ext4 has failed on %s: read the kernel's log", v->disk.path);
+}
+
+/* -------------------------------------------------------------------- mounting */
+
+bool volume_mount(struct volume *v)
+{
+    if (!volume_is_unused(v))
+        return false;
+    (void)file_sync(v->disk.path); /* This reports the refused writes of a former mount, once. */
+    /* The witness will vouch for what it reads, even for writes that the former host never synced.
+     */
+    if (!file_sync(v->disk.path))
+        return fail_to(v, "flush");
+    int context = (int)syscall(SYS_fsopen, "ext4", FSOPEN_CLOEXEC);
+    if (context >= 0 &&
+        syscall(SYS_fsconfig, context, FSCONFIG_SET_STRING, "source", v->disk.path, 0) == 0 &&
+        syscall(SYS_fsconfig, context, FSCONFIG_CMD_CREATE, NULL, NULL, 0) == 0)
+        v->mount_fd = (int)syscall(SYS_fsmount, context, FSMOUNT_CLOEXEC,
+                                   MOUNT_ATTR_NOATIME | MOUNT_ATTR_NODEV | MOUNT_ATTR_NOEXEC);
+    bool done = v->mount_fd >= 0 || fail_to(v, "mount");
+    if (context >= 0)
+        close(context);
+    return done;
+}
+
+void volume_stop_writes(struct volume *v)
+{
+    uint32_t no_log_flush = 2;
+    int fd = openat(v->mount_fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+    if (fd < 0)
+        return;
+    (void)ioctl(fd, _IOR('X', 125, uint32_t), &no_log_flush); /* EXT4_IOC_SHUTDOWN */
+    close(fd);
+}

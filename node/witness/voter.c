@@ -1,0 +1,75 @@
+#include "node/witness/voter.h"
+
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/prctl.h>
+#include <unistd.h>
+
+#include "api/witness.h"
+#include "base/log/log.h"
+#include "node/identity/advertise_address.h"
+
+const char *voter_socket(const struct config *host, struct arena *a)
+{
+    return arena_printf(a, "%s/witness.sock", host->data_dir);
+}
+
+char *voter_data_dir(int dir_fd, struct arena *a)
+{
+    return arena_printf(a, "/proc/self/fd/%d/witness", dir_fd);
+}
+
+/* A key belongs to one member, so under an external CA the witness needs files of its own. */
+static char *beside(const char *path, const char *suffix, struct arena *a)
+{
+    return arena_printf(a, "%.*s/" WITNESS_NAME "%s", (int)(strrchr(path, '/') - path), path,
+                        suffix);
+}
+
+struct config voter_config(const struct config *host, uint32_t port, struct arena *a)
+{
+    struct config c = *host;
+    struct address address = host->listen;
+    char text[300], *why = NULL;
+
+    /* The host's data directory has the other node's address, which this may need. */
+    if (advertise_address_look(&c, &why) != 0)
+        log_warn("witness", "%s", why);
+    free(why);
+    c.join = config_self(host)->address;
+    (void)address_parse(c.join, 0, &address);
+    address.port = c.listen.port = c.reached.port = (uint16_t)port;
+    c.node = arena_printf(a, WITNESS_NAME);
+    c.address = arena_printf(a, "%s", address_format(&address, text, sizeof text));
+    c.peers[0] = (struct config_peer){
+        .id = 1, .name = c.node, .address = c.address, .role = CONSENSUS_VOTER, .witness = true};
+    c.peer_count = 1;
+    c.socket = arena_printf(a, "%s", voter_socket(host, a));
+    c.client_address = c.secret = NULL;
+    c.profile_unused = false;
+    if (host->tls.key != NULL) {
+        c.tls.key = beside(host->tls.key, ".key", a);
+        c.tls.certificate = beside(host->tls.key, ".crt", a);
+    }
+    return c;
+}
+
+pid_t voter_start(const struct config *host, uint32_t node, uint32_t port, int dir_fd,
+                  voter_main run)
+{
+    pid_t parent = getpid(), pid = fork();
+    struct arena a = {0};
+
+    if (pid != 0)
+        return pid;
+    prctl(PR_SET_PDEATHSIG, SIGKILL);
+    prctl(PR_SET_NAME, "holdfast-witn");
+    if (getppid() != parent)
+        _exit(1);
+    /* Only the name changes: the lines still go through the arbiter's log writer. */
+    (void)log_open(NULL, WITNESS_NAME, host->debug ? LOG_DEBUG_ : LOG_INFO_);
+    struct config c = voter_config(host, port, &a);
+    c.witness_host = node;
+    c.data_dir = voter_data_dir(dir_fd, &a);
+    log_exit(run(&c));
+}

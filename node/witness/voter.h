@@ -1,0 +1,24 @@
+/* The process of a disk witness: an ordinary daemon without a monitor, whose data directory is the
+ * shared disk. It has its host's settings and IP address, and a port of its own. */
+#ifndef HOLDFAST_NODE_WITNESS_VOTER_H
+#define HOLDFAST_NODE_WITNESS_VOTER_H
+
+#include <sys/types.h>
+
+#include "node/config/config.h"
+
+/* Runs the daemon, and returns its exit status. */
+typedef int (*voter_main)(struct config *config);
+
+/* Get the path of the witness's socket on this node. */
+const char *voter_socket(const struct config *host, struct arena *a);
+/* Get the path of its data directory on the mount `dir_fd`. */
+char *voter_data_dir(int dir_fd, struct arena *a);
+/* Get the witness's configuration, without its data directory. It borrows from `host` and `a`. */
+struct config voter_config(const struct config *host, uint32_t port, struct arena *a);
+/* Start the witness in the directory `dir_fd`, as a child that dies with this process. `node` is
+ * the host's id. Returns as fork() does in the parent. */
+pid_t voter_start(const struct config *host, uint32_t node, uint32_t port, int dir_fd,
+                  voter_main run);
+
+#endif

@@ -1,0 +1,158 @@
+"""Two nodes with their witness on a shared disk. Each test leaves three voters behind."""
+import contextlib
+import os
+
+import pytest
+from hosts import cluster, wait_for
+from scsi_disks import scsi_disk, why_no_scsi_disks
+
+pytestmark = pytest.mark.skipif(bool(why_no_scsi_disks()), reason=why_no_scsi_disks())
+PATIENCE = 120
+PREEMPT_ABORT = 5
+
+
+@pytest.fixture(scope="module")
+def nodes():
+    with cluster(2) as made:
+        made[0].holdfast("cluster", "set", "QuarantineThreshold=0")
+        yield made
+
+
+@pytest.fixture(scope="module")
+def disk(nodes):
+    with scsi_disk([node.machine for node in nodes]) as made:
+        nodes[1].sh("mv /dev/sdx /dev/sdq")
+        yield made
+
+
+def settle(nodes, disk):
+    """Waits for three voters that are well; returns the witness's host and the other node."""
+    def host():
+        seen = [node.ask("cluster", "status") for node in nodes]
+        return all(s and s["quorum"] and s["voters_up"] == 3 and s["witness"]["votes"] and
+                   s["witness"]["host"] == disk.holder() and
+                   not any(n["trouble"] for n in s["nodes"]) for s in seen) and disk.holder()
+    name = wait_for(host, "three voters", PATIENCE)
+    return sorted(nodes, key=lambda node: node.name != name)
+
+
+@pytest.fixture
+def pair(nodes, disk):
+    nodes[0].holdfast("cluster", "witness", "--disk", disk.path)
+    yield settle(nodes, disk)
+    settle(nodes, disk)
+
+
+def refusal(node, *words):
+    done = node.machine.try_run("holdfast", "cluster", "witness", *words)
+    assert done.returncode == 1, done
+    return " ".join(done.stderr.split())
+
+
+def write(node, text):
+    wait_for(lambda: node.ask("cluster", "set", f"Description={text}"), "quorum", PATIENCE)
+
+
+def read(node):
+    found = wait_for(lambda: node.ask("cluster", "get"), "quorum", PATIENCE)
+    return found["Description"]
+
+
+@contextlib.contextmanager
+def firewall(node, rule=""):
+    node.sh(f"""nft add table inet cut
+                nft 'add chain inet cut in {{ type filter hook input priority 0; }}'
+                nft add rule inet cut in iifname eth0 {rule or 'ip protocol tcp drop'}""")
+    try:
+        yield
+    finally:
+        node.heal()
+
+
+def test_an_unfit_disk_is_refused_and_left_unchanged(nodes):
+    n1, n2 = nodes
+    before = n1.ask("cluster", "witness")
+    words = ["--disk", "/dev/sdy", "--replace", "--port", "7403"]
+    with scsi_disk([n1.machine], "sdy") as unfit:
+        assert "no disk with the WWID" in refusal(n1, *words)
+        unfit.plug(n2.machine)
+        with firewall(n2, "tcp dport 7403 reject with tcp reset"):
+            assert "Open that TCP port" in refusal(n1, *words)
+        unfit.set(enforces=False)
+        assert "accepts this node's writes" in refusal(n1, *words)
+        assert unfit.holder() is None
+        unfit.set(enforces=True, keys={"other": 7}, holder="other")
+        assert "reserved by a resource or another" in refusal(n1, *words, "--force")
+        unfit.forget()
+        n2.sh("mkfs.ext4 -q /dev/sdy")
+        contents = os.pread(unfit.image, 1 << 20, 0)
+        assert "is not empty" in refusal(n1, *words)
+        claim = os.open(n2.path("/dev/sdy"), os.O_RDONLY | os.O_EXCL)
+        assert "in use on this node" in refusal(n1, *words, "--force")
+        os.close(claim)
+        n1.sh("""holdfast group create files
+                 holdfast resource create files/data --type filesystem Device=/dev/sdy \\
+                     Directory=/srv/data Type=ext4 DiskFencing=none""")
+        assert "resource data uses" in refusal(n1, *words, "--force")
+        n1.sh("holdfast resource delete data; holdfast group delete files")
+        assert os.pread(unfit.image, 1 << 20, 0) == contents
+        n2.path(unfit.path).unlink()
+    assert n1.ask("cluster", "witness") == before
+
+
+def test_the_host_defends_the_disk_against_a_node_that_is_cut_off(pair, disk):
+    host, other = pair
+    assert host.ask("what-if", "node-down", host.name)["witness_moves"]
+    assert "witness_moves" not in host.ask("what-if", "node-down", other.name)
+    disk.set(log=[])
+    with firewall(other):
+        wait_for(lambda: [host.name, PREEMPT_ABORT] in [c[:2] for c in disk.set()["log"]],
+                 "the host removes the challenger's key", PATIENCE)
+
+
+def test_a_preempted_witness_gives_its_host_no_majority(pair, disk):
+    """The host's arbiter stays stopped, so only the disk stands in the old witness's way."""
+    host, other = pair
+    write(host, "before")
+    arbiter = host.sh("pgrep -x holdfast-arbit")
+    host.sh(f"kill -STOP {arbiter}")
+    disk.set(refused={})
+    host.freeze()
+    write(other, "after")
+    assert disk.holder() == other.name
+    with firewall(other):
+        host.freeze(False)
+        assert host.ask("cluster", "get", "--timeout", "1") is None
+        wait_for(lambda: host.name in disk.set()["refused"], "a write is refused", PATIENCE)
+    assert read(host) == "after"
+    host.sh(f"kill -CONT {arbiter}")
+
+
+def test_a_stop_moves_the_witness_and_either_node_starts_alone(pair, disk):
+    host, other = pair
+    host.sh("systemctl stop holdfastd")
+    assert disk.holder() == other.name
+    assert "cannot flush" not in other.sh("journalctl -u holdfastd")  # Even if it was preempted.
+    write(other, "only the disk knows")
+    other.sh("systemctl stop holdfastd")
+    wait_for(lambda: not other.pids("^holdfast-arbiter"), "the arbiter exits")
+    host.start()
+    assert read(host) == "only the disk knows"
+    assert "is down" in refusal(host, "--remove")
+    other.start()
+
+
+def test_a_dead_disk_is_reported_and_replaced(pair, nodes, disk):
+    n1 = nodes[0]
+    disk.set(fails=["n1", "n2"])
+    wait_for(lambda: "n2: the node cannot run the disk witness" in
+             n1.machine.try_run("holdfast", "cluster", "status").stdout, "a warning", PATIENCE)
+    write(n1, "without a disk")
+    with scsi_disk([node.machine for node in nodes], "sdz", mkfs="mkfs.ext4 -q") as new:
+        assert "--replace" in refusal(n1, "--disk", new.path, "--force")
+        n1.holdfast("cluster", "witness", "--disk", new.path, "--force", "--replace")
+        settle(nodes, new)
+        n1.holdfast("cluster", "witness", "--remove")
+        assert new.holder() is None and not any(os.pread(new.image, 1 << 20, 0))
+    disk.set(fails=[])
+    n1.holdfast("cluster", "witness", "--disk", disk.path)  # Its own leftover needs no --force.

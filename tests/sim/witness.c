@@ -1,0 +1,48 @@
+/* The simulated machines have no witness disk: tests/model/witness.pml and
+ * tests/machines/types/test_disk_witness.py cover it. */
+#include "base/error.h"
+#include "net/rpc/rpc.h"
+#include "node/witness/host.h"
+
+struct witness_host *witness_host_open(const struct witness_host_config *config)
+{
+    (void)config;
+    return NULL;
+}
+
+void witness_host_start(struct witness_host *h, struct consensus *consensus)
+{
+    (void)h;
+    (void)consensus;
+}
+
+void witness_host_close(struct witness_host *h)
+{
+    (void)h;
+}
+
+void witness_host_free(struct witness_host *h)
+{
+    (void)h;
+}
+
+bool witness_host_leave(struct witness_host *h)
+{
+    (void)h;
+    return true;
+}
+
+void witness_host_poll(struct witness_host *h, struct rpc_request *r, const struct value *params,
+                       bool quorum)
+{
+    witness_host_step(h, r, params, quorum);
+}
+
+void witness_host_step(struct witness_host *h, struct rpc_request *r, const struct value *params,
+                       uint64_t origin)
+{
+    (void)h;
+    (void)params;
+    (void)origin;
+    rpc_reply_error(r, ERROR_NOT_SUPPORTED, NULL);
+}
