@@ -130,7 +130,8 @@ void executor_order_online(struct executor *x, struct local *l, const struct res
         .instructions = runs ? op->instructions : NULL,
         .instructions_len = runs ? op->instructions_len : 0,
     };
-    if (r->disk.fencing != DISK_FENCING_NONE && monitor_guards_disks(x->monitor)) {
+    /* Even with `none`, the driver needs the tag to recognize a reservation that is left over. */
+    if (resource_has_disk(r) && monitor_guards_disks(x->monitor)) {
         order.disk = (struct disk_order){.fencing = r->disk.fencing,
                                          .must_reserve = r->disk.presumed == DISK_GUARD_RESERVATION,
                                          .key_tag = r->disk.tag};

@@ -24,9 +24,10 @@ bool guard_wants_reservation(const struct driver *d)
     return d->disk.fencing == DISK_FENCING_AUTO || must_reserve(d);
 }
 
+/* A prediction has no token, and no tag before the group has its first disk. */
 static uint64_t key_of(const struct driver *d)
 {
-    return disk_key(d->disk.key_tag, d->token);
+    return disk_key(predicts(d) && d->disk.key_tag == 0 ? 1 : d->disk.key_tag, d->token);
 }
 
 static uint32_t flags_of(const struct disk *disk)
@@ -98,7 +99,7 @@ static enum disk_result plan_own(struct driver *d, struct guard *g, struct disk_
         enum disk_result result = disk_check_setup(&g->disk);
 
         g->takes_disk = result == DISK_OK;
-        g->is_groups = disk_key_tag(holder.key) == d->disk.key_tag;
+        g->is_groups = disk_key_tag(holder.key) == disk_key_tag(key_of(d));
         return g->takes_disk && !g->is_groups ? disk_may_take(&g->disk, key_of(d)) : result;
     }
     if (holder.key == key_of(d))

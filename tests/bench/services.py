@@ -32,7 +32,8 @@ def show(title: str, seconds: list[float], target_s: float | None = None) -> Non
 
 
 def postgresql(runs: int) -> None:
-    with faults.running(faults.NATIVE) as database:
+    # The fake SCSI disk is so slow that it would dominate the figures.
+    with faults.running(faults.NATIVE, reserved=False) as database:
         for fault in (faults.power_cut, faults.move):
             for _ in range(runs):
                 database.suffer(fault)

@@ -13,6 +13,7 @@ from database import ADDRESS, Journal, Writer, repeating
 from disks import Disk, shared_disk, why_no_disks
 from hosts import Host, cluster, wait_for
 from pages import commands
+from scsi_disks import scsi_disk, why_no_scsi_disks
 
 PG_BIN = "/usr/lib/postgresql/15/bin"
 FOR_THE_CLIENT = f"""
@@ -151,16 +152,22 @@ def frozen_machine(database: Database, victim: Host) -> Iterator[None]:
 
 
 @contextlib.contextmanager
-def running(heading: str) -> Iterator[Database]:
+def running(heading: str, reserved: bool = True) -> Iterator[Database]:
+    """Without `reserved`, or without FUSE, the disk is a plain one that only the lease guards."""
+    reserved = reserved and not why_no_scsi_disks()
+    recipe = commands("postgresql.md", heading)
+    if not reserved:
+        recipe = recipe.replace("Device=LABEL=db", "Device=LABEL=db DiskFencing=none")
+    make_disk = scsi_disk if reserved else shared_disk
     with cluster(3, lease_ms=None, clients=1, shared_mounts=True,
                  enabled=False) as (*nodes, client), \
-            shared_disk([node.machine for node in nodes], megabytes=512, mkfs=None) as disk:
+            make_disk([node.machine for node in nodes], megabytes=512, mkfs=None) as disk:
         for node in nodes:
             node.write("/usr/local/sbin/fence_test", FENCE_AGENT, 0o755)
         nodes[0].sh(commands("postgresql.md", "## Make the database") + FOR_THE_CLIENT)
         nodes[0].holdfast("cluster", "set", "QuarantineThreshold=0")
         nodes[0].holdfast("fence", "create", "switch", "agent=/usr/local/sbin/fence_test")
-        nodes[0].sh(commands("postgresql.md", heading))
+        nodes[0].sh(recipe)
         nodes[0].holdfast("group", "set", "db", "FailoverThreshold=1000")
         database = Database(nodes, client, disk)
         with repeating(client, database.journal.step, 0.02):

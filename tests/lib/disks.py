@@ -24,6 +24,7 @@ LOOP_SET_STATUS64 = 0x4C04
 LOOP_CONFIGURE = 0x4C0A
 LOOP_CTL_GET_FREE = 0x4C82
 LO_FLAGS_AUTOCLEAR = 4
+LO_FLAGS_PARTSCAN = 8
 LOOP_MAJOR = 7
 
 
@@ -36,9 +37,9 @@ def why_no_disks() -> str:
     return ""
 
 
-def loop_info(size_limit: int = 0) -> bytes:
+def loop_info(size_limit: int = 0, flags: int = 0) -> bytes:
     """A struct loop_info64."""
-    return struct.pack("=5Q4I176x", 0, 0, 0, 0, size_limit, 0, 0, 0, LO_FLAGS_AUTOCLEAR)
+    return struct.pack("=5Q4I176x", 0, 0, 0, 0, size_limit, 0, 0, 0, LO_FLAGS_AUTOCLEAR | flags)
 
 
 def open_loop(number: int) -> int:

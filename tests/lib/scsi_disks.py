@@ -93,7 +93,8 @@ class ScsiDisk(Disk):
     def set(self, **changes: object) -> Any:
         """Changes the target's state, and returns it. `hangs` and `fails` list machines by name;
         `persists`, `aborts` and `enforces` are switches. `keys` and `refused`, a count of writes,
-        are by name. `log` has the last commands, as [name, action, key, other key]."""
+        are by name. `log` has the last commands, as [name, action, key, other key]; `asked` counts
+        all commands by name. `last_write` is put on the disk just before the next registration."""
         self.control.send(json.dumps(changes).encode())
         return json.loads(self.control.recv(1 << 16))
 

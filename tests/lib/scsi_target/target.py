@@ -23,7 +23,7 @@ class Target:
         self.wwid = b"\x60" + os.urandom(15)
         self.changed = threading.Condition()
         self.state = {"keys": {}, "holder": None, "hangs": [], "fails": [], "persists": True,
-                      "aborts": True, "enforces": True, "log": [], "refused": {}}
+                      "aborts": True, "enforces": True, "log": [], "refused": {}, "asked": {}}
 
     def reaches(self, who):
         self.changed.wait_for(lambda: who not in self.state["hangs"])
@@ -44,6 +44,8 @@ class Target:
     def reserve_out(self, who, action, key, other):
         state, keys = self.state, self.state["keys"]
         state["log"] = state["log"][-200:] + [[who, action, key, other]]
+        if "last_write" in state:
+            os.pwrite(self.image, state.pop("last_write").encode(), 0)
         if action == 6 or action == 0 and keys.get(who, 0) == key:
             keys[who] = other
         elif action == 5 and not state["aborts"]:
@@ -66,6 +68,7 @@ class Target:
         return GOOD
 
     def command(self, who, cdb):
+        self.state["asked"][who] = self.state["asked"].get(who, 0) + 1
         if not self.reaches(who):
             return NO_PATH
         if cdb[:3] == b"\x12\1\x83":

@@ -12,6 +12,7 @@ import threading
 
 import msgpack
 import pytest
+from disks import shared_disk, why_no_disks
 from guests import (GUEST_UID, LIBVIRT, SHARED, Guest, give_libvirt, give_swtpm, signal_libvirt,
                     start_libvirt, why_no_guests)
 from hosts import DATA, cluster, wait_for
@@ -318,6 +319,21 @@ def test_a_guest_whose_migration_by_its_property_fails_is_saved_and_moves(nodes,
     vm.wait_until_it_counts()
     assert vm.places() == ["n2"] and vm.boots() == 1
     assert "its live migration to n2 has failed" in vm.n1.sh(f"cat {DATA}/monitor.log")
+
+
+@pytest.mark.skipif(bool(why_no_disks()), reason=why_no_disks())
+def test_a_guest_on_a_guarded_disk_moves_only_by_a_save(nodes, new_vm):
+    with shared_disk([node.machine for node in nodes], megabytes=1, mkfs=None) as disk:
+        vm = new_vm(disk="", changes={"<serial": f"""<disk type='block'><driver type='raw'/>
+            <source dev='{disk.path}'/><target dev='hda'/></disk><serial"""})
+        vm.n1.sh(f"""holdfast resource create {vm.group}/lun --type disk Device={disk.path}
+                     holdfast resource depend {vm.name} --on lun""")
+        vm.online()
+        done = vm.call("move", "--to=n2", "--wait", instruction="live-migrate")
+        assert "only one node at a time" in " ".join(done.stderr.split())
+        vm.move(nodes[1], instruction="save")
+        runs_on_with_its_memory(vm, nodes[1])
+        vm.offline("turn-off")
 
 
 @long

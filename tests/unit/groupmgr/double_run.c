@@ -308,6 +308,7 @@ Test(claim, spellings_of_one_thing_are_equal)
         {"IP Address", "FD00:0::1/64", "IP Address", "fd00::1", true},
         {"IP Address", "fd00::1", "IP Address", "fd00::2", false},
         {"Generic Service", "nginx", "Generic Service", "nginx.service", true},
+        {DISK, "LABEL=a", "Physical Disk", "/dev/disk/by-label/a", true},
         {"Generic Service", "mail", "Virtual Machine", "mail", false},
     };
 

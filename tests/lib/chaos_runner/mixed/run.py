@@ -149,6 +149,11 @@ class Mixed:
         done = owner.machine.try_run("e2fsck", "-fn", place.disk.path)
         if done.returncode != 0:
             yield f"the file system is damaged: {done.stdout}"
+            return
+        rows = owner.machine.run("debugfs", "-R", "cat /rows", place.disk.path)
+        tokens = [int(row) for row in rows.replace("\0", "").split()]
+        if not tokens or tokens != sorted(tokens):
+            yield f"the owners' rows are missing or out of order: {tokens}"
 
     def judge(self, place: Site, observer: Observer, excuses: list[doubles.Excuse]) -> None:
         began = self.now()
@@ -167,7 +172,8 @@ class Mixed:
         if place.disk is not None and not unrest:
             damage = list(self.check_disk(place))
             disk = "damaged" if damage else "e2fsck finds nothing"
-            if not any(d.older.kind == "mount" for d in found):
+            # A reserved disk stays sound even if a frozen machine has kept it mounted.
+            if "reservations" not in place.left_out or all(d.older.kind != "mount" for d in found):
                 self.wrong += damage
         self.figures.update(
             lives=collections.Counter(life.kind for life in observer.lives), resumed=resumed,

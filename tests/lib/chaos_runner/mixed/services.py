@@ -14,6 +14,7 @@ from faults.door import Door
 from faults.identities import token_in
 from guests import LIBVIRT, Guest, give_libvirt, why_no_guests
 from hosts import Host
+from scsi_disks import scsi_disk, why_no_scsi_disks
 
 from .observer import Things
 
@@ -38,7 +39,7 @@ class Site:
         self.hosts, self.disk = nodes, disk
         self.names = [host.name for host in nodes]
         reasons = {"guests": why_no_guests(), "mounts": why_no_disks(),
-                   "containers": engines.why_not("podman")}
+                   "reservations": why_no_scsi_disks(), "containers": engines.why_not("podman")}
         self.left_out = {what: why for what, why in reasons.items() if why}
         self.off: set[str] = set()  # The machines that have no power, or are booting.
         self.things = Things([ADDRESS, ADDRESS_6], disk, {})
@@ -106,7 +107,8 @@ class Site:
         self.groups["data"].append(ADDRESS)
         if self.disk is not None:
             self.add("data", "disk", "filesystem", f"Device={self.disk.path}", "Type=ext4",
-                     "Directory=/mnt/data")
+                     "Directory=/mnt/data",
+                     f"DiskFencing={'none' if 'reservations' in self.left_out else 'auto'}")
             self.add("data", "writer", "process", f"CommandLine={WRITER}")
             self.hosts[0].holdfast("resource", "depend", "writer", "--on", "disk")
             self.groups["data"].append(self.disk.path)
@@ -131,7 +133,8 @@ def site(count: int) -> Iterator[Site]:
     with hosts.cluster(count, lease_ms=None, enabled=False) as nodes, \
             contextlib.ExitStack() as stack:
         machines = [host.machine for host in nodes]
-        made = Site(nodes, None if why_no_disks() else stack.enter_context(shared_disk(machines)))
+        disk = (shared_disk if why_no_scsi_disks() else scsi_disk)(machines, mkfs="mkfs.ext4 -q")
+        made = Site(nodes, None if why_no_disks() else stack.enter_context(disk))
         for host in nodes:
             made.equip(host)
         made.log_in()
