@@ -52,6 +52,13 @@ scenarios:
 	@+$(SUBMAKE) MODE=debug build/debug/tests/play-scenarios
 	@build/debug/tests/play-scenarios $(if $(ACCEPT),--accept) $(SCENARIOS)
 
+# ------------------------------------------------------------ reservations
+# `make test-reservations` tests resources/disk/ against real targets; see tests/reservations/run.
+$(call test_program,disk,reservations/disk.c,$(call objects,$(wildcard resources/disk/*.c)) $(BASE))
+.PHONY: test-reservations
+test-reservations: $(BUILD)/tests/disk
+	tests/reservations/run $< $(or $(ONLY),scsi)
+
 # ----------------------------------------------------------------- fuzzers
 # Each directory of tests/fuzz/corpus has its target tests/fuzz/NAME.c. corpus-NAME runs that over
 # files, without a fuzzer; fuzz-NAME is for MODE=fuzz.

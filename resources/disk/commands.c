@@ -123,9 +123,22 @@ enum disk_result disk_unregister(struct disk *d, uint64_t key)
     return result == DISK_CONFLICT ? DISK_OK : result;
 }
 
+/* LIO answers RESERVE and CLEAR of an unregistered path with "communication failure", not with a
+ * conflict. Replacing the key by itself shows which it is. */
+static enum disk_result send_registered(struct disk *d, struct disk_command command)
+{
+    enum disk_result result = send_any(d, command);
+    struct disk copy = *d; /* Keeps the message. */
+
+    if (result == DISK_UNAVAILABLE &&
+        disk_replace_key(&copy, command.key, command.key) == DISK_CONFLICT)
+        return disk_fail(d, DISK_CONFLICT, "%s no longer has this node's key", d->path);
+    return result;
+}
+
 enum disk_result disk_reserve(struct disk *d, uint64_t key)
 {
-    return send_any(
+    return send_registered(
         d, (struct disk_command){.action = DISK_RESERVE, .key = key, .type = disk_type(d)});
 }
 
@@ -148,5 +161,5 @@ enum disk_result disk_preempt(struct disk *d, uint64_t key, uint64_t victim)
 
 enum disk_result disk_clear(struct disk *d, uint64_t key)
 {
-    return send_any(d, (struct disk_command){.action = DISK_CLEAR, .key = key});
+    return send_registered(d, (struct disk_command){.action = DISK_CLEAR, .key = key});
 }

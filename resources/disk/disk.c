@@ -67,6 +67,8 @@ static unsigned find_paths(struct disk *d)
 /* Without a command, probe the disk. */
 static enum disk_result send_to(struct disk *d, int fd, const struct disk_command *command)
 {
+    if (d->nvme)
+        return command != NULL ? nvme_send(d, fd, command) : nvme_probe(d, fd);
     return command != NULL ? scsi_send(d, fd, command) : scsi_probe(d, fd);
 }
 
@@ -86,6 +88,11 @@ static enum disk_result send_over(struct disk *d, unsigned path, const struct di
     return result;
 }
 
+static bool is_nvme(const char *directory, struct arena *a)
+{
+    return directory != NULL && block_attribute(directory, "nsid", a)[0] != '\0';
+}
+
 /* Find the whole disk. The kernel would pass commands from a partition or a volume down to the
  * disk, and the reservation would lock out the users of the disk's other parts. */
 static enum disk_result locate(struct disk *d, dev_t *number, struct arena *a)
@@ -103,6 +110,14 @@ static enum disk_result locate(struct disk *d, dev_t *number, struct arena *a)
                          "would cover all of %s",
                          d->path, block_node(whole, a));
     d->multipath = multipath_is_map(whole, a);
+    if (d->multipath && is_nvme(*block_list(whole, "slaves", a), a))
+        return disk_fail(d, DISK_UNSUPPORTED,
+                         "mpathpersist cannot reserve the NVMe paths of %s. Use the kernel's "
+                         "native NVMe multipath",
+                         d->path);
+    d->nvme = is_nvme(whole, a);
+    if (d->nvme && strlen(block_attribute(whole, "wwid", a)) < sizeof d->id)
+        snprintf(d->id, sizeof d->id, "%s", block_attribute(whole, "wwid", a));
     d->by_partition = block_is_partition(named, a);
     if (d->by_partition) {
         *number = block_number(whole, a);
@@ -118,14 +133,11 @@ static enum disk_result locate(struct disk *d, dev_t *number, struct arena *a)
 static enum disk_result probe(struct disk *d)
 {
     struct disk_holder holder;
-    enum disk_result result = disk_read_holder(d, &holder);
+    enum disk_result result = disk_fail(d, DISK_UNAVAILABLE, DISK_NO_PATH, d->path);
 
-    if (result != DISK_OK)
-        return result;
-    result = disk_fail(d, DISK_UNAVAILABLE, DISK_NO_PATH, d->path);
     for (unsigned i = 0, count = find_paths(d); i < count && result == DISK_UNAVAILABLE; i++)
         result = send_over(d, i, NULL);
-    return result;
+    return result == DISK_OK ? disk_read_holder(d, &holder) : result;
 }
 
 enum disk_result disk_open(struct disk *d, const char *path)
@@ -234,9 +246,12 @@ enum disk_result disk_try_write(struct disk *d)
 {
     const struct device *v = d->data;
     enum disk_result result = disk_fail(d, DISK_UNAVAILABLE, DISK_NO_PATH, d->path);
+    bool refused = false;
 
-    for (unsigned i = 0, count = find_paths(d); i < count; i++)
-        if ((result = write_back(d, d->multipath ? v->paths[i] : d->path)) != DISK_CONFLICT)
-            break;
-    return result;
+    /* The standby paths of an array can neither read nor write. */
+    for (unsigned i = 0, count = find_paths(d); i < count && result != DISK_OK; i++) {
+        result = write_back(d, d->multipath ? v->paths[i] : d->path);
+        refused |= result == DISK_CONFLICT;
+    }
+    return result != DISK_OK && refused ? DISK_CONFLICT : result;
 }

@@ -31,6 +31,7 @@ struct disk {
     char id[DISK_ID_BYTES];
     bool by_partition; /* The caller named the disk's only partition. */
     bool multipath;    /* It is a map of dm-multipath. */
+    bool nvme;         /* Linux's NVMe target ignores it if the holder preempts another key. */
     bool persists;     /* Reservations survive a restart of the target. Final after a take. */
     bool cannot_abort; /* A preempt had to leave the victim's outstanding commands running. */
     char error[DISK_ERROR_BYTES];
@@ -54,7 +55,7 @@ enum disk_result disk_check_setup(struct disk *d);
 
 /* Read the first block and write it back, bypassing the cache, over each working path. Nothing else
  * may write to the disk meanwhile. DISK_OK: a write was accepted. DISK_CONFLICT: the reservation
- * refused all. */
+ * refused it on all paths that answered. */
 enum disk_result disk_try_write(struct disk *d);
 
 #endif

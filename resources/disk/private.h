@@ -14,5 +14,8 @@ enum disk_result disk_fail_ioctl(struct disk *d, const char *what, int error);
 /* Set `id` and `persists`, and check that the disk takes the type that it needs. */
 enum disk_result scsi_probe(struct disk *d, int fd);
 enum disk_result scsi_send(struct disk *d, int fd, const struct disk_command *command);
+/* Like scsi_probe(), but leave `id`, which sysfs has. */
+enum disk_result nvme_probe(struct disk *d, int fd);
+enum disk_result nvme_send(struct disk *d, int fd, const struct disk_command *command);
 
 #endif

@@ -90,3 +90,27 @@ bool scsi_decode_id(const uint8_t *data, size_t len, char ret[DISK_ID_BYTES])
         snprintf(ret + 4 + 2 * i, 3, "%02x", best[4 + i]);
     return true;
 }
+
+bool nvme_decode_report(const uint8_t *data, size_t len, bool extended, struct disk_holder *holder,
+                        struct disk_keys *keys)
+{
+    size_t size = extended ? 64 : 24; /* Of the header, and of each registrant. */
+
+    if (len < size)
+        return false;
+    size_t count = data[5] | (size_t)data[6] << 8;
+    if (count >= len / size)
+        return false;
+    *holder = (struct disk_holder){.type = data[4]};
+    keys->count = 0;
+    for (const uint8_t *one = data + size; count > 0; count--, one += size) {
+        uint64_t key = __builtin_bswap64(big_endian(one + (extended ? 8 : 16), 8));
+
+        if (!disk_keys_add(keys, key))
+            return false;
+        /* The types from 5 on are "all registrants", which have no single holder. */
+        if ((one[2] & 1) != 0 && holder->type > 0 && holder->type < 5)
+            holder->key = key;
+    }
+    return true;
+}

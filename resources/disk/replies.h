@@ -22,5 +22,8 @@ bool scsi_decode_keys(const uint8_t *data, size_t len, struct disk_keys *keys);
 bool scsi_decode_capabilities(const uint8_t *data, size_t len, struct scsi_capabilities *ret);
 /* Choose the best name of the logical unit from the VPD page 0x83. */
 bool scsi_decode_id(const uint8_t *data, size_t len, char ret[DISK_ID_BYTES]);
+/* Decode a Reservation Report. The holder's type keeps NVMe's number. */
+bool nvme_decode_report(const uint8_t *data, size_t len, bool extended, struct disk_holder *holder,
+                        struct disk_keys *keys);
 
 #endif

@@ -1,7 +1,7 @@
 #include "resources/disk/reservation.h"
 
 #include <inttypes.h>
-#include <stddef.h>
+#include <string.h>
 
 #include "resources/disk/transport.h"
 
@@ -9,6 +9,7 @@
 enum { ROUNDS_MAX = 8 };
 
 #define KEY "0x%016" PRIx64
+#define LIO_WWID "naa.6001405"
 
 static bool is_foreign(uint64_t other, uint64_t key)
 {
@@ -121,6 +122,20 @@ static enum disk_result acquire(struct disk *d, uint64_t key, struct disk_holder
     return result == DISK_OK || result == DISK_CONFLICT ? read_holder(d, key, holder) : result;
 }
 
+/* LIO has one flag "registered" for each initiator name. Removing the key of an old session clears
+ * it, so that a path is registered and yet cannot write. Only a new registration sets the flag. */
+static enum disk_result renew_lio_paths(struct disk *d, uint64_t key, struct disk_holder *holder)
+{
+    if (!d->multipath || strncmp(d->id, LIO_WWID, strlen(LIO_WWID)) != 0)
+        return DISK_OK;
+    enum disk_result result = disk_preempt(d, key, key); /* Unregisters all paths but one. */
+    if (result != DISK_OK)
+        return result;
+    disk_replace_key(d, 0, key); /* That one path conflicts; confirm() checks them all. */
+    result = read_holder(d, key, holder);
+    return result == DISK_OK ? confirm(d, key, *holder) : result;
+}
+
 /* Remove this node's registration, and keep the message. Only while another key holds the disk. */
 static void withdraw(const struct disk *d, uint64_t key)
 {
@@ -145,6 +160,8 @@ enum disk_result disk_take(struct disk *d, uint64_t key, uint64_t *ret_former)
             result = acquire(d, key, &holder);
         if (result == DISK_OK)
             result = confirm(d, key, holder);
+        if (result == DISK_OK)
+            result = renew_lio_paths(d, key, &holder);
     }
     if (result == DISK_SUPERSEDED || result == DISK_FOREIGN)
         withdraw(d, key);
@@ -195,46 +212,53 @@ enum disk_result disk_verify(struct disk *d, uint64_t key)
 }
 
 /* Read the holder; DISK_CONFLICT unless it is `expected`. */
-static enum disk_result expect_holder(struct disk *d, uint64_t expected)
+static enum disk_result expect_holder(struct disk *d, uint64_t expected, struct disk_holder *holder)
 {
-    struct disk_holder holder;
-    enum disk_result result = disk_read_holder(d, &holder);
+    enum disk_result result = disk_read_holder(d, holder);
 
-    return result == DISK_OK && holder.key != expected ? DISK_CONFLICT : result;
+    return result == DISK_OK && holder->key != expected ? DISK_CONFLICT : result;
 }
 
-/* CLEAR needs a registration, and this node borrows a key that is on the disk already. A node that
- * takes the disk removes such keys. So a release that was paused cannot open the new owner's disk.
- */
-static enum disk_result clear(struct disk *d, uint64_t holder, const struct disk_keys *keys)
+/* A free disk is reserved first, so that nobody can take it without removing `key`. */
+static enum disk_result clear_as(struct disk *d, uint64_t key, struct disk_holder holder)
 {
-    uint64_t borrowed = holder != 0 ? holder : keys->keys[0];
-    enum disk_result result = disk_replace_key(d, 0, borrowed);
-    bool registered = result == DISK_OK;
+    enum disk_result result = holder.type == 0 ? disk_reserve(d, key) : DISK_OK;
 
-    if (registered || result == DISK_CONFLICT)
-        result = expect_holder(d, holder);
-    if (result == DISK_CONFLICT && registered)
+    return result == DISK_OK ? disk_clear(d, key) : result;
+}
+
+/* CLEAR needs a registration. This node borrows the holder's key, or else the lowest one. A node
+ * that takes the disk removes that key, so a paused release cannot open the new owner's disk. */
+static enum disk_result clear(struct disk *d, struct disk_holder holder,
+                              const struct disk_keys *keys)
+{
+    uint64_t borrowed = holder.key != 0 ? holder.key : disk_key(disk_key_tag(keys->keys[0]), 1);
+    enum disk_result result = disk_replace_key(d, 0, borrowed);
+    bool had_key = result == DISK_CONFLICT;
+
+    if (result == DISK_OK || had_key)
+        result = expect_holder(d, holder.key, &holder);
+    if (result == DISK_OK) {
+        result = clear_as(d, borrowed, holder);
+        for (unsigned i = 0; had_key && result == DISK_CONFLICT && i < keys->count; i++)
+            result = clear_as(d, keys->keys[i], holder);
+    }
+    if (result == DISK_CONFLICT && !had_key)
         withdraw(d, borrowed);
-    if (result != DISK_OK)
-        return result;
-    result = disk_clear(d, borrowed);
-    /* This node had a registration already, under one of the other keys. */
-    for (unsigned i = 0; !registered && result == DISK_CONFLICT && i < keys->count; i++)
-        result = disk_clear(d, keys->keys[i]);
     return result;
 }
 
 enum disk_result disk_release(struct disk *d, uint64_t holder)
 {
+    struct disk_holder found;
     struct disk_keys keys;
     enum disk_result result = disk_read_keys(d, &keys);
 
     if (result != DISK_OK || keys.count == 0)
         return result;
-    result = expect_holder(d, holder);
+    result = expect_holder(d, holder, &found);
     if (result == DISK_OK)
-        result = clear(d, holder, &keys);
+        result = clear(d, found, &keys);
     if (result != DISK_CONFLICT)
         return result;
     return disk_fail(d, result,

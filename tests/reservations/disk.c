@@ -1,0 +1,58 @@
+/* Calls resources/disk/ from a shell: disk VERB DEVICE [KEY]. A DEVICE that is no path is a
+ * WWID. Prints the result, and then the message or the disk's state. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "resources/disk/reservation.h"
+
+static enum disk_result act(struct disk *d, const char *verb, uint64_t key)
+{
+    static const struct {
+        const char *verb;
+        enum disk_result (*call)(struct disk *d, uint64_t key);
+    } calls[] = {{"check", disk_check},
+                 {"verify", disk_verify},
+                 {"release", disk_release},
+                 {"register", disk_register},
+                 {"unregister", disk_unregister}};
+
+    for (size_t i = 0; i < sizeof calls / sizeof *calls; i++)
+        if (strcmp(verb, calls[i].verb) == 0)
+            return calls[i].call(d, key);
+    if (strcmp(verb, "write") == 0)
+        return disk_try_write(d);
+    if (strcmp(verb, "take") == 0) {
+        enum disk_result result = disk_check_setup(d);
+
+        return result == DISK_OK ? disk_take(d, key, NULL) : result;
+    }
+    return strcmp(verb, "show") == 0 ? DISK_OK : DISK_INVALID;
+}
+
+int main(int argc, char **argv)
+{
+    static const char *const names[] = {"ok",       "unsupported", "unavailable", "invalid",
+                                        "conflict", "superseded",  "foreign"};
+    uint64_t begin_ms = clock_boot_ms();
+    struct disk d;
+    struct disk_holder holder;
+    struct disk_keys keys;
+
+    if (argc < 3)
+        return 2;
+    enum disk_result result = (argv[2][0] == '/' ? disk_open : disk_open_id)(&d, argv[2]);
+    if (result == DISK_OK)
+        result = act(&d, argv[1], argc > 3 ? strtoull(argv[3], NULL, 0) : 0);
+    printf("%s in %" PRIu64 " ms: ", names[result], clock_boot_ms() - begin_ms);
+    if (result == DISK_OK && disk_read_holder(&d, &holder) == DISK_OK &&
+        disk_read_keys(&d, &keys) == DISK_OK)
+        printf("%s holder=%" PRIu64 " type=%u keys=%u persists=%d aborts=%d id=%s\n", d.path,
+               holder.key, holder.type, keys.count, d.persists, !d.cannot_abort, d.id);
+    else
+        puts(d.error);
+    disk_close(&d);
+    return result != DISK_OK;
+}
