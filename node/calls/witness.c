@@ -5,7 +5,6 @@
 #include "base/error.h"
 #include "net/msgpack.h"
 #include "node/calls/handlers.h"
-#include "node/membership/rollback.h"
 #include "node/peers/peers.h"
 #include "node/server/server.h"
 #include "node/views/quorum.h"
@@ -20,9 +19,7 @@ void serve_witness_poll(const struct request *r)
 
 void serve_own_witness_step(const struct request *r)
 {
-    const struct api_config *c = &r->api->config;
-
-    witness_host_step(c->witness_host, r->rpc, r->params, rollback_origin(c->marks));
+    witness_host_step(r->api->config.witness_host, r->rpc, r->params);
 }
 
 static void on_answer(uint32_t code, const char *message, const struct value *result, void *data)

@@ -240,7 +240,8 @@ static void find_health(const struct finder *f, const struct member_facts *m, co
     if (m->trouble == NULL)
         find_disk(f, m, n);
     else if (!is_down || is_vacant || is_planned)
-        add(f, ATTENTION_NODE_TROUBLE, m, arena_printf(f->a, ": %s", m->trouble));
+        add(f, ATTENTION_NODE_TROUBLE, m, arena_printf(f->a, ": %s", m->trouble))->advice =
+            n == disk_witness_of(f->facts->cluster) ? WITNESS_ADVICE : NULL;
     if (m->aio != NULL)
         add(f, ATTENTION_NODE_AIO, m, arena_printf(f->a, ": %s", m->aio));
 }

@@ -58,8 +58,25 @@ char *remedy_here(const char *message, const struct config *config)
     return (char *)text.data;
 }
 
+/* The advice to rejoin would empty the data directory of the witness's host, so drop its sentence.
+ */
+static char *remedy_for_witness(const char *message)
+{
+    const char *command = strstr(message, JOIN), *end = command;
+
+    for (const char *at = message; command != NULL && at < command; at++)
+        if ((at[0] == '.' || at[0] == ';') && at[1] == ' ')
+            end = at;
+    return xasprintf(
+        "%.*s. This is normal if the disk witness has moved or was removed. If it stays "
+        "down, run `holdfast cluster witness --disk DEVICE --replace`",
+        (int)(end != NULL ? (size_t)(end - message) : strlen(message)), message);
+}
+
 char *remedy_for_lost_data(const char *message, const struct config *config)
 {
+    if (config->witness_host != 0)
+        return remedy_for_witness(message);
     if (strstr(message, JOIN) != NULL)
         return remedy_here(message, config);
     char *with_remedy = xasprintf(

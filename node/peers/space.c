@@ -43,12 +43,17 @@ struct space {
     uint64_t free_bytes; /* Result of the last check; belongs to the thread while `looking`. */
 };
 
+static const char *disk_name(const struct space *s)
+{
+    return s->config->witness_host != 0 ? "the witness disk" : s->config->data_dir;
+}
+
 /* Tell the other nodes what is wrong with this node's disk. While its log waits, this node may be
  * declared down although its daemon runs. On a full disk the log uses the segments that it has
  * prepared, and waits when these are used up. */
 static void tell_others(const struct space *s)
 {
-    const char *dir = s->config->data_dir;
+    const char *dir = disk_name(s);
     char *text = NULL;
 
     if (s->waits)
@@ -75,7 +80,7 @@ static void tell(struct space *s, uint64_t writing_ms)
                   "Raft log writes have stalled for %" PRIu64
                   " ms: %s is full or too slow; running services continue, but no new ones start; "
                   "free some space there",
-                  writing_ms, s->config->data_dir);
+                  writing_ms, disk_name(s));
     else
         log_info("disk", "Raft log writes have resumed");
 }
@@ -99,9 +104,9 @@ static void on_looked(uv_work_t *work, int status)
     tell_others(s);
     if (full)
         log_warn("disk", "%s is full, %" PRIu64 " KiB are left: free some space there",
-                 s->config->data_dir, s->free_bytes >> 10);
+                 disk_name(s), s->free_bytes >> 10);
     else
-        log_info("disk", "%s has free space again", s->config->data_dir);
+        log_info("disk", "%s has free space again", disk_name(s));
 }
 
 static void look(struct space *s, uint64_t now)

@@ -121,7 +121,7 @@ static void pass_leadership(struct witness_host *h, uint64_t now)
 
     if (!consensus_is_settled(h->consensus))
         h->passed_ms = now;
-    if (now - h->passed_ms < UINT64_C(2) * h->config.config->timing.lease_ms)
+    if (now - h->passed_ms < h->config.config->timing.lease_ms / 2) /* Before it chooses voters. */
         return;
     for (const struct node *n = NULL; (n = cluster_next_node(state_of(h), n)) != NULL;) {
         if ((n->state != NODE_DOWN && n->leaving) || n->fencing.state == FENCING_UNDER_WAY)
@@ -150,6 +150,15 @@ static const char *setting_text(const struct witness_host *h, char text[WITNESS_
     return text;
 }
 
+/* In the witness: return whether its host should keep the disk. An evicted host must not. */
+static bool is_fit(const struct witness_host *h)
+{
+    const struct config *c = h->config.config;
+
+    return consensus_writing_ms(h->consensus) < c->timing.lease_ms &&
+           !cluster_departed(state_of(h), c->witness_host, NULL);
+}
+
 void witness_host_poll(struct witness_host *h, struct rpc_request *r, const struct value *params,
                        bool quorum)
 {
@@ -167,7 +176,7 @@ void witness_host_poll(struct witness_host *h, struct rpc_request *r, const stru
     h->polled_ms = clock_boot_ms();
     h->has_file = setting == NULL || setting[0] != '\0';
     if (h->config.config->witness_host != 0)
-        quorum &= consensus_writing_ms(h->consensus) < h->config.config->timing.lease_ms;
+        quorum &= is_fit(h);
     program_version(version);
     msgpack_sink_init(&m, &answer);
     sink_map(&m.sink, 8);

@@ -42,8 +42,7 @@ bool witness_host_leave(struct witness_host *h);
 /* Answer witness.poll. */
 void witness_host_poll(struct witness_host *h, struct rpc_request *r, const struct value *params,
                        bool quorum);
-/* Answer witness.step for this node: steps.h. `origin` identifies the cluster. */
-void witness_host_step(struct witness_host *h, struct rpc_request *r, const struct value *params,
-                       uint64_t origin);
+/* Answer witness.step for this node: steps.h. */
+void witness_host_step(struct witness_host *h, struct rpc_request *r, const struct value *params);
 
 #endif

@@ -30,7 +30,25 @@ static uint32_t sink_devices(const struct cluster *c, struct sink *s)
     return count;
 }
 
-static void write_input(struct witness_host *h, const struct value *params, uint64_t origin)
+/* A witness's UUID begins like the identity of a member's data directory. So the cluster recognizes
+ * what an interrupted setup has left, and never takes another cluster's witness for it. */
+static void sink_prefixes(const struct cluster *c, struct sink *s)
+{
+    const char *identities[NODES_MAX + 1];
+    struct witness_setting setting;
+    uint32_t count = 0;
+
+    for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;)
+        if (!n->witness && strlen(n->disk) == WITNESS_UUID_DIGITS)
+            identities[count++] = n->disk;
+    if (witness_setting_of(c, &setting))
+        identities[count++] = setting.uuid;
+    sink_kv_array(s, "prefixes", count);
+    for (uint32_t i = 0; i < count; i++)
+        s->ops->str(s, identities[i], WITNESS_UUID_DIGITS / 2);
+}
+
+static void write_input(struct witness_host *h, const struct value *params)
 {
     const struct cluster *c = replica_cluster(h->config.replica);
     struct witness_setting setting;
@@ -41,7 +59,7 @@ static void write_input(struct witness_host *h, const struct value *params, uint
     sink_str(&m.sink, "params");
     sink_value(&m.sink, params);
     sink_kv_uint(&m.sink, "node", h->config.self);
-    sink_kv_uint(&m.sink, "origin", origin);
+    sink_prefixes(c, &m.sink);
     sink_kv_str(&m.sink, "in_use", witness_setting_of(c, &setting) ? setting.disk : "");
     sink_kv_map(&m.sink, "devices", sink_devices(c, NULL));
     sink_devices(c, &m.sink);
@@ -90,8 +108,7 @@ static void reply_status(const struct witness_host *h, struct rpc_request *r)
     bytes_release(&answer);
 }
 
-void witness_host_step(struct witness_host *h, struct rpc_request *r, const struct value *params,
-                       uint64_t origin)
+void witness_host_step(struct witness_host *h, struct rpc_request *r, const struct value *params)
 {
     char *args[] = {OWN_PROGRAM, "--witness-step", "--config", h->config.config->path, NULL};
     const struct subprocess_plan plan = {.args = args,
@@ -108,7 +125,7 @@ void witness_host_step(struct witness_host *h, struct rpc_request *r, const stru
                         "an earlier `cluster witness` still waits for a disk: try again later");
     } else {
         h->request = r;
-        write_input(h, params, origin);
+        write_input(h, params);
         (void)subprocess_start(h->config.loop, &plan, &h->step); /* on_done() reports a failure. */
     }
 }

@@ -48,10 +48,16 @@ static struct config config_of_witness(struct step *s)
 
 /* ---------------------------------------------------------------------- checks */
 
-/* The UUIDs of a cluster's witnesses begin alike, so the cluster recognizes its own leftovers. */
-static const char *uuid_prefix(struct step *s)
+/* Return whether the disk has a witness of this cluster, or the one that the caller names. */
+static bool has_own_witness(struct step *s)
 {
-    return arena_printf(&s->arena, "%016" PRIx64, value_number(s->input, "origin") | 1);
+    const struct value *prefixes = value_get_array(s->input, "prefixes");
+
+    for (uint32_t i = 0; prefixes != NULL && i < prefixes->len; i++)
+        if (volume_has_uuid(&s->volume, prefixes->items[i].str))
+            return true;
+    return strlen(param(s, "uuid")) == WITNESS_UUID_DIGITS &&
+           volume_has_uuid(&s->volume, param(s, "uuid"));
 }
 
 static bool open_disk(struct step *s)
@@ -100,8 +106,7 @@ static bool has_no_foreign_data(struct step *s)
             return volume_fail(v, "resource %s uses %s: the witness needs a disk of its own",
                                devices->pairs[i].key.str, v->disk.path);
     return arbitration_read_holder(v, &holder) &&
-           (value_is_true(s->params, "force") || volume_has_uuid(v, uuid_prefix(s)) ||
-            volume_is_blank(v));
+           (value_is_true(s->params, "force") || has_own_witness(s) || volume_is_blank(v));
 }
 
 static bool open_to_change(struct step *s)
@@ -143,11 +148,14 @@ static bool has_certificate(struct step *s)
 
 static bool inspect(struct step *s)
 {
+    const struct value *prefixes = value_get_array(s->input, "prefixes");
     uint64_t random;
 
+    if (prefixes == NULL || prefixes->len == 0)
+        return volume_fail(&s->volume, "this node has no cluster state yet");
     if (getrandom(&random, sizeof random, 0) != (ssize_t)sizeof random)
         abort();
-    s->uuid = arena_printf(&s->arena, "%s%016" PRIx64, uuid_prefix(s), random);
+    s->uuid = arena_printf(&s->arena, "%s%016" PRIx64, prefixes->items[0].str, random);
     if (s->config->fixed_roles)
         return volume_fail(&s->volume,
                            "the witness would get no vote: remove `voters = fixed` from "

@@ -145,9 +145,17 @@ bool volume_is_unused(struct volume *v)
     return done;
 }
 
+/* The first sync of the device reports the refused writes of a former mount. */
+static void forget_errors(const struct volume *v)
+{
+    (void)file_sync(v->disk.path);
+}
+
 bool volume_blank(struct volume *v)
 {
     static const uint8_t zeros[BLOCK_BYTES];
+
+    forget_errors(v);
     int fd = open(v->disk.path, O_WRONLY | O_EXCL | O_CLOEXEC);
     bool done = fd >= 0;
 
@@ -190,7 +198,7 @@ bool volume_mount(struct volume *v)
 {
     if (!volume_is_unused(v))
         return false;
-    (void)file_sync(v->disk.path); /* This reports the refused writes of a former mount, once. */
+    forget_errors(v);
     /* The witness will vouch for what it reads, even for writes that the former host never synced.
      */
     if (!file_sync(v->disk.path))

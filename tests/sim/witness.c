@@ -35,14 +35,13 @@ bool witness_host_leave(struct witness_host *h)
 void witness_host_poll(struct witness_host *h, struct rpc_request *r, const struct value *params,
                        bool quorum)
 {
-    witness_host_step(h, r, params, quorum);
+    (void)quorum;
+    witness_host_step(h, r, params);
 }
 
-void witness_host_step(struct witness_host *h, struct rpc_request *r, const struct value *params,
-                       uint64_t origin)
+void witness_host_step(struct witness_host *h, struct rpc_request *r, const struct value *params)
 {
     (void)h;
     (void)params;
-    (void)origin;
     rpc_reply_error(r, ERROR_NOT_SUPPORTED, NULL);
 }

@@ -2,6 +2,7 @@
  * rest of its output is. */
 #include <string.h>
 
+#include "api/witness.h"
 #include "clients/cli/call/call.h"
 #include "clients/cli/verbs/warnings.h"
 
@@ -48,7 +49,9 @@ static const char *find_missing(struct arena *a, const struct value *survey,
         if (strcmp(name, "-") == 0)
             name = arena_printf(a, "node %s", text_field(a, m, "id"));
         list = arena_printf(a, "%s%s%s", list, list[0] == '\0' ? "" : ", ", name);
-        if (strcmp(address, "-") != 0)
+        if (strcmp(name, WITNESS_NAME) == 0)
+            list = arena_printf(a, "%s (it starts once this node can take its disk)", list);
+        else if (strcmp(address, "-") != 0)
             list = arena_printf(a, "%s (%s)", list, address);
     }
     return members == NULL ? NULL : list;

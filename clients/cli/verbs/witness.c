@@ -194,11 +194,12 @@ static int evict(struct setup *s)
     return cli_call(s->cli, &call, ABOUT, &s->cli->arena, &result);
 }
 
-/* A disk that has died must not keep the cluster from getting rid of it. */
-static int remove_witness(const struct setup *from, bool wipes)
+/* A disk that has died must not keep the cluster from getting rid of it. `is_inspected`: the disk
+ * answers, and is about to get a new witness. */
+static int remove_witness(const struct setup *from, bool is_inspected)
 {
     struct setup s = *from;
-    bool works = value_is_true(s.witness, "votes");
+    bool works = is_inspected || value_is_true(s.witness, "votes");
 
     s.disk = tree_text_at(s.witness, "disk");
     s.uuid = tree_text_at(s.witness, "uuid");
@@ -207,12 +208,12 @@ static int remove_witness(const struct setup *from, bool wipes)
         status = wait_until(&s, has_lost_vote, "the evicted witness still has its vote");
     if (status == CLI_DONE)
         status = write_setting(&s, NULL);
-    if (status == CLI_DONE && (works || !wipes))
+    if (status == CLI_DONE && works)
         status = wait_until(&s, is_forgotten, "a node still uses the former witness disk");
-    if (status == CLI_DONE && wipes && !(works && try_step(&s, 0, "wipe")))
+    if (status == CLI_DONE && !(works && try_step(&s, 0, "wipe")) && !is_inspected)
         fprintf(s.cli->io->err,
-                "! the former witness disk %s may still be reserved: before you reuse it, run "
-                "`holdfast disk release`\n",
+                "! the former witness disk %s may still be reserved: before you reuse it, see "
+                "`holdfast disk release --help`\n",
                 s.disk);
     return status;
 }
@@ -277,7 +278,7 @@ static int install(struct setup *s, bool is_same)
     if (status == CLI_DONE && !is_same)
         status = prepare_disk(s);
     if (status == CLI_DONE && s->witness != NULL)
-        status = remove_witness(s, !is_same);
+        status = remove_witness(s, is_same);
     if (status == CLI_DONE && is_same)
         status = prepare_disk(s);
     if (status == CLI_DONE)
@@ -374,7 +375,7 @@ int run_cluster_witness(struct cli *cli)
     if (status == CLI_DONE && device != NULL)
         status = add_witness(&s);
     if (status == CLI_DONE && cli_has(cli, OPTION_REMOVE) && s.witness != NULL) {
-        status = remove_witness(&s, true);
+        status = remove_witness(&s, false);
         s.witness = NULL;
     }
     return status == CLI_DONE ? show(&s) : status;
