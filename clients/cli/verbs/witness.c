@@ -133,7 +133,8 @@ static bool hosts_know(struct setup *s, const char *uuid)
 static bool is_idle(struct setup *s)
 {
     for (unsigned i = 0; i < 2; i++)
-        if (try_step(s, i, "status") && value_is_true(s->answer, "busy"))
+        if (try_step(s, i, "status") ? value_is_true(s->answer, "busy")
+                                     : s->cli->refused == ERROR_RETRY)
             return false;
     return true;
 }
@@ -199,7 +200,8 @@ static int evict(struct setup *s)
 static int remove_witness(const struct setup *from, bool is_inspected)
 {
     struct setup s = *from;
-    bool works = is_inspected || value_is_true(s.witness, "votes");
+    bool works = is_inspected || (tree_text_at(s.witness, "host")[0] != '\0' &&
+                                  tree_text_at(s.member, "trouble")[0] == '\0');
 
     s.disk = tree_text_at(s.witness, "disk");
     s.uuid = tree_text_at(s.witness, "uuid");
@@ -210,7 +212,8 @@ static int remove_witness(const struct setup *from, bool is_inspected)
         status = write_setting(&s, NULL);
     if (status == CLI_DONE && works)
         status = wait_until(&s, is_forgotten, "a node still uses the former witness disk");
-    if (status == CLI_DONE && !(works && try_step(&s, 0, "wipe")) && !is_inspected)
+    if (status == CLI_DONE && !(works && (try_step(&s, 0, "wipe") || try_step(&s, 1, "wipe"))) &&
+        !is_inspected)
         fprintf(s.cli->io->err,
                 "! the former witness disk %s may still be reserved: before you reuse it, see "
                 "`holdfast disk release --help`\n",

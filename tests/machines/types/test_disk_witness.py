@@ -105,9 +105,13 @@ def test_the_host_defends_the_disk_against_a_node_that_is_cut_off(pair, disk):
     assert host.ask("what-if", "node-down", host.name)["witness_moves"]
     assert "witness_moves" not in host.ask("what-if", "node-down", other.name)
     disk.set(log=[])
+
+    def defends():
+        """A takeover is one preempt with a new key."""
+        keys = [key for _, action, key, _ in disk.set()["log"] if action == PREEMPT_ABORT]
+        return len(keys) > len(set(keys))
     with firewall(other):
-        wait_for(lambda: [host.name, PREEMPT_ABORT] in [c[:2] for c in disk.set()["log"]],
-                 "the host removes the challenger's key", PATIENCE)
+        wait_for(defends, "the host removes the challenger's keys", PATIENCE)
 
 
 def test_a_preempted_witness_gives_its_host_no_majority(pair, disk):
