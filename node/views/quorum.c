@@ -126,7 +126,7 @@ void quorum_view_witness(const struct view *v, struct sink *s)
     sink_kv_str(s, "host", host != NULL ? host->name : NULL);
     sink_kv_bool(s, "member", witness != NULL);
     sink_kv_bool(s, "votes",
-                 host != NULL && witness->log == LOG_CURRENT && !witness->leaving &&
-                     consensus_role_of(v->consensus, witness->id, &role) &&
+                 witness != NULL && host != NULL && witness->log == LOG_CURRENT &&
+                     !witness->leaving && consensus_role_of(v->consensus, witness->id, &role) &&
                      role == CONSENSUS_VOTER);
 }

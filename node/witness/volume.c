@@ -54,6 +54,9 @@ static bool finish_open(struct volume *v)
                            "%s is a multipath device, but a witness disk must have one path from "
                            "each node. Use another disk, or a third machine",
                            path);
+    /* Linux's NVMe target ignores the preempt with which a holder removes a challenger. */
+    if (v->disk.nvme)
+        return volume_fail(v, "%s is an NVMe disk, but the witness needs a SCSI disk", path);
     if (v->disk.by_partition)
         return volume_fail(v, "the witness needs a whole disk, not a partition of %s", path);
     if (v->disk.id[0] == '\0')
