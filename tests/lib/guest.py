@@ -19,7 +19,7 @@ import time
 from typing import Any, Optional
 
 import machines
-from initramfs import make_kernel
+from initramfs import make_kernel, unpack
 from machines import COMMAND_S, NETWORK, WITHOUT, Site, wait_for
 from paths import TOP
 
@@ -72,35 +72,25 @@ class Lines:
         return message
 
 
-class Guest:
-    """It has each of initramfs.WATCHDOGS."""
+class Emulated:
+    """The hardware and the files of a guest. A subclass boots it, and runs commands in it."""
 
-    def __init__(self, site: Site, name: str, number: int):
+    def __init__(self, site: Site, name: str, number: int, disk_size: str = "256M"):
         self.site = site
         self.name = name
         self.address = f"{NETWORK}.{number}"
         self.folder = site.folder / name
         self.own = site.inside(self.folder / "own")
         self.process: Optional[subprocess.Popen[bytes]] = None
-        self.numbers = itertools.count(1)
         site.run(f"""
             mkdir -p {self.folder}/below {self.folder}/own
             mount --bind / {self.folder}/below
             ip tuntap add {name} mode tap
             ip link set {name} master site up
-            truncate -s 256M {self.folder}/disk
+            truncate -s {disk_size} {self.folder}/disk
             mkfs.ext4 -q {self.folder}/disk""")
-        self.write("/opt/agent.py", AGENT_PROGRAM.read_text())
-        self.write("/usr/lib/systemd/system/agent.service", AGENT)
         self.write("/etc/hostname", name + "\n")
         self.write("/etc/fstab", "")
-        for enabled in pathlib.Path("/etc/systemd/system").glob("*.wants/*"):
-            self.link(f"/etc/systemd/system/{enabled.name}", "/dev/null")
-        for unit in [*WITHOUT, *WITHOUT_TOO]:
-            self.link(f"/etc/systemd/system/{unit}", "/dev/null")
-        for generator in pathlib.Path("/lib/systemd/system-generators").iterdir():
-            self.link(f"/etc/systemd/system-generators/{generator.name}", "/dev/null")
-        self.enable("agent.service")
 
     # ------------------------------------------------------------ its files, before it boots
 
@@ -115,53 +105,27 @@ class Guest:
         file.unlink(missing_ok=True)
         file.symlink_to(to)
 
-    def install(self, package: pathlib.Path) -> None:
-        """The files of a Debian package."""
-        (self.own / "usr/lib").mkdir(parents=True, exist_ok=True)
-        self.link("/lib", "usr/lib")
-        files = subprocess.Popen(["dpkg-deb", "--fsys-tarfile", package], stdout=subprocess.PIPE)
-        subprocess.run(["tar", "--extract", "--keep-directory-symlink", "--directory", self.own],
-                       stdin=files.stdout, check=True)
-
-    def enable(self, unit: str) -> None:
-        self.link(f"/etc/systemd/system/multi-user.target.wants/{unit}",
-                  f"/lib/systemd/system/{unit}")
-
     # ------------------------------------------------------------ its life
 
-    def start(self) -> None:
-        """Switches it on. A reset only switches it off: after one that QEMU makes itself, code that
-        it has translated makes the next kernel take minutes to unpack."""
-        make_kernel(KERNEL)
-        site_folder = self.site.inside(self.folder)
-        for file in ("vmlinuz", "initramfs"):
-            shutil.copy(KERNEL / file, site_folder)
-        for gone in ("agent", "qmp"):
-            (site_folder / gone).unlink(missing_ok=True)
+    def power_on(self, options: str, kernel_options: str) -> None:
+        """Starts QEMU. A reset only switches the guest off: after one that QEMU makes itself, code
+        that it has translated makes the next kernel take minutes to unpack."""
+        self.site.inside(self.folder / "qmp").unlink(missing_ok=True)
         words = f"""qemu-system-x86_64 -accel tcg -machine q35 -m 640 -nodefaults
-            -display none -no-reboot -serial file:console -kernel vmlinuz -initrd initramfs
-            -global ICH9-LPC.noreboot=off -device i6300esb
-            -drive file=disk,format=raw,if=virtio
+            -display none -no-reboot -qmp unix:qmp,server=on,wait=off
+            -drive file=disk,format=raw,if=none,id=disk -device virtio-blk-pci,drive=disk
             -netdev tap,id=net,ifname={self.name},script=no,downscript=no
             -device virtio-net-pci,netdev=net,mac=52:54:00:00:00:{self.address.split(".")[3]:0>2}
             -virtfs local,path=below,mount_tag=below,security_model=passthrough,readonly=on
             -virtfs local,path=own,mount_tag=own,security_model=passthrough,readonly=on
-            -chardev socket,path=agent,server=on,wait=off,id=agent -device virtio-serial
-            -device virtserialport,chardev=agent -qmp unix:qmp,server=on,wait=off""".split()
-        kernel = f"address={self.address}/24 console=ttyS0 panic=-1 nokaslr mitigations=off " \
-            "systemd.show_status=0 systemd.unit=multi-user.target"
+            {options}""".split()
         self.process = subprocess.Popen(
-            [*self.site.enter, "env", f"--chdir={self.folder}", *words, "-append", kernel],
-            stdin=subprocess.DEVNULL)
-        self.qmp = Lines(site_folder / "qmp")
-        self.qmp.read(10)
+            [*self.site.enter, "env", f"--chdir={self.folder}", *words, "-append",
+             f"console=ttyS0 panic=-1 nokaslr mitigations=off {kernel_options}"],
+            stdin=subprocess.DEVNULL, start_new_session=True)
+        self.qmp = Lines(self.site.inside(self.folder / "qmp"))
+        self.qmp.read(60)
         self.qmp.send({"execute": "qmp_capabilities"})
-        self.agent = Lines(site_folder / "agent")
-
-    def booted(self) -> None:
-        """Waits until it can be used."""
-        while self.agent.read(BOOT_S)["id"] != 0:
-            pass
 
     def order(self, command: str) -> None:
         """To QEMU: "stop" has all of it stand still, its clocks, too, until "cont"."""
@@ -174,10 +138,56 @@ class Guest:
         assert self.process is not None
         self.process.wait(10)
         self.qmp.socket.close()
-        self.agent.socket.close()
         return said["timestamp"]["seconds"] + said["timestamp"]["microseconds"] / 1e6
 
-    # ------------------------------------------------------------ using it
+
+class Guest(Emulated):
+    """A guest with systemd. It has each of initramfs.WATCHDOGS."""
+
+    def __init__(self, site: Site, name: str, number: int):
+        super().__init__(site, name, number)
+        self.numbers = itertools.count(1)
+        self.write("/opt/agent.py", AGENT_PROGRAM.read_text())
+        self.write("/usr/lib/systemd/system/agent.service", AGENT)
+        for enabled in pathlib.Path("/etc/systemd/system").glob("*.wants/*"):
+            self.link(f"/etc/systemd/system/{enabled.name}", "/dev/null")
+        for unit in [*WITHOUT, *WITHOUT_TOO]:
+            self.link(f"/etc/systemd/system/{unit}", "/dev/null")
+        for generator in pathlib.Path("/lib/systemd/system-generators").iterdir():
+            self.link(f"/etc/systemd/system-generators/{generator.name}", "/dev/null")
+        self.enable("agent.service")
+
+    def install(self, package: pathlib.Path) -> None:
+        """The files of a Debian package."""
+        unpack(package, self.own)
+
+    def enable(self, unit: str) -> None:
+        self.link(f"/etc/systemd/system/multi-user.target.wants/{unit}",
+                  f"/lib/systemd/system/{unit}")
+
+    def start(self) -> None:
+        make_kernel(KERNEL)
+        site_folder = self.site.inside(self.folder)
+        for file in ("vmlinuz", "initramfs"):
+            shutil.copy(KERNEL / file, site_folder)
+        (site_folder / "agent").unlink(missing_ok=True)
+        self.power_on(
+            """-serial file:console -kernel vmlinuz -initrd initramfs
+            -global ICH9-LPC.noreboot=off -device i6300esb
+            -chardev socket,path=agent,server=on,wait=off,id=agent -device virtio-serial
+            -device virtserialport,chardev=agent""",
+            f"address={self.address}/24 systemd.show_status=0 systemd.unit=multi-user.target")
+        self.agent = Lines(site_folder / "agent")
+
+    def booted(self) -> None:
+        """Waits until it can be used."""
+        while self.agent.read(BOOT_S)["id"] != 0:
+            pass
+
+    def wait_for_reset(self, seconds: float) -> float:
+        when = super().wait_for_reset(seconds)
+        self.agent.socket.close()
+        return when
 
     def try_run(self, *command: object) -> "subprocess.CompletedProcess[str]":
         number = next(self.numbers)

@@ -53,6 +53,17 @@ def copy(file: str, to: pathlib.Path) -> None:
     shutil.copy(file, to)
 
 
+def unpack(package: pathlib.Path, root: pathlib.Path) -> None:
+    """Puts the files of a Debian package below `root`, which gets a merged /usr."""
+    for name in ("bin", "sbin", "lib"):
+        (root / "usr" / name).mkdir(parents=True, exist_ok=True)
+        if not (root / name).is_symlink():
+            (root / name).symlink_to(f"usr/{name}")
+    run("bash", "-o", "pipefail", "-c",
+        'dpkg-deb --fsys-tarfile "$0" | tar --extract --keep-directory-symlink --directory "$1"',
+        package, root)
+
+
 def fetch_kernel(folder: pathlib.Path) -> str:
     """Debian's present kernel with its modules, as it would be below "/". Returns its version."""
     run("apt-get", "update")
