@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 
 #include "base/error.h"
+#include "base/format/shell_quote.h"
 #include "resources/disk/block.h"
 #include "resources/disk/reservation.h"
 #include "resources/driver/machine.h"
@@ -155,7 +156,7 @@ static enum driver_outcome check_unreserved(struct driver *d, struct guard *g)
             return driver_fail(ERROR_BUSY,
                                "%s is still reserved for this group, but %s. To use the disk "
                                "without a reservation, run `holdfast disk release %s`",
-                               g->disk.path, g->why, g->disk.path);
+                               g->disk.path, g->why, shell_path(g->disk.path).text);
         if (d->disk.fencing != DISK_FENCING_NONE)
             return refuse(&g->disk, DISK_FOREIGN);
         g->doubt = arena_printf(&d->call, "%s", g->disk.error);
@@ -225,9 +226,7 @@ enum driver_outcome guard_apply(struct driver *d, struct guard *g)
         driver_report_guard(d, DISK_GUARD_WATCHDOG, 0, fencing == DISK_FENCING_AUTO ? g->why : "");
     else if (fencing == DISK_FENCING_AUTO && d->guard != DISK_GUARD_WATCHDOG)
         driver_report_guard(d, DISK_GUARD_WAIT, 0,
-                            arena_printf(&d->call, "%s%s %s", g->why,
-                                         strstr(g->why, ". ") != NULL ? ". Also," : ", and",
-                                         why_not));
+                            arena_printf(&d->call, "%s, and %s", why_not, g->why));
     else
         return driver_say(DRIVER_NOT_HERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
                           "%s needs a watchdog, but %s. Give the node a watchdog, or set "

@@ -97,18 +97,30 @@ const char *use_find(const char *directory, struct arena *a)
     return use != NULL ? use : find_writer(stack, a);
 }
 
+int use_drop_cache(const char *node)
+{
+    int fd = open(node, O_RDONLY | O_CLOEXEC);
+
+    if (fd < 0)
+        return errno;
+    int error = ioctl(fd, BLKFLSBUF, 0) != 0 ? errno : 0;
+    /* The kernel keeps the error of a refused write for the next fsync(), which may be fsck's. This
+     * call collects it, and sends nothing to the disk. */
+    sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WAIT_AFTER);
+    close(fd);
+    return error;
+}
+
 int use_drop_caches(const char *directory, struct arena *a)
 {
-    int error = 0;
+    int first = 0;
 
     for (const char **one = block_above(directory, a); *one != NULL; one++) {
-        int fd = open(block_node(*one, a), O_RDONLY | O_CLOEXEC);
+        int error = use_drop_cache(block_node(*one, a));
 
         /* A device has a cache only while it is open, which needs a node. */
-        if (error == 0 && (fd < 0 ? errno != ENOENT : ioctl(fd, BLKFLSBUF, 0) != 0))
-            error = errno;
-        if (fd >= 0)
-            close(fd);
+        if (first == 0 && error != ENOENT)
+            first = error;
     }
-    return error;
+    return first;
 }

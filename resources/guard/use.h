@@ -11,7 +11,9 @@ const char *use_find(const char *directory, struct arena *a);
 /* Like use_find(), but only for what writes without any user and keeps its metadata in memory, such
  * as a RAID or a thin pool. Opens no device. */
 const char *use_find_array(const char *directory, struct arena *a);
-/* Write out and drop the caches of all these devices. Returns 0 or the first errno. Blocks. */
+/* Write out and drop the cache of one device in /dev. Returns 0 or an errno. Blocks. */
+int use_drop_cache(const char *node);
+/* Do that for the device and all that lies on it. */
 int use_drop_caches(const char *directory, struct arena *a);
 
 #endif

@@ -8,7 +8,6 @@
 #include <linux/major.h>
 #include <stdlib.h>
 #include <sys/ioctl.h>
-#include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
@@ -16,6 +15,7 @@
 #include "base/error.h"
 #include "base/file.h"
 #include "resources/driver/machine.h"
+#include "resources/guard/use.h"
 #include "resources/schema/filesystem_kinds.h"
 #include "resources/types/filesystem/given.h"
 
@@ -176,11 +176,8 @@ bool source_is_mounted_as(const struct source *s, const struct mount_entry *m)
 
 enum driver_outcome source_drop_cache(const struct source *s)
 {
-    int fd = open(s->name, O_RDONLY | O_CLOEXEC);
-    int error = fd < 0 || ioctl(fd, BLKFLSBUF, 0) != 0 ? errno : 0;
+    int error = use_drop_cache(s->name);
 
-    if (fd >= 0)
-        close(fd);
     if (error == 0)
         return DRIVER_DONE;
     return driver_fail(error_from_errno(error), "cannot use %s: %s", s->name, strerror(error));

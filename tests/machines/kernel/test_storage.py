@@ -143,3 +143,17 @@ def test_a_raid_volume_that_has_lost_a_disk_is_mounted(node: Guest) -> None:
     name = create(node, "Device=/dev/sites/data Type=ext4")
     do(node, "online", name, "Online")
     until(node, f"holdfast resource logs {name} | grep 'refresh of partial'")
+
+
+def test_a_disk_is_in_use_by_mounted_volumes_and_snapshots_only(node: Guest) -> None:
+    disk = sh(node, "truncate -s 32M /tmp/lun; losetup --find --show /tmp/lun")
+    sh(node, f"vgcreate san {disk}; lvcreate -L 8M -n data san; mkfs.ext4 -q /dev/san/data")
+    name = create(node, "Device=/dev/san/data Type=ext4")
+    sh(node, f"""holdfast resource create g{name}/lun --type disk Device={disk} RestartAction=0
+                 holdfast resource depend {name} --on lun""")
+    start = "holdfast resource online lun --wait 2>&1 | tr -s ' \n' ' '"
+    assert "san-data is mounted" in sh(node, f"mount /dev/san/data /srv/{name}; {start}")
+    sh(node, f"umount /srv/{name}; lvcreate --snapshot -L 4M -n backup san/data")
+    assert "is active" in sh(node, start)
+    sh(node, f"lvremove -y san/backup; holdfast group online g{name} --wait")
+    do(node, "offline", "lun", "Offline")

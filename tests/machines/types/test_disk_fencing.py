@@ -251,6 +251,18 @@ def test_fsck_sees_what_the_former_owner_wrote_just_before_the_take(scsi):
     assert scsi.n1.sh("cat /tmp/seen") == "last"
 
 
+@pytest.mark.parametrize("kind", ["mount", "lun"])
+def test_a_stale_write_neither_reaches_the_disk_nor_fails_a_later_sync(scsi, kind):
+    getattr(scsi, kind)()
+    scsi.do("move", "--to=n2")
+    scsi.do("online")
+    with scsi.opened("<"):
+        scsi.n1.sh(f"printf old 1<>{scsi.disk.path}")
+        scsi.do("move", "--to=n1")
+        scsi.n1.sh(f"sync {scsi.disk.path}")
+    assert os.pread(scsi.disk.image, 3, 0) == bytes(3)
+
+
 def test_the_reservation_moves_with_the_group_and_outlasts_each_stop(scsi):
     data = scsi.mount(device=partition(scsi, 1))
     assert scsi.guard(data, predicted=True)[0] == "reservation" and scsi.disk.set()["log"] == []

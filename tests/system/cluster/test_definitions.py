@@ -119,7 +119,7 @@ def test_an_export_restores_the_cluster(site, new_site):
 
 MEMBERS = {"ocf:": "ocf:test:Thing"}
 TEXTS = ["file:/x", "x", "/x", "127.9.9.9", "255.0.0.0", "127.0.0.1:9", "http://127.0.0.1:9/",
-         "127.0.0.0/8", "qemu+unix:///system", "{}"]
+         "127.0.0.0/8", "qemu+unix:///system", "{}", "wait"]
 LISTS = [["a=file:/x"], ["a=1"], ["n1"], ["nofile=99"], ["1=x"], ["80:80"], ["/x:/x"]]
 
 
