@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <limits.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "base/clock.h"
 #include "base/disk_guard.h"
@@ -295,15 +296,28 @@ static void on_trial_over(void *data)
     self_fencing_update(v, &facts);
 }
 
+/* Open the watchdog that a disk would get, with the timeout that it would get. */
+static uint32_t hold_as_for_disk(struct self_fencing *v, char *message, size_t size)
+{
+    uint32_t flags, rc = self_fencing_admit_disk(v, DISK_WATCHDOG_BUDGET_MS, &flags, message, size);
+    size_t len = strlen(message);
+
+    if (rc != ERROR_NOT_FOUND)
+        return rc;
+    snprintf(message + len, size - len,
+             ". A disk would use softdog: to test that, first run `modprobe softdog` there");
+    return ERROR_NOT_SUPPORTED;
+}
+
 /* If the watchdog is held, feed it for the last time. Otherwise open it with its shortest
  * timeout. */
 static uint32_t feed_last(struct self_fencing *v, char *message, size_t size)
 {
     unsigned seconds = 1;
-    uint32_t rc, flags;
+    uint32_t rc;
 
-    if (!v->watchdog.held && v->watchdog.how == SELF_FENCE_AUTO) /* Test what a disk would get. */
-        return self_fencing_admit_disk(v, DISK_WATCHDOG_BUDGET_MS, &flags, message, size);
+    if (!v->watchdog.held && v->watchdog.how == SELF_FENCE_AUTO)
+        return hold_as_for_disk(v, message, size);
     if (!v->watchdog.held)
         return watchdog_hold(&v->watchdog, &seconds, UINT_MAX, UINT64_MAX, message, size);
     rc = watchdog_feed(&v->watchdog, latest_ms(v, v->facts.budget_ms));
