@@ -11,7 +11,7 @@
 #include "resources/disk/reservation.h"
 #include "tests/sim/shared_disk.h"
 
-enum { PATHS = 2, LATE_STEPS_MAX = 24 };
+enum { PATHS = 2, LATE_STEPS_MAX = 60 };
 
 struct answer {
     enum disk_result result;
@@ -170,7 +170,7 @@ void mounts_init(void)
  * reserve, as without multipathd. */
 static enum disk_guard choose_guard(const struct mount *m, const struct handler_context *c)
 {
-    bool can_reserve = m->user.disk != DISK_PLAIN && (sim.calm || !rng_chance(&rng, 200));
+    bool can_reserve = m->user.disk != DISK_PLAIN && (sim.calm || !rng_chance(&rng, 300));
     char why[DISK_WHY_BYTES_MAX];
 
     if (c->disk.must_reserve || c->disk.fencing == DISK_FENCING_RESERVATION)

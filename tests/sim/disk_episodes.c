@@ -5,10 +5,9 @@
 
 #define CALL(format, ...) schedule_add(to, at_ms, "call c%u " format, 1 + d, __VA_ARGS__)
 
-/* Create what the group lacks; the other calls are refused. */
 static void create_group(struct schedule *to, uint64_t at_ms, unsigned d)
 {
-    CALL("group-create name=d%u FailoverThreshold:100", d);
+    CALL("group-create name=d%u owners=n1,n2 FailoverThreshold:100 ResiliencyPeriod:0", d);
     CALL("resource-create name=d%u.d other=d%u type=Physical_Disk Device:/dev/d%u "
          "PendingTimeout:2000 TerminateBudget:250",
          d, d, d);
@@ -39,23 +38,30 @@ static void meddle(struct schedule *to, struct rng *r, uint64_t at_ms, unsigned 
     }
 }
 
-/* Returns the time of the episode's end. */
+/* Returns the time of the episode's end. The groups often share their owner. */
 static uint64_t episode(struct schedule *to, struct rng *r, uint64_t at_ms, unsigned d)
 {
-    if (rng_chance(r, 500)) {
-        schedule_add(to, at_ms, "pause-start %u %u", d,
-                     (unsigned)rng_range(r, 1, d == DISK_PLAIN ? 3 : 9));
+    unsigned step = (unsigned)rng_range(r, 1, d == DISK_PLAIN || rng_chance(r, 600) ? 3 : 10);
+
+    if (rng_chance(r, 650)) {
+        schedule_add(to, at_ms, "pause-start %u %u", d, step);
         CALL("group-move name=d%u flags=1", d);
+        at_ms += to->profile.slow_ms_max / 2;
     } else {
         schedule_add(to, at_ms, "%s owner:d%u", to->profile.watchdog_s > 0 ? "freeze" : "pause", d);
-        if (rng_chance(r, 400))
-            schedule_add(to, at_ms, "thaw-start %u %u", d, (unsigned)rng_range(r, 1, 9));
+        if (rng_chance(r, 500))
+            schedule_add(to, at_ms, "thaw-start %u %u", d, step + 1);
     }
-    at_ms += to->profile.lease_ms + rng_range(r, 500, 3000);
-    meddle(to, r, at_ms, d);
-    at_ms += rng_range(r, 500, 4000);
+    at_ms += to->profile.lease_ms + rng_range(r, 1000, 2500);
+    for (d = 0; d < SHARED_DISKS; d++)
+        meddle(to, r, at_ms, d);
+    at_ms += rng_range(r, 500, 3000);
     schedule_add(to, at_ms, "thaw all");
-    create_group(to, at_ms + 500, d);
+    at_ms += 500;
+    for (d = 0; d < SHARED_DISKS; d++) {
+        CALL("node-resume name=n%u", 1 + d); /* Ends its quarantine. */
+        CALL("group-online name=d%u flags=1", d);
+    }
     return at_ms;
 }
 
@@ -66,6 +72,6 @@ void disk_episodes_plan(struct schedule *to, uint64_t at_ms)
     rng_seed(&r, to->seed, 181);
     for (unsigned d = 0; d < SHARED_DISKS; d++)
         create_group(to, at_ms, d);
-    while ((at_ms += rng_range(&r, 1000, 4000)) < DURATION_MS)
+    while ((at_ms += rng_range(&r, 1000, 2500)) < DURATION_MS)
         at_ms = episode(to, &r, at_ms, (unsigned)rng_below(&r, SHARED_DISKS));
 }

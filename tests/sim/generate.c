@@ -51,7 +51,7 @@ static struct {
     [FEATURE_TYPED] = {"typed", 300, true},         [FEATURE_WIRED] = {"wired", 500, true},
     [FEATURE_KEYED] = {"keyed", 400, true},         [FEATURE_LINKED] = {"linked", 300, true},
     [FEATURE_COUNTED] = {"counted", 300, true},     [FEATURE_GUESTS] = {"guests", 400, true},
-    [FEATURE_LACKS] = {"lacks", 300, true},         [FEATURE_DISKS] = {"disks", 300, true},
+    [FEATURE_LACKS] = {"lacks", 300, true},         [FEATURE_DISKS] = {"disks", 250, true},
 };
 
 int feature_find(const char *name)
@@ -171,6 +171,7 @@ void profile_choose(struct profile *s, uint64_t seed)
         pair_choose(s);
     /* A recovery takes the lost nodes for off, which they often are not in these histories. */
     s->disks = has_feature(seed, FEATURE_DISKS) && s->level == LEVEL_MAX && s->recovered == 0;
+    s->guests &= !s->disks; /* Together their episodes seldom leave a quorum. */
     s->backlog_us = has_feature(seed, FEATURE_BACKLOG) ? backlog_us_choose(seed) : 0;
     s->stays = has_feature(seed, FEATURE_OUTCOMES) ? (unsigned)rng_range(&r, 50, 700) : 0;
     s->ends = has_feature(seed, FEATURE_OUTCOMES) ? (unsigned)rng_range(&r, 0, 200) : 0;

@@ -143,7 +143,7 @@ struct mark_writer *mark_writer_open(const char *dir, int lock_fd)
 {
     (void)dir;
     (void)lock_fd;
-    return NULL;
+    return (struct mark_writer *)&sim; /* Any pointer but NULL. */
 }
 
 uint32_t mark_writer_put(struct mark_writer *w, bool set)
