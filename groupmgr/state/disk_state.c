@@ -162,7 +162,8 @@ void disk_set_reserved(struct cluster *c, struct resource_record *r)
     struct disk_state *d = &r->resource.disk;
     const struct claim claim = resource_runs(r) ? claim_held(r) : claim_next(r);
 
-    if (names_claim(&r->resource, d->reserved, &claim))
+    /* The Device of a lost node stays on record, so that it is not released. */
+    if (d->lost_count > 0 || names_claim(&r->resource, d->reserved, &claim))
         return;
     free(d->reserved);
     d->reserved = xstrdup(claim.name);

@@ -56,6 +56,9 @@ static uint64_t episode(struct schedule *to, struct rng *r, uint64_t at_ms, unsi
     for (d = 0; d < SHARED_DISKS; d++)
         meddle(to, r, at_ms, d);
     at_ms += rng_range(r, 500, 3000);
+    /* The successor has stopped the disk, and has not restarted it yet. */
+    for (d = 0; step == 1 && d < SHARED_DISKS; d++)
+        schedule_add(to, at_ms - 100, "fail d%u.d", d);
     schedule_add(to, at_ms, "thaw all");
     at_ms += 500;
     for (d = 0; d < SHARED_DISKS; d++) {

@@ -89,6 +89,9 @@ Test(disk_fencing, pending_settings_do_not_open_the_disk_to_a_lost_node)
     check_text(world_owner(&w, "db"), "B");
     cr_assert_eq(data->disk.fencing, DISK_FENCING_RESERVATION);
     cr_assert_eq(data->disk.presumed, DISK_GUARD_RESERVATION);
+    report(DISK_GUARD_RESERVATION);
+    run("offline db");
+    check_code(disk_idle_check(create("old", "web", "LABEL=db"), &w.reply), ERROR_CLUSTER_NODE_ISOLATED);
 }
 
 Test(disk_fencing, node_cannot_waive_the_guard)
