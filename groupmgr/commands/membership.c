@@ -11,6 +11,7 @@
 #include "groupmgr/commands/replace.h"
 #include "groupmgr/state/changed.h"
 #include "groupmgr/state/departed.h"
+#include "groupmgr/state/disk_state.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"
@@ -124,6 +125,7 @@ uint32_t apply_node_join(struct cluster *c, const struct command *cmd, struct re
     level_note(n, &cmd->join.levels);
     n->node.since_ms = c->now_ms;
     node_enter(c, n, NODE_DOWN, CAUSE_JOINED);
+    disks_meet_node(c, &n->node);
     admission_enter(c, cmd, id);
     return 0;
 }

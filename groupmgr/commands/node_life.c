@@ -11,12 +11,14 @@
 #include "groupmgr/liveness/lost_lease_cause.h"
 #include "groupmgr/liveness/quarantine.h"
 #include "groupmgr/rules/cold_start.h"
+#include "groupmgr/rules/drain.h"
 #include "groupmgr/rules/rescue.h"
 #include "groupmgr/rules/terminate_budget.h"
 #include "groupmgr/state/access_list.h"
 #include "groupmgr/state/changed.h"
 #include "groupmgr/state/departed.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/refused_nodes.h"
 #include "groupmgr/state/session.h"
@@ -149,6 +151,26 @@ uint32_t node_life_check(const struct node_record *n, uint32_t id, uint64_t inca
         return refuse(reply, ERROR_INVALID_STATE, "%s is down", n->node.name);
     if (n->node.incarnation != incarnation)
         return refuse(reply, ERROR_INVALID_STATE, "%s is in another life", n->node.name);
+    return 0;
+}
+
+/* Handles NODE_LEAVING, by which a node says that it is about to stop: it receives no more groups,
+ * and a drain moves its groups away (DrainOnShutdown). */
+uint32_t apply_node_leaving(struct cluster *c, const struct command *cmd, struct reply *reply)
+{
+    struct node_record *n = find_node(c, cmd->node_leaving.node);
+    uint32_t code =
+        node_life_check(n, cmd->node_leaving.node, cmd->node_leaving.incarnation, reply);
+
+    if (code != 0)
+        return code;
+    if (n->node.leaving)
+        return 0;
+    n->node.leaving = true;
+    node_enter(c, n, n->node.state, CAUSE_NODE_LEAVING);
+    node_stops_hosting(c, n);
+    if (c->settings.drain_on_shutdown == 1)
+        drain_begin(c, n, 0, NULL);
     return 0;
 }
 

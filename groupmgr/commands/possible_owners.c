@@ -21,6 +21,9 @@ static int id_compare(const void *a, const void *b)
  * empty, no node may own `r`. */
 static void owners_take(struct resource *r, uint32_t *ids, unsigned count)
 {
+    for (unsigned i = 0; i < count; i++)
+        if (!resource_possible_on(r, ids[i]))
+            r->disk.tested_ms = 0; /* The test did not cover this node. */
     qsort(ids, count, sizeof *ids, id_compare);
     free(r->possible);
     r->possible = ids;
@@ -94,6 +97,8 @@ void owners_set(struct cluster *c, struct resource_record *r, const struct name_
     uint32_t *ids;
 
     if (owners->count == 0) {
+        if (r->resource.possible != NULL)
+            r->resource.disk.tested_ms = 0;
         free(r->resource.possible);
         r->resource.possible = NULL;
         r->resource.possible_count = 0;

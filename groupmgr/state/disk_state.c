@@ -71,6 +71,20 @@ void disk_settings_follow(struct resource_record *r, const struct property_list 
         r->resource.disk.tested_ms = r->resource.disk.locked_ms = 0;
 }
 
+void disks_meet_node(struct cluster *c, const struct node *n)
+{
+    for (struct group_record *g = c->groups; g != NULL && !n->witness; g = g->next) {
+        for (unsigned i = 0; g->group.disk_tag != 0 && i < g->group.resource_count; i++) {
+            struct resource *r = g->group.resources[i];
+
+            if (r->disk.tested_ms == 0 || !resource_possible_on(r, n->id))
+                continue;
+            r->disk.tested_ms = 0;
+            digest_touch(c, &resource_record(r)->tracked);
+        }
+    }
+}
+
 uint32_t disk_settings_check(const struct resource_record *r, const struct property_list *list,
                              struct reply *reply)
 {

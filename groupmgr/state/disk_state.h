@@ -15,6 +15,8 @@ uint32_t disk_settings_check(const struct resource_record *r, const struct prope
                              struct reply *reply);
 /* Forget the test of a disk that `list` replaces. Call this before `list` is set. */
 void disk_settings_follow(struct resource_record *r, const struct property_list *list);
+/* Forget the tests of all disks that the new member `n` may own: they did not cover it. */
+void disks_meet_node(struct cluster *c, const struct node *n);
 
 /* Store the terms of the start of `r` that begins now, after its `budget_ms` was set. */
 void disk_start(struct cluster *c, struct resource_record *r);

@@ -91,7 +91,8 @@ Test(disk_fencing, pending_settings_do_not_open_the_disk_to_a_lost_node)
     cr_assert_eq(data->disk.presumed, DISK_GUARD_RESERVATION);
     report(DISK_GUARD_RESERVATION);
     run("offline db");
-    check_code(disk_idle_check(create("old", "web", "LABEL=db"), &w.reply), ERROR_CLUSTER_NODE_ISOLATED);
+    check_code(disk_idle_check(create("old", "web", "LABEL=db"), &w.reply),
+               ERROR_CLUSTER_NODE_ISOLATED);
 }
 
 Test(disk_fencing, node_cannot_waive_the_guard)
@@ -179,6 +180,24 @@ Test(disk_fencing, start_follows_the_end_of_a_test_with_a_higher_key)
     cr_assert_gt(data->group->token, token);
     cr_assert_neq(data->disk.tested_ms, 0);
     set("Device", "/dev/sdz");
+    cr_assert_eq(data->disk.tested_ms, 0);
+}
+
+Test(disk_fencing, passed_test_does_not_cover_a_new_possible_owner)
+{
+    struct command join = {
+        .kind = COMMAND_NODE_JOIN,
+        .name = "D",
+        .join = {.levels = {LEVEL_MIN, LEVEL_MAX}, .address = "d:1", .disk = "d"}};
+
+    run("offline db");
+    check_code(lock(DISK_LOCK_PASSED | DISK_LOCK_END, 0), 0);
+    check_code(world_apply(&w, &join), 0);
+    cr_assert_eq(data->disk.tested_ms, 0);
+    check_code(lock(DISK_LOCK_PASSED | DISK_LOCK_END, 0), 0);
+    run("forbid data C");
+    cr_assert_neq(data->disk.tested_ms, 0);
+    run("allow data C");
     cr_assert_eq(data->disk.tested_ms, 0);
 }
 
