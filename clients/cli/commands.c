@@ -1,6 +1,7 @@
 #include <string.h>
 
 #include "clients/cli/cli.h"
+#include "clients/cli/verbs/disk.h"
 
 #define WHATIF (OPTION_BIT(STALE) | OPTION_BIT(VERBOSE) | OPTION_BIT(HORIZON))
 #define CHANGES (OPTION_BIT(IGNORE_LOCKED) | OPTION_BIT(SET) | OPTION_BIT(WAIT))
@@ -128,6 +129,17 @@ static const char test_notes[] =
     "--watchdog resets the machine: drain it first, and run this on another node. The command\n"
     "waits for the node's return, and exits with 0 if the reset was in time for SelfFencing.\n"
     "  holdfast node pause n2 --drain --wait && holdfast fence test n2 --watchdog\n";
+
+static const char disk_test_notes[] =
+    "The resource must be offline. Each possible owner reserves the disk in turn, and the former\n"
+    "owners must then fail to write back the block that they have just read. No data changes.\n"
+    "  holdfast disk test data\n";
+
+static const char disk_release_notes[] =
+    "Afterwards every node can write, until the next start reserves the disk again. Refused while\n"
+    "a resource or the witness uses the disk, or a lost node may still do so.\n"
+    "  holdfast disk release data\n"
+    "  holdfast disk release LABEL=db --node n1\n";
 
 static const char level_notes[] =
     "All devices of a level must succeed; if one does not, the next level is tried. Without\n"
@@ -306,6 +318,11 @@ const struct command commands[] = {
     {"fence", "node", "fence a node now", WORD_NODE, REST_NAMES, 0, 0, NULL, run_fence_node},
     {"fence", "confirm", "confirm manually that a node is powered off", WORD_NODE, REST_NONE, 0, 0,
      NULL, run_fence_confirm},
+
+    {"disk", "test", "prove that a resource's disk refuses former owners", WORD_RESOURCE, REST_NONE,
+     0, 0, disk_test_notes, run_disk_test},
+    {"disk", "release", "remove a disk's reservation", WORD_RESOURCE, REST_NONE,
+     OPTION_BIT(NODE) | OPTION_BIT(FORCE), 0, disk_release_notes, run_disk_release},
 
     {"access", "list", "list users and their permissions", WORD_NONE, REST_NONE,
      OPTION_BIT(INVITATIONS), 0, NULL, run_access_list},

@@ -4,12 +4,13 @@
 
 #include "clients/cli/call/properties.h"
 #include "clients/cli/output/output.h"
+#include "clients/cli/verbs/disk.h"
 
 enum { OPTION_WIDTH = 26, HELP_WIDTH = 70 };
 
-static const char *operand_text(enum word_kind kind)
+static const char *operand_text(const struct command *c)
 {
-    switch (kind) {
+    switch (c->operand) {
     case WORD_GROUP:
     case WORD_NODE:
     case WORD_NETWORK:
@@ -17,7 +18,7 @@ static const char *operand_text(enum word_kind kind)
     case WORD_ACCESS:
         return " NAME";
     case WORD_RESOURCE:
-        return " [GROUP/]NAME";
+        return c->run == run_disk_release ? " RESOURCE|DEVICE" : " [GROUP/]NAME";
     case WORD_NEW_RESOURCE:
         return " GROUP/NAME";
     case WORD_TYPE:
@@ -119,7 +120,7 @@ static void print_common_options(FILE *to)
 static void print_usage(FILE *to, const struct command *c)
 {
     fprintf(to, "Usage: holdfast %s%s%s%s", c->noun, c->verb == NULL ? "" : " ",
-            c->verb == NULL ? "" : c->verb, operand_text(c->operand));
+            c->verb == NULL ? "" : c->verb, operand_text(c));
     for (unsigned id = 0; id < OPTION_COUNT; id++) {
         const struct option_spec *o = &option_specs[id];
         const char *argument = argument_text(c, id);
@@ -140,7 +141,7 @@ static void print_commands(FILE *to, const char *noun)
         if (noun != NULL && strcmp(c->noun, noun) != 0)
             continue;
         snprintf(words, sizeof words, "%s%s%s%s", c->noun, c->verb == NULL ? "" : " ",
-                 c->verb == NULL ? "" : c->verb, operand_text(c->operand));
+                 c->verb == NULL ? "" : c->verb, operand_text(c));
         fprintf(to, "  %-35s  %s\n", words, c->summary);
     }
 }

@@ -113,6 +113,8 @@ uint32_t apply_resource_delete(struct cluster *c, const struct command *cmd, str
     changed_group(c, g);
     resource_note(c, r, CAUSE_DELETED);
     group_touch(c, g, CAUSE_DELETED);
+    if (r->resource.disk.reserved != NULL) /* The release that follows must not hit a new start. */
+        group_take_token(c, g);
     description_unuse(c, r->resource.type);
     resource_remove(c, r);
     room_need_less(c, g);

@@ -167,8 +167,12 @@ static void start(struct cluster *c, struct resource_record *r)
     const struct resource *res = &r->resource;
 
     if (resource_disk_is_locked(res))
-        resource_fails(c, r, CAUSE_CANNOT_ONLINE_ANYWHERE, ERROR_INVALID_STATE,
-                       "not started: its disk is being tested or released");
+        resource_fails(
+            c, r, CAUSE_CANNOT_ONLINE_ANYWHERE, ERROR_INVALID_STATE,
+            res->disk.lost_count == 0
+                ? "not started: its disk is being tested or released"
+                : "not started: a node was lost while the disk was being tested or released. Wait "
+                  "until it is back, or run `holdfast fence confirm` once it is off");
     else if (c->level < PLANNED_START_LEVEL || resource_may_start_here(r))
         resource_enter(c, r, RESOURCE_ONLINE_PENDING, r->plan_cause);
     else if (resource_possible_on(res, res->group->owner))

@@ -14,6 +14,28 @@ bool disks_need_fencing(const struct node_record *n)
     return false;
 }
 
+static void lost_add(struct cluster *c, struct resource_record *r, uint32_t node)
+{
+    struct disk_state *d = &r->resource.disk;
+
+    d->lost = xrealloc(d->lost, (d->lost_count + 1) * sizeof *d->lost);
+    d->lost[d->lost_count++] = node;
+    digest_touch(c, &r->tracked);
+}
+
+void disks_lose_tester(struct cluster *c, const struct node_record *n)
+{
+    for (struct group_record *g = c->groups; g != NULL; g = g->next) {
+        for (unsigned i = 0; g->group.disk_tag != 0 && i < g->group.resource_count; i++) {
+            const struct resource *r = g->group.resources[i];
+
+            if (r->disk.reserved != NULL && resource_disk_is_locked(r) && !resource_uses_disk(r) &&
+                !n->node.witness && resource_possible_on(r, n->node.id))
+                lost_add(c, resource_record(r), n->node.id);
+        }
+    }
+}
+
 void disks_lose_owner(struct cluster *c, struct group_record *g)
 {
     if (g->group.disk_tag == 0)
@@ -24,14 +46,11 @@ void disks_lose_owner(struct cluster *c, struct group_record *g)
     digest_touch(c, &g->tracked);
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         struct resource_record *r = resource_record(g->group.resources[i]);
-        struct disk_state *d = &r->resource.disk;
 
         if (resource_guard(&r->resource) != DISK_GUARD_RESERVATION)
             continue;
         disk_set_reserved(c, r); /* The node may have been lost within the first start. */
-        d->lost = xrealloc(d->lost, (d->lost_count + 1) * sizeof *d->lost);
-        d->lost[d->lost_count++] = g->group.owner;
-        digest_touch(c, &r->tracked);
+        lost_add(c, r, g->group.owner);
     }
 }
 

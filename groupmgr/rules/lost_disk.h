@@ -19,6 +19,9 @@ bool disks_need_fencing(const struct node_record *n);
 /* Note the disks that the owner of `g` had in use. Call this after the owner's lease has expired,
  * and before group_lose_lives(). */
 void disks_lose_owner(struct cluster *c, struct group_record *g);
+/* Note the locked disks that `n`, whose lease has expired, may have been testing. It may be paused
+ * before it writes a block back, to a disk that is not proven to refuse it. So the lock stays. */
+void disks_lose_tester(struct cluster *c, const struct node_record *n);
 /* Note that the lost incarnation of `n` runs nothing any more. Returns whether that is news. */
 bool disks_forget_node(struct cluster *c, const struct node_record *n);
 /* Get the first resource whose reservation keeps `n` out; NULL: none. Visits all groups. */

@@ -128,6 +128,8 @@ void groups_lose_owner(struct cluster *c, struct node_record *n, enum cause caus
     struct group_record **groups = node_groups_by_priority(n, &count);
     uint64_t turn_ms = 0;
 
+    if (cause == CAUSE_NODE_LEASE_EXPIRED)
+        disks_lose_tester(c, n);
     for (unsigned i = 0; i < count; i++) {
         if (i + 2 < count)
             group_prefetch(groups[i + 1], groups[i + 2]);

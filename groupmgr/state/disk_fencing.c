@@ -70,7 +70,8 @@ enum disk_guard resource_next_guard(const struct resource *r)
 bool resource_disk_is_locked(const struct resource *r)
 {
     /* The difference wraps if the cluster's time was set back, which ends the lock, too. */
-    return r->disk.locked_ms != 0 && cluster_of(r)->now_ms - r->disk.locked_ms < DISK_LOCK_MS;
+    return r->disk.locked_ms != 0 &&
+           (cluster_of(r)->now_ms - r->disk.locked_ms < DISK_LOCK_MS || r->disk.lost_count > 0);
 }
 
 /* --------------------------------------------------- the present instance */

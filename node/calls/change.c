@@ -15,6 +15,7 @@
 #include "node/calls/handlers.h"
 #include "node/calls/retry.h"
 #include "node/commands/build.h"
+#include "node/disks/disks.h"
 #include "node/explain/startable.h"
 #include "node/relay/relay.h"
 #include "node/replica/replica.h"
@@ -57,7 +58,8 @@ struct submitted {
     char *warning;           /* Owned; NULL: none. */
     struct retry *retry;     /* Owned; NULL: the call is not tried again. */
     struct deferred *disk;   /* Owned: the call, if its answer reports a disk's guard; else NULL. */
-    struct reply *reply;     /* In the arena of `disk`, while that guard is predicted. */
+    struct reply *reply;     /* Owned: kept while the answer waits for a disk. */
+    struct disk_job *release; /* Owned: to follow a deletion; else NULL. */
 };
 
 static void submitted_free(struct submitted *p)
@@ -65,6 +67,8 @@ static void submitted_free(struct submitted *p)
     retry_free(p->retry);
     if (p->disk != NULL)
         deferred_free(p->disk);
+    disk_job_free(p->release);
+    free(p->reply);
     free(p->warning);
     free(p);
 }
@@ -134,6 +138,29 @@ static void on_predicted(uint32_t code, const struct bytes *view, void *data)
     submitted_free(p);
 }
 
+static void on_released(const char *warning, void *data)
+{
+    struct submitted *p = data;
+
+    p->release = NULL;
+    if (warning != NULL) {
+        free(p->warning);
+        p->warning = xstrdup(warning);
+    }
+    answer_success(p, p->reply, NULL);
+    submitted_free(p);
+}
+
+static void answer_after_disk(struct submitted *p, const struct reply *reply)
+{
+    p->reply = xmalloc(sizeof *p->reply);
+    *p->reply = *reply;
+    if (p->release != NULL)
+        disk_deletion_release(p->release, on_released, p);
+    else
+        disk_predict(&p->disk->request, on_predicted, p);
+}
+
 static void change_answer(uint32_t code, const struct reply *reply, void *data)
 {
     struct submitted *p = data;
@@ -152,10 +179,8 @@ static void change_answer(uint32_t code, const struct reply *reply, void *data)
                         reply != NULL && reply->detail[0] != '\0' ? reply->detail : NULL);
     } else if (!change_succeeds(reply->code)) {
         answer_refusal(p, reply);
-    } else if (p->disk != NULL) {
-        p->reply = arena_alloc(&p->disk->arena, sizeof *p->reply);
-        *p->reply = *reply;
-        disk_predict(&p->disk->request, on_predicted, p);
+    } else if (p->disk != NULL || p->release != NULL) {
+        answer_after_disk(p, reply);
         return;
     } else {
         answer_success(p, reply, NULL);
@@ -179,6 +204,7 @@ static void submit(struct building *b, const struct request *r, struct retry *t)
     p->warning = b->warning != NULL ? xstrdup(b->warning) : NULL;
     if (disk_prediction_is_due(replica_cluster(b->api->config.replica), &b->cmd))
         p->disk = deferred_new(r);
+    p->release = disk_deletion_new(r, &b->cmd);
     if (b->cmd.client == 0) {
         p->lent = lend_client(b->api);
         b->cmd.client = p->lent.id;

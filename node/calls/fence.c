@@ -17,6 +17,7 @@
 #include "base/text.h"
 #include "net/msgpack.h"
 #include "node/calls/handlers.h"
+#include "node/disks/disks.h"
 #include "node/fencing/agents.h"
 #include "node/fencing/fence.h"
 #include "node/peers/peers.h"
@@ -293,4 +294,21 @@ void serve_agent(const struct request *r)
                            r->rpc);
     else
         rpc_reply_error(r->rpc, ERROR_INVALID_PARAMETER, "the parameter `agent` is too long");
+}
+
+/* ---------------------------------------------------------------- disk fencing */
+
+void serve_disk_test(const struct request *r)
+{
+    disk_test_serve(r);
+}
+
+void serve_disk_release(const struct request *r)
+{
+    disk_release_serve(r);
+}
+
+void serve_disk_step(const struct request *r)
+{
+    disk_step_serve(r);
 }

@@ -94,7 +94,9 @@ class ScsiDisk(Disk):
         """Changes the target's state, and returns it. `hangs` and `fails` list machines by name;
         `persists`, `aborts` and `enforces` are switches. `keys` and `refused`, a count of writes,
         are by name. `log` has the last commands, as [name, action, key, other key]; `asked` counts
-        all commands by name. `last_write` is put on the disk just before the next registration."""
+        all commands by name. `last_write` is put on the disk just before the next registration.
+        `supports` False: no reservations. `initiators` maps a machine to another whose initiator it
+        shares. `delays` holds back each [name, action or "write"]; `delayed` names who waits."""
         self.control.send(json.dumps(changes).encode())
         return json.loads(self.control.recv(1 << 16))
 

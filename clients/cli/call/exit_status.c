@@ -97,6 +97,9 @@ static const char *advice_for_command(struct cli *cli, const struct call_outcome
         if (c->verb == NULL || (strcmp(c->noun, "resource") == 0 && c->rest == REST_SETTINGS))
             return NULL;
         return arena_printf(a, "holdfast %s %s --help", c->noun, c->verb);
+    case ERROR_BUSY:
+    case ERROR_IO_DEVICE: /* The message has the remedy. */
+        return strcmp(c->noun, "disk") == 0 ? "" : NULL;
     case ERROR_NOT_ENOUGH_QUOTA: /* The general advice is about resources. */
         return strcmp(c->noun, "registry") == 0 ? "" : NULL;
     case ERROR_ACCESS_DENIED:

@@ -46,6 +46,8 @@ KINDS = {
     "fence.watchdog": Kind.ACTS,
     "witness.step": Kind.ACTS,
     "witness.poll": Kind.READS,
+    "disk.test": Kind.ACTS,
+    "disk.release": Kind.ACTS,
     "group.list": Kind.READS,
     "group.get": Kind.READS,
     "group.create": Kind.COMMAND,
@@ -309,6 +311,26 @@ class WitnessCalls(Family[Read, Changed]):
         stale: bool | None = None,
     ) -> Read:
         return self._read("witness.poll", {"uuid": uuid, "trouble": trouble, "stale": stale})
+
+
+class DiskCalls(Family[Read, Changed]):
+    def test(self, name: str) -> Changed:
+        return self._change("disk.test", {"name": name})
+
+    def release(
+        self,
+        *,
+        name: str | None = None,
+        device: str | None = None,
+        node: str | None = None,
+        force: bool | None = None,
+    ) -> Changed:
+        return self._change("disk.release", {
+            "name": name,
+            "device": device,
+            "node": node,
+            "force": force,
+        })
 
 
 class GroupCalls(Family[Read, Changed]):
@@ -900,6 +922,10 @@ class ClusterCalls(Family[Read, Changed]):
     @property
     def witness(self) -> WitnessCalls[Read, Changed]:
         return WitnessCalls(self._read, self._change)
+
+    @property
+    def disk(self) -> DiskCalls[Read, Changed]:
+        return DiskCalls(self._read, self._change)
 
     @property
     def group(self) -> GroupCalls[Read, Changed]:

@@ -611,6 +611,19 @@ declare namespace answers {
         resources?: Resource[];
         events?: Event[];
     }
+    interface DiskTest {
+        wwid?: string;
+        nodes?: Record<string, unknown>[];
+        persists?: boolean;
+        aborts?: boolean;
+    }
+    interface DiskRelease {
+        node?: string;
+        device?: string;
+        wwid?: string;
+        keys?: string[];
+        supported?: boolean;
+    }
     interface Rehearsal {
         index?: number;
         began_ms?: number;

@@ -41,11 +41,19 @@ enum param_place endpoint_place(const struct endpoint *e, const struct param *p)
     return strcmp(e->verb, "GET") == 0 || strcmp(e->verb, "DELETE") == 0 ? PLACE_QUERY : PLACE_BODY;
 }
 
+bool endpoint_acts_on_disk(const struct endpoint *e)
+{
+    return strncmp(e->call, "disk.", strlen("disk.")) == 0;
+}
+
 const struct param *endpoint_common_options(const struct endpoint *e)
 {
     static const struct param of_reads[] = {{"stale", PARAM_BOOL, OPTIONAL}, {0}};
     static const struct param of_changes[] = {{"dry_run", PARAM_BOOL, OPTIONAL}, {0}};
+    static const struct param none[] = {{0}};
 
+    if (endpoint_acts_on_disk(e))
+        return none;
     return endpoint_method(e)->does == READS ? of_reads : of_changes;
 }
 

@@ -62,6 +62,8 @@ const struct param *endpoint_common_options(const struct endpoint *e);
 /* Return whether a request without a body is refused. */
 bool endpoint_needs_body(const struct endpoint *e);
 bool endpoint_is_patch(const struct endpoint *e);
+/* Such a change is no command: it has no dry run, and a repeat is carried out again. */
+bool endpoint_acts_on_disk(const struct endpoint *e);
 bool endpoint_takes_if_match(const struct endpoint *e);
 
 #endif

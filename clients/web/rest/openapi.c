@@ -61,7 +61,7 @@ static struct value parameters(struct arena *a, const struct endpoint *e)
         add_header(a, &list, "If-Match", "Apply only if the settings still have this ETag.");
     if (e->body != NULL && (e->traits & ENDPOINT_CREATES) != 0)
         add_header(a, &list, "If-None-Match", "With `*`, apply only if the object does not exist.");
-    if (e->body == NULL && m->does == CHANGES)
+    if (e->body == NULL && m->does == CHANGES && !endpoint_acts_on_disk(e))
         add_header(a, &list, "Idempotency-Key", "Retries with the same key are applied once.");
     if ((e->traits & ENDPOINT_STREAMS) != 0)
         add_header(a, &list, "Last-Event-ID", "Resume an earlier stream after this event.");
@@ -168,7 +168,7 @@ static void add_problem(struct arena *a, struct value *responses)
 
 static struct value responses(struct arena *a, const struct endpoint *e)
 {
-    bool reads = endpoint_method(e)->does == READS;
+    bool reads = endpoint_method(e)->does == READS || endpoint_acts_on_disk(e);
     struct value all =
         tree_map_of(a, "200", reads ? response_of_read(a, e) : response_of_change(a, e));
 

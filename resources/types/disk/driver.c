@@ -20,6 +20,7 @@
 #include "resources/guard/duplicates.h"
 #include "resources/guard/guard.h"
 #include "resources/guard/holder_check.h"
+#include "resources/guard/step.h"
 #include "resources/guard/use.h"
 
 enum {
@@ -264,6 +265,7 @@ int main(int argc, char **argv)
         .check = disk_is_well,
         .clean_up = disk_clean_up,
         .could_start = disk_could_start,
+        .command = disk_step_main,
     };
 
     return driver_main(argc, argv, &ops);

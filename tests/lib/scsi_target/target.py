@@ -23,13 +23,21 @@ class Target:
         self.wwid = b"\x60" + os.urandom(15)
         self.changed = threading.Condition()
         self.state = {"keys": {}, "holder": None, "hangs": [], "fails": [], "persists": True,
-                      "aborts": True, "enforces": True, "log": [], "refused": {}, "asked": {}}
+                      "aborts": True, "enforces": True, "log": [], "refused": {}, "asked": {},
+                      "supports": True, "initiators": {}, "delays": [], "delayed": []}
 
     def reaches(self, who):
         self.changed.wait_for(lambda: who not in self.state["hangs"])
         return who not in self.state["fails"]
 
+    def delay(self, who, action):
+        if [who, action] in self.state["delays"]:
+            self.state["delayed"].append(who)
+            self.changed.wait_for(lambda: [who, action] not in self.state["delays"])
+            self.state["delayed"].remove(who)
+
     def may_write(self, who):
+        who = self.state["initiators"].get(who, who)
         return self.state["holder"] in (None, who) or not self.state["enforces"]
 
     def reserve_in(self, action):
@@ -75,9 +83,13 @@ class Target:
             return GOOD + b"\0\x83\0\x14\1\3\0\x10" + self.wwid
         if cdb[0] == 0x2A:
             return GOOD if self.may_write(who) else CONFLICT
+        if not self.state["supports"]:
+            return ILLEGAL
         if cdb[0] == 0x5E:
             return self.reserve_in(cdb[1])
         if cdb[0] == 0x5F:
+            self.delay(who, cdb[1])
+            who = self.state["initiators"].get(who, who)
             return self.reserve_out(who, cdb[1], *struct.unpack_from(">QQ", cdb, 16))
         return ILLEGAL
 
@@ -97,6 +109,7 @@ class Target:
             return errno.EIO
         if kind == READ:
             return os.pread(self.image, size, at)
+        self.delay(who, "write")
         if not self.may_write(who):
             self.state["refused"][who] = self.state["refused"].get(who, 0) + 1
             return errno.EBADE

@@ -100,6 +100,13 @@ def test_an_unfit_disk_is_refused_and_left_unchanged(nodes):
     assert n1.ask("cluster", "witness") == before
 
 
+def test_the_witness_disk_is_not_released(nodes, disk, pair):
+    for node, path in zip(nodes, (disk.path, "/dev/sdq")):
+        done = node.machine.try_run("holdfast", "disk", "release", path, "--force",
+                                    "--node", node.name)
+        assert done.returncode == 1 and "this cluster's witness disk" in done.stderr
+
+
 def test_the_host_defends_the_disk_against_a_node_that_is_cut_off(pair, disk):
     host, other = pair
     assert host.ask("what-if", "node-down", host.name)["witness_moves"]

@@ -213,6 +213,8 @@ def refusal_of(rpc, method, params):
     ("cluster.set", {"properties": {"Description": "mine"}}),
     ("fence.create", {"name": "f", "properties": {"agent": "fence_virt"}}),
     ("fence.test", {"name": "n1"}),
+    ("disk.test", {"name": "r"}),
+    ("disk.release", {"name": "r"}),
     ("fence.watchdog", {"name": "n2"}),
     ("resource.logs", {"name": "r"}),
     ("resource.control", {"name": "r", "code": 0x01200004}),

@@ -184,6 +184,9 @@ def walk_cluster(api, change, cluster, agent):
     change("DELETE", "/fencing/devices/spare")
     change("PUT", "/nodes/n3/fence-levels/1", {"devices": ["pdu"]})
     api("POST", "/nodes/n3/fence-test")
+    api("POST", "/resources/missing/disk-test", status=404)
+    api("POST", "/disk-release", {"name": "missing"}, status=404)
+    api("POST", "/disk-release?dry_run=true", {"name": "missing"}, status=400)
     for path in ("/nodes", "/fencing", "/fencing/agents", "/identity", "/access",
                  "/interfaces/" + quoted(network["interfaces"][0]["name"])):
         api.get(path)
@@ -198,4 +201,6 @@ def test_each_path_answers_as_described(api, cluster):
     assert api("POST", "/session", {"token": token}).json["kind"] == "token"
     api("GET", "/session")
     api("DELETE", "/session")
-    assert set(api.operations) - api.served == {("GET", "/changes")}
+    # tests/machines/types/test_disk_commands.py walks these.
+    need_a_disk = {("POST", "/resources/{name}/disk-test"), ("POST", "/disk-release")}
+    assert set(api.operations) - api.served == {("GET", "/changes"), *need_a_disk}

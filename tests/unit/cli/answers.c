@@ -245,6 +245,10 @@ static const struct {
                    "\"state\":\"Up\",\"fencing\":\"none\",\"levels\":[\"1=ipmi\"]}]}"},
     {"fence.test", "[{\"level\":1,\"device\":\"ipmi\",\"plug\":\"\",\"result\":\"on\","
                    "\"text\":\"Status: ON\"}]"},
+    {"disk.test", "{\"wwid\":\"naa.6\",\"persists\":true,\"aborts\":true,"
+                  "\"nodes\":[{\"node\":\"n1\",\"device\":\"/dev/sdb\"}]}"},
+    {"disk.release", "{\"node\":\"n1\",\"device\":\"/dev/sdb\",\"wwid\":\"naa.6\","
+                     "\"supported\":true,\"keys\":[]}"},
     {"node.get", NODE("1", "n1", "Up", "false")},
     {"group.list", "[{" GROUP_FIELDS "}]"},
     {"group.get", "{" GROUP_FIELDS ",\"resources\":[" WEB "," DB "]}"},

@@ -21,7 +21,7 @@ static void expect_offers(const struct fake *f, const char *expected, const char
 Test(complete, offers_nouns_verbs_and_options)
 {
     OFFERS(NULL,
-           "cluster\nnode\ngroup\nresource\noperation\nwait\nfence\naccess\ntoken\nwhoami\n"
+           "cluster\nnode\ngroup\nresource\noperation\nwait\nfence\ndisk\naccess\ntoken\nwhoami\n"
            "user\nlogin\nlogout\nnetwork\nregistry\ntype\nexport\nplan\napply\n"
            "watch\nevents\nstories\nwhy\nreplay\nwhat-if\n",
            "");

@@ -63,6 +63,8 @@ static const char *const lines[][8] = {
     {"fence", "test", "n1"},
     {"fence", "node", "n1", "off"},
     {"fence", "confirm", "n1"},
+    {"disk", "test", "data"},
+    {"disk", "release", "LABEL=db", "--node", "n1"},
     {"group", "get", "DemoGroup"},
     {"resource", "list"},
     {"resource", "show", "web"},

@@ -213,3 +213,16 @@ Test(disk_fencing, abandoned_lock_expires_and_its_late_result_is_refused)
     check_code(lock(DISK_LOCK_RELEASED | DISK_LOCK_END, token), ERROR_INVALID_STATE);
     cr_assert(resource_must_reserve(data));
 }
+
+Test(disk_fencing, lock_outlasts_a_node_that_was_lost_within_a_test)
+{
+    run("offline db");
+    check_code(lock(DISK_LOCK_RESERVED, 0), 0);
+    run("down B");
+    world_do(&w, "wait %d", DISK_LOCK_MS);
+    run("online db");
+    check_text(world_state(&w, "data"), "Failed");
+    check_code(world_apply(&w, &(struct command){.kind = COMMAND_FENCE_CONFIRM, .name = "B"}), 0);
+    run("online db");
+    check_text(world_state(&w, "db"), "Online");
+}

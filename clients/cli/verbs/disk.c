@@ -1,0 +1,83 @@
+/* `holdfast disk test` and `holdfast disk release`. */
+#include "clients/cli/verbs/disk.h"
+
+#include "clients/cli/call/call.h"
+#include "clients/cli/output/output.h"
+
+enum { PATIENCE_MS = 300000 }; /* The node limits each step, but a test has many. */
+
+static int call_and_show(struct cli *cli, struct call *call,
+                         void (*show)(struct cli *cli, const struct value *answer))
+{
+    const char *about = arena_printf(&cli->arena, "disk %s", cli->operand);
+    const struct value *answer;
+
+    call->begins = true;
+    if (!cli_has(cli, OPTION_TIMEOUT))
+        cli->timeout_ms = PATIENCE_MS;
+    int status = cli_call(cli, call, about, &cli->arena, &answer);
+    if (status == CLI_DONE && cli_has(cli, OPTION_JSON))
+        json_print_value(cli, answer);
+    else if (status == CLI_DONE)
+        show(cli, answer);
+    return status;
+}
+
+static void show_test(struct cli *cli, const struct value *answer)
+{
+    const struct value *nodes = value_get_array(answer, "nodes");
+    struct arena *a = &cli->arena;
+    FILE *out = cli->io->out;
+
+    for (uint32_t i = 0; nodes != NULL && i < nodes->len; i++)
+        fprintf(out, "%s: can write to %s as its owner, and is refused as a former owner\n",
+                text_field(a, &nodes->items[i], "node"), text_field(a, &nodes->items[i], "device"));
+    fprintf(out, "disk %s: the test passed\n", cli->operand);
+    if (!value_is_true(answer, "persists"))
+        fputs("  The target forgets reservations when it restarts.\n", out);
+    if (!value_is_true(answer, "aborts"))
+        fputs("  The target cannot abort writes that it has accepted from a former owner.\n", out);
+}
+
+int run_disk_test(struct cli *cli)
+{
+    const char *name;
+    struct call call;
+    int status = cli_check_resource(cli, cli->operand, &name);
+
+    if (status != CLI_DONE)
+        return status;
+    call_init(&call, "disk.test", false);
+    call_str(&call, "name", name);
+    return call_and_show(cli, &call, show_test);
+}
+
+static void show_release(struct cli *cli, const struct value *answer)
+{
+    const struct value *keys = value_get_array(answer, "keys");
+    const char *outcome = keys != NULL && keys->len > 0 ? "released" : "not reserved";
+
+    if (!value_is_true(answer, "supported"))
+        outcome = "takes no reservations, and the cluster no longer counts it as reserved";
+    fprintf(cli->io->out, "disk %s on %s: %s\n", text_field(&cli->arena, answer, "device"),
+            text_field(&cli->arena, answer, "node"), outcome);
+}
+
+int run_disk_release(struct cli *cli)
+{
+    const char *name = cli->operand;
+    bool is_device = name[0] == '/' || strchr(name, '=') != NULL;
+    int status = is_device ? CLI_DONE : cli_check_resource(cli, cli->operand, &name);
+    struct call call;
+
+    if (status != CLI_DONE)
+        return status;
+    if (is_device && cli_has(cli, OPTION_FORCE) && !cli_has(cli, OPTION_NODE))
+        return cli_usage(cli, "--force requires --node: %s may be another disk on each node", name);
+    call_init(&call, "disk.release", false);
+    call_str(&call, is_device ? "device" : "name", name);
+    call_str(&call, "node", cli->options[OPTION_NODE]);
+    if (cli_has(cli, OPTION_FORCE))
+        call_true(&call, "force");
+    return call_and_show(cli, &call, show_release);
+}

@@ -1,0 +1,24 @@
+/* Tests and releases shared disks. The called node directs the work, and finishes it even if the
+ * caller goes away. Loop thread. */
+#ifndef HOLDFAST_NODE_DISKS_DISKS_H
+#define HOLDFAST_NODE_DISKS_DISKS_H
+
+#include "groupmgr/groupmgr.h"
+#include "node/server/request.h"
+
+/* These serve disk.test, disk.release and peer.disk_step. */
+void disk_test_serve(const struct request *r);
+void disk_release_serve(const struct request *r);
+void disk_step_serve(const struct request *r);
+
+struct disk_job;
+
+/* Note the reserved disk of the resource that `cmd` is about to delete; NULL: there is none. */
+struct disk_job *disk_deletion_new(const struct request *r, const struct command *cmd);
+/* Release that disk after the deletion, unless another resource needs it. Takes `j`. `done` may be
+ * called from inside; its `warning` is NULL unless the release has failed. */
+typedef void (*disk_deletion_done)(const char *warning, void *data);
+void disk_deletion_release(struct disk_job *j, disk_deletion_done done, void *data);
+void disk_job_free(struct disk_job *j); /* NULL is fine. */
+
+#endif

@@ -1,0 +1,345 @@
+#include "node/disks/job.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <sys/random.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/format/sanitize.h"
+#include "base/log/log.h"
+#include "net/msgpack.h"
+#include "node/disks/step.h"
+#include "node/relay/relay.h"
+#include "node/server/rights.h"
+#include "node/server/server.h"
+
+struct disk_job *disk_job_new(const struct request *r, disk_job_fn *report)
+{
+    struct deferred *call = deferred_new(r);
+    struct disk_job *j = arena_alloc(&call->arena, sizeof *j);
+
+    j->call = call;
+    j->arena = &call->arena;
+    j->report = report;
+    while (j->client == 0)
+        if (getrandom(&j->client, sizeof j->client, 0) < 0)
+            j->client = clock_boot_ns();
+    return j;
+}
+
+void disk_job_free(struct disk_job *j)
+{
+    if (j != NULL)
+        deferred_free(j->call);
+}
+
+const struct cluster *disk_job_cluster(const struct disk_job *j)
+{
+    return replica_cluster(j->call->request.api->config.replica);
+}
+
+const char *disk_job_text(const struct value *map, const char *key)
+{
+    const char *text = "";
+
+    value_get_str(map, key, SIZE_MAX, &text);
+    return text;
+}
+
+void disk_job_fail(struct disk_job *j, uint32_t code, const char *format, ...)
+{
+    char text[READ_FAILURE_BYTES];
+    va_list args;
+
+    if (j->code != 0)
+        return;
+    va_start(args, format);
+    vsnprintf(text, sizeof text, format, args);
+    va_end(args);
+    j->code = code;
+    j->error = text[0] != '\0' ? text_clean(j->arena, text, strlen(text)) : error_text(code);
+}
+
+/* Leave time to tell the caller which node hangs. */
+static unsigned limit_ms(const struct disk_job *j)
+{
+    unsigned ms = api_timeout(j->call->request.params) / 2 + 1;
+
+    return ms < DISK_STEP_MS_MAX ? ms : DISK_STEP_MS_MAX;
+}
+
+/* ------------------------------------------------------------------ beginning */
+
+static void add_user(struct disk_job *j, const struct resource *r, const struct disk_user *former,
+                     unsigned former_count)
+{
+    const char *device =
+        r->disk.reserved != NULL ? r->disk.reserved : resource_private_text(r, "Device");
+
+    if (r->disk.reserved == NULL && resource_next_guard(r) == DISK_GUARD_UNNEEDED)
+        return;
+    struct disk_user *u = &j->users[j->user_count++];
+    *u = (struct disk_user){.id = r->id, .device = arena_printf(j->arena, "%s", device)};
+    for (unsigned i = 0; i < former_count; i++)
+        if (former[i].id == r->id && strcmp(former[i].device, device) == 0)
+            *u = former[i];
+}
+
+static void list_users(struct disk_job *j, const struct cluster *c)
+{
+    const struct disk_user *former = j->users;
+    unsigned former_count = j->user_count;
+    size_t count = 1;
+
+    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
+        count += g->disk_tag != 0 ? g->resource_count : 0;
+    j->users = arena_alloc(j->arena, count * sizeof *j->users);
+    j->user_count = 0;
+    j->named = NULL;
+    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
+        for (unsigned i = 0; g->disk_tag != 0 && i < g->resource_count; i++)
+            add_user(j, g->resources[i], former, former_count);
+}
+
+static void on_caught_up(uint32_t code, void *data)
+{
+    static const struct command lock = {.kind = COMMAND_DISK_LOCK};
+    struct disk_job *j = data;
+    const struct request *r = &j->call->request;
+    char why[READ_FAILURE_BYTES] = "";
+    struct reply refusal = {0};
+
+    if (code == 0)
+        code = rights_check_access(r->api, &r->caller->author, ACCESS_FULL, why);
+    else if (!r->api->closing)
+        code = api_read_failure(r->api, code, why, sizeof why);
+    if (code == 0)
+        code = cluster_level_check(disk_job_cluster(j), &lock, &refusal);
+    if (code != 0) {
+        disk_job_fail(j, code, "%s%s", why, refusal.detail);
+        disk_job_finish(j);
+        return;
+    }
+    list_users(j, disk_job_cluster(j));
+    j->next(j);
+}
+
+void disk_job_catch_up(struct disk_job *j, disk_job_fn *next)
+{
+    j->next = next;
+    if (j->call->request.api->closing)
+        on_caught_up(ERROR_CLUSTER_NODE_SHUTTING_DOWN, j);
+    else
+        relay_read(j->call->request.api->config.relay, limit_ms(j), on_caught_up, j);
+}
+
+void disk_job_add_site(struct disk_job *j, const struct node *n)
+{
+    j->sites[j->site_count++] =
+        (struct disk_site){.node = n->id, .name = arena_printf(j->arena, "%s", n->name)};
+}
+
+void disk_job_name(struct disk_job *j, const struct resource *r)
+{
+    for (unsigned i = 0; i < j->user_count; i++)
+        if (j->users[i].id == r->id)
+            j->named = &j->users[i];
+    if (j->named == NULL) {
+        disk_job_fail(j, ERROR_INVALID_PARAMETER,
+                      "%s reserves no disk. Name a writable `filesystem`, or a `disk`", r->name);
+        return;
+    }
+    j->device = j->named->device;
+    j->tag = resource_disk_tag(r);
+    j->named->place = DISK_PLACE_HERE;
+    disk_job_need_idle(j, j->named);
+}
+
+/* ---------------------------------------------------------------------- locks */
+
+void disk_job_need_idle(struct disk_job *j, struct disk_user *u)
+{
+    const struct resource *r = cluster_resource(disk_job_cluster(j), u->id);
+    struct reply why = {0};
+
+    if (r == NULL)
+        return;
+    u->needs_lock = true;
+    if (disk_idle_check(r, &why) != 0)
+        disk_job_fail(j, ERROR_BUSY, "%s", why.detail);
+}
+
+static void lock_next(struct disk_job *j);
+
+static void on_locked(uint32_t code, const struct reply *reply, void *data)
+{
+    struct disk_job *j = data;
+    struct disk_user *u = &j->users[j->cursor];
+    bool is_done = code == 0 && reply->code == 0;
+
+    if (is_done)
+        u->lock = index_in_epoch(reply->index, cluster_epoch(disk_job_cluster(j)));
+    else
+        disk_job_fail(j, code != 0 ? code : ERROR_BUSY, "%s", reply != NULL ? reply->detail : "");
+    j->cursor += is_done || u->flags == 0; /* If a result is refused, still give the lock back. */
+    u->flags = 0;
+    if (is_done || j->is_finishing)
+        lock_next(j);
+    else
+        disk_job_finish(j);
+}
+
+static bool send_lock(struct disk_job *j, const struct disk_user *u)
+{
+    const struct request *call = &j->call->request;
+    const struct resource *r = cluster_resource(disk_job_cluster(j), u->id);
+    const struct command cmd = {
+        .kind = COMMAND_DISK_LOCK,
+        .name = r != NULL ? r->name : NULL,
+        .by = rights_author(call),
+        .client = j->client,
+        .seq = ++j->seq,
+        .disk_lock = {u->flags | (j->is_finishing ? DISK_LOCK_END : 0U), u->lock}};
+
+    if (r != NULL && !call->api->closing &&
+        relay_change(call->api->config.relay, &cmd, limit_ms(j), on_locked, j))
+        return true;
+    disk_job_fail(j, ERROR_OPERATION_ABORTED, "%s. Try again",
+                  r == NULL ? "a resource on the disk was deleted" : "the called node is stopping");
+    return false;
+}
+
+static void lock_next(struct disk_job *j)
+{
+    while (!j->keeps_locks && j->cursor < j->user_count) {
+        const struct disk_user *u = &j->users[j->cursor];
+        bool is_due = j->is_finishing ? u->lock != 0 : u->needs_lock;
+
+        if (is_due && send_lock(j, u))
+            return;
+        j->cursor = is_due && !j->is_finishing ? 0 : j->cursor + 1;
+        j->is_finishing |= is_due;
+    }
+    if (!j->is_finishing) {
+        j->next(j);
+        return;
+    }
+    if (j->device != NULL)
+        log_info("access", "request: %s: %s, for the disk %s: %s",
+                 author_name(disk_job_cluster(j), &j->call->caller.author).text,
+                 j->call->request.method->name, text_clean(j->arena, j->device, strlen(j->device)),
+                 j->code == 0 ? "done" : j->error);
+    j->report(j);
+    disk_job_free(j);
+}
+
+void disk_job_lock(struct disk_job *j, disk_job_fn *next)
+{
+    j->next = next;
+    j->cursor = 0;
+    lock_next(j);
+}
+
+void disk_job_finish(struct disk_job *j)
+{
+    j->is_finishing = true;
+    j->cursor = 0;
+    lock_next(j);
+}
+
+/* ---------------------------------------------------------------------- steps */
+
+static bool inspects(const struct disk_job *j)
+{
+    return j->action == DISK_STEP_INSPECT || j->action == DISK_STEP_INSPECT_FOR_TAKE;
+}
+
+static void note_inspection(struct disk_job *j)
+{
+    const struct value *places = value_get_array(j->answer, "places");
+
+    j->site->found = j->answer;
+    for (unsigned i = 0; places != NULL && i < places->len && i < j->user_count; i++)
+        if (j->users[i].place != DISK_PLACE_HERE && places->items[i].type == VALUE_UINT)
+            j->users[i].place = (enum disk_place)places->items[i].uint;
+}
+
+static void on_stepped(const struct bytes *answer, void *data)
+{
+    struct disk_job *j = data;
+
+    if (answer->len == 0 || msgpack_read(answer->data, answer->len, j->arena, &j->answer) != 0)
+        j->answer = NULL;
+    j->result = (enum disk_step_result)value_number(j->answer, "result");
+    if (j->result != DISK_STEP_UNANSWERED) {
+        if (inspects(j))
+            note_inspection(j);
+        j->next(j);
+        return;
+    }
+    j->keeps_locks = !inspects(j);
+    disk_job_fail(j, ERROR_IO_DEVICE,
+                  "%s gave no answer about %s. Check that node and its connection to the storage%s",
+                  j->site->name, j->device,
+                  j->keeps_locks ? ". Resources on the disk cannot start for a minute, nor while "
+                                   "that node is lost"
+                                 : "");
+    disk_job_finish(j);
+}
+
+void disk_job_step(struct disk_job *j, struct disk_site *site, enum disk_step_action action,
+                   disk_job_fn *next)
+{
+    struct disk_user locked = {0};
+    struct bytes order = BYTES_INIT;
+    struct msgpack_sink m;
+
+    j->site = site;
+    j->action = action;
+    j->next = next;
+    for (unsigned i = 0; locked.lock == 0 && i < j->user_count; i++)
+        locked = j->users[i];
+    msgpack_sink_init(&m, &order);
+    sink_map(&m.sink, 9);
+    sink_kv_uint(&m.sink, "action", action);
+    /* After each write, udev removes the disk's partitions and labels for a moment. */
+    sink_kv_str(&m.sink, "device", inspects(j) ? j->device : disk_job_text(site->found, "path"));
+    sink_kv_str(&m.sink, "id", disk_job_text(site->found, "id"));
+    sink_kv_uint(&m.sink, "holder", j->holder);
+    sink_kv_uint(&m.sink, "key", j->key);
+    sink_kv_uint(&m.sink, "limit_ms", limit_ms(j));
+    sink_kv_uint(&m.sink, "resource", locked.id);
+    sink_kv_uint(&m.sink, "lock", locked.lock);
+    sink_kv_array(&m.sink, "others", inspects(j) ? j->user_count : 0);
+    for (unsigned i = 0; inspects(j) && i < j->user_count; i++)
+        sink_str(&m.sink, j->users[i].device);
+    disk_step_run(j->call->request.api, site->node, &order, limit_ms(j), on_stepped, j);
+    bytes_release(&order);
+}
+
+void disk_job_check_step(struct disk_job *j)
+{
+    const char *use = disk_job_text(j->answer, "use");
+
+    if (use[0] != '\0')
+        disk_job_fail(j, ERROR_BUSY, "on %s, %s. Stop that use first", j->site->name, use);
+    if (j->result != DISK_STEP_DONE)
+        disk_job_fail(j, j->result == DISK_STEP_FAILED ? ERROR_IO_DEVICE : ERROR_NOT_SUPPORTED,
+                      "on %s, %s", j->site->name, disk_job_text(j->answer, "error"));
+}
+
+void disk_job_reply(struct disk_job *j, void (*write_result)(struct disk_job *j, struct sink *s))
+{
+    struct bytes result = BYTES_INIT;
+    struct msgpack_sink m;
+
+    if (j->code != 0) {
+        api_refuse(&j->call->request, j->code, j->error);
+        return;
+    }
+    msgpack_sink_init(&m, &result);
+    write_result(j, &m.sink);
+    rpc_reply(j->call->request.rpc, &result);
+    bytes_release(&result);
+}

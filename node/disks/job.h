@@ -1,0 +1,92 @@
+/* What a test and a release share: locks in the replicated state, steps on nodes, and the answer.
+ *
+ * Invariant: no resource starts on the disk while a step may change it. Such a step runs under
+ * fresh locks (groupmgr/commands/disk_lock.c), which are not given back if it stays unanswered.
+ * They expire long after its node has killed the step, and not at all while that node is lost.
+ *
+ * One thing is under way at a time. A function that takes `next` calls it on success, and else
+ * finishes and frees the job. No pointer into the state is kept. */
+#ifndef HOLDFAST_NODE_DISKS_JOB_H
+#define HOLDFAST_NODE_DISKS_JOB_H
+
+#include "groupmgr/disk_fencing.h"
+#include "node/disks/disks.h"
+#include "node/server/deferred.h"
+#include "resources/schema/disk_step.h"
+
+typedef void disk_job_fn(struct disk_job *j);
+
+struct disk_user { /* A resource that has a disk, which may be the job's. */
+    uint64_t id;
+    const char *device;
+    enum disk_place place;
+    bool needs_lock;
+    uint32_t flags; /* For its next DISK_LOCK. */
+    uint64_t lock;  /* 0: not locked. */
+};
+
+struct disk_job {
+    struct deferred *call;
+    struct arena *arena;
+    disk_job_fn *next, *report; /* `report` answers the caller. */
+    uint32_t code;              /* Of the first failure. */
+    const char *error;
+
+    const char *device;
+    uint16_t tag;
+    struct disk_user *users, *named; /* `named` is the caller's resource, or NULL. */
+    unsigned user_count, cursor;
+    uint64_t client, seq;
+    bool is_finishing, keeps_locks;
+
+    struct disk_site {
+        uint32_t node;
+        const char *name;
+        const struct value *found; /* The answer to its inspection. */
+    } sites[NODES_MAX], *site;     /* `site` ran the last step. */
+    unsigned site_count;
+    enum disk_step_action action;
+    enum disk_step_result result;
+    const struct value *answer;
+    uint64_t holder, key; /* For the next step. */
+
+    struct {
+        unsigned turn, former;
+        bool was_free, forgets, cannot_abort;
+        struct disk_site *owner;
+    } test;
+    struct {
+        disk_deletion_done done;
+        void *data;
+        bool has_disk_below; /* The reservation is to stay anyway. */
+    } deletion;
+};
+
+struct disk_job *disk_job_new(const struct request *r, disk_job_fn *report);
+const struct cluster *disk_job_cluster(const struct disk_job *j);
+/* Bring the replica up to date, and list the users. Only before the first lock. */
+void disk_job_catch_up(struct disk_job *j, disk_job_fn *next);
+void disk_job_add_site(struct disk_job *j, const struct node *n);
+/* Make `r` the job's resource, or note why it cannot be. */
+void disk_job_name(struct disk_job *j, const struct resource *r);
+/* Have `u` locked, or note that its resource may be using the disk. */
+void disk_job_need_idle(struct disk_job *j, struct disk_user *u);
+/* Take or renew the locks. */
+void disk_job_lock(struct disk_job *j, disk_job_fn *next);
+/* Run a step. `next` is also called if the node reports a failure. */
+void disk_job_step(struct disk_job *j, struct disk_site *site, enum disk_step_action action,
+                   disk_job_fn *next);
+/* Note a failure unless the last step has succeeded, and has found the disk unused. */
+void disk_job_check_step(struct disk_job *j);
+/* Note a failure, unless there is one already. */
+void disk_job_fail(struct disk_job *j, uint32_t code, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+/* Give the locks back, report, and free the job. */
+void disk_job_finish(struct disk_job *j);
+/* Answer the call with the failure, or else with what `write_result` writes. */
+void disk_job_reply(struct disk_job *j, void (*write_result)(struct disk_job *j, struct sink *s));
+
+/* Get a string of a map; "" if it is missing. */
+const char *disk_job_text(const struct value *map, const char *key);
+
+#endif

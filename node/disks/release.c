@@ -1,0 +1,269 @@
+/* disk.release, and the release after resource.delete: read the keys, lock the resources that may
+ * rely on them, and clear the disk if its holder is still the same.
+ *
+ * A release that is paused cannot open the disk of a later owner. After a lock or a deletion, each
+ * start has a new key, and disk_release() then fails. */
+#include <inttypes.h>
+
+#include "base/error.h"
+#include "base/format/shell_quote.h"
+#include "node/disks/job.h"
+#include "node/membership/disk_witness.h"
+#include "node/server/server.h"
+#include "node/types/disk_settings.h"
+#include "node/views/disk_verdict.h"
+#include "resources/disk/reservation.h"
+
+static const struct value *keys_of(const struct disk_job *j)
+{
+    static const struct value none = {.type = VALUE_ARRAY};
+    const struct value *keys = value_get_array(j->sites[0].found, "keys");
+
+    return keys != NULL ? keys : &none;
+}
+
+static bool has_tag(const struct disk_job *j, uint16_t tag)
+{
+    for (uint32_t i = 0; i < keys_of(j)->len; i++)
+        if (disk_key_tag(keys_of(j)->items[i].uint) == tag)
+            return true;
+    return false;
+}
+
+/* Return whether one of the disk's keys may be that of `r`, whatever its Device is called. */
+static bool may_have_key(const struct disk_job *j, const struct resource *r)
+{
+    bool may_be_taking = resource_uses_disk(r) && r->disk.guard == DISK_GUARD_UNKNOWN &&
+                         r->disk.fencing != DISK_FENCING_NONE;
+
+    return (r->disk.reserved != NULL || r->disk.lost_count > 0 || may_be_taking) &&
+           has_tag(j, r->disk.tag);
+}
+
+/* The disks of a group share a key. Only the owner knows which of them a running resource has. */
+static void check_user(struct disk_job *j, struct disk_user *u, const struct resource *r)
+{
+    if (u->place != DISK_PLACE_HERE && !may_have_key(j, r))
+        return;
+    if (u->place != DISK_PLACE_ELSEWHERE || r->disk.lost_count > 0 || !resource_uses_disk(r))
+        disk_job_need_idle(j, u);
+    else if (r->group->owner != j->site->node)
+        disk_job_fail(j, ERROR_BUSY,
+                      "%s is online with the key that this disk has. Take it offline, or release "
+                      "the disk on %s",
+                      r->name, cluster_node_name(disk_job_cluster(j), r->group->owner));
+}
+
+static bool is_own_tag(const struct disk_job *j, uint16_t tag)
+{
+    const struct cluster *c = disk_job_cluster(j);
+    bool is_own = tag == j->tag;
+
+    for (const struct group *g = NULL;
+         j->deletion.done == NULL && (g = cluster_next_group(c, g)) != NULL;) {
+        is_own |= g->disk_tag == tag;
+        for (unsigned i = 0; g->disk_tag != 0 && i < g->resource_count; i++)
+            is_own |= g->resources[i]->disk.tag == tag;
+    }
+    return is_own && tag != 0;
+}
+
+static void check_keys(struct disk_job *j)
+{
+    struct witness_setting witness;
+
+    if (witness_setting_of(disk_job_cluster(j), &witness) &&
+        strcmp(witness.disk, disk_job_text(j->answer, "id")) == 0)
+        disk_job_fail(j, ERROR_BUSY,
+                      "%s is this cluster's witness disk. Run `holdfast cluster witness --remove` "
+                      "first",
+                      j->device);
+    for (uint32_t i = 0; i < keys_of(j)->len; i++) {
+        uint64_t key = keys_of(j)->items[i].uint;
+
+        if (!is_own_tag(j, disk_key_tag(key)) && !value_is_true(j->call->request.params, "force"))
+            disk_job_fail(j, ERROR_BUSY,
+                          "%s has the key 0x%016" PRIx64 " of %s. If no machine uses the disk any "
+                          "more, release it with --force",
+                          j->device, key,
+                          disk_key_tag(key) == DISK_TAG_WITNESS
+                              ? "a cluster's witness"
+                              : "another cluster or program, or of a deleted group");
+    }
+}
+
+static void forget_reservations(struct disk_job *j)
+{
+    for (struct disk_user *u = j->users; j->code == 0 && u < j->users + j->user_count; u++) {
+        const struct resource *r = cluster_resource(disk_job_cluster(j), u->id);
+
+        /* A logical volume may be inactive. */
+        if (u->place == DISK_PLACE_HERE ||
+            (u->place == DISK_PLACE_UNKNOWN && r != NULL && disk_is_below(r)))
+            u->flags = DISK_LOCK_RELEASED;
+    }
+    disk_job_finish(j);
+}
+
+static void on_released(struct disk_job *j)
+{
+    disk_job_check_step(j);
+    forget_reservations(j);
+}
+
+/* This also runs for a disk without keys: a resource may have run since the inspection. */
+static void release(struct disk_job *j)
+{
+    disk_job_step(j, j->sites, DISK_STEP_RELEASE, on_released);
+}
+
+static void check_users(struct disk_job *j)
+{
+    bool takes_reservations = j->result != DISK_STEP_UNSUPPORTED, is_relied_on = false;
+
+    for (struct disk_user *u = j->users; u < j->users + j->user_count; u++) {
+        const struct resource *r = cluster_resource(disk_job_cluster(j), u->id);
+
+        if (r == NULL)
+            continue;
+        check_user(j, u, r);
+        is_relied_on |= u->place == DISK_PLACE_HERE && r->disk.reserved != NULL;
+    }
+    if (is_relied_on && j->deletion.done != NULL) { /* The disk's last resource releases it. */
+        j->code = 0;
+        disk_job_finish(j);
+        return;
+    }
+    check_keys(j);
+    /* A resource whose new storage takes no reservations must be able to get another guard. */
+    if (takes_reservations || !is_relied_on)
+        disk_job_check_step(j);
+    j->holder = value_number(j->answer, "holder");
+    if (j->code != 0)
+        disk_job_finish(j);
+    else
+        disk_job_lock(j, takes_reservations ? release : forget_reservations);
+}
+
+/* A resource may have been created and started before the keys were read. */
+static void on_inspected(struct disk_job *j)
+{
+    disk_job_catch_up(j, check_users);
+}
+
+static void inspect(struct disk_job *j)
+{
+    if (j->site_count == 0)
+        disk_job_fail(j, ERROR_HOST_NODE_NOT_AVAILABLE, "no possible owner is up. Start one");
+    if (j->code == 0)
+        disk_job_step(j, j->sites, DISK_STEP_INSPECT, on_inspected);
+    else
+        disk_job_finish(j);
+}
+
+static void choose_owner(struct disk_job *j, const struct resource *r)
+{
+    struct disk_hosts hosts;
+
+    disk_hosts_find(disk_job_cluster(j), NULL, r->group, &hosts);
+    for (unsigned i = 0; i < hosts.count && j->site_count == 0; i++)
+        if (hosts.nodes[i]->state != NODE_DOWN)
+            disk_job_add_site(j, hosts.nodes[i]);
+}
+
+/* --------------------------------------------------------------- disk.release */
+
+static void write_result(struct disk_job *j, struct sink *s)
+{
+    sink_map(s, 5);
+    sink_kv_str(s, "node", j->site->name);
+    sink_kv_str(s, "device", disk_job_text(j->site->found, "path"));
+    sink_kv_str(s, "wwid", disk_job_text(j->site->found, "id"));
+    sink_kv_bool(s, "supported", j->result != DISK_STEP_UNSUPPORTED);
+    sink_kv_array(s, "keys", keys_of(j)->len);
+    for (uint32_t i = 0; i < keys_of(j)->len; i++)
+        sink_str(s, arena_printf(j->arena, "0x%016" PRIx64, keys_of(j)->items[i].uint));
+}
+
+static void report(struct disk_job *j)
+{
+    disk_job_reply(j, write_result);
+}
+
+static void begin(struct disk_job *j)
+{
+    const struct request *call = &j->call->request;
+    const struct cluster *c = disk_job_cluster(j);
+    const char *name = disk_job_text(call->params, "name");
+    const char *device = disk_job_text(call->params, "device");
+    const char *node = disk_job_text(call->params, "node");
+    const struct resource *r = cluster_resource_by_name(c, name);
+    const struct node *n =
+        node[0] != '\0' ? cluster_node_by_name(c, node) : cluster_node(c, call->api->config.self);
+
+    if ((name[0] == '\0') == (device[0] == '\0'))
+        disk_job_fail(j, ERROR_INVALID_PARAMETER, "give either `name` or `device`");
+    else if (device[0] != '\0')
+        j->device = device;
+    else if (r != NULL)
+        disk_job_name(j, r);
+    else
+        disk_job_fail(j, ERROR_RESOURCE_NOT_FOUND, "%s", name);
+
+    if (r != NULL && node[0] == '\0')
+        choose_owner(j, r);
+    else if (n == NULL)
+        disk_job_fail(j, ERROR_CLUSTER_NODE_NOT_FOUND, "%s", node);
+    else if (n->state == NODE_DOWN)
+        disk_job_fail(j, ERROR_HOST_NODE_NOT_AVAILABLE, "%s is down. Name another node", n->name);
+    else
+        disk_job_add_site(j, n);
+    inspect(j);
+}
+
+void disk_release_serve(const struct request *r)
+{
+    disk_job_catch_up(disk_job_new(r, report), begin);
+}
+
+/* ------------------------------------------------------------ resource.delete */
+
+static void report_deletion(struct disk_job *j)
+{
+    const char *warning = NULL;
+
+    if (j->code != 0 && !j->deletion.has_disk_below)
+        warning = arena_printf(
+            j->arena, "the disk may still be reserved: %s. Then run `holdfast disk release %s`",
+            j->error, shell_path(j->device).text);
+    j->deletion.done(warning, j->deletion.data);
+}
+
+struct disk_job *disk_deletion_new(const struct request *r, const struct command *cmd)
+{
+    const struct resource *deleted =
+        cmd->kind == COMMAND_RESOURCE_DELETE && cmd->name != NULL
+            ? cluster_resource_by_name(replica_cluster(r->api->config.replica), cmd->name)
+            : NULL;
+
+    if (deleted == NULL || deleted->disk.reserved == NULL)
+        return NULL;
+    struct disk_job *j = disk_job_new(r, report_deletion);
+    j->device = arena_printf(j->arena, "%s", deleted->disk.reserved);
+    j->tag = resource_disk_tag(deleted);
+    j->deletion.has_disk_below = disk_is_below(deleted);
+    choose_owner(j, deleted);
+    /* Otherwise the deletion itself proves that no lost node has the disk. */
+    if (cmd->risk_running_twice)
+        disk_job_fail(j, ERROR_BUSY,
+                      "a lost node may still use it, so that a resource could run twice and "
+                      "destroy data. Make sure that none does");
+    return j;
+}
+
+void disk_deletion_release(struct disk_job *j, disk_deletion_done done, void *data)
+{
+    j->deletion.done = done;
+    j->deletion.data = data;
+    disk_job_catch_up(j, inspect);
+}

@@ -1,0 +1,15 @@
+/* Has a node run a step of resources/schema/disk_step.h. If the order has `resource` and `lock`,
+ * the node first checks that this lock of the resource still stands. Loop thread. */
+#ifndef HOLDFAST_NODE_DISKS_STEP_H
+#define HOLDFAST_NODE_DISKS_STEP_H
+
+#include "node/server/request.h"
+
+enum { DISK_STEP_MS_MAX = 20000 }; /* A step ends well within its lock. */
+
+/* `done` is called once, later. The encoded `answer` is empty if none came within `limit_ms`. */
+typedef void (*disk_step_done)(const struct bytes *answer, void *data);
+void disk_step_run(struct api *api, uint32_t node, const struct bytes *order, unsigned limit_ms,
+                   disk_step_done done, void *data);
+
+#endif

@@ -1,0 +1,204 @@
+/* disk.test. The possible owners take the disk in turn, and the first one again at the end. Each
+ * must see its predecessor's key and be able to write, and the former owners must then be refused.
+ * Trying all pairs finds any two nodes that share an initiator.
+ *
+ * A turn's key is the token of a lock, and the state says "reserved" before the first turn. So the
+ * next start can take the disk wherever the test stops. A disk that was free is released again. */
+#include <inttypes.h>
+
+#include "base/error.h"
+#include "node/disks/job.h"
+#include "node/views/disk_verdict.h"
+#include "resources/disk/reservation.h"
+
+static void write_result(struct disk_job *j, struct sink *s)
+{
+    sink_map(s, 4);
+    sink_kv_str(s, "wwid", disk_job_text(j->sites[0].found, "id"));
+    sink_kv_bool(s, "persists", !j->test.forgets);
+    sink_kv_bool(s, "aborts", !j->test.cannot_abort);
+    sink_kv_array(s, "nodes", j->site_count);
+    for (unsigned i = 0; i < j->site_count; i++) {
+        sink_map(s, 2);
+        sink_kv_str(s, "node", j->sites[i].name);
+        sink_kv_str(s, "device", disk_job_text(j->sites[i].found, "path"));
+    }
+}
+
+static void report(struct disk_job *j)
+{
+    disk_job_reply(j, write_result);
+}
+
+/* ----------------------------------------------------------------- concluding */
+
+/* A test that was only disturbed leaves the last verdict. */
+static void store_verdict(struct disk_job *j)
+{
+    if (j->code == 0)
+        j->named->flags |= DISK_LOCK_PASSED;
+    else if (j->code == ERROR_NOT_SUPPORTED)
+        j->named->flags |= DISK_LOCK_FAILED;
+    disk_job_finish(j);
+}
+
+static void on_released(struct disk_job *j)
+{
+    disk_job_check_step(j);
+    if (j->result == DISK_STEP_DONE)
+        j->named->flags |= DISK_LOCK_RELEASED;
+    store_verdict(j);
+}
+
+static void release(struct disk_job *j)
+{
+    disk_job_step(j, j->test.owner, DISK_STEP_RELEASE, on_released);
+}
+
+static void conclude(struct disk_job *j)
+{
+    if (j->result == DISK_STEP_UNSAFE)
+        j->error =
+            arena_printf(j->arena,
+                         "%s. Until that is fixed, a failover can destroy data: %sset "
+                         "DiskFencing=wait",
+                         j->error, j->test.was_free ? "" : "run `holdfast disk release`, and ");
+    if (j->test.was_free)
+        disk_job_lock(j, release);
+    else
+        store_verdict(j);
+}
+
+/* ---------------------------------------------------------------------- turns */
+
+static void on_proved(struct disk_job *j);
+
+static void on_taken(struct disk_job *j)
+{
+    /* A step can fail after it has taken the disk. */
+    if (value_number(j->answer, "holder") == j->key) {
+        j->holder = j->key;
+        j->test.owner = j->site;
+    }
+    j->test.forgets |= !value_is_true(j->answer, "persists");
+    j->test.cannot_abort |= value_is_true(j->answer, "cannot_abort");
+    j->test.former = j->test.turn == j->site_count ? j->site_count - 1 : 0;
+    on_proved(j);
+}
+
+static void take(struct disk_job *j)
+{
+    j->key = disk_key(j->tag, j->named->lock);
+    disk_job_step(j, &j->sites[j->test.turn % j->site_count], DISK_STEP_TAKE, on_taken);
+}
+
+static void try_former(struct disk_job *j)
+{
+    disk_job_step(j, &j->sites[j->test.former++], DISK_STEP_LOCKED_OUT, on_proved);
+}
+
+static void on_proved(struct disk_job *j)
+{
+    disk_job_check_step(j);
+    if (j->code == 0 && j->test.former < j->test.turn)
+        disk_job_lock(j, try_former);
+    else if (j->code == 0 && j->test.turn++ < j->site_count)
+        disk_job_lock(j, take);
+    else
+        conclude(j);
+}
+
+/* ------------------------------------------------------------------ preparing */
+
+static void check_inspection(struct disk_job *j)
+{
+    const char *first = disk_job_text(j->sites[0].found, "id"),
+               *id = disk_job_text(j->answer, "id");
+    const struct value *keys = value_get_array(j->answer, "keys");
+
+    for (unsigned i = 0; i < j->user_count; i++)
+        if (j->users[i].place == DISK_PLACE_HERE)
+            disk_job_need_idle(j, &j->users[i]);
+    disk_job_check_step(j);
+    if (strcmp(first, id) != 0)
+        disk_job_fail(j, ERROR_NOT_SUPPORTED,
+                      "%s is the disk \"%s\" on %s, but \"%s\" on %s. Set Device to a path in "
+                      "/dev/disk/by-id",
+                      j->device, first, j->sites[0].name, id, j->site->name);
+    for (uint32_t i = 0; keys != NULL && i < keys->len; i++)
+        if (disk_key_tag(keys->items[i].uint) != j->tag)
+            disk_job_fail(j, ERROR_BUSY,
+                          "%s has the key 0x%016" PRIx64 " of another group, cluster or program. "
+                          "If nothing else uses the disk any more, run `holdfast disk release`",
+                          j->device, keys->items[i].uint);
+}
+
+static void inspect(struct disk_job *j);
+
+static void on_inspected(struct disk_job *j)
+{
+    const struct resource *r = cluster_resource(disk_job_cluster(j), j->named->id);
+
+    check_inspection(j);
+    if (r == NULL || strcmp(resource_private_text(r, "Device"), j->device) != 0)
+        disk_job_fail(j, ERROR_BUSY, "the resource was changed meanwhile. Try again");
+    if (r == NULL || j->code != 0) {
+        store_verdict(j);
+    } else if (j->site + 1 < j->sites + j->site_count) {
+        disk_job_lock(j, inspect);
+    } else {
+        j->holder = value_number(j->sites[0].found, "holder");
+        j->test.was_free = j->holder == 0 && r->disk.reserved == NULL;
+        j->test.owner = j->sites;
+        j->named->flags = DISK_LOCK_RESERVED;
+        disk_job_lock(j, take);
+    }
+}
+
+static void inspect(struct disk_job *j)
+{
+    disk_job_step(j, j->site != NULL ? j->site + 1 : j->sites, DISK_STEP_INSPECT_FOR_TAKE,
+                  on_inspected);
+}
+
+static void choose_sites(struct disk_job *j, const struct resource *r)
+{
+    struct disk_hosts hosts;
+
+    disk_hosts_find(disk_job_cluster(j), NULL, r->group, &hosts);
+    for (unsigned i = 0; i < hosts.count; i++) {
+        if (!resource_possible_on(r, hosts.nodes[i]->id))
+            continue;
+        disk_job_add_site(j, hosts.nodes[i]);
+        if (hosts.nodes[i]->state == NODE_DOWN)
+            disk_job_fail(j, ERROR_HOST_NODE_NOT_AVAILABLE,
+                          "%s is down, and the test needs every possible owner. Start that node",
+                          hosts.nodes[i]->name);
+    }
+    if (j->site_count < 2)
+        disk_job_fail(j, ERROR_HOST_NODE_NOT_AVAILABLE,
+                      "the test needs two possible owners of %s. Add a node or an owner", r->name);
+}
+
+static void begin(struct disk_job *j)
+{
+    const char *name = disk_job_text(j->call->request.params, "name");
+    const struct resource *r = cluster_resource_by_name(disk_job_cluster(j), name);
+
+    if (r == NULL) {
+        disk_job_fail(j, ERROR_RESOURCE_NOT_FOUND, "%s", name);
+    } else {
+        disk_job_name(j, r);
+        choose_sites(j, r);
+        j->device = arena_printf(j->arena, "%s", resource_private_text(r, "Device"));
+    }
+    if (j->code == 0)
+        disk_job_lock(j, inspect);
+    else
+        disk_job_finish(j);
+}
+
+void disk_test_serve(const struct request *r)
+{
+    disk_job_catch_up(disk_job_new(r, report), begin);
+}

@@ -1,0 +1,229 @@
+#include "resources/guard/step.h"
+
+#include <fcntl.h>
+#include <limits.h>
+#include <poll.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "net/msgpack.h"
+#include "resources/disk/block.h"
+#include "resources/disk/reservation.h"
+#include "resources/disk/transport.h"
+#include "resources/driver/machine.h"
+#include "resources/driver/standby_question.h"
+#include "resources/guard/use.h"
+#include "resources/schema/disk_step.h"
+
+enum { USE_POLLS = 10, USE_POLL_MS = 100 }; /* udev claims a device for a moment. */
+
+struct step {
+    const struct value *order;
+    uint64_t action;
+    const char *directory; /* Of the whole disk; NULL: it was not found. */
+    const char *use;
+    struct disk disk;
+    struct disk_holder holder;
+    struct disk_keys keys;
+    bool is_unsafe;
+    struct arena arena;
+};
+
+static enum disk_result open_disk(struct step *s)
+{
+    struct arena *a = &s->arena;
+    const char *device = "";
+    struct stat file;
+
+    value_get_str(s->order, "device", PATH_MAX, &device);
+    const char *path = machine_resolve(device, a);
+    if (path == NULL || stat(path, &file) != 0)
+        return disk_fail(&s->disk, DISK_INVALID,
+                         "there is no device %s. Check the name, and that the disk is attached",
+                         device);
+    if (!S_ISBLK(file.st_mode))
+        return disk_fail(&s->disk, DISK_INVALID, "%s is not a block device", device);
+    const char *named = block_directory(file.st_rdev, a), **disks = block_disks(named, a);
+    s->directory = disks[0];
+    if (block_fills_disk(named, a))
+        return disk_open(&s->disk, path);
+    if (s->action == DISK_STEP_INSPECT && disks[1] == NULL)
+        return disk_open(&s->disk, block_node(disks[0], a));
+    return disk_fail(&s->disk, DISK_INVALID,
+                     "%s is not a whole disk. Name a resource of type `disk` for %s%s instead",
+                     device, block_node(disks[0], a),
+                     disks[1] != NULL ? ", and then for each other disk below it," : "");
+}
+
+static const char *find_use(struct step *s)
+{
+    const char *use = use_find(s->directory, &s->arena);
+
+    for (unsigned i = 0; use != NULL && i < USE_POLLS; i++) {
+        poll(NULL, 0, USE_POLL_MS);
+        use = use_find(s->directory, &s->arena);
+    }
+    return use;
+}
+
+static enum disk_result read_state(struct step *s)
+{
+    enum disk_result result = disk_read_holder(&s->disk, &s->holder);
+
+    return result == DISK_OK ? disk_read_keys(&s->disk, &s->keys) : result;
+}
+
+/* The claims last until the process exits. Those on the lower devices of a stack fail. */
+static enum disk_result claim(struct step *s)
+{
+    struct disk *d = &s->disk;
+
+    if (!value_is_str(value_get(s->order, "id"), d->id))
+        return disk_fail(d, DISK_INVALID, "%s has become another disk. Try again", d->path);
+    if (s->use != NULL)
+        return disk_fail(d, DISK_INVALID, "%s. Stop that use first", s->use);
+    for (const char **one = block_above(s->directory, &s->arena); *one != NULL; one++)
+        (void)open(block_node(*one, &s->arena), O_RDONLY | O_EXCL | O_NONBLOCK | O_CLOEXEC);
+    /* Unwritten data of an earlier run must meet the disk while that still refuses this node. */
+    use_drop_caches(s->directory, &s->arena);
+    enum disk_result result = read_state(s);
+    if (result != DISK_OK || s->action == DISK_STEP_RELEASE ||
+        s->holder.key == value_number(s->order, "holder"))
+        return result;
+    s->is_unsafe = true;
+    return disk_fail(d, DISK_CONFLICT,
+                     "%s does not show the last owner's reservation. Check that it is the same "
+                     "disk on all nodes, and that no other program reserves it",
+                     d->path);
+}
+
+static enum disk_result take(struct step *s)
+{
+    enum disk_result result = disk_take(&s->disk, value_number(s->order, "key"), NULL);
+
+    if (result == DISK_OK)
+        result = disk_try_write(&s->disk);
+    s->is_unsafe = result == DISK_CONFLICT;
+    struct disk copy = s->disk; /* Keep the message. */
+    if (result == DISK_OK)
+        s->holder.key = value_number(s->order, "key");
+    else
+        disk_read_holder(&copy, &s->holder);
+    return result;
+}
+
+static enum disk_result prove_locked_out(struct step *s)
+{
+    struct disk *d = &s->disk;
+    enum disk_result result = disk_try_write(d);
+
+    if (result != DISK_OK)
+        return result == DISK_CONFLICT ? DISK_OK : result;
+    s->is_unsafe = true;
+    return disk_fail(d, DISK_CONFLICT, "%s accepted a write while another node held it. %s",
+                     d->path,
+                     disk_reserve(d, s->holder.key) == DISK_OK
+                         ? "The two nodes share one initiator: give each its own"
+                         : "The storage does not enforce reservations");
+}
+
+static enum disk_result release(struct step *s)
+{
+    enum disk_result result = disk_release(&s->disk, value_number(s->order, "holder"));
+
+    if (result == DISK_OK)
+        result = read_state(s);
+    if (result != DISK_OK || (s->holder.type == 0 && s->keys.count == 0))
+        return result;
+    return disk_fail(&s->disk, DISK_CONFLICT,
+                     "%s has keys again after the release. Find out what uses the disk",
+                     s->disk.path);
+}
+
+static enum disk_result run(struct step *s)
+{
+    enum disk_result result = open_disk(s);
+
+    if (result == DISK_OK && s->action == DISK_STEP_INSPECT_FOR_TAKE)
+        result = disk_check_setup(&s->disk);
+    if (result != DISK_OK)
+        return result;
+    s->use = find_use(s);
+    if (s->action == DISK_STEP_INSPECT || s->action == DISK_STEP_INSPECT_FOR_TAKE)
+        return read_state(s);
+    if ((result = claim(s)) != DISK_OK)
+        return result;
+    switch (s->action) {
+    case DISK_STEP_TAKE:
+        return take(s);
+    case DISK_STEP_LOCKED_OUT:
+        return prove_locked_out(s);
+    case DISK_STEP_RELEASE:
+        return release(s);
+    default:
+        return disk_fail(&s->disk, DISK_INVALID, "the step is unknown. Upgrade this node");
+    }
+}
+
+static enum disk_place place_of(struct step *s, const struct value *device)
+{
+    struct arena *a = &s->arena;
+    const char *path = device->type == VALUE_STR ? machine_resolve(device->str, a) : NULL;
+    struct stat file;
+
+    if (s->directory == NULL || path == NULL || stat(path, &file) != 0 || !S_ISBLK(file.st_mode))
+        return DISK_PLACE_UNKNOWN;
+    for (const char **one = block_disks(block_directory(file.st_rdev, a), a); *one != NULL; one++)
+        if (block_number(*one, a) == block_number(s->directory, a))
+            return DISK_PLACE_HERE;
+    return DISK_PLACE_ELSEWHERE;
+}
+
+static void write_answer(struct step *s, enum disk_result result, struct sink *to)
+{
+    const struct value *others = value_get_array(s->order, "others");
+    enum disk_step_result failure = s->is_unsafe ? DISK_STEP_UNSAFE : DISK_STEP_FAILED;
+
+    if (result == DISK_UNSUPPORTED)
+        failure = DISK_STEP_UNSUPPORTED;
+    sink_map(to, 10);
+    sink_kv_uint(to, "result", result == DISK_OK ? DISK_STEP_DONE : failure);
+    sink_kv_str(to, "error", s->disk.error);
+    sink_kv_str(to, "path", s->disk.path);
+    sink_kv_str(to, "id", s->disk.id);
+    sink_kv_str(to, "use", s->use);
+    sink_kv_bool(to, "persists", s->disk.persists);
+    sink_kv_bool(to, "cannot_abort", s->disk.cannot_abort);
+    sink_kv_uint(to, "holder", s->holder.key);
+    sink_kv_array(to, "keys", s->keys.count);
+    for (unsigned i = 0; i < s->keys.count; i++)
+        sink_uint(to, s->keys.keys[i]);
+    sink_kv_array(to, "places", others != NULL ? others->len : 0);
+    for (uint32_t i = 0; others != NULL && i < others->len; i++)
+        sink_uint(to, place_of(s, &others->items[i]));
+}
+
+int disk_step_main(int argc, char **argv)
+{
+    struct bytes answer = BYTES_INIT;
+    struct msgpack_sink m;
+    struct step s = {0};
+
+    if (argc != 2 || strcmp(argv[1], "step") != 0 ||
+        (s.order = standby_read_question(&s.arena)) == NULL) {
+        fprintf(stderr, "%s: only holdfast-monitor runs this program\n", argv[0]);
+        arena_release(&s.arena);
+        return 2;
+    }
+    /* The daemon that would kill this process may have crashed. */
+    alarm((unsigned)(value_number(s.order, "limit_ms") / 1000) + 1);
+    s.action = value_number(s.order, "action");
+    msgpack_sink_init(&m, &answer);
+    write_answer(&s, run(&s), &m.sink);
+    bool is_sent = fwrite(answer.data, 1, answer.len, stdout) == answer.len && fflush(stdout) == 0;
+    bytes_release(&answer);
+    disk_close(&s.disk);
+    arena_release(&s.arena);
+    return is_sent ? 0 : 1;
+}
