@@ -9,6 +9,7 @@
 /* Every command that asks or changes, with --json. */
 static const char *const lines[][8] = {
     {"cluster", "status"},
+    {"cluster", "witness"},
     {"cluster", "digest"},
     {"node", "list"},
     {"node", "show", "n1"},
