@@ -123,7 +123,9 @@ static const char fence_notes[] =
     "`agent` is a program from the fence-agents package, or an absolute path. All parameters\n"
     "except FenceTimeout, FenceRetries and FenceDelay are passed to the agent. An existing\n"
     "device is updated; PROP= removes a parameter. Passwords are never shown again.\n"
-    "  holdfast fence create ipmi-a agent=fence_ipmilan ip=10.0.0.9 username=op password=...\n";
+    "  holdfast fence create ipmi-a agent=fence_ipmilan ip=10.0.0.9 username=op password=...\n"
+    "Then assign the device to its node:\n"
+    "  holdfast fence level n1 1 ipmi-a\n";
 
 static const char test_notes[] =
     "--watchdog resets the machine: drain it first, and run this on another node. The command\n"

@@ -68,7 +68,7 @@ static const char *caveat_of(const struct disk_verdict *d)
 static void advise(struct disk_words *w, struct arena *a, const char *before, const char *command,
                    const char *after)
 {
-    w->command = arena_printf(a, "holdfast %s", command);
+    w->command = command;
     w->remedy = arena_printf(a, "%s `%s`%s", before, w->command, after);
 }
 
@@ -76,24 +76,24 @@ static void find_remedy(const struct cluster *c, const struct disk_verdict *d, s
                         struct disk_words *w)
 {
     const struct resource *r = d->resource;
-    const char *name = arena_printf(a, "%s", shell_operand(r->name).text);
-    const char *set_auto = arena_printf(a, "resource set %s DiskFencing=auto", name);
+    const char *set_auto =
+        arena_printf(a, "holdfast resource set %s DiskFencing=auto", shell_operand(r->name).text);
     const char *then_waits = "; the groups of a lost node then wait until it is fenced, is back, "
                              "or you confirm that it is off";
     const char *or_risk = arena_printf(
         a, ", or accept the risk of data loss with `holdfast resource set %s DiskFencing=none`",
-        name);
+        shell_operand(r->name).text);
     bool own_wait = d->loss == LOSS_WAITS && d->guard == DISK_GUARD_WAIT && !d->required;
 
     if (d->setting != disk_next_order(c, r).fencing && r->state == RESOURCE_ONLINE)
         advise(w, a, "to put the new DiskFencing into force, run",
-               arena_printf(a, "resource restart %s", name), "");
+               arena_printf(a, "holdfast resource restart %s", shell_operand(r->name).text), "");
     else if (d->loss == LOSS_UNGUARDED && cluster_level(c) < DISK_FENCING_LEVEL)
-        advise(w, a, "run", "cluster set FencingRequired=on", then_waits);
+        advise(w, a, "run", "holdfast cluster set FencingRequired=on", then_waits);
     else if (d->loss == LOSS_UNGUARDED && !resource_has_disk(r))
         advise(w, a,
                arena_printf(a, "make %s depend on a resource of the type disk, or run", r->name),
-               "cluster set FencingRequired=on", then_waits);
+               "holdfast cluster set FencingRequired=on", then_waits);
     else if (d->loss == LOSS_UNGUARDED)
         advise(w, a, "to guard the disk from its next start, run", set_auto, "");
     else if (own_wait && d->setting == DISK_FENCING_WAIT)
@@ -101,14 +101,15 @@ static void find_remedy(const struct cluster *c, const struct disk_verdict *d, s
                "");
     else if (d->loss == LOSS_WAITS)
         advise(w, a, "for an automatic failover, give each node a fence device, as shown by",
-               "fence create --help", own_wait ? or_risk : "");
+               "holdfast fence create --help", own_wait ? or_risk : "");
     else if (d->loss == LOSS_UNKNOWN)
-        advise(w, a, "check later with", arena_printf(a, "resource show %s", name), "");
+        advise(w, a, "check later with",
+               arena_printf(a, "holdfast resource show %s", shell_operand(r->name).text), "");
     else if (d->untested)
         advise(w, a,
                arena_printf(a, "to prove that the disk distinguishes these virtual machines, %srun",
                             r->state == RESOURCE_OFFLINE ? "" : "take the group offline and "),
-               arena_printf(a, "disk test %s", name), "");
+               arena_printf(a, "holdfast disk test %s", shell_operand(r->name).text), "");
 }
 
 struct disk_words disk_verdict_words(const struct cluster *c, const struct disk_verdict *d,
@@ -121,7 +122,7 @@ struct disk_words disk_verdict_words(const struct cluster *c, const struct disk_
         w.consequence = arena_printf(
             a, "since %s is down, %s waits until that node is known to be off", nodes, group);
         advise(&w, a, arena_printf(a, "make sure that %s is powered off, then run", d->node->name),
-               arena_printf(a, "fence confirm %s", shell_operand(d->node->name).text), "");
+               arena_printf(a, "holdfast fence confirm %s", shell_operand(d->node->name).text), "");
         return w;
     }
     w.consequence = d->loss == LOSS_CANNOT_START

@@ -193,8 +193,7 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
         view_resource_name(r, s);
         return;
     }
-    bool has_disk = detail == VIEW_ALL && disk_verdict_applies(r);
-    sink_map(s, 21u + POLICY_PAIRS + 5u * (detail == VIEW_ALL) + has_disk);
+    sink_map(s, 21 + POLICY_PAIRS + 6 * (detail == VIEW_ALL));
     sink_kv_uint(s, "id", r->id);
     sink_kv_str(s, "name", r->name);
     sink_kv_str(s, "group", r->group->name);
@@ -234,10 +233,11 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
         view_pending(t, r, s);
         arena_release(&a);
         view_nodes_without(v, "type_missing_on", r->type, s);
-    }
-    if (has_disk) {
         sink_str(s, "disk_guard");
-        view_disk_guard(v->cluster, standby_predictions(v->standby), r, NULL, s);
+        if (disk_verdict_applies(r))
+            view_disk_guard(v->cluster, standby_predictions(v->standby), r, NULL, s);
+        else
+            sink_nil(s);
     }
 }
 

@@ -59,7 +59,10 @@ def test_what_may_still_run_is_replaced_only_at_the_callers_risk():
         all_is_refused(c, definition)
         assert "can now run twice" in c.cli("n2", "resource", "delete", "first", RISK).stderr
 
-        c.cli("n2", "cluster", "update-level")
+        listed = c.cli("n2", "cluster", "update-level").stderr
+        assert "resource data has DiskFencing=none" in listed
+        c.cli("n2", *listed.split("`")[1].split()[1:])
+        assert "DiskFencing" not in c.cli("n2", "cluster", "update-level").stderr
         all_is_refused(c, definition)
         assert "can now run twice" in c.cli("n2", "resource", "delete", "second", RISK).stderr
         answer = c.web("n2").delete(f"{API}/resources/third?risk_running_twice=true")
