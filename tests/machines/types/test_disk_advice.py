@@ -54,7 +54,7 @@ def test_a_reservation_is_foretold_and_a_standby_without_one_needs_attention(nod
     with scsi_disk([n1.machine, n2.machine], "sdr", 32, "mkfs.ext4 -q") as disk, \
             shared_disk([n3.machine], "sdr", 32):
         n2.write("/root/plan", '[group.safe.resource.lun]\ntype = "disk"\nDevice = "/dev/sdr"\n')
-        plan = wait_until_said(n2, "nodes that cannot reserve it do not start", "plan", "/root/plan")
+        plan = wait_until_said(n2, "that cannot reserve it do not start", "plan", "/root/plan")
         assert "lun will have the guard reservation on n" in plan
         assert "lun will have the guard wait on n3" in plan
         create(n2, "safe", "rows", disk)
@@ -79,7 +79,8 @@ def test_a_wait_is_foretold_and_each_remedy_works(nodes):
         create(n2, "db", name, disk)
         with online(n2, "db") as started:
             assert waits in started.stderr and "guard" not in started.stdout
-            for words in (["resource", "show", name], ["why", "db"], ["what-if", "node-down", "n1"]):
+            for words in (["resource", "show", name], ["why", "db"],
+                          ["what-if", "node-down", "n1"]):
                 assert waits in said(n2, *words)
             wait_until_said(n2, "If n1 fails now, db waits until you confirm", "watch", "--once")
             assert "fence level" in paste(n2, started.stderr, "fence create")
