@@ -113,6 +113,18 @@ test-kernel:
 	@+$(SUBMAKE) MODE=release build manuals
 	@$(PYTEST) tests/machines/kernel
 
+# `make test-storage [ROUNDS=n] [ONLY=expression] [JOBS=n] [LEASE_MS=n]`: guests that share iSCSI
+# disks. The measurement runs alone. pytest's status 5 means that ONLY leaves nothing of a part.
+STORAGE_TESTS = $(PYTEST) --capture=no --tb=short -k '$(ONLY)'
+STORAGE_COST  = tests/machines/storage/test_reservation_cost.py
+.PHONY: test-storage
+test-storage:
+	@scripts/deps --check --storage
+	@+$(SUBMAKE) MODE=release build
+	@listed=$$($(STORAGE_TESTS) --collect-only tests/machines/storage) || { echo "$$listed"; exit 1; }
+	@$(STORAGE_TESTS) -n $(or $(JOBS),2) --dist loadgroup --ignore $(STORAGE_COST) tests/machines/storage; \
+	    faults=$$?; $(STORAGE_TESTS) $(STORAGE_COST); case $$faults$$? in [05][05]) ;; *) exit 1 ;; esac
+
 # `make test-types`: the resource types on machines in namespaces, including slow tests.
 .PHONY: test-types
 test-types:

@@ -18,16 +18,26 @@ CLONE_NEWNET = 0x40000000
 ETH_P_ARP = 0x806
 
 
+def enter_network(pid: int) -> None:
+    """Moves the calling thread into the network namespace of a process."""
+    with open(f"/proc/{pid}/ns/net", "rb") as network:
+        assert ctypes.CDLL(None).setns(network.fileno(), CLONE_NEWNET) == 0
+
+
+def repeating(host: Host, step: Callable[[], None],
+              pause_s: float) -> contextlib.AbstractContextManager[None]:
+    return repeating_beside(host.machine.pid, step, pause_s)
+
+
 @contextlib.contextmanager
-def repeating(host: Host, step: Callable[[], None], pause_s: float) -> Iterator[None]:
-    """Calls `step` again and again, in a thread that has the network of `host`."""
+def repeating_beside(pid: int, step: Callable[[], None], pause_s: float) -> Iterator[None]:
+    """Calls `step` again and again, in a thread that has the network of the process `pid`."""
     stop = threading.Event()
     errors: list[BaseException] = []
 
     def run() -> None:
         try:
-            with open(f"/proc/{host.machine.pid}/ns/net", "rb") as network:
-                assert ctypes.CDLL(None).setns(network.fileno(), CLONE_NEWNET) == 0
+            enter_network(pid)
             while not stop.wait(pause_s):
                 step()
         except BaseException as error:
@@ -46,8 +56,8 @@ def repeating(host: Host, step: Callable[[], None], pause_s: float) -> Iterator[
 class Session:
     """As much of PostgreSQL's protocol as a user without a password needs. Raises OSError."""
 
-    def __init__(self, patience_s: float):
-        self.socket = socket.create_connection((ADDRESS, 5432), timeout=0.1)
+    def __init__(self, patience_s: float, connected: socket.socket | None = None):
+        self.socket = connected or socket.create_connection((ADDRESS, 5432), timeout=0.1)
         self.socket.settimeout(patience_s)
         hello = struct.pack("!I", 3 << 16) + b"user\0postgres\0\0"
         self.exchange(struct.pack("!I", 4 + len(hello)) + hello)

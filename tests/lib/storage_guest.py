@@ -6,12 +6,11 @@ exist only in the site's namespace. /var/log/lab in a guest is the lab's directo
 
 import concurrent.futures
 import contextlib
-import ctypes
 import shlex
 import socket
 import subprocess
 
-from database import CLONE_NEWNET
+from database import enter_network
 from guest import BOOT_S, Emulated
 from machines import COMMAND_S, PATH, Site, wait_for
 from storage_image import IMAGE
@@ -57,7 +56,8 @@ INITTAB = f"""::sysinit:/bin/busybox mount --make-rshared /
 # Most options only skip work that takes long on an emulated CPU. With random addresses, QEMU would
 # translate the same libraries again for each process.
 KERNEL_OPTIONS = "loglevel=5 net.ifnames=0 no_timer_check cryptomgr.notests init_on_alloc=0 " \
-    "norandmaps initcall_blacklist=tracer_init_tracefs,trace_eval_init,ftrace_check_for_weak_functions"
+    "norandmaps " \
+    "initcall_blacklist=tracer_init_tracefs,trace_eval_init,ftrace_check_for_weak_functions"
 
 
 def address(network: int, number: int) -> str:
@@ -75,8 +75,7 @@ def make_networks(site: Site) -> None:
 
 def socket_in(site: Site) -> socket.socket:
     def make() -> socket.socket:
-        with open(f"/proc/{site.pid}/ns/net", "rb") as network:
-            assert ctypes.CDLL(None).setns(network.fileno(), CLONE_NEWNET) == 0
+        enter_network(site.pid)
         return socket.socket()
     with concurrent.futures.ThreadPoolExecutor(1) as thread:
         return thread.submit(make).result()

@@ -1,7 +1,7 @@
 """What the guests of the storage lab boot from: Debian's kernel, and Debian's storage tools.
 
-The tools are unpacked for the guests and not installed, because open-iscsi and multipath-tools would
-change how this machine boots. Remove build/storage-image to get newer packages.
+The tools are unpacked for the guests and not installed, because open-iscsi and multipath-tools
+would change how this machine boots. Remove build/storage-image to get newer packages.
 """
 
 import fcntl
@@ -32,7 +32,8 @@ done
 """
 
 
-def make_initramfs(root: pathlib.Path, kernel: pathlib.Path, version: str, to: pathlib.Path) -> None:
+def make_initramfs(root: pathlib.Path, kernel: pathlib.Path, version: str,
+                   to: pathlib.Path) -> None:
     copy(str(shutil.which("busybox")), root / "bin/busybox")
     needed = run("modprobe", "--dirname", kernel, "--set-version", version, "--show-depends",
                  "--all", *MODULES)

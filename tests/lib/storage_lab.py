@@ -1,6 +1,6 @@
 """Two guests that run Holdfast and share iSCSI disks, through open-iscsi and multipathd.
 
-The target is tgt in the site's namespaces, or the kernel's LIO in a third guest. Either way each LUN
+The target is tgt in the site's namespaces, or the kernel's LIO in a third guest. Each LUN
 is a file that the tests can read. tests/tools/storage-lab keeps a lab up for manual use.
 """
 
@@ -8,19 +8,21 @@ import contextlib
 import json
 import os
 import pathlib
+import re
 import secrets
 import shutil
 import subprocess
-from collections.abc import Iterator
+import time
+from collections.abc import Callable, Iterator
 from typing import Any
 
 from initramfs import run
-from machines import COMMAND_S, Site, at_once, wait_for
+from machines import COMMAND_S, Got, Site, at_once, wait_for
 from nodes import CONFIG
 from paths import TOP
 from storage_guest import (CLIENTS, CLUSTER, OUTSIDE, PATH_1, PATH_2, LeanGuest, address,
                            make_networks)
-from storage_image import make_image
+from storage_image import IMAGE, make_image
 
 IQN = "iqn.2026-01.org.example:db"
 LEASE_MS = int(os.environ.get("LEASE_MS") or 4000)
@@ -46,10 +48,11 @@ tgtadm --op bind --mode target --tid 1 --initiator-address ALL
 """
 
 LIO = """
+mkdir -p /etc/target/pr
 modprobe -a target_core_iblock iscsi_target_mod
 mount -t configfs configfs /sys/kernel/config
 group=/sys/kernel/config/target/iscsi/{iqn}/tpgt_1
-mkdir -p /etc/target/pr /var/target/pr $group/np/0.0.0.0:3260
+mkdir -p $group/np/0.0.0.0:3260
 lun=0
 for device in /dev/vd[b-z]; do
     lun=$((lun + 1))
@@ -89,6 +92,11 @@ echo THAWED >freezer.state
 """
 
 
+def until(condition: Callable[[], Got], what: str) -> Got:
+    """Polls slowly, because each question takes CPU time from the guests."""
+    return wait_for(lambda: condition() or time.sleep(0.3), what, PATIENCE_S)
+
+
 def manual(containing: str) -> str:
     """The first block of the how-to that contains the text."""
     blocks = MANUAL.read_text().split("```")[1::2]
@@ -102,11 +110,16 @@ class Node(LeanGuest):
         self.write("/etc/machine-id", secrets.token_hex(16) + "\n")
         self.write("/etc/iscsi/initiatorname.iscsi", f"InitiatorName={IQN}-{self.name}\n")
         self.write("/etc/multipath.conf", manual("reservation_key"))
+        for root in (pathlib.Path("/"), IMAGE / "tools"):
+            for rules in root.glob("usr/lib/udev/rules.d/*"):
+                if not re.search("default|block|storage.rules|dm|scsi-sg3|multipath|56-lvm",
+                                 rules.name):  # The others would only slow each event.
+                    self.link(f"/etc/udev/rules.d/{rules.name}", "/dev/null")
         lab.configure(self.name, self.own / CONFIG[1:], "/etc/holdfast", "data = /var/lib/holdfast")
         # The node's API socket is relayed to the outside, where clients need no emulation.
         lab.sh(f"""cp -al programs/usr {self.name}/own
-            socat UNIX-LISTEN:{self.name}.sock,fork TCP:{address(CLIENTS, number)}:{API_PORT},nodelay \\
-                </dev/null >/dev/null 2>&1 &""")
+            socat UNIX-LISTEN:{self.name}.sock,fork \\
+                TCP:{address(CLIENTS, number)}:{API_PORT},nodelay </dev/null >/dev/null 2>&1 &""")
 
     def boot(self) -> None:
         """Returns when the guest has its disks, and has started Holdfast."""
@@ -122,16 +135,19 @@ class Node(LeanGuest):
         self.sh("\n".join([*(discover.replace("10.0.0.100", portal) for portal in self.lab.portals),
                            *log_in]))
         for lun in range(1, self.lab.luns + 1):
-            wait_for(lambda: self.device(lun), f"{self.name} has LUN {lun}", PATIENCE_S)
+            until(lambda: self.device(lun), f"{self.name} has LUN {lun}")
         self.start_holdfast()
 
     def start_multipathd(self) -> None:
         self.sh(f"setsid multipathd -d >>/var/log/lab/{self.name}.multipathd 2>&1 &")
 
     def start_holdfast(self) -> None:
+        # With another scheduling policy, the daemon does not raise its loop's priority. On a single
+        # CPU, that loop would spin in libuv 1.44 for each worker thread that it has preempted.
         self.sh(f"""mkdir -p /run/holdfast /sys/fs/cgroup/holdfast$$
             echo 0 >/sys/fs/cgroup/holdfast$$/cgroup.procs
-            setsid holdfastd --config {CONFIG} 2>&1 | cat >>/var/log/lab/{self.name}.log &""")
+            setsid chrt --batch 0 holdfastd --config {CONFIG} 2>&1 |
+                cat >>/var/log/lab/{self.name}.log &""")
 
     def device(self, lun: int = 1) -> str:
         """The disk or the multipath map; "" until it has all of its paths."""
@@ -142,6 +158,13 @@ class Node(LeanGuest):
         if len(found) != paths:
             return ""
         return ("/dev/mapper/" if paths > 1 else "/dev/") + os.path.basename(found[0])
+
+    def can_write(self, lun: int = 1) -> bool:
+        """Whether the disk lets this node write back its first sector."""
+        device = self.device(lun)
+        done = self.try_sh(f"dd if={device} of={device} count=1 iflag=direct oflag=direct")
+        assert done.returncode == 0 or "Invalid exchange" in done.stderr, done.stderr
+        return done.returncode == 0
 
     def freeze(self) -> None:
         """Freezes every process of Holdfast. The kernel and the services keep running."""
@@ -202,7 +225,8 @@ class Lab:
         return subprocess.run(
             [*self.site.enter, "sh", "-ec",
              f"cd {self.site.folder}; PATH=$PWD/programs/usr/local/bin:$PATH\n{script}"],
-            stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=COMMAND_S, check=False)
+            stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=COMMAND_S,
+            check=False)
 
     def sh(self, script: str) -> str:
         done = self.try_sh(script)
@@ -226,9 +250,24 @@ class Lab:
     def wait_until_up(self) -> None:
         def are_up(through: str) -> bool:
             nodes = self.ask("node list", through) or []
-            return {node["name"] for node in nodes if node["state"] == "Up"} >= set(self.members)
+            return set(self.members) <= {
+                node["name"] for node in nodes if node["state"] in ("Up", "Paused")}
         for name in self.members:
-            wait_for(lambda: are_up(name), f"{name} sees all nodes up", PATIENCE_S)
+            until(lambda: are_up(name), f"{name} sees all nodes up")
+
+    def wait_for_return(self, node: Node) -> None:
+        """Waits until a lost node may own groups again. Every third loss quarantines a node."""
+        self.wait_until_up()
+        self.try_holdfast(f"node resume {node.name}")
+
+    def is_online(self, group: str, node: Node, through: str = "") -> bool:
+        found = self.ask(f"group show {group}", through)
+        return bool(found) and (found["state"], found["owner"]) == ("Online", node.name)
+
+    def guards(self, resource: str) -> set[str]:
+        """The guards that the nodes have reported or predicted."""
+        cases = self.ask(f"resource show {resource}")["disk_guard"]["cases"]
+        return {case["guard"] for case in cases} - {None}
 
     def other(self, node: Node) -> Node:
         return self.nodes[1 - self.nodes.index(node)]

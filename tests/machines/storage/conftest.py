@@ -1,0 +1,41 @@
+"""Tests of one xdist group share a lab. After a failure, the next test gets a new one."""
+
+import contextlib
+import re
+
+import pytest
+from machines import why_not
+from paths import TOP
+from rounds import progress
+
+
+class Kept(contextlib.ExitStack):
+    key = made = logs = None
+
+
+@pytest.fixture(scope="session")
+def kept():
+    assert not why_not()
+    with Kept() as stack:
+        yield stack
+
+
+@pytest.fixture
+def shared(kept, request):
+    """shared(make, ...) gives the value of the context make(logs, ...)."""
+    def get(make, *arguments):
+        if kept.key != (make, arguments):
+            kept.close()
+            kept.key = None
+            kept.logs = TOP / "build/storage-logs" / re.sub(r"\W+", "-", request.node.name)
+            with progress("the lab is up"):
+                kept.made = kept.enter_context(make(kept.logs, *arguments))
+            kept.key = (make, arguments)
+        return kept.made
+
+    failures = request.session.testsfailed
+    yield get
+    if request.session.testsfailed > failures:
+        kept.key = None
+        with progress(f"FAILED; the logs are in {kept.logs}"):
+            kept.close()
