@@ -101,7 +101,7 @@ def test_a_disk_without_reservations_makes_the_group_wait(lab, disk):
     assert "takes no reservations" in said and "virtual machine" in said
     assert lab.guards("data") == {"wait"}
     n1.pause()
-    until(lambda: "group-unfenced" in str(lab.ask("cluster status")), "the group waits")
+    until(lambda: (lab.ask("group show db") or {}).get("awaits_fencing"), "the group waits")
     assert "/srv/db" not in n2.sh("cat /proc/mounts")
     n1.resume()
     lab.wait_for_return(n1)
