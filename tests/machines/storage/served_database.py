@@ -23,6 +23,8 @@ echo 'create table numbers (n int primary key)' |
     $as_postgres {bin}/postgres --single -D files/data postgres
 echo 'host all all samenet trust' >>files/data/pg_hba.conf
 echo "listen_addresses = '*'" >>files/data/postgresql.conf
+# A recovery would otherwise flush the emulated disk once for each of a thousand files.
+echo 'recovery_init_sync_method = syncfs' >>files/data/postgresql.conf
 mkfs.ext4 -q -b 4096 -L db -d files lun1
 """
 

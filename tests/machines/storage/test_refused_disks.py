@@ -115,7 +115,7 @@ def test_a_foreign_key_stays_until_the_disk_is_released(lab):
               sg_persist --out --reserve --param-rk=0xabc --prout-type=1 {n2.device()}""")
     create(lab)
     for said in (refused_start(lab), refusal(lab, "disk test data")):
-        assert "reserved by another" in said and "holdfast disk release" in said
+        assert "another group, cluster or program" in said and "holdfast disk release" in said
     assert "--force" in refusal(lab, f"disk release {n1.device()}")
     assert not n1.can_write()
     n1.sh(f"holdfast disk release {n1.device()} --force")
