@@ -3,6 +3,7 @@
 import contextlib
 import os
 import subprocess
+from collections.abc import Iterator
 
 import pytest
 from harness import Client, wait_for
@@ -13,6 +14,18 @@ pytestmark = [
     pytest.mark.skipif(not os.access("/dev/loop-control", os.W_OK), reason="mounts an image"),
 ]
 had_file_systems = pytest.mark.skipif(OLD_LEVEL < 3, reason="this release lacks the type")
+
+
+@contextlib.contextmanager
+def mounting_cluster() -> Iterator[Mixed]:
+    """The harness kills the nodes at its end, which would leave their mounts."""
+    with Mixed() as c:
+        try:
+            yield c
+        finally:
+            c.of(NEW, "stop", check=False)
+            for image in c.dir.glob("*.img"):
+                subprocess.run(["umount", image.with_suffix("")], check=False, capture_output=True)
 
 
 def create(c: Mixed, client: Client, group: str) -> None:
@@ -40,7 +53,7 @@ def has_left_n1(client: Client, group: str) -> bool:
 
 
 def test_only_a_file_system_that_was_created_at_level_4_waits_for_its_lost_node() -> None:
-    with Mixed() as c, contextlib.closing(Client(c, "n2")) as client:
+    with mounting_cluster() as c, contextlib.closing(Client(c, "n2")) as client:
         if OLD_LEVEL >= 3:
             create(c, client, "old")
         for name in c.names:
@@ -71,7 +84,7 @@ def test_only_a_file_system_that_was_created_at_level_4_waits_for_its_lost_node(
 
 @had_file_systems
 def test_an_old_monitor_starts_only_what_needs_no_guard_from_it() -> None:
-    with Mixed() as c, contextlib.closing(Client(c, "n2")) as client:
+    with mounting_cluster() as c, contextlib.closing(Client(c, "n2")) as client:
         create(c, client, "db")
         for name in ("n2", "n3"):
             c.restart(name, NEW)
