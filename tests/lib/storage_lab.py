@@ -25,14 +25,14 @@ from storage_guest import (CLIENTS, CLUSTER, OUTSIDE, PATH_1, PATH_2, LeanGuest,
 from storage_image import IMAGE, make_image
 
 IQN = "iqn.2026-01.org.example:db"
-LEASE_MS = int(os.environ.get("LEASE_MS") or 4000)
-# The intervals keep their default ratios to the lease.
+LEASE_MS = int(os.environ.get("LEASE_MS") or 2000)
+# For a busy machine. The intervals keep their default ratios to the lease.
 TIMING = f"""[timing]
 lease_ms = {LEASE_MS}
 pulse_ms = {LEASE_MS // 8}
 election_ms = {LEASE_MS // 5}
 heartbeat_ms = {LEASE_MS // 25}
-"""
+""" if os.environ.get("LEASE_MS") else ""
 PATIENCE_S = 240
 API_PORT = 7001
 MANUAL = TOP / "docs/how-to/shared-disks.md"

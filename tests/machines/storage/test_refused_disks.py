@@ -118,7 +118,7 @@ def test_a_foreign_key_stays_until_the_disk_is_released(lab):
         assert "another group, cluster or program" in said and "holdfast disk release" in said
     assert "--force" in refusal(lab, f"disk release {n1.device()}")
     assert not n1.can_write()
-    n1.sh(f"holdfast disk release {n1.device()} --force")
+    n1.sh(f"holdfast disk release {n1.device()} --node n1 --force")
     check_move(lab)
 
 
@@ -176,6 +176,7 @@ def test_two_partitions_need_a_disk(lab):
 def test_a_reserved_map_is_not_mounted_without_its_tools(lab):
     create(lab)
     check_move(lab)
+    lab.holdfast("group move db --to n1 --wait")  # The holder would need no new registration.
     with changed(lab.nodes, "mv /sbin/mpathpersist /opt", "mv /opt/mpathpersist /sbin"):
         assert "Install multipath-tools" in refused_start(lab)
     edit = "sed -i 's/{}/{}/' /etc/multipath.conf; multipathd reconfigure"
