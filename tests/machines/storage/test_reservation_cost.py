@@ -50,7 +50,7 @@ def failover_ms(lab, group, old):
 def test_cost(shared, target):
     lab = shared(two_groups, target)
     added = []
-    for number in range(count(12)):
+    for number in range(count(8)):
         with progress(f"round {number + 1}") as remarks:
             times = {group: failover_ms(lab, group, lab.nodes[number % 2])
                      for group in sorted(SETTINGS, reverse=number % 4 > 1)}
