@@ -3,12 +3,12 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/format/shell_quote.h"
 #include "resources/disk/transport.h"
 
 /* A round is repeated only if another node or a path has interfered. */
 enum { ROUNDS_MAX = 8 };
 
-#define KEY "0x%016" PRIx64
 #define LIO_WWID "naa.6001405"
 
 static bool is_foreign(uint64_t other, uint64_t key)
@@ -24,9 +24,9 @@ static enum disk_result refuse_foreign(struct disk *d, const char *verb, uint64_
                          "cluster witness --remove` in that cluster",
                          d->path);
     return disk_fail(d, DISK_FOREIGN,
-                     "%s is %s by another group, cluster or program (key " KEY
+                     "%s is %s by another group, cluster or program (key 0x%016" PRIx64
                      "). If nothing else uses the disk any more, run `holdfast disk release %s`",
-                     d->path, verb, other, d->path);
+                     d->path, verb, other, shell_path(d->path).text);
 }
 
 /* Read the holder, and refuse one that `key` must not preempt. */
@@ -44,7 +44,7 @@ static enum disk_result read_holder(struct disk *d, uint64_t key, struct disk_ho
             "%s is reserved by a later owner of the group (token %" PRIu64
             "; this node has %" PRIu64
             "). If the cluster was restored from a backup, run `holdfast disk release %s`",
-            d->path, disk_key_token(holder->key), disk_key_token(key), d->path);
+            d->path, disk_key_token(holder->key), disk_key_token(key), shell_path(d->path).text);
     return DISK_OK;
 }
 
