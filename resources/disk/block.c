@@ -10,7 +10,7 @@
 
 #include "base/file.h"
 
-enum { STACKED_MAX = 256 };
+enum { STACKED_MAX = 256, DRBD_MAJOR = 147 };
 
 const char *block_directory(dev_t device, struct arena *a)
 {
@@ -186,4 +186,24 @@ bool block_fills_disk(const char *directory, struct arena *a)
         if (*++all == NULL || strcmp(*all, *own) != 0)
             return false;
     return all[1] == NULL && block_is_partition(directory, a);
+}
+
+/* A diskless DRBD device has nothing below it on this node. */
+bool block_is_stacked(const char *directory, struct arena *a)
+{
+    return major(block_number(directory, a)) == DRBD_MAJOR ||
+           (*block_list(directory, "slaves", a) != NULL &&
+            strncmp(block_attribute(directory, "dm/uuid", a), "mpath-", 6) != 0);
+}
+
+/* If the kernel knows a WWID of the same form, it has chosen the same designator, or the SCSI name
+ * string, which spells it in capitals. */
+bool block_may_have_id(const char *directory, const char *id, struct arena *a)
+{
+    const char **paths = block_list(directory, "slaves", a);
+    const char *known = block_attribute(*paths != NULL ? *paths : directory, "device/wwid", a);
+
+    if (strcmp(block_attribute(directory, "size", a), "0") == 0 || block_is_stacked(directory, a))
+        return false;
+    return strncmp(known, "naa.6", 5) != 0 || strcasecmp(known, id) == 0;
 }

@@ -29,5 +29,9 @@ const char **block_above(const char *directory, struct arena *a);
 const char **block_disks(const char *directory, struct arena *a);
 /* Return whether the device is a whole disk, or the only partition of one. */
 bool block_fills_disk(const char *directory, struct arena *a);
+/* Return whether the device keeps its data on other devices. A multipath map does not count. */
+bool block_is_stacked(const char *directory, struct arena *a);
+/* Return whether the device may be the disk with the WWID `id` of disk.h. */
+bool block_may_have_id(const char *directory, const char *id, struct arena *a);
 
 #endif

@@ -104,6 +104,9 @@ static enum disk_result locate(struct disk *d, dev_t *number, struct arena *a)
             return disk_fail(d, DISK_INVALID,
                              "%s uses only one path of the multipath map %s. Use the map instead",
                              d->path, block_node(*above, a));
+    /* bcache would pass the commands to one of its devices. A DRBD secondary cannot be opened. */
+    if (block_is_stacked(whole, a))
+        return disk_fail(d, DISK_UNSUPPORTED, "%s takes no reservations", d->path);
     if (!block_fills_disk(named, a))
         return disk_fail(d, DISK_UNSUPPORTED,
                          "%s is neither a whole disk nor its only partition, and a reservation "
@@ -168,19 +171,7 @@ enum disk_result disk_open(struct disk *d, const char *path)
     return result;
 }
 
-/* Any disk may hang, so ask only those that may be the one. If the kernel knows a WWID of the same
- * form, it has chosen the same designator. */
-static bool may_have_id(const char *directory, const char *id, struct arena *a)
-{
-    const char **paths = block_list(directory, "slaves", a);
-    const char *known = block_attribute(*paths != NULL ? *paths : directory, "device/wwid", a);
-
-    if (strcmp(block_attribute(directory, "size", a), "0") == 0 ||
-        (*paths != NULL && !multipath_is_map(directory, a)))
-        return false;
-    return strncmp(known, "naa.6", 5) != 0 || strcmp(known, id) == 0;
-}
-
+/* Any disk may hang, so ask only those that may be the one. */
 enum disk_result disk_open_id(struct disk *d, const char *id)
 {
     struct arena a = {0};
@@ -189,7 +180,7 @@ enum disk_result disk_open_id(struct disk *d, const char *id)
     *d = (struct disk){0};
     for (const char **one = block_list("/sys", "block", &a); *one != NULL && *id != '\0' && !found;
          one++) {
-        found = may_have_id(*one, id, &a) && disk_open(d, block_node(*one, &a)) == DISK_OK &&
+        found = block_may_have_id(*one, id, &a) && disk_open(d, block_node(*one, &a)) == DISK_OK &&
                 strcmp(d->id, id) == 0;
         if (!found)
             disk_close(d);

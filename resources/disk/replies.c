@@ -80,8 +80,9 @@ bool scsi_decode_id(const uint8_t *data, size_t len, char ret[DISK_ID_BYTES])
     size_t end = 4 + (size_t)big_endian(data + 2, 2);
     if (end > len)
         end = len;
+    /* Among equals the last one wins, as in the kernel. */
     for (size_t at = 4; at + 4 <= end && at + 4 + data[at + 3] <= end; at += 4u + data[at + 3])
-        if (id_rank(data + at) > (best != NULL ? id_rank(best) : 0))
+        if (id_rank(data + at) >= (best != NULL ? id_rank(best) : 1))
             best = data + at;
     if (best == NULL)
         return false;

@@ -82,3 +82,17 @@ Test(block_stacks, arrays_and_pools_use_a_disk_but_idle_volumes_do_not)
     cr_expect_not_null(use_find_array(at("sdc"), &a));
     cr_expect_not_null(use_find_array(at("sdd"), &a));
 }
+
+Test(block_stacks, bcache_and_drbd_are_stacked_but_a_multipath_map_is_not)
+{
+    given("on bcache0 sda sdb; mkdir drbd0; echo 147:0 >drbd0/dev; map san mpath-1 sdc sdd");
+    cr_expect(block_is_stacked(at("bcache0"), &a) && block_is_stacked(at("drbd0"), &a));
+    cr_expect(!block_is_stacked(at("san"), &a) && !block_is_stacked(at("sda"), &a));
+}
+
+Test(block_stacks, a_wwid_matches_its_scsi_name_string)
+{
+    given("mkdir -p sda/device; echo naa.60AB >sda/device/wwid");
+    cr_expect(block_may_have_id(at("sda"), "naa.60ab", &a));
+    cr_expect_not(block_may_have_id(at("sda"), "naa.60ac", &a));
+}

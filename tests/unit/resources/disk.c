@@ -154,6 +154,17 @@ Test(disk, the_wwid_names_the_unit_and_not_the_port)
     cr_assert_str_eq(id, "naa.6001");
 }
 
+Test(disk, the_last_of_two_equal_designators_is_the_wwid)
+{
+    const uint8_t page[] = "\0\x83\0\x0c"
+                           "\1\3\0\2\x60\x01"
+                           "\1\3\0\2\x60\x02";
+    char id[DISK_ID_BYTES];
+
+    cr_assert(scsi_decode_id(page, sizeof page, id));
+    cr_assert_str_eq(id, "naa.6002");
+}
+
 Test(disk, sense_data_has_two_formats)
 {
     struct scsi_sense s;
