@@ -217,11 +217,16 @@ static const char *case_title(const struct disk_case *k, struct arena *a)
     return arena_printf(a, "%s %s the guard %s on %s", name, has, disk_guard_name(d->guard), nodes);
 }
 
+static const char *as_sentence(const char *clause, struct arena *a)
+{
+    return arena_printf(a, "%c%s.", toupper((unsigned char)clause[0]), clause + 1);
+}
+
 static const char *with_sentence(const char *text, const char *clause, struct arena *a)
 {
     if (clause == NULL)
         return text;
-    return arena_printf(a, "%s %c%s.", text, toupper((unsigned char)clause[0]), clause + 1);
+    return arena_printf(a, "%s %s", text, as_sentence(clause, a));
 }
 
 static void write_case(const struct cluster *c, const struct disk_case *k, struct arena *a,
@@ -284,7 +289,7 @@ static void write_notes(const struct cluster *c, const struct disk_case *cases, 
     }
     sink_kv_array(s, "notes", len);
     for (unsigned i = 0; i < len; i++)
-        sink_str(s, with_sentence("", notes[i], a) + 1);
+        sink_str(s, as_sentence(notes[i], a));
 }
 
 void view_disk_guard(const struct cluster *c, const struct lacks *predictions,
