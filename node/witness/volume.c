@@ -98,7 +98,7 @@ static bool read_at(struct volume *v, off_t at, uint8_t *ret, size_t len)
 
 bool volume_has_uuid(struct volume *v, const char *digits)
 {
-    enum { EXT4_UUID_AT = 1024 + 0x68 };
+    enum { MBR_MAGIC_AT = 510, EXT4_MAGIC_AT = 1024 + 0x38, EXT4_UUID_AT = 1024 + 0x68 };
     _Alignas(BLOCK_BYTES) uint8_t block[BLOCK_BYTES];
     char uuid[WITNESS_UUID_DIGITS + 1];
 
@@ -106,7 +106,9 @@ bool volume_has_uuid(struct volume *v, const char *digits)
         return false;
     for (size_t i = 0; i < WITNESS_UUID_DIGITS / 2; i++)
         snprintf(uuid + 2 * i, 3, "%02x", block[EXT4_UUID_AT + i]);
-    return strncmp(uuid, digits, strlen(digits)) == 0 ||
+    /* wipefs and fdisk leave the UUID in place when they prepare the disk for other data. */
+    bool is_ext4 = memcmp(block + EXT4_MAGIC_AT, "\x53\xef", 2) == 0 && block[MBR_MAGIC_AT] == 0;
+    return (is_ext4 && strncmp(uuid, digits, strlen(digits)) == 0) ||
            volume_fail(v,
                        "%s does not have the witness's file system: it was overwritten, or is "
                        "another disk with the same WWID",
