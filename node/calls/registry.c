@@ -6,9 +6,11 @@
 
 #include "base/error.h"
 #include "base/format/reason.h"
+#include "base/text.h"
 #include "net/msgpack.h"
 #include "node/calls/handlers.h"
 #include "node/commands/build.h"
+#include "node/membership/disk_witness.h"
 #include "node/relay/relay.h"
 #include "node/replica/replica.h"
 #include "node/server/deferred.h"
@@ -64,6 +66,19 @@ static const char *step_read(const struct value *item, struct registry_step *ret
     return names_read(item, ret);
 }
 
+/* Return whether `step` would take the disk from a witness that is a member. The nodes would stop
+ * that witness, even if quorum depends on it. */
+static bool disturbs_witness(const struct cluster *c, const struct registry_step *step)
+{
+    if (disk_witness_of(c) == NULL)
+        return false;
+    bool is_own_key = name_equal(step->key, WITNESS_KEY);
+
+    if (step->verb == REGISTRY_DELETE_KEY || step->verb == REGISTRY_DELETE_EMPTY_KEY)
+        return is_own_key || name_equal(step->key, "Holdfast");
+    return is_own_key && (step->verb == REGISTRY_SET || step->verb == REGISTRY_DELETE);
+}
+
 /* Check the form of the steps. The state machine checks names and sizes. */
 uint32_t build_registry_write(struct building *b)
 {
@@ -79,6 +94,11 @@ uint32_t build_registry_write(struct building *b)
         if (fault != NULL)
             return fault_with(b->fault, ERROR_INVALID_PARAMETER, FORMAT_STEP_REFUSED "%s", i,
                               fault);
+        if (disturbs_witness(replica_cluster(b->api->config.replica), &steps[i]))
+            return fault_with(b->fault, ERROR_INVALID_STATE,
+                              FORMAT_STEP_REFUSED "the disk witness needs the key " WITNESS_KEY
+                                                  ": change it with `holdfast cluster witness`",
+                              i);
     }
     b->cmd.registry.steps = (struct registry_steps){steps, list->len};
     return 0;
