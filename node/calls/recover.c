@@ -13,6 +13,7 @@
 #include "node/membership/survey.h"
 #include "node/replica/replica.h"
 #include "node/server/server.h"
+#include "node/witness/host.h"
 
 /* A call that waits for its survey. */
 struct recovering {
@@ -126,6 +127,7 @@ static void survey(struct recovering *c)
                                    .epoch = a->config.epoch,
                                    .self_witness = a->config.witness,
                                    .self_waiting = rollback_is_waiting(a->config.marks),
+                                   .challenges = witness_host_challenges(a->config.witness_host),
                                    .closing = &a->closing};
 
     survey_begin(&config, surveyed, c);

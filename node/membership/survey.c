@@ -239,6 +239,10 @@ static uint32_t quorum_refusal(struct survey *s)
         snprintf(s->refusal, sizeof s->refusal,
                  "%u of %u voter%s can be reached, which is a majority: a leader will be elected",
                  here, voters, plural_s(voters));
+    else if (s->config.challenges)
+        snprintf(s->refusal, sizeof s->refusal,
+                 "the other node holds the witness disk, and may still run the groups. Power it "
+                 "off: this node then takes the disk within seconds");
     return s->refusal[0] != '\0' ? ERROR_INVALID_STATE : 0;
 }
 

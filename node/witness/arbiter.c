@@ -71,7 +71,7 @@ static void set_trouble(struct arbiter *a, const char *why)
     memcpy(a->trouble, text, sizeof text);
 }
 
-static void poll_daemon(struct polled *p, const char *uuid, const char *trouble)
+static void poll_daemon(struct polled *p, const char *uuid, const char *trouble, bool challenges)
 {
     struct bytes params = BYTES_INIT;
     struct msgpack_sink m;
@@ -83,7 +83,8 @@ static void poll_daemon(struct polled *p, const char *uuid, const char *trouble)
     if (p->is_gone)
         return;
     msgpack_sink_init(&m, &params);
-    sink_map(&m.sink, 2);
+    sink_map(&m.sink, 3);
+    sink_kv_bool(&m.sink, "challenges", challenges);
     sink_kv_str(&m.sink, "uuid", uuid);
     sink_kv_str(&m.sink, "trouble", trouble[0] != '\0' ? trouble : NULL);
     if (client_call(p->client, "witness.poll", &params, POLL_MS, &p->arena, &p->answer, &message) !=
@@ -157,7 +158,7 @@ static bool reap_witness(struct arbiter *a)
 
 static void tend_witness(struct arbiter *a)
 {
-    poll_daemon(&a->witness, NULL, "");
+    poll_daemon(&a->witness, NULL, "", false);
     bool works = value_is_true(a->witness.answer, "quorum");
     uint64_t now = clock_boot_ms();
 
@@ -272,7 +273,8 @@ static void follow_daemon(struct arbiter *a)
     char version[VERSION_BYTES_MAX + 1];
     bool is_ready = a->is_stored && volume_is_open(&a->volume);
 
-    poll_daemon(&a->daemon, is_ready ? a->setting.uuid : "", a->trouble);
+    poll_daemon(&a->daemon, is_ready ? a->setting.uuid : "", a->trouble,
+                a->arbitration.is_challenging && volume_is_open(&a->volume));
     program_version(version);
     if (a->daemon.is_gone && (a->child == 0 || clock_boot_ms() >= a->defend_until_ms ||
                               stop_marker_get(a->config->socket) != STOP_MARKER_NONE))

@@ -159,6 +159,11 @@ static bool is_fit(const struct witness_host *h)
            !cluster_departed(state_of(h), c->witness_host, NULL);
 }
 
+bool witness_host_challenges(const struct witness_host *h)
+{
+    return h->challenges && h->has_file && clock_boot_ms() - h->polled_ms < SILENT_MS;
+}
+
 void witness_host_poll(struct witness_host *h, struct rpc_request *r, const struct value *params,
                        bool quorum)
 {
@@ -174,6 +179,7 @@ void witness_host_poll(struct witness_host *h, struct rpc_request *r, const stru
     self_report_set_trouble(h->config.reports, TROUBLE_WITNESS, trouble);
     snprintf(h->uuid, sizeof h->uuid, "%s", uuid);
     h->polled_ms = clock_boot_ms();
+    h->challenges = value_is_true(params, "challenges");
     h->has_file = setting == NULL || setting[0] != '\0';
     if (h->config.config->witness_host != 0)
         quorum &= is_fit(h);

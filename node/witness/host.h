@@ -1,7 +1,7 @@
 /* The daemon's part in running a disk witness: it starts this node's arbiter (arbiter.h), and
  * decides when the witness is to move to the other node. Nothing here touches the shared disk.
  *
- *   witness.poll {uuid, trouble}    from the arbiter, four times a second
+ *   witness.poll {uuid, trouble, challenges}    from the arbiter, four times a second
  *     -> {node, version, quorum, stopping, setting, missing, spare, hand_over}
  *
  * `setting` is nil until this node's replica is current, and "" if the cluster has no witness disk.
@@ -38,6 +38,10 @@ void witness_host_free(struct witness_host *h); /* Once the loop has run. */
 /* This node is stopping. Returns false while it must wait for the witness to move away, which is
  * for a limited time. */
 bool witness_host_leave(struct witness_host *h);
+
+/* Return whether this node is trying to take the disk from another one. That lasts for more than a
+ * few seconds only if the other node is alive, and defends the disk. */
+bool witness_host_challenges(const struct witness_host *h);
 
 /* Answer witness.poll. */
 void witness_host_poll(struct witness_host *h, struct rpc_request *r, const struct value *params,

@@ -308,9 +308,15 @@ class WitnessCalls(Family[Read, Changed]):
         *,
         uuid: str | None = None,
         trouble: str | None = None,
+        challenges: bool | None = None,
         stale: bool | None = None,
     ) -> Read:
-        return self._read("witness.poll", {"uuid": uuid, "trouble": trouble, "stale": stale})
+        return self._read("witness.poll", {
+            "uuid": uuid,
+            "trouble": trouble,
+            "challenges": challenges,
+            "stale": stale,
+        })
 
 
 class DiskCalls(Family[Read, Changed]):

@@ -107,10 +107,18 @@ def test_the_witness_disk_is_not_released(nodes, disk, pair):
         assert done.returncode == 1 and "this cluster's witness disk" in done.stderr
 
 
+def test_the_setting_of_a_member_cannot_be_edited(pair):
+    key = r"holdfast\WITNESS"
+    for words in (["delete", "Holdfast"], ["delete", key], ["delete", key, "Disk"],
+                  ["set", key, "Disk", "other"]):
+        done = pair[0].machine.try_run("holdfast", "registry", *words)
+        assert done.returncode == 1 and "the disk witness needs" in done.stderr
+
+
 def test_the_host_defends_the_disk_against_a_node_that_is_cut_off(pair, disk):
     host, other = pair
-    assert host.ask("what-if", "node-down", host.name)["witness_moves"]
-    assert "witness_moves" not in host.ask("what-if", "node-down", other.name)
+    wait_for(lambda: [host.ask("what-if", "node-down", node.name).get("witness_moves")
+                      for node in pair] == [True, None], "all voters are connected", PATIENCE)
     disk.set(log=[])
 
     def defends():
@@ -119,13 +127,16 @@ def test_the_host_defends_the_disk_against_a_node_that_is_cut_off(pair, disk):
         return len(keys) > len(set(keys))
     with firewall(other):
         wait_for(defends, "the host removes the challenger's keys", PATIENCE)
+        wait_for(lambda: any("holds the witness disk" in
+                             node.machine.try_run("holdfast", "cluster", "recover").stderr
+                             for node in (other, host)), "a recovery is refused", PATIENCE)
 
 
 def test_a_preempted_witness_gives_its_host_no_majority(pair, disk):
     """The host's arbiter stays stopped, so only the disk stands in the old witness's way."""
     host, other = pair
     write(host, "before")
-    arbiter = host.sh("pgrep -x holdfast-arbit")
+    arbiter, witness = host.sh("pgrep -x holdfast-arbit"), host.sh("pgrep -x holdfast-witn")
     host.sh(f"kill -STOP {arbiter}")
     disk.set(refused={})
     host.freeze()
@@ -137,6 +148,7 @@ def test_a_preempted_witness_gives_its_host_no_majority(pair, disk):
         wait_for(lambda: host.name in disk.set()["refused"], "a write is refused", PATIENCE)
     assert read(host) == "after"
     host.sh(f"kill -CONT {arbiter}")
+    wait_for(lambda: not host.succeeds(f"kill -0 {witness}"), "the arbiter reaps it", PATIENCE)
 
 
 def test_a_stop_moves_the_witness_and_either_node_starts_alone(pair, disk):
@@ -146,9 +158,10 @@ def test_a_stop_moves_the_witness_and_either_node_starts_alone(pair, disk):
     assert "cannot flush" not in other.sh("journalctl -u holdfastd")  # Even if it was preempted.
     write(other, "only the disk knows")
     other.sh("systemctl stop holdfastd")
-    wait_for(lambda: not other.pids("^holdfast-arbiter"), "the arbiter exits")
+    wait_for(lambda: not other.pids("^holdfast-arbiter"), "the arbiter exits", PATIENCE)
     host.start()
     assert read(host) == "only the disk knows"
+    host.wait("node", other.name, "Down", PATIENCE)
     assert "is down" in refusal(host, "--remove")
     other.start()
 
@@ -166,4 +179,9 @@ def test_a_dead_disk_is_reported_and_replaced(pair, nodes, disk):
         n1.holdfast("cluster", "witness", "--remove")
         assert new.holder() is None and not any(os.pread(new.image, 1 << 20, 0))
     disk.set(fails=[])
+    leftover = os.pread(disk.image, 4096, 0)
+    for at, reused in (0x438, b"\0\0"), (510, b"\x55\xaa"):  # By wipefs, and by fdisk.
+        os.pwrite(disk.image, reused, at)
+        assert "is not empty" in refusal(n1, "--disk", disk.path)
+        os.pwrite(disk.image, leftover, 0)
     n1.holdfast("cluster", "witness", "--disk", disk.path)  # Its own leftover needs no --force.
