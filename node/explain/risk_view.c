@@ -3,6 +3,8 @@
 #include "base/bytes.h"
 #include "base/format/duration.h"
 #include "consensus/consensus.h"
+#include "node/inventory/standby.h"
+#include "node/views/disk_verdict.h"
 #include "node/views/quorum.h"
 
 enum { NAMED_MAX = 3 }; /* Names in one clause of a text. */
@@ -15,6 +17,7 @@ enum danger {
     DANGER_BY_HAND,
     DANGER_STRANDS,
     DANGER_FAILS,
+    DANGER_UNGUARDED,
     DANGER_STOPS_ALL,
 };
 
@@ -24,12 +27,14 @@ struct node_risk {
     enum danger danger;              /* DANGER_NONE unless it stands. */
     const struct forecast *forecast; /* Never NULL; empty if there is nothing to report. */
     bool moves_witness;
+    const char *unguarded; /* A resource that would fail over while the node may still write. */
 };
 
 struct risks {
     struct node_risk of[NODES_MAX];
     unsigned count;
     bool quorum;
+    struct disk_verdict later; /* A danger after a start or a move, if it has a resource. */
     struct arena arena;
 };
 
@@ -54,8 +59,12 @@ static void gather(const struct view *v, const struct forecasts *f, struct risks
         struct node_risk *r = &ret->of[ret->count++];
         enum consensus_role role;
 
-        *r = (struct node_risk){n, ret->quorum && n->state != NODE_DOWN, DANGER_NONE, &no_forecast,
-                                quorum_needs_takeover(v, UINT64_C(1) << (r - ret->of))};
+        *r = (struct node_risk){n,
+                                ret->quorum && n->state != NODE_DOWN,
+                                DANGER_NONE,
+                                &no_forecast,
+                                quorum_needs_takeover(v, UINT64_C(1) << (r - ret->of)),
+                                NULL};
         if (!r->stands)
             continue;
         if (consensus_role_of(v->consensus, n->id, &role) && role == CONSENSUS_VOTER &&
@@ -66,6 +75,44 @@ static void gather(const struct view *v, const struct forecasts *f, struct risks
         for (unsigned i = 0; i < f->count; i++)
             r->forecast = f->of[i].node == n->id ? &f->of[i] : r->forecast;
         r->danger = r->forecast == &no_forecast ? DANGER_UNKNOWN : danger_of(r->forecast);
+    }
+}
+
+static void note_verdict(struct risks *all, const struct disk_verdict *d)
+{
+    bool waits = d->loss == LOSS_WAITS && d->guard == DISK_GUARD_WAIT && !d->required &&
+                 d->node->state != NODE_DOWN;
+
+    if (d->loss == LOSS_UNGUARDED || (waits && all->later.resource == NULL))
+        all->later = *d;
+    if (d->loss != LOSS_UNGUARDED || d->predicted)
+        return;
+    for (struct node_risk *r = all->of; r < all->of + all->count; r++) {
+        if (r->node == d->node && r->danger < DANGER_UNGUARDED &&
+            r->forecast->fates[FATE_MOVES].count > 0) {
+            r->danger = DANGER_UNGUARDED;
+            r->unguarded = d->resource->name;
+        }
+    }
+}
+
+/* A forecast shows where a group goes, but not whether its data is safe. */
+static void gather_disks(const struct view *v, const struct group *g, struct risks *all)
+{
+    struct disk_hosts hosts;
+    bool has_hosts = false;
+
+    for (unsigned i = 0; i < g->resource_count; i++) {
+        if (!disk_verdict_applies(g->resources[i]))
+            continue;
+        if (!has_hosts)
+            disk_hosts_find(v->cluster, standby_predictions(v->standby), g, &hosts);
+        has_hosts = true;
+        for (unsigned k = 0; k < hosts.count; k++) {
+            const struct disk_verdict d = disk_verdict_on(&hosts, g->resources[i], k);
+
+            note_verdict(all, &d);
+        }
     }
 }
 
@@ -197,12 +244,25 @@ static const char *node_text(struct risks *all, const struct node_risk *r)
         return "everything stops";
     if (r->danger == DANGER_UNKNOWN)
         return "not computed yet";
+    const char *text = forecast_text(&all->arena, r->forecast);
+    if (r->unguarded != NULL)
+        text = arena_printf(&all->arena, "%s; %s is unguarded, so data can be destroyed", text,
+                            r->unguarded);
     if (r->moves_witness)
         return arena_printf(&all->arena,
                             "the other node takes the witness disk, and its services may restart; "
                             "apart from that, %s",
-                            forecast_text(&all->arena, r->forecast));
-    return forecast_text(&all->arena, r->forecast);
+                            text);
+    return text;
+}
+
+static const char *harmless_summary(struct risks *all)
+{
+    if (all->later.resource == NULL)
+        return "Any single node can fail safely";
+    return arena_printf(&all->arena, "Any single node can fail now, but a later failover of %s %s",
+                        all->later.resource->group->name,
+                        all->later.loss == LOSS_WAITS ? "may wait for you" : "can destroy data");
 }
 
 /* Get the sentence, without its full stop, about the nodes whose loss means `worst`. */
@@ -214,7 +274,7 @@ static const char *summary(struct risks *all, enum danger worst)
     unsigned count = 0;
 
     if (worst == DANGER_NONE)
-        return "Any single node can fail safely";
+        return harmless_summary(all);
     if (worst == DANGER_UNKNOWN)
         return "The failover forecast is being computed";
     for (unsigned i = 0; i < all->count; i++) {
@@ -224,7 +284,9 @@ static const char *summary(struct risks *all, enum danger worst)
         f = all->of[i].forecast;
     }
     const char *effect = "everything stops";
-    if (worst == DANGER_FAILS)
+    if (worst == DANGER_UNGUARDED)
+        effect = "an unguarded disk fails over, which can destroy data";
+    else if (worst == DANGER_FAILS)
         effect = count == 1 ? fails_clause(a, f) : "some groups cannot start again";
     else if (worst == DANGER_STRANDS)
         effect = count == 1 ? stranded_clause(a, f) : "some groups have nowhere to go";
@@ -296,6 +358,8 @@ void view_risk(const struct view *v, const struct forecasts *f, bool current, st
                *age = "";
 
     gather(v, f, &all);
+    for (const struct group *g = NULL; (g = cluster_next_group(v->cluster, g)) != NULL;)
+        gather_disks(v, g, &all);
     for (unsigned i = 0; i < all.count; i++)
         worst = all.of[i].danger > worst ? all.of[i].danger : worst;
     if (!current && worst != DANGER_STOPS_ALL && worst != DANGER_UNKNOWN && now_ms > f->stamp_ms)

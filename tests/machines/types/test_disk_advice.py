@@ -59,6 +59,7 @@ def test_a_reservation_is_foretold_and_a_standby_without_one_needs_attention(nod
         assert "lun will have the guard wait on n3" in plan
         create(n2, "safe", "rows", disk)
         wait_until_said(n2, "if n3 takes it over and is lost, safe waits", "cluster", "status")
+        wait_until_said(n2, "a later failover of safe may wait", "watch", "--once")
         assert disk.set()["log"] == []
         with online(n2, "safe") as started:
             assert "rows has the guard reservation on n1. If n1 is lost, safe fails over" \
@@ -90,6 +91,8 @@ def test_a_wait_is_foretold_and_each_remedy_works(nodes):
                 restart = paste(n2, said(n2, "resource", "show", name), "restart")
                 n2.holdfast("operation", "wait", re.search(r"operation (\d+)", restart)[1])
                 assert guards(n2, name)["n1"] == result
+                danger = "an unguarded disk" if setting == "none" else "db waits"
+                wait_until_said(n2, f"If n1 fails now, {danger}", "watch", "--once")
 
             n2.holdfast("group", "create", "web")
             n2.holdfast("resource", "create", "web/page", "--type", "dummy")
