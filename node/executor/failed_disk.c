@@ -37,6 +37,8 @@ void executor_free_failed_disk(struct executor *x, const struct local *l,
         return;
     const struct group *g = disk->group;
     const struct resource **lost = xcalloc(g->resource_count + 1, sizeof *lost);
+    struct arena a = {0};
+    const char *why = arena_printf(&a, "it depends on the disk %s, which has failed", disk->name);
 
     lost[0] = disk;
     for (unsigned before = 0, count = 1; before < count;) {
@@ -50,8 +52,9 @@ void executor_free_failed_disk(struct executor *x, const struct local *l,
             lost[count++] = r;
             if (user != NULL &&
                 (user->state == MONITOR_ONLINE || user->state == MONITOR_ONLINE_PENDING))
-                monitor_fail(x->monitor, r->id, user->operation);
+                monitor_fail_with(x->monitor, r->id, user->operation, why);
         }
     }
+    arena_release(&a);
     free(lost);
 }

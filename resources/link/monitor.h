@@ -187,6 +187,8 @@ void monitor_instruct(struct monitor *m, uint64_t id, const uint8_t *instruction
 void monitor_withdraw(struct monitor *m, uint64_t id, uint64_t operation);
 /* Treat the resource as failed: terminate it, then report FAILED. */
 void monitor_fail(struct monitor *m, uint64_t id, uint64_t operation);
+/* Likewise, with the text to report. An old monitor ignores the text. */
+void monitor_fail_with(struct monitor *m, uint64_t id, uint64_t operation, const char *text);
 /* Pause or resume the alive checks of a resource (maintenance), if `operation` is the order that it
  * follows. After each start, checks run. */
 void monitor_watch(struct monitor *m, uint64_t id, uint64_t operation, bool watched);

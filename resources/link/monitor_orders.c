@@ -181,17 +181,24 @@ void monitor_withdraw(struct monitor *m, uint64_t id, uint64_t operation)
     message_order(m, "withdraw", &message);
 }
 
-void monitor_fail(struct monitor *m, uint64_t id, uint64_t operation)
+void monitor_fail_with(struct monitor *m, uint64_t id, uint64_t operation, const char *text)
 {
     struct message message;
     struct sink *s;
 
     if (monitor_conn(m) == NULL)
         return;
-    s = message_begin(&message, 2);
+    s = message_begin(&message, text != NULL ? 3 : 2);
     sink_kv_uint(s, "id", id);
     sink_kv_uint(s, "operation", operation);
+    if (text != NULL)
+        sink_kv_str(s, "text", text);
     message_order(m, "fail", &message);
+}
+
+void monitor_fail(struct monitor *m, uint64_t id, uint64_t operation)
+{
+    monitor_fail_with(m, id, operation, NULL);
 }
 
 void monitor_watch(struct monitor *m, uint64_t id, uint64_t operation, bool watched)

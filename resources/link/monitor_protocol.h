@@ -19,7 +19,7 @@
  *   configure  {id, properties: bin}          the present ones, for the next stop (revision 5)
  *   instruct   {id, instructions: bin}        for a stop at the end of the lease (revision 8)
  *   withdraw   {id, operation}                monitor_withdraw() (revision 8)
- *   fail       {id, operation}
+ *   fail       {id, operation, text?}
  *   terminate  {id}
  *   watch      {id, operation, watched}
  *   control    {id, code, input: bin, until_ms}

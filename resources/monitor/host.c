@@ -220,6 +220,7 @@ static uint32_t order_withdraw(struct host *h, const struct value *params)
 
 static uint32_t order_fail(struct host *h, const struct value *params)
 {
+    const char *text;
     uint64_t id, operation;
     struct unit *u;
 
@@ -229,7 +230,8 @@ static uint32_t order_fail(struct host *h, const struct value *params)
     if (u == NULL)
         report_absent(h, id, operation, MONITOR_FAILED, ERROR_RESOURCE_FAILED, "was not running");
     else
-        unit_fail(u, operation, ERROR_RESOURCE_FAILED, "failed on request");
+        unit_fail(u, operation, ERROR_RESOURCE_FAILED,
+                  value_get_str(params, "text", SIZE_MAX, &text) ? text : "failed on request");
     return 0;
 }
 

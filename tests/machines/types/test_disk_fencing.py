@@ -169,6 +169,7 @@ def test_a_failed_disk_does_not_wait_forever_for_its_dependents(plain):
     plain.n1.holdfast("resource", "fail", lun)
     plain.failure(lun)
     assert not plain.n1.succeeds(f"mountpoint {plain.dir}")
+    plain.n1.wait_for_monitor_log(f"it depends on the disk {lun}, which has failed")
     assert plain.show(bystander)["state"] == "Online"
 
 
