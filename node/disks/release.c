@@ -84,11 +84,12 @@ static void check_keys(struct disk_job *j)
         if (!is_own_tag(j, disk_key_tag(key)) && !value_is_true(j->call->request.params, "force"))
             disk_job_fail(j, ERROR_BUSY,
                           "%s has the key 0x%016" PRIx64 " of %s. If no machine uses the disk any "
-                          "more, release it with --force",
+                          "more, release it with --node %s --force",
                           j->device, key,
                           disk_key_tag(key) == DISK_TAG_WITNESS
                               ? "a cluster's witness"
-                              : "another cluster or program, or of a deleted group");
+                              : "another cluster or program, or of a deleted group",
+                          shell_word(j->site->name).text);
     }
 }
 

@@ -7,6 +7,7 @@
 #include <inttypes.h>
 
 #include "base/error.h"
+#include "base/format/shell_quote.h"
 #include "node/disks/job.h"
 #include "node/views/disk_verdict.h"
 #include "resources/disk/reservation.h"
@@ -58,11 +59,15 @@ static void release(struct disk_job *j)
 static void conclude(struct disk_job *j)
 {
     if (j->result == DISK_STEP_UNSAFE)
-        j->error =
-            arena_printf(j->arena,
-                         "%s. Until that is fixed, a failover can destroy data: %sset "
-                         "DiskFencing=wait",
-                         j->error, j->test.was_free ? "" : "run `holdfast disk release`, and ");
+        j->error = arena_printf(
+            j->arena,
+            "%s. Until that is fixed, a failover can destroy data: %sset "
+            "DiskFencing=wait",
+            j->error,
+            j->test.was_free
+                ? ""
+                : arena_printf(j->arena, "run `holdfast disk release %s`, and ",
+                               shell_operand(disk_job_text(j->call->request.params, "name")).text));
     if (j->test.was_free)
         disk_job_lock(j, release);
     else
@@ -129,8 +134,10 @@ static void check_inspection(struct disk_job *j)
         if (disk_key_tag(keys->items[i].uint) != j->tag)
             disk_job_fail(j, ERROR_BUSY,
                           "%s has the key 0x%016" PRIx64 " of another group, cluster or program. "
-                          "If nothing else uses the disk any more, run `holdfast disk release`",
-                          j->device, keys->items[i].uint);
+                          "If nothing else uses the disk any more, run "
+                          "`holdfast disk release %s --node %s --force`",
+                          j->device, keys->items[i].uint, shell_path(j->device).text,
+                          shell_word(j->site->name).text);
 }
 
 static void inspect(struct disk_job *j);

@@ -35,6 +35,7 @@ struct disk {
     bool persists;     /* Reservations survive a restart of the target. Final after a take. */
     bool cannot_abort; /* A preempt had to leave the victim's outstanding commands running. */
     char error[DISK_ERROR_BYTES];
+    const char *node; /* This node, for commands in `error`. The caller may set it after opening. */
 
     const struct disk_transport *transport; /* transport.h */
     void *data;                             /* The transport's. */

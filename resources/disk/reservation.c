@@ -16,6 +16,11 @@ static bool is_foreign(uint64_t other, uint64_t key)
     return other == 0 || disk_key_tag(other) != disk_key_tag(key);
 }
 
+static const char *node_of(const struct disk *d)
+{
+    return d->node != NULL ? d->node : "NODE";
+}
+
 static enum disk_result refuse_foreign(struct disk *d, const char *verb, uint64_t other)
 {
     if (disk_key_tag(other) == DISK_TAG_WITNESS)
@@ -25,8 +30,9 @@ static enum disk_result refuse_foreign(struct disk *d, const char *verb, uint64_
                          d->path);
     return disk_fail(d, DISK_FOREIGN,
                      "%s is %s by another group, cluster or program (key 0x%016" PRIx64
-                     "). If nothing else uses the disk any more, run `holdfast disk release %s`",
-                     d->path, verb, other, shell_path(d->path).text);
+                     "). If nothing else uses the disk any more, run "
+                     "`holdfast disk release %s --node %s --force`",
+                     d->path, verb, other, shell_path(d->path).text, shell_word(node_of(d)).text);
 }
 
 /* Read the holder, and refuse one that `key` must not preempt. */
@@ -39,12 +45,13 @@ static enum disk_result read_holder(struct disk *d, uint64_t key, struct disk_ho
     if (is_foreign(holder->key, key))
         return refuse_foreign(d, "reserved", holder->key);
     if (holder->key > key)
-        return disk_fail(
-            d, DISK_SUPERSEDED,
-            "%s is reserved by a later owner of the group (token %" PRIu64
-            "; this node has %" PRIu64
-            "). If the cluster was restored from a backup, run `holdfast disk release %s`",
-            d->path, disk_key_token(holder->key), disk_key_token(key), shell_path(d->path).text);
+        return disk_fail(d, DISK_SUPERSEDED,
+                         "%s is reserved by a later owner of the group (token %" PRIu64
+                         "; this node has %" PRIu64
+                         "). If the cluster was restored from a backup, run "
+                         "`holdfast disk release %s --node %s`",
+                         d->path, disk_key_token(holder->key), disk_key_token(key),
+                         shell_path(d->path).text, shell_word(node_of(d)).text);
     return DISK_OK;
 }
 

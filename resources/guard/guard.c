@@ -85,6 +85,7 @@ static enum disk_result open_whole(struct driver *d, const char *directory, stru
 
     disk_close(disk);
     enum disk_result result = disk_open(disk, node);
+    disk->node = d->node;
     if (result == DISK_OK)
         return disk_read_holder(disk, holder);
     /* A container may have been given a volume without its disks. */
@@ -155,8 +156,9 @@ static enum driver_outcome check_unreserved(struct driver *d, struct guard *g)
         if (disk_may_take(&g->disk, key_of(d)) != DISK_FOREIGN)
             return driver_fail(ERROR_BUSY,
                                "%s is still reserved for this group, but %s. To use the disk "
-                               "without a reservation, run `holdfast disk release %s`",
-                               g->disk.path, g->why, shell_path(g->disk.path).text);
+                               "without a reservation, run `holdfast disk release %s --node %s`",
+                               g->disk.path, g->why, shell_path(g->disk.path).text,
+                               shell_word(d->node).text);
         if (d->disk.fencing != DISK_FENCING_NONE)
             return refuse(&g->disk, DISK_FOREIGN);
         g->doubt = arena_printf(&d->call, "%s", g->disk.error);

@@ -29,6 +29,7 @@ static enum disk_result check_disk(struct driver *d, const char *directory, bool
     if (disk_open(disk, block_node(directory, &d->call)) != DISK_OK ||
         disk_read_holder(disk, &holder) != DISK_OK)
         return DISK_UNAVAILABLE;
+    disk->node = d->node;
     /* The "Physical Disk" below may have an older key. Its claim lapses while its driver is being
      * replaced. */
     if (holder.key < key && disk_key_tag(holder.key) == d->disk.key_tag &&

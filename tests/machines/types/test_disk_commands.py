@@ -3,6 +3,7 @@ import concurrent.futures
 import contextlib
 import json
 import os
+import re
 
 import pytest
 from hosts import SOCKET, cluster, wait_for
@@ -177,6 +178,15 @@ def test_a_foreign_key_needs_force(data):
     assert "--force" in data.refusal("disk", "release", data.name)
     assert data.disk.set()["log"] == []
     data.run("disk", "release", data.name, "--force")
+    data.assert_free()
+
+
+@pytest.mark.parametrize("command", ["disk test", "resource online --wait"])
+def test_the_advice_for_a_foreign_key_works_as_pasted_on_another_node(data, command):
+    data.disk.set(keys={"stranger": 7}, holder="stranger")
+    said = data.nodes[0].machine.try_run("holdfast", *command.split(), data.name).stderr
+    data.do("offline")
+    data.nodes[1].sh(re.search("`(holdfast disk release .*?)`", " ".join(said.split()))[1])
     data.assert_free()
 
 
