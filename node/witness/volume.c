@@ -175,11 +175,23 @@ bool volume_blank(struct volume *v)
 bool volume_format(struct volume *v, const char *uuid)
 {
     char dashed[WITNESS_UUID_DIGITS + 5];
+    /* The other node's kernel may be too old for this node's defaults, such as orphan_file. */
+    char features[] = "-Onone,has_journal,ext_attr,dir_index,filetype,extent,64bit,flex_bg,"
+                      "sparse_super,large_file,huge_file,dir_nlink,extra_isize,metadata_csum";
     /* Inodes of 256 bytes have the time of birth that generation_file.h uses. */
-    char *const argv[] = {"mkfs.ext4",   "-qF",          "-b4096",
-                          "-I256",       "-N4096",       "-m0",
-                          "-Enodiscard", "-eremount-ro", "-Lholdfast-witness",
-                          "-U",          dashed,         v->disk.path,
+    char *const argv[] = {"mkfs.ext4",
+                          "-qF",
+                          "-b4096",
+                          "-I256",
+                          "-N4096",
+                          "-m0",
+                          "-Enodiscard",
+                          "-eremount-ro",
+                          "-Lholdfast-witness",
+                          features,
+                          "-U",
+                          dashed,
+                          v->disk.path,
                           NULL};
     posix_spawn_file_actions_t actions;
     int status;

@@ -15,6 +15,8 @@ PREEMPT_ABORT = 5
 def nodes():
     with cluster(2) as made:
         made[0].holdfast("cluster", "set", "QuarantineThreshold=0")
+        for node in made:  # It stands for a default that the other node's kernel lacks.
+            node.sh("sed -i 's/has_journal,/&inline_data,/' /etc/mke2fs.conf")
         yield made
 
 
@@ -98,6 +100,12 @@ def test_an_unfit_disk_is_refused_and_left_unchanged(nodes):
         assert os.pread(unfit.image, 1 << 20, 0) == contents
         n2.path(unfit.path).unlink()
     assert n1.ask("cluster", "witness") == before
+
+
+def test_the_format_ignores_the_defaults_of_the_distribution(nodes, disk, pair):
+    shown = nodes[0].sh(f"""dd if={disk.path} of=/tmp/head iflag=direct bs=1M count=1
+                            debugfs -cn -R features /tmp/head""")
+    assert "has_journal" in shown and "inline_data" not in shown
 
 
 def test_the_witness_disk_is_not_released(nodes, disk, pair):
