@@ -5,6 +5,10 @@
 
 #include "groupmgr/groupmgr.h"
 
+/* A bit of disk_state.flags that no report can set, and that outlasts starts: the last test has
+ * failed. The disk is still reserved, but that counts as the guard `wait`. */
+enum { DISK_TEST_FAILED = 1 << 30 };
+
 /* Return whether the type of `r` has the private property DiskFencing. */
 bool resource_has_disk(const struct resource *r);
 

@@ -73,6 +73,9 @@ static void result_store(struct cluster *c, struct resource_record *r, uint32_t 
         disk_set_reserved(c, r);
     if ((flags & (DISK_LOCK_PASSED | DISK_LOCK_FAILED)) != 0) {
         d->tested_ms = (flags & DISK_LOCK_FAILED) == 0 ? c->now_ms : 0;
+        d->flags &= ~(uint32_t)DISK_TEST_FAILED;
+        if ((flags & DISK_LOCK_FAILED) != 0)
+            d->flags |= DISK_TEST_FAILED;
         resource_note_text(c, r, CAUSE_DISK_FENCING,
                            d->tested_ms != 0 ? "the disk test passed" : "the disk test failed");
     }

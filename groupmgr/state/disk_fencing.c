@@ -99,6 +99,8 @@ enum disk_guard resource_guard(const struct resource *r)
     /* The monitor holds the watchdog only for a resource that runs. */
     if (guard == DISK_GUARD_WATCHDOG && !resource_runs(resource_record(r)))
         return DISK_GUARD_WAIT;
+    if (guard == DISK_GUARD_RESERVATION && (r->disk.flags & DISK_TEST_FAILED) != 0)
+        return DISK_GUARD_WAIT;
     return guard;
 }
 

@@ -67,8 +67,11 @@ static bool replaces_device(const struct resource *r, const struct property_list
 
 void disk_settings_follow(struct resource_record *r, const struct property_list *list)
 {
-    if (replaces_device(&r->resource, list))
-        r->resource.disk.tested_ms = r->resource.disk.locked_ms = 0;
+    if (!replaces_device(&r->resource, list))
+        return;
+    r->resource.disk.tested_ms = r->resource.disk.locked_ms = 0;
+    if (!resource_uses_disk(&r->resource))
+        r->resource.disk.flags &= ~(uint32_t)DISK_TEST_FAILED;
 }
 
 void disks_meet_node(struct cluster *c, const struct node *n)
@@ -166,7 +169,7 @@ void disk_start(struct cluster *c, struct resource_record *r)
     if (d->presumed == DISK_GUARD_WATCHDOG)
         res->budget_ms = d->watchdog_ms;
     d->guard = DISK_GUARD_UNKNOWN;
-    d->flags = 0;
+    d->flags &= DISK_TEST_FAILED;
     free(d->reason);
     d->reason = NULL;
 }
@@ -193,7 +196,7 @@ void disk_report(struct cluster *c, struct resource_record *r, uint32_t code, co
         return;
     /* Only the user can choose to go without a guard. */
     d->guard = guard == DISK_GUARD_NONE ? DISK_GUARD_WAIT : guard;
-    d->flags = code >> REPORT_GUARD_BITS;
+    d->flags = (d->flags & DISK_TEST_FAILED) | code >> REPORT_GUARD_BITS;
     free(d->reason);
     d->reason = xstrdup(reason);
     if (guard == DISK_GUARD_WATCHDOG)

@@ -59,15 +59,10 @@ static void release(struct disk_job *j)
 static void conclude(struct disk_job *j)
 {
     if (j->result == DISK_STEP_UNSAFE)
-        j->error = arena_printf(
-            j->arena,
-            "%s. Until that is fixed, a failover can destroy data: %sset "
-            "DiskFencing=wait",
-            j->error,
-            j->test.was_free
-                ? ""
-                : arena_printf(j->arena, "run `holdfast disk release %s`, and ",
-                               shell_operand(disk_job_text(j->call->request.params, "name")).text));
+        j->error = arena_printf(j->arena,
+                                "%s. Until a test passes, the group fails over only once a lost "
+                                "owner is known to be off",
+                                j->error);
     if (j->test.was_free)
         disk_job_lock(j, release);
     else

@@ -9,6 +9,7 @@
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "groupmgr/next_stop.h"
+#include "groupmgr/disk_fencing.h"
 #include "node/executor/executor_private.h"
 #include "node/relay/relay.h"
 #include "node/types/readiness.h"
@@ -396,7 +397,7 @@ static void report_guard(struct executor *x, const struct resource *r)
     if (r->disk.presumed == DISK_GUARD_WAIT && !monitor_guards_disks(x->monitor))
         now = (struct disk_report){DISK_GUARD_WAIT, 0, OLD_MONITOR("DiskFencing")};
     if (now.guard != DISK_GUARD_UNKNOWN && now.guard != DISK_GUARD_NONE &&
-        (now.guard != r->disk.guard || now.flags != r->disk.flags))
+        (now.guard != r->disk.guard || now.flags != (r->disk.flags & ~(uint32_t)DISK_TEST_FAILED)))
         report(x, l, REPORT_DISK_GUARD, now.guard | now.flags << REPORT_GUARD_BITS, now.why,
                r->operation);
 }

@@ -81,6 +81,12 @@ static struct disk_verdict find_guard(const struct disk_hosts *hosts, const stru
 
     if (!find_present(&d))
         find_next(hosts, &d);
+    d.failed_test = (r->disk.flags & DISK_TEST_FAILED) != 0 &&
+                    (d.predicted ? d.guard : r->disk.guard) == DISK_GUARD_RESERVATION;
+    if (d.failed_test) {
+        d.guard = DISK_GUARD_WAIT;
+        d.reason = "its last disk test failed";
+    }
     return d;
 }
 

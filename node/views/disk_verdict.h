@@ -39,6 +39,7 @@ struct disk_verdict {
     bool in_guest;      /* `node` is known to be a virtual machine. */
     bool forgets;       /* The target loses reservations when it restarts. */
     bool untested;      /* A reservation in a guest, and `disk test` has not passed. */
+    bool failed_test;   /* A reservation counts as `wait`, because `disk test` has failed. */
     bool required;      /* FencingRequired applies to `node`. */
     const char *reason; /* The driver's; NULL: none. */
     const struct resource *waits_for; /* As in struct disk_hosts. */

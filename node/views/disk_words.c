@@ -96,6 +96,9 @@ static void find_remedy(const struct cluster *c, const struct disk_verdict *d, s
                "holdfast cluster set FencingRequired=on", then_waits);
     else if (d->loss == LOSS_UNGUARDED)
         advise(w, a, "to guard the disk from its next start, run", set_auto, "");
+    else if (d->failed_test)
+        advise(w, a, "fix the storage, take the group offline, and run",
+               arena_printf(a, "holdfast disk test %s", shell_operand(r->name).text), "");
     else if (own_wait && d->setting == DISK_FENCING_WAIT)
         advise(w, a, "for an automatic failover, give each node a fence device, or try", set_auto,
                "");

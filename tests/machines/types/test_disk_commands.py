@@ -124,6 +124,22 @@ def test_unfit_storage_fails(data, flaw, words):
     data.assert_free()
 
 
+def test_a_reservation_that_failed_its_test_counts_as_wait_until_it_passes(data):
+    def guards():
+        cases = data.nodes[0].ask("resource", "show", data.name)["disk_guard"]["cases"]
+        return {(case["guard"], case["command"]) for case in cases}
+
+    data.disk.set(enforces=False)
+    data.refusal("disk", "test", data.name)
+    data.do("online")
+    assert guards() == {("wait", f"holdfast disk test {data.name}")}
+    data.do("offline")
+    data.disk.set(enforces=True)
+    data.run("disk", "test", data.name)
+    data.do("online")
+    assert guards() == {("reservation", None)}
+
+
 def test_a_disk_that_is_used_unreachable_or_not_shared_is_not_touched(data):
     n3 = data.nodes[2]
     n3.sh(f"mount {data.disk.path} /mnt")

@@ -201,6 +201,19 @@ Test(disk_fencing, passed_test_does_not_cover_a_new_possible_owner)
     cr_assert_eq(data->disk.tested_ms, 0);
 }
 
+Test(disk_fencing, group_waits_if_its_reservation_has_failed_a_test)
+{
+    run("offline db");
+    check_code(lock(DISK_LOCK_FAILED | DISK_LOCK_END, 0), 0);
+    run("bring data");
+    report(DISK_GUARD_RESERVATION);
+    set("Device", "/dev/sdz");
+    run("down A");
+    run("wait 60000");
+    check_text(world_owner(&w, "db"), "A");
+    cr_assert_eq(data->group->fencing_resource, data->id);
+}
+
 Test(disk_fencing, abandoned_lock_expires_and_its_late_result_is_refused)
 {
     run("offline db");
