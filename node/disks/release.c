@@ -146,9 +146,15 @@ static void check_users(struct disk_job *j)
         disk_job_lock(j, takes_reservations ? release : forget_reservations);
 }
 
-/* A resource may have been created and started before the keys were read. */
 static void on_inspected(struct disk_job *j)
 {
+    /* Another node may have reserved the disk, over a path that takes reservations. */
+    if (j->result == DISK_STEP_UNSUPPORTED && j->site_count > 1) {
+        j->sites[0] = j->sites[--j->site_count];
+        disk_job_step(j, j->sites, DISK_STEP_INSPECT, on_inspected);
+        return;
+    }
+    /* A resource may have been created and started before the keys were read. */
     disk_job_catch_up(j, check_users);
 }
 
@@ -162,12 +168,12 @@ static void inspect(struct disk_job *j)
         disk_job_finish(j);
 }
 
-static void choose_owner(struct disk_job *j, const struct resource *r)
+static void choose_owners(struct disk_job *j, const struct resource *r)
 {
     struct disk_hosts hosts;
 
     disk_hosts_find(disk_job_cluster(j), NULL, r->group, &hosts);
-    for (unsigned i = 0; i < hosts.count && j->site_count == 0; i++)
+    for (unsigned i = 0; i < hosts.count; i++)
         if (hosts.nodes[i]->state != NODE_DOWN)
             disk_job_add_site(j, hosts.nodes[i]);
 }
@@ -212,7 +218,7 @@ static void begin(struct disk_job *j)
         disk_job_fail(j, ERROR_RESOURCE_NOT_FOUND, "%s", name);
 
     if (r != NULL && node[0] == '\0')
-        choose_owner(j, r);
+        choose_owners(j, r);
     else if (n == NULL)
         disk_job_fail(j, ERROR_CLUSTER_NODE_NOT_FOUND, "%s", node);
     else if (n->state == NODE_DOWN)
@@ -253,7 +259,7 @@ struct disk_job *disk_deletion_new(const struct request *r, const struct command
     j->device = arena_printf(j->arena, "%s", deleted->disk.reserved);
     j->tag = resource_disk_tag(deleted);
     j->deletion.has_disk_below = disk_is_below(deleted);
-    choose_owner(j, deleted);
+    choose_owners(j, deleted);
     /* Otherwise the deletion itself proves that no lost node has the disk. */
     if (cmd->risk_running_twice)
         disk_job_fail(j, ERROR_BUSY,

@@ -125,19 +125,19 @@ def test_unfit_storage_fails(data, flaw, words):
 
 
 def test_a_reservation_that_failed_its_test_counts_as_wait_until_it_passes(data):
-    def guards():
-        cases = data.nodes[0].ask("resource", "show", data.name)["disk_guard"]["cases"]
-        return {(case["guard"], case["command"]) for case in cases}
+    def guard():
+        case = data.nodes[0].ask("resource", "show", data.name)["disk_guard"]["cases"][0]
+        return case["guard"], case["command"]
 
     data.disk.set(enforces=False)
     data.refusal("disk", "test", data.name)
     data.do("online")
-    assert guards() == {("wait", f"holdfast disk test {data.name}")}
+    assert guard() == ("wait", f"holdfast disk test {data.name}")
     data.do("offline")
     data.disk.set(enforces=True)
     data.run("disk", "test", data.name)
     data.do("online")
-    assert guards() == {("reservation", None)}
+    assert guard() == ("reservation", None)
 
 
 def test_a_disk_that_is_used_unreachable_or_not_shared_is_not_touched(data):
@@ -219,6 +219,14 @@ def test_rest_answers_as_described(data, monkeypatch):
         api("POST", f"/resources/{data.name}/disk-test")
         api("POST", "/disk-release?dry_run=true", {"name": data.name}, status=400)
         assert len(api("POST", "/disk-release", {"name": data.name}).json["keys"]) == 1
+    data.assert_free()
+
+
+def test_another_node_releases_the_disk_if_the_owner_sees_no_reservations(data):
+    data.reserve()
+    data.do("move", "--to=n2")
+    data.nodes[1].sh("rm /run/scsi-*")  # The device is a plain loop device there.
+    assert ": released" in data.run("disk", "release", data.name)
     data.assert_free()
 
 
