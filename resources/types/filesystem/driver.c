@@ -245,10 +245,8 @@ static enum driver_outcome mount_device(struct driver *d, const struct source *s
 /* Make sure that the unmounted device is the right one, and that this node sees it as it is now. */
 static enum driver_outcome prepare_device(struct driver *d, struct source *s)
 {
-    enum driver_outcome outcome = mounting_refresh(d, s);
+    enum driver_outcome outcome = source_probe(d, s);
 
-    if (outcome == DRIVER_DONE)
-        outcome = source_probe(d, s);
     if (outcome == DRIVER_DONE && !s->is_unique)
         outcome = duplicates_check(d, s->name, s->device);
     return outcome == DRIVER_DONE ? size_check(d, s) : outcome;
@@ -263,6 +261,9 @@ static enum driver_outcome mount_fresh(struct driver *d, struct source *s, const
                           "%s is in use on this node, for example by a container, a lazy unmount, "
                           "fsck, LVM or multipath: release the device, or correct Device",
                           driver_text(d, "Device"));
+    /* The guard must cover the disks to which another node has extended or moved a volume. */
+    if (outcome == DRIVER_DONE && s->device != 0)
+        outcome = mounting_refresh(d, s);
     if (outcome == DRIVER_DONE)
         outcome = fencing_apply(d, s, NULL);
     if (outcome == DRIVER_DONE && s->device != 0)

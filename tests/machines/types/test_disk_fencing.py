@@ -13,6 +13,7 @@ from scsi_disks import scsi_disk, why_no_scsi_disks
 
 pytestmark = pytest.mark.skipif(bool(why_no_disks()), reason=why_no_disks())
 needs_scsi = pytest.mark.skipif(bool(why_no_scsi_disks()), reason=why_no_scsi_disks())
+LVM = "/usr/local/sbin/lvm"
 REGISTER = 6  # An action in the log of a fake disk.
 
 
@@ -392,6 +393,47 @@ def test_one_of_several_partitions_is_reserved_through_a_disk_resource(scsi):
     scsi.do("online")
     scsi.do("move", "--to=n2")
     assert scsi.guard(data)[0] == "reservation" and scsi.disk.holder() == "n2"
+
+
+@pytest.fixture
+def volume(scsi):
+    """An online file system on what n1's sysfs shows as a logical volume on a reserved disk. Gives
+    its name, a second disk, and the command that extends the volume to that disk."""
+    def sysfs(disk):
+        return f"/sys/block/loop{os.minor(os.fstat(disk.loops['n1']).st_rdev)}"
+
+    machines, fake = [scsi.n1.machine], f"/run/{scsi.name}"
+    with shared_disk(machines, f"lv{next(numbers)}", 16, "mkfs.ext4 -q") as lv, \
+            scsi_disk(machines, f"sd{next(numbers)}", 16) as second:
+        scsi.n1.write(LVM, "#!/bin/sh\n", 0o755)
+        scsi.n1.sh(f"""mkdir -p {fake}/dm {fake}/slaves; cd {fake}
+                       cat {sysfs(lv)}/dev >dev; echo vg-lv >dm/name; echo LVM-1 >dm/uuid
+                       ln -s {sysfs(scsi.disk)} slaves; mount --bind {fake} {sysfs(lv)}""")
+        try:
+            data = scsi.mount("LooksAlivePollInterval=50ms", device=lv.path,
+                              on=scsi.lun("LooksAlivePollInterval=50ms"))
+            scsi.do("online")
+            assert scsi.guard(data)[0] == "reservation"
+            yield data, second, f"ln -s {sysfs(second)} {fake}/slaves"
+            scsi.do("offline")
+        finally:
+            scsi.n1.sh(f"umount -l {sysfs(lv)}; rm -f {LVM} {lv.path}")
+
+
+def test_a_volume_that_grows_to_a_free_disk_stays_online_and_warns(scsi, volume):
+    data, second, extend = volume
+    scsi.n1.sh(extend)
+    wait_for_warning(scsi.n1, data, f"type `disk` for {second.path}")
+    assert scsi.show(data)["state"] == "Online"
+    scsi.disk.forget()
+    wait_for(lambda: scsi.show(data)["state"] in ("Offline", "Failed"), "a real loss stops it")
+
+
+def test_a_volume_that_another_node_has_extended_is_not_mounted_unguarded(scsi, volume):
+    data, second, extend = volume
+    scsi.do("offline")
+    scsi.n1.write(LVM, f"#!/bin/sh\n{extend} || :\n", 0o755)
+    assert f"type `disk` for {second.path}" in scsi.refusal(data)
 
 
 def test_a_disk_that_is_still_reserved_refuses_another_setting(scsi):
