@@ -117,6 +117,7 @@ static void open_core(struct daemon *d)
     pulse.metrics = d->metrics;
     d->pulse = pulse_open(&pulse);
     d->exposure = self_report_open(&d->loop, d->replica, d->peers, d->self);
+    members_set_reports(d->members, d->exposure);
     d->standby = standby_open(
         &(struct standby_config){&d->loop, d->config, d->replica, d->relay, d->peers, d->self});
     d->catalog = type_report_open(&d->loop, d->replica, d->relay, d->self);

@@ -17,6 +17,7 @@
 #include "node/membership/voters.h"
 #include "node/peers/peers.h"
 #include "node/peers/raft_address.h"
+#include "node/peers/self_report.h"
 #include "node/relay/relay.h"
 #include "node/replica/replica.h"
 
@@ -33,6 +34,7 @@ struct members {
     struct relay *relay;
     struct consensus *consensus;
     struct peers *peers;
+    const struct self_report *reports;
     struct peers_file *directory;
     uv_timer_t timer;
     uint32_t self;
@@ -402,8 +404,29 @@ static bool writes(const struct members *m, uint32_t id, uint64_t since_ms)
     return follower_progress_get(&m->followers, id).heard_ms > since_ms && follows(m, id);
 }
 
+void members_set_reports(struct members *m, const struct self_report *reports)
+{
+    m->reports = reports;
+}
+
+/* Get the id of the disk witness if node `id` runs it and no other node can take it over, else 0.
+ */
+static uint32_t witness_lost_with(const struct members *m, uint32_t id)
+{
+    const struct cluster *c = replica_cluster(m->replica);
+    const struct node *witness = disk_witness_of(c), *host = disk_witness_host(c, witness);
+
+    if (host == NULL || host->id != id)
+        return 0;
+    for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;)
+        if (n != host && !n->witness && self_report_trouble_of(m->reports, n) == NULL)
+            return 0;
+    return witness->id;
+}
+
 bool members_cannot_lose(const struct members *m, uint32_t id, uint64_t since_ms)
 {
+    uint32_t witness = witness_lost_with(m, id);
     unsigned voters = 0, stay = 0;
     struct consensus_server s;
 
@@ -412,9 +435,10 @@ bool members_cannot_lose(const struct members *m, uint32_t id, uint64_t since_ms
         if (s.role != CONSENSUS_VOTER)
             continue;
         voters++;
-        stay += s.id != id && writes(m, s.id, since_ms) && !is_switched_off_before(m, s.id, id);
+        stay += s.id != id && s.id != witness && writes(m, s.id, since_ms) &&
+                !is_switched_off_before(m, s.id, id);
     }
-    return follows(m, id) && stay <= voters / 2;
+    return (follows(m, id) || witness != 0) && stay <= voters / 2;
 }
 
 bool members_hear_majority(const struct members *m)

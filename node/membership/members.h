@@ -48,8 +48,11 @@ bool members_has_heir(const struct members *m, uint32_t except);
 bool members_can_spare(const struct members *m);
 /* For a leader: return whether the voter `id` answers, and the majority would be lost without it.
  * Count only voters that have answered since `since_ms` (boot time) and are not being switched
- * off. */
+ * off. A disk witness is lost with its host, unless another node can take the disk. */
 bool members_cannot_lose(const struct members *m, uint32_t id, uint64_t since_ms);
+/* Set the reports that tell which nodes can take a witness disk. Borrowed. */
+struct self_report;
+void members_set_reports(struct members *m, const struct self_report *reports);
 void members_close(struct members *m);
 void members_free(struct members *m); /* Once the loop has run. */
 

@@ -7,6 +7,7 @@
 #include "base/format/config_text.h"
 #include "base/format/shell_quote.h"
 #include "base/memory.h"
+#include "node/host/small_file.h"
 
 #define JOIN "`holdfast node join"
 #define REPLACE JOIN " --replace"
@@ -73,15 +74,36 @@ static char *remedy_for_witness(const char *message)
         (int)(end != NULL ? (size_t)(end - message) : strlen(message)), message);
 }
 
+/* No backup includes the witness disk. So after a restore it rejects both nodes, and leaves them no
+ * cluster to rejoin. */
+static void add_remedy_for_restore(struct bytes *text, const struct config *config)
+{
+    char *setting = small_file_read(config->data_dir, "witness");
+
+    if (setting != NULL)
+        bytes_printf(text,
+                     ". But if both nodes were restored from a backup, the witness disk rejects "
+                     "both. In that case, stop holdfastd on both. On one, delete `diverged` and "
+                     "`witness` from %s, start holdfastd, and run `holdfast cluster recover`. Then "
+                     "rejoin the other, and run `holdfast cluster witness --disk DEVICE`",
+                     config->data_dir);
+    free(setting);
+}
+
 char *remedy_for_lost_data(const char *message, const struct config *config)
 {
+    struct bytes whole = BYTES_INIT;
+
     if (config->witness_host != 0)
         return remedy_for_witness(message);
-    if (strstr(message, JOIN) != NULL)
-        return remedy_here(message, config);
-    char *with_remedy = xasprintf(
-        "%s. The other nodes have the data: reset and rejoin this node with " REPLACE "`", message);
-    char *text = remedy_here(with_remedy, config);
-    free(with_remedy);
+    bytes_printf(&whole, "%s", message);
+    if (strstr(message, JOIN) == NULL)
+        bytes_printf(&whole,
+                     ". The other nodes have the data: reset and rejoin this node with " REPLACE
+                     "`");
+    add_remedy_for_restore(&whole, config);
+    bytes_append(&whole, "", 1);
+    char *text = remedy_here((const char *)whole.data, config);
+    bytes_release(&whole);
     return text;
 }

@@ -52,6 +52,7 @@ struct arbiter {
     struct arbitration arbitration;
     char trouble[VOLUME_WHY_BYTES + 50];
     bool has_failed; /* The last attempt to run the witness here has failed. */
+    bool is_rejected; /* The last witness here has exited because its data must not be used. */
     uint64_t checked_ms, rest_until_ms;
 
     pid_t child; /* The witness; 0: none. */
@@ -144,9 +145,12 @@ static void stop_witness(struct arbiter *a, int signum, const char *why)
 
 static bool reap_witness(struct arbiter *a)
 {
-    if (waitpid(a->child, NULL, WNOHANG) != a->child)
+    int status;
+
+    if (waitpid(a->child, &status, WNOHANG) != a->child)
         return false;
     a->child = 0;
+    a->is_rejected = WIFEXITED(status) && WEXITSTATUS(status) == VOTER_EXIT_UNUSABLE;
     bool has_lost = arbitration_hold(&a->arbitration, &a->volume, false) == ARBITRATION_LOST;
     volume_close(&a->volume);
     if (a->kill_at_ms != 0 || has_lost)
@@ -221,7 +225,13 @@ static void compete(struct arbiter *a)
 
     if (!check_disk(a))
         return;
-    if (!wants_disk(a)) {
+    /* Neither fact suffices: a new witness is no member yet, and one that has moved is rejected. */
+    bool is_obsolete = a->is_rejected && daemon_says(a, "no_member");
+    if (is_obsolete) {
+        fail(a, "the witness is no longer a member, so it is not restarted. Run `holdfast cluster "
+                "witness` with --disk DEVICE or --remove");
+    }
+    if (is_obsolete || !wants_disk(a)) {
         arbitration_withdraw(&a->arbitration, &a->volume);
         return;
     }

@@ -185,7 +185,7 @@ void witness_host_poll(struct witness_host *h, struct rpc_request *r, const stru
         quorum &= is_fit(h);
     program_version(version);
     msgpack_sink_init(&m, &answer);
-    sink_map(&m.sink, 8);
+    sink_map(&m.sink, 9);
     sink_kv_uint(&m.sink, "node", h->config.self);
     sink_kv_str(&m.sink, "version", version);
     sink_kv_bool(&m.sink, "quorum", quorum);
@@ -193,6 +193,7 @@ void witness_host_poll(struct witness_host *h, struct rpc_request *r, const stru
     sink_kv_str(&m.sink, "setting", setting);
     sink_kv_bool(&m.sink, "missing",
                  is_sure && (find_host(h) == NULL || witness->log != LOG_CURRENT));
+    sink_kv_bool(&m.sink, "no_member", is_sure && witness == NULL);
     sink_kv_bool(&m.sink, "spare", is_sure && find_partner(h) != NULL);
     sink_kv_bool(&m.sink, "hand_over", is_sure && decide_hand_over(h));
     rpc_reply(r, &answer);

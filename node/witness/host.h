@@ -2,7 +2,7 @@
  * decides when the witness is to move to the other node. Nothing here touches the shared disk.
  *
  *   witness.poll {uuid, trouble, challenges}    from the arbiter, four times a second
- *     -> {node, version, quorum, stopping, setting, missing, spare, hand_over}
+ *     -> {node, version, quorum, stopping, setting, missing, no_member, spare, hand_over}
  *
  * `setting` is nil until this node's replica is current, and "" if the cluster has no witness disk.
  * `missing`: the witness does not work. `spare`: quorum does not depend on the witness. The arbiter

@@ -7,6 +7,8 @@
 
 #include "node/config/config.h"
 
+enum { VOTER_EXIT_UNUSABLE = 71 }; /* The daemon's EXIT_UNUSABLE. */
+
 /* Runs the daemon, and returns its exit status. */
 typedef int (*voter_main)(struct config *config);
 

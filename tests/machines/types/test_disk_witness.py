@@ -3,7 +3,7 @@ import contextlib
 import os
 
 import pytest
-from hosts import cluster, wait_for
+from hosts import DATA, cluster, wait_for
 from scsi_disks import scsi_disk, why_no_scsi_disks
 
 pytestmark = pytest.mark.skipif(bool(why_no_scsi_disks()), reason=why_no_scsi_disks())
@@ -174,6 +174,24 @@ def test_a_stop_moves_the_witness_and_either_node_starts_alone(pair, disk):
     other.start()
 
 
+def test_the_host_is_not_fenced_if_the_other_node_cannot_take_the_disk(pair, disk):
+    host, other = pair
+    for node in pair:
+        node.write("/usr/local/sbin/fence_test", "#!/bin/sh\ncat >/dev/null\n", 0o755)
+    host.sh(f"""holdfast fence create switch agent=/usr/local/sbin/fence_test
+                holdfast fence level {host.name} 1 switch""")
+    disk.set(fails=[other.name])
+    for node in pair:
+        wait_for(lambda: f"{other.name}: the node cannot run the disk witness" in
+                 node.machine.try_run("holdfast", "cluster", "status").stdout,
+                 "a warning", PATIENCE)
+    other.holdfast("fence", "node", host.name, "off")
+    wait_for(lambda: any("quorum would be lost" in node.sh("journalctl -u holdfastd")
+                         for node in pair), "the fencing is given up", PATIENCE)
+    disk.set(fails=[])
+    wait_for(lambda: other.succeeds(f"holdfast fence level {host.name} 1"), "quorum", PATIENCE)
+
+
 def test_a_dead_disk_is_reported_and_replaced(pair, nodes, disk):
     n1 = nodes[0]
     disk.set(fails=["n1", "n2"])
@@ -193,3 +211,35 @@ def test_a_dead_disk_is_reported_and_replaced(pair, nodes, disk):
         assert "is not empty" in refusal(n1, "--disk", disk.path)
         os.pwrite(disk.image, leftover, 0)
     n1.holdfast("cluster", "witness", "--disk", disk.path)  # Its own leftover needs no --force.
+
+
+def test_the_advice_after_a_restore_brings_all_voters_back(pair, nodes, disk):
+    def restart(script):
+        for node in reversed(settle(nodes, disk)):
+            node.sh("systemctl stop holdfastd")
+        for node in nodes:
+            wait_for(lambda: not node.pids("^holdfast-arbiter"), "the arbiter exits", PATIENCE)
+            node.sh(script)
+        n1.start()
+
+    n1, n2 = nodes
+    write(n1, "saved")
+    restart(f"cp -a {DATA} /var/lib/backup")
+    write(n1, "lost")  # The witness now knows of this start.
+    n2.start()
+    restart(f"find {DATA} -mindepth 1 -delete; cp -aT /var/lib/backup {DATA}")
+    wait_for(lambda: f"delete `diverged` and `witness` from {DATA}" in
+             n1.sh("journalctl -u holdfastd"), "the advice", PATIENCE)
+    n1.sh(f"systemctl stop holdfastd; rm -f {DATA}/diverged {DATA}/witness")
+    wait_for(lambda: not n1.pids("^holdfast-arbiter"), "the arbiter exits", PATIENCE)
+    n1.start()
+    wait_for(lambda: n1.succeeds("holdfast cluster recover --yes"), "a recovery", PATIENCE)
+    wait_for(lambda: "so it is not restarted" in n1.sh("journalctl -u holdfastd"),
+             "the arbiter gives the old witness up", PATIENCE)
+    token = wait_for(lambda: n1.ask("node", "invite", "n2"), "an invitation", PATIENCE)["token"]
+    n2.holdfast("node", "join", token, "--replace", "--no-start")
+    n2.start()
+    n1.wait("node", "n2", "Up", PATIENCE)
+    wait_for(lambda: n1.succeeds(f"holdfast cluster witness --disk {disk.path}"), "a new witness",
+             PATIENCE)
+    assert read(n2) == "saved"
