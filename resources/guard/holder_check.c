@@ -48,7 +48,10 @@ static enum disk_result check_disk(struct driver *d, const char *directory, bool
          (poll(NULL, 0, DRIVER_PATIENCE_MS) == 0 &&
           disk_claim_has_key(directory, holder.key, &d->call))))
         key = holder.key;
-    return thorough ? disk_verify(disk, key) : disk_check(disk, key);
+    /* After a new login, the key may belong to the old session. On one SCSI path the proof is a
+     * repeated RESERVE, which changes nothing, and which LIO and tgt answer from memory. */
+    bool is_cheap = !disk->multipath && !disk->nvme;
+    return thorough || is_cheap ? disk_verify(disk, key) : disk_check(disk, key);
 }
 
 static _Noreturn void ask(struct driver *d, dev_t device, bool thorough, int output)

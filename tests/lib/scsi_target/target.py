@@ -51,8 +51,10 @@ class Target:
 
     def reserve_out(self, who, action, key, other):
         state, keys = self.state, self.state["keys"]
-        state["log"] = state["log"][-200:] + [[who, action, key, other]]
-        if "last_write" in state:
+        entry = [who, action, key, other]
+        if action != 1 or state["log"][-1:] != [entry]:  # Each check repeats its RESERVE.
+            state["log"] = state["log"][-200:] + [entry]
+        if action in (0, 6) and "last_write" in state:
             os.pwrite(self.image, state.pop("last_write").encode(), 0)
         if action == 6 or action == 0 and keys.get(who, 0) == key:
             keys[who] = other

@@ -14,7 +14,7 @@ from scsi_disks import scsi_disk, why_no_scsi_disks
 pytestmark = pytest.mark.skipif(bool(why_no_disks()), reason=why_no_disks())
 needs_scsi = pytest.mark.skipif(bool(why_no_scsi_disks()), reason=why_no_scsi_disks())
 LVM = "/usr/local/sbin/lvm"
-REGISTER = 6  # An action in the log of a fake disk.
+RESERVE, REGISTER = 1, 6  # Actions in the log of a fake disk.
 
 
 class Group:
@@ -335,6 +335,19 @@ def test_neither_a_silent_target_nor_a_node_without_reservations_falls_back(scsi
     scsi.n1.sh("rm /run/scsi-*")  # The device is a plain loop device now.
     said = scsi.refusal(lun)
     assert "needs a reservation" in said and "holdfast disk release" in said
+
+
+def test_the_quick_check_waits_for_a_slow_target_and_notices_a_new_session(scsi):
+    lun = scsi.lun("LooksAlivePollInterval=50ms", "IsAlivePollInterval=1h")
+    scsi.do("online")
+    scsi.disk.set(delays=[["n1", RESERVE]])
+    try:
+        wait_for(lambda: scsi.disk.set()["delayed"], "a check hangs")
+        assert scsi.show(lun)["state"] == "Online"
+    finally:
+        scsi.disk.set(delays=[], initiators={"n1": "a new session"})
+    assert "no longer accepts this node" in scsi.failure(lun)
+    assert len(commands_of(scsi.disk, REGISTER)) == 1
 
 
 @pytest.mark.parametrize("kind", ["mount", "lun"])
