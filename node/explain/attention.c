@@ -44,6 +44,7 @@ static const struct attention_kind_info kinds[ATTENTION_KIND_COUNT] = {
     KIND(DRAIN_FAILED, "drain-failed", WARNING, NODE),
     KIND(FENCING_FAILED, "fencing-failed", WARNING, NODE),
     KIND(NO_FENCE_DEVICE, "no-fence-device", WARNING, NODE),
+    KIND(DISK_DIFFERS, "disk-differs", WARNING, RESOURCE),
     KIND(DISK_UNGUARDED, "disk-unguarded", WARNING, RESOURCE),
     KIND(CERTIFICATE, "certificate", WARNING, NODE),
     KIND(ALERTS_FAIL, "alerts-fail", WARNING, CLUSTER),

@@ -45,6 +45,7 @@ enum attention_kind {
     ATTENTION_DRAIN_FAILED,
     ATTENTION_FENCING_FAILED,
     ATTENTION_NO_FENCE_DEVICE,
+    ATTENTION_DISK_DIFFERS,
     ATTENTION_DISK_UNGUARDED,
     ATTENTION_CERTIFICATE,
     ATTENTION_ALERTS_FAIL,
@@ -139,9 +140,9 @@ struct attention_item {
     uint64_t until_ms; /* When the item, or a certificate, expires; 0: no such time. */
     const char *title; /* "web has failed" */
     const char *text;
-    const char *detail; /* A sentence to stand below the title, in the place of `text`. */
-    const char *does;   /* Holdfast's own response; NULL: nothing. */
-    const char *advice; /* Advice to the operator; NULL: `text` has it, or nothing is needed. */
+    const char *detail;   /* A sentence to stand below the title, in the place of `text`. */
+    const char *does;     /* Holdfast's own response; NULL: nothing. */
+    const char *advice;   /* Advice to the operator; NULL: `text` has it, or nothing is needed. */
     const char *resource; /* The resource whose log shows the cause; NULL: none, or several. */
     struct attention_action actions[ATTENTION_NAMES_MAX]; /* The first one is the main one. */
     unsigned action_count;

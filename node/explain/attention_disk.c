@@ -5,7 +5,7 @@
 #include "node/views/disk_verdict.h"
 
 /* Each matter has one item, which names all its resources, and explains the first. */
-enum matter { NO_GUARD, PAUSED_WATCHDOG, WAITS, UNTESTED, MATTER_COUNT };
+enum matter { NO_GUARD, PAUSED_WATCHDOG, WAITS, UNTESTED, DIFFERS, MATTER_COUNT };
 
 struct affected {
     struct attention_names resources, nodes; /* `nodes`: of the first resource. */
@@ -15,6 +15,8 @@ struct affected {
 
 static enum matter matter_of(const struct disk_verdict *d)
 {
+    if (d->differs_from != NULL)
+        return DIFFERS;
     if (d->loss == LOSS_UNGUARDED)
         return d->guard == DISK_GUARD_WATCHDOG ? PAUSED_WATCHDOG : NO_GUARD;
     /* The items no-fence-device and group-unfenced report the other waits. */
@@ -67,6 +69,9 @@ static const char *text_of(const struct finder *f, enum matter matter, const str
             "%s%s %s can fail over without fencing: a node that was frozen or "
             "paused would write at the same time as the new owner, and destroy data",
             disk_type_mounts(all->first.resource->type) ? "file system" : "resource", s, names);
+    if (matter == DIFFERS)
+        return arena_printf(f->a, "resource%s %s would not use the same disk on all nodes (%s): %s",
+                            s, names, w->reason, w->consequence);
     if (matter == UNTESTED)
         return arena_printf(f->a,
                             "the reservation of resource%s %s has not been tested, and does not "
@@ -83,7 +88,8 @@ static void add_item(const struct finder *f, enum matter matter, const struct af
     static const enum attention_kind kinds[] = {[NO_GUARD] = ATTENTION_DISK_UNGUARDED,
                                                 [PAUSED_WATCHDOG] = ATTENTION_DISK_UNGUARDED,
                                                 [WAITS] = ATTENTION_FAILOVER_WAITS,
-                                                [UNTESTED] = ATTENTION_DISK_UNTESTED};
+                                                [UNTESTED] = ATTENTION_DISK_UNTESTED,
+                                                [DIFFERS] = ATTENTION_DISK_DIFFERS};
     const char *nodes = attention_names_text(f, &all->nodes);
 
     if (all->nodes.count > 1)

@@ -43,6 +43,7 @@ static const struct {
     [ATTENTION_DRAIN_FAILED] = {"@ could not be drained", NULL},
     [ATTENTION_FENCING_FAILED] = {"@ could not be fenced", NULL},
     [ATTENTION_NO_FENCE_DEVICE] = {"@ cannot be fenced", NULL},
+    [ATTENTION_DISK_DIFFERS] = {"The disk of @ differs between nodes", NULL},
     [ATTENTION_DISK_UNGUARDED] = {"@ could be mounted on two nodes", NULL},
     [ATTENTION_CERTIFICATE] = {"@ needs a new certificate", NULL},
     [ATTENTION_ALERTS_FAIL] = {"Alerts cannot be delivered", NULL},

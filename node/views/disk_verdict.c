@@ -1,5 +1,7 @@
 #include "node/views/disk_verdict.h"
 
+#include <string.h>
+
 #include "node/types/disk_settings.h"
 
 /* Disks of a group whose waits count for its other disks. Each view of a resource visits them. */
@@ -12,11 +14,18 @@ bool disk_verdict_applies(const struct resource *r)
            (resource_has_disk(r) || !disk_is_below(r));
 }
 
-static void take_report(struct disk_verdict *d, uint32_t flags, const char *reason)
+/* The text of a reservation is the WWID. That of another guard is its reason. */
+static void take_report(struct disk_verdict *d, enum disk_guard guard, uint32_t flags,
+                        const char *text)
 {
     d->in_guest = (flags & DISK_FLAG_VIRTUAL) != 0;
     d->forgets = (flags & DISK_FLAG_FORGETS) != 0;
-    d->reason = reason != NULL && reason[0] != '\0' ? reason : NULL;
+    if (text == NULL || text[0] == '\0')
+        return;
+    if (guard == DISK_GUARD_RESERVATION)
+        d->wwid = text;
+    else
+        d->reason = text;
 }
 
 /* Fill in the guard of an instance that runs on the node, or was lost with it. A start that has not
@@ -37,7 +46,7 @@ static bool find_present(struct disk_verdict *d)
     d->guard = is_lost ? DISK_GUARD_WAIT : resource_guard(r);
     if (!is_lost && d->setting == DISK_FENCING_NONE)
         d->guard = disk_is_written(r, true) ? DISK_GUARD_NONE : DISK_GUARD_UNNEEDED;
-    take_report(d, r->disk.flags, r->disk.reason);
+    take_report(d, r->disk.guard, r->disk.flags, r->disk.reason);
     if (d->guard == DISK_GUARD_WAIT && d->setting != DISK_FENCING_WAIT &&
         r->disk.guard != DISK_GUARD_WAIT)
         d->reason = is_reported ? "the watchdog guards it only while it runs"
@@ -64,7 +73,7 @@ static void find_next(const struct disk_hosts *hosts, struct disk_verdict *d)
         d->guard == DISK_GUARD_UNNEEDED)
         return;
     enum disk_guard guard = said->prediction.guard;
-    take_report(d, said->prediction.flags, said->text);
+    take_report(d, guard, said->prediction.flags, said->text);
     if (guard == DISK_GUARD_UNKNOWN ? d->reason != NULL
                                     : order.must_reserve && guard != DISK_GUARD_RESERVATION) {
         d->loss = LOSS_CANNOT_START;
@@ -140,6 +149,28 @@ static enum after_loss loss_of(const struct disk_hosts *hosts, const struct disk
     return d->guard == DISK_GUARD_UNKNOWN ? LOSS_UNKNOWN : LOSS_FAILS_OVER;
 }
 
+static bool has_wwid(const struct disk_verdict *d)
+{
+    return d->wwid != NULL && (!d->predicted || (d->node->state != NODE_DOWN &&
+                                                 resource_possible_on(d->resource, d->node->id)));
+}
+
+/* Compare the disk with that of the first node that knows its own. */
+static void compare_disk(const struct disk_hosts *hosts, unsigned position, struct disk_verdict *d)
+{
+    for (unsigned i = 0; i < position; i++) {
+        const struct disk_verdict first = find_guard(hosts, d->resource, i);
+
+        if (!has_wwid(&first))
+            continue;
+        if (strcmp(first.wwid, d->wwid) != 0) {
+            d->differs_from = first.node;
+            d->other_wwid = first.wwid;
+        }
+        return;
+    }
+}
+
 struct disk_verdict disk_verdict_on(const struct disk_hosts *hosts, const struct resource *r,
                                     unsigned position)
 {
@@ -148,6 +179,8 @@ struct disk_verdict disk_verdict_on(const struct disk_hosts *hosts, const struct
     d.required =
         d.node->fencing_required != 0 || cluster_settings(hosts->cluster)->fencing_required != 0;
     d.waits_for = hosts->waits_for[position];
+    if (has_wwid(&d))
+        compare_disk(hosts, position, &d);
     if (d.loss != LOSS_CANNOT_START)
         d.loss = loss_of(hosts, &d);
     d.untested = d.loss == LOSS_FAILS_OVER && d.guard == DISK_GUARD_RESERVATION && d.in_guest &&

@@ -43,6 +43,9 @@ struct disk_verdict {
     bool required;      /* FencingRequired applies to `node`. */
     const char *reason; /* The driver's; NULL: none. */
     const struct resource *waits_for; /* As in struct disk_hosts. */
+    const char *wwid;                 /* Of the disk that `node` reserves; NULL: unknown. */
+    const struct node *differs_from;  /* A node on which Device is another disk, or NULL. */
+    const char *other_wwid;           /* Of that disk. */
 };
 
 /* Return whether `r` writes to storage that other nodes may reach, now or from its next start. An

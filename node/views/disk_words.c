@@ -128,6 +128,14 @@ struct disk_words disk_verdict_words(const struct cluster *c, const struct disk_
                arena_printf(a, "holdfast fence confirm %s", shell_operand(d->node->name).text), "");
         return w;
     }
+    if (d->differs_from != NULL) {
+        w.reason = arena_printf(a, "its Device is the disk %s on %s, but the disk %s on %s",
+                                d->other_wwid, d->differs_from->name, d->wwid, d->node->name);
+        w.consequence = arena_printf(a, "after a move or failover, %s would use other data", group);
+        advise(&w, a, "attach the same disk to each node, and set Device to its path from",
+               "ls -l /dev/disk/by-id", "");
+        return w;
+    }
     w.consequence = d->loss == LOSS_CANNOT_START
                         ? arena_printf(a, "until that is fixed, %s cannot run there", group)
                         : arena_printf(a, "if %s is lost, %s %s", nodes, group, effect_of(d, a));
@@ -166,7 +174,7 @@ static bool is_alike(const struct disk_verdict *a, const struct disk_verdict *b)
 {
     return a->guard == b->guard && a->loss == b->loss && a->setting == b->setting &&
            a->predicted == b->predicted && a->forgets == b->forgets && a->untested == b->untested &&
-           a->required == b->required;
+           a->required == b->required && a->differs_from == b->differs_from;
 }
 
 /* Get the reason with "the node" for the node's name, so that equal reasons are shown once. */
@@ -213,6 +221,8 @@ static const char *case_title(const struct disk_case *k, struct arena *a)
 
     if (d->loss == LOSS_CANNOT_START)
         return arena_printf(a, "%s could not start on %s", name, nodes);
+    if (d->differs_from != NULL)
+        return arena_printf(a, "%s would use a different disk on %s", name, nodes);
     if (d->guard == DISK_GUARD_UNKNOWN)
         return arena_printf(a, "The guard of %s on %s is not known yet", name, nodes);
     if (d->guard == DISK_GUARD_NONE)
@@ -259,7 +269,7 @@ static void write_case(const struct cluster *c, const struct disk_case *k, struc
     sink_kv_str(s, "setting", disk_fencing_name(d->setting));
     sink_kv_str(s, "guard", d->guard != DISK_GUARD_UNKNOWN ? disk_guard_name(d->guard) : NULL);
     sink_kv_str(s, "after_loss", losses[d->loss].name);
-    sink_kv_str(s, "mark", losses[d->loss].mark);
+    sink_kv_str(s, "mark", d->differs_from != NULL ? "warning" : losses[d->loss].mark);
     sink_kv_str(s, "reason", w.reason);
     sink_kv_str(s, "consequence", w.consequence);
     sink_kv_str(s, "caveat", w.caveat);

@@ -208,7 +208,10 @@ static enum driver_outcome apply_reservation(struct driver *d, struct guard *g)
             return refuse(&g->disk, result);
         g->flags = flags_of(&g->disk);
     }
-    driver_report_guard(d, DISK_GUARD_RESERVATION, g->flags, "");
+    /* No guard is better, so the text is the WWID, by which the nodes' disks are compared. The
+     * disks below a volume have resources of their own. */
+    bool is_whole = block_fills_disk(block_directory(g->device, &d->call), &d->call);
+    driver_report_guard(d, DISK_GUARD_RESERVATION, g->flags, is_whole ? g->disk.id : "");
     return DRIVER_DONE;
 }
 

@@ -73,6 +73,23 @@ def test_a_reservation_is_foretold_and_a_standby_without_one_needs_attention(nod
         n2.holdfast("resource", "delete", "rows")
 
 
+def test_a_device_that_is_another_disk_on_one_node_needs_attention(nodes):
+    n1, n2, n3 = nodes
+    differs = "would not use the same disk on all nodes"
+    with scsi_disk([n1.machine, n2.machine], "sdd", 32, "mkfs.ext4 -q") as disk, \
+            scsi_disk([n3.machine], "sdd", 32, "mkfs.ext4 -q"):
+        n2.write("/root/plan", '[group.odd.resource.lun]\ntype = "disk"\nDevice = "/dev/sdd"\n')
+        wait_until_said(n2, "! lun would use a different disk on n", "plan", "/root/plan")
+        create(n2, "odd", "books", disk)
+        wait_until_said(n2, differs, "cluster", "status")
+        with online(n2, "odd"):
+            shown = wait_until_said(n2, "a different disk on n3:", "resource", "show", "books")
+            assert re.search(r"disk naa\.\w+ on n1, but the disk naa\.\w+ on n3", shown)
+            n2.holdfast("resource", "owners", "books", "set", "n1", "n2")
+            assert differs not in said(n2, "cluster", "status")
+        n2.holdfast("resource", "delete", "books")
+
+
 def test_a_wait_is_foretold_and_each_remedy_works(nodes):
     n1, n2, _ = nodes
     name, waits = "Ann's $data", "If n1 is lost, db waits until that node is known to be off."
