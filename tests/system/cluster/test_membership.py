@@ -356,7 +356,7 @@ def test_a_node_joins_while_the_first_ones_form():
                 (c.dir / n / file).unlink(missing_ok=True)
             config = c.dir / n / "holdfast.conf"
             config.write_text(config.read_text().replace(
-                "[cluster]", "monitor = /missing\n[cluster]", 1))
+                "[node]", "[node]\nmonitor = /missing", 1))
         c.script("start", "--no-wait")
         # Its state does not know the leader yet, but its log names it.
         leads = wait_for(lambda: re.search(r"term \d+: node (n\d) is leader",
