@@ -1,6 +1,5 @@
-/* Shared only by pulse.c (this node's own lease and membership), length.c, lease_told.c, and
- * lead_leases.c (the leader's work). A *life* of a node is one incarnation: from its NODE_UP to its
- * NODE_DOWN. */
+/* Shared only by the files of node/lease/. A *life* of a node is one incarnation: from its NODE_UP
+ * to its NODE_DOWN. */
 #ifndef HOLDFAST_NODE_LEASE_PULSE_PRIVATE_H
 #define HOLDFAST_NODE_LEASE_PULSE_PRIVATE_H
 
@@ -171,7 +170,7 @@ unsigned lease_length_guard_ms(const struct pulse *p, uint32_t lease_ms);
 /* Get the flags (enum renewal_flags) of a renewal that is sent now. */
 uint32_t renewal_flags_now(struct pulse *p, uint64_t now);
 
-/* -------------------------------------------------------------------- lead_leases.c */
+/* -------------------------------------------------------------------- lead_pulses.c */
 
 /* Take a renewal for the next pulse. If the renewal is late, propose a pulse at once, since its
  * node's lease may be running out.
@@ -185,6 +184,14 @@ void lead_gather(struct pulse *p, const struct renewal *r);
 /* Tell a node that its renewal `r` was accepted: `r` is applied here, and the node has asked to be
  * told. */
 void lead_tell(const struct pulse *p, const struct renewal *r);
+/* Return whether a renewal of `n` waits for the next pulse. If so, `n` is not dead: `n` or this
+ * node is slow. */
+bool lead_is_gathered(const struct pulse *p, const struct node *n);
+/* Propose the regular pulse, with the gathered renewals. */
+void lead_pulse(struct pulse *p);
+
+/* -------------------------------------------------------------------- lead_leases.c */
+
 /* This node leads from now on. */
 void lead_begin(struct pulse *p);
 /* Commit the gathered renewals, and declare silent nodes down. */
