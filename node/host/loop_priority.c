@@ -2,8 +2,20 @@
 
 #include <sched.h>
 #include <sys/resource.h>
+#include <time.h>
 
-enum { HIGHEST = -20 };
+enum { HIGHEST = -20, YIELD_NS = 100000 };
+
+/* Replaces sched_yield() of the C library with a short sleep.
+ *
+ * In libuv 1.44, a loop that a worker thread has woken spins until that thread has left
+ * uv_async_send(), and yields in between (async.c, uv__async_spin). A loop with a higher priority
+ * preempts the worker just there. A yield would give the CPU back to the loop, again and again. */
+__attribute__((visibility("default"))) int sched_yield(void)
+{
+    nanosleep(&(struct timespec){.tv_nsec = YIELD_NS}, NULL);
+    return 0;
+}
 
 void loop_priority_take(void)
 {

@@ -142,11 +142,9 @@ class Node(LeanGuest):
         self.sh(f"setsid multipathd -d >>/var/log/lab/{self.name}.multipathd 2>&1 &")
 
     def start_holdfast(self) -> None:
-        # With another scheduling policy, the daemon does not raise its loop's priority. On a single
-        # CPU, that loop would spin in libuv 1.44 for each worker thread that it has preempted.
         self.sh(f"""mkdir -p /run/holdfast /sys/fs/cgroup/holdfast$$
             echo 0 >/sys/fs/cgroup/holdfast$$/cgroup.procs
-            setsid chrt --batch 0 holdfastd --config {CONFIG} 2>&1 |
+            setsid holdfastd --config {CONFIG} 2>&1 |
                 cat >>/var/log/lab/{self.name}.log &""")
 
     def device(self, lun: int = 1) -> str:
