@@ -18,6 +18,7 @@
 #include "node/inventory/standby.h"
 #include "node/lease/pulse.h"
 #include "node/membership/rollback.h"
+#include "node/peers/datagrams_serve.h"
 #include "node/peers/peers.h"
 #include "node/peers/self_report.h"
 #include "node/relay/relay.h"
@@ -342,6 +343,12 @@ void serve_trouble(const struct request *r)
 void serve_mark(const struct request *r)
 {
     rollback_serve(r->api->config.marks, r->rpc, r->caller->node_id, r->params);
+}
+
+void serve_datagram(const struct request *r)
+{
+    datagrams_serve_message(peers_datagrams(r->api->config.peers), r->rpc, r->caller->node_id,
+                            r->params);
 }
 
 void serve_propose(const struct request *r)

@@ -8,9 +8,10 @@
 #include "net/msgpack.h"
 #include "net/tls/check_own_certificate.h"
 #include "node/identity/keyring.h"
+#include "node/peers/datagrams_private.h"
 #include "node/peers/private.h"
 
-static struct peer *peer_of(struct peers *ps, uint32_t id)
+struct peer *peer_of(struct peers *ps, uint32_t id)
 {
     struct peer *p = ps->list;
 
@@ -194,6 +195,7 @@ struct peers *peers_open(const struct peers_config *config)
     program_version(ps->version);
     uv_timer_init(config->loop, &ps->retiring);
     ps->retiring.data = ps;
+    ps->datagrams = datagrams_open(ps);
     return ps;
 }
 
@@ -215,5 +217,6 @@ void peers_free(struct peers *ps)
         free(p->refusal);
         free(p);
     }
+    datagrams_free(ps->datagrams);
     free(ps);
 }

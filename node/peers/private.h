@@ -16,6 +16,7 @@ struct link {
     struct rpc_conn *conn;
     bool taken; /* The keyring has accepted the other end. */
     uint64_t told_until_ms; /* The end of this node's certificate, as the last hello reported it. */
+    unsigned datagrams_unanswered; /* Calls of peer.datagram. */
 };
 
 struct peer {
@@ -37,12 +38,15 @@ struct peer {
 struct peers {
     struct peers_config config;
     struct peer *list;
+    struct datagrams *datagrams;
     uv_timer_t retiring;                 /* Closes the connections that were replaced. */
     char version[VERSION_BYTES_MAX + 1]; /* This node's own. */
     bool hides_address;
     bool closing;
 };
 
+/* Get the entry of node `id`; it is made if there is none. */
+struct peer *peer_of(struct peers *ps, uint32_t id);
 /* Begin the coming link of `p`, unless its address is not known. */
 void peer_dial(struct peer *p);
 /* Close the links of `p` that the keyring refuses, and note whether the current one is outdated. */
