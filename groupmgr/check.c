@@ -214,6 +214,7 @@ static const char *resource_fault(const struct cluster *c, const struct resource
          res->state == RESOURCE_ONLINE_PENDING);
     MUST(resource_runs(r) || res->in_force_count == 0);
     MUST(resource_runs(r) || (res->obstacle == NULL && res->notice == NULL));
+    MUST(resource_runs(r) || res->unsuspendable == NULL);
     MUST(!res->notice_warns || res->notice != NULL);
     MUST(res->was_persistent == 0 || g->group.operation.kind != OPERATION_NONE);
     MUST(res->was_persistent <= 3 && res->persistent >= -1 && res->persistent <= 1);

@@ -105,6 +105,9 @@ enum report_event {
     /* Since DISK_FENCING_LEVEL: `code` has the enum disk_guard in its low REPORT_GUARD_BITS, and
      * the driver's flags above them. `text` says why no better guard applies. */
     REPORT_DISK_GUARD,
+    /* Since SUSPENSION_LEVEL. */
+    REPORT_UNSUSPENDABLE, /* `text` says why the node cannot suspend this run; NULL: it can. */
+    REPORT_RESUMED,       /* The resource was suspended, and runs again; `text` has the details. */
     REPORT_EVENT_END
 };
 enum { REPORT_GUARD_BITS = 8 };

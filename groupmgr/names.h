@@ -228,6 +228,7 @@ enum cause {
     CAUSE_RULES_CUT_OFF, /* The rules did not come to an end: a fault in Holdfast. */
     CAUSE_EARLY_RETRY,   /* Tried again before RetryPeriodOnFailure is over: rules/retry.h. */
     CAUSE_DISK_FENCING,  /* A disk was reserved, released or tested; the text says which. */
+    CAUSE_SUSPENDED,     /* A resource was suspended while its node had no lease. */
     CAUSE_COUNT
 };
 /* True if `cause` says why a node lost its lease. */

@@ -328,6 +328,8 @@ struct disk_state {
     uint64_t tested_ms; /* Stamp at which the present Device passed a test; 0: it has not. */
 };
 
+enum lease_loss_action { LEASE_LOSS_AUTO, LEASE_LOSS_SUSPEND, LEASE_LOSS_STOP };
+
 struct resource {
     uint64_t id; /* Index of the command that created it. */
     char *name;  /* Unique in the cluster, compared without case, as on Windows. */
@@ -352,6 +354,7 @@ struct resource {
     char *obstacle;              /* Reason why the resource cannot end yet; NULL: none. */
     char *notice;                /* The handler's notice on the running resource; NULL: none. */
     bool notice_warns;           /* The notice needs attention. */
+    char *unsuspendable;         /* Why its node cannot suspend this run; NULL: not reported. */
     struct resource **providers; /* Resources that it depends on, each once. */
     unsigned provider_count;
     uint32_t *expression; /* Over `providers`; NULL: all of them. */
@@ -382,11 +385,14 @@ struct resource {
     uint32_t is_alive_ms;
     uint32_t terminate_budget_ms; /* Time beyond the node's lease to end the resource. */
     uint32_t self_fencing;        /* Runs only on a node that can reset itself. */
+    uint32_t lease_loss_action;   /* enum lease_loss_action */
+    uint32_t suspend_timeout_ms;
     unsigned restarts;            /* Restarts in the period that began at `restarts_since_ms`. */
     uint64_t restarts_since_ms;
     uint64_t restart_at_ms; /* Stamp of the next restart; 0: not planned. */
     uint64_t retry_at_ms;   /* Stamp of the retry (RetryPeriodOnFailure); 0: not planned. */
     bool retry_early;       /* The next retry is early: rules/retry.h. */
+    uint64_t lingers_ms;    /* Stamp until which a lost node may keep it suspended; 0: none. */
     struct disk_state disk;
 };
 

@@ -118,6 +118,22 @@ static void report_notice(struct cluster *c, struct resource_record *r, const st
     digest_touch(c, &r->tracked);
 }
 
+static void report_suspension(struct cluster *c, struct resource_record *r,
+                              const struct report *report)
+{
+    char buf[REPORT_TEXT_BYTES_MAX + 1];
+
+    if (c->level < SUSPENSION_LEVEL || !resource_runs(r))
+        return;
+    if (report->event == REPORT_RESUMED) {
+        resource_note_text(c, r, CAUSE_SUSPENDED, report_text(report, buf));
+        return;
+    }
+    free(r->resource.unsuspendable);
+    r->resource.unsuspendable = xstrdup(report_text(report, buf));
+    digest_touch(c, &r->tracked);
+}
+
 static void report_outcome(struct cluster *c, struct resource_record *r,
                            const struct report *report)
 {
@@ -181,6 +197,10 @@ static void report_count(struct cluster *c, struct resource_record *r, const str
         break;
     case REPORT_DISK_GUARD:
         disk_report(c, r, report->code, report_text(report, buf));
+        break;
+    case REPORT_UNSUSPENDABLE:
+    case REPORT_RESUMED:
+        report_suspension(c, r, report);
         break;
     case REPORT_STARTABLE:
     case REPORT_EVENT_END:

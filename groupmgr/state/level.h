@@ -117,6 +117,7 @@ enum {
     CUT_OFF_CAUSE_LEVEL = 4, /* COMPAT(level 3): no CAUSE_RULES_CUT_OFF (effort.h). */
     DISK_FENCING_LEVEL = 4,  /* COMPAT(level 3): every disk has DiskFencing=none. */
     NOTICE_LEVEL = 4,        /* COMPAT(level 3): no REPORT_NOTICE. */
+    SUSPENSION_LEVEL = 4,    /* COMPAT(level 3): every resource has LeaseLossAction=stop. */
     STATE_PATHS_LEVEL = 4,   /* COMPAT(level 3): former values of StatePath are not stored. */
     /* COMPAT(level 3): offline groups count as load, not only in a tie. */
     ACTIVE_LOAD_LEVEL = 4,

@@ -175,6 +175,7 @@ static const struct {
     [CAUSE_EARLY_RETRY] =
         {"early-retry", "the start is tried again, since the cause of its failure may have passed"},
     [CAUSE_DISK_FENCING] = {"disk-fencing", "its disk fencing was updated"},
+    [CAUSE_SUSPENDED] = {"suspended", "it was suspended while its node had no lease, and resumed"},
     [CAUSE_RULES_CUT_OFF] = {"rules-cut-off", "the scheduler did not converge (a bug in Holdfast)"},
     [CAUSE_TYPES_CHANGED] = {"types-changed", "resource types were installed or removed"},
     [CAUSE_RENAMED] = {"renamed", "a client renamed it"},

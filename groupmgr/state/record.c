@@ -437,6 +437,7 @@ static void resource_free(struct cluster *c, struct resource_record *r)
     resource_set_text(&r->resource, NULL);
     free(r->resource.obstacle);
     free(r->resource.notice);
+    free(r->resource.unsuspendable);
     free(r->former_claim);
     disk_state_release(&r->resource.disk);
     state_paths_forget(r);

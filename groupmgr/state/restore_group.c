@@ -248,6 +248,7 @@ static bool resource_read_life(struct field_reader *r, struct resource_record *r
     res->obstacle = xstrdup(read_str(r, "obstacle"));
     res->notice = xstrdup(read_str(r, "notice"));
     res->notice_warns = read_bool(r, "notice_warns");
+    res->unsuspendable = xstrdup(read_str(r, "unsuspendable"));
     record->former_claim = xstrdup(read_str(r, "former_claim"));
     state_paths_read(r, record);
     disk_state_read(r, &res->disk);

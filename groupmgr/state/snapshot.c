@@ -255,6 +255,7 @@ static void resource_fields(const void *object, struct field_writer *w)
     field_str(w, "obstacle", r->obstacle);
     field_str(w, "notice", r->notice);
     field_bool(w, "notice_warns", r->notice_warns);
+    field_str(w, "unsuspendable", r->unsuspendable);
     field_str(w, "former_claim", record->former_claim);
     state_paths_write(record, w);
     disk_state_write(&r->disk, w);

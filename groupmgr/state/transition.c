@@ -214,7 +214,8 @@ static void resource_move(struct cluster *c, struct resource_record *r, enum res
         in_force_forget(res);
         free(res->obstacle);
         free(res->notice);
-        res->obstacle = res->notice = NULL;
+        free(res->unsuspendable);
+        res->obstacle = res->notice = res->unsuspendable = NULL;
         res->notice_warns = false;
     }
     state_paths_follow(c, r, from);

@@ -93,6 +93,12 @@ const char *executor_obstacle(const struct executor *x, uint64_t *ret_resource);
  * number of such resources; NULL if there is none. */
 const struct resource *executor_doubled(const struct executor *x, unsigned *ret_count);
 
+/* Count the resources that are suspended here. */
+unsigned executor_suspended(const struct executor *x);
+bool executor_is_suspended(const struct executor *x, uint64_t resource);
+/* Set why this node last lost its lease, for the events of resources that resume. */
+void executor_set_lapse(struct executor *x, enum cause cause);
+
 /* Process id of a resource's main process here; 0 if there is none. */
 long executor_pid(const struct executor *x, uint64_t resource);
 

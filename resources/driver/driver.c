@@ -152,6 +152,14 @@ void driver_report_guard(struct driver *d, enum disk_guard guard, uint32_t flags
     free(struck);
 }
 
+void driver_report_suspendable(enum suspend_rating rating, const char *why)
+{
+    char *struck = driver_secrets_struck(why != NULL ? why : "", false);
+
+    send_news(DRIVER_SUSPENDABLE, rating, 0, struck);
+    free(struck);
+}
+
 void driver_log(const char *format, ...)
 {
     char text[1024], when[32];
@@ -417,6 +425,8 @@ static enum driver_outcome carry_out(struct driver *d, const struct driver_ops *
         return ops->online(d);
     case DRIVER_FIND:
         return ops->find(d);
+    case DRIVER_RESUME:
+        return ops->resume != NULL ? ops->resume(d) : ops->find(d);
     case DRIVER_OFFLINE:
         return stop(d, ops, call->order);
     case DRIVER_LOOKS_ALIVE:

@@ -16,6 +16,11 @@
  * quarters of it, so that clean_up() has time, too. A stop that keeps to driver_stop_ms() may have
  * all of it: holds_note_timely_stop().
  *
+ * A resource is suspended without its driver: the guardian kills the driver, freezes all that it
+ * has forked, and calls holds_suspend(). To resume, the guardian thaws the cgroups, and a new
+ * driver gets resume(). Otherwise it releases the holds and runs clean_up(), without offline(), and
+ * perhaps long after the group has started elsewhere.
+ *
  * In maintenance a failure stops nothing, so find(), check() and wake() must only report one. A new
  * driver then gets find() every few seconds, until that succeeds.
  *
@@ -64,6 +69,9 @@ struct driver_ops {
     /* Go on looking after a resource that a former driver has brought online. Starts nothing. Takes
      * over and holds what an administrator has restarted or mounted again in maintenance. */
     enum driver_outcome (*find)(struct driver *d);
+    /* Like find(), after a suspension: also put back what holds_suspend() has taken away. The node
+     * has its lease again, and no other node has run the resource. NULL: find() is called. */
+    enum driver_outcome (*resume)(struct driver *d);
     /* Stop gracefully, and drop the holds. The resource may be in any state. */
     enum driver_outcome (*offline)(struct driver *d);
     /* Check the resource. If the cheap check fails, the thorough one follows, and decides. */
@@ -132,6 +140,10 @@ void driver_report_guard(struct driver *d, enum disk_guard guard, uint32_t flags
  * needs a physical machine. Returns NULL on success, else a clause such as "n1 is a virtual
  * machine", which lives as long as the call. May be repeated. */
 const char *driver_hold_watchdog(struct driver *d);
+/* Report whether holds_suspend() makes this run harmless to a successor. Until the first report it
+ * is SUSPEND_NEVER, so report before online() returns. The report outlasts the driver, and may be
+ * replaced at any time. `why` is a clause such as "its disk has no reservation", or NULL. */
+void driver_report_suspendable(enum suspend_rating rating, const char *why);
 /* Write a line, with the time, to the resource's log. */
 void driver_log(const char *format, ...) __attribute__((format(printf, 1, 2)));
 

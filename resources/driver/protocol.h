@@ -30,6 +30,7 @@ enum driver_verb {
     DRIVER_WITHDRAW,
     DRIVER_MAINTENANCE, /* No call, and never answered: `in_maintenance` has changed. */
     DRIVER_REPLY,       /* No call: a struct driver_reply. */
+    DRIVER_RESUME,      /* In place of DRIVER_FIND, after a suspension. */
 };
 
 struct driver_call {
@@ -50,16 +51,17 @@ enum driver_outcome {
 };
 
 enum driver_news {
-    DRIVER_READY = 1, /* A new driver takes calls now; it has thrown away all earlier ones. */
-    DRIVER_ANSWER,    /* value: enum driver_outcome; code, text */
-    DRIVER_EVENT,     /* An outcome as in DRIVER_ANSWER, but without a call. */
-    DRIVER_PROGRESS,  /* value: how many ms may pass until the next message; text */
-    DRIVER_PID,       /* value */
-    DRIVER_EMBEDDED,  /* value: 1 failed, 0 well again; text */
-    DRIVER_LOCKED,    /* value */
-    DRIVER_NOTICE,    /* value: topic; code: enum notice_level; text, or "" to drop the notice */
-    DRIVER_GUARD,     /* value, code, text: the members of struct disk_report */
-    DRIVER_WATCHDOG,  /* Asks the monitor to hold the watchdog. DRIVER_REPLY follows. */
+    DRIVER_READY = 1,   /* A new driver takes calls now; it has thrown away all earlier ones. */
+    DRIVER_ANSWER,      /* value: enum driver_outcome; code, text */
+    DRIVER_EVENT,       /* An outcome as in DRIVER_ANSWER, but without a call. */
+    DRIVER_PROGRESS,    /* value: how many ms may pass until the next message; text */
+    DRIVER_PID,         /* value */
+    DRIVER_EMBEDDED,    /* value: 1 failed, 0 well again; text */
+    DRIVER_LOCKED,      /* value */
+    DRIVER_NOTICE,      /* value: topic; code: enum notice_level; text, or "" to drop the notice */
+    DRIVER_GUARD,       /* value, code, text: the members of struct disk_report */
+    DRIVER_WATCHDOG,    /* Asks the monitor to hold the watchdog. DRIVER_REPLY follows. */
+    DRIVER_SUSPENDABLE, /* value, text: the members of struct suspendability */
 };
 
 enum notice_level { NOTICE_INFO, NOTICE_WARNING };

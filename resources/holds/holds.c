@@ -301,6 +301,51 @@ void holds_describe(int fd, char *text, size_t size)
         snprintf(text, size, "%s%s", names[hold.kind], hold.kind != HOLD_UNDO ? hold.path : "");
 }
 
+/* ---------------------------------------------------------------- suspending */
+
+static bool is_in_held_cgroup(const struct hold table[HOLDS_MAX], pid_t pid)
+{
+    for (unsigned i = 0; i < HOLDS_MAX; i++)
+        if (table[i].kind == HOLD_CGROUP && !cgroup_lacks(table[i].path, pid))
+            return true;
+    return false;
+}
+
+static enum freeze_result hold_suspend(const struct hold table[HOLDS_MAX], const struct hold *hold)
+{
+    switch (hold->kind) {
+    case HOLD_PROCESS:
+        return is_in_held_cgroup(table, hold->process.pid) ? FREEZE_DONE : FREEZE_FAILED;
+    case HOLD_CGROUP:
+        return cgroup_freeze(hold->path);
+    case HOLD_ADDRESS:
+        return hold_address_end(hold) ? FREEZE_DONE : FREEZE_FAILED;
+    default:
+        return hold->kind < HOLD_KIND_COUNT ? FREEZE_DONE : FREEZE_FAILED;
+    }
+}
+
+enum freeze_result holds_suspend(int fd)
+{
+    struct hold table[HOLDS_MAX];
+    enum freeze_result all = FREEZE_DONE;
+
+    table_read(fd, table);
+    for (unsigned i = 0; i < HOLDS_MAX; i++)
+        all = freeze_worse(all, hold_suspend(table, &table[i]));
+    return all;
+}
+
+bool holds_thaw(int fd)
+{
+    struct hold hold;
+
+    for (unsigned cursor = 0; holds_next(fd, HOLD_CGROUP, &cursor, &hold);)
+        if (!cgroup_thaw(hold.path))
+            return false;
+    return true;
+}
+
 /* ------------------------------------------------------------------ programs */
 
 /* The note is the open file's owner (fcntl(2)), which nothing else uses. The kernel keeps the group

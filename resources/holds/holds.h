@@ -23,6 +23,7 @@
 #include <sys/types.h>
 
 #include "base/bytes.h"
+#include "resources/os/cgroup.h"
 
 enum { HOLDS_MAX = 8, HOLD_PATH_BYTES = 960 };
 
@@ -101,6 +102,12 @@ bool holds_are_empty(int fd);
 bool holds_end(int fd, bool drop);
 /* Try once to release the things whose release cannot block. Drops nothing. */
 void holds_end_quickly(int fd);
+/* Freeze each CGROUP that exists, and remove each ADDRESS. Each PROCESS must be in one of these
+ * cgroups. PERMIT, MOUNT and UNDO stay as they are. Drops nothing, and never blocks. Call it again
+ * while the result is FREEZE_PENDING. */
+enum freeze_result holds_suspend(int fd);
+/* Thaw the cgroups; false if that fails. The driver puts the addresses back. */
+bool holds_thaw(int fd);
 /* Describe the first hold that is left, such as "process 4711", for people; "" if none is. */
 void holds_describe(int fd, char *text, size_t size);
 

@@ -61,6 +61,10 @@ struct monitor_resource {
     /* The guard of the present or last run; unknown after each start until the driver reports it.
      * DISK_GUARD_WATCHDOG means that the monitor holds the watchdog until this run has ended. */
     struct disk_report disk;
+    /* resources/monitor/suspension.h. A suspended resource keeps its `state`. */
+    bool suspended;
+    uint32_t suspended_ms;     /* How long the last suspension of this run has lasted. */
+    const char *unsuspendable; /* Why this run cannot be suspended as ordered; NULL: no reason. */
 };
 
 enum { MONITOR_OBSTACLE_BYTES_MAX = 800, MONITOR_NOTICE_BYTES_MAX = 800 };
@@ -95,6 +99,13 @@ struct monitor_config {
     const char *log_format; /* text, json or journal; NULL: text. */
 };
 
+/* What becomes of a resource when the lease expires. All 0: it is stopped. */
+struct monitor_suspension {
+    uint64_t group;    /* Resources with the same number are suspended only together. */
+    uint32_t limit_ms; /* SuspendTimeout; 0: stop the resource, and so its group. */
+    bool requested;    /* LeaseLossAction=suspend */
+};
+
 /* An order to bring a resource online. Everything is copied. */
 struct monitor_order {
     uint64_t id;
@@ -119,6 +130,9 @@ struct monitor_order {
     /* Under DISK_GUARD_WATCHDOG the budget is the largest of this, `budget_ms` and
      * DISK_WATCHDOG_BUDGET_MS. The other nodes must wait as long. */
     uint32_t watchdog_budget_ms;
+    /* A monitor that is too old ignores both, and stops the resource. */
+    struct monitor_suspension suspension;
+    uint64_t identity; /* Of the resource among all clusters: resources/guardian/successor.h. */
 };
 
 /* An order to take a resource offline. Everything is copied. */
@@ -157,6 +171,8 @@ bool monitor_takes_insistence(const struct monitor *m);
 /* Return whether the monitor knows `disk`. An older one would start the resource without a guard.
  * Valid while the link is ready. */
 bool monitor_guards_disks(const struct monitor *m);
+/* Return whether the monitor knows `suspension`. Valid while the link is ready. */
+bool monitor_suspends(const struct monitor *m);
 
 /* Get a text that says why this node's services would keep running if all its Holdfast processes
  * were killed at once, and how to fix that. NULL: the services would end, or this is not known.
@@ -181,6 +197,8 @@ void monitor_configure(struct monitor *m, uint64_t id, const struct bytes *prope
  * are none any more. They apply if the lease ends before an offline order comes. Does nothing if
  * the monitor is too old for this. */
 void monitor_instruct(struct monitor *m, uint64_t id, const uint8_t *instructions, size_t len);
+/* Replace `suspension` of the online order. Does nothing if the monitor is too old for this. */
+void monitor_set_suspension(struct monitor *m, uint64_t id, const struct monitor_suspension *terms);
 /* Say that the move for which a resource is stopping, by the order `operation`, was cancelled or
  * undone. The handler may then abort the stop, and stay online. Does nothing if the monitor is too
  * old for this. */
@@ -220,8 +238,8 @@ void monitor_try_watchdog(struct monitor *m, monitor_trial_done done, void *data
 
 /* Tell the monitor that the node holds its lease for `incarnation` until `deadline_ms`; 0: the
  * lease is not enforced. The node asked for this renewal at `asked_ms`. Both times are of
- * clock_boot_ms(). If the deadline passes before a later one arrives, the monitor terminates
- * everything, whatever the daemon does. */
+ * clock_boot_ms(). If the deadline passes before a later one arrives, the monitor suspends or
+ * terminates everything, whatever the daemon does. */
 void monitor_set_lease(struct monitor *m, uint64_t incarnation, uint64_t asked_ms,
                        uint64_t deadline_ms);
 

@@ -120,7 +120,45 @@ bool cgroup_enter(const char *path)
 
 void cgroup_kill(const char *path)
 {
-    cgroup_write(path, "cgroup.kill", "1");
+    /* A process with a pending SIGKILL never returns from the kernel. */
+    if (cgroup_write(path, "cgroup.kill", "1"))
+        cgroup_thaw(path);
+}
+
+static bool is_missing(const char *path)
+{
+    return access(path, F_OK) != 0 && errno == ENOENT;
+}
+
+enum freeze_result cgroup_freeze(const char *path)
+{
+    char events[256];
+
+    if (!cgroup_write(path, "cgroup.freeze", "1") ||
+        !cgroup_read(path, "cgroup.events", events, sizeof events))
+        return is_missing(path) ? FREEZE_DONE : FREEZE_FAILED;
+    return strstr(events, "frozen 1") != NULL ? FREEZE_DONE : FREEZE_PENDING;
+}
+
+bool cgroup_thaw(const char *path)
+{
+    return cgroup_write(path, "cgroup.freeze", "0") || is_missing(path);
+}
+
+/* Compare only the end of `path`, which begins with the mount point: reading the table of mounts
+ * would take too long at lease expiry. */
+bool cgroup_lacks(const char *path, pid_t pid)
+{
+    char *own = cgroup_path_of(pid);
+    size_t len = strlen(path);
+    bool lacks = own != NULL;
+
+    while (lacks && own[0] != '\0') {
+        lacks = strlen(own) > len || strcmp(path + len - strlen(own), own) != 0;
+        *strrchr(own, '/') = '\0';
+    }
+    free(own);
+    return lacks;
 }
 
 bool cgroup_remove(const char *path)

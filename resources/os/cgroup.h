@@ -25,8 +25,22 @@ bool cgroup_write(const char *dir, const char *name, const char *text);
 size_t cgroup_count_tasks(const char *path);
 /* Move the calling process into the cgroup. */
 bool cgroup_enter(const char *path);
-/* Send SIGKILL to all processes in the cgroup and below it. */
+/* Send SIGKILL to all processes in the cgroup and below it. Then thaw it, for later processes. */
 void cgroup_kill(const char *path);
+
+/* FREEZE_PENDING: no process runs code of its own any more, but some are still in a system call. */
+enum freeze_result { FREEZE_DONE, FREEZE_PENDING, FREEZE_FAILED };
+static inline enum freeze_result freeze_worse(enum freeze_result a, enum freeze_result b)
+{
+    return a > b ? a : b;
+}
+/* Freeze the cgroup and all below it, without waiting. No signal thaws it, and SIGKILL still works.
+ * For a missing cgroup, this and cgroup_thaw() succeed. */
+enum freeze_result cgroup_freeze(const char *path);
+bool cgroup_thaw(const char *path);
+/* Return whether process `pid` exists, and is neither in the cgroup nor below it. */
+bool cgroup_lacks(const char *path, pid_t pid);
+
 /* Remove the cgroup. Fails while something runs in it. A missing one counts as removed. */
 bool cgroup_remove(const char *path);
 /* Kill and remove all cgroups in directory `own` whose names begin with `prefix`: earlier monitors

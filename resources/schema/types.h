@@ -10,6 +10,7 @@
 #include "base/format/units.h"
 #include "base/proplist.h"
 #include "base/value.h"
+#include "resources/schema/suspension.h"
 
 enum type_property_kind { TYPE_SZ, TYPE_DWORD, TYPE_MULTI_SZ };
 
@@ -74,6 +75,11 @@ struct type {
     /* When the lease expires, such a resource is not stopped gracefully first: its guardian
      * releases its holds at once, within the TerminateBudget. For types with a driver. */
     bool ends_at_once;
+    /* Rate whether a resource with these properties and this TerminateBudget may be suspended. Its
+     * `why` is static. NULL: never. A driver must also call driver_report_suspendable(). */
+    struct suspendability (*suspension)(const struct type *t, const struct value *properties,
+                                        uint32_t budget_ms);
+    bool resumes_first; /* The group's other resources stay frozen until this one has resumed. */
     /* Name of the property that lets the driver's control() be called, if it is neither empty nor
      * 0. NULL: the driver has no control(). */
     const char *control_property;

@@ -1,0 +1,29 @@
+#include "resources/schema/suspension.h"
+
+#include "resources/schema/types.h"
+
+struct suspendability type_always_suspends(const struct type *t, const struct value *properties,
+                                           uint32_t budget_ms)
+{
+    (void)t;
+    (void)properties;
+    (void)budget_ms;
+    return (struct suspendability){SUSPEND_BY_DEFAULT, NULL};
+}
+
+const char *suspendability_obstacle(struct suspendability s, bool requested)
+{
+    if (s.rating == SUSPEND_BY_DEFAULT || (s.rating == SUSPEND_ON_REQUEST && requested))
+        return NULL;
+    return s.why != NULL ? s.why : "its type cannot be suspended";
+}
+
+const char *type_suspension_obstacle(const struct type *t, const struct value *properties,
+                                     uint32_t budget_ms, bool requested)
+{
+    struct suspendability s = {SUSPEND_NEVER, NULL};
+
+    if (t != NULL && t->suspension != NULL)
+        s = t->suspension(t, properties, budget_ms);
+    return suspendability_obstacle(s, requested);
+}

@@ -1,0 +1,34 @@
+/* Whether a resource may be suspended, instead of stopped, when its node's lease expires. The type
+ * rates the properties, and the driver what it finds on the node; the lower rating counts.
+ * resources/monitor/suspension.h has the mechanism. Pure. */
+#ifndef HOLDFAST_RESOURCES_SCHEMA_SUSPENSION_H
+#define HOLDFAST_RESOURCES_SCHEMA_SUSPENSION_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct type;
+struct value;
+
+enum suspend_rating {
+    SUSPEND_NEVER,      /* Impossible or unsafe, whatever LeaseLossAction says. */
+    SUSPEND_ON_REQUEST, /* Only with LeaseLossAction=suspend, because it has a price. */
+    SUSPEND_BY_DEFAULT,
+};
+
+struct suspendability {
+    enum suspend_rating rating;
+    const char *why; /* Unless BY_DEFAULT: a clause such as "it has a StopCommand". */
+};
+
+/* For `suspension` of a type whose properties make no difference. */
+struct suspendability type_always_suspends(const struct type *t, const struct value *properties,
+                                           uint32_t budget_ms);
+/* Get `why` if the rating rules a suspension out, else NULL. `requested`: the resource has
+ * LeaseLossAction=suspend. */
+const char *suspendability_obstacle(struct suspendability s, bool requested);
+/* Like suspendability_obstacle(), for the rating of type `t`, which may be NULL. Static text. */
+const char *type_suspension_obstacle(const struct type *t, const struct value *properties,
+                                     uint32_t budget_ms, bool requested);
+
+#endif
