@@ -250,6 +250,8 @@ void cluster_apply(struct cluster *c, uint64_t stamp_ms, const struct command *c
     c->index++;
     c->queue_runs = 0;
     c->command = COMMAND_TICK;
+    if (cmd->kind == COMMAND_PULSE) /* First, or a clock that was set back would delay timers. */
+        cluster_pass_rest(c, cmd->pulse.rest_from_ms, cmd->pulse.rest_ms);
     time_follow(c, stamp_ms);
     memset(ret, 0, sizeof *ret);
     ret->index = c->index;

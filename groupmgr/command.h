@@ -131,6 +131,7 @@ enum renewal_flags {
     RENEWAL_TELL = 0x2,   /* The node's log may be behind: tell the node if this is accepted. */
     RENEWAL_LOW = 0x4,    /* The node's disk has no room for more of the log. */
     RENEWAL_FLAGS_ALL = 0x7,
+    RENEWAL_OLD = RENEWAL_TELL, /* In `pulse.heard`: the node has been silent since. */
 };
 
 struct renewal {
@@ -323,6 +324,11 @@ struct command {
         } node_removed;
         struct { /* PULSE. */
             struct renewal_list renewals;
+            /* The others need REST_LEVEL: node/lease/rest.h. */
+            struct renewal_list heard; /* Direct renewals. They grant no lease here. */
+            uint64_t rest_from_ms;     /* The log has rested from this time of the cluster on, */
+            uint32_t rest_ms;          /* with quorum for at least so long. */
+            bool rests;                /* No pulse follows until something happens. */
         } pulse;
         struct { /* REPORT. */
             uint32_t node;

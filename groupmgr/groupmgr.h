@@ -131,6 +131,11 @@ uint64_t cluster_now_ms(const struct cluster *c); /* Last stamp. */
 uint64_t cluster_setback_ms(const struct cluster *c);
 /* Get the present time on the clock that command.until_ms refers to. This clock never goes back. */
 uint64_t cluster_call_ms(const struct cluster *c);
+/* Let `ms` pass without a command, if the cluster's time is still `from_ms`. Unlike a jump of the
+ * stamps, this ages sessions. No timer runs. Outside cluster_apply(), use it only on copies. */
+void cluster_pass_rest(struct cluster *c, uint64_t from_ms, uint64_t ms);
+/* Get the number of the last renewal of `n` that the log has shown, direct or not. */
+uint64_t node_last_renewal(const struct node *n);
 const char *cluster_name(const struct cluster *c); /* "" before COMMAND_CLUSTER_INIT. */
 /* cluster_level() gets the functional level in force. cluster_level_possible() gets the highest
  * level that all members' builds know. */

@@ -165,6 +165,7 @@ struct node {
     char *disk;           /* Identity of its data directory. */
     enum node_state state;
     uint64_t incarnation;          /* Index of the command that added it or last brought it up. */
+    uint64_t heard_seq;            /* Number of the last direct renewal that a pulse has shown. */
     uint64_t renewed_seq;          /* Number of the last renewal accepted in this incarnation. */
     struct life_facts life;        /* Facts that the node told of this incarnation. */
     uint64_t since_ms;             /* Stamp of the last change of state. */

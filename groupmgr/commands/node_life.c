@@ -90,6 +90,7 @@ static void node_begin(struct cluster *c, struct node_record *n, const struct co
     n->node.disk = xstrdup(text_or_empty(cmd->node_up.disk));
     if (node_is_vacant(c, n)) /* An initial member has named no directory. */
         access_forget_node(c, n->node.id);
+    n->node.heard_seq = 0;
     n->node.incarnation = c->index;
     n->node.renewed_seq = 0;
     n->node.leaving = false;
@@ -207,9 +208,32 @@ uint32_t apply_node_down(struct cluster *c, const struct command *cmd, struct re
 
 /* ------------------------------------------------------------------ pulse */
 
+/* Note what a direct renewal has shown of its node. The voters decide on the lease. */
+static void note_heard(struct cluster *c, const struct renewal *heard)
+{
+    struct node_record *n = find_node(c, heard->node);
+
+    if (n == NULL || !node_is_up(n) || n->node.incarnation != heard->incarnation ||
+        heard->seq <= n->node.heard_seq || node_is_being_fenced(n))
+        return;
+    if ((heard->flags & RENEWAL_OLD) == 0) {
+        if (!log_lag_note(c, n, heard->flags))
+            return;
+        cold_start_note_lease(c, n);
+    }
+    n->node.heard_seq = heard->seq;
+}
+
+uint64_t node_last_renewal(const struct node *n)
+{
+    return n->heard_seq > n->renewed_seq ? n->heard_seq : n->renewed_seq;
+}
+
 uint32_t apply_pulse(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
     (void)reply;
+    for (unsigned i = 0; c->level >= REST_LEVEL && i < cmd->pulse.heard.count; i++)
+        note_heard(c, &cmd->pulse.heard.items[i]);
     for (unsigned i = 0; i < cmd->pulse.renewals.count; i++) {
         const struct renewal *renewal = &cmd->pulse.renewals.items[i];
         struct node_record *n = find_node(c, renewal->node);

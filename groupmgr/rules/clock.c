@@ -87,6 +87,12 @@ static void time_turn(struct cluster *c, uint64_t back_ms)
     failbacks_replan(c);
 }
 
+void cluster_pass_rest(struct cluster *c, uint64_t from_ms, uint64_t ms)
+{
+    if (c->level >= REST_LEVEL && c->now_ms == from_ms && ms <= UINT64_MAX - cluster_call_ms(c))
+        c->now_ms += ms;
+}
+
 void time_follow(struct cluster *c, uint64_t stamp_ms)
 {
     if (stamp_ms > UINT64_MAX - c->turned_ms) /* Prevent an overflow by a wrong clock. */

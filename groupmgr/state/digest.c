@@ -24,7 +24,7 @@ static void node_digest(const struct node_record *n, struct sink *s)
 {
     struct node_record still = *n;
 
-    still.node.renewed_seq = 0;
+    still.node.renewed_seq = still.node.heard_seq = 0;
     node_write(&still, s);
 }
 
@@ -262,7 +262,7 @@ uint64_t cluster_digest(struct cluster *c)
 
     event_digests_renew(&c->events, cluster_event_count(c));
     for (unsigned i = 0; i < c->node_count; i++)
-        d = mix(d + c->nodes[i]->node.renewed_seq);
+        d = mix(d + c->nodes[i]->node.renewed_seq + mix(c->nodes[i]->node.heard_seq));
     d = mix(d + c->sessions_sum);
     d = mix(d + c->events.sum);
     d = mix(d + c->events.total);

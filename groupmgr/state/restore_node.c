@@ -104,6 +104,7 @@ bool node_read(struct cluster *c, const struct value *v)
     (void)text_take(&n->node.client_address, read_str(&r, "client_address")); /* Optional. */
     n->node.state = (enum node_state)read_uint(&r, "state", NODE_JOINING);
     n->node.incarnation = read_uint(&r, "incarnation", UINT64_MAX);
+    n->node.heard_seq = read_uint(&r, "heard_seq", UINT64_MAX);
     n->node.renewed_seq = read_uint(&r, "renewed_seq", UINT64_MAX);
     life_read(&r, &n->node.life);
     n->node.since_ms = read_uint(&r, "since_ms", UINT64_MAX);

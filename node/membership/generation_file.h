@@ -74,6 +74,8 @@ uint32_t mark_store_restore(struct mark_store *s);
  * replaces its file when it begins to write, and every MARK_RENEW_MS. The store does not notice a
  * restore into the present file if the backup was made after that file. */
 enum { MARK_RENEW_MS = 10000 };
+/* Replace the file soon. Call this when the log begins to rest, since no write will do it. */
+void mark_store_renew(struct mark_store *s);
 bool mark_store_is_copy(const struct mark_store *s);
 void mark_store_clear_copy(
     struct mark_store *s); /* No longer a copy. Durable with the next sync. */

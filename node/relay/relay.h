@@ -40,7 +40,8 @@ void relay_set_space(struct relay *relay, struct space *space);
 /* Take the cluster's time from `replica` (borrowed), to inform clients until when their calls may
  * be applied. */
 void relay_set_replica(struct relay *relay, const struct replica *replica);
-/* Get the highest value of cluster_call_ms() that this node knows the cluster has reached. */
+/* Get the highest value of cluster_call_ms() that this node knows the cluster has reached, or
+ * will have reached with the next entry if the log rests. */
 uint64_t relay_now_ms(const struct relay *relay);
 
 /* Have `cmd` (copied) applied within `timeout_ms`. Returns false if `cmd` is too large; `done` is
@@ -62,6 +63,11 @@ void relay_read(struct relay *relay, unsigned timeout_ms, read_done done, void *
  * to the log, so unauthenticated clients may cause it. It is not linearizable: the leader may have
  * been deposed without knowing it. `done` may be called from inside. */
 void relay_glance(struct relay *relay, unsigned timeout_ms, read_done done, void *data);
+/* Like relay_read(), but a log that rests (node/lease/rest.h) is not woken. So the state's time and
+ * the numbers of renewals may be old. `done` may be called from inside. */
+void relay_read_quietly(struct relay *relay, unsigned timeout_ms, read_done done, void *data);
+/* Ask the leader to wake the log. The request may be lost. */
+void relay_wake(struct relay *relay);
 /* Return whether any relay_read() of this process has succeeded. Until then this copy may lack all
  * that was committed while the daemon was down. */
 bool relay_has_caught_up(const struct relay *relay);

@@ -82,6 +82,24 @@ uint64_t replica_origin(const struct replica *r);
 void replica_set_live(struct replica *r);
 bool replica_is_live(const struct replica *r);
 
+/* The present rest of the log (node/lease/rest.h). All zero if the log does not rest. */
+struct replica_rest {
+    uint64_t from_ms;  /* The cluster's time when it began, */
+    uint64_t began_ms; /* and the boot time. */
+    uint32_t ms;       /* For how long it is known to have lasted, with quorum. */
+};
+struct replica_rest replica_rest(const struct replica *r);
+bool replica_rests(const struct replica *r);
+/* Note that the rest has lasted until boot time `until_ms`. */
+void replica_confirm_rest(struct replica *r, uint64_t until_ms);
+/* Do what a pulse would cause: call applied(), and digest a part of the state again. Returns false
+ * if the state has changed without a command. */
+bool replica_check_at_rest(struct replica *r);
+/* Get the cluster's time. During a rest, that is the last stamp plus the time since. */
+uint64_t replica_now_ms(const struct replica *r);
+/* As leader: return whether digests are made, and no node's last one differs from this copy's. */
+bool replica_is_agreed(const struct replica *r);
+
 /* Append to `out` the command by which every node judges its copy. Returns false if there is
  * nothing to compare yet. */
 bool replica_write_check(struct replica *r, struct bytes *out);

@@ -88,6 +88,7 @@ struct silence {
 
 struct outage {
     uint64_t from_ms, to_ms; /* Stamps of the last command before it, and of the first after it. */
+    bool is_vague;           /* It began at `from_ms` or later, while the log rested. */
     bool is_total;           /* No node has lived through it. */
     uint64_t jump_ms; /* Not 0: it has turned out as a jump of the clock; `from_ms` is corrected. */
     struct story_names restarted, lost, returned; /* `returned`: down before, up at its end. */
