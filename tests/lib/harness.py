@@ -13,6 +13,7 @@ import math
 import os
 import pathlib
 import secrets
+import select
 import shutil
 import signal
 import subprocess
@@ -295,6 +296,19 @@ class Cluster:
         pid = self.pid(node)
         os.kill(pid, signal.SIGKILL)
         return pid
+
+    def end_daemon(self, node):
+        """Kills the daemon and its supervisor, and leaves the monitor. A killed process may linger,
+        and would keep the next one from starting, so this waits until both have exited."""
+        pid_file = self.dir / node / "supervisor.pid"
+        for process in [os.pidfd_open(pid) for pid in (int(pid_file.read_text()), self.pid(node))]:
+            with contextlib.suppress(ProcessLookupError):
+                signal.pidfd_send_signal(process, signal.SIGKILL)
+            exited = select.poll()
+            exited.register(process, select.POLLIN)
+            exited.poll()
+            os.close(process)
+        pid_file.unlink()
 
     def wait_daemon(self, node, not_pid=None):
         def answers():

@@ -6,7 +6,6 @@ import os
 import pathlib
 import random
 import re
-import signal
 import subprocess
 
 import pytest
@@ -63,12 +62,6 @@ class Mixed(Cluster):
         with contextlib.suppress(Broken, Refused), contextlib.closing(self.rpc(name)) as rpc:
             return rpc.call("node.get", name=name)["state"] in ("Up", "Paused")
         return False
-
-    def end_daemon(self, name):
-        """The daemon dies with its supervisor, and leaves its monitor."""
-        for pid in (int((self.dir / name / "supervisor.pid").read_text()), self.pid(name)):
-            os.kill(pid, signal.SIGKILL)
-        (self.dir / name / "supervisor.pid").unlink()
 
     def take_over(self, name, top):
         """The daemon dies, and one of `top` goes on with the monitor that it left."""

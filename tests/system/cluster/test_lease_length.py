@@ -81,8 +81,7 @@ def test_a_life_keeps_its_length_and_the_next_one_has_that_of_the_file():
         assert life["lease_ms"] == life["lease_next_ms"] == LONG_MS
         set_lease(c, "n2", SHORT_MS)
         # The monitor lives on; the file is read by who is started anew.
-        os.kill(int((c.dir / "n2" / "supervisor.pid").read_text()), signal.SIGKILL)
-        c.kill_daemon("n2")
+        c.end_daemon("n2")
         c.script("start", "n2")
         wait_for(lambda: "takes effect after a graceful stop" in log(c, "n2"))
         again = node_of(c, "n2")
@@ -104,8 +103,7 @@ def test_a_life_is_renewed_in_time_though_its_new_file_has_pulses_longer_than_it
         start_stamping(client, "n1", path)
         client.close()
         set_lease(c, "n1", f"{15 * SHORT_MS}\npulse_ms = {2 * SHORT_MS}")
-        os.kill(int((c.dir / "n1" / "supervisor.pid").read_text()), signal.SIGKILL)
-        c.kill_daemon("n1")
+        c.end_daemon("n1")
         c.script("start", "n1")
         wait_for(lambda: "takes effect after a graceful stop" in log(c, "n1"))
         lease_end_ns = stamps(path)[-1][0] + SHORT_MS * 1_200_000
