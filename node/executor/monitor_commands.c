@@ -14,8 +14,10 @@
 static bool is_withheld(const struct executor *x, const struct resource *r,
                         const struct property *p)
 {
-    return !monitor_guards_disks(x->monitor) && resource_has_disk(r) &&
-           name_equal(p->name, "DiskFencing");
+    const struct type *t = monitor_guards_disks(x->monitor) ? NULL : type_find(r->type);
+    const struct type_property *known = t != NULL ? type_find_property(t, p->name) : NULL;
+
+    return known != NULL && known->level >= DISK_FENCING_LEVEL;
 }
 
 static void write_properties(const struct executor *x, const struct resource *r, struct bytes *out)

@@ -75,6 +75,12 @@ enum driver_outcome driver_say(enum driver_outcome outcome, uint32_t code, const
     return outcome;
 }
 
+enum driver_outcome driver_no_recheck(bool thorough)
+{
+    answer.code = ERROR_RESOURCE_FAILED; /* The code of every failed check. */
+    return thorough ? DRIVER_BROKEN : DRIVER_FAILED;
+}
+
 void driver_log_answer(void)
 {
     answer_is_for_log = true;
@@ -445,7 +451,7 @@ static bool leaves_online(const struct driver_call *call, enum driver_outcome ou
         return outcome == DRIVER_STAYS_ONLINE;
     /* The monitor decides about a failed check: in maintenance the resource stays online. */
     if (call->verb == DRIVER_LOOKS_ALIVE || call->verb == DRIVER_IS_ALIVE)
-        return outcome == DRIVER_DONE || outcome == DRIVER_FAILED;
+        return outcome == DRIVER_DONE || outcome == DRIVER_FAILED || outcome == DRIVER_BROKEN;
     return outcome == DRIVER_DONE;
 }
 

@@ -74,7 +74,8 @@ struct driver_ops {
     enum driver_outcome (*resume)(struct driver *d);
     /* Stop gracefully, and drop the holds. The resource may be in any state. */
     enum driver_outcome (*offline)(struct driver *d);
-    /* Check the resource. If the cheap check fails, the thorough one follows, and decides. */
+    /* Check the resource. If the cheap check fails, the thorough one follows, and decides. If
+     * the type has CheckFailures, it is repeated unless it returns driver_no_recheck(). */
     enum driver_outcome (*check)(struct driver *d, bool thorough);
     /* Handle a descriptor of driver_watch(), or the time of driver_wake_in(). Comes only while the
      * resource is online. May be NULL. */
@@ -110,6 +111,9 @@ enum driver_outcome driver_say(enum driver_outcome outcome, uint32_t code, const
  * fails with `code`, which is not 0. The text says what happened instead, and why. A monitor of
  * 0.1.0 (level 3) passes on only the text. */
 #define driver_deviate(code, ...) driver_say(DRIVER_DONE, code, __VA_ARGS__)
+/* Finish check() after driver_fail(), if the failure cannot pass: the service has exited, or the
+ * disk is another node's. */
+enum driver_outcome driver_no_recheck(bool thorough);
 /* Have the text of the answer written to the resource's log, as that of a failure always is. */
 void driver_log_answer(void);
 /* Append to the text of the answer. */

@@ -48,6 +48,7 @@ enum driver_outcome {
     DRIVER_NOWHERE,      /* online(): it is useless to try again on any node. */
     DRIVER_STAYS_ONLINE, /* offline(): it could not be stopped as asked, and works on. */
     DRIVER_ENDED,        /* While online: the resource stopped on its own; no failure. */
+    DRIVER_BROKEN,       /* A thorough check(): the failure is certain, so no recheck follows. */
 };
 
 enum driver_news {

@@ -143,7 +143,8 @@ static void hear_answer(struct handler *h, const struct driver_message *m)
     h->text[0] = '\0';
     if (verb != DRIVER_FIND) /* A driver that hangs in each check still finds its resource. */
         h->tries = 0;
-    if (is_check && (m->value == DRIVER_DONE || m->value == DRIVER_FAILED)) {
+    if (is_check && (m->value == DRIVER_DONE || m->value == DRIVER_FAILED ||
+                     (m->value == DRIVER_BROKEN && driven_is_in_maintenance(h)))) {
         h->check = 0;
         h->context->events->alive(m->value == DRIVER_DONE, m->text, h->context->data);
     } else if (m->value != DRIVER_DONE) {

@@ -13,6 +13,7 @@ struct life {
     uint32_t pending_timeout_ms;
     uint32_t looks_alive_ms; /* The type's interval, if the order left it to the type. */
     uint32_t is_alive_ms;
+    uint32_t failed_checks;      /* Consecutive ones, up to now. */
     bool self_fencing;           /* SelfFencing is set, or `guards_disk`: see self_fencing.h. */
     bool guards_disk;            /* The watchdog is held for the resource's disk. */
     uint32_t watchdog_budget_ms; /* The budget from then on. */

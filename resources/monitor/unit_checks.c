@@ -1,6 +1,12 @@
 /* The alive checks of an online resource: the cheap check runs often, the is-alive check seldom. If
- * the cheap check fails, the is-alive check runs at once. */
+ * the cheap check fails, the is-alive check runs at once. If that fails, it is repeated at short
+ * intervals, until it passes or has failed CheckFailures times. A handler that is certain of a
+ * failure reports HANDLER_FAILED instead of answering the check. */
+#include <inttypes.h>
+#include <sys/param.h>
+
 #include "base/error.h"
+#include "base/log/log.h"
 #include "resources/monitor/unit_private.h"
 
 static bool has_is_alive(const struct unit *u)
@@ -60,6 +66,7 @@ void unit_plan_checks(struct unit *u)
 void unit_pause_checks(struct unit *u)
 {
     u->unwatched = u->life->context.unwatched = true;
+    u->life->failed_checks = 0;
     loop_timer_stop(&u->looks_alive);
     loop_timer_stop(&u->is_alive);
     if (u->check != CHECK_NONE)
@@ -74,6 +81,26 @@ void unit_resume_checks(struct unit *u)
     unit_plan_checks(u);
 }
 
+/* Count a failed check, and plan the next one. Returns false if the resource has to fail. */
+static bool plan_recheck(struct unit *u, const char *text)
+{
+    struct life *l = u->life;
+    const struct handler_context *c = &l->context;
+
+    if (!has_is_alive(u) || type_find_property(c->type, "CheckFailures") == NULL)
+        return false;
+    uint32_t limit = type_get_dword(c->type, c->properties, "CheckFailures");
+    uint32_t pause_ms = type_get_dword(c->type, c->properties, "RecheckInterval");
+    if (++l->failed_checks >= limit)
+        return false;
+    log_warn("resource", "%s: health check failure %" PRIu32 " of %" PRIu32 ", checking again: %s",
+             u->name, l->failed_checks, limit, text);
+    /* A failing cheap check would shorten the pause, and a passing one proves nothing. */
+    loop_timer_stop(&u->looks_alive);
+    loop_timer_start(&u->is_alive, unit_on_is_alive, MIN(pause_ms, l->is_alive_ms), 0);
+    return true;
+}
+
 void unit_on_alive(bool alive, const char *text, void *data)
 {
     struct unit *u = data;
@@ -84,12 +111,17 @@ void unit_on_alive(bool alive, const char *text, void *data)
     u->check = CHECK_NONE;
     uv_timer_stop(&u->limit);
     if (alive || u->unwatched) {
+        if (u->life->failed_checks > 0)
+            log_info("resource", "%s: the health check passes again", u->name);
+        u->life->failed_checks = 0;
         unit_plan_checks(u);
         unit_next_control(u);
     } else if (answered == CHECK_LOOKS_ALIVE && has_is_alive(u)) {
         /* The cheap check may be wrong: the thorough one decides, at once. */
         loop_timer_stop(&u->is_alive);
         unit_begin_check(u, CHECK_IS_ALIVE);
+    } else if (plan_recheck(u, text)) {
+        unit_next_control(u);
     } else {
         unit_end(u, MONITOR_FAILED, ERROR_RESOURCE_FAILED,
                  text[0] == '\0' ? "health check failed: no longer alive" : text);

@@ -32,5 +32,12 @@
             __VA_ARGS__)
 #define CREDENTIALS CREDENTIALS_WITH()
 #define MS .measure = {.unit = UNIT_MS}
+/* For each type whose check can fail although the resource runs. The monitor applies them. */
+#define CHECK_PATIENCE                                                                            \
+    NUMBER("CheckFailures", 3, 1000, "consecutive failed is-alive checks that fail the resource", \
+           .min = 1, .level = 4),                                                                 \
+        NUMBER("RecheckInterval", 1000, UINT32_MAX,                                               \
+               "pause after a failed check; at most IsAlivePollInterval", MS, .min = 10,          \
+               .level = 4)
 
 #endif

@@ -22,10 +22,11 @@
 #include "resources/driver/claim.h"
 #include "resources/holds/address.h"
 #include "resources/types/address/neighbours.h"
+#include "resources/types/address/outage.h"
 #include "resources/types/address/place.h"
 
 enum { RENEWALS_PER_LIFETIME = 3, FIRST_PAUSE_MS = 250, CONFLICT_PAUSE_MS = 50 };
-enum { PUT_BACKS_MAX = 10, PUT_BACK_PERIOD_MS = 60000, PUT_BACK_PROBE_MS_MAX = 1000 };
+enum { PUT_BACK_PERIOD_MS = 60000, PUT_BACK_PROBE_MS_MAX = 1000 };
 enum { PROBES_AFTER_CONFLICT = 3 };
 enum { TOPIC_CONFLICT, TOPIC_REMOVED, TOPIC_AMBIGUOUS, TOPIC_CARRIER };
 
@@ -38,6 +39,8 @@ static unsigned announced;
 static uint64_t renew_ms, announce_ms; /* When the next one is due. */
 static uint64_t expiry_ms;   /* The kernel keeps the address at least until then; 0: unknown. */
 static unsigned probes_left; /* A conflict is over when this many more probes get no answer. */
+static struct outage outage;
+static uint64_t link_due_ms; /* When the present outage fails the resource; UINT64_MAX: never. */
 
 static enum driver_outcome cannot(const char *what, int error)
 {
@@ -48,24 +51,45 @@ static enum driver_outcome cannot(const char *what, int error)
 
 /* ------------------------------------------------------------------- keeping */
 
-/* Check that the interface works. If it does not, say so with `outcome`. */
-static enum driver_outcome check_interface(enum driver_outcome outcome, struct interface *ret)
+static bool has_link(const struct interface *interface)
+{
+    return interface->up && interface->carrier;
+}
+
+/* Read the interface. If it is gone, say so with `outcome`. */
+static enum driver_outcome find_interface(enum driver_outcome outcome, struct interface *ret)
 {
     int error = interface_get(hold.address.interface, ret);
 
-    if (error != 0 && error != ENODEV)
-        return cannot("check the link for", error);
-    if (error == 0 && ret->up && ret->carrier)
-        return DRIVER_DONE;
+    if (error == ENODEV)
+        return driver_say(outcome, ERROR_NETWORK_NOT_AVAILABLE, "interface %s is gone",
+                          interface_name);
+    return error == 0 ? DRIVER_DONE : cannot("check the link for", error);
+}
+
+static enum driver_outcome say_no_link(enum driver_outcome outcome,
+                                       const struct interface *interface)
+{
     return driver_say(outcome, ERROR_NETWORK_NOT_AVAILABLE, "interface %s %s", interface_name,
-                      error != 0 ? "is gone"
-                      : ret->up  ? "has no carrier: check its cable and its switch"
-                                 : "is down: bring it up (ip link set)");
+                      interface->up ? "has no carrier: check its cable and its switch"
+                                    : "is down: bring it up (ip link set)");
+}
+
+/* A start waits for no link: another node may have one. */
+static enum driver_outcome check_link_for_start(void)
+{
+    struct interface interface;
+    enum driver_outcome outcome = find_interface(DRIVER_NOT_HERE, &interface);
+
+    if (outcome != DRIVER_DONE || has_link(&interface))
+        return outcome;
+    return say_no_link(DRIVER_NOT_HERE, &interface);
 }
 
 static bool has_announcements_left(const struct driver *d)
 {
-    return neighbours.fd >= 0 && announced < driver_number(d, "Announcements");
+    return neighbours.fd >= 0 && outage.began_ms == 0 &&
+           announced < driver_number(d, "Announcements");
 }
 
 static void restart_announcements(void)
@@ -83,6 +107,31 @@ static void announce_if_due(const struct driver *d, const struct interface *inte
         return;
     neighbours_announce(&neighbours);
     announce_ms = clock_boot_ms() + ((uint64_t)FIRST_PAUSE_MS << announced++);
+}
+
+/* Read the interface, and fail once its link has been away for LinkTimeout. The notices get into
+ * the monitor's log; driver_log() could wait for a disk until the address expires. */
+static enum driver_outcome follow_link(struct driver *d, struct interface *ret)
+{
+    uint64_t now_ms = clock_boot_ms(), began_ms = outage.began_ms;
+
+    if (find_interface(DRIVER_FAILED, ret) != DRIVER_DONE)
+        return DRIVER_FAILED;
+    uint64_t left_ms =
+        outage_note(&outage, !has_link(ret), now_ms, driver_number(d, "LinkTimeout"));
+    /* In maintenance a failure would let the address expire. */
+    link_due_ms = has_link(ret) || driver_in_maintenance() ? UINT64_MAX : now_ms + left_ms;
+    if (link_due_ms <= now_ms)
+        return say_no_link(DRIVER_FAILED, ret);
+    if (!has_link(ret)) {
+        driver_report_notice(TOPIC_CARRIER, NOTICE_WARNING, "interface %s %s", interface_name,
+                             ret->up ? "has no carrier" : "is down");
+        return DRIVER_DONE;
+    }
+    if (began_ms != 0) /* The switch may have restarted, or be another one. */
+        restart_announcements();
+    driver_drop_notice(TOPIC_CARRIER);
+    return DRIVER_DONE;
 }
 
 static bool detects_conflicts(const struct driver *d)
@@ -104,14 +153,21 @@ static void report_conflict(struct driver *d)
                          neighbours_format(mac, &d->call), address_text);
 }
 
-static int renew(struct driver *d, const struct assigned_list *list)
+static void plan_renewal(const struct driver *d)
 {
-    static bool shares_route;
-    uint32_t lifetime_s = driver_number(d, "Lifetime"), lifetime_ms = lifetime_s * 1000;
-    bool with_route = place_wants_route(list, &hold);
+    uint32_t lifetime_ms = driver_number(d, "Lifetime") * 1000;
 
     renew_ms = clock_boot_ms() + lifetime_ms / RENEWALS_PER_LIFETIME;
     expiry_ms = clock_boot_ms() + lifetime_ms - FIRST_PAUSE_MS;
+}
+
+static int renew(struct driver *d, const struct assigned_list *list)
+{
+    static bool shares_route;
+    uint32_t lifetime_s = driver_number(d, "Lifetime");
+    bool with_route = place_wants_route(list, &hold);
+
+    plan_renewal(d);
     /* The IPv6 addresses of a subnet share one route, which gets the lifetime of each renewal. So
      * leave that route alone if it was ever the node's: its address may return at any moment. */
     shares_route |= hold.address.family == AF_INET6 && !with_route;
@@ -156,7 +212,8 @@ static unsigned count_removal(void)
     return ++count;
 }
 
-/* Add the address again after another program, such as a network manager, has removed it. */
+/* Add the address again after another program, such as a network manager, has removed it. An
+ * interface that is set down loses its IPv6 addresses, too. */
 static enum driver_outcome put_back(struct driver *d)
 {
     uint32_t probe_ms = MIN(driver_number(d, "ProbeTime"), PUT_BACK_PROBE_MS_MAX);
@@ -168,9 +225,13 @@ static enum driver_outcome put_back(struct driver *d)
     if (clock_boot_ms() >= expiry_ms)
         return fail_as_gone("the IP address was removed, or expired because Holdfast stalled for "
                             "longer than its Lifetime");
-    if (driver_in_maintenance())
+    if (driver_in_maintenance() || driver_number(d, "RestoreLimit") == 0)
         return fail_as_gone("another program has removed the address");
-    if (count_removal() > PUT_BACKS_MAX)
+    if (outage.began_ms != 0) { /* No probe could find another holder now. */
+        plan_renewal(d);
+        return DRIVER_DONE;
+    }
+    if (count_removal() > driver_number(d, "RestoreLimit"))
         return fail_as_gone(
             "another program keeps removing the address; check the network manager");
     poll(NULL, 0, CONFLICT_PAUSE_MS); /* `ip address flush` repeats until no address is left. */
@@ -180,8 +241,10 @@ static enum driver_outcome put_back(struct driver *d)
         return fail_as_gone(arena_printf(&d->call,
                                          "the host with MAC address %s now uses the IP address",
                                          neighbours_format(mac, &d->call)));
-    if (check_interface(DRIVER_FAILED, &interface) != DRIVER_DONE)
+    if (follow_link(d, &interface) != DRIVER_DONE)
         return DRIVER_FAILED;
+    if (!has_link(&interface) || error == ENETDOWN) /* That change of the link wakes the driver. */
+        return DRIVER_DONE;
     if (holds_lease_end_ms(d->holds) != 0)
         return fail_as_gone("the lease has expired");
     if (error == 0)
@@ -218,19 +281,12 @@ static enum driver_outcome keep(struct driver *d)
     enum driver_outcome outcome;
 
     interfaces_drain(changes);
-    outcome = check_interface(DRIVER_FAILED, &interface);
-    if (outcome == DRIVER_DONE)
-        driver_drop_notice(TOPIC_CARRIER);
-    else if (interface.up && driver_in_maintenance()) /* A failure would let the address expire. */
-        driver_report_notice(TOPIC_CARRIER, NOTICE_WARNING, "interface %s has no carrier",
-                             interface_name);
-    else
-        return outcome;
-    if ((outcome = keep_assigned(d)) != DRIVER_DONE)
+    if ((outcome = follow_link(d, &interface)) != DRIVER_DONE ||
+        (outcome = keep_assigned(d)) != DRIVER_DONE)
         return outcome;
     report_conflict(d);
     announce_if_due(d, &interface);
-    uint64_t next_ms = has_announcements_left(d) ? MIN(announce_ms, renew_ms) : renew_ms;
+    uint64_t next_ms = MIN(has_announcements_left(d) ? announce_ms : link_due_ms, renew_ms);
     uint64_t now_ms = clock_boot_ms();
     driver_wake_in(next_ms > now_ms ? (uint32_t)(next_ms - now_ms) : 0);
     return DRIVER_DONE;
@@ -266,7 +322,7 @@ static enum driver_outcome prepare(enum driver_outcome if_unusable, struct arena
     if ((changes = interfaces_watch(hold.address.family)) < 0)
         return cannot("watch", errno);
     driver_watch(changes);
-    if ((outcome = check_interface(if_unusable, &interface)) != DRIVER_DONE)
+    if ((outcome = find_interface(if_unusable, &interface)) != DRIVER_DONE)
         return outcome;
     memcpy(neighbours.mac, interface.mac, ETH_ALEN);
     if (interface.has_neighbours && !neighbours_open(&neighbours))
@@ -344,6 +400,8 @@ static enum driver_outcome address_online(struct driver *d)
     if (outcome == DRIVER_DONE)
         outcome = prepare(DRIVER_NOT_HERE, &d->call);
     if (outcome == DRIVER_DONE)
+        outcome = check_link_for_start();
+    if (outcome == DRIVER_DONE)
         outcome = wait_until_free(d);
     if (outcome == DRIVER_DONE)
         outcome = add(d, &found);
@@ -384,7 +442,6 @@ static enum driver_outcome address_check(struct driver *d, bool thorough)
 
 static enum driver_outcome address_could_start(struct driver *d)
 {
-    struct interface interface;
     enum driver_outcome outcome;
 
     if (driver_may_be_provided(d, NULL))
@@ -392,7 +449,7 @@ static enum driver_outcome address_could_start(struct driver *d)
     if ((outcome = place_choose(d, &hold)) != DRIVER_DONE)
         return outcome;
     if_indextoname(hold.address.interface, interface_name);
-    return check_interface(DRIVER_NOT_HERE, &interface);
+    return check_link_for_start();
 }
 
 static enum driver_outcome address_offline(struct driver *d)

@@ -19,6 +19,10 @@ static const struct type_property properties[] = {
     NUMBER("Lifetime", 3, LIFETIME_S_MAX,
            "the kernel removes the address when Holdfast has not renewed it for this long",
            .measure = {.unit = UNIT_S}, .min = 2),
+    NUMBER("LinkTimeout", 10000, 3600000, "how long the interface may be down or without a carrier",
+           MS, .level = 4),
+    NUMBER("RestoreLimit", 10, 100, "how often in a minute a removed address is put back",
+           .level = 4),
     NUMBER("EnableNetBIOS", 0, 2, "for Windows compatibility; has no effect"),
     NUMBER("EnableDhcp", 0, 0, "for Windows compatibility; must be 0"),
 };

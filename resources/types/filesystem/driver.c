@@ -91,11 +91,10 @@ static enum driver_outcome filesystem_wake(struct driver *d)
 
 static enum driver_outcome filesystem_check(struct driver *d, bool thorough)
 {
-    enum driver_outcome outcome = holder_check(d, hold.mount.device, thorough);
-
-    if (outcome == DRIVER_DONE)
-        outcome = check_mounted(d, &hold);
-    return outcome == DRIVER_DONE && thorough ? check_working(d, &hold) : outcome;
+    if (holder_check(d, hold.mount.device, thorough) != DRIVER_DONE ||
+        check_mounted(d, &hold) != DRIVER_DONE)
+        return driver_no_recheck(thorough);
+    return thorough ? check_working(d, &hold) : DRIVER_DONE;
 }
 
 static enum driver_outcome filesystem_find(struct driver *d)

@@ -23,6 +23,7 @@ static const struct type_property properties[] = {
     SWITCH("Fsck", 1, "run fsck -p before mounting, for the types that need it"),
     SWITCH("WriteCheck", 1, "the is-alive check writes a file and reads it back"),
     NUMBER("CheckTimeout", 20000, UINT32_MAX, "timeout of the is-alive check", MS, .min = 1),
+    CHECK_PATIENCE,
     NUMBER("StopTimeout", 5000, UINT32_MAX,
            "time between SIGTERM and SIGKILL for processes that block the unmount", MS),
     DISK_FENCING_PROPERTY,

@@ -274,11 +274,17 @@ static enum driver_outcome ocf_check(struct driver *d, bool thorough)
                                                .limit_ms = setting("MonitorTimeout"),
                                                .recurring = true,
                                                .level = thorough ? setting("CheckLevel") : 0});
-    if (!runs(e))
-        return say(DRIVER_FAILED, e);
-    if (runs_promoted(e) != (resource.role == ROLE_PROMOTED))
-        return driver_fail(e.code, "the resource should %sbe promoted (Role), but %s",
-                           runs_promoted(e) ? "not " : "", e.text);
+    if (!runs(e)) {
+        bool is_certain = e.status == OCF_NOT_RUNNING || e.status == OCF_FAILED_PROMOTED;
+
+        say(DRIVER_FAILED, e);
+        return is_certain ? driver_no_recheck(thorough) : DRIVER_FAILED;
+    }
+    if (runs_promoted(e) != (resource.role == ROLE_PROMOTED)) {
+        driver_fail(e.code, "the resource should %sbe promoted (Role), but %s",
+                    runs_promoted(e) ? "not " : "", e.text);
+        return driver_no_recheck(thorough);
+    }
     if (is_degraded != (e.status >= OCF_DEGRADED)) {
         is_degraded = !is_degraded;
         driver_log("%s", e.text);

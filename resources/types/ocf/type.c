@@ -20,6 +20,7 @@ static const struct type_property properties[] = {
     NUMBER("MonitorTimeout", 20000, UINT32_MAX, "timeout of the monitor and validate-all actions",
            MS, .min = 1),
     NUMBER("CheckLevel", 0, 100, "depth of monitor in the is-alive check (OCF_CHECK_LEVEL)"),
+    CHECK_PATIENCE,
     SWITCH("Validate", 1, "run validate-all before each start"),
     NUMBER("Role", 0, ROLE_UNPROMOTED, "role to run a promotable agent in",
            .measure = {.words = roles}),

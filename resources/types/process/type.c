@@ -88,6 +88,7 @@ static const struct type_property properties[] = {
          .fault = given_http_probe_fault),
     NUMBER("ProbeTimeout", 5000, UINT32_MAX, "timeout of each TCP or HTTP probe", MS, .min = 1,
            .level = 3),
+    CHECK_PATIENCE,
     NUMBER("WatchdogTimeout", 0, UINT32_MAX,
            "the service fails if it sends no WATCHDOG=1 by sd_notify for this long",
            .measure = {.unit = UNIT_MS, .words = never}, .level = 3),

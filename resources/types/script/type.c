@@ -11,6 +11,7 @@ static const struct type_property properties[] = {
     TEXT("User", "", "user to run as; empty: the monitor's user", .fault = given_account_fault),
     NUMBER("StartTimeout", 60000, UINT32_MAX, "timeout of the online action", MS, .min = 1),
     NUMBER("CheckTimeout", 10000, UINT32_MAX, "timeout of looks-alive and is-alive", MS, .min = 1),
+    CHECK_PATIENCE,
     NUMBER("StopTimeout", 10000, UINT32_MAX, "timeout of the offline and terminate actions", MS,
            .min = 1),
     SWITCH("Controls", 0, "1: the program is also called with control, for control codes"),

@@ -172,10 +172,56 @@ def test_wrong_properties_are_explained(node, ip, more, text):
 def test_a_loss_is_noticed_without_a_check(node, fault, text):
     node.sh("ip link del own || :; ip link add own up type veth peer name far; ip link set far up")
     address = Address(node, "10.96.0.", "Interface=own", "Lifetime=60", "Announcements=0",
-                      "LooksAlivePollInterval=1h", prefix="/24")
+                      "LooksAlivePollInterval=1h", "LinkTimeout=300", prefix="/24")
     address.do("online", "Online")
     node.sh(fault)
     assert text in str(node.wait("resource", address.name, "Failed", seconds=15))
+
+
+def plug(node, state):
+    """Sets the switch's end of the node's cable "up" or "down"."""
+    node.machine.site.run(f"ip link set {node.name} {state}")
+
+
+def test_it_outlasts_a_lost_carrier_and_is_announced_again(node, neighbour):
+    address = Address(node, "10.99.0.", "Announcements=2", "Lifetime=60", "LinkTimeout=10min")
+    address.do("online", "Online")
+    plug(node, "down")
+    try:
+        wait_for_warning(node, address.name, "eth0 has no carrier")
+        neighbour.sh(f"ip neigh replace {address.ip} dev eth0 lladdr 02:00:00:00:00:01 nud stale")
+    finally:
+        plug(node, "up")
+    wait_for(lambda: mac_of(node) in neighbour.sh(f"ip neigh show {address.ip}"), "it is announced")
+    node.wait_for_monitor_log(f"{address.name}: notice cleared: interface eth0 has no carrier")
+    address.wait("Online")
+    address.do("offline", "Offline")
+
+
+@pytest.mark.parametrize("net, prefix", [("10.89.0.", "/24"), ("fd89::", "/64")])
+def test_it_outlasts_an_interface_that_is_set_down(node, lan, net, prefix):
+    address, clock = (Address(node, net, "Interface=lan", f"LinkTimeout={timeout}", prefix=prefix)
+                      for timeout in ("10min", "3500"))  # Both are longer than Lifetime.
+    address.do("online", "Online")
+    clock.do("online", "Online")
+    node.sh("ip link set lan down")
+    assert "lan is down" in clock.wait("Failed")
+    node.sh("ip link set lan up")
+    wait_for(lambda: address.is_there() and not warning(node, address.name), "it is back")
+    wait_for(lambda: node.succeeds(f"ip route get {net}2 | grep lan"), "there is a route")
+    address.wait("Online")
+    address.do("offline", "Offline")
+
+
+@pytest.mark.parametrize("limit", [0, 2])
+def test_it_is_not_put_back_endlessly(node, limit):
+    address = Address(node, "10.99.0.", "Lifetime=60", f"RestoreLimit={limit}")
+    address.do("online", "Online")
+    for _ in range(limit + 1):
+        wait_for(address.is_there, "it is there")
+        node.sh(f"ip address del {address.ip}/24 dev eth0")
+    assert "another program" in address.wait("Failed")
+    assert not address.is_there()
 
 
 @pytest.fixture

@@ -215,7 +215,7 @@ def test_what_waits_for_another_operation_is_told_and_has_an_outcome_of_its_own(
 def test_a_resource_in_maintenance_is_not_asked_whether_it_is_alive():
     with Cluster() as c:
         client = Client(c)
-        make(client, "web", "n1", SickAfter=3000, LooksAlivePollInterval=50)
+        make(client, "web", "n1", SickAfter=3000, CheckFailures=1, LooksAlivePollInterval=50)
         assert client.change("resource.maintenance", name="web-b", on=True) == 0
         life = next(r for r in client.group("web")["resources"] if r["name"] == "web-b")
         log = c.dir / "n1" / "monitor.log"

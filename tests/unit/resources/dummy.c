@@ -356,7 +356,7 @@ Test(checks, a_resource_that_is_not_watched_is_not_asked_until_it_is_watched_aga
     world_setup(&w);
     order = world_default_order(&w, RES, "dummy");
     order.looks_alive_ms = 20;
-    world_order(&w, order, "SickAfter", "300", NULL);
+    world_order(&w, order, "SickAfter", "300", "CheckFailures", "1", NULL);
     world_wait_life(&w, RES, order.operation, MONITOR_ONLINE);
     monitor_watch(w.link.monitor, RES, order.operation + 1, false); /* Of another life. */
     monitor_watch(w.link.monitor, RES, order.operation, false);
