@@ -31,6 +31,7 @@ import pytest
 Got = TypeVar("Got")
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 NETWORK = "10.99.0"
+SECOND_NETWORK = "10.98.0"
 COMMAND_S = 300  # What takes longer hangs.
 
 # The first process of a site. It reads until its standard input is closed, and reaps meanwhile.
@@ -187,6 +188,7 @@ class Machine:
         self.site = site
         self.name = name
         self.address = f"{NETWORK}.{number}"
+        self.second_address = f"{SECOND_NETWORK}.{number}"  # After Site.add_network().
         self.folder = site.folder / name
         self.process: Optional[subprocess.Popen[bytes]] = None
         self.pid = 0  # Of its systemd, as this machine counts.
@@ -338,6 +340,25 @@ class Site:
         machine.prepare()
         self.machines.append(machine)
         return machine
+
+    def add_network(self) -> None:
+        """Joins the machines by a second bridge, at their adapters eth1."""
+        self.run("ip link add site-2 up type bridge" + "".join(f"""
+            ip link add {m.name}-2 type veth peer name eth1 netns {m.name}
+            ip link set {m.name}-2 master site-2 up
+            ip -n {m.name} address add {m.second_address}/24 dev eth1
+            ip -n {m.name} link set eth1 up""" for m in self.machines))
+
+    @contextlib.contextmanager
+    def cut(self, network: int, machines: list[Machine]) -> Iterator[None]:
+        """Meanwhile network 1 or 2 passes nothing of these machines. Their links stay up."""
+        suffix = "" if network == 1 else "-2"
+        self.run("\n".join(f"ip link set {m.name}{suffix} nomaster" for m in machines))
+        try:
+            yield
+        finally:
+            self.run("\n".join(f"ip link set {m.name}{suffix} master site{suffix}"
+                               for m in machines))
 
     def close(self) -> None:
         assert self.process.stdin is not None and self.process.stdout is not None

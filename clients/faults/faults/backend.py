@@ -269,6 +269,14 @@ class Backend(abc.ABC):
                     s["drop"][node] = share
             self._network_again(s)
 
+    def add_network(self) -> None:
+        """Give each node a second network, and let it carry the cluster."""
+        self.refuse("adding a network", "use the netns backend")
+
+    def cut(self, nodes: list[str], network: int) -> None:
+        """Cut these nodes off network 1 or 2. Their links stay up, as when a switch hangs."""
+        self.refuse("cutting one network", "use partition, or the netns backend")
+
     def _network_again(self, s):
         self.state.note()
         self._network({tuple(p) for p in s["partitions"]}, s["drop"])
@@ -410,7 +418,10 @@ class Backend(abc.ABC):
     def cut_off(self):
         """The nodes that partitions keep from a majority: until that is healed they are no
         members."""
-        blocked = {frozenset(pair) for pair in self.state.read()["partitions"]}
+        s = self.state.read()
+        blocked = {frozenset(pair) for pair in s["partitions"]}
+        blocked |= {frozenset((a, b)) for a, _ in s["cuts"] for b in self.names if a != b and all(
+            [a, n] in s["cuts"] or [b, n] in s["cuts"] for n in range(1, s.get("networks", 1) + 1))}
         return [n for n in self.names
                 if 2 * sum(frozenset((n, other)) not in blocked for other in self.names)
                 <= len(self.names)]
@@ -541,6 +552,7 @@ class Backend(abc.ABC):
         for kind in ("drop", "disk", "clock", "memory"):
             s[kind] = {node: s[kind][node] for node in self._ours(s[kind])}
         found = [("partition", f"{a}>{b}", "") for a, b in s["partitions"] if self._ours([a, b])]
+        found += [("cut", n, f"network {network}") for n, network in s["cuts"]]
         found += [("drop", n, f"{p:.0%}") for n, p in s["drop"].items()]
         found += [("disk", n, f"{d['mode']} {d['ms']} ms" if d["ms"] else d["mode"])
                   for n, d in s["disk"].items()]

@@ -8,6 +8,7 @@ Usage: holdfast-faults [CLUSTER] VERB ...
   thaw [NODES]
   partition NODES [/ NODES] [--one-way]
   drop NODES SHARE%                    lose packets; 0% ends it
+  cut NODES 1|2                        lose one network (netns)
   disk NODES slow MS | hang | full | fail | ok
   clock NODES +SECONDS | -SECONDS | 0
   memory NODES LIMIT                   bytes, or 64M, 1G
@@ -25,7 +26,7 @@ Usage: holdfast-faults [CLUSTER] VERB ...
   random [OPTIONS]                     inject random faults, and check results
   prepare                              set containers up for disk/clock faults
   up [-n N] [--backend loopback|netns|containers]
-     [--profile NAME] [--mode MODE]
+     [--profile NAME] [--mode MODE] [--networks 1|2]
      [--open]                          create a test cluster, secured or open
   down [--now]                         stop the cluster (--now: SIGKILL); only
                                        heals containers that others started
@@ -189,6 +190,13 @@ def do_drop(c, words, _):
     nodes = nodes_of(c, nodes)
     c.drop(nodes, percent / 100)
     say(told.dropping(nodes, percent))
+
+
+def do_cut(c, words, _):
+    nodes, network = arguments(words, 2, 2, "cut NODES 1|2")
+    nodes = nodes_of(c, nodes)
+    c.cut(nodes, int(number(network, r"\d+", "number of a network")))
+    say(f"{told.one_or_more(nodes, 'is', 'are')} cut off network {network}; `heal` undoes this")
 
 
 def do_disk(c, words, _):
@@ -458,7 +466,7 @@ def chooses(options):
 # The options that only one verb reads.
 OPTIONS_OF = {"random": ("--seed", "--minutes", "--faults", "--groups", "--probe", "--longest-gap",
                          "--clients", "--json", "--junit"),
-              "up": ("-n", "--backend", "--profile", "--mode", "--open"),
+              "up": ("-n", "--backend", "--profile", "--mode", "--open", "--networks"),
               "partition": ("--one-way",), "start": ("--no-wait",), "down": ("--now",)}
 
 
@@ -484,6 +492,7 @@ def parse(argv):
     p.add_argument("--mode", choices=["release", "debug", "valgrind"],
                    default=os.environ.get("MODE", "release"))
     p.add_argument("-n", dest="count", type=int, default=3)
+    p.add_argument("--networks", type=int, choices=[1, 2], default=1)
     p.add_argument("--open", action="store_true")
     p.add_argument("--one-way", action="store_true")
     p.add_argument("--seed")
@@ -550,9 +559,13 @@ def cluster_of(options):
 
 
 def up(options):
+    if options.networks > 1 and options.backend != "netns":
+        raise Usage("--networks 2 needs --backend netns")
     more = {"project": options.project} if options.backend == "containers" else {}
     c = make(options.backend, options.dir, options.count, options.profile, options.mode,
              secured=not options.open, **more)
+    if options.networks > 1:
+        c.add_network()
     if options.backend == "loopback" and not options.open:
         c.log_in()
     say(f"{told.members(c.names)}, in {c.state.path.parent}")

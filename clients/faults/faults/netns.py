@@ -6,6 +6,7 @@ within. The namespaces' own names begin with what was drawn for the cluster and
 noted before the first was made.
 
     ns PREFIX-n1: eth0 10.99.0.1 --- ns PREFIX-lan: bridge, port n1
+                  eth1 10.98.0.1 ---                bridge2, port n1-2    after add_network()
 
 Partitions are rules of nftables in the receiver's namespace, so that they can be one
 way; lost packets are drawn in the node's own, in both directions.
@@ -17,11 +18,14 @@ import shutil
 import time
 
 from . import nft, places
-from .errors import FaultError, Impossible
+from .errors import FaultError, Impossible, Wrong
 from .local import PORT, Local
 from .processes import run
 
 RUN = "/run/netns"
+SUBNETS = {1: "10.99.0", 2: "10.98.0"}
+BRIDGES = {1: "bridge", 2: "bridge2"}
+LEARN_SECONDS = 60
 
 
 class Netns(Local):
@@ -39,8 +43,17 @@ class Netns(Local):
     def choose(cls, names):
         return {"prefix": "hf" + secrets.token_hex(4)}
 
-    def host(self, node):
-        return f"10.99.0.{int(node[1:])}"
+    def host(self, node, network=1):
+        return f"{SUBNETS[network]}.{int(node[1:])}"
+
+    @property
+    def networks(self) -> range:
+        return range(1, self.state.read().get("networks", 1) + 1)
+
+    @staticmethod
+    def port(node: str, network: int) -> str:
+        """The end of the node's cable at the bridge."""
+        return node if network == 1 else f"{node}-{network}"
 
     def addresses(self, node):
         where = f"{self.host(node)}:{PORT}"
@@ -70,20 +83,64 @@ class Netns(Local):
     def network_up(self):
         if not self.exists("lan"):
             run("ip", "netns", "add", self.namespace("lan"))
-            self.ip("lan", "link", "add", "bridge", "type", "bridge", "forward_delay", "0")
-            self.ip("lan", "link", "set", "bridge", "up")
+            for network in self.networks:
+                self.add_bridge(network)
         for node in self.names:
             if not self.exists(node):
                 self.attach(node)
 
+    def add_bridge(self, network: int) -> None:
+        self.ip("lan", "link", "add", BRIDGES[network], "type", "bridge", "forward_delay", "0")
+        self.ip("lan", "link", "set", BRIDGES[network], "up")
+
     def attach(self, node):
-        ns = self.namespace(node)
-        run("ip", "netns", "add", ns)
-        self.ip("lan", "link", "add", node, "type", "veth", "peer", "name", "eth0", "netns", ns)
-        self.ip("lan", "link", "set", node, "master", "bridge", "up")
+        run("ip", "netns", "add", self.namespace(node))
         self.ip(node, "link", "set", "lo", "up")
-        self.ip(node, "address", "add", f"{self.host(node)}/24", "dev", "eth0")
-        self.ip(node, "link", "set", "eth0", "up")
+        for network in self.networks:
+            self.add_adapter(node, network)
+
+    def add_adapter(self, node: str, network: int) -> None:
+        port, adapter = self.port(node, network), f"eth{network - 1}"
+        self.ip("lan", "link", "add", port, "type", "veth", "peer", "name", adapter, "netns",
+                self.namespace(node))
+        self.ip("lan", "link", "set", port, "master", BRIDGES[network], "up")
+        self.ip(node, "address", "add", f"{self.host(node, network)}/24", "dev", adapter)
+        self.ip(node, "link", "set", adapter, "up")
+
+    def add_network(self) -> None:
+        with self.state.locked() as s:
+            s["networks"] = 2
+            self.state.note()
+            self.add_bridge(2)
+            for node in self.names:
+                self.add_adapter(node, 2)
+            self._network_again(s)
+        self.ask_any("cluster.set", client=secrets.randbits(63), seq=1,
+                     properties={"ClusterNetworks": [f"{SUBNETS[2]}.0/24"]})
+        end = time.monotonic() + LEARN_SECONDS
+        for file in (self.dir / node / "addresses" for node in self.names):
+            while not file.exists() or file.read_text().count(SUBNETS[2]) < len(self.names):
+                if time.monotonic() > end:
+                    raise FaultError(f"{file.parent.name} does not use the second network; see "
+                                     "its log")
+                time.sleep(0.05)
+
+    def cut(self, nodes: list[str], network: int) -> None:
+        nodes = self.check(nodes)
+        if network not in self.networks:
+            raise Wrong(f"this cluster has no network {network}; `up --networks 2` makes two")
+        with self.state.locked() as s:
+            s["cuts"] += [[node, network] for node in nodes if [node, network] not in s["cuts"]]
+            self.state.note()
+            for node in nodes:
+                self.ip("lan", "link", "set", self.port(node, network), "nomaster")
+
+    def _heal_network(self, s):
+        for node, network in s["cuts"]:
+            if self.exists("lan") and self.exists(node):
+                self.ip("lan", "link", "set", self.port(node, network), "master", BRIDGES[network])
+        s["cuts"] = []
+        super()._heal_network(s)
 
     def network_down(self):
         # A veth goes with its namespace, and that once no process is in it.
@@ -98,7 +155,8 @@ class Netns(Local):
                     raise FaultError(f"the namespace of {node} is gone; make it again: "
                                      f"{places.TOOL} --dir {self.dir} start")
                 continue
-            unheard = [self.host(a) for a, b in sorted(blocked) if b == node]
+            unheard = [self.host(a, network) for a, b in sorted(blocked) if b == node
+                       for network in self.networks]
             nft.apply(self.prefix(node), unheard, shares.get(node, 0))
 
 

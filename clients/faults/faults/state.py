@@ -19,6 +19,7 @@ from .errors import FaultError, in_words
 NONE = {
     "partitions": [],  # [from, to]: nothing of `from` reaches `to`.
     "drop": {},        # node: share of its packets, 0 to 1
+    "cuts": [],        # [node, network]: the switch of that network passes nothing of the node.
     "disk": {},        # node: {"mode": slow|hang|full|fail, "ms": n}
     "clock": {},       # node: seconds
     "memory": {},      # node: {"how": ..., "limit": bytes, ...}
