@@ -229,6 +229,7 @@ enum cause {
     CAUSE_EARLY_RETRY,   /* Tried again before RetryPeriodOnFailure is over: rules/retry.h. */
     CAUSE_DISK_FENCING,  /* A disk was reserved, released or tested; the text says which. */
     CAUSE_SUSPENDED,     /* A resource was suspended while its node had no lease. */
+    CAUSE_REACH_CHANGED, /* A node reports whether others answer over one of its interfaces. */
     CAUSE_COUNT
 };
 /* True if `cause` says why a node lost its lease. */

@@ -10,14 +10,19 @@
 
 enum {
     NODE_INTERFACES_MAX = 32,
+    CLUSTER_NETWORKS_MAX = 7,
     ADAPTER_BYTES_MAX = 15,  /* As in Linux. */
     HARDWARE_BYTES_MAX = 59, /* The 20 bytes of InfiniBand, as text. */
 };
 
-/* The numbers are those of Windows. Nothing probes which interfaces reach each other, so the states
- * Partitioned (2) of a network and Unreachable (2) of an interface are never entered. */
-enum network_state { NETWORK_UNAVAILABLE = 0, NETWORK_DOWN = 1, NETWORK_UP = 3 };
-enum interface_state { INTERFACE_UNAVAILABLE = 0, INTERFACE_FAILED = 1, INTERFACE_UP = 3 };
+/* The numbers are those of Windows. */
+enum network_state { NETWORK_UNAVAILABLE, NETWORK_DOWN, NETWORK_PARTITIONED, NETWORK_UP };
+enum interface_state {
+    INTERFACE_UNAVAILABLE,
+    INTERFACE_FAILED,
+    INTERFACE_UNREACHABLE,
+    INTERFACE_UP
+};
 enum network_role { NETWORK_ROLE_NONE = 0, NETWORK_ROLE_CLUSTER = 1, NETWORK_ROLE_ALL = 3 };
 const char *network_state_name(enum network_state s);     /* "Down" */
 const char *interface_state_name(enum interface_state s); /* "Failed" */
@@ -37,6 +42,8 @@ struct ip_text {
 /* Read "10.0.0.80" or "2001:db8::80". A slash and what follows it are ignored: the prefix is the
  * whole address. */
 bool ip_parse(const char *text, struct ip_address *ret);
+/* Read "10.0.0.0/24". The bits after the prefix must be zero, and there must be some. */
+bool ip_parse_subnet(const char *text, struct ip_address *ret);
 struct ip_text ip_format(const struct ip_address *a);        /* "10.0.0.80" */
 struct ip_text ip_format_subnet(const struct ip_address *a); /* "10.0.0.0/24" */
 struct ip_address ip_subnet(const struct ip_address *a);     /* With zeros after the prefix. */
@@ -52,7 +59,10 @@ struct interface_facts {
     char hardware[HARDWARE_BYTES_MAX + 1]; /* "": the adapter has no hardware address. */
     struct ip_address address;
     bool has_link;        /* The adapter is up and has a carrier. */
-    bool carries_cluster; /* The other nodes reach the node at this address. */
+    bool carries_cluster; /* This is the node's configured address. */
+    /* Since PATHS_LEVEL. */
+    bool is_isolated;   /* No other node answers over this interface. */
+    uint32_t unreached; /* A node that answers only over other interfaces; 0: none. */
 };
 struct interface_list {
     const struct interface_facts *items;
@@ -95,7 +105,14 @@ unsigned cluster_network_count(const struct cluster *c);
 const struct network *cluster_network_at(const struct cluster *c, unsigned position);
 /* Get the narrowest network that contains the address; NULL if none does. */
 const struct network *cluster_network_of(const struct cluster *c, const struct ip_address *a);
-bool network_carries_cluster(const struct network *n);
+/* Return whether `n` is among the ClusterNetworks, and its Role allows that. */
+bool network_is_chosen(const struct cluster *c, const struct network *n);
+/* Return whether the nodes connect over this interface, or over any interface of this network. */
+bool interface_carries_cluster(const struct cluster *c, const struct net_interface *i);
+bool network_carries_cluster(const struct cluster *c, const struct network *n);
+/* Get the interface by which `n` takes part in a network: the one with its configured address, or
+ * else the oldest. NULL: it has none there. */
+const struct net_interface *node_interface_in(const struct node *n, const struct network *in);
 
 /* The type of the resources that have an address in a network. */
 #define ADDRESS_TYPE "IP Address"

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "groupmgr/commands/handlers.h"
+#include "groupmgr/commands/network_settings.h"
 #include "groupmgr/commands/raise_level.h"
 #include "groupmgr/rules/failback.h"
 #include "groupmgr/rules/rescue.h"
@@ -62,6 +63,8 @@ uint32_t apply_cluster_set(struct cluster *c, const struct command *cmd, struct 
     uint32_t offset_min = c->settings.utc_offset_min;
     uint32_t code = commons_check(c, OBJECT_CLUSTER, &cmd->settings.properties, reply);
 
+    if (code == 0)
+        code = cluster_networks_check(c, &cmd->settings.properties, reply);
     if (code != 0)
         return code;
     commons_set(c, OBJECT_CLUSTER, &c->settings, &cmd->settings.properties);

@@ -9,13 +9,15 @@
 #include "groupmgr/state/network.h"
 #include "groupmgr/state/refuse.h"
 
-static uint32_t list_check(const struct interface_list *list, struct reply *reply)
+static uint32_t list_check(const struct cluster *c, const struct interface_list *list,
+                           struct reply *reply)
 {
     if (list->count > NODE_INTERFACES_MAX)
         return refuse(reply, ERROR_INVALID_PARAMETER, "more than %d interfaces",
                       NODE_INTERFACES_MAX);
     for (unsigned i = 0; i < list->count; i++)
         if (!interface_facts_are_valid(&list->items[i]) ||
+            (list->items[i].unreached != 0 && c->level < PATHS_LEVEL) ||
             interface_list_find(&(struct interface_list){list->items, i}, &list->items[i]) != NULL)
             return refuse(reply, ERROR_INVALID_PARAMETER, "interface %u", i);
     return 0;
@@ -73,7 +75,15 @@ static void interface_update(struct cluster *c, struct net_interface *i,
     i->facts = *f;
     if (text[0] != '\0')
         interface_note(c, i, CAUSE_CONFIGURED, text + strlen(", "));
-    interface_settle(c, i, CAUSE_LINK_CHANGED);
+    bool reach_changed = was.unreached != f->unreached || was.is_isolated != f->is_isolated;
+    if (reach_changed) /* That may change no state, and then has no event. */
+        network_record(i->network)->digested = false;
+    if (reach_changed && was.has_link == f->has_link) {
+        interface_settle(c, i, CAUSE_REACH_CHANGED);
+        network_settle(c, i->network, CAUSE_REACH_CHANGED);
+    } else {
+        interface_settle(c, i, CAUSE_LINK_CHANGED);
+    }
 }
 
 uint32_t apply_node_interfaces(struct cluster *c, const struct command *cmd, struct reply *reply)
@@ -88,7 +98,7 @@ uint32_t apply_node_interfaces(struct cluster *c, const struct command *cmd, str
         code =
             node_life_check(n, cmd->node_interfaces.node, cmd->node_interfaces.incarnation, reply);
     if (code == 0)
-        code = list_check(list, reply);
+        code = list_check(c, list, reply);
     if (code != 0)
         return code;
     for (unsigned k = n->node.interface_count; k-- > 0;) {

@@ -117,6 +117,7 @@ static const struct common_meaning cluster_meanings[] = {
     {"FencingRequired", "fail over only once the lost node is confirmed off", SWITCH},
     {"UtcOffset", "offset of local time from UTC, for failback windows", IN(MIN)},
     {"JoinSecret", "who may join with the cluster secret: initial members (founding) or all (always)", CHOICE(join_secrets)},
+    {"ClusterNetworks", "subnets that carry cluster traffic, besides the nodes' configured addresses", PLAIN},
 };
 
 static const struct common_meaning fence_meanings[] = {

@@ -64,6 +64,16 @@ static bool classes_are_valid(const char *text, size_t len)
     return list_length(text, len) <= CLASSES_MAX;
 }
 
+static bool subnets_are_valid(const char *text, size_t len)
+{
+    struct ip_address subnet;
+
+    for (size_t at = 0; at < len; at += strlen(text + at) + 1)
+        if (!ip_parse_subnet(text + at, &subnet))
+            return false;
+    return list_length(text, len) <= CLUSTER_NETWORKS_MAX;
+}
+
 /* ----------------------------------------------------------------- tables */
 
 #define NUMBER(member_of, member, label, low, high, standard, ...) \
@@ -163,6 +173,8 @@ static const struct common cluster_common[] = {
     NUMBER(settings, fencing_required, "FencingRequired", 0, 1, 0),
     NUMBER(settings, utc_offset_min, "UtcOffset", 0, 840, 0, .property.is_signed = true),
     NUMBER(settings, join_secret, "JoinSecret", 0, JOIN_SECRET_ALWAYS, JOIN_SECRET_FOUNDING),
+    LIST(settings, networks, "ClusterNetworks", .is_valid = subnets_are_valid,
+         .wants = "at most 7 subnets, such as 10.0.1.0/24"),
 };
 /* clang-format on */
 

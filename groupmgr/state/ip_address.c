@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/format/scan.h"
 #include "groupmgr/networks.h"
 
 bool ip_parse(const char *text, struct ip_address *ret)
@@ -18,6 +19,23 @@ bool ip_parse(const char *text, struct ip_address *ret)
     a.len = strchr(alone, ':') != NULL ? 16 : 4;
     a.prefix_length = (uint8_t)(8 * a.len);
     if (inet_pton(a.len == 4 ? AF_INET : AF_INET6, alone, a.bytes) != 1)
+        return false;
+    *ret = a;
+    return true;
+}
+
+bool ip_parse_subnet(const char *text, struct ip_address *ret)
+{
+    const char *rest = text + strcspn(text, "/");
+    struct ip_address a;
+    uint32_t length;
+
+    if (*rest++ != '/' || !ip_parse(text, &a) || !scan_u32(&rest, &length) || *rest != '\0' ||
+        length == 0 || length >= a.prefix_length)
+        return false;
+    a.prefix_length = (uint8_t)length;
+    const struct ip_address subnet = ip_subnet(&a);
+    if (memcmp(&subnet, &a, sizeof a) != 0)
         return false;
     *ret = a;
     return true;
@@ -71,14 +89,16 @@ bool interface_facts_are_valid(const struct interface_facts *f)
 
     return name_is_valid(f->adapter) && strchr(f->adapter, ' ') == NULL &&
            f->hardware[strspn(f->hardware, "0123456789abcdef:")] == '\0' &&
-           (a->len == 4 || a->len == 16) && a->prefix_length <= 8 * a->len;
+           (a->len == 4 || a->len == 16) && a->prefix_length <= 8 * a->len &&
+           (f->unreached != 0 || !f->is_isolated);
 }
 
 bool interface_facts_equal(const struct interface_facts *a, const struct interface_facts *b)
 {
     return strcmp(a->adapter, b->adapter) == 0 && strcmp(a->hardware, b->hardware) == 0 &&
            memcmp(&a->address, &b->address, sizeof a->address) == 0 && a->has_link == b->has_link &&
-           a->carries_cluster == b->carries_cluster;
+           a->carries_cluster == b->carries_cluster && a->is_isolated == b->is_isolated &&
+           a->unreached == b->unreached;
 }
 
 const struct interface_facts *interface_list_find(const struct interface_list *list,

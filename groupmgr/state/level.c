@@ -14,6 +14,7 @@ static const struct {
     {OBJECT_RESOURCE, "TerminateBudget", 2},
     {OBJECT_RESOURCE, "SelfFencing", 2},
     {OBJECT_CLUSTER, "JoinSecret", ACCESS_LEVEL},
+    {OBJECT_CLUSTER, "ClusterNetworks", PATHS_LEVEL},
 };
 
 uint32_t property_level(enum object_kind object, const char *name)

@@ -119,6 +119,7 @@ enum {
     NOTICE_LEVEL = 4,        /* COMPAT(level 3): no REPORT_NOTICE. */
     SUSPENSION_LEVEL = 4,    /* COMPAT(level 3): every resource has LeaseLossAction=stop. */
     REST_LEVEL = 4,          /* COMPAT(level 3): pulses never pause, and have only renewals. */
+    PATHS_LEVEL = 4,         /* COMPAT(level 3): no ClusterNetworks; nothing is Unreachable. */
     STATE_PATHS_LEVEL = 4,   /* COMPAT(level 3): former values of StatePath are not stored. */
     /* COMPAT(level 3): offline groups count as load, not only in a tie. */
     ACTIVE_LOAD_LEVEL = 4,

@@ -172,6 +172,7 @@ static const struct {
     [CAUSE_INVITED] = {"invited", "an invitation was created"},
     [CAUSE_INVITATION_REVOKED] = {"invitation-revoked", "an invitation was revoked"},
     [CAUSE_LINK_CHANGED] = {"link-changed", "a network adapter's link went up or down"},
+    [CAUSE_REACH_CHANGED] = {"reach-changed", "nodes stopped or resumed answering over a network"},
     [CAUSE_EARLY_RETRY] =
         {"early-retry", "the start is tried again, since the cause of its failure may have passed"},
     [CAUSE_DISK_FENCING] = {"disk-fencing", "its disk fencing was updated"},
@@ -248,6 +249,7 @@ const char *network_state_name(enum network_state s)
     static const char *const names[] = {
         [NETWORK_UNAVAILABLE] = "Unavailable",
         [NETWORK_DOWN] = "Down",
+        [NETWORK_PARTITIONED] = "Partitioned",
         [NETWORK_UP] = "Up",
     };
     return NAME_IN(names, s);
@@ -258,6 +260,7 @@ const char *interface_state_name(enum interface_state s)
     static const char *const names[] = {
         [INTERFACE_UNAVAILABLE] = "Unavailable",
         [INTERFACE_FAILED] = "Failed",
+        [INTERFACE_UNREACHABLE] = "Unreachable",
         [INTERFACE_UP] = "Up",
     };
     return NAME_IN(names, s);

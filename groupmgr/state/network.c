@@ -17,20 +17,25 @@ enum interface_state interface_state_of(const struct node *n, const struct inter
 {
     if (n->state == NODE_DOWN)
         return INTERFACE_UNAVAILABLE;
-    return f->has_link ? INTERFACE_UP : INTERFACE_FAILED;
+    if (!f->has_link)
+        return INTERFACE_FAILED;
+    return f->unreached != 0 ? INTERFACE_UNREACHABLE : INTERFACE_UP;
 }
 
 enum network_state network_state_of(const struct network *n)
 {
-    enum network_state state = NETWORK_UNAVAILABLE;
+    bool is_available = false, some_connect = false, some_miss = false;
 
-    for (unsigned i = 0; i < n->interface_count; i++) {
-        if (n->interfaces[i]->state == INTERFACE_UP)
-            return NETWORK_UP;
-        if (n->interfaces[i]->state == INTERFACE_FAILED)
-            state = NETWORK_DOWN;
+    for (unsigned k = 0; k < n->interface_count; k++) {
+        const struct net_interface *i = n->interfaces[k];
+
+        is_available |= i->state != INTERFACE_UNAVAILABLE;
+        some_connect |= i->state >= INTERFACE_UNREACHABLE && !i->facts.is_isolated;
+        some_miss |= i->state == INTERFACE_UNREACHABLE;
     }
-    return state;
+    if (some_connect)
+        return some_miss ? NETWORK_PARTITIONED : NETWORK_UP;
+    return is_available ? NETWORK_DOWN : NETWORK_UNAVAILABLE;
 }
 
 /* ----------------------------------------------------------------- events */

@@ -50,6 +50,8 @@ enum interface_state interface_state_of(const struct node *n, const struct inter
 enum network_state network_state_of(const struct network *n);
 /* Return whether `n` may be called `name`, unless another network is. */
 bool network_may_be_called(const struct network *n, const char *name);
+/* Return whether `subnets`, a value of ClusterNetworks, has that of `n`. */
+bool network_is_listed(const struct strings *subnets, const struct network *n);
 /* Look-ups; NULL if there is none. */
 struct network *find_network(const struct cluster *c, uint64_t id);
 struct network *find_network_by_subnet(const struct cluster *c, const struct ip_address *a);

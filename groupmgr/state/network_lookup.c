@@ -85,12 +85,45 @@ const struct net_interface *cluster_interface_by_name(const struct cluster *c, c
                                                  : interface_with(c, name, 0);
 }
 
-bool network_carries_cluster(const struct network *n)
+bool network_is_listed(const struct strings *subnets, const struct network *n)
+{
+    struct ip_address subnet;
+
+    for (size_t at = 0; at < subnets->len; at += strlen(subnets->text + at) + 1)
+        if (ip_parse_subnet(subnets->text + at, &subnet) && ip_same_subnet(&subnet, &n->subnet))
+            return true;
+    return false;
+}
+
+bool network_is_chosen(const struct cluster *c, const struct network *n)
+{
+    return n->role != NETWORK_ROLE_NONE && network_is_listed(&c->settings.networks, n);
+}
+
+const struct net_interface *node_interface_in(const struct node *n, const struct network *in)
+{
+    const struct net_interface *found = NULL;
+
+    for (unsigned k = 0; k < n->interface_count; k++)
+        if (n->interfaces[k]->network == in &&
+            (found == NULL || n->interfaces[k]->facts.carries_cluster))
+            found = n->interfaces[k];
+    return found;
+}
+
+bool interface_carries_cluster(const struct cluster *c, const struct net_interface *i)
+{
+    return i->facts.carries_cluster ||
+           (network_is_chosen(c, i->network) &&
+            node_interface_in(cluster_node(c, i->node), i->network) == i);
+}
+
+bool network_carries_cluster(const struct cluster *c, const struct network *n)
 {
     for (unsigned i = 0; i < n->interface_count; i++)
         if (n->interfaces[i]->facts.carries_cluster)
             return true;
-    return false;
+    return network_is_chosen(c, n);
 }
 
 bool network_may_be_called(const struct network *n, const char *name)

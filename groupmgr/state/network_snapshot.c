@@ -19,6 +19,8 @@ void interface_facts_fields(const void *object, struct field_writer *w)
     field_uint(w, "prefix", f->address.prefix_length);
     field_bool(w, "link", f->has_link);
     field_bool(w, "cluster", f->carries_cluster);
+    field_bool(w, "isolated", f->is_isolated);
+    field_uint(w, "unreached", f->unreached);
 }
 
 static void interface_fields(const void *object, struct field_writer *w)
@@ -99,6 +101,8 @@ static void facts_read(struct field_reader *r, struct interface_facts *ret)
     ret->address.prefix_length = (uint8_t)read_uint(r, "prefix", UINT8_MAX);
     ret->has_link = read_bool(r, "link");
     ret->carries_cluster = read_bool(r, "cluster");
+    ret->is_isolated = read_bool(r, "isolated");
+    ret->unreached = read_u32(r, "unreached");
 }
 
 bool interface_list_read(struct field_reader *r, const char *key, struct arena *a,
@@ -183,6 +187,7 @@ static const char *network_fault(const struct cluster *c, const struct network *
         const struct net_interface *i = n->interfaces[k];
 
         MUST(k == 0 || n->interfaces[k - 1]->id < i->id);
+        MUST(i->facts.unreached == 0 || c->level >= PATHS_LEVEL);
         MUST(i->network == n && ip_same_subnet(&n->subnet, &i->facts.address));
         MUST(i->id > 0 && i->id <= c->networks.id_max && find_interface(c, i->id) == i);
     }

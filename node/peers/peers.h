@@ -36,6 +36,7 @@
 #include "base/bytes.h"
 
 struct keyring;
+struct node_addresses;
 struct peers;
 struct rpc_conn;
 struct value;
@@ -55,6 +56,8 @@ struct peers_config {
     unsigned user_timeout_ms;
     /* HOST:PORT of a node (borrowed); NULL: not known; "": the node is gone for good. */
     const char *(*address_of)(uint32_t id, void *data);
+    /* Get the addresses of a node, also of this one. Never blocks. May be NULL. */
+    void (*addresses_of)(uint32_t id, struct node_addresses *ret, void *data);
     /* Get the name of a node for log lines; borrowed until the next call. */
     const char *(*label_of)(uint32_t id, void *data);
     /* See consensus_callbacks.origin. */

@@ -26,14 +26,20 @@ static const struct note {
     {OBJECT_RESOURCE, CAUSE_EMBEDDED_FAILURE, SIGN_WARNING, "A component inside @ failed"},
     {OBJECT_RESOURCE, CAUSE_EMBEDDED_RECOVERED, SIGN_OK, "The failed component inside @ recovered"},
     {OBJECT_INTERFACE, CAUSE_LINK_CHANGED, SIGN_OK, "@ regained its link"},
+    {OBJECT_INTERFACE, CAUSE_REACH_CHANGED, SIGN_OK, "@ was reachable again"},
 };
 static const struct note link_lost = {OBJECT_INTERFACE, CAUSE_LINK_CHANGED, SIGN_WARNING,
                                       "@ lost its link"};
+static const struct note reach_lost = {OBJECT_INTERFACE, CAUSE_REACH_CHANGED, SIGN_WARNING,
+                                       "@ became unreachable"};
 
 static const struct note *note_of(const struct event *e)
 {
-    if (e->object == OBJECT_INTERFACE && e->cause == CAUSE_LINK_CHANGED && e->to != INTERFACE_UP)
+    if (e->object == OBJECT_INTERFACE && e->cause == CAUSE_LINK_CHANGED &&
+        e->to < INTERFACE_UNREACHABLE)
         return &link_lost;
+    if (e->object == OBJECT_INTERFACE && e->cause == CAUSE_REACH_CHANGED && e->to != INTERFACE_UP)
+        return &reach_lost;
     for (size_t i = 0; i < sizeof notes / sizeof notes[0]; i++)
         if (notes[i].cause == e->cause && notes[i].object == e->object)
             return &notes[i];

@@ -15,7 +15,7 @@ void view_interface(const struct view *v, const struct net_interface *i, struct 
     sink_kv_str(s, "hardware_address", i->facts.hardware);
     sink_kv_str(s, "state", interface_state_name(i->state));
     sink_kv_uint(s, "state_code", i->state);
-    sink_kv_bool(s, "carries_cluster", i->facts.carries_cluster);
+    sink_kv_bool(s, "carries_cluster", interface_carries_cluster(v->cluster, i));
 }
 
 void view_interfaces(const struct view *v, struct net_interface *const *interfaces, unsigned count,
@@ -35,7 +35,7 @@ void view_network(const struct view *v, const struct network *n, struct sink *s)
     sink_kv_uint(s, "prefix_length", n->subnet.prefix_length);
     sink_kv_str(s, "state", network_state_name(n->state));
     sink_kv_uint(s, "state_code", n->state);
-    sink_kv_bool(s, "carries_cluster", network_carries_cluster(n));
+    sink_kv_bool(s, "carries_cluster", network_carries_cluster(v->cluster, n));
     sink_kv_uint(s, "role", n->role);
     sink_kv_map(s, "properties", view_common_count(OBJECT_NETWORK));
     view_commons(OBJECT_NETWORK, n, s);
