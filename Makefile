@@ -298,7 +298,7 @@ help:
 	@echo "make elections  a hundred changes of leader per profile, under load: no lease may be lost"
 	@echo "make model      the lease protocol and its weakened variants, with spin; ONLY=variant"
 	@echo "make bench      commits and reads per second, beside bare libraft and etcd"
-	@echo "make bench-failover  failover time; CASE=, RUNS=, PROFILE="
+	@echo "make bench-failover  faults and troubles, beside Pacemaker; ONLY=, ROUNDS=, JOBS="
 	@echo "make bench-groupmgr  what decisions cost with 8,000 groups on 64 nodes"
 	@echo "make upgrade    test rolling upgrades from each release"
 	@echo "make bench-sizes  a cluster of 8,192 groups and 65,536 resources: no lease lost, no group Failed"

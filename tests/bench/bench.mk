@@ -10,15 +10,15 @@ $(call benchmark,groupmgr,$(DAEMON),$(DAEMON_LIBS))
 $(call benchmark,ending,$(RESOURCES) $(NET) $(BASE),uv)
 $(call benchmark,beat)
 
-# `make bench-failover`: CASE="owner-killed cut", RUNS=10, PROFILE=fast, ARGS= what else
-# tests/bench/bench-failover takes.
+# `make bench-failover`: ONLY="holdfast troubles", ROUNDS=10, JOBS=5, ARGS= what else
+# tests/bench/bench-failover takes. CASE=, PROFILE= and RUNS= are older names.
 .PHONY: bench-failover bench-failover-programs
-bench-failover-programs: build $(BUILD)/tests/bench/beat
+bench-failover-programs: build faults-build $(BUILD)/tests/bench/beat
 bench-failover:
 	@scripts/deps --check --test-all
 	@+$(SUBMAKE) MODE=release bench-failover-programs
-	@tests/bench/bench-failover $(if $(CASE),--case $(CASE)) $(if $(RUNS),--runs $(RUNS)) \
-	    $(if $(PROFILE),--profile $(PROFILE)) $(ARGS)
+	@HOLDFAST_TEST_MODE=release tests/bench/bench-failover $(ONLY) $(CASE) $(PROFILE) \
+	    $(addprefix --rounds=,$(or $(ROUNDS),$(RUNS))) $(addprefix --jobs=,$(JOBS)) $(ARGS)
 
 # `make bench-groupmgr`: what decisions cost with 8,000 groups on 64 nodes.
 .PHONY: bench-groupmgr

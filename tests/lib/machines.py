@@ -222,17 +222,18 @@ class Machine:
     def boot(self) -> None:
         cgroup = self.site.cgroup / self.name
         cgroup.mkdir(exist_ok=True)
-        self.process = subprocess.Popen(
-            [*self.site.enter, "nsenter", f"--net=/run/netns/{self.name}",
-             "unshare", "--mount", "--uts", "--ipc", "--pid", "--fork", "--kill-child",
-             "--propagation", "private",
-             "bash", "-euc", BOOT, "bash", str(self.folder), str(cgroup), self.name, "first", BOOT],
-            stdin=subprocess.DEVNULL)
+        log = self.site.inside(self.folder / "boot.log")  # unshare complains at each power cut.
+        with open(log, "wb") as errors:
+            self.process = subprocess.Popen(
+                [*self.site.enter, "nsenter", f"--net=/run/netns/{self.name}",
+                 "unshare", "--mount", "--uts", "--ipc", "--pid", "--fork", "--kill-child",
+                 "--propagation", "private", "bash", "-euc", BOOT, "bash", str(self.folder),
+                 str(cgroup), self.name, "first", BOOT], stdin=subprocess.DEVNULL, stderr=errors)
         process = self.process
         self.pid = wait_for(lambda: first_process_below(process.pid), f"{self.name} has a PID 1")
 
         def is_up() -> bool:
-            assert process.poll() is None, f"{self.name} does not boot"
+            assert process.poll() is None, f"{self.name} does not boot: {log.read_text()}"
             state = self.try_run("systemctl", "is-system-running").stdout.strip()
             return state in ("running", "degraded")
         wait_for(is_up, f"{self.name} is up")

@@ -1,0 +1,8 @@
+"""The parts of tests/bench/bench-failover.
+
+cluster.py           three machines, their faults, and what each cluster manager must provide
+holdfast_cluster.py  Holdfast on them             pacemaker_cluster.py  Pacemaker on them
+journal.py           what the services wrote      cases.py              faults and troubles
+report.py            tables and targets           scale.py              hundreds of services
+services.py          PostgreSQL and a guest
+"""

@@ -1,0 +1,91 @@
+"""Holdfast from the build tree, secured, under its own systemd unit."""
+
+import contextlib
+import pathlib
+from typing import Any
+
+from harness import Broken, Client, Refused, Rpc
+from hosts import DATA, SOCKET, Host
+from machines import SECOND_NETWORK
+
+from .cluster import BEAT, JOURNAL, NAMES, Cluster
+
+OFTEN = 1000  # More failures than a run makes.
+
+
+class Holdfast(Cluster):
+    units = {"holdfastd": DATA}
+    poll_s = 0.1
+    names = NAMES  # For Client, as socket() is.
+
+    def __init__(self, profile: str, parent: pathlib.Path, networks: int):
+        super().__init__(parent, networks)
+        self.profile, self.title = profile, f"Holdfast ({profile})"
+        self.groups: list[str] = []
+
+    def socket(self, node: str) -> pathlib.Path:
+        return self.hosts[node].path(SOCKET)
+
+    def call(self, method: str, **params: object) -> Any:
+        with contextlib.closing(Client(self)) as client:
+            return client.ask(method, **params)
+
+    def install(self, host: Host) -> None:
+        host.install([other.machine for other in self.hosts.values()], None)
+        file = host.path("/etc/holdfast/holdfast.conf")
+        file.write_text(file.read_text().replace("[cluster]\n",
+                                                 f"[cluster]\nprofile = {self.profile}\n"))
+
+    def configure(self) -> None:
+        self.call("cluster.set", properties={"QuarantineThreshold": 0})
+        if self.networks == 2:
+            self.call("cluster.set", properties={"ClusterNetworks": [f"{SECOND_NETWORK}.0/24"]})
+            files = [host.path(f"{DATA}/addresses") for host in self.hosts.values()]
+            self.wait(lambda: all(f.exists() and f.read_text().count(SECOND_NETWORK) >= len(NAMES)
+                                  for f in files), "all nodes use the second network")
+
+    def create(self, groups: int, size: int, beat_ms: int) -> None:
+        self.groups = [f"g{number}" for number in range(groups)]
+        for number, group in enumerate(self.groups):
+            self.call("group.create", name=group, preferred=[NAMES[number % len(NAMES)]],
+                      properties={"FailoverThreshold": OFTEN})
+            for member in range(size):
+                self.call("resource.create", name=f"{group}-{member}", group=group, type="process",
+                          properties={"CommandLine": f"exec {BEAT} {JOURNAL} {beat_ms}",
+                                      "RestartThreshold": OFTEN})
+
+    def set_online(self, online: bool) -> None:
+        for group in self.groups:
+            self.call("group.online" if online else "group.offline", name=group)
+
+    def sees_all(self, node: str) -> bool:
+        with contextlib.suppress(Broken, Refused), \
+                contextlib.closing(Rpc(self.socket(node))) as rpc:
+            return [(n["state"], n["role"]) for n in rpc.call("node.list")
+                    if n["types"] and not n["leaving"]] == [("Up", "voter")] * len(NAMES)
+        return False
+
+    def is_whole(self) -> bool:
+        return all(map(self.sees_all, NAMES)) and \
+            all(group["state"] in ("Online", "Offline") for group in self.call("group.list"))
+
+    def leader(self) -> str:
+        return self.wait(lambda: self.call("cluster.status")["leader"], "a node leads")
+
+    def move(self, group: str, node: str) -> None:
+        def has_arrived() -> bool:
+            found = self.call("group.get", name=group)
+            if found["state"] == "Online" and found["owner"] != node:
+                with contextlib.suppress(Refused):  # The node's log may still be behind.
+                    self.call("group.move", name=group, node=node)
+            return (found["state"], found["owner"]) == ("Online", node)
+        self.wait(has_arrived, f"{group} runs on {node}")
+
+    def drain(self, node: str, drained: bool) -> None:
+        self.hosts[node].holdfast("node", *(["pause", "--drain"] if drained else ["resume"]), node)
+
+    def signal(self, node: str, part: str, name: str) -> None:
+        # The supervisor would replace a daemon that hangs, so a "member" is both.
+        pids = {"member": "pgrep -x holdfastd", "controller": f"cat {DATA}/pid",
+                "executor": f"cat {DATA}/monitor.pid"}[part]
+        self.hosts[node].sh(f"kill -{name} $({pids})")

@@ -1,0 +1,173 @@
+"""Debian's Pacemaker and Corosync, under their own systemd units.
+
+The packages are downloaded, and installed only inside the machines. On the machine that runs the
+benchmark they would start a cluster, and OCF agents behave differently once they find its tools.
+"""
+
+import functools
+import pathlib
+import re
+import shutil
+import subprocess
+from xml.etree import ElementTree
+
+import machines
+from hosts import Host
+from paths import TOP
+
+from .cluster import BEAT, JOURNAL, NAMES, Cluster
+
+PACKAGES = ["pacemaker", "pacemaker-cli-utils", "corosync"]
+DOWNLOADS = TOP / "build/pacemaker"
+# Where the packages and their scripts put what the daemons need.
+INSTALLED = ("usr etc/corosync etc/pacemaker etc/default etc/passwd etc/group var/lib/corosync "
+             "var/lib/pacemaker var/log/corosync var/log/pacemaker").split()
+DEVIATIONS = """\
+  stonith-enabled=false  The machines have no fence device. Holdfast runs without fencing, too.
+  resource-stickiness=1  Otherwise a service would be restarted to move it back after each fault."""
+
+
+def apt(*words: str) -> str:
+    done = subprocess.run(["apt-get", *words], cwd=DOWNLOADS, capture_output=True, text=True)
+    assert done.returncode == 0, (f"apt cannot get Pacemaker: {done.stderr.strip()}\n"
+                                  "Run apt-get update, or leave it out with ONLY=holdfast.")
+    return done.stdout
+
+
+def download() -> list[pathlib.Path]:
+    """The packages that this machine lacks. apt does not fetch a file again that is there."""
+    assert shutil.which("apt-get"), "Pacemaker comes from apt. Leave it out with ONLY=holdfast."
+    DOWNLOADS.mkdir(parents=True, exist_ok=True)
+    plan = apt("install", "--simulate", "--no-install-recommends", *PACKAGES)
+    lacking = re.findall(r"^Inst (\S+) (?:\[\S+\] )?\((\S+)", plan, re.M)
+    if lacking:
+        apt("download", *(f"{name}={version}" for name, version in lacking))
+    return [next(DOWNLOADS.glob(f"{name}_{version.replace(':', '%3a')}_*.deb"))
+            for name, version in lacking]
+
+
+@functools.cache
+def installation() -> tuple[bytes, str]:
+    """Installs the packages on one machine. Gives an archive of the new files, and the versions."""
+    packages = download()
+    with machines.site(1) as (machine,):
+        host = Host(machine)
+        for package in packages:
+            shutil.copy(package, host.path("/tmp"))
+        host.write("/usr/sbin/policy-rc.d", "#!/bin/sh\nexit 101\n", 0o755)
+        if packages:
+            host.sh("dpkg --install --no-triggers /tmp/*.deb")
+        versions = host.sh("dpkg-query --show -f '${Package} ${Version}, ' corosync pacemaker")
+        changes = machine.site.inside(machine.folder / "changes")
+        # Regular files, links and directories: the overlay notes a removed file as a device.
+        listed = subprocess.run(["find", *(name for name in INSTALLED if (changes / name).exists()),
+                                 "!", "-type", "c"], cwd=changes, capture_output=True, check=True)
+        packed = subprocess.run(["tar", "-c", "--numeric-owner", "--no-recursion", "-T", "-"],
+                                cwd=changes, input=listed.stdout, capture_output=True, check=True)
+    return packed.stdout, versions.rstrip(",")
+
+
+def primitive(name: str, beat_ms: int) -> str:
+    return f"""<primitive id="{name}" class="ocf" provider="bench" type="beat">
+        <instance_attributes id="{name}-attributes">
+            <nvpair id="{name}-command" name="command" value="{BEAT} {JOURNAL} {beat_ms}"/>
+        </instance_attributes>
+        <operations><op id="{name}-monitor" name="monitor" interval="10s"/></operations>
+    </primitive>"""
+
+
+def unordered_group(name: str, size: int, beat_ms: int) -> str:
+    return f"""<group id="{name}">
+        <meta_attributes id="{name}-meta">
+            <nvpair id="{name}-ordered" name="ordered" value="false"/>
+        </meta_attributes>
+        {"".join(primitive(f"{name}-{member}", beat_ms) for member in range(size))}
+    </group>"""
+
+
+class Pacemaker(Cluster):
+    title = "Pacemaker"
+    units = {"corosync": "/var/lib/corosync", "pacemaker": "/var/lib/pacemaker"}
+    poll_s = 0.5
+
+    def sh(self, script: str) -> str:
+        return self.hosts["n1"].sh(script)
+
+    def corosync_conf(self) -> str:
+        """Debian's sample, with these nodes."""
+        text = ("totem {\nversion: 2\ncluster_name: bench\ncrypto_cipher: none\n"
+                "crypto_hash: none\n}\nlogging {\nto_syslog: yes\n}\n"
+                "quorum {\nprovider: corosync_votequorum\n}\nnodelist {\n")
+        for number, host in enumerate(self.hosts.values(), 1):
+            text += f"node {{\nname: {host.name}\nnodeid: {number}\n"
+            text += f"ring0_addr: {host.address}\n"
+            if self.networks == 2:
+                text += f"ring1_addr: {host.machine.second_address}\n"
+            text += "}\n"
+        return text + "}\n"
+
+    def install(self, host: Host) -> None:
+        host.path("/tmp/pacemaker.tar").write_bytes(installation()[0])
+        # A Pacemaker of the machine below may have left its state in the overlay.
+        host.sh("""tar -x --numeric-owner -C / -f /tmp/pacemaker.tar
+                   rm -f /tmp/pacemaker.tar /var/lib/pacemaker/cib/* /var/lib/corosync/*""")
+        host.write("/etc/corosync/corosync.conf", self.corosync_conf())
+        host.write("/usr/lib/ocf/resource.d/bench/beat",
+                   pathlib.Path(__file__).with_name("beat-agent").read_text(), 0o755)
+
+    def configure(self) -> None:
+        self.sh("""crm_attribute --name stonith-enabled --update false
+                   crm_attribute --type rsc_defaults --name resource-stickiness --update 1""")
+
+    def conditions(self) -> str:
+        """What Corosync runs with. The machine below may deny it real time or locked memory."""
+        token, consensus = (self.sh(f"corosync-cmapctl -g runtime.config.totem.{key}").split()[-1]
+                            for key in ("token", "consensus"))
+        policy, flags = self.sh("ps -o class=,stat= -C corosync").split()
+        return (f"token {token} ms, consensus {consensus} ms, "
+                f"{'with' if policy == 'RR' else 'without'} real-time priority, "
+                f"{'with' if 'L' in flags else 'without'} locked memory")
+
+    def create(self, groups: int, size: int, beat_ms: int) -> None:
+        self.set_online(False)
+        text = "".join(unordered_group(f"g{number}", size, beat_ms) for number in range(groups))
+        self.hosts["n1"].write("/tmp/resources.xml", f"<resources>{text}</resources>")
+        self.sh("cibadmin --replace --scope resources --xml-file /tmp/resources.xml")
+
+    def set_online(self, online: bool) -> None:
+        self.sh(f"crm_attribute --name stop-all-resources --update {str(not online).lower()}")
+
+    def controller(self, node: str) -> str:
+        done = self.hosts[node].machine.try_run("crmadmin", "--status", node, "--timeout", "2s")
+        found = re.search(r"\bS_\w+", done.stdout)
+        return found[0] if found else ""
+
+    def sees_all(self, node: str) -> bool:
+        done = self.hosts[node].machine.try_run("cibadmin", "--query", "--no-children", "--xpath",
+                                                "//node_state[@join='member'][@crmd='online']")
+        return done.returncode == 0 and \
+            len(ElementTree.fromstring(done.stdout).findall("node_state")) == len(NAMES)
+
+    def is_whole(self) -> bool:
+        return all(map(self.sees_all, NAMES)) and \
+            sorted(map(self.controller, NAMES)) == ["S_IDLE", "S_NOT_DC", "S_NOT_DC"]
+
+    def leader(self) -> str:
+        return self.sh("crmadmin --dc_lookup").split()[-1]
+
+    def move(self, group: str, node: str) -> None:
+        def has_arrived() -> bool:
+            return self.sh(f"crm_resource --quiet --locate --resource {group}-0") == node
+        if not has_arrived():
+            self.sh(f"crm_resource --move --resource {group} --node {node}")
+            self.wait(lambda: has_arrived() and self.is_whole(), f"{group} runs on {node}")
+            self.sh(f"crm_resource --clear --resource {group}")
+
+    def drain(self, node: str, drained: bool) -> None:
+        self.hosts[node].machine.run("crm_attribute", "--node", node, "--name", "standby",
+                                     "--update", "on" if drained else "off")
+
+    def signal(self, node: str, part: str, name: str) -> None:
+        program = {"member": "corosync", "controller": "pacemaker-controld",
+                   "executor": "pacemaker-execd"}[part]
+        self.hosts[node].sh(f"kill -{name} $(pidof {program})")
