@@ -54,7 +54,7 @@ RUN groupadd --gid 7400 holdfast \
     && ! ldd /usr/sbin/holdfastd /usr/sbin/holdfast-monitor /usr/bin/holdfast /usr/lib/libclusapi.so.0 \
        | grep 'not found'
 VOLUME /var/lib/holdfast
-EXPOSE 7400 7443
+EXPOSE 7400 7400/udp 7443
 # tini is PID 1: it passes SIGTERM on and reaps what outlives its parent, as a
 # monitor does that outlived its daemon. The entrypoint gives root up.
 ENTRYPOINT ["/usr/bin/tini", "-s", "--", "/usr/lib/holdfast/entrypoint"]

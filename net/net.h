@@ -27,6 +27,7 @@
  *   address.h   `host:port` and `unix:/path`
  *   rpc.h       servers and connections on a libuv loop
  *   gate.h  limits, and a fair share of the loop, for the callers of a server
+ *   udp.h, packet.h   authenticated UDP packets between nodes
  *   client.h    the blocking client, without libuv
  *   tls.h       keys, and what a connection proves; voucher.h: keys that a reader does not know yet
  *   login.h     a user's keys, and which one a cluster is called with

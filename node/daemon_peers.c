@@ -208,6 +208,14 @@ static bool awaits_founder(uint32_t id, const char **ret_refusal, void *data)
     return bootstrap_keys_awaits(d->founding, id, ret_refusal);
 }
 
+static bool has_left(uint32_t id, void *data)
+{
+    const struct daemon *d = data;
+    const struct cluster *c = replica_cluster(d->replica);
+
+    return cluster_departed(c, id, NULL) || cluster_is_vacant(c, id);
+}
+
 void daemon_set_peers_callbacks(struct peers_config *config)
 {
     config->withholds = awaits_founder;
@@ -215,6 +223,7 @@ void daemon_set_peers_callbacks(struct peers_config *config)
     config->address_of = daemon_address_of;
     config->label_of = daemon_label_of;
     config->refuse_peer = daemon_refuse_peer;
+    config->has_left = has_left;
     config->expelled = daemon_on_expelled;
     config->connected = on_peer_connected;
 }

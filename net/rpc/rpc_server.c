@@ -16,6 +16,7 @@
 #include "base/memory.h"
 #include "base/os/path_watch.h"
 #include "net/rpc/rpc_private.h"
+#include "net/rpc/server_address.h"
 
 enum {
     ACCEPT_BATCH = 64, /* After so many, let the loop do other work. */
@@ -220,6 +221,18 @@ uint32_t rpc_server_open(uv_loop_t *loop, const struct address *address, mode_t 
 uint16_t rpc_server_port(const struct rpc_server *s)
 {
     return s->listening.port;
+}
+
+bool rpc_server_address(const struct rpc_server *s, unsigned index, struct address *ret)
+{
+    struct sockaddr_storage name;
+    socklen_t len = sizeof name;
+
+    *ret = (struct address){.port = s->listening.port};
+    return index < s->listening.count &&
+           getsockname(s->listening.fds[index], (struct sockaddr *)&name, &len) == 0 &&
+           getnameinfo((struct sockaddr *)&name, len, ret->host, sizeof ret->host, NULL, 0,
+                       NI_NUMERICHOST) == 0;
 }
 
 void rpc_server_set_gate(struct rpc_server *s, struct rpc_gate *g)

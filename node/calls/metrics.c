@@ -11,6 +11,7 @@
 #include "node/calls/list.h"
 #include "node/config/config.h"
 #include "node/explain/attention.h"
+#include "node/peers/datagrams_serve.h"
 #include "node/peers/space.h"
 #include "node/replica/replica.h"
 #include "node/server/server.h"
@@ -81,7 +82,17 @@ static void write_attention(const struct view *v, bool current, struct sink *s)
     }
 }
 
-enum { OWN_PAIRS = 8 + METRICS_NODE_PAIRS };
+static void write_datagrams(const struct peers *peers, struct sink *s)
+{
+    struct datagram_counts counts = datagrams_counts(peers_datagrams(peers));
+
+    sink_kv_map(s, "datagrams", 3);
+    sink_kv_uint(s, "udp", counts.udp);
+    sink_kv_uint(s, "tcp", counts.tcp);
+    sink_kv_uint(s, "rejected", counts.rejected);
+}
+
+enum { OWN_PAIRS = 9 + METRICS_NODE_PAIRS };
 
 static void write_own(const struct api *a, const struct view *v, bool current, struct sink *s)
 {
@@ -97,6 +108,7 @@ static void write_own(const struct api *a, const struct view *v, bool current, s
     sink_kv_uint(s, "epoch", a->config.epoch);
     sink_kv_uint(s, "lease_ms", lease_ms != 0 ? lease_ms : a->config.lease_ms);
     write_raft(v->consensus, s);
+    write_datagrams(a->config.peers, s);
     write_attention(v, current, s);
     metrics_write_node(a->config.metrics, s);
 }

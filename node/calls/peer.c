@@ -351,6 +351,12 @@ void serve_datagram(const struct request *r)
                             r->params);
 }
 
+void serve_datagram_key(const struct request *r)
+{
+    datagrams_serve_key(peers_datagrams(r->api->config.peers), r->rpc, r->caller->node_id,
+                        r->params);
+}
+
 void serve_propose(const struct request *r)
 {
     relay_serve_propose(r->api->config.relay, r->rpc, r->params);

@@ -61,6 +61,7 @@ static const struct attention_kind_info kinds[ATTENTION_KIND_COUNT] = {
     KIND(DISK_UNTESTED, "disk-untested", NOTICE, RESOURCE),
     KIND(MAINTENANCE, "maintenance", NOTICE, RESOURCE),
     KIND(EXPOSED, "exposed", NOTICE, NODE),
+    KIND(UDP_BLOCKED, "udp-blocked", NOTICE, NODE),
     KIND(OPEN, "open", NOTICE, CLUSTER),
     KIND(LEVEL, "level", NOTICE, CLUSTER),
 };

@@ -62,6 +62,7 @@ enum attention_kind {
     ATTENTION_DISK_UNTESTED,
     ATTENTION_MAINTENANCE,
     ATTENTION_EXPOSED,
+    ATTENTION_UDP_BLOCKED,
     ATTENTION_OPEN,
     ATTENTION_LEVEL,
     ATTENTION_KIND_COUNT
@@ -82,6 +83,7 @@ struct member_facts {
     uint32_t id;
     const char *name;
     bool votes;
+    bool udp_blocked;              /* datagrams_are_blocked(). */
     bool deviant;                  /* The node's replica differed. */
     const char *refuses;           /* Why it refuses the answering node. */
     const char *refused;           /* Why a start on its data directory was refused. */

@@ -5,6 +5,7 @@
 #include "node/explain/attention.h"
 #include "node/host/aio_limit.h"
 #include "node/inventory/standby.h"
+#include "node/peers/datagrams_serve.h"
 #include "node/peers/peers.h"
 #include "node/peers/self_report.h"
 #include "node/peers/space.h"
@@ -25,6 +26,7 @@ static struct member_facts facts_of_member(const struct view *v, uint32_t id, st
         .votes = consensus_role_of(v->consensus, id, &role) && role == CONSENSUS_VOTER};
 
     if (v->peers != NULL) {
+        m.udp_blocked = datagrams_are_blocked(peers_datagrams(v->peers), id);
         m.refuses = peers_refusal(v->peers, id);
         m.certificate_until_ms = peers_expiry(v->peers, id);
     }

@@ -91,6 +91,35 @@ static void find_exposed(const struct finder *f)
     item->advice = arena_printf(f->a, "fix this on %s: %s", names.first[0], reason);
 }
 
+/* Only a notice: a cluster that has nothing but TCP is healthy. */
+static void find_udp_blocked(const struct finder *f)
+{
+    struct attention_names names = {0};
+    const char *port = NULL;
+
+    for (unsigned i = 0; i < f->facts->member_count; i++) {
+        const struct member_facts *m = &f->facts->members[i];
+        const struct node *n = cluster_node(f->facts->cluster, m->id);
+
+        if (!m->udp_blocked || n == NULL || n->state == NODE_DOWN)
+            continue;
+        const char *colon = strrchr(n->address, ':'), *own = colon != NULL ? colon + 1 : "";
+        port = port == NULL || strcmp(port, own) == 0 ? own : "";
+        attention_names_add(&names, m->name);
+    }
+    if (port == NULL)
+        return;
+    struct attention_item *item = attention_add(f, ATTENTION_UDP_BLOCKED, NULL);
+    item->names = names;
+    item->text = arena_printf(f->a,
+                              "UDP does not reach %s, so leases are renewed over TCP. With UDP, "
+                              "lost packets would not interrupt services",
+                              attention_names_text(f, &names));
+    item->advice = arena_printf(
+        f->a, "open %s between the nodes, and check that no other program uses it",
+        port[0] != '\0' ? arena_printf(f->a, "UDP port %s", port) : "each node's port for UDP");
+}
+
 /* One item names all nodes that miss another one, since one broken link concerns both its ends. */
 static void find_apart(const struct finder *f)
 {
@@ -410,5 +439,6 @@ void attention_of_nodes(const struct finder *f)
         find_fencing(f, m, n);
     }
     find_apart(f);
+    find_udp_blocked(f);
     find_exposed(f);
 }

@@ -60,6 +60,7 @@ static const struct {
     [ATTENTION_DISK_UNTESTED] = {"The reservation of @ is untested", NULL},
     [ATTENTION_MAINTENANCE] = {"@ is in maintenance", "@ are in maintenance"},
     [ATTENTION_EXPOSED] = {"Services on @ could run twice", NULL},
+    [ATTENTION_UDP_BLOCKED] = {"UDP does not reach @", NULL},
     [ATTENTION_OPEN] = {"The cluster has no authentication", NULL},
     [ATTENTION_LEVEL] = {"The upgrade is not finalized", NULL},
 };

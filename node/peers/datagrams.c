@@ -2,75 +2,98 @@
 
 #include <assert.h>
 #include <stdlib.h>
+#include <sys/random.h>
 
+#include "base/error.h"
 #include "base/memory.h"
 #include "net/msgpack.h"
-#include "node/identity/keyring.h"
 #include "node/peers/datagrams_private.h"
-#include "node/peers/datagrams_serve.h"
-#include "node/peers/private.h"
 
-enum { UNANSWERED_MAX = 16 };
-
-struct datagram_answer {
-    enum datagram_kind kind;
-    size_t len;
-    uint8_t payload[DATAGRAM_PAYLOAD_BYTES_MAX];
+enum {
+    /* Further messages are dropped, so that stale ones do not pile up in a stalled connection. */
+    UNANSWERED_MAX = 16,
+    BLOCKED_REPORT_MS = 5000,
 };
 
-struct datagrams {
-    struct peers *peers;
-    struct {
-        datagram_handler call;
-        void *data;
-    } handlers[DATAGRAM_KINDS];
-};
-
-static void write_message(struct bytes *out, enum datagram_kind kind, const void *payload,
-                          size_t len)
+struct contact *contact_find(const struct datagrams *d, uint32_t id)
 {
-    struct msgpack_sink m;
-
-    msgpack_sink_init(&m, out);
-    sink_map(&m.sink, 2);
-    sink_kv_uint(&m.sink, "kind", kind);
-    sink_kv_bin(&m.sink, "payload", len > 0 ? payload : "", len);
+    for (const struct peer *p = d->peers->list; p != NULL; p = p->next)
+        if (p->id == id)
+            return p->contact;
+    return NULL;
 }
 
-static void deliver(const struct datagrams *d, struct datagram *message, const struct value *v)
+struct contact *contact_of(struct datagrams *d, uint32_t id)
 {
-    uint64_t kind = value_number(v, "kind");
+    const struct peers_config *config = &d->peers->config;
+    struct peer *p = peer_of(d->peers, id);
 
-    if (kind < DATAGRAM_KINDS && d->handlers[kind].call != NULL && !d->peers->closing &&
-        value_get_bin(v, "payload", &message->payload, &message->len) &&
-        message->len <= DATAGRAM_PAYLOAD_BYTES_MAX)
+    if (p->contact != NULL)
+        return p->contact;
+    /* A new node may have replaced another one, whose sockets are no longer needed. */
+    for (const struct peer *old = d->peers->list; old != NULL; old = old->next)
+        if (old->contact != NULL && config->has_left(old->id, config->data))
+            contact_close_paths(old->contact);
+    p->contact = xcalloc(1, sizeof *p->contact);
+    p->contact->datagrams = d;
+    p->contact->peer = p;
+    return p->contact;
+}
+
+void datagrams_deliver(const struct datagrams *d, uint64_t kind, const struct datagram *message)
+{
+    if (kind < DATAGRAM_KINDS && d->handlers[kind].call != NULL && !d->peers->closing)
         d->handlers[kind].call(message, d->handlers[kind].data);
+}
+
+/* -------------------------------------------------------- over the connection */
+
+static void write_message(struct sink *s, enum datagram_kind kind, const void *payload, size_t len)
+{
+    sink_kv_uint(s, "kind", kind);
+    sink_kv_bin(s, "payload", len > 0 ? payload : "", len);
+}
+
+/* Returns whether `v` was accepted. */
+static bool receive(const struct contact *c, const struct rpc_conn *conn, const struct value *v,
+                    struct datagram_answer *answer)
+{
+    struct datagram message = {.from = c->peer->id, .answer = answer};
+
+    if (conn == NULL || !contact_is_accepted(c, rpc_conn_tls(conn)) ||
+        !value_get_bin(v, "payload", &message.payload, &message.len) ||
+        message.len > DATAGRAM_PAYLOAD_BYTES_MAX) {
+        c->datagrams->counts.rejected++;
+        return false;
+    }
+    c->datagrams->counts.tcp++;
+    datagrams_deliver(c->datagrams, value_number(v, "kind"), &message);
+    return true;
 }
 
 static void on_answer(uint32_t code, const char *text, const struct value *result, void *data)
 {
     struct link *l = data;
-    const struct peer *p = l->peer;
+    struct contact *c = l->peer->contact;
 
     (void)text;
-    l->datagrams_unanswered -= l->datagrams_unanswered > 0;
-    if (code == 0 && l->taken && !keyring_is_departing(p->peers->config.keyring, p->id))
-        deliver(p->peers->datagrams, &(struct datagram){.from = p->id}, result);
+    l->datagrams.unanswered -= l->datagrams.unanswered > 0;
+    if (code == 0 && l->taken && receive(c, l->conn, result, NULL))
+        streak_add(&c->tcp_only, datagrams_now_ms(c->datagrams));
 }
 
-void datagrams_send(struct datagrams *d, uint32_t to, enum datagram_kind kind, const void *payload,
-                    size_t len)
+static void link_send(struct link *l, enum datagram_kind kind, const void *payload, size_t len)
 {
     struct bytes params = BYTES_INIT;
+    struct msgpack_sink m;
 
-    assert(len <= DATAGRAM_PAYLOAD_BYTES_MAX);
-    if (peers_get(d->peers, to) == NULL)
+    if (l->datagrams.unanswered == UNANSWERED_MAX)
         return;
-    struct link *l = peer_of(d->peers, to)->current;
-    if (l->datagrams_unanswered == UNANSWERED_MAX)
-        return;
-    l->datagrams_unanswered++;
-    write_message(&params, kind, payload, len);
+    l->datagrams.unanswered++;
+    msgpack_sink_init(&m, &params);
+    sink_map(&m.sink, 3);
+    write_message(&m.sink, kind, payload, len);
+    sink_kv_bool(&m.sink, "blocked", datagrams_are_blocked(l->peer->peers->datagrams, l->peer->id));
     rpc_call(l->conn, "peer.datagram", &params, 0, on_answer, l);
     bytes_release(&params);
 }
@@ -78,13 +101,53 @@ void datagrams_send(struct datagrams *d, uint32_t to, enum datagram_kind kind, c
 void datagrams_serve_message(struct datagrams *d, struct rpc_request *r, uint32_t from,
                              const struct value *params)
 {
+    struct contact *c = contact_of(d, from);
     struct datagram_answer answer = {0};
     struct bytes result = BYTES_INIT;
+    struct msgpack_sink m;
 
-    deliver(d, &(struct datagram){.from = from, .answer = &answer}, params);
-    write_message(&result, answer.kind, answer.payload, answer.len);
+    if (!receive(c, rpc_request_conn(r), params, &answer)) {
+        rpc_reply_error(r, ERROR_INVALID_PARAMETER,
+                        "the message is malformed, or its sender is no longer a member");
+        return;
+    }
+    if (value_is_true(params, "blocked"))
+        d->blocked_until_ms = datagrams_now_ms(d) + BLOCKED_REPORT_MS;
+    msgpack_sink_init(&m, &result);
+    sink_map(&m.sink, 2);
+    write_message(&m.sink, answer.kind, answer.payload, answer.len);
     rpc_reply(r, &result);
     bytes_release(&result);
+}
+
+bool datagrams_are_blocked(const struct datagrams *d, uint32_t id)
+{
+    const struct contact *c = contact_find(d, id);
+
+    if (id == d->peers->config.id)
+        return datagrams_now_ms(d) < d->blocked_until_ms;
+    return c != NULL && streak_is_long(&c->tcp_only, datagrams_now_ms(d));
+}
+
+/* ------------------------------------------------------------------ both ways */
+
+void datagrams_send(struct datagrams *d, uint32_t to, enum datagram_kind kind, const void *payload,
+                    size_t len)
+{
+    assert(len <= DATAGRAM_PAYLOAD_BYTES_MAX);
+    if (d->peers->closing)
+        return;
+    struct contact *c = contact_of(d, to);
+    struct link *l = peers_get(d->peers, to) != NULL ? c->peer->current : NULL;
+
+    if (l != NULL && l->datagrams.unknown)
+        return;
+    bool works = contact_send(c, kind, payload, len);
+    if (l == NULL)
+        return;
+    contact_ask_key(l, works);
+    if (!works || !l->datagrams.has_key) /* A new link may lead to a new process. */
+        link_send(l, kind, payload, len);
 }
 
 void datagram_answer(const struct datagram *message, enum datagram_kind kind, const void *payload,
@@ -107,13 +170,19 @@ void datagrams_handle(struct datagrams *d, enum datagram_kind kind, datagram_han
     d->handlers[kind].data = data;
 }
 
-unsigned datagrams_paths(const struct datagrams *d, uint32_t id,
-                         struct datagram_path ret[DATAGRAM_PATHS_MAX])
+void datagrams_on_addresses(struct datagrams *d)
 {
-    (void)d;
-    (void)id;
-    (void)ret;
-    return 0;
+    if (d->peers->closing)
+        return;
+    listeners_relist(d);
+    for (const struct peer *p = d->peers->list; p != NULL; p = p->next)
+        if (p->contact != NULL)
+            p->contact->relist_ms = 0;
+}
+
+struct datagram_counts datagrams_counts(const struct datagrams *d)
+{
+    return d->counts;
 }
 
 struct datagrams *peers_datagrams(const struct peers *p)
@@ -126,10 +195,22 @@ struct datagrams *datagrams_open(struct peers *peers)
     struct datagrams *d = xcalloc(1, sizeof *d);
 
     d->peers = peers;
+    if (getrandom(&d->cookie, sizeof d->cookie, 0) < 0)
+        d->cookie = 0; /* The cookie only saves work; it authenticates nothing. */
     return d;
+}
+
+void datagrams_close(struct datagrams *d)
+{
+    listeners_close(d);
+    for (const struct peer *p = d->peers->list; p != NULL; p = p->next)
+        if (p->contact != NULL)
+            contact_close_paths(p->contact);
 }
 
 void datagrams_free(struct datagrams *d)
 {
+    for (const struct peer *p = d->peers->list; p != NULL; p = p->next)
+        free(p->contact);
     free(d);
 }

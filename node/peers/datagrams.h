@@ -10,7 +10,7 @@
  * Payloads are not encrypted.
  *
  * Invariant: a handler gets only what a daemon of node `from` has sent to this node in this epoch,
- * and only while this node would accept that node's calls. Loop thread. */
+ * and only while that node is a member and its key is accepted. Loop thread. */
 #ifndef HOLDFAST_NODE_PEERS_DATAGRAMS_H
 #define HOLDFAST_NODE_PEERS_DATAGRAMS_H
 
@@ -67,8 +67,11 @@ struct datagram_path {
     uint16_t port;
     enum datagram_path_state state;
     bool has_worked; /* At some time since this daemon started. */
+    uint64_t answered_ms; /* uv_now() of the last answer; 0: none. */
 };
 
+/* The addresses of some node have changed (peers_config.addresses_of). */
+void datagrams_on_addresses(struct datagrams *d);
 /* Get the paths to node `id`, and return their number. A node knows only the paths to the nodes to
  * which it sends; to learn of others, send DATAGRAM_PROBE about once a second. */
 unsigned datagrams_paths(const struct datagrams *d, uint32_t id,

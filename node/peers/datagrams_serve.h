@@ -1,13 +1,32 @@
-/* The calls that belong to datagrams.h. Loop thread.
+/* What the daemon's server does for datagrams.h, and what it shows of them. Loop thread.
  *
- *   peer.datagram  {kind, payload} -> {kind, payload}: a message and its answer */
+ *   peer.datagram      {kind, payload, blocked} -> {kind, payload}: a message and its answer;
+ *                      `blocked` says that the caller's UDP packets get no answer
+ *   peer.datagram_key  {share} -> {share, number, cookie}: see net/datagram/packet.h */
 #ifndef HOLDFAST_NODE_PEERS_DATAGRAMS_SERVE_H
 #define HOLDFAST_NODE_PEERS_DATAGRAMS_SERVE_H
 
 #include "net/rpc/rpc.h"
 #include "node/peers/datagrams.h"
 
+/* Receive UDP at the addresses and the port of `server`. A port that is taken is logged, and is
+ * tried again whenever a node asks for a key. */
+void datagrams_listen(struct datagrams *d, const struct rpc_server *server);
+
 void datagrams_serve_message(struct datagrams *d, struct rpc_request *r, uint32_t from,
                              const struct value *params);
+void datagrams_serve_key(struct datagrams *d, struct rpc_request *r, uint32_t from,
+                         const struct value *params);
+
+/* Return whether node `id` has for seconds answered over the connection, but on no path. For this
+ * node's own id: whether another node says so of this one. */
+bool datagrams_are_blocked(const struct datagrams *d, uint32_t id);
+
+/* Messages and answers that have arrived since the daemon started. */
+struct datagram_counts {
+    uint64_t udp, tcp;
+    uint64_t rejected; /* Malformed, forged, repeated, or of an unknown or refused key. */
+};
+struct datagram_counts datagrams_counts(const struct datagrams *d);
 
 #endif

@@ -202,6 +202,7 @@ struct peers *peers_open(const struct peers_config *config)
 void peers_close(struct peers *ps)
 {
     ps->closing = true;
+    datagrams_close(ps->datagrams);
     uv_close((uv_handle_t *)&ps->retiring, NULL);
     for (struct peer *p = ps->list; p != NULL; p = p->next)
         for (unsigned i = 0; i < LINKS_MAX; i++)
@@ -210,6 +211,7 @@ void peers_close(struct peers *ps)
 
 void peers_free(struct peers *ps)
 {
+    datagrams_free(ps->datagrams);
     while (ps->list != NULL) {
         struct peer *p = ps->list;
         ps->list = p->next;
@@ -217,6 +219,5 @@ void peers_free(struct peers *ps)
         free(p->refusal);
         free(p);
     }
-    datagrams_free(ps->datagrams);
     free(ps);
 }

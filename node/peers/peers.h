@@ -11,6 +11,7 @@
  *   peer.log       {term, index, leader, waiting}: where its log ends, and rollback_is_waiting()
  *   peer.agent     nil: this node has that fence agent, and can use it
  *   peer.type, peer.control: see node/calls/type_search.c and node/calls/control.c
+ *   peer.datagram, peer.datagram_key: see node/peers/datagrams_serve.h
  *   peer.seen, peer.unlisted: see node/calls/access.c and node/calls/secure.c
  *   peer.mark, peer.watchdog, peer.output, peer.trouble: see node/membership/rollback.h,
  * node/calls/fence_watchdog.c, node/calls/resource_logs.c and node/peers/self_report.h
@@ -64,6 +65,8 @@ struct peers_config {
     uint64_t (*origin)(void *data);
     /* See consensus_callbacks.refuse_peer. */
     const char *(*refuse_peer)(uint32_t id, const char *disk, void *data);
+    /* Return whether node `id` was evicted, or its data directory was given up. */
+    bool (*has_left)(uint32_t id, void *data);
     /* A member says that this node is no longer a member: it was evicted, or left behind in a
      * former epoch. */
     void (*expelled)(const char *message, void *data);

@@ -4,6 +4,7 @@
 #define HOLDFAST_NODE_PEERS_PRIVATE_H
 
 #include "base/version.h"
+#include "net/datagram/packet.h"
 #include "net/rpc/rpc.h"
 #include "node/peers/peers.h"
 
@@ -16,7 +17,13 @@ struct link {
     struct rpc_conn *conn;
     bool taken; /* The keyring has accepted the other end. */
     uint64_t told_until_ms; /* The end of this node's certificate, as the last hello reported it. */
-    unsigned datagrams_unanswered; /* Calls of peer.datagram. */
+    struct {
+        unsigned unanswered; /* Calls of peer.datagram. */
+        bool unknown;        /* The other daemon does not know that call. */
+        bool has_key;        /* A key was agreed over this link. */
+        uint64_t ask_ms;     /* When to ask for a key; UINT64_MAX: a call is under way, */
+        uint8_t share[PACKET_KEY_BYTES]; /* with this share. */
+    } datagrams;
 };
 
 struct peer {
@@ -32,6 +39,7 @@ struct peer {
     uint64_t retry_at_ms; /* On the loop's clock. */
     bool refusal_logged;
     char *refusal; /* Why the node refused this one at the last attempt; NULL: it did not. */
+    struct contact *contact; /* NULL: no datagram was exchanged. See datagrams_private.h. */
     struct peer *next;
 };
 

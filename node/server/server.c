@@ -15,6 +15,7 @@
 #include "consensus/consensus.h"
 #include "node/config/config.h"
 #include "node/identity/keyring.h"
+#include "node/peers/datagrams_serve.h"
 #include "node/peers/peers.h"
 #include "node/replica/replica.h"
 #include "node/server/connection.h"
@@ -175,6 +176,8 @@ static uint32_t listen_on(struct api *a, const struct address *address, struct r
             "listening on %s WITHOUT authentication: anyone who can reach this port can control "
             "the cluster; keep it on an isolated network, or run `holdfast cluster secure`",
             text);
+    if (code == 0)
+        datagrams_listen(peers_datagrams(a->config.peers), *ret);
     return code;
 }
 

@@ -102,4 +102,4 @@ spec:
     - from:
         - podSelector: {matchLabels: {app.kubernetes.io/name: holdfast}}
         - podSelector: {matchLabels: {holdfast-client: "true"}}
-      ports: [{port: 7400}]
+      ports: [{port: 7400}, {port: 7400, protocol: UDP}]

@@ -118,6 +118,8 @@ class Host:
         self.sh("""nft add table inet cut
                    nft 'add chain inet cut in { type filter hook input priority 0; }'
                    nft add rule inet cut in iifname eth0 tcp dport 7400 drop
+                   nft add rule inet cut in iifname eth0 udp dport 7400 drop
+                   nft add rule inet cut in iifname eth0 udp sport 7400 drop
                    nft add rule inet cut in iifname eth0 tcp sport 7400 drop""")
 
     def heal(self) -> None:

@@ -33,6 +33,7 @@ enum feature {
     FEATURE_GUESTS,
     FEATURE_LACKS,
     FEATURE_DISKS,
+    FEATURE_FIREWALLED,
     FEATURES
 };
 
@@ -41,17 +42,29 @@ static struct {
     unsigned per_mille; /* Of the histories. */
     bool on;
 } features[FEATURES] = {
-    [FEATURE_OUTCOMES] = {"outcomes", 500, true},   [FEATURE_LATE] = {"late", 500, true},
-    [FEATURE_HELD] = {"held", 300, true},           [FEATURE_RETIMED] = {"retimed", 200, true},
-    [FEATURE_RESTORED] = {"restored", 200, true},   [FEATURE_MEMBERS] = {"members", 200, true},
-    [FEATURE_RECOVERED] = {"recovered", 150, true}, [FEATURE_IMAGED] = {"imaged", 150, true},
-    [FEATURE_UNDATED] = {"undated", 300, true},     [FEATURE_PAIR] = {"pair", 100, true},
-    [FEATURE_KILLS] = {"kills", 250, true},         [FEATURE_BACKLOG] = {"backlog", 100, true},
-    [FEATURE_MOMENTS] = {"moments", 150, true},     [FEATURE_SILENT] = {"silent", 80, true},
-    [FEATURE_TYPED] = {"typed", 300, true},         [FEATURE_WIRED] = {"wired", 500, true},
-    [FEATURE_KEYED] = {"keyed", 400, true},         [FEATURE_LINKED] = {"linked", 300, true},
-    [FEATURE_COUNTED] = {"counted", 300, true},     [FEATURE_GUESTS] = {"guests", 400, true},
-    [FEATURE_LACKS] = {"lacks", 300, true},         [FEATURE_DISKS] = {"disks", 250, true},
+    [FEATURE_OUTCOMES] = {"outcomes", 500, true},
+    [FEATURE_LATE] = {"late", 500, true},
+    [FEATURE_HELD] = {"held", 300, true},
+    [FEATURE_RETIMED] = {"retimed", 200, true},
+    [FEATURE_RESTORED] = {"restored", 200, true},
+    [FEATURE_MEMBERS] = {"members", 200, true},
+    [FEATURE_RECOVERED] = {"recovered", 150, true},
+    [FEATURE_IMAGED] = {"imaged", 150, true},
+    [FEATURE_UNDATED] = {"undated", 300, true},
+    [FEATURE_PAIR] = {"pair", 100, true},
+    [FEATURE_KILLS] = {"kills", 250, true},
+    [FEATURE_BACKLOG] = {"backlog", 100, true},
+    [FEATURE_MOMENTS] = {"moments", 150, true},
+    [FEATURE_SILENT] = {"silent", 80, true},
+    [FEATURE_TYPED] = {"typed", 300, true},
+    [FEATURE_WIRED] = {"wired", 500, true},
+    [FEATURE_KEYED] = {"keyed", 400, true},
+    [FEATURE_LINKED] = {"linked", 300, true},
+    [FEATURE_COUNTED] = {"counted", 300, true},
+    [FEATURE_GUESTS] = {"guests", 400, true},
+    [FEATURE_LACKS] = {"lacks", 300, true},
+    [FEATURE_DISKS] = {"disks", 250, true},
+    [FEATURE_FIREWALLED] = {"firewalled", 250, true},
 };
 
 int feature_find(const char *name)
@@ -106,6 +119,16 @@ static void pair_choose(struct profile *s)
     s->recovered = 0;
 }
 
+/* All machines, or some of them. */
+static unsigned firewalled_choose(uint64_t seed)
+{
+    const unsigned all = (2U << MACHINES_MAX) - 1;
+    struct rng r;
+
+    rng_seed(&r, seed, 140);
+    return rng_chance(&r, 500) ? all : (unsigned)rng_below(&r, all);
+}
+
 /* To apply commands takes the simulation no time. Here a leader that finds many in its log is
  * behind the others for a while. */
 static unsigned backlog_us_choose(uint64_t seed)
@@ -156,6 +179,7 @@ void profile_choose(struct profile *s, uint64_t seed)
     s->typed = has_feature(seed, FEATURE_TYPED);
     s->linked = has_feature(seed, FEATURE_LINKED);
     s->wired = has_feature(seed, FEATURE_WIRED);
+    s->firewalled = has_feature(seed, FEATURE_FIREWALLED) ? firewalled_choose(seed) : 0;
     s->guests = has_feature(seed, FEATURE_GUESTS);
     s->undated = has_feature(seed, FEATURE_UNDATED);
     /* Below that level only a stopped cluster can change it. */

@@ -472,6 +472,7 @@ void sockets_release(void)
         free(c);
     }
     servers_release();
+    udp_sockets_release();
 }
 
 void server_conns_close(struct rpc_server *s)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "net/rpc/server_address.h"
 #include "tests/sim/redirect.h"
 #include "tests/sim/socket.h"
 
@@ -40,6 +41,12 @@ uint32_t rpc_server_open(uv_loop_t *loop, const struct address *address, mode_t 
 uint16_t rpc_server_port(const struct rpc_server *s)
 {
     return s->address.port;
+}
+
+bool rpc_server_address(const struct rpc_server *s, unsigned index, struct address *ret)
+{
+    *ret = s->address;
+    return index == 0;
 }
 
 void rpc_server_close(struct rpc_server *s)

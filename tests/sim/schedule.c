@@ -93,6 +93,7 @@ static const struct {
     NUMBER(typed),
     NUMBER(linked),
     NUMBER(wired),
+    NUMBER(firewalled),
     NUMBER(guests),
     NUMBER(disks),
 };

@@ -160,6 +160,7 @@ struct profile {
     unsigned typed; /* 1: nodes say which types they have (installed.c). */
     unsigned linked; /* 1: nodes say which interfaces they have (adapters.c). */
     unsigned wired; /* 1: raft uses the product's transport (raft_wire.c). */
+    unsigned firewalled; /* Bit i: UDP does not reach the port of machine i (udp.c). */
     unsigned guests; /* 1: there are guests, and their calls are disturbed (episodes.c). */
     unsigned disks;  /* 1: there are shared disks (disk_episodes.c). */
 };

@@ -47,5 +47,7 @@ void tls_shake_hands(struct rpc_conn *dialled, const struct key_id *key, struct 
 /* rpc_connect.c */
 void servers_of_process_close(struct process *p);
 void servers_release(void);
+/* udp.c */
+void udp_sockets_release(void);
 
 #endif

@@ -6,7 +6,7 @@ Linux gives every machine all of 127.0.0.0/8. A cluster takes a /16 of its own t
                  address (shim.c binds it) which node is calling
     127.B.1.I    what node nI listens on
 
-So every connection between nodes passes the relay, which knows both ends, whatever
+So all TCP and UDP between nodes passes the relay, which knows both ends, whatever
 the nodes know each other's addresses from. Rules of a firewall would need root, and
 see packets of one machine only after the addresses are told apart as well.
 """

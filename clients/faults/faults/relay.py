@@ -8,6 +8,7 @@ a connection has ended, and what was sent comes through later if the connection
 lasts so long. (TCP connects to the relay itself; then nothing answers.) A lost
 packet looks to the two ends of a TCP connection like one that comes late by the
 time after which TCP repeats it, and so does everything after it: that is what is done.
+UDP packets pass as through a NAT. Those that are blocked or lost are dropped.
 """
 
 import asyncio
@@ -24,6 +25,7 @@ PACKET_BYTES = 1448
 REPEAT_SECONDS = 0.2  # Linux' least, TCP_RTO_MIN; twice as long each time.
 REPEAT_SECONDS_MAX = 3
 CHUNK_BYTES = 65536
+FLOWS_PER_HOST = 4
 
 
 def command(path, message, timeout=5):
@@ -71,6 +73,7 @@ class Links:
         for name, (dialed, listening) in message.get("nodes", {}).items():
             if name not in self.names.values():
                 listener = listen(parse(dialed))
+                Datagrams(self, name, parse(dialed), parse(listening)).start()
                 self.names[parse(dialed)[0]] = name
                 self.tasks.append(asyncio.ensure_future(
                     accept(self, name, listener, parse(listening))))
@@ -85,6 +88,11 @@ class Links:
         while any(d in self.blocked for d in directions):
             await self.changed.wait()
 
+    def passes(self, direction: tuple[str, str]) -> bool:
+        """Draws whether one UDP packet gets through."""
+        return direction not in self.blocked and all(
+            random.random() >= self.drop.get(node, 0) for node in direction)
+
     def late(self, direction, size):
         """Seconds by which the last of these bytes comes late."""
         a, b = (1 - self.drop.get(node, 0) for node in direction)
@@ -97,6 +105,45 @@ class Links:
                 wait = min(2 * wait, REPEAT_SECONDS_MAX)
             worst = max(worst, late)
         return worst
+
+
+class Datagrams:
+    """Relays the UDP packets for one node, and its answers."""
+
+    def __init__(self, links: Links, node: str, dialed: tuple[str, int],
+                 target: tuple[str, int]) -> None:
+        self.links, self.node, self.target = links, node, target
+        self.loop = asyncio.get_running_loop()
+        self.front = socket.socket(type=socket.SOCK_DGRAM | socket.SOCK_NONBLOCK)
+        self.front.bind(dialed)
+        self.flows: dict[str, dict[int, socket.socket]] = {}  # By the source's host and port.
+
+    def start(self) -> None:
+        self.loop.add_reader(self.front, self.forward)
+
+    def flow(self, host: str, port: int) -> socket.socket:
+        """The socket that stands for this source. A host's oldest socket gives way."""
+        flows = self.flows.setdefault(host, {})
+        if port not in flows:
+            if len(flows) == FLOWS_PER_HOST:
+                with flows.pop(next(iter(flows))) as oldest:
+                    self.loop.remove_reader(oldest)
+            flows[port] = socket.socket(type=socket.SOCK_DGRAM | socket.SOCK_NONBLOCK)
+            flows[port].connect(self.target)
+            self.loop.add_reader(flows[port], self.answer, flows[port], (host, port))
+        return flows[port]
+
+    def forward(self) -> None:
+        with contextlib.suppress(OSError):
+            data, source = self.front.recvfrom(CHUNK_BYTES)
+            if self.links.passes((self.links.names.get(source[0], ""), self.node)):
+                self.flow(*source).send(data)
+
+    def answer(self, flow: socket.socket, source: tuple[str, int]) -> None:
+        with contextlib.suppress(OSError):
+            data = flow.recv(CHUNK_BYTES)
+            if self.links.passes((self.node, self.links.names.get(source[0], ""))):
+                self.front.sendto(data, source)
 
 
 def reset(sock):

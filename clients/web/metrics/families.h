@@ -47,6 +47,8 @@
            "Time left on this node's lease at each renewal, as a fraction of its length.")        \
     FAMILY(LAPSES, counter, "holdfast_lease_lapses_total",                                        \
            "Times that this node's lease expired.")                                               \
+    FAMILY(DATAGRAMS, counter, "holdfast_datagrams_received_total",                               \
+           "Renewals, probes and answers that came by UDP, came by TCP, or were rejected.")       \
     FAMILY(LEADER, gauge, "holdfast_raft_leader", "1 if this node is the leader.")                \
     FAMILY(TERM, gauge, "holdfast_raft_term", "This node's Raft term.")                           \
     FAMILY(COMMIT_INDEX, gauge, "holdfast_raft_commit_index",                                     \

@@ -91,6 +91,7 @@ static void add_own(struct exposition *e, const struct value *answer)
     exposition_add_histogram(e, METRIC_MARGIN, NULL, value_get(answer, "lease_margin"));
     exposition_add_histogram(e, METRIC_MARGIN_RATIO, NULL, value_get(answer, "lease_share"));
     add_counts(e, METRIC_LAPSES, NULL, NULL, "cause", value_get(answer, "lapses"));
+    add_counts(e, METRIC_DATAGRAMS, NULL, NULL, "kind", value_get(answer, "datagrams"));
     add_raft(e, value_get(answer, "raft"));
     add_field(e, METRIC_LEADER_CHANGES, NULL, answer, "leader_changes", 1);
     add_nested_counts(e, METRIC_REQUESTS, "method", "code", value_get(answer, "requests"));

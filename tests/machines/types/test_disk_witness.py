@@ -61,10 +61,10 @@ def read(node):
 
 
 @contextlib.contextmanager
-def firewall(node, rule=""):
+def firewall(node, rule="ip protocol { tcp, udp } drop"):
     node.sh(f"""nft add table inet cut
                 nft 'add chain inet cut in {{ type filter hook input priority 0; }}'
-                nft add rule inet cut in iifname eth0 {rule or 'ip protocol tcp drop'}""")
+                nft add rule inet cut in iifname eth0 '{rule}'""")
     try:
         yield
     finally:

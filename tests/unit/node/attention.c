@@ -187,6 +187,13 @@ Test(attention, both_ends_of_a_broken_link_are_one_item)
     expect_advice("nodes-apart", "node a cannot reach b", "check routes");
 }
 
+Test(attention, nodes_without_udp_are_one_notice)
+{
+    t.members[0].udp_blocked = t.members[1].udp_blocked = true;
+    care_expect_keys(&t, "udp-blocked");
+    expect_advice("udp-blocked", "UDP does not reach a, b", "open ");
+}
+
 Test(attention, a_drain_ends_in_a_pause_or_fails)
 {
     care_group(&t, "g", NULL, 0);

@@ -1,0 +1,52 @@
+/* UDP sockets for requests and their answers, on a libuv loop. No call blocks or looks a name up,
+ * and a packet that cannot be sent at once is dropped.
+ *
+ * Two things keep a flood from the loop. The kernel drops packets that do not begin with a
+ * listener's cookie, before they take room in its buffer; only a sender that sees the traffic knows
+ * the cookie. And a socket reads a limited number of packets in one loop iteration, and pauses
+ * after many useless ones. Its buffer then overflows, and good packets are lost as well, so the
+ * caller needs another way for them. Loop thread. */
+#ifndef HOLDFAST_NET_DATAGRAM_UDP_H
+#define HOLDFAST_NET_DATAGRAM_UDP_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <uv.h>
+
+#include "net/address.h"
+
+struct udp;
+
+enum { UDP_BYTES_MAX = 512, UDP_READS_PER_TURN = 128 };
+
+/* A packet that has arrived. Borrowed until the receiver returns. */
+struct udp_arrival {
+    const uint8_t *bytes;
+    size_t len; /* A longer packet is cut to UDP_BYTES_MAX. */
+    struct udp_origin *origin;
+};
+/* Returns false if the packet was useless. May close any socket. */
+typedef bool (*udp_receiver)(const struct udp_arrival *arrival, void *data);
+
+struct udp_config {
+    uv_loop_t *loop;
+    const struct address *address; /* An IP address and a port. */
+    udp_receiver receiver;
+    void *data;
+};
+
+/* Receive at the address the packets that begin with `cookie`, big-endian. Returns 0 or a code. */
+uint32_t udp_listen(const struct udp_config *config, uint64_t cookie, struct udp **ret);
+/* Answer a packet that a listener has received, from the address to which it was sent. */
+void udp_answer(const struct udp_arrival *arrival, const void *bytes, size_t len);
+
+/* Open a socket that sends to the address, and receives only from there. The kernel chooses its
+ * source, as for a TCP connection. Returns NULL if that fails, as it does without a route. */
+struct udp *udp_connect(const struct udp_config *config);
+void udp_send(struct udp *u, const void *bytes, size_t len);
+
+/* The receiver is not called again. `u` is freed once the loop has run; NULL is fine. */
+void udp_close(struct udp *u);
+
+#endif

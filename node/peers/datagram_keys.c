@@ -1,0 +1,147 @@
+/* The keys of datagrams are agreed over the connection, and kept only in memory. Both processes
+ * draw a share, so no packet of an earlier process, epoch or agreement fits a new key.
+ *
+ * A key outlives its connection, since TCP may be broken while datagrams pass. So each packet is
+ * checked as that connection would be checked now: an eviction, a replaced node key and the
+ * securing of the cluster take effect with the next packet.
+ *
+ * A plain connection shows the shares to the network. It exists only in an open cluster, which
+ * anybody who reaches it can control anyway. */
+#include <string.h>
+#include <sys/random.h>
+
+#include "base/error.h"
+#include "net/msgpack.h"
+#include "node/identity/keyring.h"
+#include "node/peers/datagrams_private.h"
+
+enum { ASK_AGAIN_MS = 5000, ASK_AFTER_REFUSAL_MS = 500 };
+
+bool contact_is_accepted(const struct contact *c, const struct tls_peer *tls)
+{
+    const struct peers_config *config = &c->peer->peers->config;
+    uint32_t id = c->peer->id;
+
+    return !config->has_left(id, config->data) && !keyring_is_departing(config->keyring, id) &&
+           keyring_refuse(config->keyring, id, tls, NULL) == NULL;
+}
+
+bool contact_accept(const struct contact *c, struct datagram_key *key, const struct packet *p,
+                    const struct udp_arrival *arrival)
+{
+    return key->number != 0 && p->key_number == key->number &&
+           packet_accept(&key->keys, arrival->bytes, arrival->len) &&
+           contact_is_accepted(c, key->has_tls ? &key->tls : NULL);
+}
+
+static bool draw_share(uint8_t ret[PACKET_KEY_BYTES])
+{
+    return getrandom(ret, PACKET_KEY_BYTES, 0) == PACKET_KEY_BYTES;
+}
+
+static bool read_share(const struct value *v, uint8_t ret[PACKET_KEY_BYTES])
+{
+    const uint8_t *share;
+    size_t len;
+
+    if (!value_get_bin(v, "share", &share, &len) || len != PACKET_KEY_BYTES)
+        return false;
+    memcpy(ret, share, len);
+    return true;
+}
+
+/* Bind `a` to `conn`, and fill in all of `key` but its number. */
+static bool derive(struct datagram_key *key, struct packet_agreement *a, enum packet_side side,
+                   const struct rpc_conn *conn)
+{
+    const struct tls_peer *tls = rpc_conn_tls(conn);
+
+    key->has_tls = tls != NULL;
+    if (tls != NULL) {
+        key->tls = (struct tls_peer){.key = tls->key,
+                                     .own = tls->own,
+                                     .distrust = tls->distrust != NULL ? "not valid" : NULL};
+        memcpy(a->binding, tls->binding, sizeof a->binding);
+    }
+    return packet_keys_derive(a, side, &key->keys);
+}
+
+/* --------------------------------------------------------------------- caller */
+
+static void on_key(uint32_t code, const char *text, const struct value *result, void *data)
+{
+    struct link *l = data;
+    struct contact *c = l->peer->contact;
+    const struct peers_config *config = &l->peer->peers->config;
+    struct packet_agreement a = {.nodes = {config->id, l->peer->id}, .epoch = config->epoch};
+    struct datagram_key key = {0};
+
+    (void)text;
+    if (l != l->peer->current)
+        return;
+    /* COMPAT(e6146c99): an older daemon has no datagrams, and is sent no more of these calls. */
+    l->datagrams.unknown = code == ERROR_INVALID_FUNCTION;
+    l->datagrams.ask_ms = uv_now(config->loop) + (code == 0 ? ASK_AGAIN_MS : ASK_AFTER_REFUSAL_MS);
+    memcpy(a.shares[PACKET_CALLER], l->datagrams.share, PACKET_KEY_BYTES);
+    if (code != 0 || !read_share(result, a.shares[PACKET_LISTENER]) ||
+        !value_get_u32(result, "number", &key.number) || !derive(&key, &a, PACKET_CALLER, l->conn))
+        return;
+    l->datagrams.has_key = true;
+    c->key = key;
+    c->cookie = value_number(result, "cookie");
+    c->relist_ms = 0;
+    contact_send(c, DATAGRAM_PROBE, NULL, 0);
+}
+
+/* The listener keeps only its last offer, and a late call on a former connection may have replaced
+ * the right one. Asking again while no path works repairs that. */
+void contact_ask_key(struct link *l, bool works)
+{
+    const struct contact *c = l->peer->contact;
+    struct bytes params = BYTES_INIT;
+    struct msgpack_sink m;
+    uint64_t now_ms = datagrams_now_ms(c->datagrams);
+
+    if (works && l->datagrams.has_key && l->datagrams.ask_ms != UINT64_MAX)
+        l->datagrams.ask_ms = now_ms + ASK_AGAIN_MS;
+    if (now_ms < l->datagrams.ask_ms || !draw_share(l->datagrams.share))
+        return;
+    l->datagrams.ask_ms = UINT64_MAX;
+    msgpack_sink_init(&m, &params);
+    sink_map(&m.sink, 1);
+    sink_kv_bin(&m.sink, "share", l->datagrams.share, PACKET_KEY_BYTES);
+    rpc_call(l->conn, "peer.datagram_key", &params, 0, on_key, l);
+    bytes_release(&params);
+}
+
+/* ------------------------------------------------------------------- listener */
+
+void datagrams_serve_key(struct datagrams *d, struct rpc_request *r, uint32_t from,
+                         const struct value *params)
+{
+    const struct peers_config *config = &d->peers->config;
+    const struct rpc_conn *conn = rpc_request_conn(r);
+    struct packet_agreement a = {.nodes = {from, config->id}, .epoch = config->epoch};
+    struct datagram_key key = {.number = ++d->key_number};
+    struct bytes result = BYTES_INIT;
+    struct msgpack_sink m;
+
+    if (!read_share(params, a.shares[PACKET_CALLER])) {
+        rpc_reply_error(r, ERROR_INVALID_PARAMETER, "`share` must have 32 bytes");
+        return;
+    }
+    if (conn == NULL || !draw_share(a.shares[PACKET_LISTENER]) ||
+        !derive(&key, &a, PACKET_LISTENER, conn)) {
+        rpc_reply_error(r, ERROR_NOT_READY, "cannot make a key for datagrams");
+        return;
+    }
+    contact_of(d, from)->offered = key;
+    listeners_open(d);
+    msgpack_sink_init(&m, &result);
+    sink_map(&m.sink, 3);
+    sink_kv_bin(&m.sink, "share", a.shares[PACKET_LISTENER], PACKET_KEY_BYTES);
+    sink_kv_uint(&m.sink, "number", key.number);
+    sink_kv_uint(&m.sink, "cookie", d->cookie);
+    rpc_reply(r, &result);
+    bytes_release(&result);
+}
