@@ -494,8 +494,10 @@ uint64_t consensus_arrived_ms(const struct consensus *c)
 
 uint64_t consensus_progress_ms(const struct consensus *c)
 {
-    uint64_t told_ms = guard_told_commit_ms(c->guard);
+    uint64_t told_ms = guard_told_commit_ms(c->guard), idle_ms = guard_idle_ms(c->guard);
 
+    if (idle_ms > told_ms)
+        told_ms = idle_ms;
     return told_ms > c->arrived_ms ? told_ms : c->arrived_ms;
 }
 

@@ -35,6 +35,8 @@ struct consensus {
     uv_loop_t *loop;
     struct consensus_callbacks callbacks;
     void *data;
+    void (*before_proposal)(void *data); /* May be NULL. */
+    void *before_proposal_data;
     uint32_t id;
     struct raft raft;
     struct raft_io io;

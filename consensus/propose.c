@@ -251,9 +251,16 @@ static void add_command(struct batch *b, const void *command, size_t len, size_t
     b->consensus->waiting++;
 }
 
+static void announce(const struct consensus *c)
+{
+    if (c->before_proposal != NULL && !c->closing)
+        c->before_proposal(c->before_proposal_data);
+}
+
 void consensus_propose(struct consensus *c, const void *command, size_t len, size_t work,
                        void *request)
 {
+    announce(c);
     if (c->gathering != NULL && !fits(c->gathering, len, work) && !c->closing)
         queue_gathered(c);
     add_command(gathering_batch(c), command, len, work, request);
@@ -277,6 +284,7 @@ void proposals_add_empty(struct consensus *c)
 
 void consensus_barrier(struct consensus *c, void *request)
 {
+    announce(c);
     struct batch *b = gathering_batch(c);
 
     push(&b->barriers, &b->barrier_count, request);

@@ -47,9 +47,9 @@ static bool is_closed(struct consensus *c)
     return closed;
 }
 
-/* Return whether the disk answers. If it does not, reading a directory would block. Renewals of
- * leases are written several times a second, so a write that does not finish shows that the disk
- * hangs. A snapshot that was put off because the disk hung is taken when the disk answers again. */
+/* Return whether the disk answers. If it does not, reading a directory would block. A write that
+ * does not finish shows that the disk hangs; an idle node that doubts its disk causes
+ * one. A snapshot that was put off because the disk hung is taken when the disk answers again. */
 bool snapshot_disk_answers(const struct consensus *c)
 {
     enum { HANGS_MS = 500 };

@@ -219,6 +219,8 @@ static void on_command(const struct command *cmd, const struct reply *reply, voi
     pulse_on_command(d->pulse, cmd, reply);
     /* After the pulse: the command by which this node joins makes the replica live, and counts. */
     metrics_on_command(d->metrics, replica_cluster(d->replica), replica_is_live(d->replica));
+    if (replica_rests(d->replica))
+        mark_store_renew(d->mark_store);
     executor_on_command(d->executor);
     if (d->api != NULL)
         api_on_command(d->api);
@@ -257,6 +259,8 @@ static void on_applied(void *data)
     key_announcer_on_applied(d->key_announcer);
     relay_on_applied(d->relay);
     pulse_on_applied(d->pulse);
+    if (replica_rests(d->replica) && space_doubts_disk(d->space))
+        relay_wake(d->relay); /* Writes will show what is wrong. */
     rejoin_if_leaving(d);
     if (d->lost)
         daemon_tell_of_obstacle(d);

@@ -90,6 +90,9 @@ void guard_limit_commit(struct guard *g, struct raft_message *message)
         g->told_commit = a->leader_commit;
         g->told_commit_ms = clock_boot_ms();
     }
+    if (a->n_entries == 0 && a->term == raft_current_term(g->io->data) &&
+        a->leader_commit == commit_index(g) && a->leader_commit == raft_last_index(g->io->data))
+        g->idle_ms = clock_boot_ms();
     a->leader_commit = writable(g, a->leader_commit);
     raft_index last = a->prev_log_index + a->n_entries;
     raft_index target = a->leader_commit < last ? a->leader_commit : last;

@@ -93,6 +93,7 @@ uint64_t guard_arrived_ms(const struct guard *g, raft_index index);
 
 /* Get when a leader last told of a new commit, by clock_boot_ms(); 0: never. */
 uint64_t guard_told_commit_ms(const struct guard *g);
+uint64_t guard_idle_ms(const struct guard *g); /* See consensus_idle_ms(). */
 
 /* Return whether the leader that raft names has long been silent: see forget_leader.h. */
 bool guard_misses_leader(const struct guard *g);

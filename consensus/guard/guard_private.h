@@ -79,6 +79,7 @@ struct guard {
     struct forget_leader forget_leader;
     raft_index told_commit;  /* The highest commit index that a leader has sent, */
     uint64_t told_commit_ms; /* and when it first came. */
+    uint64_t idle_ms;        /* See consensus_idle_ms(). */
     struct cut cut;
     struct keeper *keeper;                 /* See guard_keep_files(); NULL: none. */
     raft_index stored_last;                /* What raft_uv has written: the last entry, */

@@ -34,6 +34,13 @@ void resend_heard(struct resend *r, raft_id id, uint64_t now_ms)
     r->servers[i].heard_ms = now_ms;
 }
 
+uint64_t resend_heard_ms(const struct resend *r, raft_id id)
+{
+    unsigned i = place_of(r, id);
+
+    return i < RESEND_SERVERS_MAX ? r->servers[i].heard_ms : 0;
+}
+
 unsigned resend_entries(struct resend *r, raft_id id, const struct raft_append_entries *a,
                         uint64_t now_ms)
 {

@@ -50,5 +50,7 @@ unsigned resend_entries(struct resend *r, raft_id id, const struct raft_append_e
                         uint64_t now_ms);
 /* Note that server `id` has answered. */
 void resend_heard(struct resend *r, raft_id id, uint64_t now_ms);
+/* Get when server `id` last answered; 0: not since it was first sent entries. */
+uint64_t resend_heard_ms(const struct resend *r, raft_id id);
 
 #endif

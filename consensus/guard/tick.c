@@ -3,6 +3,7 @@
  * Invariant: each tick of a leader sends a heartbeat or entries to every voter and non-voter. */
 #include <stdlib.h>
 
+#include "base/clock.h"
 #include "base/memory.h"
 #include "consensus/guard/guard_private.h"
 
@@ -54,6 +55,32 @@ static void send_heartbeat(struct guard *g, const struct raft_server *to)
         free(req);
 }
 
+/* As leader with nothing to commit: note the time if a majority has answered lately. */
+static void note_idle(struct guard *g, struct raft *r)
+{
+    uint64_t now = clock_boot_ms();
+    unsigned voters = 0, heard = 0;
+
+    if (raft_state(r) != RAFT_LEADER || raft_commit_index(r) != raft_last_index(r))
+        return;
+    for (unsigned i = 0; i < r->configuration.n; i++) {
+        const struct raft_server *s = &r->configuration.servers[i];
+
+        if (s->role != RAFT_VOTER)
+            continue;
+        voters++;
+        heard += s->id == r->id ||
+                 now - resend_heard_ms(&g->resend, s->id) < 2 * (uint64_t)r->heartbeat_timeout;
+    }
+    if (heard > voters / 2)
+        g->idle_ms = now;
+}
+
+uint64_t guard_idle_ms(const struct guard *g)
+{
+    return g->idle_ms;
+}
+
 /* Hazard skipped-heartbeat: a tick sends no heartbeat to a follower that was sent anything lately.
  * The next tick considers that follower unreachable, since it has not answered in between
  * (timeout.c, checkContactQuorum), and from then on sends it entries only with heartbeats. So an
@@ -80,6 +107,7 @@ void guard_tick(struct raft_io *io)
     g->tick(io);
     raft_set_heartbeat_timeout(r, heartbeat_ms);
     g->ticking = NULL;
+    note_idle(g, r);
     if (!tick.wants_snapshot || raft_state(r) != RAFT_LEADER)
         return;
     for (unsigned i = 0; i < r->configuration.n; i++) {

@@ -1,5 +1,6 @@
 #include "consensus/storage/room.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/statvfs.h>
@@ -14,6 +15,26 @@ uint64_t room_free(const char *dir)
     if (statvfs(dir, &s) != 0 || s.f_blocks == 0)
         return UINT64_MAX;
     return (uint64_t)s.f_bavail * s.f_frsize;
+}
+
+bool room_probe(const char *dir)
+{
+    _Alignas(4096) char page[4096];
+    char path[4096];
+
+    /* Linux gets write access to the file system before it finds that there is no such file. */
+    snprintf(path, sizeof path, "%s/no-such-file", dir);
+    if (unlink(path) != 0 && (errno == EROFS || errno == EIO))
+        return false;
+    snprintf(path, sizeof path, "%s/acknowledged", dir);
+    int fd = open(path, O_RDONLY | O_DIRECT | O_NOATIME | O_CLOEXEC);
+    if (fd < 0 && errno == EINVAL)
+        fd = open(path, O_RDONLY | O_NOATIME | O_CLOEXEC);
+    if (fd < 0)
+        return errno != EIO;
+    bool works = pread(fd, page, sizeof page, 0) >= 0 || errno == EINVAL;
+    close(fd);
+    return works;
 }
 
 bool room_is_low(const char *dir, unsigned capacity_kb)

@@ -19,6 +19,10 @@
  * is not known; in that case nothing is refused for lack of room. */
 uint64_t room_free(const char *dir);
 
+/* Try the disk of the log without writing to it. Returns false if the file system is read-only or
+ * the disk fails. Blocks while the file system is frozen or the disk hangs. Any thread. */
+bool room_probe(const char *dir);
+
 /* Return whether the log is nearly full: its prepared room, `capacity_kb`, is less than a segment,
  * and the disk has no room to prepare another segment. */
 bool room_is_low(const char *dir, unsigned capacity_kb);

@@ -29,6 +29,7 @@ struct past_query {
     struct rpc_request *request;
     struct past_moment at;
     uint64_t limit;
+    struct replica_rest rest;
     enum view_detail detail; /* Of the resources. */
     bool overview;           /* Answer as cluster.overview does. */
     uint64_t asked_ms;       /* Wall-clock time of the call. */
@@ -82,8 +83,10 @@ static void on_work(uv_work_t *work)
     q->code = past_read(q->api->config.raft_dir, q->at, q->limit, &past,
                         q->overview ? &story_log : NULL, &q->why);
     msgpack_sink_init(&m, &q->answer);
-    if (q->code == 0)
+    if (q->code == 0) {
+        past_pass_rest(past, q->at, q->rest.from_ms, q->rest.ms);
         write_past(q, past, story_log, &m.sink);
+    }
     cluster_free(past);
     story_log_free(story_log);
 }
@@ -106,7 +109,7 @@ static void on_work_done(uv_work_t *work, int status)
 static bool is_future(const struct request *r, uint64_t stamp_ms)
 {
     return stamp_ms > clock_wall_ms() + AHEAD_MS_MAX &&
-           stamp_ms > cluster_now_ms(replica_cluster(r->api->config.replica));
+           stamp_ms > replica_now_ms(r->api->config.replica);
 }
 
 void serve_past(const struct request *r)
@@ -141,6 +144,7 @@ void serve_past(const struct request *r)
     q->detail = detail;
     q->overview = overview;
     q->asked_ms = clock_wall_ms();
+    q->rest = replica_rest(r->api->config.replica);
     q->limit = cluster_index(replica_cluster(r->api->config.replica));
     work_queue_add(&r->api->histories, r->api->config.loop, r->rpc, &q->work, on_work,
                    on_work_done);

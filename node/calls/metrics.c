@@ -132,7 +132,7 @@ static void write_nodes(const struct view *v, struct sink *s)
 
 static void write_operations(const struct view *v, struct sink *s)
 {
-    uint64_t now_ms = cluster_now_ms(v->cluster), oldest_ms = now_ms, waiting = 0;
+    uint64_t now_ms = replica_now_ms(v->replica), oldest_ms = now_ms, waiting = 0;
 
     for (const struct group *g = NULL; (g = cluster_next_group(v->cluster, g)) != NULL;) {
         const struct operation *op = &g->operation;

@@ -287,7 +287,8 @@ void serve_log_end(const struct request *r)
 
     consensus_log_end(r->api->consensus, &end);
     msgpack_sink_init(&m, &result);
-    sink_map(&m.sink, 4);
+    sink_map(&m.sink, 5);
+    sink_kv_uint(&m.sink, "present_term", end.reached);
     sink_kv_bool(&m.sink, "waiting", rollback_is_waiting(r->api->config.marks));
     sink_kv_uint(&m.sink, "term", end.term);
     sink_kv_uint(&m.sink, "index", end.index);

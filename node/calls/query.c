@@ -67,12 +67,12 @@ uint32_t answer_overview(const struct query *q, const struct view *v, struct sin
  * replica must be new enough to show whether the cluster has CALL_UNTIL_LEVEL: see serve_time(). */
 uint32_t answer_time(const struct query *q, const struct view *v, struct sink *s)
 {
-    uint64_t now_ms = relay_now_ms(q->api->config.relay);
+    uint64_t now_ms = relay_now_ms(q->api->config.relay), own_ms = replica_now_ms(v->replica);
     uint64_t turned_ms = cluster_call_ms(v->cluster) - cluster_now_ms(v->cluster);
     bool known = cluster_level(v->cluster) >= CALL_UNTIL_LEVEL;
 
     sink_map(s, known ? 3 : 1);
-    sink_kv_uint(s, "now_ms", now_ms - turned_ms);
+    sink_kv_uint(s, "now_ms", own_ms > now_ms - turned_ms ? own_ms : now_ms - turned_ms);
     if (known) {
         sink_kv_uint(s, "until_ms", now_ms + CALL_MS_MAX);
         sink_kv_uint(s, "for_ms", CALL_MS_MAX);
@@ -398,6 +398,16 @@ static struct query *query_new(const struct request *r)
     return q;
 }
 
+/* Return whether the answer depends on what only pulses keep current: the state's own time, or the
+ * renewals by which `holdfast wait` knows that a node is alive. */
+static bool needs_pulses(const struct query *q)
+{
+    query_fn *answer = handlers_of(q->method)->answer;
+
+    return answer == answer_nodes || answer == answer_node || answer == answer_why ||
+           answer == answer_invitations;
+}
+
 /* Answer as soon as this copy has caught up with the cluster's present state. If `stale` is set,
  * answer at once. */
 static void query_start(struct query *q, const struct value *params)
@@ -407,8 +417,10 @@ static void query_start(struct query *q, const struct value *params)
     value_get_bool(params, "stale", &stale);
     if (stale)
         query_finish(0, q);
-    else
+    else if (needs_pulses(q))
         relay_read(q->api->config.relay, api_timeout(params), query_caught_up, q);
+    else
+        relay_read_quietly(q->api->config.relay, api_timeout(params), query_caught_up, q);
 }
 
 void serve_query(const struct request *r)

@@ -326,7 +326,7 @@ void serve_risk(const struct request *r)
     if (value_is_true(r->params, "stale"))
         waiter_read(0, w);
     else
-        relay_read(r->api->config.relay, api_timeout(r->params), waiter_read, w);
+        relay_read_quietly(r->api->config.relay, api_timeout(r->params), waiter_read, w);
 }
 
 struct risk *risk_open(struct api *a)

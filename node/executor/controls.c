@@ -27,7 +27,7 @@ static void on_answer(const struct control_answer *answer, void *data)
 /* The answer's code is 0 if a new control may go to the monitor. */
 static struct control_answer judge(const struct executor *x, uint64_t until_ms)
 {
-    if (until_ms != 0 && cluster_now_ms(executor_state(x)) > until_ms)
+    if (until_ms != 0 && replica_now_ms(x->replica) > until_ms)
         return control_refusal(RPC_S_CALL_FAILED_DNE,
                                "this attempt of the call arrived too late, after its deadline");
     if (x->monitor == NULL)

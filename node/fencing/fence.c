@@ -263,7 +263,8 @@ static bool fencing_is_due_again(const struct fence *f, const struct node *n)
     const struct cluster *c = replica_cluster(f->replica);
 
     return n->fencing.state == FENCING_FAILED && n->fence_levels.len > 0 &&
-           node_awaits_fencing(c, n) && cluster_now_ms(c) > n->fencing.why.stamp_ms + AGAIN_MS;
+           node_awaits_fencing(c, n) &&
+           replica_now_ms(f->replica) > n->fencing.why.stamp_ms + AGAIN_MS;
 }
 
 /* Hand leadership on, so that another node fences `n`. If no other node can lead, the fencing has

@@ -56,7 +56,7 @@ static bool must_wait(struct interface_report *r)
     return held || now_ms < r->again_ms;
 }
 
-/* Notify the cluster if that is due. Pulses are applied all the time, so no wait needs a timer. */
+/* Notify the cluster if that is due. The daemon calls this all the time: no wait needs a timer. */
 static void keep_up(struct interface_report *r)
 {
     const struct cluster *state = replica_cluster(r->replica);

@@ -4,12 +4,13 @@
 
 #include "base/clock.h"
 #include "base/memory.h"
+#include "groupmgr/state/level.h"
 #include "net/msgpack.h"
 #include "net/rpc/rpc.h"
 #include "node/lease/pulse_private.h"
 #include "node/peers/peers.h"
 
-static void propose_pulse(struct pulse *p);
+static void propose_pulse(struct pulse *p, bool rests);
 
 /* ------------------------------------------------------------------- gathering */
 
@@ -56,7 +57,7 @@ void lead_gather(struct pulse *p, const struct renewal *r)
         m->asked_ms = clock_boot_ms();
     gather(p, r);
     if (is_late(p, r))
-        propose_pulse(p);
+        propose_pulse(p, false);
 }
 
 bool lead_is_gathered(const struct pulse *p, const struct node *n)
@@ -79,6 +80,16 @@ void pulse_on_renewal(struct pulse *p, const struct value *params)
     if (!value_get_u32(params, "flags", &r.flags) || r.flags > RENEWAL_FLAGS_ALL)
         r.flags = 0;
     lead_gather(p, &r);
+}
+
+void lead_hear(struct pulse *p, const struct renewal *r, uint64_t position)
+{
+    const struct node *n = cluster_node(pulse_state(p), r->node);
+    struct member *m = n != NULL ? pulse_member(p, r->node) : NULL;
+
+    if (m != NULL)
+        hearing_note(&m->hearing, n, r, position, consensus_position(p->consensus),
+                     clock_boot_ms());
 }
 
 /* Notify a node that its renewal was accepted, since it may not see that in its own log. The pulse
@@ -107,13 +118,16 @@ void lead_tell(const struct pulse *p, const struct renewal *r)
 struct tick {
     struct proposal proposal; /* Must be first: it is cast to the tick. */
     struct pulse *pulse;
+    uint64_t proposed_ms;
 };
 
 static void tick_done(struct proposal *proposal, uint32_t code)
 {
     struct tick *t = (struct tick *)proposal;
     struct pulse *p = t->pulse;
+    uint64_t took_ms = clock_boot_ms() - t->proposed_ms, fading_ms = p->rest.commit_ms * 3 / 4;
 
+    p->rest.commit_ms = took_ms > fading_ms ? took_ms : fading_ms;
     free(t);
     p->tick_under_way = false;
     if (code != 0 || p->closing)
@@ -121,33 +135,56 @@ static void tick_done(struct proposal *proposal, uint32_t code)
     for (unsigned i = 0; i < p->gathered_count; i++) {
         if (!is_late(p, &p->gathered[i]))
             continue;
-        propose_pulse(p);
+        propose_pulse(p, false);
         return;
     }
 }
 
-static void propose_pulse(struct pulse *p)
+/* List the direct renewals that the state has not seen, and return their number. This leader's
+ * verdict on a node's lag also replaces the node's own in a gathered renewal. */
+static unsigned list_heard(struct pulse *p, struct renewal ret[NODES_MAX])
 {
+    uint64_t now = clock_boot_ms();
+    unsigned count = 0;
+
+    for (const struct node *n = NULL; (n = cluster_next_node(pulse_state(p), n)) != NULL;) {
+        const struct member *m = pulse_member(p, n->id);
+
+        if (m == NULL || n->state == NODE_DOWN || m->hearing.last.incarnation != n->incarnation)
+            continue;
+        struct renewal r = m->hearing.last;
+        bool is_fresh = hearing_is_fresh(&m->hearing, n, now);
+
+        r.flags = is_fresh ? hearing_flags(&m->hearing, n, p->rest.commit_ms) : RENEWAL_OLD;
+        if (r.seq > n->heard_seq)
+            ret[count++] = r;
+        for (unsigned i = 0; is_fresh && i < p->gathered_count; i++)
+            if (p->gathered[i].node == n->id)
+                p->gathered[i].flags = (p->gathered[i].flags & RENEWAL_TELL) | r.flags;
+    }
+    return count;
+}
+
+static void append_pulse(struct pulse *p, bool rests)
+{
+    struct renewal heard[NODES_MAX];
     struct command cmd = {.kind = COMMAND_PULSE,
-                          .pulse.renewals = {p->gathered, p->gathered_count}};
+                          .pulse = {.renewals = {p->gathered, p->gathered_count}, .rests = rests}};
     struct bytes encoded = BYTES_INIT;
     struct msgpack_sink m;
 
     if (consensus_is_handing_over(p->consensus))
         return; /* Gathered renewals are kept. */
-    /* Propose one pulse at a time, so that pulses do not queue up on a slow disk. Renewals that are
-     * gathered meanwhile go with the next pulse, at once if one of them is late: see tick_done(). A
-     * leader that is catching up does not wait for its last pulse: the other nodes apply a pulse,
-     * and have their leases, long before this leader applies it. */
-    if (p->tick_under_way && !consensus_is_catching_up(p->consensus))
-        return;
     for (unsigned i = 0; i < p->gathered_count; i++)
         if (cluster_level(pulse_state(p)) < RENEWAL_FLAGS_LEVEL)
             p->gathered[i].flags = 0;
-    struct tick *t = xcalloc(1, sizeof *t);
-    t->proposal.done = tick_done;
-    t->pulse = p;
-    p->tick_under_way = true;
+    if (cluster_level(pulse_state(p)) >= REST_LEVEL) {
+        rest_on_pulse(p, &cmd);
+        cmd.pulse.heard = (struct renewal_list){heard, list_heard(p, heard)};
+    }
+    struct tick *t = xmalloc(sizeof *t);
+    *t = (struct tick){.proposal.done = tick_done, .pulse = p, .proposed_ms = clock_boot_ms()};
+    p->tick_under_way = p->is_pulsing = true;
     if (replica_write_check(p->config.replica, &encoded))
         consensus_propose(p->consensus, encoded.data, encoded.len, encoded.len, NULL);
     bytes_clear(&encoded);
@@ -155,12 +192,31 @@ static void propose_pulse(struct pulse *p)
     command_write(&cmd, &m.sink);
     consensus_propose_urgent(p->consensus, encoded.data, encoded.len, &t->proposal);
     bytes_release(&encoded);
+    p->is_pulsing = false;
     p->gathered_count = 0;
+}
+
+/* Propose one pulse at a time, so that pulses do not queue up on a slow disk. Renewals that are
+ * gathered meanwhile go with the next pulse, at once if one of them is late: see tick_done(). A
+ * leader that is catching up does not wait for its last pulse: the other nodes apply a pulse, and
+ * have their leases, long before this leader applies it. */
+static void propose_pulse(struct pulse *p, bool rests)
+{
+    if (!p->tick_under_way || consensus_is_catching_up(p->consensus))
+        append_pulse(p, rests);
+}
+
+void lead_pulse_now(struct pulse *p)
+{
+    append_pulse(p, false);
 }
 
 void lead_pulse(struct pulse *p)
 {
-    propose_pulse(p);
+    enum rest_step step = rest_next(p);
+
+    if (step != REST_GOES_ON)
+        propose_pulse(p, step == REST_BEGINS);
 }
 
 /* ------------------------------------------------------------------- deadlines */

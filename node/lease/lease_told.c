@@ -2,6 +2,7 @@
  * its disk: see node/lease/pulse.h. */
 #include "base/clock.h"
 #include "base/value.h"
+#include "groupmgr/state/level.h"
 #include "node/lease/pulse_private.h"
 
 /* Get the flags for a node that does not see its renewals in its log. A healthy node sees each
@@ -26,7 +27,10 @@ static uint32_t told_by_others(struct pulse *p, uint64_t now)
  * The wait matters because a service may need the same disk. */
 uint32_t renewal_flags_now(struct pulse *p, uint64_t now)
 {
-    uint32_t waits = consensus_writing_ms(p->consensus) >= pulse_lease_ms(p) ? RENEWAL_BEHIND : 0;
+    uint32_t patience_ms = cluster_level(pulse_state(p)) >= REST_LEVEL
+                               ? hearing_patience_ms(pulse_lease_ms(p))
+                               : pulse_lease_ms(p);
+    uint32_t waits = consensus_writing_ms(p->consensus) >= patience_ms ? RENEWAL_BEHIND : 0;
 
     return consensus_is_leader(p->consensus) ? waits : waits | told_by_others(p, now);
 }

@@ -12,6 +12,7 @@
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "consensus/consensus.h"
+#include "consensus/idle.h"
 #include "groupmgr/state/level.h"
 #include "net/msgpack.h"
 #include "net/rpc/rpc.h"
@@ -235,8 +236,8 @@ static void say_resumed(struct pulse *p)
 
     if (n == NULL || cluster_level(pulse_state(p)) < LIFE_FACTS_LEVEL)
         return;
-    if (n->renewed_seq < now_ms && now_ms - n->renewed_seq < UINT32_MAX)
-        cmd.node_life.silent_ms = (uint32_t)(now_ms - n->renewed_seq);
+    if (node_last_renewal(n) < now_ms && now_ms - node_last_renewal(n) < UINT32_MAX)
+        cmd.node_life.silent_ms = (uint32_t)(now_ms - node_last_renewal(n));
     pulse_propose(p, &cmd, SAY_MS, resumption_said);
 }
 
@@ -276,8 +277,8 @@ static void life_is_over(struct pulse *p)
         remember_why(p);
     } else if (n != NULL && n->incarnation == p->wanted) {
         p->lapse_cause = CAUSE_LAPSE_DAEMON_DEAD;
-        p->lapse_ms = n->renewed_seq < number && number - n->renewed_seq < UINT32_MAX
-                          ? (uint32_t)(number - n->renewed_seq)
+        p->lapse_ms = node_last_renewal(n) < number && number - node_last_renewal(n) < UINT32_MAX
+                          ? (uint32_t)(number - node_last_renewal(n))
                           : 0;
     }
     p->joining = false; /* Clear it first: lost() may begin to join. */
@@ -631,6 +632,7 @@ static void on_node_down(struct pulse *p)
 
 void pulse_on_command(struct pulse *p, const struct command *cmd, const struct reply *reply)
 {
+    rest_on_command(p, cmd);
     switch (cmd->kind) {
     case COMMAND_PULSE:
         on_pulse(p, cmd);
@@ -686,6 +688,7 @@ void pulse_on_leadership(struct pulse *p)
         return;
     if (consensus_is_leader(p->consensus))
         lead_begin(p);
+    rest_before_proposal(p); /* A new leader needs an entry of its own term. */
     /* Renewals sent to the old leader may be lost: repeat at once. */
     renew(p, clock_boot_ms());
 }
@@ -709,6 +712,7 @@ static void on_timer(uv_timer_t *timer)
     }
     join_step(p);
     lease_length_step(p);
+    rest_tick(p);
 }
 
 struct pulse *pulse_open(const struct pulse_config *config)
@@ -730,6 +734,7 @@ void pulse_start(struct pulse *p, struct consensus *consensus, struct peers *pee
 {
     unsigned ms = p->config.config->timing.pulse_ms;
 
+    consensus_before_proposals(consensus, rest_before_proposal, p);
     p->consensus = consensus;
     p->peers = peers;
     p->started_ms = clock_boot_ms();

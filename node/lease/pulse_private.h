@@ -5,8 +5,10 @@
 
 #include "base/os/vm_pause.h"
 #include "consensus/consensus.h"
+#include "node/lease/hearing.h"
 #include "node/lease/lapse.h"
 #include "node/lease/pulse.h"
+#include "node/lease/rest.h"
 #include "node/relay/relay.h"
 #include "node/replica/replica.h"
 
@@ -19,6 +21,7 @@ enum {
 /* A member's life, as this node knows it. */
 struct member {
     uint32_t id; /* 0: this entry is free. */
+    struct hearing hearing;
     uint64_t incarnation;
     uint64_t heard_ms;    /* Boot time at which its last renewal came to the log here, */
     uint64_t asked_ms;    /* at which it last asked this leader to renew its lease, */
@@ -83,6 +86,8 @@ struct pulse {
     unsigned sent_count;
 
     /* Used only as leader. */
+    struct rest rest;
+    bool is_pulsing; /* A pulse is being proposed. */
     struct renewal gathered[NODES_MAX];
     unsigned gathered_count;
     bool tick_under_way;
@@ -187,8 +192,12 @@ void lead_tell(const struct pulse *p, const struct renewal *r);
 /* Return whether a renewal of `n` waits for the next pulse. If so, `n` is not dead: `n` or this
  * node is slow. */
 bool lead_is_gathered(const struct pulse *p, const struct node *n);
-/* Propose the regular pulse, with the gathered renewals. */
+/* Propose the regular pulse, with the gathered renewals, unless the log may rest. */
 void lead_pulse(struct pulse *p);
+/* Propose a pulse, even if one is under way. */
+void lead_pulse_now(struct pulse *p);
+/* As voter: note a direct renewal, answered or not, of a node that has applied `position`. */
+void lead_hear(struct pulse *p, const struct renewal *r, uint64_t position);
 
 /* -------------------------------------------------------------------- lead_leases.c */
 

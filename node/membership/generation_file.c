@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -61,6 +62,7 @@ struct mark_store {
     struct page *copy, *written; /* `copy`: content to write. `written`: what the file has. */
     pthread_mutex_t writing;
     struct background_task *writer;
+    atomic_bool must_renew;
     uint64_t seq; /* Highest so far. */
     uint32_t self;
     /* For each record: the value of `hearings` when its node was last heard of; 0: never. */
@@ -269,6 +271,8 @@ static void renew(struct mark_store *s)
 {
     uint64_t now = clock_boot_ms();
 
+    if (atomic_exchange(&s->must_renew, false))
+        s->renewed_ms = 0;
     if (s->born_ns == 0 || (s->renewed_ms != 0 && now - s->renewed_ms < MARK_RENEW_MS))
         return;
     s->renewed_ms = now;
@@ -295,6 +299,12 @@ static uint32_t write_file(struct mark_store *s, int *ret_fd)
 static void write_aside(void *store)
 {
     write_file(store, NULL);
+}
+
+void mark_store_renew(struct mark_store *s)
+{
+    atomic_store(&s->must_renew, true);
+    background_task_ask(s->writer);
 }
 
 uint32_t mark_store_restore(struct mark_store *s)

@@ -9,6 +9,7 @@
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "consensus/consensus.h"
+#include "groupmgr/state/level.h"
 #include "node/config/config.h"
 #include "node/host/peers_file.h"
 #include "node/membership/absent_founder.h"
@@ -153,7 +154,8 @@ static struct voter_member member_of(const struct members *m, uint32_t id, enum 
     v.lost = !v.up && clock_boot_ms() - m->led_since_ms >= grace_ms;
     if (n == NULL)
         return v;
-    v.lost = v.lost && n->state == NODE_DOWN && cluster_now_ms(c) - n->since_ms >= grace_ms;
+    v.lost =
+        v.lost && n->state == NODE_DOWN && replica_now_ms(m->replica) - n->since_ms >= grace_ms;
     v.leaving = (n->leaving || n->fencing.state == FENCING_UNDER_WAY) && !keeps_votes(m);
     v.gone = n->state == NODE_DOWN;
     v.witness = n->witness;
@@ -399,6 +401,11 @@ static bool is_switched_off_before(const struct members *m, uint32_t id, uint32_
  * `since_ms`. */
 static bool writes(const struct members *m, uint32_t id, uint64_t since_ms)
 {
+    /* While the log rested, a hanging disk lacked nothing. It must have written since. */
+    if (cluster_level(replica_cluster(m->replica)) >= REST_LEVEL &&
+        (id == m->self ? consensus_writing_ms(m->consensus) > clock_boot_ms() - since_ms
+                       : follower_progress_get(&m->followers, id).wrote_ms <= since_ms))
+        return false;
     if (id == m->self)
         return consensus_writing_ms(m->consensus) < m->config->timing.lease_ms / 2;
     return follower_progress_get(&m->followers, id).heard_ms > since_ms && follows(m, id);

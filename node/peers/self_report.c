@@ -119,9 +119,10 @@ static void note_change(struct self_report *e)
 static void look_for_missed(struct self_report *e)
 {
     const struct cluster *c = replica_cluster(e->replica);
-    bool counts = cluster_now_ms(c) != e->looked_ms;
+    uint64_t known_ms = cluster_now_ms(c) + replica_rest(e->replica).ms;
+    bool counts = known_ms != e->looked_ms;
 
-    e->looked_ms = cluster_now_ms(c);
+    e->looked_ms = known_ms;
     for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;) {
         if (n->id == e->self)
             continue;

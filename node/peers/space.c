@@ -17,6 +17,8 @@
 #include "node/replica/replica.h"
 
 enum { TRANSFER_RETRY_MS = 10000, MEASURE_MS = 10000, LOOK_MS = 5000, SMALL_SET_BYTES = 1024 };
+/* While the log rests no write shows a fault, so the disk is probed. */
+enum { PROBE_MS = 2000, PROBE_LATE_MS = 500 };
 
 /* With less free space than FULL_BYTES the log cannot prepare its next segment. A disk that was
  * full counts as full until ROOMY_BYTES are free. That is one segment more than FULL_BYTES, since
@@ -41,6 +43,7 @@ struct space {
     bool full;           /* The disk is full, as last reported. */
     uint64_t look_ms;    /* Boot time of the last such check; 0: none. */
     uint64_t free_bytes; /* Result of the last check; belongs to the thread while `looking`. */
+    bool probes, fails;  /* The check includes room_probe(), and its result; as `free_bytes`. */
 };
 
 static const char *disk_name(const struct space *s)
@@ -90,6 +93,7 @@ static void on_look(uv_work_t *work)
     struct space *s = work->data;
 
     s->free_bytes = room_free(s->log_dir);
+    s->fails = s->probes && !room_probe(s->log_dir);
 }
 
 static void on_looked(uv_work_t *work, int status)
@@ -111,10 +115,18 @@ static void on_looked(uv_work_t *work, int status)
 
 static void look(struct space *s, uint64_t now)
 {
-    if (s->looking || (s->look_ms != 0 && now - s->look_ms < LOOK_MS))
+    bool rests = replica_rests(s->replica);
+
+    if (s->looking || (s->look_ms != 0 && now - s->look_ms < (rests ? PROBE_MS : LOOK_MS)))
         return;
+    s->probes = rests;
     s->look_ms = now;
     s->looking = uv_queue_work(s->timer.loop, &s->look, on_look, on_looked) == 0;
+}
+
+bool space_doubts_disk(const struct space *s)
+{
+    return s->looking ? clock_boot_ms() - s->look_ms >= PROBE_LATE_MS : s->fails;
 }
 
 static bool somebody_can_lead(const struct space *s)

@@ -36,6 +36,8 @@ void space_start(struct space *s, struct consensus *consensus, struct self_repor
 void space_close(struct space *s);
 void space_free(struct space *s); /* Once the loop has run. */
 
+/* Return whether the last check of the disk, which writes nothing, has failed or hangs. */
+bool space_doubts_disk(const struct space *s);
 /* Return whether changes are refused for lack of room. If they are, `text` says which nodes have no
  * room, and what to do. */
 bool space_is_lacking(const struct cluster *c, const struct consensus *consensus, char *text,

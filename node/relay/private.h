@@ -34,6 +34,7 @@ struct relay {
     struct read_list in_flight; /* For the barrier under way. */
     struct read_list catching;  /* Position known, but not reached by this copy yet. */
     bool has_caught_up;
+    bool waking; /* The read of relay_wake() is under way. */
     bool barrier_running;
     uint32_t barrier_leader; /* Node that the barrier was asked of; may be this one. */
     unsigned barrier_number; /* Only the latest barrier counts: ignore answers to others. */
@@ -45,6 +46,18 @@ void relay_schedule_retry(struct relay *relay);
 /* Clock for the age of calls: clock_boot_ms() plus this machine's pauses, during which the other
  * nodes go on counting. */
 uint64_t relay_clock_ms(struct relay *relay);
+
+/* Get the highest value of cluster_call_ms() that the log is known to have reached. */
+uint64_t relay_reached_ms(const struct relay *relay);
+
+static inline bool relay_rests(const struct relay *relay)
+{
+    return relay->replica != NULL && replica_rests(relay->replica);
+}
+
+/* As consensus_barrier(), but without an entry if that is possible (quiet_barrier.c). `barrier` may
+ * be finished from inside. */
+void quiet_barrier(struct relay *relay, struct proposal *barrier);
 
 /* Changes (relay_changes.c). */
 void changes_send_waiting(struct relay *relay);

@@ -62,11 +62,26 @@ void relay_set_replica(struct relay *relay, const struct replica *replica)
     relay->replica = replica;
 }
 
-uint64_t relay_now_ms(const struct relay *relay)
+uint64_t relay_reached_ms(const struct relay *relay)
 {
     uint64_t now_ms = relay->replica != NULL ? cluster_call_ms(replica_cluster(relay->replica)) : 0;
 
     return now_ms > relay->told_now_ms ? now_ms : relay->told_now_ms;
+}
+
+/* During a rest this is an estimate. A wrong one is safe, since the state machine refuses a call
+ * whose `until_ms` is past or too far ahead. The refused call wakes the log, and is repeated. */
+uint64_t relay_now_ms(const struct relay *relay)
+{
+    enum { MARGIN_MS = 1000 }; /* For the difference between this node's clock and the leader's. */
+    uint64_t reached_ms = relay_reached_ms(relay);
+
+    if (!relay_rests(relay))
+        return reached_ms;
+    const struct cluster *c = replica_cluster(relay->replica);
+    uint64_t now_ms = cluster_call_ms(c) + (replica_now_ms(relay->replica) - cluster_now_ms(c));
+
+    return now_ms > reached_ms + MARGIN_MS ? now_ms - MARGIN_MS : reached_ms;
 }
 
 void relay_close(struct relay *relay)

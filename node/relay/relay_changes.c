@@ -449,7 +449,7 @@ static void answer_forwarded(const struct relay *relay, struct rpc_request *requ
 {
     struct bytes result = BYTES_INIT;
 
-    write_reply(&result, reply, relay_now_ms(relay));
+    write_reply(&result, reply, relay_reached_ms(relay));
     rpc_reply(request, &result);
     bytes_release(&result);
 }
@@ -498,7 +498,7 @@ void relay_serve_propose(struct relay *relay, struct rpc_request *request,
     }
     uint64_t until_ms = 0;
     if (value_get_uint(params, "until_ms", &until_ms) && until_ms != 0 &&
-        until_ms < relay_now_ms(relay)) {
+        until_ms < relay_reached_ms(relay)) {
         /* At CALL_UNTIL_LEVEL or above, the state machine gives the same answer. */
         struct reply late = {.code = RPC_S_CALL_FAILED_DNE,
                              .detail = "the request arrived too late, after its deadline"};

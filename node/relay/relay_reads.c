@@ -1,11 +1,12 @@
 /* Linearizable reads: one barrier serves all reads that wait (Raft thesis, section 6.4). libraft
- * has no read index, so the barrier is an entry of the log. */
+ * has no read index, so the barrier is an entry of the log, unless the log rests. */
 #include <assert.h>
 #include <stdlib.h>
 
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/memory.h"
+#include "groupmgr/state/level.h"
 #include "net/msgpack.h"
 #include "net/rpc/rpc.h"
 #include "node/peers/peers.h"
@@ -23,7 +24,7 @@ struct read {
     uint64_t deadline_ms;
     uint64_t began_ms;
     uint64_t position; /* Position that this copy must reach; 0: not known yet. */
-    bool is_glance;
+    bool is_glance, is_quiet;
     read_done done;
     void *data;
     struct read *next;
@@ -157,7 +158,7 @@ static void leader_barrier_done(uint32_t code, const char *message, const struct
         barrier_failed(relay);
 }
 
-static void ask_leader(struct relay *relay, struct rpc_conn *conn, bool is_glance)
+static void ask_leader(struct relay *relay, struct rpc_conn *conn, bool is_glance, bool is_quiet)
 {
     struct asked_barrier *b = xcalloc(1, sizeof *b);
     struct bytes params = BYTES_INIT;
@@ -165,10 +166,10 @@ static void ask_leader(struct relay *relay, struct rpc_conn *conn, bool is_glanc
 
     b->relay = relay;
     b->number = relay->barrier_number;
-    if (is_glance) {
+    if (is_glance || is_quiet) {
         msgpack_sink_init(&m, &params);
         sink_map(&m.sink, 1);
-        sink_kv_bool(&m.sink, "glance", true);
+        sink_kv_bool(&m.sink, is_glance ? "glance" : "quiet", true);
     }
     rpc_call(conn, "peer.barrier", &params, BARRIER_TIMEOUT_MS, leader_barrier_done, b);
     bytes_release(&params);
@@ -191,8 +192,11 @@ void reads_start_barrier(struct relay *relay)
             return;
     }
     bool only_glances = true;
+    bool is_quiet =
+        relay->replica != NULL && cluster_level(replica_cluster(relay->replica)) >= REST_LEVEL;
     for (struct read *r; (r = list_take(&relay->waiting)) != NULL;) {
         only_glances &= r->is_glance;
+        is_quiet &= r->is_quiet || r->is_glance;
         list_append(&relay->in_flight, r);
     }
     relay->barrier_running = true;
@@ -202,9 +206,12 @@ void reads_start_barrier(struct relay *relay)
         struct own_barrier *b = xcalloc(1, sizeof *b);
         b->proposal.done = own_barrier_done;
         b->relay = relay;
-        consensus_barrier(relay->consensus, &b->proposal);
+        if (is_quiet)
+            quiet_barrier(relay, &b->proposal);
+        else
+            consensus_barrier(relay->consensus, &b->proposal);
     } else {
-        ask_leader(relay, conn, only_glances);
+        ask_leader(relay, conn, only_glances, is_quiet);
     }
 }
 
@@ -223,6 +230,27 @@ static void read_begin(struct relay *relay, unsigned timeout_ms, struct read wis
 void relay_read(struct relay *relay, unsigned timeout_ms, read_done done, void *data)
 {
     read_begin(relay, timeout_ms, (struct read){.done = done, .data = data});
+}
+
+void relay_read_quietly(struct relay *relay, unsigned timeout_ms, read_done done, void *data)
+{
+    read_begin(relay, timeout_ms, (struct read){.is_quiet = true, .done = done, .data = data});
+}
+
+static void on_woken(uint32_t code, void *data)
+{
+    struct relay *relay = data;
+
+    (void)code;
+    relay->waking = false;
+}
+
+void relay_wake(struct relay *relay)
+{
+    if (relay->waking || relay->closing)
+        return;
+    relay->waking = true;
+    relay_read(relay, BARRIER_TIMEOUT_MS, on_woken, relay);
 }
 
 void relay_glance(struct relay *relay, unsigned timeout_ms, read_done done, void *data)
@@ -319,8 +347,13 @@ void relay_serve_barrier(struct relay *relay, struct rpc_request *request,
      * applied here: then the barrier's own position counts. */
     if (consensus_is_settled(relay->consensus))
         b->position = consensus_position(relay->consensus);
-    if (b->position != 0 && value_is_true(params, "glance"))
+    if (b->position != 0 && value_is_true(params, "glance")) {
         served_barrier_done(&b->proposal, 0);
-    else
+    } else if (value_is_true(params, "quiet")) {
+        quiet_barrier(relay, &b->proposal);
+    } else {
+        if (relay_rests(relay))
+            b->position = 0; /* The barrier's entry brings the state's time up to date. */
         consensus_barrier(relay->consensus, &b->proposal);
+    }
 }

@@ -22,6 +22,7 @@ struct past {
     uint64_t seen;           /* Index of the last command that was looked at after that one, */
     uint64_t seen_ms;        /* and the time that the cluster had then. */
     uint64_t later;          /* Index of the last one that still belongs to the moment; 0: none. */
+    uint64_t rest_ms;        /* For how long the log has rested after `cluster`. */
     bool unreadable;
     uint64_t begins, begins_ms; /* The earliest state that is later than the moment; 0: none. */
 };
@@ -43,7 +44,7 @@ static void replace(struct past *p, struct cluster *c)
         story_log_on_snapshot(p->story_log, c);
     }
     p->overshot = false;
-    p->later = 0;
+    p->later = p->rest_ms = 0;
 }
 
 static bool on_snapshot(uint64_t position, const uint8_t *state, size_t len, void *data)
@@ -100,6 +101,8 @@ static bool apply(struct past *p, uint64_t stamp_ms, const struct value *v, stru
         p->unreadable = true;
         return false;
     }
+    if (cmd.kind == COMMAND_PULSE && cmd.pulse.rest_from_ms == cluster_now_ms(p->cluster))
+        p->rest_ms = cmd.pulse.rest_ms;
     if (p->overshot)
         return look_on(p, stamp_ms);
     p->overshot = cluster_index(p->cluster) == p->at.index || stamp_ms > p->at.stamp_ms;
@@ -115,6 +118,7 @@ static bool apply(struct past *p, uint64_t stamp_ms, const struct value *v, stru
         return look_on(p, stamp_ms);
     }
     cluster_apply(p->cluster, stamp_ms, &cmd, &reply);
+    p->rest_ms = 0;
     if (p->story_log != NULL)
         story_log_on_command(p->story_log, p->cluster, &cmd);
     return true;
@@ -201,6 +205,12 @@ static uint32_t read_into(struct past *p, const char *dir, char **ret_why)
     return code == ERROR_NOT_FOUND && p->begins != 0 ? too_early(p, ret_why) : code;
 }
 
+void past_pass_rest(struct cluster *past, struct past_moment at, uint64_t from_ms, uint64_t ms)
+{
+    if (at.stamp_ms != UINT64_MAX && at.stamp_ms > from_ms && cluster_index(past) != at.index)
+        cluster_pass_rest(past, from_ms, at.stamp_ms - from_ms < ms ? at.stamp_ms - from_ms : ms);
+}
+
 uint32_t past_read(const char *dir, struct past_moment at, uint64_t limit, struct cluster **ret,
                    struct story_log **ret_story_log, char **ret_why)
 {
@@ -214,6 +224,7 @@ uint32_t past_read(const char *dir, struct past_moment at, uint64_t limit, struc
         return code;
     }
     assert(p.cluster != NULL);
+    past_pass_rest(p.cluster, at, cluster_now_ms(p.cluster), p.rest_ms);
     *ret = p.cluster;
     if (ret_story_log != NULL)
         *ret_story_log = p.story_log;

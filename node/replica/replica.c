@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/log/log.h"
@@ -36,6 +37,7 @@ struct replica {
     unsigned recalled_count;
     uint64_t origin;
     bool live;
+    struct replica_rest rest;
     bool pulse_in_entry;          /* The entry being applied held a pulse. */
     struct mark marks[MARKS_MAX]; /* Ring of the last pulses. */
     uint64_t mark_count;
@@ -311,6 +313,50 @@ const char *replica_split(const struct replica *r)
     return r->split[0] != '\0' ? r->split : NULL;
 }
 
+bool replica_is_agreed(const struct replica *r)
+{
+    const struct ballot *b = &r->copies.ballots[(r->copies.next - 1) % BALLOTS_KEPT];
+
+    for (unsigned i = 1; i < b->count; i++)
+        if (b->votes[i].digest != b->votes[0].digest)
+            return false;
+    return cluster_digest_is_near(r->cluster);
+}
+
+/* -------------------------------------------------------- while the log rests */
+
+struct replica_rest replica_rest(const struct replica *r)
+{
+    return r->rest;
+}
+
+bool replica_rests(const struct replica *r)
+{
+    return r->rest.from_ms != 0;
+}
+
+void replica_confirm_rest(struct replica *r, uint64_t until_ms)
+{
+    if (replica_rests(r) && until_ms > r->rest.began_ms + r->rest.ms)
+        r->rest.ms = (uint32_t)(until_ms - r->rest.began_ms);
+}
+
+bool replica_check_at_rest(struct replica *r)
+{
+    const struct mark *m = newest_mark(r);
+
+    r->listener.applied(r->listener.data);
+    if (m == NULL || !cluster_digest_is_near(r->cluster))
+        return false;
+    cluster_reread(r->cluster);
+    return cluster_digest(r->cluster) == m->digest;
+}
+
+uint64_t replica_now_ms(const struct replica *r)
+{
+    return cluster_now_ms(r->cluster) + (replica_rests(r) ? clock_boot_ms() - r->rest.began_ms : 0);
+}
+
 /* ------------------------------------------------------------------- applying */
 
 /* Get the objects of event `e`. `n` is its node, or NULL if that has left the cluster. */
@@ -388,6 +434,9 @@ static void apply_command(struct replica *r, uint64_t stamp_ms, const struct val
     story_log_on_command(r->story_log, r->cluster, &cmd);
     if (cmd.kind == COMMAND_PULSE)
         r->pulse_in_entry = true;
+    r->rest = (struct replica_rest){0};
+    if (cmd.kind == COMMAND_PULSE && cmd.pulse.rests && r->live)
+        r->rest = (struct replica_rest){cluster_now_ms(r->cluster), clock_boot_ms(), 0};
     if (r->live)
         log_changes(r);
     if (p != NULL)
@@ -479,6 +528,7 @@ struct cluster *replica_replace(struct replica *r, struct cluster *c)
     r->cluster = c;
     story_log_on_snapshot(r->story_log, c);
     r->mark_count = 0;
+    r->rest = (struct replica_rest){0};
     memset(r->marks, 0, sizeof r->marks);
     r->copies = (struct digest_vote){0};
     r->by_majority |= cluster_level(r->cluster) >= DIGEST_VOTE_LEVEL;

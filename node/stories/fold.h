@@ -26,6 +26,7 @@ struct track {
 /* The last time in which the log has no command for longer than a lease. */
 struct standstill {
     uint64_t from_ms, to_ms; /* `to_ms` 0: there was none. */
+    bool is_vague;           /* As in struct outage. */
     uint64_t index;          /* Of the first command after it. */
     struct story *story;     /* NULL: no event has shown yet that it was an outage. */
     uint64_t node_index;     /* The last command in which `story` took an event of a node. */
@@ -114,6 +115,8 @@ struct story *story_of_command(const struct folding *f);
 /* Look for a standstill before the command that has just been applied to `c`. Call this before
  * renewal_gaps_begin_command(). */
 void outage_begin_command(struct story_log *ch, const struct cluster *c);
+/* Note that the log has rested for `ms` from `from_ms` on. Call this before the function above. */
+void outage_note_rest(struct story_log *ch, const struct cluster *c, uint64_t from_ms, uint64_t ms);
 /* Forget the standstill, and take its story back, once the renewals have shown it to be a jump of
  * the clock. Call this after renewal_gaps_end_command(). */
 void outage_end_command(struct story_log *ch, const struct cluster *c);

@@ -1,11 +1,11 @@
 /* Folds all that a time without a majority has caused into one story.
  *
- * While there is a majority, the renewals of leases keep the log going. So a standstill of the log
- * that is longer than a lease has expired all leases. A clock that jumps leaves the same hole in
- * the stamps: therefore the story begins only with an event that bears the outage out. That is a
- * lease that ran out, or a node that comes up, unless the other nodes' own clocks show the jump.
- * The loss of a node does not, since the next leader's clock may be ahead, unless no node has
- * renewed.
+ * While there is a majority, pulses keep the log going, or say for how long it has rested. So any
+ * other standstill that is longer than a lease may have expired all leases. A clock that jumps
+ * leaves the same hole in the stamps: therefore the story begins only with an event that bears the
+ * outage out. That is a lease that ran out, or a node that comes up, unless the other nodes' own
+ * clocks show the jump. The loss of a node does not, since the next leader's clock may be ahead,
+ * unless no node has renewed.
  *
  * A jump shows only with the second renewal after it. A story that began sooner is taken back. */
 #include "node/stories/fold.h"
@@ -22,11 +22,13 @@ void outage_begin_command(struct story_log *ch, const struct cluster *c)
         return;
     /* A majority that was gone again before it had done anything has not ended the standstill. */
     if (still->story == NULL && still->to_ms != 0 && still->to_ms <= from_ms &&
-        !silence_outlasts_leases(c, still->to_ms, from_ms))
+        !silence_outlasts_leases(c, still->to_ms, from_ms)) {
         from_ms = still->from_ms;
-    else
+    } else {
+        still->is_vague = ch->silences.rests;
         renewal_gaps_mark(&ch->silences);
-    *still = (struct standstill){.from_ms = from_ms, .to_ms = now_ms, .index = cluster_index(c)};
+    }
+    *still = (struct standstill){from_ms, now_ms, still->is_vague, .index = cluster_index(c)};
 }
 
 /* Return whether the standstill is no outage, as far as the nodes' own clocks show by now. */
@@ -52,7 +54,30 @@ static void take_back(struct story *s, uint64_t jump_ms)
             effect->away_ms -= jump_ms;
     }
     o->from_ms += jump_ms;
-    o->jump_ms = jump_ms;
+}
+
+void outage_note_rest(struct story_log *ch, const struct cluster *c, uint64_t from_ms, uint64_t ms)
+{
+    struct standstill *still = &ch->standstill;
+
+    if (from_ms == ch->silences.command_ms) {
+        renewal_gaps_pass_rest(&ch->silences, c, ms);
+        return;
+    }
+    /* The leader that woke the log had just started. A node that has seen the rest tells of it. */
+    if (!still->is_vague || still->from_ms != from_ms)
+        return;
+    if (ms > still->to_ms - from_ms)
+        ms = still->to_ms - from_ms;
+    renewal_gaps_take_out(&ch->silences, from_ms, ms);
+    still->from_ms += ms;
+    still->is_vague = false;
+    if (still->story != NULL) {
+        take_back(still->story, ms);
+        still->story->outage->is_vague = false;
+    } else if (!silence_outlasts_leases(c, still->from_ms, still->to_ms)) {
+        *still = (struct standstill){0};
+    }
 }
 
 /* The verdict is final, so it waits for a lease: by then no renewal is one that was held up. */
@@ -67,8 +92,10 @@ void outage_end_command(struct story_log *ch, const struct cluster *c)
     uint64_t jump_ms = renewal_gaps_jump_ms(&ch->silences);
     if (jump_ms > length_ms)
         jump_ms = length_ms;
-    if (still->story != NULL)
+    if (still->story != NULL) {
         take_back(still->story, jump_ms);
+        still->story->outage->jump_ms = jump_ms;
+    }
     renewal_gaps_take_out(&ch->silences, still->from_ms, jump_ms);
     *still = (struct standstill){0};
 }
@@ -97,7 +124,8 @@ static struct story *outage_story(const struct folding *f)
     s->object = OBJECT_CLUSTER;
     s->name = text_keep(&s->arena, cluster_name(f->cluster));
     s->outage = arena_alloc(&s->arena, sizeof *s->outage);
-    *s->outage = (struct outage){.from_ms = still->from_ms, .to_ms = still->to_ms};
+    *s->outage = (struct outage){
+        .from_ms = still->from_ms, .to_ms = still->to_ms, .is_vague = still->is_vague};
     return s;
 }
 

@@ -39,7 +39,7 @@ static void hear(struct renewal_gaps *s, const struct cluster *c, uint32_t node)
         s->nodes[i].last = ended;
     s->nodes[i].at_ms = s->command_ms;
     s->nodes[i].stall_ms = 0;
-    s->nodes[i].seq = cluster_node(c, node)->renewed_seq;
+    s->nodes[i].seq = node_last_renewal(cluster_node(c, node));
     s->nodes[i].mark.renewals++;
     if (s->nodes[i].seq == 0)
         s->nodes[i].mark.seq = 0;
@@ -71,6 +71,29 @@ void renewal_gaps_end_command(struct renewal_gaps *s, const struct cluster *c,
         if (n != NULL && n->state != NODE_DOWN && n->incarnation == r->incarnation &&
             n->renewed_seq == r->seq)
             hear(s, c, n->id);
+    }
+    for (unsigned i = 0; cmd->kind == COMMAND_PULSE && i < cmd->pulse.heard.count; i++) {
+        const struct renewal *r = &cmd->pulse.heard.items[i];
+
+        n = cluster_node(c, r->node);
+        if (n != NULL && n->state != NODE_DOWN && n->incarnation == r->incarnation &&
+            n->heard_seq == r->seq && (r->flags & RENEWAL_OLD) == 0)
+            hear(s, c, n->id);
+    }
+    s->rests = cmd->kind == COMMAND_PULSE && cmd->pulse.rests;
+}
+
+void renewal_gaps_pass_rest(struct renewal_gaps *s, const struct cluster *c, uint64_t ms)
+{
+    s->command_ms += ms;
+    s->rests = false;
+    for (struct heard *h = s->nodes; h < s->nodes + NODES_MAX && h->node != 0; h++) {
+        const struct node *n = cluster_node(c, h->node);
+
+        if (n == NULL || n->state == NODE_DOWN)
+            continue;
+        h->at_ms += ms;
+        h->seq += h->seq != 0 ? ms : 0;
     }
 }
 

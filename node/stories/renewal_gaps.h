@@ -21,6 +21,7 @@ struct renewal_gaps {
         } mark;
     } nodes[NODES_MAX];
     uint64_t command_ms; /* Stamp of the last command. */
+    bool rests;          /* The log has rested since, and it is not known for how long. */
 };
 
 /* Note a command that has just been applied to `c`. Its own events see the silence that it ends,
@@ -28,6 +29,8 @@ struct renewal_gaps {
 void renewal_gaps_begin_command(struct renewal_gaps *s, const struct cluster *c);
 void renewal_gaps_end_command(struct renewal_gaps *s, const struct cluster *c,
                               const struct command *cmd);
+/* Note that the log has rested for `ms` since the last command: all nodes that are up renewed. */
+void renewal_gaps_pass_rest(struct renewal_gaps *s, const struct cluster *c, uint64_t ms);
 /* Get the stamp of the last renewal of `node`; 0: none is known. */
 uint64_t renewal_gaps_heard_ms(const struct renewal_gaps *s, uint32_t node);
 /* Get the time since the last renewal of `node`. */

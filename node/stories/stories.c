@@ -171,6 +171,8 @@ void story_log_on_command(struct story_log *ch, const struct cluster *c, const s
     unsigned count = cluster_change_count(c);
 
     ch->seen = cluster_event_total(c) - count;
+    if (cmd->kind == COMMAND_PULSE && cmd->pulse.rest_from_ms != 0)
+        outage_note_rest(ch, c, cmd->pulse.rest_from_ms, cmd->pulse.rest_ms);
     outage_begin_command(ch, c);
     renewal_gaps_begin_command(&ch->silences, c);
     for (unsigned i = 0; i < count; i++) {

@@ -141,7 +141,8 @@ static struct story_text of_outage(const struct story *s, struct arena *a)
 {
     enum { DAY_MS = 24 * 3600 * 1000 };
     const struct outage *o = s->outage;
-    const char *length = text_duration(a, o->to_ms - o->from_ms);
+    const char *length = arena_printf(a, "%s%s", o->is_vague ? "at most " : "",
+                                      text_duration(a, o->to_ms - o->from_ms));
     bool with_day = o->from_ms / DAY_MS != o->to_ms / DAY_MS;
     struct story_text t = {"outage", SIGN_WARNING, NULL, ""};
 
@@ -154,6 +155,8 @@ static struct story_text of_outage(const struct story *s, struct arena *a)
                                 o->is_total ? ""
                                             : ": too few nodes ran or reached each other, or they "
                                               "stalled"));
+    if (o->is_vague)
+        story_text_add(&t, a, "The outage may have begun later: an idle cluster records no time");
     add_nodes(&t, &o->returned, "came back", a);
     add_nodes(&t, &o->restarted, "restarted", a);
     add_nodes(&t, &o->lost, "stayed silent, and could be declared lost only afterwards", a);

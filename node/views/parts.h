@@ -66,6 +66,8 @@ void view_copy(const struct view *v, struct sink *s);
 /* Get the wall-clock time at which the last applied entry came. 0 until this process applies one:
  * the state is empty or that of an old snapshot. */
 uint64_t view_copy_as_of_ms(const struct view *v);
+/* Get the cluster's time, which also passes while the log rests. */
+uint64_t view_now_ms(const struct view *v);
 bool view_copy_has_data(const struct view *v);
 /* Get where other machines reach this node, in `text`, if the cluster is open; else NULL. */
 const char *view_open_at(const struct view *v, char *text, size_t size);

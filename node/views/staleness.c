@@ -4,6 +4,7 @@
 #include "consensus/consensus.h"
 #include "node/config/config.h"
 #include "node/executor/executor.h"
+#include "node/replica/replica.h"
 #include "node/views/parts.h"
 #include "node/views/quorum.h"
 
@@ -43,9 +44,28 @@ static const char *name_or_configured(const char *name, const char *configured)
     return name != NULL && name[0] != '\0' ? name : configured;
 }
 
+static bool rests(const struct view *v)
+{
+    return v->replica != NULL && replica_cluster(v->replica) == v->cluster &&
+           replica_rests(v->replica);
+}
+
+uint64_t view_now_ms(const struct view *v)
+{
+    return rests(v) ? replica_now_ms(v->replica) : cluster_now_ms(v->cluster);
+}
+
+/* Get the last boot time at which this replica is known to have been current; 0: this process has
+ * applied no entry. */
+static uint64_t current_ms(const struct view *v)
+{
+    return rests(v) ? replica_rest(v->replica).began_ms + replica_rest(v->replica).ms
+                    : consensus_arrived_ms(v->consensus);
+}
+
 uint64_t view_copy_as_of_ms(const struct view *v)
 {
-    uint64_t heard_ms = consensus_arrived_ms(v->consensus);
+    uint64_t heard_ms = current_ms(v);
 
     return heard_ms != 0 ? clock_wall_ms() - (clock_boot_ms() - heard_ms) : 0;
 }
@@ -65,8 +85,7 @@ void view_copy(const struct view *v, struct sink *s)
         sink_nil(s);
         return;
     }
-    /* When the last applied entry came; 0: this process has applied none. */
-    uint64_t heard_ms = consensus_arrived_ms(v->consensus), now_ms = clock_boot_ms();
+    uint64_t heard_ms = current_ms(v), now_ms = clock_boot_ms();
     bool runs = v->executor != NULL && !executor_is_idle(v->executor);
 
     sink_kv_map(s, "copy", 8);

@@ -55,7 +55,7 @@ static const char *recovery_step(const struct resource *r)
 static void view_recovery(const struct view *v, const struct resource *r, struct sink *s)
 {
     const char *step = recovery_step(r);
-    uint64_t now_ms = cluster_now_ms(v->cluster);
+    uint64_t now_ms = view_now_ms(v);
 
     sink_str(s, "recovery");
     if (step == NULL) {

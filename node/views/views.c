@@ -138,7 +138,7 @@ static void view_loop(const struct view *v, const struct node *n, struct sink *s
 
 const char *view_node_refused(const struct view *v, const struct node *n)
 {
-    uint64_t now_ms = cluster_now_ms(v->cluster);
+    uint64_t now_ms = view_now_ms(v);
     uint64_t down_ms = n->state == NODE_DOWN && n->since_ms < now_ms ? now_ms - n->since_ms : 0;
 
     if (disk_witness_host(v->cluster, n) != NULL)
@@ -192,7 +192,7 @@ void view_node(const struct view *v, const struct node *n, struct sink *s)
     sink_kv_str(s, "state", node_state_name(n->state));
     sink_kv_uint(s, "state_code", n->state);
     sink_kv_uint(s, "incarnation", n->incarnation);
-    sink_kv_uint(s, "renewal", n->renewed_seq);
+    sink_kv_uint(s, "renewal", node_last_renewal(n));
     sink_kv_bool(s, "leader", v->consensus != NULL && consensus_leader(v->consensus) == n->id);
     sink_kv_str(s, "role", role_name(v, n));
     sink_kv_bool(s, "leaving", n->leaving);
@@ -373,7 +373,7 @@ static void why_begin(const struct view *v, const char *kind, uint32_t more, str
     view_copy(v, s);
     sink_kv_str(s, "kind", kind);
     sink_kv_uint(s, "index", cluster_index(v->cluster));
-    sink_kv_uint(s, "now_ms", cluster_now_ms(v->cluster));
+    sink_kv_uint(s, "now_ms", view_now_ms(v));
 }
 
 /* Return whether `g` has left `n` because that was declared down: at once, or after a wait for its

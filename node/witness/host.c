@@ -107,7 +107,7 @@ bool witness_host_leave(struct witness_host *h)
         return true;
     /* A witness that has just gone down may be on its way to either node. */
     bool waits = host != NULL ? host->id == h->config.self || witness->leaving
-                              : cluster_now_ms(state_of(h)) - witness->since_ms < limit_ms;
+                              : replica_now_ms(h->config.replica) - witness->since_ms < limit_ms;
     h->has_left = !waits || find_partner(h) == NULL || now - h->stopping_ms >= limit_ms;
     return h->has_left;
 }

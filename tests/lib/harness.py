@@ -147,6 +147,17 @@ def wait_for(condition, seconds=30, describe=None):
         time.sleep(0.02)
 
 
+def wait_for_rest(cluster):
+    """Waits until the Raft log has not grown for a second, as in an idle cluster at level 4."""
+    first_seen = {}
+    with contextlib.closing(Client(cluster)) as client:
+        def rests():
+            index = client.ask("cluster.status", stale=True)["index"]
+            return time.monotonic() - first_seen.setdefault(index, time.monotonic()) > 1
+
+        wait_for(rests, 90, lambda: "the Raft log rests")
+
+
 def wait_for_reports(cluster, *names):
     """Waits until these nodes, or all, have reported their interfaces and resource types.
 

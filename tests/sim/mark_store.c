@@ -72,6 +72,11 @@ bool mark_store_is_copy(const struct mark_store *s)
     return kept(s)->copied;
 }
 
+void mark_store_renew(struct mark_store *s)
+{
+    (void)s;
+}
+
 void mark_store_clear_copy(struct mark_store *s)
 {
     kept(s)->copied = false;

@@ -91,6 +91,13 @@ uint64_t room_free(const char *dir)
     return disk_mood(sim.current->machine->disk) == DISK_FULL ? 0 : UINT64_MAX;
 }
 
+/* The worst case: only a write shows what is wrong with a disk. */
+bool room_probe(const char *dir)
+{
+    (void)dir;
+    return true;
+}
+
 bool room_is_low(const char *dir, unsigned capacity_kb)
 {
     return capacity_kb == 0 && room_free(dir) == 0;

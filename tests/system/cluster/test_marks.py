@@ -167,6 +167,7 @@ def test_a_folder_restored_from_a_backup_of_its_present_life_is_refused():
         c.assert_equal_copies()
         # If n3 leads, the others learn of its log only a few times a second.
         reach = reach_known(c, "n3", 3)
+        acknowledge(c, "later")
         wait_for(lambda: reach_known(c, "n2", 3) > reach)
         lose_by_setting_back(c, copy)
         with started(c.dir / "n3" / "holdfast.conf") as n3:

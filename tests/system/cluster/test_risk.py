@@ -81,7 +81,8 @@ def test_the_loss_of_a_node_does_what_was_foretold(c):
 def outlives_renewals(client):
     first = risk(client)[0]
     now = client.ask("cluster.status")["index"]
-    wait_for(lambda: client.ask("cluster.status")["index"] > now)
+    # node.list wakes the log.
+    wait_for(lambda: client.ask("node.list") and client.ask("cluster.status")["index"] > now)
     return risk(client)[0] == first
 
 

@@ -54,6 +54,23 @@ Test(cluster, time_goes_back_when_a_clock_was_ahead)
     world_teardown(&w);
 }
 
+Test(cluster, a_clock_that_is_set_back_during_a_rest_makes_no_wait_longer)
+{
+    struct world w;
+
+    world_setup(&w, "A");
+    uint64_t from_ms = cluster_now_ms(w.cluster), call_ms = cluster_call_ms(w.cluster);
+    struct command waking = {.kind = COMMAND_PULSE,
+                             .pulse = {.rest_from_ms = from_ms, .rest_ms = 600000}};
+
+    for (unsigned repeat = 0; repeat < 2; repeat++) {
+        cluster_apply(w.cluster, from_ms + 100000, &waking, &w.reply);
+        cr_assert_eq(cluster_now_ms(w.cluster), from_ms + 100000);
+        cr_assert_eq(cluster_call_ms(w.cluster), call_ms + 600000);
+    }
+    world_teardown(&w);
+}
+
 Test(cluster, time_never_goes_back_below_level_3)
 {
     struct world w;

@@ -48,6 +48,25 @@ Test(behind, who_has_something_to_do_is_not_waited_for)
     world_teardown(&w);
 }
 
+Test(behind, a_direct_renewal_tells_of_the_log_and_grants_nothing)
+{
+    struct world w;
+
+    world_setup_online(&w, "A B; db: app");
+    const struct node *a = world_node(&w, "A");
+    struct renewal r = {a->id, a->incarnation, 1, RENEWAL_BEHIND};
+    struct command pulse = {.kind = COMMAND_PULSE, .pulse.heard = {&r, 1}};
+
+    world_apply(&w, &pulse);
+    cr_assert_eq(world_node(&w, "A")->log, LOG_BEHIND);
+    cr_assert_eq(world_node(&w, "A")->renewed_seq, 0);
+    check_code(world_do(&w, "move db to B"), ERROR_IO_PENDING);
+    r.seq++;
+    world_apply(&w, &pulse);
+    cr_assert_eq(world_node(&w, "A")->log, LOG_REFUSED);
+    world_teardown(&w);
+}
+
 Test(behind, a_failure_that_is_asked_for_is_something_to_do)
 {
     struct world w;

@@ -122,6 +122,42 @@ Test(stories, a_time_without_a_majority_takes_in_all_that_it_caused)
     tale_teardown(&t);
 }
 
+/* Begin a rest, and get the pulse that tells that it lasted for ten minutes. */
+static struct command rest(struct tale *t)
+{
+    apply(t, 0, &(struct command){.kind = COMMAND_PULSE, .pulse.rests = true});
+    return (struct command){
+        .kind = COMMAND_PULSE,
+        .pulse = {.rest_from_ms = cluster_now_ms(t->care.cluster), .rest_ms = 600000}};
+}
+
+Test(stories, a_rest_of_the_log_is_no_outage)
+{
+    struct tale t;
+
+    setup_with_leases(&t);
+    const struct command waking = rest(&t);
+    apply(&t, 600300, &waking);
+    start_node(&t, 0, C);
+    cr_expect_eq(story_log_newest(t.story_log)->kind, STORY_DEPARTURE);
+    cr_expect_eq(story_log_newest(t.story_log)->silence.ms, 300);
+    tale_teardown(&t);
+}
+
+Test(stories, an_outage_during_a_rest_is_vague_until_a_survivor_tells)
+{
+    struct tale t;
+
+    setup_with_leases(&t);
+    const struct command telling = rest(&t);
+    start_node(&t, 620000, B);
+    const struct story *s = story_log_newest(t.story_log);
+    cr_expect_not_null(strstr(story_text_of(s, &t.arena).title, "No quorum for at most 10 m"));
+    apply(&t, 100, &telling);
+    cr_expect_str_eq(story_text_of(s, &t.arena).title, "No quorum for 20 s");
+    tale_teardown(&t);
+}
+
 Test(stories, a_power_cut_is_one_story)
 {
     struct tale t;

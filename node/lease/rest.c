@@ -1,0 +1,160 @@
+#include "node/lease/rest.h"
+
+#include "base/clock.h"
+#include "consensus/idle.h"
+#include "groupmgr/state/level.h"
+#include "node/lease/pulse_private.h"
+
+enum {
+    QUIET_MS = 1000, /* With the longest lease: for how long nothing must have happened. */
+    NEAR_MS = 2000,  /* Pulses run for this long before a deadline. */
+    JUMP_MS = 500,
+    CHECK_MS = 200, /* Least time between two checks of the replica. */
+};
+
+/* ------------------------------------------------------------------- as leader */
+
+/* Get the time until which a majority has followed and all nodes were well; 0: one is not. */
+static uint64_t well_until_ms(struct pulse *p, uint64_t now)
+{
+    uint64_t until_ms = consensus_progress_ms(p->consensus);
+
+    for (const struct node *n = NULL; (n = cluster_next_node(pulse_state(p), n)) != NULL;) {
+        if (n->state == NODE_DOWN)
+            continue;
+        const struct member *m = pulse_member(p, n->id);
+        if (m == NULL || !hearing_is_calm(&m->hearing, n, now))
+            return 0;
+        if (n->id != p->self && m->answered_ms + p->config.config->timing.lease_ms / 2 < now)
+            return 0; /* Only its datagrams arrive. */
+        if (m->hearing.at_ms < until_ms)
+            until_ms = m->hearing.at_ms;
+    }
+    return until_ms;
+}
+
+static bool has_work(const struct pulse *p)
+{
+    return p->gathered_count > 0 || p->incarnation == 0 || !consensus_is_settled(p->consensus) ||
+           cluster_next_deadline(pulse_state(p)) <= clock_wall_ms() + NEAR_MS ||
+           !replica_is_agreed(p->config.replica);
+}
+
+/* Return whether the present rest must end although all nodes are well. */
+static bool is_over(const struct pulse *p, uint64_t now)
+{
+    const struct rest *r = &p->rest;
+    uint64_t wall_ms = clock_wall_ms(), expected_ms = now + r->wall_offset_ms;
+
+    return wall_ms > expected_ms + JUMP_MS || wall_ms + JUMP_MS < expected_ms ||
+           now - r->calm_ms > pulse_lease_ms(p) / 2 || /* This process has stood still. */
+           now - r->stirred_ms > REST_MS_MAX ||
+           r->configuration != consensus_configuration(p->consensus) ||
+           !(p->tick_under_way || replica_rests(p->config.replica));
+}
+
+enum rest_step rest_next(struct pulse *p)
+{
+    struct rest *r = &p->rest;
+
+    if (cluster_level(pulse_state(p)) < REST_LEVEL)
+        return REST_AWAKE;
+    uint64_t now = clock_boot_ms(), well_ms = well_until_ms(p, now);
+    uint64_t lease_ms = pulse_longest_lease_ms(p);
+    if (well_ms == 0 || well_ms + lease_ms / 2 < now || has_work(p) ||
+        consensus_writing_ms(p->consensus) > lease_ms / 2 ||
+        (r->awake_term == 0 && is_over(p, now))) {
+        r->stirred_ms = now;
+        return REST_AWAKE;
+    }
+    r->calm_ms = now;
+    if (r->awake_term != 0)
+        return now - r->stirred_ms >= QUIET_MS + lease_ms ? REST_BEGINS : REST_AWAKE;
+    replica_confirm_rest(p->config.replica, well_ms);
+    return REST_GOES_ON;
+}
+
+void rest_on_pulse(struct pulse *p, struct command *cmd)
+{
+    uint64_t now = clock_boot_ms(), term = consensus_term(p->consensus);
+    struct rest *r = &p->rest;
+
+    if (r->led_term != term) {
+        r->led_term = term;
+        r->commit_ms = pulse_lease_ms(p) / 2; /* Until it is known, disks may be slow. */
+        for (unsigned i = 0; i <= NODES_MAX; i++)
+            hearing_restart(&p->members[i].hearing);
+    }
+    if (r->awake_term != term || p->gathered_count > 0)
+        r->stirred_ms = now;
+    r->awake_term = cmd->pulse.rests ? 0 : term;
+    r->wall_offset_ms = clock_wall_ms() - now;
+    r->configuration = consensus_configuration(p->consensus);
+    cmd->pulse.rest_from_ms = replica_rest(p->config.replica).from_ms;
+    cmd->pulse.rest_ms = replica_rest(p->config.replica).ms;
+}
+
+void rest_before_proposal(void *data)
+{
+    struct pulse *p = data;
+
+    if (p->rest.awake_term != consensus_term(p->consensus) && !p->is_pulsing && !p->closing &&
+        consensus_is_leader(p->consensus) && cluster_level(pulse_state(p)) >= REST_LEVEL)
+        lead_pulse_now(p);
+}
+
+/* --------------------------------------------------------------- on every node */
+
+void rest_on_command(struct pulse *p, const struct command *cmd)
+{
+    struct rest *r = &p->rest;
+
+    if (r->seen.from_ms != 0)
+        r->untold = r->seen;
+    if (cmd->kind != COMMAND_PULSE)
+        r->stirred_ms = clock_boot_ms();
+    else if (cmd->pulse.rest_from_ms == r->untold.from_ms)
+        r->untold.ms = 0;
+    r->seen = replica_rest(p->config.replica);
+    if (r->seen.from_ms != 0)
+        r->seen_term = consensus_term(p->consensus);
+}
+
+static void on_told(uint32_t code, const struct reply *reply, void *data)
+{
+    (void)code;
+    (void)reply; /* The report is only for people. */
+    (void)data;
+}
+
+/* A leader that has just started does not know how long the log had rested before the outage. */
+static void tell_length(struct pulse *p)
+{
+    struct replica_rest *untold = &p->rest.untold;
+    struct command cmd = {.kind = COMMAND_PULSE,
+                          .pulse = {.rest_from_ms = untold->from_ms, .rest_ms = untold->ms}};
+
+    untold->ms = 0;
+    pulse_propose(p, &cmd, DOWN_TIMEOUT_MS, on_told);
+}
+
+void rest_tick(struct pulse *p)
+{
+    struct replica *replica = p->config.replica;
+    uint64_t now = clock_boot_ms();
+    struct rest *r = &p->rest;
+
+    if (r->untold.ms != 0)
+        tell_length(p);
+    if (!replica_rests(replica))
+        return;
+    /* The leader that began the rest would end it if anything were wrong. */
+    if (!consensus_is_leader(p->consensus) && consensus_term(p->consensus) == r->seen_term)
+        replica_confirm_rest(replica, consensus_idle_ms(p->consensus));
+    r->seen = replica_rest(replica);
+    if (now - r->checked_ms < CHECK_MS)
+        return;
+    r->checked_ms = now;
+    if (!replica_check_at_rest(replica) || consensus_needs_entry(p->consensus))
+        relay_wake(p->config.relay);
+}

@@ -1,0 +1,72 @@
+/* The leader's verdict on a node that renews directly. */
+#include <criterion/criterion.h>
+
+#include "node/lease/hearing.h"
+
+struct heard_node {
+    struct node node;
+    struct hearing hearing;
+    uint64_t now_ms;
+};
+
+/* The node renews for `ms` at `position`, while the leader is at 100. */
+static void renew(struct heard_node *t, unsigned ms, uint64_t position, uint32_t flags)
+{
+    t->node.incarnation = 1;
+    t->node.life.lease_ms = 2000;
+    for (unsigned i = 0; i < ms / 250; i++) {
+        t->now_ms += 250;
+        hearing_note(&t->hearing, &t->node, &(struct renewal){1, 1, t->now_ms, flags}, position,
+                     100, t->now_ms);
+    }
+}
+
+Test(hearing, a_node_that_applies_nothing_for_a_lease_is_behind)
+{
+    struct heard_node t = {0};
+
+    renew(&t, 2000, 99, 0);
+    cr_expect_eq(hearing_flags(&t.hearing, &t.node, 5), 0);
+    cr_expect(!hearing_is_calm(&t.hearing, &t.node, t.now_ms));
+    renew(&t, 500, 99, 0);
+    cr_expect_eq(hearing_flags(&t.hearing, &t.node, 5), RENEWAL_BEHIND);
+    t.node.log = LOG_BEHIND;
+    hearing_restart(&t.hearing);
+    renew(&t, 500, 99, 0);
+    cr_expect_eq(hearing_flags(&t.hearing, &t.node, 5), RENEWAL_BEHIND, "under a new leader");
+    renew(&t, 250, 100, 0);
+    cr_expect_eq(hearing_flags(&t.hearing, &t.node, 5), 0);
+}
+
+Test(hearing, a_disk_that_is_as_slow_as_the_others_is_not_behind)
+{
+    struct heard_node t = {0};
+
+    renew(&t, 6000, 99, RENEWAL_BEHIND);
+    cr_expect_eq(hearing_flags(&t.hearing, &t.node, 3000), 0);
+    renew(&t, 6000, 99, RENEWAL_BEHIND);
+    cr_expect_eq(hearing_flags(&t.hearing, &t.node, 3000), RENEWAL_BEHIND);
+}
+
+Test(hearing, silence_is_not_lag)
+{
+    struct heard_node t = {0};
+
+    renew(&t, 250, 99, 0);
+    t.now_ms += 10000;
+    renew(&t, 500, 99, 0);
+    cr_expect_eq(hearing_flags(&t.hearing, &t.node, 5), 0);
+}
+
+Test(hearing, silence_and_news_of_the_disk_keep_the_log_awake)
+{
+    struct heard_node t = {0};
+
+    renew(&t, 500, 100, 0);
+    cr_expect(hearing_is_calm(&t.hearing, &t.node, t.now_ms));
+    cr_expect(!hearing_is_calm(&t.hearing, &t.node, t.now_ms + 1000));
+    renew(&t, 250, 100, RENEWAL_LOW);
+    cr_expect(!hearing_is_calm(&t.hearing, &t.node, t.now_ms));
+    t.node.disk_low = true;
+    cr_expect(hearing_is_calm(&t.hearing, &t.node, t.now_ms));
+}
