@@ -270,6 +270,7 @@ uint32_t consensus_add(struct consensus *c, uint32_t id, const char *address);
 uint32_t consensus_assign(struct consensus *c, uint32_t id, enum consensus_role role);
 uint32_t consensus_remove(struct consensus *c, uint32_t id);
 bool consensus_is_changing(const struct consensus *c);
+uint64_t consensus_changes_begun(const struct consensus *c); /* By this process. */
 
 /* Handle the request of a peer on `conn` to be connected for raft ("raft.connect"): answer
  * `request` and take the connection over, or refuse. Returns why the caller was refused, borrowed

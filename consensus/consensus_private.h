@@ -86,6 +86,7 @@ struct consensus {
     uv_idle_t hurry; /* Keeps poll from sleeping while there is a batch or a backlog. */
     struct raft_transfer *transfer;
     struct raft_change *change; /* Change of the configuration that was begun here; NULL: none. */
+    uint64_t changes_begun;
     uint32_t leader;
     uint64_t term;
     bool is_leader;

@@ -86,6 +86,11 @@ uint32_t consensus_highest_id(const struct consensus *c)
     return highest;
 }
 
+uint64_t consensus_changes_begun(const struct consensus *c)
+{
+    return c->changes_begun;
+}
+
 bool consensus_is_changing(const struct consensus *c)
 {
     return c->change != NULL || c->raft.configuration_uncommitted_index != 0;
@@ -123,6 +128,7 @@ static struct raft_change *change_begin(struct consensus *c)
     assert(c->change == NULL);
     c->change = xcalloc(1, sizeof *c->change);
     c->change->data = c;
+    c->changes_begun++;
     return c->change;
 }
 

@@ -126,6 +126,9 @@ struct report {
     const char *text; /* The handler's words; may be NULL. */
 };
 
+/* Stands for any suspicion in the NODE_DOWN of a dry run. No node proposes it. */
+#define SUSPICION_ASSUMED UINT64_MAX
+
 enum renewal_flags {
     RENEWAL_BEHIND = 0x1, /* The node's log has been behind for a whole lease. */
     RENEWAL_TELL = 0x2,   /* The node's log may be behind: tell the node if this is accepted. */
@@ -309,7 +312,13 @@ struct command {
             uint64_t renewed_seq;
             enum cause cause;   /* CAUSE_NODE_LEASE_EXPIRED or CAUSE_NODE_STOPPED. */
             uint32_t silent_ms; /* Since the node was last heard. */
+            uint64_t suspicion; /* The one on which the voters have reported. */
         } node_down;
+        struct { /* NODE_SUSPECT. */
+            uint32_t node;
+            uint64_t incarnation;
+            uint64_t renewed_seq;
+        } node_suspect;
         struct { /* NODE_LEAVING. */
             uint32_t node;
             uint64_t incarnation;

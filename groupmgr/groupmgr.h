@@ -197,6 +197,8 @@ enum { CLOCK_DRIFT_PER_MILLE = 10 };
 /* Get how long a node whose leases last `lease_ms` must be silent before it can be declared down:
  * by then its lease has run out on its own clock. */
 uint64_t lease_patience_ms(uint32_t lease_ms);
+/* Return whether a voter may renew the lease of this incarnation without the log. */
+bool node_may_renew_directly(const struct cluster *c, uint32_t id, uint64_t incarnation);
 /* Return whether the last incarnation of `n` may still run on another machine, or with another copy
  * of the data folder. If so, a NODE_UP of `n` with the facts `next` is refused. */
 bool node_may_run_elsewhere(const struct cluster *c, const struct node *n,

@@ -149,6 +149,7 @@ struct life_facts {
     uint64_t machine; /* The hardware; 0: nothing identifies it. */
     uint64_t boot;    /* The start of the kernel. */
     uint64_t folder;  /* The data folder itself: a copy has another digest. */
+    bool direct;      /* Voters may renew the lease without the log: commands/suspicion.c. */
 };
 
 /* The resource types of a node. Nodes with equal types share one set. */
@@ -168,6 +169,7 @@ struct node {
     uint64_t incarnation;          /* Index of the command that added it or last brought it up. */
     uint64_t heard_seq;            /* Number of the last direct renewal that a pulse has shown. */
     uint64_t renewed_seq;          /* Number of the last renewal accepted in this incarnation. */
+    uint64_t suspicion;            /* Index of the NODE_SUSPECT in force; 0: none. */
     struct life_facts life;        /* Facts that the node told of this incarnation. */
     uint64_t since_ms;             /* Stamp of the last change of state. */
     bool leaving;                  /* Orderly stop under way: receives no groups. */

@@ -13,6 +13,7 @@
 #include "node/daemon_private.h"
 #include "node/daemon_supervisor.h"
 #include "node/host/small_file.h"
+#include "node/membership/disk_witness.h"
 
 #define LOST_FILE "monitor.lost" /* See executor_lost(). */
 
@@ -291,6 +292,21 @@ static bool hears_majority(void *data)
     return members_hear_majority(d->members);
 }
 
+static bool has_disk_witness(void *data)
+{
+    const struct daemon *d = data;
+
+    return disk_witness_of(replica_cluster(d->replica)) != NULL;
+}
+
+static uint64_t generation_of(uint32_t id, void *data)
+{
+    const struct daemon *d = data;
+    struct mark_record known;
+
+    return mark_store_get(d->mark_store, id, &known) ? known.mark.count : 0;
+}
+
 static uint64_t silent_ms(void *data)
 {
     const struct daemon *d = data;
@@ -310,6 +326,8 @@ void daemon_hear_pulse(struct pulse_config *config)
     config->trouble = on_trouble;
     config->monitor_silent_ms = silent_ms;
     config->hears_majority = hears_majority;
+    config->has_disk_witness = has_disk_witness;
+    config->generation_of = generation_of;
     config->lease = on_lease;
     config->joined = on_joined;
     config->lost = daemon_on_lost;

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "groupmgr/commands/handlers.h"
+#include "groupmgr/commands/node_life.h"
 #include "groupmgr/liveness/fencing.h"
 #include "groupmgr/liveness/hosting.h"
 #include "groupmgr/state/predicates.h"
@@ -21,7 +22,8 @@ static uint32_t unheard_check(const struct node_record *n, const struct command 
         return refuse(reply, ERROR_INVALID_STATE, "%s has renewed its lease", n->node.name);
     if (!node_is_up(n) && n->node.fencing.state != FENCING_FAILED)
         return refuse(reply, ERROR_INVALID_STATE, "%s is down", n->node.name);
-    return 0;
+    /* Only a suspected node shows in the log that it is alive. */
+    return node_is_up(n) ? suspicion_check(n, n->node.suspicion, reply) : 0;
 }
 
 uint32_t apply_fence_node(struct cluster *c, const struct command *cmd, struct reply *reply)

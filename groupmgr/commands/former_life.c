@@ -71,6 +71,8 @@ void life_note(struct cluster *c, struct node_record *n, const struct life_facts
     bool kept = c->level >= LIFE_FACTS_LEVEL;
 
     n->node.life = kept ? *life : (struct life_facts){0}; /* Forget the last incarnation's facts. */
+    if (c->level < DIRECT_LEASE_LEVEL || life->lease_ms == 0)
+        n->node.life.direct = false;
     free(n->node.client_address);
     n->node.client_address = xstrdup(kept && client_address != NULL ? client_address : "");
     digest_touch(c, &n->tracked);
@@ -106,7 +108,16 @@ uint32_t apply_node_life(struct cluster *c, const struct command *cmd, struct re
     }
     if (cmd->node_life.life.lease_ms == 0)
         return refuse(reply, ERROR_INVALID_PARAMETER, "leases of 0 ms");
-    if (n->node.life.lease_ms != 0) /* The length is fixed for the whole incarnation. */
+    /* A longer lease is safe: the node takes it only after this command, and each later NODE_DOWN
+     * is checked against it. */
+    if (c->level >= DIRECT_LEASE_LEVEL && cmd->node_life.life.direct &&
+        n->node.life.lease_ms != 0 && cmd->node_life.life.lease_ms >= n->node.life.lease_ms) {
+        n->node.life.direct = true;
+        n->node.life.lease_ms = cmd->node_life.life.lease_ms;
+        digest_touch(c, &n->tracked);
+        return 0;
+    }
+    if (n->node.life.lease_ms != 0) /* Leases of the former length may still run. */
         return refuse(reply, ERROR_INVALID_STATE, "%s has said it", n->node.name);
     life_note(c, n, &cmd->node_life.life, cmd->node_life.client_address);
     return 0;

@@ -194,6 +194,8 @@ uint32_t apply_node_down(struct cluster *c, const struct command *cmd, struct re
         return refuse(reply, ERROR_INVALID_STATE, "%s has renewed its lease", n->node.name);
     if (cause == CAUSE_NODE_LEASE_EXPIRED)
         code = life_check_patience(c, n, cmd, reply);
+    if (code == 0 && cause == CAUSE_NODE_LEASE_EXPIRED)
+        code = suspicion_check(n, cmd->node_down.suspicion, reply);
     if (code != 0)
         return code;
 
@@ -247,6 +249,7 @@ uint32_t apply_pulse(struct cluster *c, const struct command *cmd, struct reply 
         if (!log_lag_note(c, n, cluster_level(c) >= RENEWAL_FLAGS_LEVEL ? renewal->flags : 0))
             continue;
         n->node.renewed_seq = renewal->seq;
+        suspicion_clear(c, n);
         cold_start_note_lease(c, n);
     }
     return 0;

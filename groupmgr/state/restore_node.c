@@ -106,6 +106,7 @@ bool node_read(struct cluster *c, const struct value *v)
     n->node.incarnation = read_uint(&r, "incarnation", UINT64_MAX);
     n->node.heard_seq = read_uint(&r, "heard_seq", UINT64_MAX);
     n->node.renewed_seq = read_uint(&r, "renewed_seq", UINT64_MAX);
+    n->node.suspicion = read_uint(&r, "suspicion", UINT64_MAX);
     life_read(&r, &n->node.life);
     n->node.since_ms = read_uint(&r, "since_ms", UINT64_MAX);
     n->node.leaving = read_bool(&r, "leaving");

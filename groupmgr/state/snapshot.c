@@ -74,6 +74,7 @@ static void node_fields(const void *object, struct field_writer *w)
     field_uint(w, "incarnation", n->incarnation);
     field_uint(w, "heard_seq", n->heard_seq);
     field_uint(w, "renewed_seq", n->renewed_seq);
+    field_uint(w, "suspicion", n->suspicion);
     life_fields(&n->life, w);
     field_uint(w, "since_ms", n->since_ms);
     field_bool(w, "leaving", n->leaving);

@@ -56,8 +56,10 @@ void node_enter(struct cluster *c, struct node_record *n, enum node_state next, 
         n->node.since_ms = c->now_ms;
     n->node.state = next;
     n->node.why = why_now(c, cause);
-    if (next == NODE_DOWN)
+    if (next == NODE_DOWN) {
         log_lag_forget(n);
+        n->node.suspicion = 0;
+    }
     node_event_record(c, n, &e);
     networks_follow_state(c, n, cause);
     if (next == NODE_UP) /* An operation may wait for this node. */

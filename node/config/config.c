@@ -19,8 +19,9 @@
 enum {
     VOTER_GRACE_LEASES = 15,
     SERVICE_LOG_MIB = 10,
-    LINE_BYTES_MAX = 198, /* inih silently truncates longer lines. */
-    GUARD_MS_MIN = 20,    /* A guardian ends its service 8 ms after the monitor should have. */
+    DIRECT_RENEWAL_MS = 150, /* Least time for a direct renewal and its repetitions. */
+    LINE_BYTES_MAX = 198,    /* inih silently truncates longer lines. */
+    GUARD_MS_MIN = 20,       /* A guardian ends its service 8 ms after the monitor should have. */
 };
 
 void config_complain(struct loading *l, unsigned line, const char *format, ...)
@@ -149,6 +150,9 @@ static void apply_profile(struct config *c)
     const struct config_timing given = c->timing;
 
     assert(t != NULL);
+    /* A file that sets these times has chosen them for each other. */
+    if (given.direct_lease_ms == 0 && given.lease_ms == 0 && given.guard_ms == 0)
+        c->timing.direct_lease_ms = t->direct_lease_ms;
     if (c->timing.lease_ms == 0)
         c->timing.lease_ms = t->lease_ms;
     if (c->timing.pulse_ms == 0)
@@ -208,6 +212,13 @@ static void check_timing(struct loading *l)
     if (t->guard_ms >= t->lease_ms / 2)
         config_complain(l, timing_line(l, guard),
                         "guard_ms %u must be less than half of lease_ms %u", t->guard_ms,
+                        t->lease_ms);
+    if (t->direct_lease_ms != 0 && (t->direct_lease_ms > t->lease_ms ||
+                                    t->direct_lease_ms < 2 * t->guard_ms + DIRECT_RENEWAL_MS))
+        config_complain(l, config_line_of(l, "timing", "direct_lease_ms"),
+                        "direct_lease_ms %u must be at least 2 x guard_ms + %d = %u, and at most "
+                        "lease_ms %u",
+                        t->direct_lease_ms, DIRECT_RENEWAL_MS, 2 * t->guard_ms + DIRECT_RENEWAL_MS,
                         t->lease_ms);
     if (t->guard_ms < GUARD_MS_MIN)
         config_complain(l, timing_line(l, guard),

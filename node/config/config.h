@@ -35,6 +35,7 @@ struct config_timing {
     unsigned election_ms;
     unsigned heartbeat_ms;
     unsigned guard_ms;
+    unsigned direct_lease_ms; /* Replaces lease_ms where voters renew directly; 0: it does not. */
 };
 
 struct config {

@@ -17,8 +17,8 @@ static const struct config_profile {
     const char *name;
     struct config_timing timing;
 } profiles[] = {
-    {"default", {2000, 250, 400, 80, 50}},
-    {"fast", {800, 100, 150, 30, 30}},
+    {"default", {2000, 250, 400, 80, 50, 0}},
+    {"fast", {800, 100, 150, 30, 30, 400}},
 };
 
 const struct config_timing *config_profile(const char *name)
@@ -310,6 +310,7 @@ static const struct key {
     {"cluster", "peers", set_peers, 0, false, true},
     {"cluster", "profile", set_profile, FIELD(profile), false, false},
     {"timing", "lease_ms", set_ms, FIELD(timing.lease_ms), false, false},
+    {"timing", "direct_lease_ms", set_ms, FIELD(timing.direct_lease_ms), false, false},
     {"timing", "pulse_ms", set_ms, FIELD(timing.pulse_ms), false, false},
     {"timing", "election_ms", set_ms, FIELD(timing.election_ms), false, false},
     {"timing", "heartbeat_ms", set_ms, FIELD(timing.heartbeat_ms), false, false},

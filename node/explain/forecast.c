@@ -31,6 +31,7 @@ struct command forecast_node_down(const struct node *n)
                           .node_down = {.node = n->id,
                                         .incarnation = n->incarnation,
                                         .renewed_seq = n->renewed_seq,
+                                        .suspicion = SUSPICION_ASSUMED,
                                         .cause = CAUSE_NODE_LEASE_EXPIRED}};
 
     if (n->life.lease_ms != 0) /* The silence that a leader would wait for. */

@@ -345,6 +345,8 @@ static void look_at(struct fence *f, const struct node *n)
         attempt_or_give_up(j, n);
     else if (n->fencing.state == FENCING_CONFIRMED && n->fencing.power_on && n->id != f->self)
         work(j, n, FENCE_DEVICES_ON, 0);
+    else if (n->id != f->self && is_silent(f, n) && n->life.direct && n->suspicion == 0)
+        pulse_suspect(f->pulse, n);
     else if (n->id != f->self && is_silent(f, n))
         propose_fencing(j, n, "the node was unreachable for longer than FencingAfter");
     else if (n->id != f->self && fencing_is_due_again(f, n))

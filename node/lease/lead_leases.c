@@ -8,6 +8,8 @@
 #include "node/identity/keyring.h"
 #include "node/lease/pulse_private.h"
 
+enum { RECHECK_MS = 5 }; /* While only answers of other voters are missing. */
+
 static void down_done(uint32_t code, const struct reply *reply, void *data)
 {
     struct pulse *p = data;
@@ -24,6 +26,7 @@ static void propose_death(struct pulse *p, const struct node *n, uint64_t silent
                           .node_down = {.node = n->id,
                                         .incarnation = n->incarnation,
                                         .renewed_seq = n->renewed_seq,
+                                        .suspicion = n->suspicion,
                                         .cause = CAUSE_NODE_LEASE_EXPIRED,
                                         .silent_ms = (uint32_t)silent_ms}};
 
@@ -50,18 +53,60 @@ static void keep_listening(struct pulse *p, uint64_t now)
     p->looked_ms = now;
 }
 
-/* Get when `n` may be declared down. A node that answers this leader gets at least a whole lease
- * from when the leader began to listen, since its renewal is on the way. A node that does not
- * answer gets at least two election_ms. */
-static uint64_t death_due_ms(const struct pulse *p, const struct node *n, const struct member *m)
+static uint64_t later(uint64_t a_ms, uint64_t b_ms)
 {
-    uint64_t patience_ms = pulse_patience_ms(p, n), due_ms = m->heard_ms + patience_ms;
-    uint64_t least_ms =
-        p->listening_ms + (m->answered_ms >= p->listening_ms
-                               ? patience_ms
-                               : 2 * (uint64_t)p->config.config->timing.election_ms);
+    return a_ms > b_ms ? a_ms : b_ms;
+}
 
-    return due_ms > least_ms ? due_ms : least_ms;
+/* Get when `n` has had a fair time to be heard. A node that answers this leader gets at least a
+ * whole lease from when the leader began to listen, since its renewal may be on the way. A node
+ * that does not answer gets at least two election_ms.
+ *
+ * Direct requests reach a voter before it leads, so for them it has listened for as long as it has
+ * reached a majority. With a disk witness, a gap is usually the takeover of the disk from a dead
+ * node, and not a network that needs time to come back. */
+static uint64_t fair_ms(const struct pulse *p, const struct node *n, const struct member *m)
+{
+    const struct contact *c = &p->direct.contact;
+    uint64_t short_ms = 2 * (uint64_t)p->config.config->timing.election_ms;
+    uint64_t patience_ms = pulse_patience_ms(p, n);
+
+    if (!n->life.direct)
+        return p->listening_ms + (m->answered_ms >= p->listening_ms ? patience_ms : short_ms);
+    uint64_t ms = later(c->since_ms + short_ms, pulse_has_disk_witness(p) ? 0 : c->healed_ms);
+    uint64_t since_ms = later(p->listening_ms, c->since_ms);
+
+    /* A node that went on asking without success has waited for a leader. */
+    if (later(m->asked_ms, m->answered_ms) >= since_ms ||
+        m->asked_ms > later(m->leased_ms, m->heard_ms) + patience_ms / 4)
+        ms = later(ms, since_ms + patience_ms);
+    return ms;
+}
+
+/* Suspect `n` or declare it down, if that is due. Returns in how many ms to check again. The
+ * suspicion comes when the node stops its services, guard_ms before its lease expires. So the
+ * reports are usually in by the time that they are needed. */
+static uint64_t check_node(struct pulse *p, const struct node *n, struct member *m, uint64_t now)
+{
+    uint64_t last_ms = later(m->heard_ms, m->leased_ms), granted_ms = 0;
+    bool must_suspect = n->life.direct && n->suspicion == 0;
+    uint64_t early_ms = must_suspect ? lease_length_guard_ms(p, n->life.lease_ms) : 0;
+
+    if (n->suspicion != 0 && !direct_last_grant(p, n, m, &granted_ms))
+        return RECHECK_MS;
+    uint64_t due_ms =
+        later(later(last_ms, granted_ms) + pulse_patience_ms(p, n) - early_ms, fair_ms(p, n, m));
+
+    if (now <= due_ms)
+        return due_ms + 1 - now;
+    if (!p->config.hears_majority(p->config.data) ||
+        (n->life.direct && !direct_has_contact(p, now)))
+        return n->life.direct ? RECHECK_MS : p->config.config->timing.heartbeat_ms;
+    if (must_suspect)
+        pulse_suspect(p, n);
+    else
+        propose_death(p, n, now - later(last_ms, granted_ms));
+    return UINT64_MAX;
 }
 
 /* Declare nodes down that were silent for the length of their lease. Leases often expire shortly
@@ -76,16 +121,12 @@ static void propose_deaths(struct pulse *p, uint64_t now)
         return; /* Renewals may be among the entries that are not applied yet. */
     for (const struct node *n = cluster_next_node(pulse_state(p), NULL); n != NULL;
          n = cluster_next_node(pulse_state(p), n)) {
-        const struct member *m = pulse_member(p, n->id);
+        struct member *m = pulse_member(p, n->id);
         if (m == NULL || n->state == NODE_DOWN || m->incarnation != n->incarnation ||
             m->down_proposed || lead_is_gathered(p, n))
             continue;
-        uint64_t due_ms = death_due_ms(p, n, m), left_ms = now > due_ms ? 0 : due_ms + 1 - now;
-        if (left_ms == 0 && p->config.hears_majority(p->config.data))
-            propose_death(p, n, now - m->heard_ms);
-        else if (left_ms == 0)
-            left_ms = p->config.config->timing.heartbeat_ms;
-        if (left_ms > 0 && left_ms < wait_ms)
+        uint64_t left_ms = check_node(p, n, m, now);
+        if (left_ms < wait_ms)
             wait_ms = left_ms;
     }
     if (wait_ms < p->config.config->timing.pulse_ms)
@@ -98,6 +139,12 @@ static void on_death(uv_timer_t *timer)
 
     if (consensus_is_leader(p->consensus))
         propose_deaths(p, clock_boot_ms());
+}
+
+void lead_look_soon(struct pulse *p)
+{
+    if (consensus_is_leader(p->consensus))
+        uv_timer_start(&p->death, on_death, 0, 0);
 }
 
 static void ended_done(uint32_t code, const struct reply *reply, void *data)

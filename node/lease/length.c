@@ -154,11 +154,28 @@ uint32_t pulse_longest_lease_ms(const struct pulse *p)
 
 /* -------------------------------------------------------------------- reporting */
 
+/* The shorter lease need not outlast an election. With a disk witness it must: the witness grants
+ * nothing directly, so a node that has lost its partner renews through the log. */
+uint32_t lease_length_next_ms(const struct config_timing *t, const struct cluster *c,
+                              bool has_disk_witness)
+{
+    bool is_direct = cluster_level(c) >= DIRECT_LEASE_LEVEL && !has_disk_witness;
+
+    return is_direct && t->direct_lease_ms != 0 ? t->direct_lease_ms : t->lease_ms;
+}
+
+uint32_t pulse_next_lease_ms(const struct pulse *p)
+{
+    return lease_length_next_ms(&p->config.config->timing, pulse_state(p),
+                                pulse_has_disk_witness(p));
+}
+
 struct life_facts pulse_life_facts(const struct pulse *p, uint32_t lease_ms)
 {
     struct life_facts life = p->config.place;
 
     life.lease_ms = lease_ms;
+    life.direct = cluster_level(pulse_state(p)) >= DIRECT_LEASE_LEVEL;
     /* Programs that know only earlier levels could not read these facts. */
     return cluster_level(pulse_state(p)) >= LIFE_FACTS_LEVEL ? life : (struct life_facts){0};
 }
@@ -216,28 +233,50 @@ static bool owes_length(const struct pulse *p)
            self->life.lease_ms == 0;
 }
 
-void lease_length_step(struct pulse *p)
+static void say_life(struct pulse *p, uint32_t lease_ms)
 {
-    warn_of_lengths(p);
-    if (!owes_length(p) || p->stopped || p->life_under_way)
-        return;
-    if (clock_boot_ms() < p->unknown_ms) /* A former daemon's lease, of unknown length, may run. */
-        return;
-    if (p->said_ms == 0)
-        p->said_ms = pulse_lease_ms(p) > p->most_ms ? pulse_lease_ms(p) : p->most_ms;
     struct command cmd = {.kind = COMMAND_NODE_LIFE,
                           .node_life = {.node = p->self,
                                         .incarnation = p->incarnation,
-                                        .life = pulse_life_facts(p, p->said_ms),
+                                        .life = pulse_life_facts(p, lease_ms),
                                         .client_address = pulse_client_address(p)}};
 
     p->life_under_way = true;
     pulse_propose(p, &cmd, DOWN_TIMEOUT_MS, life_said);
 }
 
+/* Let an incarnation from below DIRECT_LEASE_LEVEL renew directly, and give up the shorter lease
+ * once the cluster has a disk witness. */
+static void update_life(struct pulse *p)
+{
+    const struct node *self = cluster_node(pulse_state(p), p->self);
+    const struct config_timing *t = &p->config.config->timing;
+
+    if (cluster_level(pulse_state(p)) < DIRECT_LEASE_LEVEL || self == NULL || p->stopped ||
+        self->incarnation != p->incarnation || self->life.lease_ms == 0 || p->life_under_way)
+        return;
+    if (self->life.lease_ms < t->lease_ms && pulse_has_disk_witness(p))
+        say_life(p, t->lease_ms);
+    else if (!self->life.direct)
+        say_life(p, self->life.lease_ms);
+}
+
+void lease_length_step(struct pulse *p)
+{
+    warn_of_lengths(p);
+    update_life(p);
+    if (!owes_length(p) || p->stopped || p->life_under_way)
+        return;
+    if (clock_boot_ms() < p->unknown_ms) /* A former daemon's lease, of unknown length, may run. */
+        return;
+    if (p->said_ms == 0)
+        p->said_ms = pulse_lease_ms(p) > p->most_ms ? pulse_lease_ms(p) : p->most_ms;
+    say_life(p, p->said_ms);
+}
+
 void lease_length_log(const struct pulse *p)
 {
-    uint32_t lease_ms = pulse_lease_ms(p), file_ms = p->config.config->timing.lease_ms;
+    uint32_t lease_ms = pulse_lease_ms(p), file_ms = pulse_next_lease_ms(p);
 
     if (lease_ms != file_ms)
         log_warn("pulse",

@@ -33,6 +33,17 @@ static bool reaches_somebody(const struct pulse *p)
     return false;
 }
 
+/* Return whether another voter has replied since a majority last did. */
+static bool hears_a_voter(const struct pulse *p)
+{
+    const struct tally *t = &p->direct.replies;
+
+    for (unsigned i = 0; i < t->count; i++)
+        if (t->entries[i].voter != p->self && t->entries[i].value > p->direct.contact.last_ms)
+            return true;
+    return false;
+}
+
 static void tell_trouble(const struct pulse *p, const char *text)
 {
     if (p->config.trouble != NULL && !p->closing)
@@ -72,6 +83,10 @@ static enum cause situation(const struct pulse *p)
 
     if (p->monitor_hangs)
         return CAUSE_LAPSE_FROZEN;
+    /* Neither the disk nor the leader is to blame while no majority of the voters replies. */
+    if (node_may_renew_directly(pulse_state(p), p->self, pulse_life(p)) &&
+        !direct_has_contact(p, clock_boot_ms()))
+        return hears_a_voter(p) ? CAUSE_LAPSE_NO_LEADER : CAUSE_LAPSE_NO_CONNECTION;
     /* A node applies only entries that it has written itself. */
     if (consensus_writing_ms(p->consensus) >= p->config.config->timing.pulse_ms)
         return CAUSE_LAPSE_DISK;
@@ -144,18 +159,22 @@ uint64_t pulse_life(const struct pulse *p)
     return p->incarnation != 0 ? p->incarnation : p->joining ? p->wanted : 0;
 }
 
+uint64_t pulse_life_to_renew(const struct pulse *p)
+{
+    return p->stopped || p->monitor_hangs ? 0 : pulse_life(p);
+}
+
 /* Ask the leader to renew the lease. COMPAT(level 2): the number of a renewal is the boot time at
  * which it is sent, by the clock that daemons of the first release use for this. A reboot begins a
  * new incarnation, so within one incarnation the numbers rise, even across restarts of the daemon.
  * The number also shows the leader how old the last renewal is. */
-static void renew(struct pulse *p, uint64_t now)
+static void renew_through_log(struct pulse *p, uint64_t now)
 {
     uint32_t leader = consensus_leader(p->consensus);
     bool leading = consensus_is_leader(p->consensus);
-    uint64_t life = pulse_life(p);
+    uint64_t life = pulse_life_to_renew(p);
 
-    if (life == 0 || p->stopped || p->monitor_hangs ||
-        (!leading && (leader == 0 || leader == p->self)))
+    if (life == 0 || (!leading && (leader == 0 || leader == p->self)))
         return;
     uint64_t number = clock_slewed_ms();
     p->seq = number > p->seq ? number : p->seq + 1;
@@ -170,6 +189,13 @@ static void renew(struct pulse *p, uint64_t now)
         lead_gather(p, &r);
     else
         send_renewal(p, &r, leader);
+}
+
+static void renew(struct pulse *p, uint64_t now)
+{
+    direct_ask(p, pulse_life_to_renew(p), now);
+    if (direct_needs_log(p, now))
+        renew_through_log(p, now);
 }
 
 static void on_timer(uv_timer_t *timer);
@@ -355,7 +381,7 @@ static void join_read(uint32_t code, void *data)
         }
         return;
     }
-    struct life_facts life = pulse_life_facts(p, p->config.config->timing.lease_ms);
+    struct life_facts life = pulse_life_facts(p, pulse_next_lease_ms(p));
     if (n != NULL && must_wait_to_join(p, n, &life))
         return;
     p->join_sent_ms = clock_boot_ms();
@@ -497,6 +523,8 @@ void pulse_extend_lease(struct pulse *p, uint64_t sent_ms, uint32_t lease_ms)
     uint64_t end_ms = sent_ms + lease_ms - lease_length_guard_ms(p, lease_ms);
     uint64_t now = clock_boot_ms();
 
+    if (sent_ms >= p->direct.unleased_ms)
+        p->direct.unleased_ms = 0;
     if (lease_ms > p->most_ms)
         p->most_ms = lease_ms;
     keep_pace(p);
@@ -551,7 +579,7 @@ static void on_pulse(struct pulse *p, const struct command *cmd)
 {
     uint64_t sent_ms;
 
-    if (p->consensus != NULL && p->incarnation != 0)
+    if (p->consensus != NULL && p->incarnation != 0 && direct_needs_log(p, clock_boot_ms()))
         follow_step(p);
     for (unsigned i = 0; i < cmd->pulse.renewals.count; i++) {
         const struct renewal *r = &cmd->pulse.renewals.items[i];
@@ -630,6 +658,16 @@ static void on_node_down(struct pulse *p)
     p->config.lost(p->config.data);
 }
 
+/* The leader asks for reports at once, and a suspected node clears itself at once. */
+static void on_node_suspect(struct pulse *p, uint32_t node)
+{
+    if (p->consensus == NULL || p->closing)
+        return;
+    lead_look_soon(p);
+    if (node == p->self && p->incarnation != 0)
+        uv_timer_start(&p->timer, on_timer, 0, p->period_ms);
+}
+
 void pulse_on_command(struct pulse *p, const struct command *cmd, const struct reply *reply)
 {
     rest_on_command(p, cmd);
@@ -639,6 +677,9 @@ void pulse_on_command(struct pulse *p, const struct command *cmd, const struct r
         break;
     case COMMAND_NODE_UP:
         on_node_up(p, cmd, reply);
+        break;
+    case COMMAND_NODE_SUSPECT:
+        on_node_suspect(p, cmd->node_suspect.node);
         break;
     case COMMAND_NODE_DOWN:
         died(p, cmd->node_down.node);
@@ -689,6 +730,7 @@ void pulse_on_leadership(struct pulse *p)
     if (consensus_is_leader(p->consensus))
         lead_begin(p);
     rest_before_proposal(p); /* A new leader needs an entry of its own term. */
+    lead_look_soon(p);
     /* Renewals sent to the old leader may be lost: repeat at once. */
     renew(p, clock_boot_ms());
 }
@@ -727,6 +769,8 @@ struct pulse *pulse_open(const struct pulse_config *config)
     p->due.data = p;
     uv_timer_init(config->loop, &p->death);
     p->death.data = p;
+    uv_timer_init(config->loop, &p->direct.retry);
+    p->direct.retry.data = p;
     return p;
 }
 
@@ -739,6 +783,7 @@ void pulse_start(struct pulse *p, struct consensus *consensus, struct peers *pee
     p->peers = peers;
     p->started_ms = clock_boot_ms();
     p->period_ms = ms;
+    direct_start(p);
     uv_timer_start(&p->timer, on_timer, 0, ms);
 }
 
@@ -748,9 +793,12 @@ void pulse_close(struct pulse *p)
     uv_close((uv_handle_t *)&p->timer, NULL);
     uv_close((uv_handle_t *)&p->due, NULL);
     uv_close((uv_handle_t *)&p->death, NULL);
+    uv_close((uv_handle_t *)&p->direct.retry, NULL);
 }
 
 void pulse_free(struct pulse *p)
 {
+    for (unsigned i = 0; p != NULL && i <= NODES_MAX; i++)
+        free(p->inquiries[i]);
     free(p);
 }

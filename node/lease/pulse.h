@@ -1,5 +1,9 @@
 /* Keeps this node's lease and, on the leader, the leases of all nodes.
  *
+ * At DIRECT_LEASE_LEVEL the voters usually renew leases directly: node/lease/direct.h. The rest of
+ * this comment describes renewals through the log, which serve at lower levels and whenever no
+ * majority grants directly.
+ *
  * Every `pulse_ms` this node asks the leader to renew its lease (peer.renew). The leader gathers
  * the renewals that came in and commits them as one PULSE. The PULSE is also the tick of the state
  * machine's clock, and carries the comparison of replicas.
@@ -64,6 +68,11 @@ struct pulse_config {
     /* Return whether this leader hears a majority. Without one NODE_DOWN would be committed later,
      * if at all, and the node may be back by then. */
     bool (*hears_majority)(void *data);
+    /* Return whether the cluster has a witness on a shared disk. May be NULL. */
+    bool (*has_disk_witness)(void *data);
+    /* Get the newest known generation of the data directory of node `id`, which may be this node
+     * (node/membership/rollback.h); 0: none. May be NULL. */
+    uint64_t (*generation_of)(uint32_t id, void *data);
     /* Get for how long this node has had no monitor that works; 0: it has one. */
     uint64_t (*monitor_silent_ms)(void *data);
     /* `text` says what keeps this node out of the cluster, and what helps; NULL: nothing does any
@@ -101,6 +110,11 @@ uint64_t pulse_silence_ms(struct pulse *p, uint32_t node);
 /* Get for how long, at most, this machine was paused since the lease was asked for. Its clocks
  * stood still meanwhile, so the lease ends that much sooner than they say. */
 uint64_t pulse_paused_ms(struct pulse *p);
+/* As leader: propose NODE_SUSPECT for the silent node `n`, unless that is under way. */
+void pulse_suspect(struct pulse *p, const struct node *n);
+/* Get the lease length of an incarnation that a node with this timing would begin now. */
+uint32_t lease_length_next_ms(const struct config_timing *t, const struct cluster *c,
+                              bool has_disk_witness);
 /* Get the longest lease that a node of the cluster may have. */
 uint32_t pulse_longest_lease_ms(const struct pulse *p);
 /* Stop renewing: the node is leaving. */

@@ -5,6 +5,7 @@
 
 #include "base/os/vm_pause.h"
 #include "consensus/consensus.h"
+#include "node/lease/direct.h"
 #include "node/lease/hearing.h"
 #include "node/lease/lapse.h"
 #include "node/lease/pulse.h"
@@ -24,9 +25,11 @@ struct member {
     struct hearing hearing;
     uint64_t incarnation;
     uint64_t heard_ms;    /* Boot time at which its last renewal came to the log here, */
-    uint64_t asked_ms;    /* at which it last asked this leader to renew its lease, */
+    uint64_t asked_ms;    /* at which it last asked this node to renew its lease, */
     uint64_t answered_ms; /* and at which it last answered this leader. */
-    bool down_proposed;
+    uint64_t granted_ms;  /* When this voter last renewed its lease directly. */
+    uint64_t leased_ms;   /* Until when its direct requests succeeded, by its own account. */
+    bool suspect_proposed, down_proposed;
     uint64_t down_ms; /* Boot time at which NODE_DOWN of that life was applied here; 0: not yet. */
     bool ended_proposed;
 };
@@ -84,6 +87,7 @@ struct pulse {
         uint64_t seq, sent_ms;
     } sent[SENT_MAX]; /* Ring of the last ones. */
     unsigned sent_count;
+    struct direct direct;
 
     /* Used only as leader. */
     struct rest rest;
@@ -95,6 +99,7 @@ struct pulse {
     uint64_t listening_ms; /* and since when without a gap; 0: it does not lead. */
 
     struct member members[NODES_MAX + 1]; /* In no order. */
+    struct inquiry *inquiries[NODES_MAX + 1]; /* For each of `members`; owned, or NULL. */
     struct told_lease told_leases[NODES_MAX];
     uint64_t hellos;
 };
@@ -102,6 +107,16 @@ struct pulse {
 static inline struct cluster *pulse_state(const struct pulse *p)
 {
     return replica_cluster(p->config.replica);
+}
+
+static inline bool pulse_has_disk_witness(const struct pulse *p)
+{
+    return p->config.has_disk_witness != NULL && p->config.has_disk_witness(p->config.data);
+}
+
+static inline uint64_t pulse_generation(const struct pulse *p, uint32_t id)
+{
+    return p->config.generation_of != NULL ? p->config.generation_of(id, p->config.data) : 0;
 }
 
 /* Get the entry of node `id`. A new node takes the place of one that is no longer a member. */
@@ -144,6 +159,8 @@ static inline void pulse_propose(struct pulse *p, const struct command *cmd, uns
 
 /* Get the life whose lease this node asks to renew; 0: none. */
 uint64_t pulse_life(const struct pulse *p);
+/* The same, but 0 while this node lets its lease expire. */
+uint64_t pulse_life_to_renew(const struct pulse *p);
 /* Get when renewal `seq` was sent. Returns false if this process did not send it, or sent it too
  * long ago. */
 bool pulse_sent_time(const struct pulse *p, uint64_t seq, uint64_t *ret_ms);
@@ -154,6 +171,7 @@ void pulse_extend_lease(struct pulse *p, uint64_t sent_ms, uint32_t lease_ms);
 
 /* Get how long each lease lasts, in this node's present life or in one that it would begin now. */
 uint32_t pulse_lease_ms(const struct pulse *p);
+uint32_t pulse_next_lease_ms(const struct pulse *p); /* See lease_length_next_ms(). */
 /* Get for how long this node, as leader, must hear nothing of `n` before it declares `n` down. */
 uint64_t pulse_patience_ms(const struct pulse *p, const struct node *n);
 /* Get the facts with which this node begins a life; all 0 below LIFE_FACTS_LEVEL. */
@@ -203,6 +221,8 @@ void lead_hear(struct pulse *p, const struct renewal *r, uint64_t position);
 
 /* This node leads from now on. */
 void lead_begin(struct pulse *p);
+/* Check for silent nodes in the next loop iteration, if this node leads. */
+void lead_look_soon(struct pulse *p);
 /* Commit the gathered renewals, and declare silent nodes down. */
 void lead_tick(struct pulse *p, uint64_t now);
 

@@ -28,6 +28,8 @@ enum datagram_kind {
     DATAGRAM_PROBE = 0, /* Has no payload and no handler. */
     DATAGRAM_RENEWAL = 1,
     DATAGRAM_RENEWED = 2,
+    DATAGRAM_INQUIRY = 3,
+    DATAGRAM_REPORT = 4,
     DATAGRAM_KINDS = 8
 };
 

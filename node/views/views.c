@@ -8,6 +8,7 @@
 #include "node/host/aio_limit.h"
 #include "node/host/loop_latency.h"
 #include "node/identity/keyring.h"
+#include "node/lease/pulse.h"
 #include "node/membership/disk_witness.h"
 #include "node/membership/rollback.h"
 #include "node/peers/peers.h"
@@ -98,7 +99,10 @@ enum { POLICY_PAIRS = 16 + 7 };
  * node's configuration file, which only the node itself has read. nil: not known. */
 static void view_lease(const struct view *v, const struct node *n, struct sink *s)
 {
-    const uint32_t next_ms = n->id == v->self && v->config != NULL ? v->config->timing.lease_ms : 0;
+    const uint32_t next_ms = n->id == v->self && v->config != NULL
+                                 ? lease_length_next_ms(&v->config->timing, v->cluster,
+                                                        disk_witness_of(v->cluster) != NULL)
+                                 : 0;
     const struct {
         const char *key;
         uint32_t ms;
@@ -339,9 +343,10 @@ void view_status(const struct view *v, struct sink *s)
 static void view_timing(const struct config *c, struct sink *s)
 {
     sink_kv_str(s, "voters", c->fixed_roles ? "fixed" : "automatic");
-    sink_kv_map(s, "timing", 7);
+    sink_kv_map(s, "timing", 8);
     sink_kv_str(s, "profile", c->profile_in_force);
     sink_kv_uint(s, "lease_ms", c->timing.lease_ms);
+    sink_kv_uint(s, "direct_lease_ms", c->timing.direct_lease_ms);
     sink_kv_uint(s, "pulse_ms", c->timing.pulse_ms);
     sink_kv_uint(s, "election_ms", c->timing.election_ms);
     sink_kv_uint(s, "heartbeat_ms", c->timing.heartbeat_ms);

@@ -20,7 +20,7 @@ struct draft {
     bool has_names;
     uint32_t persistent; /* enum persistent_change. */
     uint32_t node, by, epoch, ms;
-    uint64_t incarnation, node_seq, attempt;
+    uint64_t incarnation, node_seq, attempt, suspicion;
     enum cause cause;
     const char *address, *disk;
     struct renewal_list renewals;
@@ -181,6 +181,12 @@ static inline void draft_take_node(const struct draft *d, struct command *cmd)
         cmd->node_down.renewed_seq = d->node_seq;
         cmd->node_down.cause = d->cause;
         cmd->node_down.silent_ms = d->ms;
+        cmd->node_down.suspicion = d->suspicion;
+        break;
+    case COMMAND_NODE_SUSPECT:
+        cmd->node_suspect.node = d->node;
+        cmd->node_suspect.incarnation = d->incarnation;
+        cmd->node_suspect.renewed_seq = d->node_seq;
         break;
     case COMMAND_NODE_LEAVING:
         cmd->node_leaving.node = d->node;

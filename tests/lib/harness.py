@@ -189,6 +189,8 @@ class Cluster:
         self.mounts = ["unshare", "--mount", "--propagation", mounts] if mounts else []
         self.small_disks = small_disks
         self.freezable = freezable
+        if profile == "fast" and not lease_ms and times is None:
+            lease_ms = 800  # Its direct lease of 400 ms needs a quiet machine; `times={}` keeps that.
         self.times = {**({"lease_ms": lease_ms} if lease_ms else {}), **(times or {})}
         self.count = count
         self.profile = profile

@@ -100,6 +100,8 @@ static void node_up(struct stage *s, const char *name, struct words *w)
             cmd.node_up.lapse_ms = needed_number(s, w);
         else if (words_take(w, "leases"))
             cmd.node_up.life.lease_ms = needed_number(s, w);
+        else if (words_take(w, "direct"))
+            cmd.node_up.life.direct = true;
         else if (words_take(w, "machine"))
             cmd.node_up.life.machine = needed_number(s, w);
         else if (words_take(w, "boot"))
@@ -126,17 +128,21 @@ static void node_recovers(struct stage *s, const struct node *n, struct words *w
     stage_command(s, &cmd);
 }
 
-/* node NAME down|stopped|leaving|ended [as-of MARK] [seen SEQ] [unheard MS] [after MS] */
+/* node NAME down|suspected|stopped|leaving|ended [as-of MARK] [seen SEQ] [unheard MS]
+ * [after MS] */
 static void node_goes(struct stage *s, const struct node *n, struct words *w)
 {
     struct draft draft = {.kind = COMMAND_NODE_DOWN,
                           .node = n->id,
                           .incarnation = n->incarnation,
                           .node_seq = n->renewed_seq,
+                          .suspicion = n->suspicion,
                           .cause = CAUSE_NODE_LEASE_EXPIRED};
 
     if (words_take(w, "stopped"))
         draft.cause = CAUSE_NODE_STOPPED;
+    else if (words_take(w, "suspected"))
+        draft.kind = COMMAND_NODE_SUSPECT;
     else if (words_take(w, "leaving"))
         draft.kind = COMMAND_NODE_LEAVING;
     else if (words_take(w, "ended"))

@@ -235,6 +235,8 @@ uint32_t command_node(const struct command *cmd)
         return cmd->node_interfaces.node;
     case COMMAND_NODE_DOWN:
         return cmd->node_down.node;
+    case COMMAND_NODE_SUSPECT:
+        return cmd->node_suspect.node;
     case COMMAND_NODE_LEAVING:
         return cmd->node_leaving.node;
     case COMMAND_NODE_ENDED:

@@ -155,6 +155,7 @@ void profile_choose(struct profile *s, uint64_t seed)
     s->election_ms = fast ? 150 : 400;
     s->heartbeat_ms = fast ? 30 : 80;
     s->guard_ms = fast ? 30 : 50;
+    s->direct_lease_ms = fast ? 400 : 0;
     s->snapshot_threshold = (unsigned)rng_skewed(&r, 8, 300);
     s->snapshot_trailing = (unsigned)rng_skewed(&r, 1, 150);
     s->delay_us_min = (unsigned)rng_range(&r, 50, 500);

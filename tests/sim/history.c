@@ -32,6 +32,7 @@ static void begin(const struct schedule *s, int trace_level)
     machines_init();
     oracle_watch_leads();
     oracle_watch_deaths();
+    oracle_watch_leases();
     keys_watch_joiners();
 }
 

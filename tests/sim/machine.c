@@ -35,7 +35,11 @@ static struct config_timing timing_of(const struct machine *m)
                                   .pulse_ms = m->timing.pulse_ms,
                                   .election_ms = m->timing.election_ms,
                                   .heartbeat_ms = m->timing.heartbeat_ms,
-                                  .guard_ms = sim.profile.guard_ms};
+                                  .guard_ms = sim.profile.guard_ms,
+                                  .direct_lease_ms =
+                                      m->timing.lease_ms == 2 * sim.profile.direct_lease_ms
+                                          ? sim.profile.direct_lease_ms
+                                          : 0};
 }
 
 bool machine_is_outdated(const struct machine *m)

@@ -218,6 +218,8 @@ static void judge_death(const struct command *cmd)
                  cmd->node_down.node);
         return;
     }
+    if (m != NULL)
+        oracle_note_expiry(m, cmd->node_down.incarnation);
     if (m == NULL || m->monitor == NULL || m->lease_incarnation != cmd->node_down.incarnation)
         return;
     uint64_t now_ms = machine_boot_ns(m) / MS;

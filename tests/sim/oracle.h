@@ -89,4 +89,9 @@ const struct machine *oracle_survivor(void);
 void oracle_watch_deaths(void);
 void oracle_judge_death(const struct cluster *c, const struct command *cmd, uint32_t code);
 
+/* oracle_lease.c. Call oracle_judge_lease() when the monitor of `m` has got a deadline. */
+void oracle_watch_leases(void);
+void oracle_note_expiry(const struct machine *m, uint64_t incarnation);
+void oracle_judge_lease(const struct machine *m);
+
 #endif

@@ -59,6 +59,7 @@ static const struct {
     NUMBER(election_ms),
     NUMBER(heartbeat_ms),
     NUMBER(guard_ms),
+    NUMBER(direct_lease_ms),
     NUMBER(snapshot_threshold),
     NUMBER(snapshot_trailing),
     NUMBER(delay_us_min),

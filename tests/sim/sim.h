@@ -134,7 +134,7 @@ struct machine {
 struct profile {
     unsigned machines;
     unsigned voters; /* The others begin as stand-bys. */
-    unsigned lease_ms, pulse_ms, election_ms, heartbeat_ms, guard_ms;
+    unsigned lease_ms, pulse_ms, election_ms, heartbeat_ms, guard_ms, direct_lease_ms;
     unsigned snapshot_threshold, snapshot_trailing;
     unsigned delay_us_min, delay_us_max; /* Of a message. */
     unsigned fsync_us_min, fsync_us_max;

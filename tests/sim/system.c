@@ -595,6 +595,7 @@ void __wrap_lease_set(struct lease *l, uint64_t incarnation, uint64_t asked_ms,
         m->lease_incarnation = incarnation;
         m->lease_deadline_ms = true_ms;
     }
+    oracle_judge_lease(m);
     __real_lease_set(l, incarnation, asked_ms, deadline_ms);
 }
 

@@ -430,6 +430,7 @@ static void write_cluster(struct join *j, FILE *to)
     const struct value *numbers = value_get_map(j->settings, "timing");
     struct arena *a = &j->cli->arena;
     const char *profile = text_field(a, numbers, "profile");
+    uint32_t direct_ms;
 
     fprintf(to, "\n[cluster]\nname = %s\njoin = %s\n", j->cluster, seed_line(j));
     if (value_is_str(value_get(j->settings, "voters"), "fixed"))
@@ -441,6 +442,8 @@ static void write_cluster(struct join *j, FILE *to)
     fputs("\n# The same times as on all nodes of this cluster.\n[timing]\n", to);
     for (size_t i = 0; i < sizeof timing / sizeof timing[0]; i++)
         fprintf(to, "%s = %s\n", timing[i], text_field(a, numbers, timing[i]));
+    if (value_get_u32(numbers, "direct_lease_ms", &direct_ms) && direct_ms != 0)
+        fprintf(to, "direct_lease_ms = %u\n", direct_ms);
 }
 
 static void write_new(struct join *j, FILE *to)

@@ -124,7 +124,7 @@ def load(stop_event, cluster, counts):
 
 @pytest.mark.parametrize("profile", PROFILES)
 def test_elections_in_a_row_cost_no_healthy_node_its_lease(profile):
-    with Cluster(profile=profile, lease_ms=LEASE_MS) as c:
+    with Cluster(profile=profile, lease_ms=LEASE_MS, times={}) as c:
         client = Client(c)
         assert client.change("group.create", name="g") == 0
         assert client.change("resource.create", name="r", group="g", type="dummy") == 0

@@ -27,7 +27,7 @@ def corrupt_log(cluster, name):
 
 
 def test_a_machine_joins_by_one_command():
-    with Cluster(2, profile="fast", secured=False) as c:
+    with Cluster(2, profile="fast", secured=False, times={}) as c:
         done = add(c, "n3")
         assert "Up as node 3" in done.stdout, done.stdout
         text = (c.dir / "n3" / "holdfast.conf").read_text()

@@ -148,6 +148,12 @@ Test(config, the_profile_fast_has_its_numbers)
     cr_assert_eq(c.timing.election_ms, 150);
     cr_assert_eq(c.timing.heartbeat_ms, 30);
     cr_assert_eq(c.timing.guard_ms, 30);
+    cr_assert_eq(c.timing.direct_lease_ms, 400);
+    config_release(&c);
+    expect(GOOD_NODE GOOD_CLUSTER "[timing]\ndirect_lease_ms = 249\n", 8, "= 250");
+    expect(GOOD_NODE GOOD_CLUSTER "[timing]\ndirect_lease_ms = 2001\n", 8, "at most");
+    expect_good(GOOD_NODE GOOD_CLUSTER "profile = fast\n[timing]\nlease_ms = 900\n", &c);
+    cr_assert_eq(c.timing.direct_lease_ms, 0);
     config_release(&c);
 }
 

@@ -145,6 +145,7 @@ static void lose(struct site *s, uint32_t id)
                                .node_down = {.node = id,
                                              .incarnation = node_of(s, id)->incarnation,
                                              .renewed_seq = UINT64_MAX,
+                                             .suspicion = SUSPICION_ASSUMED,
                                              .cause = CAUSE_NODE_LEASE_EXPIRED,
                                              .silent_ms = 600000}});
 }

@@ -12,6 +12,9 @@
 
 TestSuite(pulse, .timeout = 90);
 
+/* Here every lease is renewed through the log. direct.c tests the later levels. */
+enum { LOG_LEVEL = 3 };
+
 static uint64_t lease_ms(const struct world *w)
 {
     return w->config.timing.lease_ms - w->config.timing.guard_ms;
@@ -26,6 +29,7 @@ static void ignore(uint32_t code, const struct reply *reply, void *data)
 static void begin(struct world *w)
 {
     world_setup(w);
+    w->config.functional_level = LOG_LEVEL;
     world_pulse(w);
     world_start(w);
     pulse_join(w->pulse, 0);
@@ -68,6 +72,7 @@ Test(pulse, a_first_lease_is_counted_from_the_request_too)
     struct world w;
 
     world_setup(&w);
+    w.config.functional_level = LOG_LEVEL;
     world_pulse(&w);
     world_start(&w);
     w.apply_delay_ms = 120;
@@ -230,7 +235,7 @@ static uint64_t renews_after_pulse_ms(unsigned came_ms, unsigned sent_ms)
     struct world w;
 
     begin(&w);
-    w.config.timing = (struct config_timing){100000, 8000, 150, 30, 30};
+    w.config.timing = (struct config_timing){100000, 8000, 150, 30, 30, 0};
     w.pulse->incarnation++; /* The state has no length for this one: the file's counts. */
     w.pulse->most_ms = 0;
     w.consensus->held = true;

@@ -187,7 +187,7 @@ void world_setup(struct world *w)
         (struct config_peer){1, xstrdup("n1"), xstrdup("127.0.0.1:1"), CONSENSUS_VOTER, false, 0};
     w->config.peer_count = 1;
     w->config.functional_level = LEVEL_MAX;
-    w->config.timing = (struct config_timing){2000, 100, 150, 30, 30};
+    w->config.timing = (struct config_timing){2000, 100, 150, 30, 30, 0};
     open_parts(w);
 }
 

@@ -1,0 +1,175 @@
+/* A node asks the voters for its lease, and counts their answers: node/lease/direct.h. */
+#include "base/clock.h"
+#include "groupmgr/state/level.h"
+#include "node/lease/pulse_private.h"
+#include "node/peers/datagrams.h"
+
+enum {
+    RETRIES_A_PULSE = 8,
+    RETRY_MS_MIN = 10,
+    HURRY_MS = 60000, /* A node that is cut off for longer asks only once a pulse. */
+};
+
+/* A gap is longer than any round trip with which Raft works, unless leases would expire in it. */
+static uint64_t gap_ms(const struct pulse *p)
+{
+    uint64_t period_ms = lease_length_pulse_ms(p), half_ms = pulse_lease_ms(p) / 2;
+    uint64_t election_ms = p->config.config->timing.election_ms;
+
+    return period_ms + (election_ms < half_ms ? election_ms : half_ms);
+}
+
+bool direct_has_contact(const struct pulse *p, uint64_t now)
+{
+    return p->direct.contact.last_ms != 0 && now - p->direct.contact.last_ms <= gap_ms(p);
+}
+
+bool direct_needs_log(const struct pulse *p, uint64_t now)
+{
+    const struct direct *d = &p->direct;
+
+    return p->incarnation == 0 ||
+           !node_may_renew_directly(pulse_state(p), p->self, p->incarnation) ||
+           (d->ungranted_ms != 0 && now - d->ungranted_ms >= lease_length_pulse_ms(p) * 3 / 4);
+}
+
+/* Return whether this round needs no more answers. The leader must hear the node even if the other
+ * voters are a majority, or it would suspect the node. */
+static bool round_is_done(const struct pulse *p)
+{
+    const struct direct *d = &p->direct;
+    uint32_t leader = consensus_leader(p->consensus);
+
+    return d->unleased_ms == 0 && d->contact.last_ms >= d->round_ms &&
+           (!direct_is_voter(p, leader) || tally_of(&d->replies, leader) >= d->round_ms);
+}
+
+static void count_grant(struct pulse *p, uint32_t voter, const struct direct_answer *a)
+{
+    struct direct *d = &p->direct;
+
+    if (a->lease_ms == 0 || a->lease_ms > TIMING_MS_MAX || a->incarnation == 0 ||
+        a->incarnation != d->incarnation || a->incarnation != pulse_life(p))
+        return;
+    tally_note(&d->grants, voter, a->configuration, a->sent_ms);
+    uint64_t sent_ms = tally_majority(&d->grants, a->configuration, a->voters);
+    if (sent_ms == 0)
+        return;
+    if (sent_ms >= d->ungranted_ms)
+        d->ungranted_ms = 0;
+    pulse_extend_lease(p, sent_ms, (uint32_t)a->lease_ms);
+}
+
+static void take_answer(struct pulse *p, uint32_t voter, const struct direct_answer *a)
+{
+    struct direct *d = &p->direct;
+    uint64_t now = clock_boot_ms();
+
+    if (a->sent_ms < p->started_ms || a->sent_ms > now)
+        return; /* Not a request of this process. */
+    if (a->generation >= pulse_generation(p, voter))
+        count_grant(p, voter, a);
+    if (direct_is_voter(p, voter))
+        tally_note(&d->replies, voter, 0, a->sent_ms);
+    contact_note(&d->contact, tally_majority(&d->replies, 0, direct_newest_voters(p).count), now,
+                 gap_ms(p));
+    if (round_is_done(p))
+        uv_timer_stop(&d->retry);
+}
+
+static void on_answer(const struct datagram *message, void *data)
+{
+    struct pulse *p = data;
+    struct direct_answer a;
+
+    if (!p->closing && direct_decode(message->payload, message->len, &a, sizeof a))
+        take_answer(p, message->from, &a);
+}
+
+/* Send a request to each voter that has not replied in this round. */
+static void send_requests(struct pulse *p, uint64_t now)
+{
+    const struct direct *d = &p->direct;
+    struct direct_request r = {.incarnation = d->incarnation,
+                               .sent_ms = now,
+                               .overdue_ms = d->unleased_ms != 0 ? now - d->unleased_ms : 0,
+                               .seq = clock_slewed_ms(),
+                               .flags = renewal_flags_now(p, now),
+                               .position = consensus_position(p->consensus),
+                               .generation = pulse_generation(p, p->self)};
+    uint8_t payload[sizeof r];
+    struct consensus_server s;
+
+    if (consensus_is_low(p->consensus))
+        r.flags |= RENEWAL_LOW;
+    direct_encode(&r, sizeof r, payload);
+    for (unsigned i = 0; consensus_server_at(p->consensus, i, &s); i++)
+        if (s.role == CONSENSUS_VOTER && s.id != p->self &&
+            (now == d->round_ms || tally_of(&d->replies, s.id) < d->round_ms))
+            datagrams_send(peers_datagrams(p->peers), s.id, DATAGRAM_RENEWAL, payload, sizeof r);
+    if (!direct_is_voter(p, p->self))
+        return;
+    struct direct_answer own = direct_grant(p, p->self, &r);
+    take_answer(p, p->self, &own);
+}
+
+static void on_retry(uv_timer_t *timer)
+{
+    struct pulse *p = timer->data;
+
+    if (round_is_done(p) || p->direct.incarnation != pulse_life_to_renew(p))
+        uv_timer_stop(timer);
+    else
+        send_requests(p, clock_boot_ms());
+}
+
+/* Return whether the voters may know direct renewals. A restarted daemon does not know the level
+ * yet, and cannot wait for it: its lease is running out. */
+static bool may_ask(const struct pulse *p)
+{
+    return cluster_level(pulse_state(p)) >= DIRECT_LEASE_LEVEL ||
+           (p->incarnation == 0 && pulse_life(p) != 0 &&
+            p->config.config->functional_level >= DIRECT_LEASE_LEVEL);
+}
+
+void direct_ask(struct pulse *p, uint64_t incarnation, uint64_t now)
+{
+    struct direct *d = &p->direct;
+    unsigned retry_ms = lease_length_pulse_ms(p) / RETRIES_A_PULSE;
+
+    if (p->closing)
+        return;
+    uv_timer_stop(&d->retry);
+    direct_follow_voters(p);
+    if (incarnation != d->incarnation) {
+        d->incarnation = incarnation;
+        d->ungranted_ms = d->unleased_ms = 0;
+        d->grants.count = 0;
+    }
+    if (!direct_is_voter(p, p->self))
+        d->contact.since_ms = now; /* No node sends its requests here. */
+    if (!may_ask(p) || (incarnation == 0 && !direct_is_voter(p, p->self)))
+        return;
+    d->round_ms = now;
+    if (incarnation != 0 && d->ungranted_ms == 0)
+        d->ungranted_ms = now;
+    if (incarnation != 0 && d->unleased_ms == 0)
+        d->unleased_ms = now;
+    if (retry_ms < RETRY_MS_MIN)
+        retry_ms = RETRY_MS_MIN;
+    if (now - (d->contact.last_ms != 0 ? d->contact.last_ms : p->started_ms) < HURRY_MS)
+        uv_timer_start(&d->retry, on_retry, retry_ms, retry_ms);
+    send_requests(p, now);
+}
+
+void direct_start(struct pulse *p)
+{
+    if (p->peers == NULL)
+        return;
+    struct datagrams *datagrams = peers_datagrams(p->peers);
+
+    datagrams_handle(datagrams, DATAGRAM_RENEWAL, direct_on_request, p);
+    datagrams_handle(datagrams, DATAGRAM_RENEWED, on_answer, p);
+    datagrams_handle(datagrams, DATAGRAM_INQUIRY, direct_on_inquiry, p);
+    datagrams_handle(datagrams, DATAGRAM_REPORT, direct_on_report, p);
+}

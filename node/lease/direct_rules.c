@@ -1,0 +1,101 @@
+#include "node/lease/direct_rules.h"
+
+#include <endian.h>
+#include <string.h>
+
+/* ARP asks once a second, so the paths through one switch come back up to a second apart. */
+enum { HEALING_MS_MAX = 1500 };
+
+static void copy_little_endian(uint8_t *to, const uint8_t *from, size_t size)
+{
+    uint64_t word;
+
+    for (size_t at = 0; at < size; at += sizeof word) {
+        memcpy(&word, from + at, sizeof word);
+        word = htole64(word);
+        memcpy(to + at, &word, sizeof word);
+    }
+}
+
+void direct_encode(const void *message, size_t size, uint8_t *ret)
+{
+    copy_little_endian(ret, message, size);
+}
+
+bool direct_decode(const uint8_t *payload, size_t len, void *ret, size_t size)
+{
+    if (len < size)
+        return false;
+    copy_little_endian(ret, payload, size);
+    return true;
+}
+
+void tally_note(struct tally *t, uint32_t voter, uint64_t key, uint64_t value)
+{
+    unsigned at = 0, lowest = 0;
+
+    for (; at < t->count && t->entries[at].voter != voter; at++)
+        if (t->entries[at].value < t->entries[lowest].value)
+            lowest = at;
+    if (at == NODES_MAX)
+        at = lowest;
+    if (at == t->count)
+        t->count++;
+    else if (value < t->entries[at].value)
+        return;
+    t->entries[at] = (struct tally_entry){voter, key, value};
+}
+
+uint64_t tally_of(const struct tally *t, uint32_t voter)
+{
+    for (unsigned i = 0; i < t->count; i++)
+        if (t->entries[i].voter == voter)
+            return t->entries[i].value;
+    return 0;
+}
+
+uint64_t tally_majority(const struct tally *t, uint64_t key, uint64_t voters)
+{
+    uint64_t best = 0;
+
+    for (unsigned i = 0; i < t->count; i++) {
+        uint64_t value = t->entries[i].value;
+        unsigned reached = 0;
+
+        for (unsigned j = 0; value > best && j < t->count; j++)
+            reached += t->entries[j].key == key && t->entries[j].value >= value;
+        if (reached > voters / 2)
+            best = value;
+    }
+    return best;
+}
+
+void voter_history_note(struct voter_history *h, const struct voter_set *set, uint64_t now_ms)
+{
+    const struct voter_set *was = &h->applied;
+    /* Only the leader knows that it has missed no configuration in between. */
+    bool is_next = set->led_term != 0 && set->led_term == was->led_term &&
+                   set->own_changes - was->own_changes <= 1;
+    uint64_t own_changes = set->id == was->id ? was->own_changes : set->own_changes;
+
+    if (set->id != was->id && (!is_next || set->digest != was->digest)) {
+        h->floor_ms = is_next ? h->since_ms : now_ms;
+        h->since_ms = now_ms;
+    }
+    h->applied = *set;
+    h->applied.own_changes = own_changes; /* A promotion begins before its entry is appended. */
+}
+
+void contact_note(struct contact *c, uint64_t sent_ms, uint64_t now_ms, uint64_t gap_ms)
+{
+    if (sent_ms <= c->last_ms)
+        return;
+    uint64_t away_ms = now_ms - c->last_ms;
+    uint64_t healed_ms = now_ms + (away_ms < HEALING_MS_MAX ? away_ms : HEALING_MS_MAX);
+
+    if (c->last_ms == 0 || away_ms > gap_ms)
+        c->since_ms = now_ms;
+    if (c->last_ms != 0 && away_ms > gap_ms && healed_ms > c->healed_ms)
+        c->healed_ms = healed_ms;
+    c->last_ms = sent_ms;
+}

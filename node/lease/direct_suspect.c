@@ -1,0 +1,133 @@
+/* The leader suspects a silent node, and collects the voters' reports: node/lease/direct.h. */
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/log/log.h"
+#include "base/memory.h"
+#include "net/msgpack.h"
+#include "node/lease/pulse_private.h"
+#include "node/peers/datagrams.h"
+
+/* The reports of the voters of one configuration on one suspicion. */
+struct inquiry {
+    uint64_t suspicion, configuration;
+    uint64_t began_ms, next_ms; /* When the voters were first asked, and when to ask again. */
+    struct tally reports; /* UINT64_MAX minus the time of the last grant: the earliest count. */
+};
+
+struct suspecting {
+    struct proposal proposal; /* Must be first: it is cast to this struct. */
+    struct member *member;
+};
+
+static void suspect_done(struct proposal *proposal, uint32_t code)
+{
+    (void)code;
+    ((struct suspecting *)proposal)->member->suspect_proposed = false;
+    free(proposal);
+}
+
+/* The command does not go through the relay. That would pass it on to the next leader, which may
+ * have heard the node all along. */
+void pulse_suspect(struct pulse *p, const struct node *n)
+{
+    struct command cmd = {.kind = COMMAND_NODE_SUSPECT,
+                          .node_suspect = {n->id, n->incarnation, n->renewed_seq}};
+    struct member *m = pulse_member(p, n->id);
+    struct bytes encoded = BYTES_INIT;
+    struct msgpack_sink sink;
+
+    if (m == NULL || m->suspect_proposed || !direct_has_contact(p, clock_boot_ms()))
+        return;
+    struct suspecting *s = xmalloc(sizeof *s);
+
+    *s = (struct suspecting){.proposal.done = suspect_done, .member = m};
+    m->suspect_proposed = true;
+    log_info("pulse", "node %s is not renewing its lease: asking the voters to stop granting it",
+             n->name);
+    msgpack_sink_init(&sink, &encoded);
+    command_write(&cmd, &sink.sink);
+    consensus_propose_urgent(p->consensus, encoded.data, encoded.len, &s->proposal);
+    bytes_release(&encoded);
+}
+
+/* Get the inquiry about `n`; NULL while the configuration changes. */
+static struct inquiry *inquiry_of(struct pulse *p, const struct node *n, const struct member *m)
+{
+    struct inquiry **place = &p->inquiries[m - p->members];
+
+    if (!direct_follow_voters(p))
+        return NULL;
+    if (*place == NULL)
+        *place = xcalloc(1, sizeof **place);
+    struct inquiry *q = *place;
+    uint64_t configuration = p->direct.voters.applied.id;
+
+    if (q->suspicion != n->suspicion || q->configuration != configuration)
+        *q = (struct inquiry){n->suspicion, configuration, .began_ms = clock_boot_ms()};
+    return q;
+}
+
+/* A report's delay only makes the grant seem later. So does the millisecond for rounding. */
+static void note_report(struct inquiry *q, uint32_t voter, uint64_t silent_ms)
+{
+    uint64_t now = clock_boot_ms();
+
+    tally_note(&q->reports, voter, 0, UINT64_MAX - (silent_ms < now ? now - silent_ms + 1 : 1));
+}
+
+void direct_on_report(const struct datagram *message, void *data)
+{
+    struct pulse *p = data;
+    struct direct_report r;
+
+    if (p->closing || !direct_decode(message->payload, message->len, &r, sizeof r))
+        return;
+    const struct node *n = cluster_node(pulse_state(p), (uint32_t)r.node);
+    const struct member *m = n != NULL ? pulse_member(p, n->id) : NULL;
+    struct inquiry *q = m != NULL && n->suspicion == r.suspicion ? inquiry_of(p, n, m) : NULL;
+
+    if (q == NULL || !direct_is_voter(p, message->from))
+        return;
+    note_report(q, message->from, r.silent_ms);
+    lead_look_soon(p);
+}
+
+/* Ask the voters that have not reported. They usually apply the suspicion within milliseconds, so
+ * the pauses begin short. */
+static void inquire(struct pulse *p, const struct node *n, struct inquiry *q, uint64_t now)
+{
+    struct direct_report r = {.node = n->id, .suspicion = n->suspicion};
+    uint64_t pause_ms = 1 + (now - q->began_ms) / 4;
+    uint64_t most_ms = p->config.config->timing.heartbeat_ms;
+    uint8_t payload[sizeof r];
+    struct consensus_server s;
+
+    q->next_ms = now + (pause_ms < most_ms ? pause_ms : most_ms);
+    direct_encode(&r, sizeof r, payload);
+    for (unsigned i = 0; consensus_server_at(p->consensus, i, &s); i++) {
+        if (s.role != CONSENSUS_VOTER || tally_of(&q->reports, s.id) != 0)
+            continue;
+        if (s.id != p->self)
+            datagrams_send(peers_datagrams(p->peers), s.id, DATAGRAM_INQUIRY, payload, sizeof r);
+        else if (direct_report(p, &r))
+            note_report(q, s.id, r.silent_ms);
+    }
+}
+
+bool direct_last_grant(struct pulse *p, const struct node *n, struct member *m, uint64_t *ret_ms)
+{
+    struct inquiry *q = inquiry_of(p, n, m);
+    const struct voter_history *voters = &p->direct.voters;
+    uint64_t now = clock_boot_ms();
+
+    if (q == NULL)
+        return false;
+    if (now >= q->next_ms)
+        inquire(p, n, q, now);
+    uint64_t last_ms = UINT64_MAX - tally_majority(&q->reports, 0, voters->applied.count);
+    if (last_ms == UINT64_MAX)
+        return false;
+    *ret_ms = last_ms > voters->floor_ms ? last_ms : voters->floor_ms;
+    return true;
+}

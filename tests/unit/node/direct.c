@@ -1,0 +1,262 @@
+/* Direct renewals: the pure rules, and one real voter that is asked on behalf of a second node. */
+#include <criterion/criterion.h>
+
+#include "base/clock.h"
+#include "node/lease/pulse_private.h"
+#include "tests/unit/node/world.h"
+
+TestSuite(direct, .timeout = 90);
+
+Test(direct, a_message_may_be_longer_than_known_but_not_shorter)
+{
+    struct direct_report sent = {0x0102, 7, UINT64_MAX}, got;
+    uint8_t payload[sizeof sent + 8] = {0};
+
+    direct_encode(&sent, sizeof sent, payload);
+    cr_assert(payload[0] == 2 && payload[1] == 1);
+    cr_assert_not(direct_decode(payload, sizeof sent - 1, &got, sizeof got));
+    cr_assert(direct_decode(payload, sizeof payload, &got, sizeof got));
+    cr_assert_arr_eq(&got, &sent, sizeof sent);
+}
+
+Test(direct, a_majority_counts_each_voter_once_and_from_its_oldest_request)
+{
+    struct tally t = {0};
+
+    tally_note(&t, 1, 9, 100);
+    tally_note(&t, 1, 9, 300);
+    cr_assert_eq(tally_majority(&t, 9, 3), 0);
+    tally_note(&t, 2, 9, 200);
+    tally_note(&t, 2, 9, 50); /* Late. */
+    cr_assert_eq(tally_majority(&t, 9, 3), 200);
+    cr_assert_eq(tally_majority(&t, 9, 4), 0, "half is no majority");
+    tally_note(&t, 3, 8, 400);
+    cr_assert_eq(tally_majority(&t, 9, 3), 200, "configurations are not mixed");
+    cr_assert_eq(tally_majority(&t, 8, 3), 0);
+}
+
+Test(direct, former_voters_make_way_in_a_full_tally)
+{
+    struct tally t = {0};
+
+    for (uint32_t id = 1; id <= 3 * NODES_MAX; id++)
+        tally_note(&t, id, 0, id);
+    cr_assert_eq(tally_majority(&t, 0, 3), 3 * NODES_MAX - 1);
+}
+
+static uint64_t floor_after(struct voter_history *h, uint64_t id, uint64_t voters, uint64_t term,
+                            uint64_t changes)
+{
+    voter_history_note(h, &(struct voter_set){id, voters, 3, term, changes}, id * 100);
+    return h->floor_ms;
+}
+
+Test(direct, only_one_change_of_voters_by_this_leader_needs_no_wait)
+{
+    struct voter_history h = {0};
+
+    cr_assert_eq(floor_after(&h, 1, 'a', 5, 0), 100, "nothing is known of earlier voters");
+    cr_assert_eq(floor_after(&h, 2, 'b', 5, 1), 100);
+    cr_assert_eq(floor_after(&h, 3, 'b', 5, 2), 100, "a non-voter was added");
+    cr_assert_eq(floor_after(&h, 4, 'c', 5, 3), 200, "the second change");
+    cr_assert_eq(floor_after(&h, 4, 'c', 5, 4), 200, "a promotion has begun");
+    cr_assert_eq(floor_after(&h, 6, 'c', 5, 5), 600, "a configuration was missed");
+    cr_assert_eq(floor_after(&h, 7, 'c', 7, 5), 700, "another node has led");
+    cr_assert_eq(floor_after(&h, 7, 'c', 0, 5), 700);
+    cr_assert_eq(floor_after(&h, 8, 'c', 0, 5), 800, "a follower may miss configurations");
+}
+
+Test(direct, after_a_gap_the_other_nodes_get_time_to_be_heard)
+{
+    struct contact c = {0};
+
+    contact_note(&c, 1000, 1001, 500);
+    contact_note(&c, 1250, 1251, 500);
+    cr_assert(c.since_ms == 1001 && c.healed_ms == 0);
+    contact_note(&c, 1500, 6000, 500); /* The answer has waited in a socket. */
+    cr_assert(c.since_ms == 6000 && c.healed_ms == 7500);
+}
+
+/* ------------------------------------------------------------------- one voter */
+
+enum { LEASE_MS = 600000 };
+
+static void changed(uint32_t code, const struct reply *reply, void *data)
+{
+    cr_assert(code == 0 && reply->code == 0);
+    *(bool *)data = true;
+}
+
+static void change(struct world *w, const struct command *cmd)
+{
+    bool done = false;
+
+    world_change(w, cmd, 60000, changed, &done);
+    RUN_UNTIL(w, done);
+}
+
+static const struct node *node(const struct world *w, uint32_t id)
+{
+    return cluster_node(replica_cluster(w->replica), id);
+}
+
+static void join(struct world *w)
+{
+    unsigned joined = w->joined;
+
+    pulse_join(w->pulse, 0);
+    RUN_UNTIL(w, w->joined > joined);
+}
+
+static void begin(struct world *w, unsigned level)
+{
+    world_setup(w);
+    w->config.functional_level = level;
+    w->config.timing.lease_ms = LEASE_MS;
+    w->config.timing.direct_lease_ms = LEASE_MS / 2;
+    world_pulse(w);
+    world_start(w);
+    RUN_UNTIL(w, cluster_name(replica_cluster(w->replica))[0] != '\0');
+    w->config.functional_level = LEVEL_MAX;
+    join(w);
+    change(w, &(struct command){.kind = COMMAND_NODE_UP,
+                                .name = "n2",
+                                .node_up = {.node = 2,
+                                            .levels.max = LEVEL_MAX,
+                                            .life = {.lease_ms = LEASE_MS, .direct = true}}});
+}
+
+static bool grants(struct world *w)
+{
+    struct direct_request r = {.incarnation = node(w, 2)->incarnation, .generation = 1};
+
+    return direct_grant(w->pulse, 2, &r).lease_ms != 0;
+}
+
+static void suspect(struct world *w, uint32_t id)
+{
+    change(w, &(struct command){.kind = COMMAND_NODE_SUSPECT,
+                                .node_suspect = {id, node(w, id)->incarnation, UINT64_MAX}});
+}
+
+Test(direct, a_node_uses_the_log_only_to_clear_a_suspicion)
+{
+    struct world w;
+
+    begin(&w, LEVEL_MAX);
+    RUN_UNTIL(&w, w.leases >= 5);
+    cr_assert_eq(w.pulse->sent_count, 0);
+    suspect(&w, 1);
+    RUN_UNTIL(&w, node(&w, 1)->suspicion == 0);
+    cr_assert_gt(w.pulse->sent_count, 0);
+    world_teardown(&w);
+}
+
+Test(direct, a_node_that_stops_asking_is_declared_down_after_its_last_lease)
+{
+    struct world w;
+
+    world_setup(&w);
+    world_pulse(&w);
+    world_start(&w);
+    join(&w);
+    RUN_UNTIL(&w, w.leases >= 5);
+    pulse_stop(w.pulse);
+    pulse_member(w.pulse, 1)->leased_ms = 0; /* Only the voter's report knows of the grants. */
+    RUN_UNTIL(&w, node(&w, 1)->state == NODE_DOWN);
+    cr_assert_gt(clock_boot_ms(), w.deadline_ms + w.config.timing.guard_ms);
+    world_teardown(&w);
+}
+
+Test(direct, a_voter_either_grants_or_reports)
+{
+    struct direct_report r = {.node = 2};
+    struct world w;
+
+    begin(&w, LEVEL_MAX);
+    RUN_UNTIL(&w, w.leases >= 3);
+    uint64_t asked_ms = clock_boot_ms();
+    cr_assert(grants(&w));
+    cr_assert_not(direct_report(w.pulse, &r));
+    suspect(&w, 2);
+    r.suspicion = node(&w, 2)->suspicion;
+    cr_assert_not(grants(&w));
+    cr_assert(direct_report(w.pulse, &r));
+    cr_assert_leq(r.silent_ms, clock_boot_ms() - asked_ms);
+    world_renew(&w, 2, 100000);
+    RUN_UNTIL(&w, grants(&w));
+    suspect(&w, 2);
+    cr_assert_not(direct_report(w.pulse, &r), "that suspicion was cleared");
+    world_teardown(&w);
+}
+
+Test(direct, a_restarted_voter_grants_only_after_a_barrier_and_reports_its_start)
+{
+    struct world w;
+
+    begin(&w, LEVEL_MAX);
+    uint64_t stopped_ms = clock_boot_ms();
+    world_restart(&w);
+    RUN_UNTIL(&w, node(&w, 2) != NULL);
+    cr_assert_not(grants(&w));
+    suspect(&w, 2);
+    struct direct_report r = {2, node(&w, 2)->suspicion, 0};
+    cr_assert(direct_report(w.pulse, &r));
+    cr_assert_leq(r.silent_ms, clock_boot_ms() - stopped_ms);
+    world_renew(&w, 2, 100000);
+    join(&w);
+    RUN_UNTIL(&w, grants(&w));
+    world_teardown(&w);
+}
+
+static uint64_t second_generation(uint32_t id, void *data)
+{
+    (void)id;
+    (void)data;
+    return 2;
+}
+
+Test(direct, nothing_is_granted_by_the_disk_witness_or_to_an_old_copy_of_a_node)
+{
+    struct world w;
+
+    begin(&w, LEVEL_MAX);
+    w.config.witness_host = 3;
+    cr_assert_not(grants(&w));
+    w.config.witness_host = 0;
+    cr_assert(grants(&w));
+    w.pulse->config.generation_of = second_generation;
+    cr_assert_not(grants(&w));
+    world_teardown(&w);
+}
+
+Test(direct, a_running_node_opts_in_at_level_4_and_keeps_its_lease_length)
+{
+    struct world w;
+
+    begin(&w, 3);
+    cr_assert_not(node(&w, 1)->life.direct || grants(&w));
+    change(&w, &(struct command){.kind = COMMAND_CLUSTER_LEVEL, .cluster.level = 4});
+    RUN_UNTIL(&w, node(&w, 1)->life.direct);
+    cr_assert_eq(node(&w, 1)->life.lease_ms, LEASE_MS);
+    cr_assert_eq(w.joined, 1);
+    world_teardown(&w);
+}
+
+static bool yes(void *data)
+{
+    (void)data;
+    return true;
+}
+
+Test(direct, a_disk_witness_brings_back_the_longer_lease)
+{
+    struct world w;
+
+    begin(&w, LEVEL_MAX);
+    cr_assert_eq(node(&w, 1)->life.lease_ms, LEASE_MS / 2);
+    w.pulse->config.has_disk_witness = yes;
+    RUN_UNTIL(&w, node(&w, 1)->life.lease_ms == LEASE_MS);
+    cr_assert_eq(pulse_next_lease_ms(w.pulse), LEASE_MS);
+    world_teardown(&w);
+}
