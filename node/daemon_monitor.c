@@ -98,6 +98,19 @@ static void join_when_idle(struct daemon *d)
     pulse_join(d->pulse, 0);
 }
 
+/* Count and log suspensions. `before` resources were suspended until the monitor's last word. */
+static void follow_suspension(const struct daemon *d, unsigned before)
+{
+    unsigned count = executor_suspended(d->executor);
+
+    metrics_on_suspended(d->metrics, count);
+    if (before == 0 && count > 0)
+        log_warn("monitor", "this node's lease has run out, so its services are suspended. They "
+                            "resume if the lease is renewed in time, and are killed otherwise");
+    else if (before > 0 && count == 0)
+        log_info("monitor", "no service is suspended on this node any more");
+}
+
 static void on_monitor_ready(uint64_t incarnation, const struct monitor_resource *resources,
                              unsigned count, void *data)
 {
@@ -111,6 +124,7 @@ static void on_monitor_ready(uint64_t incarnation, const struct monitor_resource
     d->monitor_ready_ms = clock_boot_ms();
     give_lease(d); /* The monitor needs it before any order. */
     executor_on_ready(d->executor, d->monitor, resources, count);
+    follow_suspension(d, 0);
     if (d->stop != NULL)
         daemon_give_up_starts(d);
     if (d->incarnation == 0 && !d->joining && !d->lost) {
@@ -145,7 +159,11 @@ static void on_monitor_changed(const struct monitor_resource *resource, void *da
     loop_latency_note(&d->gap, "handling monitor messages");
     if (resource->state == MONITOR_FAILED && resource->code == ERROR_CLUSTER_NODE_DOWN)
         log_lease_expiry(d);
+    unsigned suspended = executor_suspended(d->executor);
+
+    executor_set_lapse(d->executor, metrics_suspension_cause(d->metrics));
     executor_on_changed(d->executor, resource);
+    follow_suspension(d, suspended);
     join_when_idle(d);
     if (d->stop != NULL)
         stop_on_progress(d->stop);

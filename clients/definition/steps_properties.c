@@ -4,6 +4,7 @@
 #include "base/secret.h"
 #include "base/text.h"
 #include "clients/definition/planner.h"
+#include "groupmgr/objects.h"
 
 struct comparison {
     struct planner *planner;
@@ -128,10 +129,13 @@ static void compare_budget(struct comparison *c)
         tree_put(c->planner->arena, &c->properties, BUDGET_PROPERTY, tree_number(want->budget_ms));
 }
 
-/* COMPAT(level 3): raising the level sets DiskFencing=none, which earlier files lack. Applying such
- * a file must not reserve a disk or hold a failover back. */
+/* COMPAT(level 3): raising the level sets DiskFencing=none and LeaseLossAction=stop, which earlier
+ * files lack. Applying such a file must not reserve a disk, freeze a service or hold a failover
+ * back. */
 static bool stays_if_omitted(const struct value_pair *present)
 {
+    if (name_equal(present->key.str, "LeaseLossAction"))
+        return present->value.type == VALUE_UINT && present->value.uint == LEASE_LOSS_STOP;
     return name_equal(present->key.str, "DiskFencing") && value_is_str(&present->value, "none");
 }
 

@@ -49,6 +49,7 @@ void level_enter(struct cluster *c, uint32_t level)
 {
     bool retries_change = c->level < EARLY_RETRY_LEVEL && level >= EARLY_RETRY_LEVEL;
     bool disks_change = c->level < DISK_FENCING_LEVEL && level >= DISK_FENCING_LEVEL;
+    bool gains_suspension = c->level < SUSPENSION_LEVEL && level >= SUSPENSION_LEVEL;
     struct group_record *g;
 
     assert(level > c->level);
@@ -70,6 +71,8 @@ void level_enter(struct cluster *c, uint32_t level)
         struct resource_record *r = resource_record(g->group.resources[i]);
 
         resource_private_adopt(r, level);
+        if (gains_suspension)
+            r->resource.lease_loss_action = LEASE_LOSS_STOP;
         if (disks_change)
             disk_migrate(c, r);
         if (r->resource.operation != 0) /* A guest may have been saved at the former level. */

@@ -64,6 +64,12 @@ void retry_plan(struct cluster *c, struct resource_record *r)
         res->retry_early = early_ms < until_full_ms;
         delay_ms = shorter(early_ms, until_full_ms);
         waited_add(c, r, delay_ms);
+    } else if (res->since_ms < res->lingers_ms &&
+               c->now_ms < res->lingers_ms + EARLY_RETRY_MS_MIN) {
+        uint64_t early_ms = longer(EARLY_RETRY_MS_MIN, res->restart_delay_ms);
+
+        res->retry_early = early_ms < delay_ms;
+        delay_ms = shorter(early_ms, delay_ms);
     }
     timer_set_in(c, &r->retry, delay_ms);
 }

@@ -8,6 +8,8 @@
  *   least 5 s, at most RetryPeriodOnFailure.
  * - A resource that failed while it ran, or that can start on no node, is retried early only when
  *   something that it lacked has come. So RestartThreshold still limits a service that crashes.
+ * - The exception is the SuspendTimeout after the loss of its node, in which it is retried every
+ *   5 s: its frozen predecessor may hold a lock that it needs.
  * - No early retry happens with RestartAction 0, with RetryPeriodOnFailure "never", in maintenance,
  *   or before RestartDelay is over.
  * - An early retry starts the resource on its owner. It stops nothing, preempts nothing, and gives

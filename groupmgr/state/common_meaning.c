@@ -32,6 +32,10 @@ static const struct measure_word network_roles[] = {{"none", NETWORK_ROLE_NONE},
                                                     {NULL, 0}};
 static const struct measure_word embedded_actions[] = {
     {"none", 0}, {"note", 1}, {"recover", 2}, {NULL, 0}};
+static const struct measure_word lease_loss_actions[] = {{"auto", LEASE_LOSS_AUTO},
+                                                         {"suspend", LEASE_LOSS_SUSPEND},
+                                                         {"stop", LEASE_LOSS_STOP},
+                                                         {NULL, 0}};
 static const struct measure_word cold_starts[] = {
     {"always", 0}, {"never", 1}, {"allowed", 2}, {NULL, 0}};
 static const struct measure_word priorities[] = {{"disabled", PRIORITY_DISABLED},
@@ -64,6 +68,8 @@ static const struct common_meaning resource_meanings[] = {
     {"IsAlivePollInterval", "interval of the thorough health check; `type` uses the type's default", IN_OR(MS, of_type)},
     {"TerminateBudget", "time allowed for stopping after the node's lease expires", IN(MS)},
     {"SelfFencing", "run only on nodes that can self-fence (reset) in time", SWITCH},
+    {"LeaseLossAction", "action when the node's lease expires; `auto` lets the type choose", CHOICE(lease_loss_actions)},
+    {"SuspendTimeout", "a suspended resource is killed this long after the lease expired", IN(MS)},
     {"Description", "free-form comment", PLAIN},
 };
 

@@ -118,6 +118,8 @@ static const struct common resource_common[] = {
     NUMBER(resource, is_alive_ms, "IsAlivePollInterval", 10, UINT32_MAX, 60000, HANDLER),
     NUMBER(resource, terminate_budget_ms, "TerminateBudget", 0, 600000, 0, HANDLER),
     NUMBER(resource, self_fencing, "SelfFencing", 0, 1, 0, HANDLER),
+    NUMBER(resource, lease_loss_action, "LeaseLossAction", 0, LEASE_LOSS_STOP, LEASE_LOSS_AUTO),
+    NUMBER(resource, suspend_timeout_ms, "SuspendTimeout", 100, 600000, 30000),
     TEXT(resource, description, "Description"),
 };
 

@@ -13,6 +13,8 @@ static const struct {
 } later[] = {
     {OBJECT_RESOURCE, "TerminateBudget", 2},
     {OBJECT_RESOURCE, "SelfFencing", 2},
+    {OBJECT_RESOURCE, "LeaseLossAction", SUSPENSION_LEVEL},
+    {OBJECT_RESOURCE, "SuspendTimeout", SUSPENSION_LEVEL},
     {OBJECT_CLUSTER, "JoinSecret", ACCESS_LEVEL},
     {OBJECT_CLUSTER, "ClusterNetworks", PATHS_LEVEL},
 };

@@ -167,6 +167,7 @@ static void policy_read(struct cluster *c, struct field_reader *r, struct resour
     timer_set(c, &record->restart, read_uint(r, "restart_at_ms", UINT64_MAX));
     timer_set(c, &record->retry, read_uint(r, "retry_at_ms", UINT64_MAX));
     res->retry_early = read_bool(r, "retry_early");
+    record->resource.lingers_ms = read_uint(r, "lingers_ms", UINT64_MAX);
     record->start_failed = read_bool(r, "start_failed");
     record->retry_waited_ms = read_uint(r, "retry_waited_ms", UINT64_MAX);
 }

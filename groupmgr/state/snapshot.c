@@ -225,6 +225,7 @@ static void policy_fields(const struct resource *r, struct field_writer *w)
     field_uint(w, "restart_at_ms", r->restart_at_ms);
     field_uint(w, "retry_at_ms", r->retry_at_ms);
     field_bool(w, "retry_early", r->retry_at_ms != 0 && r->retry_early);
+    field_uint(w, "lingers_ms", r->lingers_ms);
     field_bool(w, "start_failed", resource_record(r)->start_failed);
     field_uint(w, "retry_waited_ms", resource_record(r)->retry_waited_ms);
 }

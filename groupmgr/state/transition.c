@@ -186,6 +186,15 @@ static void retry_delay_follow(const struct cluster *c, struct resource_record *
         r->retry_waited_ms = 0;
 }
 
+/* Note how long a lost node may keep the resource frozen, with its locks: rules/retry.h. */
+static void lingering_follow(const struct cluster *c, struct resource *res, enum cause cause)
+{
+    if (c->level >= SUSPENSION_LEVEL && resource_runs(resource_record(res)) &&
+        (cause == CAUSE_NODE_LEASE_EXPIRED || cause == CAUSE_RECOVERED) &&
+        res->lease_loss_action != LEASE_LOSS_STOP)
+        res->lingers_ms = c->now_ms + res->suspend_timeout_ms;
+}
+
 static void resource_move(struct cluster *c, struct resource_record *r, enum resource_state next,
                           enum cause cause, uint32_t code, const char *text)
 {
@@ -194,6 +203,7 @@ static void resource_move(struct cluster *c, struct resource_record *r, enum res
 
     assert(resource_may_enter(r, next, cause));
     retry_delay_follow(c, r);
+    lingering_follow(c, res, cause);
     res->state = next;
     res->why = why_now(c, cause);
     res->since_ms = c->now_ms;

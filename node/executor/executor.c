@@ -58,6 +58,7 @@ static void local_free(struct executor *x, struct local *l)
     HASH_DEL(x->locals, l);
     x->in_slot[l->id % LOCAL_SLOTS]--;
     local_set_obstacle(x, l, NULL);
+    executor_note_suspension(x, l, NULL);
     free(l->notice);
     free(l->guard_why);
     free(l->text);
@@ -92,6 +93,7 @@ static void local_set(struct executor *x, const struct monitor_resource *m)
     l->ended = m->ended;
     l->pid = m->pid;
     local_set_obstacle(x, l, m->obstacle);
+    executor_note_suspension(x, l, m);
     free(l->text);
     l->text = xstrdup(m->text);
     free(l->notice);
@@ -259,6 +261,12 @@ static bool report(struct executor *x, struct local *l, enum report_event event,
     q->report =
         (struct report){.resource = l->id, .operation = operation, .event = event, .code = code};
     return true;
+}
+
+bool executor_report(struct executor *x, struct local *l, enum report_event event, const char *text,
+                     uint64_t operation)
+{
+    return report(x, l, event, 0, text, operation);
 }
 
 /* ------------------------------------------------- wanted against real, by state */
@@ -587,6 +595,14 @@ static void keep_stop_timeout(struct executor *x, const struct resource *r)
         executor_tell_stop_timeout(x, l, r);
 }
 
+static void keep_suspension(struct executor *x, const struct resource *r)
+{
+    struct local *l = executor_local(x, r->id);
+
+    if (l != NULL && local_may_run(l))
+        executor_follow_suspension(x, l, r);
+}
+
 static void keep_instructions(struct executor *x, const struct resource *r)
 {
     struct local *l = executor_local(x, r->id);
@@ -634,6 +650,7 @@ void executor_look_at(struct executor *x, uint64_t id)
         keep_instructions(x, r);
         report_obstacle(x, r);
         report_repair(x, r);
+        keep_suspension(x, r);
     }
 }
 
@@ -672,6 +689,7 @@ static void forget_states(struct executor *x, bool lost)
         x->ailing -= l->ailing;
         hold(x, l, false);
         local_set_obstacle(x, l, NULL);
+        executor_note_suspension(x, l, NULL);
         free(l->notice);
         free(l->guard_why);
         free(l->text);

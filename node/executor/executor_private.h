@@ -17,6 +17,13 @@ enum { REPORT_TIMEOUT_MS = 10000, REPORTS_PER_COMMAND_MAX = 64 };
  * state knows no such life. */
 #define WIND_DOWN_LIFE (1ull << 63)
 
+struct local_suspension {
+    struct monitor_suspension terms; /* As this daemon has last sent them. */
+    bool lasts;
+    uint32_t unreported_ms; /* Length of a past suspension that has no event yet; 0: none. */
+    char *obstacle;         /* `unsuspendable` of struct monitor_resource. */
+};
+
 /* State of one resource in the monitor, and orders and reports for it. */
 struct local {
     uint64_t id;
@@ -39,6 +46,7 @@ struct local {
     enum disk_guard guard; /* As in struct disk_report. */
     uint32_t guard_flags;
     char *guard_why;
+    struct local_suspension suspension;
     char *text;
     long pid;
     uint64_t ordered;    /* Life of the last order to the monitor; 0: none. */
@@ -97,6 +105,8 @@ struct executor {
     uint16_t in_slot[LOCAL_SLOTS];  /* Number of locals for each value of id % LOCAL_SLOTS. */
     unsigned held;                  /* Number of locals whose start waits for a provider. */
     unsigned ailing;                /* Number of locals that have failed in maintenance. */
+    unsigned suspended;             /* Number of locals that are suspended. */
+    enum cause lapse;               /* See executor_set_lapse(). */
     uint64_t walk;                  /* Counts the calls of executor_ailing_provider(). */
     unsigned obstacles;             /* Number of locals whose end waits for something. */
     uint64_t running;               /* A resource that ran at the last executor_is_idle(); 0:
@@ -129,6 +139,19 @@ const struct resource *executor_ailing_provider(struct executor *x, const struct
 /* If `disk`, which is Online in the state, is a failed disk that waits for its users: fail them. */
 void executor_free_failed_disk(struct executor *x, const struct local *l,
                                const struct resource *disk);
+
+/* Queue a report without a code. Returns false if it must wait; another look follows then. */
+bool executor_report(struct executor *x, struct local *l, enum report_event event, const char *text,
+                     uint64_t operation);
+
+/* Fill in what an order to start `r` says about suspension. */
+void executor_add_suspension(const struct executor *x, struct local *l, const struct resource *r,
+                             struct monitor_order *order);
+/* Store what the monitor says about suspension; with NULL, forget it. */
+void executor_note_suspension(struct executor *x, struct local *l,
+                              const struct monitor_resource *m);
+/* Keep monitor and state up to date about the suspension of `r`, which may be running. */
+void executor_follow_suspension(struct executor *x, struct local *l, const struct resource *r);
 
 /* Compare resource `id` with what the state wants, and do or report what is missing. */
 void executor_look_at(struct executor *x, uint64_t id);

@@ -139,6 +139,7 @@ void executor_order_online(struct executor *x, struct local *l, const struct res
                                          .key_tag = r->disk.tag};
         order.watchdog_budget_ms = r->disk.watchdog_ms;
     }
+    executor_add_suspension(x, l, r, &order);
     l->ordered = r->operation;
     l->ordered_online = true;
     l->idle = false;
@@ -242,6 +243,10 @@ static void wind_down_local(struct executor *x, struct local *l)
 {
     const struct resource *r = cluster_resource(executor_state(x), l->id);
 
+    if (l->suspension.lasts) { /* A graceful stop would have to wait for the lease. */
+        monitor_terminate(x->monitor, l->id);
+        return;
+    }
     if (!local_runs(l) || l->ordered == (l->operation | WIND_DOWN_LIFE) ||
         (l->operation & WIND_DOWN_LIFE) != 0)
         return;

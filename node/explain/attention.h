@@ -101,6 +101,7 @@ struct attention_facts {
     bool stalled;      /* The reason for no quorum is quorum_is_stalled(). */
     uint64_t as_of_ms; /* When the last entry came; 0: none since this node was started. */
     bool has_data;     /* This node's log is not empty. */
+    unsigned suspended; /* Resources that are suspended on this node. */
     const char *read_only, *copies_differ, *open_at; /* As in cluster.status. */
     /* The nodes of the state, and the members that it does not know: they have never been up, or
      * this node has not read its data yet. */

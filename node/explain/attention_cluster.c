@@ -33,14 +33,16 @@ static void find_no_quorum(const struct finder *f)
         item->text = "no quorum: nothing can be changed until a majority of voters is up";
         item->detail = "No service may run on this node. If it is only cut off, other nodes may "
                        "have quorum and run the services: check there first";
-        item->does =
-            "stops the services on nodes without quorum, and restarts them when quorum returns";
+        item->does = "suspends or stops the services on nodes without quorum, until quorum returns";
     } else if (facts->has_data) {
         item->text = "no quorum yet: the cluster's data is here, and nothing is lost; this node "
                      "continues when enough other nodes are up";
     } else {
         item->text = "no quorum yet: this node has no data so far, and waits for other nodes";
     }
+    if (facts->suspended > 0)
+        item->text = arena_printf(f->a, "%s; %u resource%s suspended on this node", item->text,
+                                  facts->suspended, facts->suspended == 1 ? " is" : "s are");
     /* A member that refuses this node runs and is reached: its item has the remedy. The advice to
      * give up data comes last, since the others may be about to start. */
     if (!is_refused(facts))

@@ -2,6 +2,7 @@
  * of it. */
 #include "base/clock.h"
 #include "consensus/consensus.h"
+#include "node/executor/executor.h"
 #include "node/explain/attention.h"
 #include "node/host/aio_limit.h"
 #include "node/inventory/standby.h"
@@ -94,6 +95,7 @@ static struct attention_facts gather(const struct view *v, uint64_t now_ms, stru
         .stalled = quorum_is_stalled(v),
         .as_of_ms = view_copy_as_of_ms(v),
         .has_data = view_copy_has_data(v),
+        .suspended = v->executor != NULL ? executor_suspended(v->executor) : 0,
         .read_only = space_is_lacking(v->cluster, v->consensus, lack, TEXT_BYTES) ? lack : NULL,
         .lacks = standby_lacks(v->standby),
         .predictions = standby_predictions(v->standby),

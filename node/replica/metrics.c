@@ -60,6 +60,9 @@ struct metrics {
     uint64_t started_ms; /* Wall-clock time. */
     struct histogram margin, share, away[AWAY_COUNT];
     uint64_t lapses[CAUSE_COUNT];
+    unsigned suspended;
+    uint64_t suspensions, suspended_ms, suspended_since_ms;
+    enum cause suspension_cause;
     uint32_t leader; /* The last one known, */
     uint64_t term;   /* and its term. */
     uint64_t leader_changes;
@@ -118,6 +121,24 @@ void metrics_on_lapse(struct metrics *m, enum cause cause)
 {
     assert(cause_is_lapse(cause));
     m->lapses[cause]++;
+    m->suspension_cause = cause;
+}
+
+void metrics_on_suspended(struct metrics *m, unsigned count)
+{
+    if (m->suspended == 0 && count > 0) {
+        m->suspensions++;
+        m->suspended_since_ms = clock_boot_ms();
+        m->suspension_cause = CAUSE_NONE;
+    } else if (m->suspended > 0 && count == 0) {
+        m->suspended_ms += clock_boot_ms() - m->suspended_since_ms;
+    }
+    m->suspended = count;
+}
+
+enum cause metrics_suspension_cause(const struct metrics *m)
+{
+    return m->suspension_cause;
 }
 
 void metrics_on_leadership(struct metrics *m, uint32_t leader, uint64_t term)
@@ -325,6 +346,9 @@ void metrics_write_node(const struct metrics *m, struct sink *s)
     sink_str(s, "lease_share");
     histogram_write(&m->share, s);
     write_lapses(m, s);
+    sink_kv_uint(s, "suspended", m->suspended);
+    sink_kv_uint(s, "suspensions", m->suspensions);
+    sink_kv_uint(s, "suspended_ms", m->suspended_ms);
     sink_kv_map(s, "away", AWAY_COUNT);
     for (unsigned i = 0; i < AWAY_COUNT; i++) {
         sink_str(s, away_names[i]);

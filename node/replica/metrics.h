@@ -28,6 +28,10 @@ void metrics_free(struct metrics *m);
 void metrics_on_renewal(struct metrics *m, uint64_t left_ms, uint32_t lease_ms);
 /* This node's lease has expired, for a cause of which cause_is_lapse() is true. */
 void metrics_on_lapse(struct metrics *m, enum cause cause);
+/* `count` resources are suspended on this node now. */
+void metrics_on_suspended(struct metrics *m, unsigned count);
+/* Get the cause of the last lapse since a suspension began; CAUSE_NONE: there was none. */
+enum cause metrics_suspension_cause(const struct metrics *m);
 /* `leader` leads in `term`; 0: no leader is known. */
 void metrics_on_leadership(struct metrics *m, uint32_t leader, uint64_t term);
 /* Count `request` when it is answered. `method` is static. */
@@ -40,7 +44,7 @@ void metrics_on_command(struct metrics *m, const struct cluster *c, bool live);
 void metrics_on_restored(struct metrics *m, const struct cluster *c);
 
 /* Write METRICS_NODE_PAIRS pairs of a map: the counts that are not those of one object. */
-enum { METRICS_NODE_PAIRS = 8 };
+enum { METRICS_NODE_PAIRS = 11 };
 void metrics_write_node(const struct metrics *m, struct sink *s);
 /* Write METRICS_GROUP_PAIRS pairs of a map: the counts of group `id`. */
 enum { METRICS_GROUP_PAIRS = 2 };

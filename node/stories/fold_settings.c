@@ -116,8 +116,22 @@ bool fold_access(const struct folding *f)
     return true;
 }
 
+/* The resources that one trouble has suspended share a story. */
+static void fold_suspension(const struct folding *f)
+{
+    enum { TOGETHER_MS = 2000 };
+    struct story *s = story_to_continue(f, STORY_NOTE, TOGETHER_MS);
+
+    if (s == NULL || s->cause != CAUSE_SUSPENDED)
+        s = story_begin(f, STORY_NOTE);
+    story_add_name(s, &s->names, f->event->name);
+    story_take(f, s);
+}
+
 void fold_note(const struct folding *f)
 {
-    if (story_text_has_note(f->event))
+    if (f->event->cause == CAUSE_SUSPENDED)
+        fold_suspension(f);
+    else if (story_text_has_note(f->event))
         story_take(f, story_begin(f, STORY_NOTE));
 }

@@ -113,6 +113,19 @@ static struct story_text of_failure(const struct story *s, struct arena *a)
     return t;
 }
 
+static struct story_text of_suspension(const struct story *s, struct arena *a)
+{
+    const char *details = s->events[0]->event.text;
+    struct story_text t = {
+        "suspended", SIGN_WARNING,
+        arena_printf(a, "%s resumed after a suspension", story_text_names(&s->names, a)), ""};
+
+    story_text_add(&t, a, "A lease expired, but was renewed before another node took over");
+    if (details != NULL)
+        story_text_add(&t, a, arena_printf(a, "%s was %s", s->name, details));
+    return t;
+}
+
 static struct story_text of_lapse(const struct story *s, struct arena *a)
 {
     const struct silence *silence = &s->silence;
@@ -231,7 +244,7 @@ static struct story_text of_kind(const struct story *s, struct arena *a)
     case STORY_ACCESS:
         return story_text_of_access(s, a);
     case STORY_NOTE:
-        return story_text_of_note(s, a);
+        return s->cause == CAUSE_SUSPENDED ? of_suspension(s, a) : story_text_of_note(s, a);
     case STORY_GAP:
         return (struct story_text){"gap", SIGN_OFF, "This node has a gap in its event history",
                                    arena_printf(a,

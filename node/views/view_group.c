@@ -1,5 +1,6 @@
 /* Groups and their operations, as the API shows them. */
 #include "groupmgr/double_run.h"
+#include "node/executor/suspension.h"
 #include "node/views/disk_verdict.h"
 #include "node/views/parts.h"
 
@@ -99,7 +100,7 @@ void view_operations(const struct view *v, struct sink *s)
 
 /* Number of extra pairs in the view of a single group. Lists leave them out, so that a list of
  * thousands of groups stays cheap. */
-enum { WHOLE_PAIRS = 24 };
+enum { WHOLE_PAIRS = 25 };
 
 static void view_placement(const struct view *v, const struct group *g, const char *key,
                            const struct placement *p, struct sink *s)
@@ -176,6 +177,21 @@ uint64_t view_cold_start_at_ms(const struct view *v, const struct group *g)
     return owner != NULL && owner->state == NODE_DOWN ? cluster_forming_until_ms(v->cluster) : 0;
 }
 
+static void view_unsuspendable(const struct view *v, const struct group *g, struct sink *s)
+{
+    const struct resource *r;
+    const char *why = suspension_group_obstacle(v->cluster, g, &r);
+
+    sink_str(s, "unsuspendable");
+    if (why == NULL) {
+        sink_nil(s);
+        return;
+    }
+    sink_map(s, 2);
+    sink_kv_str(s, "resource", r->name);
+    sink_kv_str(s, "text", why);
+}
+
 static void view_whole(const struct view *v, const struct group *g, struct sink *s)
 {
     const struct resource *ending = cluster_resource(v->cluster, g->ending_resource);
@@ -201,6 +217,7 @@ static void view_whole(const struct view *v, const struct group *g, struct sink 
     sink_kv_uint(s, "refusals_until_ms", g->refusals_until_ms);
     sink_kv_uint(s, "cold_start_at_ms", view_cold_start_at_ms(v, g));
     sink_kv_str(s, "ending_resource", ending != NULL ? ending->name : NULL);
+    view_unsuspendable(v, g, s);
     sink_kv_bool(s, "recovers", view_group_recovers(v, g));
     view_index("changed_index", g->changed_index, s);
     view_index("wanted_index", g->wanted_index, s);

@@ -193,7 +193,7 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
         view_resource_name(r, s);
         return;
     }
-    sink_map(s, 21 + POLICY_PAIRS + 6 * (detail == VIEW_ALL));
+    sink_map(s, 22 + POLICY_PAIRS + 6 * (detail == VIEW_ALL));
     sink_kv_uint(s, "id", r->id);
     sink_kv_str(s, "name", r->name);
     sink_kv_str(s, "group", r->group->name);
@@ -221,6 +221,7 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
                  resource_may_be_ending(r) ? r->group->ending_since_ms + r->budget_ms : 0);
     sink_kv_bool(s, "may_still_run", resource_may_still_run(r));
     sink_kv_str(s, "obstacle", r->obstacle);
+    sink_kv_bool(s, "suspended", v->executor != NULL && executor_is_suspended(v->executor, r->id));
     view_notice(r, s);
     view_policy(v, r, s);
     if (detail == VIEW_ALL) {

@@ -68,6 +68,7 @@ static void on_tick(void *data)
     uint16_t tasks = machine_tasks();
     int grown = (int)w->grown + (int16_t)(tasks - w->tasks);
 
+    guardians_look_at_mounts(gs, false);
     w->tasks = tasks;
     w->grown = grown > 0 ? (unsigned)grown : 0;
     if (gs->count == 0)
@@ -116,7 +117,7 @@ void guardian_watches(struct guardian *g, int watch)
 
 void guardians_watch_init(struct guardians *gs)
 {
-    gs->watch = (struct guardians_watch){.tasks_max = find_tasks_max(), .logs = -1};
+    gs->watch = (struct guardians_watch){.tasks_max = find_tasks_max(), .logs = -1, .mounts = -1};
     loop_timer_init(&gs->watch.tick, gs->loop, gs);
     gs->open_handles++;
 }
@@ -141,6 +142,8 @@ void guardians_watch_begin(struct guardians *gs)
 void guardians_watch_close(struct guardians *gs, uv_close_cb closed)
 {
     uv_close((uv_handle_t *)&gs->watch.tick.handle, closed);
+    if (gs->watch.mounts >= 0)
+        close(gs->watch.mounts);
     if (gs->watch.logs < 0)
         return;
     uv_close((uv_handle_t *)&gs->watch.poll, closed);

@@ -12,6 +12,7 @@
 #include "resources/guardian/child.h"
 #include "resources/guardian/lease_end.h"
 #include "resources/guardian/pid_namespace.h"
+#include "resources/guardian/successor.h"
 #include "resources/holds/holds.h"
 #include "resources/os/process_setup.h"
 #include "resources/os/realtime.h"
@@ -42,9 +43,29 @@ static int signals_open(void)
     return signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
 }
 
+/* Handle an order that the monitor has sent before it knew of the freeze. Returns false if the
+ * order needs no running service. */
+static bool refuse_while_suspended(struct child *w, const struct guardian_request *r)
+{
+    bool stops = r->order == GUARDIAN_STOP_SOFTLY || r->order == GUARDIAN_TERMINATE;
+
+    if (stops)
+        child_abandon(w, "it was frozen when its stop began");
+    return stops || r->order == GUARDIAN_RUN || r->order == GUARDIAN_RUN_CONTROL;
+}
+
 static void obey(struct child *w, const struct guardian_request *r, const int fds[2])
 {
+    if (child_is_suspended(w) && refuse_while_suspended(w, r))
+        return;
     switch (r->order) {
+    case GUARDIAN_ALLOW_SUSPENSION:
+        w->suspension.allowed_ms = r->limit_ms;
+        return;
+    case GUARDIAN_SUSPEND:
+    case GUARDIAN_RESUME:
+        child_obey_suspension(w, r);
+        return;
     case GUARDIAN_RUN:
         if (r->command > GUARDIAN_MAIN && r->command < GUARDIAN_COMMAND_COUNT)
             child_run_beside(w, (enum guardian_command)r->command);
@@ -136,7 +157,8 @@ static void take_signals(struct child *w)
 /* Get the timeout for poll(). */
 static int patience_ms(const struct child *w)
 {
-    const uint64_t times[] = {w->undo_ms, w->output.look_ms, w->notify.send_ms, w->notify.stall_ms};
+    const uint64_t times[] = {w->undo_ms, w->output.look_ms, w->notify.send_ms, w->notify.stall_ms,
+                              w->suspension.look_ms};
     uint64_t now_ms = clock_boot_ms(), first_ms = UINT64_MAX;
 
     for (size_t i = 0; i < sizeof times / sizeof times[0]; i++)
@@ -154,6 +176,26 @@ bool child_has_undone(const struct child *w)
     return w->undo_ms != 0 && (w->beside[GUARDIAN_STOP] == 0 || clock_boot_ms() >= w->undo_ms);
 }
 
+/* Freeze or kill the service if the lease has expired. Returns false if it is being killed. */
+static bool enforce_lease(struct child *w)
+{
+    if (child_is_suspended(w)) {
+        if (child_lease_is_over(w))
+            child_abandon(w, "its SuspendTimeout has passed");
+    } else if (child_may_suspend(w)) {
+        if (child_lease_is_over(w))
+            child_suspend(w);
+    } else if (child_lease_is_over(w)) {
+        w->killing = true;
+        w->at_once |= !w->plan->one_shot;
+        child_kill_known(w); /* Kill first: a notified monitor may take the CPU. */
+        child_send_event(w, GUARDIAN_EXPIRED, w->stopping, 0);
+    } else {
+        child_note_lease_end(w);
+    }
+    return !w->killing;
+}
+
 static void serve(struct child *w)
 {
     while (!w->killing) {
@@ -164,6 +206,7 @@ static void serve(struct child *w)
             {.fd = w->timer, .events = POLLIN},
             {.fd = child_watch_lease(w), .events = POLLIN},
             {.fd = w->exec < 0 ? w->notify.socket : -1, .events = POLLIN},
+            {.fd = w->suspension.successor, .events = POLLIN},
         };
         uint64_t times;
 
@@ -171,14 +214,10 @@ static void serve(struct child *w)
             break;
         /* Check the lease before anything else: the guardian may have been frozen for longer than
          * the lease, and then its service must not run a moment longer. */
-        if (child_lease_is_over(w)) {
-            w->killing = true;
-            w->at_once |= !w->plan->one_shot;
-            child_kill_known(w); /* Kill first: a notified monitor may take the CPU. */
-            child_send_event(w, GUARDIAN_EXPIRED, w->stopping, 0);
+        if (!enforce_lease(w))
             break;
-        }
-        child_note_lease_end(w);
+        if (fds[6].revents != 0)
+            child_abandon(w, "another node on this machine has started it");
         if (fds[3].revents != 0 && read(w->timer, &times, sizeof times) == sizeof times)
             w->armed_ms = 0; /* The timer fired early, or for an outdated deadline. */
         take_signals(w);
@@ -192,6 +231,7 @@ static void serve(struct child *w)
             child_look_at_log(w);
         if (fds[0].revents != 0)
             listen_to_monitor(w, true);
+        child_follow_suspension(w);
     }
 }
 
@@ -263,6 +303,8 @@ static void begin(struct child *w)
         w->log = open("/dev/null", O_WRONLY | O_CLOEXEC);
     }
     child_watch_log(w);
+    if (!w->plan->only_undo)
+        successor_announce(w->plan->identity);
     if (w->plan->only_undo) {
         w->at_once = !prepare(w);
         child_look_at_log(w);
@@ -306,6 +348,7 @@ _Noreturn void guardian_live(const struct guardian_plan *plan, const struct guar
                       .undo_limit_ms = plan->undo_ms,
                       .tasks_max = b->tasks_max,
                       .notify.socket = -1,
+                      .suspension.successor = -1,
                       .output.watcher = b->logs_fd,
                       .exec = -1};
 
@@ -323,6 +366,9 @@ _Noreturn void guardian_live(const struct guardian_plan *plan, const struct guar
     if (w.main != 0)
         serve(&w);
     child_kill_everything(&w);
+    /* The group may run elsewhere by now, where STOP could harm it. */
+    w.at_once |= child_is_suspended(&w) && child_is_too_late(&w);
+    w.suspension = (struct child_suspension){.successor = w.suspension.successor};
     if (plan->driver != NULL)
         child_undo_driven(&w);
     else
@@ -330,6 +376,7 @@ _Noreturn void guardian_live(const struct guardian_plan *plan, const struct guar
     if (plan->driver == NULL || holds_are_empty(plan->driver->holds_fd))
         credentials_remove(plan->secrets_dir);
     child_remove_cgroups(&w);
+    successor_close(plan->identity, w.suspension.successor);
     child_send_event(&w, GUARDIAN_GONE, 0, 0);
     _exit(0);
 }

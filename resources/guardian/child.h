@@ -29,6 +29,17 @@ struct child_output {
     uint64_t look_ms; /* When to check again; 0: when the monitor says so. */
 };
 
+struct child_suspension {
+    uint32_t allowed_ms; /* The limit of the next suspension; 0: the service is killed instead. */
+    uint32_t limit_ms;   /* Of the present suspension; 0: there is none. */
+    uint64_t look_ms;    /* When to check the freeze again; 0: it is confirmed. */
+    unsigned looks;
+    uint64_t number, incarnation; /* Of the last order to suspend or resume. */
+    bool resumes;                 /* That was an order to resume, and is not answered yet. */
+    pid_t check, control;         /* The commands that the freeze has killed. */
+    int successor;                /* successor_listen() */
+};
+
 struct child {
     const struct guardian_plan *plan;
     const struct lease_end *deadline;  /* NULL: none. */
@@ -49,6 +60,7 @@ struct child {
     struct cgroup_limits limits;
     struct child_notify notify;
     struct child_output output;
+    struct child_suspension suspension;
     struct secrets secrets; /* Struck out of the service's STATUS. */
     uint32_t tasks_max;
     bool remains;    /* A one-shot command has succeeded, and is not undone yet. */
@@ -119,6 +131,21 @@ void child_note_lease_end(const struct child *w);
 /* True if the lease has expired before the service began, because the disk held up the guardian. A
  * budget is for stopping a service, not for starting one. */
 bool child_is_too_late(const struct child *w);
+
+/* child_suspension.c: each may set `killing`. */
+
+static inline bool child_is_suspended(const struct child *w)
+{
+    return w->suspension.limit_ms != 0;
+}
+bool child_may_suspend(const struct child *w);
+void child_suspend(struct child *w);
+/* Kill a service that is suspended or was to be, without STOP. */
+void child_abandon(struct child *w, const char *why);
+/* Take an order to suspend or resume. */
+void child_obey_suspension(struct child *w, const struct guardian_request *r);
+/* Confirm the freeze, or thaw the service, if that is due. */
+void child_follow_suspension(struct child *w);
 
 /* child_holds.c */
 

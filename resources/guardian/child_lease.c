@@ -26,6 +26,8 @@ static uint32_t leeway_ms(const struct child *w)
     const struct guardian_driver *driver = w->plan->driver;
     uint32_t budget_ms = w->plan->budget_ms;
 
+    if (child_is_suspended(w) || child_may_suspend(w))
+        return w->suspension.limit_ms;
     if ((driver != NULL || w->plan->one_shot) && !w->stopping)
         return budget_ms < UNDO_GRACE_MS ? budget_ms : UNDO_GRACE_MS;
     /* A stop that knows its timeout may do its real work last, such as a forced kill. */
@@ -38,9 +40,9 @@ static uint32_t leeway_ms(const struct child *w)
     return budget_ms;
 }
 
-/* Get when the guardian must kill everything without an order of the monitor; 0: never. A service
- * with a budget is not stopped gracefully then: that would be the task of the monitor, which is
- * frozen or not given the CPU. */
+/* Get when the guardian must kill or freeze everything without an order of the monitor; 0: never. A
+ * service with a budget is not stopped gracefully then: that would be the task of the monitor,
+ * which is frozen or not given the CPU. */
 static uint64_t own_deadline(const struct child *w)
 {
     uint64_t at_ms = w->deadline == NULL ? 0 : atomic_load(&w->deadline->at_ms);

@@ -39,6 +39,20 @@ static void hear_about_service(struct guardian *g, const struct guardian_message
         events->exited_behind_shell(m->value, g->data);
 }
 
+static void hear_suspension(struct guardian *g, const struct guardian_message *m)
+{
+    enum suspension_news news = m->news == GUARDIAN_SUSPENDED ? SUSPENSION_FROZEN
+                                : m->news == GUARDIAN_RESUMED ? SUSPENSION_RESUMED
+                                                              : SUSPENSION_ABANDONED;
+
+    if (news == SUSPENSION_ABANDONED)
+        guardian_discharge(g);
+    else if ((uint32_t)m->detail != g->suspension_number)
+        return;
+    if (g->events->suspension != NULL)
+        g->events->suspension(news, m->text, g->data);
+}
+
 static void hear(struct guardian *g, const struct guardian_message *m)
 {
     /* The first message says that the command has begun or never will: the start is over. */
@@ -46,6 +60,7 @@ static void hear(struct guardian *g, const struct guardian_message *m)
     switch (m->news) {
     case GUARDIAN_STARTED:
         guardian_assign(g);
+        guardians_look_at_mounts(g->all, true);
         if (g->events->started != NULL)
             g->events->started(m->value, g->data);
         return;
@@ -71,6 +86,11 @@ static void hear(struct guardian *g, const struct guardian_message *m)
         guardian_discharge(g);
         if (g->events->expired != NULL)
             g->events->expired(g->data);
+        return;
+    case GUARDIAN_SUSPENDED:
+    case GUARDIAN_RESUMED:
+    case GUARDIAN_ABANDONED:
+        hear_suspension(g, m);
         return;
     case GUARDIAN_GONE:
         g->said_gone = true;

@@ -228,6 +228,33 @@ void guardian_go_on(struct guardian *g)
     guardian_say(g, GUARDIAN_GO_ON, 0);
 }
 
+void guardian_allow_suspension(struct guardian *g, uint32_t limit_ms)
+{
+    g->may_suspend = limit_ms != 0;
+    if (g->pid != 0)
+        guardian_send(g, &(struct guardian_request){.order = GUARDIAN_ALLOW_SUSPENSION,
+                                                    .limit_ms = limit_ms});
+}
+
+static void order_suspension(struct guardian *g, enum guardian_order order)
+{
+    const struct guardian_request r = {.order = (int32_t)order,
+                                       .number = ++g->suspension_number,
+                                       .incarnation = atomic_load(&g->all->deadline->incarnation)};
+
+    guardian_send(g, &r);
+}
+
+void guardian_suspend(struct guardian *g)
+{
+    order_suspension(g, GUARDIAN_SUSPEND);
+}
+
+void guardian_resume(struct guardian *g)
+{
+    order_suspension(g, GUARDIAN_RESUME);
+}
+
 static void order_kill(struct guardian *g, enum guardian_order order)
 {
     guardian_say(g, order, 0);
@@ -273,7 +300,7 @@ static void guardians_on_woken(uv_signal_t *handle, int signal_number)
 void guardians_kill(struct guardians *gs)
 {
     for (struct guardian *g = gs->first; g != NULL; g = g->next) {
-        if (!g->lost && !g->ended && g->plan.budget_ms == 0)
+        if (!g->lost && !g->ended && g->plan.budget_ms == 0 && !g->may_suspend)
             guardian_kill_at_once(g);
     }
     wake_all(gs);

@@ -14,7 +14,8 @@
  * Only then does the guardian report that nothing is left.
  *
  * The guardian also kills the service when the lease has expired and the monitor does not act,
- * because it is frozen or not given the CPU (lease_end.h).
+ * because it is frozen or not given the CPU (lease_end.h). After guardian_allow_suspension() it
+ * freezes the service instead.
  *
  * If guardians and monitor are killed at the same moment, the kernel kills the services, on
  * machines that allow them a PID namespace (pid_namespace.h).
@@ -85,6 +86,7 @@ struct guardian_plan {
     const char *const *environment; /* The whole environment, NULL after the last. */
     const char *log_dir;            /* Directory for the output; log_name() names the file. */
     uint64_t id;                    /* The resource's id, written beside its log: owner.h. */
+    uint64_t identity;              /* See successor.h. */
     const char *log_path; /* File for the output if `log_dir` is NULL. The guardian opens it:
                            * a disk that hangs must not hold up the monitor. */
     const char *cgroup;   /* Path of a cgroup to make; NULL: none. */
@@ -136,6 +138,13 @@ struct guardian_notice {
     const char *status; /* The last STATUS; "": none. */
 };
 
+enum suspension_news {
+    SUSPENSION_FROZEN, /* On an order, or because the guardian has found the lease expired. */
+    SUSPENSION_RESUMED,
+    SUSPENSION_ABANDONED, /* The service is being killed instead; a clause says why. */
+    SUSPENSION_RATED,     /* Whether the service can be suspended may have changed. */
+};
+
 /* Any but gone() may be NULL. */
 struct guardian_events {
     /* The main process now runs the command. */
@@ -162,6 +171,8 @@ struct guardian_events {
     void (*exceeded)(const char *text, void *data);
     /* The lease has expired, and the guardian has begun to kill everything unprompted. */
     void (*expired)(void *data);
+    /* FROZEN and RESUMED are left out if a newer order to suspend or resume is on its way. */
+    void (*suspension)(enum suspension_news news, const char *text, void *data);
     /* The guardian itself was killed; the monitor is stopping the service. */
     void (*lost)(void *data);
     /* Always the last event: nothing of the service is left. */
@@ -209,9 +220,19 @@ void guardian_go_on(struct guardian *g);
 void guardian_kill(struct guardian *g);
 /* Kill everything, STOP included, and run no STOP after it. */
 void guardian_kill_at_once(struct guardian *g);
-/* Call guardian_kill_at_once() for all guardians without a budget. This is the first thing to do
- * when a lease expires, before anything is logged or reported. */
+/* Have a service that has started frozen at lease expiry, and killed `limit_ms` after it; 0: no
+ * longer. Freezing kills a driver, CHECK and CONTROL; neither ran() nor controlled() follows. A
+ * frozen service cannot be stopped gracefully. */
+void guardian_allow_suspension(struct guardian *g, uint32_t limit_ms);
+void guardian_suspend(struct guardian *g);
+/* Thaw the service if the lease of the present incarnation is still valid then; FROZEN follows
+ * otherwise. At RESUMED no driver runs. */
+void guardian_resume(struct guardian *g);
+/* Call guardian_kill_at_once() for all guardians that have no budget and may not suspend. This is
+ * the first thing to do when a lease expires, before anything is logged or reported. */
 void guardians_kill(struct guardians *gs);
+/* Return whether this node mounts a writable network or cluster file system. */
+bool guardians_share_storage(const struct guardians *gs);
 /* Count the guardians that were forked and are not gone. */
 unsigned guardians_count(const struct guardians *gs);
 pid_t guardian_pid(const struct guardian *g);

@@ -38,6 +38,7 @@
 
 struct lease_end {
     _Atomic uint64_t at_ms; /* clock_boot_ms(); 0: not enforced. */
+    _Atomic uint64_t incarnation; /* Whose lease it is. Written before `at_ms`. */
     int alarm;              /* A timerfd that is never read: it stays readable while it rings. */
     timer_t waker;          /* Exists only in the process that has called lease_end_new(). */
 };

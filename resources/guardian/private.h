@@ -23,6 +23,8 @@ struct guardian {
     uv_poll_t poll;
     enum guardian_duty duty;
     uint32_t control_number; /* Identifies the run of CONTROL whose exit counts. */
+    uint32_t suspension_number; /* Of the last order to suspend or resume. */
+    bool may_suspend;
     int log_watch;  /* 0: none. */
     bool said_gone; /* The guardian has reported that nothing of its service is left. */
     bool lost;      /* The guardian was killed; the monitor has to kill its orphans. */
@@ -38,6 +40,9 @@ struct guardians_watch {
     int logs;       /* inotify(7); -1: not open. */
     uv_poll_t poll; /* Initialized if `logs` is open. */
     int unclaimed;  /* The newest watch whose event came before a guardian had reported it. */
+    int mounts;     /* The table of mounts; -1: not open. */
+    uint64_t mounts_ms; /* When it was last checked, by the loop's clock. */
+    bool shares_storage;
 };
 
 struct guardians {
@@ -86,6 +91,11 @@ void guardians_watch_begin(struct guardians *gs);
 void guardians_watch_close(struct guardians *gs, uv_close_cb closed);
 /* Note that `g` wants to hear of the event of `watch`. */
 void guardian_watches(struct guardian *g, int watch);
+
+/* shared_storage.c */
+
+/* Update guardians_share_storage(); without `now` at most once a second. May call events. */
+void guardians_look_at_mounts(struct guardians *gs, bool now);
 
 /* reap.c */
 

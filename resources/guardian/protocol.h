@@ -22,12 +22,17 @@ enum guardian_order {
     GUARDIAN_LOOK_OUT,    /* Be a lookout again. */
     GUARDIAN_RUN_CONTROL, /* Comes with two descriptors: input and output. */
     GUARDIAN_KILL_CONTROL,
+    GUARDIAN_ALLOW_SUSPENSION,
+    GUARDIAN_SUSPEND, /* These two come with `number` and `incarnation`. */
+    GUARDIAN_RESUME,
 };
 
 struct guardian_request {
     int32_t order;
     int32_t command;  /* For GUARDIAN_RUN. */
     uint32_t undo_ms; /* For GUARDIAN_SET_UNDO. */
+    uint32_t limit_ms; /* For GUARDIAN_ALLOW_SUSPENSION. */
+    uint64_t incarnation;
     uint32_t code;    /* The rest is for GUARDIAN_RUN_CONTROL. */
     uint64_t until_ms;
     uint64_t number; /* Distinguishes this run from earlier ones. */
@@ -49,6 +54,9 @@ enum guardian_news {
     GUARDIAN_CONTROLLED,   /* value: status, detail: the low half of the request's number */
     GUARDIAN_BEHIND_SHELL, /* value: status */
     GUARDIAN_WARNS,        /* text */
+    GUARDIAN_SUSPENDED,    /* detail: the number of the last order to suspend or resume */
+    GUARDIAN_RESUMED,      /* detail: likewise */
+    GUARDIAN_ABANDONED,    /* text */
 };
 
 /* The step at which the start of the service failed. */

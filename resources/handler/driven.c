@@ -178,6 +178,7 @@ static const struct guardian_events driven_guardian_events = {
     .controlled = driven_on_controlled,
     .exceeded = on_exceeded,
     .expired = on_expired,
+    .suspension = driven_on_suspension,
     .lost = on_lost,
     .gone = on_gone,
 };
@@ -251,6 +252,7 @@ static void driven_online(struct handler *h, const uint8_t *instructions, size_t
         .directory = "/",
         .environment = environment_make(c, (const char *const[]){NULL}, &h->arena),
         .id = c->id,
+        .identity = c->identity,
         .log_dir = arena_printf(&h->arena, "%s/resources", c->dir),
         .cgroup = c->cgroup,
         .host_processes = true,
@@ -337,6 +339,7 @@ static void on_closed(uv_handle_t *handle)
     }
     arena_release(&h->arena);
     free(h->ailment);
+    free(h->rating_why);
     free(h);
 }
 
@@ -367,5 +370,9 @@ const struct handler_ops driven_handler = {
     .is_alive = driven_is_alive,
     .control = driven_control,
     .cancel_control = driven_cancel_control,
+    .suspendability = driven_suspendability,
+    .allow_suspension = driven_allow_suspension,
+    .suspend = driven_suspend,
+    .resume = driven_resume,
     .close = driven_close,
 };

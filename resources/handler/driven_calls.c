@@ -23,6 +23,8 @@ static enum driver_verb next_verb(const struct handler *h)
         return DRIVER_ONLINE;
     if (h->state == DRIVEN_STOPPING)
         return DRIVER_OFFLINE;
+    if (h->context->suspended)
+        return DRIVER_RESUME;
     return h->knows ? h->check : DRIVER_FIND;
 }
 
@@ -54,6 +56,17 @@ static void forget_driver(struct handler *h)
     h->ready = h->knows = false;
     h->call.verb = 0;
     expect_message(h, 0);
+}
+
+void driven_discard_driver(struct handler *h)
+{
+    struct driver_message unread;
+
+    /* The next driver repeats the call, so the last words of this one do not count. */
+    for (unsigned i = 0; i < DRIVER_MESSAGES_MAX; i++)
+        if (recv(h->link, &unread, sizeof unread, MSG_DONTWAIT) <= 0)
+            break;
+    forget_driver(h);
 }
 
 void driven_replace(struct handler *h)
@@ -151,6 +164,9 @@ static void hear_answer(struct handler *h, const struct driver_message *m)
         hear_trouble(h, m);
     } else if (verb == DRIVER_OFFLINE) {
         hear_stopped(h, m);
+    } else if (verb == DRIVER_RESUME) {
+        h->knows = true;
+        h->context->events->suspension(SUSPENSION_RESUMED, "", h->context->data);
     } else if (verb == DRIVER_FIND) {
         h->knows = true;
         driven_call_next(h);
@@ -201,6 +217,8 @@ static void hear(struct handler *h, const struct driver_message *m)
         events->locked(m->value != 0, h->context->data);
     } else if (m->news == DRIVER_NOTICE && m->value < DRIVER_TOPICS) {
         events->notice(m->value, m->code == NOTICE_WARNING, m->text, h->context->data);
+    } else if (m->news == DRIVER_SUSPENDABLE) {
+        driven_hear_rating(h, m);
     } else if (m->news == DRIVER_GUARD) {
         hear_guard(h, m);
     } else if (m->news == DRIVER_WATCHDOG && is_about_call) {
@@ -238,7 +256,7 @@ void driven_on_readable(uv_poll_t *poll, int error, int events)
     } else if (babbles(h)) {
         driven_fail(h, HANDLER_FAILED, ERROR_RESOURCE_FAILED,
                     "the resource's driver floods the monitor with messages");
-    } else if (n == sizeof m && !h->replacing) {
+    } else if (n == sizeof m && !h->replacing && !h->frozen) {
         foreign_text_sanitize(m.text, sizeof m.text);
         hear(h, &m);
     }
@@ -249,17 +267,16 @@ void driven_on_started(pid_t pid, void *data)
     struct handler *h = data;
 
     (void)pid;
-    if (!driven_is_over(h) && !h->ready)
+    if (!driven_is_over(h) && !h->ready && !h->frozen)
         expect_message(h, 0);
 }
 
 void driven_on_exited(int wait_status, void *data)
 {
     struct handler *h = data;
-    struct driver_message unread;
     char what[64];
 
-    if (driven_is_over(h))
+    if (driven_is_over(h) || h->frozen)
         return;
     if (WIFSIGNALED(wait_status))
         snprintf(what, sizeof what, "was killed by signal %d", WTERMSIG(wait_status));
@@ -267,11 +284,7 @@ void driven_on_exited(int wait_status, void *data)
         snprintf(what, sizeof what, "exited with status %d", WEXITSTATUS(wait_status));
     if (!h->replacing && !may_try_again(h, ERROR_PROCESS_ABORTED, what))
         return;
-    /* The next driver repeats the call, so the last words of this one do not count. */
-    for (unsigned i = 0; i < DRIVER_MESSAGES_MAX; i++)
-        if (recv(h->link, &unread, sizeof unread, MSG_DONTWAIT) <= 0)
-            break;
-    forget_driver(h);
+    driven_discard_driver(h);
     if (!h->replacing && driven_is_in_maintenance(h))
         driven_run_later(h);
     else

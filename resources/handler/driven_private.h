@@ -30,6 +30,9 @@ struct handler {
     bool ready;     /* The present driver takes calls. */
     bool replacing; /* The present driver is being killed. */
     bool knows;     /* The present driver has brought the resource online, or found it. */
+    bool frozen;    /* The guardian has killed the driver for a suspension, or is going to. */
+    enum suspend_rating rating; /* As last reported. */
+    char *rating_why;           /* Owned; may be NULL. */
     enum disk_guard guard; /* As last reported, for the next driver. */
     uint32_t checkpoint;
     unsigned heard; /* Messages since `heard_since_ms`, or since the call if that is later. */
@@ -69,6 +72,8 @@ void driven_call_next(struct handler *h);
 void driven_withdraw(struct handler *h);
 /* Kill the driver; driven_on_exited() starts the next one. */
 void driven_replace(struct handler *h);
+/* Forget the driver that has exited, with its call and its unread messages. */
+void driven_discard_driver(struct handler *h);
 /* Start the next driver; the last one has exited. */
 void driven_run(struct handler *h);
 /* Read one message for each turn of the loop: a driver that never stops talking cannot keep the
@@ -88,6 +93,15 @@ void driven_recover(struct handler *h);
 /* Start a driver after a pause, in place of one that has crashed in maintenance. */
 void driven_run_later(struct handler *h);
 void driven_watch_changed(struct handler *h);
+
+/* driven_suspension.c */
+
+struct suspendability driven_suspendability(const struct handler *h);
+void driven_hear_rating(struct handler *h, const struct driver_message *m);
+void driven_allow_suspension(struct handler *h, uint32_t limit_ms);
+void driven_suspend(struct handler *h);
+void driven_resume(struct handler *h);
+void driven_on_suspension(enum suspension_news news, const char *text, void *data);
 
 /* driven_controls.c */
 

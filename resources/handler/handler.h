@@ -49,6 +49,9 @@ enum handler_status {
 /* A notice of the last topic says that the resource has failed in maintenance. */
 enum { HANDLER_TOPIC_AILMENT = 4, HANDLER_TOPICS };
 
+#define HANDLER_NO_FREEZER \
+    "its node cannot create cgroups, which needs root, cgroup v2 and Linux 5.14"
+
 struct handler_events {
     void (*status)(enum handler_status status, uint32_t code, const char *text, void *data);
     /* Progress of a pending online or offline. A number that is not higher than the last one is
@@ -76,6 +79,8 @@ struct handler_events {
     /* Hold the node's watchdog until this run has ended, which may raise the context's budget.
      * Returns 0 or an error as self_fencing_admit_disk() does. Calls nothing of the handler. */
     uint32_t (*hold_watchdog)(char *message, size_t size, void *data);
+    /* FROZEN may also come without suspend(), or in answer to resume(); suspend() then follows. */
+    void (*suspension)(enum suspension_news news, const char *text, void *data);
 };
 
 /* The context of one run. Borrowed until close() returns. */
@@ -87,6 +92,7 @@ struct handler_context {
     const char *group;
     const char *resource;
     uint64_t id;
+    uint64_t identity;  /* For the guardian's plan. */
     uint64_t token;     /* Fencing token of the group. */
     uint64_t run;       /* A number that rises with each start of the resource. */
     uint64_t last_run;  /* Of a guest: the last `run` that came online; 0: none is known. */
@@ -115,6 +121,7 @@ struct handler_context {
                                      * property takes effect with the next stop, read it from
                                      * here. */
     bool unwatched; /* The resource is in maintenance: a handler's own checks must not fail it. */
+    bool suspended; /* From suspend() until RESUMED: likewise. */
     const struct handler_events *events;
     void *data; /* For the events. */
 };
@@ -168,6 +175,15 @@ struct handler_ops {
     /* Kill the control that is under way, at once; controlled() does not follow. May come from
      * inside any callback. NULL if control() always returns true. */
     void (*cancel_control)(struct handler *h);
+    /* Rate this run, beyond what its type says. NULL: there is nothing to add. */
+    struct suspendability (*suspendability)(const struct handler *h);
+    /* See guardian_allow_suspension(). May be NULL. */
+    void (*allow_suspension)(struct handler *h, uint32_t limit_ms);
+    /* Freeze the online resource, and drop the check that is under way. Until resume() is answered
+     * with RESUMED, the monitor asks for no check, control or graceful stop. May come again before
+     * that answer, which is then left out. Both are needed if the type has `suspension`. */
+    void (*suspend)(struct handler *h);
+    void (*resume)(struct handler *h);
     /* Free the handler: before online(), or after OFFLINE. No event follows. */
     void (*close)(struct handler *h);
 };

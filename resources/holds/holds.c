@@ -13,6 +13,7 @@
 #include "base/digest.h"
 #include "base/file.h"
 #include "base/memory.h"
+#include "base/os/pidfd.h"
 #include "base/os/reset_mark.h"
 #include "resources/holds/address.h"
 #include "resources/holds/mount.h"
@@ -334,6 +335,23 @@ enum freeze_result holds_suspend(int fd)
     for (unsigned i = 0; i < HOLDS_MAX; i++)
         all = freeze_worse(all, hold_suspend(table, &table[i]));
     return all;
+}
+
+void holds_interrupt(int fd, int signal_number)
+{
+    struct hold table[HOLDS_MAX];
+
+    table_read(fd, table);
+    for (const struct hold *hold = table; hold < table + HOLDS_MAX; hold++) {
+        int process = hold->kind == HOLD_PROCESS ? hold_process_open(hold) : -1;
+
+        if (hold->kind == HOLD_ADDRESS)
+            hold_address_end(hold);
+        if (process < 0)
+            continue;
+        pidfd_kill(process, signal_number);
+        close(process);
+    }
 }
 
 bool holds_thaw(int fd)

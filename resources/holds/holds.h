@@ -106,6 +106,8 @@ void holds_end_quickly(int fd);
  * cgroups. PERMIT, MOUNT and UNDO stay as they are. Drops nothing, and never blocks. Call it again
  * while the result is FREEZE_PENDING. */
 enum freeze_result holds_suspend(int fd);
+/* Remove each ADDRESS, and signal each PROCESS. Unlike the freezer, this waits for no cgroup. */
+void holds_interrupt(int fd, int signal_number);
 /* Thaw the cgroups; false if that fails. The driver puts the addresses back. */
 bool holds_thaw(int fd);
 /* Describe the first hold that is left, such as "process 4711", for people; "" if none is. */

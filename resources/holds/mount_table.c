@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "resources/schema/filesystem_kinds.h"
 
 /* ------------------------------------------------------------------- reading */
 
@@ -192,4 +193,25 @@ size_t mount_table_mark(struct mount_table *t, const struct hold *hold,
         }
     }
     return marked;
+}
+
+/* ------------------------------------------------------------ shared storage */
+
+bool mount_is_shared_storage(const struct mount_entry *m)
+{
+    return !m->read_only &&
+           (kind_is_network(m->type, m->source) ||
+            list_has("gfs2,ocfs2,gpfs,beegfs,fuse.glusterfs,fuse.ceph-fuse", m->type));
+}
+
+const char *mount_table_shared_storage(pid_t pid, struct arena *a)
+{
+    struct mount_table t;
+
+    if (!mount_table_read(AT_FDCWD, arena_printf(a, "/proc/%d/mountinfo", (int)pid), a, &t))
+        return NULL;
+    for (size_t i = 0; i < t.count; i++)
+        if (mount_is_shared_storage(&t.entries[i]))
+            return t.entries[i].point;
+    return NULL;
 }

@@ -48,4 +48,10 @@ int mount_id_at(int at, const char *path);
 /* Return whether `path` is `dir` or lies below it. Both are absolute and canonical. */
 bool path_is_within(const char *path, const char *dir);
 
+/* Return whether `m` is a writable mount of a network or cluster file system. */
+bool mount_is_shared_storage(const struct mount_entry *m);
+/* Get the mount point of such a mount that process `pid` sees; NULL: none. A kill flushes the
+ * process's files there and frees their locks, but a freeze does neither. */
+const char *mount_table_shared_storage(pid_t pid, struct arena *a);
+
 #endif

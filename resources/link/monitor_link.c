@@ -629,6 +629,11 @@ bool monitor_takes_insistence(const struct monitor *m)
     return m->revision >= 8;
 }
 
+bool monitor_suspends(const struct monitor *m)
+{
+    return m->revision >= 10;
+}
+
 bool monitor_guards_disks(const struct monitor *m)
 {
     return m->revision >= 9;

@@ -168,6 +168,19 @@ void monitor_instruct(struct monitor *m, uint64_t id, const uint8_t *instruction
     message_order(m, "instruct", &message);
 }
 
+void monitor_set_suspension(struct monitor *m, uint64_t id, const struct monitor_suspension *terms)
+{
+    struct message message;
+    struct sink *s;
+
+    if (monitor_conn(m) == NULL || !monitor_suspends(m))
+        return;
+    s = message_begin(&message, 2);
+    sink_kv_uint(s, "id", id);
+    monitor_suspension_write(terms, s);
+    message_order(m, "suspension", &message);
+}
+
 void monitor_withdraw(struct monitor *m, uint64_t id, uint64_t operation)
 {
     struct message message;

@@ -15,6 +15,26 @@ const struct rpc_limits monitor_rpc_limits = {
     .in_flight_max = 4096,
 };
 
+void monitor_suspension_write(const struct monitor_suspension *terms, struct sink *s)
+{
+    sink_kv_map(s, "suspension", 3);
+    sink_kv_uint(s, "group", terms->group);
+    sink_kv_uint(s, "limit_ms", terms->limit_ms);
+    sink_kv_bool(s, "requested", terms->requested);
+}
+
+struct monitor_suspension monitor_suspension_read(const struct value *order)
+{
+    const struct value *v = value_get_map(order, "suspension");
+    struct monitor_suspension terms = {0};
+
+    if (v != NULL && value_get_uint(v, "group", &terms.group) && terms.group != 0) {
+        value_get_u32(v, "limit_ms", &terms.limit_ms);
+        value_get_bool(v, "requested", &terms.requested);
+    }
+    return terms;
+}
+
 void monitor_order_write(const struct monitor_order *order, struct sink *s)
 {
     bool has = order->properties != NULL;
@@ -23,6 +43,8 @@ void monitor_order_write(const struct monitor_order *order, struct sink *s)
     uint32_t more = order->budget_ms != 0;
 
     more += has_disk;
+    more += order->suspension.group != 0;
+    more += order->identity != 0;
     more += order->watchdog_budget_ms != 0;
     more += order->self_fencing;
     more += order->state_paths != NULL;
@@ -44,6 +66,10 @@ void monitor_order_write(const struct monitor_order *order, struct sink *s)
         sink_kv_uint(s, "budget_ms", order->budget_ms);
     if (order->self_fencing)
         sink_kv_bool(s, "self_fencing", true);
+    if (order->suspension.group != 0)
+        monitor_suspension_write(&order->suspension, s);
+    if (order->identity != 0)
+        sink_kv_uint(s, "identity", order->identity);
     if (has_disk)
         disk_order_write(&order->disk, s);
     if (order->watchdog_budget_ms != 0)
@@ -90,6 +116,8 @@ uint32_t monitor_order_read(const struct value *v, struct bytes *ret_bytes,
     value_get_u32(v, "watchdog_budget_ms", &o.watchdog_budget_ms);
     value_get_bool(v, "self_fencing", &o.self_fencing);
     value_get_uint(v, "last_run", &o.last_run);
+    value_get_uint(v, "identity", &o.identity);
+    o.suspension = monitor_suspension_read(v);
     /* Nothing writes to these bytes, although the cast drops `const`. */
     *ret_bytes = (struct bytes){(uint8_t *)(uintptr_t)properties, len, len};
     o.properties = ret_bytes;
@@ -165,6 +193,9 @@ void monitor_resource_write(const struct monitor_resource *r, struct sink *s)
     more += r->unwatched;
     more += r->ailing;
     more += r->ended;
+    more += r->suspended;
+    more += r->suspended_ms != 0;
+    more += r->unsuspendable != NULL;
     more += r->state_lost;
     more += r->obstacle != NULL;
     more += r->notice != NULL ? 2 : 0;
@@ -187,6 +218,12 @@ void monitor_resource_write(const struct monitor_resource *r, struct sink *s)
         sink_kv_bool(s, "ailing", true);
     if (r->unwatched)
         sink_kv_bool(s, "unwatched", true);
+    if (r->suspended)
+        sink_kv_bool(s, "suspended", true);
+    if (r->suspended_ms != 0)
+        sink_kv_uint(s, "suspended_ms", r->suspended_ms);
+    if (r->unsuspendable != NULL)
+        sink_kv_str(s, "unsuspendable", r->unsuspendable);
     if (r->ended)
         sink_kv_bool(s, "ended", true);
     if (r->state_lost)
@@ -237,6 +274,9 @@ uint32_t monitor_resource_read(const struct value *v, struct monitor_resource *r
     value_get_bool(v, "embedded", &r.embedded_failure);
     value_get_bool(v, "unwatched", &r.unwatched);
     value_get_bool(v, "ailing", &r.ailing);
+    value_get_bool(v, "suspended", &r.suspended);
+    value_get_u32(v, "suspended_ms", &r.suspended_ms);
+    value_get_str(v, "unsuspendable", MONITOR_OBSTACLE_BYTES_MAX, &r.unsuspendable);
     value_get_bool(v, "ended", &r.ended);
     value_get_bool(v, "state_lost", &r.state_lost);
     value_get_str(v, "obstacle", MONITOR_OBSTACLE_BYTES_MAX, &r.obstacle);

@@ -10,8 +10,9 @@
  *   online     {id, operation, token, name, group, type, pending_timeout_ms,
  *               looks_alive_ms, is_alive_ms, properties: bin, instructions: bin,
  *               budget_ms, self_fencing, state_paths: [text...], last_run,
- *               watchdog_budget_ms, disk: {fencing, must_reserve, key_tag}}
- *                                             the last six only if not 0, false or NULL
+ *               watchdog_budget_ms, disk: {fencing, must_reserve, key_tag}, identity,
+ *               suspension: {group, limit_ms, requested}}
+ *                                             the last eight only if not 0, false or NULL
  *   offline    {id, next, pending_timeout_ms, instructions: bin, properties: bin,
  *               destination, destination_host, may_stay, insists}
  *                                             properties: the present ones, if known; the last
@@ -19,6 +20,7 @@
  *   configure  {id, properties: bin}          the present ones, for the next stop (revision 5)
  *   instruct   {id, instructions: bin}        for a stop at the end of the lease (revision 8)
  *   withdraw   {id, operation}                monitor_withdraw() (revision 8)
+ *   suspension {id, suspension}               monitor_set_suspension() (revision 10)
  *   fail       {id, operation, text?}
  *   terminate  {id}
  *   watch      {id, operation, watched}
@@ -41,7 +43,7 @@
  *   from the monitor, notification
  *   changed    resource: {id, operation, state, locked, code, text, pid, checkpoint,
  *               refusal, embedded, unwatched, ended, state_lost, obstacle, notice, notice_warns,
- *               ailing, guard, guard_flags, guard_why}
+ *               ailing, guard, guard_flags, guard_why, suspended, suspended_ms, unsuspendable}
  *                                             from `refusal` on only if not 0, false or NULL
  *
  * An empty `bin` means that there is none. The numbers of states are those of enum
@@ -62,6 +64,7 @@
  *   8            tells with `code` that a start or stop has not gone as it was told; knows
  *                `instruct`, `insists`, `withdraw`, `state_paths` and `last_run`
  *   9            knows `disk` and `watchdog_budget_ms`; reports `guard`
+ *   10           knows `suspension`
  *
  * A monitor that does not know `budget_ms` uses 0: it ends resources sooner than the other nodes
  * expect, which is safe. One that does not know `may_stay` has no type that could stay. A daemon
@@ -74,7 +77,7 @@
 #include "net/rpc/rpc.h"
 #include "resources/link/monitor.h"
 
-enum { MONITOR_PROTOCOL_VERSION = 1, MONITOR_PROTOCOL_REVISION = 9 };
+enum { MONITOR_PROTOCOL_VERSION = 1, MONITOR_PROTOCOL_REVISION = 10 };
 
 /* Limits for both sides. The answer to `attach` may list the 65536 resources that a node can
  * have. */
@@ -90,6 +93,10 @@ uint32_t monitor_order_read(const struct value *v, struct bytes *ret_bytes,
 void monitor_stop_write(const struct monitor_stop *stop, struct sink *s);
 uint32_t monitor_stop_read(const struct value *v, struct bytes *ret_bytes,
                            struct monitor_stop *ret);
+
+/* Write and read the member `suspension` of an order. A missing one is all 0. */
+void monitor_suspension_write(const struct monitor_suspension *terms, struct sink *s);
+struct monitor_suspension monitor_suspension_read(const struct value *order);
 
 void monitor_resource_write(const struct monitor_resource *r, struct sink *s);
 /* Strings borrow from `v`. */

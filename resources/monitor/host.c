@@ -79,6 +79,15 @@ static void report(struct host *h, const struct monitor_resource *r)
     bytes_release(&b);
 }
 
+static void follow_suspension(struct host *h, uint64_t id)
+{
+    struct entry *e;
+
+    HASH_FIND(hh, h->entries, &id, sizeof id, e);
+    if (e != NULL)
+        suspension_follow(h, e);
+}
+
 static void host_on_changed(const struct unit *u, void *data)
 {
     struct monitor_resource r;
@@ -86,6 +95,7 @@ static void host_on_changed(const struct unit *u, void *data)
     unit_describe(u, &r);
     report(data, &r);
     host_update_fencing_for(data, r.id);
+    follow_suspension(data, r.id);
 }
 
 /* Report the state of a resource that the monitor does not have. */
@@ -105,6 +115,7 @@ static void finish_if_idle(struct host *h)
     h->finished = true;
     log_info("monitor", "all resources have stopped; the monitor is exiting");
     rpc_server_close(h->server);
+    suspension_close(h);
     lease_close(h->lease);
     guardians_close(h->guardians);
     uv_close((uv_handle_t *)&h->terminate, NULL);
@@ -202,6 +213,21 @@ static uint32_t order_instruct(struct host *h, const struct value *params)
     u = find_unit(h, id);
     if (u != NULL)
         unit_instruct(u, instructions, len);
+    follow_suspension(h, id);
+    return 0;
+}
+
+static uint32_t order_suspension(struct host *h, const struct value *params)
+{
+    const struct monitor_suspension terms = monitor_suspension_read(params);
+    struct unit *u;
+    uint64_t id;
+
+    if (!value_get_uint(params, "id", &id) || terms.group == 0)
+        return ERROR_INVALID_PARAMETER;
+    u = find_unit(h, id);
+    if (u != NULL)
+        unit_set_suspension(u, &terms);
     return 0;
 }
 
@@ -336,6 +362,7 @@ static void host_on_request(struct rpc_conn *c, struct rpc_request *r, const cha
         {"configure", order_configure},
         {"instruct", order_instruct},
         {"withdraw", order_withdraw},
+        {"suspension", order_suspension},
         {"try_watchdog", NULL}, /* These two send their own replies. */
         {"control", NULL},
     };
@@ -399,6 +426,7 @@ static void host_on_notification(struct rpc_conn *c, const char *method, const s
         asked_ms = until_ms > length_ms ? until_ms - length_ms : 0;
     h->after_crash = false;
     lease_set(h->lease, incarnation, asked_ms, until_ms);
+    suspension_on_lease(h);
 }
 
 static void host_on_closed(struct rpc_conn *c, uint32_t code, void *data)
@@ -526,6 +554,7 @@ uint32_t host_open(uv_loop_t *loop, const struct host_config *config, struct hos
     if (rc != 0)
         goto close_guardians;
     host_fill_env(h);
+    suspension_init(h);
     self_fencing_init(&h->fencing, loop, &watchdog, h->lease, h->marks, host_on_fencing_broken, h);
     uv_signal_init(loop, &h->terminate);
     h->terminate.data = h;

@@ -9,12 +9,17 @@
 #include "resources/monitor/host.h"
 #include "resources/monitor/lease.h"
 #include "resources/monitor/self_fencing.h"
+#include "resources/monitor/suspension.h"
 #include "resources/monitor/unit.h"
 
 struct entry {
     uint64_t id;
     struct unit *unit;
     bool guarded; /* Self-fencing knows of this resource. */
+    /* For suspension.c, while the resource is live. */
+    struct live_group *group;
+    struct entry *prev, *next;
+    uint64_t incarnation; /* In which the run began. */
     UT_hash_handle hh;
 };
 
@@ -30,6 +35,7 @@ struct host {
     uv_signal_t terminate;
     struct mark_writer *marks; /* NULL: this monitor holds no watchdog. */
     struct self_fencing fencing;
+    struct suspension suspension;
     char refusal[256]; /* Text of the last refusal of self-fencing. */
     struct entry *entries;
     bool after_crash; /* As in host_config, until the first lease. */
@@ -49,6 +55,8 @@ void host_control(struct host *h, struct rpc_request *r, const struct value *par
 /* Callbacks of the lease. */
 void host_on_lease_expired(void *data);
 void host_on_late(void *data);
+/* Plan host_on_late(), and update self-fencing, after resources were killed for the lease. */
+void host_follow_deadlines(struct host *h);
 /* Callback of self-fencing. */
 void host_on_fencing_broken(const char *text, void *data);
 /* Update which resources need self-fencing. Call this after one has started or stopped. */

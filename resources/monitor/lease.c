@@ -137,6 +137,11 @@ bool lease_check(struct lease *l)
     return !l->over;
 }
 
+bool lease_is_over(const struct lease *l)
+{
+    return l->over;
+}
+
 void lease_set_running(struct lease *l, unsigned running)
 {
     if (l->running == running)
@@ -192,6 +197,7 @@ void lease_set(struct lease *l, uint64_t incarnation, uint64_t asked_ms, uint64_
     if (deadline_ms > now_ms && deadline_ms - now_ms > l->length_ms)
         l->length_ms = deadline_ms - now_ms;
     l->incarnation = incarnation;
+    atomic_store(&l->shared->incarnation, incarnation);
     l->deadline_ms = deadline_ms;
     l->over = false;
     lease_follow(l);

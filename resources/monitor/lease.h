@@ -57,6 +57,8 @@ void lease_set(struct lease *l, uint64_t incarnation, uint64_t asked_ms, uint64_
 /* Return whether resources may run. If the deadline has passed, expired() has been called when
  * this returns. */
 bool lease_check(struct lease *l);
+/* Return whether the last check has found the lease expired. */
+bool lease_is_over(const struct lease *l);
 /* Set the number of running services. */
 void lease_set_running(struct lease *l, unsigned running);
 /* Time on the lease's clock. */

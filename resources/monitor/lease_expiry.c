@@ -116,20 +116,21 @@ void host_on_fencing_broken(const char *text, void *data)
         unit_fail(e->unit, unit_operation(e->unit), ERROR_RESOURCE_FAILED, text);
 }
 
-/* Have the lease call host_on_late() when the next resource has used up its budget. */
-static void remind_of_budgets(struct host *h)
+void host_follow_deadlines(struct host *h)
 {
     uint64_t first_ms = 0;
     struct entry *e, *next;
 
     HASH_ITER(hh, h->entries, e, next)
     {
-        uint64_t hard_ms = unit_hard_ms(e->unit);
+        uint64_t hard_ms =
+            unit_is_suspended(e->unit) ? suspension_due_ms(h, e) : unit_hard_ms(e->unit);
 
         if (hard_ms != 0 && (first_ms == 0 || hard_ms < first_ms))
             first_ms = hard_ms;
     }
     lease_remind(h->lease, first_ms);
+    host_update_fencing(h);
 }
 
 void host_on_late(void *data)
@@ -141,20 +142,22 @@ void host_on_late(void *data)
     HASH_ITER(hh, h->entries, e, next)
     if (unit_hard_ms(e->unit) != 0 && unit_hard_ms(e->unit) <= now_ms)
         unit_kill_overdue(e->unit);
-    remind_of_budgets(h);
-    host_update_fencing(h);
+    else if (suspension_due_ms(h, e) != 0 && suspension_due_ms(h, e) <= now_ms)
+        unit_kill_suspended(e->unit, now_ms, "its SuspendTimeout has passed");
+    host_follow_deadlines(h);
 }
 
-/* Kill all services first, before anything is logged or reported: each has the same short time to
- * exit. Resources with a budget are stopped gracefully instead. */
+/* Freeze or kill all services first, before anything is logged or reported: each has the same short
+ * time to exit. Resources with a budget are stopped gracefully instead. */
 void host_on_lease_expired(void *data)
 {
     struct host *h = data;
     struct entry *e, *next;
 
+    suspension_begin(h);
     guardians_kill(h->guardians);
     HASH_ITER(hh, h->entries, e, next)
-    unit_expire(e->unit, lease_end_ms(h->lease), ERROR_CLUSTER_NODE_DOWN, "lease expired");
-    remind_of_budgets(h);
-    host_update_fencing(h);
+    if (!unit_stays_suspended(e->unit))
+        unit_expire(e->unit, lease_end_ms(h->lease), ERROR_CLUSTER_NODE_DOWN, "lease expired");
+    host_follow_deadlines(h);
 }

@@ -101,6 +101,7 @@ struct life *life_new(const struct unit_env *env, const struct monitor_order *or
     c->group = copy(l, order->group);
     c->resource = copy(l, order->name);
     c->id = order->id;
+    c->identity = order->identity;
     c->token = order->token;
     c->run = order->operation;
     c->last_run = order->last_run;
@@ -122,6 +123,7 @@ struct life *life_new(const struct unit_env *env, const struct monitor_order *or
     }
     check(l, order);
     c->newest = c->properties;
+    life_set_suspension(l, &order->suspension);
     if (c->type != NULL) {
         l->looks_alive_ms = interval(order->looks_alive_ms, c->type->looks_alive_ms);
         l->is_alive_ms = interval(order->is_alive_ms, c->type->is_alive_ms);
@@ -153,6 +155,16 @@ void life_instruct(struct life *l, const uint8_t *instructions, size_t len)
     l->stop_instructions = (struct bytes)BYTES_INIT;
     if (len > 0)
         bytes_append(&l->stop_instructions, instructions, len);
+}
+
+void life_set_suspension(struct life *l, const struct monitor_suspension *terms)
+{
+    const struct handler_context *c = &l->context;
+
+    l->suspension = *terms;
+    if (l->code == 0)
+        l->unsuspendable =
+            type_suspension_obstacle(c->type, c->properties, c->budget_ms, terms->requested);
 }
 
 void life_free(struct life *l)

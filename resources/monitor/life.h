@@ -22,6 +22,8 @@ struct life {
     size_t instructions_len;
     struct bytes stop_instructions; /* Of the stop that is under way, or of the next one. */
     bool is_instructed;             /* The daemon has sent instructions in advance. */
+    struct monitor_suspension suspension;
+    const char *unsuspendable; /* Why the type rules that out for this run; NULL: it does not. */
     struct handler_context context; /* unit.c fills in `events` and `data`. */
     const struct handler_ops *ops;
     /* Why the run cannot begin: unknown type, bad or missing properties. 0: it can. */
@@ -41,6 +43,7 @@ void life_renew(struct life *l, const uint8_t *encoded, size_t len);
 void life_set_destination(struct life *l, const char *node, const char *host);
 /* Replace `stop_instructions` by a copy of these. */
 void life_instruct(struct life *l, const uint8_t *instructions, size_t len);
+void life_set_suspension(struct life *l, const struct monitor_suspension *terms);
 void life_free(struct life *l); /* NULL is fine. */
 
 #endif

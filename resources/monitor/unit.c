@@ -82,7 +82,7 @@ bool unit_is_live(const struct unit *u)
 
 static void unit_start(struct unit *u, struct life *life);
 
-static void stop_timers(struct unit *u)
+void unit_stop_timers(struct unit *u)
 {
     uv_timer_stop(&u->limit);
     loop_timer_stop(&u->looks_alive);
@@ -97,7 +97,7 @@ static void unit_over(struct unit *u, enum monitor_resource_state state, uint32_
 {
     struct life *life = u->life, *waiting = u->waiting;
 
-    stop_timers(u);
+    unit_stop_timers(u);
     u->life->ops->close(u->handler);
     u->handler = NULL;
     u->life = NULL;
@@ -108,6 +108,7 @@ static void unit_over(struct unit *u, enum monitor_resource_state state, uint32_
     u->hard_ms = 0;
     u->expired = false;
     u->terminated = false;
+    u->suspension = (struct unit_suspension){0};
     u->pid = 0;
     free(u->obstacle);
     u->obstacle = NULL;
@@ -135,8 +136,10 @@ void unit_begin_end(struct unit *u, enum monitor_resource_state state, uint32_t 
                     const char *text)
 {
     assert(u->state != MONITOR_TERMINATING);
+    if (unit_is_suspended(u))
+        u->suspension.phase = PHASE_KILLED;
     set_end(u, state, code, text);
-    stop_timers(u);
+    unit_stop_timers(u);
     unit_enter(u, MONITOR_TERMINATING, code, text);
     unit_limit_end(u);
 }
@@ -169,7 +172,7 @@ static void unit_on_checkpoint(uint32_t checkpoint, void *data)
 
     if (u->state != MONITOR_ONLINE_PENDING && u->state != MONITOR_OFFLINE_PENDING)
         return;
-    if (checkpoint <= u->checkpoint)
+    if (checkpoint <= u->checkpoint || unit_is_suspended(u))
         return;
     u->checkpoint = checkpoint;
     unit_arm_limit(u);
@@ -196,7 +199,9 @@ static void unit_on_offline(struct unit *u, uint32_t code, const char *text)
 
 static void unit_on_failure(struct unit *u, uint32_t code, const char *text)
 {
-    if (u->state != MONITOR_TERMINATING)
+    if (unit_is_suspended(u))
+        unit_fail_suspended(u, text);
+    else if (u->state != MONITOR_TERMINATING)
         unit_end(u, MONITOR_FAILED, code == 0 ? ERROR_RESOURCE_FAILED : code, text);
     else
         unit_kill_overdue(u); /* The resource could not be stopped gracefully. */
@@ -216,7 +221,7 @@ static void unit_on_stays(struct unit *u, uint32_t code, const char *text)
         unit_on_failure(u, code, text);
         return;
     }
-    stop_timers(u);
+    unit_stop_timers(u);
     u->must_end = u->may_retry = false;
     life_set_destination(u->life, NULL, NULL);
     /* If the lease expires before the cluster has heard of this answer, the call still holds. So
@@ -246,7 +251,7 @@ static void unit_on_status(enum handler_status status, uint32_t code, const char
     case HANDLER_ONLINE:
         if (u->state != MONITOR_ONLINE_PENDING)
             return;
-        stop_timers(u);
+        unit_stop_timers(u);
         u->was_online = true;
         unit_enter(u, MONITOR_ONLINE, code, text);
         unit_plan_checks(u);
@@ -317,6 +322,7 @@ static const struct handler_events unit_events = {
     .notice = unit_on_notice,
     .guard = unit_on_guard,
     .hold_watchdog = unit_on_hold_watchdog,
+    .suspension = unit_on_suspension,
 };
 
 /* -------------------------------------------------------------------- orders */
@@ -425,7 +431,7 @@ void unit_offline(struct unit *u, const struct monitor_stop *stop)
     switch (u->state) {
     case MONITOR_ONLINE_PENDING:
     case MONITOR_ONLINE:
-        stop_timers(u);
+        unit_stop_timers(u);
         if (stop->properties != NULL)
             life_renew(u->life, stop->properties->data, stop->properties->len);
         life_set_destination(u->life, stop->destination, stop->destination_host);
@@ -434,6 +440,8 @@ void unit_offline(struct unit *u, const struct monitor_stop *stop)
         unit_limit_stop(u, stop->pending_timeout_ms);
         u->checkpoint = 0;
         unit_enter(u, MONITOR_OFFLINE_PENDING, 0, "");
+        if (unit_is_suspended(u))
+            return;
         unit_arm_limit(u);
         unit_request_stop(u);
         return;
@@ -480,7 +488,7 @@ void unit_withdraw(struct unit *u, uint64_t operation)
         u->life->context.destination == NULL || u->life->context.withdrawn)
         return;
     u->life->context.withdrawn = true;
-    if (u->life->ops->withdraw != NULL)
+    if (u->life->ops->withdraw != NULL && !unit_is_suspended(u))
         u->life->ops->withdraw(u->handler);
 }
 
@@ -493,6 +501,8 @@ void unit_fail(struct unit *u, uint64_t operation, uint32_t code, const char *te
 void unit_watch(struct unit *u, uint64_t operation, bool watched)
 {
     if (operation != u->operation || u->state != MONITOR_ONLINE || u->unwatched == !watched)
+        return;
+    if (unit_is_suspended(u)) /* The daemon repeats the order when the resource has resumed. */
         return;
     log_info("resource", "%s: %s", u->name,
              watched ? "health checks resumed" : "health checks suspended");
@@ -552,6 +562,9 @@ void unit_describe(const struct unit *u, struct monitor_resource *ret)
         .notice = u->notice.text,
         .notice_warns = u->notice.warns,
         .disk = {u->guard, u->guard_flags, u->guard_why},
+        .suspended = unit_is_suspended(u),
+        .suspended_ms = u->suspension.lasted_ms,
+        .unsuspendable = unit_unsuspendable(u),
     };
 }
 

@@ -89,6 +89,24 @@ void unit_terminate(struct unit *u);
  * once, perhaps from inside this call, and must not call the unit. */
 void unit_control(struct unit *u, const struct control *control, control_done done, void *data);
 
+/* For suspension.h. A suspended resource keeps its state. It takes an order to go offline, but
+ * stops only once it has resumed. */
+void unit_set_suspension(struct unit *u, const struct monitor_suspension *terms);
+struct monitor_suspension unit_suspension_terms(const struct unit *u); /* All 0 unless live. */
+bool unit_can_suspend(const struct unit *u);
+/* Pass on whether the whole group of this live resource can be suspended. */
+void unit_allow_suspension(struct unit *u, bool allowed);
+/* Suspend the resource, `late_ms` after lease expiry. unit_report_suspension() must follow. */
+void unit_suspend(struct unit *u, uint64_t late_ms);
+bool unit_is_suspended(const struct unit *u);    /* Also while it resumes. */
+bool unit_stays_suspended(const struct unit *u); /* It is suspended, and its group allows that. */
+bool unit_resumes_first(const struct unit *u);   /* Its type says so, and it has not resumed. */
+/* These three do nothing for a resource that was not suspended. */
+void unit_report_suspension(struct unit *u);
+void unit_resume(struct unit *u);
+/* Like unit_expire(), but the budget counts from `now_ms`, and serves only the clean-up. */
+void unit_kill_suspended(struct unit *u, uint64_t now_ms, const char *why);
+
 bool unit_is_live(const struct unit *u); /* Whether its processes may be running. */
 uint64_t unit_id(const struct unit *u);
 uint64_t unit_operation(const struct unit *u);

@@ -22,7 +22,7 @@ static void unit_stop_until(struct unit *u, uint64_t hard_ms, uint32_t code, con
     }
     unit_begin_end(u, MONITOR_FAILED, code, text);
     u->life->context.must_stop = true;
-    if (u->life->context.type->ends_at_once) {
+    if (u->life->context.type->ends_at_once || u->suspension.phase == PHASE_KILLED) {
         u->terminated = true;
         u->life->ops->terminate(u->handler);
     } else if (!stops) {

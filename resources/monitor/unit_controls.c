@@ -112,6 +112,8 @@ static struct control_answer check_admission(const struct unit *u)
 
     if (u->state != MONITOR_ONLINE)
         return control_refusal(ERROR_RESOURCE_NOT_ONLINE, NULL);
+    if (unit_is_suspended(u))
+        return control_refusal(ERROR_RESOURCE_NOT_ONLINE, "the resource is suspended");
     if (u->life->ops->control == NULL)
         return control_refusal(ERROR_INVALID_FUNCTION, "the resource type has no control codes");
     LL_COUNT(u->controls, c, count);

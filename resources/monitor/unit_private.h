@@ -15,6 +15,14 @@ struct unit_notice {
     bool warns;
 };
 
+struct unit_suspension {
+    enum { PHASE_RUNNING, PHASE_FROZEN, PHASE_RESUMING, PHASE_KILLED } phase;
+    uint32_t allowed_ms; /* As last given to the handler. */
+    bool is_news;        /* Not logged yet. */
+    uint64_t since_ms;   /* By clock_boot_ms(). */
+    uint32_t lasted_ms;
+};
+
 struct unit {
     const struct unit_env *env;
     uint64_t id;
@@ -42,6 +50,7 @@ struct unit {
     enum disk_guard guard;     /* These three outlast the run: the daemon may be away meanwhile. */
     uint32_t guard_flags;
     char *guard_why;
+    struct unit_suspension suspension;
 
     struct life *life;       /* The present run; NULL when nothing runs. */
     struct handler *handler; /* NULL when nothing runs. */
@@ -89,6 +98,13 @@ void unit_drop_notices(struct unit *u);
 void unit_on_guard(const struct disk_report *report, void *data);
 uint32_t unit_on_hold_watchdog(char *message, size_t size, void *data);
 
+void unit_on_suspension(enum suspension_news news, const char *text, void *data);
+/* Fail a suspended resource. That counts as a loss of the lease, not against the resource. */
+void unit_fail_suspended(struct unit *u, const char *why);
+const char *unit_unsuspendable(const struct unit *u); /* As in struct monitor_resource. */
+
+/* Stop the limit and the checks, and forget the check that is under way. */
+void unit_stop_timers(struct unit *u);
 /* Set how long the resource may take to start without reporting progress. */
 void unit_limit_start(struct unit *u, uint32_t pending_timeout_ms);
 /* Set how long it may take to stop without reporting progress. The handler's own time to stop

@@ -11,6 +11,16 @@ struct suspendability type_always_suspends(const struct type *t, const struct va
     return (struct suspendability){SUSPEND_BY_DEFAULT, NULL};
 }
 
+struct suspendability type_suspends_without_budget(const struct type *t,
+                                                   const struct value *properties,
+                                                   uint32_t budget_ms)
+{
+    if (budget_ms == 0)
+        return type_always_suspends(t, properties, budget_ms);
+    return (struct suspendability){SUSPEND_ON_REQUEST,
+                                   "its TerminateBudget asks for a graceful stop"};
+}
+
 const char *suspendability_obstacle(struct suspendability s, bool requested)
 {
     if (s.rating == SUSPEND_BY_DEFAULT || (s.rating == SUSPEND_ON_REQUEST && requested))

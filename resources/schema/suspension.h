@@ -24,6 +24,10 @@ struct suspendability {
 /* For `suspension` of a type whose properties make no difference. */
 struct suspendability type_always_suspends(const struct type *t, const struct value *properties,
                                            uint32_t budget_ms);
+/* For a type that has a TerminateBudget only if the user wants a graceful stop. */
+struct suspendability type_suspends_without_budget(const struct type *t,
+                                                   const struct value *properties,
+                                                   uint32_t budget_ms);
 /* Get `why` if the rating rules a suspension out, else NULL. `requested`: the resource has
  * LeaseLossAction=suspend. */
 const char *suspendability_obstacle(struct suspendability s, bool requested);

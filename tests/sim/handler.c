@@ -33,6 +33,7 @@ struct running {
     struct run *run;
     struct mount *mount; /* NULL: it is no disk. */
     bool ending;   /* Terminated; its processes are on their way out. */
+    bool suspended; /* Frozen; it stays so if it is killed. */
     bool outlives; /* Them, until its machine is off (SelfFencing). */
     struct running *prev, *next;
 };
@@ -42,6 +43,7 @@ struct handler {
     struct running *running; /* NULL: nothing of it runs. */
     uv_timer_t step, progress;
     uint32_t checkpoint;
+    uint32_t suspend_limit_ms;
     bool online, locked;
     unsigned open_handles;
 };
@@ -88,7 +90,7 @@ static bool counts(const struct running *r)
 
     if (r->outlives)
         return true;
-    return !m->frozen && !had_no_chance(r);
+    return !r->suspended && !m->frozen && !had_no_chance(r);
 }
 
 /* Where two clusters live, and the older one cannot be told, nobody has promised anything between
@@ -400,6 +402,9 @@ static void check_in_time(const struct handler *h)
     uint64_t end_ms =
         m->lease_deadline_ms + sim.profile.guard_ms + h->context->budget_ms + pause_error_ms(m);
 
+    if (h->running->suspended && m->lease_deadline_ms > 1 &&
+        now_ms > end_ms + h->suspend_limit_ms && !had_no_chance(h->running))
+        fail("%s was suspended on %s beyond its limit", h->running->name, m->name);
     if (m->lease_deadline_ms > 1 && now_ms > end_ms && counts(h->running) &&
         !had_no_chance(h->running))
         fail("%s ends on %s %llu ms after its lease and its budget", h->running->name, m->name,
@@ -584,6 +589,8 @@ static void handler_offline(struct handler *h, const uint8_t *instructions, size
     bool dawdles = h->context->budget_ms > 0 && (sim.profile.guests == 0 || h->context->must_stop);
     bool hangs = chance(dawdles ? 500 : sim.profile.offline_hangs);
 
+    if (h->running->suspended)
+        fail("%s is to stop gracefully while it is frozen", h->running->name);
     run_on_stop(h->running->run, instruction_of(instructions, len), h->context);
     oracle_judge_instruction(h->running->run);
     if (h->context->destination != NULL && strcmp(h->context->destination, h->context->node) == 0)
@@ -644,6 +651,60 @@ static void handler_terminate(struct handler *h)
     uv_timer_start(&h->step, on_terminated, rng_range(script(), 1, sim.profile.guard_ms / 2), 0);
 }
 
+/* A third of the runs cannot be suspended, so that histories have both ways, and mixed groups. */
+static struct suspendability handler_suspendability(const struct handler *h)
+{
+    bool can = h->context->run % 3 != 0 && strcmp(h->context->type_name, DISK_TYPE) != 0;
+
+    return (struct suspendability){can ? SUSPEND_BY_DEFAULT : SUSPEND_NEVER, "the seed says so"};
+}
+
+static void handler_allow_suspension(struct handler *h, uint32_t limit_ms)
+{
+    if (limit_ms != 0)
+        h->suspend_limit_ms = limit_ms;
+}
+
+static void on_abandoned(uv_timer_t *t)
+{
+    const struct handler *h = t->data;
+
+    h->context->events->suspension(SUSPENSION_ABANDONED, "it hung", h->context->data);
+}
+
+static void handler_suspend(struct handler *h)
+{
+    stop_timers(h);
+    h->running->ending = true; /* A freeze is due when a kill would be. */
+    check_in_time(h);
+    h->running->ending = h->online = false;
+    h->running->suspended = true;
+    trace(1, "%s process of %s is suspended", h->running->machine->name, h->running->name);
+    if (chance(50))
+        uv_timer_start(&h->step, on_abandoned, 500, 0);
+}
+
+static void on_resumed(uv_timer_t *t)
+{
+    struct handler *h = t->data;
+
+    h->online = true;
+    h->context->events->suspension(SUSPENSION_RESUMED, "", h->context->data);
+}
+
+static void handler_resume(struct handler *h)
+{
+    struct running *r = h->running;
+    const struct machine *m = r->machine;
+
+    if (machine_boot_ns(m) / MS > m->lease_deadline_ms + pause_error_ms(m))
+        fail("%s resumes on %s without a lease", r->name, m->name);
+    r->suspended = false;
+    trace(1, "%s process of %s resumes", m->name, r->name);
+    truth_check();
+    uv_timer_start(&h->step, on_resumed, rng_skewed(script(), 1, 300), 0);
+}
+
 static void handle_closed(uv_handle_t *handle)
 {
     struct handler *h = handle->data;
@@ -667,6 +728,10 @@ const struct handler_ops *handler_find(const struct type *type)
                                            .offline = handler_offline,
                                            .withdraw = handler_withdraw,
                                            .terminate = handler_terminate,
+                                           .suspendability = handler_suspendability,
+                                           .allow_suspension = handler_allow_suspension,
+                                           .suspend = handler_suspend,
+                                           .resume = handler_resume,
                                            .close = handler_close};
 
     (void)type;

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
+#include "groupmgr/objects.h"
 
 int run_node_pause(struct cli *cli)
 {
@@ -94,10 +95,12 @@ static const char *find_level(struct cli *cli, const struct change *change, uint
                         (unsigned long long)level, (unsigned long long)newest, older);
 }
 
-/* Name the disks that have DiskFencing=none, as all do that are older than that property. */
+/* Point out DiskFencing=none and LeaseLossAction=stop, which resources have that are older than
+ * these properties. */
 static void tell_unguarded(struct cli *cli)
 {
     const struct value *list;
+    bool any_stops = false;
 
     fflush(cli->io->out);
     if (cli_read_list(cli, &(struct list_call){.method = "resource.list"}, &list) != CLI_DONE)
@@ -106,6 +109,8 @@ static void tell_unguarded(struct cli *cli)
         const struct value *r = &list->items[i];
         const char *name = text_field(&cli->arena, r, "name");
 
+        any_stops |=
+            value_number(value_get_map(r, "properties"), "LeaseLossAction") == LEASE_LOSS_STOP;
         if (value_get_map(r, "disk_guard") != NULL &&
             value_is_str(value_get(value_get_map(r, "properties"), "DiskFencing"), "none"))
             fprintf(cli->io->err,
@@ -113,6 +118,10 @@ static void tell_unguarded(struct cli *cli)
                     "run `holdfast resource set %s DiskFencing=auto`\n",
                     name, shell_operand(name).text);
     }
+    if (any_stops)
+        fputs("  existing resources are still stopped when a lease expires: to have one suspended "
+              "instead, run `holdfast resource set NAME LeaseLossAction=auto`\n",
+              cli->io->out);
 }
 
 int run_cluster_update_level(struct cli *cli)

@@ -91,7 +91,7 @@ static struct placed *order_resources(struct arena *a, const struct value *resou
 static const char *text_note(struct arena *a, const struct value *resource)
 {
     const char *note = text_failure(a, resource);
-    static const char *const flags[] = {"maintenance", "locked"};
+    static const char *const flags[] = {"maintenance", "locked", "suspended"};
 
     if (text_is_known(text_field(a, resource, "obstacle")))
         note = arena_printf(a, "being stopped: %s", text_field(a, resource, "obstacle"));
@@ -161,6 +161,14 @@ static const char *text_operation(struct arena *a, const struct value *group)
         strcmp(wait, "-") == 0 ? "" : "; queued: ", strcmp(wait, "-") == 0 ? "" : wait);
 }
 
+static const char *text_lease_loss(struct arena *a, const struct value *unsuspendable)
+{
+    if (unsuspendable->type != VALUE_MAP)
+        return "suspend";
+    return arena_printf(a, "stop, because of %s: %s", text_field(a, unsuspendable, "resource"),
+                        text_field(a, unsuspendable, "text"));
+}
+
 int run_group_show(struct cli *cli)
 {
     struct arena *a = &cli->arena;
@@ -187,6 +195,8 @@ int run_group_show(struct cli *cli)
         pairs_add(&t, "cause", text_field(a, value_get_map(group, "why"), "cause_text"));
     if (strcmp(text_field(a, group, "status"), "-") != 0)
         pairs_add(&t, "status", text_field(a, group, "status"));
+    if (value_get(group, "unsuspendable") != NULL)
+        pairs_add(&t, "lease loss", text_lease_loss(a, value_get(group, "unsuspendable")));
     if (text_failovers(a, group) != NULL)
         pairs_add(&t, "used up", text_failovers(a, group));
     if (strcmp(text_field(a, group, "description"), "-") != 0)

@@ -125,6 +125,9 @@ int run_resource_show(struct cli *cli)
         pairs_add(&t, "to fix",
                   text_obstacle_remedy(a, text_field(a, r, "name"), text_field(a, r, "owner")));
     }
+    if (value_is_true(r, "suspended"))
+        pairs_add(&t, "suspended",
+                  "until this node renews its lease, or SuspendTimeout has passed");
     if (text_notice(a, r)[0] != '\0')
         pairs_add(&t, "notice", text_notice(a, r));
     if (value_get_map(r, "verdict") != NULL)

@@ -49,6 +49,12 @@
            "Times that this node's lease expired.")                                               \
     FAMILY(DATAGRAMS, counter, "holdfast_datagrams_received_total",                               \
            "Renewals, probes and answers that came by UDP, came by TCP, or were rejected.")       \
+    FAMILY(SUSPENDED, gauge, "holdfast_suspended_resources",                                      \
+           "Resources that are suspended on this node.")                                          \
+    FAMILY(SUSPENSIONS, counter, "holdfast_suspensions_total",                                    \
+           "Times that this node suspended resources.")                                           \
+    FAMILY(SUSPENDED_TIME, counter, "holdfast_suspended_seconds_total",                           \
+           "Length of this node's finished suspensions.")                                         \
     FAMILY(LEADER, gauge, "holdfast_raft_leader", "1 if this node is the leader.")                \
     FAMILY(TERM, gauge, "holdfast_raft_term", "This node's Raft term.")                           \
     FAMILY(COMMIT_INDEX, gauge, "holdfast_raft_commit_index",                                     \

@@ -92,6 +92,9 @@ static void add_own(struct exposition *e, const struct value *answer)
     exposition_add_histogram(e, METRIC_MARGIN_RATIO, NULL, value_get(answer, "lease_share"));
     add_counts(e, METRIC_LAPSES, NULL, NULL, "cause", value_get(answer, "lapses"));
     add_counts(e, METRIC_DATAGRAMS, NULL, NULL, "kind", value_get(answer, "datagrams"));
+    add_field(e, METRIC_SUSPENDED, NULL, answer, "suspended", 1);
+    add_field(e, METRIC_SUSPENSIONS, NULL, answer, "suspensions", 1);
+    add_field(e, METRIC_SUSPENDED_TIME, NULL, answer, "suspended_ms", MS_A_SECOND);
     add_raft(e, value_get(answer, "raft"));
     add_field(e, METRIC_LEADER_CHANGES, NULL, answer, "leader_changes", 1);
     add_nested_counts(e, METRIC_REQUESTS, "method", "code", value_get(answer, "requests"));

@@ -322,6 +322,7 @@ declare namespace answers {
         wanted_index?: number;
         cause?: string;
         next_operation?: Operation;
+        unsuspendable?: Record<string, unknown>;
         recovers?: boolean;
         rescue_at_ms?: number;
         awaits_owner?: boolean;
@@ -362,6 +363,7 @@ declare namespace answers {
         retry_early?: boolean;
         may_still_run?: boolean;
         ending_at_ms?: number;
+        suspended?: boolean;
         notice?: Notice;
         properties?: Record<string, unknown>;
         type_missing_on?: string[];

@@ -7,7 +7,8 @@
  *
  * Invariant: an address that is gone is neither renewed nor announced, because another node may
  * have it by now. A renewal would add it again, so each one follows a check of the interface. Only
- * put_back() adds it again, under the conditions of a start. */
+ * put_back() adds it again, under the conditions of a start, and address_resume(), after the
+ * lease has proved that no other node has taken over. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <net/if.h>
@@ -409,19 +410,34 @@ static enum driver_outcome address_online(struct driver *d)
         outcome = begin_keeping(d);
     if (outcome != DRIVER_DONE)
         return outcome;
+    driver_report_suspendable(SUSPEND_BY_DEFAULT, NULL);
     return driver_say(DRIVER_DONE, 0, "%s%s/%u on %s", found ? "taken over: " : "", address_text,
                       hold.address.prefix_len, interface_name);
 }
 
 /* The announcements begin again: the former driver may not have sent them all. */
-static enum driver_outcome address_find(struct driver *d)
+static enum driver_outcome go_on(struct driver *d, bool was_suspended)
 {
+    bool found;
+
     if (!holds_find(d->holds, HOLD_ADDRESS, &hold))
         return driver_fail(ERROR_RESOURCE_FAILED,
                            "the cleanup record of the IP address is missing");
     probes_left = PROBES_AFTER_CONFLICT; /* The former driver may have reported a conflict. */
     enum driver_outcome outcome = prepare(DRIVER_FAILED, &d->call);
+    if (outcome == DRIVER_DONE && was_suspended)
+        outcome = add(d, &found);
     return outcome == DRIVER_DONE ? begin_keeping(d) : outcome;
+}
+
+static enum driver_outcome address_find(struct driver *d)
+{
+    return go_on(d, false);
+}
+
+static enum driver_outcome address_resume(struct driver *d)
+{
+    return go_on(d, true);
 }
 
 static enum driver_outcome address_check(struct driver *d, bool thorough)
@@ -465,6 +481,7 @@ int main(int argc, char **argv)
     static const struct driver_ops ops = {
         .online = address_online,
         .find = address_find,
+        .resume = address_resume,
         .offline = address_offline,
         .check = address_check,
         .wake = keep,

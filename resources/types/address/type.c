@@ -38,4 +38,6 @@ const struct type address_type = {
     .property_count = COUNT(properties),
     .fault = given_address_fault,
     .driver = "address",
+    .suspension = type_always_suspends,
+    .resumes_first = true,
 };

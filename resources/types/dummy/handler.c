@@ -36,7 +36,7 @@ struct handler {
     uint32_t checkpoint;
     uint64_t online_since_ms; /* On the loop's clock. */
     bool sick;                /* The check under way will report a failure. */
-    uv_timer_t check;
+    uv_timer_t check;         /* Answers a check or resume(). */
     uv_timer_t guest;      /* Lets the guest fail and recover. */
     uint32_t offline_code; /* Not 0: the instructions could not be read. */
     char *instruction;     /* Instruction of the offline call, as "Dummy=2"; NULL: none. Owned. */
@@ -310,6 +310,25 @@ static void dummy_check(struct handler *h)
     uv_timer_start(&h->check, on_check, 0, 0);
 }
 
+/* --------------------------------------------------------------- suspension */
+
+static void dummy_suspend(struct handler *h)
+{
+    uv_timer_stop(&h->check);
+}
+
+static void on_resumed(uv_timer_t *timer)
+{
+    struct handler *h = timer->data;
+
+    h->context->events->suspension(SUSPENSION_RESUMED, "", h->context->data);
+}
+
+static void dummy_resume(struct handler *h)
+{
+    uv_timer_start(&h->check, on_resumed, 0, 0);
+}
+
 /* ------------------------------------------------------------------ control */
 
 static uint32_t obey_test(struct handler *h, uint32_t code)
@@ -400,5 +419,7 @@ const struct handler_ops dummy_handler = {
     .looks_alive = dummy_check,
     .is_alive = dummy_check,
     .control = dummy_control,
+    .suspend = dummy_suspend,
+    .resume = dummy_resume,
     .close = dummy_close,
 };

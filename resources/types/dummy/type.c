@@ -53,6 +53,7 @@ const struct type dummy_type = {
     .is_alive_ms = 60000,
     .properties = properties,
     .property_count = COUNT(properties),
+    .suspension = type_suspends_without_budget,
     .instruction_max = UINT32_MAX,
     .instruction_is_text = true,
 };

@@ -314,7 +314,7 @@ static void on_stalled(void *data)
     struct handler *h = data;
     char text[80];
 
-    if (h->state != PROCESS_ONLINE || h->context->unwatched)
+    if (h->state != PROCESS_ONLINE || h->context->unwatched || h->context->suspended)
         return;
     snprintf(text, sizeof text,
              "the service hangs: no WATCHDOG=1 in WatchdogTimeout (%" PRIu32 " ms)",
@@ -333,12 +333,22 @@ static void on_expired(void *data)
              "killed: still running when the lease and TerminateBudget expired");
 }
 
+static void on_suspension(enum suspension_news news, const char *text, void *data)
+{
+    struct handler *h = data;
+
+    if (news == SUSPENSION_RESUMED)
+        h->remark[0] = '\0'; /* Of a check that was dropped. */
+    h->context->events->suspension(news, text, h->context->data);
+}
+
 static void on_lost(void *data)
 {
     struct handler *h = data;
 
     h->context->events->pid(0, h->context->data);
     h->lost = true;
+    h->hurried |= h->context->suspended; /* The group may run elsewhere. */
     fail(h, ERROR_RESOURCE_FAILED, "the resource's guardian process was killed");
 }
 
@@ -418,6 +428,7 @@ const struct guardian_events process_guardian_events = {
     .stalled = on_stalled,
     .exceeded = on_exceeded,
     .expired = on_expired,
+    .suspension = on_suspension,
     .lost = on_lost,
     .gone = on_gone,
 };

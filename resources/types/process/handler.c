@@ -148,6 +148,35 @@ static void process_hurry(struct handler *h)
         uv_timer_start(&h->timer, process_on_late_gone, 0, 0);
 }
 
+/* --------------------------------------------------------------- suspension */
+
+static struct suspendability process_suspendability(const struct handler *h)
+{
+    if (h->plan.cgroup == NULL)
+        return (struct suspendability){SUSPEND_NEVER, HANDLER_NO_FREEZER};
+    /* A kill closes the files there, and so flushes them before a successor starts. */
+    if (guardians_share_storage(h->context->guardians))
+        return (struct suspendability){SUSPEND_ON_REQUEST,
+                                       "its node mounts a writable network or cluster file system"};
+    return (struct suspendability){SUSPEND_BY_DEFAULT, NULL};
+}
+
+static void process_allow_suspension(struct handler *h, uint32_t limit_ms)
+{
+    if (h->guardian != NULL)
+        guardian_allow_suspension(h->guardian, limit_ms);
+}
+
+static void process_suspend(struct handler *h)
+{
+    guardian_suspend(h->guardian);
+}
+
+static void process_resume(struct handler *h)
+{
+    guardian_resume(h->guardian);
+}
+
 /* ----------------------------------------------------------------- controls */
 
 static bool process_control(struct handler *h, const struct control *control,
@@ -261,5 +290,9 @@ const struct handler_ops process_handler = {
     .has_is_alive = process_has_is_alive,
     .control = process_control,
     .cancel_control = process_cancel_control,
+    .suspendability = process_suspendability,
+    .allow_suspension = process_allow_suspension,
+    .suspend = process_suspend,
+    .resume = process_resume,
     .close = process_close,
 };

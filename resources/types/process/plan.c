@@ -142,6 +142,7 @@ const char *process_make_plan(struct handler *h)
         .group = optional(h, "Group"),
         .environment = environment_make(c, own_environment(h), &h->arena),
         .id = c->id,
+        .identity = c->identity,
         .log_dir = arena_printf(&h->arena, "%s/resources", c->dir),
         .cgroup = c->cgroup,
         .host_processes = number(h, "HostProcesses") != 0,

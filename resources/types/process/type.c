@@ -110,6 +110,18 @@ static const struct type_property properties[] = {
          .level = 3, .fault = given_shell_command_fault),
 };
 
+static struct suspendability suspension(const struct type *t, const struct value *set,
+                                        uint32_t budget_ms)
+{
+    if (type_get_dword(t, set, "OneShot") != 0)
+        return (struct suspendability){SUSPEND_NEVER,
+                                       "it has OneShot, so no process can be frozen"};
+    if (type_has(t, set, "StopCommand"))
+        return (struct suspendability){SUSPEND_ON_REQUEST,
+                                       "it has a StopCommand, which a suspension would skip"};
+    return type_suspends_without_budget(t, set, budget_ms);
+}
+
 const struct type process_type = {
     .name = "Generic Application",
     .alias = "process",
@@ -119,6 +131,7 @@ const struct type process_type = {
     .is_alive_ms = 60000,
     .properties = properties,
     .property_count = COUNT(properties),
+    .suspension = suspension,
     .instruction_max = 1,
     .instruction = {.words = kill_or_stop},
     .ready_property = "ReadyCommand ReadyTcp ReadyHttp ReadyNotify OneShot",

@@ -19,7 +19,8 @@ def test_services_begin_anew_however_often_the_majority_is_lost():
             assert client.change("group.create", name=group, preferred=["n1"]) == 0
             assert client.change("resource.create", name=f"r-{group}", group=group, type="process",
                                  properties={"CommandLine": f"echo >>{c.dir}/{group}; "
-                                                            "exec sleep 1000"}) == 0
+                                                            "exec sleep 1000",
+                                             "LeaseLossAction": 2}) == 0
             assert client.change("group.online", name=group) == IO_PENDING
             client.wait_group(group, "Online")
         log = c.dir / "n1" / "monitor.log"

@@ -27,6 +27,9 @@ def test_a_frozen_monitor_does_not_keep_its_services_past_the_lease(tmp_path):
         client = Client(c)
         make_beating(client, journal)
         owner = client.group("g")["owner"]
+        c.cli(owner, "resource", "set", client.group("g")["resources"][0]["name"],
+              "LeaseLossAction=stop")
+        c.cli(owner, "group", "restart", "g", "--wait")  # The guardian surely knows it then.
         client.close()
         folder = c.dir / owner
         stopped = [c.pid(owner), int((folder / "supervisor.pid").read_text())]

@@ -155,6 +155,7 @@ def test_a_large_failover_keeps_its_beginning_and_no_majority_shows_nothing_as_r
 def test_a_time_without_a_majority_has_a_story_and_shows_in_the_past():
     with Cluster(3, lease_ms=2000) as c, contextlib.closing(Client(c, first="n1")) as client:
         make_group(client, "web", "n1")
+        c.cli("n1", "resource", "set", "web-0", "LeaseLossAction=stop")
         overview_when(client, all_run(1))
         c.script("kill", "n2")
         c.script("kill", "n3")

@@ -1,0 +1,154 @@
+#include "node/executor/suspension.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/digest.h"
+#include "base/memory.h"
+#include "groupmgr/state/level.h"
+#include "node/executor/executor_private.h"
+#include "node/executor/stop_timeouts.h"
+
+const char *suspension_settings_obstacle(const struct cluster *c, const struct resource *r)
+{
+    struct arena a = {0};
+
+    if (cluster_level(c) < SUSPENSION_LEVEL)
+        return "suspension needs functional level 4";
+    if (r->lease_loss_action == LEASE_LOSS_STOP)
+        return "its LeaseLossAction is stop";
+    if (r->self_fencing != 0)
+        return "it has SelfFencing";
+    const struct value properties = properties_map(NULL, r, &a);
+    const char *why =
+        type_suspension_obstacle(type_find(r->type), &properties, r->terminate_budget_ms,
+                                 r->lease_loss_action == LEASE_LOSS_SUSPEND);
+    arena_release(&a);
+    return why;
+}
+
+static bool runs(const struct resource *r)
+{
+    return r->state != RESOURCE_OFFLINE && r->state != RESOURCE_FAILED;
+}
+
+const char *suspension_group_obstacle(const struct cluster *c, const struct group *g,
+                                      const struct resource **ret)
+{
+    const char *why = NULL;
+    bool any_runs = false;
+
+    for (unsigned i = 0; i < g->resource_count; i++)
+        any_runs |= runs(g->resources[i]);
+    for (unsigned i = 0; i < g->resource_count && why == NULL; i++) {
+        const struct resource *r = g->resources[i];
+
+        if (any_runs && !runs(r))
+            continue;
+        why = suspension_settings_obstacle(c, r);
+        if (why == NULL && runs(r))
+            why = r->state == RESOURCE_ONLINE ? r->unsuspendable : "it is starting or stopping";
+        if (why != NULL)
+            *ret = r;
+    }
+    return why;
+}
+
+/* ------------------------------------------------------------ to the monitor */
+
+static struct monitor_suspension terms_of(const struct executor *x, const struct resource *r)
+{
+    bool may = suspension_settings_obstacle(executor_state(x), r) == NULL;
+
+    return (struct monitor_suspension){r->group->id, may ? r->suspend_timeout_ms : 0,
+                                       r->lease_loss_action == LEASE_LOSS_SUSPEND};
+}
+
+/* Clusters on one machine may have equal names, but the ids of data directories are random. */
+static uint64_t identity_of(const struct cluster *c, const struct resource *r)
+{
+    for (const struct node *n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))
+        if (n->disk != NULL && n->disk[0] != '\0')
+            return digest_bytes(n->disk, strlen(n->disk)) + r->id;
+    return 0;
+}
+
+void executor_add_suspension(const struct executor *x, struct local *l, const struct resource *r,
+                             struct monitor_order *order)
+{
+    order->suspension = l->suspension.terms = terms_of(x, r);
+    order->identity = identity_of(executor_state(x), r);
+}
+
+static void update_terms(const struct executor *x, struct local *l, const struct resource *r)
+{
+    const struct monitor_suspension now = terms_of(x, r), *sent = &l->suspension.terms;
+
+    if (now.group != sent->group || now.limit_ms != sent->limit_ms ||
+        now.requested != sent->requested)
+        monitor_set_suspension(x->monitor, r->id, &now);
+    l->suspension.terms = now;
+}
+
+/* ---------------------------------------------------------- from the monitor */
+
+void executor_note_suspension(struct executor *x, struct local *l, const struct monitor_resource *m)
+{
+    struct local_suspension *s = &l->suspension;
+
+    if (m == NULL || !local_runs(l))
+        s->unreported_ms = 0;
+    else if (s->lasts && !m->suspended && m->state != MONITOR_TERMINATING)
+        s->unreported_ms += m->suspended_ms;
+    x->suspended -= s->lasts;
+    s->lasts = m != NULL && m->suspended;
+    x->suspended += s->lasts;
+    free(s->obstacle);
+    s->obstacle = m != NULL ? xstrdup(m->unsuspendable) : NULL;
+}
+
+/* The report is only for people, and is not repeated if it is lost. */
+static void report_resumption(struct executor *x, struct local *l, const struct resource *r)
+{
+    struct phrase phrase;
+    char *text = xasprintf("suspended for %u ms%s%s", (unsigned)l->suspension.unreported_ms,
+                           x->lapse != CAUSE_NONE ? ", because " : "",
+                           x->lapse != CAUSE_NONE ? cause_text(x->lapse, NULL, &phrase) : "");
+
+    if (executor_report(x, l, REPORT_RESUMED, text, r->operation))
+        l->suspension.unreported_ms = 0;
+    free(text);
+}
+
+void executor_follow_suspension(struct executor *x, struct local *l, const struct resource *r)
+{
+    const char *why = l->suspension.obstacle;
+
+    update_terms(x, l, r);
+    if (l->suspension.unreported_ms != 0)
+        report_resumption(x, l, r);
+    if (l->suspension.terms.limit_ms == 0 || l->state != MONITOR_ONLINE ||
+        l->operation != r->operation || r->state != RESOURCE_ONLINE)
+        return;
+    if (!monitor_suspends(x->monitor)) /* COMPAT(e6146c99) */
+        why = "the node's monitor is older than its daemon: drain the node and restart it";
+    if (strcmp(why != NULL ? why : "", r->unsuspendable != NULL ? r->unsuspendable : "") != 0)
+        executor_report(x, l, REPORT_UNSUSPENDABLE, why, r->operation);
+}
+
+unsigned executor_suspended(const struct executor *x)
+{
+    return x->suspended;
+}
+
+bool executor_is_suspended(const struct executor *x, uint64_t resource)
+{
+    const struct local *l = executor_local(x, resource);
+
+    return l != NULL && l->suspension.lasts;
+}
+
+void executor_set_lapse(struct executor *x, enum cause cause)
+{
+    x->lapse = cause;
+}

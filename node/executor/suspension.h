@@ -1,0 +1,15 @@
+/* Whether resources are suspended or stopped when their node's lease expires. An obstacle is a
+ * clause about the resource, static or borrowed from the state; NULL means that there is none. */
+#ifndef HOLDFAST_NODE_EXECUTOR_SUSPENSION_H
+#define HOLDFAST_NODE_EXECUTOR_SUSPENSION_H
+
+#include "groupmgr/groupmgr.h"
+
+/* Get the obstacle in the settings of `r`. */
+const char *suspension_settings_obstacle(const struct cluster *c, const struct resource *r);
+/* Get the first obstacle in `g`, also of those that its owner has reported, and the resource that
+ * has it. While any resource of `g` runs, only those that run count. */
+const char *suspension_group_obstacle(const struct cluster *c, const struct group *g,
+                                      const struct resource **ret);
+
+#endif

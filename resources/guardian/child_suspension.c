@@ -1,0 +1,179 @@
+/* Freezes and thaws a guardian's service (resources/monitor/suspension.h).
+ *
+ * Invariant: a guardian sleeps without a lease only while its service is frozen or being stopped.
+ * No other process freezes or thaws the service, so a late thaw cannot undo a newer freeze. An
+ * order to thaw may be old, so the guardian checks the lease before it obeys, and again before it
+ * sleeps. tests/model/suspension.pml checks this. */
+#include <signal.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "resources/guardian/child.h"
+#include "resources/guardian/lease_end.h"
+#include "resources/guardian/successor.h"
+#include "resources/holds/holds.h"
+#include "resources/os/tree.h"
+
+enum {
+    /* How long a process may stay in its system call. It runs no code of its own meanwhile. */
+    CONFIRM_MS = 500,
+    CONFIRM_LOOK_MS = 10,
+};
+
+bool child_may_suspend(const struct child *w)
+{
+    return w->suspension.allowed_ms != 0 && w->cgroup != NULL && !w->stopping && !w->killing;
+}
+
+void child_abandon(struct child *w, const char *why)
+{
+    struct guardian_message m = {.news = GUARDIAN_ABANDONED};
+
+    w->killing = w->at_once = true;
+    child_kill_known(w);
+    snprintf(m.text, sizeof m.text, "%s", why);
+    child_send(w, &m);
+}
+
+/* `su` and `sudo` may move their command into the cgroup of a login session. */
+static bool has_strays(const struct child *w)
+{
+    struct tree tree = {0};
+    bool found = false;
+
+    tree_collect(&tree, getpid(), NULL, 0);
+    for (size_t i = 0; i < tree.count && !found; i++) {
+        pid_t pid = tree.processes[i].pid;
+        /* These may have been killed before they entered the cgroup. */
+        bool is_killed = pid == w->suspension.check || pid == w->suspension.control ||
+                         (w->plan->driver != NULL && pid == w->main);
+
+        found = tree.processes[i].below && !is_killed && cgroup_lacks(w->cgroup, pid);
+    }
+    tree_release(&tree);
+    return found;
+}
+
+static void freeze(struct child *w)
+{
+    enum freeze_result result = cgroup_freeze(w->cgroup);
+    struct child_suspension *s = &w->suspension;
+
+    if (w->plan->driver != NULL) {
+        result = freeze_worse(result, holds_suspend(w->plan->driver->holds_fd));
+        if (w->main != 0) /* The driver's last system call may still add an address. */
+            result = freeze_worse(result, FREEZE_PENDING);
+    }
+    if (result == FREEZE_FAILED)
+        child_abandon(w, "it could not be frozen");
+    else if (has_strays(w))
+        child_abandon(w, "one of its processes has left its cgroup, and could not be frozen");
+    else if (result == FREEZE_PENDING && ++s->looks > CONFIRM_MS / CONFIRM_LOOK_MS)
+        child_abandon(w, "one of its processes hung in the kernel, and could not be frozen");
+    s->look_ms = result == FREEZE_PENDING ? clock_boot_ms() + CONFIRM_LOOK_MS : 0;
+}
+
+static void signal_service(const struct child *w, int signal_number)
+{
+    if (w->plan->driver != NULL)
+        holds_interrupt(w->plan->driver->holds_fd, signal_number);
+    else if (w->main != 0)
+        kill(-w->main_group, signal_number);
+}
+
+/* Kill a command whose timeouts the suspension would falsify. Its exit is not reported. */
+static pid_t drop_command(struct child *w, enum guardian_command command)
+{
+    pid_t pid = w->beside[command];
+
+    child_kill_beside(w, command);
+    w->beside[command] = 0;
+    return pid;
+}
+
+static void report(const struct child *w, enum guardian_news news)
+{
+    child_send_event(w, news, 0, (int)w->suspension.number);
+}
+
+void child_suspend(struct child *w)
+{
+    struct child_suspension *s = &w->suspension;
+
+    s->limit_ms = s->allowed_ms;
+    s->looks = 0;
+    s->resumes = false;
+    if (w->plan->driver != NULL && w->main != 0)
+        kill(w->main, SIGKILL);
+    /* The freezer waits for a lock of the whole kernel, which each starting service holds for many
+     * milliseconds. A signal waits for nothing, and bridges that time. */
+    signal_service(w, SIGSTOP);
+    s->check = drop_command(w, GUARDIAN_CHECK);
+    s->control = drop_command(w, GUARDIAN_CONTROL);
+    freeze(w);
+    if (w->killing)
+        return;
+    signal_service(w, SIGCONT);
+    w->notify.stall_ms = 0;
+    s->successor = successor_listen(w->plan->identity);
+    report(w, GUARDIAN_SUSPENDED);
+}
+
+/* The monitor writes the incarnation before the time, so read them in the other order. */
+static bool has_lease(const struct child *w)
+{
+    return !child_is_too_late(w) &&
+           atomic_load(&w->deadline->incarnation) == w->suspension.incarnation;
+}
+
+static void thaw(struct child *w)
+{
+    struct child_suspension *s = &w->suspension;
+
+    s->resumes = false;
+    if (!has_lease(w)) {
+        report(w, GUARDIAN_SUSPENDED);
+        return;
+    }
+    if (!cgroup_thaw(w->cgroup) ||
+        (w->plan->driver != NULL && !holds_thaw(w->plan->driver->holds_fd))) {
+        child_abandon(w, "it could not be thawed");
+        return;
+    }
+    successor_close(w->plan->identity, s->successor);
+    s->successor = -1;
+    s->look_ms = s->limit_ms = 0;
+    if (w->plan->watchdog_ms != 0)
+        w->notify.stall_ms = clock_boot_ms() + w->plan->watchdog_ms;
+    report(w, GUARDIAN_RESUMED);
+}
+
+void child_follow_suspension(struct child *w)
+{
+    const struct child_suspension *s = &w->suspension;
+
+    if (w->killing || !child_is_suspended(w))
+        return;
+    if (s->resumes && (w->plan->driver == NULL || w->main == 0))
+        thaw(w);
+    else if (s->look_ms != 0 && clock_boot_ms() >= s->look_ms)
+        freeze(w);
+}
+
+void child_obey_suspension(struct child *w, const struct guardian_request *r)
+{
+    struct child_suspension *s = &w->suspension;
+
+    s->number = r->number;
+    s->incarnation = r->incarnation;
+    s->resumes = r->order == GUARDIAN_RESUME;
+    if (child_is_suspended(w) || w->killing)
+        return;
+    if (s->resumes)
+        report(w, GUARDIAN_RESUMED);
+    else if (child_may_suspend(w))
+        child_suspend(w);
+    else
+        child_abandon(w, "it could not be frozen");
+}

@@ -1,0 +1,19 @@
+/* Lets a resource that starts have its suspended predecessor on the same machine killed. Nodes
+ * share a machine in test clusters, where a frozen process would keep its ports and locks from its
+ * successor. A start proves that the predecessor's node was declared down.
+ *
+ * The guardians meet at a socket in the directory of holds, which only their user can reach. It is
+ * named after the resource's `identity`; with 0 these functions do nothing. Guardians only. */
+#ifndef HOLDFAST_RESOURCES_GUARDIAN_SUCCESSOR_H
+#define HOLDFAST_RESOURCES_GUARDIAN_SUCCESSOR_H
+
+#include <stdint.h>
+
+/* Get a descriptor that becomes readable when a successor is about to start; -1: none. */
+int successor_listen(uint64_t identity);
+/* Close that descriptor, and so let a waiting successor start. */
+void successor_close(uint64_t identity, int fd);
+/* Notify a suspended predecessor, and wait a few seconds at most until it is gone. */
+void successor_announce(uint64_t identity);
+
+#endif

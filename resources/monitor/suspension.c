@@ -1,0 +1,170 @@
+#include "resources/monitor/suspension.h"
+
+#include <stdlib.h>
+#include <utlist.h>
+
+#include "base/memory.h"
+#include "resources/monitor/host_private.h"
+
+/* The live resources of one group. */
+struct live_group {
+    uint64_t id;
+    struct entry *members;
+    bool is_changed;
+    bool is_broken; /* A resource that had to resume first was killed. */
+    struct live_group *next_changed;
+    UT_hash_handle hh;
+};
+
+static bool is_of_this_incarnation(const struct host *h, const struct entry *e)
+{
+    return e->incarnation == lease_incarnation(h->lease);
+}
+
+/* Decide whether the group can be suspended, and pass that on to its resources. */
+static bool decide(const struct host *h, const struct live_group *g)
+{
+    bool can = true;
+
+    for (const struct entry *e = g->members; e != NULL && can; e = e->next)
+        can = unit_can_suspend(e->unit) && is_of_this_incarnation(h, e);
+    for (const struct entry *e = g->members; e != NULL; e = e->next)
+        unit_allow_suspension(e->unit, can);
+    return can;
+}
+
+static void kill_group(const struct host *h, const struct live_group *g)
+{
+    for (const struct entry *e = g->members; e != NULL; e = e->next)
+        unit_kill_suspended(e->unit, lease_now_ms(h->lease),
+                            "another resource of its group was stopped");
+}
+
+static void resume_group(const struct host *h, const struct live_group *g)
+{
+    bool waits = false;
+
+    for (const struct entry *e = g->members; e != NULL; e = e->next)
+        waits |= unit_resumes_first(e->unit) && unit_is_suspended(e->unit);
+    for (const struct entry *e = g->members; e != NULL; e = e->next) {
+        if (!is_of_this_incarnation(h, e))
+            unit_kill_suspended(e->unit, lease_now_ms(h->lease), "the node was declared down");
+        else if (!waits || unit_resumes_first(e->unit))
+            unit_resume(e->unit);
+    }
+}
+
+static void settle(struct host *h, struct live_group *g)
+{
+    if (g->members == NULL) {
+        HASH_DEL(h->suspension.groups, g);
+        free(g);
+        return;
+    }
+    bool can = decide(h, g);
+
+    for (const struct entry *e = g->members; e != NULL; e = e->next)
+        unit_report_suspension(e->unit);
+    if (g->is_broken || (lease_is_over(h->lease) && !can))
+        kill_group(h, g);
+    else if (!lease_is_over(h->lease))
+        resume_group(h, g);
+    g->is_broken = false;
+}
+
+static void settle_changed(struct host *h)
+{
+    for (struct live_group *g; (g = h->suspension.changed) != NULL;) {
+        h->suspension.changed = g->next_changed;
+        g->is_changed = false;
+        settle(h, g);
+    }
+}
+
+static void on_timer(void *data)
+{
+    struct host *h = data;
+
+    lease_check(h->lease);
+    settle_changed(h);
+    if (lease_is_over(h->lease))
+        host_follow_deadlines(h);
+}
+
+static void settle_later(struct host *h, struct live_group *g)
+{
+    if (g == NULL || g->is_changed)
+        return;
+    g->is_changed = true;
+    LL_PREPEND2(h->suspension.changed, g, next_changed);
+    if (!loop_timer_is_pending(&h->suspension.timer))
+        loop_timer_start(&h->suspension.timer, on_timer, 0, 0);
+}
+
+static void join(struct host *h, struct entry *e, uint64_t id)
+{
+    HASH_FIND(hh, h->suspension.groups, &id, sizeof id, e->group);
+    if (e->group == NULL) {
+        e->group = xcalloc(1, sizeof *e->group);
+        e->group->id = id;
+        HASH_ADD(hh, h->suspension.groups, id, sizeof id, e->group);
+    }
+    DL_APPEND(e->group->members, e);
+}
+
+void suspension_follow(struct host *h, struct entry *e)
+{
+    uint64_t id = unit_suspension_terms(e->unit).group;
+
+    if (e->group == NULL) {
+        e->incarnation = lease_incarnation(h->lease);
+    } else if (e->group->id != id) {
+        DL_DELETE(e->group->members, e);
+        settle_later(h, e->group);
+        e->group = NULL;
+    }
+    if (e->group == NULL && id != 0)
+        join(h, e, id);
+    if (e->group != NULL && unit_resumes_first(e->unit) && !unit_is_suspended(e->unit))
+        e->group->is_broken = true;
+    settle_later(h, e->group);
+}
+
+void suspension_begin(struct host *h)
+{
+    h->suspension.lapsed = true;
+    for (struct live_group *g = h->suspension.groups; g != NULL; g = g->hh.next) {
+        if (!decide(h, g))
+            continue;
+        for (const struct entry *e = g->members; e != NULL; e = e->next)
+            unit_suspend(e->unit, lease_now_ms(h->lease) - lease_end_ms(h->lease));
+        settle_later(h, g);
+    }
+}
+
+void suspension_on_lease(struct host *h)
+{
+    if (!h->suspension.lapsed)
+        return;
+    h->suspension.lapsed = lease_is_over(h->lease);
+    for (struct live_group *g = h->suspension.groups; g != NULL; g = g->hh.next)
+        settle_later(h, g);
+}
+
+uint64_t suspension_due_ms(const struct host *h, const struct entry *e)
+{
+    if (!unit_is_suspended(e->unit) || !lease_is_over(h->lease))
+        return 0;
+    return lease_end_ms(h->lease) + unit_suspension_terms(e->unit).limit_ms;
+}
+
+void suspension_init(struct host *h)
+{
+    loop_timer_init(&h->suspension.timer, h->loop, h);
+}
+
+void suspension_close(struct host *h)
+{
+    settle_changed(h);
+    uv_close((uv_handle_t *)&h->suspension.timer.handle, NULL);
+}

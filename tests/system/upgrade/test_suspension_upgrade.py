@@ -1,0 +1,34 @@
+"""An upgrade suspends no existing resource, and an old monitor is not counted on."""
+
+import contextlib
+
+import pytest
+from harness import Client, wait_for
+from mixed import NEW, OLD, Mixed
+
+pytestmark = pytest.mark.skipif(not (OLD / "built").exists(), reason="make upgrade builds it")
+
+
+def test_an_old_resource_is_suspended_only_when_asked_and_under_a_new_monitor() -> None:
+    def obstacle() -> str:
+        return str((client.group("g")["unsuspendable"] or {}).get("text", ""))
+
+    with Mixed(1, lease_ms=20000) as c, contextlib.closing(Client(c)) as client:
+        client.ask("group.create", name="g")
+        client.ask("resource.create", name="r", group="g", type="dummy")
+        client.change("group.online", name="g")
+        client.wait_group("g", "Online")
+        c.take_over("n1", NEW)
+        assert "functional level 4" in obstacle()
+        exported = c.dir / "before.toml"
+        exported.write_text(c.cli("n1", "export").stdout)
+
+        assert "LeaseLossAction=auto" in c.cli("n1", "cluster", "update-level").stdout
+        c.cli("n1", "apply", str(exported), "--yes")
+        assert obstacle() == "its LeaseLossAction is stop"
+
+        c.cli("n1", "resource", "set", "r", "LeaseLossAction=auto")
+        wait_for(lambda: "monitor is older" in obstacle(), describe=obstacle)
+        c.restart("n1", NEW)
+        client.wait_group("g", "Online")
+        assert obstacle() == ""
