@@ -51,7 +51,7 @@ struct arbiter {
     struct volume volume;
     struct arbitration arbitration;
     char trouble[VOLUME_WHY_BYTES + 50];
-    bool has_failed; /* The last attempt to run the witness here has failed. */
+    bool has_failed;  /* The last attempt to run the witness here has failed. */
     bool is_rejected; /* The last witness here has exited because its data must not be used. */
     uint64_t checked_ms, rest_until_ms;
 
