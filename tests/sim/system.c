@@ -38,6 +38,7 @@
 #include "resources/guardian/lease_end.h"
 #include "resources/monitor/lease.h"
 #include "resources/os/cgroup.h"
+#include "tests/sim/oracle.h"
 #include "tests/sim/redirect.h"
 #include "tests/sim/sim.h"
 
