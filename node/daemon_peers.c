@@ -208,11 +208,17 @@ static bool awaits_founder(uint32_t id, const char **ret_refusal, void *data)
     return bootstrap_keys_awaits(d->founding, id, ret_refusal);
 }
 
+/* An evicted node counts for as long as it votes: without its report, a dead node could not be
+ * declared down (node/lease/direct.h). It gets no lease itself. */
 static bool has_left(uint32_t id, void *data)
 {
     const struct daemon *d = data;
     const struct cluster *c = replica_cluster(d->replica);
+    enum consensus_role role;
 
+    if (d->consensus != NULL && consensus_role_of(d->consensus, id, &role) &&
+        role == CONSENSUS_VOTER)
+        return false;
     return cluster_departed(c, id, NULL) || cluster_is_vacant(c, id);
 }
 

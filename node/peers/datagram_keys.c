@@ -22,7 +22,7 @@ bool contact_is_accepted(const struct contact *c, const struct tls_peer *tls)
     const struct peers_config *config = &c->peer->peers->config;
     uint32_t id = c->peer->id;
 
-    return !config->has_left(id, config->data) && !keyring_is_departing(config->keyring, id) &&
+    return !config->has_left(id, config->data) &&
            keyring_refuse(config->keyring, id, tls, NULL) == NULL;
 }
 

@@ -274,22 +274,29 @@ static uint64_t delay_call(const struct client *c, struct copy *call, uint64_t d
 }
 
 /* What the API's cluster.time says at once, of a node that the client has reached; 0: nothing. */
-static uint64_t until_ms_of(const struct daemon *d)
+static uint64_t until_ms_of(struct process *process)
 {
+    const struct daemon *d = process->daemon;
+
     if (d->consensus == NULL || consensus_leader(d->consensus) == 0 ||
         cluster_level(replica_cluster(d->replica)) < CALL_UNTIL_LEVEL)
         return 0;
-    return relay_now_ms(d->relay) + CALL_MS_MAX;
+    struct process *outer = sim.current;
+
+    sim.current = process; /* For its clocks. */
+    uint64_t now_ms = relay_now_ms(d->relay);
+    sim.current = outer;
+    return now_ms + CALL_MS_MAX;
 }
 
 /* The same time for all copies from the first on that may be applied. False: there is no answer
  * yet, since that copy of the state has yet to read the cluster's level. */
-static bool client_dates(struct client *c, const struct daemon *d)
+static bool client_dates(struct client *c, struct process *daemon)
 {
     c->uncertain |= c->open;
     c->open = false;
     if (!c->uncertain) {
-        c->until_ms = client_is_dated(c) ? until_ms_of(d) : 0;
+        c->until_ms = client_is_dated(c) ? until_ms_of(daemon) : 0;
         if (c->until_ms == 0 && client_is_dated(c) && oracle_level() >= CALL_UNTIL_LEVEL)
             return false;
         c->give_up_ns = sim.now_ns + CALL_MS_MAX * MS;
@@ -325,7 +332,7 @@ static void client_try(void *arg)
         plan_try(c, 50);
         return;
     }
-    if (!client_dates(c, m->daemon->daemon)) {
+    if (!client_dates(c, m->daemon)) {
         plan_try(c, 50);
         return;
     }
@@ -356,11 +363,11 @@ void clients_crowd(unsigned count)
 {
     while (count-- > 0) {
         struct machine *m = machine_of(1 + (uint32_t)rng_below(&mishaps, sim.profile.machines));
-        if (m->daemon == NULL || !m->daemon->started || until_ms_of(m->daemon->daemon) == 0)
+        if (m->daemon == NULL || !m->daemon->started || until_ms_of(m->daemon) == 0)
             continue;
         struct copy call = {.client = CROWD_FIRST + crowd++,
                             .seq = 1,
-                            .until_ms = until_ms_of(m->daemon->daemon),
+                            .until_ms = until_ms_of(m->daemon),
                             .timeout_ms = CALL_TIMEOUT_MS,
                             .held = true};
         snprintf(call.text, sizeof call.text, "node-set name=n%u Site:%s",
