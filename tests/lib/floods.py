@@ -1,14 +1,18 @@
-"""One flood of tests/bench/flood.c on one node of a harness.Cluster, and what came of it."""
+"""One flood of tests/bench/flood.c or udp_flood.py on a harness.Cluster, and its outcome."""
 
+import contextlib
 import dataclasses
 import json
 import pathlib
 import re
+import socket
 import subprocess
+import sys
 import time
+from collections.abc import Iterator
 from typing import Any
 
-CONNECTIONS = {"silent": 10000, "deaf": 1000, "garbage": 100, "reconnect": 1000}
+CONNECTIONS = {"silent": 10000, "deaf": 1000, "garbage": 100, "reconnect": 1000, "udp": 0}
 SLOWER_MOST = 2.0
 MEMORY_MORE_MB_MOST = 4.0
 LOG_ENTRIES_MOST = 2 * 8192  # consensus/storage/retention.h
@@ -25,6 +29,7 @@ class Stage:
     # A real flood comes from another machine, so it leaves the processors to the nodes. On a busy
     # machine it would then hardly run.
     flood_gives_way: bool = False
+    recorded: dict[str, list[bytes]] = dataclasses.field(default_factory=dict)  # By receiver.
 
 
 @dataclasses.dataclass
@@ -85,8 +90,43 @@ def start_polite(stage: Stage, node: str, seconds: float) -> "subprocess.Popen[s
                  "--warmup", 0.1, "--seconds", seconds)
 
 
+def datagrams(cluster: Any, node: str) -> Any:
+    """What the node has received, by way."""
+    with contextlib.closing(cluster.rpc(node)) as rpc:
+        return rpc.call("node.metrics")["datagrams"]
+
+
+@contextlib.contextmanager
+def udp_port_taken(stage: Stage, node: str) -> Iterator[None]:
+    """Restarts the node while this process has its UDP port, and records packets for the new
+    daemon. Afterwards waits until the daemon has the port."""
+    from harness import wait_for  # It reads the mode when it is imported.
+
+    cluster = stage.cluster
+    port = cluster.port(node)
+    cluster.script("stop", node)
+    with socket.socket(type=socket.SOCK_DGRAM) as s:
+        s.settimeout(60)
+        s.bind(("127.0.0.1", port))
+        former_cookie = s.recv(8)
+        cluster.script("start", node)
+        stage.recorded[node] = []
+        while len(stage.recorded[node]) < 4:
+            if not (packet := s.recv(1000)).startswith(former_cookie):
+                stage.recorded[node].append(packet)
+        yield
+    log = cluster.dir / node / "log"
+    wait_for(lambda: "listening on UDP" in log.read_text().rpartition("cannot listen")[2], 60)
+
+
 def start_flood(stage: Stage, node: str, kind: str, count: int,
                 seconds: float) -> "subprocess.Popen[str]":
+    if kind == "udp":
+        return subprocess.Popen(
+            [*(["chrt", "--idle", "0"] if stage.flood_gives_way else []), sys.executable,
+             pathlib.Path(__file__).with_name("udp_flood.py"), str(stage.cluster.port(node)),
+             str(seconds), *(packet.hex() for packet in stage.recorded[node])],
+            text=True, stdout=subprocess.PIPE)
     return start(stage, "flood", node, "--key", stage.rude, "--kind", kind, "--connections", count,
                  "--seconds", seconds)
 

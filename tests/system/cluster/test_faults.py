@@ -266,6 +266,19 @@ def test_a_one_way_partition_leaves_the_way_back(cluster):
         wait_for(out_arrived)
 
 
+def test_udp_passes_until_a_partition_stops_it(cluster):
+    def received():
+        return ask(cluster, "n1", "node.metrics")["datagrams"]["udp"]
+
+    before = received()
+    wait_for(lambda: received() > before + 4)
+    cluster.partition(["n2", "n3"], ["n1"], one_way=True)
+    # Packets that were on their way have arrived by then. n1 still sends, and is answered.
+    wait_for(lambda: not ask(cluster, "n1", "node.metrics")["quorum"])
+    before = received()
+    never(lambda: received() > before)
+
+
 ROUND_TRIPS = """
 import socket, sys, time
 s = socket.create_connection((sys.argv[1], int(sys.argv[2])), timeout=60)

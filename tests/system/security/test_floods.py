@@ -56,6 +56,36 @@ def test_a_flood_costs_no_lease_no_call_and_no_memory(stage, kind, count, proof)
     assert stage.cluster.lost_leases() == []
 
 
+def blocked_nodes(cluster, node):
+    with contextlib.closing(cluster.rpc(node)) as rpc:
+        items = rpc.call("cluster.attention")["items"]
+    return [(item["severity"], item["names"]) for item in items if item["kind"] == "udp-blocked"]
+
+
+def test_neither_a_taken_udp_port_nor_a_flood_on_it_costs_a_lease(stage):
+    cluster = stage.cluster
+    with floods.udp_port_taken(stage, "n3"):
+        for node in cluster.names:
+            wait_for(lambda n=node: blocked_nodes(cluster, n) == [("notice", ["n3"])])
+        assert f"open UDP port {cluster.port('n3')}" in " ".join(
+            cluster.cli("n1", "cluster", "status").stdout.split())
+    wait_for(lambda: not blocked_nodes(cluster, "n1") and not blocked_nodes(cluster, "n2"))
+
+    # Without n2, n1 keeps its lease only by the answers of the flooded node.
+    cluster.script("stop", "n2")
+    try:
+        pid, lines = cluster.pid("n3"), log_of(stage, "n3").count("\n")
+        lease_s = (ROOMY_LEASE_MS or 2000) / 1000
+        with floods.start_flood(stage, "n3", "udp", 0, lease_s + SECONDS) as rude:
+            # A recorded packet never reached the daemon, so its first copy may be new to it.
+            assert floods.report_of(rude)["answered"] <= len(stage.recorded["n3"])
+        assert floods.datagrams(cluster, "n3")["rejected"] > 200
+        assert cluster.pid("n3") == pid and cluster.lost_leases() == []
+        assert log_of(stage, "n3").count("\n") - lines < 50
+    finally:
+        cluster.script("start", "n2")
+
+
 def test_a_node_comes_back_while_clients_crowd_the_leader(stage):
     cluster = stage.cluster
     leader = cluster.leader()
