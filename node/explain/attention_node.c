@@ -91,7 +91,8 @@ static void find_exposed(const struct finder *f)
     item->advice = arena_printf(f->a, "fix this on %s: %s", names.first[0], reason);
 }
 
-/* Only a notice: a cluster that has nothing but TCP is healthy. */
+/* Only a notice: a cluster that has nothing but TCP is healthy. The disk witness grants no leases,
+ * so its port needs no UDP. */
 static void find_udp_blocked(const struct finder *f)
 {
     struct attention_names names = {0};
@@ -101,7 +102,8 @@ static void find_udp_blocked(const struct finder *f)
         const struct member_facts *m = &f->facts->members[i];
         const struct node *n = cluster_node(f->facts->cluster, m->id);
 
-        if (!m->udp_blocked || n == NULL || n->state == NODE_DOWN)
+        if (!m->udp_blocked || n == NULL || n->state == NODE_DOWN ||
+            n == disk_witness_of(f->facts->cluster))
             continue;
         const char *colon = strrchr(n->address, ':'), *own = colon != NULL ? colon + 1 : "";
         port = port == NULL || strcmp(port, own) == 0 ? own : "";
