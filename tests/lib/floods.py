@@ -104,6 +104,7 @@ def udp_port_taken(stage: Stage, node: str) -> Iterator[None]:
 
     cluster = stage.cluster
     port = cluster.port(node)
+    wait_for(lambda: all(datagrams(cluster, n)["udp"] > 20 for n in cluster.names))
     cluster.script("stop", node)
     with socket.socket(type=socket.SOCK_DGRAM) as s:
         s.settimeout(60)

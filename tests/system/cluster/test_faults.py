@@ -271,7 +271,7 @@ def test_udp_passes_until_a_partition_stops_it(cluster):
         return ask(cluster, "n1", "node.metrics")["datagrams"]["udp"]
 
     before = received()
-    wait_for(lambda: received() > before + 4)
+    wait_for(lambda: received() > before + 4 and ask(cluster, "n1", "node.metrics")["quorum"])
     cluster.partition(["n2", "n3"], ["n1"], one_way=True)
     # Packets that were on their way have arrived by then. n1 still sends, and is answered.
     wait_for(lambda: not ask(cluster, "n1", "node.metrics")["quorum"])
