@@ -62,8 +62,15 @@ def blocked_nodes(cluster, node):
     return [(item["severity"], item["names"]) for item in items if item["kind"] == "udp-blocked"]
 
 
-def test_neither_a_taken_udp_port_nor_a_flood_on_it_costs_a_lease(stage):
-    cluster = stage.cluster
+@pytest.fixture
+def own_stage():
+    """For a test that restarts nodes, which then lose their low limit of open files."""
+    with Cluster(3, lease_ms=ROOMY_LEASE_MS) as cluster:
+        yield floods.stage_of(cluster, BIN)
+
+
+def test_neither_a_taken_udp_port_nor_a_flood_on_it_costs_a_lease(own_stage):
+    stage, cluster = own_stage, own_stage.cluster
     with floods.udp_port_taken(stage, "n3"):
         for node in cluster.names:
             wait_for(lambda n=node: blocked_nodes(cluster, n) == [("notice", ["n3"])])
@@ -73,17 +80,14 @@ def test_neither_a_taken_udp_port_nor_a_flood_on_it_costs_a_lease(stage):
 
     # Without n2, n1 keeps its lease only by the answers of the flooded node.
     cluster.script("stop", "n2")
-    try:
-        pid, lines = cluster.pid("n3"), log_of(stage, "n3").count("\n")
-        lease_s = (ROOMY_LEASE_MS or 2000) / 1000
-        with floods.start_flood(stage, "n3", "udp", 0, lease_s + SECONDS) as rude:
-            # A recorded packet never reached the daemon, so its first copy may be new to it.
-            assert floods.report_of(rude)["answered"] <= len(stage.recorded["n3"])
-        assert floods.datagrams(cluster, "n3")["rejected"] > 200
-        assert cluster.pid("n3") == pid and cluster.lost_leases() == []
-        assert log_of(stage, "n3").count("\n") - lines < 50
-    finally:
-        cluster.script("start", "n2")
+    pid, lines = cluster.pid("n3"), log_of(stage, "n3").count("\n")
+    lease_s = (ROOMY_LEASE_MS or 2000) / 1000
+    with floods.start_flood(stage, "n3", "udp", 0, lease_s + SECONDS) as rude:
+        # A recorded packet never reached the daemon, so its first copy may be new to it.
+        assert floods.report_of(rude)["answered"] <= len(stage.recorded["n3"])
+    assert floods.datagrams(cluster, "n3")["rejected"] > 200
+    assert cluster.pid("n3") == pid and cluster.lost_leases() == []
+    assert log_of(stage, "n3").count("\n") - lines < 50
 
 
 def test_a_node_comes_back_while_clients_crowd_the_leader(stage):
