@@ -99,6 +99,13 @@ class Backend(abc.ABC):
     @abc.abstractmethod
     def _thaw(self, node): ...
 
+    def _freeze_together(self, nodes):
+        """Halt these nodes in one moment, if the backend can; _freeze() follows for each. One by
+        one, the last nodes would see the first ones fail."""
+
+    def _thaw_together(self, nodes):
+        """The reverse; _thaw() follows for each."""
+
     @abc.abstractmethod
     def _frozen(self, node):
         """Which of its parts stand still, whoever stopped them."""
@@ -219,6 +226,8 @@ class Backend(abc.ABC):
             raise FaultError(f"{listed(down)} cannot be frozen without running; start what is down "
                              f"first")
         with self.state.locked() as s:
+            if part == "all" and len(nodes) > 1:
+                self._freeze_together(nodes)  # heal() finds stopped nodes without a note.
             for node in nodes:
                 s["frozen"][node] = part
                 self.state.note()
@@ -232,7 +241,10 @@ class Backend(abc.ABC):
     def thaw(self, nodes=None):
         """These; all that are frozen."""
         with self.state.locked() as s:
-            for node in self.check(nodes) if nodes else self._ours(s["frozen"]):
+            nodes = self.check(nodes) if nodes else self._ours(s["frozen"])
+            if len(nodes) > 1:
+                self._thaw_together(nodes)
+            for node in nodes:
                 self._thaw(node)
                 s["frozen"].pop(node, None)
 
@@ -522,10 +534,8 @@ class Backend(abc.ABC):
             del s["memory"][node]
 
     def _heal_frozen(self, s):
-        for node in self.names:
-            if node in s["frozen"] or self._frozen(node):
-                self._thaw(node)
-                s["frozen"].pop(node, None)
+        if nodes := [n for n in self.names if n in s["frozen"] or self._frozen(n)]:
+            self.thaw(nodes)
 
     def _heal_corrupt(self, s):
         """Where the file is still there with the wrong byte: others have been replaced."""

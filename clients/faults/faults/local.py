@@ -240,6 +240,12 @@ class Local(Backend):
     def _thaw(self, node):
         self.processes(node).thaw()
 
+    def _freeze_together(self, nodes):
+        send_at_once("STOP", [p for n in nodes for p in reversed(self.processes(n).of("all"))])
+
+    def _thaw_together(self, nodes):
+        send_at_once("CONT", [p for n in nodes for p in self.processes(n).to_wake()])
+
     def _frozen(self, node):
         return self.processes(node).frozen()
 

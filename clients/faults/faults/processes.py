@@ -59,6 +59,17 @@ def is_alive(pid):
     return bool(stat) and (stat[0] not in (b"Z", b"X") or int(stat[17]) > 1)
 
 
+def is_stopped(pid):
+    """True if it executes nothing before SIGCONT. A suspended service, and a process that waits in
+    vfork() for a stopped child, sleep on with SIGSTOP pending, and stop when they wake."""
+    if status_of(pid) in ("T", "t", "Z", ""):
+        return True
+    with contextlib.suppress(OSError):
+        pending = int(tracer.status(pid, "ShdPnd") or "0", 16) & 1 << signal.SIGSTOP - 1
+        return bool(pending) and "R" not in map(status_of, os.listdir(f"/proc/{pid}/task"))
+    return True
+
+
 def is_last(pid):
     """True of the first process of the services' namespace: killed, it ends when somebody has
     reaped all others."""
@@ -152,18 +163,20 @@ class NodeProcesses:
         if part != "daemon" and (monitor := self.pid("monitor")):
             tracer.hold(monitor)
         end = time.monotonic() + END_SECONDS
-        while any(status_of(p) not in ("T", "t", "Z", "") for p in self.of(part)):
+        while not all(map(is_stopped, self.of(part))):
             # Services first: none is awake longer than those who are to end it.
             send_at_once("STOP", reversed(self.of(part)))
             if time.monotonic() > end:
                 raise FaultError(f"{self.name}: some processes have not stopped")
             time.sleep(0.001)
 
-    def thaw(self):
+    def to_wake(self):
         """Children first: a parent that wakes may end or wait for them."""
-        monitors = self.of("monitor")
-        send_at_once("CONT", [*reversed(self.of("all")), *tracer.tracers(monitors)])
-        for monitor in monitors:
+        return [*reversed(self.of("all")), *tracer.tracers(self.of("monitor"))]
+
+    def thaw(self):
+        send_at_once("CONT", self.to_wake())
+        for monitor in self.of("monitor"):
             tracer.release(monitor)
 
     def kill(self, part):
