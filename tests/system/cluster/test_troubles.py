@@ -1,0 +1,149 @@
+"""A trouble after which every machine is well again restarts no service.
+
+Each node runs a service, so each trouble hits an owner that leads and owners that do not. Lengths
+are in leases. No test measures a time: `make bench-failover` does."""
+
+import contextlib
+import re
+import time
+
+import pytest
+from fault_clusters import SETTINGS, cluster_of
+from harness import QUIET, ROOMY_LEASE_MS, Client, wait_for
+from machines import why_not
+from troubles import block_udp, lose_switch
+
+pytestmark = pytest.mark.skipif(bool(why_not()), reason=why_not())
+long = pytest.mark.skipif(not QUIET, reason="long: make test-times")
+
+LEASE_S = (ROOMY_LEASE_MS or 2000) / 1000
+# The leases hold, so the services notice nothing.
+UNNOTICED = {
+    "one disk hangs": lambda c: c.disk(c.names[-1:], "hang"),
+    "the leader's disk hangs": lambda c: c.disk([c.ask_any("cluster.status")["leader"]], "hang"),
+    "most disks hang": lambda c: c.disk(c.names[:len(c.names) // 2 + 1], "hang"),
+    "all disks hang": lambda c: c.disk(c.names, "hang"),
+    "all disks are slow": lambda c: c.disk(c.names, "slow", round(LEASE_S * 600)),
+    "some packets are lost": lambda c: c.drop(c.names, 0.05),
+    "many packets are lost": lambda c: c.drop(c.names, 0.2),
+}
+# The leases expire, but no node can take over.
+SUSPENDING = {
+    "the switch is away": lose_switch,
+    "all stand still": lambda c: c.freeze(c.names),
+}
+TROUBLES = {**UNNOTICED, **SUSPENDING}
+
+
+class Services:
+    """One on each node. Each notes its starts, and then beats."""
+
+    def __init__(self, cluster, client):
+        self.cluster, self.client = cluster, client
+        self.files = {node: cluster.dir / f"{node}.beats" for node in cluster.names}
+        for node, file in self.files.items():
+            file.touch()
+            command = f"exec >>{file}; echo start; while :; do echo; sleep 0.1; done"
+            assert client.change("group.create", name=f"on-{node}", preferred=[node]) == 0
+            assert client.change("resource.create", name=f"beat-{node}", group=f"on-{node}",
+                                 type="process", properties={"CommandLine": command}) == 0
+            client.change("group.online", name=f"on-{node}", node=node)
+            assert client.wait_group(f"on-{node}", "Online")["owner"] == node
+        self.at_first = self.incarnations()
+
+    def incarnations(self):
+        return [(node["state"], node["incarnation"]) for node in self.client.ask("node.list")]
+
+    def expiries(self):
+        return [line for log in sorted(self.cluster.dir.glob("n*/monitor.log"))
+                for line in log.read_text().splitlines()
+                if re.search(" lease: .* expired ", line)]
+
+    def assert_same_processes(self, after):
+        assert self.incarnations() == self.at_first, after
+        for node, file in self.files.items():
+            size = file.stat().st_size
+            wait_for(lambda: file.stat().st_size > size + 2, 60, lambda: f"{node} beats: {after}")
+            assert file.read_text().count("start") == 1, f"restarted on {node}: {after}"
+
+    def suffer(self, trouble, leases):
+        TROUBLES[trouble](self.cluster)
+        time.sleep(leases * LEASE_S)
+        self.cluster.heal()
+        self.assert_same_processes(f"{trouble} for {leases} leases")
+
+
+@contextlib.contextmanager
+def services(count=3):
+    with cluster_of("netns", count=count, settings=SETTINGS) as cluster, \
+            contextlib.closing(Client(cluster)) as client:
+        made = Services(cluster, client)
+        yield made
+        time.sleep(1.1 * LEASE_S)  # What the last trouble has set off shows within a lease.
+        made.assert_same_processes("a lease after the last trouble")
+
+
+def test_hanging_disks_and_lost_packets_cost_no_lease():
+    with services() as s:
+        s.suffer("all disks hang", 1.25)
+        s.suffer("many packets are lost", 1.25)
+        assert not s.expiries()
+
+
+def test_the_same_processes_go_on_after_all_leases_have_expired():
+    with services() as s:
+        for trouble in SUSPENDING:
+            before = len(s.expiries())
+            s.suffer(trouble, 1.25)
+            wait_for(lambda: len(s.expiries()) >= before + 3, describe=s.expiries)
+
+
+@long
+def test_machines_stand_still_while_their_services_are_suspended():
+    with services() as s:
+        lose_switch(s.cluster)
+        wait_for(lambda: len(s.expiries()) >= 3, describe=s.expiries)
+        s.suffer("all stand still", 2)
+
+
+@long
+@pytest.mark.parametrize("count", [1, 2, 3, 5])
+def test_long_troubles_of_disks_and_packets_cost_no_lease(count):
+    with services(count) as s:
+        for trouble in UNNOTICED:
+            s.suffer(trouble, 5)
+            assert not s.expiries(), trouble
+
+
+@long
+@pytest.mark.parametrize("count", [1, 2, 3, 5])
+@pytest.mark.parametrize("trouble", SUSPENDING)
+def test_a_common_trouble_of_any_length_restarts_nothing(trouble, count):
+    """Several lengths end near the moment at which a node is suspected, or declared down."""
+    with services(count) as s:
+        for leases in (0.4, 0.7, 0.8, 0.9, 1, 1.1, 2, 4, 8):
+            s.suffer(trouble, leases)
+
+
+@long
+def test_troubles_restart_nothing_where_only_tcp_is_open():
+    """Heavy loss is left out: TCP alone can then keep one node silent for longer than a lease."""
+    with services() as s:
+        block_udp(s.cluster, s.cluster.names)
+        for trouble in ("most disks hang", "all disks are slow", "some packets are lost"):
+            s.suffer(trouble, 2.5)
+            assert not s.expiries(), trouble
+        for trouble in SUSPENDING:
+            for leases in (1, 2.5, 4):
+                s.suffer(trouble, leases)
+
+
+@long
+@pytest.mark.parametrize("network", [1, 2])
+def test_troubles_restart_nothing_while_one_of_two_networks_is_lost(network):
+    with services() as s:
+        s.cluster.add_network()
+        for trouble in ("all disks hang", "many packets are lost", *SUSPENDING):
+            s.cluster.cut(s.cluster.names, network)
+            s.suffer(trouble, 2.5)
+            assert trouble in SUSPENDING or not s.expiries(), trouble
