@@ -3,7 +3,8 @@
  *
  * A key outlives its connection, since TCP may be broken while datagrams pass. So each packet is
  * checked as that connection would be checked now: an eviction, a replaced node key and the
- * securing of the cluster take effect with the next packet.
+ * securing of the cluster take effect with the next packet. But an evicted node is accepted for as
+ * long as Raft counts its vote (peers_config.has_left).
  *
  * A plain connection shows the shares to the network. It exists only in an open cluster, which
  * anybody who reaches it can control anyway. */

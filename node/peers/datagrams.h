@@ -10,7 +10,7 @@
  * Payloads are not encrypted.
  *
  * Invariant: a handler gets only what a daemon of node `from` has sent to this node in this epoch,
- * and only while that node is a member and its key is accepted. Loop thread. */
+ * and only while that node is a member or a voter, and its key is accepted. Loop thread. */
 #ifndef HOLDFAST_NODE_PEERS_DATAGRAMS_H
 #define HOLDFAST_NODE_PEERS_DATAGRAMS_H
 
