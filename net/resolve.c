@@ -8,8 +8,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
+#include <unistd.h>
 
+#include "base/clock.h"
 #include "base/memory.h"
+#include "net/name_cache.h"
 #include "net/socket.h"
 
 /* Owned by the caller of resolve(), or by the thread once that caller has stopped waiting. */
@@ -71,7 +74,7 @@ static void *lookup_run(void *data)
 
 /* Start the thread with all signals blocked: the handlers are the program's, and must not run in a
  * thread that the program does not know of. */
-static bool lookup_start(struct lookup *l)
+bool resolve_start_thread(void *(*run)(void *data), void *data)
 {
     pthread_attr_t attributes;
     pthread_t thread;
@@ -82,7 +85,7 @@ static bool lookup_start(struct lookup *l)
     pthread_sigmask(SIG_SETMASK, &all, &old);
     pthread_attr_init(&attributes);
     pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED);
-    rc = pthread_create(&thread, &attributes, lookup_run, l);
+    rc = pthread_create(&thread, &attributes, run, data);
     pthread_attr_destroy(&attributes);
     pthread_sigmask(SIG_SETMASK, &old, NULL);
     return rc == 0;
@@ -102,6 +105,18 @@ static struct timespec time_after(unsigned ms)
     return t;
 }
 
+static const char *resolve_cached(const char *host, uint16_t port, unsigned timeout_ms,
+                                  struct addrinfo **ret)
+{
+    uint64_t until_ms = clock_boot_ms() + timeout_ms;
+
+    name_cache_refresh(host);
+    while (name_cache_is_pending(host) && clock_boot_ms() < until_ms)
+        usleep(1000);
+    *ret = name_cache_get(host, port);
+    return *ret != NULL ? NULL : "the host name cannot be resolved";
+}
+
 const char *resolve(const char *host, uint16_t port, unsigned timeout_ms, struct addrinfo **ret)
 {
     struct timespec deadline = time_after(timeout_ms);
@@ -113,8 +128,10 @@ const char *resolve(const char *host, uint16_t port, unsigned timeout_ms, struct
         *ret = literal;
         return NULL;
     }
+    if (name_cache_is_recalled())
+        return resolve_cached(host, port, timeout_ms, ret);
     l = lookup_new(host, port);
-    if (!lookup_start(l)) {
+    if (!resolve_start_thread(lookup_run, l)) {
         lookup_free(l);
         return "cannot start a thread to resolve the host name";
     }

@@ -17,6 +17,7 @@
 #include "base/version.h"
 #include "consensus/consensus.h"
 #include "net/auth/proof.h"
+#include "net/name_cache.h"
 #include "net/tls/check_own_certificate.h"
 #include "node/config/web_user.h"
 #include "node/daemon.h"
@@ -125,6 +126,8 @@ static int run_daemon(struct config *config)
     mallopt(M_ARENA_MAX, 1);
     self_open_up_to(LIMITS_OPEN_FILES);
     take_threads();
+    if (config->witness_host == 0) /* A disk witness has its host's names already. */
+        name_cache_recall(config->data_dir, true);
     return daemon_run(config);
 }
 
@@ -189,8 +192,10 @@ static int serve(const char *path, struct config *config, enum role role, const 
     bool supervised = role == ROLE_DAEMON || notify_is_supervised();
     struct launch launch = {path, config};
     int status = supervised ? run(&launch) : supervise(run, reload_config, &launch);
-    if (!supervised)
+    if (!supervised) {
+        name_cache_recall(config->data_dir, false);
         farewell(config);
+    }
     return status;
 }
 

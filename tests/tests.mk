@@ -13,6 +13,7 @@ UNITS := $(PARTS:%=$(BUILD)/tests/unit-%)
 unit = $(call test_program,unit-$(1),unit/$(1)/*.c lib/*.c,$(2),criterion $(3))
 $(call unit,base,$(BASE))
 $(call unit,net,$(NET) $(BASE),uv tls)
+$(BUILD)/tests/unit-net: private LINK_FLAGS = -Wl,--wrap=getaddrinfo
 $(call unit,groupmgr,$(GROUPMGR) $(NET) $(BASE))
 $(call unit,consensus,$(CONSENSUS) $(NET) $(BASE),$(DAEMON_LIBS))
 $(call unit,resources,$(RESOURCES) $(NET) $(BASE) | $(OUT)/holdfast-monitor $(DRIVERS),uv tls)

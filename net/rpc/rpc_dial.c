@@ -1,22 +1,16 @@
 #include <assert.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "base/error.h"
 #include "base/memory.h"
+#include "net/name_cache.h"
 #include "net/rpc/rpc_private.h"
 #include "net/socket.h"
 
 #define CONNECT_TIMEOUT_MS 2000
 
-/* A name look-up and an attempt to connect are allocated separately from the dial: libuv may still
- * use them after the dial is freed. */
-struct lookup {
-    uv_getaddrinfo_t request;
-    struct rpc_dial *dial; /* NULL once the dial needs no result. */
-};
-
+/* An attempt is allocated separately from the dial: libuv may use it after the dial is freed. */
 struct attempt {
     uv_connect_t request;
     uv_stream_t *stream;   /* Owned, until a connection takes it. */
@@ -33,7 +27,6 @@ struct rpc_dial {
     bool started;
     uint64_t deadline_ms;
     uint32_t code; /* Error of the last address that failed. */
-    struct lookup *lookup;
     struct attempt *attempt;
     struct rpc_conn *shaking; /* Connected, and in its handshake. */
     struct addrinfo *list; /* Owned. */
@@ -79,11 +72,6 @@ static void dial_end(struct rpc_dial *d)
         d->shaking->data = NULL;
         rpc_close(d->shaking);
         d->shaking = NULL;
-    }
-    if (d->lookup != NULL) {
-        d->lookup->dial = NULL;
-        uv_cancel((uv_req_t *)&d->lookup->request);
-        d->lookup = NULL;
     }
     uv_close((uv_handle_t *)&d->timer, on_dial_closed);
 }
@@ -269,47 +257,28 @@ static void dial_found(struct rpc_dial *d, struct addrinfo *list)
     dial_next(d);
 }
 
-static void on_looked_up(uv_getaddrinfo_t *request, int status, struct addrinfo *list)
+static void await_name(uv_timer_t *timer)
 {
-    struct lookup *lookup = request->data;
-    struct rpc_dial *d = lookup->dial;
+    struct rpc_dial *d = timer->data;
+    bool is_pending = name_cache_is_pending(d->address.host);
+    struct addrinfo *list = is_pending ? NULL : name_cache_get(d->address.host, d->address.port);
 
-    free(lookup);
-    if (d == NULL) {
-        uv_freeaddrinfo(list);
-        return;
-    }
-    d->lookup = NULL;
-    if (status != 0)
-        dial_fail(d, rpc_error_from_uv(status));
-    else
+    if (list != NULL)
         dial_found(d, list);
+    else if (!is_pending)
+        dial_fail(d, rpc_error_from_uv(UV_EAI_NONAME));
+    else if (uv_now(d->loop) >= d->deadline_ms)
+        dial_fail(d, ERROR_TIMEOUT);
+    else
+        uv_timer_start(timer, await_name, NAME_CACHE_POLL_MS, 0);
 }
 
 static void dial_look_up(struct rpc_dial *d)
 {
-    struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV};
-    struct addrinfo *literal = socket_literal(d->address.host, d->address.port);
-    char service[8];
-    int rc;
-
-    if (literal != NULL) {
-        dial_found(d, literal);
-        return;
-    }
     if (d->options.lookup_timeout_ms != 0)
         dial_limit(d, d->options.lookup_timeout_ms);
-    snprintf(service, sizeof service, "%u", (unsigned)d->address.port);
-    d->lookup = xcalloc(1, sizeof *d->lookup);
-    d->lookup->dial = d;
-    d->lookup->request.data = d->lookup;
-    rc = uv_getaddrinfo(d->loop, &d->lookup->request, on_looked_up, d->address.host, service,
-                        &hints);
-    if (rc != 0) {
-        free(d->lookup);
-        d->lookup = NULL;
-        dial_fail(d, rpc_error_from_uv(rc));
-    }
+    name_cache_refresh(d->address.host);
+    await_name(&d->timer);
 }
 
 /* ------------------------------------------------------------------- timer */

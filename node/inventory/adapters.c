@@ -11,6 +11,7 @@
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "net/address.h"
+#include "net/name_cache.h"
 #include "resources/os/netlink.h"
 #include "resources/types/address/given.h"
 
@@ -42,7 +43,7 @@ struct adapters {
     uv_timer_t timer;
     struct look *last;
     uint64_t looked_ms; /* When the last scan began. */
-    bool looking, changed, closing, warned;
+    bool awaits_name, looking, changed, closing, warned;
     void (*looked)(void *data);
     void *data;
 };
@@ -115,10 +116,9 @@ static int dump(uint16_t type, size_t fixed_len, void (*take)(const struct nlmsg
  * 127.0.1.1 on that machine alone, which is not where the others reach it. */
 static void resolve_own(struct look *l)
 {
-    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
-    struct addrinfo *found;
+    struct addrinfo *found = name_cache_get(l->host.host, 0);
 
-    if (getaddrinfo(l->host.host, NULL, &hints, &found) != 0)
+    if (found == NULL)
         return;
     for (const struct addrinfo *i = found; i != NULL && l->own_count < OWN_MAX; i = i->ai_next) {
         struct address one = {0};
@@ -202,8 +202,15 @@ static void on_looked(uv_work_t *work, int status)
 static void on_timer(uv_timer_t *timer)
 {
     struct adapters *a = timer->data;
-    struct look *l = xcalloc(1, sizeof *l);
 
+    if (!a->awaits_name && (a->last == NULL || a->last->own_count == 0))
+        name_cache_refresh(a->host.host);
+    a->awaits_name = a->last == NULL && name_cache_is_pending(a->host.host);
+    if (a->awaits_name) {
+        uv_timer_start(timer, on_timer, NAME_CACHE_POLL_MS, 0);
+        return;
+    }
+    struct look *l = xcalloc(1, sizeof *l);
     l->work.data = a;
     l->host = a->host;
     if (a->last != NULL) { /* Resolve the name only once. */

@@ -7,6 +7,7 @@
 
 #include "api/witness.h"
 #include "base/log/log.h"
+#include "net/name_cache.h"
 #include "node/identity/advertise_address.h"
 
 const char *voter_socket(const struct config *host, struct arena *a)
@@ -68,6 +69,7 @@ pid_t voter_start(const struct config *host, uint32_t node, uint32_t port, int d
         _exit(1);
     /* Only the name changes: the lines still go through the arbiter's log writer. */
     (void)log_open(NULL, WITNESS_NAME, host->debug ? LOG_DEBUG_ : LOG_INFO_);
+    name_cache_recall(host->data_dir, false);
     struct config c = voter_config(host, port, &a);
     c.witness_host = node;
     c.data_dir = voter_data_dir(dir_fd, &a);

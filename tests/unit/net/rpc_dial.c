@@ -7,6 +7,7 @@
 
 #include "base/error.h"
 #include "net/socket.h"
+#include "tests/unit/net/name_server.h"
 #include "tests/unit/net/world.h"
 
 /* A listening socket that never takes a connection: its backlog is full, so
@@ -208,7 +209,7 @@ static void work_wait(uv_work_t *work)
     (void)n;
 }
 
-Test(rpc_dial, a_look_up_that_hangs_ends_in_a_time_out)
+Test(rpc_dial, a_look_up_needs_no_thread_of_the_pool)
 {
     struct address a = {.host = "localhost", .port = closed_port()};
     struct outcome o = {0};
@@ -223,9 +224,9 @@ Test(rpc_dial, a_look_up_that_hangs_ends_in_a_time_out)
         works[i].data = &fds[0];
         uv_queue_work(&w.loop, &works[i], work_wait, NULL);
     }
-    dial(&w, &a, 50, &o);
+    dial(&w, &a, 20000, &o);
     RUN_UNTIL(&w, o.count == 1);
-    cr_assert_eq(o.code, ERROR_TIMEOUT);
+    cr_assert_eq(o.code, ERROR_CONNECTION_REFUSED);
     close(fds[1]);
     world_teardown(&w);
     close(fds[0]);
@@ -239,23 +240,17 @@ Test(rpc_dial, a_slow_look_up_with_a_limit_of_its_own_leaves_the_time_to_connect
                                        .data = &patient,
                                        .connect_timeout_ms = 500,
                                        .lookup_timeout_ms = 60000};
-    struct address a = {.host = "localhost", .port = closed_port()};
+    struct address a = {.host = "slow.test", .port = closed_port()};
     struct world w;
-    uv_work_t works[16];
-    int fds[2];
 
     world_setup(&w);
-    cr_assert_eq(pipe(fds), 0);
-    for (int i = 0; i < 16; i++) {
-        works[i].data = &fds[0];
-        uv_queue_work(&w.loop, &works[i], work_wait, NULL);
-    }
     rpc_dial(&w.loop, &a, &options, on_dialled);
     dial(&w, &a, 600, &hasty);
     RUN_UNTIL(&w, hasty.count == 1);
-    close(fds[1]);
+    cr_assert_eq(hasty.code, ERROR_TIMEOUT);
+    name_server_answer("127.0.0.1");
     RUN_UNTIL(&w, patient.count == 1);
     cr_assert_eq(patient.code, ERROR_CONNECTION_REFUSED);
     world_teardown(&w);
-    close(fds[0]);
+    cr_assert_eq(hasty.count, 1);
 }

@@ -1,0 +1,249 @@
+#include "net/name_cache.h"
+
+#include <limits.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/file.h"
+#include "net/resolve.h"
+#include "net/socket.h"
+
+enum {
+    NAMES_MAX = 128,
+    ADDRESSES_MAX = 8,
+    ADDRESS_BYTES = 64, /* With an IPv6 scope. */
+    PATIENCE_MS = 30,
+    FRESH_MS = 1000,
+};
+
+struct addresses {
+    unsigned count;
+    char items[ADDRESSES_MAX][ADDRESS_BYTES];
+};
+
+struct name {
+    char host[256]; /* Does not change while `is_asked`. */
+    struct addresses known;
+    uint64_t asked_ms;
+    bool is_asked;
+    bool is_confirmed; /* The last look-up has succeeded. */
+};
+
+static struct {
+    pthread_mutex_t lock;
+    struct name names[NAMES_MAX];
+    unsigned count;
+    bool is_recalled, is_unsaved, is_saving;
+    char path[PATH_MAX]; /* "": nothing is written. */
+} cache = {.lock = PTHREAD_MUTEX_INITIALIZER};
+
+static struct name *name_find(const char *host)
+{
+    for (unsigned i = 0; i < cache.count; i++)
+        if (strcmp(cache.names[i].host, host) == 0)
+            return &cache.names[i];
+    return NULL;
+}
+
+/* Find or add a name. A full cache forgets the one that was not needed for longest. */
+static struct name *name_take(const char *host)
+{
+    struct name *n = name_find(host);
+
+    if (n != NULL)
+        return n;
+    if (cache.count < NAMES_MAX)
+        n = &cache.names[cache.count++];
+    else
+        for (struct name *old = cache.names; old < cache.names + NAMES_MAX; old++)
+            if (!old->is_asked && (n == NULL || old->asked_ms < n->asked_ms))
+                n = old;
+    if (n != NULL) {
+        memset(n, 0, sizeof *n);
+        snprintf(n->host, sizeof n->host, "%s", host);
+    }
+    return n;
+}
+
+static bool addresses_have(const struct addresses *a, const char *address)
+{
+    for (unsigned i = 0; i < a->count; i++)
+        if (strcmp(a->items[i], address) == 0)
+            return true;
+    return false;
+}
+
+static void addresses_add(struct addresses *a, const char *address)
+{
+    if (a->count < ADDRESSES_MAX && !addresses_have(a, address))
+        snprintf(a->items[a->count++], ADDRESS_BYTES, "%s", address);
+}
+
+/* The order does not count: name servers rotate it. */
+static bool addresses_equal(const struct addresses *a, const struct addresses *b)
+{
+    for (unsigned i = 0; i < a->count; i++)
+        if (!addresses_have(b, a->items[i]))
+            return false;
+    return a->count == b->count;
+}
+
+static bool is_literal(const char *host)
+{
+    struct addrinfo *literal = socket_literal(host, 0);
+
+    if (literal == NULL)
+        return false;
+    freeaddrinfo(literal);
+    return true;
+}
+
+/* --------------------------------------------------------------- the file */
+
+void name_cache_recall(const char *dir, bool writes)
+{
+    char host[256], address[ADDRESS_BYTES];
+
+    snprintf(cache.path, sizeof cache.path, "%s/names", dir);
+    FILE *file = fopen(cache.path, "re");
+    while (file != NULL && fscanf(file, "%63s %255s", address, host) == 2) {
+        struct name *n = is_literal(address) ? name_take(host) : NULL;
+
+        if (n != NULL)
+            addresses_add(&n->known, address);
+    }
+    if (file != NULL)
+        fclose(file);
+    if (!writes)
+        cache.path[0] = '\0';
+    cache.is_recalled = true;
+}
+
+bool name_cache_is_recalled(void)
+{
+    return cache.is_recalled;
+}
+
+/* Called with the lock. One thread writes at a time, and also what others change meanwhile. After a
+ * failure the next look-up tries again. */
+static void save(void)
+{
+    const struct file_options options = {.suffix = ".new", .durability = FILE_SYNC_DIRECTORY};
+
+    for (bool saved = true; saved && cache.is_unsaved && !cache.is_saving;) {
+        struct bytes text = BYTES_INIT;
+
+        for (const struct name *n = cache.names; n < cache.names + cache.count; n++)
+            for (unsigned i = 0; i < n->known.count; i++)
+                bytes_printf(&text, "%s %s\n", n->known.items[i], n->host);
+        cache.is_unsaved = false;
+        cache.is_saving = true;
+        pthread_mutex_unlock(&cache.lock);
+        saved = cache.path[0] == '\0' || file_replace(cache.path, text.data, text.len, options);
+        bytes_release(&text);
+        pthread_mutex_lock(&cache.lock);
+        cache.is_saving = false;
+        cache.is_unsaved |= !saved;
+    }
+}
+
+/* -------------------------------------------------------------- look-ups */
+
+/* Container engines drop the name of a stopped container, and give its address to another one.
+ * EAI_NONAME alone proves nothing: with some NSS modules it also stands for a dead name server. */
+static bool has_new_owner(const struct name *gone)
+{
+    for (const struct name *n = cache.names; n < cache.names + cache.count; n++)
+        if (n->is_confirmed && addresses_have(&n->known, gone->known.items[0]))
+            return true;
+    return false;
+}
+
+static void *look_up(void *data)
+{
+    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
+    struct addresses found = {0};
+    struct addrinfo *list = NULL;
+    struct name *n = data;
+    char address[ADDRESS_BYTES];
+    int rc = getaddrinfo(n->host, NULL, &hints, &list);
+
+    for (const struct addrinfo *i = rc == 0 ? list : NULL; i != NULL; i = i->ai_next)
+        if (getnameinfo(i->ai_addr, i->ai_addrlen, address, sizeof address, NULL, 0,
+                        NI_NUMERICHOST) == 0)
+            addresses_add(&found, address);
+    if (rc == 0)
+        freeaddrinfo(list);
+    pthread_mutex_lock(&cache.lock);
+    n->is_asked = false;
+    n->is_confirmed = found.count > 0;
+    if ((n->is_confirmed || (rc == EAI_NONAME && has_new_owner(n))) &&
+        !addresses_equal(&n->known, &found)) {
+        n->known = found;
+        cache.is_unsaved = true;
+    }
+    save();
+    pthread_mutex_unlock(&cache.lock);
+    return NULL;
+}
+
+void name_cache_refresh(const char *host)
+{
+    uint64_t now_ms = clock_boot_ms();
+
+    if (is_literal(host))
+        return;
+    pthread_mutex_lock(&cache.lock);
+    struct name *n = name_take(host);
+    if (n != NULL && !n->is_asked &&
+        (!n->is_confirmed || cache.is_unsaved || now_ms >= n->asked_ms + FRESH_MS)) {
+        n->asked_ms = now_ms;
+        n->is_asked = resolve_start_thread(look_up, n);
+    }
+    pthread_mutex_unlock(&cache.lock);
+}
+
+bool name_cache_is_pending(const char *host)
+{
+    pthread_mutex_lock(&cache.lock);
+    const struct name *n = name_find(host);
+    bool is_pending = n != NULL && n->is_asked &&
+                      (n->known.count == 0 || clock_boot_ms() < n->asked_ms + PATIENCE_MS);
+    pthread_mutex_unlock(&cache.lock);
+    return is_pending;
+}
+
+static struct addresses addresses_of(const char *host)
+{
+    struct addresses known = {0};
+
+    pthread_mutex_lock(&cache.lock);
+    const struct name *n = name_find(host);
+    if (n != NULL)
+        known = n->known;
+    pthread_mutex_unlock(&cache.lock);
+    if (n == NULL && is_literal(host))
+        addresses_add(&known, host);
+    return known;
+}
+
+struct addrinfo *name_cache_get(const char *host, uint16_t port)
+{
+    const struct addresses known = addresses_of(host);
+    struct addrinfo *list = NULL, **end = &list;
+
+    /* glibc allocates each item separately, so lists can be joined. */
+    for (unsigned i = 0; i < known.count; i++)
+        for (*end = socket_literal(known.items[i], port); *end != NULL;)
+            end = &(*end)->ai_next;
+    return list;
+}
+
+void name_cache_first(const char *host, char *ret, size_t size)
+{
+    const struct addresses known = addresses_of(host);
+
+    snprintf(ret, size, "%s", strlen(known.items[0]) < size ? known.items[0] : "");
+}

@@ -1,0 +1,33 @@
+/* The last known addresses of host names, so that a daemon never depends on a name server.
+ *
+ * Each name is looked up in a thread of its own, one look-up at a time. A slow name server thus
+ * holds up neither another name nor libuv's thread pool, which disk writes need. A look-up that is
+ * slow or fails leaves the former addresses in use.
+ *
+ * Invariant: the lock is never held during a look-up or a file operation, so only
+ * name_cache_recall() can block. There is one cache in a process; do not use it both before and
+ * after a fork. No libuv. Any thread. */
+#ifndef HOLDFAST_NET_NAME_CACHE_H
+#define HOLDFAST_NET_NAME_CACHE_H
+
+#include <netdb.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+enum { NAME_CACHE_POLL_MS = 5 };
+
+/* Load DIR/names, and have resolve() use the cache from now on. With `writes`, keep the file up to
+ * date. Call it before any other function. */
+void name_cache_recall(const char *dir, bool writes);
+bool name_cache_is_recalled(void);
+
+/* Begin to look `host` up, unless it is a literal, or that is under way or has just succeeded. */
+void name_cache_refresh(const char *host);
+/* Return whether to wait for that look-up: no address is known, or it has only just begun. */
+bool name_cache_is_pending(const char *host);
+/* Get the known addresses of a name or a literal, for freeaddrinfo(); NULL: none. */
+struct addrinfo *name_cache_get(const char *host, uint16_t port);
+/* Get the first of them as text; "": none. */
+void name_cache_first(const char *host, char *ret, size_t size);
+
+#endif
