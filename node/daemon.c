@@ -16,12 +16,12 @@
 #include "node/host/machine_id.h"
 #include "node/host/notify.h"
 #include "node/host/peers_file.h"
-#include "node/identity/advertise_address.h"
 #include "node/identity/credential.h"
 #include "node/identity/peer_ids.h"
 #include "node/inventory/standby.h"
 #include "node/membership/disk_witness.h"
 #include "node/membership/rejoin_advice.h"
+#include "node/paths/paths.h"
 #include "node/peers/farewell.h"
 #include "node/witness/host.h"
 
@@ -122,7 +122,7 @@ static void open_core(struct daemon *d)
         &(struct standby_config){&d->loop, d->config, d->replica, d->relay, d->peers, d->self});
     d->catalog = type_report_open(&d->loop, d->replica, d->relay, d->self);
     d->interface_report = interface_report_open(&d->loop, d->replica, d->relay, d->self,
-                                                config_self(d->config)->address);
+                                                daemon_local_address(d, (char[300]){0}));
     d->fence = fence_open(&d->loop, d->replica, d->relay, d->pulse, d->members, d->self);
     d->witness_host = witness_host_open(&(struct witness_host_config){
         &d->loop, d->config, d->replica, d->exposure, d->pulse, d->self});
@@ -190,6 +190,8 @@ static uint32_t open_api(struct daemon *d, char **ret_why)
                                 .socket = d->config->socket,
                                 .listen = &d->config->listen,
                                 .reached = &d->config->reached,
+                                .has_other_addresses =
+                                    address_book_next(d->address_book, d->self - 1) == d->self,
                                 .cluster = d->config->cluster_given,
                                 .disk = data_dir_disk(d->folder),
                                 .raft_dir = data_dir_raft_dir(d->folder),
@@ -295,6 +297,7 @@ void daemon_close(struct daemon *d)
     aio_limit_close(&d->aio_room);
     fence_close(d->fence); /* Before api_close(): fence_close() answers pending requests. */
     witness_host_close(d->witness_host);
+    paths_close(d->paths);
     api_close(d->api);
     standby_close(d->standby);
     type_report_close(d->catalog);
@@ -342,6 +345,8 @@ static void free_all(struct daemon *d)
     mark_store_close(d->mark_store);
     bootstrap_keys_free(d->founding);
     peers_free(d->peers);
+    paths_free(d->paths);
+    address_book_close(d->address_book);
     replica_free(d->replica);
     keyring_free(d->keyring);
     stop_free(d->stop);
@@ -383,7 +388,7 @@ void daemon_start(struct daemon *d, struct config *config)
     char *why = NULL;
 
     *d = (struct daemon){.config = config};
-    uint32_t code = daemon_is_disk_witness(d) ? 0 : advertise_address_look(config, &why);
+    uint32_t code = daemon_recall_addresses(d, config, &why);
     if (code == 0)
         code = data_dir_open(config->data_dir, &d->folder, &why);
     if (code == 0)
@@ -421,6 +426,7 @@ void daemon_start(struct daemon *d, struct config *config)
         code = open_consensus(d, &why);
     if (code != 0)
         start_failed(d, code, why);
+    daemon_open_paths(d);
     own_id_note_log(config);
     d->dir_keeper =
         dir_keeper_open(&d->loop, config->data_dir, d->folder, d->mark_store, d->keyring);

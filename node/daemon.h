@@ -59,6 +59,8 @@ struct daemon {
     struct replica *replica;
     struct relay *relay;
     struct peers *peers;
+    struct address_book *address_book;
+    struct paths *paths;
     struct mark_store *mark_store;
     struct rollback *marks;
     struct pulse *pulse;

@@ -226,7 +226,8 @@ void daemon_set_peers_callbacks(struct peers_config *config)
 {
     config->withholds = awaits_founder;
     config->origin = daemon_own_origin;
-    config->address_of = daemon_address_of;
+    config->address_of = daemon_dial_address;
+    config->addresses_of = daemon_addresses_of;
     config->label_of = daemon_label_of;
     config->refuse_peer = daemon_refuse_peer;
     config->has_left = has_left;

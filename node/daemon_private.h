@@ -1,5 +1,5 @@
 /* Shared by daemon.c, which makes all parts, and the files with their callbacks: daemon_peers.c,
- * daemon_state.c, daemon_monitor.c and daemon_evicted.c. */
+ * daemon_paths.c, daemon_state.c, daemon_monitor.c and daemon_evicted.c. */
 #ifndef HOLDFAST_NODE_DAEMON_PRIVATE_H
 #define HOLDFAST_NODE_DAEMON_PRIVATE_H
 
@@ -14,6 +14,13 @@ void daemon_set_peers_callbacks(struct peers_config *config);
 void daemon_hear_pulse(struct pulse_config *config);
 void daemon_hear_marks(struct rollback_config *config);
 
+/* Read the address book, and complete `config` as advertise_address_look() does. */
+uint32_t daemon_recall_addresses(struct daemon *d, struct config *config, char **ret_why);
+/* Get the HOST:PORT by which this machine knows the node's configured address. */
+const char *daemon_local_address(const struct daemon *d, char text[300]);
+/* Begin to use all networks. Needs the API and consensus. */
+void daemon_open_paths(struct daemon *d);
+
 /* Tell systemd the node's state, for `systemctl status`. */
 void daemon_tell_status(const struct daemon *d);
 
@@ -25,6 +32,10 @@ void daemon_recall_lost(struct daemon *d);
 /* Get the address of node `id` as HOST:PORT. Returns NULL if it is not known, and "" if the node
  * was removed. */
 const char *daemon_address_of(uint32_t id, void *data);
+/* Like daemon_address_of(), but on a network that works. */
+const char *daemon_dial_address(uint32_t id, void *data);
+/* See peers_config.addresses_of. */
+void daemon_addresses_of(uint32_t id, struct node_addresses *ret, void *data);
 /* Get the name of node `id` for log lines (replica.h). Borrowed until the next call. */
 const char *daemon_label_of(uint32_t id, void *data);
 /* Get the reason for refusing node `id`, or NULL if it is accepted. */

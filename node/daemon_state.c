@@ -10,6 +10,7 @@
 #include "node/daemon_private.h"
 #include "node/host/notify.h"
 #include "node/membership/rejoin_advice.h"
+#include "node/paths/paths.h"
 #include "node/peers/farewell.h"
 #include "node/replica/digest_vote.h"
 
@@ -182,7 +183,7 @@ const struct consensus_callbacks daemon_consensus_callbacks = {.apply = on_apply
                                                                .vouchers = daemon_vouchers,
                                                                .refuse_key = daemon_refuse_key,
                                                                .outlived = daemon_on_expelled,
-                                                               .address_of = daemon_address_of,
+                                                               .address_of = daemon_dial_address,
                                                                .fatal = on_fatal};
 
 /* -------------------------------------------------------------------- replica */
@@ -258,6 +259,7 @@ static void on_applied(void *data)
         return; /* consensus_open() has not returned yet, so no call waits. */
     key_announcer_on_applied(d->key_announcer);
     relay_on_applied(d->relay);
+    paths_on_state(d->paths);
     pulse_on_applied(d->pulse);
     if (replica_rests(d->replica) && space_doubts_disk(d->space))
         relay_wake(d->relay); /* Writes will show what is wrong. */
@@ -280,6 +282,8 @@ static void on_restored(void *data)
     keyring_follow(d->keyring, replica_cluster(d->replica));
     metrics_on_restored(d->metrics, replica_cluster(d->replica));
     pulse_on_restored(d->pulse);
+    if (d->paths != NULL)
+        paths_on_state(d->paths);
     if (d->api != NULL)
         api_on_restored(d->api);
     executor_look_at_all(d->executor);

@@ -21,9 +21,9 @@
 enum { LOOK_MS = 250, TEXT_BYTES = 1 << 16 };
 
 /* The files that are written back as they were last read. The daemon never removes them. */
-enum { IDENTITY, MEMBER, EPOCH, PEERS, PID, COPIED_COUNT };
-static const char *const copied_names[COPIED_COUNT] = {"identity", "member", "epoch", "peers",
-                                                       "pid"};
+enum { IDENTITY, MEMBER, EPOCH, PEERS, PID, ADDRESSES, NAMES, COPIED_COUNT };
+static const char *const copied_names[COPIED_COUNT] = {"identity", "member",    "epoch", "peers",
+                                                       "pid",      "addresses", "names"};
 /* The keyring writes these itself, since they must fit each other. So it does with `secured`. */
 static const char *const key_names[] = {"keys/list", "keys/key.pem", "keys/cert.pem"};
 

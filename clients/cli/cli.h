@@ -115,6 +115,7 @@ enum option_id {
     OPTION_AT,
     OPTION_NAME,
     OPTION_ADDRESS,
+    OPTION_NETWORKS,
     OPTION_DATA,
     OPTION_CONFIG,
     OPTION_WITNESS,
@@ -375,6 +376,8 @@ int run_cluster_secure(struct cli *cli);
 int run_whoami(struct cli *cli);
 int run_network_list(struct cli *cli);
 int run_network_show(struct cli *cli);
+int run_network_add(struct cli *cli);
+int run_network_remove(struct cli *cli);
 int run_network_set(struct cli *cli);
 int run_registry_get(struct cli *cli);
 int run_registry_set(struct cli *cli);

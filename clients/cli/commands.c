@@ -181,7 +181,7 @@ const struct command commands[] = {
     {"cluster", "create", "make this machine the first node of a new cluster", WORD_NONE,
      REST_NEW_NAME,
      OPTION_BIT(NAME) | OPTION_BIT(ADDRESS) | OPTION_BIT(DATA) | OPTION_BIT(CONFIG) |
-         OPTION_BIT(NO_START) | OPTION_BIT(OPEN),
+         OPTION_BIT(NO_START) | OPTION_BIT(OPEN) | OPTION_BIT(NETWORKS),
      0, found_notes, run_cluster_create},
     {"cluster", "secure", "require all clients and nodes to authenticate", WORD_NONE, REST_NONE,
      OPTION_BIT(CHECK) | OPTION_BIT(OFF), 0, secure_notes, run_cluster_secure},
@@ -213,7 +213,7 @@ const struct command commands[] = {
     {"node", "join", "join this machine to a cluster", WORD_NONE, REST_ADDRESSES,
      OPTION_BIT(NAME) | OPTION_BIT(ADDRESS) | OPTION_BIT(DATA) | OPTION_BIT(CONFIG) |
          OPTION_BIT(WITNESS) | OPTION_BIT(REPLACE) | OPTION_BIT(NO_START) | OPTION_BIT(WAIT) |
-         OPTION_BIT(TOKEN_FILE),
+         OPTION_BIT(TOKEN_FILE) | OPTION_BIT(NETWORKS),
      0, join_notes, run_node_join},
     {"node", "set", "change properties of a node", WORD_NODE, REST_SETTINGS, OPTION_BIT(EXPECT), 0,
      setting_notes, run_node_set},
@@ -359,6 +359,10 @@ const struct command commands[] = {
      NULL, run_network_list},
     {"network", "show", "show a network and its interfaces", WORD_NETWORK, REST_NONE,
      OPTION_BIT(STALE), 0, NULL, run_network_show},
+    {"network", "add", "use a network for cluster traffic, too", WORD_NETWORK, REST_NONE, 0, 0,
+     NULL, run_network_add},
+    {"network", "remove", "stop using a network for cluster traffic", WORD_NETWORK, REST_NONE, 0, 0,
+     NULL, run_network_remove},
     {"network", "set", "change properties of a network", WORD_NETWORK, REST_SETTINGS, 0, 0, NULL,
      run_network_set},
     {"network", "rename", "rename a network", WORD_NETWORK, REST_ONE_NAME, 0, 0, NULL,

@@ -1,15 +1,17 @@
-/* Founds the cluster, names it, and sets its properties. */
+/* Founds the cluster, names it, sets its properties, and lets its time pass. */
 #include <stdio.h>
 #include <string.h>
 
 #include "groupmgr/commands/handlers.h"
-#include "groupmgr/commands/network_settings.h"
 #include "groupmgr/commands/raise_level.h"
 #include "groupmgr/rules/failback.h"
 #include "groupmgr/rules/rescue.h"
 #include "groupmgr/state/access_list.h"
 #include "groupmgr/state/changed.h"
+#include "groupmgr/state/common_property.h"
 #include "groupmgr/state/event.h"
+#include "groupmgr/state/ip_address.h"
+#include "groupmgr/state/network.h"
 #include "groupmgr/state/property.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"
@@ -56,6 +58,72 @@ uint32_t apply_cluster_init(struct cluster *c, const struct command *cmd, struct
     return 0;
 }
 
+/* Get a working network that `n` would lose with these ClusterNetworks, if it kept none. Without an
+ * interface, the configured address is missing if the cluster has its subnet, or else behind NAT.
+ */
+static const struct network *last_network_of(const struct cluster *c, const struct node *n,
+                                             const struct strings *subnets)
+{
+    const struct network *lost = NULL;
+    struct ip_address own;
+    bool some_fail = ip_parse_host(n->address, &own) && cluster_network_of(c, &own) != NULL;
+
+    for (unsigned k = 0; k < n->interface_count; k++) {
+        const struct net_interface *i = n->interfaces[k];
+
+        if (!interface_carries_cluster(c, i))
+            continue;
+        if (i->state != INTERFACE_UP)
+            some_fail = true;
+        else if (i->facts.carries_cluster || network_is_listed(subnets, i->network))
+            return NULL;
+        else
+            lost = i->network;
+    }
+    return some_fail ? lost : NULL;
+}
+
+static uint32_t subnets_check(const struct cluster *c, const struct strings *subnets,
+                              struct reply *reply)
+{
+    for (unsigned i = 0; i < c->networks.count; i++) {
+        const struct network *n = c->networks.items[i];
+
+        if (n->role == NETWORK_ROLE_NONE && network_is_listed(subnets, n))
+            return refuse(reply, ERROR_CLUSTER_INVALID_NETWORK,
+                          "the Role of %.100s is none: set it to cluster or all first", n->name);
+    }
+    for (unsigned i = 0; i < c->node_count; i++) {
+        const struct network *last = last_network_of(c, &c->nodes[i]->node, subnets);
+
+        if (last != NULL)
+            return refuse(reply, ERROR_CLUSTER_LAST_INTERNAL_NETWORK,
+                          "%.64s is the last working network of %.64s: repair another one first",
+                          last->name, c->nodes[i]->node.name);
+    }
+    return 0;
+}
+
+/* Check ClusterNetworks, if it is among the checked properties `list`. */
+static uint32_t cluster_networks_check(const struct cluster *c, const struct property_list *list,
+                                       struct reply *reply)
+{
+    uint32_t code = 0;
+
+    for (unsigned i = 0; code == 0 && i < list->count; i++) {
+        const struct property *p = &list->items[i];
+        struct settings next = {0};
+
+        if (!name_equal(p->name, "ClusterNetworks"))
+            continue;
+        commons_preset(OBJECT_CLUSTER, &next);
+        common_set(common_find(OBJECT_CLUSTER, p->name, c->level), &next, p);
+        code = subnets_check(c, &next.networks, reply);
+        commons_release(OBJECT_CLUSTER, &next);
+    }
+    return code;
+}
+
 uint32_t apply_cluster_set(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
     struct event e = {.object = OBJECT_CLUSTER, .name = c->name, .cause = CAUSE_CONFIGURED};
@@ -76,5 +144,12 @@ uint32_t apply_cluster_set(struct cluster *c, const struct command *cmd, struct 
     room_freed(c);          /* Rules of anti-affinity or preemption may have been relaxed. */
     e.text = (char *)(uintptr_t)settings_text(c, cmd, &set);
     event_record(c, &e);
+    return 0;
+}
+
+/* cluster_apply() has already advanced the time and run the timers. */
+uint32_t apply_tick(struct cluster *c, const struct command *cmd, struct reply *reply)
+{
+    (void)c, (void)cmd, (void)reply;
     return 0;
 }

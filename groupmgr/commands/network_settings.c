@@ -1,6 +1,4 @@
-/* Sets the properties of networks, renames them, and checks the choice of ClusterNetworks. */
-#include "groupmgr/commands/network_settings.h"
-
+/* Sets the properties of networks, and renames them. */
 #include <stdio.h>
 #include <string.h>
 
@@ -41,69 +39,6 @@ static uint32_t role_check(const struct cluster *c, const struct network *n,
         return refuse(reply, ERROR_CLUSTER_LAST_INTERNAL_NETWORK,
                       "nodes reach each other over %s: its Role cannot be none", n->name);
     return 0;
-}
-
-/* Get a working network that `n` would lose with these ClusterNetworks, if it kept none. A node
- * whose configured address is behind NAT has no interface for it, and nothing is known of that. */
-static const struct network *last_network_of(const struct cluster *c, const struct node *n,
-                                             const struct strings *subnets)
-{
-    const struct network *lost = NULL;
-    bool some_fail = false;
-
-    for (unsigned k = 0; k < n->interface_count; k++) {
-        const struct net_interface *i = n->interfaces[k];
-
-        if (!interface_carries_cluster(c, i))
-            continue;
-        if (i->state != INTERFACE_UP)
-            some_fail = true;
-        else if (i->facts.carries_cluster || network_is_listed(subnets, i->network))
-            return NULL;
-        else
-            lost = i->network;
-    }
-    return some_fail ? lost : NULL;
-}
-
-static uint32_t subnets_check(const struct cluster *c, const struct strings *subnets,
-                              struct reply *reply)
-{
-    for (unsigned i = 0; i < c->networks.count; i++) {
-        const struct network *n = c->networks.items[i];
-
-        if (n->role == NETWORK_ROLE_NONE && network_is_listed(subnets, n))
-            return refuse(reply, ERROR_CLUSTER_INVALID_NETWORK,
-                          "the Role of %.100s is none: set it to cluster or all first", n->name);
-    }
-    for (unsigned i = 0; i < c->node_count; i++) {
-        const struct network *last = last_network_of(c, &c->nodes[i]->node, subnets);
-
-        if (last != NULL)
-            return refuse(reply, ERROR_CLUSTER_LAST_INTERNAL_NETWORK,
-                          "%.64s is the last working network of %.64s: repair another one first",
-                          last->name, c->nodes[i]->node.name);
-    }
-    return 0;
-}
-
-uint32_t cluster_networks_check(const struct cluster *c, const struct property_list *list,
-                                struct reply *reply)
-{
-    uint32_t code = 0;
-
-    for (unsigned i = 0; code == 0 && i < list->count; i++) {
-        const struct property *p = &list->items[i];
-        struct settings next = {0};
-
-        if (!name_equal(p->name, "ClusterNetworks"))
-            continue;
-        commons_preset(OBJECT_CLUSTER, &next);
-        common_set(common_find(OBJECT_CLUSTER, p->name, c->level), &next, p);
-        code = subnets_check(c, &next.networks, reply);
-        commons_release(OBJECT_CLUSTER, &next);
-    }
-    return code;
 }
 
 uint32_t apply_network_set(struct cluster *c, const struct command *cmd, struct reply *reply)

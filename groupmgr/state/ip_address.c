@@ -1,10 +1,11 @@
 /* IP addresses and subnets, and the facts of an interface: plain values, declared in networks.h. */
+#include "groupmgr/state/ip_address.h"
+
 #include <arpa/inet.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/format/scan.h"
-#include "groupmgr/networks.h"
 
 bool ip_parse(const char *text, struct ip_address *ret)
 {
@@ -22,6 +23,16 @@ bool ip_parse(const char *text, struct ip_address *ret)
         return false;
     *ret = a;
     return true;
+}
+
+bool ip_parse_host(const char *text, struct ip_address *ret)
+{
+    bool is_ipv6 = text[0] == '[';
+    struct ip_text host;
+
+    text += is_ipv6;
+    snprintf(host.text, sizeof host.text, "%.*s", (int)strcspn(text, is_ipv6 ? "]" : ":"), text);
+    return ip_parse(host.text, ret);
 }
 
 bool ip_parse_subnet(const char *text, struct ip_address *ret)

@@ -170,7 +170,22 @@ static void write_resources(const struct view *v, struct sink *s)
         }
 }
 
-enum { CLUSTER_PAIRS = 9 };
+static void write_interfaces(const struct view *v, struct sink *s)
+{
+    const struct node *n = NULL;
+    uint32_t count = 0;
+
+    while ((n = cluster_next_node(v->cluster, n)) != NULL)
+        for (unsigned i = 0; i < n->interface_count; i++)
+            count += interface_carries_cluster(v->cluster, n->interfaces[i]);
+    sink_kv_array(s, "interfaces", count);
+    while ((n = cluster_next_node(v->cluster, n)) != NULL)
+        for (unsigned i = 0; i < n->interface_count; i++)
+            if (interface_carries_cluster(v->cluster, n->interfaces[i]))
+                view_interface(v, n->interfaces[i], s);
+}
+
+enum { CLUSTER_PAIRS = 10 };
 
 static void write_cluster(const struct api *a, const struct view *v, struct sink *s)
 {
@@ -182,6 +197,7 @@ static void write_cluster(const struct api *a, const struct view *v, struct sink
     sink_kv_uint(s, "voters", voters);
     sink_kv_uint(s, "voters_up", voters_up);
     write_nodes(v, s);
+    write_interfaces(v, s);
     write_operations(v, s);
     write_resources(v, s);
     sink_str(s, "restarts");

@@ -6,6 +6,7 @@
 #include "node/identity/keyring.h"
 #include "node/server/connection.h"
 #include "node/server/server.h"
+#include "node/server/tcp_listeners.h"
 
 /* peer.keys: a node that does not know this node's key asks what leads to it. */
 void serve_keys(const struct request *r)
@@ -45,9 +46,7 @@ void api_on_keys(struct api *a)
 
     if (a->closing)
         return;
-    rpc_server_set_key(a->tcp_server, keyring_own(k));
-    if (a->reached_server != NULL)
-        rpc_server_set_key(a->reached_server, keyring_own(k));
+    tcp_listeners_on_keys(a);
     for (struct connection *c = a->connections; c != NULL; c = c->next) {
         if (!c->caller.is_node || keyring_refuse(k, c->caller.node_id, c->caller.tls, NULL) == NULL)
             continue;

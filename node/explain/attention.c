@@ -38,6 +38,8 @@ static const struct attention_kind_info kinds[ATTENTION_KIND_COUNT] = {
     KIND(NODE_REFUSED, "node-refused", WARNING, NODE),
     KIND(NODE_TROUBLE, "node-trouble", WARNING, NODE),
     KIND(NODES_APART, "nodes-apart", WARNING, NODE),
+    KIND(NETWORK_LOST, "network-lost", WARNING, NODE),
+    KIND(NETWORK_MISSING, "network-missing", WARNING, NODE),
     KIND(NODE_DISK, "node-disk", WARNING, NODE),
     KIND(NODE_AIO, "node-aio", WARNING, NODE),
     KIND(NODE_QUARANTINED, "node-quarantined", WARNING, NODE),
@@ -175,6 +177,7 @@ void attention_find(const struct attention_facts *facts, struct attention *ret)
     f.streaks = crash_loops_find(facts->cluster, f.a);
     attention_of_cluster(&f);
     attention_of_nodes(&f);
+    attention_of_networks(&f);
     attention_of_groups(&f);
     attention_of_disks(&f);
     attention_of_standbys(&f);

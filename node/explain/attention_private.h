@@ -38,6 +38,7 @@ bool attention_has_reserve(const struct finder *f);
 
 void attention_of_cluster(const struct finder *f);
 void attention_of_nodes(const struct finder *f);
+void attention_of_networks(const struct finder *f);
 void attention_of_groups(const struct finder *f);
 void attention_of_standbys(const struct finder *f);
 void attention_of_disks(const struct finder *f);

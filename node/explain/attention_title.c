@@ -37,6 +37,8 @@ static const struct {
     [ATTENTION_NODE_REFUSED] = {"@ was refused by the cluster", NULL},
     [ATTENTION_NODE_TROUBLE] = {"@ is not operational", NULL},
     [ATTENTION_NODES_APART] = {"@ cannot reach all other nodes", "@ cannot reach all other nodes"},
+    [ATTENTION_NETWORK_LOST] = {"@ has lost a network", "@ have lost a network"},
+    [ATTENTION_NETWORK_MISSING] = {"@ lacks a cluster network", "@ lack a cluster network"},
     [ATTENTION_NODE_DISK] = {"The disk of @ is full or slow", NULL},
     [ATTENTION_NODE_AIO] = {"@ is short of asynchronous I/O", NULL},
     [ATTENTION_NODE_QUARANTINED] = {"@ is in quarantine", NULL},

@@ -2,60 +2,31 @@
 
 #include <assert.h>
 #include <inttypes.h>
-#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/bytes.h"
-#include "base/error.h"
 #include "base/format/scan.h"
-#include "base/log/log.h"
 #include "base/memory.h"
-#include "base/os/background_task.h"
-#include "node/host/small_file.h"
+#include "node/host/background_file.h"
 
 static const char file_name[] = "peers";
 
 struct peers_file {
-    const char *data_dir;
     uint32_t self;
-    char *kept; /* Text that the file has, or is to have; never NULL. Loop thread only. */
-    pthread_mutex_t lock;
-    char *next; /* Text that is still to be written; NULL: none. */
-    struct background_task *writer;
+    char *kept; /* Text that the file has, or is to have; never NULL. */
+    struct background_file *file;
 };
-
-/* Write the file. After a failure, do not try again until the members change: on a full disk each
- * try would fail, too. */
-static void write_next(void *data)
-{
-    struct peers_file *d = data;
-
-    pthread_mutex_lock(&d->lock);
-    char *text = d->next;
-    d->next = NULL;
-    pthread_mutex_unlock(&d->lock);
-    if (text == NULL)
-        return;
-    uint32_t code = small_file_hint(d->data_dir, file_name, text);
-    if (code != 0)
-        log_warn("daemon", "cannot write %s/%s: %s", d->data_dir, file_name, error_text(code));
-    free(text);
-}
 
 struct peers_file *peers_file_open(const char *data_dir, uint32_t self)
 {
     struct peers_file *d = xcalloc(1, sizeof *d);
 
     assert(data_dir != NULL && self != 0);
-    d->data_dir = data_dir;
     d->self = self;
     d->kept = xstrdup("");
-    pthread_mutex_init(&d->lock, NULL);
-    d->writer = background_task_open(write_next, d);
-    if (d->writer == NULL)
-        abort(); /* No memory: see base/memory.h. */
+    d->file = background_file_open(data_dir, file_name, false);
     return d;
 }
 
@@ -63,19 +34,9 @@ void peers_file_close(struct peers_file *d)
 {
     if (d == NULL)
         return;
-    background_task_close(d->writer);
-    pthread_mutex_destroy(&d->lock);
+    background_file_close(d->file);
     free(d->kept);
     free(d);
-}
-
-static void write_soon(struct peers_file *d, const char *text)
-{
-    pthread_mutex_lock(&d->lock);
-    free(d->next);
-    d->next = xstrdup(text);
-    pthread_mutex_unlock(&d->lock);
-    background_task_ask(d->writer);
 }
 
 void peers_file_keep(struct peers_file *d, const struct cluster *c)
@@ -89,7 +50,7 @@ void peers_file_keep(struct peers_file *d, const struct cluster *c)
     if (text.len > 1 && strcmp((const char *)text.data, d->kept) != 0) {
         free(d->kept);
         d->kept = xstrdup((const char *)text.data);
-        write_soon(d, d->kept);
+        background_file_write(d->file, d->kept);
     }
     bytes_release(&text);
 }

@@ -6,6 +6,8 @@
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "node/inventory/adapters.h"
+#include "node/paths/paths.h"
+#include "node/paths/reach.h"
 #include "node/relay/relay.h"
 #include "node/replica/replica.h"
 
@@ -20,6 +22,8 @@ struct interface_report {
     struct replica *replica;
     struct relay *relay;
     struct adapters *adapters;
+    struct reach_findings reach;
+    bool reach_is_news; /* The findings may differ from the state. */
     uint32_t self;
     uint64_t incarnation;
     bool telling, closing;
@@ -65,10 +69,14 @@ static void keep_up(struct interface_report *r)
 
     if (r->closing || r->telling || news == NULL || cluster_level(state) < NETWORKS_LEVEL ||
         self == NULL || self->state == NODE_DOWN || self->incarnation != r->incarnation ||
-        cluster_index(state) < r->told_index || interface_choice_is_known(&news->choice, self))
+        cluster_index(state) < r->told_index ||
+        (!r->reach_is_news && interface_choice_is_known(&news->choice, self)))
         return;
     struct interface_choice choice = news->choice;
     adapters_keep_failed(&news->survey, self, &choice);
+    for (unsigned i = 0; i < choice.count; i++)
+        reach_complete(&r->reach, state, self, &choice.items[i]);
+    r->reach_is_news = false;
     if (interface_choice_is_known(&choice, self) || must_wait(r))
         return;
     struct command cmd = {.kind = COMMAND_NODE_INTERFACES,
@@ -87,6 +95,23 @@ static void on_looked(void *data)
         log_warn("networks", "this node has more than %d interfaces: the others are not shown",
                  NODE_INTERFACES_MAX);
     r->was_cut |= is_cut;
+    keep_up(r);
+}
+
+static enum path_verdict verdict_of(const struct net_interface *to, const void *paths)
+{
+    return paths_verdict(paths, to);
+}
+
+void interface_report_on_paths(struct interface_report *r, const struct paths *paths)
+{
+    const struct cluster *state = replica_cluster(r->replica);
+    const struct node *self = cluster_node(state, r->self);
+
+    if (self == NULL || r->incarnation == 0)
+        return;
+    reach_look(&r->reach, state, self, clock_boot_ms(), verdict_of, paths);
+    r->reach_is_news = true;
     keep_up(r);
 }
 

@@ -11,6 +11,7 @@
 #include <uv.h>
 
 struct interface_report;
+struct paths;
 struct relay;
 struct replica;
 
@@ -22,5 +23,7 @@ void interface_report_close(struct interface_report *r);
 void interface_report_free(struct interface_report *r); /* Once the loop has run. */
 /* Call this when commands were applied. `incarnation` is 0 while the node has none. */
 void interface_report_on_state(struct interface_report *r, uint64_t incarnation);
+/* Call this once a second while there are several networks. */
+void interface_report_on_paths(struct interface_report *r, const struct paths *paths);
 
 #endif

@@ -74,6 +74,7 @@ struct api_config {
     struct rollback *marks;
     struct witness_host *witness_host;
     bool witness; /* This node's file makes it a witness. */
+    bool has_other_addresses; /* This node can work while the machine lacks `listen`. */
     const struct api_calls *calls;
     const char *(*refuse_peer)(uint32_t id, const char *disk, void *data);
     /* Continue the cluster with this node alone, as `epoch`. `lease_ms` is the longest lease in the

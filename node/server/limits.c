@@ -183,9 +183,6 @@ void limits_open(struct api *a)
                  config.limits.connections_max);
     a->gate = rpc_gate_open(&config);
     rpc_server_set_gate(a->unix_server, a->gate);
-    rpc_server_set_gate(a->tcp_server, a->gate);
-    if (a->reached_server != NULL)
-        rpc_server_set_gate(a->reached_server, a->gate);
 }
 
 void limits_close(struct api *a)

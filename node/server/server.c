@@ -10,17 +10,15 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "base/log/log.h"
 #include "base/memory.h"
 #include "consensus/consensus.h"
 #include "node/config/config.h"
-#include "node/identity/keyring.h"
-#include "node/peers/datagrams_serve.h"
 #include "node/peers/peers.h"
 #include "node/replica/replica.h"
 #include "node/server/connection.h"
 #include "node/server/limits.h"
 #include "node/server/server.h"
+#include "node/server/tcp_listeners.h"
 
 enum { SOCKET_MODE = 0666 }; /* The socket is open to all: dispatch.c checks each call. */
 
@@ -156,31 +154,6 @@ static void make_dir_of(const char *socket)
     free(folder);
 }
 
-static uint32_t listen_on(struct api *a, const struct address *address, struct rpc_server **ret,
-                          char **ret_why)
-{
-    uint32_t code =
-        rpc_server_open(a->config.loop, address, 0, NULL, &handlers, on_accepted, a, ret);
-    char text[300];
-
-    address_format(address, text, sizeof text);
-    if (code != 0)
-        *ret_why = xasprintf("cannot listen on %s: %s", text, error_text(code));
-    else if (keyring_is_secured(a->config.keyring))
-        log_info("api", "listening on %s, authentication required", text);
-    else if (address_is_loopback(address))
-        log_info("api", "the cluster is open: listening on loopback only, %s", text);
-    else
-        log_warn(
-            "api",
-            "listening on %s WITHOUT authentication: anyone who can reach this port can control "
-            "the cluster; keep it on an isolated network, or run `holdfast cluster secure`",
-            text);
-    if (code == 0)
-        datagrams_listen(peers_datagrams(a->config.peers), *ret);
-    return code;
-}
-
 uint32_t api_open(const struct api_config *config, struct api **ret, char **ret_why)
 {
     struct api *a = xcalloc(1, sizeof *a);
@@ -200,12 +173,10 @@ uint32_t api_open(const struct api_config *config, struct api **ret, char **ret_
         *ret_why = xasprintf("cannot listen on %s: %s", config->socket, error_text(code));
         goto failed;
     }
-    code = listen_on(a, config->listen, &a->tcp_server, ret_why);
-    if (code == 0 && config->reached->host[0] != '\0')
-        code = listen_on(a, config->reached, &a->reached_server, ret_why);
+    limits_open(a);
+    code = tcp_listeners_open(a, &handlers, on_accepted, ret_why);
     if (code != 0)
         goto failed;
-    limits_open(a);
     config->calls->open(a);
     a->journal = audit_log_open(config->loop);
     a->seen.complete_ms = clock_boot_ms();
@@ -232,9 +203,7 @@ void api_close(struct api *a)
     uv_close((uv_handle_t *)&a->dismiss_timer.handle, NULL);
     audit_log_close(a->journal);
     rpc_server_close(a->unix_server);
-    rpc_server_close(a->tcp_server);
-    if (a->reached_server != NULL)
-        rpc_server_close(a->reached_server);
+    tcp_listeners_close(a);
     limits_close(a);
 }
 

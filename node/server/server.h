@@ -47,7 +47,8 @@ struct last_overview {
 struct api {
     struct api_config config;
     struct consensus *consensus; /* NULL until api_start(). */
-    struct rpc_server *unix_server, *tcp_server, *reached_server;
+    struct rpc_server *unix_server;
+    struct tcp_listeners *listeners;
     struct connection *connections, *followers;
     unsigned follower_count;                      /* Connections that follow events. */
     size_t changes_bytes;                         /* Of registry changes, sent to followers */

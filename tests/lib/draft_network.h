@@ -51,8 +51,13 @@ static inline void draft_any_network(const struct chooser *c, const struct clust
     d->incarnation = n != NULL ? n->incarnation : 0;
     d->interfaces = (struct interface_list){room->facts, choose(c, 7)};
     unsigned at = choose(c, 9);
-    for (unsigned i = 0; i < d->interfaces.count; i++, at += 1 + choose(c, 2))
+    for (unsigned i = 0; i < d->interfaces.count; i++, at += 1 + choose(c, 2)) {
         room->facts[i] = draft_interface(interfaces[at % 9]);
+        if (cluster_level(cluster) >= PATHS_LEVEL && i == 1) {
+            room->facts[i].unreached = d->interfaces.count % 3;
+            room->facts[i].is_isolated = d->interfaces.count == 2;
+        }
+    }
 }
 
 #endif

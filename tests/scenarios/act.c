@@ -176,7 +176,7 @@ static void node_has(struct stage *s, const struct node *n, struct words *w)
     stage_draft(s, &draft);
 }
 
-/* node NAME sees ADAPTER=ADDRESS/LENGTH...; with "lost" before one, it has no link */
+/* node NAME sees ADAPTER=ADDRESS/LENGTH...; see README.md for the words before one */
 static void node_sees(struct stage *s, const struct node *n, struct words *w)
 {
     struct interface_facts facts[8];
@@ -186,7 +186,8 @@ static void node_sees(struct stage *s, const struct node *n, struct words *w)
                           .interfaces.items = facts};
 
     while (!words_done(w) && draft.interfaces.count < sizeof facts / sizeof facts[0]) {
-        bool lost = words_take(w, "lost");
+        bool own = words_take(w, "own"), lost = words_take(w, "lost");
+        bool isolated = words_take(w, "isolated"), apart = words_take(w, "apart");
         char text[128];
 
         if (words_done(w) || words_peek(w)->value == NULL)
@@ -194,7 +195,11 @@ static void node_sees(struct stage *s, const struct node *n, struct words *w)
         snprintf(text, sizeof text, "%s=%s%s", words_peek(w)->text, words_peek(w)->value,
                  lost ? ",down" : "");
         w->next++;
-        facts[draft.interfaces.count++] = draft_interface(text);
+        struct interface_facts *f = &facts[draft.interfaces.count++];
+        *f = draft_interface(text);
+        f->carries_cluster = own;
+        f->is_isolated = isolated;
+        f->unreached = isolated || apart ? 1U + (n->id == 1) : 0;
     }
     stage_draft(s, &draft);
 }

@@ -13,6 +13,7 @@
 #include "tests/sim/member.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/schedule.h"
+#include "tests/sim/switches.h"
 #include "tests/sim/truth.h"
 
 enum { LIMIT_S = 180, REST_S = 3 };
@@ -54,10 +55,17 @@ static bool waits_in_vain(const struct group *g)
     return true;
 }
 
-static bool has_both_links(const struct node *n)
+static bool has_true_links(const struct node *n)
 {
-    return n->interface_count == 2 && n->interfaces[0]->state == INTERFACE_UP &&
-           n->interfaces[1]->state == INTERFACE_UP;
+    const struct machine *m = host_of(n->id);
+
+    for (unsigned k = 0; k < n->interface_count; k++) {
+        bool is_cut = m != NULL && switch_isolates(n->interfaces[k]->facts.address.bytes[1], m->id);
+
+        if (n->interfaces[k]->state != (is_cut ? INTERFACE_UNREACHABLE : INTERFACE_UP))
+            return false;
+    }
+    return n->interface_count == 2;
 }
 
 /* Return whether `r` is still Failed for lack of a device, although its settings allow a retry and
@@ -86,7 +94,7 @@ static const char *unrest_of(const struct cluster *c)
             return text;
         }
     for (const struct node *n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))
-        if (sim.profile.linked != 0 && !has_both_links(n)) {
+        if (sim.profile.linked != 0 && !has_true_links(n)) {
             snprintf(text, sizeof text, "node %s has not said that it has both links", n->name);
             return text;
         }

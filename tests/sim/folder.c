@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/memory.h"
+#include "node/host/background_file.h"
 #include "node/host/small_file.h"
 #include "tests/sim/redirect.h"
 #include "tests/sim/sim.h"
@@ -107,6 +108,37 @@ uint32_t small_file_sync(const char *dir)
 {
     (void)dir;
     return 0;
+}
+
+const char *folder_text(struct machine *m, const char *name)
+{
+    const struct small_file *f = *find_in(m, name);
+
+    return f != NULL ? f->text : "";
+}
+
+/* A background file is its name, and is written at once. */
+struct background_file *background_file_open(const char *dir, const char *name, bool is_durable)
+{
+    (void)dir;
+    (void)is_durable;
+    return (struct background_file *)(uintptr_t)name;
+}
+
+void background_file_write(struct background_file *f, const char *text)
+{
+    small_file_write("", (const char *)f, text);
+}
+
+void background_file_close(struct background_file *f)
+{
+    (void)f;
+}
+
+char *background_file_read(const char *dir, const char *name)
+{
+    (void)dir;
+    return xstrdup(folder_text(sim.current->machine, name));
 }
 
 FILE *sim_fopen(const char *path)

@@ -34,6 +34,7 @@ enum feature {
     FEATURE_LACKS,
     FEATURE_DISKS,
     FEATURE_FIREWALLED,
+    FEATURE_DUAL,
     FEATURES
 };
 
@@ -65,6 +66,7 @@ static struct {
     [FEATURE_LACKS] = {"lacks", 300, true},
     [FEATURE_DISKS] = {"disks", 250, true},
     [FEATURE_FIREWALLED] = {"firewalled", 250, true},
+    [FEATURE_DUAL] = {"dual", 500, true},
 };
 
 int feature_find(const char *name)
@@ -205,6 +207,10 @@ void profile_choose(struct profile *s, uint64_t seed)
         s->keyed = s->level >= ACCESS_LEVEL && rng_chance(&r, 500) ? KEYED_FROM_BIRTH : KEYED_LATER;
         s->wired = 1; /* Letters come without a connection, and so without a key. */
     }
+    /* A node that has lost its data needs the first network. */
+    s->dual = has_feature(seed, FEATURE_DUAL) && s->level >= PATHS_LEVEL && s->wired != 0 &&
+              (s->members | s->restored | s->imaged | s->recovered) == 0;
+    s->linked |= s->dual;
 }
 
 static unsigned some_node(struct rng *r, const struct profile *s)
@@ -541,9 +547,29 @@ static void plan_links(struct schedule *to, uint64_t seed, const struct profile 
 
     rng_seed(&r, seed, 70);
     uint64_t gap = rng_range(&r, 200, 4000);
-    for (; s->linked != 0 && at < DURATION_MS; at += rng_range(&r, 1, 2 * gap)) {
+    for (; s->linked != 0 && s->dual == 0 && at < DURATION_MS; at += rng_range(&r, 1, 2 * gap)) {
         unsigned n = some_node(&r, s);
         schedule_add(to, at, "eth1 n%u %s", n, states[rng_below(&r, 4)]);
+    }
+}
+
+/* One network at a time is away. The last cut may stay: the cluster must settle all the same. */
+static void plan_switches(struct schedule *to, uint64_t seed, const struct profile *s, uint64_t at)
+{
+    struct rng r;
+
+    if (s->dual == 0)
+        return;
+    rng_seed(&r, seed, 170);
+    while (at < DURATION_MS) {
+        unsigned machines = rng_chance(&r, 500) ? 255 : 1U << some_node(&r, s);
+
+        schedule_add(to, at, "switch 0 0");
+        schedule_add(to, at, "call c%u cluster-set ClusterNetworks:@10.1.0.0/24", OPERATOR);
+        at += rng_range(&r, 1500, 4000);
+        if (at < DURATION_MS)
+            schedule_add(to, at, "switch %u %u", (unsigned)rng_below(&r, 2), machines);
+        at += rng_range(&r, 100, 15000);
     }
 }
 
@@ -927,6 +953,7 @@ void schedule_generate(struct schedule *to, uint64_t seed, const struct profile 
     plan_kills(to, seed, s, ready);
     plan_types(to, seed, s, ready);
     plan_links(to, seed, s, ready);
+    plan_switches(to, seed, s, ready);
     plan_lacks(to, seed, s, ready);
     plan_counting(to, seed, s, ready);
     plan_backlogs(to, seed, s, ready);

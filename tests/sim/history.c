@@ -8,6 +8,7 @@
 
 #include "tests/sim/keys.h"
 #include "tests/sim/oracle.h"
+#include "tests/sim/switches.h"
 
 struct sim sim;
 
@@ -27,6 +28,7 @@ static void begin(const struct schedule *s, int trace_level)
     moment_init();
     mounts_init();
     links_mend();
+    switch_cut(0, 0);
     trace(1, "seed %" PRIu64 ": %u machines, %u voters, lease %u ms", seed, sim.profile.machines,
           sim.profile.voters, sim.profile.lease_ms);
     machines_init();

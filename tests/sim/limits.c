@@ -1,6 +1,8 @@
 /* node/server/limits.h without limits: simulated work takes no time, and connections no room. */
 #include "node/server/limits.h"
 
+#include "net/rpc/gate.h"
+
 void limits_open(struct api *a)
 {
     (void)a;
@@ -32,4 +34,10 @@ void limits_defer(struct rpc_request *r, void (*work)(void *data), void *data)
 {
     (void)r;
     work(data);
+}
+
+void rpc_server_set_gate(struct rpc_server *s, struct rpc_gate *g)
+{
+    (void)s;
+    (void)g;
 }

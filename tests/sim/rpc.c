@@ -17,6 +17,7 @@
 #include "tests/sim/keys.h"
 #include "tests/sim/redirect.h"
 #include "tests/sim/socket.h"
+#include "tests/sim/switches.h"
 
 #undef malloc
 #undef calloc
@@ -59,8 +60,10 @@ static struct rpc_conn *conns; /* All ever made. */
 static bool is_reachable(const struct rpc_conn *c)
 {
     uint32_t a = c->owner->machine->id, b = c->other->owner->machine->id;
+    const struct rpc_server *server = c->server != NULL ? c->server : c->other->server;
 
-    return c->other->owner->machine->on && !link_is_cut(a, b) && !link_is_cut(b, a);
+    return c->other->owner->machine->on && !link_is_cut(a, b) && !link_is_cut(b, a) &&
+           (server == NULL || switch_passes(&server->address, a, b));
 }
 
 /* ----------------------------------------------------------------- the end */

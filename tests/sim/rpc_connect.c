@@ -7,6 +7,7 @@
 #include "net/rpc/server_address.h"
 #include "tests/sim/redirect.h"
 #include "tests/sim/socket.h"
+#include "tests/sim/switches.h"
 
 #undef malloc
 #undef calloc
@@ -126,7 +127,7 @@ static void connect_ends(struct rpc_dial *d, struct rpc_server *s)
     event_at(sim.now_ns, s->owner, accepted, there, NULL);
 }
 
-/* An address of this network is 10.0.0.ID. */
+/* An address is 10.0.0.ID or 10.1.0.ID. */
 static uint32_t machine_at(const struct address *a, const struct machine *from)
 {
     return a->is_unix ? from->id : (uint32_t)atoi(a->host + strlen("10.0.0."));
@@ -143,7 +144,8 @@ static void dial_arrived(void *arg)
 
     if (!d->owner->alive)
         return;
-    if (!to->on || link_is_cut(from->id, to->id) || link_is_cut(to->id, from->id)) {
+    if (!to->on || link_is_cut(from->id, to->id) || link_is_cut(to->id, from->id) ||
+        !switch_passes(&d->address, from->id, to->id)) {
         unsigned ms = d->options.connect_timeout_ms;
         d->code = ERROR_TIMEOUT;
         at = sim.now_ns + (ms != 0 ? ms : 2000) * MS;

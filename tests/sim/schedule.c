@@ -93,6 +93,7 @@ static const struct {
     NUMBER(keyed),
     NUMBER(typed),
     NUMBER(linked),
+    NUMBER(dual),
     NUMBER(wired),
     NUMBER(firewalled),
     NUMBER(guests),
@@ -153,7 +154,7 @@ bool schedule_read(struct schedule *s, FILE *from)
             s->profile.moments = 0;
             s->profile.stays = s->profile.ends = 0;
             s->profile.typed = 0;
-            s->profile.linked = 0;
+            s->profile.linked = s->profile.dual = 0;
             s->profile.guests = 0;
             continue;
         }

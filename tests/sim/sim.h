@@ -158,6 +158,7 @@ struct profile {
     unsigned stays, ends;
     unsigned keyed; /* enum keyed: the cluster is secured, and nodes change their keys. */
     unsigned typed; /* 1: nodes say which types they have (installed.c). */
+    unsigned dual;  /* 1: two networks carry the cluster (switches.h). */
     unsigned linked; /* 1: nodes say which interfaces they have (adapters.c). */
     unsigned wired; /* 1: raft uses the product's transport (raft_wire.c). */
     unsigned firewalled; /* Bit i: UDP does not reach the port of machine i (udp.c). */
@@ -261,6 +262,7 @@ void memory_release(struct process *p);
 
 /* folder.c */
 struct small_file;
+const char *folder_text(struct machine *m, const char *name); /* "": there is no such file. */
 void folder_release(struct small_file **folder);
 void folder_copy(struct small_file **to, const struct small_file *from);
 void folder_put(struct machine *m, const char *name, const char *text);

@@ -9,6 +9,7 @@
 #include "tests/sim/keys.h"
 #include "tests/sim/member.h"
 #include "tests/sim/schedule.h"
+#include "tests/sim/switches.h"
 
 enum { WORDS_MAX = 6, REPLACE_S = 15 };
 
@@ -460,6 +461,11 @@ static void verb_type(const struct words *w)
         m->lacks_type = strcmp(w->word[0], "lose-type") == 0;
 }
 
+static void verb_switch(const struct words *w)
+{
+    switch_cut((unsigned)atoi(w->word[1]), (uint32_t)atoi(w->word[2]));
+}
+
 static void verb_eth1(const struct words *w)
 {
     struct machine *m = who(w, 1);
@@ -558,6 +564,7 @@ static const struct {
     {"lose-device", verb_device, 2, false},
     {"gain-type", verb_type, 2, false},
     {"lose-type", verb_type, 2, false},
+    {"switch", verb_switch, 3, false},
     {"eth1", verb_eth1, 3, false},
     {"fail", verb_fail, 2, false},
     {"lock", verb_lock, 2, false},

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "tests/sim/socket.h"
+#include "tests/sim/switches.h"
 
 /* Kept until the history is over. */
 struct udp {
@@ -46,7 +47,8 @@ static void transmit(struct udp *from, struct udp *to, const void *bytes, size_t
     enum { LATE_PER_MILLE = 30 };
     uint32_t here = from->owner->machine->id, there = to->owner->machine->id;
 
-    if (!to->owner->alive || link_is_cut(here, there) || happens(sim.profile.lossy_per_mille))
+    if (!to->owner->alive || link_is_cut(here, there) ||
+        !switch_passes(&to->address, here, there) || happens(sim.profile.lossy_per_mille))
         return;
     for (int copies = 1 + happens(sim.profile.duplicate_per_mille); copies > 0; copies--) {
         struct udp_origin *o = malloc(sizeof *o + len);

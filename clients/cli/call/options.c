@@ -132,6 +132,10 @@ const struct option_spec option_specs[OPTION_COUNT] = {
     [OPTION_LEVEL] = {"level", "N",
                       "Raise to level N. Default: the highest that all nodes support.", WORD_NONE,
                       false},
+    [OPTION_NETWORKS] = {"networks", "SUBNETS",
+                         "Once the node is up, also use these subnets for cluster traffic. "
+                         "Separate them with commas, or say `all`.",
+                         WORD_NONE, false},
     [OPTION_WITNESS] = {"witness", NULL, "Join as a witness, which votes but runs no groups.",
                         WORD_NONE, false},
     [OPTION_REPLACE] = {"replace", NULL,

@@ -16,6 +16,7 @@
 #include "base/text.h"
 #include "clients/cli/output/output.h"
 #include "clients/cli/setup/join.h"
+#include "clients/cli/setup/networks.h"
 #include "clients/common/request.h"
 #include "net/local_addresses.h"
 #include "net/source_address.h"
@@ -203,7 +204,8 @@ static int start(struct join *j)
         take_back(j);
         return status;
     }
-    return join_wait(j);
+    status = join_wait(j);
+    return status == CLI_DONE ? join_add_networks(j) : status;
 }
 
 /* ---------------------------------------------------------------------- output */
@@ -268,6 +270,8 @@ static int show(struct join *j, const struct choice *c)
         fprintf(out, "%s: %s is written; the cluster is created when holdfastd starts\n", j->about,
                 j->config);
     show_choice(j, c);
+    if (started)
+        join_show_networks(j);
     if (is_open)
         fprintf(out, "%s: open: anyone who can reach %s has full access\n", j->about, j->address);
     fprintf(out, "%s:\n  %s\n",
@@ -292,6 +296,8 @@ int run_cluster_create(struct cli *cli)
         return status;
     join_fill_in(&j);
     status = take_name(&j);
+    if (status == CLI_DONE)
+        status = join_check_networks(&j);
     if (status == CLI_DONE)
         status = check_dir(&j);
     if (status == CLI_DONE)

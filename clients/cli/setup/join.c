@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "clients/cli/output/output.h"
+#include "clients/cli/setup/networks.h"
 #include "clients/common/request.h"
 
 enum { FAREWELL_MS = 6000, POLL_MS = 50 };
@@ -159,14 +160,17 @@ static int finish(struct join *j)
     status = j->running ? CLI_DONE : join_start(j);
     if (status != CLI_DONE)
         return status;
-    if (!cli_has(j->cli, OPTION_WAIT)) {
+    if (!cli_has(j->cli, OPTION_WAIT) && !cli_has(j->cli, OPTION_NETWORKS)) {
         j->member = NULL;
         return show(j, arena_printf(a, "%s; --wait waits until it is up in cluster %s",
                                     j->running ? "already running" : "started", j->cluster));
     }
     status = join_wait(j);
+    if (status == CLI_DONE)
+        status = join_add_networks(j);
     if (status != CLI_DONE)
         return status;
+    join_show_networks(j);
     return show(j, arena_printf(a, "Up as node %s of cluster %s", text_field(a, j->member, "id"),
                                 j->cluster));
 }
@@ -174,8 +178,10 @@ static int finish(struct join *j)
 static int join(struct join *j)
 {
     bool replaces = cli_has(j->cli, OPTION_REPLACE);
-    int status = join_read_file(j);
+    int status = join_check_networks(j);
 
+    if (status == CLI_DONE)
+        status = join_read_file(j);
     if (status != CLI_DONE)
         return status;
     join_read_folder(j);

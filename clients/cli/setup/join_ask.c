@@ -74,6 +74,11 @@ int join_check_address(struct join *j)
     }
     freeaddrinfo(list);
     /* The address of a joining node may be configured later. */
+    if (error == EADDRNOTAVAIL && !j->founds && !cli_has(j->cli, OPTION_JSON))
+        fprintf(j->cli->io->err,
+                "%s: warning: %s is not an address of this machine. The node stays down until it "
+                "is; behind NAT, set `listen` in %s\n",
+                j->about, own.host, j->config);
     if (error == 0 || (error != EADDRINUSE && !j->founds))
         return CLI_DONE;
     if (error == EADDRINUSE)

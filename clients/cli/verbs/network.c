@@ -1,6 +1,8 @@
 /* `holdfast network`: shows the networks that the nodes see, and changes their settings. */
 #include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
+#include "clients/cli/setup/networks.h"
+#include "groupmgr/networks.h"
 
 static const char *text_prefixed(struct arena *a, const struct value *v)
 {
@@ -103,6 +105,40 @@ int run_network_show(struct cli *cli)
     table_print(&t, cli);
     show_interface_table(cli, a, value_get_array(n, "interfaces"));
     return CLI_DONE;
+}
+
+/* A subnet can be removed even if no node has an address in it any more. */
+static int choose(struct cli *cli, bool adds, const char *done)
+{
+    const char *subnet = cli->operand, *about = arena_printf(&cli->arena, "network %s", subnet);
+    const struct value *found;
+    struct ip_address parsed;
+    struct call call;
+    bool is_known = !adds && ip_parse_subnet(subnet, &parsed);
+    int status = cli_read(cli, "network.list", NULL, about, &found);
+
+    for (uint32_t i = 0; status == CLI_DONE && found->type == VALUE_ARRAY && i < found->len; i++)
+        is_known |= name_equal(networks_subnet_of(&cli->arena, &found->items[i]), subnet);
+    if (status == CLI_DONE && !is_known)
+        status = cli_read(cli, "network.get", cli->operand, about, &found);
+    if (status != CLI_DONE)
+        return status;
+    if (!is_known)
+        subnet = networks_subnet_of(&cli->arena, found);
+    status = networks_begin_change(cli, subnet, adds, &call);
+    return cli_change(
+        cli, &call, status,
+        &(struct change){.kind = "network", .name = cli->operand, .doing = done, .done = done});
+}
+
+int run_network_add(struct cli *cli)
+{
+    return choose(cli, true, "added to ClusterNetworks");
+}
+
+int run_network_remove(struct cli *cli)
+{
+    return choose(cli, false, "removed from ClusterNetworks");
 }
 
 int run_network_set(struct cli *cli)

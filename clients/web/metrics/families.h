@@ -23,6 +23,8 @@
     FAMILY(NODE_STATE, gauge, "holdfast_node_state", "0 Up, 1 Down, 2 Paused, 3 Joining.")        \
     FAMILY(NODE_OFF, gauge, "holdfast_node_off_for_maintenance",                                  \
            "1 if the node was paused or drained, and then stopped gracefully.")                   \
+    FAMILY(INTERFACE_STATE, gauge, "holdfast_interface_state",                                    \
+           "For cluster traffic: 0 Unavailable, 1 Failed, 2 Unreachable, 3 Up.")                  \
     FAMILY(AS_WANTED, gauge, "holdfast_group_as_wanted",                                          \
            "1 if the group is in its desired state, or is changing to it and not overdue.")       \
     FAMILY(GROUP_STATE, gauge, "holdfast_group_state",                                            \

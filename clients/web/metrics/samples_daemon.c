@@ -123,6 +123,20 @@ static void add_nodes(struct exposition *e, const struct value *answer)
     exposition_add(e, METRIC_TOLERABLE, NULL, too_small ? -1 : spare);
 }
 
+static void add_interfaces(struct exposition *e, const struct value *answer)
+{
+    const struct value *interfaces = value_get_array(answer, "interfaces");
+
+    for (uint32_t i = 0; interfaces != NULL && i < interfaces->len; i++) {
+        const struct value *one = &interfaces->items[i];
+
+        add_field(e, METRIC_INTERFACE_STATE,
+                  LABELS("adapter", tree_text_at(one, "adapter"), "network",
+                         tree_text_at(one, "network"), "node", tree_text_at(one, "node")),
+                  one, "state_code", 1);
+    }
+}
+
 static void add_resources(struct exposition *e, const struct value *answer)
 {
     const struct value *resources = value_get_array(answer, "resources");
@@ -153,6 +167,7 @@ void samples_of_node(struct exposition *e, const struct value *answer)
     add_field(e, METRIC_WAITING, NULL, answer, "operations_waiting", 1);
     add_field(e, METRIC_OLDEST, NULL, answer, "operation_oldest_ms", MS_A_SECOND);
     add_nodes(e, answer);
+    add_interfaces(e, answer);
     add_resources(e, answer);
     for (uint32_t i = 0; (p = pair_at(value_get(answer, "away"), i)) != NULL; i++)
         exposition_add_histogram(e, METRIC_AWAY, LABELS("cause", p->key.str), &p->value);

@@ -90,6 +90,8 @@ static const char *const lines[][8] = {
     {"access", "revoke", "0a"},
     {"network", "list"},
     {"network", "show", "lan"},
+    {"network", "add", "10.1.0.0/24"},
+    {"network", "remove", "10.1.0.0/24"},
     {"network", "set", "lan", "Role=all"},
     {"network", "rename", "lan", "wan"},
     {"registry", "get", "k"},
@@ -140,6 +142,8 @@ static void all_is_well(const struct fake_request *request, struct fake_answer *
         answer->json = "[{\"name\":\"n1\",\"state\":\"Up\"}]";
     else if (strcmp(request->method, "operation.list") == 0)
         answer->json = "[]";
+    else if (strcmp(request->method, "cluster.get") == 0)
+        answer->json = "{\"name\":\"c\",\"properties\":{\"ClusterNetworks\":[\"10.1.0.0/24\"]}}";
 }
 
 Test(json, every_command_prints_exactly_one_document)

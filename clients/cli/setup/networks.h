@@ -1,0 +1,21 @@
+/* Chooses the networks that carry the cluster, its property ClusterNetworks. Functions that return
+ * an int return CLI_DONE, or the exit status after reporting why. */
+#ifndef HOLDFAST_CLIENTS_CLI_SETUP_NETWORKS_H
+#define HOLDFAST_CLIENTS_CLI_SETUP_NETWORKS_H
+
+#include "clients/cli/setup/join.h"
+
+/* Get the subnet of a network or an interface, as the API shows them: "10.0.1.0/24". */
+const char *networks_subnet_of(struct arena *a, const struct value *object);
+/* Begin the call that adds `subnet`, or removes it. The call fails if another client has changed
+ * the cluster's settings meanwhile. `call` is to be released, also on failure. */
+int networks_begin_change(struct cli *cli, const char *subnet, bool adds, struct call *call);
+
+/* For `cluster create` and `node join`. Check --networks before anything is changed. */
+int join_check_networks(struct join *j);
+/* Once the node is up: add the networks of --networks. */
+int join_add_networks(struct join *j);
+/* After that, print which further networks the node uses, and offer the others. */
+void join_show_networks(struct join *j);
+
+#endif

@@ -1,0 +1,10 @@
+/* The IP address in a node's configured address. networks.h has the other functions. */
+#ifndef HOLDFAST_GROUPMGR_STATE_IP_ADDRESS_H
+#define HOLDFAST_GROUPMGR_STATE_IP_ADDRESS_H
+
+#include "groupmgr/networks.h"
+
+/* Read the HOST of "HOST:PORT"; false if it is a name. */
+bool ip_parse_host(const char *text, struct ip_address *ret);
+
+#endif

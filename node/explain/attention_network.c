@@ -1,0 +1,112 @@
+/* Networks that are to carry the cluster, and do not for some nodes. There is one item of each kind
+ * for a network. A cluster with one network has none: a node that loses it is down. */
+#include <string.h>
+
+#include "base/format/shell_quote.h"
+#include "groupmgr/state/ip_address.h"
+#include "node/explain/attention_private.h"
+
+static const char *fault_of(const struct finder *f, const struct net_interface *i)
+{
+    const struct node *other = cluster_node(f->facts->cluster, i->facts.unreached);
+
+    if (i->state == INTERFACE_FAILED)
+        return "has no link";
+    if (i->facts.is_isolated)
+        return "reaches no other node";
+    return arena_printf(f->a, "does not reach %s", other != NULL ? other->name : "all nodes");
+}
+
+static void find_lost(const struct finder *f, const struct network *n)
+{
+    const struct cluster *c = f->facts->cluster;
+    const struct net_interface *first = NULL;
+    struct attention_names names = {0};
+
+    for (const struct node *node = NULL; (node = cluster_next_node(c, node)) != NULL;) {
+        const struct net_interface *i = node_interface_in(node, n);
+
+        if (i == NULL || i->state == INTERFACE_UP || i->state == INTERFACE_UNAVAILABLE ||
+            !interface_carries_cluster(c, i))
+            continue;
+        first = first != NULL ? first : i;
+        attention_names_add(&names, node->name);
+    }
+    if (first == NULL)
+        return;
+    struct attention_item *item =
+        attention_add(f, ATTENTION_NETWORK_LOST, ip_format_subnet(&n->subnet).text);
+    item->names = names;
+    item->text = arena_printf(f->a, "network %s does not work for %s: %s of %s %s", n->name,
+                              attention_names_text(f, &names), first->facts.adapter, names.first[0],
+                              fault_of(f, first));
+    item->does = "cluster traffic uses the remaining networks";
+    item->advice =
+        arena_printf(f->a, "check %s before another network fails; `holdfast network show %s`",
+                     first->state == INTERFACE_FAILED ? "the cable, the switch and the adapter"
+                                                      : "the switch, the VLAN and the firewalls",
+                     shell_operand(n->name).text);
+}
+
+static bool has_address_in(const struct node *n, const struct ip_address *subnet)
+{
+    for (unsigned k = 0; k < n->interface_count; k++)
+        if (ip_same_subnet(&n->interfaces[k]->facts.address, subnet))
+            return true;
+    return false;
+}
+
+/* Return whether the configured address of `n` is in `subnet`, and on none of its adapters. */
+static bool has_lost_address(const struct node *n, const struct ip_address *subnet)
+{
+    struct ip_address a;
+
+    for (unsigned k = 0; k < n->interface_count; k++)
+        if (n->interfaces[k]->facts.carries_cluster)
+            return false;
+    return ip_parse_host(n->address, &a) && ip_contains(subnet, &a);
+}
+
+/* A witness often stands at another site, without the further networks. */
+static void find_missing(const struct finder *f, const struct ip_address *subnet, bool is_chosen)
+{
+    const struct ip_text name = ip_format_subnet(subnet);
+    struct attention_names names = {0};
+
+    for (const struct node *n = NULL; (n = cluster_next_node(f->facts->cluster, n)) != NULL;)
+        if (n->state != NODE_DOWN && n->interface_count > 0 && !has_address_in(n, subnet) &&
+            (is_chosen ? !n->witness : has_lost_address(n, subnet)))
+            attention_names_add(&names, n->name);
+    if (names.count == 0)
+        return;
+    struct attention_item *item = attention_add(f, ATTENTION_NETWORK_MISSING, name.text);
+    item->names = names;
+    item->text =
+        arena_printf(f->a, "network %s carries the cluster, but %s %s no address in it", name.text,
+                     attention_names_text(f, &names), names.count == 1 ? "has" : "have");
+    item->advice = is_chosen ? arena_printf(f->a,
+                                            "give each node an address with that prefix length, or "
+                                            "`holdfast network remove %s`",
+                                            name.text)
+                             : "put the node's configured address back on its adapter";
+}
+
+void attention_of_networks(const struct finder *f)
+{
+    const struct cluster *c = f->facts->cluster;
+    const struct strings *chosen = &cluster_settings(c)->networks;
+    struct ip_address subnet;
+
+    for (size_t at = 0; at < chosen->len; at += strlen(chosen->text + at) + 1)
+        if (ip_parse_subnet(chosen->text + at, &subnet))
+            find_missing(f, &subnet, true);
+    for (unsigned i = 0; chosen->len > 0 && i < cluster_network_count(c); i++) {
+        const struct network *n = cluster_network_at(c, i);
+
+        if (!network_carries_cluster(c, n))
+            continue;
+        find_lost(f, n);
+        if (!network_is_chosen(c, n))
+            find_missing(f, &n->subnet, false);
+    }
+}

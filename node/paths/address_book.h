@@ -1,0 +1,40 @@
+/* The nodes' addresses in the ClusterNetworks, besides their configured ones.
+ *
+ * They come from the interfaces in the state. A daemon that starts has no current state until it
+ * has reached the others, perhaps over these very addresses, so it keeps them in DATA/addresses:
+ *
+ *   state EPOCH INDEX    the replica that they were taken from; an older one does not count
+ *   facing ADDRESS       this node's config.reached, if it has one
+ *   ID ADDRESS           a line for each address
+ *
+ * An outdated line costs only a connection: peer.hello and the keys prove who answers. Loop
+ * thread. */
+#ifndef HOLDFAST_NODE_PATHS_ADDRESS_BOOK_H
+#define HOLDFAST_NODE_PATHS_ADDRESS_BOOK_H
+
+#include "groupmgr/groupmgr.h"
+#include "node/config/config.h"
+#include "node/peers/node_addresses.h"
+
+struct address_book;
+
+/* Read the file. Blocks. `config` is borrowed. */
+struct address_book *address_book_open(const struct config *config);
+void address_book_close(struct address_book *b);
+
+/* Take the addresses from `c`: those in networks that node `self` has, too. Returns whether they
+ * have changed. */
+bool address_book_follow(struct address_book *b, const struct cluster *c, uint32_t self);
+/* Get the lowest id above `after` that has an address here; 0: none. */
+uint32_t address_book_next(const struct address_book *b, uint32_t after);
+/* Get all addresses of node `id`, whose configured HOST:PORT is `configured`; that may be NULL. */
+void address_book_get(const struct address_book *b, uint32_t id, const char *configured,
+                      struct node_addresses *ret);
+
+/* Correct the result of advertise_address_look(), which `has_failed` or not. While the first
+ * network is dead, that finds no route or one over another network. Returns whether the address of
+ * the last run was put into config->reached. */
+bool address_book_recall_facing(const struct address_book *b, struct config *config,
+                                bool has_failed);
+
+#endif

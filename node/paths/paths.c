@@ -1,0 +1,176 @@
+#include "node/paths/paths.h"
+
+#include <stdlib.h>
+
+#include "base/log/log.h"
+#include "base/memory.h"
+#include "net/loop_timer.h"
+#include "node/peers/peers.h"
+#include "node/replica/replica.h"
+
+enum { LOOK_MS = 1000, AFTER_COMMAND_MS = 100 };
+
+struct destination {
+    uint32_t id;
+    struct route *route;
+    uint32_t interfaces_up; /* A bit for each, as of the last look. */
+    struct destination *next;
+};
+
+struct paths {
+    struct paths_config config;
+    struct route_config route_config;
+    struct consensus *consensus; /* NULL: not started, or closed. */
+    struct destination *destinations;
+    struct loop_timer timer;
+    bool looks_soon;
+};
+
+static struct destination *destination_of(const struct paths *p, uint32_t id)
+{
+    struct destination *d = p->destinations;
+
+    while (d != NULL && d->id != id)
+        d = d->next;
+    return d;
+}
+
+static void destination_remove(struct destination **at)
+{
+    struct destination *d = *at;
+
+    *at = d->next;
+    route_close(d->route);
+    free(d);
+}
+
+static void on_moved(uint32_t id, const char *from, const char *to, void *data)
+{
+    const struct paths *p = data;
+
+    if (from != NULL)
+        log_warn("networks", "node %s does not answer at %s: connecting to %s instead",
+                 replica_label(p->config.replica, id).text, from, to);
+    peers_redial(p->config.peers, id);
+    consensus_redial(p->consensus, id);
+    (void)peers_get(p->config.peers, id);
+    for (struct destination *d = p->destinations; from != NULL && d != NULL; d = d->next)
+        route_check(d->route);
+}
+
+static bool is_watched(const struct paths *p, uint32_t id)
+{
+    enum consensus_role role;
+
+    return consensus_leader(p->consensus) == p->config.self ||
+           (consensus_role_of(p->consensus, id, &role) && role == CONSENSUS_VOTER);
+}
+
+/* Returns whether the node still has several addresses. */
+static bool destination_update(const struct paths *p, struct destination *d)
+{
+    const struct node *n = cluster_node(replica_cluster(p->config.replica), d->id);
+    const char *configured = p->config.address_of(d->id, p->config.data);
+    struct node_addresses all;
+    uint32_t up = 0;
+
+    address_book_get(p->config.book, d->id, configured, &all);
+    if (all.count == 0)
+        return false;
+    route_update(d->route, configured, &all, is_watched(p, d->id));
+    for (unsigned k = 0; n != NULL && k < n->interface_count; k++)
+        up |= (uint32_t)(n->interfaces[k]->state == INTERFACE_UP) << k;
+    if ((d->interfaces_up & ~up) != 0)
+        route_check(d->route);
+    d->interfaces_up = up;
+    return all.count > 1;
+}
+
+static bool has_work(const struct paths *p)
+{
+    return cluster_settings(replica_cluster(p->config.replica))->networks.len > 0 ||
+           address_book_next(p->config.book, 0) != 0;
+}
+
+static void look(void *data)
+{
+    struct paths *p = data;
+    const struct paths_config *c = &p->config;
+
+    p->looks_soon = false;
+    if (address_book_follow(c->book, replica_cluster(c->replica), c->self))
+        c->addresses_changed(c->data);
+    for (uint32_t id = 0; (id = address_book_next(c->book, id)) != 0;) {
+        if (id == c->self || destination_of(p, id) != NULL)
+            continue;
+        struct destination *d = xmalloc(sizeof *d);
+        *d = (struct destination){
+            .id = id, .route = route_open(&p->route_config, id), .next = p->destinations};
+        p->destinations = d;
+    }
+    for (struct destination **at = &p->destinations; *at != NULL;) {
+        if (destination_update(p, *at))
+            at = &(*at)->next;
+        else
+            destination_remove(at);
+    }
+    c->looked(c->data);
+    if (has_work(p))
+        loop_timer_start(&p->timer, look, LOOK_MS, 0);
+}
+
+void paths_on_state(struct paths *p)
+{
+    if (p->consensus == NULL || p->looks_soon || !has_work(p))
+        return;
+    p->looks_soon = true;
+    loop_timer_start(&p->timer, look, AFTER_COMMAND_MS, 0);
+}
+
+const char *paths_dial_address(struct paths *p, uint32_t id)
+{
+    const char *configured = p->config.address_of(id, p->config.data);
+    const struct destination *d = destination_of(p, id);
+
+    return d != NULL && configured != NULL ? route_dial_address(d->route, configured) : configured;
+}
+
+enum path_verdict paths_verdict(const struct paths *p, const struct net_interface *to)
+{
+    const struct destination *d = destination_of(p, to->node);
+    const struct ip_text host = ip_format(&to->facts.address);
+
+    return d != NULL ? route_verdict(d->route, to->facts.carries_cluster ? NULL : host.text)
+                     : PATH_UNUSED;
+}
+
+struct paths *paths_open(const struct paths_config *config)
+{
+    struct paths *p = xcalloc(1, sizeof *p);
+
+    p->config = *config;
+    p->route_config =
+        (struct route_config){config->loop, config->peers, config->timing, on_moved, p};
+    loop_timer_init(&p->timer, config->loop, p);
+    return p;
+}
+
+void paths_start(struct paths *p, struct consensus *consensus)
+{
+    p->consensus = consensus;
+    if (has_work(p))
+        look(p);
+}
+
+void paths_close(struct paths *p)
+{
+    p->consensus = NULL;
+    while (p->destinations != NULL)
+        destination_remove(&p->destinations);
+    uv_close((uv_handle_t *)&p->timer.handle, NULL);
+}
+
+void paths_free(struct paths *p)
+{
+    free(p);
+}

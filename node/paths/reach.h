@@ -1,0 +1,35 @@
+/* Decides which interfaces of this node are Unreachable, from the verdicts about its paths.
+ *
+ * A node over whose interface nobody answers takes the blame. The others do not count an interface
+ * that has done so, or that has no link; they wait longer, so that its report comes first. A
+ * finding counts once it has lasted for seconds. Pure. */
+#ifndef HOLDFAST_NODE_PATHS_REACH_H
+#define HOLDFAST_NODE_PATHS_REACH_H
+
+#include "groupmgr/groupmgr.h"
+#include "node/paths/route.h"
+
+enum { REACH_HOLD_MS = 3000, REACH_PARTIAL_HOLD_MS = 7000 };
+
+/* All zero at first. */
+struct reach_findings {
+    struct reach_finding {
+        uint64_t interface;
+        uint32_t unreached; /* These two as in struct interface_facts. */
+        bool is_isolated;
+        bool has_lasted;
+        uint64_t since_ms;
+    } items[NODE_INTERFACES_MAX];
+};
+
+typedef enum path_verdict (*reach_verdict_of)(const struct net_interface *to, const void *data);
+
+/* Update the findings. Call this about once a second. */
+void reach_look(struct reach_findings *r, const struct cluster *c, const struct node *self,
+                uint64_t now_ms, reach_verdict_of verdict_of, const void *data);
+/* Complete the facts that `self` is to report: with a finding that has lasted, or else as they are
+ * in the state. */
+void reach_complete(const struct reach_findings *r, const struct cluster *c,
+                    const struct node *self, struct interface_facts *facts);
+
+#endif

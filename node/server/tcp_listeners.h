@@ -1,0 +1,22 @@
+/* The node's TCP listeners: at its configured address, and in each of the ClusterNetworks. An
+ * address that the machine does not have yet is tried until it appears. Loop thread. */
+#ifndef HOLDFAST_NODE_SERVER_TCP_LISTENERS_H
+#define HOLDFAST_NODE_SERVER_TCP_LISTENERS_H
+
+#include "net/rpc/rpc.h"
+#include "node/peers/node_addresses.h"
+
+struct api;
+struct tcp_listeners;
+
+/* Set a->listeners; needs a->gate. Fails if the configured address cannot be used, unless it is
+ * only missing and the node has other ones. Returns 0, or a code with *ret_why (to free). */
+uint32_t tcp_listeners_open(struct api *a, const struct rpc_handlers *handlers,
+                            void (*accepted)(struct rpc_conn *c, void *data), char **ret_why);
+/* Listen on these addresses of the node, and close the connections at those that it has lost. */
+void tcp_listeners_follow(struct api *a, const struct node_addresses *own);
+/* Show the keyring's present key to new callers. */
+void tcp_listeners_on_keys(struct api *a);
+void tcp_listeners_close(struct api *a);
+
+#endif
