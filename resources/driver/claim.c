@@ -56,3 +56,16 @@ bool claim_is_taken(const char *name)
         close(fd);
     return taken;
 }
+
+bool claim_covers_file(const char *file, struct arena *a)
+{
+    char *path = realpath(file, NULL), *slash;
+    bool found = false;
+
+    while (!found && path != NULL && (slash = strrchr(path, '/')) != NULL) {
+        *slash = '\0';
+        found = claim_is_taken(arena_printf(a, CLAIM_MOUNT, path));
+    }
+    free(path);
+    return found;
+}

@@ -5,6 +5,8 @@
 
 #include <stdbool.h>
 
+#include "base/value.h"
+
 /* Claim the thing that `name` stands for, until this process exits. A driver claims in online() and
  * in find(), each name once. Returns false with EWOULDBLOCK if another driver has claimed the
  * thing, or with another errno. */
@@ -13,5 +15,7 @@ bool claim_is_taken(const char *name);
 
 /* The name under which a "File System" claims its Directory, for printf(). */
 #define CLAIM_MOUNT "mount %s"
+/* Return whether `file` is below a directory with a CLAIM_MOUNT. */
+bool claim_covers_file(const char *file, struct arena *a);
 
 #endif

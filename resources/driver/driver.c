@@ -160,9 +160,14 @@ void driver_report_guard(struct driver *d, enum disk_guard guard, uint32_t flags
 
 void driver_report_suspendable(enum suspend_rating rating, const char *why)
 {
+    static struct driver_message last; /* Drivers repeat the report with each check. */
+    struct driver_message m = {.news = DRIVER_SUSPENDABLE, .value = rating};
     char *struck = driver_secrets_struck(why != NULL ? why : "", false);
 
-    send_news(DRIVER_SUSPENDABLE, rating, 0, struck);
+    snprintf(m.text, sizeof m.text, "%s", struck);
+    if (memcmp(&m, &last, sizeof m) != 0)
+        send_news(DRIVER_SUSPENDABLE, rating, 0, m.text);
+    last = m;
     free(struck);
 }
 

@@ -8,22 +8,35 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/error.h"
 #include "resources/disk/block.h"
 #include "resources/disk/reservation.h"
 #include "resources/guard/disk_claim.h"
 
 enum { ANSWER_MS = 1000, TOPIC_FREE_DISK = DRIVER_TOPICS - 1 };
+enum { AGAIN_MS = 50, CONFIRM_MS = 120000 }; /* iSCSI waits as long for a target by default. */
 
 struct finding {
     char loss[DISK_ERROR_BYTES];       /* How a disk was lost, or "". */
     char free_disk[DRIVER_TEXT_BYTES]; /* A disk below the volume that nobody holds, or "". */
+    bool is_complete;                  /* Each disk has answered. */
 };
 
 /* A process is the driver of one resource, so these are the state of the process. */
 static pid_t child;
 static int answer = -1; /* The child's output: its `found`. */
 static struct finding found;
+
+static bool becomes_claimed(struct driver *d, const char *directory, uint64_t key)
+{
+    uint64_t end_ms = clock_boot_ms() + DRIVER_PATIENCE_MS;
+
+    for (; !disk_claim_has_key(directory, key, &d->call); poll(NULL, 0, AGAIN_MS))
+        if (clock_boot_ms() >= end_ms)
+            return false;
+    return true;
+}
 
 static enum disk_result check_disk(struct driver *d, const char *directory, bool thorough,
                                    bool below_volume, struct disk *disk)
@@ -44,9 +57,7 @@ static enum disk_result check_disk(struct driver *d, const char *directory, bool
     /* The "Physical Disk" below may have an older key. Its claim lapses while its driver is being
      * replaced. */
     if (holder.key < key && disk_key_tag(holder.key) == d->disk.key_tag &&
-        (disk_claim_has_key(directory, holder.key, &d->call) ||
-         (poll(NULL, 0, DRIVER_PATIENCE_MS) == 0 &&
-          disk_claim_has_key(directory, holder.key, &d->call))))
+        becomes_claimed(d, directory, holder.key))
         key = holder.key;
     /* After a new login, the key may belong to the old session. On one SCSI path the proof is a
      * repeated RESERVE, which changes nothing, and which LIO and tgt answer from memory. */
@@ -61,6 +72,7 @@ static _Noreturn void ask(struct driver *d, dev_t device, bool thorough, int out
     struct disk disk;
 
     found.free_disk[0] = '\0';
+    found.is_complete = true;
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     dup2(output, STDOUT_FILENO);
     closefrom(STDERR_FILENO + 1); /* If it hangs, it must not keep the driver's claims. */
@@ -68,6 +80,7 @@ static _Noreturn void ask(struct driver *d, dev_t device, bool thorough, int out
         enum disk_result result = check_disk(d, *one, thorough, is_volume, &disk);
 
         disk_close(&disk);
+        found.is_complete &= result == DISK_OK;
         if (result == DISK_CONFLICT || result == DISK_SUPERSEDED || result == DISK_FOREIGN) {
             snprintf(found.loss, sizeof found.loss, "%s", disk.error);
             break;
@@ -118,4 +131,33 @@ enum driver_outcome holder_check(struct driver *d, dev_t device, bool thorough)
     else if (d->guard == DISK_GUARD_RESERVATION)
         driver_drop_notice(TOPIC_FREE_DISK);
     return found.loss[0] == '\0' ? DRIVER_DONE : driver_fail(ERROR_IO_DEVICE, "%s", found.loss);
+}
+
+enum driver_outcome holder_confirm(struct driver *d, dev_t device)
+{
+    uint64_t end_ms = clock_boot_ms() + CONFIRM_MS;
+
+    if (d->guard != DISK_GUARD_RESERVATION)
+        return DRIVER_DONE;
+    driver_progress(CONFIRM_MS, "%s to confirm its reservation", driver_text(d, "Device"));
+    /* The process is new, so any answer is from after the suspension. */
+    while (!found.is_complete) {
+        if (clock_boot_ms() >= end_ms)
+            return driver_fail(ERROR_IO_DEVICE,
+                               "%s has not confirmed its reservation after a suspension: check the "
+                               "connection to the storage",
+                               driver_text(d, "Device"));
+        poll(NULL, 0, AGAIN_MS);
+        if (holder_check(d, device, true) != DRIVER_DONE)
+            return DRIVER_FAILED;
+    }
+    return DRIVER_DONE;
+}
+
+void holder_report_suspendable(const struct driver *d)
+{
+    if (d->guard == DISK_GUARD_RESERVATION || d->guard == DISK_GUARD_UNNEEDED)
+        driver_report_suspendable(SUSPEND_BY_DEFAULT, NULL);
+    else
+        driver_report_suspendable(SUSPEND_NEVER, "no reservation guards its storage");
 }

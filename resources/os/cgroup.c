@@ -14,6 +14,7 @@
 #include "base/file.h"
 #include "base/memory.h"
 #include "resources/os/cgroup_limits.h"
+#include "resources/os/cgroup_threads.h"
 
 char *cgroup_path_of(pid_t pid)
 {
@@ -137,7 +138,8 @@ enum freeze_result cgroup_freeze(const char *path)
     if (!cgroup_write(path, "cgroup.freeze", "1") ||
         !cgroup_read(path, "cgroup.events", events, sizeof events))
         return is_missing(path) ? FREEZE_DONE : FREEZE_FAILED;
-    return strstr(events, "frozen 1") != NULL ? FREEZE_DONE : FREEZE_PENDING;
+    return strstr(events, "frozen 1") != NULL || cgroup_threads_are_frozen(path) ? FREEZE_DONE
+                                                                                 : FREEZE_PENDING;
 }
 
 bool cgroup_thaw(const char *path)

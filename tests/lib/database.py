@@ -12,6 +12,7 @@ from collections.abc import Callable, Iterator
 
 from disks import Disk
 from hosts import Host
+from scsi_disks import ScsiDisk
 
 ADDRESS = "10.99.0.80"
 CLONE_NEWNET = 0x40000000
@@ -123,6 +124,7 @@ class Journal:
         self.seen: dict[str, set[str]] = {"disk": set(), "address": set()}
         self.answering: set[bytes] = set()  # Hardware addresses that have answered a probe.
         self.arp: socket.socket | None = None
+        self.held: set[str | None] = set()  # Nodes whose present mount has had the reservation.
 
     def has(self, node: Host, what: str) -> bool:
         try:
@@ -150,11 +152,19 @@ class Journal:
                             socket.inet_aton(ADDRESS))
         self.arp.sendto(probe, ("eth0", ETH_P_ARP, 0, 0, b"\xff" * 6))
 
+    def follow_reservation(self, mounters: list[Host], holder: str | None) -> list[Host]:
+        """Leaves out former holders, which the disk refuses: a suspended node keeps its mount."""
+        names = {node.name for node in mounters}
+        self.held = (self.held | {holder}) & names
+        return [n for n in mounters if holder in (None, n.name) or n.name not in self.held]
+
     def step(self) -> None:
         self.listen()
         for what, seen in self.seen.items():
             holders = [node for node in list(self.powered.values()) if self.has(node, what)]
             seen.update(node.name for node in holders)
+            if what == "disk" and isinstance(self.disk, ScsiDisk):
+                holders = self.follow_reservation(holders, self.disk.holder())
             # Look again: the thing may have moved between the looks at two machines.
             if len(holders) > 1 and sum(self.has(node, what) and node.name in self.powered
                                         for node in holders) > 1:

@@ -1,7 +1,7 @@
 """The group of docs/types/postgresql.md on three nodes with the default lease, and its faults.
 
 A client commits rows all the time. At the end every confirmed row must be there, and neither disk
-nor address may ever have been on two machines."""
+nor address may ever have been usable on two machines."""
 import contextlib
 import itertools
 import os

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "resources/driver/shared_storage.h"
 #include "resources/holds/process.h"
 #include "resources/os/cgroup.h"
 #include "resources/types/container/engine.h"
@@ -243,4 +244,15 @@ void custody_release(struct driver *d)
     holds_drop(d->holds, HOLD_PROCESS);
     holds_drop(d->holds, HOLD_CGROUP);
     holds_drop(d->holds, HOLD_UNDO);
+}
+
+void custody_report_suspendable(struct driver *d, pid_t pid)
+{
+    struct suspendability s = {SUSPEND_NEVER, "the container has no cgroup of version 2"};
+    struct hold hold;
+
+    for (unsigned at = 0; holds_next(d->holds, HOLD_CGROUP, &at, &hold);)
+        if (!cgroup_lacks(hold.path, pid))
+            s = shared_storage_rate(pid, &d->call);
+    driver_report_suspendable(s.rating, s.why);
 }

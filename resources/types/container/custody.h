@@ -47,5 +47,7 @@ enum driver_outcome custody_take(struct driver *d, const json_t *container, bool
 bool custody_recall(struct driver *d, struct custody_facts *ret);
 /* Drop the holds on a container that the engine has removed. The permit stays. */
 void custody_release(struct driver *d);
+/* Report whether the guardian may freeze the held container. The engine takes no part in that. */
+void custody_report_suspendable(struct driver *d, pid_t pid);
 
 #endif

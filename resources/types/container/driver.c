@@ -20,7 +20,7 @@ enum { HEALTH_EVERY_MS = 250, KILL_MS = 2000, UNDO_MS = 10000 };
 /* A process is the driver of one resource, so these are the state of the process. */
 static struct custody_facts facts;
 static enum health sent_health = HEALTH_UNKNOWN; /* As last sent to the monitor. */
-static bool engine_is_silent;
+static bool engine_is_silent, is_outdated;       /* As of the last check. */
 
 /* Have wake() called when the container's process exits. Its output counts from `since_ms`. */
 static enum driver_outcome watch(struct driver *d, uint64_t since_ms)
@@ -40,6 +40,7 @@ static enum driver_outcome watch(struct driver *d, uint64_t since_ms)
                            strerror(errno));
     driver_watch(fd);
     driver_report_pid(process.process.pid);
+    custody_report_suspendable(d, process.process.pid);
     return DRIVER_DONE;
 }
 
@@ -108,6 +109,12 @@ static enum driver_outcome container_find(struct driver *d)
     return outcome == DRIVER_DONE ? watch(d, clock_wall_ms()) : outcome;
 }
 
+static enum driver_outcome container_resume(struct driver *d)
+{
+    state_note_thaw();
+    return container_find(d);
+}
+
 static enum driver_outcome container_wake(struct driver *d)
 {
     return state_fail_ended(d, facts.id);
@@ -128,7 +135,10 @@ static enum driver_outcome container_check(struct driver *d, bool thorough)
     if (health == HEALTH_UNKNOWN && !engine_is_silent)
         driver_log("the container runs, but its health is unknown: %s", text);
     engine_is_silent = health == HEALTH_UNKNOWN;
-    if (engine_is_silent)
+    if (health == HEALTH_OUTDATED && !is_outdated)
+        driver_log("ignoring a failed health check, which the suspension may have caused");
+    is_outdated = health == HEALTH_OUTDATED;
+    if (engine_is_silent || is_outdated)
         return DRIVER_DONE;
     if (health == HEALTH_BAD && sent_health != HEALTH_BAD)
         driver_log("%s", text);
@@ -201,6 +211,7 @@ int main(int argc, char **argv)
     static const struct driver_ops ops = {
         .online = container_online,
         .find = container_find,
+        .resume = container_resume,
         .offline = container_offline,
         .check = container_check,
         .wake = container_wake,

@@ -39,6 +39,27 @@ static const char *describe_check(const json_t *health, struct arena *a)
                         (int)strcspn(said, "\n"), said);
 }
 
+static bool is_just_thawed;
+
+void state_note_thaw(void)
+{
+    is_just_thawed = true;
+}
+
+/* Return whether each of the consecutive failed checks may have begun before the last thaw. */
+static bool is_outdated(const json_t *health)
+{
+    static int excused; /* Those that were counted at the thaw, and one that was under way. */
+    int streak = (int)json_number_value(json_object_get(health, "FailingStreak"));
+
+    if (is_just_thawed)
+        excused = streak + 1;
+    else if (streak != excused && streak != excused - 1)
+        excused = 0;
+    is_just_thawed = false;
+    return streak > 0 && streak <= excused;
+}
+
 enum health state_health(struct driver *d, const char *id, const char **ret_text)
 {
     struct engine_answer a = engine_ask_about(d, "GET", id, "/json", ENGINE_GLANCE_MS);
@@ -52,6 +73,8 @@ enum health state_health(struct driver *d, const char *id, const char **ret_text
         *ret_text = "the container is paused";
         return HEALTH_BAD;
     }
+    if (is_outdated(health))
+        return HEALTH_OUTDATED;
     if (strcmp(status, "unhealthy") == 0) {
         *ret_text = describe_check(health, &d->call);
         return HEALTH_BAD;

@@ -10,7 +10,8 @@ enum health {
     HEALTH_UNCHECKED, /* The container has no health check. */
     HEALTH_STARTING,
     HEALTH_GOOD,
-    HEALTH_BAD, /* The health check fails, or the container is paused. */
+    HEALTH_BAD,      /* The health check fails, or the container is paused. */
+    HEALTH_OUTDATED, /* The health check has failed, but perhaps only because of a suspension. */
 };
 
 /* Return whether the held process has exited, or does so within `wait_ms`. */
@@ -18,6 +19,8 @@ bool state_ends_within(const struct driver *d, uint32_t wait_ms);
 /* Ask for the health of container `id`. For HEALTH_UNKNOWN and HEALTH_BAD, *ret_text says why; it
  * lives as long as the driver's call. */
 enum health state_health(struct driver *d, const char *id, const char **ret_text);
+/* Note that the container was frozen until now. The engine has gone on with its health checks. */
+void state_note_thaw(void);
 /* Get the signal with which container `id`, which has exited, crashed or was killed; 0 if it did
  * not, or the engine does not answer. Takes up to twice ENGINE_GLANCE_MS. */
 int state_crash_signal(struct driver *d, const char *id);

@@ -1,5 +1,6 @@
 /* Describes the types "docker" and "podman". Both engines speak the same API, so the types differ
  * in little but their socket. */
+#include "base/mount_options.h"
 #include "resources/schema/describe.h"
 #include "resources/types/container/given.h"
 
@@ -41,11 +42,28 @@ static const struct measure_word pulls[] = {{"never", 0}, {"missing", 1}, {"alwa
                "time between the stop signal and killing the container", MS),                      \
         TEXT("Socket", socket_, "Unix socket of the engine's API", .fault = given_socket_fault)
 
+/* The kernel of a frozen container still answers for the container's address. On a macvlan network
+ * or the like, the successor has the same one. */
+static struct suspendability suspension(const struct type *t, const struct value *set,
+                                        uint32_t budget_ms)
+{
+    struct arena a = {0};
+    const char *network = type_get_text(t, set, "Network", &a);
+    bool is_private = (network[0] == '\0' || list_has("host,none,bridge,podman", network)) &&
+                      strcasestr(type_get_text(t, set, "Options", &a), "\"Network") == NULL;
+
+    arena_release(&a);
+    if (!is_private)
+        return (struct suspendability){SUSPEND_ON_REQUEST,
+                                       "it would keep its address on a custom network"};
+    return type_suspends_without_budget(t, set, budget_ms);
+}
+
 #define COMMON(properties_)                                                       \
     .looks_alive_ms = 5000, .is_alive_ms = 60000, .properties = (properties_),    \
     .property_count = COUNT(properties_), .instruction_max = 1,                   \
     .instruction = {.words = kill_or_stop}, .ready_property = "WaitUntilHealthy", \
-    .driver = "container", .level = 3
+    .suspension = suspension, .driver = "container", .level = 3
 
 static const struct type_property docker_properties[] = {PROPERTIES("/run/docker.sock")};
 static const struct type_property podman_properties[] = {PROPERTIES("/run/podman/podman.sock")};

@@ -176,6 +176,7 @@ static enum driver_outcome disk_online(struct driver *d)
         return driver_fail(error_from_errno(error), "cannot drop this node's cache of %s: %s", node,
                            strerror(error));
     warn_of_name(d, node);
+    holder_report_suspendable(d);
     outcome = record(d);
     return outcome == DRIVER_DONE ? driver_say(DRIVER_DONE, 0, "%s", node) : outcome;
 }
@@ -222,6 +223,13 @@ static enum driver_outcome disk_find(struct driver *d)
     return disk_is_well(d, true);
 }
 
+static enum driver_outcome disk_resume(struct driver *d)
+{
+    enum driver_outcome outcome = disk_find(d);
+
+    return outcome == DRIVER_DONE ? holder_confirm(d, device) : outcome;
+}
+
 /* ------------------------------------------------------------------ stopping */
 
 static enum driver_outcome disk_offline(struct driver *d)
@@ -261,6 +269,7 @@ int main(int argc, char **argv)
     static const struct driver_ops ops = {
         .online = disk_online,
         .find = disk_find,
+        .resume = disk_resume,
         .offline = disk_offline,
         .check = disk_is_well,
         .clean_up = disk_clean_up,

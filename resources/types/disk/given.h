@@ -10,5 +10,8 @@
          .level = 4, .fault = given_disk_fencing_fault)
 
 const char *given_disk_fencing_fault(const char *text, struct arena *a);
+/* For `suspension`: DiskFencing must allow a reservation. The driver reports whether it has one. */
+struct suspendability disk_suspension(const struct type *t, const struct value *set,
+                                      uint32_t budget_ms);
 
 #endif

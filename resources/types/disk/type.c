@@ -14,6 +14,19 @@ const char *given_disk_fencing_fault(const char *text, struct arena *a)
                                               : "give auto, reservation, watchdog, wait or none";
 }
 
+struct suspendability disk_suspension(const struct type *t, const struct value *set,
+                                      uint32_t budget_ms)
+{
+    enum disk_fencing fencing = DISK_FENCING_NONE;
+    struct arena a = {0};
+
+    disk_fencing_parse(type_get_text(t, set, "DiskFencing", &a), &fencing);
+    arena_release(&a);
+    if (fencing != DISK_FENCING_AUTO && fencing != DISK_FENCING_RESERVATION)
+        return (struct suspendability){SUSPEND_NEVER, "its DiskFencing rules a reservation out"};
+    return type_always_suspends(t, set, budget_ms);
+}
+
 static const char *device_fault(const char *text, struct arena *a)
 {
     (void)a;
@@ -40,4 +53,6 @@ const struct type disk_type = {
     .driver = "disk",
     .ending_ms = IN_FLIGHT_MS,
     .ends_at_once = true,
+    .suspension = disk_suspension,
+    .resumes_first = true,
 };

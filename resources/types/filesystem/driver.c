@@ -113,6 +113,29 @@ static enum driver_outcome filesystem_find(struct driver *d)
     return outcome == DRIVER_DONE ? begin_watching(d) : outcome;
 }
 
+static enum driver_outcome filesystem_resume(struct driver *d)
+{
+    enum driver_outcome outcome = filesystem_find(d);
+
+    return outcome == DRIVER_DONE ? holder_confirm(d, hold.mount.device) : outcome;
+}
+
+/* A mount may write although it needs no guard: a bind mount of a network file system, or an
+ * adopted mount that is not as read-only as its Options. */
+static void report_suspendable(struct driver *d)
+{
+    const struct mount_entry *made = NULL;
+    struct mount_table mounts;
+
+    if (mount_table_read(AT_FDCWD, "/proc/self/mountinfo", &d->call, &mounts))
+        made = mount_table_find(&mounts, &hold);
+    if (made == NULL || mount_is_shared_storage(made) ||
+        (d->guard == DISK_GUARD_UNNEEDED && hold.mount.device != 0 && !made->read_only))
+        driver_report_suspendable(SUSPEND_NEVER, "it is writable, and takes no reservation");
+    else
+        holder_report_suspendable(d);
+}
+
 /* ------------------------------------------------------------------ stopping */
 
 static enum driver_outcome filesystem_offline(struct driver *d)
@@ -363,6 +386,7 @@ static enum driver_outcome start(struct driver *d)
     const struct hold bare = path_hold();
     if (s.device != 0)
         holds_drop_one(d->holds, &bare);
+    report_suspendable(d);
     return driver_say(DRIVER_DONE, 0, "%s%s at %s", found != NULL ? "taken over: " : "", s.name,
                       point);
 }
@@ -410,6 +434,7 @@ int main(int argc, char **argv)
     static const struct driver_ops ops = {
         .online = filesystem_online,
         .find = filesystem_find,
+        .resume = filesystem_resume,
         .offline = filesystem_offline,
         .check = filesystem_check,
         .wake = filesystem_wake,

@@ -45,6 +45,17 @@ static uint32_t ending_ms_for(const struct type *t, const struct value *set)
     return ms;
 }
 
+static struct suspendability suspension(const struct type *t, const struct value *set,
+                                        uint32_t budget_ms)
+{
+    struct arena a = {0};
+    bool writes =
+        mount_needs_guard(type_get_text(t, set, "Type", &a), type_get_text(t, set, "Options", &a));
+
+    arena_release(&a);
+    return writes ? disk_suspension(t, set, budget_ms) : type_always_suspends(t, set, budget_ms);
+}
+
 const struct type filesystem_type = {
     .name = "File System",
     .alias = "filesystem",
@@ -59,4 +70,6 @@ const struct type filesystem_type = {
     .ending_ms = UNMOUNT_MS,
     .ending_ms_for = ending_ms_for,
     .ends_at_once = true,
+    .suspension = suspension,
+    .resumes_first = true,
 };

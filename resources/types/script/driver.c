@@ -103,21 +103,6 @@ static bool says_gone(const struct driver *d, const struct program_result *r)
     return holds_find(d->holds, HOLD_UNDO, &undo) && undo.undo.note == (uint32_t)r->status;
 }
 
-/* Return whether the script is on a file system that another resource has mounted. When the lease
- * expires, that goes first; terminate could then never run, and the group would wait forever. */
-static bool is_on_resource(struct driver *d)
-{
-    char *path = realpath(driver_text(d, "ScriptFilepath"), NULL), *slash;
-    bool found = false;
-
-    while (!found && path != NULL && (slash = strrchr(path, '/')) != NULL) {
-        *slash = '\0';
-        found = claim_is_taken(arena_printf(&d->call, CLAIM_MOUNT, path));
-    }
-    free(path);
-    return found;
-}
-
 static enum driver_outcome script_online(struct driver *d)
 {
     struct hold undo = {.kind = HOLD_UNDO};
@@ -126,7 +111,9 @@ static enum driver_outcome script_online(struct driver *d)
     struct program_result r;
     bool runs;
 
-    if (is_on_resource(d))
+    /* When the lease expires, such a file system goes first. terminate could then never run, and
+     * the group would wait forever. */
+    if (claim_covers_file(driver_text(d, "ScriptFilepath"), &d->call))
         return driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
                           "%s is on a File System resource, which may be unmounted before the "
                           "script has stopped its service: put the script on each node's own disk",

@@ -13,6 +13,7 @@
 #include "base/os/pidfd.h"
 #include "resources/driver/secrets.h"
 #include "resources/types/systemd/companions.h"
+#include "resources/types/systemd/freezing.h"
 #include "resources/types/systemd/gate.h"
 #include "resources/types/systemd/given.h"
 #include "resources/types/systemd/handover.h"
@@ -38,6 +39,7 @@ static struct {
     bool is_ordered;   /* The order of the unit at a shutdown was checked. */
     bool silent;       /* systemd has not answered the last poll. */
     bool had_daemon;   /* A forking unit was seen with processes. */
+    bool has_unheld;   /* A process that has left the cgroup could not be held. */
     uint64_t since_ms; /* When the unit was first seen to stop; 0: it was not. */
     uint32_t pid;
     int pid_fd; /* Readable once `pid` has exited; -1: none. */
@@ -98,6 +100,7 @@ static void hold_strays(struct driver *d, const struct service *s, bool orphans)
 {
     manager.scope_changed = false;
     pid_t unheld = strays_hold(d, &manager, s, orphans);
+    seen.has_unheld = unheld != 0;
     if (unheld == 0)
         driver_drop_notice(TOPIC_STRAY);
     else
@@ -128,6 +131,7 @@ static void follow(struct driver *d, const struct service *s)
     seen.had_daemon |= strcmp(s->type, "forking") == 0 && strcmp(s->sub_state, "running") == 0;
     if (manager.scope_changed || s->main_pid != seen.pid)
         hold_strays(d, s, false);
+    freezing_report(d, s, seen.has_unheld);
     if (s->main_pid == seen.pid)
         return;
     forget_main_process();

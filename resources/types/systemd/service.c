@@ -52,6 +52,7 @@ static const struct field {
     {"ExecStopPost", COMMANDS, AT(exec_stop_post)},
     {"KillSignal", "i", AT(kill_signal)},
     {"TimeoutStopUSec", "t", AT(timeout_stop_us)},
+    {"WatchdogUSec", "t", AT(watchdog_us)},
     {NULL, NULL, 0},
 };
 

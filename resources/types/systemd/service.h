@@ -23,7 +23,7 @@ struct service {
     sd_id128_t invocation_id;
     int32_t main_code, main_status; /* As si_code and si_status of waitid(2). */
     int32_t kill_signal;
-    uint64_t inactive_exit_us, active_enter_us, timeout_stop_us;
+    uint64_t inactive_exit_us, active_enter_us, timeout_stop_us, watchdog_us;
     int remain_after_exit, need_daemon_reload;
     struct service_commands exec_stop, exec_stop_post;
 };

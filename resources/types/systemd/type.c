@@ -20,6 +20,7 @@ const struct type systemd_type = {
     .is_alive_ms = 60000,
     .properties = properties,
     .property_count = COUNT(properties),
+    .suspension = type_suspends_without_budget,
     .driver = "systemd",
     .shorthand = "systemd:",
     .shorthand_property = "ServiceName",

@@ -7,6 +7,7 @@
 
 #include "base/error.h"
 #include "resources/types/vm/file.h"
+#include "resources/types/vm/freezing.h"
 #include "resources/types/vm/guest.h"
 #include "resources/types/vm/keeper.h"
 #include "resources/types/vm/watch.h"
@@ -122,6 +123,7 @@ static enum driver_outcome vm_look(struct driver *d)
     enum health health;
 
     if (qemu_has_ended(&g->qemu, 0)) {
+        freezing_release(g);
         if (driver_in_maintenance())
             guest_expect_restart(g);
         return report_ending(g);
@@ -129,7 +131,7 @@ static enum driver_outcome vm_look(struct driver *d)
     health = watch_health();
     report_standstill(watch_standstill());
     keeper_start(g);
-    keeper_send_notices();
+    keeper_report(g);
     if (health == HEALTH_PANICKED)
         return driver_fail(ERROR_RESOURCE_FAILED, "the guest has panicked; see its console");
     if (health == told)
@@ -188,6 +190,7 @@ static enum driver_outcome vm_offline(struct driver *d)
     struct guest *g = guest_of(d);
     enum driver_outcome outcome = guest_stop(g);
 
+    freezing_release(g);
     driver_log_answer();
     guest_end_call(g);
     return outcome;

@@ -11,6 +11,7 @@
 #include "resources/types/vm/devices.h"
 #include "resources/types/vm/file.h"
 #include "resources/types/vm/firmware.h"
+#include "resources/types/vm/freezing.h"
 #include "resources/types/vm/ownership.h"
 #include "resources/types/vm/threads.h"
 
@@ -33,6 +34,7 @@ struct findings {
     const char *changes, *risk;
     bool is_pending;
     int record_error;
+    struct suspendability suspendable;
 };
 
 /* Belongs to the thread. */
@@ -52,6 +54,9 @@ static struct keeper {
 struct report {
     char failure[DRIVER_TEXT_BYTES], risk[DRIVER_TEXT_BYTES], changes[DRIVER_TEXT_BYTES];
     bool is_valid, is_pending, has_firmware;
+    char unsuspendable[DRIVER_TEXT_BYTES];
+    uint8_t
+        rating; /* enum suspend_rating. Reports are compared as bytes, so they have no padding. */
 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
@@ -173,6 +178,7 @@ static void examine(struct keeper *k, virDomainPtr domain, const struct xml *liv
         k->found.record_error = errno;
     find_images(k, virDomainGetConnect(domain), live);
     compare(k, &devices, live);
+    k->found.suspendable = freezing_rate(virDomainGetConnect(domain), live);
 }
 
 static void look(struct keeper *k, struct arena *a)
@@ -216,6 +222,9 @@ static void describe(const struct keeper *k, struct report *r)
 
     r->is_valid = true;
     r->is_pending = f->is_pending;
+    r->rating = (uint8_t)f->suspendable.rating;
+    if (f->suspendable.why != NULL)
+        snprintf(r->unsuspendable, sizeof r->unsuspendable, "%s", f->suspendable.why);
     snprintf(r->risk, sizeof r->risk, "%s", f->risk);
     snprintf(r->changes, sizeof r->changes, "%s", f->changes);
     if (f->record_error != 0) /* Without a change, nothing is lost yet. */
@@ -307,7 +316,7 @@ static struct report last_report(void)
     return r;
 }
 
-void keeper_send_notices(void)
+void keeper_report(const struct guest *g)
 {
     eventfd_t count;
     struct report r;
@@ -316,6 +325,7 @@ void keeper_send_notices(void)
     r = last_report();
     if (!r.is_valid)
         return;
+    freezing_report(g, (struct suspendability){(enum suspend_rating)r.rating, r.unsuspendable});
     if (r.failure[0] != '\0' || r.risk[0] != '\0')
         driver_report_notice(TOPIC_RISK, NOTICE_WARNING, "%s",
                              r.failure[0] != '\0' ? r.failure : r.risk);

@@ -9,7 +9,8 @@
 /* Begin with the held guest. Later calls do nothing. wake() is called when there are new notices.
  */
 void keeper_start(const struct guest *g);
-void keeper_send_notices(void);
+/* Send the notices, and report whether the guest may be suspended. */
+void keeper_report(const struct guest *g);
 /* Wait, for a limited time, until the running guest's devices are recorded. */
 void keeper_catch_up(const struct guest *g);
 /* Store the last state of a guest that has stopped, in the newest StatePath. Returns NULL, or why

@@ -238,7 +238,7 @@ static enum driver_outcome release(struct start *s)
     claim(g);
     keeper_start(g);
     keeper_catch_up(g);
-    keeper_send_notices();
+    keeper_report(g);
     if (loss != NULL)
         return driver_deviate(ERROR_RESOURCE_FAILED, "%s", loss);
     return driver_say(DRIVER_DONE, 0, "%s", s->how);

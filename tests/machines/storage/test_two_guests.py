@@ -75,7 +75,17 @@ def settle(lab, clients):
     return next(node for node in lab.nodes if node.name == name)
 
 
+def sleepers(node):
+    return set(node.try_sh("pgrep -fx 'sleep 86400'").stdout.split())
+
+
+def is_frozen_or_gone(node, pid):
+    return node.try_sh(f"grep do_freezer_trap /proc/{pid}/wchan || test ! -e /proc/{pid}"
+                       ).returncode == 0
+
+
 def survive(lab, clients, victim, fault):
+    before = {node: until(lambda: sleepers(node), "its service runs") for node in lab.nodes}
     {"killed": victim.kill, "paused": victim.pause, "cut": victim.cut}[fault]()
     begun = time.monotonic()
 
@@ -85,8 +95,10 @@ def survive(lab, clients, victim, fault):
     loser = lab.other(winner)
     for node in lab.nodes:
         until(lambda: lab.is_online(f"of-{node.name}", winner, winner.name), "it runs both groups")
+    assert before[winner] <= sleepers(winner), "the survivor has restarted its service"
+    until(lambda: not any(is_frozen_or_gone(winner, pid) for pid in before[winner]), "it resumes")
     if fault == "cut":
-        assert not loser.try_sh("pgrep -x sleep").stdout, "a service runs twice"
+        assert all(is_frozen_or_gone(loser, pid) for pid in sleepers(loser)), "a service runs twice"
     if fault == "paused":  # It wakes with the disk in reach, and no peer to correct it.
         victim.cut()
         victim.resume()

@@ -3,7 +3,10 @@ import contextlib
 import os
 
 import pytest
+from database import Writer, repeating
+from database_faults import FOR_THE_CLIENT, NATIVE, why_no_database
 from hosts import DATA, cluster, wait_for
+from pages import commands
 from scsi_disks import scsi_disk, why_no_scsi_disks
 
 pytestmark = pytest.mark.skipif(bool(why_no_scsi_disks()), reason=why_no_scsi_disks())
@@ -243,3 +246,34 @@ def test_the_advice_after_a_restore_brings_all_voters_back(pair, nodes, disk):
     wait_for(lambda: n1.succeeds(f"holdfast cluster witness --disk {disk.path}"), "a new witness",
              PATIENCE)
     assert read(n2) == "saved"
+
+
+@pytest.mark.skipif(bool(why_no_database()), reason=why_no_database())
+def test_the_survivor_of_the_host_keeps_its_database_running():
+    """The default lease expires before the survivor has the witness."""
+    def commit():
+        before = len(writer.commits)
+        wait_for(lambda: len(writer.commits) > before + 1, "a row is committed", PATIENCE)
+        resources = survivor.wait("group", "db", "Online")["resources"]
+        return writer.session, [resource["operation"] for resource in resources]
+
+    writer = Writer(PATIENCE)
+    with cluster(2, lease_ms=None, clients=1, shared_mounts=True) as (*two, client), \
+            scsi_disk([node.machine for node in two], "sdw") as vote, \
+            scsi_disk([node.machine for node in two], megabytes=512):
+        two[0].sh(commands("postgresql.md", "## Make the database") + FOR_THE_CLIENT)
+        for node in two:  # The witness would follow the only group.
+            node.sh(f"""holdfast group create of-{node.name}
+                        holdfast resource create of-{node.name}/on-{node.name} --type dummy
+                        holdfast group online of-{node.name} --node {node.name} --wait""")
+        two[0].holdfast("cluster", "witness", "--disk", vote.path)
+        host, survivor = settle(two, vote)
+        survivor.sh(commands("postgresql.md", NATIVE).replace(
+            "online db", f"online db --node {survivor.name}"))
+        with repeating(client, writer.step, 0.1):
+            before = commit()
+            host.machine.site.run(f"ip link set {host.name} down")
+            vote.cut_power(host.machine)
+            survivor.wait("node", host.name, "Down", PATIENCE)
+            survivor.wait_for_monitor_log("postgres: resumed after")
+            assert commit() == before

@@ -1,0 +1,54 @@
+#include "resources/os/cgroup_threads.h"
+
+#include <ftw.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/file.h"
+
+enum { FLAG_KERNEL_THREAD = 0x00200000, FIELDS_TO_FLAGS = 7, OPEN_DIRECTORIES_MAX = 4 };
+
+static bool read_about(long thread, const char *name, char *text, size_t size)
+{
+    char path[80];
+
+    snprintf(path, sizeof path, "/proc/%ld/task/%ld/%s", thread, thread, name);
+    return file_read_start(path, text, size) >= 0;
+}
+
+static bool is_frozen_or_kernels(long thread)
+{
+    char text[256];
+
+    if (read_about(thread, "wchan", text, sizeof text) && strstr(text, "do_freezer_trap") != NULL)
+        return true;
+    const char *at = read_about(thread, "stat", text, sizeof text) ? strrchr(text, ')') : NULL;
+    for (unsigned i = 0; at != NULL && i < FIELDS_TO_FLAGS; i++)
+        at = strchr(at + 1, ' ');
+    return at != NULL && (strtoul(at, NULL, 10) & FLAG_KERNEL_THREAD) != 0;
+}
+
+/* Returns 1, which stops the walk, if a thread may run. */
+static int on_file(const char *path, const struct stat *status, int kind, struct FTW *place)
+{
+    bool frozen = true;
+    char line[32];
+
+    (void)status;
+    if (strcmp(path + place->base, "cgroup.threads") != 0)
+        return kind == FTW_DNR;
+    FILE *file = fopen(path, "re");
+    if (file == NULL)
+        return 1;
+    while (frozen && fgets(line, sizeof line, file) != NULL)
+        frozen = is_frozen_or_kernels(strtol(line, NULL, 10));
+    frozen = frozen && !ferror(file);
+    fclose(file);
+    return !frozen;
+}
+
+bool cgroup_threads_are_frozen(const char *path)
+{
+    return nftw(path, on_file, OPEN_DIRECTORIES_MAX, FTW_PHYS) == 0;
+}

@@ -1,0 +1,43 @@
+#include "resources/types/systemd/freezing.h"
+
+#include <unistd.h>
+
+#include "resources/driver/shared_storage.h"
+
+/* A service notifies twice in each WatchdogSec, so this outlasts the default SuspendTimeout. */
+enum { LONG_WATCHDOG_US = 60 * 1000 * 1000 };
+
+static const char *obstacle(const struct driver *d, const struct service *s,
+                            bool has_unheld_process)
+{
+    if (!service_is_up(s))
+        return "the unit is not active";
+    if (holds_find(d->holds, HOLD_PERMIT, NULL))
+        return "the unit may be restarted manually";
+    if (holds_find(d->holds, HOLD_UNDO, NULL))
+        return "only a stop command undoes the unit's start";
+    if (has_unheld_process || holds_find(d->holds, HOLD_PROCESS, NULL))
+        return "a process has left the unit's cgroup";
+    return NULL;
+}
+
+static const char *price(const struct service *s)
+{
+    /* Without a main process, systemd takes a kill for a clean exit, and runs ExecStop. */
+    if (s->exec_stop_post.any || (s->exec_stop.any && s->main_pid == 0))
+        return "the unit's stop commands could run after another node has taken over";
+    if (s->watchdog_us != 0 && s->watchdog_us < LONG_WATCHDOG_US)
+        return "systemd would abort the frozen unit after its WatchdogSec";
+    return NULL;
+}
+
+void freezing_report(struct driver *d, const struct service *s, bool has_unheld_process)
+{
+    struct suspendability r = {SUSPEND_NEVER, obstacle(d, s, has_unheld_process)};
+
+    if (r.why == NULL)
+        r = (struct suspendability){SUSPEND_ON_REQUEST, price(s)};
+    if (r.why == NULL)
+        r = shared_storage_rate(s->main_pid != 0 ? (pid_t)s->main_pid : getpid(), &d->call);
+    driver_report_suspendable(r.rating, r.why);
+}

@@ -1,0 +1,12 @@
+/* Decides whether a unit may be suspended. The guardian freezes the unit's cgroup directly, so
+ * systemd takes the unit for running. systemd's own FreezeUnit needs a systemd that answers, and
+ * can leave a unit that is killed while frozen unable to start. */
+#ifndef HOLDFAST_RESOURCES_SYSTEMD_FREEZING_H
+#define HOLDFAST_RESOURCES_SYSTEMD_FREEZING_H
+
+#include "resources/driver/driver.h"
+#include "resources/types/systemd/service.h"
+
+void freezing_report(struct driver *d, const struct service *s, bool has_unheld_process);
+
+#endif
