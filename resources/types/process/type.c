@@ -116,9 +116,7 @@ static struct suspendability suspension(const struct type *t, const struct value
     if (type_get_dword(t, set, "OneShot") != 0)
         return (struct suspendability){SUSPEND_NEVER,
                                        "it has OneShot, so no process can be frozen"};
-    if (type_has(t, set, "StopCommand"))
-        return (struct suspendability){SUSPEND_ON_REQUEST,
-                                       "it has a StopCommand, which a suspension would skip"};
+    /* Without a budget, lease expiry skips a StopCommand anyway. */
     return type_suspends_without_budget(t, set, budget_ms);
 }
 
