@@ -253,7 +253,8 @@ def test_the_survivor_of_the_host_keeps_its_database_running():
     """The default lease expires before the survivor has the witness."""
     def commit():
         before = len(writer.commits)
-        wait_for(lambda: len(writer.commits) > before + 1, "a row is committed", PATIENCE)
+        with repeating(client, writer.step, 0.1):
+            wait_for(lambda: len(writer.commits) > before + 1, "a row is committed", PATIENCE)
         resources = survivor.wait("group", "db", "Online")["resources"]
         return writer.session, [resource["operation"] for resource in resources]
 
@@ -270,10 +271,9 @@ def test_the_survivor_of_the_host_keeps_its_database_running():
         host, survivor = settle(two, vote)
         survivor.sh(commands("postgresql.md", NATIVE).replace(
             "online db", f"online db --node {survivor.name}"))
-        with repeating(client, writer.step, 0.1):
-            before = commit()
-            host.machine.site.run(f"ip link set {host.name} down")
-            vote.cut_power(host.machine)
-            survivor.wait("node", host.name, "Down", PATIENCE)
-            survivor.wait_for_monitor_log("postgres: resumed after")
-            assert commit() == before
+        before = commit()
+        host.machine.site.run(f"ip link set {host.name} down")
+        vote.cut_power(host.machine)
+        survivor.wait("node", host.name, "Down", PATIENCE)
+        survivor.wait_for_monitor_log("postgres: resumed after")
+        assert commit() == before

@@ -2,6 +2,7 @@
 import contextlib
 import itertools
 import json
+import os
 
 import engines
 import pytest
@@ -12,6 +13,7 @@ from scsi_disks import scsi_disk, why_no_scsi_disks
 
 WHY_NOT = why_no_scsi_disks() or why_no_guests() or engines.why_not("podman")
 pytestmark = pytest.mark.skipif(bool(WHY_NOT), reason=WHY_NOT)
+long = pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-types")
 numbers = itertools.count(1000)
 BEAT = "/bin/sh -c 'while :; do echo >>/shared/NAME; sleep 0.1; done'"
 PATIENCE = 90
@@ -151,6 +153,7 @@ def test_each_type_is_frozen_and_goes_on(node, disk):
     assert not node.sh(f"find /sys/fs/cgroup -name holdfast-guest-{qemu} || :")
 
 
+@long
 def test_each_type_starts_again_after_it_was_killed_while_frozen(node, disk):
     brief = ("SuspendTimeout=1s", "LeaseLossAction=suspend", "RestartAction=1")
     groups = [Group(node).mount(disk, *brief).unit(*brief), Group(node).container(*brief),
@@ -211,6 +214,7 @@ def test_a_unit_says_why_it_would_be_stopped(node):
     once.online().wait_for_obstacle("undoes")
 
 
+@long
 def test_the_whole_scope_that_libvirt_gives_a_guest_is_frozen(node):
     """This libvirtd makes no cgroups, so the test does."""
     guest = Group(node).guest("LeaseLossAction=suspend", "LooksAlivePollInterval=200").online()
@@ -249,6 +253,7 @@ def test_a_network_file_system_rules_it_out(node):
         node.sh("umount /srv/far/away")
 
 
+@long
 def test_only_a_health_check_that_began_after_the_thaw_fails_a_container(node):
     check = {"Test": ["CMD", "/bin/cat", "/shared/well"], "Interval": 3600 * 10**9, "Retries": 1}
     node.sh("touch /shared/well")
