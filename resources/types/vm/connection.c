@@ -7,7 +7,7 @@
 #include "base/clock.h"
 #include "base/memory.h"
 #include "resources/driver/driver.h"
-#include "resources/types/vm/threads.h"
+#include "resources/driver/threads.h"
 
 enum { KEEPALIVE_S = 2, KEEPALIVES_MISSED_MAX = 4, AGAIN_MS = 250, HANG_MS = 2000, LOOK_MS = 5000 };
 

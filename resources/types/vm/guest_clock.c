@@ -5,8 +5,8 @@
 #include <time.h>
 
 #include "resources/driver/driver.h"
+#include "resources/driver/threads.h"
 #include "resources/types/vm/definition.h"
-#include "resources/types/vm/threads.h"
 
 /* A lag below LAG_S is left to the guest's time service, which corrects it without a jump. */
 enum { LAG_S = 2, ATTEMPTS = 20, AGAIN_MS = 3000 };

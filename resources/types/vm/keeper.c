@@ -7,13 +7,13 @@
 #include <sys/vfs.h>
 
 #include "base/clock.h"
+#include "resources/driver/threads.h"
 #include "resources/types/vm/definition.h"
 #include "resources/types/vm/devices.h"
 #include "resources/types/vm/file.h"
 #include "resources/types/vm/firmware.h"
 #include "resources/types/vm/freezing.h"
 #include "resources/types/vm/ownership.h"
-#include "resources/types/vm/threads.h"
 
 enum {
     STEP_MS = 100,  /* A step only calls stat(), unless something has changed. */

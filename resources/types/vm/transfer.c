@@ -7,8 +7,8 @@
 #include "base/clock.h"
 #include "base/memory.h"
 #include "resources/driver/driver.h"
+#include "resources/driver/threads.h"
 #include "resources/types/vm/guest.h"
-#include "resources/types/vm/threads.h"
 
 enum { PROGRESS_MS = 1000, STEP_MS = 100, AWAIT_STEP_MS = 50, ABORT_MS = 10000, SETTLE_MS = 1000 };
 

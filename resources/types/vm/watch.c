@@ -8,9 +8,9 @@
 #include "base/clock.h"
 #include "resources/driver/driver.h"
 #include "resources/driver/qemu.h"
+#include "resources/driver/threads.h"
 #include "resources/types/vm/connection.h"
 #include "resources/types/vm/guest_clock.h"
-#include "resources/types/vm/threads.h"
 
 enum { LOOK_MS = 5000, LOOK_SOON_MS = 500, PING_S = 5, ENDING_WAIT_MS = 3000 };
 enum { AGENT_COMMAND_TIMEOUT = 112 }; /* An error code that the headers of libvirt 9 lack. */

@@ -1,4 +1,4 @@
-#include "resources/types/vm/threads.h"
+#include "resources/driver/threads.h"
 
 #include <time.h>
 #include <unistd.h>

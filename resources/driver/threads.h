@@ -1,6 +1,6 @@
 /* The threads of the driver. libvirt's calls block, and the main thread must answer the monitor. */
-#ifndef HOLDFAST_RESOURCES_VM_THREADS_H
-#define HOLDFAST_RESOURCES_VM_THREADS_H
+#ifndef HOLDFAST_RESOURCES_DRIVER_THREADS_H
+#define HOLDFAST_RESOURCES_DRIVER_THREADS_H
 
 #include <pthread.h>
 #include <stdbool.h>
