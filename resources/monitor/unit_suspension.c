@@ -159,7 +159,7 @@ void unit_on_suspension(enum suspension_news news, const char *text, void *data)
     struct unit *u = data;
 
     if (u->state == MONITOR_TERMINATING) {
-        if (news == SUSPENSION_ABANDONED)
+        if (news == SUSPENSION_ABANDONED && !u->terminated) /* Its graceful stop is over. */
             unit_kill_overdue(u);
         return;
     }

@@ -140,6 +140,7 @@ static void expect_kill(const char *words)
 
 Test(suspension, only_a_valid_lease_thaws)
 {
+    world_share_mounts(); /* For a PID namespace, where that is permitted. */
     setup();
     start();
     for (unsigned i = 0; i < 3; i++) {
