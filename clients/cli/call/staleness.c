@@ -32,10 +32,15 @@ const char *replica_services(struct arena *a, const struct value *copy)
     const char *node = text_field(a, copy, "node");
     uint64_t ended_ms = value_number(copy, "ended_by_ms");
 
+    if (value_number(copy, "suspended") > 0)
+        return arena_printf(a,
+                            "node %s itself has suspended services: they resume if it renews its "
+                            "lease within their SuspendTimeout, and are killed otherwise",
+                            node);
     if (replica_runs_services(copy))
         return arena_printf(
             a,
-            "node %s itself still runs services: it stops them when its lease "
+            "node %s itself still runs services: it suspends or stops them when its lease "
             "expires, which may take their TerminateBudget (the time allowed for a forced stop)",
             node);
     if (!value_is_true(copy, "had_services"))

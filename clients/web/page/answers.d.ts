@@ -213,6 +213,7 @@ declare namespace answers {
         has_data?: boolean;
         had_services?: boolean;
         runs_services?: boolean;
+        suspended?: number;
         ended_by_ms?: number;
     }
     interface Node {

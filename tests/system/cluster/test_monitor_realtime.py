@@ -29,7 +29,8 @@ def test_a_frozen_monitor_does_not_keep_its_services_past_the_lease(tmp_path):
         owner = client.group("g")["owner"]
         c.cli(owner, "resource", "set", client.group("g")["resources"][0]["name"],
               "LeaseLossAction=stop")
-        c.cli(owner, "group", "restart", "g", "--wait")  # The guardian surely knows it then.
+        c.cli(owner, "group", "offline", "g", "--wait")  # The next guardian surely knows it.
+        c.cli(owner, "group", "online", "g", "--node", owner, "--wait")
         client.close()
         folder = c.dir / owner
         stopped = [c.pid(owner), int((folder / "supervisor.pid").read_text())]

@@ -13,7 +13,7 @@ def test_one_that_lost_the_others_does_not_say_that_all_is_well():
     with Cluster(count=3) as c:
         c.cli("n1", "group", "create", "web")
         c.cli("n1", "resource", "create", "web/r", "--type", "process",
-              "CommandLine=exec sleep 1000")
+              "CommandLine=exec sleep 1000", "LeaseLossAction=stop")
         c.cli("n1", "group", "online", "web", "--node", "n1", "--wait")
         assert "was Online" not in c.cli("n1", "group", "list", "--stale").stdout
         c.script("kill", "n2")

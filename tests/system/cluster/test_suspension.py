@@ -119,7 +119,8 @@ def test_the_same_process_goes_on_when_quorum_returns(lab):
     lab.cut_all()
     wait_for(lambda: "2 resources are suspended" in lab.cli("cluster", "status", "--stale"),
              describe=lambda: lab.cli("cluster", "status", "--stale"))
-    assert "suspended" in lab.cli("group", "show", "g", "--stale")
+    shown = lab.cli("group", "show", "g", "--stale")
+    assert "n1 itself has suspended services" in shown and shown.count("  suspended; ") == 2, shown
     wait_for_log(lab.dir / "n1" / "log", "its services are suspended")
     assert lab.local("node.metrics")["suspended"] == 2
     wait_for(lambda: lab.silent_s() > 4.5)  # Beyond WatchdogTimeout and the address's Lifetime.

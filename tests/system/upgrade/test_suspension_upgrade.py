@@ -13,12 +13,15 @@ def test_an_old_resource_is_suspended_only_when_asked_and_under_a_new_monitor() 
     def obstacle() -> str:
         return str((client.group("g")["unsuspendable"] or {}).get("text", ""))
 
-    with Mixed(1, lease_ms=20000) as c, contextlib.closing(Client(c)) as client:
+    with Mixed() as c, contextlib.closing(Client(c, "n2")) as client:
         client.ask("group.create", name="g")
         client.ask("resource.create", name="r", group="g", type="dummy")
-        client.change("group.online", name="g")
-        client.wait_group("g", "Online")
-        c.take_over("n1", NEW)
+        for name in ("n2", "n3"):
+            c.restart(name, NEW)
+        c.end_daemon("n1")  # Its monitor stays. Only a node that rejoins announces its new level.
+        wait_for(lambda: client.ask("node.get", name="n1")["state"] == "Down")
+        c.start("n1", NEW)
+        c.cli("n2", "group", "online", "g", "--node", "n1", "--wait")
         assert "functional level 4" in obstacle()
         exported = c.dir / "before.toml"
         exported.write_text(c.cli("n1", "export").stdout)
@@ -29,6 +32,5 @@ def test_an_old_resource_is_suspended_only_when_asked_and_under_a_new_monitor() 
 
         c.cli("n1", "resource", "set", "r", "LeaseLossAction=auto")
         wait_for(lambda: "monitor is older" in obstacle(), describe=obstacle)
-        c.restart("n1", NEW)
-        client.wait_group("g", "Online")
+        c.cli("n2", "group", "move", "g", "--to", "n2", "--wait")
         assert obstacle() == ""
