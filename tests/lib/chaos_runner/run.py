@@ -3,13 +3,14 @@
   tests/tools/chaos [--seed S] [--minutes M] [--nodes N]
                 [--backend loopback|netns|containers|machines]
                 [--profile default|fast] [--mode release|debug] [--faults KIND,KIND...]
-                [--clients N] [--keep] [--plan] [--open]
+                [--clients N] [--keep] [--plan] [--open] [--one-network]
 
 The faults come from the seed, which is printed (without one: a new one each time). --plan
 prints them and does nothing. Exit status: 0 all is well, 1 not, and then the evidence is
 kept in a folder that is named; 2 usage, or something is not built. The backend "machines" has
 guests, addresses, mounts and containers instead of processes, and faults of its own.
-The cluster is secured and its clients speak TLS, unless --open.
+The cluster is secured and its clients speak TLS, unless --open. With "netns" and "machines" the
+nodes get a second network if the plan loses one, which --one-network prevents.
 docs/internals/simulation.md, "Chaos", tells what is done and what must hold.
 """
 
@@ -31,13 +32,13 @@ from chaos import outcomes, setup, verdict
 from chaos.history import History
 from chaos.lacks import Lacks
 from chaos.load import Worker
-from chaos.nemesis import Nemesis
 from chaos.plan import KINDS, ON_REQUEST, SECURED, has, plan
 from chaos.revocation import Revocations
 from chaos.standstill import Watch
 from faults.identities import User
 from paths import TOP
 
+from . import common
 from .mixed import plan as mixed_plan
 from .mixed.run import Mixed
 from .mixed.services import why_not
@@ -56,9 +57,11 @@ class Interrupted(Exception):
 
 
 def kinds(options):
-    plain = {**KINDS, **ON_REQUEST} if options.faults else KINDS
+    plain = {**KINDS, **(ON_REQUEST if options.faults else {}), **common.KINDS,
+             **(common.OF_NAMESPACES if options.backend == "netns" else {})}
     table = mixed_plan.KINDS if options.backend == "machines" else plain
-    return {kind: row for kind, row in table.items() if not (options.open and kind in SECURED)}
+    without = SECURED * options.open + ("lose_network",) * options.one_network
+    return {kind: row for kind, row in table.items() if kind not in without}
 
 
 def names(options):
@@ -85,6 +88,7 @@ def parse(argv):
     p.add_argument("--keep", action="store_true")
     p.add_argument("--plan", action="store_true")
     p.add_argument("--open", action="store_true")
+    p.add_argument("--one-network", action="store_true")
     options = p.parse_args(argv)
     if options.faults and not set(options.faults) <= set(kinds(options)):
         p.error(f"--faults takes some of: {','.join(kinds(options))}")
@@ -175,7 +179,10 @@ class Chaos:
             setup.make(cluster, random.Random(o.seed), f"exec {service} {self.journals}", history)
             episodes = episodes_for(o)
             nemesis = stack.enter_context(contextlib.closing(
-                Nemesis(cluster, episodes, self.dir / "events.jsonl", setup.STEADY[-1])))
+                common.CommonNemesis(cluster, episodes, self.dir / "events.jsonl",
+                                     setup.STEADY[-1])))
+            if has(episodes, "lose_network"):
+                cluster.add_network()
             if has(episodes, "revoke"):
                 nemesis.revocations = stack.enter_context(contextlib.closing(
                     Revocations(cluster, self.dir / "logins", "visitor")))
@@ -313,7 +320,8 @@ def main(argv=None):
         print(lack, file=sys.stderr)
         return 2
     again = f"--seed {options.seed} --minutes {options.minutes:g} --nodes {options.nodes} " \
-            f"--backend {options.backend} --profile {options.profile}{' --open' * options.open}"
+            f"--backend {options.backend} --profile {options.profile}{' --open' * options.open}" \
+            f"{' --one-network' * options.one_network}"
     print(f"chaos      {again}", flush=True)
     if options.plan:
         for e in episodes_for(options):

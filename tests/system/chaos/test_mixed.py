@@ -1,14 +1,18 @@
 """The checkers of a mixed run fire when a double is planted, and only then."""
 import contextlib
+import itertools
 import os
 import time
+import types
+from unittest import mock
 
 import disks
 import engines
 import guests
 import hosts
 import pytest
-from chaos_runner.mixed import doubles, services
+import scsi_disks
+from chaos_runner.mixed import doubles, observer as observing, services
 from chaos_runner.mixed.doubles import Excuse, Life
 from chaos_runner.mixed.observer import Observer, Things
 
@@ -115,6 +119,44 @@ def test_one_disk_mounted_on_two_machines_is_found(pair):
     with disks.shared_disk([host.machine for host in pair], megabytes=16) as disk:
         said = plant(pair, Things([], disk, {}), f"mount -o ro {disk.path} /mnt", "umount /mnt")
     assert said.startswith("one disk mounted on two machines")
+
+
+def test_a_frozen_process_is_a_double_only_if_it_resumes(pair):
+    def beat(host):
+        os.write(files[host.name], b"\n")
+        observer.look()
+        observer.look()
+
+    n1, n2 = pair
+    files = {h.name: os.open(h.path("/var/tmp/beat"), os.O_CREAT | os.O_WRONLY) for h in pair}
+    things = Things([], None, {"/var/tmp/beat": ("process", "beat")})
+    with contextlib.closing(Observer(pair, things, time.monotonic)) as observer:
+        for host in (n1, n1, n2, n2):
+            beat(host)
+        assert found(observer.lives) == []
+        beat(n1)
+        assert found(observer.lives) == [("n1", False)]
+    for descriptor in files.values():
+        os.close(descriptor)
+
+
+@pytest.mark.parametrize(("steps", "double"), [
+    ([("n1", "n1"), ("n2", "n1 n2"), ("n2", "n2")], False),
+    ([("n1", "n1"), ("n2", "n1 n2"), ("n1", "n1")], True),
+    ([("n1", "n1"), ("n2", "n1 n2"), (None, "n1")], True),
+    ([("n1", "n1"), ("n2", "n1 n2"), ("n2", "n2"), ("n1", "n1")], False),
+    ([("n1", "n1"), ("n1", "n1 n2")], True),
+])
+def test_a_suspended_mount_is_no_double_while_the_disk_refuses_it(monkeypatch, steps, double):
+    """Each step has the holder of the reservation, and the machines that have a mount."""
+    disk = mock.Mock(scsi_disks.ScsiDisk, path="/dev/sdx")
+    nodes = [types.SimpleNamespace(name=name) for name in ("n1", "n2")]
+    observer = Observer(nodes, Things([], disk, {}), itertools.count(0, 0.001).__next__)
+    for disk.holder.return_value, mounted in steps:
+        monkeypatch.setattr(observing, "has_mount", lambda host, _: host.name in mounted)
+        observer.look()
+        observer.look()
+    assert bool(found(observer.lives)) == double
 
 
 @long

@@ -12,12 +12,14 @@ from typing import NamedTuple, Optional
 
 Span = tuple[float, float]
 WORDS = {"guest": "two guests of one disk", "address": "one address on two machines",
-         "mount": "one disk mounted on two machines", "container": "one container on two machines"}
+         "mount": "one disk mounted on two machines", "container": "one container on two machines",
+         "process": "one service on two machines"}
 
 
 @dataclasses.dataclass
 class Life:
-    """A time in which `thing` was on `node` without a break."""
+    """A time in which `thing` was on `node`. A suspension is no break: a life that is killed in it
+    ended when it was suspended, and one that resumes has lasted all the time."""
     kind: str  # A key of WORDS.
     thing: str
     node: str

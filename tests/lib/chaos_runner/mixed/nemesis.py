@@ -5,7 +5,7 @@ the whole machine is frozen, or while monitor and guardians are both gone or fro
 on then, and keeps its mounts. These times, and a grace after them, are excuses (doubles.py).
 
 An address has no such excuse: the kernel answers for it, so the next owner waits until its lifetime
-is over. Only a machine that is also unplugged keeps it unnoticed for that long.
+is over. Only a machine that is also unplugged, or loses packets, keeps it unnoticed for that long.
 """
 
 import collections
@@ -21,17 +21,19 @@ from typing import Any
 from chaos import verdict
 from chaos.plan import ROLES, Fault
 from chaos.revocation import Revocations
-from faults import FaultError, identities, tracer
+from faults import FaultError, identities, nft, tracer
 from faults.rpc import Broken, Refused
 from hosts import Host, at_once
+from troubles import ALLOW_UDP, BLOCK_UDP
 
 from .doubles import Excuse
+from .plan import EVERYWHERE
 from .services import Site
 
 THAW_SECONDS = 0.5  # For guardians that wake up to end what they hold.
 RESTART_SECONDS = 3.0  # For a new monitor to start, and to end what the last one has left.
 LIFETIME_SECONDS = 4.5  # Of an address: 3 s, and the kernel looks about once a second.
-HELD = ("guest", "container", "mount")
+HELD = ("guest", "container", "mount", "process")
 
 DAEMON = r"\S*/holdfastd "
 MONITOR = r"\S*/holdfast-monitor "
@@ -85,15 +87,17 @@ class Nemesis:
         return self.rng.choice(self.site.names)
 
     def make(self, fault: Fault) -> None:
-        for name in [self.whom(t) if t in ROLES else t for t in fault.target]:
+        kind = EVERYWHERE.get(fault.kind, fault.kind)
+        target = self.site.names if fault.kind in EVERYWHERE else fault.target
+        for name in [self.whom(t) if t in ROLES else t for t in target]:
             made = self.open[name]
-            needs_systemd = fault.kind in ("stop", "kill_programs")
-            if "kill" in made or fault.kind in made or (needs_systemd and "freeze" in made):
+            needs_systemd = kind in ("stop", "kill_programs")
+            if "kill" in made or kind in made or (needs_systemd and "freeze" in made):
                 continue
-            made[fault.kind] = self.now()
+            made[kind] = self.now()
             self.note("fault", kind=fault.kind, node=name, **fault.options)
             self.done[fault.kind] += 1
-            getattr(self, fault.kind)(self.site.host(name), **fault.options)
+            getattr(self, kind)(self.site.host(name), **fault.options)
 
     # ------------------------------------------------------------------ faults
 
@@ -115,10 +119,26 @@ class Nemesis:
 
     def partition(self, host: Host) -> None:
         host.cut()
+        self.lose_network(host, 2)
 
     def unplug(self, host: Host) -> None:
         """Off the network altogether; the machine sees no loss of carrier."""
-        host.machine.site.run(f"ip link set {host.name} nomaster")
+        for network in self.site.networks:
+            self.lose_network(host, network)
+
+    def lose_network(self, host: Host, network: int) -> None:
+        if network in self.site.networks:
+            host.machine.site.run(f"ip link set {host.name}{self.site.networks[network]} nomaster")
+        if network == 1:  # It has the services' addresses.
+            self.open[host.name].setdefault("unheard", self.now())
+
+    def lose_packets(self, host: Host, share: float) -> None:
+        nft.apply(["nsenter", "-t", str(host.machine.pid), "-n"], [], share)
+        if share:
+            self.open[host.name].setdefault("unheard", self.now())
+
+    def block_udp(self, host: Host) -> None:
+        host.machine.run("nft", BLOCK_UDP)
 
     def freeze(self, host: Host) -> None:
         host.freeze()
@@ -186,24 +206,33 @@ class Nemesis:
                           "neither monitor nor guardians ran"))
         for start, grace, why in found:
             self.excuses.append(Excuse(name, HELD, start, self.now() + grace, why))
-            if "unplug" in made:
+            if "unheard" in made:
                 self.excuses.append(Excuse(name, ("address",), start, start + LIFETIME_SECONDS,
-                                           f"{why}, and the machine was unplugged"))
+                                           f"{why}, and its answers to probes were lost"))
+
+    def open_firewall(self, host: Host, made: dict[str, float]) -> None:
+        if "partition" in made:
+            host.heal()
+        if "lose_packets" in made:
+            self.lose_packets(host, 0)
+        if "block_udp" in made:
+            host.machine.run("nft", ALLOW_UDP)
 
     def heal_one(self, machine: Any) -> None:
         host, made = self.site.host(machine.name), self.open[machine.name]
         if "kill" in made:
             self.excuse(host.name, made)
             self.site.boot(host)
-        elif "partition" in made:
-            host.heal()
-        machine.site.run(f"ip link set {host.name} master site")
+        else:
+            self.open_firewall(host, made)
+        for suffix in self.site.networks.values():
+            machine.site.run(f"ip link set {host.name}{suffix} master site{suffix}")
         host.freeze(False)
         signal_all(host, "|".join((DAEMON, MONITOR, DRIVERS, LIBVIRT, ENGINE)), signal.SIGCONT)
         for pid in signal_all(host, MONITOR):
             tracer.release(pid)
         if "freeze" in made and "kill" not in made:  # Before systemd is waited for.
-            self.excuse(host.name, {k: at for k, at in made.items() if k in ("freeze", "unplug")})
+            self.excuse(host.name, {k: at for k, at in made.items() if k in ("freeze", "unheard")})
         host.sh("systemctl start --no-block holdfastd" + " guests" * bool(self.site.guests))
         if "kill" not in made:
             self.excuse(host.name, {k: at for k, at in made.items() if k != "freeze"})

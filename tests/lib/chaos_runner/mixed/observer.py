@@ -5,8 +5,11 @@ a machine that is frozen.
 - An address is on a machine while the machine's kernel lists it.
 - A disk is mounted on a machine while that machine's device has a live ext4, in whichever
   namespace. One that was shut down writes nothing more, and does not count.
-- A guest or container runs while it writes to its file. So a paused guest does not count. The
-  observer opens the file and removes its name, so that each life gets a file of its own.
+- A suspended node keeps a reserved disk mounted. Once it has lost the reservation, that mount does
+  not count while the disk refuses it. If the disk accepts it again, the same life goes on.
+- A guest, container or process runs while it writes to its file. So a frozen one does not count,
+  but if it writes again, the same life goes on. The observer opens the file and removes its name,
+  so that each life gets a file of its own.
 """
 
 import contextlib
@@ -20,6 +23,7 @@ from typing import NamedTuple, Optional
 
 from disks import Disk
 from hosts import Host
+from scsi_disks import ScsiDisk
 
 from .doubles import Life, Span
 
@@ -65,7 +69,8 @@ class Observer(threading.Thread):
         super().__init__(daemon=True)
         self.hosts, self.things, self.now, self.off = hosts, things, now, off
         self.lives: list[Life] = []
-        self.present: dict[tuple[str, str], Life] = {}
+        self.present: dict[tuple[str, str], tuple[Life, float]] = {}  # And when it was last there.
+        self.reserved: set[str] = set()  # Nodes whose present mount has had the reservation.
         self.tails: dict[tuple[str, str], Tail] = {}
         self.looked_at = now()
         self.longest_break = 0.0
@@ -99,16 +104,31 @@ class Observer(threading.Thread):
         self.lives.append(Life(kind, thing, host.name, seen, seen))
         return self.lives[-1]
 
+    def is_refused(self, host: Host) -> bool:
+        """A mount that never had the reservation counts, since it should not have been made."""
+        holder = self.things.disk.holder() if isinstance(self.things.disk, ScsiDisk) else None
+        if holder == host.name:
+            self.reserved.add(host.name)
+        return host.name in self.reserved and holder not in (None, host.name)
+
     def ask(self, host: Host, kind: str, thing: str, question: Callable[[], bool]) -> None:
-        life, before, there = self.present.pop((host.name, thing), None), self.now(), False
+        life, there_at = self.present.pop((host.name, thing), (None, 0.0))
+        before, there, refused = self.now(), False, False
         with contextlib.suppress(OSError):
             there = question() and host.name not in self.off
-        if there:
-            seen = (before, self.now())
-            if life is None or seen[1] - life.last[0] > BLIND_SECONDS:
-                life = self.begin(kind, thing, host, seen)
+            if there and kind == "mount":
+                refused = self.is_refused(host)
+                there = question()  # The disk's answer must be about this mount.
+        seen = (before, self.now())
+        if seen[1] - there_at > BLIND_SECONDS:
+            life = None
+        if there and not refused:
+            life = life or self.begin(kind, thing, host, seen)
             life.last = seen
-            self.present[host.name, thing] = life
+        if there and life:
+            self.present[host.name, thing] = (life, before)
+        if not there and kind == "mount":
+            self.reserved.discard(host.name)
 
     def follow(self, host: Host, path: str) -> None:
         key, new = (host.name, path), None

@@ -23,7 +23,14 @@ KINDS: dict[str, tuple[int, list[dict[str, Any]]]] = {
     "hang_engine": (2, [{}]),
     "rekey": (2, [{}]),
     "revoke": (2, [{"how": how} for how in ("read", "deny", "remove")]),
+    "freeze_all": (4, [{}]),
+    "lose_switch": (6, [{}]),
+    "lose_packets": (3, [{"share": 0.2}, {"share": 0.5}]),
+    "block_udp": (3, [{}]),
+    "lose_network": (4, [{"network": 1}, {"network": 2}]),
 }
+# These kinds are another kind on all machines, whomever the plan names.
+EVERYWHERE = {"freeze_all": "freeze", "lose_switch": "unplug"}
 # A double needs a lease to end and a guest to start, all within one episode.
 STRETCH = 2
 

@@ -14,7 +14,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from chaos import verdict
-from chaos.plan import Episode
+from chaos.plan import Episode, has
 from chaos.revocation import Revocations
 from guests import LIBVIRT
 from hosts import DATA
@@ -66,6 +66,8 @@ class Mixed:
         self.wrong += verdict.logs(self.dir / "cluster")
 
     def play(self, place: Site, observer: Observer) -> None:
+        if has(self.episodes, "lose_network"):
+            place.add_network()
         observer.start()
         place.bring_online()
         revocations = Revocations(place, self.dir / "logins", "visitor")

@@ -14,6 +14,7 @@ from faults.door import Door
 from faults.identities import token_in
 from guests import LIBVIRT, Guest, give_libvirt, why_no_guests
 from hosts import Host
+from machines import SECOND_NETWORK
 from scsi_disks import scsi_disk, why_no_scsi_disks
 
 from .observer import Things
@@ -23,6 +24,7 @@ SEEN = "/var/tmp/seen"  # On each machine: the files that the observer follows.
 LOGINS = "/shared/logins"
 WRITER = "while :; do echo $HOLDFAST_TOKEN >>/mnt/data/rows; sync /mnt/data/rows; sleep 0.2; done"
 BEATS = "trap exit TERM; while :; do echo; sleep 0.05; done >>/seen/box"
+PROCESS = f"while :; do echo; sleep 0.05; done >>{SEEN}/beat"
 
 
 def why_not() -> str:
@@ -45,6 +47,12 @@ class Site:
         self.things = Things([ADDRESS, ADDRESS_6], disk, {})
         self.groups: dict[str, list[str]] = {}  # The things of each group.
         self.guests: list[str] = []  # The groups that have a guest.
+        self.networks = {1: ""}  # For each, how the names of its bridge and ports end.
+
+    def add_network(self) -> None:
+        self.hosts[0].machine.site.add_network()
+        self.hosts[0].holdfast("cluster", "set", f"ClusterNetworks={SECOND_NETWORK}.0/24")
+        self.networks[2] = "-2"
 
     def host(self, name: str) -> Host:
         return self.hosts[self.names.index(name)]
@@ -89,10 +97,10 @@ class Site:
         common = [f"{k}={v}" for k, v in RESOURCE.items() if k != "PendingTimeout"]
         n1.holdfast("resource", "create", f"{group}/{name}", "--type", kind, *common, *properties)
 
-    def add_guest(self, name: str) -> None:
+    def add_guest(self, name: str, *properties: str) -> None:
         # libvirtd has a /var/tmp like the machine's, but a /var/log of its own.
         guest = Guest(self.hosts, name, {"@DIR@/@NAME@.console": f"{SEEN}/{name}"})
-        self.add(name, f"{name}-guest", "vm", *guest.properties)
+        self.add(name, f"{name}-guest", "vm", *guest.properties, *properties)
         self.things.files[f"{SEEN}/{name}"] = ("guest", name)
         self.groups[name].append(name)
         self.guests.append(name)
@@ -102,7 +110,7 @@ class Site:
         if "guests" not in self.left_out:
             give_libvirt(self.hosts)
             self.add_guest("vm1")
-            self.add_guest("vm2")
+            self.add_guest("vm2", "LeaseLossAction=suspend")
         self.add("data", "data-address", "address", f"Address={ADDRESS}/24")
         self.groups["data"].append(ADDRESS)
         if self.disk is not None:
@@ -112,6 +120,9 @@ class Site:
             self.add("data", "writer", "process", f"CommandLine={WRITER}")
             self.hosts[0].holdfast("resource", "depend", "writer", "--on", "disk")
             self.groups["data"].append(self.disk.path)
+        self.add("plain", "beat", "process", f"CommandLine={PROCESS}")
+        self.things.files[f"{SEEN}/beat"] = ("process", "beat")
+        self.groups["plain"].append("beat")
         self.add("web", "web-address", "address", f"Address={ADDRESS_6}/64")
         self.groups["web"].append(ADDRESS_6)
         if "containers" not in self.left_out:
