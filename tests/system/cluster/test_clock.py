@@ -3,7 +3,7 @@
 import time
 
 from fault_clusters import ask, cluster_of
-from harness import wait_for
+from harness import wait_for, wait_for_rest
 
 AHEAD_S = 7200
 
@@ -18,6 +18,7 @@ def test_the_time_comes_right_again_after_a_leaders_clock_was_ahead():
         leader = wait_for(lambda: ask(c, "n1", "cluster.status")["leader"])
         c.clock([leader], AHEAD_S)
         wait_for(lambda: off_s(c) > AHEAD_S - 60, describe=lambda: off_s(c))
+        wait_for_rest(c)
         c.clock([leader], 0)
         wait_for(lambda: abs(off_s(c)) < 60, describe=lambda: off_s(c))
         ask(c, "n1", "group.create", name="after", client=1, seq=1)

@@ -6,7 +6,7 @@ import contextlib
 import pathlib
 import re
 
-from harness import ROOMY_LEASE_MS, Client, Cluster, wait_for, wait_for_log
+from harness import ROOMY_LEASE_MS, Client, Cluster, wait_for, wait_for_log, wait_for_rest
 from workloads import make_service
 
 GOOD, WRONG = "as it should be", "as it SHOULD be"
@@ -90,6 +90,7 @@ def test_a_wrong_copy_is_found_where_nothing_changes(tmp_path):
     with Cluster(lease_ms=ROOMY_LEASE_MS) as c:
         client = Client(c)
         prepare(c, client, tmp_path)
+        wait_for_rest(c)
         node = c.followers()[0]
         pid = c.pid(node)
         assert change_memory(pid, GOOD.encode(), WRONG.encode()) > 0

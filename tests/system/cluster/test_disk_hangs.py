@@ -9,7 +9,7 @@ import time
 
 import pytest
 from fault_clusters import SETTINGS, ask, cluster_of
-from harness import ROOMY_LEASE_MS, Cluster, wait_for, wait_for_log
+from harness import ROOMY_LEASE_MS, Cluster, wait_for, wait_for_log, wait_for_rest
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="needs root to freeze a file system")
 LEASES = 2
@@ -77,6 +77,7 @@ def test_a_leader_reports_no_quorum_while_the_disks_of_a_majority_hang():
         return [item["key"] for item in ask(c, leader, "cluster.attention", stale=True)["items"]]
 
     with Cluster(freezable=True) as c:
+        wait_for_rest(c)
         leader = c.leader()
         first, second = (n for n in c.names if n != leader)
         with frozen(c.dir / first), frozen(c.dir / second):
