@@ -88,6 +88,7 @@ void rest_on_pulse(struct pulse *p, struct command *cmd)
     if (r->awake_term != term || p->gathered_count > 0)
         r->stirred_ms = now;
     r->awake_term = cmd->pulse.rests ? 0 : term;
+    r->pulsed_ms = now;
     r->wall_offset_ms = clock_wall_ms() - now;
     r->configuration = consensus_configuration(p->consensus);
     cmd->pulse.rest_from_ms = replica_rest(p->config.replica).from_ms;
@@ -98,8 +99,12 @@ void rest_before_proposal(void *data)
 {
     struct pulse *p = data;
 
-    if (p->rest.awake_term != consensus_term(p->consensus) && !p->is_pulsing && !p->closing &&
-        consensus_is_leader(p->consensus) && cluster_level(pulse_state(p)) >= REST_LEVEL)
+    if (p->is_pulsing || p->closing || !consensus_is_leader(p->consensus) ||
+        cluster_level(pulse_state(p)) < REST_LEVEL)
+        return;
+    /* Slow disks make pulses rare, too. A NODE_UP would take that for a cold start. */
+    if (p->rest.awake_term != consensus_term(p->consensus) ||
+        (p->tick_under_way && clock_boot_ms() - p->rest.pulsed_ms > pulse_lease_ms(p) / 2))
         lead_pulse_now(p);
 }
 

@@ -25,6 +25,7 @@ struct rest {
     /* As leader. */
     uint64_t awake_term; /* The term in which pulses run; 0: the last one has announced a rest. */
     uint64_t led_term;   /* The term of the last pulse. */
+    uint64_t pulsed_ms;  /* When it was proposed. */
     uint64_t stirred_ms; /* The last time with a reason for pulses. */
     uint64_t calm_ms;    /* The last time without one. */
     uint64_t wall_offset_ms; /* The wall clock minus the boot time when the rest began, */

@@ -62,8 +62,7 @@ def test_nothing_is_written_while_the_status_is_polled_and_the_time_goes_on(c):
     assert ask(c, "n1", "history.get", time_ms=middle_ms)["quorum"]
 
 
-def test_a_wait_sees_that_the_owner_is_alive(c):
-    wait_for_rest(c)
+def test_a_wait_sees_that_a_node_is_alive(c):
     first = ask(c, "n1", "node.list")[1]["renewal"]
     wait_for(lambda: ask(c, "n1", "node.list")[1]["renewal"] > first)
 

@@ -7,7 +7,7 @@ import signal
 import subprocess
 import time
 
-from harness import BIN, IO_PENDING, ROOMY_LEASE_MS, Client, Cluster, wait_for
+from harness import BIN, IO_PENDING, ROOMY_LEASE_MS, Client, Cluster, wait_for, wait_for_rest
 from members import voters_of
 
 
@@ -56,6 +56,22 @@ def test_a_power_cut_of_all_nodes_is_a_cold_start():
         assert [client.group(name)["state"] for name in "ab"] == ["Offline", "Offline"]
         client.close()
         c.assert_equal_copies()
+
+
+def test_a_restart_of_one_node_of_an_idle_cluster_is_no_cold_start():
+    with Cluster(lease_ms=5000) as c:
+        client = Client(c)
+        node = c.followers()[0]
+        make(client, "a", online=False)
+        client.change("group.set", name="a", properties={"ColdStartSetting": 1})
+        c.cli("n1", "group", "online", "a", "--node", node, "--wait")
+        before = client.ask("node.get", name=node)["incarnation"]
+        wait_for_rest(c)
+        c.script("kill", node)
+        c.script("start", node)
+        wait_for(lambda: client.ask("node.get", name=node)["incarnation"] > before)
+        client.wait_group("a", "Online")
+        client.close()
 
 
 def test_restart_of_all_nodes_in_good_order_and_by_power_cut():
