@@ -278,7 +278,7 @@ static void serve_reading(const struct request *r, answer_fn *answer)
     struct reading *reading = arena_alloc(&held->arena, sizeof *reading);
 
     *reading = (struct reading){.held = held, .answer = answer};
-    relay_read(r->api->config.relay, api_timeout(r->params), reading_caught_up, reading);
+    relay_read_quietly(r->api->config.relay, api_timeout(r->params), reading_caught_up, reading);
 }
 
 void serve_registry_get(const struct request *r)
