@@ -64,6 +64,9 @@ struct consensus_callbacks {
     /* Append the whole state to `out`. For a large state, this is called in a forked copy of this
      * process (base/os/fork_snapshot.h): it may only read memory and append to `out`. */
     void (*snapshot)(struct bytes *out, void *data);
+    /* Return whether snapshot() would append less than about `bytes`. The time that this takes must
+     * depend on `bytes`, and not on the state. NULL: it is not known. */
+    bool (*is_smaller)(size_t bytes, void *data);
     /* Called on the loop just before that fork. May be NULL. */
     void (*forking)(void *data);
     /* Replace the whole state. Returns 0, or an error code if `state` is not valid: the process

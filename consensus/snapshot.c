@@ -140,17 +140,18 @@ int snapshot_take(struct raft_fsm *fsm, struct raft_buffer *bufs[], unsigned *n_
         put_off(c, UNCLOSED_MS);
         return RAFT_BUSY;
     }
-    if (image_is_large(c) && !snapshot_has_room(c, c->image_bytes)) {
+    bool is_large = image_is_large(c);
+    if (is_large && !snapshot_has_room(c, c->image_bytes)) {
         put_off(c, NO_ROOM_MS);
         return RAFT_NOSPACE;
     }
-    if (image_is_large(c) && !image_is_prepared(c)) {
+    if (is_large && !image_is_prepared(c)) {
         put_off(c, BACKLOG_MS);
         return RAFT_BUSY;
     }
     /* libraft reads this after it has asked for the state. */
     raft_set_snapshot_trailing(&c->raft, retention_trailing(&c->retention));
-    if (image_is_large(c) && image_take(c)) {
+    if (is_large && image_take(c)) {
         *bufs = NULL;
         *n_bufs = 0;
         return 0;

@@ -22,10 +22,15 @@
 
 enum { LARGE_BYTES = 1 << 20 }; /* Smaller snapshots take at most about 10 ms. */
 
-/* The next snapshot may be larger than the last one by all that was applied since. */
+/* The next snapshot may be larger than the last one by all that was applied since. But most
+ * commands replace something, and a fork copies the heap with the whole log in it. So a state that
+ * was small is measured. */
 bool image_is_large(const struct consensus *c)
 {
-    return c->image_bytes + c->retention.bytes >= LARGE_BYTES;
+    if (c->image_bytes + c->retention.bytes < LARGE_BYTES)
+        return false;
+    return c->image_bytes >= LARGE_BYTES || c->preparing || c->prepared ||
+           c->callbacks.is_smaller == NULL || !c->callbacks.is_smaller(LARGE_BYTES, c->data);
 }
 
 /* --------------------------------------------------------------------- prepared */

@@ -13,6 +13,7 @@
 #include "node/paths/paths.h"
 #include "node/peers/farewell.h"
 #include "node/replica/digest_vote.h"
+#include "node/replica/state_size.h"
 
 /* ------------------------------------------------------------------ consensus */
 
@@ -48,6 +49,13 @@ static void on_snapshot(struct bytes *out, void *data)
 
     loop_latency_note(&d->gap, "writing a snapshot");
     replica_snapshot(d->replica, out);
+}
+
+static bool is_smaller(size_t bytes, void *data)
+{
+    const struct daemon *d = data;
+
+    return state_is_smaller(replica_cluster(d->replica), bytes);
 }
 
 static void on_forking(void *data)
@@ -164,6 +172,7 @@ const struct consensus_callbacks daemon_consensus_callbacks = {.apply = on_apply
                                                                .applied = on_entry_applied,
                                                                .finished = on_finished,
                                                                .snapshot = on_snapshot,
+                                                               .is_smaller = is_smaller,
                                                                .forking = on_forking,
                                                                .restore = on_restore,
                                                                .read = on_read,

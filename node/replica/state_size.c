@@ -1,0 +1,92 @@
+#include "node/replica/state_size.h"
+
+#include <setjmp.h>
+
+#include "groupmgr/groupmgr.h"
+
+enum { NUMBER_BYTES = 4 }; /* On average. */
+
+struct counting_sink {
+    struct sink sink; /* First: it is cast to this. */
+    size_t left;
+    jmp_buf exceeded;
+};
+
+/* The jump leaves nothing behind: cluster_write() must also work in a forked child, and therefore
+ * allocates nothing and takes no lock (base/os/fork_snapshot.h). */
+static void count(struct sink *s, size_t body_bytes)
+{
+    struct counting_sink *c = (struct counting_sink *)s;
+
+    if (1 + body_bytes >= c->left)
+        longjmp(c->exceeded, 1);
+    c->left -= 1 + body_bytes;
+}
+
+static void count_nil(struct sink *s)
+{
+    count(s, 0);
+}
+
+static void count_bool(struct sink *s, bool b)
+{
+    (void)b;
+    count(s, 0);
+}
+
+static void count_uint(struct sink *s, uint64_t u)
+{
+    (void)u;
+    count(s, NUMBER_BYTES);
+}
+
+static void count_integer(struct sink *s, int64_t i)
+{
+    (void)i;
+    count(s, NUMBER_BYTES);
+}
+
+static void count_real(struct sink *s, double d)
+{
+    count(s, sizeof d);
+}
+
+static void count_str(struct sink *s, const char *str, size_t len)
+{
+    (void)str;
+    count(s, len);
+}
+
+static void count_bin(struct sink *s, const void *bin, size_t len)
+{
+    (void)bin;
+    count(s, len);
+}
+
+static void count_container(struct sink *s, uint32_t items)
+{
+    (void)items;
+    count(s, 0);
+}
+
+static const struct sink_ops counting_ops = {
+    .nil = count_nil,
+    .boolean = count_bool,
+    .uint = count_uint,
+    .integer = count_integer,
+    .real = count_real,
+    .str = count_str,
+    .bin = count_bin,
+    .array = count_container,
+    .map = count_container,
+};
+
+bool state_is_smaller(const struct cluster *c, size_t bytes)
+{
+    struct counting_sink counting = {.sink.ops = &counting_ops, .left = bytes};
+
+    if (setjmp(counting.exceeded) != 0)
+        return false;
+    cluster_write(c, &counting.sink);
+    return true;
+}
