@@ -60,7 +60,8 @@ size_t method_index(const struct method *m)
 const struct method *method_find(const char *name, bool tells)
 {
     for (size_t i = 0; i < sizeof methods / sizeof methods[0]; i++)
-        if (strcmp(methods[i].name, name) == 0 && (methods[i].does == TELLS) == tells)
+        if (methods[i].name[0] == name[0] && strcmp(methods[i].name, name) == 0 &&
+            (methods[i].does == TELLS) == tells)
             return &methods[i];
     return NULL;
 }

@@ -21,8 +21,11 @@
  * piece. */
 #ifdef ARENA_SANITIZED
 #define ARENA_CHUNK_BYTES ((size_t)1)
+#define ARENA_SMALL_BYTES ((size_t)1)
 #else
 #define ARENA_CHUNK_BYTES ((size_t)4096)
+/* Most arenas hold one short message. Their first chunks fit malloc()'s cache for small blocks. */
+#define ARENA_SMALL_BYTES ((size_t)992)
 #endif
 
 struct arena_chunk {
@@ -32,12 +35,13 @@ struct arena_chunk {
     alignas(max_align_t) unsigned char data[];
 };
 
-static struct arena_chunk *chunk_new(size_t size)
+static struct arena_chunk *chunk_new(const struct arena *a, size_t size)
 {
+    size_t least = a->bytes < 2 * ARENA_SMALL_BYTES ? ARENA_SMALL_BYTES : ARENA_CHUNK_BYTES;
     struct arena_chunk *chunk;
 
-    if (size < ARENA_CHUNK_BYTES)
-        size = ARENA_CHUNK_BYTES;
+    if (size < least)
+        size = least;
     chunk = xmalloc(sizeof *chunk + size);
     *chunk = (struct arena_chunk){.size = size};
     return chunk;
@@ -46,9 +50,9 @@ static struct arena_chunk *chunk_new(size_t size)
 /* Add a chunk for a piece of `size` bytes. Put it at the front of the list, unless the old front
  * chunk has more room left: new pieces come from the front, and one big piece must not waste a
  * nearly empty chunk. */
-static struct arena_chunk *chunk_add(struct arena *a, size_t size)
+__attribute__((noinline)) static struct arena_chunk *chunk_add(struct arena *a, size_t size)
 {
-    struct arena_chunk *chunk = chunk_new(size);
+    struct arena_chunk *chunk = chunk_new(a, size);
     struct arena_chunk *front = a->chunks;
 
     if (front != NULL && front->size - front->used > chunk->size - size) {
@@ -71,7 +75,7 @@ static size_t used_after(const struct arena_chunk *chunk, size_t size)
     return end < chunk->size ? end : chunk->size;
 }
 
-static void *take(struct arena *a, size_t size)
+static inline void *take(struct arena *a, size_t size)
 {
     struct arena_chunk *chunk = a->chunks;
     void *piece;

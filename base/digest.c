@@ -1,5 +1,6 @@
 #include "base/digest.h"
 
+#include <endian.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -39,13 +40,10 @@ static void digest_add(struct sink *s, const void *data, size_t len)
 
 static void digest_number(struct sink *s, enum digest_tag tag, uint64_t number)
 {
-    uint8_t out[9];
+    uint8_t out[9] = {(uint8_t)tag};
 
-    out[0] = (uint8_t)tag;
-    for (int i = 8; i >= 1; i--) {
-        out[i] = (uint8_t)(number & 0xFF);
-        number >>= 8;
-    }
+    number = htobe64(number);
+    memcpy(out + 1, &number, sizeof number);
     digest_add(s, out, sizeof out);
 }
 

@@ -85,7 +85,8 @@ bool name_is_valid(const char *name)
     if (len > NAME_BYTES_MAX)
         return false;
     while (len > 0) {
-        size_t used = utf8_decode(name, len, &code);
+        code = (unsigned char)*name;
+        size_t used = code < 0x80 ? 1 : utf8_decode(name, len, &code);
         if (used == 0 || is_control(code))
             return false;
         if (code != ' ')

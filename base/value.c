@@ -15,8 +15,9 @@ const struct value *value_get(const struct value *v, const char *key)
 
 bool value_is_str(const struct value *v, const char *s)
 {
-    return v != NULL && v->type == VALUE_STR && v->len == strlen(s) &&
-           memcmp(v->str, s, v->len) == 0;
+    /* The first byte decides most comparisons. */
+    return v != NULL && v->type == VALUE_STR && (v->len == 0 || v->str[0] == s[0]) &&
+           v->len == strlen(s) && memcmp(v->str, s, v->len) == 0;
 }
 
 static const struct value *value_get_typed(const struct value *v, const char *key,

@@ -611,7 +611,8 @@ struct group_record *find_group_by_name(const struct cluster *c, const char *nam
 {
     if (name == NULL)
         return NULL;
-    struct group_record *g = find_group(c, id_in(c, name, GUID_GROUP));
+    uint64_t id = id_in(c, name, GUID_GROUP);
+    struct group_record *g = id != 0 ? find_group(c, id) : NULL;
     return g != NULL ? g : find_group_called(c, name);
 }
 

@@ -11,8 +11,11 @@ static bool item_append(struct phrase *list, const char *item)
     size_t len = strlen(list->text);
     bool fits = len + strlen(item) + sizeof ", , ..." <= sizeof list->text;
 
-    snprintf(list->text + len, sizeof list->text - len, "%s%s", len > 0 ? ", " : "",
-             fits ? item : "...");
+    if (len == 0 && fits)
+        memcpy(list->text, item, strlen(item) + 1);
+    else
+        snprintf(list->text + len, sizeof list->text - len, "%s%s", len > 0 ? ", " : "",
+                 fits ? item : "...");
     return fits;
 }
 

@@ -264,7 +264,9 @@ void change_try(const struct request *r, const struct type_found *found, struct 
     struct reply why = {0};
     if (code == 0) {
         code = cluster_level_check(c, &b.cmd, &why);
-        snprintf(b.fault, sizeof b.fault, "%s", why.detail);
+        b.fault[0] = '\0';
+        if (code != 0)
+            snprintf(b.fault, sizeof b.fault, "%s", why.detail);
     }
     if (code == 0)
         code = build_check_instructions(&b);

@@ -27,7 +27,7 @@
 #include "node/peers/space.h"
 #include "node/relay/private.h"
 
-enum { FORWARD_TIMEOUT_MS = 5000, DETAIL_BYTES_MAX = 255 };
+enum { FORWARD_TIMEOUT_MS = 5000, DETAIL_BYTES_MAX = 255, USUAL_COMMAND_BYTES = 512 };
 
 /* The leader stops reading a connection that has 1024 calls under way (net/rpc/rpc.h), and this
  * node's lease renewals use the same connection. So further changes wait here, in their order. */
@@ -254,6 +254,7 @@ static void change_encode(struct change *ch, const struct command *cmd)
     struct bytes encoded = BYTES_INIT;
     struct msgpack_sink m;
 
+    bytes_reserve(&encoded, USUAL_COMMAND_BYTES);
     msgpack_sink_init(&m, &encoded);
     command_write(cmd, &m.sink);
     bytes_release(&ch->command);

@@ -64,6 +64,26 @@ static struct story *story_of_sitting(const struct folding *f)
     return s;
 }
 
+static void note_change(struct story *s, const struct event *e)
+{
+    const char *name = e->object == OBJECT_CLUSTER ? "the cluster" : e->name;
+    char *change = NULL;
+
+    story_add_name(s, &s->names, name);
+    if (s->sitting->changes.has_more)
+        return; /* The list is full. */
+    if (e->cause == CAUSE_RENAMED) {
+        const struct reason r = event_reason(e);
+
+        if (r.subject[0] != '\0')
+            change = xasprintf("the name of %s to %s", r.subject, name);
+    }
+    if (change == NULL)
+        change = xasprintf("%s of %s", part_changed(e), name);
+    story_add_name(s, &s->sitting->changes, change);
+    free(change);
+}
+
 bool fold_settings(const struct folding *f)
 {
     const struct event *e = f->event;
@@ -80,15 +100,7 @@ bool fold_settings(const struct folding *f)
         sitting->deleted[e->object]++;
         story_add_name(s, &sitting->deleted_names, e->name);
     } else {
-        const char *name = e->object == OBJECT_CLUSTER ? "the cluster" : e->name;
-        const struct reason r = event_reason(e);
-        char *change = e->cause == CAUSE_RENAMED && r.subject[0] != '\0'
-                           ? xasprintf("the name of %s to %s", r.subject, name)
-                           : xasprintf("%s of %s", part_changed(e), name);
-
-        story_add_name(s, &s->names, name);
-        story_add_name(s, &sitting->changes, change);
-        free(change);
+        note_change(s, e);
     }
     story_raise(f, s);
     story_take(f, s);
