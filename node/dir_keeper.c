@@ -11,6 +11,7 @@
 #include "base/error.h"
 #include "base/log/log.h"
 #include "base/memory.h"
+#include "base/os/dir_watch.h"
 #include "consensus/storage/epoch.h"
 #include "consensus/storage/kept_files.h"
 #include "node/host/data_dir.h"
@@ -41,6 +42,7 @@ struct dir_keeper {
     struct mark_store *marks;
     struct keyring *keyring;
     /* The thread has the rest while `working`. */
+    struct dir_watch watch;
     struct stat dir_st, lock_st;
     struct copied copied[COPIED_COUNT];
     unsigned keys_seen; /* Bits for those of key_names that were ever there. */
@@ -143,6 +145,7 @@ static void look(uv_work_t *work)
 
     k->was_failing = k->failed;
     k->failed = false;
+    dir_watch_renew(&k->watch, k->dir, "keys");
     keep_dirs(k);
     bool may_be_old = keep_lock(k);
     for (unsigned i = 0; i < COPIED_COUNT; i++)
@@ -167,13 +170,18 @@ static void note_epoch(struct dir_keeper *k)
     k->copied[EPOCH].text = xasprintf("%" PRIu32 "\n", epoch);
 }
 
+static bool lacks_keyring(const struct dir_keeper *k)
+{
+    return k->lacks_keys || (k->lacks_secured && keyring_is_secured(k->keyring));
+}
+
 static void looked(uv_work_t *work, int status)
 {
     struct dir_keeper *k = work->data;
 
     (void)status;
     k->working = false;
-    if (k->lacks_keys || (k->lacks_secured && keyring_is_secured(k->keyring)))
+    if (lacks_keyring(k))
         keyring_restore(k->keyring);
 }
 
@@ -181,7 +189,7 @@ static void on_timer(uv_timer_t *timer)
 {
     struct dir_keeper *k = timer->data;
 
-    if (k->working)
+    if (k->working || (!k->failed && !lacks_keyring(k) && dir_watch_is_quiet(&k->watch)))
         return;
     note_epoch(k);
     k->working = true;
@@ -217,6 +225,7 @@ void dir_keeper_free(struct dir_keeper *k)
     look(&k->work);
     keyring_stop(k->keyring);
     looked(&k->work, 0);
+    dir_watch_release(&k->watch);
     for (unsigned i = 0; i < COPIED_COUNT; i++)
         free(k->copied[i].text);
     free(k);

@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/log/log.h"
 #include "base/memory.h"
+#include "base/os/dir_watch.h"
 #include "consensus/guard/guard_private.h"
 #include "consensus/storage/kept_files.h"
 
@@ -24,6 +25,7 @@ struct keeper {
     unsigned metadata_files; /* Written by raft_uv when the last check began. */
     /* The thread has the rest while `working`. */
     bool looks; /* This check covers the files. Otherwise only the directory. */
+    struct dir_watch watch;
     struct kept_log log;
     struct kept_result result;
 };
@@ -61,6 +63,7 @@ static void check(uv_work_t *work)
     struct keeper *k = work->data;
     const struct guard *g = k->guard;
 
+    dir_watch_renew(&k->watch, g->cut.dir, "..");
     kept_files_make_dir(g->cut.dir);
     acked_restore(g->acked, g->cut.dir);
     if (k->looks)
@@ -112,6 +115,18 @@ static void checked(uv_work_t *work, int status)
     guard_go_on_closing(k->guard);
 }
 
+/* Return whether the last check found all in order, and neither log nor directory has changed. */
+static bool is_unchanged(const struct keeper *k)
+{
+    const struct guard *g = k->guard;
+    const struct kept_result *r = &k->result;
+
+    return k->looks && !r->unreadable && !r->restored && !r->failed && !r->needs_idle &&
+           !r->needs_snapshot && r->metadata_files >= k->metadata_files &&
+           k->log.last == g->stored_last && !cut_awaits_check(&g->cut, true) &&
+           dir_watch_is_quiet(&k->watch);
+}
+
 /* Hazard deleted-files: raft_uv does not notice that its files were deleted. It goes on writing to
  * an open segment that has no name, and crashes when it cuts a log whose segments are gone
  * (uv_truncate.c, uvTruncateWorkCb). Therefore the guard checks the directory four times a second,
@@ -129,6 +144,10 @@ void guard_go_on_keeping(struct guard *g)
         !is_removing(g) && (!k->looks || is_idle || cut_awaits_check(&g->cut, !k->result.failed));
     if (!is_urgent && clock_boot_ms() < k->next_ms)
         return;
+    if (!is_urgent && is_unchanged(k)) {
+        k->next_ms = clock_boot_ms() + CHECK_MS;
+        return;
+    }
     prepare(k, is_idle);
     k->working = true;
     if (uv_queue_work(k->loop, &k->work, check, checked) != 0)
@@ -174,6 +193,7 @@ void guard_end_keeping(struct guard *g)
     check(&k->work);
     if (k->looks)
         act_on_result(k);
+    dir_watch_release(&k->watch);
     kept_files_free(k->files);
     free(k);
     g->keeper = NULL;

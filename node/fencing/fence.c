@@ -11,6 +11,7 @@
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "consensus/consensus.h"
+#include "net/loop_timer.h"
 #include "net/msgpack.h"
 #include "net/rpc/rpc.h"
 #include "node/fencing/agents.h"
@@ -56,7 +57,7 @@ struct fence {
     struct consensus *consensus;
     struct fence_agents *agents;
     uint32_t self;
-    uv_timer_t timer;
+    struct loop_timer timer;
     uint64_t handed_on_ms;
     uint64_t looked_ms;    /* When fence_look() last ran. */
     uint64_t listening_ms; /* Since when this node has led without a gap; 0: it does not lead. */
@@ -353,12 +354,28 @@ static void look_at(struct fence *f, const struct node *n)
         propose_fencing(j, n, "fencing the node failed the last time, and its groups wait");
 }
 
+/* Without a device, and without a fencing that is under way, nothing depends on time. */
+static bool needs_timer(const struct cluster *c)
+{
+    for (const struct node *n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))
+        if (n->fencing.state == FENCING_UNDER_WAY)
+            return true;
+    return cluster_next_fence_device(c, NULL) != NULL;
+}
+
+static void on_timer(void *data)
+{
+    fence_look(data);
+}
+
 void fence_look(struct fence *f)
 {
     const struct cluster *c = replica_cluster(f->replica);
 
     if (f->closing || f->consensus == NULL)
         return;
+    if (!loop_timer_is_pending(&f->timer) && needs_timer(c))
+        loop_timer_start(&f->timer, on_timer, LOOK_MS, 0);
     keep_listening(f);
     for (const struct fence_device *d = cluster_next_fence_device(c, NULL); d != NULL;
          d = cluster_next_fence_device(c, d))
@@ -381,11 +398,6 @@ void fence_look(struct fence *f)
     }
     for (const struct node *n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))
         look_at(f, n);
-}
-
-static void on_timer(uv_timer_t *timer)
-{
-    fence_look(timer->data);
 }
 
 /* ------------------------------------------------------------------- tests */
@@ -473,21 +485,20 @@ struct fence *fence_open(uv_loop_t *loop, struct replica *replica, struct relay 
     f->self = self;
     for (unsigned i = 0; i <= NODES_MAX; i++)
         f->jobs[i].fence = f;
-    uv_timer_init(loop, &f->timer);
-    f->timer.data = f;
+    loop_timer_init(&f->timer, loop, f);
     return f;
 }
 
 void fence_start(struct fence *f, struct consensus *consensus)
 {
     f->consensus = consensus;
-    uv_timer_start(&f->timer, on_timer, LOOK_MS, LOOK_MS);
+    loop_timer_start(&f->timer, on_timer, LOOK_MS, 0);
 }
 
 void fence_close(struct fence *f)
 {
     f->closing = true;
-    uv_close((uv_handle_t *)&f->timer, NULL);
+    uv_close((uv_handle_t *)&f->timer.handle, NULL);
     fence_agents_close(f->agents);
     for (unsigned i = 0; i <= NODES_MAX; i++) {
         if (f->jobs[i].work != NULL)

@@ -1,0 +1,30 @@
+/* Shows cheaply that no name in a directory has come, gone or been replaced, so that an idle daemon
+ * need not wake a thread to check its files. It compares the change times of directories that it
+ * holds open. inotify would do, too, but a user has few instances of it.
+ *
+ * A change time can miss something: a mount, a move further up the path, a change within the file
+ * system's resolution. So a watch is quiet for at most DIR_WATCH_MS. One thread at a time. */
+#ifndef HOLDFAST_BASE_OS_DIR_WATCH_H
+#define HOLDFAST_BASE_OS_DIR_WATCH_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum { DIR_WATCH_MS = 3000 };
+
+/* A zeroed watch is valid, and not quiet. */
+struct dir_watch {
+    int fds[2];
+    bool is_open;
+    uint64_t stamp;
+    uint64_t quiet_until_ms;
+};
+
+/* Watch `dir`, and `other`, which is relative to `dir`. Call this just before each check of their
+ * files. Blocks. */
+void dir_watch_renew(struct dir_watch *w, const char *dir, const char *other);
+/* Return whether a check would find the same names as the last one. Waits for no disk or server. */
+bool dir_watch_is_quiet(const struct dir_watch *w);
+void dir_watch_release(struct dir_watch *w);
+
+#endif
