@@ -23,6 +23,7 @@
 #include "node/daemon.h"
 #include "node/daemon_supervisor.h"
 #include "node/host/notify.h"
+#include "node/membership/voters.h"
 #include "node/peers/farewell.h"
 #include "node/salvage.h"
 #include "node/server/limits.h"
@@ -236,6 +237,20 @@ static void warn_of_secret(const char *path, const struct config *config)
     free(why);
 }
 
+/* The file alone decides who votes at first, since all versions must agree on that. */
+static void warn_of_voters(const char *path, const struct config *config)
+{
+    unsigned voters = 0;
+
+    for (unsigned i = 0; i < config->peer_count; i++)
+        voters += config->peers[i].role == CONSENSUS_VOTER;
+    if (voters > 2 * VOTERS_MAX)
+        fprintf(stderr,
+                "%s: warning: a cluster with %u initial voters forms slowly. If no node has "
+                "started yet, append /standby to all but %d peers, alike in each node's file\n",
+                path, voters, VOTERS_MAX);
+}
+
 static void tell_good(const char *path, const struct config *config)
 {
     printf("%s: good: node %s of cluster %s, %u peer%s\n", path, config->node, config->cluster,
@@ -251,6 +266,7 @@ static int check_file(const char *path, struct config *config)
     if (!library_fits() || !check_tls(path, config))
         return EXIT_CONFIG;
     warn_of_secret(path, config);
+    warn_of_voters(path, config);
     tell_good(path, config);
     return 0;
 }

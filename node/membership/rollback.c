@@ -16,6 +16,7 @@
 #include "consensus/consensus.h"
 #include "net/msgpack.h"
 #include "net/rpc/rpc.h"
+#include "node/peers/dial_queue.h"
 #include "node/peers/peers.h"
 
 enum {
@@ -488,6 +489,14 @@ bool rollback_is_waiting(const struct rollback *m)
            (m->explained && (m->phase < PHASE_RELEASED || waits_for_longer_log(m)));
 }
 
+/* Two non-voters need not hurry to meet, except to check a directory that has run before. */
+static struct rpc_conn *connection_to(const struct rollback *m, const struct other *o)
+{
+    if (m->self_votes || o->voter || (m->phase == PHASE_ASKING && m->mark.count > 0))
+        return peers_get(m->config.peers, o->id);
+    return peers_get_in_turn(m->config.peers, o->id);
+}
+
 /* Speak to all other nodes that are connected. Until raft is released, repeat this: the voters may
  * have changed, and this node does not hear of that through raft. */
 static void reach_out(struct rollback *m)
@@ -497,7 +506,7 @@ static void reach_out(struct rollback *m)
     for (unsigned i = 0; i < m->other_count && m->phase != PHASE_FORGOTTEN; i++) {
         struct other *o = &m->others[i];
         bool wanted = o->server || m->phase == PHASE_ASKING;
-        struct rpc_conn *conn = wanted ? peers_get(m->config.peers, o->id) : NULL;
+        struct rpc_conn *conn = wanted ? connection_to(m, o) : NULL;
         if (conn == NULL)
             continue;
         bool again = m->phase < PHASE_RELEASED && now - o->spoken_ms >= MEET_MS;

@@ -30,6 +30,7 @@ struct bootstrap_keys {
     unsigned count;
     uv_timer_t timer;
     unsigned retry_ms;
+    unsigned turn; /* Place in `others` from which the next non-voter to dial is looked for. */
     char *fault; /* Last result of bootstrap_keys_accept(). */
     bool closing;
 };
@@ -226,16 +227,27 @@ static void dial(struct founder *o)
         o->dial = rpc_dial(c->loop, &address, &options, on_dialed);
 }
 
+/* Non-voters usually learn each other's keys from the state. They still dial each other, later and
+ * one at a time: when an initial member starts very late, all initial voters may be gone. */
 static void on_timer(uv_timer_t *timer)
 {
     struct bootstrap_keys *f = timer->data;
-    bool awaits = false;
+    bool votes = config_self(f->config.config)->role == CONSENSUS_VOTER;
+    bool awaits = false, has_turn = f->retry_ms >= RETRY_MS_MAX;
 
-    for (unsigned i = 0; i < f->count; i++) {
-        if (!is_awaited(&f->others[i]))
+    for (unsigned n = 0, first = f->turn; n < f->count; n++) {
+        struct founder *o = &f->others[(first + n) % f->count];
+
+        if (!is_awaited(o))
             continue;
         awaits = true;
-        dial(&f->others[i]);
+        if (votes || o->peer->role == CONSENSUS_VOTER) {
+            dial(o);
+        } else if (has_turn) {
+            dial(o);
+            has_turn = false;
+            f->turn = (first + n + 1) % f->count;
+        }
     }
     if (awaits)
         uv_timer_start(&f->timer, on_timer, f->retry_ms, 0);
@@ -252,6 +264,7 @@ struct bootstrap_keys *bootstrap_keys_open(const struct bootstrap_keys_config *c
 
     f->config = *config;
     f->retry_ms = RETRY_MS;
+    f->turn = config->self;
     for (unsigned i = 0; founds && i < config->config->peer_count; i++) {
         const struct config_peer *p = &config->config->peers[i];
         uint32_t id = peer_ids_claimable(p);

@@ -279,6 +279,7 @@ static void on_dialed(struct rpc_conn *conn, uint32_t code, void *data)
     struct link *l = data;
     struct peer *p = l->peer;
 
+    dial_queue_on_dialled(p);
     l->dial = NULL;
     if (code != 0) {
         keyring_try_tls(p->peers->config.keyring, p->id, false);
@@ -315,6 +316,7 @@ void peer_dial(struct peer *p)
         .key = keyring_key_for(c->keyring, p->id),
     };
     *l = (struct link){.peer = p};
+    p->was_dialled = true;
     p->coming = l;
     l->dial = rpc_dial(c->loop, &address, &options, on_dialed);
 }

@@ -192,6 +192,7 @@ struct peers *peers_open(const struct peers_config *config)
     struct peers *ps = xcalloc(1, sizeof *ps);
 
     ps->config = *config;
+    loop_timer_init(&ps->queue.timer, config->loop, ps);
     program_version(ps->version);
     uv_timer_init(config->loop, &ps->retiring);
     ps->retiring.data = ps;
@@ -204,6 +205,7 @@ void peers_close(struct peers *ps)
     ps->closing = true;
     datagrams_close(ps->datagrams);
     uv_close((uv_handle_t *)&ps->retiring, NULL);
+    uv_close((uv_handle_t *)&ps->queue.timer.handle, NULL);
     for (struct peer *p = ps->list; p != NULL; p = p->next)
         for (unsigned i = 0; i < LINKS_MAX; i++)
             link_close(&p->links[i]);

@@ -5,6 +5,7 @@
 
 #include "base/version.h"
 #include "net/datagram/packet.h"
+#include "net/loop_timer.h"
 #include "net/rpc/rpc.h"
 #include "node/peers/peers.h"
 
@@ -32,6 +33,7 @@ struct peer {
     struct link links[LINKS_MAX];
     struct link *current; /* The link whose hello was answered; or NULL. */
     struct link *coming;  /* Being made; or NULL. */
+    bool queued, was_dialled; /* See dial_queue.h. */
     bool outdated;        /* `current` is to be replaced: keyring_is_fresh(). */
     char *address;        /* As the node reported it; NULL: not reported. */
     char version[VERSION_BYTES_MAX + 1];
@@ -43,12 +45,19 @@ struct peer {
     struct peer *next;
 };
 
+struct dial_queue {
+    struct loop_timer timer; /* Begins the next turn. */
+    struct peer *dialling;   /* The node whose turn it is, or NULL, */
+    uint64_t began_ms;       /* and since when, on the loop's clock. */
+};
+
 struct peers {
     struct peers_config config;
     struct peer *list;
     struct datagrams *datagrams;
     uv_timer_t retiring;                 /* Closes the connections that were replaced. */
     char version[VERSION_BYTES_MAX + 1]; /* This node's own. */
+    struct dial_queue queue;
     bool hides_address;
     bool closing;
 };
@@ -59,6 +68,8 @@ struct peer *peer_of(struct peers *ps, uint32_t id);
 void peer_dial(struct peer *p);
 /* Close the links of `p` that the keyring refuses, and note whether the current one is outdated. */
 void peer_judge(struct peer *p);
+/* Dialling `p` has succeeded or failed. */
+void dial_queue_on_dialled(const struct peer *p);
 void link_say_hello(struct link *l);
 void link_close(struct link *l); /* A free place is fine. */
 

@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "net/msgpack.h"
 #include "net/rpc/rpc.h"
+#include "node/peers/dial_queue.h"
 #include "node/peers/peers.h"
 #include "node/replica/replica.h"
 
@@ -89,7 +90,7 @@ static void write_misses(struct self_report *e, struct sink *s)
 
 static void tell(struct self_report *e, struct said *s, uint64_t incarnation)
 {
-    struct rpc_conn *conn = peers_get(e->peers, s->id);
+    struct rpc_conn *conn = peers_get_in_turn(e->peers, s->id);
     struct bytes params = BYTES_INIT;
     struct msgpack_sink m;
 
@@ -129,7 +130,8 @@ static void look_for_missed(struct self_report *e)
         struct said *s = find(e, n->id);
         bool was_missed = s->is_missed;
 
-        if (n->state == NODE_DOWN || peers_get(e->peers, n->id) != NULL)
+        if (n->state == NODE_DOWN || peers_get_in_turn(e->peers, n->id) != NULL ||
+            peers_is_queued(e->peers, n->id))
             s->vain_looks = 0;
         else if (counts && !was_missed)
             s->vain_looks++;

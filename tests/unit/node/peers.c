@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "net/msgpack.h"
 #include "net/rpc/rpc.h"
+#include "node/peers/dial_queue.h"
 #include "tests/unit/node/ring.h"
 
 enum { PATIENCE_MS = 100000 };
@@ -63,6 +64,10 @@ static void on_request(struct rpc_conn *c, struct rpc_request *r, const char *me
 
     cr_assert_str_eq(method, "peer.hello");
     cr_assert(value_get_u32(params, "id", &id) && id == 1);
+    if (value_number(params, "to") > 3) { /* Further nodes only refuse. */
+        rpc_reply_error(r, ERROR_NOT_READY, NULL);
+        return;
+    }
     cr_assert(value_get_u32(params, "to", &to) && to == 2);
     w->hellos++;
     w->last = c;
@@ -93,7 +98,7 @@ static const struct rpc_handlers handlers = {.request = on_request, .closed = on
 
 static const char *address_of(uint32_t id, void *data)
 {
-    return id == 2 ? ((struct world *)data)->address : NULL;
+    return id != 3 ? ((struct world *)data)->address : NULL;
 }
 
 static const char *label_of(uint32_t id, void *data)
@@ -192,6 +197,23 @@ Test(peers, a_connection_is_made_when_asked_for_and_shared)
     cr_assert_not_null(c);
     cr_assert_eq(peers_get(w.peers, 2), c);
     cr_assert_eq(w.hellos, 1);
+    teardown(&w);
+}
+
+Test(peers, first_connections_take_turns_unless_they_are_needed)
+{
+    struct world w;
+
+    setup(&w);
+    for (uint32_t id = 5; id >= 2; id--)
+        cr_assert_null(peers_get_in_turn(w.peers, id));
+    cr_assert(peers_is_dialling(w.peers, 5));
+    cr_assert(peers_is_queued(w.peers, 4) && !peers_is_dialling(w.peers, 4));
+    cr_assert_null(peers_get(w.peers, 4));
+    cr_assert(!peers_is_queued(w.peers, 4) && peers_is_dialling(w.peers, 4));
+    while (w.connected == 0 || peers_is_queued(w.peers, 3))
+        step(&w);
+    cr_assert_not_null(peers_get_in_turn(w.peers, 2));
     teardown(&w);
 }
 

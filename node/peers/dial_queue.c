@@ -1,0 +1,65 @@
+#include "node/peers/dial_queue.h"
+
+#include <sys/param.h>
+
+#include "node/peers/private.h"
+
+enum { PAUSE_TIMES = 8, TURN_MS_MAX = 1000 };
+
+/* Each node begins with the id after its own, so that not all dial the same node at once. */
+static struct peer *next_queued(const struct peers *ps)
+{
+    struct peer *next = NULL;
+
+    for (struct peer *p = ps->list; p != NULL; p = p->next)
+        if (p->queued && !p->was_dialled &&
+            (next == NULL || p->id - ps->config.id < next->id - ps->config.id))
+            next = p;
+    return next;
+}
+
+static void on_turn(void *data)
+{
+    struct peers *ps = data;
+    struct dial_queue *q = &ps->queue;
+
+    while ((q->dialling = next_queued(ps)) != NULL) {
+        struct peer *p = q->dialling;
+
+        p->queued = false;
+        (void)peers_get(ps, p->id);
+        if (p->coming != NULL) {
+            q->began_ms = uv_now(ps->config.loop);
+            loop_timer_start(&q->timer, on_turn, TURN_MS_MAX, 0);
+            return;
+        }
+    }
+}
+
+void dial_queue_on_dialled(const struct peer *p)
+{
+    struct dial_queue *q = &p->peers->queue;
+    uint64_t took_ms = MIN(uv_now(p->peers->config.loop) - q->began_ms, TURN_MS_MAX);
+
+    if (q->dialling != p)
+        return;
+    q->dialling = NULL;
+    loop_timer_start(&q->timer, on_turn, MIN(PAUSE_TIMES * took_ms, TURN_MS_MAX - took_ms), 0);
+}
+
+struct rpc_conn *peers_get_in_turn(struct peers *ps, uint32_t id)
+{
+    if (ps->closing || peer_of(ps, id)->was_dialled)
+        return peers_get(ps, id);
+    peer_of(ps, id)->queued = true;
+    if (!loop_timer_is_pending(&ps->queue.timer))
+        on_turn(ps);
+    return NULL;
+}
+
+bool peers_is_queued(struct peers *ps, uint32_t id)
+{
+    const struct peer *p = peer_of(ps, id);
+
+    return p->queued && !p->was_dialled;
+}

@@ -1,0 +1,22 @@
+/* Makes the first connections that nothing waits for, one after another.
+ *
+ * Each node keeps a connection to every other one, for reports. When 64 nodes start together, that
+ * takes 4,032 handshakes. All at once, they would delay the few that elections and leases need,
+ * until those time out and are begun again. The pause after a handshake is a multiple of its
+ * duration, so the queue slows down when the machines are busy. Loop thread. */
+#ifndef HOLDFAST_NODE_PEERS_DIAL_QUEUE_H
+#define HOLDFAST_NODE_PEERS_DIAL_QUEUE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct peers;
+struct rpc_conn;
+
+/* As peers_get(), but a node that this process has never dialled waits for its turn. peers_get()
+ * still dials such a node at once. */
+struct rpc_conn *peers_get_in_turn(struct peers *p, uint32_t id);
+/* Return whether node `id` waits for its turn. */
+bool peers_is_queued(struct peers *p, uint32_t id);
+
+#endif
