@@ -297,7 +297,7 @@ help:
 	@echo "make notifications  C API notifications and their latency over KILLS=50 node kills"
 	@echo "make elections  a hundred changes of leader per profile, under load: no lease may be lost"
 	@echo "make model      the lease protocol and its weakened variants, with spin; ONLY=variant"
-	@echo "make bench      commits and reads per second, beside bare libraft and etcd"
+	@echo "make bench      commits and reads per second, beside bare libraft and etcd; idle clusters"
 	@echo "make bench-failover  faults and troubles, beside Pacemaker; ONLY=, ROUNDS=, JOBS="
 	@echo "make bench-groupmgr  what decisions cost with 8,000 groups on 64 nodes"
 	@echo "make upgrade    test rolling upgrades from each release"

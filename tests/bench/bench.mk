@@ -60,10 +60,11 @@ bench-floods:
 	@+$(SUBMAKE) MODE=release floods-build
 	@tests/bench/bench-floods --seconds $(or $(SECONDS),60) $(ARGS)
 
-# `make bench` compares with bare libraft and etcd; BENCH=quick takes a minute.
+# `make bench` compares with bare libraft and etcd, and measures idle clusters. BENCH=quick is
+# shorter; ONLY= some of idle, calls, changes and nodes.
 .PHONY: bench bench-programs
 bench-programs: build $(BUILD)/tests/bench/load $(BUILD)/tests/bench/libraft
 bench:
 	@scripts/deps --check --bench
 	@+$(SUBMAKE) MODE=release bench-programs
-	@tests/bench/bench $(BENCH)
+	@tests/bench/bench $(BENCH) $(if $(ONLY),--only $(ONLY))

@@ -82,14 +82,15 @@ def wait_for(condition, what, seconds=30):
 class Holdfast:
     name = "holdfast"
 
-    def __init__(self, folder, mode):
+    def __init__(self, folder, mode, count=3, is_open=True):
+        """An open cluster serves plain TCP beside TLS."""
         self.folder = folder
         self.build = TOP / "build" / mode
         self.mode = mode
-        self.nodes = ["n1", "n2", "n3"]
+        self.nodes = [f"n{i + 1}" for i in range(count)]
         folder.mkdir()
         try:
-            self.cluster("up", "-n", "3", "--mode", mode, "--open")  # For plain TCP.
+            self.cluster("up", "-n", str(count), "--mode", mode, *["--open"] * is_open)
         except BaseException:
             self.close()
             raise
