@@ -217,12 +217,16 @@ static void on_read(uv_stream_t *stream, ssize_t nread, const uv_buf_t *buf)
 
 void rpc_read_now(struct rpc_conn *c)
 {
-    uv_buf_t room = read_room(c);
+    /* Most requests are short, and a large buffer for each would cost more than a copy. */
+    char first[READ_SIZE];
+    uv_buf_t room = c->in.size == 0 ? uv_buf_init(first, sizeof first) : read_room(c);
     uv_os_fd_t fd = -1;
     ssize_t n;
 
     uv_fileno((uv_handle_t *)c->stream, &fd);
     n = recv(fd, room.base, room.len < READ_SIZE_MAX ? room.len : READ_SIZE_MAX, MSG_DONTWAIT);
+    if (n > 0 && room.base == first)
+        memcpy(bytes_reserve(&c->in, (size_t)n), first, (size_t)n);
     if (n >= 0)
         read_done(c, n > 0 ? n : UV_EOF);
     else if (errno != EAGAIN && errno != EINTR)

@@ -9,7 +9,7 @@
 enum {
     FIRST_BYTE_OF_ALERT = 0x15,
     HANDSHAKE_BYTES_MAX = 32 << 10,
-    PLAIN_ROOM_MIN = 4 << 10,
+    PLAIN_ROOM_MIN = 256,
 };
 
 static const char binding_label[] = "EXPORTER-Channel-Binding"; /* RFC 9266. */
