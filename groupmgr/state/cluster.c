@@ -132,10 +132,17 @@ const struct resource *cluster_resource_by_name(const struct cluster *c, const c
 
 const struct node *cluster_next_node(const struct cluster *c, const struct node *after)
 {
-    for (unsigned i = 0; i < c->node_count; i++)
-        if (after == NULL || c->nodes[i]->node.id > after->id)
-            return &c->nodes[i]->node;
-    return NULL;
+    unsigned low = 0, high = after != NULL ? c->node_count : 0;
+
+    while (low < high) { /* The nodes are sorted by id. */
+        unsigned middle = (low + high) / 2;
+
+        if (c->nodes[middle]->node.id > after->id)
+            high = middle;
+        else
+            low = middle + 1;
+    }
+    return low < c->node_count ? &c->nodes[low]->node : NULL;
 }
 
 const struct group *cluster_next_group(const struct cluster *c, const struct group *after)

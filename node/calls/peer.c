@@ -14,6 +14,7 @@
 #include "consensus/storage/epoch.h"
 #include "net/msgpack.h"
 #include "node/calls/handlers.h"
+#include "node/identity/key_list.h"
 #include "node/identity/keyring.h"
 #include "node/inventory/standby.h"
 #include "node/lease/pulse.h"
@@ -227,6 +228,16 @@ static bool has_key_of_its_id(const struct request *r)
     return peer != NULL && id != 0 && keyring_node_of(r->api->config.keyring, &peer->key) == id;
 }
 
+/* Return whether the caller's list of keys is as new as this node's. */
+static bool has_key_list(const struct request *r)
+{
+    struct key_version theirs = {0};
+
+    return value_get_u32(r->params, "keys_epoch", &theirs.epoch) &&
+           value_get_uint(r->params, "keys_index", &theirs.index) &&
+           !key_version_is_newer(keyring_status(r->api->config.keyring).list->version, theirs);
+}
+
 void serve_hello(const struct request *r)
 {
     const struct api *a = r->api;
@@ -266,7 +277,10 @@ void serve_hello(const struct request *r)
     if (until_ms != 0)
         sink_kv_uint(&m.sink, "certificate_until_ms", until_ms);
     sink_str(&m.sink, "keys");
-    keyring_write_list(a->config.keyring, r->caller->tls, &m.sink);
+    if (has_key_list(r))
+        sink_nil(&m.sink);
+    else
+        keyring_write_list(a->config.keyring, r->caller->tls, &m.sink);
     if (fault != NULL)
         sink_kv_str(&m.sink, "only_marks", fault);
     sink_kv_uint(&m.sink, "id", a->config.self);

@@ -21,6 +21,7 @@
 
 enum {
     STEP_MS = 20,          /* Between steps until raft is released. */
+    LATE_STEP_MS = 100,    /* Between those steps, and between calls of "who", after EXPLAIN_MS. */
     TELL_MS = 250,         /* Afterwards, between reports of how far this node's log reaches, */
     MEET_MS = 1000,        /* and between searches for nodes that must be sent the mark. */
     CALL_MS = 5000,        /* Longer than the call that the other node may have to make first. */
@@ -221,6 +222,7 @@ static void hail(struct other *o, struct rpc_conn *conn)
     sink_map(&s.sink, 1);
     sink_kv_str(&s.sink, "stage", "who");
     o->hailing = true;
+    o->hailed_ms = clock_boot_ms();
     rpc_call(conn, "peer.mark", &params, o->marks->config.election_ms, hailed, o);
     bytes_release(&params);
 }
@@ -489,6 +491,11 @@ bool rollback_is_waiting(const struct rollback *m)
            (m->explained && (m->phase < PHASE_RELEASED || waits_for_longer_log(m)));
 }
 
+static unsigned step_ms(const struct rollback *m, uint64_t now)
+{
+    return now - m->began_ms < EXPLAIN_MS ? STEP_MS : LATE_STEP_MS;
+}
+
 /* Two non-voters need not hurry to meet, except to check a directory that has run before. */
 static struct rpc_conn *connection_to(const struct rollback *m, const struct other *o)
 {
@@ -512,7 +519,7 @@ static void reach_out(struct rollback *m)
         bool again = m->phase < PHASE_RELEASED && now - o->spoken_ms >= MEET_MS;
         if (m->phase == PHASE_ASKING && (!o->agrees || again) && !o->asking)
             ask(o, conn);
-        if (o->asking && !o->agrees && !o->hailing)
+        if (o->asking && !o->agrees && !o->hailing && now - o->hailed_ms >= step_ms(m, now))
             hail(o, conn);
         if (m->phase >= PHASE_TELLING && (!o->keeps || again) && !o->telling && !o->is_old)
             tell(o, conn);
@@ -651,7 +658,7 @@ static void on_timer(uv_timer_t *timer)
             reach_out(m);
         }
     }
-    uv_timer_start(timer, on_timer, m->phase < PHASE_RELEASED ? STEP_MS : TELL_MS, 0);
+    uv_timer_start(timer, on_timer, m->phase < PHASE_RELEASED ? step_ms(m, now) : TELL_MS, 0);
 }
 
 struct rollback *rollback_open(const struct rollback_config *config)

@@ -23,6 +23,7 @@ struct other {
     bool keeps;                   /* Has kept this node's mark, on the present connection. */
     bool is_old;                  /* COMPAT(level 2): has programs that know no marks. */
     uint64_t spoken_ms;           /* When it was last asked or notified. */
+    uint64_t hailed_ms;           /* When "who" was last called. */
     uint64_t log_term, log_index; /* Where its log ended when it last answered; 0: not known. */
     struct reach committed;       /* The last entry that it knew to be committed then. */
     struct reach told;            /* This node's reach, as reported on the present connection. */

@@ -14,6 +14,7 @@
 #include "node/peers/peers.h"
 
 enum { RETRY_MS = 100, RETRY_MS_MAX = 1000, CALL_MS = 2000, REFUSAL_BYTES_MAX = 400 };
+enum { VOTERS_ROUNDS = 20 }; /* About 15 s. */
 
 struct founder {
     struct bootstrap_keys *founding;
@@ -29,7 +30,7 @@ struct bootstrap_keys {
     struct founder others[CONFIG_PEERS_MAX];
     unsigned count;
     uv_timer_t timer;
-    unsigned retry_ms;
+    unsigned retry_ms, rounds;
     unsigned turn; /* Place in `others` from which the next non-voter to dial is looked for. */
     char *fault; /* Last result of bootstrap_keys_accept(). */
     bool closing;
@@ -227,13 +228,12 @@ static void dial(struct founder *o)
         o->dial = rpc_dial(c->loop, &address, &options, on_dialed);
 }
 
-/* Non-voters usually learn each other's keys from the state. They still dial each other, later and
- * one at a time: when an initial member starts very late, all initial voters may be gone. */
+/* Each node dials the voters, and non-voters learn each other's keys from the state. Non-voters are
+ * dialled only later, one at a time: when a node starts very late, the first voters may be gone. */
 static void on_timer(uv_timer_t *timer)
 {
     struct bootstrap_keys *f = timer->data;
-    bool votes = config_self(f->config.config)->role == CONSENSUS_VOTER;
-    bool awaits = false, has_turn = f->retry_ms >= RETRY_MS_MAX;
+    bool awaits = false, has_turn = ++f->rounds > VOTERS_ROUNDS;
 
     for (unsigned n = 0, first = f->turn; n < f->count; n++) {
         struct founder *o = &f->others[(first + n) % f->count];
@@ -241,7 +241,7 @@ static void on_timer(uv_timer_t *timer)
         if (!is_awaited(o))
             continue;
         awaits = true;
-        if (votes || o->peer->role == CONSENSUS_VOTER) {
+        if (o->peer->role == CONSENSUS_VOTER) {
             dial(o);
         } else if (has_turn) {
             dial(o);

@@ -7,7 +7,7 @@
  *   identity.prove {secret}                                           -> {proof}
  *   peer.found     {secret, proof, cluster, founders, id, to}         -> nil
  *
- * An initial member listens before it dials. So of two initial members, the later one reaches the
+ * An initial member listens before it dials. So of two initial voters, the later one reaches the
  * other at its first try, and one connection serves both.
  *
  * Invariant: a key is noted for an initial member only if its holder has proved the secret on that
