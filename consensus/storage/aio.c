@@ -10,6 +10,7 @@
 #include <stdint.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
+#include <sys/resource.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 
@@ -103,9 +104,10 @@ static bool take_refused(long context, struct io_event *ret)
     return found;
 }
 
-static void *submit_all(void *data)
+/* The thread takes the loop's nice value: else a write would wait until the loop has no work. */
+static void *submit_all(void *nice)
 {
-    (void)data;
+    setpriority(PRIO_PROCESS, 0, (int)(intptr_t)nice);
     pthread_mutex_lock(&submitter.lock);
     for (;;) {
         while (submitter.count == 0)
@@ -133,9 +135,9 @@ static bool submit_in_thread(long context, const struct iocb *write)
 
         *w = (struct waiting){.context = context, .write = *write};
         w->write.aio_rw_flags &= ~RWF_NOWAIT;
-        pthread_cond_signal(&submitter.more);
     }
     pthread_mutex_unlock(&submitter.lock);
+    pthread_cond_signal(&submitter.more);
     return room;
 }
 
@@ -179,10 +181,11 @@ long syscall(long number, ...)
 
 void aio_leave_loop(void)
 {
+    void *nice = (void *)(intptr_t)getpriority(PRIO_PROCESS, 0);
     pthread_t thread;
 
     real_syscall(); /* Look the function up now, so that threads find it. */
-    if (submitter.runs || pthread_create(&thread, NULL, submit_all, NULL) != 0)
+    if (submitter.runs || pthread_create(&thread, NULL, submit_all, nice) != 0)
         return;
     pthread_detach(thread);
     submitter.runs = true;

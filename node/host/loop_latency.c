@@ -41,6 +41,8 @@ static void end_work(struct loop_latency *g, uint64_t now)
 
 void loop_latency_note(struct loop_latency *g, const char *work)
 {
+    if (work == g->work)
+        return; /* The same work goes on. */
     uint64_t now = uv_hrtime();
 
     end_work(g, now);
