@@ -61,6 +61,37 @@ def test_each_founder_claims_its_name_once():
         s.run("node", "join", "--replace", "--config", s.config("n3"), "--wait")
 
 
+def write_founders(site, names, voters):
+    peers = "".join(f"peers = {n}={site.address(n)}{'/standby' * (n not in voters)}\n"
+                    for n in names)
+    secret = site.secret()
+    for name in names:
+        site.write(name, "", peers + secret)
+
+
+def test_a_late_founder_joins_when_no_initial_voter_is_left():
+    with Site() as s:
+        write_founders(s, [*THREE, "n4"], voters=["n1"])
+        for name in THREE:
+            s.start(name)
+        s.wait_until_up(*THREE)
+        s.on("n2", "node", "evict", "n1", "--force")
+        s.daemons["n1"].wait(120)
+        s.start("n4")
+        wait_for(lambda: "authenticated; its key" in s.log("n4"), 120)
+        s.wait_until_up("n4")
+
+
+def test_the_check_warns_of_many_initial_voters():
+    names = [f"n{i + 1}" for i in range(15)]
+    with Site() as s:
+        for voters in (names, names[:7]):
+            write_founders(s, names, voters)
+            said = subprocess.run([BIN / "holdfastd", "--check", "--config", s.config("n1")],
+                                  capture_output=True, text=True, check=True).stderr
+            assert ("append /standby" in said) == (voters == names), said
+
+
 def test_founders_that_disagree_say_why():
     with Site() as s:
         s.found("n1", THREE, s.secret())
