@@ -40,7 +40,7 @@ static void find_lost(const struct finder *f, const struct network *n)
     item->text = arena_printf(f->a, "network %s does not work for %s: %s of %s %s", n->name,
                               attention_names_text(f, &names), first->facts.adapter, names.first[0],
                               fault_of(f, first));
-    item->does = "cluster traffic uses the remaining networks";
+    item->does = "uses the remaining networks";
     item->advice =
         arena_printf(f->a, "check %s before another network fails; `holdfast network show %s`",
                      first->state == INTERFACE_FAILED ? "the cable, the switch and the adapter"
@@ -87,7 +87,7 @@ static void find_missing(const struct finder *f, const struct ip_address *subnet
     item->advice = is_chosen ? arena_printf(f->a,
                                             "give each node an address with that prefix length, or "
                                             "`holdfast network remove %s`",
-                                            name.text)
+                                            shell_operand(name.text).text)
                              : "put the node's configured address back on its adapter";
 }
 

@@ -138,6 +138,32 @@ static void add_node(const struct cluster *c, const struct node *self, const str
     }
 }
 
+/* Find the entry of node `id` in `subnet`. */
+static bool entry_find(const struct bytes *entries, uint32_t id, const struct ip_address *subnet,
+                       struct ip_address *ret)
+{
+    const struct entry *all = (const void *)entries->data;
+
+    for (size_t i = 0; i < entries->len / sizeof *all; i++)
+        if (all[i].id == id && ip_parse(all[i].host, ret) && ip_contains(subnet, ret))
+            return true;
+    return false;
+}
+
+/* Keep an address that has gone without a successor. The report of a short absence may arrive after
+ * the address is back, and the node may have no other way to correct that report. */
+static void keep_vanished(const struct address_book *b, const struct strings *chosen, uint32_t id,
+                          struct bytes *entries)
+{
+    struct ip_address subnet, address;
+
+    for (size_t at = 0; at < chosen->len; at += strlen(chosen->text + at) + 1)
+        if (ip_parse_subnet(chosen->text + at, &subnet) &&
+            !entry_find(entries, id, &subnet, &address) &&
+            entry_find(&b->entries, id, &subnet, &address))
+            entry_add(entries, id, &address);
+}
+
 bool address_book_follow(struct address_book *b, const struct cluster *c, uint32_t self)
 {
     const struct node *own = cluster_node(c, self);
@@ -149,8 +175,10 @@ bool address_book_follow(struct address_book *b, const struct cluster *c, uint32
         return false;
     b->epoch = cluster_epoch(c);
     b->index = cluster_index(c);
-    for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;)
+    for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;) {
         add_node(c, own, n, &entries);
+        keep_vanished(b, &cluster_settings(c)->networks, n->id, &entries);
+    }
     if (entries.len > 0 && b->config->witness_host == 0)
         snprintf(facing, sizeof facing, "%.45s", b->config->reached.host);
     bool changed = entries.len != b->entries.len || strcmp(facing, b->facing) != 0 ||

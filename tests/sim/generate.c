@@ -97,7 +97,12 @@ static bool has_feature(uint64_t seed, enum feature f)
 
 bool feature_is_in(int feature, uint64_t seed)
 {
-    return has_feature(seed, (enum feature)feature);
+    struct profile s;
+
+    if (feature != FEATURE_DUAL)
+        return has_feature(seed, (enum feature)feature);
+    profile_choose(&s, seed); /* It depends on other features. */
+    return s.dual != 0;
 }
 
 /* Where a cluster is recovered, which nodes are left is hard enough to tell without evictions.

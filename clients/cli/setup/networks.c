@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/format/shell_quote.h"
 #include "clients/cli/output/output.h"
 #include "groupmgr/networks.h"
 #include "groupmgr/state/level.h"
@@ -190,7 +191,7 @@ void join_show_networks(struct join *j)
             fprintf(j->cli->io->out,
                     "%s: to survive the loss of a network, also use that of %s:\n"
                     "  holdfast network add %s\n",
-                    j->about, adapter, subnet);
+                    j->about, adapter, shell_operand(subnet).text);
     }
     if (used_count > 1)
         fprintf(j->cli->io->out, "%s: cluster traffic uses %s\n", j->about, used);

@@ -120,7 +120,8 @@ def test_an_export_restores_the_cluster(site, new_site):
 MEMBERS = {"ocf:": "ocf:test:Thing"}
 TEXTS = ["file:/x", "x", "/x", "127.9.9.9", "255.0.0.0", "127.0.0.1:9", "http://127.0.0.1:9/",
          "127.0.0.0/8", "qemu+unix:///system", "{}", "wait"]
-LISTS = [["a=file:/x"], ["a=1"], ["n1"], ["nofile=99"], ["1=x"], ["80:80"], ["/x:/x"]]
+LISTS = [["a=file:/x"], ["a=1"], ["n1"], ["nofile=99"], ["1=x"], ["80:80"], ["/x:/x"],
+         ["192.0.2.0/24"]]
 
 
 def set_each_property(site, noun, described=(), **name):
