@@ -190,7 +190,7 @@ class Cluster:
         self.small_disks = small_disks
         self.freezable = freezable
         if profile == "fast" and not lease_ms and times is None:
-            lease_ms = 800  # Its direct lease of 400 ms needs a quiet machine; `times={}` keeps that.
+            lease_ms = 800  # Its direct lease of 400 ms needs a quiet machine; `times={}` keeps it.
         self.times = {**({"lease_ms": lease_ms} if lease_ms else {}), **(times or {})}
         self.count = count
         self.profile = profile

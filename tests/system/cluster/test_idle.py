@@ -1,7 +1,9 @@
 """An idle cluster writes nothing, and still does all that its pulses did (node/lease/rest.h)."""
 
 import os
+import pathlib
 import shutil
+import signal
 import subprocess
 import time
 
@@ -91,12 +93,17 @@ def test_a_hanging_disk_is_noticed(c):
 def test_a_leader_that_is_cut_off_answers_no_read(c):
     wait_for_rest(c)
     leader, *others = roles(c)
-    c.freeze(others)
+    pids = [int((c.dir / node / "pid").read_text()) for node in others]
     try:
+        for pid in pids:  # c.freeze() takes so long that the leader would step down first.
+            os.kill(pid, signal.SIGSTOP)
+        wait_for(lambda: all(") T " in pathlib.Path(f"/proc/{pid}/stat").read_text()
+                             for pid in pids))
         with pytest.raises(Refused):
             ask(c, leader, "group.list", timeout_ms=700)
     finally:
-        c.heal()
+        for pid in pids:
+            os.kill(pid, signal.SIGCONT)
 
 
 @pytest.mark.skipif(os.geteuid() != 0 or not shutil.which("nft") or not shutil.which("ip"),
