@@ -271,6 +271,7 @@ static uint32_t open_raft(struct consensus *c, const struct consensus_config *co
     if (rv != 0)
         goto failed;
     guard_keep_files(c->guard, c->loop, ROOM_SEGMENT_BYTES);
+    guard_start_term_writer(c->guard);
     room_spare_keep(config->dir);
     return 0;
 
@@ -479,7 +480,7 @@ void consensus_log_end(const struct consensus *c, struct consensus_end *ret)
     ret->index = end.index;
     ret->committed = raft_commit_index(&c->raft);
     ret->committed_term = log_term_at(&c->raft, ret->committed);
-    ret->reached = raft_current_term((struct raft *)&c->raft);
+    ret->reached = guard_saved_term(c->guard);
 }
 
 uint64_t consensus_position(const struct consensus *c)

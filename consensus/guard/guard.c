@@ -51,36 +51,6 @@ void guard_die(struct guard *g, const char *what, int rv)
     g->fatal(message, g->data);
 }
 
-/* ------------------------------------------------------------ term and vote */
-
-static int guard_set_term(struct raft_io *io, raft_term term)
-{
-    struct guard *g = guard_of(io);
-    int rv = g->original.set_term(io, term);
-
-    if (rv != 0 && guard_recreate_dir(g))
-        rv = g->original.set_term(io, term);
-    if (rv != 0)
-        guard_die(g, "writing the Raft term", rv);
-    g->stored_vote = 0;
-    g->metadata_writes++;
-    return 0;
-}
-
-static int guard_set_vote(struct raft_io *io, raft_id server_id)
-{
-    struct guard *g = guard_of(io);
-    int rv = g->original.set_vote(io, server_id);
-
-    if (rv != 0 && guard_recreate_dir(g))
-        rv = g->original.set_vote(io, server_id);
-    if (rv != 0)
-        guard_die(g, "writing the Raft vote", rv);
-    g->stored_vote = server_id;
-    g->metadata_writes++;
-    return 0;
-}
-
 /* ------------------------------------------------------ opening and closing */
 
 static int guard_start(struct raft_io *io, unsigned msecs, raft_io_tick_cb tick,
@@ -117,6 +87,7 @@ static void guard_io_close(struct raft_io *io, raft_io_close_cb cb)
     struct guard *g = guard_of(io);
 
     g->closed = cb;
+    guard_go_on_saving(g);
     /* Read all snapshots that still wait to be read: the guard cannot tell raft that a read has
      * failed. */
     guard_go_on_getting(g, true);
@@ -168,6 +139,7 @@ void guard_close(struct guard *g)
             break;
         }
     }
+    guard_stop_term_writer(g);
     guard_forget_commit(g);
     guard_drop_delayed(g);
     heap_sweep(SIZE_MAX);
@@ -191,6 +163,7 @@ void guard_watch(struct guard *g)
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
         if (strncmp(g->io->errmsg, texts[i], strlen(texts[i])) == 0)
             guard_die(g, "writing to the open Raft log segment", RAFT_IOERR);
+    guard_go_on_saving(g);
     guard_watch_cut(g);
     guard_go_on_putting(g);
     guard_go_on_getting(g, false);

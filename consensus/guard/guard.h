@@ -78,6 +78,11 @@ void guard_set_dir(struct guard *g, const char *dir);
  * loaded. The checks run on threads of `loop`. `segment_bytes` is raft_uv's size of a segment. */
 void guard_keep_files(struct guard *g, uv_loop_t *loop, size_t segment_bytes);
 
+/* From now on, write term and vote on a thread: hazard blocking-term-write. raft has started. */
+void guard_start_term_writer(struct guard *g);
+/* Get raft's term, or an earlier one while the disk may lack it. */
+raft_term guard_saved_term(const struct guard *g);
+
 /* Get how long the oldest append has been under way; 0 if no append is under way. */
 uint64_t guard_writing_ms(const struct guard *g);
 /* Get how long appends have been under way without any of them finishing. A slow disk finishes some

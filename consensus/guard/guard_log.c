@@ -55,6 +55,7 @@ static void writing_remove(struct guard *g, struct guarded_append *a)
  * above `last`. Otherwise the log could end below the mark, although nothing was lost. */
 static void log_ends_at(struct guard *g, uint64_t last)
 {
+    guard_await_term(g);
     for (struct guarded_append *a = g->writing; a != NULL; a = a->next)
         if (a->last > last)
             a->last = last;

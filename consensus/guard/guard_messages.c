@@ -410,6 +410,10 @@ static void take(struct guard *g, struct raft_message *message)
         return;
     }
     hear_term(g, message);
+    if (!guard_term_admits(g, message)) {
+        wire_release(message);
+        return;
+    }
     forget_leader_hear(&g->forget_leader, message, clock_boot_ms());
     if (message->type == RAFT_APPEND_ENTRIES_RESULT)
         hear_result(g, io, message);
@@ -593,6 +597,8 @@ int guard_io_send(struct raft_io *io, struct raft_io_send *req, const struct raf
 
     if (g->closed != NULL)
         return RAFT_CANCELED; /* libraft then frees the message. */
+    if (guard_hold_send(g, req, message, cb))
+        return 0;
     if (g->held || g->withholding) { /* Only a lone voter sends anything while held. */
         cb(req, RAFT_CANCELED);
         return 0;

@@ -81,6 +81,7 @@ struct guard {
     uint64_t told_commit_ms; /* and when it first came. */
     uint64_t idle_ms;        /* See consensus_idle_ms(). */
     struct cut cut;
+    struct term_writer *term_writer;       /* NULL: the loop writes term and vote. */
     struct keeper *keeper;                 /* See guard_keep_files(); NULL: none. */
     raft_index stored_last;                /* What raft_uv has written: the last entry, */
     raft_index stored_snapshot;            /* the last entry in the newest snapshot, */
@@ -158,6 +159,24 @@ bool guard_has_lost_files(const struct guard *g);
 bool guard_recreate_dir(const struct guard *g);
 /* Check the files for the last time, after raft_uv has closed them. Blocks. */
 void guard_end_keeping(struct guard *g);
+
+/* --------------------------------------------------------------- term_writer.c */
+
+int guard_set_term(struct raft_io *io, raft_term term);
+int guard_set_vote(struct raft_io *io, raft_id server_id);
+/* Return whether raft has a term or vote that the disk may lack. */
+bool guard_term_is_unsaved(const struct guard *g);
+bool guard_is_writing_term(const struct guard *g);
+/* Block until raft's term and vote are on the disk. */
+void guard_await_term(struct guard *g);
+/* Return whether raft may get `m` now. Begins to write the term of a new leader. */
+bool guard_term_admits(struct guard *g, const struct raft_message *m);
+/* Take over a send while term or vote are unsaved, and return whether it was taken. */
+bool guard_hold_send(struct guard *g, struct raft_io_send *req, const struct raft_message *message,
+                     raft_io_send_cb cb);
+/* Send what was held back, if the writes are done. Waits for them once closing has begun. */
+void guard_go_on_saving(struct guard *g);
+void guard_stop_term_writer(struct guard *g);
 
 /* --------------------------------------------------------------- tick.c */
 

@@ -88,7 +88,7 @@ static void act_on_result(struct keeper *k)
     const struct kept_result *r = &k->result;
 
     kept_files_redirect(k->files);
-    if (!r->unreadable && r->metadata_files < k->metadata_files)
+    if (!r->unreadable && r->metadata_files < k->metadata_files && !guard_is_writing_term(g))
         restore_metadata(g);
     if (r->metadata_files > g->metadata_writes) /* By a former process. */
         g->metadata_writes = r->metadata_files;

@@ -100,7 +100,7 @@ void guard_tick(struct raft_io *io)
     unsigned heartbeat_ms = r->heartbeat_timeout;
     struct tick tick = {0};
 
-    if (g->held || precedence_waits(&g->longest, r))
+    if (g->held || guard_term_is_unsaved(g) || precedence_waits(&g->longest, r))
         return;
     g->ticking = &tick;
     raft_set_heartbeat_timeout(r, 0); /* Make all heartbeats due: hazard skipped-heartbeat. */

@@ -2,16 +2,19 @@
 
 from faults.netns import Netns
 
-# Arguments for nft: a firewall in which only the TCP port was opened.
-BLOCK_UDP = ("table inet no_udp { chain in { type filter hook input priority 0; "
-             "iif != lo meta l4proto udp drop; }; }")
-ALLOW_UDP = "delete table inet no_udp"
+
+def rule(protocol: str, blocked: bool = True) -> str:
+    """The argument for nft that makes a firewall drop all "udp" or "tcp", or no longer."""
+    if not blocked:
+        return f"delete table inet no_{protocol}"
+    return (f"table inet no_{protocol} {{ chain in {{ type filter hook input priority 0; "
+            f"iif != lo meta l4proto {protocol} drop; }}; }}")
 
 
-def block_udp(cluster: Netns, nodes: list[str], blocked: bool = True) -> None:
+def block(cluster: Netns, nodes: list[str], protocol: str, blocked: bool = True) -> None:
     """heal() does not undo this."""
     for node in nodes:
-        cluster.command(node, "nft", BLOCK_UDP if blocked else ALLOW_UDP)
+        cluster.command(node, "nft", rule(protocol, blocked))
 
 
 def lose_switch(cluster: Netns) -> None:

@@ -49,3 +49,10 @@ void dir_keeper_free(struct dir_keeper *k)
 {
     (void)k;
 }
+
+/* Simulated disks store term and vote at once, and the simulation has no threads. */
+void __wrap_guard_start_term_writer(struct guard *g);
+void __wrap_guard_start_term_writer(struct guard *g)
+{
+    (void)g;
+}

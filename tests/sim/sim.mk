@@ -9,7 +9,8 @@ SIM_REPLACED := base/log net/rpc net/tls $(addprefix resources/,os logs holds gu
 SIM_PRODUCT  := $(call archive,sim/product,$(TYPE_SCHEMAS) $(filter-out $(SIM_REPLACED:=/%), \
     $(call sources,base net consensus groupmgr resources api node)),$(BUILD)/sim)
 SIM_WRAPPED := relay_serve_propose pulse_on_renewal rollback_on_reached cluster_apply consensus_open \
-    guard_open guard_close guard_keep_files transport_open transport_send lease_set data_dir_condemn
+    guard_open guard_close guard_keep_files guard_start_term_writer \
+    transport_open transport_send lease_set data_dir_condemn
 $(call test_program,sim/sim,sim/*.c,$(SIM_PRODUCT),raft z tls)
 $(BUILD)/tests/sim/sim: private LINK_FLAGS = $(SIM_WRAPPED:%=-Wl,--wrap=%)
 

@@ -32,7 +32,7 @@ class CommonNemesis(Nemesis):
 
     def do_block_udp(self, nodes, everywhere):
         nodes = self.cluster.names if everywhere else nodes
-        troubles.block_udp(self.cluster, nodes)
+        troubles.block(self.cluster, nodes, "udp")
         self.without_udp.update(nodes)
 
     def do_lose_network(self, nodes, network, everywhere):
@@ -41,5 +41,5 @@ class CommonNemesis(Nemesis):
     def heal(self):
         """UDP comes back last, so the nodes must recover from the other faults without it."""
         super().heal()
-        troubles.block_udp(self.cluster, sorted(self.without_udp), False)
+        troubles.block(self.cluster, sorted(self.without_udp), "udp", False)
         self.without_udp.clear()

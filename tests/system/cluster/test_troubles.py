@@ -8,10 +8,10 @@ import re
 import time
 
 import pytest
-from fault_clusters import SETTINGS, cluster_of
+from fault_clusters import SETTINGS, ask, cluster_of
 from harness import QUIET, ROOMY_LEASE_MS, Client, wait_for
 from machines import why_not
-from troubles import block_udp, lose_switch
+from troubles import block, lose_switch
 
 pytestmark = pytest.mark.skipif(bool(why_not()), reason=why_not())
 long = pytest.mark.skipif(not QUIET, reason="long: make test-times")
@@ -90,6 +90,29 @@ def test_hanging_disks_and_lost_packets_cost_no_lease():
         assert not s.expiries()
 
 
+@pytest.mark.parametrize("trouble", ["all disks hang",
+                                     pytest.param("all disks are slow", marks=long)])
+def test_an_election_that_waits_for_the_disks_costs_no_lease(trouble):
+    """A node does not campaign while it writes entries, so the leader is lost first."""
+    def of_all(key):
+        return [ask(s.cluster, node, "cluster.status", stale=True)[key] for node in s.cluster.names]
+
+    def has_begun_election():
+        s.cluster.disk(s.cluster.names, "ok")
+        block(s.cluster, s.cluster.names, "tcp")
+        wait_for(lambda: not any(of_all("leader")))
+        term = max(of_all("term"))
+        TROUBLES[trouble](s.cluster)
+        block(s.cluster, s.cluster.names, "tcp", False)
+        time.sleep(LEASE_S / 2)
+        return max(of_all("term")) > term
+
+    with services() as s:
+        wait_for(has_begun_election, 120)
+        s.suffer(trouble, 1.25)
+        assert not s.expiries()
+
+
 def test_the_same_processes_go_on_after_all_leases_have_expired():
     with services() as s:
         for trouble in SUSPENDING:
@@ -129,7 +152,7 @@ def test_a_common_trouble_of_any_length_restarts_nothing(trouble, count):
 def test_troubles_restart_nothing_where_only_tcp_is_open():
     """Heavy loss is left out: TCP alone can then keep one node silent for longer than a lease."""
     with services() as s:
-        block_udp(s.cluster, s.cluster.names)
+        block(s.cluster, s.cluster.names, "udp")
         for trouble in ("most disks hang", "all disks are slow", "some packets are lost"):
             s.suffer(trouble, 2.5)
             assert not s.expiries(), trouble

@@ -24,7 +24,7 @@ from chaos.revocation import Revocations
 from faults import FaultError, identities, nft, tracer
 from faults.rpc import Broken, Refused
 from hosts import Host, at_once
-from troubles import ALLOW_UDP, BLOCK_UDP
+from troubles import rule
 
 from .doubles import Excuse
 from .plan import EVERYWHERE
@@ -138,7 +138,7 @@ class Nemesis:
             self.open[host.name].setdefault("unheard", self.now())
 
     def block_udp(self, host: Host) -> None:
-        host.machine.run("nft", BLOCK_UDP)
+        host.machine.run("nft", rule("udp"))
 
     def freeze(self, host: Host) -> None:
         host.freeze()
@@ -216,7 +216,7 @@ class Nemesis:
         if "lose_packets" in made:
             self.lose_packets(host, 0)
         if "block_udp" in made:
-            host.machine.run("nft", ALLOW_UDP)
+            host.machine.run("nft", rule("udp", False))
 
     def heal_one(self, machine: Any) -> None:
         host, made = self.site.host(machine.name), self.open[machine.name]
