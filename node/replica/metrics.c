@@ -63,6 +63,7 @@ struct metrics {
     unsigned suspended;
     uint64_t suspensions, suspended_ms, suspended_since_ms;
     enum cause suspension_cause;
+    uint64_t lapsed_ms; /* When that cause was noted. */
     uint32_t leader; /* The last one known, */
     uint64_t term;   /* and its term. */
     uint64_t leader_changes;
@@ -122,14 +123,19 @@ void metrics_on_lapse(struct metrics *m, enum cause cause)
     assert(cause_is_lapse(cause));
     m->lapses[cause]++;
     m->suspension_cause = cause;
+    m->lapsed_ms = clock_boot_ms();
 }
 
 void metrics_on_suspended(struct metrics *m, unsigned count)
 {
+    /* A daemon that was frozen may renew the lease before it reads the monitor's report. */
+    enum { SAME_LAPSE_MS = 2000 };
+
     if (m->suspended == 0 && count > 0) {
         m->suspensions++;
         m->suspended_since_ms = clock_boot_ms();
-        m->suspension_cause = CAUSE_NONE;
+        if (m->suspended_since_ms - m->lapsed_ms > SAME_LAPSE_MS)
+            m->suspension_cause = CAUSE_NONE;
     } else if (m->suspended > 0 && count == 0) {
         m->suspended_ms += clock_boot_ms() - m->suspended_since_ms;
     }

@@ -4,6 +4,7 @@
  * No other process freezes or thaws the service, so a late thaw cannot undo a newer freeze. An
  * order to thaw may be old, so the guardian checks the lease before it obeys, and again before it
  * sleeps. tests/model/suspension.pml checks this. */
+#include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -42,6 +43,7 @@ static bool has_strays(const struct child *w)
     struct tree tree = {0};
     bool found = false;
 
+    sched_yield(); /* The search is slow: let the other guardians freeze their services first. */
     tree_collect(&tree, getpid(), NULL, 0);
     for (size_t i = 0; i < tree.count && !found; i++) {
         pid_t pid = tree.processes[i].pid;

@@ -1,5 +1,6 @@
 #include "resources/monitor/suspension.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <utlist.h>
 
@@ -57,6 +58,7 @@ static void resume_group(const struct host *h, const struct live_group *g)
 static void settle(struct host *h, struct live_group *g)
 {
     if (g->members == NULL) {
+        assert(h->suspension.groups != NULL); /* A group is in the table until it is freed. */
         HASH_DEL(h->suspension.groups, g);
         free(g);
         return;
