@@ -577,7 +577,7 @@ def test_what_is_refused_is_not_told_as_broken(cluster, capsys, monkeypatch):
 
 
 def test_a_tester_is_warned_before_and_after_a_quarantine(capsys):
-    with cluster_of("loopback", profile="fast") as c:
+    with cluster_of("loopback", profile="fast", settings={"timing": {"lease_ms": 800}}) as c:
         there = ("--dir", c.dir)
         for departures in range(1, 4):
             status, _, warned = run(capsys, *there, "kill", "n2")

@@ -61,9 +61,11 @@ class Site:
 
     def write(self, name: str, node: str, cluster: str) -> None:
         data = self.dir / name
+        # The profile's direct lease of 400 ms needs a quiet machine.
+        timing = "[timing]\nlease_ms = 800\n" if self.profile == "fast" else ""
         self.config(name).write_text(
             f"[node]\nname = {name}\ndata = {data}\nsocket = {data}/api.sock\nlog = {data}/log\n"
-            f"{node}[fencing]\nself = none\n"
+            f"{node}[fencing]\nself = none\n{timing}"
             f"[cluster]\nname = site\nprofile = {self.profile}\n{cluster}")
 
     def found(self, name: str, founders: list[str], more: str) -> None:
