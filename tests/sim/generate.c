@@ -35,6 +35,7 @@ enum feature {
     FEATURE_DISKS,
     FEATURE_FIREWALLED,
     FEATURE_DUAL,
+    FEATURE_HICCUPS,
     FEATURES
 };
 
@@ -67,6 +68,7 @@ static struct {
     [FEATURE_DISKS] = {"disks", 250, true},
     [FEATURE_FIREWALLED] = {"firewalled", 250, true},
     [FEATURE_DUAL] = {"dual", 500, true},
+    [FEATURE_HICCUPS] = {"hiccups", 120, true},
 };
 
 int feature_find(const char *name)
@@ -918,6 +920,32 @@ static void plan_keys(struct schedule *to, uint64_t seed, const struct profile *
     }
 }
 
+/* Before the other faults: all disks stall, and then single nodes lose only the leader, so that a
+ * majority still grants their leases. Returns when that is over. */
+static uint64_t plan_hiccups(struct schedule *to, uint64_t seed, const struct profile *s,
+                             uint64_t at)
+{
+    struct rng r;
+
+    if (!has_feature(seed, FEATURE_HICCUPS))
+        return at;
+    rng_seed(&r, seed, 141);
+    const char *mood = rng_chance(&r, 500) ? "slow" : "full";
+    for (unsigned id = 1; id <= s->machines; id++) {
+        schedule_add(to, at + 1000, "disk n%u %s", id, mood);
+        schedule_add(to, at + 7000, "disk n%u fine", id);
+    }
+    for (at += 9000; at < DURATION_MS / 2; at += 2000) {
+        unsigned id = 1 + (unsigned)rng_below(&r, s->machines);
+
+        schedule_add(to, at, "cut n%u leader", id);
+        schedule_add(to, at, "cut leader n%u", id);
+        at += rng_range(&r, 500, 6000);
+        schedule_add(to, at, "mend");
+    }
+    return at;
+}
+
 void schedule_generate(struct schedule *to, uint64_t seed, const struct profile *s)
 {
     struct rng calls, trouble;
@@ -937,7 +965,8 @@ void schedule_generate(struct schedule *to, uint64_t seed, const struct profile 
         fault_gap *= 3;
     for (at = ready; at < DURATION_MS; at += rng_range(&calls, 1, 2 * call_gap))
         workload_call(m, to, at);
-    for (at = ready; at < DURATION_MS; at += rng_range(&trouble, 1, 2 * fault_gap))
+    for (at = plan_hiccups(to, seed, s, ready); at < DURATION_MS;
+         at += rng_range(&trouble, 1, 2 * fault_gap))
         plan_fault(to, &trouble, s, at);
     for (at = ready; at < DURATION_MS; at += rng_range(&trouble, 1, 2 * mishap_gap))
         plan_mishap(to, &trouble, s, m, at);

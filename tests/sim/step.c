@@ -90,7 +90,7 @@ static void verb_cut(const struct words *w)
 {
     struct machine *a = who(w, 1), *b = who(w, 2);
 
-    if (a != NULL && b != NULL)
+    if (a != NULL && b != NULL && a != b)
         link_cut(a->id, b->id);
 }
 

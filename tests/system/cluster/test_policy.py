@@ -68,7 +68,7 @@ def test_a_voter_that_was_never_started_counts_for_the_majority():
         for name in c.names:
             empty(c, name)
             with (c.dir / name / "holdfast.conf").open("a", encoding="utf-8") as f:
-                f.write("voters = fixed\n")
+                f.write("[cluster]\nvoters = fixed\n")
         c.script("start", "--no-wait", "n1")
         c.script("start", "--no-wait", "n2")
         c.script("start", "n3")
