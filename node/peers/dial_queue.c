@@ -2,9 +2,10 @@
 
 #include <sys/param.h>
 
+#include "node/identity/keyring.h"
 #include "node/peers/private.h"
 
-enum { PAUSE_TIMES = 8, TURN_MS_MAX = 1000 };
+enum { PAUSE_TIMES = 8, TURN_MS_MAX = 1000, SPREAD_MS = 500 };
 
 /* Each node begins with the id after its own, so that not all dial the same node at once. */
 static struct peer *next_queued(const struct peers *ps)
@@ -18,11 +19,27 @@ static struct peer *next_queued(const struct peers *ps)
     return next;
 }
 
+/* Return whether keys are still spreading: others would refuse this node, or nodes are joining. */
+static bool keys_are_spreading(struct peers *ps)
+{
+    struct keyring *k = ps->config.keyring;
+    uint64_t seen = ps->queue.key_changes;
+
+    ps->queue.key_changes = keyring_status(k).changes;
+    return keyring_is_secured(k) &&
+           (seen != ps->queue.key_changes || keyring_node_of(k, tls_key_id(keyring_own(k))) == 0);
+}
+
 static void on_turn(void *data)
 {
     struct peers *ps = data;
     struct dial_queue *q = &ps->queue;
 
+    if (next_queued(ps) != NULL && keys_are_spreading(ps)) {
+        q->dialling = NULL;
+        loop_timer_start(&q->timer, on_turn, SPREAD_MS, 0);
+        return;
+    }
     while ((q->dialling = next_queued(ps)) != NULL) {
         struct peer *p = q->dialling;
 

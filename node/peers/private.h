@@ -49,6 +49,7 @@ struct dial_queue {
     struct loop_timer timer; /* Begins the next turn. */
     struct peer *dialling;   /* The node whose turn it is, or NULL, */
     uint64_t began_ms;       /* and since when, on the loop's clock. */
+    uint64_t key_changes;    /* Of the keyring, at the last turn. */
 };
 
 struct peers {

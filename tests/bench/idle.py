@@ -10,6 +10,7 @@ import time
 from contenders import Failed
 
 SETTLE_S = 10  # A new cluster writes for some seconds, until its log comes to rest.
+SETTLE_S_PER_NODE = 0.25  # Its non-voters connect to each other, one at a time.
 
 
 @dataclasses.dataclass
@@ -55,7 +56,7 @@ def cost_since(pid, before):
 
 def measure(cluster, seconds):
     """{node: {daemon, supervisor or monitor: Cost}}"""
-    time.sleep(SETTLE_S)
+    time.sleep(SETTLE_S + SETTLE_S_PER_NODE * len(cluster.nodes))
     pids = cluster.pids()
     before = {pid: counters(pid) for of in pids.values() for pid in of.values()}
     time.sleep(seconds)
