@@ -32,6 +32,7 @@ static struct {
     /* Leaders that stand still. One that wakes takes old renewals for new ones. */
     bool asleep[MACHINES_MAX + 1];
     uint64_t woke_ns; /* When the last of them woke. */
+    uint64_t configuration, configured_ns[2]; /* The leader's, and its last two changes. */
 } since;
 
 /* With the same daemon and the same monitor the node goes on with the life that it had, whatever
@@ -81,6 +82,15 @@ static void look_at_sleep(const struct machine *m)
     since.asleep[m->id] = !well && m->on && (since.asleep[m->id] || leads);
 }
 
+static void note_configuration(uint64_t index)
+{
+    if (index == since.configuration)
+        return;
+    since.configuration = index;
+    since.configured_ns[1] = since.configured_ns[0];
+    since.configured_ns[0] = sim.now_ns;
+}
+
 static void look(void *arg)
 {
     const struct process *leader = NULL;
@@ -99,6 +109,8 @@ static void look(void *arg)
     }
     if (leader != NULL)
         since.led_ns = sim.now_ns;
+    if (leader != NULL)
+        note_configuration(consensus_configuration(leader->daemon->consensus));
     since.leader = leader;
     if (sim.bad_network || links_are_cut())
         since.network_ns = sim.now_ns;
@@ -190,6 +202,9 @@ void oracle_judge_death(const struct cluster *c, const struct command *cmd, uint
         due = leader->sent_entries_ns + patience;
     if (since.woke_ns > gone && due < since.woke_ns + patience)
         due = since.woke_ns + patience;
+    /* Leases that were granted two configurations ago are waited out (node/lease/direct.h). */
+    if (due < since.configured_ns[1] + patience)
+        due = since.configured_ns[1] + patience;
     /* And it listens for a while before it takes anybody for gone (node/lease/lead_leases.c). */
     uint64_t listened =
         since.lead_ns + 2 * (uint64_t)leader->machine->config->timing.election_ms * MS;
