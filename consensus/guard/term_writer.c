@@ -7,8 +7,7 @@
  * Invariant: no other server learns of an unsaved term or vote, and no entry is written under it.
  * Meanwhile raft gets no message and no tick, and what it sends is held back. So a crash looks like
  * one just before the step that changed them. A leader's term is written before raft sees its
- * message, because raft would append entries in the same step. In all other cases the loop waits.
- */
+ * message, because raft would append entries in the same step. A lone voter's loop waits. */
 #include <errno.h>
 #include <poll.h>
 #include <pthread.h>
