@@ -1,5 +1,6 @@
 #include "node/paths/route.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -266,6 +267,7 @@ void route_update(struct route *r, const char *configured, const struct node_add
     bool was_first = r->current == r->paths[0], stays = false;
     char text[300];
 
+    assert(all->count > 0);
     for (unsigned i = 0; i < all->count; i++) {
         struct address to = {.port = all->port};
 
