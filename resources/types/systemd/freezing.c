@@ -26,6 +26,8 @@ static const char *price(const struct service *s)
     /* Without a main process, systemd takes a kill for a clean exit, and runs ExecStop. */
     if (s->exec_stop_post.any || (s->exec_stop.any && s->main_pid == 0))
         return "the unit's stop commands could run after another node has taken over";
+    if (s->bound_by[0] != NULL) /* After a kill, systemd stops those units. */
+        return "units with BindsTo= on it would keep running";
     if (s->watchdog_us != 0 && s->watchdog_us < LONG_WATCHDOG_US)
         return "systemd would abort the frozen unit after its WatchdogSec";
     return NULL;

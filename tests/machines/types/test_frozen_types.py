@@ -209,6 +209,10 @@ def test_a_disk_without_a_reservation_is_given_up_unless_it_is_read_only(node):
 def test_a_unit_says_why_it_would_be_stopped(node):
     Group(node).unit(text="WatchdogSec=59").online().wait_for_obstacle("WatchdogSec")
     Group(node).unit(text="ExecStopPost=/bin/true").online().wait_for_obstacle("stop commands")
+    bound = Group(node).unit(text="[Unit]\nWants=NAME-worker.service")
+    node.write(f"/etc/systemd/system/{bound.name}-worker.service",
+               f"[Unit]\nBindsTo={bound.name}.service\n[Service]\nExecStart=sleep infinity\n")
+    bound.online().wait_for_obstacle("BindsTo")
     once = Group(node).unit("TerminateBudget=5s", "LeaseLossAction=suspend",
                             text="Type=oneshot\nRemainAfterExit=yes\nExecStart=\nExecStop=true")
     once.online().wait_for_obstacle("undoes")
