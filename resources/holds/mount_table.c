@@ -197,11 +197,18 @@ size_t mount_table_mark(struct mount_table *t, const struct hold *hold,
 
 /* ------------------------------------------------------------ shared storage */
 
+/* A FUSE client without a subtype, such as davfs2 or MooseFS, has its server in the source. */
 bool mount_is_shared_storage(const struct mount_entry *m)
 {
+    static const char others[] =
+        "gfs2,ocfs2,gpfs,beegfs,afs,pvfs2,panfs,wekafs,cvfs,acfs,vboxsf,fuse.glusterfs,"
+        "fuse.ceph-fuse,fuse.juicefs,fuse.mfs,fuse.seaweedfs,fuse.rclone,fuse.s3fs,fuse.gcsfuse,"
+        "fuse.vmhgfs-fuse";
+    bool names_server =
+        strncmp(m->type, "fuse", 4) == 0 && m->source[0] != '/' && strchr(m->source, ':') != NULL;
+
     return !m->read_only &&
-           (kind_is_network(m->type, m->source) ||
-            list_has("gfs2,ocfs2,gpfs,beegfs,fuse.glusterfs,fuse.ceph-fuse", m->type));
+           (kind_is_network(m->type, m->source) || list_has(others, m->type) || names_server);
 }
 
 const char *mount_table_shared_storage(pid_t pid, struct arena *a)
