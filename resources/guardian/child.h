@@ -32,7 +32,7 @@ struct child_output {
 struct child_suspension {
     uint32_t allowed_ms; /* The limit of the next suspension; 0: the service is killed instead. */
     uint32_t limit_ms;   /* Of the present suspension; 0: there is none. */
-    uint64_t look_ms;    /* When to check the freeze again; 0: it is confirmed. */
+    uint64_t look_ms;    /* When to check the freeze or the thaw again; 0: never. */
     unsigned looks;
     uint64_t number, incarnation; /* Of the last order to suspend or resume. */
     bool resumes;                 /* That was an order to resume, and is not answered yet. */

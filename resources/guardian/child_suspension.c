@@ -20,6 +20,7 @@ enum {
     /* How long a process may stay in its system call. It runs no code of its own meanwhile. */
     CONFIRM_MS = 500,
     CONFIRM_LOOK_MS = 10,
+    WRAPPER_LOOKS = 12, /* The pause doubles each time, so they cover 40 s. */
 };
 
 bool child_may_suspend(const struct child *w)
@@ -129,6 +130,17 @@ static bool has_lease(const struct child *w)
            atomic_load(&w->deadline->incarnation) == w->suspension.incarnation;
 }
 
+/* A wrapper such as runuser or nsenter stops itself when it finds that its child was stopped. It
+ * gets to that only after the thaw, and would then miss the child's exit and every stop signal. */
+static void continue_wrappers(struct child *w)
+{
+    struct child_suspension *s = &w->suspension;
+
+    tree_continue_parents(getpid(), w->main_group);
+    s->look_ms =
+        ++s->looks < WRAPPER_LOOKS ? clock_boot_ms() + ((uint64_t)CONFIRM_LOOK_MS << s->looks) : 0;
+}
+
 static void thaw(struct child *w)
 {
     struct child_suspension *s = &w->suspension;
@@ -145,7 +157,8 @@ static void thaw(struct child *w)
     }
     successor_close(w->plan->identity, s->successor);
     s->successor = -1;
-    s->look_ms = s->limit_ms = 0;
+    s->looks = s->limit_ms = 0;
+    s->look_ms = w->plan->driver == NULL ? clock_boot_ms() + CONFIRM_LOOK_MS : 0;
     if (w->plan->watchdog_ms != 0)
         w->notify.stall_ms = clock_boot_ms() + w->plan->watchdog_ms;
     report(w, GUARDIAN_RESUMED);
@@ -154,13 +167,16 @@ static void thaw(struct child *w)
 void child_follow_suspension(struct child *w)
 {
     const struct child_suspension *s = &w->suspension;
+    bool is_due = s->look_ms != 0 && clock_boot_ms() >= s->look_ms;
 
-    if (w->killing || !child_is_suspended(w))
+    if (w->killing)
         return;
-    if (s->resumes && (w->plan->driver == NULL || w->main == 0))
+    if (child_is_suspended(w) && s->resumes && (w->plan->driver == NULL || w->main == 0))
         thaw(w);
-    else if (s->look_ms != 0 && clock_boot_ms() >= s->look_ms)
+    else if (is_due && child_is_suspended(w))
         freeze(w);
+    else if (is_due)
+        continue_wrappers(w);
 }
 
 void child_obey_suspension(struct child *w, const struct guardian_request *r)

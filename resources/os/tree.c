@@ -5,8 +5,10 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/memory.h"
 #include "base/os/process.h"
 
@@ -187,6 +189,28 @@ size_t tree_kill(struct tree *t, pid_t root, const pid_t *cut, size_t cut_count)
     }
     signal_marked(t, SIGKILL);
     return found;
+}
+
+static bool is_stopped(pid_t pid)
+{
+    char path[32], text[128];
+
+    snprintf(path, sizeof path, "/proc/%d/status", (int)pid);
+    return file_read_start(path, text, sizeof text) > 0 && strstr(text, "\nState:\tT") != NULL;
+}
+
+void tree_continue_parents(pid_t root, pid_t group)
+{
+    struct tree t = {0};
+
+    tree_collect(&t, root, NULL, 0);
+    for (size_t i = 0; i < t.count; i++) {
+        const struct tree_process *p = &t.processes[i];
+
+        if (p->below && p->group == group && is_stopped(p->parent))
+            kill(p->parent, SIGCONT);
+    }
+    tree_release(&t);
 }
 
 void tree_release(struct tree *t)

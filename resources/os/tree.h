@@ -38,6 +38,8 @@ size_t tree_mark(struct tree *t, pid_t root, const pid_t *cut, size_t cut_count)
  * that none can fork meanwhile, then send each SIGKILL. Returns their number, including dead ones
  * that are not yet reaped. */
 size_t tree_kill(struct tree *t, pid_t root, const pid_t *cut, size_t cut_count);
+/* Send SIGCONT to each stopped parent of a process below `root` that is in process `group`. */
+void tree_continue_parents(pid_t root, pid_t group);
 void tree_release(struct tree *t);
 /* Return the parent of a process, or 0 if it has none in this PID namespace or does not exist. */
 pid_t tree_parent(pid_t pid);

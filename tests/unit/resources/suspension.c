@@ -155,6 +155,20 @@ Test(suspension, only_a_valid_lease_thaws)
     world_teardown(&w);
 }
 
+/* runuser and nsenter stop themselves when they find that their child has stopped. Whether they
+ * find it is a race, so this wrapper always does. */
+Test(suspension, a_wrapper_that_stops_with_its_child_goes_on)
+{
+    setup();
+    start_with(order_for(APP, "process"),
+               "trap 'trap - CONT; kill -STOP $$; echo on >wrapper' CONT; (" BEATS ") & wait; wait",
+               NULL, NULL);
+    suspend();
+    resume();
+    world_wait_file(&w, "wrapper", "on");
+    world_teardown(&w);
+}
+
 Test(suspension, the_lease_of_another_incarnation_kills)
 {
     setup();
@@ -373,4 +387,18 @@ Test(suspension, a_network_file_system_that_is_mounted_later_prevents_it)
     expect_kill("lease expired");
     cr_assert_eq(umount2(world_path(&w, "share"), MNT_DETACH), 0);
     world_teardown(&w);
+}
+
+/* These upload a file when it is closed, so a late kill would overwrite the successor's version. */
+Test(suspension, file_systems_that_write_at_close_are_shared_storage)
+{
+    static const char *const types[] = {"afs", "fuse.s3fs", "fuse.rclone", "fuse.gcsfuse"};
+
+    for (size_t i = 0; i < sizeof types / sizeof *types; i++)
+        cr_expect(mount_is_shared_storage(&(struct mount_entry){.type = types[i], .source = "x"}),
+                  "%s", types[i]);
+    cr_expect(mount_is_shared_storage(&(struct mount_entry){.type = "fuse", .source = "http://x"}));
+    cr_expect_not(mount_is_shared_storage(&(struct mount_entry){.type = "fuse", .source = "x"}));
+    cr_expect_not(
+        mount_is_shared_storage(&(struct mount_entry){.type = "fuse.lxcfs", .source = "lxcfs"}));
 }
