@@ -317,6 +317,13 @@ static bool has_disk_witness(void *data)
     return disk_witness_of(replica_cluster(d->replica)) != NULL;
 }
 
+static bool owes_outcome(void *data)
+{
+    const struct daemon *d = data;
+
+    return executor_owes_outcome(d->executor);
+}
+
 static uint64_t generation_of(uint32_t id, void *data)
 {
     const struct daemon *d = data;
@@ -346,6 +353,7 @@ void daemon_hear_pulse(struct pulse_config *config)
     config->hears_majority = hears_majority;
     config->has_disk_witness = has_disk_witness;
     config->generation_of = generation_of;
+    config->owes_outcome = owes_outcome;
     config->lease = on_lease;
     config->joined = on_joined;
     config->lost = daemon_on_lost;

@@ -55,6 +55,7 @@ static void local_free(struct executor *x, struct local *l)
 {
     x->ailing -= l->ailing;
     x->held -= l->held;
+    x->owing -= l->owes_outcome;
     HASH_DEL(x->locals, l);
     x->in_slot[l->id % LOCAL_SLOTS]--;
     local_set_obstacle(x, l, NULL);
@@ -128,6 +129,18 @@ static void hold(struct executor *x, struct local *l, bool held)
     l->held = held;
 }
 
+static void owe(struct executor *x, struct local *l, bool owes)
+{
+    x->owing += owes;
+    x->owing -= l->owes_outcome;
+    l->owes_outcome = owes;
+}
+
+bool executor_owes_outcome(const struct executor *x)
+{
+    return x->owing > 0;
+}
+
 /* Look again at the resources in the group of `ended` whose start waits for a provider to end. The
  * state may give no other reason to look at them. */
 static void look_at_held(struct executor *x, const struct resource *ended)
@@ -159,6 +172,7 @@ static void reports_done(uint32_t code, const struct reply *reply, void *data)
     struct sent_reports *s = data;
     struct executor *x = s->executor;
     bool applied = code == 0 && cluster_index(executor_state(x)) >= reply->index;
+    bool outcome_waits = false;
 
     for (unsigned i = 0; i < s->count; i++) {
         struct local *l = executor_local(x, s->ids[i]);
@@ -166,6 +180,8 @@ static void reports_done(uint32_t code, const struct reply *reply, void *data)
             continue;
         if (l->reporting > 0)
             l->reporting--;
+        outcome_waits |= l->owes_outcome && !l->told_outcome;
+        owe(x, l, false);
         l->reported = code == 0 ? reply->index : 0;
         if (code != 0)
             l->embedded_told = TOLD_NOTHING;
@@ -173,6 +189,8 @@ static void reports_done(uint32_t code, const struct reply *reply, void *data)
     if (code == 0 && !applied) {
         s->index = reply->index;
         LL_APPEND2(x->unapplied, s, next);
+        if (outcome_waits)
+            reports_look(x, s);
         return;
     }
     if (code != ERROR_CLUSTER_NODE_SHUTTING_DOWN)
@@ -246,13 +264,30 @@ void executor_act_later(struct executor *x)
     }
 }
 
+/* Return whether an operation or a failover waits for such a report. */
+static bool is_outcome(enum report_event event)
+{
+    return event == REPORT_ONLINE || event == REPORT_OFFLINE || event == REPORT_FAILED ||
+           event == REPORT_CANNOT_ONLINE_HERE || event == REPORT_CANNOT_ONLINE_ANYWHERE ||
+           event == REPORT_EMBEDDED_FAILURE || event == REPORT_STAYS_ONLINE ||
+           event == REPORT_ENDED;
+}
+
 /* Queue a report. Returns false if it must wait for an earlier report; the resource is looked at
  * again after that. */
 static bool report(struct executor *x, struct local *l, enum report_event event, uint32_t code,
                    const char *text, uint64_t operation)
 {
-    if (l->reporting > 0 || x->incarnation == 0 || l->reported > cluster_index(executor_state(x)))
+    /* A node whose disk hangs never applies its last notice, but must still report a failure. */
+    bool is_urgent = (event == REPORT_FAILED || event == REPORT_ENDED) && !l->told_outcome;
+
+    if (x->incarnation == 0 || (l->reported > cluster_index(executor_state(x)) && !is_urgent))
         return false;
+    if (is_outcome(event))
+        owe(x, l, true);
+    if (l->reporting > 0)
+        return false;
+    l->told_outcome = is_outcome(event);
     if (x->queued == REPORTS_PER_COMMAND_MAX)
         send_reports(x);
     l->reporting++;

@@ -93,6 +93,9 @@ const char *executor_obstacle(const struct executor *x, uint64_t *ret_resource);
  * number of such resources; NULL if there is none. */
 const struct resource *executor_doubled(const struct executor *x, unsigned *ret_count);
 
+/* Return whether the leader has yet to accept the report of a start, a stop or a failure. */
+bool executor_owes_outcome(const struct executor *x);
+
 /* Count the resources that are suspended here. */
 unsigned executor_suspended(const struct executor *x);
 bool executor_is_suspended(const struct executor *x, uint64_t resource);

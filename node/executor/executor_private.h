@@ -54,6 +54,8 @@ struct local {
     uint64_t lost;       /* Newest life that ended because its monitor died; 0: none. */
     unsigned reporting;  /* Number of reports under way for this resource. */
     uint64_t reported;   /* Index in the log of the last report; this copy may not have it yet. */
+    bool told_outcome;   /* The last report was an outcome. */
+    bool owes_outcome;   /* An outcome is under way, or waits for the report that is. */
     bool held;           /* The start waits for the end of a provider. */
     /* Nothing of the resource runs, the state knows that, and no start was ordered since. So a stop
      * has nothing to do, and cannot be cut short. */
@@ -104,6 +106,7 @@ struct executor {
     struct local *locals;           /* By id. */
     uint16_t in_slot[LOCAL_SLOTS];  /* Number of locals for each value of id % LOCAL_SLOTS. */
     unsigned held;                  /* Number of locals whose start waits for a provider. */
+    unsigned owing;                 /* Number of locals that owe an outcome. */
     unsigned ailing;                /* Number of locals that have failed in maintenance. */
     unsigned suspended;             /* Number of locals that are suspended. */
     enum cause lapse;               /* See executor_set_lapse(). */

@@ -40,6 +40,7 @@ struct direct {
     uint64_t round_ms;     /* When the last regular request was sent. */
     uint64_t ungranted_ms; /* The oldest request that no majority has granted; 0: none. */
     uint64_t unleased_ms;  /* The same, if the log has not renewed the lease either. */
+    uint64_t report_ms;    /* When a report that is under way becomes overdue; 0: none is. */
     struct tally grants;   /* Sending times, by configuration. */
     struct tally replies;  /* Sending times, whether granted or refused. */
     struct contact contact;

@@ -24,11 +24,35 @@ bool direct_has_contact(const struct pulse *p, uint64_t now)
     return p->direct.contact.last_ms != 0 && now - p->direct.contact.last_ms <= gap_ms(p);
 }
 
+/* Datagrams may pass where reports do not, and the leader would never learn of a failed service. So
+ * a node with an overdue report calls its direct renewals overdue, too, and renews through the log.
+ * If those renewals reach the leader, only the disks are slow. Otherwise it suspects the node. */
+static void watch_reports(struct pulse *p, uint64_t now)
+{
+    if (p->config.owes_outcome == NULL || !p->config.owes_outcome(p->config.data) ||
+        !direct_has_contact(p, now))
+        p->direct.report_ms = 0;
+    else if (p->direct.report_ms == 0)
+        p->direct.report_ms = now + hearing_patience_ms(pulse_lease_ms(p));
+}
+
+static uint64_t passed_ms(uint64_t since_ms, uint64_t now)
+{
+    return since_ms != 0 && since_ms < now ? now - since_ms : 0;
+}
+
+static uint64_t overdue_ms(const struct direct *d, uint64_t now)
+{
+    uint64_t lease_ms = passed_ms(d->unleased_ms, now), report_ms = passed_ms(d->report_ms, now);
+
+    return lease_ms > report_ms ? lease_ms : report_ms;
+}
+
 bool direct_needs_log(const struct pulse *p, uint64_t now)
 {
     const struct direct *d = &p->direct;
 
-    return p->incarnation == 0 ||
+    return p->incarnation == 0 || passed_ms(d->report_ms, now) != 0 ||
            !node_may_renew_directly(pulse_state(p), p->self, p->incarnation) ||
            (d->ungranted_ms != 0 && now - d->ungranted_ms >= lease_length_pulse_ms(p) * 3 / 4);
 }
@@ -92,7 +116,7 @@ static void send_requests(struct pulse *p, uint64_t now)
     const struct direct *d = &p->direct;
     struct direct_request r = {.incarnation = d->incarnation,
                                .sent_ms = now,
-                               .overdue_ms = d->unleased_ms != 0 ? now - d->unleased_ms : 0,
+                               .overdue_ms = overdue_ms(d, now),
                                .seq = clock_slewed_ms(),
                                .flags = renewal_flags_now(p, now),
                                .position = consensus_position(p->consensus),
@@ -143,7 +167,7 @@ void direct_ask(struct pulse *p, uint64_t incarnation, uint64_t now)
     direct_follow_voters(p);
     if (incarnation != d->incarnation) {
         d->incarnation = incarnation;
-        d->ungranted_ms = d->unleased_ms = 0;
+        d->ungranted_ms = d->unleased_ms = d->report_ms = 0;
         d->grants.count = 0;
     }
     if (!direct_is_voter(p, p->self))
@@ -151,6 +175,7 @@ void direct_ask(struct pulse *p, uint64_t incarnation, uint64_t now)
     if (!may_ask(p) || (incarnation == 0 && !direct_is_voter(p, p->self)))
         return;
     d->round_ms = now;
+    watch_reports(p, now);
     if (incarnation != 0 && d->ungranted_ms == 0)
         d->ungranted_ms = now;
     if (incarnation != 0 && d->unleased_ms == 0)

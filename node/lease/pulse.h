@@ -73,6 +73,8 @@ struct pulse_config {
     /* Get the newest known generation of the data directory of node `id`, which may be this node
      * (node/membership/rollback.h); 0: none. May be NULL. */
     uint64_t (*generation_of)(uint32_t id, void *data);
+    /* Return whether an operation or a failover waits for a report of this node. May be NULL. */
+    bool (*owes_outcome)(void *data);
     /* Get for how long this node has had no monitor that works; 0: it has one. */
     uint64_t (*monitor_silent_ms)(void *data);
     /* `text` says what keeps this node out of the cluster, and what helps; NULL: nothing does any

@@ -9,6 +9,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "net/rpc/rpc.h"
+#include "node/peers/datagrams.h"
 #include "node/peers/peers.h"
 #include "node/replica/past.h"
 
@@ -216,10 +217,23 @@ static bool is_voter(const struct survey_member *m)
     return m->is_server && m->role == CONSENSUS_VOTER;
 }
 
-/* Refuse if there is a leader, or the voters that can be reached could elect one. */
+/* Return whether `m` has answered only datagrams since the survey began. */
+static bool answers_only_udp(const struct survey *s, const struct survey_member *m)
+{
+    struct datagram_path paths[DATAGRAM_PATHS_MAX];
+    unsigned count = datagrams_paths(peers_datagrams(s->config.peers), m->id, paths);
+
+    for (unsigned i = 0; i < count && !m->reached; i++)
+        if (paths[i].answered_ms > s->until_ms - PATIENCE_MS + STEP_MS)
+            return true;
+    return false;
+}
+
+/* Refuse if there is a leader, or the voters that can be reached could elect one or grant leases.
+ */
 static uint32_t quorum_refusal(struct survey *s)
 {
-    unsigned voters = 0, here = 0;
+    unsigned voters = 0, here = 0, by_udp = 0;
     uint32_t leader = s->leader;
     char room[32];
 
@@ -228,6 +242,7 @@ static uint32_t quorum_refusal(struct survey *s)
         voters += is_voter(m);
         here += is_voter(m) &&
                 (m->id == s->config.self ? !s->config.self_waiting : m->reached && !m->waiting);
+        by_udp += is_voter(m) && answers_only_udp(s, m);
         if (m->reached && m->leader != 0 && leader == 0)
             leader = m->leader;
     }
@@ -239,6 +254,11 @@ static uint32_t quorum_refusal(struct survey *s)
         snprintf(s->refusal, sizeof s->refusal,
                  "%u of %u voter%s can be reached, which is a majority: a leader will be elected",
                  here, voters, plural_s(voters));
+    else if (here + by_udp > voters / 2)
+        snprintf(s->refusal, sizeof s->refusal,
+                 "a majority of the voters still answers by UDP, so other nodes may still run "
+                 "their groups. Repair the TCP connections between the nodes, or power the other "
+                 "nodes off");
     else if (s->config.challenges)
         snprintf(s->refusal, sizeof s->refusal,
                  "the other node holds the witness disk, and may still run the groups. Power it "
