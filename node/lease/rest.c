@@ -85,6 +85,9 @@ void rest_on_pulse(struct pulse *p, struct command *cmd)
         for (unsigned i = 0; i <= NODES_MAX; i++)
             hearing_restart(&p->members[i].hearing);
     }
+    /* A pulse that is still under way shows that most disks wait, so no single node is behind. */
+    if (p->tick_under_way && now - r->pulsed_ms > r->commit_ms)
+        r->commit_ms = now - r->pulsed_ms;
     if (r->awake_term != term || p->gathered_count > 0)
         r->stirred_ms = now;
     r->awake_term = cmd->pulse.rests ? 0 : term;

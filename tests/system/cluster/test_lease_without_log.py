@@ -64,6 +64,20 @@ def test_a_service_that_has_resumed_beside_a_hanging_disk_still_fails_over():
         wait_for_failover(c, other, owner)
 
 
+def test_a_failure_while_all_disks_hang_costs_no_renewal():
+    with cluster_of("netns", settings=SETTINGS) as c:
+        other, owner, pid = start_on_a_follower(c)
+        c.disk(c.names, "hang")
+        os.kill(pid, signal.SIGKILL)
+        wait_for(lambda: "writes have stalled" in (c.dir / owner / "log").read_text())
+        with pytest.raises(Refused):  # The leader puts a pulse before this change.
+            ask(c, other, "group.create", name="late", client=1, seq=1, timeout_ms=1000)
+        c.heal()
+        client = Client(c, owner)
+        wait_for(lambda: client.ask("resource.get", name="r")["pid"] not in (0, None, pid))
+        assert "log-behind-work" not in (c.dir / owner / "log").read_text()
+
+
 def test_recovery_is_refused_while_a_majority_answers_by_udp():
     with cluster_of("netns", settings=SETTINGS) as c:
         wait_for(lambda: ask(c, "n1", "node.metrics")["datagrams"]["udp"] > 50)
