@@ -57,14 +57,18 @@ static bool has_link(const struct interface *interface)
     return interface->up && interface->carrier;
 }
 
+static enum driver_outcome say_gone(enum driver_outcome outcome)
+{
+    return driver_say(outcome, ERROR_NETWORK_NOT_AVAILABLE, "interface %s is gone", interface_name);
+}
+
 /* Read the interface. If it is gone, say so with `outcome`. */
 static enum driver_outcome find_interface(enum driver_outcome outcome, struct interface *ret)
 {
     int error = interface_get(hold.address.interface, ret);
 
     if (error == ENODEV)
-        return driver_say(outcome, ERROR_NETWORK_NOT_AVAILABLE, "interface %s is gone",
-                          interface_name);
+        return say_gone(outcome);
     return error == 0 ? DRIVER_DONE : cannot("check the link for", error);
 }
 
@@ -115,15 +119,18 @@ static void announce_if_due(const struct driver *d, const struct interface *inte
 static enum driver_outcome follow_link(struct driver *d, struct interface *ret)
 {
     uint64_t now_ms = clock_boot_ms(), began_ms = outage.began_ms;
+    int error = interface_get(hold.address.interface, ret);
 
-    if (find_interface(DRIVER_FAILED, ret) != DRIVER_DONE)
-        return DRIVER_FAILED;
+    if (error == ENODEV) /* See follow_name(). */
+        *ret = (struct interface){0};
+    else if (error != 0)
+        return cannot("check the link for", error);
     uint64_t left_ms =
         outage_note(&outage, !has_link(ret), now_ms, driver_number(d, "LinkTimeout"));
     /* In maintenance a failure would let the address expire. */
     link_due_ms = has_link(ret) || driver_in_maintenance() ? UINT64_MAX : now_ms + left_ms;
     if (link_due_ms <= now_ms)
-        return say_no_link(DRIVER_FAILED, ret);
+        return error == ENODEV ? say_gone(DRIVER_FAILED) : say_no_link(DRIVER_FAILED, ret);
     if (!has_link(ret)) {
         driver_report_notice(TOPIC_CARRIER, NOTICE_WARNING, "interface %s %s", interface_name,
                              ret->up ? "has no carrier" : "is down");
@@ -133,6 +140,30 @@ static enum driver_outcome follow_link(struct driver *d, struct interface *ret)
         restart_announcements();
     driver_drop_notice(TOPIC_CARRIER);
     return DRIVER_DONE;
+}
+
+/* ifdown deletes a VLAN, bond or bridge, and ifup makes one with the same name and another index.
+ * Move the hold there. The address has gone with the old interface, and this does not add it.
+ * hold.path keeps the name for later drivers. */
+static enum driver_outcome follow_name(const struct driver *d)
+{
+    const struct hold former = hold;
+    struct interface interface;
+
+    if (interface_get(hold.address.interface, &interface) != ENODEV)
+        return DRIVER_DONE;
+    uint32_t index = if_nametoindex(hold.path);
+    if (index == 0 || interface_get(index, &interface) != 0)
+        return DRIVER_DONE;
+    hold.address.interface = index;
+    if (!holds_take(d->holds, &hold))
+        return cannot("write the cleanup record for", errno);
+    holds_drop_one(d->holds, &former);
+    if (neighbours.fd < 0)
+        return DRIVER_DONE;
+    close(neighbours.fd);
+    memcpy(neighbours.mac, interface.mac, ETH_ALEN);
+    return neighbours_open(&neighbours) ? DRIVER_DONE : cannot("announce", errno);
 }
 
 static bool detects_conflicts(const struct driver *d)
@@ -272,7 +303,7 @@ static enum driver_outcome keep_assigned(struct driver *d)
         error = remove_and_add(d, &list);
     else if (clock_boot_ms() >= renew_ms)
         error = renew(d, &list);
-    return error == 0 ? DRIVER_DONE : cannot("renew", error);
+    return error == 0 || error == ENODEV ? DRIVER_DONE : cannot("renew", error);
 }
 
 /* Check interface and address, renew and announce if that is due, and plan the next time. */
@@ -282,7 +313,8 @@ static enum driver_outcome keep(struct driver *d)
     enum driver_outcome outcome;
 
     interfaces_drain(changes);
-    if ((outcome = follow_link(d, &interface)) != DRIVER_DONE ||
+    if ((outcome = follow_name(d)) != DRIVER_DONE ||
+        (outcome = follow_link(d, &interface)) != DRIVER_DONE ||
         (outcome = keep_assigned(d)) != DRIVER_DONE)
         return outcome;
     report_conflict(d);
@@ -396,8 +428,11 @@ static enum driver_outcome address_online(struct driver *d)
     enum driver_outcome outcome = DRIVER_DONE;
     bool found = false;
 
-    if (!holds_find(d->holds, HOLD_ADDRESS, &hold))
+    if (!holds_find(d->holds, HOLD_ADDRESS, &hold)) {
         outcome = place_choose(d, &hold);
+        if (!place_is_link_local(&hold)) /* Its claim and its sockets name the index. */
+            if_indextoname(hold.address.interface, hold.path);
+    }
     if (outcome == DRIVER_DONE)
         outcome = prepare(DRIVER_NOT_HERE, &d->call);
     if (outcome == DRIVER_DONE)
@@ -424,7 +459,10 @@ static enum driver_outcome go_on(struct driver *d, bool was_suspended)
         return driver_fail(ERROR_RESOURCE_FAILED,
                            "the cleanup record of the IP address is missing");
     probes_left = PROBES_AFTER_CONFLICT; /* The former driver may have reported a conflict. */
-    enum driver_outcome outcome = prepare(DRIVER_FAILED, &d->call);
+    memcpy(interface_name, hold.path, sizeof interface_name - 1);
+    enum driver_outcome outcome = follow_name(d);
+    if (outcome == DRIVER_DONE)
+        outcome = prepare(DRIVER_FAILED, &d->call);
     if (outcome == DRIVER_DONE && was_suspended)
         outcome = add(d, &found);
     return outcome == DRIVER_DONE ? begin_keeping(d) : outcome;

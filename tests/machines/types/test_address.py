@@ -213,6 +213,21 @@ def test_it_outlasts_an_interface_that_is_set_down(node, lan, net, prefix):
     address.do("offline", "Offline")
 
 
+@pytest.mark.parametrize("net, prefix", [("10.88.0.", "/24"), ("fd88::", "/64")])
+def test_it_follows_an_interface_that_is_created_again(node, lan, net, prefix):
+    address = Address(node, net, "Interface=lan", "LinkTimeout=10min", "Lifetime=60", prefix=prefix)
+    address.do("online", "Online")
+    node.sh("ip link del lan")
+    try:
+        wait_for_warning(node, address.name, "lan is down")
+    finally:
+        node.sh("ip link add link eth0 name lan up type macvlan mode bridge")
+    wait_for(lambda: address.is_there() and not warning(node, address.name), "it is back")
+    address.wait("Online")
+    address.do("offline", "Offline")
+    assert not address.is_there()
+
+
 @pytest.mark.parametrize("limit", [0, 2])
 def test_it_is_not_put_back_endlessly(node, limit):
     address = Address(node, "10.99.0.", "Lifetime=60", f"RestoreLimit={limit}")
