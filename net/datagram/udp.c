@@ -122,9 +122,9 @@ void udp_answer(const struct udp_arrival *arrival, const void *bytes, size_t len
         (void)sendmsg(arrival->origin->udp->fd, &header, 0);
 }
 
-void udp_send(struct udp *u, const void *bytes, size_t len)
+bool udp_send(struct udp *u, const void *bytes, size_t len)
 {
-    (void)send(u->fd, bytes, len, 0);
+    return send(u->fd, bytes, len, 0) >= 0 || (errno != ENETUNREACH && errno != EINVAL);
 }
 
 /* -------------------------------------------------------- opening and closing */

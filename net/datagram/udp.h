@@ -44,7 +44,9 @@ void udp_answer(const struct udp_arrival *arrival, const void *bytes, size_t len
 /* Open a socket that sends to the address, and receives only from there. The kernel chooses its
  * source, as for a TCP connection. Returns NULL if that fails, as it does without a route. */
 struct udp *udp_connect(const struct udp_config *config);
-void udp_send(struct udp *u, const void *bytes, size_t len);
+/* Returns false if the socket has lost its route or its IPv4 source address: a new one may work.
+ * The source can be a floating IP, if the machine's own address was away at udp_connect(). */
+bool udp_send(struct udp *u, const void *bytes, size_t len);
 
 /* The receiver is not called again. `u` is freed once the loop has run; NULL is fine. */
 void udp_close(struct udp *u);

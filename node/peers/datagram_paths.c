@@ -185,8 +185,8 @@ static void path_send(struct path *path, struct packet *p, uint64_t now_ms)
     path->sent_ms = now_ms;
     streak_add(&path->unanswered, now_ms);
     p->path = path->index;
-    if (path->socket != NULL)
-        udp_send(path->socket, bytes, packet_seal(&c->key.keys, p, bytes));
+    if (path->socket != NULL && !udp_send(path->socket, bytes, packet_seal(&c->key.keys, p, bytes)))
+        path->reopen_ms = now_ms;
 }
 
 bool contact_send(struct contact *c, enum datagram_kind kind, const void *payload, size_t len)

@@ -62,13 +62,14 @@ static void transmit(struct udp *from, struct udp *to, const void *bytes, size_t
     }
 }
 
-void udp_send(struct udp *u, const void *bytes, size_t len)
+bool udp_send(struct udp *u, const void *bytes, size_t len)
 {
     for (struct udp *l = listeners; l != NULL; l = l->next)
         if (!l->closed && l->owner->alive && l->address.port == u->address.port &&
             strcmp(l->address.host, u->address.host) == 0 &&
             (sim.profile.firewalled >> l->owner->machine->id & 1) == 0)
             transmit(u, l, bytes, len);
+    return true;
 }
 
 void udp_answer(const struct udp_arrival *arrival, const void *bytes, size_t len)

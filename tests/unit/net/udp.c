@@ -1,8 +1,12 @@
 #include "net/datagram/udp.h"
 
+#include <arpa/inet.h>
 #include <criterion/criterion.h>
+#include <net/if.h>
+#include <sched.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "base/error.h"
@@ -139,5 +143,29 @@ Test(udp, a_caller_still_receives_after_the_port_was_closed)
         udp_send(t.caller, good, sizeof good);
         uv_run(&t.loop, UV_RUN_NOWAIT);
     }
+    teardown();
+}
+
+static void set_only_address(const char *host)
+{
+    const struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr = {inet_addr(host)}};
+    struct ifreq request = {.ifr_name = "lo", .ifr_flags = IFF_UP};
+    int fd = socket(AF_INET, SOCK_DGRAM, 0);
+
+    cr_assert_eq(ioctl(fd, SIOCSIFFLAGS, &request), 0);
+    memcpy(&request.ifr_addr, &address, sizeof address);
+    cr_assert_eq(ioctl(fd, SIOCSIFADDR, &request), 0);
+    close(fd);
+}
+
+Test(udp, a_sender_learns_that_its_source_address_is_gone)
+{
+    if (unshare(CLONE_NEWNET) != 0)
+        cr_skip_test("a network namespace needs root");
+    set_only_address("192.0.2.80");
+    cr_assert(setup("0.0.0.0", "192.0.2.80"));
+    cr_assert(udp_send(t.caller, good, sizeof good));
+    set_only_address("198.51.100.1");
+    cr_assert_not(udp_send(t.caller, good, sizeof good));
     teardown();
 }
