@@ -107,24 +107,41 @@ int run_network_show(struct cli *cli)
     return CLI_DONE;
 }
 
+/* Return whether `subnet` carries the cluster, and no other network of `list` does. */
+static bool carries_alone(struct arena *a, const struct value *list, const char *subnet)
+{
+    if (list->type != VALUE_ARRAY)
+        return false;
+    for (uint32_t i = 0; i < list->len; i++)
+        if (value_is_true(&list->items[i], "carries_cluster") !=
+            name_equal(networks_subnet_of(a, &list->items[i]), subnet))
+            return false;
+    return list->len > 0;
+}
+
 /* A subnet can be removed even if no node has an address in it any more. */
 static int choose(struct cli *cli, bool adds, const char *done)
 {
     const char *subnet = cli->operand, *about = arena_printf(&cli->arena, "network %s", subnet);
-    const struct value *found;
+    const struct value *list, *found;
     struct ip_address parsed;
     struct call call;
     bool is_known = !adds && ip_parse_subnet(subnet, &parsed);
-    int status = cli_read(cli, "network.list", NULL, about, &found);
+    int status = cli_read(cli, "network.list", NULL, about, &list);
 
-    for (uint32_t i = 0; status == CLI_DONE && found->type == VALUE_ARRAY && i < found->len; i++)
-        is_known |= name_equal(networks_subnet_of(&cli->arena, &found->items[i]), subnet);
+    for (uint32_t i = 0; status == CLI_DONE && list->type == VALUE_ARRAY && i < list->len; i++)
+        is_known |= name_equal(networks_subnet_of(&cli->arena, &list->items[i]), subnet);
     if (status == CLI_DONE && !is_known)
         status = cli_read(cli, "network.get", cli->operand, about, &found);
     if (status != CLI_DONE)
         return status;
     if (!is_known)
         subnet = networks_subnet_of(&cli->arena, found);
+    if (adds && !cli_has(cli, OPTION_JSON) && carries_alone(&cli->arena, list, subnet))
+        fprintf(cli->io->err,
+                "%s: warning: this adds no redundancy, because it is the cluster's only network. "
+                "Give a second adapter a subnet of its own, or bond the adapters\n",
+                about);
     status = networks_begin_change(cli, subnet, adds, &call);
     return cli_change(
         cli, &call, status,
