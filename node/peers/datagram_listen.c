@@ -115,6 +115,12 @@ void datagrams_listen(struct datagrams *d, const struct rpc_server *server)
     listeners_relist(d);
 }
 
+void datagrams_listen_early(struct datagrams *d, const struct address *address)
+{
+    listener_add(d, *address, false);
+    listeners_relist(d);
+}
+
 void listeners_relist(struct datagrams *d)
 {
     if (d->listeners == NULL) /* Wait for datagrams_listen(), which may bind all addresses. */

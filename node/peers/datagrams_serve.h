@@ -12,6 +12,8 @@
 /* Receive UDP at the addresses and the port of `server`. A port that is taken is logged, and is
  * tried again whenever a node asks for a key. */
 void datagrams_listen(struct datagrams *d, const struct rpc_server *server);
+/* The same for a numeric address that this machine does not have yet. */
+void datagrams_listen_early(struct datagrams *d, const struct address *address);
 
 void datagrams_serve_message(struct datagrams *d, struct rpc_request *r, uint32_t from,
                              const struct value *params);

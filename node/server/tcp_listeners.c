@@ -142,8 +142,12 @@ static uint32_t open_configured(struct api *a, const struct address *address, ch
     uint32_t code = listener_open(a, l);
     /* Further attempts are made on the loop, which must not look a name up. */
     name_cache_first(address->host, l->address.host, sizeof l->address.host);
-    if (code == 0 || (code == ERROR_INCORRECT_ADDRESS && a->config.has_other_addresses))
+    if (code == 0)
         return 0;
+    if (code == ERROR_INCORRECT_ADDRESS && a->config.has_other_addresses) {
+        datagrams_listen_early(peers_datagrams(a->config.peers), &l->address);
+        return 0;
+    }
     *ret_why = xasprintf("cannot listen on %s: %s", address_format(address, text, sizeof text),
                          error_text(code));
     return code;

@@ -86,7 +86,8 @@ def test_the_leader_loses_the_first_network(site, listener):
     assert "5060" in site.cli("network", "remove", FIRST, check=False).stderr
     assert "5045" in site.cli("network", "add", "10.97.0.0/24", check=False).stderr
     site.cli("network", "rename", SECOND, "spare")
-    site.cli("network", "add", "spare")
+    assert "no redundancy" in site.cli("network", "add", FIRST).stderr
+    assert site.cli("network", "add", "spare").stderr == ""
     wait_for(lambda: site.listens("n2") == ["10.98.0.2", "10.99.0.2"])
 
 
@@ -112,6 +113,7 @@ def test_a_cold_start_without_the_first_network(site):
     wait_for(lambda: f"network {FIRST} carries the cluster, but n1 has no address in it"
              in site.warnings(), describe=site.warnings)
     assert "last working network" in site.cli("network", "remove", SECOND, check=False).stderr
+    wait_for(lambda: "10.98.0.1" in site.listens("n1", "-u"))
     network.ip("n1", "address", "add", "10.99.0.1/24", "dev", "eth0")
     for protocol in ("-t", "-u"):
         wait_for(lambda p=protocol: site.listens("n1", p) == ["10.98.0.1", "10.99.0.1"])
