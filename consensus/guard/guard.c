@@ -66,7 +66,8 @@ static int guard_start(struct raft_io *io, unsigned msecs, raft_io_tick_cb tick,
 
 void guard_go_on_closing(struct guard *g)
 {
-    if (!g->io_closed || g->reading || g->checked != NULL || guard_is_checking_files(g))
+    if (!g->io_closed || g->reading || g->checked != NULL || g->cut_step != NULL ||
+        guard_is_checking_files(g))
         return;
     cut_cancel(&g->cut);
     guard_cancel_put(g);

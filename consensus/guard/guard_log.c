@@ -60,7 +60,8 @@ static void log_ends_at(struct guard *g, uint64_t last)
         if (a->last > last)
             a->last = last;
     g->next_append = last + 1;
-    if (acked_lower(g->acked, last) != 0)
+    /* With a loop, the cut does this on a thread. */
+    if (g->loop == NULL && acked_lower(g->acked, last) != 0)
         guard_die(g, "lowering the acknowledged Raft log index", RAFT_IOERR);
 }
 
@@ -70,10 +71,14 @@ struct guarded_cut {
     raft_index index;
 };
 
-static void mark_cut(struct guard *g, uint64_t index)
+/* If closing has begun, the next start finds the record of the cut, as after a crash. */
+static void truncate_recorded(void *data)
 {
-    if (acked_set_cut(g->acked, index) != 0)
-        guard_die(g, "recording a Raft log truncation", RAFT_IOERR);
+    struct guard *g = data;
+    int rv = g->closed == NULL ? g->original.truncate(g->io, g->cut.index) : 0;
+
+    if (rv != 0)
+        guard_die(g, "truncating the Raft log", rv);
 }
 
 static void truncate_go(struct cut_call *call, bool cancelled)
@@ -82,12 +87,8 @@ static void truncate_go(struct cut_call *call, bool cancelled)
     struct guard *g = t->guard;
 
     if (!cancelled) {
-        mark_cut(g, t->index);
-        cut_begin(&g->cut, t->index);
         guard_release_files(g, 0, t->index);
-        int rv = g->original.truncate(g->io, t->index);
-        if (rv != 0)
-            guard_die(g, "truncating the Raft log", rv);
+        guard_begin_cut(g, t->index, truncate_recorded, g);
     }
     free(t);
 }
@@ -98,7 +99,6 @@ int guard_truncate(struct raft_io *io, raft_index index)
     bool cuts = index < g->next_append; /* libraft calls this before every append. */
 
     assert(index > 0);
-    /* Lower the mark before the cut: after a crash in between, the mark must already be low. */
     log_ends_at(g, index - 1);
     if (!cuts)
         return 0;
@@ -534,6 +534,16 @@ static void note_open_segment(struct guard *g, struct guarded_put *p)
                             (struct acked_open){p->index, segments_open_first(g->cut.dir)});
 }
 
+static void install_recorded(void *data)
+{
+    struct guarded_put *p = data;
+
+    if (p->guard->closed == NULL)
+        put_start(p);
+    else
+        p->guard->noting = p; /* For guard_cancel_put(). */
+}
+
 static void put_go(struct cut_call *call, bool cancelled)
 {
     struct guarded_put *p = CUT_CALL_OF(call, struct guarded_put);
@@ -544,19 +554,17 @@ static void put_go(struct cut_call *call, bool cancelled)
         return;
     }
     if (!p->taken) { /* An installed snapshot also cuts the log, once it is written. */
-        mark_cut(g, p->index + 1);
-        cut_begin(&g->cut, p->index + 1);
         guard_release_files(g, UINT64_MAX, 1);
         g->cut.flying++;
-    } else {
-        guard_release_files(g, p->index > p->trailing ? p->index - p->trailing + 1 : 1, 0);
-        g->cut.taking++;
-        if (g->cut.dir != NULL) {
-            note_open_segment(g, p);
-            return;
-        }
+        guard_begin_cut(g, p->index + 1, install_recorded, p);
+        return;
     }
-    put_start(p);
+    guard_release_files(g, p->index > p->trailing ? p->index - p->trailing + 1 : 1, 0);
+    g->cut.taking++;
+    if (g->cut.dir != NULL)
+        note_open_segment(g, p);
+    else
+        put_start(p);
 }
 
 void guard_go_on_putting(struct guard *g)
@@ -619,18 +627,11 @@ int guard_snapshot_put(struct raft_io *io, unsigned trailing, struct raft_io_sna
  * closes it: segments_close_left(). */
 void guard_watch_cut(struct guard *g)
 {
-    enum cut_state state = cut_look(&g->cut, clock_boot_ms());
-
-    if (state == CUT_FAILED)
-        guard_die(g, "truncating the Raft log to match the leader's", RAFT_IOERR);
-    if (state == CUT_UNCLOSED)
+    if (g->cut.index != 0)
+        guard_look_at_cut(g);
+    else if (cut_look(&g->cut, clock_boot_ms()) == CUT_UNCLOSED)
         g->fatal("closing a full segment of the Raft log failed (several raft/open-* files are in "
                  "use): stopping before the next segment fills up",
                  g->data);
-    if (state == CUT_DONE) {
-        g->stored_last = g->cut.index - 1;
-        mark_cut(g, 0);
-        cut_end(&g->cut);
-    }
     cut_go_on(&g->cut);
 }

@@ -81,6 +81,8 @@ struct guard {
     uint64_t told_commit_ms; /* and when it first came. */
     uint64_t idle_ms;        /* See consensus_idle_ms(). */
     struct cut cut;
+    uv_loop_t *loop;                       /* NULL: the steps of a cut block the caller. */
+    struct cut_step *cut_step;             /* The one that a thread is making; NULL: none. */
     struct term_writer *term_writer;       /* NULL: the loop writes term and vote. */
     struct keeper *keeper;                 /* See guard_keep_files(); NULL: none. */
     raft_index stored_last;                /* What raft_uv has written: the last entry, */
@@ -135,6 +137,14 @@ void guard_go_on_putting(struct guard *g);
 /* Finish closing raft, if closing has begun. Do nothing while a thread still reads memory that raft
  * frees when it closes. */
 void guard_go_on_closing(struct guard *g);
+
+/* ---------------------------------------------------------------- cut_steps.c */
+
+/* Hold all calls, and record a cut before entry `index` on the disk. Then `recorded` must make the
+ * cut, unless closing has begun. */
+void guard_begin_cut(struct guard *g, uint64_t index, void (*recorded)(void *data), void *data);
+/* End the cut that is under way, once the directory shows it. */
+void guard_look_at_cut(struct guard *g);
 
 /* ---------------------------------------------------------------- snapshot_read.c */
 

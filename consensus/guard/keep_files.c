@@ -17,7 +17,6 @@ enum { CHECK_MS = 250 };
 
 struct keeper {
     uv_work_t work;
-    uv_loop_t *loop;
     struct guard *guard;
     struct kept_files *files;
     bool working;
@@ -34,9 +33,9 @@ void guard_keep_files(struct guard *g, uv_loop_t *loop, size_t segment_bytes)
 {
     struct keeper *k = xcalloc(1, sizeof *k);
 
-    *k = (struct keeper){
-        .loop = loop, .guard = g, .files = kept_files_new(g->cut.dir, segment_bytes)};
+    *k = (struct keeper){.guard = g, .files = kept_files_new(g->cut.dir, segment_bytes)};
     k->work.data = k;
+    g->loop = loop;
     g->keeper = k;
     g->cut.needs_check = true;
 }
@@ -150,7 +149,7 @@ void guard_go_on_keeping(struct guard *g)
     }
     prepare(k, is_idle);
     k->working = true;
-    if (uv_queue_work(k->loop, &k->work, check, checked) != 0)
+    if (uv_queue_work(g->loop, &k->work, check, checked) != 0)
         abort(); /* uv_queue_work() fails only without a function to call. */
 }
 

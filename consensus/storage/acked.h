@@ -17,7 +17,7 @@
  * before the cut is requested, and cleared once the cut has happened. Both times, writing continues
  * only when the number is on the disk. Two more numbers are noted just before this node writes a
  * snapshot: the last entry of the snapshot, and the first entry of the open segment. See
- * segments_close_left(). Loop thread only. */
+ * segments_close_left(). Loop thread only, except for the steps of a cut (guard/cut_steps.c). */
 #ifndef HOLDFAST_CONSENSUS_STORAGE_ACKED_H
 #define HOLDFAST_CONSENSUS_STORAGE_ACKED_H
 

@@ -26,7 +26,7 @@
  *
  * Entries are also held while many are being written: raft_uv gathers the entries that arrive
  * meanwhile in one buffer, and copies that buffer for each call. With 30 MB, this blocked the loop
- * for 0.1 s. Loop thread only. */
+ * for 0.1 s. Loop thread only; another thread may call cut_look() on a copy. */
 #ifndef HOLDFAST_CONSENSUS_STORAGE_CUT_H
 #define HOLDFAST_CONSENSUS_STORAGE_CUT_H
 

@@ -113,6 +113,26 @@ def test_an_election_that_waits_for_the_disks_costs_no_lease(trouble):
         assert not s.expiries()
 
 
+@long
+def test_a_deposed_leader_that_waits_for_its_disk_keeps_its_lease():
+    """Its last entries have reached no other node, so it must discard them."""
+    def leader_of(node):
+        return ask(s.cluster, node, "cluster.status", stale=True)["leader"]
+
+    with services() as s:
+        old = wait_for(lambda: leader_of("n1"))
+        other = next(node for node in s.cluster.names if node != old)
+        ask(s.cluster, old, "node.list")  # Wakes the log.
+        block(s.cluster, [old], "tcp")
+        wait_for(lambda: leader_of(other) not in (None, "", old))
+        s.cluster.disk([old], "slow", round(LEASE_S * 300))
+        block(s.cluster, [old], "tcp", False)
+        wait_for(lambda: leader_of(old) not in (None, "", old), 120)
+        time.sleep(1.25 * LEASE_S)
+        s.cluster.heal()
+        assert not s.expiries()
+
+
 def test_the_same_processes_go_on_after_all_leases_have_expired():
     with services() as s:
         for trouble in SUSPENDING:

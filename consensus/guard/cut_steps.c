@@ -1,0 +1,118 @@
+/* The guard's part for the steps of a cut that wait for the disk (cut.h).
+ *
+ * A thread makes them, because the loop renews the lease. Their order on the disk is:
+ *
+ * 1. The acknowledged index is lowered, and the cut is recorded.
+ * 2. raft_uv cuts the log.
+ * 3. The directory shows the cut and is synced, and the record is cleared.
+ *
+ * Invariant: nothing new is written to the log from before step 1 until after step 3, since cut.h
+ * holds all calls. Earlier writes may still finish, but log_ends_at() keeps them from raising the
+ * acknowledged index beyond the cut. */
+#include <stdlib.h>
+#include <time.h>
+
+#include "base/clock.h"
+#include "base/memory.h"
+#include "consensus/guard/guard_private.h"
+
+enum { LOOK_PAUSE_MS = 5, DOUBT_MS = 1000 };
+
+struct cut_step {
+    uv_work_t work;
+    struct guard *guard;
+    struct cut cut; /* The thread's copy. */
+    enum cut_state state;
+    uint32_t code;
+    void (*recorded)(void *data); /* Begins step 2. NULL: this is step 3. */
+    void *data;
+};
+
+static void record(struct cut_step *s)
+{
+    s->code = acked_lower(s->guard->acked, s->cut.index - 1);
+    if (s->code == 0)
+        s->code = acked_set_cut(s->guard->acked, s->cut.index);
+}
+
+static void look(struct cut_step *s)
+{
+    s->state = cut_look(&s->cut, clock_boot_ms());
+    if (s->state == CUT_DONE)
+        s->code = acked_set_cut(s->guard->acked, 0);
+    if (s->state != CUT_UNDER_WAY || s->guard->loop == NULL)
+        return;
+    nanosleep(&(struct timespec){.tv_nsec = LOOK_PAUSE_MS * 1000000L}, NULL);
+    /* A slow disk is no failure. Wait for it: cut_look() hardly counts a long pause. */
+    if (s->cut.waited_ms >= DOUBT_MS)
+        (void)acked_set_cut(s->guard->acked, s->cut.index);
+}
+
+static void step_work(uv_work_t *work)
+{
+    struct cut_step *s = work->data;
+
+    if (s->recorded != NULL)
+        record(s);
+    else
+        look(s);
+}
+
+static void step_end(const struct cut_step *s)
+{
+    struct guard *g = s->guard;
+
+    if (s->code != 0)
+        guard_die(g, "recording a Raft log truncation", RAFT_IOERR);
+    if (s->state == CUT_FAILED)
+        guard_die(g, "truncating the Raft log to match the leader's", RAFT_IOERR);
+    g->cut.looked_ms = s->cut.looked_ms;
+    g->cut.waited_ms = s->cut.waited_ms;
+    if (s->recorded != NULL)
+        s->recorded(s->data);
+    if (s->state == CUT_DONE) {
+        g->stored_last = g->cut.index - 1;
+        cut_end(&g->cut);
+    }
+}
+
+static void step_done(uv_work_t *work, int status)
+{
+    struct guard *g = ((struct cut_step *)work->data)->guard;
+    struct cut_step step = *g->cut_step;
+
+    (void)status;
+    free(g->cut_step);
+    g->cut_step = NULL;
+    step_end(&step);
+    guard_go_on_closing(g);
+}
+
+static void step_begin(struct guard *g, void (*recorded)(void *data), void *data)
+{
+    struct cut_step step = {.guard = g, .cut = g->cut, .recorded = recorded, .data = data};
+
+    if (g->loop == NULL) {
+        step.work.data = &step;
+        step_work(&step.work);
+        step_end(&step);
+        return;
+    }
+    g->cut_step = xmalloc(sizeof step);
+    *g->cut_step = step;
+    g->cut_step->work.data = g->cut_step;
+    if (uv_queue_work(g->loop, &g->cut_step->work, step_work, step_done) != 0)
+        abort(); /* uv_queue_work() fails only without a function to call. */
+}
+
+void guard_begin_cut(struct guard *g, uint64_t index, void (*recorded)(void *data), void *data)
+{
+    cut_begin(&g->cut, index);
+    step_begin(g, recorded, data);
+}
+
+void guard_look_at_cut(struct guard *g)
+{
+    if (g->cut_step == NULL && g->cut.flying == 0)
+        step_begin(g, NULL, NULL);
+}
