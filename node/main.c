@@ -126,6 +126,8 @@ static int run_daemon(struct config *config)
      * and the child also needs what another thread has read from a snapshot. */
     mallopt(M_ARENA_MAX, 1);
     self_open_up_to(LIMITS_OPEN_FILES);
+    if (config->witness_host == 0)
+        farewell_tell_restart(config);
     take_threads();
     if (config->witness_host == 0) /* A disk witness has its host's names already. */
         name_cache_recall(config->data_dir, true);

@@ -216,6 +216,8 @@ static void hear_hello(const struct request *r)
         pulse_on_hello(a->config.pulse, c->node_id, c->lease_ms);
     if (value_get_u32(r->params, "election_ms", &election_ms))
         pulse_on_election_ms(a->config.pulse, c->node_id, election_ms);
+    if (value_is_true(r->params, "restarting"))
+        pulse_on_restart(a->config.pulse, c->node_id);
 }
 
 /* Returns whether the caller has the key of the node that it says it is. */

@@ -83,6 +83,20 @@ static uint64_t fair_ms(const struct pulse *p, const struct node *n, const struc
     return ms;
 }
 
+/* Reading the log can take a restarted daemon longer than direct_lease_ms. Waiting for it is safe,
+ * because its monitor enforces the lease. The wait counts from the last renewal, so a daemon that
+ * keeps failing to start cannot prolong it. Each node notes the wait, since any may lead next. */
+void pulse_on_restart(struct pulse *p, uint32_t node)
+{
+    enum { RESTART_LEASES = 3 };
+    const struct node *n = cluster_node(pulse_state(p), node);
+    struct member *m = n != NULL ? pulse_member(p, node) : NULL;
+    uint64_t lease_ms = p->config.config->timing.lease_ms;
+
+    if (m != NULL && n->life.direct && n->life.lease_ms < lease_ms)
+        m->awaited_ms = later(m->heard_ms, m->leased_ms) + RESTART_LEASES * lease_ms;
+}
+
 /* Suspect `n` or declare it down, if that is due. Returns in how many ms to check again. The
  * suspicion comes when the node stops its services, guard_ms before its lease expires. So the
  * reports are usually in by the time that they are needed. */
@@ -97,6 +111,7 @@ static uint64_t check_node(struct pulse *p, const struct node *n, struct member 
     uint64_t due_ms =
         later(later(last_ms, granted_ms) + pulse_patience_ms(p, n) - early_ms, fair_ms(p, n, m));
 
+    due_ms = later(due_ms, m->awaited_ms);
     if (now <= due_ms)
         return due_ms + 1 - now;
     if (!p->config.hears_majority(p->config.data) ||

@@ -495,7 +495,7 @@ static void heard(struct pulse *p, uint32_t node, uint64_t incarnation, uint64_t
     if (m == NULL)
         return;
     if (m->incarnation != incarnation)
-        m->down_ms = 0;
+        m->down_ms = m->awaited_ms = 0;
     m->incarnation = incarnation;
     m->heard_ms = at_ms;
 }
@@ -668,6 +668,15 @@ static void on_node_suspect(struct pulse *p, uint32_t node)
         uv_timer_start(&p->timer, on_timer, 0, p->period_ms);
 }
 
+/* A restarted daemon is back: see say_resumed(). */
+static void on_node_life(struct pulse *p, uint32_t node)
+{
+    struct member *m = known_member(p, node);
+
+    if (m != NULL)
+        m->awaited_ms = 0;
+}
+
 void pulse_on_command(struct pulse *p, const struct command *cmd, const struct reply *reply)
 {
     rest_on_command(p, cmd);
@@ -677,6 +686,9 @@ void pulse_on_command(struct pulse *p, const struct command *cmd, const struct r
         break;
     case COMMAND_NODE_UP:
         on_node_up(p, cmd, reply);
+        break;
+    case COMMAND_NODE_LIFE:
+        on_node_life(p, cmd->node_life.node);
         break;
     case COMMAND_NODE_SUSPECT:
         on_node_suspect(p, cmd->node_suspect.node);

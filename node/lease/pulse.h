@@ -127,6 +127,8 @@ void pulse_stop(struct pulse *p);
 void pulse_on_hello(struct pulse *p, uint32_t node, uint32_t lease_ms);
 /* Another node has said in peer.hello which election_ms its file has. */
 void pulse_on_election_ms(struct pulse *p, uint32_t node, uint32_t election_ms);
+/* Another node has said in peer.hello that its daemon is restarting while its monitor runs. */
+void pulse_on_restart(struct pulse *p, uint32_t node);
 /* Another node has sent peer.renew. */
 void pulse_on_renewal(struct pulse *p, const struct value *params);
 /* Another node has sent peer.renewed: it has applied the pulse that renewed this node's lease. */

@@ -29,6 +29,7 @@ struct member {
     uint64_t answered_ms; /* and at which it last answered this leader. */
     uint64_t granted_ms;  /* When this voter last renewed its lease directly. */
     uint64_t leased_ms;   /* Until when its direct requests succeeded, by its own account. */
+    uint64_t awaited_ms;  /* Until when its daemon may take to restart; 0: none is restarting. */
     bool suspect_proposed, down_proposed;
     uint64_t down_ms; /* Boot time at which NODE_DOWN of that life was applied here; 0: not yet. */
     bool ended_proposed;

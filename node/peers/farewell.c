@@ -3,10 +3,14 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <pthread.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -18,6 +22,9 @@
 #include "consensus/storage/epoch.h"
 #include "net/client/client.h"
 #include "net/msgpack.h"
+#include "net/name_cache.h"
+#include "node/host/loop_priority.h"
+#include "node/host/notify.h"
 #include "node/host/peers_file.h"
 #include "node/host/small_file.h"
 #include "node/identity/keyring.h"
@@ -125,12 +132,13 @@ struct speaker {
     uint32_t id;
     char *disk;
     struct keyring *keyring; /* NULL: the keys are lost, and nobody can be told. */
+    bool is_restarting;
 };
 
 /* Connect to `peer` as the daemon would. Returns NULL if that fails, or if its key is refused. */
 static struct client *connect_to(const struct speaker *self, const struct peers_file_entry *peer)
 {
-    unsigned timeout_ms = self->config->timing.election_ms;
+    unsigned timeout_ms = self->is_restarting ? CALL_MS : self->config->timing.election_ms;
     struct client *c = NULL;
     struct address address;
 
@@ -153,7 +161,9 @@ static void write_hello(const struct speaker *self, uint32_t to, struct bytes *o
     struct msgpack_sink m;
 
     msgpack_sink_init(&m, out);
-    sink_map(&m.sink, 6 + KEYRING_CLAIM_PAIRS);
+    sink_map(&m.sink, 6U + KEYRING_CLAIM_PAIRS + self->is_restarting);
+    if (self->is_restarting)
+        sink_kv_bool(&m.sink, "restarting", true);
     keyring_write_claim(self->keyring, &m.sink);
     sink_kv_uint(&m.sink, "epoch", epoch != NULL ? strtoul(epoch, NULL, 10) : EPOCH_FIRST);
     free(epoch);
@@ -165,7 +175,7 @@ static void write_hello(const struct speaker *self, uint32_t to, struct bytes *o
 }
 
 /* Call `method` of one other node with the map `say`. Returns whether it has answered without an
- * error. */
+ * error. If `method` is NULL, only say hello. */
 static bool tell(const struct speaker *self, const struct peers_file_entry *peer,
                  const char *method, struct bytes *say)
 {
@@ -180,7 +190,8 @@ static bool tell(const struct speaker *self, const struct peers_file_entry *peer
         return false;
     write_hello(self, peer->id, &params);
     if (client_call(c, "peer.hello", &params, CALL_MS, &arena, &result, &message) == 0)
-        told = client_call(c, method, say, CALL_MS, &arena, &result, &message) == 0;
+        told =
+            method == NULL || client_call(c, method, say, CALL_MS, &arena, &result, &message) == 0;
     client_close(c);
     bytes_release(&params);
     arena_release(&arena);
@@ -260,6 +271,80 @@ void farewell_tell_trouble(const struct config *config, const char *what, const 
     bytes_release(&say);
     keyring_free(self.keyring);
     free(self.disk);
+}
+
+/* Each node is called by its own process, so that a dead node delays no other call. */
+static void tell_all_of_restart(const struct config *config)
+{
+    struct speaker self = {.config = config, .is_restarting = true};
+    struct peers_file_entry peers[NODES_MAX];
+    unsigned count = peers_file_read(config->data_dir, peers);
+    struct joined member;
+
+    if (!own_id_recall(config->data_dir, &member))
+        return;
+    name_cache_recall(config->data_dir, false);
+    self.id = member.id;
+    self.disk = small_file_read(config->data_dir, "identity");
+    self.keyring = keyring_peek(config);
+    for (unsigned i = 0; self.disk != NULL && i < count; i++) {
+        if (fork() != 0)
+            continue;
+        loop_priority_take();
+        _exit(!tell(&self, &peers[i], NULL, NULL));
+    }
+    while (wait(NULL) > 0 || errno == EINTR)
+        continue;
+    keyring_free(self.keyring);
+    free(self.disk);
+}
+
+static void *reap(void *child)
+{
+    (void)TEMP_FAILURE_RETRY(waitpid((pid_t)(intptr_t)child, NULL, 0));
+    return NULL;
+}
+
+static void await_death(pid_t parent)
+{
+    sigset_t set;
+
+    sigemptyset(&set);
+    sigaddset(&set, SIGUSR2);
+    sigprocmask(SIG_BLOCK, &set, NULL);
+    prctl(PR_SET_PDEATHSIG, SIGUSR2);
+    while (getppid() == parent)
+        sigwaitinfo(&set, NULL);
+}
+
+/* Start a child that announces a restart: now, or else when this process has died. */
+static void start_herald(const struct config *config, bool now)
+{
+    pid_t parent = getpid(), child = fork();
+    pthread_t thread;
+
+    if (child == 0) {
+        prctl(PR_SET_NAME, "holdfast-herald");
+        loop_priority_take();
+        if (!now)
+            await_death(parent);
+        if (now || !is_free(config, "monitor.lock"))
+            tell_all_of_restart(config);
+        _exit(0);
+    }
+    if (now && child > 0 && pthread_create(&thread, NULL, reap, (void *)(intptr_t)child) == 0)
+        pthread_detach(thread);
+}
+
+void farewell_tell_restart(const struct config *config)
+{
+    if (config->timing.direct_lease_ms == 0 || farewell_daemon_runs(config))
+        return;
+    /* On a busy machine, systemd may take longer than the lease to start the next daemon. */
+    if (notify_is_supervised())
+        start_herald(config, false);
+    if (!is_free(config, "monitor.lock"))
+        start_herald(config, true);
 }
 
 void farewell(const struct config *config)

@@ -74,8 +74,8 @@ class Services:
 
 
 @contextlib.contextmanager
-def services(count=3):
-    with cluster_of("netns", count=count, settings=SETTINGS) as cluster, \
+def services(count=3, settings=SETTINGS):
+    with cluster_of("netns", count=count, settings=settings) as cluster, \
             contextlib.closing(Client(cluster)) as client:
         made = Services(cluster, client)
         yield made
@@ -125,12 +125,26 @@ def test_a_deposed_leader_that_waits_for_its_disk_keeps_its_lease():
         ask(s.cluster, old, "node.list")  # Wakes the log.
         block(s.cluster, [old], "tcp")
         wait_for(lambda: leader_of(other) not in (None, "", old))
-        s.cluster.disk([old], "slow", round(LEASE_S * 300))
+        s.cluster.disk([old], "slow", round(LEASE_S * 1100))
         block(s.cluster, [old], "tcp", False)
         wait_for(lambda: leader_of(old) not in (None, "", old), 120)
-        time.sleep(1.25 * LEASE_S)
+        time.sleep(2.5 * LEASE_S)
         s.cluster.heal()
         assert not s.expiries()
+
+
+@pytest.mark.parametrize("leads", [True, pytest.param(False, marks=long)])
+def test_a_daemon_whose_restart_outlasts_a_short_lease_keeps_its_services(leads):
+    lease_ms = round(LEASE_S * 1000)
+    with services(settings={"timing": {"lease_ms": 60000, "direct_lease_ms": lease_ms}}) as s:
+        leader = wait_for(lambda: s.cluster.ask_any("cluster.status")["leader"])
+        node = next(name for name in s.cluster.names if (name == leader) == leads)
+        s.cluster.disk([node], "slow", lease_ms // 2)
+        s.cluster.kill([node], "daemon")
+        wait_for(s.expiries, 60)
+        time.sleep(LEASE_S / 2)
+        s.cluster.heal()
+        s.assert_same_processes("a slow restart")
 
 
 def test_the_same_processes_go_on_after_all_leases_have_expired():
