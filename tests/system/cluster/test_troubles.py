@@ -121,13 +121,16 @@ def test_a_deposed_leader_that_waits_for_its_disk_keeps_its_lease():
 
     with services() as s:
         old = wait_for(lambda: leader_of("n1"))
-        other = next(node for node in s.cluster.names if node != old)
+        others = [node for node in s.cluster.names if node != old]
         ask(s.cluster, old, "node.list")  # Wakes the log.
-        block(s.cluster, [old], "tcp")
-        wait_for(lambda: leader_of(other) not in (None, "", old))
+        block(s.cluster, [*others, old], "tcp")
+        wait_for(lambda: leader_of(old) != old)
+        time.sleep(LEASE_S)  # TCP gives up the entries.
+        block(s.cluster, others, "tcp", False)
+        wait_for(lambda: leader_of(others[0]) in others)
         s.cluster.disk([old], "slow", round(LEASE_S * 1100))
         block(s.cluster, [old], "tcp", False)
-        wait_for(lambda: leader_of(old) not in (None, "", old), 120)
+        wait_for(lambda: leader_of(old) in others, 120)
         time.sleep(2.5 * LEASE_S)
         s.cluster.heal()
         assert not s.expiries()
