@@ -68,7 +68,7 @@ struct datagram_path {
     char address[46]; /* The other node's IP address, without a port. */
     uint16_t port;
     enum datagram_path_state state;
-    bool has_worked; /* At some time since this daemon started. */
+    bool has_worked;      /* At some time since this daemon started. */
     uint64_t answered_ms; /* uv_now() of the last answer; 0: none. */
 };
 

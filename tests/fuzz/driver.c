@@ -31,6 +31,13 @@ IGNORE(guardian_kill)
 IGNORE(guardian_kill_at_once)
 IGNORE(guardian_kill_driver)
 IGNORE(guardian_kill_control)
+IGNORE(guardian_suspend)
+IGNORE(guardian_resume)
+
+void guardian_allow_suspension(struct guardian *g, uint32_t limit_ms)
+{
+    (void)g, (void)limit_ms;
+}
 
 bool guardian_control(struct guardian *g, const struct guardian_control *control)
 {
@@ -78,6 +85,13 @@ static void on_notice(unsigned topic, bool warns, const char *text, void *data)
     on_verdict(warns, text, data);
 }
 
+static void on_suspension(enum suspension_news news, const char *text, void *data)
+{
+    (void)data;
+    MUST(news == SUSPENSION_RATED); /* The resource is not suspended, so it cannot resume. */
+    check_text(text);
+}
+
 static void on_checkpoint(uint32_t checkpoint, void *data)
 {
     (void)checkpoint, (void)data;
@@ -120,6 +134,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                                                  .embedded = on_verdict,
                                                  .alive = on_verdict,
                                                  .notice = on_notice,
+                                                 .suspension = on_suspension,
                                                  .pid = on_pid};
     bool has_failed = false;
     const struct handler_context context = {

@@ -34,7 +34,7 @@ static void setup(void)
     care_setup(&t);
     care_apply(&t,
                &(struct command){.kind = COMMAND_CLUSTER_SET, .settings.properties = {&chosen, 1}});
-    for (uint8_t id = A; id <= C; id++)
+    for (uint8_t id = A; id <= (uint8_t)C; id++)
         report(id, second_of(id));
 }
 
