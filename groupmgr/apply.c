@@ -9,6 +9,7 @@
 #include "groupmgr/rules/auto_start.h"
 #include "groupmgr/rules/call_outcome.h"
 #include "groupmgr/rules/clock.h"
+#include "groupmgr/rules/cluster_maintenance.h"
 #include "groupmgr/rules/cold_start.h"
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/drain.h"
@@ -35,6 +36,9 @@ static void timer_due(struct cluster *c, struct timer *t)
     switch (t->kind) {
     case TIMER_FORMING:
         forming_due(c);
+        break;
+    case TIMER_PROBES:
+        cluster_maintenance_end(c);
         break;
     case TIMER_QUARANTINE:
         quarantine_due(c, t->record);
@@ -67,6 +71,8 @@ static struct group_record *timer_group(const struct timer *t)
 {
     if (t->kind == TIMER_RESTART || t->kind == TIMER_RETRY)
         return group_record(((struct resource_record *)t->record)->resource.group);
+    if (t->kind == TIMER_PROBES)
+        return NULL;
     return t->kind == TIMER_FORMING || t->kind == TIMER_QUARANTINE ? NULL : t->record;
 }
 
@@ -195,6 +201,8 @@ static void dispatch(struct cluster *c, const struct command *cmd, struct reply 
     else
         reply->code = refuse(reply, ERROR_INVALID_PARAMETER, "command %u", (unsigned)cmd->kind);
     bool settled = settle_all(c);
+    if (cluster_maintenance_follow(c))
+        settled &= settle_all(c);
     outcome_open(c, cmd, reply->code);
     outcomes_follow(c, first_event);
     if (!settled)

@@ -201,6 +201,15 @@ static const char *owners_fault(const struct cluster *c, const struct resource *
     return NULL;
 }
 
+static const char *maintenance_fault(const struct cluster *c, const struct resource *r)
+{
+    MUST(!r->with_cluster || r->maintenance);
+    MUST(!r->with_cluster || cluster_in_maintenance(c) || r->state == RESOURCE_ONLINE_PENDING);
+    MUST(!c->maintenance.on || r->state != RESOURCE_ONLINE || r->maintenance);
+    MUST(!r->owes_probe || (r->state == RESOURCE_ONLINE && !r->maintenance));
+    return NULL;
+}
+
 static const char *resource_fault(const struct cluster *c, const struct resource_record *r)
 {
     const struct resource *res = &r->resource;
@@ -231,6 +240,8 @@ static const char *resource_fault(const struct cluster *c, const struct resource
         MUST(res->refused[i - 1] < res->refused[i]);
     MUST((res->refused_count != 0) == (r->prev_refusing != NULL));
     MUST(res->property_count <= PROPERTIES_PER_RESOURCE_MAX);
+    if (fault == NULL)
+        fault = maintenance_fault(c, res);
     if (fault == NULL)
         fault = owners_fault(c, res);
     return fault != NULL ? fault : providers_fault(r);
@@ -299,7 +310,8 @@ static const char *owner_fault(const struct cluster *c, const struct group_recor
     /* Below level 3, a group that failed on its owner and was then taken offline counts as parked,
      * too. */
     if (!node_is_up(g->owner) || (c->level >= FAILED_WAITS_LEVEL && group_is_parked(g)))
-        MUST(!elsewhere || c->forming_until_ms != 0 || g->group.rescue_at_ms != 0);
+        MUST(!elsewhere || cluster_in_maintenance(c) || c->forming_until_ms != 0 ||
+             g->group.rescue_at_ms != 0);
     return NULL;
 }
 
@@ -443,6 +455,8 @@ const char *cluster_fault(const struct cluster *c)
         fault = registry_fault(c);
     if (fault != NULL)
         return fault;
+    MUST(!c->maintenance.on || c->maintenance.probes_until_ms == 0);
+    MUST(!cluster_in_maintenance(c) || c->level >= MAINTENANCE_LEVEL);
     MUST(c->epoch > 0);
     MUST(groups == c->group_count && groups <= GROUPS_MAX);
     MUST(resources == c->resource_count && resources <= RESOURCES_MAX);

@@ -108,6 +108,7 @@ enum report_event {
     /* Since SUSPENSION_LEVEL. */
     REPORT_UNSUSPENDABLE, /* `text` says why the node cannot suspend this run; NULL: it can. */
     REPORT_RESUMED,       /* The resource was suspended, and runs again; `text` has the details. */
+    REPORT_PROBED,        /* Since MAINTENANCE_LEVEL: it has passed the check of `owes_probe`. */
     REPORT_EVENT_END
 };
 enum { REPORT_GUARD_BITS = 8 };
@@ -232,7 +233,7 @@ struct command {
         struct { /* RESOURCE_ADD_OWNER, RESOURCE_REMOVE_OWNER. */
             const char *node;
         } possible_owner;
-        struct {         /* RESOURCE_MAINTENANCE. */
+        struct {         /* RESOURCE_MAINTENANCE, CLUSTER_MAINTENANCE. */
             uint32_t on; /* 1 begin, 0 end. */
         } maintenance;
         struct {            /* DISK_LOCK. */

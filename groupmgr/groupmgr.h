@@ -73,6 +73,10 @@ uint32_t resource_status(const struct resource *r);
 /* Get the end of the wait after a cold start. Groups whose owner has not come back by then go to
  * another node. 0: no group waits. */
 uint64_t cluster_forming_until_ms(const struct cluster *c);
+/* Return whether the cluster must begin no restart, stop or move of its own. That includes the
+ * probes at the end of a maintenance. */
+bool cluster_in_maintenance(const struct cluster *c);
+const struct maintenance *cluster_maintenance(const struct cluster *c);
 /* Get the node that `cause` speaks of, for a change that the command `index` made to `g` or a
  * resource of it: the owner, or the former owner; 0: not known any more. */
 uint32_t group_cause_node(const struct group *g, enum cause cause, uint64_t index);

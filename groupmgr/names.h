@@ -230,6 +230,8 @@ enum cause {
     CAUSE_DISK_FENCING,  /* A disk was reserved, released or tested; the text says which. */
     CAUSE_SUSPENDED,     /* A resource was suspended while its node had no lease. */
     CAUSE_REACH_CHANGED, /* A node reports whether others answer over one of its interfaces. */
+    CAUSE_MAINTENANCE_PROBES,
+    CAUSE_CLUSTER_IN_MAINTENANCE, /* The group stays with an owner that cannot run it. */
     CAUSE_COUNT
 };
 /* True if `cause` says why a node lost its lease. */

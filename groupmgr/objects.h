@@ -106,6 +106,14 @@ struct settings {
     struct strings networks;          /* ClusterNetworks: subnets. */
 };
 
+/* Maintenance of the whole cluster: rules/cluster_maintenance.h. All 0: there is none. */
+struct maintenance {
+    bool on;
+    uint64_t probes_until_ms; /* It was turned off, and waits for probes until then at most. */
+    uint64_t since_ms;
+    const struct authorship *by; /* NULL: not known. */
+};
+
 /* Where the fencing of a node stands. */
 enum fencing_state {
     FENCING_NONE,      /* No fencing since the node's incarnation began. */
@@ -352,6 +360,8 @@ struct resource {
     unsigned was_persistent;     /* `persistent` + 2 before the running call changed it; else 0. */
     bool locked;                 /* Locked by its handler; ends when it stops or fails. */
     bool maintenance;            /* Failures are noted, not acted upon. */
+    bool with_cluster;           /* `maintenance` ends with that of the cluster. */
+    bool owes_probe;             /* The owner is to check it, and send REPORT_PROBED. */
     bool embedded_failure;       /* Something within it failed; only while it is Online. */
     uint32_t status_code;        /* Result of the last operation: 0 or why it failed. */
     const char *status_text;     /* The handler's words; may be NULL. */

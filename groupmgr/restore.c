@@ -137,6 +137,10 @@ static bool cluster_read_all(struct cluster *c, const struct value *v)
     timer_set(c, &c->forming, read_uint(&r, "forming_until_ms", UINT64_MAX));
     c->leased_ms = read_uint(&r, "leased_ms", c->now_ms);
     c->cold_start_index = read_uint(&r, "cold_start_index", c->index);
+    c->maintenance.on = read_bool(&r, "maintenance");
+    timer_set(c, &c->probes, read_uint(&r, "probes_until_ms", UINT64_MAX));
+    c->maintenance.since_ms = read_uint(&r, "maintenance_ms", c->now_ms);
+    c->maintenance.by = authorship_read(c, &r, "maintenance_by");
     c->epoch = read_number(&r, "epoch", 1);
     c->settings.changed_index = changed_read(c, &r, "changed");
     c->settings.removed_index = changed_read(c, &r, "removed");

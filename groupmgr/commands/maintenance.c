@@ -1,6 +1,7 @@
-/* Maintenance of a resource: an operator works on the service that the resource runs. Failures of
- * the resource are noted, but not acted upon. */
+/* Maintenance of a resource or of the cluster: an operator works on the services. Their failures
+ * are noted, but not acted upon. */
 #include "groupmgr/commands/handlers.h"
+#include "groupmgr/rules/cluster_maintenance.h"
 #include "groupmgr/rules/failure.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/record.h"
@@ -12,13 +13,16 @@ enum { MAINTENANCE_END = 0, MAINTENANCE_BEGIN = 1 };
 static void maintenance_begin(struct cluster *c, struct resource_record *r)
 {
     r->resource.maintenance = true;
+    r->resource.with_cluster = r->resource.owes_probe = false;
     resource_note(c, r, CAUSE_MAINTENANCE_BEGUN);
 }
 
 static void maintenance_end(struct cluster *c, struct resource_record *r)
 {
-    r->resource.maintenance = false;
+    r->resource.maintenance = r->resource.with_cluster = c->maintenance.on;
     resource_note(c, r, CAUSE_MAINTENANCE_ENDED);
+    if (r->resource.with_cluster)
+        return;
     /* Recover the resource from a failure during maintenance. */
     resource_recover(c, r);
     group_touch(c, group_record(r->resource.group), CAUSE_MAINTENANCE_ENDED);
@@ -34,9 +38,12 @@ uint32_t apply_resource_maintenance(struct cluster *c, const struct command *cmd
         return refuse(reply, ERROR_INVALID_PARAMETER, "flags 0x%x", cmd->maintenance.on);
     if (r == NULL)
         return refuse(reply, ERROR_RESOURCE_NOT_FOUND, "%s", cmd->name != NULL ? cmd->name : "");
-    if (begin == r->resource.maintenance)
+    if (!begin && r->resource.with_cluster && cluster_in_maintenance(c))
+        return refuse(reply, ERROR_INVALID_STATE,
+                      "the whole cluster is in maintenance: `holdfast cluster maintenance off`");
+    if (begin == r->resource.maintenance && !r->resource.with_cluster)
         return 0;
-    if (begin && r->resource.state != RESOURCE_ONLINE)
+    if (begin && r->resource.state != RESOURCE_ONLINE && !r->resource.with_cluster)
         return refuse(reply, ERROR_RESOURCE_NOT_ONLINE, "%s is %s", r->resource.name,
                       resource_state_name(r->resource.state));
     if (!begin && resource_is_pending(r))
@@ -45,5 +52,21 @@ uint32_t apply_resource_maintenance(struct cluster *c, const struct command *cmd
         maintenance_begin(c, r);
     else
         maintenance_end(c, r);
+    return 0;
+}
+
+uint32_t apply_cluster_maintenance(struct cluster *c, const struct command *cmd,
+                                   struct reply *reply)
+{
+    bool begin = cmd->maintenance.on == MAINTENANCE_BEGIN;
+
+    if (c->level < MAINTENANCE_LEVEL)
+        return refuse(reply, ERROR_CLUSTER_UPGRADE_INCOMPLETE, "functional level %u", c->level);
+    if (!begin && cmd->maintenance.on != MAINTENANCE_END)
+        return refuse(reply, ERROR_INVALID_PARAMETER, "flags 0x%x", cmd->maintenance.on);
+    if (begin && !c->maintenance.on)
+        cluster_maintenance_begin(c);
+    else if (!begin && c->maintenance.on)
+        cluster_maintenance_probe(c);
     return 0;
 }

@@ -170,7 +170,7 @@ uint32_t apply_node_leaving(struct cluster *c, const struct command *cmd, struct
     n->node.leaving = true;
     node_enter(c, n, n->node.state, CAUSE_NODE_LEAVING);
     node_stops_hosting(c, n);
-    if (c->settings.drain_on_shutdown == 1)
+    if (c->settings.drain_on_shutdown == 1 && !cluster_in_maintenance(c))
         drain_begin(c, n, 0, NULL);
     return 0;
 }
@@ -200,7 +200,7 @@ uint32_t apply_node_down(struct cluster *c, const struct command *cmd, struct re
         return code;
 
     fencing_on_death(c, n, cause);
-    if (cause == CAUSE_NODE_LEASE_EXPIRED)
+    if (cause == CAUSE_NODE_LEASE_EXPIRED && !cluster_in_maintenance(c))
         quarantine_count(c, n);
     node_die(c, n, cause);
     if (cause == CAUSE_NODE_LEASE_EXPIRED)

@@ -202,6 +202,10 @@ static void report_count(struct cluster *c, struct resource_record *r, const str
     case REPORT_RESUMED:
         report_suspension(c, r, report);
         break;
+    case REPORT_PROBED:
+        r->resource.owes_probe = false;
+        digest_touch(c, &r->tracked);
+        break;
     case REPORT_STARTABLE:
     case REPORT_EVENT_END:
         break;

@@ -80,6 +80,8 @@ static void time_turn(struct cluster *c, uint64_t back_ms)
     c->turned_ms += back_ms;
     if (c->leased_ms > c->now_ms)
         c->leased_ms = c->now_ms;
+    if (c->maintenance.since_ms > c->now_ms)
+        c->maintenance.since_ms = c->now_ms;
     timers_turn_back(c, back_ms);
     for (unsigned i = 0; i < c->node_count; i++)
         node_turn(c, c->nodes[i]);

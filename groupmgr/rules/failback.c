@@ -102,7 +102,7 @@ static bool comes_to(const struct cluster *c, const struct group_record *g,
     if (g->group.drained_from == n->node.id)
         return true;
     return g->group.failback_at_ms != 0 && group_window_wait_ms(c, &g->group) == 0 &&
-           failback_target(c, g) == n;
+           failback_target(c, g) == n && !cluster_in_maintenance(c);
 }
 
 static bool failback_group(struct cluster *c, struct node_record *n, struct group_record *g)

@@ -262,6 +262,13 @@ static bool ended_with_lease(const struct cluster *c, const struct resource *res
            res->status_code == ERROR_CLUSTER_NODE_DOWN;
 }
 
+/* Return whether the recovery of `r` must wait for the end of the cluster's maintenance. */
+static bool recovery_is_deferred(const struct cluster *c, const struct resource_record *r)
+{
+    return cluster_in_maintenance(c) &&
+           (!ended_with_lease(c, &r->resource) || resource_is_excluded_here(r));
+}
+
 /* Choose the next step of recovery: restart, failover, nothing. Returns the step that was taken, or
  * the reason why no step was left. `early`: an early retry has failed. */
 static enum cause recovery_choose(struct cluster *c, struct resource_record *r, bool early)
@@ -309,6 +316,10 @@ static void recover(struct cluster *c, struct resource_record *r, bool early)
     if (transfer_return(c, group_record(r->resource.group))) {
         tried_add(c, group_record(r->resource.group));
         verdict_record(c, r, CAUSE_RETURNED);
+        return;
+    }
+    if (recovery_is_deferred(c, r)) {
+        verdict_record(c, r, CAUSE_IN_MAINTENANCE);
         return;
     }
     verdict = recovery_choose(c, r, early);
@@ -434,7 +445,7 @@ void failures_look_elsewhere(struct cluster *c)
     unsigned count = c->failed.count;
     struct group_record **groups;
 
-    if (c->level < LOOK_AGAIN_LEVEL || count == 0)
+    if (c->level < LOOK_AGAIN_LEVEL || count == 0 || cluster_in_maintenance(c))
         return;
     /* A group that fails over may leave the list at once. */
     groups = xcalloc(count, sizeof(struct group_record *));
@@ -467,7 +478,7 @@ void restart_due(struct cluster *c, struct resource_record *r)
         assert(c->level < RETRY_FAILED_LEVEL); /* The group of `r` has changed its owner. */
         return;
     }
-    if (r->resource.maintenance) /* Now in maintenance: it is recovered when maintenance ends. */
+    if (r->resource.maintenance || recovery_is_deferred(c, r))
         verdict_record(c, r, CAUSE_IN_MAINTENANCE);
     else if (resource_is_excluded_here(r))
         start_elsewhere(c, r);
@@ -520,7 +531,9 @@ void retry_due(struct cluster *c, struct resource_record *r)
     if (r->resource.state != RESOURCE_FAILED || !resource_is_wanted(r) || r->resource.maintenance ||
         r->resource.retry_period_ms == PERIOD_ENDLESS)
         return;
-    if (r->resource.retry_early)
+    if (cluster_in_maintenance(c))
+        verdict_record(c, r, CAUSE_IN_MAINTENANCE);
+    else if (r->resource.retry_early)
         retry_early(c, r);
     else
         retry(c, r);
@@ -531,7 +544,7 @@ void failure_look_here(struct cluster *c, struct resource_record *r)
     struct group_record *g = group_record(r->resource.group);
 
     if (!waits_for_another_node(r) || !node_can_host(g->owner) || resource_is_excluded_here(r) ||
-        !group_rests(g) || group_awaits_hold(c, g))
+        !group_rests(g) || group_awaits_hold(c, g) || cluster_in_maintenance(c))
         return;
     timer_set(c, &r->retry, 0);
     retry(c, r);

@@ -244,6 +244,14 @@ static void group_park(struct cluster *c, struct group_record *g)
 
 /* ------------------------------------------------------------------ rescue */
 
+static void group_stay_for_maintenance(struct cluster *c, struct group_record *g)
+{
+    if (node_is_up(g->owner) && !g->owner->node.leaving)
+        group_park(c, g);
+    if (group_is_to_start(g))
+        group_note(c, g, CAUSE_CLUSTER_IN_MAINTENANCE, NULL);
+}
+
 void group_rescue(struct cluster *c, struct group_record *g, enum cause cause)
 {
     struct question q = {.not_this = g->owner};
@@ -252,6 +260,10 @@ void group_rescue(struct cluster *c, struct group_record *g, enum cause cause)
     assert(!group_runs(g) && !node_can_host(g->owner));
     assert(cause != CAUSE_WAITS_FOR_NODE); /* This cause marks parked groups. */
     timer_set(c, &g->rescue, 0);
+    if (cluster_in_maintenance(c) && cause != CAUSE_EVICTED) {
+        group_stay_for_maintenance(c, g);
+        return;
+    }
     placement_choose(c, g, &q, &d);
     if (group_may_still_run(g)) {
         /* The group is placed again once none of its resources can still be running on its old
@@ -308,6 +320,8 @@ void rescue_stranded(struct cluster *c)
     unsigned count = 0;
     uint64_t turn_ms = 0;
 
+    if (cluster_in_maintenance(c))
+        return;
     for (unsigned i = 0; i < c->node_count; i++) {
         const struct node_record *n = c->nodes[i];
         const struct group_list *kept = &n->agenda.lists[AGENDA_KEPT];

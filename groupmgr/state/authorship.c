@@ -79,6 +79,7 @@ void authorships_sweep(struct cluster *c)
     if (c->new_authorships < SWEEP_AFTER)
         return;
     c->new_authorships = 0;
+    mark(c->maintenance.by);
     for (unsigned i = 0; i < cluster_event_count(c); i++)
         mark(cluster_event(c, i)->by);
     for (unsigned i = 0; i < c->node_count; i++)

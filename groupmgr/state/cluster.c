@@ -24,6 +24,7 @@ struct cluster *cluster_new(void)
     registry_init(c);
     outcomes_init(c);
     timer_init(&c->forming, TIMER_FORMING, 0, c, &c->forming_until_ms);
+    timer_init(&c->probes, TIMER_PROBES, 0, c, &c->maintenance.probes_until_ms);
     return c;
 }
 
@@ -151,4 +152,14 @@ const struct group *cluster_next_group(const struct cluster *c, const struct gro
 
     assert(after == NULL || group_record(after)->cluster == c);
     return PUBLIC(g, group);
+}
+
+bool cluster_in_maintenance(const struct cluster *c)
+{
+    return c->maintenance.on || c->maintenance.probes_until_ms != 0;
+}
+
+const struct maintenance *cluster_maintenance(const struct cluster *c)
+{
+    return &c->maintenance;
 }

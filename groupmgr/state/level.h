@@ -117,6 +117,7 @@ enum {
     CUT_OFF_CAUSE_LEVEL = 4, /* COMPAT(level 3): no CAUSE_RULES_CUT_OFF (effort.h). */
     DIRECT_LEASE_LEVEL = 4,  /* COMPAT(level 3): every lease is renewed through the log. */
     DISK_FENCING_LEVEL = 4,  /* COMPAT(level 3): every disk has DiskFencing=none. */
+    MAINTENANCE_LEVEL = 4,   /* COMPAT(level 3): no maintenance of the whole cluster. */
     NOTICE_LEVEL = 4,        /* COMPAT(level 3): no REPORT_NOTICE. */
     SUSPENSION_LEVEL = 4,    /* COMPAT(level 3): every resource has LeaseLossAction=stop. */
     REST_LEVEL = 4,          /* COMPAT(level 3): pulses never pause, and have only renewals. */

@@ -203,6 +203,8 @@ struct cluster {
     uint64_t turn_ms;          /* Delay of a group's start, set by groups_restore(). */
     uint64_t forming_until_ms; /* End of the wait after a cold start; 0: none. */
     struct timer forming;
+    struct maintenance maintenance;
+    struct timer probes;
     uint64_t leased_ms;        /* When a host last got a lease of a known length; 0: never. */
     uint64_t cold_start_index; /* Older incarnations are presumed down: cold_start.h. */
     struct settings settings;

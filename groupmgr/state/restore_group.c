@@ -243,6 +243,8 @@ static bool resource_read_life(struct field_reader *r, struct resource_record *r
     res->was_persistent = (unsigned)read_uint(r, "was_persistent", 3);
     res->locked = read_bool(r, "locked");
     res->maintenance = read_bool(r, "maintenance");
+    res->with_cluster = read_bool(r, "with_cluster");
+    res->owes_probe = read_bool(r, "owes_probe");
     res->embedded_failure = read_bool(r, "embedded_failure");
     res->status_code = read_u32(r, "status_code");
     resource_set_text(res, read_str(r, "status_text"));

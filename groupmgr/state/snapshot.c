@@ -252,6 +252,8 @@ static void resource_fields(const void *object, struct field_writer *w)
     field_uint(w, "was_persistent", r->was_persistent);
     field_bool(w, "locked", r->locked);
     field_bool(w, "maintenance", r->maintenance);
+    field_bool(w, "with_cluster", r->with_cluster);
+    field_bool(w, "owes_probe", r->owes_probe);
     field_bool(w, "embedded_failure", r->embedded_failure);
     field_uint(w, "status_code", r->status_code);
     field_str(w, "status_text", r->status_text);
@@ -365,6 +367,10 @@ static void cluster_fields(const void *object, struct field_writer *w)
     field_uint(w, "forming_until_ms", c->forming_until_ms);
     field_uint(w, "leased_ms", c->leased_ms);
     field_uint(w, "cold_start_index", c->cold_start_index);
+    field_bool(w, "maintenance", c->maintenance.on);
+    field_uint(w, "probes_until_ms", c->maintenance.probes_until_ms);
+    field_uint(w, "maintenance_ms", c->maintenance.since_ms);
+    authorship_write(w, "maintenance_by", c->maintenance.by);
     /* COMPAT(level 2): epoch 1 is left out: older builds know none. */
     field_number(w, "epoch", c->epoch, 1);
     settings_fields(&c->settings, w);

@@ -92,6 +92,7 @@ static void timer_touch(struct cluster *c, const struct timer *t)
         digest_touch(c, &((struct resource_record *)t->record)->tracked);
         break;
     case TIMER_FORMING: /* Belongs to struct cluster, whose fields are always digested. */
+    case TIMER_PROBES:
     case TIMER_KIND_COUNT:
         break;
     }

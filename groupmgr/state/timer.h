@@ -18,6 +18,7 @@ enum timer_kind {
     TIMER_RESTART,    /* A resource restarts after a failure. */
     TIMER_RETRY,      /* A resource is tried again after all restarts were used up. */
     TIMER_REFUSALS,   /* The refusals of a group's resources expire. */
+    TIMER_PROBES,     /* The end of a maintenance no longer waits for probes. */
     TIMER_KIND_COUNT
 };
 

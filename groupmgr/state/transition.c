@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "base/error.h"
 #include "groupmgr/state/authorship.h"
 #include "groupmgr/state/decision.h"
 #include "groupmgr/state/digest.h"
@@ -176,6 +177,22 @@ static void maintenance_follow(struct cluster *c, struct resource_record *r)
     resource_note(c, r, CAUSE_MAINTENANCE_ENDED);
 }
 
+/* Let the maintenance of the cluster cover a resource that comes Online, and no longer one that
+ * stops. Neither is worth an event. */
+static void cluster_maintenance_apply(const struct cluster *c, struct resource *r)
+{
+    r->owes_probe = false;
+    if (r->maintenance && !r->with_cluster)
+        return;
+    if (r->state == RESOURCE_ONLINE)
+        r->with_cluster = c->maintenance.on;
+    else if (r->state == RESOURCE_FAILED)
+        r->with_cluster &= cluster_in_maintenance(c) && r->status_code != ERROR_CLUSTER_NODE_DOWN;
+    else if (r->state != RESOURCE_ONLINE_PENDING)
+        r->with_cluster = false;
+    r->maintenance = r->with_cluster;
+}
+
 /* Let the delay of retries begin at its minimum again, if the resource has run for a while. A
  * resource that fails soon after each start keeps its growing delay. */
 static void retry_delay_follow(const struct cluster *c, struct resource_record *r)
@@ -246,6 +263,7 @@ static void resource_move(struct cluster *c, struct resource_record *r, enum res
     digest_touch(c, &r->tracked);
     struct event e = resource_event(r, from, cause);
     event_record(c, &e);
+    cluster_maintenance_apply(c, res);
     maintenance_follow(c, r);
     group_touch(c, group_record(res->group), cause);
 }

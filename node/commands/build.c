@@ -347,6 +347,12 @@ uint32_t build_maintenance(struct building *b)
     return build_named(b);
 }
 
+uint32_t build_cluster_maintenance(struct building *b)
+{
+    b->cmd.maintenance.on = value_is_true(b->params, "on");
+    return 0;
+}
+
 uint32_t build_pause(struct building *b)
 {
     uint32_t code = take_flags(b, &b->cmd.pause.flags);

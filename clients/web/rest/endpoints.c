@@ -49,6 +49,8 @@ static const struct endpoint endpoints[] = {
 
     GET("/cluster", "getCluster", "cluster.get", "The settings of the cluster", "Cluster", TAGGED),
     PATCH("/cluster", "setCluster", "cluster.set", "Set properties of the cluster"),
+    POST("/cluster/maintenance", "maintainCluster", "cluster.maintenance",
+         "Begin or end the maintenance of the cluster"),
     POST("/cluster/update-level", "updateLevel", "cluster.update_level",
          "Raise the functional level"),
 

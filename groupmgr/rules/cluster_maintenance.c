@@ -1,0 +1,118 @@
+#include "groupmgr/rules/cluster_maintenance.h"
+
+#include <stdio.h>
+
+#include "groupmgr/rules/failback.h"
+#include "groupmgr/rules/failure.h"
+#include "groupmgr/state/digest.h"
+#include "groupmgr/state/event.h"
+#include "groupmgr/state/predicates.h"
+#include "groupmgr/state/transition.h"
+#include "groupmgr/state/waiting.h"
+
+enum { PROBES_MS_MAX = 120 * 1000 };
+
+static void note(struct cluster *c, enum cause cause, const char *text)
+{
+    struct event e = {
+        .object = OBJECT_CLUSTER, .name = c->name, .cause = cause, .text = (char *)(uintptr_t)text};
+
+    event_record(c, &e);
+}
+
+static void for_resources(struct cluster *c, void (*act)(struct resource *))
+{
+    for (struct group_record *g = c->groups; g != NULL; g = g->next) {
+        for (unsigned i = 0; i < g->group.resource_count; i++) {
+            act(g->group.resources[i]);
+            digest_touch(c, &resource_record(g->group.resources[i])->tracked);
+        }
+    }
+}
+
+static void cover(struct resource *r)
+{
+    r->owes_probe = false;
+    if (r->state == RESOURCE_ONLINE && !r->maintenance)
+        r->maintenance = r->with_cluster = true;
+}
+
+void cluster_maintenance_begin(struct cluster *c)
+{
+    timer_set(c, &c->probes, 0);
+    c->maintenance = (struct maintenance){.on = true, .since_ms = c->now_ms, .by = c->by};
+    for_resources(c, cover);
+    note(c, CAUSE_MAINTENANCE_BEGUN, NULL);
+}
+
+static void ask_for_probe(struct resource *r)
+{
+    if (r->state != RESOURCE_ONLINE || !r->with_cluster)
+        return;
+    r->maintenance = r->with_cluster = false;
+    r->owes_probe = true;
+}
+
+void cluster_maintenance_probe(struct cluster *c)
+{
+    assert(c->maintenance.on);
+    c->maintenance.on = false;
+    timer_set_in(c, &c->probes, PROBES_MS_MAX);
+    for_resources(c, ask_for_probe);
+    note(c, CAUSE_MAINTENANCE_PROBES, NULL);
+}
+
+static const struct resource *first_unprobed(const struct cluster *c)
+{
+    for (const struct group_record *g = c->groups; g != NULL; g = g->next)
+        for (unsigned i = 0; i < g->group.resource_count; i++)
+            if (g->group.resources[i]->owes_probe)
+                return g->group.resources[i];
+    return NULL;
+}
+
+bool cluster_maintenance_follow(struct cluster *c)
+{
+    if (c->maintenance.probes_until_ms == 0 || first_unprobed(c) != NULL)
+        return false;
+    cluster_maintenance_end(c);
+    return true;
+}
+
+/* A resource that is starting under running dependents stays covered until the start is over. */
+static void group_recover(struct cluster *c, struct group_record *g)
+{
+    for (unsigned i = 0; i < g->group.resource_count; i++) {
+        struct resource *r = g->group.resources[i];
+        bool was_covered = r->with_cluster && r->state == RESOURCE_FAILED;
+
+        r->owes_probe = false;
+        if (was_covered)
+            r->maintenance = r->with_cluster = false;
+        digest_touch(c, &resource_record(r)->tracked);
+        if (was_covered || (!r->maintenance && r->verdict.cause == CAUSE_IN_MAINTENANCE))
+            resource_recover(c, resource_record(r));
+    }
+    group_touch(c, g, CAUSE_MAINTENANCE_ENDED);
+}
+
+static void recover_all(struct cluster *c)
+{
+    for (struct group_record *g = c->groups; g != NULL; g = g->next)
+        group_recover(c, g);
+    failbacks_replan(c);
+    room_freed(c); /* Also places the groups of lost nodes. */
+}
+
+void cluster_maintenance_end(struct cluster *c)
+{
+    const struct resource *late = first_unprobed(c);
+    char text[NAME_BYTES_MAX + 64];
+
+    if (late != NULL)
+        snprintf(text, sizeof text, "the check of %s has not finished in time", late->name);
+    timer_set(c, &c->probes, 0);
+    c->maintenance = (struct maintenance){0};
+    note(c, CAUSE_MAINTENANCE_ENDED, late != NULL ? text : NULL);
+    recover_all(c);
+}

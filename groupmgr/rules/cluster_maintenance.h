@@ -1,0 +1,29 @@
+/* Maintenance of the whole cluster: off, on, probing, off again.
+ *
+ * Each Online resource is in maintenance then, marked `with_cluster`, so that its owner does not
+ * check it. The rules that would restart or move something ask cluster_in_maintenance().
+ *
+ * Invariants:
+ * - No failure and no loss of a node begins a restart or a move. Only what a lost lease or a reboot
+ *   has stopped starts again, on the same node. Running and queued operations go on.
+ * - Leases, budgets and fencing are not affected, so nothing can run twice.
+ * - Recovery begins when every Online resource has been checked. Otherwise a service could restart
+ *   on a disk that was unmounted meanwhile. A node that does not answer delays it for a limited
+ *   time.
+ * - No recovery is forgotten: each one that was left out has the verdict CAUSE_IN_MAINTENANCE. */
+#ifndef HOLDFAST_GROUPMGR_RULES_CLUSTER_MAINTENANCE_H
+#define HOLDFAST_GROUPMGR_RULES_CLUSTER_MAINTENANCE_H
+
+#include "groupmgr/state/record.h"
+
+/* Begin the maintenance, or go back to it from the probes. */
+void cluster_maintenance_begin(struct cluster *c);
+/* Have all resources checked. The maintenance must be on. */
+void cluster_maintenance_probe(struct cluster *c);
+/* End the maintenance if it has only waited for probes, and none is left. Returns whether it has
+ * ended. Call it when a command has settled. */
+bool cluster_maintenance_follow(struct cluster *c);
+/* End the maintenance, and recover from what has happened in it. */
+void cluster_maintenance_end(struct cluster *c);
+
+#endif
