@@ -109,6 +109,11 @@ enum report_event {
     REPORT_UNSUSPENDABLE, /* `text` says why the node cannot suspend this run; NULL: it can. */
     REPORT_RESUMED,       /* The resource was suspended, and runs again; `text` has the details. */
     REPORT_PROBED,        /* Since MAINTENANCE_LEVEL: it has passed the check of `owes_probe`. */
+    /* Since PROMOTION_LEVEL, about copies: promotion.h. */
+    REPORT_LISTENS,           /* The copy takes notifications in this run. */
+    REPORT_NOTIFIED,          /* `code` is the number of the step. */
+    REPORT_FOUND_PROMOTED,    /* The start has found the copy promoted, and leaves it so. */
+    REPORT_STOPPED_BY_DEMOTE, /* Nothing of the copy runs any more. This is no failure. */
     REPORT_EVENT_END
 };
 enum { REPORT_GUARD_BITS = 8 };

@@ -232,6 +232,12 @@ enum cause {
     CAUSE_REACH_CHANGED, /* A node reports whether others answer over one of its interfaces. */
     CAUSE_MAINTENANCE_PROBES,
     CAUSE_CLUSTER_IN_MAINTENANCE, /* The group stays with an owner that cannot run it. */
+    /* Promotions: rules/election.h. */
+    CAUSE_WAITS_FOR_SCORE,   /* Queued: no copy may be promoted. */
+    CAUSE_SCORE_LOST,        /* The owner's score is gone or negative. */
+    CAUSE_ELECTION,          /* The agent has given another copy a higher score. */
+    CAUSE_FOUND_PROMOTED,    /* A copy was promoted before its start. */
+    CAUSE_STOPPED_BY_DEMOTE, /* The agent stops a copy to demote it. */
     CAUSE_COUNT
 };
 /* True if `cause` says why a node lost its lease. */
@@ -311,6 +317,12 @@ enum placement_rule {
     PLACEMENT_LINK_FAILED, /* The node's interface for an address of the group is Failed. */
     /* Possible, but another was better. Overrules PLACEMENT_MORE_LOADED. */
     PLACEMENT_MORE_ACTIVE, /* More groups that run or are wanted online (value). */
+    /* Excluded, for a group with a promotion (value: its position). */
+    PLACEMENT_NO_SCORE,
+    PLACEMENT_COPIES_STARTING,    /* The scores are not complete yet. */
+    PLACEMENT_PROMOTED_ELSEWHERE, /* The copy on another node was found promoted. */
+    /* Possible, but another was better. Compared directly after PLACEMENT_NOT_TARGET. */
+    PLACEMENT_LOWER_SCORE,
     PLACEMENT_RULE_COUNT
 };
 const char *placement_rule_name(enum placement_rule r); /* "anti-affinity" */

@@ -206,6 +206,10 @@ static void report_count(struct cluster *c, struct resource_record *r, const str
         r->resource.owes_probe = false;
         digest_touch(c, &r->tracked);
         break;
+    case REPORT_LISTENS:
+    case REPORT_NOTIFIED:
+    case REPORT_FOUND_PROMOTED:
+    case REPORT_STOPPED_BY_DEMOTE:
     case REPORT_STARTABLE:
     case REPORT_EVENT_END:
         break;

@@ -120,6 +120,7 @@ enum {
     MAINTENANCE_LEVEL = 4,   /* COMPAT(level 3): no maintenance of the whole cluster. */
     NOTICE_LEVEL = 4,        /* COMPAT(level 3): no REPORT_NOTICE. */
     SUSPENSION_LEVEL = 4,    /* COMPAT(level 3): every resource has LeaseLossAction=stop. */
+    PROMOTION_LEVEL = 4,     /* COMPAT(level 3): no promotions, and no steps of copies. */
     REST_LEVEL = 4,          /* COMPAT(level 3): pulses never pause, and have only renewals. */
     PATHS_LEVEL = 4,         /* COMPAT(level 3): no ClusterNetworks; nothing is Unreachable. */
     STATE_PATHS_LEVEL = 4,   /* COMPAT(level 3): former values of StatePath are not stored. */

@@ -108,6 +108,7 @@ struct resource_record {
     uint64_t last_run;                   /* See resource_last_run(). */
     struct resource_record **dependents; /* In an order that differs between replicas. */
     unsigned dependent_count;
+    struct role *role; /* role.h; NULL unless it takes part in steps. */
     struct timer restart, retry;
     bool start_failed;        /* The last failure calls for early retries: rules/retry.h. */
     uint64_t retry_waited_ms; /* Time spent on retries so far, with the wait that is planned. */
@@ -255,6 +256,7 @@ struct cluster {
     bool room_freed;          /* This command freed capacity. Never set between commands. */
     uint64_t placement_steps; /* Steps of all placements so far, to measure their cost. */
 
+    struct roles *roles; /* role.h; NULL until a resource has a role. */
     struct timers timers;
     struct effort effort;
     struct queue queue;
