@@ -7,6 +7,7 @@
 #define HOLDFAST_GROUPMGR_CLAIM_H
 
 #include "base/value.h"
+#include "groupmgr/command.h"
 
 enum claim_kind { CLAIM_DISK, CLAIM_VOLUME_GROUP, CLAIM_ADDRESS, CLAIM_GUEST, CLAIM_UNIT };
 
@@ -32,5 +33,8 @@ int claim_compare(const struct claim *a, const struct claim *b);
 /* Get the warning that `resource` of `group` has the claim, too. */
 const char *claim_warning(struct arena *a, const struct claim *claim, const char *resource,
                           const char *group);
+/* Get why a resource of `type` with these properties must run on one node only, such as "an address
+ * can be on one node only"; NULL: it may be part of a group set. */
+const char *copy_obstacle(const char *type, const struct property_list *properties);
 
 #endif

@@ -238,6 +238,11 @@ enum cause {
     CAUSE_ELECTION,          /* The agent has given another copy a higher score. */
     CAUSE_FOUND_PROMOTED,    /* A copy was promoted before its start. */
     CAUSE_STOPPED_BY_DEMOTE, /* The agent stops a copy to demote it. */
+    /* Why a member of a set is a spare: rules/seats.h. */
+    CAUSE_ENOUGH_COPIES,
+    CAUSE_COPY_DRAINED,
+    CAUSE_COPY_NODE_UNAVAILABLE,
+    CAUSE_COPY_NEEDED, /* A spare is started. */
     CAUSE_COUNT
 };
 /* True if `cause` says why a node lost its lease. */
@@ -323,6 +328,7 @@ enum placement_rule {
     PLACEMENT_PROMOTED_ELSEWHERE, /* The copy on another node was found promoted. */
     /* Possible, but another was better. Compared directly after PLACEMENT_NOT_TARGET. */
     PLACEMENT_LOWER_SCORE,
+    PLACEMENT_COPY_STAYS, /* Excluded: a member of a set never leaves its node. */
     PLACEMENT_RULE_COUNT
 };
 const char *placement_rule_name(enum placement_rule r); /* "anti-affinity" */

@@ -250,11 +250,12 @@ struct operation {
 };
 
 #define GROUP_TURN_ONLY UINT32_MAX
+#define COPIES_ALL UINT32_MAX
 
 struct group {
     uint64_t id; /* Index of the command that created it. */
     char *name;
-    uint32_t owner;         /* Node id, never 0. */
+    uint32_t owner;         /* Node id; 0 only for a set. */
     uint64_t token;         /* Fencing token: see group_take_token(). */
     bool persistent_online; /* The administrator wants the group online. */
     struct operation operation;
@@ -297,6 +298,12 @@ struct group {
     uint16_t disk_tag;      /* For resource_disk_tag(); 0: the group has never had a disk. */
     uint64_t changed_index; /* As in struct settings; its resources count, too. */
     uint64_t wanted_index;  /* Last change of what is wanted online of it: state/changed.h. */
+    /* Group sets: sets.h. */
+    uint32_t copies;        /* Copies: a number or COPIES_ALL; 0: the group is no set. */
+    unsigned member_count;  /* Of a set. */
+    struct group **members; /* In order of creation. */
+    struct group *set;      /* Of a member; else NULL. */
+    enum cause spare;       /* Why a member may not run now; else CAUSE_NONE. */
     /* Common properties (docs/reference/properties.md for each). */
     char *description;
     uint32_t failover_threshold; /* 0xFFFFFFFF: number of nodes - 1. */
@@ -347,6 +354,7 @@ struct resource {
     char *name;  /* Unique in the cluster, compared without case, as on Windows. */
     char *type;  /* Canonical name. */
     struct group *group;
+    struct resource *original; /* Of a copy (sets.h); else NULL. */
     enum resource_state state;
     uint64_t operation;  /* Index of the command that last started or stopped it. */
     bool fail_requested; /* The owner is to end it and report a failure. */

@@ -12,6 +12,11 @@
 
 bool group_is_wanted(const struct group_record *g)
 {
+    return g->group.spare == CAUSE_NONE && group_is_desired(g);
+}
+
+bool group_is_desired(const struct group_record *g)
+{
     if (g->group.persistent_online)
         return true;
     for (unsigned i = 0; i < g->group.resource_count; i++)
@@ -128,6 +133,8 @@ static void share_set(struct cluster *c, struct group_record *g, struct share ne
 /* A group that is wanted counts although it has no place: it may only wait for its start. */
 static struct node_record *active_now(const struct group_record *g)
 {
+    if (g->group.set != NULL) /* Copies are no load. */
+        return NULL;
     return g->share.at != NULL || group_is_wanted(g) ? g->owner : NULL;
 }
 

@@ -72,6 +72,8 @@ struct share {
 
 /* Return whether the group, or a resource of it, is wanted online. */
 bool group_is_wanted(const struct group_record *g);
+/* Like group_is_wanted(), but also true for a spare that would be wanted if it had a seat. */
+bool group_is_desired(const struct group_record *g);
 /* Return whether the present command brings a group or a resource online. */
 bool command_brings_online(const struct cluster *c);
 /* Return whether the group runs, is wanted online, or is brought online by the present command.

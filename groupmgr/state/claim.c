@@ -124,6 +124,53 @@ int claim_compare(const struct claim *a, const struct claim *b)
                           : memcmp(a->ipv6, b->ipv6, sizeof a->ipv6);
 }
 
+static const char *text_of(const struct property_list *list, const char *name)
+{
+    for (unsigned i = 0; i < list->count; i++) {
+        const struct property *p = &list->items[i];
+
+        if (p->name != NULL && name_equal(p->name, name))
+            return p->type == PROPERTY_SZ && p->text != NULL ? p->text : "";
+    }
+    return "";
+}
+
+/* Holdfast's own types fence a disk for one node, so only the agent can share one. */
+static bool disk_is_shareable(const char *type, const struct property_list *properties)
+{
+    static const char *const kinds[] = {"gfs",  "gfs2", "ocfs2", "vxfs",      "cvfs", "lustre",
+                                        "ceph", "nfs",  "nfs4",  "glusterfs", "none", "tmpfs"};
+
+    for (size_t i = 0; begins_with(type, "ocf:") && i < sizeof kinds / sizeof kinds[0]; i++)
+        if (strcmp(text_of(properties, "fstype"), kinds[i]) == 0)
+            return true;
+    return strcmp(type, "Physical Disk") != 0 &&
+           claim_of(type, text_of(properties, claim_property(type))).len == 0;
+}
+
+const char *copy_obstacle(const char *type, const struct property_list *properties)
+{
+    const struct naming *n = naming_of(type);
+
+    switch (n != NULL ? n->kind : CLAIM_UNIT) {
+    case CLAIM_ADDRESS:
+        return "an address can be on one node only";
+    case CLAIM_GUEST:
+        return "a virtual machine that runs twice corrupts its disks";
+    case CLAIM_DISK:
+        return disk_is_shareable(type, properties)
+                   ? NULL
+                   : "two nodes that write to one disk corrupt it";
+    case CLAIM_VOLUME_GROUP:
+        return strcmp(text_of(properties, "activation_mode"), "shared") == 0
+                   ? NULL
+                   : "a volume group is exclusive without activation_mode=shared";
+    case CLAIM_UNIT:
+        break;
+    }
+    return NULL;
+}
+
 const char *claim_warning(struct arena *a, const struct claim *claim, const char *resource,
                           const char *group)
 {

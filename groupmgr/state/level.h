@@ -123,6 +123,7 @@ enum {
     PROMOTION_LEVEL = 4,     /* COMPAT(level 3): no promotions, and no steps of copies. */
     REST_LEVEL = 4,          /* COMPAT(level 3): pulses never pause, and have only renewals. */
     PATHS_LEVEL = 4,         /* COMPAT(level 3): no ClusterNetworks; nothing is Unreachable. */
+    SETS_LEVEL = 4,          /* COMPAT(level 3): no Copies, and so no group sets. */
     STATE_PATHS_LEVEL = 4,   /* COMPAT(level 3): former values of StatePath are not stored. */
     /* COMPAT(level 3): offline groups count as load, not only in a tie. */
     ACTIVE_LOAD_LEVEL = 4,

@@ -182,6 +182,10 @@ static const struct {
     [CAUSE_ELECTION] = {"election", "the agent has given another copy a higher promotion score"},
     [CAUSE_FOUND_PROMOTED] = {"found-promoted", "the copy was already promoted when it started"},
     [CAUSE_STOPPED_BY_DEMOTE] = {"stopped-by-demote", "the agent stopped the copy to demote it"},
+    [CAUSE_ENOUGH_COPIES] = {"enough-copies", "other nodes were chosen for the set's copies"},
+    [CAUSE_COPY_DRAINED] = {"copy-drained", "the copy's node is drained"},
+    [CAUSE_COPY_NODE_UNAVAILABLE] = {"copy-node-unavailable", "the copy's node cannot host it"},
+    [CAUSE_COPY_NEEDED] = {"copy-needed", "the set needs another copy"},
     [CAUSE_REACH_CHANGED] = {"reach-changed", "nodes stopped or resumed answering over a network"},
     [CAUSE_EARLY_RETRY] =
         {"early-retry", "the start is tried again, since the cause of its failure may have passed"},
@@ -340,6 +344,7 @@ static const struct {
     [PLACEMENT_PROMOTED_ELSEWHERE] = {"promoted-elsewhere",
                                       "cannot be promoted while another node's copy is"},
     [PLACEMENT_LOWER_SCORE] = {"lower-score", "has a lower promotion score"},
+    [PLACEMENT_COPY_STAYS] = {"copy-stays", "is not the node of this copy"},
     [PLACEMENT_HIGHER_ID] = {"higher-id", "is equally suitable, but has a higher id"},
     [PLACEMENT_LOG_BEHIND] = {"log-behind", "has a stalled Raft log: its disk is full or slow"},
     [PLACEMENT_FAILED_THERE] = {"failed-there", "is where the group failed recently"},

@@ -16,9 +16,12 @@ static inline bool resource_is_pending(const struct resource_record *r)
            r->resource.state == RESOURCE_OFFLINE_PENDING;
 }
 
-/* True if the administrator wants the resource online, by its own setting or else the group's. */
+/* True if the administrator wants the resource online, by its own setting or else the group's.
+ * Nothing of a spare is wanted. */
 static inline bool resource_is_wanted(const struct resource_record *r)
 {
+    if (r->resource.group->spare != CAUSE_NONE)
+        return false;
     return r->resource.persistent < 0 ? r->resource.group->persistent_online
                                       : r->resource.persistent == 1;
 }

@@ -40,6 +40,7 @@ struct node_record {
     struct group_record **groups; /* Groups that it owns, unsorted: node_groups_by_priority(). */
     unsigned group_count;
     unsigned group_size;
+    unsigned member_count, seats; /* Members of sets among them, and those that are no spares. */
     /* Sets derived from the groups, by id: see group_index(). */
     struct group_list preferring; /* Groups with AutoFailbackType 1 that prefer the node. */
     struct group_list drained;    /* Groups whose `drained_from` is the node. */
@@ -81,6 +82,7 @@ struct group_record {
     struct node_record *promised_on; /* promise.h; NULL: it has no promise. */
     struct agenda_place agenda;
     struct group_effort effort;
+    bool set_woken, set_watches; /* Of a set: rules/seats.c. */
     enum cause touched_cause; /* Why the group was last touched. */
     bool touched;             /* To be settled before the command ends. */
     struct group_record *next_touched;
@@ -220,6 +222,13 @@ struct cluster {
     struct group_record *groups; /* In order of creation. */
     struct group_record *groups_by_id, *groups_by_name;
     unsigned group_count;
+    /* Group sets: members.h. They count as groups, but are not in `groups`. */
+    struct group_record *sets;         /* In order of creation. */
+    struct group_record *first_member; /* Members are the end of `groups`. */
+    struct node_record no_node;        /* Stands for the owner of sets: id 0, always Down. */
+    uint64_t copy_ids;                 /* Ids given to members and copies so far. */
+    uint64_t sets_node_changes;        /* `node_changes` when the sets were last checked. */
+    bool sets_woken;                   /* Some set has `set_woken` or `set_watches`. */
     struct group_list failed;   /* Groups whose state is Failed, by id. */
     struct group_list wishes;   /* Groups with a failback planned, by id: see group_index(). */
     struct group_record *noted; /* Groups that have changed: agenda.h. */

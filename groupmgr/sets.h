@@ -1,0 +1,52 @@
+/* Group sets: a group that runs as copies, on all or on N nodes.
+ *
+ * The *set* is a struct group with `copies`. It holds the definition, has no owner and never runs.
+ * Its resources are *originals*. For each possible owner the state has a *member*, "web@n1": an
+ * ordinary group that never moves. Its resources are *copies* of the originals, in the same order.
+ *
+ * A member may run only while it has a *seat*, and is a *spare* otherwise: see rules/seats.h.
+ *
+ * Look-ups by name and id find sets, too. cluster_next_group() yields members, but no sets. */
+#ifndef HOLDFAST_GROUPMGR_SETS_H
+#define HOLDFAST_GROUPMGR_SETS_H
+
+#include "groupmgr/objects.h"
+
+/* One command makes many members and copies, so their ids are no indexes of commands. They are
+ * counted from here. */
+#define COPY_ID_MIN (UINT64_C(1) << TOKEN_INDEX_BITS)
+
+enum { SET_NAME_BYTES_MAX = 128 }; /* Of a set or an original: "@NODE" is appended. */
+
+static inline bool group_is_set(const struct group *g)
+{
+    return g->copies != 0;
+}
+
+/* Get the group that clients configure: the set of a member, else `g`. */
+static inline const struct group *group_definition(const struct group *g)
+{
+    return g->set != NULL ? g->set : g;
+}
+
+/* Get the resource that clients configure: the original of a copy, else `r`. */
+static inline const struct resource *resource_definition(const struct resource *r)
+{
+    return r->original != NULL ? r->original : r;
+}
+
+/* Return whether the desired state of `g` is Online, and it is no spare. */
+static inline bool group_should_run(const struct group *g)
+{
+    return g->persistent_online && g->spare == CAUSE_NONE;
+}
+
+/* Walk all sets in order of creation. Start with NULL; NULL is the end. */
+const struct group *cluster_next_set(const struct cluster *c, const struct group *after);
+/* Find the member or the copy on a node; NULL: there is none. */
+struct group *group_member_on(const struct group *set, uint32_t node);
+struct resource *resource_copy_on(const struct resource *original, uint32_t node);
+/* Get the copy of `original` in a member of its set. */
+struct resource *resource_copy_in(const struct resource *original, const struct group *member);
+
+#endif
