@@ -372,6 +372,7 @@ int run_access_deny(struct cli *cli);
 int run_access_undeny(struct cli *cli);
 int run_access_remove(struct cli *cli);
 int run_access_revoke(struct cli *cli);
+int run_cluster_maintenance(struct cli *cli);
 int run_cluster_secure(struct cli *cli);
 int run_whoami(struct cli *cli);
 int run_network_list(struct cli *cli);

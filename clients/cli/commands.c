@@ -178,6 +178,8 @@ const struct command commands[] = {
      0, get_notes, run_cluster_get},
     {"cluster", "set", "change properties of the cluster", WORD_NONE, REST_SETTINGS,
      OPTION_BIT(EXPECT), 0, setting_notes, run_cluster_set},
+    {"cluster", "maintenance", "suspend or resume all monitoring and recovery", WORD_NONE,
+     REST_SWITCH, OPTION_BIT(WAIT), 0, NULL, run_cluster_maintenance},
     {"cluster", "create", "make this machine the first node of a new cluster", WORD_NONE,
      REST_NEW_NAME,
      OPTION_BIT(NAME) | OPTION_BIT(ADDRESS) | OPTION_BIT(DATA) | OPTION_BIT(CONFIG) |

@@ -88,6 +88,7 @@ static void local_set(struct executor *x, const struct monitor_resource *m)
     l->refusal = m->refusal;
     l->embedded_failure = m->embedded_failure;
     l->unwatched = m->unwatched;
+    l->probing = m->probing;
     x->ailing += m->ailing;
     x->ailing -= l->ailing;
     l->ailing = m->ailing;
@@ -581,6 +582,9 @@ static void while_online(struct executor *x, struct local *l, const struct resou
         monitor_fail(x->monitor, r->id, r->operation);
     else if (l->locked != r->locked)
         report(x, l, l->locked ? REPORT_LOCKED : REPORT_UNLOCKED, 0, NULL, r->operation);
+    else if (r->owes_probe && l->state == MONITOR_ONLINE && !l->unwatched && !l->probing &&
+             !l->ailing)
+        report(x, l, REPORT_PROBED, 0, NULL, r->operation);
     else
         report_embedded(x, l, r);
     report_notice(x, l, r);

@@ -35,6 +35,7 @@ struct local {
     bool embedded_failure;
     enum { TOLD_NOTHING, TOLD_FAILED, TOLD_WELL } embedded_told; /* Last report of this life. */
     bool unwatched;
+    bool probing;
     bool ailing;                    /* As in struct monitor_resource. */
     uint64_t refused;               /* The last life that was refused for an ailing provider. */
     bool startable_told;            /* The repair of its provider was reported. */

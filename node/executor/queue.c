@@ -72,15 +72,20 @@ void executor_go_on_looking(struct executor *x)
     executor_act_later(x);
 }
 
+static void look_at_own_later(struct executor *x)
+{
+    for (const struct group *g = cluster_next_group(executor_state(x), NULL); g != NULL;
+         g = cluster_next_group(executor_state(x), g))
+        if (g->owner == x->self)
+            look_later(x, g->id, LOOK_GROUP);
+}
+
 void executor_look_at_all(struct executor *x)
 {
     struct local *l, *next;
 
     x->looks.next = x->looks.count = 0; /* A full pass replaces those that still wait. */
-    for (const struct group *g = cluster_next_group(executor_state(x), NULL); g != NULL;
-         g = cluster_next_group(executor_state(x), g))
-        if (g->owner == x->self)
-            look_later(x, g->id, LOOK_GROUP);
+    look_at_own_later(x);
     HASH_ITER(hh, x->locals, l, next)
     look_later(x, l->id, LOOK_RESOURCE);
     executor_go_on_looking(x);
@@ -116,6 +121,8 @@ void executor_on_command(struct executor *x)
      * order of the resources' events, in which the groups of the highest priority come first. */
     for (unsigned i = 0; i < cluster_change_count(c); i++) {
         const struct event *e = cluster_change(c, i);
+        if (e->object == OBJECT_CLUSTER && e->command == COMMAND_CLUSTER_MAINTENANCE)
+            look_at_own_later(x);
         if (e->object == OBJECT_RESOURCE)
             look_later(x, e->id, kind_of_resource(x, e->node));
         if (e->object != OBJECT_GROUP || (group_count > 0 && groups[group_count - 1] == e->id))

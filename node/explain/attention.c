@@ -31,6 +31,7 @@ static const struct attention_kind_info kinds[ATTENTION_KIND_COUNT] = {
     KIND(GROUP_UNSTARTABLE, "group-unstartable", WARNING, GROUP),
     KIND(STANDBY_UNFIT, "standby-unfit", WARNING, NODE),
     KIND(MAINTENANCE_OVERDUE, "maintenance-overdue", WARNING, GROUP),
+    KIND(CLUSTER_MAINTENANCE, "cluster-maintenance", WARNING, CLUSTER),
     KIND(REFUSED_BY, "refused-by", WARNING, NODE),
     KIND(NODE_DOWN, "node-down", WARNING, NODE),
     KIND(NODE_VACANT, "node-vacant", WARNING, NODE),

@@ -152,6 +152,24 @@ static void find_level(const struct finder *f)
     item->advice = "once you no longer need to downgrade, run `holdfast cluster update-level`";
 }
 
+static void find_maintenance(const struct finder *f)
+{
+    const struct maintenance *m = cluster_maintenance(f->facts->cluster);
+
+    if (!cluster_in_maintenance(f->facts->cluster))
+        return;
+    struct attention_item *item = attention_add(f, ATTENTION_CLUSTER_MAINTENANCE, NULL);
+    item->since_ms = m->since_ms;
+    item->text = arena_printf(
+        f->a, "the cluster was put into maintenance %s ago by %s: nothing is restarted or moved",
+        attention_time_since(f, m->since_ms), m->by != NULL ? m->by->name : "a client");
+    if (m->on)
+        item->advice = "when the work is done, `holdfast cluster maintenance off --wait`";
+    else
+        item->does = arena_printf(f->a, "checks all resources, and ends the maintenance within %s",
+                                  attention_time_until(f, m->probes_until_ms));
+}
+
 static void find_open(const struct finder *f)
 {
     if (f->facts->open_at == NULL)
@@ -238,6 +256,7 @@ void attention_of_cluster(const struct finder *f)
     find_witness(f);
     find_failed_alerts(f);
     find_web_certificates(f);
+    find_maintenance(f);
     find_open(f);
     find_level(f);
 }

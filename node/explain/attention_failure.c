@@ -37,7 +37,7 @@ static const char *plan_after_failure(const struct finder *f, const struct group
     const struct resource *r = view_failed_resource(g);
     uint64_t at_ms = r->restart_at_ms != 0 ? r->restart_at_ms : r->retry_at_ms;
 
-    if (at_ms == 0)
+    if (at_ms == 0 || cluster_in_maintenance(f->facts->cluster))
         return NULL;
     return arena_printf(f->a, "starts resource %s again in %s", r->name,
                         attention_time_until(f, at_ms));
@@ -110,6 +110,8 @@ static void describe_overdue(const struct finder *f, const struct fold *fold,
                                 "if the work is done, `holdfast resource maintenance %s off`; "
                                 "otherwise `holdfast group offline %s` clears this warning",
                                 shell_operand(r->name).text, shell_operand(g->name).text);
+    if (r->with_cluster)
+        item->advice = "if the work is done, `holdfast cluster maintenance off --wait`";
     item->resource = fold_is_one(fold) ? r->name : NULL;
 }
 

@@ -194,7 +194,7 @@ void attention_of_groups(const struct finder *f)
     while ((g = cluster_next_group(f->facts->cluster, g)) != NULL) {
         tally_group(f, g, tallies);
         for (unsigned i = 0; i < g->resource_count; i++)
-            if (g->resources[i]->maintenance)
+            if (g->resources[i]->maintenance && !g->resources[i]->with_cluster)
                 tended_add(&in_maintenance, f->facts->cluster, g->resources[i]);
     }
     for (unsigned i = 0; i < RULE_COUNT; i++) {

@@ -60,6 +60,7 @@ static const struct {
     [ATTENTION_FAILOVERS_USED_UP] = {"@ has no failover left", "@ have no failover left"},
     [ATTENTION_FAILOVER_WAITS] = {"@ would not fail over automatically", NULL},
     [ATTENTION_DISK_UNTESTED] = {"The reservation of @ is untested", NULL},
+    [ATTENTION_CLUSTER_MAINTENANCE] = {"The cluster is in maintenance", NULL},
     [ATTENTION_MAINTENANCE] = {"@ is in maintenance", "@ are in maintenance"},
     [ATTENTION_EXPOSED] = {"Services on @ could run twice", NULL},
     [ATTENTION_UDP_BLOCKED] = {"UDP does not reach @", NULL},
@@ -191,7 +192,7 @@ static void offer_for_group(const struct finder *f, struct attention_item *item,
               g->name);
     else if (item->kind == ATTENTION_GROUP_LATE && item->resource != NULL)
         offer_termination(f, item);
-    else if (item->kind == ATTENTION_MAINTENANCE_OVERDUE)
+    else if (item->kind == ATTENTION_MAINTENANCE_OVERDUE && !view_failed_resource(g)->with_cluster)
         offer_end_of_maintenance(f, item, view_failed_resource(g)->name);
     else if (!start_helps(f, g))
         return;

@@ -207,7 +207,7 @@ void forecast_make(struct cluster *copy, const struct lacks *lacks, uint32_t id,
     struct command cmd = forecast_node_down(n);
     struct reply reply;
 
-    *ret = (struct forecast){.node = id};
+    *ret = (struct forecast){.node = id, .in_maintenance = cluster_in_maintenance(copy)};
     suspects.lacks = lacks_with_refusals(lacks, copy);
     rehearse(copy, &how, &cmd, 1, &reply);
     if (node_awaits_fencing(copy, n)) {

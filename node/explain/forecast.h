@@ -44,6 +44,7 @@ enum forecast_fencing {
 
 struct forecast {
     uint32_t node;
+    bool in_maintenance; /* The cluster is, so all groups are stranded. */
     enum forecast_fencing fencing;
     struct fated held; /* If any: only these groups need that step, because of their disks. */
     struct fated fates[FATE_COUNT];

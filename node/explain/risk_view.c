@@ -149,6 +149,9 @@ static const char *clause(struct arena *a, const struct fated *f, const char *on
 
 static const char *stranded_clause(struct arena *a, const struct forecast *f)
 {
+    if (f->in_maintenance)
+        return clause(a, &f->fates[FATE_STRANDED], "does not fail over in maintenance",
+                      "do not fail over in maintenance");
     return clause(a, &f->fates[FATE_STRANDED], "has nowhere to go", "have nowhere to go");
 }
 

@@ -11,6 +11,11 @@ static const struct note {
     const char *title;
 } notes[] = {
     {OBJECT_CLUSTER, CAUSE_LEVEL_RAISED, SIGN_OK, "The functional level was raised"},
+    {OBJECT_CLUSTER, CAUSE_MAINTENANCE_BEGUN, SIGN_OFF, "The cluster was put into maintenance"},
+    {OBJECT_CLUSTER, CAUSE_MAINTENANCE_PROBES, SIGN_OK,
+     "The maintenance of the cluster was turned off"},
+    {OBJECT_CLUSTER, CAUSE_MAINTENANCE_ENDED, SIGN_OK,
+     "The cluster resumed recovery after its maintenance"},
     {OBJECT_NODE, CAUSE_JOINED, SIGN_OK, "@ was added"},
     {OBJECT_NODE, CAUSE_QUARANTINED, SIGN_WARNING, "@ was put in quarantine"},
     {OBJECT_NODE, CAUSE_QUARANTINE_ENDED, SIGN_OK, "The quarantine of @ ended"},

@@ -84,7 +84,7 @@ static const char *cause_text_of_group(enum cause cause, enum command_kind comma
     case CAUSE_PROVIDER_ENDED:
         return "a dependency of # exited without a stop request";
     case CAUSE_MAINTENANCE_ENDED:
-        return "the maintenance of # is over";
+        return command == COMMAND_RESOURCE_MAINTENANCE ? "the maintenance of # is over" : NULL;
     default:
         return NULL;
     }

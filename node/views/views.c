@@ -256,12 +256,27 @@ static void view_maintenance(const struct view *v, struct sink *s)
 
     while ((g = cluster_next_group(v->cluster, g)) != NULL)
         for (unsigned i = 0; i < g->resource_count; i++)
-            count += g->resources[i]->maintenance;
+            count += g->resources[i]->maintenance && !g->resources[i]->with_cluster;
     sink_kv_array(s, "maintenance", count);
     while (count > 0 && (g = cluster_next_group(v->cluster, g)) != NULL)
         for (unsigned i = 0; i < g->resource_count; i++)
-            if (g->resources[i]->maintenance)
+            if (g->resources[i]->maintenance && !g->resources[i]->with_cluster)
                 sink_str(s, g->resources[i]->name);
+}
+
+static void view_cluster_maintenance(const struct view *v, struct sink *s)
+{
+    const struct maintenance *m = cluster_maintenance(v->cluster);
+
+    sink_str(s, "cluster_maintenance");
+    if (!cluster_in_maintenance(v->cluster)) {
+        sink_nil(s);
+        return;
+    }
+    sink_map(s, 3);
+    sink_kv_uint(s, "since_ms", m->since_ms);
+    sink_kv_bool(s, "probing", !m->on);
+    view_authorship(v, "by", m->by, s);
 }
 
 /* Write the members that answer this node, but refuse it, each with its reason. */
@@ -315,7 +330,8 @@ void view_status(const struct view *v, struct sink *s)
     bool lacking = space_is_lacking(v->cluster, v->consensus, text, sizeof text);
 
     quorum_count_voters(v, &voters, &voters_up);
-    sink_map(s, 22);
+    sink_map(s, 23);
+    view_cluster_maintenance(v, s);
     quorum_view_witness(v, s);
     view_level(v, s);
     view_security(v, s);
@@ -356,7 +372,8 @@ static void view_timing(const struct config *c, struct sink *s)
 
 void view_settings(const struct view *v, struct sink *s)
 {
-    sink_map(s, v->config != NULL ? 11 : 9);
+    sink_map(s, v->config != NULL ? 12 : 10);
+    view_cluster_maintenance(v, s);
     view_copy(v, s);
     sink_kv_str(s, "name", cluster_name(v->cluster));
     sink_kv_uint(s, "epoch", cluster_epoch(v->cluster));
@@ -374,7 +391,8 @@ void view_settings(const struct view *v, struct sink *s)
 
 static void why_begin(const struct view *v, const char *kind, uint32_t more, struct sink *s)
 {
-    sink_map(s, 4 + more);
+    sink_map(s, 5 + more);
+    view_cluster_maintenance(v, s);
     view_copy(v, s);
     sink_kv_str(s, "kind", kind);
     sink_kv_uint(s, "index", cluster_index(v->cluster));

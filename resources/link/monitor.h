@@ -53,6 +53,7 @@ struct monitor_resource {
     bool embedded_failure; /* Runs, but something within it failed: see `text`. */
     bool unwatched;        /* Health checks are paused: monitor_watch(). */
     bool ailing;           /* The resource failed in maintenance, and is left so. */
+    bool probing;          /* No check has passed yet since the checks were resumed. */
     bool ended;            /* In OFFLINE: it has stopped by itself, in good order. */
     bool state_lost;       /* This life came online without the state that it was to resume. */
     const char *obstacle;  /* Reason why the resource cannot end yet; NULL: none. */

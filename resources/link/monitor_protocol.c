@@ -191,6 +191,7 @@ void monitor_resource_write(const struct monitor_resource *r, struct sink *s)
 
     more += r->embedded_failure;
     more += r->unwatched;
+    more += r->probing;
     more += r->ailing;
     more += r->ended;
     more += r->suspended;
@@ -214,6 +215,8 @@ void monitor_resource_write(const struct monitor_resource *r, struct sink *s)
         sink_kv_uint(s, "refusal", (uint64_t)r->refusal);
     if (r->embedded_failure)
         sink_kv_bool(s, "embedded", true);
+    if (r->probing)
+        sink_kv_bool(s, "probing", true);
     if (r->ailing)
         sink_kv_bool(s, "ailing", true);
     if (r->unwatched)
@@ -273,6 +276,7 @@ uint32_t monitor_resource_read(const struct value *v, struct monitor_resource *r
         return ERROR_INVALID_DATA;
     value_get_bool(v, "embedded", &r.embedded_failure);
     value_get_bool(v, "unwatched", &r.unwatched);
+    value_get_bool(v, "probing", &r.probing);
     value_get_bool(v, "ailing", &r.ailing);
     value_get_bool(v, "suspended", &r.suspended);
     value_get_u32(v, "suspended_ms", &r.suspended_ms);

@@ -43,7 +43,8 @@
  *   from the monitor, notification
  *   changed    resource: {id, operation, state, locked, code, text, pid, checkpoint,
  *               refusal, embedded, unwatched, ended, state_lost, obstacle, notice, notice_warns,
- *               ailing, guard, guard_flags, guard_why, suspended, suspended_ms, unsuspendable}
+ *               ailing, guard, guard_flags, guard_why, suspended, suspended_ms, unsuspendable,
+ *               probing}
  *                                             from `refusal` on only if not 0, false or NULL
  *
  * An empty `bin` means that there is none. The numbers of states are those of enum

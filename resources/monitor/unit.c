@@ -104,7 +104,7 @@ static void unit_over(struct unit *u, enum monitor_resource_state state, uint32_
     u->waiting = NULL;
     u->locked = false;
     u->embedded_failure = false;
-    u->unwatched = false;
+    u->unwatched = u->probing = false;
     u->hard_ms = 0;
     u->expired = false;
     u->terminated = false;
@@ -555,6 +555,7 @@ void unit_describe(const struct unit *u, struct monitor_resource *ret)
         .refusal = u->refusal,
         .embedded_failure = u->embedded_failure,
         .unwatched = u->unwatched,
+        .probing = u->probing,
         .ailing = u->topics[HANDLER_TOPIC_AILMENT].text != NULL,
         .state_lost = u->state_lost,
         .ended = u->ended && u->state == MONITOR_OFFLINE,

@@ -78,6 +78,11 @@ void unit_resume_checks(struct unit *u)
     u->unwatched = u->life->context.unwatched = false;
     if (u->check != CHECK_NONE && !u->check_waits)
         unit_arm_limit(u);
+    u->probing = has_is_alive(u) || u->life->ops->looks_alive != NULL;
+    if (has_is_alive(u))
+        loop_timer_start(&u->is_alive, unit_on_is_alive, 0, 0);
+    else if (u->probing)
+        loop_timer_start(&u->looks_alive, unit_on_looks_alive, 0, 0);
     unit_plan_checks(u);
 }
 
@@ -114,6 +119,10 @@ void unit_on_alive(bool alive, const char *text, void *data)
         if (u->life->failed_checks > 0)
             log_info("resource", "%s: the health check passes again", u->name);
         u->life->failed_checks = 0;
+        if (u->probing && (answered == CHECK_IS_ALIVE || !has_is_alive(u))) {
+            u->probing = false;
+            u->env->changed(u, u->env->data);
+        }
         unit_plan_checks(u);
         unit_next_control(u);
     } else if (answered == CHECK_LOOKS_ALIVE && has_is_alive(u)) {

@@ -35,6 +35,7 @@ struct unit {
     bool locked;
     bool embedded_failure;
     bool unwatched;
+    bool probing;
     bool state_lost;              /* Outlasts the run: the daemon may be away meanwhile. */
     enum monitor_refusal refusal; /* In FAILED: where it is useless to try again. */
     bool may_stay;                /* In OFFLINE_PENDING: see struct monitor_stop. */

@@ -127,6 +127,7 @@ static inline void draft_take_object(const struct draft *d, struct command *cmd)
     case COMMAND_RESOURCE_REMOVE_OWNER:
         cmd->possible_owner.node = d->other;
         break;
+    case COMMAND_CLUSTER_MAINTENANCE:
     case COMMAND_RESOURCE_MAINTENANCE:
         cmd->maintenance.on = d->flags;
         break;

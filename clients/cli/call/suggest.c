@@ -20,8 +20,7 @@ static const char *alias_of_property(const char *word)
         {"migration-threshold", "; a resource's RestartThreshold counts the restarts before its "
                                 "group moves, so set it to migration-threshold minus 1"},
         {"resource-stickiness", "; a group stays where it is, unless it has AutoFailbackType=on"},
-        {"maintenance-mode", "; there is no cluster-wide maintenance mode; use `holdfast resource "
-                             "maintenance RESOURCE on`"},
+        {"maintenance-mode", "; use `holdfast cluster maintenance on`"},
         {"stonith-enabled", "; the cluster's FencingRequired makes failovers wait for fencing"},
         {"target-role",
          "; `holdfast group online` and `holdfast group offline` set the desired state"},

@@ -191,6 +191,12 @@ void why_print_next(struct story *s)
     plan_group(s);
     qsort(s->plans, s->plan_count, sizeof s->plans[0], compare_plans);
     fputs("\nWhat comes next:\n", s->out);
+    if (value_get_map(s->answer, "cluster_maintenance") != NULL) {
+        fputs("  the cluster is in maintenance: checks, restarts and failovers wait for `holdfast "
+              "cluster maintenance off`\n",
+              s->out);
+        printed++;
+    }
     printed += print_pending(s);
     for (unsigned i = 0; i < s->plan_count; i++, printed++)
         fprintf(s->out, "  %s: %s\n", text_in(s->a, s->now_ms, s->plans[i].at_ms),

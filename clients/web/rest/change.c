@@ -18,7 +18,7 @@ static const struct witness {
     bool named;
     const char *fields[10];
 } witnesses[] = {
-    {"cluster.", "cluster.get", false, {"name", "level", "properties"}},
+    {"cluster.", "cluster.get", false, {"name", "level", "properties", "cluster_maintenance"}},
     {"node.", "node.get", true, {"name", "paused", "status_code", "disk", "properties"}},
     {"group.",
      "group.get",

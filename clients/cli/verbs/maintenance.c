@@ -1,0 +1,129 @@
+/* `holdfast cluster maintenance`. */
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/format/shell_quote.h"
+#include "clients/cli/output/output.h"
+#include "clients/cli/wait/wait.h"
+
+static bool is_in(const struct value *group, const char *state)
+{
+    return value_is_str(value_get(group, "state"), state);
+}
+
+static bool is_recovering(const struct value *group)
+{
+    return is_in(group, "Pending") || value_is_true(group, "recovers") ||
+           value_number(group, "start_at_ms") != 0 || value_number(group, "rescue_at_ms") != 0;
+}
+
+static bool is_down(const struct value *group)
+{
+    return value_is_str(value_get(group, "persistent"), "Online") &&
+           (is_in(group, "Failed") || is_in(group, "Offline"));
+}
+
+static const struct value *find_group(const struct value *status,
+                                      bool (*matches)(const struct value *))
+{
+    const struct value *groups = value_get_array(status, "groups");
+
+    for (uint32_t i = 0; groups != NULL && i < groups->len; i++)
+        if (matches(&groups->items[i]))
+            return &groups->items[i];
+    return NULL;
+}
+
+static void report_group(const struct wait *w, const struct value *group, uint32_t code)
+{
+    struct arena *a = &w->cli->arena;
+    const char *name = text_field(a, group, "name");
+
+    cli_report(w->cli, w->about, code,
+               arena_printf(a, "the maintenance is over, but group %s is %s", name,
+                            text_field(a, group, "state")),
+               arena_printf(a, "holdfast why %s", shell_operand(name).text));
+}
+
+static int report_end(const struct wait *w, const struct value *status)
+{
+    const struct value *maintenance = value_get_map(status, "cluster_maintenance"), *group;
+
+    if (value_is_true(maintenance, "probing")) {
+        cli_report(w->cli, w->about, ERROR_TIMEOUT,
+                   "resources are still being checked; the maintenance ends after that",
+                   "holdfast cluster status");
+        return CLI_TIMED_OUT;
+    }
+    if (maintenance != NULL) {
+        cli_report(w->cli, w->about, ERROR_OPERATION_ABORTED,
+                   "another client has turned the maintenance on again", "holdfast cluster status");
+        return CLI_FAILED;
+    }
+    if ((group = find_group(status, is_recovering)) != NULL) {
+        report_group(w, group, ERROR_TIMEOUT);
+        return CLI_TIMED_OUT;
+    }
+    if ((group = find_group(status, is_down)) != NULL) {
+        report_group(w, group, ERROR_GROUP_NOT_ONLINE);
+        return CLI_FAILED;
+    }
+    if (cli_has(w->cli, OPTION_JSON))
+        return json_print_value(w->cli, status);
+    fprintf(w->cli->io->out, "%s: no longer in maintenance after %s\n", w->about,
+            wait_duration(w, &w->cli->arena));
+    return CLI_DONE;
+}
+
+static bool has_ended(const struct value *status)
+{
+    const struct value *maintenance = value_get_map(status, "cluster_maintenance");
+
+    return maintenance != NULL ? !value_is_true(maintenance, "probing")
+                               : find_group(status, is_recovering) == NULL;
+}
+
+static int wait_for_end(struct cli *cli)
+{
+    const struct wait w = {.cli = cli, .about = "the cluster", .begun_ms = clock_boot_ms()};
+
+    for (;; sleep_ms(WAIT_POLL_MS)) {
+        struct arena a = {0};
+        const struct value *answer;
+        struct call call;
+
+        call_init(&call, "cluster.status", false);
+        int status = cli_call(cli, &call, w.about, &a, &answer);
+        bool goes_on = status == CLI_DONE && !has_ended(answer) && !wait_is_late(&w);
+
+        if (status == CLI_DONE && !goes_on)
+            status = report_end(&w, answer);
+        arena_release(&a);
+        if (!goes_on)
+            return status;
+    }
+}
+
+int run_cluster_maintenance(struct cli *cli)
+{
+    bool on = strcmp(cli->rest[0], "on") == 0, waits = !on && cli_has(cli, OPTION_WAIT);
+    const struct change change = {.kind = "the",
+                                  .name = "cluster",
+                                  .doing = "being changed",
+                                  .done =
+                                      on ? "in maintenance; nothing is checked, restarted or moved"
+                                         : "leaves maintenance once all resources are checked",
+                                  .quiet = waits};
+    struct call call;
+
+    call_init(&call, "cluster.maintenance", true);
+    sink_bool(call_value(&call, "on"), on);
+    int status = cli_change(cli, &call, CLI_DONE, &change);
+
+    if (status == CLI_DONE && on)
+        fputs("! Leases still apply: a node that loses quorum stops its services, and starts them\n"
+              "  again when it is back. Maintenance does not protect them from a network outage.\n",
+              cli->io->err);
+    return status == CLI_DONE && waits ? wait_for_end(cli) : status;
+}
