@@ -13,6 +13,7 @@
 #include "groupmgr/rules/rescue.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/access_list.h"
+#include "groupmgr/state/attribute_store.h"
 #include "groupmgr/state/decision.h"
 #include "groupmgr/state/departed.h"
 #include "groupmgr/state/dependency.h"
@@ -451,6 +452,8 @@ const char *cluster_fault(const struct cluster *c)
         fault = access_fault(c);
     if (fault == NULL)
         fault = networks_fault(c);
+    if (fault == NULL)
+        fault = attributes_fault(c);
     if (fault == NULL)
         fault = registry_fault(c);
     if (fault != NULL)

@@ -378,6 +378,14 @@ struct command {
             uint32_t on; /* 1 secure, 0 open again. */
         } secure;
 
+        struct {               /* ATTRIBUTE_SET, ATTRIBUTE_DELETE: `name` is the attribute's. */
+            const char *node;  /* NULL: the cluster. */
+            const char *value; /* ATTRIBUTE_DELETE: delete only this value; NULL: any. */
+            uint32_t lifetime; /* enum attribute_lifetime. */
+            uint32_t writer;   /* The node of the agent that writes; 0: an operator. */
+            uint64_t incarnation;
+        } attribute;
+
         struct { /* REGISTRY_WRITE. */
             struct registry_steps steps;
         } registry;

@@ -211,6 +211,7 @@ struct node {
     char *description;
     char *site, *rack;         /* Fault domains; "": none. */
     struct strings capacities; /* "memory=65536". What is not named is not limited. */
+    struct strings attributes; /* "cache=yes": attributes.h. */
     uint32_t avoid_placement;  /* Takes groups only if no other node can. */
     uint32_t fencing_required; /* FencingRequired: its groups wait until it is known to be off. */
     uint32_t fencing_off;      /* FencingStaysOff: not switched on again after fencing. */
@@ -285,6 +286,7 @@ struct group {
     uint32_t turn_ms; /* The last part of the wait for `rescue_at_ms`, needed because groups are
                        * placed a few at a time (rescue.c); GROUP_TURN_ONLY: the whole wait. */
     uint64_t failback_at_ms; /* Stamp of its failback to a preferred owner; 0: none. */
+    uint64_t unmet_at_ms; /* Stamp at which it leaves an owner that fails Requires; 0: none. */
     /* Stamp at which the `refused` nodes of its resources are forgotten; 0: not planned. */
     uint64_t refusals_until_ms;
     /* The owner is down and may still be ending resources of the group for `ending_ms` after its
@@ -320,6 +322,9 @@ struct group {
     uint32_t group_start_delay_ms;
     char *preferred_site;
     struct strings needs; /* "memory=4096", of its node's Capacities. */
+    struct strings requirements, preferences; /* Requires, Prefers: attributes.h. */
+    uint32_t condition_delay_ms;
+    uint32_t gives_way;
 };
 
 /* A dependency expression over a resource's providers, in postfix order: each

@@ -3,6 +3,7 @@
 
 #include "groupmgr/check.h"
 #include "groupmgr/state/access_list.h"
+#include "groupmgr/state/attribute_store.h"
 #include "groupmgr/state/authorship.h"
 #include "groupmgr/state/candidates.h"
 #include "groupmgr/state/changed.h"
@@ -154,7 +155,7 @@ static bool cluster_read_all(struct cluster *c, const struct value *v)
         !type_sets_read(c, &r, value_get_array(v, "nodes")) || !descriptions_read(c, &r) ||
         !access_read(c, &r) || !networks_read(c, &r) || !registry_read(c, &r) ||
         !outcomes_read(c, &r) || !items_read(c, &r, "sessions", session_read) ||
-        !items_read(c, &r, "events", event_read))
+        !attributes_read(c, &r) || !items_read(c, &r, "events", event_read))
         return false;
     accounts_make(c);
     again = r;

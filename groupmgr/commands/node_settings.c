@@ -1,4 +1,5 @@
 /* Sets the properties of a node. */
+#include "groupmgr/commands/attributes.h"
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/rules/drain.h"
 #include "groupmgr/rules/rescue.h"
@@ -24,6 +25,7 @@ uint32_t apply_node_set(struct cluster *c, const struct command *cmd, struct rep
     changed_node(c, n);
     node_configured(c, n);
     node_note(c, n, CAUSE_CONFIGURED, settings_text(c, cmd, &(struct phrase){0}));
+    attributes_follow_settings(c, n, &cmd->settings.properties);
     if (c->forming_until_ms == 0 || c->level < WAIT_GOES_ON_LEVEL)
         rescue_stranded(c);
     drains_retry(c);

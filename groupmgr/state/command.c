@@ -58,6 +58,10 @@ static const struct field settings[] = {
 static const struct field operate[] = {
     FIELD("other", operate.target), FIELD("flags", operate.flags),
     FIELD("instructions", operate.instructions), {NULL, 0, 0}};
+static const struct field attribute[] = {
+    FIELD("other", attribute.node), FIELD("expression", attribute.value),
+    FIELD("flags", attribute.lifetime), FIELD("node", attribute.writer),
+    FIELD("incarnation", attribute.incarnation), {NULL, 0, 0}};
 
 static const struct field *const fields_of[COMMAND_KIND_END] = {
 #define COMMAND(kind, name, handler, double_run, fields, ...) [COMMAND_##kind] = (fields),

@@ -89,6 +89,10 @@ static const struct common_meaning group_meanings[] = {
     {"AntiAffinityClassNames", "avoid nodes with a group that shares one of these names", PLAIN},
     {"AffinityClassNames", "prefer nodes with a group that shares one of these names", PLAIN},
     {"Needs", "node Capacities that the group uses, each NAME=NUMBER", PLAIN},
+    {"Requires", "run only on nodes whose attributes meet these conditions, such as pingd>=1", PLAIN},
+    {"Prefers", "prefer nodes whose attributes meet these conditions", PLAIN},
+    {"ConditionDelay", "how long the owner may fail Requires before the group leaves", IN(MS)},
+    {"GivesWay", "move away from an Online group of the same anti-affinity class", SWITCH},
 };
 
 static const struct common_meaning node_meanings[] = {
@@ -101,6 +105,7 @@ static const struct common_meaning node_meanings[] = {
     {"FencingStaysOff", "leave the node powered off after fencing", SWITCH},
     {"FencingAfter", "fence the node after this long without contact, or at `lease` expiry", IN_OR(MS, of_lease)},
     {"FencingDelay", "delay before the node's first fence device is used", IN(MS)},
+    {"Attributes", "fixed attributes for Requires, Prefers and agents, each NAME=VALUE", PLAIN},
 };
 
 static const struct common_meaning network_meanings[] = {

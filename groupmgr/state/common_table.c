@@ -3,6 +3,7 @@
  * alone. */
 #include <string.h>
 
+#include "groupmgr/attributes.h"
 #include "groupmgr/state/common_property.h"
 
 /* ------------------------------------------------------------- validators */
@@ -64,6 +65,32 @@ static bool classes_are_valid(const char *text, size_t len)
     return list_length(text, len) <= CLASSES_MAX;
 }
 
+/* Return whether each string is "name=value" and no name is repeated. */
+static bool attributes_are_valid(const char *text, size_t len)
+{
+    if (list_length(text, len) > ATTRIBUTES_MAX)
+        return false;
+    for (const char *item = text; item < text + len; item += strlen(item) + 1) {
+        size_t name_len = attribute_name_length(item);
+
+        if (name_len == 0 || name_len > NAME_BYTES_MAX || item[name_len] != '=' ||
+            !attribute_value_is_valid(item + name_len + 1))
+            return false;
+        for (const char *before = text; before < item; before += strlen(before) + 1)
+            if (strncmp(before, item, name_len + 1) == 0)
+                return false;
+    }
+    return true;
+}
+
+static bool conditions_are_valid(const char *text, size_t len)
+{
+    for (size_t at = 0; at < len; at += strlen(text + at) + 1)
+        if (!attribute_condition_is_valid(text + at))
+            return false;
+    return list_length(text, len) <= CONDITIONS_MAX;
+}
+
 static bool subnets_are_valid(const char *text, size_t len)
 {
     struct ip_address subnet;
@@ -98,6 +125,10 @@ static bool subnets_are_valid(const char *text, size_t len)
 #define MINUS_ONE .property.or_minus_one = true
 #define HANDLER .for_handler = true
 #define CLASSES .is_valid = classes_are_valid, .wants = "at most 32 names"
+#define CONDITIONS \
+    .is_valid = conditions_are_valid, \
+    .wants = "at most 32 conditions: NAME, NAME=VALUE, NAME!=VALUE, or NAME with < <= > >= and a " \
+             "number, without spaces around the operator"
 #define QUANTITIES \
     .is_valid = quantities_are_valid, .wants = "at most 32 times NAME=NUMBER, each name once"
 
@@ -140,6 +171,10 @@ static const struct common group_common[] = {
     LIST(group, anti_affinity, "AntiAffinityClassNames", CLASSES),
     LIST(group, affinity, "AffinityClassNames", CLASSES),
     LIST(group, needs, "Needs", QUANTITIES),
+    LIST(group, requirements, "Requires", CONDITIONS),
+    LIST(group, preferences, "Prefers", CONDITIONS),
+    NUMBER(group, condition_delay_ms, "ConditionDelay", 0, 3600000, 5000),
+    NUMBER(group, gives_way, "GivesWay", 0, 1, 0),
 };
 
 static const struct common node_common[] = {
@@ -152,6 +187,8 @@ static const struct common node_common[] = {
     NUMBER(node, fencing_off, "FencingStaysOff", 0, 1, 0),
     NUMBER(node, fencing_after_ms, "FencingAfter", 0, 600000, 0),
     NUMBER(node, fencing_delay_ms, "FencingDelay", 0, 600000, 0),
+    LIST(node, attributes, "Attributes", .is_valid = attributes_are_valid,
+         .wants = "at most 256 times NAME=VALUE, each name once"),
 };
 
 static const struct common network_common[] = {

@@ -4,6 +4,7 @@
 
 #include "base/digest.h"
 #include "groupmgr/state/access_list.h"
+#include "groupmgr/state/attribute_store.h"
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/fields.h"
 #include "groupmgr/state/network.h"
@@ -253,7 +254,8 @@ uint64_t cluster_objects_digest(struct cluster *c)
     return mix(members + c->objects_sum + mix(digest_sink_end(&d)) + mix(c->fence_digest) +
                mix(digest_bytes(c->name, strlen(c->name)) + mix(c->forming_until_ms)) +
                mix((uint64_t)c->level << 32) + mix(c->epoch - 1) + mix(c->descriptions_digest) +
-               mix(access_digest(c)) + registry_digest(c) + mix(networks_digest(c)));
+               mix(access_digest(c)) + registry_digest(c) + mix(networks_digest(c)) +
+               attributes_digest(c));
 }
 
 uint64_t cluster_digest(struct cluster *c)

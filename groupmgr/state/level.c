@@ -15,6 +15,11 @@ static const struct {
     {OBJECT_RESOURCE, "SelfFencing", 2},
     {OBJECT_RESOURCE, "LeaseLossAction", SUSPENSION_LEVEL},
     {OBJECT_RESOURCE, "SuspendTimeout", SUSPENSION_LEVEL},
+    {OBJECT_NODE, "Attributes", ATTRIBUTES_LEVEL},
+    {OBJECT_GROUP, "Requires", ATTRIBUTES_LEVEL},
+    {OBJECT_GROUP, "Prefers", ATTRIBUTES_LEVEL},
+    {OBJECT_GROUP, "ConditionDelay", ATTRIBUTES_LEVEL},
+    {OBJECT_GROUP, "GivesWay", ATTRIBUTES_LEVEL},
     {OBJECT_CLUSTER, "JoinSecret", ACCESS_LEVEL},
     {OBJECT_CLUSTER, "ClusterNetworks", PATHS_LEVEL},
 };

@@ -114,6 +114,8 @@ enum {
     /* COMPAT(level 2): a refusal does not say that a node is a witness. */
     WITNESS_TOLD_LEVEL = 3,
 
+    ATTRIBUTES_LEVEL = 4,    /* COMPAT(level 3): no attributes, conditions or GivesWay. */
+    DISPLACEMENT_LEVEL = 4,  /* COMPAT(level 3): groups are preempted only for capacity. */
     CUT_OFF_CAUSE_LEVEL = 4, /* COMPAT(level 3): no CAUSE_RULES_CUT_OFF (effort.h). */
     DIRECT_LEASE_LEVEL = 4,  /* COMPAT(level 3): every lease is renewed through the log. */
     DISK_FENCING_LEVEL = 4,  /* COMPAT(level 3): every disk has DiskFencing=none. */

@@ -186,6 +186,9 @@ static const struct {
     [CAUSE_COPY_DRAINED] = {"copy-drained", "the copy's node is drained"},
     [CAUSE_COPY_NODE_UNAVAILABLE] = {"copy-node-unavailable", "the copy's node cannot host it"},
     [CAUSE_COPY_NEEDED] = {"copy-needed", "the set needs another copy"},
+    [CAUSE_CONDITION_UNMET] = {"condition-unmet", "the node did not meet the group's Requires"},
+    [CAUSE_CONDITION_MET] = {"condition-met", "the node meets the group's Requires again"},
+    [CAUSE_GIVES_WAY] = {"gives-way", "it gave way to a group of the same anti-affinity class"},
     [CAUSE_REACH_CHANGED] = {"reach-changed", "nodes stopped or resumed answering over a network"},
     [CAUSE_EARLY_RETRY] =
         {"early-retry", "the start is tried again, since the cause of its failure may have passed"},
@@ -345,6 +348,8 @@ static const struct {
                                       "cannot be promoted while another node's copy is"},
     [PLACEMENT_LOWER_SCORE] = {"lower-score", "has a lower promotion score"},
     [PLACEMENT_COPY_STAYS] = {"copy-stays", "is not the node of this copy"},
+    [PLACEMENT_REQUIRES] = {"requires", "does not meet the group's Requires"},
+    [PLACEMENT_PREFERS] = {"prefers", "does not meet the group's Prefers"},
     [PLACEMENT_HIGHER_ID] = {"higher-id", "is equally suitable, but has a higher id"},
     [PLACEMENT_LOG_BEHIND] = {"log-behind", "has a stalled Raft log: its disk is full or slow"},
     [PLACEMENT_FAILED_THERE] = {"failed-there", "is where the group failed recently"},

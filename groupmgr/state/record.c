@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "groupmgr/state/affinity.h"
+#include "groupmgr/state/attribute_store.h"
 #include "groupmgr/state/capacity.h"
 #include "groupmgr/state/common_property.h"
 #include "groupmgr/state/digest.h"
@@ -87,6 +88,7 @@ static void node_free(struct cluster *c, struct node_record *n)
     free(n->node.fence_levels.text);
     type_set_drop(n->node.types);
     free(n->node.interfaces);
+    attribute_store_release(&n->attributes);
     commons_release(OBJECT_NODE, &n->node);
     free(n->groups);
     group_list_release(&n->preferring);
@@ -204,6 +206,14 @@ static void group_set_remove(struct group_list *set, struct group_record *g)
         group_list_remove(set, at);
 }
 
+void group_set_include(struct group_list *set, struct group_record *g, bool included)
+{
+    if (!included)
+        group_set_remove(set, g);
+    else if (!group_set_has(set, g))
+        group_set_add(set, g);
+}
+
 void group_set_state(struct cluster *c, struct group_record *g, enum group_state state)
 {
     if (g->group.state == GROUP_FAILED)
@@ -301,6 +311,7 @@ struct group_record *group_insert(struct cluster *c, uint64_t id, const char *na
     timer_init(&g->rescue, TIMER_RESCUE, id, g, &g->group.rescue_at_ms);
     timer_init(&g->start, TIMER_START, id, g, &g->group.start_at_ms);
     timer_init(&g->failback, TIMER_FAILBACK, id, g, &g->group.failback_at_ms);
+    timer_init(&g->unmet, TIMER_UNMET, id, g, &g->group.unmet_at_ms);
     timer_init(&g->refusals, TIMER_REFUSALS, id, g, &g->group.refusals_until_ms);
     g->folded_name = name_fold(name);
     g->tracked.kind = TRACKED_GROUP;
@@ -354,6 +365,7 @@ void group_remove(struct cluster *c, struct group_record *g)
     timer_set(c, &g->rescue, 0);
     timer_set(c, &g->start, 0);
     timer_set(c, &g->failback, 0);
+    timer_set(c, &g->unmet, 0);
     timer_set(c, &g->refusals, 0);
     account_forget_group(c, g);
     registry_forget(c, OBJECT_GROUP, g->group.id);
@@ -531,6 +543,9 @@ void records_release(struct cluster *c)
     for (unsigned i = 0; i < c->node_count; i++)
         node_free(c, c->nodes[i]);
     group_list_release(&c->wishes);
+    group_list_release(&c->requiring);
+    group_list_release(&c->yielding);
+    attribute_store_release(&c->attributes);
     group_list_release(&c->failed);
     queue_release(c);
     account_release(c);

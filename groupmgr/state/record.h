@@ -33,10 +33,18 @@ struct tracked {
     struct tracked *prev, *next; /* Among the dirty ones. */
 };
 
+/* The written attributes of a node or of the cluster: attribute_store.h. */
+struct attribute_store {
+    struct attribute *items; /* By name, then by lifetime. */
+    unsigned count;
+    uint64_t sum; /* Of their digests. */
+};
+
 struct node_record {
     struct node node;
     struct tracked tracked;
     struct timer quarantine;
+    struct attribute_store attributes;
     struct group_record **groups; /* Groups that it owns, unsorted: node_groups_by_priority(). */
     unsigned group_count;
     unsigned group_size;
@@ -69,6 +77,7 @@ struct group_record {
     struct node_record *owner;
     unsigned owner_slot; /* Position in owner->groups. */
     struct timer rescue, start, failback, refusals;
+    struct timer unmet;
     struct placement planned; /* Decision by which the group goes to another node; `chosen` 0:
                                * none. */
     struct cluster *cluster;
@@ -251,6 +260,8 @@ struct cluster {
 
     struct registry registry;
     struct networks networks;
+    struct attribute_store attributes;
+    struct group_list requiring, yielding; /* Groups with Requires, and with GivesWay; by id. */
 
     struct access_lists access;
     const struct authorship *by; /* Of the command being applied; NULL between commands. */
@@ -348,6 +359,8 @@ void group_set_drained_from(struct cluster *c, struct group_record *g, uint32_t 
 /* Set the state of `g`, and update the cluster's `failed`. */
 void group_set_state(struct cluster *c, struct group_record *g, enum group_state state);
 bool group_set_has(const struct group_list *set, const struct group_record *g);
+/* Put `g` into a list that is ordered by id, or take it out. It may be so already. */
+void group_set_include(struct group_list *set, struct group_record *g, bool included);
 /* Free all objects and sessions, in one sweep. */
 void records_release(struct cluster *c);
 

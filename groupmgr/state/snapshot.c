@@ -1,9 +1,10 @@
 /* Writes the state as a tree, which restore.c reads. Digests are made of the same
  * parts, so every part of the state must be written here. */
-#include "groupmgr/state/snapshot.h"
+#include "groupmgr/state/attribute_store.h"
 #include "groupmgr/state/authorship.h"
 #include "groupmgr/state/network.h"
 #include "groupmgr/state/registry_store.h"
+#include "groupmgr/state/snapshot.h"
 
 #include "groupmgr/state/access_list.h"
 #include "groupmgr/state/candidates.h"
@@ -201,6 +202,7 @@ static void group_fields(const void *object, struct field_writer *w)
     field_uint(w, "rescue_at_ms", g->rescue_at_ms);
     field_uint(w, "turn_ms", g->rescue_at_ms != 0 ? g->turn_ms : 0);
     field_uint(w, "failback_at_ms", g->failback_at_ms);
+    field_uint(w, "unmet_at_ms", g->unmet_at_ms);
     field_uint(w, "ending_ms", g->ending_ms);
     field_uint(w, "ending_resource", g->ending_resource);
     field_uint(w, "ending_since_ms", g->ending_since_ms);
@@ -384,6 +386,7 @@ static void cluster_fields(const void *object, struct field_writer *w)
     descriptions_write(c, w);
     access_write(c, w);
     networks_write(c, w);
+    attributes_write(c, w);
     registry_write(c, w);
     field_uint(w, "node_id_max", c->node_id_max);
     if (field_array(w, "departed", c->departed_count))

@@ -19,6 +19,7 @@ enum timer_kind {
     TIMER_RETRY,      /* A resource is tried again after all restarts were used up. */
     TIMER_REFUSALS,   /* The refusals of a group's resources expire. */
     TIMER_PROBES,     /* The end of a maintenance no longer waits for probes. */
+    TIMER_UNMET,      /* The ConditionDelay of a group expires. */
     TIMER_KIND_COUNT
 };
 

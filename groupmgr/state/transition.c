@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/error.h"
+#include "groupmgr/state/attribute_store.h"
 #include "groupmgr/state/authorship.h"
 #include "groupmgr/state/decision.h"
 #include "groupmgr/state/digest.h"
@@ -59,6 +60,7 @@ void node_enter(struct cluster *c, struct node_record *n, enum node_state next, 
     n->node.why = why_now(c, cause);
     if (next == NODE_DOWN) {
         log_lag_forget(n);
+        attributes_expire(n);
         n->node.suspicion = 0;
     }
     node_event_record(c, n, &e);

@@ -48,6 +48,7 @@ struct sleeper {
     unsigned need_count;
     bool ignores_affinity;
     uint32_t preempts_below; /* Victims must have a lower priority; 0: it does not preempt. */
+    uint32_t displaces_below; /* Likewise for rules/displace.h. */
     uint64_t classes;        /* class_bits() of its anti-affinity, if that is enforced. */
     uint64_t able;           /* Nodes that only capacity or anti-affinity can exclude. */
     uint64_t full;           /* Nodes in `able` that lack capacity. */

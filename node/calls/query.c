@@ -21,6 +21,7 @@
 #include "node/server/limits.h"
 #include "node/server/rights.h"
 #include "node/server/server.h"
+#include "node/views/attributes.h"
 #include "node/views/quorum.h"
 
 enum { EVENTS_LIMIT = 100 };
@@ -31,6 +32,7 @@ struct query {
     struct api *api;
     struct rpc_request *request;
     char name[NAME_BYTES_MAX + 1]; /* "" if none was given. */
+    char node[NAME_BYTES_MAX + 1]; /* Likewise. */
     uint64_t since;
     uint64_t before; /* Id of a story, or number of an event. */
     uint32_t limit;
@@ -127,6 +129,16 @@ uint32_t answer_interface(const struct query *q, const struct view *v, struct si
     if (i == NULL)
         return ERROR_CLUSTER_NETINTERFACE_NOT_FOUND;
     view_interface(v, i, s);
+    return 0;
+}
+
+uint32_t answer_attributes(const struct query *q, const struct view *v, struct sink *s)
+{
+    const struct node *n = cluster_node_by_name(v->cluster, q->node);
+
+    if (n == NULL && q->node[0] != '\0')
+        return ERROR_CLUSTER_NODE_NOT_FOUND;
+    view_attributes(v, n, q->name, s);
     return 0;
 }
 
@@ -394,7 +406,7 @@ static struct query *query_new(const struct request *r)
         snprintf(q->known, sizeof q->known, "%s", text);
     for (const struct param *p = r->method->params; p->type != PARAM_END; p++)
         if (p->type == PARAM_NAME && value_get_str(params, p->name, NAME_BYTES_MAX, &text))
-            snprintf(q->name, sizeof q->name, "%s", text);
+            snprintf(strcmp(p->name, "node") == 0 ? q->node : q->name, sizeof q->name, "%s", text);
     return q;
 }
 

@@ -141,6 +141,10 @@ static const struct endpoint endpoints[] = {
     POST("/networks/{name}/rename", "renameNetwork", "network.rename", "Rename a network"),
     GET("/interfaces/{name}", "getInterface", "interface.get", "An interface", "Interface"),
 
+    GET("/attributes", "listAttributes", "attribute.list", "All attributes", "Attributes"),
+    PUT("/attributes/{name}", "setAttribute", "attribute.set", "Set an attribute"),
+    DELETE("/attributes/{name}", "deleteAttribute", "attribute.delete", "Delete an attribute"),
+
     GET("/fencing", "getFencing", "fence.list", "Fence devices, and the levels of nodes", "map"),
     GET("/fencing/agents", "listFenceAgents", "fence.agents", "This node's fence agents", "[map]"),
     PUT("/fencing/devices/{name}", "setFenceDevice", "fence.create",

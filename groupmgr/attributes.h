@@ -1,0 +1,62 @@
+/* Attributes: named values of a node or of the cluster, and conditions on them.
+ *
+ * Agents and operators write attributes with COMMAND_ATTRIBUTE_SET. A node also has those of its
+ * property Attributes, which belong to its definition. One name may have a value of each lifetime.
+ * Names are case-sensitive, as agents expect.
+ *
+ * `node` is an id, or 0 for the cluster. Results are borrowed until the next command. */
+#ifndef HOLDFAST_GROUPMGR_ATTRIBUTES_H
+#define HOLDFAST_GROUPMGR_ATTRIBUTES_H
+
+#include "groupmgr/objects.h"
+
+struct command;
+
+enum {
+    ATTRIBUTES_MAX = 256, /* Written ones of a node or the cluster; as many in the property. */
+    ATTRIBUTE_VALUE_BYTES_MAX = 1024,
+    ATTRIBUTE_INFINITY = 1000000,
+    CONDITIONS_MAX = 32, /* In Requires, and in Prefers. */
+};
+
+enum attribute_lifetime {
+    ATTRIBUTE_FOREVER,
+    ATTRIBUTE_REBOOT, /* Until the incarnation of its node is over. */
+};
+
+struct attribute {
+    char *name, *value;
+    enum attribute_lifetime lifetime;
+    uint32_t writer;   /* The node whose agent wrote the value, perhaps evicted; 0: an operator. */
+    uint64_t since_ms; /* When the value last changed. */
+};
+
+/* Get the value in effect: that of ATTRIBUTE_REBOOT, else that of ATTRIBUTE_FOREVER, else NULL. */
+const char *cluster_attribute(const struct cluster *c, uint32_t node, const char *name);
+/* Get the value of one lifetime, or NULL. ATTRIBUTE_FOREVER falls back on the node's property. */
+const char *cluster_attribute_for(const struct cluster *c, uint32_t node, const char *name,
+                                  enum attribute_lifetime lifetime);
+/* Get the written attributes, ordered by name and lifetime; NULL after the last. */
+const struct attribute *cluster_attribute_at(const struct cluster *c, uint32_t node, unsigned at);
+/* Return whether an ATTRIBUTE_SET or ATTRIBUTE_DELETE would succeed and change nothing. */
+bool attribute_write_is_idle(const struct cluster *c, const struct command *cmd);
+
+/* Get the first condition in the Requires of `g` that `n` does not meet; NULL: it meets all. */
+const char *group_unmet_requirement(const struct group *g, const struct node *n);
+
+/* ----------------------------------------------- syntax; needs no cluster */
+
+/* Get the length of the name with which `text` begins. A name has no space, control character or
+ * any of "=!<>,". */
+size_t attribute_name_length(const char *text);
+bool attribute_name_is_valid(const char *name);
+bool attribute_value_is_valid(const char *value);
+/* Parse a decimal integer, or INFINITY; both may have a sign. */
+bool attribute_number(const char *text, int64_t *ret);
+
+/* A condition is NAME, or NAME with one of = != < <= > >= and a value. */
+bool attribute_condition_is_valid(const char *condition);
+/* Return whether a valid condition holds if its attribute has `value`; NULL: it is missing. */
+bool attribute_condition_holds(const char *condition, const char *value);
+
+#endif

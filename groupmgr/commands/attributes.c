@@ -1,0 +1,114 @@
+#include "groupmgr/commands/attributes.h"
+
+#include <string.h>
+
+#include "groupmgr/commands/handlers.h"
+#include "groupmgr/commands/node_life.h"
+#include "groupmgr/state/attribute_store.h"
+#include "groupmgr/state/predicates.h"
+#include "groupmgr/state/refuse.h"
+#include "groupmgr/state/transition.h"
+
+/* Run the rules that read the attribute `name` of `n`. NULL: any attribute may have changed. */
+static void attribute_changed(struct cluster *c, struct node_record *n, const char *name)
+{
+    (void)c, (void)n, (void)name;
+}
+
+void attributes_follow_settings(struct cluster *c, struct node_record *n,
+                                const struct property_list *properties)
+{
+    for (unsigned i = 0; i < properties->count; i++) {
+        if (!name_equal(properties->items[i].name, "Attributes"))
+            continue;
+        attributes_uncover_configured(n);
+        attribute_changed(c, n, NULL);
+        return;
+    }
+}
+
+static const struct attribute *stored(const struct cluster *c, const struct command *cmd)
+{
+    return attribute_find(c, find_node_by_name(c, cmd->attribute.node), cmd->name,
+                          cmd->attribute.lifetime);
+}
+
+static uint32_t set_check(const struct cluster *c, const struct node_record *n,
+                          const struct command *cmd, struct reply *reply)
+{
+    if (!attribute_value_is_valid(cmd->attribute.value))
+        return refuse(reply, ERROR_INVALID_PARAMETER,
+                      "the value of an attribute must be UTF-8 of at most %d bytes",
+                      ATTRIBUTE_VALUE_BYTES_MAX);
+    if (n != NULL && cmd->attribute.lifetime == ATTRIBUTE_REBOOT && !node_is_up(n))
+        return refuse(reply, ERROR_CLUSTER_NODE_DOWN,
+                      "%s is down, and can have only permanent attributes", n->node.name);
+    if (stored(c, cmd) == NULL && (n != NULL ? n->attributes : c->attributes).count == ATTRIBUTES_MAX)
+        return refuse(reply, ERROR_NOT_ENOUGH_QUOTA,
+                      "%s has %d attributes: remove some with `holdfast attribute delete`",
+                      n != NULL ? n->node.name : "the cluster", ATTRIBUTES_MAX);
+    return 0;
+}
+
+static uint32_t write_check(const struct cluster *c, const struct command *cmd, struct reply *reply)
+{
+    const struct node_record *n = find_node_by_name(c, cmd->attribute.node);
+    uint32_t writer = cmd->attribute.writer, code = cluster_level_check(c, cmd, reply);
+
+    if (code == 0 && writer != 0)
+        code = node_life_check(find_node(c, writer), writer, cmd->attribute.incarnation, reply);
+    if (code != 0)
+        return code;
+    if (n == NULL && cmd->attribute.node != NULL)
+        return refuse(reply, ERROR_CLUSTER_NODE_NOT_FOUND, "%s", cmd->attribute.node);
+    if (!attribute_name_is_valid(cmd->name))
+        return refuse(reply, ERROR_INVALID_NAME,
+                      "the name of an attribute must have no space and none of = ! < > ,");
+    if (cmd->attribute.lifetime > (n != NULL ? ATTRIBUTE_REBOOT : ATTRIBUTE_FOREVER))
+        return refuse(reply, ERROR_INVALID_PARAMETER,
+                      "the lifetime must be `forever`, or for a node's attribute `reboot`");
+    if (cmd->kind == COMMAND_ATTRIBUTE_SET)
+        return set_check(c, n, cmd, reply);
+    if (n != NULL && cmd->attribute.lifetime == ATTRIBUTE_FOREVER && stored(c, cmd) == NULL &&
+        attribute_configured(n, cmd->name) != NULL)
+        return refuse(reply, ERROR_INVALID_PARAMETER,
+                      "%s is in the property Attributes of %s: change it with `holdfast node set`",
+                      cmd->name, n->node.name);
+    return 0;
+}
+
+bool attribute_write_is_idle(const struct cluster *c, const struct command *cmd)
+{
+    if (write_check(c, cmd, &(struct reply){0}) != 0)
+        return false;
+    const struct attribute *a = stored(c, cmd);
+    if (cmd->kind == COMMAND_ATTRIBUTE_DELETE)
+        return a == NULL ||
+               (cmd->attribute.value != NULL && strcmp(a->value, cmd->attribute.value) != 0);
+    return a != NULL && strcmp(a->value, cmd->attribute.value) == 0;
+}
+
+uint32_t apply_attribute_write(struct cluster *c, const struct command *cmd, struct reply *reply)
+{
+    struct node_record *n = find_node_by_name(c, cmd->attribute.node);
+    uint32_t code = write_check(c, cmd, reply);
+
+    if (code != 0 || attribute_write_is_idle(c, cmd))
+        return code;
+    if (cmd->kind == COMMAND_ATTRIBUTE_DELETE)
+        attribute_remove(c, n, cmd->name, cmd->attribute.lifetime);
+    else
+        attribute_put(c, n,
+                      &(struct attribute){.name = (char *)cmd->name,
+                                          .value = (char *)cmd->attribute.value,
+                                          .lifetime = cmd->attribute.lifetime,
+                                          .writer = cmd->attribute.writer,
+                                          .since_ms = c->now_ms});
+    if (n == NULL)
+        return 0;
+    /* Some agents write at every health check, which would displace all other events. */
+    if (cmd->attribute.writer == 0)
+        node_note(c, n, CAUSE_CONFIGURED, cmd->name);
+    attribute_changed(c, n, cmd->name);
+    return 0;
+}

@@ -1,0 +1,36 @@
+/* Stores the written attributes (groupmgr/attributes.h). A NULL node stands for the cluster. No
+ * function here runs a rule. Private to groupmgr. */
+#ifndef HOLDFAST_GROUPMGR_STATE_ATTRIBUTE_STORE_H
+#define HOLDFAST_GROUPMGR_STATE_ATTRIBUTE_STORE_H
+
+#include "groupmgr/attributes.h"
+#include "groupmgr/state/fields.h"
+#include "groupmgr/state/record.h"
+
+const struct attribute *attribute_find(const struct cluster *c, const struct node_record *n,
+                                       const char *name, enum attribute_lifetime lifetime);
+/* Store a copy of `a`. A new attribute must not exceed ATTRIBUTES_MAX. */
+void attribute_put(struct cluster *c, struct node_record *n, const struct attribute *a);
+/* The attribute need not exist. */
+void attribute_remove(struct cluster *c, struct node_record *n, const char *name,
+                      enum attribute_lifetime lifetime);
+/* Remove the attributes that last only as long as the incarnation of `n`. */
+void attributes_expire(struct node_record *n);
+/* Remove the permanent attributes that would hide a value of the property Attributes. */
+void attributes_uncover_configured(struct node_record *n);
+/* Get the value that the property Attributes has for `name`, or NULL. */
+const char *attribute_configured(const struct node_record *n, const char *name);
+void attribute_store_release(struct attribute_store *store);
+
+/* Get the first of `conditions` that `n` does not meet; NULL: it meets all. */
+const char *conditions_unmet(const struct strings *conditions, const struct node_record *n);
+
+/* 0 if no attribute is stored. */
+uint64_t attributes_digest(const struct cluster *c);
+/* Write and read the field "attributes" of a snapshot. Reading needs the nodes. */
+void attributes_write(const struct cluster *c, struct field_writer *w);
+bool attributes_read(struct cluster *c, struct field_reader *r);
+/* Get what is wrong with the attributes; NULL: nothing. */
+const char *attributes_fault(const struct cluster *c);
+
+#endif

@@ -1,0 +1,64 @@
+/* Builds the commands of attribute.set and attribute.delete. */
+#include <stdio.h>
+
+#include "base/error.h"
+#include "groupmgr/attributes.h"
+#include "node/commands/build.h"
+#include "node/replica/replica.h"
+#include "node/server/server.h"
+
+static uint32_t invalid(struct building *b, const char *text)
+{
+    snprintf(b->fault, sizeof b->fault, "%s", text);
+    return ERROR_INVALID_PARAMETER;
+}
+
+static uint32_t take_writer(struct building *b, const struct cluster *c)
+{
+    const char *name = NULL;
+
+    if (!param_is_given(b->params, "writer") && !param_is_given(b->params, "incarnation"))
+        return 0;
+    if (!value_get_str(b->params, "writer", NAME_BYTES_MAX, &name) ||
+        !value_get_uint(b->params, "incarnation", &b->cmd.attribute.incarnation))
+        return invalid(b, "give both `writer` and `incarnation`, or neither");
+    const struct node *writer = cluster_node_by_name(c, name);
+    if (writer == NULL)
+        return invalid(b, "`writer` must be the name of a node");
+    b->cmd.attribute.writer = writer->id;
+    return 0;
+}
+
+static void warn_if_hidden(struct building *b, const struct cluster *c)
+{
+    const struct command *cmd = &b->cmd;
+
+    if (cmd->attribute.node == NULL || cmd->name == NULL ||
+        cmd->attribute.lifetime != ATTRIBUTE_FOREVER)
+        return;
+    const struct node *n = cluster_node_by_name(c, cmd->attribute.node);
+    if (n != NULL && cluster_attribute_for(c, n->id, cmd->name, ATTRIBUTE_REBOOT) != NULL)
+        build_warn(b, "the attribute also has a value with the lifetime `reboot`, which stays in "
+                      "effect");
+}
+
+uint32_t build_attribute(struct building *b)
+{
+    const struct cluster *c = replica_cluster(b->api->config.replica);
+    const struct value *lifetime = value_get(b->params, "lifetime");
+
+    build_named(b);
+    value_get_str(b->params, "node", NAME_BYTES_MAX, &b->cmd.attribute.node);
+    /* The state machine refuses a value that is left out here. */
+    value_get_str(b->params, "value", ATTRIBUTE_VALUE_BYTES_MAX, &b->cmd.attribute.value);
+    if (param_is_given(b->params, "if_value") &&
+        !value_get_str(b->params, "if_value", ATTRIBUTE_VALUE_BYTES_MAX, &b->cmd.attribute.value))
+        return invalid(b, "`if_value` is not a possible value of an attribute");
+    if (param_is_given(b->params, "lifetime") && !value_is_str(lifetime, "forever")) {
+        if (!value_is_str(lifetime, "reboot"))
+            return invalid(b, "`lifetime` must be `forever` or `reboot`");
+        b->cmd.attribute.lifetime = ATTRIBUTE_REBOOT;
+    }
+    warn_if_hidden(b, c);
+    return take_writer(b, c);
+}

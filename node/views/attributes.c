@@ -1,0 +1,89 @@
+#include "node/views/attributes.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "groupmgr/attributes.h"
+#include "node/views/parts.h"
+
+struct listing {
+    const struct view *view;
+    const char *name;
+    struct sink *sink; /* NULL: only count. */
+    uint32_t count;
+};
+
+static void write_node(const struct listing *l, const char *key, uint32_t id)
+{
+    sink_str(l->sink, key);
+    if (id != 0)
+        sink_str(l->sink, view_node_name(l->view, id));
+    else
+        sink_nil(l->sink);
+}
+
+static void list_one(struct listing *l, uint32_t node, const struct attribute *a,
+                     const char *lifetime)
+{
+    struct sink *s = l->sink;
+
+    if (l->name[0] != '\0' && strcmp(l->name, a->name) != 0)
+        return;
+    l->count++;
+    if (s == NULL)
+        return;
+    sink_map(s, 7);
+    write_node(l, "node", node);
+    sink_kv_str(s, "name", a->name);
+    sink_kv_str(s, "value", a->value);
+    sink_kv_str(s, "lifetime", lifetime);
+    write_node(l, "writer", a->writer);
+    sink_kv_uint(s, "since_ms", a->since_ms);
+    sink_kv_bool(s, "in_effect", cluster_attribute(l->view->cluster, node, a->name) == a->value);
+}
+
+static void list_written(struct listing *l, uint32_t node)
+{
+    const struct attribute *a = NULL;
+
+    for (unsigned i = 0; (a = cluster_attribute_at(l->view->cluster, node, i)) != NULL; i++)
+        list_one(l, node, a, a->lifetime == ATTRIBUTE_REBOOT ? "reboot" : "forever");
+}
+
+static void list_configured(struct listing *l, const struct node *n)
+{
+    const struct strings *list = &n->attributes;
+
+    for (char *item = list->text; item < list->text + list->len; item += strlen(item) + 1) {
+        size_t len = attribute_name_length(item);
+        char name[NAME_BYTES_MAX + 1];
+
+        snprintf(name, sizeof name, "%.*s", (int)len, item);
+        list_one(l, n->id, &(struct attribute){.name = name, .value = item + len + 1},
+                 "configured");
+    }
+}
+
+static void list_all(struct listing *l, const struct node *only)
+{
+    if (only == NULL)
+        list_written(l, 0);
+    for (const struct node *n = NULL; (n = cluster_next_node(l->view->cluster, n)) != NULL;) {
+        if (only != NULL && n != only)
+            continue;
+        list_configured(l, n);
+        list_written(l, n->id);
+    }
+}
+
+void view_attributes(const struct view *v, const struct node *only, const char *name,
+                     struct sink *s)
+{
+    struct listing l = {.view = v, .name = name};
+
+    list_all(&l, only);
+    sink_map(s, 1);
+    sink_kv_array(s, "attributes", l.count);
+    l.sink = s;
+    list_all(&l, only);
+}

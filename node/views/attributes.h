@@ -1,0 +1,12 @@
+/* Attributes, as the API shows them. */
+#ifndef HOLDFAST_NODE_VIEWS_ATTRIBUTES_H
+#define HOLDFAST_NODE_VIEWS_ATTRIBUTES_H
+
+#include "node/views/views.h"
+
+/* Write the answer of attribute.list. `only` is NULL for the cluster and all nodes, and `name` is ""
+ * for all names. */
+void view_attributes(const struct view *v, const struct node *only, const char *name,
+                     struct sink *s);
+
+#endif
