@@ -198,6 +198,7 @@ static void finish(struct driver *d, enum driver_news news, enum driver_outcome 
     if (!is_repeated && (!is_plain || (answer_is_for_log && answer.text[0] != '\0')))
         driver_log("%s", answer.text);
     answer_is_for_log = answer_deviates = false;
+    d->copy.lists = NULL;
     arena_release(&d->call);
 }
 
@@ -373,6 +374,7 @@ static const char *text_in(const struct value *order, const char *key)
 static bool take_order(struct driver *d, const struct value *order, bool is_first)
 {
     d->newest = value_get(order, "properties");
+    d->copy = copy_terms_read(order);
     d->instruction = value_get(order, "instruction");
     d->destination = text_in(order, "destination");
     d->destination_host = text_in(order, "destination_host");
@@ -398,15 +400,23 @@ static bool take_order(struct driver *d, const struct value *order, bool is_firs
     return d->type != NULL && d->dir != NULL && disk_order_read(order, &d->disk);
 }
 
-static bool read_order(struct driver *d, uint64_t offset)
+/* NULL if the order cannot be read. */
+static const struct value *order_at(const struct driver *d, uint64_t offset, struct arena *a)
 {
     struct bytes encoded = BYTES_INIT;
     const struct value *order;
     bool read = holds_read_order(d->holds, offset, &encoded) &&
-                msgpack_read(encoded.data, encoded.len, &d->arena, &order) == 0;
+                msgpack_read(encoded.data, encoded.len, a, &order) == 0;
 
     bytes_release(&encoded);
-    return read && take_order(d, order, offset == HOLDS_FIRST_ORDER);
+    return read ? order : NULL;
+}
+
+static bool read_order(struct driver *d, uint64_t offset)
+{
+    const struct value *order = order_at(d, offset, &d->arena);
+
+    return order != NULL && take_order(d, order, offset == HOLDS_FIRST_ORDER);
 }
 
 /* ------------------------------------------------------------------- serving */
@@ -426,6 +436,22 @@ static enum driver_outcome stop(struct driver *d, const struct driver_ops *ops, 
     return outcome;
 }
 
+static enum driver_outcome act(struct driver *d, const struct driver_ops *ops,
+                               enum copy_action action, uint64_t offset)
+{
+    const struct value *order = offset != 0 ? order_at(d, offset, &d->call) : NULL;
+    const struct copy_terms terms = copy_terms_read(order);
+
+    if (ops->act == NULL)
+        return action == COPY_NOTIFY ? DRIVER_DONE
+                                     : driver_fail(ERROR_NOT_SUPPORTED, "the type has no roles");
+    if (order == NULL && action != COPY_DEMOTE)
+        return driver_fail(ERROR_DISK_FULL, "the action was not run: /run is full");
+    d->copy.lists = terms.lists;
+    d->copy.keeps_role = terms.keeps_role;
+    return ops->act(d, action);
+}
+
 static enum driver_outcome carry_out(struct driver *d, const struct driver_ops *ops,
                                      const struct driver_call *call)
 {
@@ -440,6 +466,12 @@ static enum driver_outcome carry_out(struct driver *d, const struct driver_ops *
         return ops->resume != NULL ? ops->resume(d) : ops->find(d);
     case DRIVER_OFFLINE:
         return stop(d, ops, call->order);
+    case DRIVER_PROMOTE:
+        return act(d, ops, COPY_PROMOTE, call->order);
+    case DRIVER_DEMOTE:
+        return act(d, ops, COPY_DEMOTE, call->order);
+    case DRIVER_NOTIFY:
+        return act(d, ops, COPY_NOTIFY, call->order);
     case DRIVER_LOOKS_ALIVE:
     case DRIVER_IS_ALIVE:
         return ops->check(d, call->verb == DRIVER_IS_ALIVE);
@@ -565,6 +597,7 @@ int driver_main(int argc, char **argv, const struct driver_ops *ops)
     driver_secrets_recall(&d);
     if (serves)
         return serve(&d, ops);
+    d.copy.lists = NULL;
     if (controls)
         return ops->control(&d, passed("HOLDFAST_CONTROL_FUNCTION"), passed("HOLDFAST_TIMEOUT_MS"));
     /* A guardian that is older than this program has left the kinds that it does not know. */

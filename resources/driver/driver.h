@@ -33,6 +33,7 @@
 #include "base/value.h"
 #include "resources/driver/protocol.h"
 #include "resources/holds/holds.h"
+#include "resources/schema/copy.h"
 #include "resources/schema/types.h"
 
 struct driver {
@@ -47,6 +48,7 @@ struct driver {
     uint32_t kill_after_ms;         /* Use driver_time_left_ms(). */
     bool must_stop;                 /* Use driver_must_stop(). */
     struct disk_order disk;         /* Obey this, not the property DiskFencing. */
+    struct copy_terms copy;         /* With the `lists` of the present call, if it has any. */
     enum disk_guard guard;          /* As last reported in this run, also by a former driver. */
     const struct value *properties; /* The properties that the resource came online with. */
     const struct value *newest;     /* The current properties in offline(); else `properties`. */
@@ -77,6 +79,11 @@ struct driver_ops {
     /* Check the resource. If the cheap check fails, the thorough one follows, and decides. If
      * the type has CheckFailures, it is repeated unless it returns driver_no_recheck(). */
     enum driver_outcome (*check)(struct driver *d, bool thorough);
+    /* Promote, demote or notify a copy. The monitor has taken a HOLD_ROLE for a promote; the driver
+     * drops it once it knows that the copy is not promoted. DRIVER_FAILED fails only the action;
+     * DRIVER_BROKEN and DRIVER_NOT_HERE fail the copy; DRIVER_ENDED: demote has stopped it. May be
+     * NULL. */
+    enum driver_outcome (*act)(struct driver *d, enum copy_action action);
     /* Handle a descriptor of driver_watch(), or the time of driver_wake_in(). Comes only while the
      * resource is online. May be NULL. */
     enum driver_outcome (*wake)(struct driver *d);

@@ -7,7 +7,7 @@
  *
  *   {type, node, group, resource, dir, cgroup, id, token, budget_ms, properties,
  *    instruction: a number or a text, if one was given, destination, destination_host,
- *    state_paths, kill_after_ms, must_stop, run, last_run, disk}
+ *    state_paths, kill_after_ms, must_stop, run, last_run, disk, copy}
  *
  * The daemon starts `PROGRAM could-start` with such an order on standard input
  * (resources/driver/standby_question.h). The driver prints what this node lacks, or nothing.
@@ -31,6 +31,9 @@ enum driver_verb {
     DRIVER_MAINTENANCE, /* No call, and never answered: `in_maintenance` has changed. */
     DRIVER_REPLY,       /* No call: a struct driver_reply. */
     DRIVER_RESUME,      /* In place of DRIVER_FIND, after a suspension. */
+    DRIVER_PROMOTE,     /* The order of these three has only `copy`; offset 0: there is none. */
+    DRIVER_DEMOTE,
+    DRIVER_NOTIFY,
 };
 
 struct driver_call {

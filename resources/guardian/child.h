@@ -126,6 +126,8 @@ void child_kill_everything(struct child *w);
  * suspended machine wakes up. */
 int child_watch_lease(struct child *w);
 bool child_lease_is_over(const struct child *w);
+/* Get when a copy that may be promoted must be killed, by clock_boot_ms(); UINT64_MAX: never. */
+uint64_t child_role_deadline(const struct child *w);
 /* If the lease has expired, record when, for the driver: holds_note_lease_end(). */
 void child_note_lease_end(const struct child *w);
 /* True if the lease has expired before the service began, because the disk held up the guardian. A

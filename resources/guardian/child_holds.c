@@ -1,5 +1,6 @@
 /* Releases a driven resource's holds (holds.h), after its guardian has killed its processes. */
 #include <poll.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -39,17 +40,34 @@ static void end_late_mount(const struct child *w)
         holds_end(fd, false);
 }
 
+/* Wait for the clean-up a little. Returns false if `due_ms` has come. */
+static bool wait_before(uint64_t due_ms)
+{
+    uint64_t now_ms = clock_boot_ms();
+
+    if (now_ms >= due_ms)
+        return false;
+    child_wait_for_child((int)MIN(due_ms - now_ms, CLEAN_UP_LOOK_MS));
+    return true;
+}
+
 /* Run the driver's clean-up once, for `limit_ms` at most. Neither the monitor nor lease expiry cuts
  * it short: it only takes things away. The guardian reads no orders meanwhile, so it runs the abuse
- * checks unprompted. */
+ * checks unprompted.
+ *
+ * There is one exception. Under a lease an agent may start a crashed primary, to demote it cleanly.
+ * Such a clean-up is killed when the role's budget is over, and another one follows. */
 static void clean_up(struct child *w, uint32_t limit_ms)
 {
+    bool in_time = true;
+
     w->killing = false;
     w->undo_ms = clock_boot_ms() + limit_ms;
     child_note_lease_end(w);
+    bool has_lease = holds_lease_end_ms(w->plan->driver->holds_fd) == 0;
     child_run_beside(w, GUARDIAN_STOP);
-    while (!w->killing && child_reap(w) && !child_has_undone(w)) {
-        child_wait_for_child(CLEAN_UP_LOOK_MS);
+    while (in_time && !w->killing && child_reap(w) && !child_has_undone(w)) {
+        in_time = wait_before(has_lease ? child_role_deadline(w) : UINT64_MAX);
         child_note_lease_end(w);
         end_late_mount(w);
         child_look_at_log(w);
@@ -57,6 +75,8 @@ static void clean_up(struct child *w, uint32_t limit_ms)
     }
     child_kill_everything(w);
     end_holds(w);
+    if (!in_time)
+        clean_up(w, limit_ms);
 }
 
 void child_undo_driven(struct child *w)

@@ -1,4 +1,6 @@
 /* Lets a guardian detect lease expiry, without help from its monitor (lease_end.h). */
+#include <sys/param.h>
+
 #include "base/clock.h"
 #include "resources/guardian/child.h"
 #include "resources/guardian/lease_end.h"
@@ -40,6 +42,18 @@ static uint32_t leeway_ms(const struct child *w)
     return budget_ms;
 }
 
+uint64_t child_role_deadline(const struct child *w)
+{
+    const struct guardian_driver *driver = w->plan->driver;
+    uint64_t at_ms = w->deadline == NULL ? 0 : atomic_load(&w->deadline->at_ms);
+    struct hold hold;
+
+    if (at_ms == 0 || driver == NULL || !driver->promotable ||
+        !holds_find(driver->holds_fd, HOLD_ROLE, &hold))
+        return UINT64_MAX;
+    return at_ms + hold.role.budget_ms + LEASE_GRACE_MS;
+}
+
 /* Get when the guardian must kill or freeze everything without an order of the monitor; 0: never. A
  * service with a budget is not stopped gracefully then: that would be the task of the monitor,
  * which is frozen or not given the CPU. */
@@ -47,7 +61,7 @@ static uint64_t own_deadline(const struct child *w)
 {
     uint64_t at_ms = w->deadline == NULL ? 0 : atomic_load(&w->deadline->at_ms);
 
-    return at_ms == 0 ? 0 : at_ms + leeway_ms(w) + LEASE_GRACE_MS;
+    return at_ms == 0 ? 0 : MIN(at_ms + leeway_ms(w) + LEASE_GRACE_MS, child_role_deadline(w));
 }
 
 int child_watch_lease(struct child *w)
@@ -73,6 +87,9 @@ int child_watch_lease(struct child *w)
         at_ms = clock_boot_ms() + LEASE_LOOK_MS;
     if (rings && w->stopping && w->plan->driver != NULL && at_ms > clock_boot_ms() + STOP_LOOK_MS)
         at_ms = clock_boot_ms() + STOP_LOOK_MS;
+    /* A monitor that is frozen now may have ordered a promotion in the lease's last moment. */
+    if (rings && !w->stopping && w->plan->driver != NULL && w->plan->driver->promotable)
+        at_ms = MIN(at_ms, clock_boot_ms() + LEASE_GRACE_MS);
     if (at_ms != w->armed_ms)
         lease_end_arm(w->timer,
                       at_ms > clock_boot_ms() + LEASE_LOOK_MS ? at_ms - LEASE_LOOK_MS : at_ms);

@@ -73,6 +73,7 @@ struct guardian_driver {
     int link_fd;            /* The driver's end of its link to the monitor; -1: none. */
     int holds_fd;           /* The file of holds. */
     const char *holds_path; /* The guardian removes the file if nothing is held any more. */
+    bool promotable;        /* A HOLD_ROLE may come at any time. */
 };
 
 /* How a service runs: each command by /bin/sh -c, in a session of its own, with standard input from

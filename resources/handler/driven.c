@@ -191,6 +191,7 @@ static struct handler *driven_open(const struct handler_context *context)
 
     h->context = context;
     h->link = h->driver.link_fd = h->driver.holds_fd = -1;
+    h->driver.promotable = context->copy.promotable;
     uv_timer_init(context->loop, &h->timer);
     h->timer.data = h;
     h->open_handles = 1;
@@ -274,12 +275,17 @@ static void driven_offline(struct handler *h, const uint8_t *instructions, size_
         driven_end(h, false, "");
         return;
     }
+    if (h->call.verb == DRIVER_PROMOTE) { /* See driven_copy.c. */
+        h->end_code = ERROR_PROCESS_ABORTED;
+        driven_end(h, true, "killed during its promote action");
+        return;
+    }
     h->order_code = driver_order_stop(
         h->driver.holds_fd, h->stop_order, h->context, instructions, len,
         h->next_instruction.type == VALUE_UINT ? &h->next_instruction : NULL, &h->order_lack);
     h->order = h->stop_order;
     h->state = DRIVEN_STOPPING;
-    h->check = 0;
+    h->check = h->action = 0;
     h->tries = h->checkpoint = 0;
     guardian_stop(h->guardian, false);
     if (h->call.verb != 0 || (h->ailment != NULL && h->ready))
@@ -370,6 +376,8 @@ const struct handler_ops driven_handler = {
     .is_alive = driven_is_alive,
     .control = driven_control,
     .cancel_control = driven_cancel_control,
+    .act = driven_act,
+    .is_promoted = driven_is_promoted,
     .suspendability = driven_suspendability,
     .allow_suspension = driven_allow_suspension,
     .suspend = driven_suspend,

@@ -25,6 +25,8 @@ static enum driver_verb next_verb(const struct handler *h)
         return DRIVER_OFFLINE;
     if (h->context->suspended)
         return DRIVER_RESUME;
+    if (h->knows && h->action != 0)
+        return h->action;
     return h->knows ? h->check : DRIVER_FIND;
 }
 
@@ -89,6 +91,11 @@ static bool may_try_again(struct handler *h, uint32_t code, const char *what)
     char text[sizeof h->text + 128];
     const char *between = h->text[0] != '\0' ? " while it waited for " : "";
 
+    if (h->call.verb == DRIVER_PROMOTE) { /* See driven_copy.c. */
+        snprintf(text, sizeof text, "the resource's driver %s during the promote action", what);
+        driven_fail(h, HANDLER_FAILED, code, text);
+        return false;
+    }
     if (driven_is_in_maintenance(h) || ++h->tries < DRIVER_TRIES_MAX) {
         log_warn("driver", "%s: its driver %s%s%s; restarting the driver", h->context->resource,
                  what, between, h->text);
@@ -127,7 +134,8 @@ static void hear_trouble(struct handler *h, const struct driver_message *m)
         driven_ail(h, m->text);
     } else if (m->value == DRIVER_ENDED && h->state == DRIVEN_ONLINE) {
         driven_fail(h, HANDLER_ENDED, 0, m->text);
-    } else if (m->value == DRIVER_NOT_HERE && h->state == DRIVEN_STARTING) {
+    } else if (m->value == DRIVER_NOT_HERE &&
+               (h->state == DRIVEN_STARTING || h->context->copy.instance != NULL)) {
         driven_fail(h, HANDLER_CANNOT_ONLINE_HERE, m->code, m->text);
     } else if (m->value == DRIVER_NOWHERE && h->state == DRIVEN_STARTING) {
         driven_fail(h, HANDLER_CANNOT_ONLINE_ANYWHERE, m->code, m->text);
@@ -160,6 +168,8 @@ static void hear_answer(struct handler *h, const struct driver_message *m)
                      (m->value == DRIVER_BROKEN && driven_is_in_maintenance(h)))) {
         h->check = 0;
         h->context->events->alive(m->value == DRIVER_DONE, m->text, h->context->data);
+    } else if (verb == h->action) {
+        driven_hear_action(h, m);
     } else if (m->value != DRIVER_DONE) {
         hear_trouble(h, m);
     } else if (verb == DRIVER_OFFLINE) {

@@ -40,6 +40,7 @@ struct handler {
     unsigned tries;          /* Drivers in a row that crashed or hung. */
     struct driver_call call; /* The call that the driver works on; verb 0: none. */
     enum driver_verb check;  /* The check that the monitor waits for; 0: none. */
+    enum driver_verb action; /* Likewise, the action of a copy. */
     uint64_t order;          /* Offset of the newest order. */
     uint64_t stop_order;     /* Offset of the space for the order to stop. */
     uint32_t order_code;     /* Not 0: the order to stop lacks something, */
@@ -102,6 +103,12 @@ void driven_allow_suspension(struct handler *h, uint32_t limit_ms);
 void driven_suspend(struct handler *h);
 void driven_resume(struct handler *h);
 void driven_on_suspension(enum suspension_news news, const char *text, void *data);
+
+/* driven_copy.c */
+
+void driven_act(struct handler *h, enum copy_action action, const struct copy_terms *terms);
+bool driven_is_promoted(const struct handler *h);
+void driven_hear_action(struct handler *h, const struct driver_message *m);
 
 /* driven_controls.c */
 

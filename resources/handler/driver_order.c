@@ -38,7 +38,7 @@ static void encode(const struct handler_context *c, const struct value *properti
     struct sink *s = &m.sink;
 
     msgpack_sink_init(&m, order);
-    sink_map(s, instruction->type != VALUE_NIL ? 19 : 18);
+    sink_map(s, instruction->type != VALUE_NIL ? 20 : 19);
     sink_kv_str(s, "type", c->type_name);
     sink_kv_str(s, "node", c->node);
     sink_kv_str(s, "group", c->group);
@@ -55,6 +55,7 @@ static void encode(const struct handler_context *c, const struct value *properti
     sink_kv_str(s, "destination", c->destination);
     sink_kv_str(s, "destination_host", c->destination_host);
     disk_order_write(&c->disk, s);
+    copy_terms_write(&c->copy, s);
     sink_str(s, "state_paths");
     sink_value(s, c->state_paths != NULL ? c->state_paths : &(struct value){.type = VALUE_ARRAY});
     sink_str(s, "properties");
@@ -116,10 +117,25 @@ uint32_t driver_order_stop(int fd, uint64_t offset, const struct handler_context
                    "not the current ones, because /run is full";
         if (!write_stop(fd, offset, c, c->properties, &instruction)) {
             *ret_why = "the resource was stopped without its stop instruction: /run is full";
-            /* This one fits into the reserved space. */
-            write_stop(fd, offset, c, c->properties, &(struct value){.type = VALUE_NIL});
+            struct handler_context plain = *c; /* This one fits into the reserved space. */
+
+            plain.copy.lists = NULL;
+            write_stop(fd, offset, &plain, c->properties, &(struct value){.type = VALUE_NIL});
         }
     }
     arena_release(&a);
     return code;
+}
+
+bool driver_order_act(int fd, uint64_t offset, const struct copy_terms *terms)
+{
+    struct bytes order = BYTES_INIT;
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &order);
+    sink_map(&m.sink, 1);
+    copy_terms_write(terms, &m.sink);
+    bool written = holds_write_order(fd, offset, &order);
+    bytes_release(&order);
+    return written;
 }

@@ -18,4 +18,7 @@ uint32_t driver_order_stop(int fd, uint64_t offset, const struct handler_context
                            const uint8_t *instructions, size_t len, const struct value *preset,
                            const char **ret_why);
 
+/* Write the order for an action of a copy into the same space; false if /run is full. */
+bool driver_order_act(int fd, uint64_t offset, const struct copy_terms *terms);
+
 #endif

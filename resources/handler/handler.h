@@ -19,6 +19,7 @@
 #include "base/value.h"
 #include "resources/guardian/guardian.h"
 #include "resources/schema/control.h"
+#include "resources/schema/copy.h"
 #include "resources/schema/types.h"
 
 struct handler;
@@ -33,7 +34,7 @@ enum handler_status {
     HANDLER_OFFLINE,
     HANDLER_FAILED, /* May come at any time: the resource failed, `code` and `text` say how. Its
                      * processes may still run: the monitor always answers with terminate(). */
-    /* As HANDLER_FAILED, but only in answer to online(): */
+    /* As HANDLER_FAILED, but only in answer to online(), or from an online copy: */
     HANDLER_CANNOT_ONLINE_HERE,     /* A retry is useless on this node
                                      * (ClusterResourceCannotComeOnlineOnThisNode). */
     HANDLER_CANNOT_ONLINE_ANYWHERE, /* A retry is useless on any node (...OnAnyNode). */
@@ -66,6 +67,8 @@ struct handler_events {
     void (*alive)(bool alive, const char *text, void *data);
     /* Answers a control() that has returned false. */
     void (*controlled)(const struct control_answer *answer, void *data);
+    /* Answers act(). After a demote with a `code` the monitor terminates the resource. */
+    void (*acted)(uint32_t code, const char *text, void *data);
     /* The process id to show to people; 0 for none. */
     void (*pid)(long pid, void *data);
     /* Report why the stop of the resource takes long: "waits for the mount /srv". Operators see the
@@ -102,6 +105,7 @@ struct handler_context {
      */
     uint32_t kill_after_ms;
     struct disk_order disk;
+    struct copy_terms copy; /* Its `lists` are those of the online() or offline() under way. */
     /* During offline(): the stop is unavoidable, for example because the node stops or the lease
      * has expired. If the chosen way fails, take the gentlest one that is left, and report OFFLINE
      * with a code. If this becomes true during a stop that ends with STAYS_ONLINE, offline() comes
@@ -175,6 +179,13 @@ struct handler_ops {
     /* Kill the control that is under way, at once; controlled() does not follow. May come from
      * inside any callback. NULL if control() always returns true. */
     void (*cancel_control)(struct handler *h);
+    /* Promote, demote or notify an online copy; `terms` are borrowed during the call. Comes only
+     * while no check, control or other action is under way. Ends with acted(); with FAILED; or with
+     * ENDED, if demote has stopped the copy. offline() and terminate() abort it. May be NULL. */
+    void (*act)(struct handler *h, enum copy_action action, const struct copy_terms *terms);
+    /* Return whether the copy may be promoted: from act(), or from a start with `keeps_role`, until
+     * the handler knows otherwise. offline() demotes such a copy first. Needed with act(). */
+    bool (*is_promoted)(const struct handler *h);
     /* Rate this run, beyond what its type says. NULL: there is nothing to add. */
     struct suspendability (*suspendability)(const struct handler *h);
     /* See guardian_allow_suspension(). May be NULL. */

@@ -165,6 +165,19 @@ bool holds_take(int fd, const struct hold *hold)
     return false;
 }
 
+bool holds_take_role(int fd, uint32_t budget_ms, bool is_granted)
+{
+    struct hold role;
+    unsigned cursor = 0;
+
+    memset(&role, 0, sizeof role);
+    role.kind = HOLD_ROLE;
+    role.role.budget_ms = budget_ms;
+    role.role.is_granted = is_granted;
+    return holds_next(fd, HOLD_ROLE, &cursor, NULL) ? slot_write(fd, cursor - 1, &role)
+                                                    : holds_take(fd, &role);
+}
+
 void holds_drop(int fd, enum hold_kind kind)
 {
     struct hold table[HOLDS_MAX];
@@ -249,7 +262,7 @@ static bool hold_end(const struct hold *hold)
     }
 }
 
-/* Release the objects of all kinds before `until`, but for HOLD_UNDO. */
+/* Release the objects of all kinds before `until`, but for those that need the driver. */
 static bool end_kinds(int fd, enum hold_kind until, bool drop)
 {
     struct hold table[HOLDS_MAX];
@@ -258,7 +271,7 @@ static bool end_kinds(int fd, enum hold_kind until, bool drop)
     table_read(fd, table);
     for (unsigned kind = HOLD_NONE + 1; kind < until; kind++) {
         for (unsigned i = 0; i < HOLDS_MAX; i++) {
-            if (table[i].kind != kind || kind == HOLD_UNDO)
+            if (table[i].kind != kind || kind == HOLD_UNDO || kind == HOLD_ROLE)
                 continue;
             if (!hold_end(&table[i]))
                 all = false;
@@ -287,6 +300,7 @@ void holds_describe(int fd, char *text, size_t size)
         [HOLD_ADDRESS] = "the resource's IP address",
         [HOLD_MOUNT] = "the file system at ",
         [HOLD_UNDO] = "a successful stop action",
+        [HOLD_ROLE] = "a successful demote action",
     };
     struct hold hold;
 

@@ -38,6 +38,9 @@ enum hold_kind {
     /* Something that only the driver can undo. The guardian runs the driver's clean_up(), again
      * and again, until that drops the hold. */
     HOLD_UNDO,
+    /* The promoted role of a copy (resources/schema/copy.h). It comes with a HOLD_UNDO, and only
+     * the driver can end it. After lease expiry the guardian goes by the role's budget. */
+    HOLD_ROLE,
     HOLD_KIND_COUNT
 };
 
@@ -66,6 +69,10 @@ struct hold {
         struct {
             uint32_t note; /* For the driver's own use. */
         } cgroup;
+        struct {
+            uint32_t budget_ms;
+            uint32_t is_granted; /* The cluster has given this node the role. */
+        } role;
         uint8_t reserved[56];
     };
     char path[HOLD_PATH_BYTES]; /* PERMIT, CGROUP and MOUNT. UNDO: for the driver's own use. */
@@ -86,6 +93,8 @@ char **holds_left(const char *dir);
 /* Add `hold`, unless an equal one is there. Zero the whole struct before filling it in. Returns
  * false with errno if the table is full or cannot be written. */
 bool holds_take(int fd, const struct hold *hold);
+/* Take a HOLD_ROLE in place of an earlier one, without a gap. */
+bool holds_take_role(int fd, uint32_t budget_ms, bool is_granted);
 /* Remove all holds of a kind, because their things are gone. */
 void holds_drop(int fd, enum hold_kind kind);
 void holds_drop_one(int fd, const struct hold *hold);
@@ -96,8 +105,8 @@ bool holds_find(int fd, enum hold_kind kind, struct hold *ret);
 bool holds_next(int fd, enum hold_kind kind, unsigned *cursor, struct hold *ret);
 bool holds_are_empty(int fd);
 
-/* Try once to release all things of known kinds but HOLD_UNDO. Returns whether all are gone. With
- * `drop`, remove the holds of those that are gone: allowed only when no driver runs. Only the
+/* Try once to release all things of the kinds before HOLD_UNDO. Returns whether all are gone.
+ * With `drop`, remove the holds of those that are gone: allowed only when no driver runs. Only the
  * release of a mount can block. */
 bool holds_end(int fd, bool drop);
 /* Try once to release the things whose release cannot block. Drops nothing. */

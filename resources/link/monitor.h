@@ -18,6 +18,7 @@
 #include "base/disk_guard.h"
 #include "base/value.h"
 #include "resources/schema/control.h"
+#include "resources/schema/copy.h"
 
 struct monitor;
 
@@ -66,6 +67,8 @@ struct monitor_resource {
     bool suspended;
     uint32_t suspended_ms;     /* How long the last suspension of this run has lasted. */
     const char *unsuspendable; /* Why this run cannot be suspended as ordered; NULL: no reason. */
+    bool promoted;             /* A copy that may be promoted. */
+    uint64_t notified;         /* The last number of monitor_notify() that is done. */
 };
 
 enum { MONITOR_OBSTACLE_BYTES_MAX = 800, MONITOR_NOTICE_BYTES_MAX = 800 };
@@ -134,6 +137,9 @@ struct monitor_order {
     /* A monitor that is too old ignores both, and stops the resource. */
     struct monitor_suspension suspension;
     uint64_t identity; /* Of the resource among all clusters: resources/guardian/successor.h. */
+    /* Both must be zero unless monitor_runs_copies(). A promotion has only the `lists`. */
+    struct copy_terms copy;
+    uint64_t promotes; /* Of a promotion: the id of its copy. */
 };
 
 /* An order to take a resource offline. Everything is copied. */
@@ -152,6 +158,7 @@ struct monitor_stop {
     /* The resource has stayed online against the order `next`, and now must stop after all: obey
      * that order again. Only if monitor_takes_insistence(). */
     bool insists;
+    const char *lists; /* As in struct copy_terms. */
 };
 
 uint32_t monitor_open(uv_loop_t *loop, const struct monitor_config *config,
@@ -174,6 +181,8 @@ bool monitor_takes_insistence(const struct monitor *m);
 bool monitor_guards_disks(const struct monitor *m);
 /* Return whether the monitor knows `suspension`. Valid while the link is ready. */
 bool monitor_suspends(const struct monitor *m);
+/* Return whether the monitor knows `copy` and `promotes`. Valid while the link is ready. */
+bool monitor_runs_copies(const struct monitor *m);
 
 /* Get a text that says why this node's services would keep running if all its Holdfast processes
  * were killed at once, and how to fix that. NULL: the services would end, or this is not known.
@@ -204,6 +213,11 @@ void monitor_set_suspension(struct monitor *m, uint64_t id, const struct monitor
  * undone. The handler may then abort the stop, and stay online. Does nothing if the monitor is too
  * old for this. */
 void monitor_withdraw(struct monitor *m, uint64_t id, uint64_t operation);
+/* Notify an online copy, once for each `number`; the numbers rise. `lists` as in struct copy_terms.
+ */
+void monitor_notify(struct monitor *m, uint64_t id, uint64_t number, const char *lists);
+/* Demote a copy that has kept its role at its start, unless a promotion has taken it over. */
+void monitor_demote(struct monitor *m, uint64_t id);
 /* Treat the resource as failed: terminate it, then report FAILED. */
 void monitor_fail(struct monitor *m, uint64_t id, uint64_t operation);
 /* Likewise, with the text to report. An old monitor ignores the text. */

@@ -629,6 +629,11 @@ bool monitor_takes_insistence(const struct monitor *m)
     return m->revision >= 8;
 }
 
+bool monitor_runs_copies(const struct monitor *m)
+{
+    return m->revision >= 11;
+}
+
 bool monitor_suspends(const struct monitor *m)
 {
     return m->revision >= 10;

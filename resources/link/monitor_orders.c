@@ -194,6 +194,30 @@ void monitor_withdraw(struct monitor *m, uint64_t id, uint64_t operation)
     message_order(m, "withdraw", &message);
 }
 
+void monitor_notify(struct monitor *m, uint64_t id, uint64_t number, const char *lists)
+{
+    struct message message;
+    struct sink *s;
+
+    if (monitor_conn(m) == NULL)
+        return;
+    s = message_begin(&message, 3);
+    sink_kv_uint(s, "id", id);
+    sink_kv_uint(s, "number", number);
+    sink_kv_str(s, "lists", lists);
+    message_order(m, "notify", &message);
+}
+
+void monitor_demote(struct monitor *m, uint64_t id)
+{
+    struct message message;
+
+    if (monitor_conn(m) == NULL)
+        return;
+    sink_kv_uint(message_begin(&message, 1), "id", id);
+    message_order(m, "demote", &message);
+}
+
 void monitor_fail_with(struct monitor *m, uint64_t id, uint64_t operation, const char *text)
 {
     struct message message;

@@ -40,8 +40,10 @@ void monitor_order_write(const struct monitor_order *order, struct sink *s)
     bool has = order->properties != NULL;
     bool has_disk = order->disk.fencing != DISK_FENCING_NONE || order->disk.must_reserve ||
                     order->disk.key_tag != 0;
+    bool has_copy = order->copy.instance != NULL || order->promotes != 0;
     uint32_t more = order->budget_ms != 0;
 
+    more += has_copy ? 2 : 0;
     more += has_disk;
     more += order->suspension.group != 0;
     more += order->identity != 0;
@@ -70,6 +72,10 @@ void monitor_order_write(const struct monitor_order *order, struct sink *s)
         monitor_suspension_write(&order->suspension, s);
     if (order->identity != 0)
         sink_kv_uint(s, "identity", order->identity);
+    if (has_copy) {
+        copy_terms_write(&order->copy, s);
+        sink_kv_uint(s, "promotes", order->promotes);
+    }
     if (has_disk)
         disk_order_write(&order->disk, s);
     if (order->watchdog_budget_ms != 0)
@@ -118,6 +124,8 @@ uint32_t monitor_order_read(const struct value *v, struct bytes *ret_bytes,
     value_get_uint(v, "last_run", &o.last_run);
     value_get_uint(v, "identity", &o.identity);
     o.suspension = monitor_suspension_read(v);
+    o.copy = copy_terms_read(v);
+    value_get_uint(v, "promotes", &o.promotes);
     /* Nothing writes to these bytes, although the cast drops `const`. */
     *ret_bytes = (struct bytes){(uint8_t *)(uintptr_t)properties, len, len};
     o.properties = ret_bytes;
@@ -133,6 +141,7 @@ void monitor_stop_write(const struct monitor_stop *stop, struct sink *s)
     more += stop->destination_host != NULL;
     more += stop->may_stay;
     more += stop->insists;
+    more += stop->lists != NULL;
     sink_map(s, 4 + more);
     sink_kv_uint(s, "id", stop->id);
     sink_kv_uint(s, "next", stop->next);
@@ -146,6 +155,8 @@ void monitor_stop_write(const struct monitor_stop *stop, struct sink *s)
         sink_kv_str(s, "destination_host", stop->destination_host);
     if (stop->may_stay)
         sink_kv_bool(s, "may_stay", true);
+    if (stop->lists != NULL)
+        sink_kv_str(s, "lists", stop->lists);
     if (stop->insists)
         sink_kv_bool(s, "insists", true);
 }
@@ -169,6 +180,7 @@ uint32_t monitor_stop_read(const struct value *v, struct bytes *ret_bytes, struc
     value_get_str(v, "destination_host", TEXT_BYTES_MAX, &o.destination_host);
     value_get_bool(v, "may_stay", &o.may_stay);
     value_get_bool(v, "insists", &o.insists);
+    value_get_str(v, "lists", SIZE_MAX, &o.lists);
     *ret = o;
     return 0;
 }
@@ -194,6 +206,8 @@ void monitor_resource_write(const struct monitor_resource *r, struct sink *s)
     more += r->probing;
     more += r->ailing;
     more += r->ended;
+    more += r->promoted;
+    more += r->notified != 0;
     more += r->suspended;
     more += r->suspended_ms != 0;
     more += r->unsuspendable != NULL;
@@ -227,6 +241,10 @@ void monitor_resource_write(const struct monitor_resource *r, struct sink *s)
         sink_kv_uint(s, "suspended_ms", r->suspended_ms);
     if (r->unsuspendable != NULL)
         sink_kv_str(s, "unsuspendable", r->unsuspendable);
+    if (r->promoted)
+        sink_kv_bool(s, "promoted", true);
+    if (r->notified != 0)
+        sink_kv_uint(s, "notified", r->notified);
     if (r->ended)
         sink_kv_bool(s, "ended", true);
     if (r->state_lost)
@@ -282,6 +300,8 @@ uint32_t monitor_resource_read(const struct value *v, struct monitor_resource *r
     value_get_u32(v, "suspended_ms", &r.suspended_ms);
     value_get_str(v, "unsuspendable", MONITOR_OBSTACLE_BYTES_MAX, &r.unsuspendable);
     value_get_bool(v, "ended", &r.ended);
+    value_get_bool(v, "promoted", &r.promoted);
+    value_get_uint(v, "notified", &r.notified);
     value_get_bool(v, "state_lost", &r.state_lost);
     value_get_str(v, "obstacle", MONITOR_OBSTACLE_BYTES_MAX, &r.obstacle);
     if (value_get_str(v, "notice", MONITOR_NOTICE_BYTES_MAX, &r.notice))

@@ -11,16 +11,18 @@
  *               looks_alive_ms, is_alive_ms, properties: bin, instructions: bin,
  *               budget_ms, self_fencing, state_paths: [text...], last_run,
  *               watchdog_budget_ms, disk: {fencing, must_reserve, key_tag}, identity,
- *               suspension: {group, limit_ms, requested}}
- *                                             the last eight only if not 0, false or NULL
+ *               suspension: {group, limit_ms, requested}, copy, promotes}
+ *                                             the last ten only if not 0, false or NULL
  *   offline    {id, next, pending_timeout_ms, instructions: bin, properties: bin,
- *               destination, destination_host, may_stay, insists}
+ *               destination, destination_host, may_stay, insists, lists}
  *                                             properties: the present ones, if known; the last
- *                                             four only if not NULL or false (revisions 6, 8)
+ *                                             five only if not NULL or false (revisions 6, 8)
  *   configure  {id, properties: bin}          the present ones, for the next stop (revision 5)
  *   instruct   {id, instructions: bin}        for a stop at the end of the lease (revision 8)
  *   withdraw   {id, operation}                monitor_withdraw() (revision 8)
  *   suspension {id, suspension}               monitor_set_suspension() (revision 10)
+ *   notify     {id, number, lists}            monitor_notify() (revision 11)
+ *   demote     {id}                           monitor_demote() (revision 11)
  *   fail       {id, operation, text?}
  *   terminate  {id}
  *   watch      {id, operation, watched}
@@ -66,6 +68,7 @@
  *                `instruct`, `insists`, `withdraw`, `state_paths` and `last_run`
  *   9            knows `disk` and `watchdog_budget_ms`; reports `guard`
  *   10           knows `suspension`
+ *   11           knows `copy`, `promotes`, `lists`, `notify` and `demote`
  *
  * A monitor that does not know `budget_ms` uses 0: it ends resources sooner than the other nodes
  * expect, which is safe. One that does not know `may_stay` has no type that could stay. A daemon
@@ -78,7 +81,7 @@
 #include "net/rpc/rpc.h"
 #include "resources/link/monitor.h"
 
-enum { MONITOR_PROTOCOL_VERSION = 1, MONITOR_PROTOCOL_REVISION = 10 };
+enum { MONITOR_PROTOCOL_VERSION = 1, MONITOR_PROTOCOL_REVISION = 11 };
 
 /* Limits for both sides. The answer to `attach` may list the 65536 resources that a node can
  * have. */

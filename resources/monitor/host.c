@@ -34,6 +34,11 @@ static struct unit *find_unit(const struct host *h, uint64_t id)
     return e == NULL ? NULL : e->unit;
 }
 
+static struct unit *host_find(uint64_t id, void *data)
+{
+    return find_unit(data, id);
+}
+
 static struct unit *add_unit(struct host *h, uint64_t id, const char *name)
 {
     struct entry *e = xcalloc(1, sizeof *e);
@@ -244,6 +249,34 @@ static uint32_t order_withdraw(struct host *h, const struct value *params)
     return 0;
 }
 
+static uint32_t order_notify(struct host *h, const struct value *params)
+{
+    uint64_t id, number;
+    const char *lists;
+    struct unit *u;
+
+    if (!value_get_uint(params, "id", &id) || !value_get_uint(params, "number", &number) ||
+        !value_get_str(params, "lists", SIZE_MAX, &lists))
+        return ERROR_INVALID_PARAMETER;
+    u = find_unit(h, id);
+    if (u != NULL)
+        unit_notify(u, number, lists);
+    return 0;
+}
+
+static uint32_t order_demote(struct host *h, const struct value *params)
+{
+    struct unit *u;
+    uint64_t id;
+
+    if (!value_get_uint(params, "id", &id))
+        return ERROR_INVALID_PARAMETER;
+    u = find_unit(h, id);
+    if (u != NULL)
+        unit_demote(u);
+    return 0;
+}
+
 static uint32_t order_fail(struct host *h, const struct value *params)
 {
     const char *text;
@@ -363,6 +396,8 @@ static void host_on_request(struct rpc_conn *c, struct rpc_request *r, const cha
         {"instruct", order_instruct},
         {"withdraw", order_withdraw},
         {"suspension", order_suspension},
+        {"notify", order_notify},
+        {"demote", order_demote},
         {"try_watchdog", NULL}, /* These two send their own replies. */
         {"control", NULL},
     };
@@ -517,6 +552,7 @@ static void host_fill_env(struct host *h)
         .cgroup_prefix = h->cgroup_prefix,
         .may_start = host_may_start,
         .hold_watchdog = host_hold_watchdog,
+        .find = host_find,
         .changed = host_on_changed,
         .forgotten = host_on_forgotten,
         .data = h,

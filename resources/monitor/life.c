@@ -83,6 +83,22 @@ static uint32_t watchdog_budget_ms(const struct monitor_order *order)
     return MAX(MAX(order->budget_ms, order->watchdog_budget_ms), (uint32_t)DISK_WATCHDOG_BUDGET_MS);
 }
 
+void life_set_lists(struct life *l, const char *lists)
+{
+    l->context.copy.lists = lists != NULL ? copy(l, lists) : NULL;
+}
+
+static void take_copy_terms(struct life *l, const struct monitor_order *order)
+{
+    struct copy_terms *own = &l->context.copy;
+
+    l->promotes = order->promotes;
+    *own = order->copy;
+    own->instance = own->instance != NULL ? copy(l, own->instance) : NULL;
+    own->meta = copy(l, own->meta);
+    life_set_lists(l, own->lists);
+}
+
 struct life *life_new(const struct unit_env *env, const struct monitor_order *order)
 {
     struct life *l = xcalloc(1, sizeof *l);
@@ -114,7 +130,9 @@ struct life *life_new(const struct unit_env *env, const struct monitor_order *or
                                  order->operation);
     c->type_name = copy(l, order->type);
     c->type = type_find(order->type);
-    l->ops = c->type == NULL ? NULL : handler_find(c->type);
+    if (c->type != NULL)
+        l->ops = c->type == &promotion_type ? &promotion_handler : handler_find(c->type);
+    take_copy_terms(l, order);
     if (order->instructions_len > 0) {
         uint8_t *instructions = arena_alloc(&l->arena, order->instructions_len);
         memcpy(instructions, order->instructions, order->instructions_len);

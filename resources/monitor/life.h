@@ -10,6 +10,7 @@
 
 struct life {
     uint64_t operation;
+    uint64_t promotes; /* As in struct monitor_order. */
     uint32_t pending_timeout_ms;
     uint32_t looks_alive_ms; /* The type's interval, if the order left it to the type. */
     uint32_t is_alive_ms;
@@ -32,6 +33,8 @@ struct life {
     struct arena arena; /* Holds everything above but `stop_instructions`. */
 };
 
+extern const struct handler_ops promotion_handler;
+
 /* Get the time from lease expiry until the resource is killed, if it does not stop within
  * its budget. With SelfFencing this is SELF_FENCING_MARGIN_MS before the node is reset, so that the
  * resource can stop first. */
@@ -41,6 +44,8 @@ struct life *life_new(const struct unit_env *env, const struct monitor_order *or
 void life_renew(struct life *l, const uint8_t *encoded, size_t len);
 /* Set the context's destination to copies of these texts, which may be NULL. */
 void life_set_destination(struct life *l, const char *node, const char *host);
+/* Replace the `lists` of the context's copy terms; NULL: none. */
+void life_set_lists(struct life *l, const char *lists);
 /* Replace `stop_instructions` by a copy of these. */
 void life_instruct(struct life *l, const uint8_t *instructions, size_t len);
 void life_set_suspension(struct life *l, const struct monitor_suspension *terms);

@@ -70,6 +70,9 @@ static void unit_enter(struct unit *u, enum monitor_resource_state next, uint32_
     u->state = next;
     u->code = code;
     set_text(&u->text, text);
+    if (next == MONITOR_ONLINE || next == MONITOR_TERMINATING)
+        life_set_lists(u->life, NULL); /* Their plan is done, or no longer holds. */
+    unit_end_actions(u);
     u->env->changed(u, u->env->data);
 }
 
@@ -170,6 +173,8 @@ static void unit_on_checkpoint(uint32_t checkpoint, void *data)
 {
     struct unit *u = data;
 
+    if (u->copy.promotion != NULL && u->copy.running != COPY_IDLE)
+        unit_on_checkpoint(u->copy.promotion->checkpoint + 1, u->copy.promotion);
     if (u->state != MONITOR_ONLINE_PENDING && u->state != MONITOR_OFFLINE_PENDING)
         return;
     if (checkpoint <= u->checkpoint || unit_is_suspended(u))
@@ -261,7 +266,8 @@ static void unit_on_status(enum handler_status status, uint32_t code, const char
         return;
     case HANDLER_CANNOT_ONLINE_HERE:
     case HANDLER_CANNOT_ONLINE_ANYWHERE:
-        if (u->state == MONITOR_ONLINE_PENDING)
+        if (u->state == MONITOR_ONLINE_PENDING ||
+            (u->state == MONITOR_ONLINE && u->life->context.copy.instance != NULL))
             u->refusal =
                 status == HANDLER_CANNOT_ONLINE_HERE ? MONITOR_REFUSES_NODE : MONITOR_REFUSES_NODES;
         unit_on_failure(u, code, text);
@@ -317,6 +323,7 @@ static const struct handler_events unit_events = {
     .embedded = unit_on_embedded,
     .alive = unit_on_alive,
     .controlled = unit_on_controlled,
+    .acted = unit_on_acted,
     .pid = unit_on_pid,
     .note = unit_on_note,
     .notice = unit_on_notice,
@@ -436,6 +443,7 @@ void unit_offline(struct unit *u, const struct monitor_stop *stop)
             life_renew(u->life, stop->properties->data, stop->properties->len);
         life_set_destination(u->life, stop->destination, stop->destination_host);
         life_instruct(u->life, stop->instructions, stop->instructions_len);
+        life_set_lists(u->life, stop->lists);
         u->life->context.must_stop = !u->may_stay;
         unit_limit_stop(u, stop->pending_timeout_ms);
         u->checkpoint = 0;
@@ -566,6 +574,8 @@ void unit_describe(const struct unit *u, struct monitor_resource *ret)
         .suspended = unit_is_suspended(u),
         .suspended_ms = u->suspension.lasted_ms,
         .unsuspendable = unit_unsuspendable(u),
+        .promoted = u->copy.promoted,
+        .notified = u->copy.notified,
     };
 }
 

@@ -43,6 +43,7 @@ struct unit_env {
     /* Hold the watchdog for a disk, as self_fencing_admit_disk() does. changed() must follow. */
     uint32_t (*hold_watchdog)(uint32_t budget_ms, uint32_t *ret_flags, char *message, size_t size,
                               void *data);
+    struct unit *(*find)(uint64_t id, void *data); /* NULL if there is none. */
     void (*changed)(const struct unit *u, void *data);
     /* The unit has stopped and need not be remembered: call unit_free(). */
     void (*forgotten)(struct unit *u, void *data);
@@ -62,6 +63,9 @@ void unit_configure(struct unit *u, const uint8_t *properties, size_t len);
 void unit_instruct(struct unit *u, const uint8_t *instructions, size_t len);
 /* See monitor_withdraw(). Does nothing unless the stop `operation` is under way. */
 void unit_withdraw(struct unit *u, uint64_t operation);
+/* See monitor_notify() and monitor_demote(). */
+void unit_notify(struct unit *u, uint64_t number, const char *lists);
+void unit_demote(struct unit *u);
 /* Terminate the resource, then report FAILED. Does nothing if `operation` is not the present
  * one. */
 void unit_fail(struct unit *u, uint64_t operation, uint32_t code, const char *text);

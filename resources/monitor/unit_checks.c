@@ -19,7 +19,7 @@ static bool has_is_alive(const struct unit *u)
 void unit_begin_check(struct unit *u, enum unit_check check)
 {
     u->check = check;
-    u->check_waits = unit_runs_control(u);
+    u->check_waits = unit_runs_control(u) || u->copy.running != COPY_IDLE;
     if (u->check_waits)
         return;
     unit_arm_limit(u);
@@ -47,6 +47,19 @@ static void unit_on_is_alive(void *data)
         loop_timer_start(&u->is_alive, unit_on_is_alive, 1, 0);
 }
 
+static uint32_t looks_alive_ms(const struct unit *u)
+{
+    const struct unit *other = u->copy.promotion != NULL ? u->copy.promotion : u;
+
+    return MIN(u->life->looks_alive_ms, other->life->looks_alive_ms);
+}
+
+void unit_check_within(struct unit *u, uint32_t ms)
+{
+    if (loop_timer_is_pending(&u->looks_alive))
+        loop_timer_start(&u->looks_alive, unit_on_looks_alive, MIN(ms, looks_alive_ms(u)), 0);
+}
+
 /* Set the time of the next checks. The interval counts from the end of the last check, so that slow
  * checks do not pile up. */
 void unit_plan_checks(struct unit *u)
@@ -56,7 +69,7 @@ void unit_plan_checks(struct unit *u)
     if (u->unwatched)
         return;
     if (l->ops->looks_alive != NULL && !loop_timer_is_pending(&u->looks_alive))
-        loop_timer_start(&u->looks_alive, unit_on_looks_alive, l->looks_alive_ms, 0);
+        loop_timer_start(&u->looks_alive, unit_on_looks_alive, looks_alive_ms(u), 0);
     if (has_is_alive(u) && !loop_timer_is_pending(&u->is_alive))
         loop_timer_start(&u->is_alive, unit_on_is_alive, l->is_alive_ms, 0);
 }
@@ -115,6 +128,7 @@ void unit_on_alive(bool alive, const char *text, void *data)
         return;
     u->check = CHECK_NONE;
     uv_timer_stop(&u->limit);
+    unit_follow_role(u);
     if (alive || u->unwatched) {
         if (u->life->failed_checks > 0)
             log_info("resource", "%s: the health check passes again", u->name);

@@ -57,7 +57,9 @@ bool unit_runs_control(const struct unit *u)
 
 void unit_next_control(struct unit *u)
 {
-    while (u->controls != NULL && !u->controls->runs && u->check == CHECK_NONE) {
+    unit_next_action(u);
+    while (u->controls != NULL && !u->controls->runs && u->check == CHECK_NONE &&
+           u->copy.running == COPY_IDLE) {
         struct unit_control *c = u->controls;
         struct control_answer answer = {0};
 
@@ -71,8 +73,9 @@ void unit_next_control(struct unit *u)
 }
 
 /* A check that has fallen due comes first, or a stream of controls would hide a failure. */
-static void go_on(struct unit *u)
+void unit_go_on(struct unit *u)
 {
+    unit_next_action(u);
     if (u->check != CHECK_NONE && u->check_waits)
         unit_begin_check(u, u->check);
     unit_next_control(u);
@@ -83,7 +86,7 @@ static void on_limit(uv_timer_t *timer)
     struct unit_control *c = timer->data;
 
     time_out(c);
-    go_on(c->unit);
+    unit_go_on(c->unit);
 }
 
 void unit_on_controlled(const struct control_answer *answer, void *data)
@@ -92,7 +95,7 @@ void unit_on_controlled(const struct control_answer *answer, void *data)
 
     assert(unit_runs_control(u));
     finish(u->controls, answer);
-    go_on(u);
+    unit_go_on(u);
 }
 
 void unit_end_controls(struct unit *u)

@@ -36,8 +36,11 @@ static void unit_on_slow_end(uv_timer_t *timer)
 {
     struct unit *u = timer->data;
 
-    if (u->obstacle == NULL)
-        unit_on_note("waiting for the resource's processes to exit", u);
+    if (u->obstacle != NULL)
+        return;
+    unit_on_note(u->life->promotes != 0 ? "waiting until its copy is known to be demoted"
+                                        : "waiting for the resource's processes to exit",
+                 u);
 }
 
 void unit_limit_end(struct unit *u)

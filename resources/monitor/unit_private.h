@@ -23,6 +23,15 @@ struct unit_suspension {
     uint32_t lasted_ms;
 };
 
+struct unit_copy {
+    struct unit *promotion;   /* The live promotion of this run; NULL: none. */
+    bool promoted;            /* As last reported. */
+    enum copy_action running; /* The action that the handler has not answered. */
+    enum copy_action wanted;  /* The change of role that waits for its turn. */
+    uint64_t notification, notifying, notified; /* The last one that was ordered, begun, done. */
+    char *lists;                                /* Of `notification`. */
+};
+
 struct unit {
     const struct unit_env *env;
     uint64_t id;
@@ -52,6 +61,7 @@ struct unit {
     uint32_t guard_flags;
     char *guard_why;
     struct unit_suspension suspension;
+    struct unit_copy copy;
 
     struct life *life;       /* The present run; NULL when nothing runs. */
     struct handler *handler; /* NULL when nothing runs. */
@@ -70,7 +80,7 @@ struct unit {
     struct loop_timer looks_alive;
     struct loop_timer is_alive;
     enum unit_check check; /* The check that has not been answered. */
-    bool check_waits;      /* The handler gets `check` when the control that runs has finished. */
+    bool check_waits;      /* The handler gets `check` after the control or action that runs. */
     struct unit_control *controls; /* In the order of their arrival. */
     unsigned open_handles;
 };
@@ -119,6 +129,8 @@ void unit_arm_limit(struct unit *u);
 void unit_plan_checks(struct unit *u);
 /* Have the handler check the resource, at once or after the control that runs. */
 void unit_begin_check(struct unit *u, enum unit_check check);
+/* Bring the next cheap check forward. */
+void unit_check_within(struct unit *u, uint32_t ms);
 /* Plan no more checks, and ignore the result of the one under way. */
 void unit_pause_checks(struct unit *u);
 void unit_resume_checks(struct unit *u);
@@ -126,11 +138,31 @@ void unit_resume_checks(struct unit *u);
 void unit_on_alive(bool alive, const char *text, void *data);
 
 bool unit_runs_control(const struct unit *u);
-/* Give the handler the next control, unless it is busy with a control or a check. */
+/* Give the handler the action, check or control that has waited for it. */
+void unit_go_on(struct unit *u);
+/* Give the handler the next action or control, unless it is busy. */
 void unit_next_control(struct unit *u);
 /* Kill the control that runs, and refuse those that wait. */
 void unit_end_controls(struct unit *u);
 /* Called with the handler's answer to a control. */
 void unit_on_controlled(const struct control_answer *answer, void *data);
+
+/* unit_copy.c */
+
+bool unit_is_promoted(const struct unit *u);
+/* Ask the handler whether the copy may be promoted, and report a change. */
+void unit_follow_role(struct unit *u);
+/* Have an online copy promoted or demoted when its turn comes. */
+void unit_want_action(struct unit *u, enum copy_action action);
+void unit_next_action(struct unit *u);
+void unit_on_acted(uint32_t code, const char *text, void *data);
+/* Forget all actions, and notify the promotion. Call this after each change of state. */
+void unit_end_actions(struct unit *u);
+
+/* unit_promotion.c: a copy calls these for its promotion, which acts later, from the loop. */
+
+void promotion_wake(struct unit *promotion); /* NULL is fine. */
+void promotion_on_promoted(struct unit *promotion, uint32_t code, const char *text);
+void promotion_on_copy_state(struct unit *promotion);
 
 #endif

@@ -32,6 +32,8 @@ const char *unit_unsuspendable(const struct unit *u)
         return NULL;
     if (l->self_fencing)
         return "the node's watchdog guards it";
+    if (u->copy.promoted)
+        return "it is promoted";
     if (l->unsuspendable != NULL)
         return l->unsuspendable;
     if (l->ops->suspendability == NULL)
@@ -55,7 +57,8 @@ bool unit_can_suspend(const struct unit *u)
     if (unit_suspension_terms(u).limit_ms == 0)
         return false;
     return unit_is_suspended(u) ||
-           (u->state == MONITOR_ONLINE && !u->life->is_instructed && unit_unsuspendable(u) == NULL);
+           (u->state == MONITOR_ONLINE && !u->life->is_instructed &&
+            u->copy.running == COPY_IDLE && unit_unsuspendable(u) == NULL);
 }
 
 bool unit_resumes_first(const struct unit *u)
@@ -125,6 +128,7 @@ static void on_resumed(struct unit *u)
     log_and_report(u, LOG_INFO_, "resumed after", s->lasted_ms);
     if (u->state == MONITOR_ONLINE) {
         unit_plan_checks(u);
+        unit_next_action(u);
         return;
     }
     unit_arm_limit(u);

@@ -36,7 +36,8 @@ struct handler {
     uint32_t checkpoint;
     uint64_t online_since_ms; /* On the loop's clock. */
     bool sick;                /* The check under way will report a failure. */
-    uv_timer_t check;         /* Answers a check or resume(). */
+    uv_timer_t check;         /* Answers a check, act() or resume(). */
+    bool promoted;
     uv_timer_t guest;      /* Lets the guest fail and recover. */
     uint32_t offline_code; /* Not 0: the instructions could not be read. */
     char *instruction;     /* Instruction of the offline call, as "Dummy=2"; NULL: none. Owned. */
@@ -310,6 +311,58 @@ static void dummy_check(struct handler *h)
     uv_timer_start(&h->check, on_check, 0, 0);
 }
 
+/* -------------------------------------------------------------------- roles */
+
+static void on_acted(uv_timer_t *timer)
+{
+    struct handler *h = timer->data;
+
+    h->context->events->acted(0, "", h->context->data);
+}
+
+static void on_promoted(uv_timer_t *timer)
+{
+    struct handler *h = timer->data;
+    const struct handler_context *c = h->context;
+    const char **nodes = type_get_strings(c->type, c->properties, "FailPromoteOn", &h->arena);
+
+    while (*nodes != NULL && !name_equal(*nodes, c->node))
+        nodes++;
+    if (*nodes == NULL)
+        on_acted(timer);
+    else
+        c->events->acted(ERROR_RESOURCE_FAILED, "simulated failure (FailPromoteOn)", c->data);
+}
+
+static void on_demoted(uv_timer_t *timer)
+{
+    struct handler *h = timer->data;
+    uint32_t code = number(h, "FailDemote");
+
+    h->promoted = code != 0;
+    if (code == 0)
+        on_acted(timer);
+    else
+        h->context->events->acted(code, "simulated failure (FailDemote)", h->context->data);
+}
+
+static void dummy_act(struct handler *h, enum copy_action action, const struct copy_terms *terms)
+{
+    (void)terms;
+    h->promoted |= action == COPY_PROMOTE;
+    if (action == COPY_PROMOTE)
+        uv_timer_start(&h->check, on_promoted, number(h, "PromoteDelay"), 0);
+    else if (action == COPY_DEMOTE)
+        uv_timer_start(&h->check, on_demoted, number(h, "DemoteDelay"), 0);
+    else
+        uv_timer_start(&h->check, on_acted, 0, 0);
+}
+
+static bool dummy_is_promoted(const struct handler *h)
+{
+    return h->promoted;
+}
+
 /* --------------------------------------------------------------- suspension */
 
 static void dummy_suspend(struct handler *h)
@@ -419,6 +472,8 @@ const struct handler_ops dummy_handler = {
     .looks_alive = dummy_check,
     .is_alive = dummy_check,
     .control = dummy_control,
+    .act = dummy_act,
+    .is_promoted = dummy_is_promoted,
     .suspend = dummy_suspend,
     .resume = dummy_resume,
     .close = dummy_close,

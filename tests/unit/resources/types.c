@@ -54,7 +54,7 @@ Test(types, each_has_a_handler_and_sane_properties)
 {
     for (unsigned i = 0; i < type_count(); i++) {
         const struct type *t = type_at(i);
-        cr_assert_not_null(handler_find(t));
+        cr_assert(handler_find(t) != NULL || t == &promotion_type);
         for (unsigned p = 0; p < t->property_count; p++) {
             const struct type_property *property = &t->properties[p];
             struct value v = str(property->default_text);

@@ -1,0 +1,47 @@
+/* The actions of a driven copy (resources/schema/copy.h). The copy counts as promoted while it has
+ * a HOLD_ROLE. The monitor takes that hold before it sends the call, and only a driver drops it.
+ *
+ * A promote action that is cut short may take effect later, after a probe has said "not promoted".
+ * So it is never repeated: the copy fails, and its processes are killed before the next probe. */
+
+#include "base/error.h"
+#include "resources/handler/driven_private.h"
+#include "resources/handler/driver_order.h"
+#include "resources/holds/holds.h"
+
+bool driven_is_promoted(const struct handler *h)
+{
+    return h->context->copy.promotable && holds_find(h->driver.holds_fd, HOLD_ROLE, NULL);
+}
+
+void driven_act(struct handler *h, enum copy_action action, const struct copy_terms *terms)
+{
+    static const enum driver_verb verbs[] = {[COPY_PROMOTE] = DRIVER_PROMOTE,
+                                             [COPY_DEMOTE] = DRIVER_DEMOTE,
+                                             [COPY_NOTIFY] = DRIVER_NOTIFY};
+    int fd = h->driver.holds_fd;
+
+    if (driven_is_over(h))
+        return;
+    h->action = verbs[action];
+    /* Without its order the driver refuses the action, but still demotes. */
+    h->order = driver_order_act(fd, h->stop_order, terms) ? h->stop_order : 0;
+    if (action == COPY_PROMOTE && h->context->copy.promotable)
+        holds_take_role(fd, terms->budget_ms, true);
+    driven_call_next(h);
+}
+
+void driven_hear_action(struct handler *h, const struct driver_message *m)
+{
+    uint32_t code = m->code != 0 ? m->code : ERROR_RESOURCE_FAILED;
+
+    h->action = 0;
+    if (m->value == DRIVER_DONE || m->value == DRIVER_FAILED)
+        h->context->events->acted(m->value == DRIVER_DONE ? 0 : code, m->text, h->context->data);
+    else if (m->value == DRIVER_ENDED)
+        driven_fail(h, HANDLER_ENDED, 0, m->text);
+    else if (m->value == DRIVER_NOT_HERE)
+        driven_fail(h, HANDLER_CANNOT_ONLINE_HERE, code, m->text);
+    else
+        driven_fail(h, HANDLER_FAILED, code, m->text);
+}

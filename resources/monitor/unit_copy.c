@@ -1,0 +1,136 @@
+/* The actions of an online copy (resources/schema/copy.h): promote, demote and notify. They reach
+ * the handler one at a time, and never beside a check or a control. They go before those that wait,
+ * because the whole set waits for them. */
+#include <stdlib.h>
+
+#include "base/log/log.h"
+#include "base/memory.h"
+#include "resources/monitor/unit_private.h"
+
+/* Agents set their scores in a check, so one follows soon after a change of roles. */
+enum { CHECK_SOON_MS = 1000 };
+
+bool unit_is_promoted(const struct unit *u)
+{
+    return unit_is_live(u) && u->life->ops->is_promoted != NULL &&
+           u->life->ops->is_promoted(u->handler);
+}
+
+void unit_follow_role(struct unit *u)
+{
+    if (u->copy.promoted == unit_is_promoted(u))
+        return;
+    u->copy.promoted = !u->copy.promoted;
+    promotion_wake(u->copy.promotion);
+    u->env->changed(u, u->env->data);
+}
+
+static bool is_free(const struct unit *u)
+{
+    return u->state == MONITOR_ONLINE && u->copy.running == COPY_IDLE && !unit_is_suspended(u) &&
+           !unit_runs_control(u) && (u->check == CHECK_NONE || u->check_waits);
+}
+
+static void change_role(struct unit *u)
+{
+    struct unit_copy *c = &u->copy;
+    struct copy_terms terms = {.keeps_role = unit_is_promoted(u)};
+
+    if (c->promotion != NULL) {
+        terms.lists = c->promotion->life->context.copy.lists;
+        terms.budget_ms = c->promotion->life->context.kill_after_ms;
+    }
+    c->running = c->wanted;
+    c->wanted = COPY_IDLE;
+    u->life->ops->act(u->handler, c->running, &terms);
+    unit_follow_role(u);
+}
+
+void unit_next_action(struct unit *u)
+{
+    struct unit_copy *c = &u->copy;
+
+    if (!is_free(u))
+        return;
+    if (c->notified < c->notification) {
+        c->running = COPY_NOTIFY;
+        c->notifying = c->notification;
+        u->life->ops->act(u->handler, COPY_NOTIFY, &(struct copy_terms){.lists = c->lists});
+    } else if (c->wanted != COPY_IDLE) {
+        change_role(u);
+    }
+}
+
+void unit_want_action(struct unit *u, enum copy_action action)
+{
+    if (u->copy.running == action || u->state != MONITOR_ONLINE)
+        return;
+    u->copy.wanted = action;
+    if (action == COPY_DEMOTE) /* A stop never waits for a control. */
+        unit_end_controls(u);
+    unit_next_action(u);
+}
+
+void unit_on_acted(uint32_t code, const char *text, void *data)
+{
+    struct unit *u = data;
+    struct unit_copy *c = &u->copy;
+    enum copy_action action = c->running;
+
+    if (action == COPY_IDLE)
+        return;
+    c->running = COPY_IDLE;
+    if (action == COPY_DEMOTE && code != 0) {
+        unit_end(u, MONITOR_FAILED, code, text);
+        return;
+    }
+    if (action == COPY_NOTIFY) {
+        if (code != 0)
+            log_warn("resource", "%s: ignoring a failed notification: %s", u->name, text);
+        c->notified = c->notifying;
+        u->env->changed(u, u->env->data);
+    } else if (action == COPY_PROMOTE) {
+        promotion_on_promoted(c->promotion, code, text);
+    }
+    unit_follow_role(u);
+    promotion_wake(c->promotion);
+    if (action != COPY_NOTIFY)
+        unit_check_within(u, CHECK_SOON_MS);
+    unit_go_on(u);
+}
+
+void unit_notify(struct unit *u, uint64_t number, const char *lists)
+{
+    struct unit_copy *c = &u->copy;
+
+    if (number <= c->notification || u->state != MONITOR_ONLINE)
+        return;
+    c->notification = number;
+    if (u->life->ops->act == NULL) {
+        c->notified = number;
+        u->env->changed(u, u->env->data);
+        return;
+    }
+    free(c->lists);
+    c->lists = xstrdup(lists);
+    unit_next_action(u);
+}
+
+void unit_demote(struct unit *u)
+{
+    if (u->copy.promotion == NULL && unit_is_promoted(u))
+        unit_want_action(u, COPY_DEMOTE);
+}
+
+void unit_end_actions(struct unit *u)
+{
+    struct unit_copy *c = &u->copy;
+
+    c->running = c->wanted = COPY_IDLE;
+    c->notified = c->notification;
+    free(c->lists);
+    c->lists = NULL;
+    c->promoted = unit_is_promoted(u);
+    if (c->promotion != NULL)
+        promotion_on_copy_state(c->promotion);
+}

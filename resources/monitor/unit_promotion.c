@@ -1,0 +1,238 @@
+/* The handler of the type "promotion". It runs nothing itself: the handler of its copy promotes and
+ * demotes (unit_copy.c).
+ *
+ * Invariant: it reports OFFLINE only when the copy does not count as promoted. Each end of a run
+ * waits for that report, so this holds for failures, too. If the copy cannot be demoted, or not
+ * within the promotion's budget, the copy is terminated.
+ *
+ * All decisions are made from a timer, so that neither unit is called while it changes. */
+#include <stdlib.h>
+
+#include "base/error.h"
+#include "base/log/log.h"
+#include "base/memory.h"
+#include "resources/monitor/unit_private.h"
+
+/* A driver's clean-up has no link to the monitor, so the role of a stopping copy is polled. */
+enum { POLL_MS = 20 };
+
+struct handler {
+    struct unit *unit;
+    struct unit *copy; /* NULL: it was not running, or its run is over. */
+    enum { PROMOTION_NEW, PROMOTION_ASKED, PROMOTION_GRANTED, PROMOTION_ONLINE } phase;
+    bool stops;
+    bool gives_up; /* A promote or demote was under way at terminate(). */
+    bool has_killed;
+    uint32_t code; /* The first failure, of the promote action or of the copy. */
+    char *text;
+    struct loop_timer timer;
+};
+
+static void status(const struct handler *h, enum handler_status s, uint32_t code, const char *text)
+{
+    h->unit->life->context.events->status(s, code, text, h->unit);
+}
+
+/* Takes `text`. */
+static void note_failure(struct handler *h, uint32_t code, char *text)
+{
+    if (h->code != 0) {
+        free(text);
+        return;
+    }
+    h->code = code != 0 ? code : ERROR_RESOURCE_FAILED;
+    h->text = text;
+}
+
+static void detach(struct handler *h)
+{
+    if (h->copy == NULL)
+        return;
+    h->copy->copy.promotion = NULL;
+    h->copy->copy.wanted = COPY_IDLE;
+    h->copy = NULL;
+}
+
+/* ----------------------------------------------------------------- deciding */
+
+static void on_timer(void *data);
+
+/* The copy keeps its own budget for the clean-up. */
+static void kill_copy(struct handler *h)
+{
+    struct unit *copy = h->copy;
+
+    h->has_killed = true;
+    log_warn("resource", "%s: may still be promoted; killing its processes", copy->name);
+    if (copy->state != MONITOR_TERMINATING) {
+        unit_end(copy, MONITOR_FAILED, ERROR_PROCESS_ABORTED,
+                 "its promotion was terminated during a promote or demote action");
+    } else if (!copy->terminated) {
+        copy->terminated = true;
+        copy->life->ops->terminate(copy->handler);
+    } else if (copy->life->ops->hurry != NULL) {
+        copy->life->ops->hurry(copy->handler);
+    }
+}
+
+static bool is_changing_role(const struct unit *copy)
+{
+    return copy->copy.running == COPY_PROMOTE || copy->copy.running == COPY_DEMOTE;
+}
+
+static void go_on_stopping(struct handler *h)
+{
+    struct unit *copy = h->copy;
+
+    if (copy == NULL || (!copy->copy.promoted && !is_changing_role(copy))) {
+        bool deviates = h->code != 0 && h->unit->was_online;
+
+        status(h, HANDLER_OFFLINE, deviates ? h->code : 0, deviates ? h->text : "demoted");
+        return;
+    }
+    if ((h->gives_up || h->unit->expired) && !h->has_killed)
+        kill_copy(h);
+    unit_want_action(copy, COPY_DEMOTE);
+    loop_timer_start(&h->timer, on_timer, POLL_MS, 0);
+}
+
+static void on_timer(void *data)
+{
+    struct handler *h = data;
+
+    if (h->copy != NULL)
+        unit_follow_role(h->copy);
+    if (h->stops) {
+        go_on_stopping(h);
+    } else if (h->code != 0 || h->copy == NULL) {
+        status(h, HANDLER_FAILED, h->code, h->text);
+    } else if (h->phase == PROMOTION_NEW) {
+        h->phase = PROMOTION_ASKED;
+        unit_want_action(h->copy, COPY_PROMOTE);
+    } else if (h->phase != PROMOTION_ASKED && !h->copy->copy.promoted) {
+        note_failure(h, 0, xasprintf("%s is no longer promoted", h->copy->name));
+        status(h, HANDLER_FAILED, h->code, h->text);
+    } else if (h->phase == PROMOTION_GRANTED) {
+        h->phase = PROMOTION_ONLINE;
+        status(h, HANDLER_ONLINE, 0, "promoted");
+    }
+}
+
+/* ------------------------------------------------------------ from the copy */
+
+void promotion_wake(struct unit *promotion)
+{
+    if (promotion != NULL)
+        loop_timer_start(&promotion->handler->timer, on_timer, 0, 0);
+}
+
+void promotion_on_promoted(struct unit *promotion, uint32_t code, const char *text)
+{
+    if (code != 0)
+        note_failure(promotion->handler, code, xstrdup(text));
+    else
+        promotion->handler->phase = PROMOTION_GRANTED;
+}
+
+void promotion_on_copy_state(struct unit *promotion)
+{
+    struct handler *h = promotion->handler;
+    const struct unit *copy = h->copy;
+
+    if (copy->code != 0)
+        note_failure(h, copy->code, xasprintf("%s has failed: %s", copy->name, copy->text));
+    else if (!h->stops)
+        note_failure(h, ERROR_RESOURCE_NOT_ONLINE, xasprintf("%s is not online", copy->name));
+    if (!unit_is_live(copy))
+        detach(h);
+    promotion_wake(promotion);
+}
+
+/* ------------------------------------------------------------ from its unit */
+
+static struct handler *promotion_open(const struct handler_context *context)
+{
+    struct handler *h = xcalloc(1, sizeof *h);
+
+    h->unit = context->data;
+    loop_timer_init(&h->timer, context->loop, h);
+    return h;
+}
+
+static void promotion_online(struct handler *h, const uint8_t *instructions, size_t len)
+{
+    const struct unit_env *env = h->unit->env;
+    struct unit *copy = env->find(h->unit->life->promotes, env->data);
+
+    (void)instructions;
+    (void)len;
+    if (copy == NULL || !unit_is_live(copy)) {
+        note_failure(h, ERROR_RESOURCE_NOT_ONLINE, xstrdup("its copy is not running on this node"));
+    } else if (copy->life->ops->act == NULL) {
+        note_failure(h, ERROR_NOT_SUPPORTED, xasprintf("%s cannot be promoted", copy->name));
+    } else if (copy->copy.promotion != NULL) {
+        note_failure(h, ERROR_INVALID_STATE, xasprintf("%s has another promotion", copy->name));
+    } else {
+        h->copy = copy;
+        copy->copy.promotion = h->unit;
+        copy->copy.wanted = COPY_IDLE;
+        if (copy->state != MONITOR_ONLINE)
+            promotion_on_copy_state(h->unit);
+    }
+    promotion_wake(h->unit);
+}
+
+static void promotion_offline(struct handler *h, const uint8_t *instructions, size_t len)
+{
+    (void)instructions;
+    (void)len;
+    h->stops = true;
+    if (h->copy != NULL)
+        h->copy->copy.wanted = COPY_IDLE;
+    promotion_wake(h->unit);
+}
+
+static void promotion_terminate(struct handler *h)
+{
+    h->gives_up = h->copy != NULL && is_changing_role(h->copy);
+    promotion_offline(h, NULL, 0);
+}
+
+static void promotion_hurry(struct handler *h)
+{
+    h->has_killed = false;
+    promotion_wake(h->unit);
+}
+
+static const char *promotion_waits_for(const struct handler *h, struct arena *a)
+{
+    if (h->copy == NULL)
+        return NULL;
+    return arena_printf(a, "waiting for %s to be %s", h->copy->name,
+                        h->stops ? "demoted" : "promoted");
+}
+
+static void on_closed(uv_handle_t *handle)
+{
+    struct handler *h = handle->data;
+
+    free(h->text);
+    free(h);
+}
+
+static void promotion_close(struct handler *h)
+{
+    detach(h);
+    loop_timer_stop(&h->timer);
+    uv_close((uv_handle_t *)&h->timer.handle, on_closed);
+}
+
+const struct handler_ops promotion_handler = {
+    .open = promotion_open,
+    .online = promotion_online,
+    .offline = promotion_offline,
+    .waits_for = promotion_waits_for,
+    .terminate = promotion_terminate,
+    .hurry = promotion_hurry,
+    .close = promotion_close,
+};

@@ -1,0 +1,28 @@
+#include "resources/schema/copy.h"
+
+void copy_terms_write(const struct copy_terms *terms, struct sink *s)
+{
+    sink_kv_map(s, "copy", 6);
+    sink_kv_str(s, "instance", terms->instance);
+    sink_kv_str(s, "meta", terms->meta);
+    sink_kv_bool(s, "promotable", terms->promotable);
+    sink_kv_str(s, "lists", terms->lists);
+    sink_kv_bool(s, "keeps_role", terms->keeps_role);
+    sink_kv_uint(s, "budget_ms", terms->budget_ms);
+}
+
+struct copy_terms copy_terms_read(const struct value *order)
+{
+    const struct value *v = value_get_map(order, "copy");
+    struct copy_terms terms = {0};
+
+    if (v == NULL)
+        return terms;
+    value_get_str(v, "instance", SIZE_MAX, &terms.instance);
+    value_get_str(v, "meta", SIZE_MAX, &terms.meta);
+    value_get_bool(v, "promotable", &terms.promotable);
+    value_get_str(v, "lists", SIZE_MAX, &terms.lists);
+    value_get_bool(v, "keeps_role", &terms.keeps_role);
+    value_get_u32(v, "budget_ms", &terms.budget_ms);
+    return terms;
+}

@@ -1,0 +1,35 @@
+/* What the monitor and the driver know about a copy: a resource of a group set's member. Pure.
+ *
+ * Invariant: a copy counts as promoted from before its promote action until a probe says otherwise
+ * or its run is over, and its promotion does not stop before that (monitor/unit_promotion.c). If it
+ * still counts as promoted `budget_ms` after lease expiry, its processes are killed, by the monitor
+ * or by the guardian (guardian/child_lease.c). The other nodes wait for that long. */
+#ifndef HOLDFAST_RESOURCES_SCHEMA_COPY_H
+#define HOLDFAST_RESOURCES_SCHEMA_COPY_H
+
+#include "base/value.h"
+
+struct type;
+extern const struct type promotion_type;
+
+enum copy_action { COPY_IDLE, COPY_PROMOTE, COPY_DEMOTE, COPY_NOTIFY };
+
+/* `meta` and `lists` are lines of NAME=VALUE, each with a newline, that an agent gets under
+ * OCF_RESKEY_CRM_meta_. Each text may be NULL. */
+struct copy_terms {
+    /* These three are fixed at the start. */
+    const char *instance; /* The resource's name in its set; NULL: it is no copy. */
+    const char *meta;
+    bool promotable;
+
+    const char *lists;  /* The notify_... values for one action. */
+    bool keeps_role;    /* In a start or promote: take over a copy that is promoted already. */
+    uint32_t budget_ms; /* In a start or promote: the promotion's time to demote. */
+};
+
+/* Write and read the member `copy` of an order. A missing one is all 0. Texts borrow from `order`.
+ */
+void copy_terms_write(const struct copy_terms *terms, struct sink *s);
+struct copy_terms copy_terms_read(const struct value *order);
+
+#endif

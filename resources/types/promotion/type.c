@@ -1,0 +1,19 @@
+/* Describes the type "promotion". Its handler is resources/monitor/unit_promotion.c. */
+#include "resources/schema/copy.h"
+#include "resources/schema/describe.h"
+
+static const struct type_property properties[] = {
+    TEXT("Of", "", "resource of a group set whose copy on this node is promoted", .required = true),
+};
+
+const struct type promotion_type = {
+    .name = "Promotion",
+    .alias = "promotion",
+    .description = "promotes the copy of another resource on its node",
+    .level = 4,
+    .looks_alive_ms = 10000,
+    .is_alive_ms = 60000,
+    .properties = properties,
+    .property_count = COUNT(properties),
+    .ending_ms = 2000,
+};
