@@ -187,6 +187,8 @@ enum rest_kind {
     REST_KEY,       /* A key of the registry, or nothing. */
     REST_KEY_NAME,  /* A key, and maybe the name of a value. */
     REST_KEY_VALUE, /* A key, the name of a value, and its text. */
+    REST_ATTRIBUTE, /* The name of an attribute. */
+    REST_ATTRIBUTE_VALUE, /* NAME=VALUE of an attribute. */
 };
 
 struct command {

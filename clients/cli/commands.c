@@ -1,6 +1,7 @@
 #include <string.h>
 
 #include "clients/cli/cli.h"
+#include "clients/cli/verbs/attribute.h"
 #include "clients/cli/verbs/disk.h"
 
 #define WHATIF (OPTION_BIT(STALE) | OPTION_BIT(VERBOSE) | OPTION_BIT(HORIZON))
@@ -24,6 +25,11 @@ static const char instruction_notes[] =
     "otherwise a string. PROP:sz=VALUE forces a string, and PROP:dword=VALUE a number.\n"
     "  holdfast group offline DemoGroup --set process=kill\n"
     "  holdfast group offline DemoGroup --set \"Virtual Machine=2\" --wait\n";
+
+static const char attribute_notes[] =
+    "Agents write these attributes, too, and `export` omits them. For fixed facts about a node,\n"
+    "set its property Attributes instead.\n"
+    "  holdfast attribute set backup=running --node n1 --temporary\n";
 
 static const char wait_notes[] =
     "Waits indefinitely, even while nodes are unreachable or lack quorum. If --timeout expires\n"
@@ -221,6 +227,8 @@ const struct command commands[] = {
      setting_notes, run_node_set},
     {"node", "get", "print properties of a node", WORD_NODE, REST_NAMES, OPTION_BIT(STALE), 0,
      get_notes, run_node_get},
+    {"node", "attributes", "list attributes, with lifetime and writer", WORD_NONE, REST_NODE,
+     OPTION_BIT(STALE), 0, NULL, run_attribute_list},
 
     {"group", "list", "list the groups", WORD_NONE, REST_NONE, OPTION_BIT(STALE), 0, NULL,
      run_group_list},
@@ -369,6 +377,13 @@ const struct command commands[] = {
      run_network_set},
     {"network", "rename", "rename a network", WORD_NETWORK, REST_ONE_NAME, 0, 0, NULL,
      run_plain_change},
+
+    {"attribute", "list", "list the attributes of the cluster and its nodes", WORD_NONE, REST_NONE,
+     OPTION_BIT(STALE) | OPTION_BIT(NODE), 0, NULL, run_attribute_list},
+    {"attribute", "set", "write an attribute", WORD_NONE, REST_ATTRIBUTE_VALUE,
+     OPTION_BIT(NODE) | OPTION_BIT(TEMPORARY), 0, attribute_notes, run_attribute_set},
+    {"attribute", "delete", "remove an attribute", WORD_NONE, REST_ATTRIBUTE,
+     OPTION_BIT(NODE) | OPTION_BIT(TEMPORARY), 0, NULL, run_attribute_delete},
 
     {"registry", "get", "show a cluster registry key's subkeys and values", WORD_NONE, REST_KEY,
      OPTION_BIT(STALE), 0, registry_notes, run_registry_get},

@@ -182,6 +182,8 @@ static void offer_rest(struct completion *c)
         offer_registry(c);
         break;
     case REST_ADDRESSES:
+    case REST_ATTRIBUTE:
+    case REST_ATTRIBUTE_VALUE:
     case REST_TOKEN:
     case REST_STORY:
     case REST_NEW_NAME:

@@ -75,6 +75,10 @@ static const char *rest_text(const struct command *c)
         return " KEY [NAME]";
     case REST_KEY_VALUE:
         return " KEY NAME VALUE";
+    case REST_ATTRIBUTE:
+        return " NAME";
+    case REST_ATTRIBUTE_VALUE:
+        return " NAME=VALUE";
     case REST_NONE:
         break;
     }

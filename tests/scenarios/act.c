@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/memory.h"
+#include "groupmgr/attributes.h"
 #include "tests/lib/draft_network.h"
 #include "tests/scenarios/object.h"
 #include "tests/scenarios/order.h"
@@ -563,6 +564,25 @@ static void act_level(struct stage *s, struct words *w)
     stage_command(s, &cmd);
 }
 
+/* attribute NODE|cluster NAME[=VALUE] [reboot] [by NODE [formerly]]; no value: delete it. */
+static void act_attribute(struct stage *s, struct words *w)
+{
+    struct command cmd = {0};
+
+    cmd.attribute.node = words_take(w, "cluster") ? NULL : needed(s, w, "a node");
+    cmd.attribute.value = words_peek(w)->value;
+    cmd.kind = cmd.attribute.value != NULL ? COMMAND_ATTRIBUTE_SET : COMMAND_ATTRIBUTE_DELETE;
+    cmd.name = needed(s, w, "an attribute");
+    cmd.attribute.lifetime = words_take(w, "reboot") ? ATTRIBUTE_REBOOT : ATTRIBUTE_FOREVER;
+    if (words_take(w, "by")) {
+        const struct node *writer = needed_node(s, w);
+
+        cmd.attribute.writer = writer->id;
+        cmd.attribute.incarnation = writer->incarnation - words_take(w, "formerly");
+    }
+    stage_command(s, &cmd);
+}
+
 /* hold: nobody acts or reports by itself any more. */
 static void act_hold(struct stage *s, struct words *w)
 {
@@ -586,6 +606,7 @@ static const struct {
     {"pulse", act_pulse},     {"report", act_report},   {"handler", act_handler},
     {"at", act_at},           {"mark", act_mark},       {"hold", act_hold},
     {"release", act_release}, {"fencing", act_fencing}, {"level", act_level},
+    {"attribute", act_attribute},
 };
 
 static bool act_own(struct stage *s, struct words *w)

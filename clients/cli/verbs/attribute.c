@@ -1,0 +1,120 @@
+#include "clients/cli/verbs/attribute.h"
+
+#include <string.h>
+
+#include "base/error.h"
+#include "clients/cli/call/call.h"
+#include "clients/cli/output/output.h"
+
+static int read_attributes(struct cli *cli, const char *node, const char *name,
+                           const struct value **ret)
+{
+    struct call call;
+
+    call_init(&call, "attribute.list", false);
+    call_str(&call, "node", node);
+    call_str(&call, "name", name);
+    if (cli_has(cli, OPTION_STALE))
+        call_true(&call, "stale");
+    return cli_call(cli, &call, node != NULL ? arena_printf(&cli->arena, "node %s", node) : NULL,
+                    &cli->arena, ret);
+}
+
+static const char *field_or(struct arena *a, const struct value *v, const char *key,
+                            const char *otherwise)
+{
+    const char *text = text_field(a, v, key);
+
+    return text_is_known(text) ? text : otherwise;
+}
+
+int run_attribute_list(struct cli *cli)
+{
+    static const struct column columns[] = {
+        {.title = "NODE"},     {.title = "ATTRIBUTE"}, {.title = "VALUE", .most = 40},
+        {.title = "LIFETIME"}, {.title = "WRITER"},    {.title = "CHANGED"}};
+    struct arena *a = &cli->arena;
+    const struct value *answer = NULL;
+    const char *node = cli->rest_count > 0 ? cli->rest[0] : cli->options[OPTION_NODE];
+    int status = read_attributes(cli, node, NULL, &answer);
+    struct table t;
+
+    if (status != CLI_DONE)
+        return status;
+    if (cli_has(cli, OPTION_JSON))
+        return json_print_value(cli, answer);
+    const struct value *list = value_get_array(answer, "attributes");
+    table_init(&t, a, columns, sizeof columns / sizeof columns[0]);
+    for (uint32_t i = 0; list != NULL && i < list->len; i++) {
+        const struct value *one = &list->items[i];
+
+        table_add(&t, field_or(a, one, "node", "(cluster)"));
+        table_add(&t, text_field(a, one, "name"));
+        table_add(&t, arena_printf(a, "%s%s", text_field(a, one, "value"),
+                                   value_is_true(one, "in_effect") ? "" : " (overridden)"));
+        table_add(&t, text_field(a, one, "lifetime"));
+        table_add(&t, field_or(a, one, "writer", "operator"));
+        table_add(&t, text_since(a, one));
+    }
+    table_print(&t, cli);
+    return CLI_DONE;
+}
+
+static const char *subject(struct cli *cli, const char *name)
+{
+    return arena_printf(&cli->arena, "%s of %s", name,
+                        cli_has(cli, OPTION_NODE) ? cli->options[OPTION_NODE] : "the cluster");
+}
+
+/* A NULL `value` deletes the attribute. */
+static int write_attribute(struct cli *cli, const char *name, const char *value)
+{
+    const char *done = value != NULL ? "set" : "deleted";
+    struct call call;
+
+    call_init(&call, value != NULL ? "attribute.set" : "attribute.delete", true);
+    call_str(&call, "name", name);
+    call_str(&call, "value", value);
+    call_str(&call, "node", cli->options[OPTION_NODE]);
+    call_str(&call, "lifetime", cli_has(cli, OPTION_TEMPORARY) ? "reboot" : NULL);
+    return cli_change(
+        cli, &call, CLI_DONE,
+        &(struct change){
+            .kind = "attribute", .name = subject(cli, name), .doing = done, .done = done});
+}
+
+int run_attribute_set(struct cli *cli)
+{
+    const char *sign = cli->rest_count == 1 ? strchr(cli->rest[0], '=') : NULL;
+
+    if (sign == NULL)
+        return cli_usage(cli, "give one NAME=VALUE");
+    return write_attribute(
+        cli, arena_strndup(&cli->arena, cli->rest[0], (size_t)(sign - cli->rest[0])), sign + 1);
+}
+
+/* The call succeeds for a missing attribute, as agents expect. An operator has mistyped then. */
+int run_attribute_delete(struct cli *cli)
+{
+    const struct value *answer = NULL;
+
+    if (cli->rest_count != 1)
+        return cli_usage(cli, "give one NAME");
+    const char *name = cli->rest[0];
+    int status = read_attributes(cli, cli->options[OPTION_NODE], name, &answer);
+    if (status != CLI_DONE)
+        return status;
+    const struct value *list = value_get_array(answer, "attributes");
+    for (uint32_t i = 0; list != NULL && i < list->len; i++) {
+        const struct value *one = &list->items[i];
+
+        if (text_is_known(text_field(&cli->arena, one, "node")) == cli_has(cli, OPTION_NODE) &&
+            value_is_str(value_get(one, "lifetime"), "reboot") == cli_has(cli, OPTION_TEMPORARY))
+            return write_attribute(cli, name, NULL);
+    }
+    cli_report(cli, arena_printf(&cli->arena, "attribute %s", subject(cli, name)), ERROR_NOT_FOUND,
+               "no such attribute has this lifetime",
+               "see `holdfast attribute list`; give --node for a node's attribute, and --temporary "
+               "for the lifetime `reboot`");
+    return CLI_FAILED;
+}
