@@ -12,6 +12,7 @@
 #include "groupmgr/rules/cluster_maintenance.h"
 #include "groupmgr/rules/cold_start.h"
 #include "groupmgr/rules/dependency_order.h"
+#include "groupmgr/rules/dependents.h"
 #include "groupmgr/rules/drain.h"
 #include "groupmgr/rules/failback.h"
 #include "groupmgr/rules/failure.h"
@@ -86,6 +87,7 @@ static void timers_run(struct cluster *c)
     while ((t = timer_first(c)) != NULL && *t->at_ms <= c->now_ms) {
         timer_set(c, t, 0);
         effort_step(c, timer_group(t));
+        c->review_due = true;
         timer_due(c, t);
     }
     effort_end_phase(c);
@@ -102,6 +104,7 @@ static command_handler *const handlers[COMMAND_KIND_END] = {
  * when it starts or stops something; the next round finds nothing more to do. */
 static void settle_touched(struct cluster *c)
 {
+    dependencies_review(c);
     while (c->touched != NULL) {
         struct group_record *g = c->touched;
 
@@ -149,6 +152,7 @@ static bool settle_all(struct cluster *c)
         wakes_forget(c);
     promises_end(c);
     effort_end_phase(c);
+    c->review_due = false;
     return !cut_off;
 }
 
@@ -196,6 +200,8 @@ static void dispatch(struct cluster *c, const struct command *cmd, struct reply 
     if (reply->code != 0)
         return;
     c->by = authorship_of(c, cmd);
+    c->review_due =
+        cmd->kind != COMMAND_TICK && cmd->kind != COMMAND_PULSE && cmd->kind != COMMAND_REPORT;
     if (cmd->kind >= COMMAND_TICK && cmd->kind < COMMAND_KIND_END && handlers[cmd->kind] != NULL)
         reply->code = handlers[cmd->kind](c, cmd, reply);
     else

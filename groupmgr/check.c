@@ -6,6 +6,7 @@
 #include "groupmgr/liveness/fencing.h"
 #include "groupmgr/rules/cold_start.h"
 #include "groupmgr/rules/dependency_order.h"
+#include "groupmgr/rules/dependents.h"
 #include "groupmgr/rules/drain.h"
 #include "groupmgr/rules/lost_disk.h"
 #include "groupmgr/rules/placement.h"
@@ -372,6 +373,8 @@ static const char *group_fault(const struct cluster *c, const struct group_recor
         fault = tried_fault(c, &g->group);
     if (fault == NULL)
         fault = operation_fault(c, g);
+    if (fault == NULL)
+        fault = dependencies_fault(g);
     for (unsigned i = 0; fault == NULL && i < g->group.resource_count; i++)
         fault = resource_fault(c, resource_record(g->group.resources[i]));
     for (unsigned i = 1; i < g->group.resource_count; i++)

@@ -226,8 +226,9 @@ struct command {
         struct { /* GROUP_RENAME, RESOURCE_RENAME, NETWORK_RENAME. */
             const char *new_name;
         } rename;
-        struct { /* RESOURCE_DEPEND, RESOURCE_UNDEPEND. */
+        struct { /* RESOURCE_DEPEND, RESOURCE_UNDEPEND, GROUP_DEPEND, GROUP_UNDEPEND. */
             const char *provider;
+            uint32_t kind; /* GROUP_DEPEND: enum group_dependency_kind. */
         } depend;
         struct {                    /* RESOURCE_DEPENDENCIES. */
             const char *expression; /* "([a] and [b]) or [c]"; NULL, "": none. */

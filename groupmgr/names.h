@@ -242,10 +242,15 @@ enum cause {
     CAUSE_ENOUGH_COPIES,
     CAUSE_COPY_DRAINED,
     CAUSE_COPY_NODE_UNAVAILABLE,
-    CAUSE_COPY_NEEDED, /* A spare is started. */
+    CAUSE_COPY_NEEDED,     /* A spare is started. */
     CAUSE_CONDITION_UNMET, /* The owner does not meet the group's Requires. */
     CAUSE_CONDITION_MET,   /* The owner meets it again, within ConditionDelay. */
     CAUSE_GIVES_WAY,       /* GivesWay: moved away from a group of its anti-affinity class. */
+    /* Dependencies between groups. The text of a stop's event is the provider's name. */
+    CAUSE_WAITS_FOR_PROVIDER,
+    CAUSE_PROVIDER_STOPS,
+    CAUSE_PROVIDER_LOST,
+    CAUSE_PROVIDER_BACK,
     CAUSE_COUNT
 };
 /* True if `cause` says why a node lost its lease. */
@@ -332,8 +337,13 @@ enum placement_rule {
     /* Possible, but another was better. Compared directly after PLACEMENT_NOT_TARGET. */
     PLACEMENT_LOWER_SCORE,
     PLACEMENT_COPY_STAYS, /* Excluded: a member of a set never leaves its node. */
-    PLACEMENT_REQUIRES, /* Excluded: the node does not meet Requires. */
-    PLACEMENT_PREFERS,  /* Possible, but fails Prefers. Compared before PLACEMENT_ANTI_AFFINITY. */
+    PLACEMENT_REQUIRES,   /* Excluded: the node does not meet Requires. */
+    PLACEMENT_PREFERS, /* Possible, but fails Prefers. Compared before PLACEMENT_ANTI_AFFINITY. */
+    /* Excluded: a same-node provider is not there. */
+    PLACEMENT_PROVIDER_NOT_THERE,
+    /* Possible, but same-node dependents could not follow. Compared after PLACEMENT_FAILED_THERE.
+     */
+    PLACEMENT_DEPENDENTS,
     PLACEMENT_RULE_COUNT
 };
 const char *placement_rule_name(enum placement_rule r); /* "anti-affinity" */

@@ -15,6 +15,8 @@ bool resource_stop_is_instructed(const struct resource *r)
 
     if (!resource_stops_for_operation(r))
         return false;
+    if (cause == CAUSE_PROVIDER_STOPS || cause == CAUSE_PROVIDER_LOST)
+        return false;
     if (op->kind == OPERATION_FAILOVER)
         return resource_stops_on_request(resource_record(r));
     return op->resource == 0 || (cause != CAUSE_PROVIDER_FAILED && cause != CAUSE_PROVIDER_ENDED);

@@ -250,6 +250,20 @@ struct operation {
     const struct authorship *by; /* The client whose command led to it; NULL: none. */
 };
 
+enum group_dependency_kind {
+    GROUP_DEPENDENCY_NONE,
+    GROUP_DEPENDENCY_ANY_NODE,
+    GROUP_DEPENDENCY_SAME_NODE,
+    GROUP_DEPENDENCY_START_ONLY,
+};
+
+/* A dependency of a group on another: group_dependencies.h. */
+struct group_dependency {
+    struct group *group;             /* The provider: a plain group or a set. */
+    enum group_dependency_kind kind; /* As a client has declared it. */
+    bool implied;                    /* A promotion needs the provider on the same node. */
+};
+
 #define GROUP_TURN_ONLY UINT32_MAX
 #define COPIES_ALL UINT32_MAX
 
@@ -271,6 +285,8 @@ struct group {
     unsigned preferred_count;
     struct resource **resources; /* In order of creation. */
     unsigned resource_count;
+    struct group_dependency *providers; /* A member has none: those of its set count. */
+    unsigned provider_count;
     unsigned failovers; /* Failovers in the period that began at `failovers_since_ms`. */
     uint64_t failovers_since_ms;
     uint32_t *tried; /* Nodes on which it failed lately, the latest at the end: tried_nodes.h. */

@@ -10,6 +10,7 @@
 #include "groupmgr/state/common_property.h"
 #include "groupmgr/state/departed.h"
 #include "groupmgr/state/fields.h"
+#include "groupmgr/state/group_graph.h"
 #include "groupmgr/state/network.h"
 #include "groupmgr/state/node_types.h"
 #include "groupmgr/state/outcome_store.h"
@@ -160,7 +161,7 @@ static bool cluster_read_all(struct cluster *c, const struct value *v)
     accounts_make(c);
     again = r;
     return fields_end(&r) && items_read(c, &again, "resources", providers_read) &&
-           cluster_fault(c) == NULL;
+           items_read(c, &again, "groups", group_providers_read) && cluster_fault(c) == NULL;
 }
 
 /* Check the level first: a snapshot of a higher level may hold what this build does not know. */

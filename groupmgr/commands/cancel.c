@@ -6,6 +6,7 @@
 
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/rules/dependency_order.h"
+#include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/rules/wanted_state.h"
 #include "groupmgr/state/dependency.h"
@@ -170,6 +171,9 @@ static uint32_t running_check(const struct group_record *g, struct reply *reply)
 
     if (!operation_runs(op))
         return refuse(reply, ERROR_INVALID_STATE, "%s: nothing to cancel", name);
+    if (group_stops_for_provider(g))
+        return refuse(reply, ERROR_INVALID_STATE, "%s stops because of a group that it depends on",
+                      name);
     if (op->cancelled)
         return refuse(reply, ERROR_INVALID_STATE, "%s: %s is cancelled already", name,
                       operation_kind_name(op->kind));

@@ -5,6 +5,7 @@
 #include "groupmgr/commands/persistent.h"
 #include "groupmgr/rules/failback.h"
 #include "groupmgr/rules/placement.h"
+#include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/changed.h"
 #include "groupmgr/state/decision.h"
@@ -103,6 +104,8 @@ uint32_t apply_group_delete(struct cluster *c, const struct command *cmd, struct
     if (operation_runs(&g->group.operation))
         return refuse(reply, ERROR_INVALID_STATE, "%s: %s under way", g->group.name,
                       operation_kind_name(g->group.operation.kind));
+    if (group_unneeded_check(g, reply) != 0)
+        return ERROR_DEPENDENT_RESOURCE_EXISTS;
     if (g->group.resource_count > 0)
         return refuse(reply, ERROR_DIR_NOT_EMPTY, "%s has %u resource%s", g->group.name,
                       g->group.resource_count, refusal_plural_s(c, g->group.resource_count));

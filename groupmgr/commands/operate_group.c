@@ -8,6 +8,7 @@
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/failure.h"
 #include "groupmgr/rules/preempt.h"
+#include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/queue.h"
 #include "groupmgr/rules/target.h"
 #include "groupmgr/rules/transfer.h"
@@ -58,6 +59,8 @@ static uint32_t lock_check(const struct group_record *g, const struct command *c
         (int)GROUP_ONLINE_IGNORE_RESOURCE_STATUS == (int)GROUP_OFFLINE_IGNORE_RESOURCE_STATUS &&
             (int)GROUP_MOVE_IGNORE_RESOURCE_STATUS == (int)GROUP_OFFLINE_IGNORE_RESOURCE_STATUS,
         "one flag");
+    if (locked == NULL && cmd->kind != COMMAND_GROUP_ONLINE)
+        locked = dependents_locked(g);
     if (locked == NULL || (cmd->operate.flags & GROUP_OFFLINE_IGNORE_RESOURCE_STATUS) != 0)
         return 0;
     return refuse(reply, ERROR_CLUSTER_RESOURCE_LOCKED_STATUS, "%s", locked->name);
@@ -100,12 +103,14 @@ static void online_begin(struct cluster *c, struct group_record *g, const struct
     operation_instruct(c, g, cmd);
 }
 
-/* Queue the start of a group for which no node has capacity. */
+/* Queue the start of a group that lacks a provider, or for which no node has capacity. */
 static void online_queue(struct cluster *c, struct group_record *g, const struct command *cmd)
 {
     operation_begin(c, g, OPERATION_ONLINE, CAUSE_REQUESTED_ONLINE);
     operation_instruct(c, g, cmd);
-    queue_put(c, g, CAUSE_WAITS_FOR_CAPACITY);
+    queue_put(c, g,
+              group_awaited_provider(&g->group) != NULL ? CAUSE_WAITS_FOR_PROVIDER
+                                                        : CAUSE_WAITS_FOR_CAPACITY);
 }
 
 uint32_t apply_group_online(struct cluster *c, const struct command *cmd, struct reply *reply)
@@ -117,12 +122,14 @@ uint32_t apply_group_online(struct cluster *c, const struct command *cmd, struct
 
     if (code == 0)
         code = group_operable_check(g, reply);
-    if (code == 0)
-        code = online_host(c, g, cmd, reply, &d);
+    if (code != 0)
+        return code;
+    code = online_host(c, g, cmd, reply, &d);
     /* If no node has capacity, the group waits for it. But if the client named a node, the call is
      * refused. */
     waits = code == ERROR_CLUSTER_RESOURCE_VETOED_MOVE_NOT_ENOUGH_RESOURCES_ON_DESTINATION &&
             cmd->operate.target == NULL && !group_runs(g);
+    waits |= cmd->operate.target == NULL && group_awaited_provider(&g->group) != NULL;
     if (code != 0 && !waits)
         return code;
     code = lock_check(g, cmd, reply);
@@ -144,6 +151,10 @@ uint32_t apply_group_online(struct cluster *c, const struct command *cmd, struct
     }
     g->group.operation.was_persistent_online = was_online;
     code = operation_outcome(c, g);
+    const struct group *provider = group_awaited_provider(&g->group);
+    if (provider != NULL && g->group.operation.queued)
+        return refuse(reply, ERROR_CLUSTER_GROUP_QUEUED, "%s waits for %s", g->group.name,
+                      provider->name);
     return waits && code == 0 ? ERROR_CLUSTER_GROUP_QUEUED : code;
 }
 

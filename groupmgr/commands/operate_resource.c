@@ -3,6 +3,7 @@
  * other. */
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/rules/dependency_order.h"
+#include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/target.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/rules/wanted_state.h"
@@ -56,7 +57,11 @@ static uint32_t lock_check(const struct cluster *c, const struct group *g,
     for (unsigned i = 0; i < g->resource_count; i++)
         if (resource_record(g->resources[i])->visit == c->visit && g->resources[i]->locked)
             return refuse(reply, ERROR_CLUSTER_RESOURCE_LOCKED_STATUS, "%s", g->resources[i]->name);
-    return 0;
+    const struct resource *locked =
+        cmd->kind != COMMAND_RESOURCE_ONLINE ? dependents_locked(group_record(g)) : NULL;
+
+    return locked != NULL ? refuse(reply, ERROR_CLUSTER_RESOURCE_LOCKED_STATUS, "%s", locked->name)
+                          : 0;
 }
 
 /* ------------------------------------------------------------- operation */
@@ -116,6 +121,10 @@ uint32_t apply_resource_online(struct cluster *c, const struct command *cmd, str
     code = group_operable_check(g, reply);
     if (code == 0)
         code = online_host(c, g, cmd, reply, &d);
+    if (code == 0)
+        code = group_provided_check(g, d.host, reply);
+    else if (code == ERROR_NODE_CANT_HOST_RESOURCE)
+        group_provided_check(g, g->owner, reply); /* Only for the better text. */
     if (code != 0)
         return code;
     c->visit++;

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "groupmgr/double_run.h"
+#include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/terminate_budget.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/outcome_store.h"
@@ -173,11 +174,34 @@ static void note_start(struct cluster *c, struct outcome_record *o, const struct
     }
 }
 
+void outcomes_note_dependent(struct cluster *c, const struct resource_record *r,
+                             enum fault_kind kind, uint32_t code, const char *text)
+{
+    const struct group *g = r->resource.group;
+    struct group_search s = search_stopping_providers(group_record(g));
+
+    for (unsigned i = 1; i < s.found.count; i++) {
+        const struct group *p = &s.found.groups[i]->group;
+
+        for (struct outcome_record *o = next_watching(c, p, NULL); o != NULL;
+             o = next_watching(c, p, o)) {
+            if (o->phase != CALL_RUNS)
+                continue;
+            note(c, o);
+            fault_keep(o, kind, &r->resource, g->owner, code, text);
+        }
+    }
+    group_search_release(&s);
+}
+
 void outcomes_note_report(struct cluster *c, const struct resource_record *r,
                           const struct report *report, const char *text)
 {
     const struct resource *res = &r->resource;
 
+    if (report->event != REPORT_ONLINE && (report->code != 0 || res->terminate))
+        outcomes_note_dependent(c, r, FAULT_STOP, report->code,
+                                report->code != 0 ? text : "it was terminated");
     for (struct outcome_record *o = next_watching(c, res->group, NULL); o != NULL;
          o = next_watching(c, res->group, o)) {
         /* The cluster may start a group automatically while the call for that waits. */
@@ -373,6 +397,8 @@ static bool is_on_its_way(const struct outcome *o, const struct group_record *g)
 {
     if (!group_rests(g))
         return true;
+    if (is_drain(o) && group_is_queued_for_provider(g))
+        return group_providers_are_coming(&g->group);
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         const struct resource *r = g->group.resources[i];
 

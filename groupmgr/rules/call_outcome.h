@@ -13,6 +13,7 @@
 #ifndef HOLDFAST_GROUPMGR_RULES_CALL_OUTCOME_H
 #define HOLDFAST_GROUPMGR_RULES_CALL_OUTCOME_H
 
+#include "groupmgr/outcomes.h"
 #include "groupmgr/state/record.h"
 
 /* Follow the events of the present command from position `first` on, and decide what can be
@@ -25,5 +26,9 @@ void outcome_open(struct cluster *c, const struct command *cmd, uint32_t code);
  * carry what the report's code says, since they are part of the state of the lower levels. */
 void outcomes_note_report(struct cluster *c, const struct resource_record *r,
                           const struct report *report, const char *text);
+
+/* Note a fault in the stop of `r` for the calls that stop the providers of its group. */
+void outcomes_note_dependent(struct cluster *c, const struct resource_record *r,
+                             enum fault_kind kind, uint32_t code, const char *text);
 
 #endif

@@ -75,6 +75,7 @@ void cold_start_note_lease(struct cluster *c, const struct node_record *n)
         return;
     /* The host was only cut off, or had no majority. */
     c->cold_start_index = 0;
+    c->review_due = true;
     timer_set(c, &c->forming, 0);
     forming_due(c);
     queue_wake(c);

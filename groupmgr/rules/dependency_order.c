@@ -1,6 +1,7 @@
 #include "groupmgr/rules/dependency_order.h"
 
 #include "groupmgr/disk_fencing.h"
+#include "groupmgr/rules/dependents.h"
 #include "groupmgr/rules/drain.h"
 #include "groupmgr/rules/failure.h"
 #include "groupmgr/rules/preempt.h"
@@ -71,7 +72,7 @@ bool resource_may_stop(const struct resource_record *r)
 {
     return (r->plan & PLAN_STOP) != 0 &&
            (r->resource.state == RESOURCE_ONLINE || r->resource.state == RESOURCE_ONLINE_PENDING) &&
-           dependents_need_it_no_more(r);
+           dependents_need_it_no_more(r) && groups_let_stop(r);
 }
 
 /* A provider that failed starts again only after the dependents that need it have stopped, since
@@ -81,7 +82,7 @@ bool resource_may_start(const struct resource_record *r)
 {
     return r->plan == PLAN_START && !resource_runs(r) &&
            resource_is_provided(r, resource_stays_online) &&
-           (resource_supports(r) || dependents_need_it_no_more(r));
+           (resource_supports(r) || dependents_need_it_no_more(r)) && groups_let_start(r);
 }
 
 bool start_is_vain(const struct resource_record *r)
@@ -116,7 +117,7 @@ bool operation_is_busy(const struct group_record *g)
             (r->plan != PLAN_NONE || r->resource.restart_at_ms != 0))
             return true;
     }
-    return false;
+    return operation_is_leaving(g) && group_awaits_local_dependent(g);
 }
 
 /* ------------------------------------------------------------------- walk */
@@ -216,8 +217,9 @@ void group_settle(struct cluster *c, struct group_record *g)
 {
     do {
         effort_step(c, g);
+        dependencies_follow(c, g);
         walk(c, g);
-    } while (follow_up(c, g));
+    } while (dependencies_follow(c, g) || follow_up(c, g));
     group_update_state(c, g);
     drain_progress(c, g);
 }

@@ -6,6 +6,7 @@
 #include "groupmgr/rules/auto_start.h"
 #include "groupmgr/rules/failback.h"
 #include "groupmgr/rules/placement.h"
+#include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/rescue.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/digest.h"
@@ -19,7 +20,7 @@ bool group_is_locked(const struct group_record *g)
     for (unsigned i = 0; i < g->group.resource_count; i++)
         if (g->group.resources[i]->locked)
             return true;
-    return false;
+    return dependents_locked(g) != NULL;
 }
 
 void group_drained_from(struct cluster *c, struct group_record *g, uint32_t n)
@@ -191,6 +192,14 @@ bool drain_is_moving(const struct cluster *c, const struct node_record *n)
     return (n->group_count > 0 || drain_may_get_back(c, n)) && drain_moves(n) > 0;
 }
 
+/* Return whether `g` runs nothing, and has to wait for its providers on any node that it can go to.
+ */
+static bool waits_anywhere(const struct cluster *c, const struct group_record *g)
+{
+    return g->group.provider_count > 0 && group_is_idle(g) &&
+           !placement_exists(c, g, &(struct question){.not_this = g->owner});
+}
+
 /* Choose the node that takes `g` from `n`: the target of the drain if it can, else any. */
 static struct node_record *drain_host(struct cluster *c, const struct node_record *n,
                                       const struct group_record *g, struct decision *ret)
@@ -200,6 +209,7 @@ static struct node_record *drain_host(struct cluster *c, const struct node_recor
      * later. */
     struct question q = {.not_this = n, .why = &n->node.drain_why};
 
+    q.ignore_providers = waits_anywhere(c, g);
     if (target != NULL) {
         q.target = target;
         if (placement_choose(c, g, &q, ret) != NULL)
@@ -223,11 +233,14 @@ static bool drain_move_group(struct cluster *c, struct node_record *n, struct gr
         return true; /* Moving already, or still pending. */
     if (g->group.drain_failed || (remain && group_is_locked(g)))
         return false;
+    if (group_followed(g) != NULL && group_followed(g)->owner == n->node.id)
+        return false; /* The provider goes first. */
     if (!group_is_idle(g) && *moves >= moves_max)
         return true;
     if (g->agenda.stuck_at == c->node_changes)
         return false;
     c->placement_steps += c->node_count;
+    elsewhere.ignore_providers = waits_anywhere(c, g);
     if (!placement_exists(c, g, &elsewhere)) {
         /* If capacity is not the reason, asking again is useless until a node or the group
          * changes. */
@@ -289,12 +302,12 @@ static struct drain_premises drain_premises(const struct cluster *c, const struc
 
 /* A failed drain is woken whenever any group comes to rest. Return whether it would only fail
  * again. During an online call more groups need capacity (group_will_run()), so a failure then says
- * nothing about other commands. */
+ * nothing about other commands. The premises do not cover dependencies between groups. */
 static bool drain_retry_is_vain(const struct cluster *c, const struct node_record *n)
 {
     struct drain_premises now = drain_premises(c, n);
 
-    return n->node.drain == DRAIN_FAILED &&
+    return n->node.drain == DRAIN_FAILED && c->linked.count == 0 &&
            memcmp(&now, &n->agenda.failed_under, sizeof now) == 0 &&
            (!n->agenda.failed_for_online || command_brings_online(c));
 }
@@ -321,6 +334,10 @@ void drain_run(struct cluster *c, struct node_record *n)
     }
     if (n->node.drain == DRAIN_FAILED && stuck < before)
         drain_enter(c, n, DRAIN_IN_PROGRESS, CAUSE_DRAIN);
+    if (stuck > 0 && n->group_count < before && c->linked.count > 0) {
+        drain_wake(n); /* A provider may have left, which its dependents can follow now. */
+        return;
+    }
     if (n->node.drain == DRAIN_FAILED && stuck > 0) {
         n->agenda.failed_under = drain_premises(c, n);
         n->agenda.failed_for_online = command_brings_online(c);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "groupmgr/rules/auto_start.h"
+#include "groupmgr/rules/call_outcome.h"
 #include "groupmgr/rules/cold_start.h"
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/placement.h"
@@ -343,6 +344,7 @@ void resource_fails(struct cluster *c, struct resource_record *r, enum cause cau
     /* A stop was planned, and the resource has exited, although not cleanly: go on with the
      * plan. */
     if (was_to_stop) {
+        outcomes_note_dependent(c, r, FAULT_STOP, code, text);
         verdict_record(c, r, CAUSE_WAS_STOPPING);
         return;
     }

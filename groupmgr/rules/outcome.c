@@ -1,8 +1,10 @@
 #include "groupmgr/rules/outcome.h"
 
+#include "groupmgr/rules/call_outcome.h"
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/failback.h"
 #include "groupmgr/rules/failure.h"
+#include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/rules/wanted_state.h"
 #include "groupmgr/state/dependency.h"
@@ -18,7 +20,7 @@ static bool is_wish(enum cause cause)
 {
     return cause == CAUSE_REQUESTED_OFFLINE || cause == CAUSE_REQUESTED_MOVE ||
            cause == CAUSE_REQUESTED_ONLINE || cause == CAUSE_REQUESTED_RESTART ||
-           cause == CAUSE_DRAIN || cause == CAUSE_FAILBACK;
+           cause == CAUSE_DRAIN || cause == CAUSE_FAILBACK || cause == CAUSE_PROVIDER_STOPS;
 }
 
 /* Return whether the stop of `r` is planned for the group's operation, and without force. */
@@ -31,7 +33,7 @@ static bool stops_for_operation(const struct resource_record *r)
             cause == CAUSE_STAYED_ONLINE);
 }
 
-bool resource_may_stay(const struct resource *r)
+static bool stop_is_wished(const struct resource *r)
 {
     const struct group_record *g = group_record(r->group);
     const struct operation *op = &g->group.operation;
@@ -40,6 +42,45 @@ bool resource_may_stay(const struct resource *r)
            op->kind != OPERATION_FAILOVER && is_wish(op->cause) &&
            stops_for_operation(resource_record(r)) && !r->fail_requested &&
            !g->owner->node.leaving && resource_possible_on(r, g->group.owner);
+}
+
+/* Return whether the provider `g` would serve again at once if its operation were undone. A member
+ * would not: its set has decided that it stops. */
+static bool provider_can_stay(const struct group *g)
+{
+    for (unsigned i = 0; i < g->resource_count; i++) {
+        const struct resource *r = g->resources[i];
+
+        if (r->state != RESOURCE_ONLINE ||
+            (resource_record(r)->plan != PLAN_NONE && !stop_is_wished(r)))
+            return false;
+    }
+    return g->set == NULL && g->operation.code == 0;
+}
+
+static bool providers_can_stay(const struct group_record *g)
+{
+    struct group_search s = search_stopping_providers(g);
+    bool can = true;
+
+    for (unsigned i = 0; i < s.found.count && can; i++) {
+        const struct group_record *one = s.found.groups[i];
+        const struct group *definition = group_definition(&one->group);
+
+        can = i == 0 || provider_can_stay(&one->group);
+        for (unsigned k = 0; k < definition->provider_count; k++)
+            can &= dependency_holds(one, &definition->providers[k]) ||
+                   broken_dependency_cause(one, &definition->providers[k]) == CAUSE_PROVIDER_STOPS;
+    }
+    group_search_release(&s);
+    return can;
+}
+
+bool resource_may_stay(const struct resource *r)
+{
+    const struct group_record *g = group_record(r->group);
+
+    return stop_is_wished(r) && (group_broken_dependency(g) == NULL || providers_can_stay(g));
 }
 
 /* ---------------------------------------------------------------- staying */
@@ -133,6 +174,19 @@ static void operation_undo(struct cluster *c, struct group_record *g, uint32_t c
         failback_forget(c, g);
 }
 
+/* Undo the operations of the providers that wait for `g` to stop. */
+static void providers_stay(struct cluster *c, struct group_record *g, uint32_t code)
+{
+    struct group_search s = search_stopping_providers(g);
+
+    for (unsigned i = 1; i < s.found.count; i++) {
+        mark_unprovided(c, s.found.groups[i]);
+        operation_undo(c, s.found.groups[i], code);
+        group_touch(c, s.found.groups[i], CAUSE_STAYED_ONLINE);
+    }
+    group_search_release(&s);
+}
+
 void resource_stays(struct cluster *c, struct resource_record *r, uint32_t code, const char *text)
 {
     struct group_record *g = group_record(r->resource.group);
@@ -151,6 +205,8 @@ void resource_stays(struct cluster *c, struct resource_record *r, uint32_t code,
     plan_set(c, r, PLAN_NONE, CAUSE_NONE);
     if (!undone)
         operation_undo(c, g, code);
+    outcomes_note_dependent(c, r, FAULT_STAYED, code, text);
+    providers_stay(c, g, code);
 }
 
 /* --------------------------------------------------------------- stopping */

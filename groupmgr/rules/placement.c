@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "groupmgr/rules/drain.h"
+#include "groupmgr/rules/providers.h"
 #include "groupmgr/state/affinity.h"
 #include "groupmgr/state/capacity.h"
 #include "groupmgr/state/decision.h"
@@ -111,6 +112,8 @@ static void judge_exclusion(struct judging *j, struct judged *one)
     one->value = 0;
     if (one->n == j->q->not_this)
         one->rule = PLACEMENT_LEFT_BEHIND;
+    else if (j->will_run && !j->q->ignore_providers && provider_not_on(j->g, one->n) != NULL)
+        one->rule = PLACEMENT_PROVIDER_NOT_THERE;
     else if (j->will_run)
         judge_burden(j, one);
 }
@@ -150,6 +153,7 @@ static void judge_points(struct judging *j, struct judged *one)
 
     points[PLACEMENT_NOT_TARGET] = j->q->target != NULL && j->q->target != n;
     points[PLACEMENT_FAILED_THERE] = tried_rank(j->c, g, n->node.id);
+    points[PLACEMENT_DEPENDENTS] = dependents_unable_on(j->g, n);
     points[PLACEMENT_AVOIDED] = n->node.avoid_placement;
     points[PLACEMENT_LESS_PREFERRED] = preferred_rank(j, n);
     if (g->preferred_count == 0 && g->default_owner != UINT32_MAX)
@@ -187,7 +191,7 @@ static enum placement_rule first_difference(const struct judged *a, const struct
 {
     static const enum placement_rule first[] = {PLACEMENT_NOT_TARGET, PLACEMENT_LINK_FAILED,
                                                 PLACEMENT_REFUSED_BY_HANDLER,
-                                                PLACEMENT_FAILED_THERE};
+                                                PLACEMENT_FAILED_THERE, PLACEMENT_DEPENDENTS};
     enum placement_rule point = PLACEMENT_NOT_TARGET;
     int by_active = point_compare(a, b, PLACEMENT_MORE_ACTIVE);
 
@@ -347,6 +351,7 @@ uint32_t placement_target_code(struct cluster *c, struct group_record *g,
         return ERROR_HOST_NODE_NOT_RESOURCE_OWNER;
     case PLACEMENT_TYPE_MISSING:
         return ERROR_CLUSTER_RESTYPE_NOT_SUPPORTED;
+    case PLACEMENT_PROVIDER_NOT_THERE:
     case PLACEMENT_ANTI_AFFINITY_ENFORCED:
         return ERROR_NODE_CANT_HOST_RESOURCE;
     case PLACEMENT_CAPACITY:

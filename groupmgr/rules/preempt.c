@@ -4,6 +4,7 @@
 
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/placement.h"
+#include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/queue.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/capacity.h"
@@ -104,16 +105,17 @@ static void freed_book(uint64_t freed[], const struct group_record *g, const str
 }
 
 /* Choose victims: add one after the other, lowest priority and oldest first, until there is
- * capacity. Then drop those that are not needed, highest priority first. sacrifice_begin() has
- * found that there are enough. The caller releases s->victims. */
-static void sacrifice_find(struct sacrifice *s, const struct group_record *g)
+ * capacity. Then drop those that are not needed, highest priority first. Returns false
+ * if there are not enough, because others depend on them. The caller releases s->victims. */
+static bool sacrifice_find(struct sacrifice *s, const struct group_record *g)
 {
     const struct group_list *able = &s->n->victims;
     uint64_t freed[QUANTITIES_MAX] = {0};
 
     for (unsigned i = 0; lacks_any(s, g, freed); i++) {
-        assert(i < able->count && able->groups[i]->group.priority < g->group.priority);
-        if (!helps(s, g, freed, able->groups[i]))
+        if (i == able->count || able->groups[i]->group.priority >= preempts_below(g->cluster, g))
+            return false;
+        if (!helps(s, g, freed, able->groups[i]) || group_is_needed_against(able->groups[i], g))
             continue;
         freed_book(freed, g, able->groups[i], true);
         group_list_insert(&s->victims, s->victims.count, able->groups[i]);
@@ -129,6 +131,7 @@ static void sacrifice_find(struct sacrifice *s, const struct group_record *g)
             group_list_remove(&s->victims, at);
         }
     }
+    return true;
 }
 
 static bool is_cheaper(const struct sacrifice *a, const struct sacrifice *b)
@@ -164,10 +167,10 @@ static void sacrifice_choose(const struct cluster *c, const struct group_record 
         if (!sacrifice_begin(&s, g, c->nodes[i], preempts_below(c, g)) ||
             !lacks_only_room(c, g, c->nodes[i]))
             continue;
-        sacrifice_find(&s, g);
+        bool suffices = sacrifice_find(&s, g);
         s.in_doubt = s.victims.count > 0 &&
                      group_first_refusing(&g->group, s.n->node.id) < g->group.resource_count;
-        if (is_cheaper(&s, best)) {
+        if (suffices && is_cheaper(&s, best)) {
             group_list_release(&best->victims);
             *best = s;
         } else {
@@ -194,6 +197,8 @@ static bool preempt(struct cluster *c, struct group_record *g, unsigned promises
     /* No group can take the promised capacity while its victims stop. */
     if (g->promised_on != NULL && g->promised_on->giving_way > 0)
         return true;
+    if (group_awaited_provider(&g->group) != NULL)
+        return false;
     victims_renew(c);
     if (c->effort.cut_off || preempts_below(c, g) <= victims_lowest_priority(c) ||
         (g->promised_on == NULL && c->promised.count >= promises_max))

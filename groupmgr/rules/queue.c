@@ -5,6 +5,7 @@
 
 #include "groupmgr/rules/cold_start.h"
 #include "groupmgr/rules/dependency_order.h"
+#include "groupmgr/rules/dependents.h"
 #include "groupmgr/rules/preempt.h"
 #include "groupmgr/rules/queue_sleep.h"
 #include "groupmgr/rules/target.h"
@@ -126,6 +127,10 @@ static uint32_t queue_target(struct cluster *c, struct group_record *g, struct d
     struct node_record *target = find_node(c, op->target);
     struct reply unread;
 
+    if (group_returns_in_place(c, g)) {
+        decision_for_host(c, g->owner, ret);
+        return 0;
+    }
     if (op->target != 0)
         return target == NULL ? ERROR_CLUSTER_NODE_NOT_FOUND
                               : target_check(c, g, target, op->kind, ignore, &unread, ret);
@@ -167,12 +172,14 @@ static enum cause queue_judge(struct cluster *c, struct group_record *g, struct 
     c->queue.tries++;
     if (group_has_pending(g))
         return CAUSE_WAITS_FOR_PENDING;
+    if (op->kind != OPERATION_MOVE && group_awaited_provider(&g->group) != NULL)
+        return CAUSE_WAITS_FOR_PROVIDER;
     code = queue_target(c, g, ret);
     if (code != 0 && !queue_is_vain(c, op, code))
         return queue_wait(code);
     if (code != 0 || (op->kind == OPERATION_MOVE && ret->host == g->owner))
         ret->host = NULL;
-    else if (group_locked(g) != NULL)
+    else if (group_locked(g) != NULL || (ret->host != g->owner && dependents_locked(g) != NULL))
         return CAUSE_WAITS_FOR_LOCK;
     *ret_code = code;
     return CAUSE_NONE;
@@ -207,6 +214,10 @@ bool queue_try(struct cluster *c, struct group_record *g)
  * that preempted it could start. */
 bool queue_go_on(struct cluster *c, struct group_record *g)
 {
+    if (group_is_queued_for_provider(g)) { /* Dependents start in the order of the queue, too. */
+        queue_wake(c);
+        return false;
+    }
     return g->group.operation.wait != CAUSE_WAITS_FOR_CAPACITY && queue_try(c, g);
 }
 

@@ -6,6 +6,7 @@
 #include "groupmgr/rules/cold_start.h"
 #include "groupmgr/rules/placement.h"
 #include "groupmgr/rules/preempt.h"
+#include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/queue.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/affinity.h"
@@ -230,8 +231,10 @@ static bool sleeper_make(struct cluster *c, struct survey *v, struct group_recor
         return true;
     if (g->promised_on != NULL || queue_obstacle(c, g) != op->wait)
         return false;
-    if (op->wait == CAUSE_WAITS_FOR_PENDING)
+    if (op->wait == CAUSE_WAITS_FOR_PENDING || op->wait == CAUSE_WAITS_FOR_PROVIDER)
         return true;
+    if (group_is_linked(g)) /* Its placement depends on other groups. */
+        return false;
     s->able = nodes_able(c, g);
     if (s->able == 0)
         return true;

@@ -1,6 +1,7 @@
 #include "groupmgr/rules/target.h"
 
 #include "groupmgr/rules/placement.h"
+#include "groupmgr/rules/providers.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
 
@@ -60,6 +61,9 @@ uint32_t target_check(struct cluster *c, struct group_record *g, struct node_rec
     /* If the group stays on its owner, check for capacity only if the group has to start. */
     if (n == g->owner && (kind == OPERATION_MOVE || group_runs(g)))
         return 0;
+    code = group_follows_check(g, n, reply);
+    if (code != 0)
+        return code;
     code = placement_target_code(c, g, n, &q);
     if (code != 0)
         return refuse(reply, code, "%s", n->node.name);
@@ -88,8 +92,10 @@ uint32_t target_elsewhere(struct cluster *c, struct group_record *g, bool ignore
                           struct reply *reply, struct decision *ret)
 {
     struct question q = {.not_this = g->owner, .ignore_affinity = ignore_affinity};
-    uint32_t code;
+    uint32_t code = group_follows_check(g, NULL, reply);
 
+    if (code != 0)
+        return code;
     if (placement_choose(c, g, &q, ret) != NULL)
         return 0;
     code = nobody_code(c, g, &q, ERROR_HOST_NODE_NOT_AVAILABLE);
@@ -104,6 +110,8 @@ uint32_t target_for_online(struct cluster *c, struct group_record *g, bool choos
     struct question q = {.ignore_affinity = ignore_affinity, .ignore_refusals = true};
     uint32_t code;
 
+    /* Make way for dependents, unless a client has chosen the owner. */
+    choose |= g->group.default_owner != g->group.owner && dependents_unable_on(g, g->owner) > 0;
     /* Even with `choose`, a group with a running resource stays on its owner if the owner can host
      * it. */
     if (owner_code != 0 || (choose && !group_runs(g)))
@@ -116,6 +124,10 @@ uint32_t target_for_online(struct cluster *c, struct group_record *g, bool choos
         group_runs(g)
             ? owner_code
             : nobody_code(c, g, &q, owner_code != 0 ? owner_code : ERROR_HOST_NODE_NOT_AVAILABLE);
+    const struct group *provider = provider_not_on(g, g->owner);
+    if (provider != NULL)
+        return refuse(reply, code, "no node that runs %s can take %s", provider->name,
+                      g->group.name);
     if (code == ERROR_CLUSTER_RESTYPE_NOT_SUPPORTED)
         return refuse(reply, code, "%s lacks the type %s, and there is no other node",
                       g->owner->node.name,

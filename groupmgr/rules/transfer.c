@@ -8,6 +8,7 @@
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/drain.h"
 #include "groupmgr/rules/placement.h"
+#include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/queue.h"
 #include "groupmgr/rules/terminate_budget.h"
 #include "groupmgr/rules/wanted_state.h"
@@ -140,6 +141,9 @@ void operation_end(struct cluster *c, struct group_record *g)
 uint32_t operation_outcome(struct cluster *c, struct group_record *g)
 {
     group_settle(c, g);
+    if (group_is_queued_for_provider(g) && g->group.operation.id == c->index &&
+        g->group.operation.cause != CAUSE_PROVIDER_BACK)
+        return ERROR_CLUSTER_GROUP_QUEUED;
     return operation_runs(&g->group.operation) ? ERROR_IO_PENDING : 0;
 }
 

@@ -17,6 +17,7 @@ struct question {
                             * that repeated failures lead to each of them. */
     bool ignore_affinity;  /* Anti-affinity excludes no node. */
     bool ignore_refusals;  /* Disregard where handlers have refused to start. */
+    bool ignore_providers; /* Same-node providers exclude no node. */
     bool back;             /* The group returns to the node that it was drained from,
                             * which may be paused. */
     const struct why *why; /* The reason for the placement; NULL: the present command. */

@@ -143,6 +143,8 @@ enum {
     /* COMPAT(level 3): a node can lose its place as a possible owner, or the resource's type, while
      * a start is planned there, and the resource still starts. */
     PLANNED_START_LEVEL = 4,
+    /* COMPAT(level 3): no dependencies between groups. */
+    GROUP_DEPENDENCIES_LEVEL = 4,
 };
 
 /* For NODE_UP and NODE_JOIN: level_check_node() checks that the node `name` knows the cluster's

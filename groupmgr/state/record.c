@@ -9,6 +9,7 @@
 #include "groupmgr/state/common_property.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/event.h"
+#include "groupmgr/state/group_graph.h"
 #include "groupmgr/state/network.h"
 #include "groupmgr/state/node_types.h"
 #include "groupmgr/state/property.h"
@@ -190,7 +191,7 @@ bool group_set_has(const struct group_list *set, const struct group_record *g)
     return at < set->count && set->groups[at] == g;
 }
 
-static void group_set_add(struct group_list *set, struct group_record *g)
+void group_set_add(struct group_list *set, struct group_record *g)
 {
     unsigned at = group_set_place(set, g);
 
@@ -198,7 +199,7 @@ static void group_set_add(struct group_list *set, struct group_record *g)
     group_list_insert(set, at, g);
 }
 
-static void group_set_remove(struct group_list *set, struct group_record *g)
+void group_set_remove(struct group_list *set, struct group_record *g)
 {
     unsigned at = group_set_place(set, g);
 
@@ -345,6 +346,8 @@ static void group_free(struct cluster *c, struct group_record *g)
     free(g->group.next.instructions);
     free(g->group.preferred);
     free(g->group.tried);
+    free(g->group.providers);
+    group_list_release(&g->dependents);
     free(g->group.resources);
     free(g->group.placement.candidates);
     free(g->group.nowhere.candidates);
@@ -360,6 +363,7 @@ static void group_free(struct cluster *c, struct group_record *g)
 void group_remove(struct cluster *c, struct group_record *g)
 {
     assert(g->group.resource_count == 0 && !g->touched);
+    group_unlink(c, g);
     operation_clear(g);
     group_unindex(c, g);
     timer_set(c, &g->rescue, 0);
@@ -543,6 +547,7 @@ void records_release(struct cluster *c)
     for (unsigned i = 0; i < c->node_count; i++)
         node_free(c, c->nodes[i]);
     group_list_release(&c->wishes);
+    group_list_release(&c->linked);
     group_list_release(&c->requiring);
     group_list_release(&c->yielding);
     attribute_store_release(&c->attributes);

@@ -66,6 +66,11 @@ struct node_record {
     struct group_list victims; /* victims.h; the lowest Priority first, then by id. */
 };
 
+/* What a group has last announced to its providers and dependents: rules/providers.h. */
+struct announcement {
+    uint32_t flags, owner, destination;
+};
+
 struct group_record {
     struct group group;
     struct tracked tracked;
@@ -91,6 +96,8 @@ struct group_record {
     struct node_record *promised_on; /* promise.h; NULL: it has no promise. */
     struct agenda_place agenda;
     struct group_effort effort;
+    struct group_list dependents; /* By id: group_graph.h. */
+    struct announcement announced;
     bool set_woken, set_watches; /* Of a set: rules/seats.c. */
     enum cause touched_cause; /* Why the group was last touched. */
     bool touched;             /* To be settled before the command ends. */
@@ -282,6 +289,8 @@ struct cluster {
     struct queue queue;
     bool queue_woken; /* Never set between commands. */
     unsigned queue_runs; /* How often the present command has run the queue. */
+    struct group_list linked; /* Providers and dependents, by id: group_graph.h. */
+    bool review_due;          /* rules/dependents.h. Never set between commands. */
     struct group_record *touched, *touched_last;
     uint64_t visit;
 
@@ -359,6 +368,8 @@ void group_set_drained_from(struct cluster *c, struct group_record *g, uint32_t 
 /* Set the state of `g`, and update the cluster's `failed`. */
 void group_set_state(struct cluster *c, struct group_record *g, enum group_state state);
 bool group_set_has(const struct group_list *set, const struct group_record *g);
+void group_set_add(struct group_list *set, struct group_record *g);
+void group_set_remove(struct group_list *set, struct group_record *g);
 /* Put `g` into a list that is ordered by id, or take it out. It may be so already. */
 void group_set_include(struct group_list *set, struct group_record *g, bool included);
 /* Free all objects and sessions, in one sweep. */

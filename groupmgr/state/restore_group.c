@@ -8,6 +8,7 @@
 #include "groupmgr/state/common_property.h"
 #include "groupmgr/state/disk_state.h"
 #include "groupmgr/state/fields.h"
+#include "groupmgr/state/group_graph.h"
 #include "groupmgr/state/in_force.h"
 #include "groupmgr/state/property.h"
 #include "groupmgr/state/refused_nodes.h"
@@ -144,6 +145,7 @@ bool group_read(struct cluster *c, const struct value *v)
     group->ending_since_ms = read_uint(&r, "ending_since_ms", UINT64_MAX);
     group->fencing_resource = read_uint(&r, "fencing_resource", UINT64_MAX);
     group->disk_tag = (uint16_t)read_uint(&r, "disk_tag", UINT16_MAX - 1);
+    group_links_read(g, &r);
     /* COMPAT(level 2): older builds wrote Offline here, whatever the level. */
     if (group->ending_ms != 0 && c->level >= ENDING_SHOWN_LEVEL)
         group->state = GROUP_PENDING;

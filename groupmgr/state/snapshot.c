@@ -1,10 +1,11 @@
 /* Writes the state as a tree, which restore.c reads. Digests are made of the same
  * parts, so every part of the state must be written here. */
+#include "groupmgr/state/snapshot.h"
 #include "groupmgr/state/attribute_store.h"
 #include "groupmgr/state/authorship.h"
+#include "groupmgr/state/group_graph.h"
 #include "groupmgr/state/network.h"
 #include "groupmgr/state/registry_store.h"
-#include "groupmgr/state/snapshot.h"
 
 #include "groupmgr/state/access_list.h"
 #include "groupmgr/state/candidates.h"
@@ -208,6 +209,7 @@ static void group_fields(const void *object, struct field_writer *w)
     field_uint(w, "ending_since_ms", g->ending_since_ms);
     field_uint(w, "fencing_resource", g->fencing_resource);
     field_uint(w, "disk_tag", g->disk_tag);
+    group_links_write(record, w);
     field_uint(w, "changed", g->changed_index);
     field_uint(w, "wanted", g->wanted_index);
     commons_write(OBJECT_GROUP, g, w);

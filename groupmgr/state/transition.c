@@ -39,6 +39,7 @@ static void node_event_record(struct cluster *c, struct node_record *n, struct e
         n->node.asked = c->by;
     if (e->cause == CAUSE_DRAIN_COMPLETED || e->cause == CAUSE_DRAIN_FAILED)
         e->by = drain_author(n);
+    c->review_due = true;
     digest_touch(c, &n->tracked);
     event_record(c, e);
 }

@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/proplist.h"
 #include "base/text.h"
+#include "groupmgr/group_dependencies.h"
 #include "node/commands/build.h"
 #include "node/explain/settings_warnings.h"
 #include "node/membership/absent_founder.h"
@@ -305,6 +306,21 @@ uint32_t build_depend(struct building *b)
 {
     b->cmd.depend.provider = name_in(b, "on");
     return build_named(b);
+}
+
+uint32_t build_group_depend(struct building *b)
+{
+    const char *name = param_is_given(b->params, "kind") ? "" : "any-node";
+
+    value_get_str(b->params, "kind", NAME_BYTES_MAX, &name);
+    for (enum group_dependency_kind k = GROUP_DEPENDENCY_ANY_NODE; k <= GROUP_DEPENDENCY_START_ONLY;
+         k++) {
+        b->cmd.depend.kind = k;
+        if (strcmp(name, group_dependency_kind_name(k)) == 0)
+            return build_depend(b);
+    }
+    snprintf(b->fault, sizeof b->fault, "kind must be any-node, same-node or start-only");
+    return ERROR_INVALID_PARAMETER;
 }
 
 uint32_t build_dependencies(struct building *b)

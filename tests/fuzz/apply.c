@@ -182,6 +182,8 @@ static void step_call(struct input *in, struct step *s)
                                : PICK(in, resources);
     switch (draft->kind) {
     case COMMAND_RESOURCE_CREATE:
+    case COMMAND_GROUP_DEPEND:
+    case COMMAND_GROUP_UNDEPEND:
     case COMMAND_RESOURCE_MOVE:
         draft->other = PICK(in, groups);
         break;

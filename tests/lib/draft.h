@@ -115,6 +115,9 @@ static inline void draft_take_object(const struct draft *d, struct command *cmd)
         break;
     case COMMAND_RESOURCE_DEPEND:
     case COMMAND_RESOURCE_UNDEPEND:
+    case COMMAND_GROUP_DEPEND:
+    case COMMAND_GROUP_UNDEPEND:
+        cmd->depend.kind = d->flags;
         cmd->depend.provider = d->other;
         break;
     case COMMAND_RESOURCE_DEPENDENCIES:

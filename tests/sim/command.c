@@ -207,6 +207,8 @@ const char *command_other(const struct command *cmd)
         return cmd->settings.group;
     case COMMAND_RESOURCE_DEPEND:
     case COMMAND_RESOURCE_UNDEPEND:
+    case COMMAND_GROUP_DEPEND:
+    case COMMAND_GROUP_UNDEPEND:
         return cmd->depend.provider;
     case COMMAND_RESOURCE_MOVE:
         return cmd->regroup.group;

@@ -93,6 +93,10 @@ static const struct endpoint endpoints[] = {
     POST("/groups/{name}/cancel", "cancelGroup", "group.cancel", "Cancel a group's operation",
          OPERATES),
     POST("/groups/{name}/rename", "renameGroup", "group.rename", "Rename a group"),
+    POST("/groups/{name}/dependencies", "addGroupDependency", "group.depend",
+         "Add a dependency on another group"),
+    DELETE("/groups/{name}/dependencies/{on}", "removeGroupDependency", "group.undepend",
+           "Remove a dependency on another group"),
 
     GET("/resources", "listResources", "resource.list", "A page of resources", "ResourcePage",
         .serve = rest_read_page),

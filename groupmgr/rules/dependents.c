@@ -1,0 +1,243 @@
+#include "groupmgr/rules/dependents.h"
+
+#include <string.h>
+
+#include "groupmgr/rules/dependency_order.h"
+#include "groupmgr/rules/drain.h"
+#include "groupmgr/rules/failback.h"
+#include "groupmgr/rules/placement.h"
+#include "groupmgr/rules/queue.h"
+#include "groupmgr/rules/rescue.h"
+#include "groupmgr/rules/transfer.h"
+#include "groupmgr/state/digest.h"
+#include "groupmgr/state/predicates.h"
+#include "groupmgr/state/transition.h"
+
+static bool any_resource(const struct group_record *g,
+                         bool (*holds)(const struct resource_record *))
+{
+    for (unsigned i = 0; i < g->group.resource_count; i++)
+        if (holds(resource_record(g->group.resources[i])))
+            return true;
+    return false;
+}
+
+/* ------------------------------------------------------------------- stops */
+
+static bool keeps_running(const struct resource_record *r)
+{
+    return resource_runs(r) && (r->plan & PLAN_STOP) == 0;
+}
+
+static bool must_stop(const struct group_record *g)
+{
+    return group_runs(g) && group_broken_dependency(g) != NULL &&
+           (!operation_runs(&g->group.operation) || any_resource(g, keeps_running));
+}
+
+/* A running operation goes on, so the stops that it has planned keep their instructions. */
+static void stop(struct cluster *c, struct group_record *g)
+{
+    const struct group_dependency *d = group_broken_dependency(g);
+    enum cause cause = broken_dependency_cause(g, d);
+
+    if (!operation_runs(&g->group.operation))
+        operation_begin(c, g, OPERATION_OFFLINE, cause);
+    group_note(c, g, cause, d->group->name);
+    for (unsigned i = 0; i < g->group.resource_count; i++) {
+        struct resource_record *r = resource_record(g->group.resources[i]);
+
+        if (keeps_running(r))
+            plan_set(c, r, resource_is_wanted(r) ? PLAN_CYCLE : PLAN_STOP, cause);
+    }
+}
+
+/* ------------------------------------------------------------------ starts */
+
+static bool has_start_planned(const struct resource_record *r)
+{
+    return (r->plan & PLAN_START) != 0;
+}
+
+/* A service often fails before its provider's failure is noticed. It must not then wait for its
+ * retry when the provider is back. */
+static bool starts_some_time(const struct resource_record *r)
+{
+    return has_start_planned(r) || r->resource.restart_at_ms != 0 || r->resource.retry_at_ms != 0;
+}
+
+static bool must_queue(const struct group_record *g)
+{
+    const struct operation *op = &g->group.operation;
+
+    if (group_runs(g) || operation_is_leaving(g))
+        return false;
+    if (group_stops_for_provider(g))
+        return true;
+    return any_resource(g, starts_some_time) &&
+           provider_missing_on(g, g->owner,
+                               op->resource == 0 && any_resource(g, has_start_planned)) != NULL;
+}
+
+/* Return whether all that is left of the running operation is to start the group. */
+static bool operation_can_wait(const struct group *g)
+{
+    const struct operation *op = &g->operation;
+
+    return operation_runs(op) && op->kind != OPERATION_OFFLINE && op->resource == 0 &&
+           op->code == 0 && g->next.kind == OPERATION_NONE;
+}
+
+static void starts_forget(struct cluster *c, struct group_record *g)
+{
+    for (unsigned i = 0; i < g->group.resource_count; i++) {
+        struct resource_record *r = resource_record(g->group.resources[i]);
+
+        if (r->resource.state == RESOURCE_FAILED && starts_some_time(r) && !r->resource.maintenance)
+            resource_enter(c, r, RESOURCE_OFFLINE, CAUSE_WAITS_FOR_PROVIDER);
+    }
+    plan_stop_all(c, g, CAUSE_WAITS_FOR_PROVIDER);
+}
+
+/* Finish the running operation, whose starts will not happen. The move of a group that was waiting
+ * already has done all that it could. */
+static void operation_give_up(struct cluster *c, struct group_record *g)
+{
+    struct operation *op = &g->group.operation;
+    bool has_moved = op->kind == OPERATION_MOVE && g->group.next.kind == OPERATION_ONLINE;
+
+    if (op->code == 0 && op->kind != OPERATION_OFFLINE && !has_moved)
+        op->code = ERROR_CLUSTER_RESOURCE_PROVIDER_FAILED;
+    operation_end(c, g);
+}
+
+static void start_queue(struct cluster *c, struct group_record *g)
+{
+    struct operation *op = &g->group.operation;
+
+    starts_forget(c, g);
+    queue_wake(c); /* The providers may be on another node, or back already. */
+    if (operation_can_wait(&g->group)) {
+        /* The operation keeps its id, so a client waits on until the group is Online. */
+        op->flags = op->kind == OPERATION_ONLINE     ? op->flags
+                    : operation_ignores_affinity(op) ? GROUP_ONLINE_IGNORE_AFFINITY_RULE
+                                                     : 0;
+        op->kind = OPERATION_ONLINE;
+        op->target = 0;
+        queue_put(c, g, CAUSE_WAITS_FOR_PROVIDER);
+        return;
+    }
+    if (operation_runs(op))
+        operation_give_up(c, g);
+    if (op->kind == OPERATION_ONLINE || !group_is_incomplete(g))
+        return;
+    operation_drop(c, g, CAUSE_WAITS_FOR_PROVIDER, ERROR_OPERATION_ABORTED); /* A queued move. */
+    operation_begin(c, g, OPERATION_ONLINE, CAUSE_PROVIDER_BACK);
+    queue_put(c, g, CAUSE_WAITS_FOR_PROVIDER);
+}
+
+bool group_returns_in_place(const struct cluster *c, const struct group_record *g)
+{
+    const struct node *n = &g->owner->node;
+    const struct question q = {.target = g->owner, .back = true};
+
+    return g->group.operation.cause == CAUSE_PROVIDER_BACK && n->state == NODE_PAUSED &&
+           !n->leaving && n->drain != DRAIN_IN_PROGRESS && !node_is_being_fenced(g->owner) &&
+           group_is_linked(g) && !group_is_parked(g) &&
+           placement_exclusion(c, g, g->owner, &q) == PLACEMENT_CHOSEN;
+}
+
+/* ----------------------------------------------------------------- reviews */
+
+static bool is_announced(const struct group_record *g)
+{
+    struct announcement now = group_announcement(g);
+
+    return memcmp(&now, &g->announced, sizeof now) == 0;
+}
+
+static void touch_if_due(struct cluster *c, struct group_record *g)
+{
+    if (!g->touched && (!is_announced(g) || must_stop(g) || must_queue(g) ||
+                        any_resource(g, resource_may_stop) || any_resource(g, resource_may_start) ||
+                        (operation_runs(&g->group.operation) && !operation_is_busy(g))))
+        group_touch(c, g, CAUSE_REPORTED);
+}
+
+/* Wake all rules that may have found no node for `g`. */
+static void review(struct cluster *c, struct group_record *g)
+{
+    touch_if_due(c, g);
+    if (g->group.operation.queued &&
+        (!group_is_queued_for_provider(g) || group_awaited_provider(&g->group) == NULL)) {
+        queue_note_group(g);
+        queue_wake(c);
+    }
+    if (g->group.provider_count == 0)
+        return;
+    failback_progress(c, g);
+    if (!node_can_host(g->owner) || g->group.state == GROUP_FAILED || g->group.drained_from != 0) {
+        drain_wake(g->owner);
+        room_freed(c);
+    }
+}
+
+static void announce(struct cluster *c, struct group_record *g)
+{
+    struct group_walk up = {.from = &g->group}, down = up;
+    uint32_t changed = g->announced.flags;
+    const struct group *other;
+
+    if (is_announced(g))
+        return;
+    g->announced = group_announcement(g);
+    changed ^= g->announced.flags;
+    digest_touch(c, &g->tracked);
+    while ((other = group_next_dependent(&down)) != NULL)
+        review(c, group_record(other));
+    while ((changed & ANNOUNCED_RUNS) != 0 && (other = group_next_provider(&up)) != NULL)
+        touch_if_due(c, group_record(other));
+    /* Once one member serves, the others need not wait for the dependents of the set. */
+    for (unsigned i = 0;
+         g->group.set != NULL && (changed & (ANNOUNCED_SERVES | ANNOUNCED_STOPS)) != 0 &&
+         node_is_up(g->owner) && i < g->group.set->member_count;
+         i++)
+        touch_if_due(c, group_instance(g->group.set, i));
+    /* The lock may have held up a move or a drain of any provider, however indirect. */
+    if ((changed & (ANNOUNCED_LOCKED | ANNOUNCED_RUNS)) != 0)
+        queue_wake(c);
+    if ((changed & ANNOUNCED_LOCKED) != 0)
+        drains_retry(c);
+}
+
+bool dependencies_follow(struct cluster *c, struct group_record *g)
+{
+    if (!group_is_linked(g) && g->announced.owner == 0 && !group_stops_for_provider(g))
+        return false;
+    announce(c, g);
+    if (must_stop(g))
+        stop(c, g);
+    else if (must_queue(g))
+        start_queue(c, g);
+    else
+        return false;
+    announce(c, g);
+    return true;
+}
+
+void dependencies_review(struct cluster *c)
+{
+    struct group_record *g;
+
+    for (unsigned i = 0; c->review_due && i < c->linked.count; i++)
+        for (unsigned k = 0; (g = group_instance(&c->linked.groups[i]->group, k)) != NULL; k++)
+            review(c, g);
+    c->review_due = false;
+}
+
+const char *dependencies_fault(const struct group_record *g)
+{
+    MUST(is_announced(g));
+    MUST(!must_stop(g) && !must_queue(g));
+    return NULL;
+}

@@ -1,0 +1,497 @@
+#include "groupmgr/rules/providers.h"
+
+#include "groupmgr/rules/auto_start.h"
+#include "groupmgr/rules/cold_start.h"
+#include "groupmgr/rules/placement.h"
+#include "groupmgr/rules/target.h"
+#include "groupmgr/rules/transfer.h"
+#include "groupmgr/state/dependency.h"
+#include "groupmgr/state/predicates.h"
+#include "groupmgr/state/refuse.h"
+
+static bool is_same_node(const struct group_dependency *d)
+{
+    return group_dependency_kind(d) == GROUP_DEPENDENCY_SAME_NODE;
+}
+
+static bool is_start_only(const struct group_dependency *d)
+{
+    return group_dependency_kind(d) == GROUP_DEPENDENCY_START_ONLY;
+}
+
+/* Get a dependency of `g` or of its set; NULL after the last. */
+static const struct group_dependency *dependency_at(const struct group_record *g, unsigned i)
+{
+    const struct group *definition = group_definition(&g->group);
+
+    return i < definition->provider_count ? &definition->providers[i] : NULL;
+}
+
+/* -------------------------------------------------- the state of a provider */
+
+static bool serves(const struct group_record *g)
+{
+    bool served = (g->announced.flags & ANNOUNCED_SERVES) != 0, any = false;
+
+    for (unsigned i = 0; i < g->group.resource_count; i++) {
+        const struct resource *res = g->group.resources[i];
+        const struct resource_record *r = resource_record(res);
+        bool has_just_stopped = res->state == RESOURCE_OFFLINE && res->operation != 0 &&
+                                res->why.index == g->cluster->index;
+
+        if (served ? resource_supports(r) : resource_stays_online(r))
+            any = true;
+        else if (!served || (r->plan & PLAN_STOP) != 0 || res->state == RESOURCE_FAILED ||
+                 has_just_stopped)
+            return false;
+    }
+    return any;
+}
+
+/* After a power cut the state still shows groups as Online on nodes that have not come back. */
+static bool is_available(const struct group_record *g)
+{
+    return serves(g) && !group_awaits_hold(g->cluster, g);
+}
+
+bool group_stops_for_provider(const struct group_record *g)
+{
+    const struct operation *op = &g->group.operation;
+
+    return (op->cause == CAUSE_PROVIDER_STOPS || op->cause == CAUSE_PROVIDER_LOST) && !op->stayed;
+}
+
+bool group_is_queued_for_provider(const struct group_record *g)
+{
+    return g->group.operation.wait == CAUSE_WAITS_FOR_PROVIDER;
+}
+
+static bool comes_with_providers(const struct group_record *g)
+{
+    return group_is_queued_for_provider(g) || group_stops_for_provider(g);
+}
+
+static bool is_coming(const struct group_record *g)
+{
+    const struct group *group = &g->group;
+
+    if (comes_with_providers(g)) /* The announcement spares a search of the whole graph. */
+        return (g->announced.flags & ANNOUNCED_COMING) != 0;
+    if (!node_is_up(g->owner))
+        return group->set == NULL && group_is_to_start(g) &&
+               (g->cluster->forming_until_ms != 0 || group->rescue_at_ms != 0 ||
+                group->ending_ms != 0 || node_is_being_fenced(g->owner));
+    if (operation_is_leaving(g) || group->start_at_ms != 0 || group_awaits_hold(g->cluster, g))
+        return group_is_wanted(g);
+    for (unsigned i = 0; i < group->resource_count; i++)
+        if (resource_will_start(group->resources[i]) || group->resources[i]->restart_at_ms != 0)
+            return true;
+    return false;
+}
+
+static bool is_available_or_coming(const struct group_record *g)
+{
+    return is_available(g) || is_coming(g);
+}
+
+static bool stops_for_recovery(const struct resource_record *r)
+{
+    return r->plan_cause == CAUSE_FAILOVER || r->plan_cause == CAUSE_PROVIDER_FAILED ||
+           r->plan_cause == CAUSE_PROVIDER_ENDED || r->plan_cause == CAUSE_PROVIDER_LOST;
+}
+
+static bool stops_gracefully(const struct group_record *g)
+{
+    for (unsigned i = 0; i < g->group.resource_count; i++) {
+        const struct resource_record *r = resource_record(g->group.resources[i]);
+
+        if ((r->plan & PLAN_STOP) != 0 && !stops_for_recovery(r))
+            return true;
+    }
+    return false;
+}
+
+static uint32_t destination(const struct group_record *g)
+{
+    return operation_is_leaving(g) ? g->group.operation.target : g->group.owner;
+}
+
+struct announcement group_announcement(const struct group_record *g)
+{
+    if (!group_is_linked(g))
+        return (struct announcement){0};
+    bool coming = comes_with_providers(g) ? group_providers_are_coming(&g->group) : is_coming(g);
+
+    return (struct announcement){.flags = (serves(g) ? ANNOUNCED_SERVES : 0u) |
+                                          (coming ? ANNOUNCED_COMING : 0u) |
+                                          (group_runs(g) ? ANNOUNCED_RUNS : 0u) |
+                                          (group_locked(g) != NULL ? ANNOUNCED_LOCKED : 0u) |
+                                          (stops_gracefully(g) ? ANNOUNCED_STOPS : 0u),
+                                 .owner = g->group.owner,
+                                 .destination = destination(g)};
+}
+
+/* Return whether `holds` is true of a group that could fulfil `d` on `node`; 0: on any node. */
+static bool any_provider(const struct group_dependency *d, uint32_t node,
+                         bool (*holds)(const struct group_record *))
+{
+    const struct group_record *p;
+
+    if (is_same_node(d) && node != 0) {
+        p = group_instance_for(d->group, node);
+        return p != NULL && p->group.owner == node && holds(p);
+    }
+    for (unsigned i = 0; (p = group_instance(d->group, i)) != NULL; i++)
+        if (holds(p))
+            return true;
+    return false;
+}
+
+/* --------------------------------------------------------------- dependents */
+
+bool dependency_holds(const struct group_record *g, const struct group_dependency *d)
+{
+    if (is_start_only(d) || any_provider(d, g->group.owner, serves))
+        return true;
+    return cluster_in_maintenance(g->cluster) && !d->implied &&
+           broken_dependency_cause(g, d) == CAUSE_PROVIDER_LOST;
+}
+
+const struct group_dependency *group_broken_dependency(const struct group_record *g)
+{
+    const struct group_dependency *d;
+
+    for (unsigned i = 0; (d = dependency_at(g, i)) != NULL; i++)
+        if (!dependency_holds(g, d))
+            break;
+    return d;
+}
+
+enum cause broken_dependency_cause(const struct group_record *g, const struct group_dependency *d)
+{
+    return any_provider(d, g->group.owner, stops_gracefully) ? CAUSE_PROVIDER_STOPS
+                                                             : CAUSE_PROVIDER_LOST;
+}
+
+struct group_search search_stopping_providers(const struct group_record *g)
+{
+    struct group_search s = {0};
+
+    group_search_add(&s, &g->group);
+    for (unsigned i = 0; i < s.found.count; i++) {
+        struct group_walk w = {.from = &s.found.groups[i]->group};
+
+        for (const struct group *p; (p = group_next_provider(&w)) != NULL;)
+            if (stops_gracefully(group_record(p)) &&
+                !dependency_holds(s.found.groups[i], w.dependency))
+                group_search_add(&s, p);
+    }
+    return s;
+}
+
+static bool lets_start(const struct group_dependency *d, uint32_t node)
+{
+    return any_provider(d, node, is_available) ||
+           (is_start_only(d) && !any_provider(d, node, is_coming));
+}
+
+/* Get the only node on which `g` can be; 0: it is not a member. */
+static uint32_t fixed_node(const struct group *g)
+{
+    return g->set != NULL ? g->owner : 0;
+}
+
+bool group_dependency_is_met(const struct group *g, const struct group_dependency *d)
+{
+    return lets_start(d, fixed_node(g));
+}
+
+const struct group *provider_missing_on(const struct group_record *g, const struct node_record *n,
+                                        bool ordered)
+{
+    const struct group_dependency *d;
+
+    for (unsigned i = 0; (d = dependency_at(g, i)) != NULL; i++)
+        if ((ordered || !is_start_only(d)) && !lets_start(d, n->node.id))
+            return d->group;
+    return NULL;
+}
+
+static bool providers_come_to(const struct group_record *g, uint32_t node)
+{
+    const struct group_dependency *d;
+
+    for (unsigned i = 0; (d = dependency_at(g, i)) != NULL; i++)
+        if (!is_start_only(d) && !any_provider(d, node, is_available_or_coming))
+            return false;
+    return true;
+}
+
+bool group_providers_are_coming(const struct group *g)
+{
+    return providers_come_to(group_record(g), fixed_node(g));
+}
+
+const struct group *group_awaited_provider(const struct group *group)
+{
+    const struct group_record *g = group_record(group);
+    const struct group *missing = provider_missing_on(g, g->owner, true);
+    const struct group_dependency *d;
+
+    if (missing == NULL || group_runs(g))
+        return NULL;
+    for (unsigned i = 0; (d = dependency_at(g, i)) != NULL; i++)
+        if (!group_dependency_is_met(group, d))
+            return d->group;
+    /* Otherwise all dependents of a set would go to the member that happens to start first. */
+    if (group_may_own(g, g->owner) && providers_come_to(g, group->owner))
+        return missing;
+    return NULL;
+}
+
+static bool allows_node(const struct group_dependency *d, uint32_t node)
+{
+    if (!is_same_node(d))
+        return true;
+    return d->group->copies != 0 ? any_provider(d, node, is_available)
+                                 : destination(group_record(d->group)) == node;
+}
+
+const struct group *provider_not_on(const struct group_record *g, const struct node_record *n)
+{
+    const struct group_dependency *d;
+
+    for (unsigned i = 0; (d = dependency_at(g, i)) != NULL; i++)
+        if (!allows_node(d, n->node.id))
+            return d->group;
+    return NULL;
+}
+
+const struct group *group_followed(const struct group_record *g)
+{
+    const struct group_dependency *d;
+
+    for (unsigned i = 0; (d = dependency_at(g, i)) != NULL; i++)
+        if (is_same_node(d) && d->group->copies == 0)
+            return d->group;
+    return NULL;
+}
+
+/* ---------------------------------------------------------------- providers */
+
+/* Get a dependent that has lost `g` and still runs; with `local`, on the owner of `g`. */
+static const struct group *stopping_dependent(const struct group_record *g, bool local)
+{
+    struct group_walk w = {.from = &g->group};
+    const struct group *d;
+
+    while ((d = group_next_dependent(&w)) != NULL)
+        if ((d->owner == g->group.owner || (!local && !is_same_node(w.dependency))) &&
+            group_runs(group_record(d)) && !dependency_holds(group_record(d), w.dependency))
+            break;
+    return d;
+}
+
+bool group_awaits_local_dependent(const struct group_record *g)
+{
+    return stopping_dependent(g, true) != NULL;
+}
+
+const struct group *group_awaited_dependent(const struct group *g)
+{
+    return stopping_dependent(group_record(g), !stops_gracefully(group_record(g)));
+}
+
+bool groups_let_stop(const struct resource_record *r)
+{
+    const struct group_record *g = group_record(r->resource.group);
+
+    return !group_is_linked(g) || r->resource.terminate ||
+           stopping_dependent(g, stops_for_recovery(r)) == NULL;
+}
+
+bool groups_let_start(const struct resource_record *r)
+{
+    const struct group_record *g = group_record(r->resource.group);
+
+    if (group_stops_for_provider(g))
+        return false;
+    if (!group_is_linked(g))
+        return true;
+    if (group_runs(g) ? group_broken_dependency(g) != NULL
+                      : provider_missing_on(g, g->owner, g->group.operation.resource == 0) != NULL)
+        return false;
+    return !group_awaits_local_dependent(g);
+}
+
+static bool serves_without(const struct group *provider, const struct group_search *s)
+{
+    const struct group_record *p;
+
+    for (unsigned i = 0; (p = group_instance(provider, i)) != NULL; i++)
+        if (serves(p) && !group_set_has(&s->by_id, p))
+            return true;
+    return false;
+}
+
+/* Find `g`, and after it the running groups that would stop with it. */
+static struct group_search search_stopped_with(const struct group_record *g)
+{
+    struct group_search s = {0};
+
+    if (group_dependent_at(&g->group, 0) != NULL)
+        group_search_add(&s, &g->group);
+    for (unsigned i = 0; i < s.found.count; i++) {
+        struct group_walk w = {.from = &s.found.groups[i]->group};
+
+        for (const struct group *d; (d = group_next_dependent(&w)) != NULL;)
+            if (!is_start_only(w.dependency) && group_runs(group_record(d)) &&
+                (is_same_node(w.dependency) ? d->owner == w.from->owner
+                                            : !serves_without(w.dependency->group, &s)))
+                group_search_add(&s, d);
+    }
+    return s;
+}
+
+const struct resource *dependents_locked(const struct group_record *g)
+{
+    struct group_search s = search_stopped_with(g);
+    const struct resource *locked = NULL;
+
+    for (unsigned i = 1; i < s.found.count && locked == NULL; i++)
+        locked = group_locked(s.found.groups[i]);
+    group_search_release(&s);
+    return locked;
+}
+
+bool group_is_needed_here(const struct group_record *g)
+{
+    struct group_search s = search_stopped_with(g);
+    bool needed = false;
+
+    for (unsigned i = 1; i < s.found.count; i++)
+        needed |= s.found.groups[i]->owner == g->owner && s.found.groups[i]->group.set == NULL;
+    group_search_release(&s);
+    return needed;
+}
+
+bool group_is_needed_against(const struct group_record *victim, const struct group_record *g)
+{
+    struct group_search s = search_stopped_with(victim);
+    bool needed = group_leads_to(group_definition(&g->group), group_definition(&victim->group));
+
+    for (unsigned i = 1; i < s.found.count; i++) {
+        uint32_t priority = s.found.groups[i]->group.priority;
+
+        needed |= priority >= g->group.priority ||
+                  priority >= g->cluster->settings.never_preempt_priority;
+    }
+    group_search_release(&s);
+    return needed;
+}
+
+/* Count what keeps `dependent` from `n`, if all groups in `moving` went there. The reasons count
+ * separately, since one that holds on every node must not hide the others. */
+static unsigned obstacles_on(const struct group *dependent, const struct node_record *n,
+                             const struct group_search *moving)
+{
+    const struct group_record *g = group_instance_for(dependent, n->node.id);
+    const struct question q = {.ignore_providers = true};
+    bool apart = false;
+
+    if (g == NULL || !group_possible_on(g, n))
+        return 3;
+    for (unsigned i = 0; i < dependent->provider_count; i++)
+        apart |= !group_set_has(&moving->by_id, group_record(dependent->providers[i].group)) &&
+                 !allows_node(&dependent->providers[i], n->node.id);
+    return (unsigned)apart + (placement_exclusion(g->cluster, g, n, &q) != PLACEMENT_CHOSEN);
+}
+
+unsigned dependents_unable_on(const struct group_record *g, const struct node_record *n)
+{
+    struct group_search s = {0};
+    unsigned obstacles = 0;
+
+    if (group_dependent_at(&g->group, 0) == NULL)
+        return 0;
+    group_search_add(&s, group_definition(&g->group));
+    for (unsigned i = 0; i < s.found.count; i++) {
+        const struct group *provider = &s.found.groups[i]->group, *d;
+
+        for (unsigned k = 0; (d = group_dependent_at(provider, k)) != NULL; k++)
+            if (is_same_node(group_dependency_on(d, provider)))
+                group_search_add(&s, d);
+    }
+    for (unsigned i = 1; i < s.found.count; i++)
+        obstacles += obstacles_on(&s.found.groups[i]->group, n, &s);
+    group_search_release(&s);
+    return obstacles;
+}
+
+/* -------------------------------------------------------------------- calls */
+
+uint32_t group_depend_check(const struct cluster *c, const struct group_record *g,
+                            const struct group_record *provider, enum group_dependency_kind kind,
+                            struct reply *reply)
+{
+    const struct group_dependency d = {&find_group(c, provider->group.id)->group, kind, false};
+    const char *name = g->group.name;
+    const struct group_record *one;
+
+    if (g == provider)
+        return refuse(reply, ERROR_CIRCULAR_DEPENDENCY, "%s cannot depend on itself", name);
+    if (group_leads_to(d.group, &g->group))
+        return refuse(reply, ERROR_CIRCULAR_DEPENDENCY, "%s depends on %s", d.group->name, name);
+    if (g->group.provider_count == PROVIDERS_MAX && group_dependency_on(&g->group, d.group) == NULL)
+        return refuse(reply, ERROR_DEPENDENCY_TREE_TOO_COMPLEX, "%s has %d providers already", name,
+                      PROVIDERS_MAX);
+    for (unsigned i = 0; !is_start_only(&d) && (one = group_instance(&g->group, i)) != NULL; i++)
+        if (group_runs(one) && !any_provider(&d, one->group.owner, serves))
+            return refuse(reply, ERROR_INVALID_STATE,
+                          "%s would have to stop, because %s is not Online%s%s. Bring %s online%s "
+                          "first, or take %s offline",
+                          one->group.name, d.group->name, is_same_node(&d) ? " on " : "",
+                          is_same_node(&d) ? one->owner->node.name : "", d.group->name,
+                          is_same_node(&d) ? " there" : "", name);
+    return 0;
+}
+
+uint32_t group_unneeded_check(const struct group_record *g, struct reply *reply)
+{
+    const struct group *d = group_dependent_at(&g->group, 0);
+
+    if (d == NULL)
+        return 0;
+    return refuse(reply, ERROR_DEPENDENT_RESOURCE_EXISTS, "the group %s depends on %s", d->name,
+                  g->group.name);
+}
+
+uint32_t group_follows_check(const struct group_record *g, const struct node_record *n,
+                             struct reply *reply)
+{
+    const struct group *p = n != NULL ? provider_not_on(g, n) : group_followed(g);
+
+    if (p == NULL || n == g->owner)
+        return 0;
+    if (p->copies == 0)
+        return refuse(reply, ERROR_NODE_CANT_HOST_RESOURCE,
+                      "%s must run on the same node as %s. Move %s, and %s follows", g->group.name,
+                      p->name, p->name, g->group.name);
+    if (n == NULL || !group_will_run(g->cluster, g))
+        return 0;
+    return refuse(reply, ERROR_NODE_CANT_HOST_RESOURCE, "%s needs %s, which is not Online on %s",
+                  g->group.name, p->name, n->node.name);
+}
+
+uint32_t group_provided_check(const struct group_record *g, const struct node_record *n,
+                              struct reply *reply)
+{
+    const struct group *p = group_runs(g) ? NULL : provider_missing_on(g, n, false);
+
+    if (p == NULL)
+        return 0;
+    bool here = is_same_node(group_dependency_on(group_definition(&g->group), p));
+
+    return refuse(reply, ERROR_INVALID_STATE, "%s needs %s, which is not Online%s%s", g->group.name,
+                  p->name, here ? " on " : "", here ? n->node.name : "");
+}

@@ -1,0 +1,81 @@
+/* Questions about dependencies between groups; nothing here changes the state. dependents.h acts on
+ * the answers.
+ *
+ * A provider *serves* from when all its resources are Online until one of them fails or is to stop.
+ * So adding a resource to a provider disturbs no dependent. */
+#ifndef HOLDFAST_GROUPMGR_RULES_PROVIDERS_H
+#define HOLDFAST_GROUPMGR_RULES_PROVIDERS_H
+
+#include "groupmgr/state/group_graph.h"
+
+/* Flags of struct announcement. */
+enum {
+    ANNOUNCED_SERVES = 0x1,
+    ANNOUNCED_COMING = 0x2, /* The group is starting, or about to. */
+    ANNOUNCED_RUNS = 0x4,
+    ANNOUNCED_LOCKED = 0x8,
+    ANNOUNCED_STOPS = 0x10, /* The group is to stop although nothing has failed. */
+};
+
+/* Get all that the providers and dependents of `g` read of it now. */
+struct announcement group_announcement(const struct group_record *g);
+
+/* ---------------------------------------------------------- of a dependent */
+
+/* Return whether `d` lets `g`, which runs, go on running. */
+bool dependency_holds(const struct group_record *g, const struct group_dependency *d);
+/* Get a dependency for which `g`, which runs, must stop; NULL: none. */
+const struct group_dependency *group_broken_dependency(const struct group_record *g);
+/* Get the cause of that stop: CAUSE_PROVIDER_STOPS or CAUSE_PROVIDER_LOST. */
+enum cause broken_dependency_cause(const struct group_record *g, const struct group_dependency *d);
+/* Return whether the running operation of `g` is such a stop. */
+bool group_stops_for_provider(const struct group_record *g);
+/* Find `g`, and after it the providers that wait for its stop, directly or not. */
+struct group_search search_stopping_providers(const struct group_record *g);
+/* Get a provider that keeps `g`, which does not run, from starting on `n`; NULL: none. With
+ * `ordered`, start-only dependencies count. */
+const struct group *provider_missing_on(const struct group_record *g, const struct node_record *n,
+                                        bool ordered);
+/* Return whether `g` has a queued start that waits for a provider. */
+bool group_is_queued_for_provider(const struct group_record *g);
+/* Get the first same-node provider that excludes `n` from placement; NULL: none. A plain provider
+ * allows the node that it is on or moves to, and a set the nodes on which it serves. */
+const struct group *provider_not_on(const struct group_record *g, const struct node_record *n);
+/* Get a plain same-node provider of `g`, which decides where `g` is; NULL: none. */
+const struct group *group_followed(const struct group_record *g);
+
+/* ----------------------------------------------------------- of a provider */
+
+/* Return whether other groups let the planned start or stop of `r` happen now. */
+bool groups_let_start(const struct resource_record *r);
+bool groups_let_stop(const struct resource_record *r);
+/* Return whether a dependent on the owner of `g` has lost `g` and has not stopped yet. */
+bool group_awaits_local_dependent(const struct group_record *g);
+/* Get a locked resource of the groups that a stop of `g` would stop; NULL: none. */
+const struct resource *dependents_locked(const struct group_record *g);
+/* Return whether a stop of `g` would stop a plain group on the same node. */
+bool group_is_needed_here(const struct group_record *g);
+/* Return whether `victim` must not stop in favour of `g`: `g` needs it, or a running group does
+ * that `g` could not preempt. */
+bool group_is_needed_against(const struct group_record *victim, const struct group_record *g);
+/* Count the obstacles that keep direct and indirect same-node dependents of `g` from `n`. */
+unsigned dependents_unable_on(const struct group_record *g, const struct node_record *n);
+
+/* ---------------------------------------------------------------- for calls
+ * Each returns 0, or refuses. */
+
+/* Check that `g` may get this dependency, or change one to this kind. */
+uint32_t group_depend_check(const struct cluster *c, const struct group_record *g,
+                            const struct group_record *provider, enum group_dependency_kind kind,
+                            struct reply *reply);
+/* Check that nothing depends on `g`, which is to be deleted. */
+uint32_t group_unneeded_check(const struct group_record *g, struct reply *reply);
+/* Check that the same-node providers of `g` let a client send it to `n`; NULL: to any other node.
+ */
+uint32_t group_follows_check(const struct group_record *g, const struct node_record *n,
+                             struct reply *reply);
+/* Check that a single resource of `g` can start on `n` now. */
+uint32_t group_provided_check(const struct group_record *g, const struct node_record *n,
+                              struct reply *reply);
+
+#endif
