@@ -126,6 +126,13 @@ test-storage:
 	@$(STORAGE_TESTS) -n $(or $(JOBS),2) --dist loadgroup --ignore $(STORAGE_COST) tests/machines/storage; \
 	    faults=$$?; $(STORAGE_TESTS) $(STORAGE_COST); case $$faults$$? in [05][05]) ;; *) exit 1 ;; esac
 
+# `make test-agents [ONLY=expression] [LEASE_MS=n]`: replicated servers under Debian's OCF agents.
+.PHONY: test-agents
+test-agents:
+	@scripts/deps --check --agents
+	@+$(SUBMAKE) MODE=release build
+	@$(PYTEST) --capture=no --tb=short -k '$(ONLY)' tests/machines/agents
+
 # `make test-types`: the resource types on machines in namespaces, including slow tests.
 .PHONY: test-types
 test-types:

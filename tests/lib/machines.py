@@ -305,6 +305,10 @@ class Machine:
         self.ended()
         self.boot()
 
+    def forget_addresses(self) -> None:
+        """Drops the floating addresses, as a real power cut does."""
+        self.site.run(f"ip -n {self.name} -4 address flush dev eth0 secondary")
+
     def cut_power(self) -> None:
         os.kill(self.pid, signal.SIGKILL)
         self.ended()

@@ -320,6 +320,7 @@ static const struct {
     {"cannot-online-here", REPORT_CANNOT_ONLINE_HERE},
     {"cannot-online-anywhere", REPORT_CANNOT_ONLINE_ANYWHERE},
     {"embedded-failure", REPORT_EMBEDDED_FAILURE},
+    {"probed", REPORT_PROBED},
     {"embedded-recovered", REPORT_EMBEDDED_RECOVERED},
     {"stays-online", REPORT_STAYS_ONLINE},
     {"ended", REPORT_ENDED},

@@ -12,25 +12,34 @@ static bool is_in(const struct value *group, const char *state)
     return value_is_str(value_get(group, "state"), state);
 }
 
-static bool is_recovering(const struct value *group)
+static bool is_down(struct cli *cli, const struct value *group)
 {
-    return is_in(group, "Pending") || value_is_true(group, "recovers") ||
-           value_number(group, "start_at_ms") != 0 || value_number(group, "rescue_at_ms") != 0;
-}
-
-static bool is_down(const struct value *group)
-{
+    (void)cli;
     return value_is_str(value_get(group, "persistent"), "Online") &&
-           (is_in(group, "Failed") || is_in(group, "Offline"));
+           value_get(group, "spare") == NULL && (is_in(group, "Failed") || is_in(group, "Offline"));
 }
 
-static const struct value *find_group(const struct value *status,
-                                      bool (*matches)(const struct value *))
+static bool is_recovering(struct cli *cli, const struct value *group)
+{
+    struct call call;
+
+    if (!is_down(cli, group))
+        return is_in(group, "Pending");
+    call_init(&call, "group.get", false);
+    call_str(&call, "name", text_field(&cli->arena, group, "name"));
+    const struct value *whole = cli_call_quietly(cli, &call);
+
+    return !is_down(cli, whole) || value_is_true(whole, "recovers") ||
+           value_number(whole, "start_at_ms") != 0 || value_number(whole, "rescue_at_ms") != 0;
+}
+
+static const struct value *find_group(struct cli *cli, const struct value *status,
+                                      bool (*matches)(struct cli *, const struct value *))
 {
     const struct value *groups = value_get_array(status, "groups");
 
     for (uint32_t i = 0; groups != NULL && i < groups->len; i++)
-        if (matches(&groups->items[i]))
+        if (matches(cli, &groups->items[i]))
             return &groups->items[i];
     return NULL;
 }
@@ -61,11 +70,11 @@ static int report_end(const struct wait *w, const struct value *status)
                    "another client has turned the maintenance on again", "holdfast cluster status");
         return CLI_FAILED;
     }
-    if ((group = find_group(status, is_recovering)) != NULL) {
+    if ((group = find_group(w->cli, status, is_recovering)) != NULL) {
         report_group(w, group, ERROR_TIMEOUT);
         return CLI_TIMED_OUT;
     }
-    if ((group = find_group(status, is_down)) != NULL) {
+    if ((group = find_group(w->cli, status, is_down)) != NULL) {
         report_group(w, group, ERROR_GROUP_NOT_ONLINE);
         return CLI_FAILED;
     }
@@ -76,12 +85,12 @@ static int report_end(const struct wait *w, const struct value *status)
     return CLI_DONE;
 }
 
-static bool has_ended(const struct value *status)
+static bool has_ended(struct cli *cli, const struct value *status)
 {
     const struct value *maintenance = value_get_map(status, "cluster_maintenance");
 
     return maintenance != NULL ? !value_is_true(maintenance, "probing")
-                               : find_group(status, is_recovering) == NULL;
+                               : find_group(cli, status, is_recovering) == NULL;
 }
 
 static int wait_for_end(struct cli *cli)
@@ -95,7 +104,7 @@ static int wait_for_end(struct cli *cli)
 
         call_init(&call, "cluster.status", false);
         int status = cli_call(cli, &call, w.about, &a, &answer);
-        bool goes_on = status == CLI_DONE && !has_ended(answer) && !wait_is_late(&w);
+        bool goes_on = status == CLI_DONE && !has_ended(cli, answer) && !wait_is_late(&w);
 
         if (status == CLI_DONE && !goes_on)
             status = report_end(&w, answer);

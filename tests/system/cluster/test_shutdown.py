@@ -65,7 +65,7 @@ def shell(cluster, *lines):
 def test_all_groups_are_where_they_were():
     """Runs the commands of docs/how-to/maintenance.md."""
     text = (TOP / "docs/how-to/maintenance.md").read_text()
-    lines = [line.strip() for line in text.splitlines() if "groups.json" in line]
+    lines = [line for line in text.splitlines() if line.startswith("holdfast cluster main")]
     with Cluster(3, profile="fast", lease_ms=ROOMY_LEASE_MS) as c:
         places = {"web": "n1", "the db": "n2", "it's": "n3"}
         for name, node in places.items():
@@ -76,11 +76,11 @@ def test_all_groups_are_where_they_were():
             c.cli("n1", "group", "online", name, "--node", node, "--wait")
             wait_for((c.dir / f"{node}.starts").exists)
         c.cli("n1", "group", "create", "idle")
-        shell(c, *lines[:2])
+        shell(c, lines[0])
         stop_at_once(c)
         c.script("start")
         wait_for(lambda: all(n["state"] == "Up" for n in c.json("n1", "node", "list")))
-        shell(c, *lines[2:])
+        shell(c, lines[1])
         for name, node in places.items():
             wait_for(lambda n=name: c.json("n1", "group", "show", n)["state"] == "Online")
             assert c.json("n1", "group", "show", name)["owner"] == node

@@ -164,3 +164,9 @@ Test(random, every_operation_ends)
         world_teardown(&w);
     }
 }
+
+Test(random, with_maintenance_of_the_cluster)
+{
+    for (unsigned seed = 1; seed <= 8; seed++)
+        play(seed, 3000, throw_with_maintenance);
+}

@@ -441,3 +441,11 @@ void throw_with_access(const struct cluster *c, struct dice *d, struct throw *t)
     if (t->cmd.kind != COMMAND_REPORT)
         t->cmd.by = draft_any_author(&chooser);
 }
+
+void throw_with_maintenance(const struct cluster *c, struct dice *d, struct throw *t)
+{
+    throw_any(c, d, t);
+    if (roll(d, 50) == 0)
+        t->cmd = (struct command){.kind = COMMAND_CLUSTER_MAINTENANCE,
+                                  .maintenance.on = !cluster_maintenance(c)->on};
+}

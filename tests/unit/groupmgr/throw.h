@@ -32,6 +32,8 @@ struct throw
 void throw_any(const struct cluster *c, struct dice *d, struct throw *t);
 /* As throw_any(), but most resources are disks. */
 void throw_with_disks(const struct cluster *c, struct dice *d, struct throw *t);
+/* Like throw_any(), and the cluster is often in maintenance. */
+void throw_with_maintenance(const struct cluster *c, struct dice *d, struct throw *t);
 /* As throw_any(), with an author; a third of the commands are about access. */
 void throw_with_access(const struct cluster *c, struct dice *d, struct throw *t);
 
