@@ -125,6 +125,11 @@ void driver_report_locked(bool locked)
     send_news(DRIVER_LOCKED, locked, 0, "");
 }
 
+void driver_report_listening(void)
+{
+    send_news(DRIVER_LISTENS, 0, 0, "");
+}
+
 void driver_report_notice(unsigned topic, enum notice_level level, const char *format, ...)
 {
     struct driver_message m = {.news = DRIVER_NOTICE, .code = level};

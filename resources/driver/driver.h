@@ -135,6 +135,8 @@ void driver_report_pid(pid_t pid); /* The process to show to people; 0: none. */
 /* Report that something within the resource has failed, or is well again. */
 void driver_report_embedded(bool failed, const char *text);
 void driver_report_locked(bool locked);
+/* In online() of a copy: ask for notifications. */
+void driver_report_listening(void);
 /* Show operators a fact about the running resource, such as "the guest is paused". A warning needs
  * attention; no notice fails the resource. Each type numbers its topics, below DRIVER_TOPICS. A
  * notice lasts until it is replaced or dropped, or the resource stops. Repeats cost nothing, but

@@ -66,6 +66,7 @@ enum driver_news {
     DRIVER_GUARD,       /* value, code, text: the members of struct disk_report */
     DRIVER_WATCHDOG,    /* Asks the monitor to hold the watchdog. DRIVER_REPLY follows. */
     DRIVER_SUSPENDABLE, /* value, text: the members of struct suspendability */
+    DRIVER_LISTENS,     /* The copy takes notifications. */
 };
 
 enum notice_level { NOTICE_INFO, NOTICE_WARNING };

@@ -378,6 +378,7 @@ const struct handler_ops driven_handler = {
     .cancel_control = driven_cancel_control,
     .act = driven_act,
     .is_promoted = driven_is_promoted,
+    .listens = driven_listens,
     .suspendability = driven_suspendability,
     .allow_suspension = driven_allow_suspension,
     .suspend = driven_suspend,

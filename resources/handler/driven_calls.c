@@ -229,6 +229,8 @@ static void hear(struct handler *h, const struct driver_message *m)
         events->notice(m->value, m->code == NOTICE_WARNING, m->text, h->context->data);
     } else if (m->news == DRIVER_SUSPENDABLE) {
         driven_hear_rating(h, m);
+    } else if (m->news == DRIVER_LISTENS) {
+        h->listens = true;
     } else if (m->news == DRIVER_GUARD) {
         hear_guard(h, m);
     } else if (m->news == DRIVER_WATCHDOG && is_about_call) {

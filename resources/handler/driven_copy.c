@@ -14,6 +14,11 @@ bool driven_is_promoted(const struct handler *h)
     return h->context->copy.promotable && holds_find(h->driver.holds_fd, HOLD_ROLE, NULL);
 }
 
+bool driven_listens(const struct handler *h)
+{
+    return h->listens;
+}
+
 void driven_act(struct handler *h, enum copy_action action, const struct copy_terms *terms)
 {
     static const enum driver_verb verbs[] = {[COPY_PROMOTE] = DRIVER_PROMOTE,

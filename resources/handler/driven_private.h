@@ -30,6 +30,7 @@ struct handler {
     bool ready;     /* The present driver takes calls. */
     bool replacing; /* The present driver is being killed. */
     bool knows;     /* The present driver has brought the resource online, or found it. */
+    bool listens;   /* The copy takes notifications. */
     bool frozen;    /* The guardian has killed the driver for a suspension, or is going to. */
     enum suspend_rating rating; /* As last reported. */
     char *rating_why;           /* Owned; may be NULL. */
@@ -107,6 +108,7 @@ void driven_on_suspension(enum suspension_news news, const char *text, void *dat
 /* driven_copy.c */
 
 void driven_act(struct handler *h, enum copy_action action, const struct copy_terms *terms);
+bool driven_listens(const struct handler *h);
 bool driven_is_promoted(const struct handler *h);
 void driven_hear_action(struct handler *h, const struct driver_message *m);
 

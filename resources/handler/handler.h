@@ -186,6 +186,8 @@ struct handler_ops {
     /* Return whether the copy may be promoted: from act(), or from a start with `keeps_role`, until
      * the handler knows otherwise. offline() demotes such a copy first. Needed with act(). */
     bool (*is_promoted)(const struct handler *h);
+    /* Return whether the online copy takes notifications. NULL: it does, if there is act(). */
+    bool (*listens)(const struct handler *h);
     /* Rate this run, beyond what its type says. NULL: there is nothing to add. */
     struct suspendability (*suspendability)(const struct handler *h);
     /* See guardian_allow_suspension(). May be NULL. */

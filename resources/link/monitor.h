@@ -68,6 +68,7 @@ struct monitor_resource {
     uint32_t suspended_ms;     /* How long the last suspension of this run has lasted. */
     const char *unsuspendable; /* Why this run cannot be suspended as ordered; NULL: no reason. */
     bool promoted;             /* A copy that may be promoted. */
+    bool listens;              /* An online copy that takes notifications. */
     uint64_t notified;         /* The last number of monitor_notify() that is done. */
 };
 
@@ -213,8 +214,7 @@ void monitor_set_suspension(struct monitor *m, uint64_t id, const struct monitor
  * undone. The handler may then abort the stop, and stay online. Does nothing if the monitor is too
  * old for this. */
 void monitor_withdraw(struct monitor *m, uint64_t id, uint64_t operation);
-/* Notify an online copy, once for each `number`; the numbers rise. `lists` as in struct copy_terms.
- */
+/* Notify an online copy, unless the last order had this `number`. `lists`: see copy.h. */
 void monitor_notify(struct monitor *m, uint64_t id, uint64_t number, const char *lists);
 /* Demote a copy that has kept its role at its start, unless a promotion has taken it over. */
 void monitor_demote(struct monitor *m, uint64_t id);

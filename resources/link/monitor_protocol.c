@@ -207,6 +207,7 @@ void monitor_resource_write(const struct monitor_resource *r, struct sink *s)
     more += r->ailing;
     more += r->ended;
     more += r->promoted;
+    more += r->listens;
     more += r->notified != 0;
     more += r->suspended;
     more += r->suspended_ms != 0;
@@ -241,6 +242,8 @@ void monitor_resource_write(const struct monitor_resource *r, struct sink *s)
         sink_kv_uint(s, "suspended_ms", r->suspended_ms);
     if (r->unsuspendable != NULL)
         sink_kv_str(s, "unsuspendable", r->unsuspendable);
+    if (r->listens)
+        sink_kv_bool(s, "listens", true);
     if (r->promoted)
         sink_kv_bool(s, "promoted", true);
     if (r->notified != 0)
@@ -301,6 +304,7 @@ uint32_t monitor_resource_read(const struct value *v, struct monitor_resource *r
     value_get_str(v, "unsuspendable", MONITOR_OBSTACLE_BYTES_MAX, &r.unsuspendable);
     value_get_bool(v, "ended", &r.ended);
     value_get_bool(v, "promoted", &r.promoted);
+    value_get_bool(v, "listens", &r.listens);
     value_get_uint(v, "notified", &r.notified);
     value_get_bool(v, "state_lost", &r.state_lost);
     value_get_str(v, "obstacle", MONITOR_OBSTACLE_BYTES_MAX, &r.obstacle);

@@ -47,6 +47,7 @@
  *               refusal, embedded, unwatched, ended, state_lost, obstacle, notice, notice_warns,
  *               ailing, guard, guard_flags, guard_why, suspended, suspended_ms, unsuspendable,
  *               probing}
+ *              and of a copy: {promoted, listens, notified}
  *                                             from `refusal` on only if not 0, false or NULL
  *
  * An empty `bin` means that there is none. The numbers of states are those of enum

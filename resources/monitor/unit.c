@@ -575,6 +575,7 @@ void unit_describe(const struct unit *u, struct monitor_resource *ret)
         .suspended_ms = u->suspension.lasted_ms,
         .unsuspendable = unit_unsuspendable(u),
         .promoted = u->copy.promoted,
+        .listens = unit_listens(u),
         .notified = u->copy.notified,
     };
 }

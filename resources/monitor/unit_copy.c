@@ -16,6 +16,15 @@ bool unit_is_promoted(const struct unit *u)
            u->life->ops->is_promoted(u->handler);
 }
 
+bool unit_listens(const struct unit *u)
+{
+    if (u->state != MONITOR_ONLINE || u->life->context.copy.instance == NULL)
+        return false;
+    const struct handler_ops *ops = u->life->ops;
+
+    return ops->act != NULL && (ops->listens == NULL || ops->listens(u->handler));
+}
+
 void unit_follow_role(struct unit *u)
 {
     if (u->copy.promoted == unit_is_promoted(u))
@@ -52,7 +61,7 @@ void unit_next_action(struct unit *u)
 
     if (!is_free(u))
         return;
-    if (c->notified < c->notification) {
+    if (c->notified != c->notification) {
         c->running = COPY_NOTIFY;
         c->notifying = c->notification;
         u->life->ops->act(u->handler, COPY_NOTIFY, &(struct copy_terms){.lists = c->lists});
@@ -103,14 +112,9 @@ void unit_notify(struct unit *u, uint64_t number, const char *lists)
 {
     struct unit_copy *c = &u->copy;
 
-    if (number <= c->notification || u->state != MONITOR_ONLINE)
+    if (number == c->notification || !unit_listens(u))
         return;
     c->notification = number;
-    if (u->life->ops->act == NULL) {
-        c->notified = number;
-        u->env->changed(u, u->env->data);
-        return;
-    }
     free(c->lists);
     c->lists = xstrdup(lists);
     unit_next_action(u);

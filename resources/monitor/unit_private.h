@@ -149,6 +149,7 @@ void unit_on_controlled(const struct control_answer *answer, void *data);
 
 /* unit_copy.c */
 
+bool unit_listens(const struct unit *u);
 bool unit_is_promoted(const struct unit *u);
 /* Ask the handler whether the copy may be promoted, and report a change. */
 void unit_follow_role(struct unit *u);

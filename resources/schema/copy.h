@@ -24,7 +24,7 @@ struct copy_terms {
 
     const char *lists;  /* The notify_... values for one action. */
     bool keeps_role;    /* In a start or promote: take over a copy that is promoted already. */
-    uint32_t budget_ms; /* In a start or promote: the promotion's time to demote. */
+    uint32_t budget_ms; /* In a promote: the promotion's time to demote. */
 };
 
 /* Write and read the member `copy` of an order. A missing one is all 0. Texts borrow from `order`.

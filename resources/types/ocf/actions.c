@@ -10,6 +10,7 @@
 #include "resources/driver/secrets.h"
 #include "resources/schema/describe.h"
 #include "resources/types/ocf/files.h"
+#include "resources/types/ocf/roles.h"
 #include "resources/types/ocf/tools.h"
 
 #define REASON_PREFIX "ocf-exit-reason:"
@@ -34,7 +35,8 @@ static void add(struct variables *v, const char *assignment)
  * quotes, so other characters are replaced, and the id then keeps the name unique. */
 static const char *instance_name(struct driver *d)
 {
-    char *name = arena_printf(&d->call, "%s", d->resource);
+    const char *given = d->copy.instance != NULL ? d->copy.instance : d->resource;
+    char *name = arena_printf(&d->call, "%s", given);
     bool changed = false;
 
     for (char *c = name; *(c += strspn(c, PLAIN_CHARACTERS)) != '\0'; changed = true)
@@ -88,8 +90,8 @@ static void add_request(struct variables *v, const struct instance *in, const st
     add(v, arena_printf(a, META "on_node=%s", in->d->node));
     if (r->level != 0)
         add(v, arena_printf(a, "OCF_CHECK_LEVEL=%" PRIu32, r->level));
-    if (r->recurring && in->role != ROLE_NONE)
-        add(v, in->role == ROLE_PROMOTED ? META "role=Promoted" : META "role=Unpromoted");
+    if (r->recurring && (in->role != ROLE_NONE || in->d->copy.promotable))
+        add(v, role_is_held(in) ? META "role=Promoted" : META "role=Unpromoted");
 }
 
 /* Present the resource as a promotable clone with one copy, in old and new words. */
@@ -104,6 +106,20 @@ static void add_clone(struct variables *v)
 
     for (unsigned i = 0; i < COUNT(clone); i++)
         add(v, clone[i]);
+}
+
+/* Get the meta values of a copy, as lines. A monitor action is no part of a plan. */
+static char *copy_lines(const struct instance *in, const struct request *r)
+{
+    const struct copy_terms *copy = &in->d->copy;
+    const char *lists = r->lists != NULL ? r->lists : copy->lists;
+    bool notifies = in->metadata.has[ACTION_NOTIFY];
+
+    if (copy->instance == NULL)
+        return arena_alloc(&in->d->call, 1);
+    return arena_printf(&in->d->call, "%snotify=%s\n%s", copy->meta != NULL ? copy->meta : "",
+                        notifies ? "true" : "false",
+                        notifies && lists != NULL && r->action != ACTION_MONITOR ? lists : "");
 }
 
 /* Add the parameters that are set, spelled as the agent does. The agent knows its own defaults. */
@@ -132,8 +148,11 @@ static const char *const *environment(const struct instance *in, const struct re
 {
     const char **own = driver_strings(in->d, "Environment");
     size_t room = FIXED_VARIABLES_MAX + (size_t)in->d->properties->len;
+    char *lines = copy_lines(in, r);
     struct variables v = {0};
 
+    for (const char *c = lines; *c != '\0'; c++)
+        room += *c == '\n';
     for (const char **entry = own; *entry != NULL; entry++)
         room++;
     v.all = arena_alloc(&in->d->call, room * sizeof *v.all);
@@ -141,6 +160,8 @@ static const char *const *environment(const struct instance *in, const struct re
     add_request(&v, in, r);
     if (in->role != ROLE_NONE)
         add_clone(&v);
+    for (const char *line = strsep(&lines, "\n"); lines != NULL; line = strsep(&lines, "\n"))
+        add(&v, arena_printf(&in->d->call, META "%s", line));
     add_parameters(&v, in);
     for (const char **entry = own; *entry != NULL; entry++)
         add(&v, *entry);
@@ -206,9 +227,23 @@ static const char *reason_in(const struct program_result *r, struct arena *a)
 
 static const char *limit_name(enum action action)
 {
+    if (action == ACTION_NOTIFY)
+        return "NotifyTimeout";
     if (action == ACTION_START || action == ACTION_PROMOTE)
         return "StartTimeout";
     return action == ACTION_STOP || action == ACTION_DEMOTE ? "StopTimeout" : "MonitorTimeout";
+}
+
+/* Get the action's name for people, such as "notify (pre promote)". */
+static const char *action_label(const struct instance *in, const struct request *r)
+{
+    const char *lists = r->lists != NULL ? r->lists : in->d->copy.lists;
+    char type[8], operation[8];
+
+    if (r->action != ACTION_NOTIFY || lists == NULL ||
+        sscanf(lists, "notify_type=%7s notify_operation=%7s", type, operation) != 2)
+        return action_name(r->action);
+    return arena_printf(&in->d->call, "notify (%s %s)", type, operation);
 }
 
 struct ending action_run(const struct instance *in, struct request request)
@@ -219,7 +254,7 @@ struct ending action_run(const struct instance *in, struct request request)
         .argv = (const char *const[]){in->agent.path, action, NULL},
         .environment = environment(in, &request),
         .limit_ms = request.limit_ms,
-        .progress = arena_printf(a, "the agent's %s", action),
+        .progress = arena_printf(a, "the agent's %s", action_label(in, &request)),
         .within_budget = request.within_budget ? in->d : NULL,
     };
     struct program_result r;

@@ -29,7 +29,8 @@ struct instance {
     struct agent agent;
     struct metadata metadata;
     struct type type; /* The agent's description. */
-    enum role role;
+    enum role role; /* The property Role; a copy has none. */
+    bool is_killed; /* This is the clean-up: the guardian has killed all processes. */
     const char *tools; /* Directory of the substitutes for Pacemaker's tools; NULL: none. */
 };
 
@@ -40,6 +41,7 @@ struct request {
     uint32_t agent_ms;  /* The timeout passed to the agent; 0: `limit_ms`. */
     bool within_budget; /* See program.h. */
     bool recurring; /* A monitor of something that should run. Any other monitor is a probe. */
+    const char *lists; /* Not NULL: in place of the lists of the driver's call. */
     uint32_t level; /* OCF_CHECK_LEVEL; 0: not set. */
 };
 
@@ -51,6 +53,22 @@ struct ending {
     const char *text; /* Action, status and the agent's reason. Valid during the call. */
     bool overtaken;   /* The action was killed early, for `within_budget`. */
 };
+
+/* What a monitor action has found. */
+static inline bool ending_runs_promoted(struct ending e)
+{
+    return e.status == OCF_RUNNING_PROMOTED || e.status == OCF_DEGRADED_PROMOTED;
+}
+
+static inline bool ending_runs(struct ending e)
+{
+    return e.status == OCF_SUCCESS || e.status == OCF_DEGRADED || ending_runs_promoted(e);
+}
+
+static inline bool ending_is_promoted(struct ending e)
+{
+    return ending_runs_promoted(e) || e.status == OCF_FAILED_PROMOTED;
+}
 
 struct ending action_run(const struct instance *in, struct request request);
 /* Replace this process by the agent's action `name`, as program_become() does. */

@@ -10,6 +10,7 @@
  * running all the same, it is refused for all nodes, so that no failover doubles it. */
 #include <errno.h>
 #include <poll.h>
+#include <sys/param.h>
 
 #include "base/clock.h"
 #include "base/error.h"
@@ -19,6 +20,7 @@
 #include "resources/types/ocf/commands.h"
 #include "resources/types/ocf/controls.h"
 #include "resources/types/ocf/last_resort.h"
+#include "resources/types/ocf/roles.h"
 #include "resources/types/ocf/standby.h"
 #include "resources/types/ocf/tools.h"
 
@@ -27,6 +29,7 @@ enum {
     /* Pause before the clean-up repeats a stop that has failed; doubled each time. */
     AGAIN_MS = 100,
     AGAIN_MS_MAX = 1000,
+    TOPIC_ADOPTED = 3,
 };
 
 /* A process is the driver of one resource, so these are the state of the process. */
@@ -87,21 +90,6 @@ static enum driver_outcome say(enum driver_outcome outcome, struct ending e)
     return driver_say(outcome, outcome == DRIVER_DONE ? 0 : e.code, "%s", e.text);
 }
 
-static bool runs_promoted(struct ending e)
-{
-    return e.status == OCF_RUNNING_PROMOTED || e.status == OCF_DEGRADED_PROMOTED;
-}
-
-static bool runs(struct ending e)
-{
-    return e.status == OCF_SUCCESS || e.status == OCF_DEGRADED || runs_promoted(e);
-}
-
-static bool is_promoted(struct ending e)
-{
-    return runs_promoted(e) || e.status == OCF_FAILED_PROMOTED;
-}
-
 /* Return whether the agent has turned down its parameters or this machine. */
 static bool is_refusal(struct ending e)
 {
@@ -120,8 +108,8 @@ static bool is_gone(struct stop s)
 {
     if (s.left != NULL)
         return false;
-    return s.probe.status == OCF_NOT_RUNNING ||
-           (s.stop.status == OCF_SUCCESS && !runs(s.probe) && !is_promoted(s.probe));
+    return s.probe.status == OCF_NOT_RUNNING || last_resort_is_dead(&resource, s.probe) ||
+           (s.stop.status == OCF_SUCCESS && !ending_runs(s.probe) && !ending_is_promoted(s.probe));
 }
 
 static uint32_t stop_ms(void)
@@ -145,6 +133,7 @@ static struct ending run_in_budget(enum action action, uint32_t limit_ms)
         last_resort_end(&resource);
     } else {
         r.within_budget = true;
+        r.agent_ms = MIN(r.limit_ms, role_time_left_ms(&resource));
     }
     return action_run(&resource, r);
 }
@@ -164,32 +153,72 @@ static struct ending probe_after_stop(struct ending stop)
     return action_run(&resource, r);
 }
 
+/* Probe a copy for its role, without using up the budget of a lease that expires meanwhile. */
+static struct ending probe_role(uint32_t limit_ms)
+{
+    struct request r = {.action = ACTION_MONITOR,
+                        .limit_ms = MIN(setting("MonitorTimeout"), limit_ms),
+                        .within_budget = holds_lease_end_ms(resource.d->holds) == 0};
+    struct ending e = action_run(&resource, r);
+
+    role_note(&resource, e);
+    return e;
+}
+
+static uint32_t ms_until(uint64_t end_ms)
+{
+    uint64_t now_ms = clock_boot_ms();
+
+    return end_ms > now_ms ? (uint32_t)(end_ms - now_ms) : 1;
+}
+
+/* The users of a copy may be stopping at the same time, and DRBD cannot be demoted while its device
+ * is open. So repeat a demote that the agent has refused. */
+static void demote_until(uint64_t end_ms)
+{
+    for (;;) {
+        struct ending e = run_in_budget(ACTION_DEMOTE, ms_until(end_ms));
+
+        if (!resource.d->copy.promotable || e.status < 0 ||
+            !ending_runs_promoted(probe_role(ms_until(end_ms))) || e.status == OCF_SUCCESS ||
+            ms_until(end_ms) <= AGAIN_MS ||
+            (resource.is_killed && holds_lease_end_ms(resource.d->holds) != 0))
+            return;
+        poll(NULL, 0, AGAIN_MS);
+    }
+}
+
 /* Demote and stop within one StopTimeout, which is the default TerminateBudget; then probe. The
  * stop follows a demote that has failed, too.
  *
  * Invariant: a stop that finishes within the timeout that it is given finishes within the budget.
  * Agents plan with that time: VirtualDomain destroys its guest only 5 s before the timeout. So a
  * stop is given no more than the budget leaves, and is restarted if lease expiry makes its time
- * untrue. */
-static struct stop stop(bool promoted)
+ * untrue. With `recovers`, the copy has failed, and gets its notifications first. */
+static struct stop stop(bool promoted, bool recovers)
 {
     uint32_t limit_ms = stop_ms();
     struct stop s = {0};
 
+    if (promoted && recovers)
+        copy_announce_recovery(&resource, ACTION_DEMOTE);
     if (promoted) {
         uint32_t half_ms = driver_stop_ms(resource.d, limit_ms) / 2;
         uint64_t begin_ms = clock_boot_ms(), taken_ms;
 
-        run_in_budget(ACTION_DEMOTE, half_ms);
+        demote_until(begin_ms + half_ms);
         taken_ms = clock_boot_ms() - begin_ms;
         limit_ms -= taken_ms < half_ms ? (uint32_t)taken_ms : half_ms;
     }
+    if (recovers)
+        copy_announce_recovery(&resource, ACTION_STOP);
     do {
         do
             s.stop = run_in_budget(ACTION_STOP, limit_ms);
         while (s.stop.overtaken);
         s.probe = probe_after_stop(s.stop);
     } while (s.probe.overtaken);
+    role_note(&resource, s.probe);
     s.left = is_gone(s) ? last_resort_check_stop(&resource) : NULL;
     if (s.left != NULL && s.stop.status == OCF_SUCCESS)
         driver_log("%s", s.left);
@@ -207,6 +236,12 @@ static const char *why_not_gone(struct stop s)
                         "the resource is still running after a successful stop: %s", s.probe.text);
 }
 
+static void drop_holds(const struct driver *d)
+{
+    holds_drop(d->holds, HOLD_ROLE);
+    holds_drop(d->holds, HOLD_UNDO);
+}
+
 static enum driver_outcome ocf_offline(struct driver *d)
 {
     struct stop s;
@@ -215,14 +250,14 @@ static enum driver_outcome ocf_offline(struct driver *d)
         return DRIVER_DONE; /* No start was attempted. */
     if (load(d, false) != DRIVER_DONE)
         return DRIVER_FAILED;
-    s = stop(resource.role == ROLE_PROMOTED);
+    s = stop(role_is_held(&resource), false);
     /* A stop that was killed at its limit may have left more than the probe sees. */
     if (!is_gone(s) || s.stop.status < 0)
         return driver_fail(s.stop.code, "%s", why_not_gone(s));
     /* A former driver may have died in a start whose `mount` or `ip` still runs. Then the hold
      * stays for the clean-up, which comes after the guardian has killed all such processes. */
     if (has_started)
-        holds_drop(d->holds, HOLD_UNDO);
+        drop_holds(d);
     return DRIVER_DONE;
 }
 
@@ -231,7 +266,7 @@ static enum driver_outcome ocf_offline(struct driver *d)
 static void ocf_clean_up(struct driver *d)
 {
     uint64_t end_ms = clock_boot_ms();
-    bool promoted;
+    bool promoted, recovers = d->copy.instance != NULL && holds_lease_end_ms(d->holds) == 0;
 
     if (!holds_find(d->holds, HOLD_UNDO, NULL))
         return;
@@ -240,19 +275,24 @@ static void ocf_clean_up(struct driver *d)
         return;
     }
     end_ms += stop_ms();
-    promoted = resource.role == ROLE_PROMOTED;
+    resource.is_killed = true;
+    if (recovers && role_is_held(&resource))
+        probe_role(stop_ms());
+    promoted = role_is_held(&resource);
     for (int pause_ms = AGAIN_MS;; pause_ms *= 2) {
-        struct stop s = stop(promoted);
+        struct stop s = stop(promoted, recovers);
 
         if (is_gone(s)) {
-            holds_drop(d->holds, HOLD_UNDO);
+            drop_holds(d);
             return;
         }
         if (s.stop.code == ERROR_RESOURCE_CALL_TIMED_OUT) {
             driver_undo_timed_out(d, stop_ms());
             return; /* The guardian gives the next clean-up the longer time. */
         }
-        promoted = is_promoted(s.probe) || (promoted && !runs(s.probe));
+        promoted = ending_is_promoted(s.probe) || (promoted && !ending_runs(s.probe));
+        /* Even without a lease: a standby that was killed may stop in no other way. */
+        recovers = !ending_runs(s.probe) && !ending_is_promoted(s.probe);
         arena_release(&d->call);
         if (pause_ms > AGAIN_MS_MAX)
             pause_ms = AGAIN_MS_MAX;
@@ -264,6 +304,18 @@ static void ocf_clean_up(struct driver *d)
 
 /* ----------------------------------------------------------------- checking */
 
+/* Demote a copy that is promoted without the cluster's order. */
+static enum driver_outcome correct_role(struct ending found)
+{
+    struct hold hold;
+
+    role_note(&resource, found);
+    if (!holds_find(resource.d->holds, HOLD_ROLE, &hold) || hold.role.is_granted != 0)
+        return DRIVER_DONE;
+    driver_log("the service is promoted, but its promotion is not on this node: demoting it");
+    return copy_act(&resource, COPY_DEMOTE);
+}
+
 static enum driver_outcome ocf_check(struct driver *d, bool thorough)
 {
     struct ending e;
@@ -274,15 +326,20 @@ static enum driver_outcome ocf_check(struct driver *d, bool thorough)
                                                .limit_ms = setting("MonitorTimeout"),
                                                .recurring = true,
                                                .level = thorough ? setting("CheckLevel") : 0});
-    if (!runs(e)) {
+    if (!ending_runs(e)) {
         bool is_certain = e.status == OCF_NOT_RUNNING || e.status == OCF_FAILED_PROMOTED;
 
         say(DRIVER_FAILED, e);
         return is_certain ? driver_no_recheck(thorough) : DRIVER_FAILED;
     }
-    if (runs_promoted(e) != (resource.role == ROLE_PROMOTED)) {
+    if (d->copy.promotable) {
+        enum driver_outcome outcome = correct_role(e);
+
+        if (outcome != DRIVER_DONE)
+            return outcome == DRIVER_ENDED ? outcome : DRIVER_BROKEN;
+    } else if (ending_runs_promoted(e) != (resource.role == ROLE_PROMOTED)) {
         driver_fail(e.code, "the resource should %sbe promoted (Role), but %s",
-                    runs_promoted(e) ? "not " : "", e.text);
+                    ending_runs_promoted(e) ? "not " : "", e.text);
         return driver_no_recheck(thorough);
     }
     if (is_degraded != (e.status >= OCF_DEGRADED)) {
@@ -290,6 +347,11 @@ static enum driver_outcome ocf_check(struct driver *d, bool thorough)
         driver_log("%s", e.text);
     }
     return is_degraded ? say(DRIVER_DONE, e) : DRIVER_DONE;
+}
+
+static enum driver_outcome ocf_act(struct driver *d, enum copy_action action)
+{
+    return load(d, false) == DRIVER_DONE ? copy_act(&resource, action) : DRIVER_FAILED;
 }
 
 static enum driver_outcome ocf_find(struct driver *d)
@@ -316,6 +378,8 @@ static enum driver_outcome check_properties(struct driver *d)
         return driver_say(DRIVER_NOWHERE, code, "%s", text);
     if (fault != NULL)
         return driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR, "%s", fault);
+    if (d->copy.instance != NULL)
+        return copy_check_properties(&resource);
     if (resource.role == ROLE_NONE)
         return DRIVER_DONE;
     if (!m->has[ACTION_PROMOTE] || !m->has[ACTION_DEMOTE])
@@ -324,8 +388,8 @@ static enum driver_outcome check_properties(struct driver *d)
     if (m->has[ACTION_NOTIFY] && setting("WithoutNotify") == 0)
         return driver_say(
             DRIVER_NOWHERE, ERROR_NOT_SUPPORTED,
-            "%s synchronizes its replicas through clone notifications, and Holdfast has neither "
-            "clones nor notifications: set Role=none, or WithoutNotify=on if the service itself "
+            "%s synchronizes its replicas through clone notifications, which only copies get: "
+            "use a group set and a promotion, or set WithoutNotify=on if the service itself "
             "refuses to promote an outdated replica",
             resource.type.name);
     return DRIVER_DONE;
@@ -347,6 +411,48 @@ static bool is_valid(struct ending *ret)
     return ret->status == OCF_SUCCESS || ret->status == OCF_ERR_UNIMPLEMENTED;
 }
 
+static bool hold(struct driver *d)
+{
+    /* The clean-up may begin a last stop and probe just before its StopTimeout is over. */
+    uint64_t limit_ms =
+        2 * (uint64_t)setting("StopTimeout") + setting("MonitorTimeout") + DRIVER_PATIENCE_MS;
+    struct hold undo = {.kind = HOLD_UNDO};
+
+    if (d->copy.instance != NULL)
+        limit_ms += 2 * (uint64_t)setting("NotifyTimeout");
+    undo.undo.limit_ms = limit_ms < UINT32_MAX ? (uint32_t)limit_ms : UINT32_MAX;
+    last_resort_prepare(&resource, &undo);
+    return holds_take(d->holds, &undo);
+}
+
+/* A promoted copy is never left unmanaged, even if it fails validation: another node would be
+ * promoted beside it. */
+static enum driver_outcome hold_promoted(struct driver *d, struct ending *found)
+{
+    if (!hold(d) || !holds_take_role(d->holds, 0, d->copy.keeps_role))
+        return driver_fail(error_from_errno(errno), "cannot write cleanup record: %s",
+                           strerror(errno));
+    if (ending_runs(*found)) {
+        enum driver_outcome outcome = correct_role(*found);
+
+        if (outcome != DRIVER_ENDED)
+            return outcome;
+    }
+    struct stop s = stop(!ending_runs(*found), true);
+
+    if (!is_gone(s))
+        return driver_fail(s.stop.code, "%s", why_not_gone(s));
+    holds_drop(d->holds, HOLD_ROLE);
+    *found = s.probe;
+    if (!ending_is_promoted(s.probe))
+        return DRIVER_DONE;
+    drop_holds(d);
+    return driver_say(DRIVER_NOT_HERE, ERROR_RESOURCE_FAILED,
+                      "the service crashed on this node while it was promoted: rebuild its data "
+                      "from the promoted copy; %s",
+                      s.probe.text);
+}
+
 /* Validate and probe, and stop what is found failed. `*ret_found` then runs, or is not running. */
 static enum driver_outcome look(struct ending *ret_found)
 {
@@ -354,7 +460,10 @@ static enum driver_outcome look(struct ending *ret_found)
     bool valid = is_valid(&validation);
     struct ending found = probe();
 
-    if (!valid && (runs(found) || is_promoted(found)))
+    *ret_found = found;
+    if (resource.d->copy.promotable && ending_is_promoted(found))
+        return hold_promoted(resource.d, ret_found);
+    if (!valid && (ending_runs(found) || ending_is_promoted(found)))
         return driver_say(DRIVER_NOWHERE, validation.code,
                           "the service already runs here, but is left unmanaged: %s",
                           validation.text);
@@ -362,8 +471,8 @@ static enum driver_outcome look(struct ending *ret_found)
         return say(validation.outcome, validation);
     if (is_refusal(found))
         return say(found.outcome, found);
-    if (!runs(found) && found.status != OCF_NOT_RUNNING) {
-        struct stop s = stop(is_promoted(found));
+    if (!ending_runs(found) && found.status != OCF_NOT_RUNNING) {
+        struct stop s = stop(ending_is_promoted(found), true);
 
         if (!is_gone(s))
             return driver_say(DRIVER_NOWHERE, s.stop.code,
@@ -376,27 +485,15 @@ static enum driver_outcome look(struct ending *ret_found)
     return DRIVER_DONE;
 }
 
-static bool hold(struct driver *d)
-{
-    /* The clean-up may begin a last stop and probe just before its StopTimeout is over. */
-    uint64_t limit_ms =
-        2 * (uint64_t)setting("StopTimeout") + setting("MonitorTimeout") + DRIVER_PATIENCE_MS;
-    struct hold undo = {.kind = HOLD_UNDO};
-
-    undo.undo.limit_ms = limit_ms < UINT32_MAX ? (uint32_t)limit_ms : UINT32_MAX;
-    last_resort_prepare(&resource, &undo);
-    return holds_take(d->holds, &undo);
-}
-
 /* Report a start that has failed. An agent that turns down start, stop and monitor alike has begun
  * nothing, and would never say that nothing is left. */
 static enum driver_outcome fail_start(struct driver *d, struct ending start)
 {
     if (is_refusal(start)) {
-        struct stop s = stop(false);
+        struct stop s = stop(false, false);
 
         if (is_refusal(s.stop) && is_refusal(s.probe))
-            holds_drop(d->holds, HOLD_UNDO);
+            drop_holds(d);
     }
     return say(start.outcome, start);
 }
@@ -406,15 +503,15 @@ static enum driver_outcome bring_up(struct driver *d, struct ending found)
 {
     struct ending e = {.status = OCF_SUCCESS};
 
-    if (!runs(found)) {
+    if (!ending_runs(found)) {
         e = run(ACTION_START, setting("StartTimeout"));
         if (e.status != OCF_SUCCESS && e.status != OCF_DEGRADED)
             return fail_start(d, e);
     }
     last_resort_note_start(&resource);
-    if (resource.role == ROLE_PROMOTED && !runs_promoted(found))
+    if (resource.role == ROLE_PROMOTED && !ending_runs_promoted(found))
         e = run(ACTION_PROMOTE, setting("StartTimeout"));
-    else if (resource.role != ROLE_PROMOTED && runs_promoted(found))
+    else if (resource.role != ROLE_PROMOTED && ending_runs_promoted(found) && !d->copy.promotable)
         e = run(ACTION_DEMOTE, setting("StopTimeout"));
     if (e.status != OCF_SUCCESS && e.status != OCF_DEGRADED)
         return say(e.outcome, e);
@@ -444,7 +541,13 @@ static enum driver_outcome ocf_online(struct driver *d)
                            strerror(errno));
     outcome = bring_up(d, found);
     has_started = outcome == DRIVER_DONE;
-    if (has_started && runs(found))
+    if (d->copy.instance != NULL && resource.metadata.has[ACTION_NOTIFY])
+        driver_report_listening();
+    if (has_started && ending_runs(found) && d->copy.promotable)
+        driver_report_notice(TOPIC_ADOPTED, NOTICE_WARNING,
+                             "Holdfast has not started this copy, so it cannot kill the service if "
+                             "a demote fails: restart the copy once, or use fencing");
+    if (has_started && ending_runs(found))
         return driver_say(DRIVER_DONE, 0,
                           "taken over: the agent found the service already running");
     return outcome;
@@ -468,6 +571,7 @@ int main(int argc, char **argv)
         .find = ocf_find,
         .offline = ocf_offline,
         .check = ocf_check,
+        .act = ocf_act,
         .clean_up = ocf_clean_up,
         .control = ocf_control,
         .could_start = ocf_could_start,

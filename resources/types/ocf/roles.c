@@ -1,0 +1,164 @@
+#include "resources/types/ocf/roles.h"
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "resources/schema/describe.h"
+#include "resources/types/ocf/files.h"
+
+bool role_is_held(const struct instance *in)
+{
+    return in->role == ROLE_PROMOTED || holds_find(in->d->holds, HOLD_ROLE, NULL);
+}
+
+void role_note(const struct instance *in, struct ending monitor)
+{
+    if (!in->d->copy.promotable)
+        return;
+    if (ending_is_promoted(monitor)) {
+        if (!role_is_held(in) && holds_find(in->d->holds, HOLD_UNDO, NULL))
+            holds_take_role(in->d->holds, 0, false);
+    } else if (ending_runs(monitor) || (monitor.status == OCF_NOT_RUNNING && in->is_killed)) {
+        holds_drop(in->d->holds, HOLD_ROLE);
+    }
+}
+
+uint32_t role_time_left_ms(const struct instance *in)
+{
+    uint64_t end_ms = holds_lease_end_ms(in->d->holds), now_ms = clock_boot_ms();
+    struct hold hold;
+
+    if (end_ms == 0 || !holds_find(in->d->holds, HOLD_ROLE, &hold))
+        return UINT32_MAX;
+    end_ms += hold.role.budget_ms;
+    return end_ms > now_ms ? (uint32_t)(end_ms - now_ms) : DRIVER_HURRY_MS;
+}
+
+enum driver_outcome copy_check_properties(const struct instance *in)
+{
+    const struct copy_terms *copy = &in->d->copy;
+
+    if (in->role != ROLE_NONE)
+        return driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
+                          "a copy gets its role from a promotion: set Role=none");
+    if (!copy->promotable)
+        return DRIVER_DONE;
+    if (!in->metadata.has[ACTION_PROMOTE] || !in->metadata.has[ACTION_DEMOTE])
+        return driver_say(DRIVER_NOWHERE, ERROR_NOT_SUPPORTED,
+                          "%s cannot promote and demote: delete the promotion of %s", in->type.name,
+                          copy->instance);
+    if (copy->instance[strspn(copy->instance, PLAIN_CHARACTERS)] != '\0')
+        return driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
+                          "the agent cannot set a score for the name \"%s\": use only letters, "
+                          "digits and _-.+",
+                          copy->instance);
+    return DRIVER_DONE;
+}
+
+/* ------------------------------------------------------------------- actions */
+
+static struct ending run(const struct instance *in, enum action action, const char *timeout)
+{
+    uint32_t limit_ms = type_get_dword(&in->type, in->d->newest, timeout);
+
+    return action_run(in, (struct request){.action = action, .limit_ms = limit_ms});
+}
+
+static enum driver_outcome promote(const struct instance *in)
+{
+    struct ending e;
+
+    if (!role_is_held(in))
+        return driver_fail(ERROR_INVALID_STATE,
+                           "%s was started before it had a promotion: restart it", in->d->resource);
+    if (in->d->copy.keeps_role && ending_runs_promoted(run(in, ACTION_MONITOR, "MonitorTimeout")))
+        return DRIVER_DONE;
+    e = run(in, ACTION_PROMOTE, "StartTimeout");
+    /* A promote that was killed may still take effect, so the whole copy fails. */
+    if (e.status != OCF_SUCCESS && e.status != OCF_DEGRADED)
+        return driver_say(e.status < 0 ? DRIVER_BROKEN : DRIVER_FAILED, e.code, "%s", e.text);
+    e = run(in, ACTION_MONITOR, "MonitorTimeout");
+    if (ending_runs_promoted(e))
+        return DRIVER_DONE;
+    return driver_say(DRIVER_BROKEN, e.code,
+                      "the service is not promoted after a successful promote: %s", e.text);
+}
+
+static enum driver_outcome demote(const struct instance *in)
+{
+    struct ending e = run(in, ACTION_DEMOTE, "StopTimeout"), probe;
+
+    if (e.status < 0)
+        return driver_fail(e.code, "%s", e.text);
+    probe = run(in, ACTION_MONITOR, "MonitorTimeout");
+    role_note(in, probe);
+    if (ending_runs(probe) && !ending_is_promoted(probe))
+        return DRIVER_DONE;
+    if (e.status != OCF_SUCCESS)
+        return driver_fail(e.code, "%s", e.text);
+    if (probe.status == OCF_NOT_RUNNING)
+        return driver_say(DRIVER_ENDED, 0, "the agent's demote has stopped the service");
+    return driver_fail(probe.code, "the service may still be promoted after a successful demote: %s",
+                       probe.text);
+}
+
+static enum driver_outcome notify(const struct instance *in)
+{
+    if (!in->metadata.has[ACTION_NOTIFY])
+        return DRIVER_DONE;
+    struct ending e = run(in, ACTION_NOTIFY, "NotifyTimeout");
+
+    return e.status == OCF_SUCCESS ? DRIVER_DONE : driver_fail(e.code, "%s", e.text);
+}
+
+enum driver_outcome copy_act(const struct instance *in, enum copy_action action)
+{
+    if (action == COPY_DEMOTE)
+        return demote(in);
+    if (holds_lease_end_ms(in->d->holds) != 0)
+        return driver_fail(ERROR_CLUSTER_NODE_DOWN, "lease expired");
+    return action == COPY_PROMOTE ? promote(in) : notify(in);
+}
+
+/* ------------------------------------------------------------------ recovery */
+
+/* An agent that finds itself in the list `promote` may start its server as a primary. So that list
+ * is empty unless this node has both the role and its lease. */
+static const char *recovery_lists(const struct instance *in, enum action action)
+{
+    struct driver *d = in->d;
+    struct hold hold;
+    bool demotes = action == ACTION_DEMOTE;
+    bool promotes = demotes && holds_lease_end_ms(d->holds) == 0 &&
+                    holds_find(d->holds, HOLD_ROLE, &hold) && hold.role.is_granted != 0;
+    const struct {
+        const char *name;
+        bool has_copy;
+    } lists[] = {
+        {"active", true},    {"inactive", false},      {"stop", true},      {"start", true},
+        {"demote", demotes}, {"promote", promotes},    {"master", demotes}, {"promoted", demotes},
+        {"slave", !demotes}, {"unpromoted", !demotes},
+    };
+    const char *text =
+        arena_printf(&d->call, "notify_type=pre\nnotify_operation=%s\n", action_name(action));
+
+    for (unsigned i = 0; i < COUNT(lists); i++)
+        text = arena_printf(&d->call, "%snotify_%s_uname=%s\nnotify_%s_resource=%s\n", text,
+                            lists[i].name, lists[i].has_copy ? d->node : " ", lists[i].name,
+                            lists[i].has_copy ? d->copy.instance : " ");
+    return text;
+}
+
+/* The action itself gets no lists: pgsql would take an empty `slave` for the whole set's. */
+void copy_announce_recovery(const struct instance *in, enum action action)
+{
+    struct driver *d = in->d;
+
+    if (d->copy.instance == NULL || !in->metadata.has[ACTION_NOTIFY])
+        return;
+    action_run(in, (struct request){
+                       .action = ACTION_NOTIFY,
+                       .limit_ms = type_get_dword(&in->type, d->newest, "NotifyTimeout"),
+                       .lists = recovery_lists(in, action),
+                       .within_budget = holds_lease_end_ms(d->holds) == 0,
+                   });
+}

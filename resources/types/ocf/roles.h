@@ -1,0 +1,26 @@
+/* The roles and notifications of an agent that runs as a copy (resources/schema/copy.h). Blocks.
+ *
+ * Invariant: a HOLD_ROLE stands while the copy may be promoted. It is dropped in three cases only:
+ * the agent says that the service runs unpromoted; it says "not running" after the guardian has
+ * killed all processes; or the resource is gone after a stop. */
+#ifndef HOLDFAST_RESOURCES_OCF_ROLES_H
+#define HOLDFAST_RESOURCES_OCF_ROLES_H
+
+#include "resources/types/ocf/actions.h"
+
+/* Return whether the resource has to be demoted before its stop. */
+bool role_is_held(const struct instance *in);
+/* Update the HOLD_ROLE of a promotable copy from the result of a monitor action. */
+void role_note(const struct instance *in, struct ending monitor);
+/* Get the time that is left to demote after lease expiry; UINT32_MAX: no such limit applies. */
+uint32_t role_time_left_ms(const struct instance *in);
+
+/* Refuse a copy that its agent or its properties do not allow. */
+enum driver_outcome copy_check_properties(const struct instance *in);
+/* Do what act() of struct driver_ops does. */
+enum driver_outcome copy_act(const struct instance *in, enum copy_action action);
+/* Give a failed copy its own notification before `action`, a demote or a stop. The cluster hears of
+ * a failure only after the stop, and some agents cannot stop a crashed server without this. */
+void copy_announce_recovery(const struct instance *in, enum action action);
+
+#endif
