@@ -3,6 +3,7 @@
 #include "groupmgr/commands/access.h"
 #include "groupmgr/commands/condition.h"
 #include "groupmgr/commands/handlers.h"
+#include "groupmgr/commands/set_commands.h"
 #include "groupmgr/double_run.h"
 #include "groupmgr/liveness/hosting.h"
 #include "groupmgr/liveness/quarantine.h"
@@ -19,6 +20,7 @@
 #include "groupmgr/rules/queue.h"
 #include "groupmgr/rules/queue_sleep.h"
 #include "groupmgr/rules/rescue.h"
+#include "groupmgr/rules/seats.h"
 #include "groupmgr/rules/terminate_budget.h"
 #include "groupmgr/state/authorship.h"
 #include "groupmgr/state/digest.h"
@@ -131,6 +133,7 @@ static void wakes_forget(struct cluster *c)
  * the rules were cut off. */
 static bool settle_all(struct cluster *c)
 {
+    sets_run(c); /* First, so that dependents see which members are about to start. */
     do {
         settle_touched(c);
         while ((c->queue_woken || c->room_freed) && effort_round(c)) {
@@ -146,7 +149,7 @@ static bool settle_all(struct cluster *c)
                 failures_look_elsewhere(c);
             settle_touched(c);
         }
-    } while (drains_run(c) && effort_round(c));
+    } while ((sets_run(c) || drains_run(c)) && effort_round(c));
     bool cut_off = c->effort.cut_off;
     if (cut_off)
         wakes_forget(c);
@@ -203,7 +206,7 @@ static void dispatch(struct cluster *c, const struct command *cmd, struct reply 
     c->review_due =
         cmd->kind != COMMAND_TICK && cmd->kind != COMMAND_PULSE && cmd->kind != COMMAND_REPORT;
     if (cmd->kind >= COMMAND_TICK && cmd->kind < COMMAND_KIND_END && handlers[cmd->kind] != NULL)
-        reply->code = handlers[cmd->kind](c, cmd, reply);
+        reply->code = apply_with_sets(c, cmd, handlers[cmd->kind], reply);
     else
         reply->code = refuse(reply, ERROR_INVALID_PARAMETER, "command %u", (unsigned)cmd->kind);
     bool settled = settle_all(c);

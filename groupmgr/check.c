@@ -12,6 +12,7 @@
 #include "groupmgr/rules/placement.h"
 #include "groupmgr/rules/queue_sleep.h"
 #include "groupmgr/rules/rescue.h"
+#include "groupmgr/rules/seats.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/access_list.h"
 #include "groupmgr/state/attribute_store.h"
@@ -19,6 +20,7 @@
 #include "groupmgr/state/departed.h"
 #include "groupmgr/state/dependency.h"
 #include "groupmgr/state/fence_device.h"
+#include "groupmgr/state/members.h"
 #include "groupmgr/state/network.h"
 #include "groupmgr/state/node_types.h"
 #include "groupmgr/state/predicates.h"
@@ -218,7 +220,7 @@ static const char *resource_fault(const struct cluster *c, const struct resource
     const struct group_record *g = group_record(res->group);
     const char *fault = plan_fault(c, r);
 
-    MUST(res->id <= c->index && res->operation <= c->index);
+    MUST(resource_definition(res)->id <= c->index && res->operation <= c->index);
     MUST(!resource_runs(r) || (res->operation > 0 && node_is_up(g->owner)));
     MUST(resource_runs(r) || (!res->locked && !res->fail_requested));
     MUST(!res->terminate || (resource_runs(r) && (r->plan & PLAN_STOP) != 0));
@@ -385,7 +387,7 @@ static const char *group_fault(const struct cluster *c, const struct group_recor
     MUST(group_set_has(&c->failed, g) == (g->group.state == GROUP_FAILED));
     MUST(g->group.held == CAUSE_NONE || !group_runs(g) || c->level < HELD_MOVE_LEVEL);
     MUST(g->group.nowhere.why.index == 0 || !node_can_host(g->owner));
-    MUST(g->group.id <= c->index);
+    MUST(group_definition(&g->group)->id <= c->index);
     MUST(g->group.placement.chosen == g->group.owner);
     MUST(g->planned.chosen == 0 || g->group.operation.kind != OPERATION_NONE);
     /* A group may run without being wanted, after its start was cancelled. */
@@ -394,6 +396,15 @@ static const char *group_fault(const struct cluster *c, const struct group_recor
           g->group.operation.cause == CAUSE_PREEMPTED));
     MUST(g->group.state == group_state_of(g));
     return NULL;
+}
+
+static const char *originals_fault(const struct cluster *c, const struct group_record *set)
+{
+    const char *fault = expressions_fault(set);
+
+    for (unsigned i = 0; fault == NULL && i < set->group.resource_count; i++)
+        fault = resource_fault(c, resource_record(set->group.resources[i]));
+    return fault != NULL ? fault : graph_fault(set);
 }
 
 /* ------------------------------------------------------------------ tables */
@@ -427,12 +438,13 @@ const char *cluster_fault(const struct cluster *c)
     unsigned resources = 0, groups = 0, failed = 0;
     const struct group_record *g;
 
-    DL_FOREACH(c->groups, g)
-    {
+    if (fault == NULL)
+        fault = sets_fault(c);
+    for (g = NULL; (g = next_set_or_group(c, g)) != NULL;) {
         if (fault == NULL)
-            fault = group_fault(c, g);
+            fault = group_is_set(&g->group) ? originals_fault(c, g) : group_fault(c, g);
         resources += g->group.resource_count;
-        failed += g->group.state == GROUP_FAILED;
+        failed += g->group.state == GROUP_FAILED && !group_is_set(&g->group);
         groups++;
     }
     if (fault == NULL)

@@ -94,7 +94,7 @@ static void play_resource(struct play *p, uint64_t id)
     struct report report;
     struct reply reply;
 
-    if (r == NULL || owner->state == NODE_DOWN || !handler_report(r, &report))
+    if (owner == NULL || owner->state == NODE_DOWN || !handler_report(r, &report))
         return;
     if (report.event == REPORT_ONLINE && p->how->fault != NULL &&
         (report.text = p->how->fault(r, p->how->data)) != NULL) {

@@ -148,6 +148,7 @@ static bool cluster_read_all(struct cluster *c, const struct value *v)
     c->settings.removed_index = changed_read(c, &r, "removed");
     commons_read(OBJECT_CLUSTER, &c->settings, &r);
     c->events.total = read_uint(&r, "events_total", UINT64_MAX);
+    c->copy_ids = read_uint(&r, "copy_ids", UINT64_MAX / 2);
     c->node_id_max = read_u32(&r, "node_id_max");
     if (!items_read(c, &r, "departed", departed_read) ||
         !items_read(c, &r, "fence_devices", fence_device_read) ||

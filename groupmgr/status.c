@@ -1,5 +1,6 @@
 /* Computes the states and the status bits that clients of the Windows API are shown. */
 #include "groupmgr/rules/placement.h"
+#include "groupmgr/set_state.h"
 #include "groupmgr/state/decision.h"
 #include "groupmgr/state/predicates.h"
 
@@ -7,6 +8,8 @@ enum resource_state resource_visible_state(const struct resource *r)
 {
     enum plan plan = resource_record(r)->plan;
 
+    if (group_is_set(r->group))
+        return original_state(r);
     if (resource_may_be_ending(r))
         return RESOURCE_OFFLINE_PENDING;
     if (r->state == RESOURCE_ONLINE && (plan & PLAN_STOP) != 0)
@@ -14,6 +17,23 @@ enum resource_state resource_visible_state(const struct resource *r)
     if (r->state == RESOURCE_OFFLINE && (plan & PLAN_START) != 0)
         return RESOURCE_ONLINE_PENDING;
     return r->state;
+}
+
+enum resource_state original_state(const struct resource *original)
+{
+    const struct group *set = original->group;
+    enum resource_state sum = RESOURCE_OFFLINE;
+
+    for (unsigned i = 0; i < set->member_count; i++) {
+        enum resource_state state =
+            resource_visible_state(resource_copy_in(original, set->members[i]));
+
+        if (state == RESOURCE_ONLINE_PENDING || state == RESOURCE_OFFLINE_PENDING)
+            return state;
+        if (state == RESOURCE_ONLINE || sum == RESOURCE_OFFLINE)
+            sum = state;
+    }
+    return sum;
 }
 
 bool resource_will_start(const struct resource *r)

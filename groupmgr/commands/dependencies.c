@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "groupmgr/commands/handlers.h"
+#include "groupmgr/sets.h"
 #include "groupmgr/state/changed.h"
 #include "groupmgr/state/dependency.h"
 #include "groupmgr/state/expression.h"
@@ -205,6 +206,39 @@ static void shape_set(struct cluster *c, struct resource_record *r, const struct
     group_touch(c, group_record(res->group), CAUSE_CONFIGURED);
 }
 
+/* Get the copy of the original `r` in the set's member `at`, and its version of `shape`. */
+static struct resource_record *shape_in_member(const struct resource_record *r, unsigned at,
+                                               const struct shape *shape, struct shape *ret)
+{
+    const struct group *member = r->resource.group->members[at];
+
+    ret->expression = shape->expression;
+    for (unsigned i = 0; i < shape->expression.count; i++)
+        ret->providers[i] =
+            resource_record(resource_copy_in(&shape->providers[i]->resource, member));
+    return resource_record(resource_copy_in(&r->resource, member));
+}
+
+/* Change all copies of `r`, or none. */
+static uint32_t copies_change(struct cluster *c, const struct resource_record *r,
+                              const struct shape *shape, struct reply *reply)
+{
+    unsigned count = r->resource.group->member_count;
+    struct shape own;
+    uint32_t code = 0;
+
+    for (unsigned i = 0; code == 0 && i < count; i++) {
+        const struct resource_record *copy = shape_in_member(r, i, shape, &own);
+
+        code = running_check(copy, &own, reply);
+        if (code == 0)
+            code = idle_check(copy, reply);
+    }
+    for (unsigned i = 0; code == 0 && i < count; i++)
+        shape_set(c, shape_in_member(r, i, shape, &own), &own);
+    return code;
+}
+
 static uint32_t shape_change(struct cluster *c, struct resource_record *r,
                              const struct shape *shape, struct reply *reply)
 {
@@ -216,6 +250,8 @@ static uint32_t shape_change(struct cluster *c, struct resource_record *r,
         code = running_check(r, shape, reply);
     if (code == 0)
         code = idle_check(r, reply);
+    if (code == 0)
+        code = copies_change(c, r, shape, reply);
     if (code == 0)
         shape_set(c, r, shape);
     return code;

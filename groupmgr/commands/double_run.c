@@ -6,6 +6,7 @@
 #include "groupmgr/disk_fencing.h"
 #include "groupmgr/rules/lost_disk.h"
 #include "groupmgr/rules/terminate_budget.h"
+#include "groupmgr/sets.h"
 #include "groupmgr/state/common_property.h"
 #include "groupmgr/state/dependency.h"
 #include "groupmgr/state/predicates.h"
@@ -31,12 +32,25 @@ static void blame(struct inquiry *q, const struct resource *r)
     q->resource = r;
 }
 
+/* Blame `r` or one of its copies, if that may still run. */
+static void ask_with_copies(struct inquiry *q, const struct resource *r)
+{
+    if (resource_may_still_run(r))
+        blame(q, r);
+    for (unsigned i = 0; q->waiting == NULL && i < r->group->member_count; i++) {
+        const struct resource *copy = resource_copy_in(r, r->group->members[i]);
+
+        if (resource_may_still_run(copy))
+            blame(q, copy);
+    }
+}
+
 static void ask_resource(struct inquiry *q)
 {
     const struct resource_record *r = find_resource_by_name(q->c, q->cmd->name);
 
-    if (r != NULL && resource_may_still_run(&r->resource))
-        blame(q, &r->resource);
+    if (r != NULL)
+        ask_with_copies(q, &r->resource);
 }
 
 /* Blame `r` if only its reservation keeps a lost node from writing: see lost_disk.h. */
@@ -62,8 +76,7 @@ static void ask_group(struct inquiry *q)
     const struct group_record *g = find_group_by_name(q->c, q->cmd->name);
 
     for (unsigned i = 0; g != NULL && q->waiting == NULL && i < g->group.resource_count; i++)
-        if (resource_may_still_run(g->group.resources[i]))
-            blame(q, g->group.resources[i]);
+        ask_with_copies(q, g->group.resources[i]);
 }
 
 /* A resource takes along all that dependencies connect it to, so its whole group counts. */
@@ -122,6 +135,12 @@ static bool waives_fencing(const struct inquiry *q, const struct node_record *n)
     return (settings.fencing_required | node.fencing_required) == 0;
 }
 
+/* The members of a set are meant to run side by side. `own` may be NULL. */
+static bool is_same_definition(const struct group_record *g, const struct group_record *own)
+{
+    return own != NULL && group_definition(&g->group) == group_definition(&own->group);
+}
+
 /* Blame the oldest resource that may still run on `n`, unless an older one is blamed already. With
  * `like`, only a resource of that type or kind of claim counts, and none of the group `own`. */
 static void ask_node(struct inquiry *q, const struct node_record *n, const char *like,
@@ -130,11 +149,11 @@ static void ask_node(struct inquiry *q, const struct node_record *n, const char 
     for (unsigned i = 0; !node_is_up(n) && i < n->group_count; i++) {
         const struct group_record *g = n->groups[i];
 
-        for (unsigned k = 0; g != own && group_may_still_run(g) && k < g->group.resource_count;
-             k++) {
+        for (unsigned k = 0; group_may_still_run(g) && k < g->group.resource_count; k++) {
             const struct resource *r = g->group.resources[k];
 
-            if (resource_may_still_run(r) && (q->resource == NULL || r->id < q->resource->id) &&
+            if (!is_same_definition(g, own) && resource_may_still_run(r) &&
+                (q->resource == NULL || r->id < q->resource->id) &&
                 (like == NULL || claim_types_overlap(like, r->type)))
                 blame(q, r);
         }
@@ -185,7 +204,7 @@ static void ask_claims(struct inquiry *q, const struct group_record *own, struct
         const struct node_record *n = q->c->nodes[i];
 
         for (unsigned k = 0; !node_is_up(n) && k < n->group_count; k++)
-            if (n->groups[k] != own && group_may_still_run(n->groups[k]))
+            if (!is_same_definition(n->groups[k], own) && group_may_still_run(n->groups[k]))
                 ask_holders(q, n->groups[k], claims, count);
     }
 }

@@ -21,6 +21,7 @@
 #include "groupmgr/state/decision.h"
 #include "groupmgr/state/departed.h"
 #include "groupmgr/state/digest.h"
+#include "groupmgr/state/members.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/property.h"
 #include "groupmgr/state/refuse.h"
@@ -58,6 +59,8 @@ static uint32_t group_check(const struct cluster *c, const struct group_record *
     if (node_is_up(n) && (group_runs(g) || !group_rests(g)))
         return refuse(reply, ERROR_CANT_EVICT_ACTIVE_NODE, "%s runs on %s: drain it first",
                       g->group.name, n->node.name);
+    if (g->group.set != NULL) /* A member is removed with its node. */
+        return 0;
     if (!force)
         return refuse(reply, ERROR_CANT_EVICT_ACTIVE_NODE, "%s owns %s", n->node.name,
                       g->group.name);
@@ -125,6 +128,10 @@ static void groups_inherit(struct cluster *c, struct node_record *n, struct node
         struct group_record *g = groups[i];
 
         group_lose_lives(c, g, cause);
+        if (g->group.set != NULL) {
+            member_remove(c, g);
+            continue;
+        }
         if (last == NULL)
             group_rescue(c, g, cause);
         /* The group needs an owner even if lack of capacity or an affinity rule keeps all nodes
@@ -210,7 +217,8 @@ static void node_forget(struct cluster *c, uint32_t id)
 
     refusals_forget(c, find_node(c, id));
     queue_wake(c);
-    DL_FOREACH(c->groups, g) group_forget(c, g, id);
+    for (g = NULL; (g = next_set_or_group(c, g)) != NULL;)
+        group_forget(c, g, id);
     for (unsigned i = 0; i < c->node_count; i++) {
         struct node_record *n = c->nodes[i];
 

@@ -3,12 +3,14 @@
 
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/commands/persistent.h"
+#include "groupmgr/commands/set_commands.h"
 #include "groupmgr/rules/failback.h"
 #include "groupmgr/rules/placement.h"
 #include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/changed.h"
 #include "groupmgr/state/decision.h"
+#include "groupmgr/state/members.h"
 #include "groupmgr/state/property.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"
@@ -75,6 +77,21 @@ static struct group_record *group_create(struct cluster *c, const struct command
     return g;
 }
 
+/* Create a set. sets_run() gives it its members. */
+static uint32_t set_create(struct cluster *c, const struct command *cmd)
+{
+    struct group_record *set = group_insert(c, c->index, cmd->name, NULL);
+
+    preferred_set(c, &set->group, &cmd->settings.owners);
+    commons_set(c, OBJECT_GROUP, &set->group, &cmd->settings.properties);
+    set_adopt(c, set);
+    set->group.why = why_now(c, CAUSE_CREATED);
+    set->group.since_ms = c->now_ms;
+    changed_group(c, set);
+    group_note(c, set, CAUSE_CREATED, NULL);
+    return 0;
+}
+
 uint32_t apply_group_create(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
     uint32_t code = group_create_check(c, cmd, reply);
@@ -82,6 +99,8 @@ uint32_t apply_group_create(struct cluster *c, const struct command *cmd, struct
 
     if (code != 0)
         return code;
+    if (copies_given(c, &cmd->settings.properties, 0) != 0)
+        return set_create(c, cmd);
     g = group_create(c, cmd);
     if (g == NULL)
         return refuse(reply, ERROR_HOST_NODE_NOT_AVAILABLE, "no node is up");
@@ -109,6 +128,12 @@ uint32_t apply_group_delete(struct cluster *c, const struct command *cmd, struct
     if (g->group.resource_count > 0)
         return refuse(reply, ERROR_DIR_NOT_EMPTY, "%s has %u resource%s", g->group.name,
                       g->group.resource_count, refusal_plural_s(c, g->group.resource_count));
+    while (g->group.member_count > 0) {
+        struct group_record *member = group_record(g->group.members[0]);
+
+        operation_drop(c, member, CAUSE_DELETED, ERROR_OPERATION_ABORTED);
+        member_remove(c, member);
+    }
     operation_drop(c, g, CAUSE_DELETED, ERROR_OPERATION_ABORTED);
     changed_group_names(c);
     group_note(c, g, CAUSE_DELETED, NULL);

@@ -71,7 +71,7 @@ static uint32_t node_up_check(const struct cluster *c, const struct command *cmd
                       "node %u (%s) has another data directory than before: it must be evicted "
                       "and join under a new id",
                       cmd->node_up.node, known->node.name);
-    if ((cmd->node_up.flags & NODE_UP_WITNESS) != 0 && known->group_count > 0)
+    if ((cmd->node_up.flags & NODE_UP_WITNESS) != 0 && known->group_count > known->member_count)
         return refuse(reply, ERROR_INVALID_STATE, "%s cannot be a witness: it owns %u group%s",
                       known->node.name, known->group_count,
                       refusal_plural_s(c, known->group_count));

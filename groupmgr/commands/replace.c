@@ -8,6 +8,7 @@
 #include "groupmgr/state/access_list.h"
 #include "groupmgr/state/departed.h"
 #include "groupmgr/state/digest.h"
+#include "groupmgr/state/members.h"
 #include "groupmgr/state/network.h"
 #include "groupmgr/state/node_types.h"
 #include "groupmgr/state/predicates.h"
@@ -167,8 +168,7 @@ void node_replace(struct cluster *c, struct node_record *n, uint32_t next)
         id_replace(&c->nodes[i]->node.drain_target, old, next);
         digest_touch(c, &c->nodes[i]->tracked);
     }
-    DL_FOREACH(c->groups, g)
-    {
+    for (g = NULL; (g = next_set_or_group(c, g)) != NULL;) {
         group_replace(c, g, old, next);
         group_index(c, g);
     }
@@ -186,7 +186,7 @@ uint32_t replace_check(const struct cluster *c, const struct node_record *n,
     if (node_is_being_fenced(n))
         return refuse(reply, ERROR_INVALID_STATE, "%s is being fenced: it can come back after that",
                       n->node.name);
-    if ((cmd->join.flags & NODE_UP_WITNESS) != 0 && n->group_count > 0)
+    if ((cmd->join.flags & NODE_UP_WITNESS) != 0 && n->group_count > n->member_count)
         return refuse(reply, ERROR_INVALID_STATE, "%s cannot be a witness: it owns %u group%s",
                       n->node.name, n->group_count, refusal_plural_s(c, n->group_count));
     return 0;

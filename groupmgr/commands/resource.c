@@ -6,6 +6,7 @@
 #include "groupmgr/commands/possible_owners.h"
 #include "groupmgr/double_run.h"
 #include "groupmgr/rules/failure.h"
+#include "groupmgr/sets.h"
 #include "groupmgr/state/changed.h"
 #include "groupmgr/state/disk_state.h"
 #include "groupmgr/state/in_force.h"
@@ -99,6 +100,20 @@ static uint32_t resource_delete_check(const struct resource_record *r, struct re
     return 0;
 }
 
+static void resource_delete(struct cluster *c, struct resource_record *r)
+{
+    struct group_record *g = group_record(r->resource.group);
+
+    changed_group(c, g);
+    resource_note(c, r, CAUSE_DELETED);
+    group_touch(c, g, CAUSE_DELETED);
+    if (r->resource.disk.reserved != NULL) /* The release that follows must not hit a new start. */
+        group_take_token(c, g);
+    description_unuse(c, r->resource.type);
+    resource_remove(c, r);
+    room_need_less(c, g);
+}
+
 uint32_t apply_resource_delete(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
     struct group_record *g;
@@ -110,14 +125,14 @@ uint32_t apply_resource_delete(struct cluster *c, const struct command *cmd, str
     if (code != 0)
         return code;
     g = group_record(r->resource.group);
-    changed_group(c, g);
-    resource_note(c, r, CAUSE_DELETED);
-    group_touch(c, g, CAUSE_DELETED);
-    if (r->resource.disk.reserved != NULL) /* The release that follows must not hit a new start. */
-        group_take_token(c, g);
-    description_unuse(c, r->resource.type);
-    resource_remove(c, r);
-    room_need_less(c, g);
+    for (unsigned i = 0; code == 0 && i < g->group.member_count; i++)
+        code = resource_delete_check(
+            resource_record(resource_copy_in(&r->resource, g->group.members[i])), reply);
+    if (code != 0)
+        return code;
+    for (unsigned i = 0; i < g->group.member_count; i++)
+        resource_delete(c, resource_record(resource_copy_in(&r->resource, g->group.members[i])));
+    resource_delete(c, r);
     return 0;
 }
 

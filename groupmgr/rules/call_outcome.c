@@ -4,8 +4,10 @@
 
 #include "groupmgr/double_run.h"
 #include "groupmgr/rules/providers.h"
+#include "groupmgr/rules/seats.h"
 #include "groupmgr/rules/terminate_budget.h"
 #include "groupmgr/rules/transfer.h"
+#include "groupmgr/set_state.h"
 #include "groupmgr/state/outcome_store.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
@@ -31,7 +33,7 @@ static bool is_drain(const struct outcome *o)
 
 static bool is_or_depends_on(struct cluster *c, const struct resource *r, uint64_t id)
 {
-    if (r->id == id)
+    if (r->id == id || resource_definition(r)->id == id)
         return true;
     if (resource_record(r)->visit == c->visit)
         return false;
@@ -55,7 +57,7 @@ static bool takes_along(const struct outcome *o, const struct resource *r)
 /* Return whether the result of `o` depends on the state of `r`. */
 static bool is_about(const struct outcome *o, const struct resource *r)
 {
-    if (o->resource == 0 || o->resource == r->id)
+    if (o->resource == 0 || o->resource == r->id || o->resource == resource_definition(r)->id)
         return true;
     return o->call == COMMAND_RESOURCE_RESTART && r->operation >= o->id &&
            resource_is_wanted(resource_record(r)) && takes_along(o, r);
@@ -101,7 +103,7 @@ static void fault_keep(struct outcome_record *o, enum fault_kind kind, const str
  * have begun that move. */
 static bool drain_has_moved(const struct outcome *o, const struct group *g)
 {
-    return g->drained_from == o->source;
+    return (g->spare == CAUSE_COPY_DRAINED ? g->owner : g->drained_from) == o->source;
 }
 
 /* Return whether `r` stops on `node` because the call wants it to. Its group may have another owner
@@ -115,15 +117,17 @@ static bool stops_for_call(const struct outcome_record *o, const struct resource
     return (o->phase == CALL_RUNS || o->stopping) && !o->forced && takes_along(&o->outcome, r);
 }
 
-/* Walk the open outcomes to which a change of `g` matters: those of `g`, then the drain that has
- * moved it. Start with NULL; NULL is the end. */
+/* Walk the open outcomes to which a change of `g` matters: those of `g` and of its set, then the
+ * drain that has moved or stopped it. Start with NULL; NULL is the end. */
 static struct outcome_record *next_watching(const struct cluster *c, const struct group *g,
                                             const struct outcome_record *after)
 {
     bool drains = after != NULL && is_drain(&after->outcome);
     struct outcome_record *o = after != NULL ? after->next_of_group : outcomes_of_group(c, g->id);
 
-    if (!drains && (o != NULL || g->drained_from == 0))
+    if (o == NULL && g->set != NULL && (after == NULL || after->outcome.group == g->id))
+        o = outcomes_of_group(c, g->set->id);
+    if (!drains && (o != NULL || (g->drained_from == 0 && g->spare != CAUSE_COPY_DRAINED)))
         return o;
     if (!drains)
         o = outcomes_of_group(c, 0);
@@ -455,7 +459,7 @@ static bool is_as_asked(const struct outcome *o, const struct group_record *g,
         const struct resource *r = g->group.resources[i];
 
         /* A resource that was created after the call is not started by it. */
-        if (r->id < o->id && is_about(o, r) && state_at(r, at) != asked)
+        if (resource_definition(r)->id < o->id && is_about(o, r) && state_at(r, at) != asked)
             return false;
     }
     return asks_offline(o) || at->state != GROUP_OFFLINE;
@@ -511,12 +515,87 @@ static void look_settling(struct cluster *c, struct outcome_record *o, const str
         decide(c, o, OUTCOME_DONE, 0);
 }
 
+/* Return whether the call `o` for a set must wait for this member. */
+static bool member_is_awaited(const struct outcome *o, const struct group_record *m)
+{
+    const struct group *set = m->group.set;
+
+    if (is_on_its_way(o, m))
+        return true;
+    if (!asks_online(o))
+        return asks_offline(o) && member_may_still_run(m);
+    if (!m->group.operation.queued || !group_possible_on(m, m->owner))
+        return m->group.start_at_ms != 0;
+    return set->copies != COPIES_ALL || set->state == GROUP_OFFLINE ||
+           member_is_expected(&m->group);
+}
+
+static bool set_is_as_asked(const struct outcome *o, const struct group *set)
+{
+    enum resource_state asked = asks_offline(o) ? RESOURCE_OFFLINE : RESOURCE_ONLINE;
+    unsigned reached = 0, restarted = 0;
+
+    for (unsigned i = 0; i < set->member_count; i++) {
+        const struct group *m = set->members[i];
+        bool all = asks_offline(o) || m->state != GROUP_OFFLINE, touched = false;
+
+        for (unsigned k = 0; k < m->resource_count; k++) {
+            const struct resource *r = m->resources[k];
+
+            all &= r->original->id > o->id || !is_about(o, r) || r->state == asked;
+            touched |= r->operation >= o->id && m->spare == CAUSE_NONE;
+        }
+        reached += all;
+        restarted += touched;
+    }
+    if (asks_offline(o))
+        return reached == set->member_count;
+    return reached > 0 && reached >= (asks_online(o) ? set_census(set).expected : restarted);
+}
+
+static void set_decide(struct cluster *c, struct outcome_record *o)
+{
+    const struct outcome_fault *fault = &o->outcome.fault;
+
+    if (o->outcome.cause == CAUSE_NONE)
+        o->outcome.cause = CAUSE_OPERATION_ENDED;
+    if (o->lost || o->outcome.ended_ms == 0)
+        decide(c, o, OUTCOME_ABORTED, ERROR_OPERATION_ABORTED);
+    else if (!o->in_doubt)
+        decide(c, o, OUTCOME_DONE, 0);
+    else
+        decide(c, o, OUTCOME_FAILED,
+               fault->kind != FAULT_NONE ? fault->code : ERROR_HOST_NODE_NOT_AVAILABLE);
+}
+
+/* A set has no operation of its own: its call is decided when the members have come to rest. */
+static void look_at_set(struct cluster *c, struct outcome_record *o, const struct group *set)
+{
+    o->outcome.state = set->state;
+    for (unsigned i = 0; !o->lost && i < set->member_count; i++) {
+        if (member_is_awaited(&o->outcome, group_record(set->members[i]))) {
+            o->outcome.ended_ms = 0;
+            return;
+        }
+    }
+    if (o->in_doubt || o->outcome.ended_ms == 0)
+        o->in_doubt = !set_is_as_asked(&o->outcome, set);
+    if (o->outcome.ended_ms == 0)
+        o->outcome.ended_ms = c->now_ms;
+    if (o->lost || o->in_doubt || o->proof_ms == 0)
+        set_decide(c, o);
+}
+
 static void look_at_call(struct cluster *c, struct outcome_record *o)
 {
     const struct group_record *g = find_group(c, o->outcome.group);
     const struct resource_record *r = find_resource(c, o->outcome.resource);
     const struct operation *op = NULL;
 
+    if (g != NULL && group_is_set(&g->group)) {
+        look_at_set(c, o, &g->group);
+        return;
+    }
     if (r != NULL && (r->plan & PLAN_STOP) == 0)
         o->stopping = false;
     if (g != NULL) {
@@ -668,6 +747,22 @@ static void proof_share(const struct cluster *c, struct outcome_record *o)
             o->proof_ms = earlier->proof_ms;
 }
 
+/* A call for a set takes the place of earlier calls that asked for something else. */
+static void open_for_set(struct cluster *c, struct outcome_record *o)
+{
+    o->phase = CALL_SETTLES;
+    o->stopping = !asks_online(&o->outcome);
+    for (struct outcome_record *earlier = outcomes_of_group(c, o->outcome.group); earlier != o;
+         earlier = earlier->next_of_group) {
+        if (earlier->outcome.result != OUTCOME_OPEN ||
+            outcome_operation_kind(&earlier->outcome) == outcome_operation_kind(&o->outcome))
+            continue;
+        earlier->outcome.cause = CAUSE_CANCELLED;
+        set_decide(c, earlier);
+        note(c, earlier);
+    }
+}
+
 static void open_for_group(struct cluster *c, const struct command *cmd, const struct group *g,
                            const struct resource *r)
 {
@@ -687,6 +782,8 @@ static void open_for_group(struct cluster *c, const struct command *cmd, const s
     o->instructed = cmd->operate.instructions.len > 0;
     o->stopping =
         asks_online(&call) ? operation_is_leaving(group_record(g)) : r != NULL && !o->forced;
+    if (group_is_set(g))
+        open_for_set(c, o);
     /* At lower levels a replica may lack the earlier call. */
     if (asks_online(&call) && op->id != c->index && c->level >= KEPT_OUTCOMES_LEVEL)
         proof_share(c, o);

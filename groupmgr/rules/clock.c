@@ -2,6 +2,7 @@
 
 #include "groupmgr/rules/failback.h"
 #include "groupmgr/state/digest.h"
+#include "groupmgr/state/members.h"
 #include "groupmgr/state/session.h"
 
 enum { TURN_MS = 1000 };
@@ -85,7 +86,8 @@ static void time_turn(struct cluster *c, uint64_t back_ms)
     timers_turn_back(c, back_ms);
     for (unsigned i = 0; i < c->node_count; i++)
         node_turn(c, c->nodes[i]);
-    DL_FOREACH(c->groups, g) group_turn(c, g);
+    for (g = NULL; (g = next_set_or_group(c, g)) != NULL;)
+        group_turn(c, g);
     failbacks_replan(c);
 }
 

@@ -32,11 +32,12 @@ bool cold_start_is_due(const struct cluster *c, uint32_t id)
 void cold_start_hold(struct cluster *c, struct group_record *g)
 {
     enum cause held = CAUSE_NONE;
+    bool would_start = g->group.spare != CAUSE_NONE ? group_is_desired(g) : group_is_incomplete(g);
 
     assert(!group_runs(g));
-    if (group_is_incomplete(g) && c->settings.ignore_persistent_state == 1)
+    if (would_start && c->settings.ignore_persistent_state == 1)
         held = CAUSE_IGNORE_PERSISTENT_STATE;
-    else if (group_is_incomplete(g) && g->group.cold_start == 1)
+    else if (would_start && g->group.cold_start == 1)
         held = CAUSE_COLD_START_SETTING;
     if (held == g->group.held)
         return;

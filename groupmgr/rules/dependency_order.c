@@ -89,7 +89,8 @@ bool start_is_vain(const struct resource_record *r)
 {
     bool is_starting = r->resource.state == RESOURCE_ONLINE_PENDING && r->plan == PLAN_START;
 
-    return (r->plan & PLAN_START) != 0 && !is_starting && !resource_is_provided(r, is_coming);
+    return (r->plan & PLAN_START) != 0 && !is_starting &&
+           (r->resource.group->spare != CAUSE_NONE || !resource_is_provided(r, is_coming));
 }
 
 bool wait_is_over(const struct cluster *c, const struct resource_record *r)

@@ -8,7 +8,9 @@
 #include "groupmgr/rules/placement.h"
 #include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/rescue.h"
+#include "groupmgr/rules/seats.h"
 #include "groupmgr/rules/transfer.h"
+#include "groupmgr/sets.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
@@ -271,19 +273,43 @@ static void drain_fail(struct cluster *c, struct node_record *n)
     struct group_record **groups = node_groups_by_priority(n, &count);
 
     for (unsigned i = 0; i < count; i++)
-        group_note(c, groups[i], remain_cause(n, groups[i]), NULL);
+        if (groups[i]->group.spare == CAUSE_NONE)
+            group_note(c, groups[i], remain_cause(n, groups[i]), NULL);
     free(groups);
     drain_enter(c, n, DRAIN_FAILED, CAUSE_DRAIN_FAILED);
+}
+
+/* Stop the members of sets on `n`, from which all other groups that can leave have left. Returns
+ * whether the drain must wait for a member. */
+static bool drain_members(struct cluster *c, struct node_record *n)
+{
+    bool waits = false;
+
+    for (const struct group_record *set = c->sets; set != NULL; set = set->next) {
+        struct group_record *m = group_record(group_member_on(&set->group, n->node.id));
+
+        if (m == NULL)
+            continue;
+        if (m->group.spare == CAUSE_NONE && !(drain_lets_remain(n) && group_is_locked(m)))
+            seat_withdraw(c, m);
+        waits |= !group_rests(m);
+    }
+    return waits;
 }
 
 /* Finish the drain of `n` if it is completed or has failed. `moves` is the number of moves under
  * way, and `stuck` is the number of groups that cannot leave. */
 static void drain_conclude(struct cluster *c, struct node_record *n, unsigned moves, unsigned stuck)
 {
+    unsigned movable = n->group_count - n->member_count;
+
+    /* A move may need the members until it has finished: to return, or to hand a role over. */
+    if (n->member_count > 0 && (moves > 0 || stuck != movable || drain_members(c, n)))
+        return;
     /* If groups return to `n` after a failed move, a group counts as gone only when it has arrived
      * at its target. */
-    bool is_empty = n->group_count == 0 && (moves == 0 || !drain_may_get_back(c, n));
-    bool is_over = moves == 0 && stuck > 0 && stuck == n->group_count;
+    bool is_empty = movable + n->seats == 0 && (moves == 0 || !drain_may_get_back(c, n));
+    bool is_over = moves == 0 && stuck + n->seats > 0 && stuck == movable;
 
     if (is_empty)
         drain_enter(c, n, DRAIN_COMPLETED, CAUSE_DRAIN_COMPLETED);
@@ -314,7 +340,8 @@ static bool drain_retry_is_vain(const struct cluster *c, const struct node_recor
 
 void drain_run(struct cluster *c, struct node_record *n)
 {
-    unsigned before = n->group_count, moves, moves_max = drain_moves_max(c, n), stuck;
+    unsigned before = n->group_count - n->member_count;
+    unsigned moves, moves_max = drain_moves_max(c, n), stuck;
     struct agenda_walk walk;
     struct group_record *g;
 

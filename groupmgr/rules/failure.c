@@ -9,6 +9,7 @@
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/placement.h"
 #include "groupmgr/rules/retry.h"
+#include "groupmgr/rules/seats.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/decision.h"
 #include "groupmgr/state/dependency.h"
@@ -413,7 +414,7 @@ void recovery_replan(struct cluster *c, struct resource_record *r, const struct 
     }
 }
 
-static bool waits_for_another_node(const struct resource_record *r)
+bool resource_waits_for_another_node(const struct resource_record *r)
 {
     const struct resource *res = &r->resource;
     bool rests = res->retry_at_ms != 0 ||
@@ -431,7 +432,7 @@ static void group_look_elsewhere(struct cluster *c, struct group_record *g)
         struct resource_record *r = resource_record(g->group.resources[i]);
         enum cause verdict;
 
-        if (!waits_for_another_node(r) || retry_is_imminent(c, r))
+        if (!resource_waits_for_another_node(r) || retry_is_imminent(c, r))
             continue;
         verdict = resource_is_excluded_here(r) ? owner_leave(c, g) : fail_over(c, g);
         if (verdict != CAUSE_FAILOVER)
@@ -530,6 +531,8 @@ static void retry_early(struct cluster *c, struct resource_record *r)
 /* Do nothing if `r` is no longer wanted, or if its retry was powered off meanwhile. */
 void retry_due(struct cluster *c, struct resource_record *r)
 {
+    if (r->resource.group->spare != CAUSE_NONE)
+        spare_retry_due(c, r);
     if (r->resource.state != RESOURCE_FAILED || !resource_is_wanted(r) || r->resource.maintenance ||
         r->resource.retry_period_ms == PERIOD_ENDLESS)
         return;
@@ -545,7 +548,7 @@ void failure_look_here(struct cluster *c, struct resource_record *r)
 {
     struct group_record *g = group_record(r->resource.group);
 
-    if (!waits_for_another_node(r) || !node_can_host(g->owner) || resource_is_excluded_here(r) ||
+    if (!resource_waits_for_another_node(r) || !node_can_host(g->owner) || resource_is_excluded_here(r) ||
         !group_rests(g) || group_awaits_hold(c, g) || cluster_in_maintenance(c))
         return;
     timer_set(c, &r->retry, 0);

@@ -30,5 +30,7 @@ void failure_look_here(struct cluster *c, struct resource_record *r);
 
 /* Return whether a client's offline or restart has planned to stop `r`. */
 bool resource_stops_on_request(const struct resource_record *r);
+/* Return whether `r` stays Failed only because no other node could take its group. */
+bool resource_waits_for_another_node(const struct resource_record *r);
 
 #endif

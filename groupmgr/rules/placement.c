@@ -4,6 +4,7 @@
 
 #include "groupmgr/rules/drain.h"
 #include "groupmgr/rules/providers.h"
+#include "groupmgr/sets.h"
 #include "groupmgr/state/affinity.h"
 #include "groupmgr/state/capacity.h"
 #include "groupmgr/state/decision.h"
@@ -82,6 +83,10 @@ static void judge_exclusion(struct judging *j, struct judged *one)
 {
     const struct group *g = &j->g->group;
 
+    if (g->set != NULL && one->n != j->g->owner) {
+        one->rule = PLACEMENT_COPY_STAYS;
+        return;
+    }
     one->rule = state_rule(one->n);
     assert((one->rule == PLACEMENT_CHOSEN) == node_can_host(one->n));
     if (one->rule == PLACEMENT_PAUSED && j->q->back && one->n == j->q->target)
@@ -124,7 +129,7 @@ static void judge_exclusion(struct judging *j, struct judged *one)
  * list. After a failure (question.next) the list begins after the owner and wraps around. */
 static uint32_t preferred_rank(const struct judging *j, const struct node_record *n)
 {
-    const struct group *g = &j->g->group;
+    const struct group *g = group_definition(&j->g->group);
     unsigned count = g->preferred_count, from = 0, at = 0;
 
     for (unsigned i = 0; j->q->next && i < count; i++)
@@ -162,7 +167,7 @@ static void judge_points(struct judging *j, struct judged *one)
     points[PLACEMENT_ANTI_AFFINITY_RACK] = j->in_rack[n->rack_slot];
     points[PLACEMENT_ANTI_AFFINITY_SITE] = j->in_site[n->site_slot];
     points[PLACEMENT_AFFINITY] = class_list_others(&j->g->together, j->g, n);
-    points[PLACEMENT_MORE_LOADED] = n->group_count + n->arriving;
+    points[PLACEMENT_MORE_LOADED] = n->group_count - n->member_count + n->arriving;
     /* An offline group adds to no node's active groups. If those decided its place, all new groups
      * would go to one node, and start there later. */
     if (j->c->level >= ACTIVE_LOAD_LEVEL && j->will_run)
@@ -335,6 +340,42 @@ bool placement_exists(const struct cluster *c, const struct group_record *g,
     return false;
 }
 
+/* -------------------------------------------------------- members of sets */
+
+static const struct question for_member = {.ignore_refusals = true};
+
+enum placement_rule placement_member_exclusion(const struct group_record *member)
+{
+    return judge_alone(member->cluster, member, member->owner, &for_member, true);
+}
+
+struct group_record *placement_choose_member(struct group_record *const members[], unsigned count,
+                                             bool worst)
+{
+    struct judging j;
+    unsigned chosen = 0;
+
+    judge_begin(&j, members[0]->cluster, members[0], &for_member);
+    j.will_run = true;
+    for (unsigned i = 0; i < count; i++) {
+        struct judged *one = &j.nodes[i];
+
+        j.g = members[i];
+        one->n = members[i]->owner;
+        one->points[PLACEMENT_ANTI_AFFINITY] = class_list_others(&j.g->apart, j.g, one->n);
+        judge_points(&j, one);
+        one->points[PLACEMENT_NOT_DEFAULT_OWNER] = 0;
+        /* Copies are no load for other groups, but sets must not all choose the same nodes. */
+        one->points[PLACEMENT_MORE_ACTIVE] += one->n->seats;
+        if (i == 0)
+            continue;
+        enum placement_rule point = first_difference(one, &j.nodes[chosen]);
+        if (point_is_better(point, one->points[point], j.nodes[chosen].points[point]) != worst)
+            chosen = i;
+    }
+    return members[chosen];
+}
+
 /* -------------------------------------------------------------- for calls */
 
 uint32_t placement_target_code(struct cluster *c, struct group_record *g,
@@ -346,6 +387,7 @@ uint32_t placement_target_code(struct cluster *c, struct group_record *g,
     switch (placement_exclusion(c, g, n, &there)) {
     case PLACEMENT_CHOSEN:
         return 0;
+    case PLACEMENT_COPY_STAYS:
     case PLACEMENT_NOT_POSSIBLE_OWNER:
     case PLACEMENT_REFUSED_BY_HANDLER:
         return ERROR_HOST_NODE_NOT_RESOURCE_OWNER;

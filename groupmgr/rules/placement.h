@@ -28,6 +28,11 @@ bool placement_exists(const struct cluster *c, const struct group_record *g,
 /* Get the first rule that excludes `n`; PLACEMENT_CHOSEN: none does. Ignores `q->target`. */
 enum placement_rule placement_exclusion(const struct cluster *c, const struct group_record *g,
                                         const struct node_record *n, const struct question *q);
+/* Get the first rule that would keep a member of a set from starting on its node. */
+enum placement_rule placement_member_exclusion(const struct group_record *member);
+/* Choose among members of one set the one whose node is the best for it, or the `worst`. */
+struct group_record *placement_choose_member(struct group_record *const members[], unsigned count,
+                                             bool worst);
 /* Get the set of nodes (node_bit()) that could take `g` if no other group existed and capacities
  * had no limit. */
 uint64_t placement_able_nodes(const struct cluster *c, const struct group_record *g,

@@ -8,6 +8,7 @@
 #include "groupmgr/rules/lost_disk.h"
 #include "groupmgr/rules/placement.h"
 #include "groupmgr/rules/preempt.h"
+#include "groupmgr/rules/seats.h"
 #include "groupmgr/rules/terminate_budget.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/decision.h"
@@ -66,7 +67,7 @@ static void group_wait(struct cluster *c, struct group_record *g, uint64_t wait_
 static void group_lose_owner(struct cluster *c, struct group_record *g, enum cause cause,
                              uint64_t turn_ms)
 {
-    uint64_t wait_ms = resiliency_ms(c, &g->group);
+    uint64_t wait_ms = g->group.spare == CAUSE_NONE ? resiliency_ms(c, &g->group) : 0;
 
     if (cause == CAUSE_NODE_LEASE_EXPIRED) {
         ending_begin(c, g); /* Do this before the group's resources are marked as Offline. */
@@ -260,6 +261,11 @@ void group_rescue(struct cluster *c, struct group_record *g, enum cause cause)
     assert(!group_runs(g) && !node_can_host(g->owner));
     assert(cause != CAUSE_WAITS_FOR_NODE); /* This cause marks parked groups. */
     timer_set(c, &g->rescue, 0);
+    if (g->group.set != NULL) { /* A member stays, and starts when it gets a seat again. */
+        if (node_is_up(g->owner))
+            seat_withdraw(c, g);
+        return;
+    }
     if (cluster_in_maintenance(c) && cause != CAUSE_EVICTED) {
         group_stay_for_maintenance(c, g);
         return;
@@ -304,7 +310,7 @@ static bool group_is_stranded(const struct group_record *g)
 {
     if (node_is_up(g->owner))
         return group_is_parked(g);
-    return g->group.rescue_at_ms == 0 && !group_may_still_run(g);
+    return g->group.set == NULL && g->group.rescue_at_ms == 0 && !group_may_still_run(g);
 }
 
 static enum cause stranded_cause(const struct group_record *g)

@@ -180,6 +180,8 @@ static void group_unbook(struct cluster *c, struct group_record *g)
 
 void group_configured(struct cluster *c, struct group_record *g)
 {
+    if (g->group.copies != 0) /* Only the members of a set take places. */
+        return;
     if (class_list_equals(&c->apart, &g->apart, &g->group.anti_affinity) &&
         class_list_equals(&c->together, &g->together, &g->group.affinity) &&
         needs_equal(c, g, &g->group.needs)) {

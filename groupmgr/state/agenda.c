@@ -48,6 +48,8 @@ static struct agenda_place place_now(const struct cluster *c, const struct group
     struct node_record *from = find_node(c, g->group.drained_from), *wished;
 
     assert(g->owner != NULL);
+    if (g->group.set != NULL || g->group.copies != 0) /* Sets and members never move. */
+        return place;
     if (!group_rests(g)) {
         place_moves(c, g, &place);
         return place;

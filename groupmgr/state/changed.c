@@ -2,6 +2,7 @@
 
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/fields.h"
+#include "groupmgr/state/members.h"
 
 /* Set `*index` to the present command, in the object `t`; NULL: in the cluster itself. */
 static void stamp(struct cluster *c, uint64_t *index, struct tracked *t)
@@ -40,7 +41,7 @@ void changed_all(struct cluster *c)
     changed_group_names(c);
     for (unsigned i = 0; i < c->node_count; i++)
         changed_node(c, c->nodes[i]);
-    for (struct group_record *g = c->groups; g != NULL; g = g->next) {
+    for (struct group_record *g = NULL; (g = next_set_or_group(c, g)) != NULL;) {
         changed_group(c, g);
         for (unsigned i = 0; i < g->group.resource_count; i++)
             changed_resource(c, resource_record(g->group.resources[i]));

@@ -18,6 +18,7 @@ struct cluster *cluster_new(void)
 
     c->name = xstrdup("");
     c->level = LEVEL_MIN;
+    c->no_node.node = (struct node){.name = "", .site = "", .rack = "", .state = NODE_DOWN};
     c->epoch = 1;
     c->node_changes = 1; /* 0 means "never" in struct agenda_place. */
     commons_preset(OBJECT_CLUSTER, &c->settings);

@@ -87,6 +87,8 @@ static bool number_of(const struct property *p, uint32_t *ret)
     }
     if (p->type != PROPERTY_SZ || s == NULL)
         return false;
+    if (name_equal(s, "all") && name_equal(p->name, "Copies"))
+        s = "-1";
     negative = *s == '-';
     s += negative;
     if (*s == '\0')

@@ -170,6 +170,7 @@ static const struct common group_common[] = {
     TEXT(group, preferred_site, "PreferredSite"),
     LIST(group, anti_affinity, "AntiAffinityClassNames", CLASSES),
     LIST(group, affinity, "AffinityClassNames", CLASSES),
+    NUMBER(group, copies, "Copies", 0, NODES_MAX, 0, MINUS_ONE),
     LIST(group, needs, "Needs", QUANTITIES),
     LIST(group, requirements, "Requires", CONDITIONS),
     LIST(group, preferences, "Prefers", CONDITIONS),

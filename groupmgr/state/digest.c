@@ -7,6 +7,7 @@
 #include "groupmgr/state/attribute_store.h"
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/fields.h"
+#include "groupmgr/state/members.h"
 #include "groupmgr/state/network.h"
 #include "groupmgr/state/outcome_store.h"
 #include "groupmgr/state/registry_store.h"
@@ -87,6 +88,8 @@ static uint64_t *tracked_sum(struct cluster *c, const struct tracked *t)
 
 static void group_note_change(struct cluster *c, struct group_record *g)
 {
+    if (c->sets != NULL && group_is_set(group_definition(&g->group)))
+        group_record(group_definition(&g->group))->set_woken = c->sets_woken = true;
     agenda_note_group(c, g);
     victim_note(c, g);
     queue_note_group(g);
@@ -135,7 +138,7 @@ enum { DOUBTING_CALLS = 128 };
  * next resource. */
 static void next_doubt(struct cluster *c)
 {
-    struct group_record *g = c->reread_next != NULL ? c->reread_next : c->groups;
+    struct group_record *g = c->reread_next != NULL ? c->reread_next : next_set_or_group(c, NULL);
     unsigned part = c->reread_next != NULL ? c->reread_part : 0;
 
     if (part == 0) {
@@ -146,7 +149,7 @@ static void next_doubt(struct cluster *c)
         r->properties_digested = false;
         digest_void(c, &r->tracked);
     }
-    c->reread_next = part < g->group.resource_count ? g : g->next;
+    c->reread_next = part < g->group.resource_count ? g : next_set_or_group(c, g);
     c->reread_part = part < g->group.resource_count ? part + 1 : 0;
 }
 
@@ -169,7 +172,7 @@ void reread_forget_group(struct cluster *c, const struct group_record *g)
 {
     if (c->reread_next != g)
         return;
-    c->reread_next = g->next;
+    c->reread_next = next_set_or_group(c, g);
     c->reread_part = 0;
 }
 
@@ -247,7 +250,7 @@ uint64_t cluster_objects_digest(struct cluster *c)
     digests_renew(c, 0);
     digest_sink_begin(&d);
     fields_write(&c->settings, settings_fields, &d.sink);
-    uint64_t members = mix(c->node_id_max);
+    uint64_t members = mix(c->node_id_max) + mix(c->copy_ids << 8);
     for (unsigned i = 0; i < c->departed_count; i++)
         members = mix(members + 2 * (uint64_t)c->departed[i].id + c->departed[i].removed);
     /* mix(0) is 0: in the first epoch, the digest is the same as in builds that know no epochs. */

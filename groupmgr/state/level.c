@@ -20,6 +20,7 @@ static const struct {
     {OBJECT_GROUP, "Prefers", ATTRIBUTES_LEVEL},
     {OBJECT_GROUP, "ConditionDelay", ATTRIBUTES_LEVEL},
     {OBJECT_GROUP, "GivesWay", ATTRIBUTES_LEVEL},
+    {OBJECT_GROUP, "Copies", SETS_LEVEL},
     {OBJECT_CLUSTER, "JoinSecret", ACCESS_LEVEL},
     {OBJECT_CLUSTER, "ClusterNetworks", PATHS_LEVEL},
 };

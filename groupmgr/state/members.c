@@ -181,11 +181,11 @@ static void member_link(struct group_record *member, struct group *set)
     member->owner->seats += member->group.spare == CAUSE_NONE;
 }
 
-void member_insert(struct cluster *c, struct group_record *set, struct node_record *n)
+bool member_insert(struct cluster *c, struct group_record *set, struct node_record *n)
 {
     if (c->group_count >= GROUPS_MAX ||
         c->resource_count + set->group.resource_count > RESOURCES_MAX)
-        return;
+        return false;
     uint64_t id = COPY_ID_MIN + c->copy_ids++;
     struct group_record *member = group_insert(c, id, name_on(set->group.name, n, id).text, n);
     struct group *g = &member->group;
@@ -206,6 +206,7 @@ void member_insert(struct cluster *c, struct group_record *set, struct node_reco
         copy_insert(c, member, set->group.resources[i]);
     for (unsigned i = 0; i < g->resource_count; i++)
         dependencies_copy(g->resources[i]);
+    return true;
 }
 
 /* Take `g` off the list of groups that are to be settled. */

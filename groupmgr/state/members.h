@@ -12,9 +12,9 @@ struct group_record *next_set_or_group(const struct cluster *c, const struct gro
 void set_adopt(struct cluster *c, struct group_record *set);
 /* Return whether `n` should have a member of the set. */
 bool set_belongs_on(const struct group *set, const struct node_record *n);
-/* Create the member on `n` with its copies, as a spare. Does nothing if the cluster has reached
+/* Create the member on `n` with its copies, as a spare. Returns false if the cluster has reached
  * GROUPS_MAX or RESOURCES_MAX. */
-void member_insert(struct cluster *c, struct group_record *set, struct node_record *n);
+bool member_insert(struct cluster *c, struct group_record *set, struct node_record *n);
 /* Create the copy of the set's newest resource. */
 void copy_insert(struct cluster *c, struct group_record *member, struct resource *original);
 /* Remove a member that does not run, with its copies. */

@@ -141,6 +141,8 @@ bool resource_is_retried_early(const struct resource_record *r)
 
 bool group_possible_on(const struct group_record *g, const struct node_record *n)
 {
+    if (g->group.set != NULL && g->owner != n)
+        return false;
     return group_first_impossible(g, n) == g->group.resource_count &&
            group_first_without_type(g, n) == g->group.resource_count;
 }

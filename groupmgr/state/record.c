@@ -10,6 +10,7 @@
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/group_graph.h"
+#include "groupmgr/state/members.h"
 #include "groupmgr/state/network.h"
 #include "groupmgr/state/node_types.h"
 #include "groupmgr/state/property.h"
@@ -78,6 +79,12 @@ void node_rename(struct cluster *c, struct node_record *n, const char *name)
     event_name_free(&c->events, n->node.name);
     n->node.name = xstrdup(name);
     networks_follow_name(c, n);
+    for (struct group_record *set = c->sets; set != NULL; set = set->next) {
+        struct group *member = group_member_on(&set->group, n->node.id);
+
+        if (member != NULL)
+            member_follow_names(c, group_record(member));
+    }
 }
 
 static void node_free(struct cluster *c, struct node_record *n)
@@ -240,6 +247,8 @@ void group_index(struct cluster *c, struct group_record *g)
 {
     struct node_record *from = find_node(c, g->group.drained_from);
 
+    if (group_is_set(&g->group)) /* A set never fails back. */
+        return;
     for (unsigned i = 0; g->group.auto_failback == 1 && i < g->group.preferred_count; i++)
         group_set_add(&find_node(c, g->group.preferred[i])->preferring, g);
     if (from != NULL)
@@ -316,7 +325,12 @@ struct group_record *group_insert(struct cluster *c, uint64_t id, const char *na
     timer_init(&g->refusals, TIMER_REFUSALS, id, g, &g->group.refusals_until_ms);
     g->folded_name = name_fold(name);
     g->tracked.kind = TRACKED_GROUP;
-    DL_APPEND(c->groups, g);
+    if (id < COPY_ID_MIN && c->first_member != NULL) /* Ids rise along the list. */
+        DL_PREPEND_ELEM(c->groups, c->first_member, g);
+    else
+        DL_APPEND(c->groups, g);
+    if (id >= COPY_ID_MIN && c->first_member == NULL)
+        c->first_member = g;
     HASH_ADD(by_id, c->groups_by_id, group.id, sizeof g->group.id, g);
     HASH_ADD_KEYPTR(by_name, c->groups_by_name, g->folded_name, strlen(g->folded_name), g);
     c->group_count++;
@@ -345,6 +359,7 @@ static void group_free(struct cluster *c, struct group_record *g)
     free(g->group.operation.instructions);
     free(g->group.next.instructions);
     free(g->group.preferred);
+    free(g->group.members);
     free(g->group.tried);
     free(g->group.providers);
     group_list_release(&g->dependents);
@@ -379,7 +394,10 @@ void group_remove(struct cluster *c, struct group_record *g)
     agenda_forget_group(c, g);
     HASH_DELETE(by_id, c->groups_by_id, g);
     HASH_DELETE(by_name, c->groups_by_name, g);
-    DL_DELETE(c->groups, g);
+    if (c->first_member == g)
+        c->first_member = g->next;
+    struct group_record **list = group_is_set(&g->group) ? &c->sets : &c->groups;
+    DL_DELETE(*list, g);
     c->group_count--;
     group_free(c, g);
 }
@@ -533,6 +551,8 @@ void records_release(struct cluster *c)
     HASH_CLEAR(by_id, c->groups_by_id);
     HASH_CLEAR(by_name, c->groups_by_name);
     HASH_CLEAR(by_client, c->sessions_by_client);
+    DL_CONCAT(c->groups, c->sets);
+    free(c->no_node.groups);
     DL_FOREACH_SAFE(c->groups, g, next_group)
     {
         for (unsigned i = 0; i < g->group.resource_count; i++)

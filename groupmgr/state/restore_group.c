@@ -10,6 +10,7 @@
 #include "groupmgr/state/fields.h"
 #include "groupmgr/state/group_graph.h"
 #include "groupmgr/state/in_force.h"
+#include "groupmgr/state/members.h"
 #include "groupmgr/state/property.h"
 #include "groupmgr/state/refused_nodes.h"
 #include "groupmgr/state/session.h"
@@ -104,11 +105,17 @@ bool group_read(struct cluster *c, const struct value *v)
     id = read_uint(&r, "id", UINT64_MAX);
     name = read_str(&r, "name");
     owner = find_node(c, read_u32(&r, "owner"));
-    if (id == 0 || (c->groups != NULL && c->groups->prev->group.id >= id) || owner == NULL ||
+    if (id == 0 || (c->groups != NULL && c->groups->prev->group.id >= id) ||
         !name_is_valid(name) || find_group_called(c, name) || c->group_count == GROUPS_MAX)
         return false;
     g = group_insert(c, id, name, owner);
     group = &g->group;
+    commons_read(OBJECT_GROUP, group, &r);
+    if (group_is_set(group) != (owner == NULL) || (owner == NULL && id >= COPY_ID_MIN))
+        return false;
+    if (group_is_set(group))
+        set_adopt(c, g);
+    member_read(c, g, &r);
     group->token = read_uint(&r, "token", UINT64_MAX);
     group->persistent_online = read_bool(&r, "persistent_online");
     operation_read(c, &r, "operation", &group->operation);
@@ -149,8 +156,8 @@ bool group_read(struct cluster *c, const struct value *v)
     /* COMPAT(level 2): older builds wrote Offline here, whatever the level. */
     if (group->ending_ms != 0 && c->level >= ENDING_SHOWN_LEVEL)
         group->state = GROUP_PENDING;
-    group_set_state(c, g, group->state);
-    commons_read(OBJECT_GROUP, group, &r);
+    if (!group_is_set(group))
+        group_set_state(c, g, group->state);
     if (!preferred_read(c, &r, group) || !fields_end(&r))
         return false;
     group_index(c, g);
@@ -299,7 +306,7 @@ bool resource_read(struct cluster *c, const struct value *v)
     if (g->group.resource_count > 0 && g->group.resources[g->group.resource_count - 1]->id >= id)
         return false;
     record = resource_insert(c, id, name, g);
-    if (!text_take(&record->resource.type, read_str(&r, "type")) ||
+    if (!copy_read(record) || !text_take(&record->resource.type, read_str(&r, "type")) ||
         !resource_read_life(&r, record) || !properties_read(c, &r, record) ||
         !in_force_read(&r, &record->resource))
         return false;

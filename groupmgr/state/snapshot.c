@@ -4,6 +4,7 @@
 #include "groupmgr/state/attribute_store.h"
 #include "groupmgr/state/authorship.h"
 #include "groupmgr/state/group_graph.h"
+#include "groupmgr/state/members.h"
 #include "groupmgr/state/network.h"
 #include "groupmgr/state/registry_store.h"
 
@@ -172,6 +173,8 @@ static void group_fields(const void *object, struct field_writer *w)
     field_uint(w, "id", g->id);
     field_str(w, "name", g->name);
     field_uint(w, "owner", g->owner);
+    field_uint(w, "set", g->set != NULL ? g->set->id : 0);
+    field_uint(w, "spare", (uint64_t)g->spare);
     field_uint(w, "token", g->token);
     field_bool(w, "persistent_online", g->persistent_online);
     if (field_object(w, "operation", g->operation.kind != OPERATION_NONE))
@@ -390,16 +393,18 @@ static void cluster_fields(const void *object, struct field_writer *w)
     networks_write(c, w);
     attributes_write(c, w);
     registry_write(c, w);
+    field_uint(w, "copy_ids", c->copy_ids);
     field_uint(w, "node_id_max", c->node_id_max);
     if (field_array(w, "departed", c->departed_count))
         for (unsigned i = 0; i < c->departed_count; i++)
             fields_write(&c->departed[i], departed_fields, w->s);
     if (field_array(w, "groups", c->group_count))
-        DL_FOREACH(c->groups, g) group_write(g, w->s);
+        for (g = NULL; (g = next_set_or_group(c, g)) != NULL;)
+            group_write(g, w->s);
     if (field_array(w, "resources", c->resource_count))
-        DL_FOREACH(c->groups, g)
-    for (unsigned i = 0; i < g->group.resource_count; i++)
-        resource_write(resource_record(g->group.resources[i]), w->s);
+        for (g = NULL; (g = next_set_or_group(c, g)) != NULL;)
+            for (unsigned i = 0; i < g->group.resource_count; i++)
+                resource_write(resource_record(g->group.resources[i]), w->s);
     if (field_array(w, "sessions", c->session_count))
         DL_FOREACH(c->sessions, session) session_write(session, w->s);
     outcomes_write(c, w);

@@ -338,7 +338,7 @@ void group_touch(struct cluster *c, struct group_record *g, enum cause cause)
 {
     g->touched_cause = cause;
     digest_touch(c, &g->tracked);
-    if (g->touched)
+    if (g->touched || g->group.copies != 0) /* A set has nothing to settle. */
         return;
     g->touched = true;
     g->next_touched = NULL;

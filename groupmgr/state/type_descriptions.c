@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/digest.h"
+#include "groupmgr/state/members.h"
 
 struct description {
     char *type;
@@ -42,7 +43,7 @@ static unsigned users_of(const struct cluster *c, const char *type)
 {
     unsigned users = 0;
 
-    for (const struct group_record *g = c->groups; g != NULL; g = g->next)
+    for (const struct group_record *g = NULL; (g = next_set_or_group(c, g)) != NULL;)
         for (unsigned i = 0; i < g->group.resource_count; i++)
             users += strcmp(g->group.resources[i]->type, type) == 0;
     return users;

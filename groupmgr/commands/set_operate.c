@@ -1,0 +1,224 @@
+/* Starts and stops a group set, one of its originals, or a spare. */
+#include "groupmgr/commands/set_commands.h"
+#include "groupmgr/rules/auto_start.h"
+#include "groupmgr/rules/dependency_order.h"
+#include "groupmgr/rules/seats.h"
+#include "groupmgr/rules/target.h"
+#include "groupmgr/rules/transfer.h"
+#include "groupmgr/rules/wanted_state.h"
+#include "groupmgr/state/dependency.h"
+#include "groupmgr/state/members.h"
+#include "groupmgr/state/predicates.h"
+#include "groupmgr/state/refuse.h"
+#include "groupmgr/state/transition.h"
+
+static bool is_accepted(uint32_t code)
+{
+    return code == 0 || code == ERROR_IO_PENDING || code == ERROR_CLUSTER_GROUP_QUEUED;
+}
+
+/* Get the call's resource in the set or in a member. */
+static struct resource_record *resource_in(const struct set_call *call,
+                                           const struct group_record *g)
+{
+    return g == call->g ? call->r
+                        : resource_record(resource_copy_in(&call->r->resource, &g->group));
+}
+
+static void for_members(const struct set_call *call,
+                        void (*act)(const struct set_call *, struct group_record *))
+{
+    for (unsigned i = 0; i < call->g->group.member_count; i++)
+        act(call, group_record(call->g->group.members[i]));
+}
+
+/* ----------------------------------------------------------------- checks */
+
+/* The handlers check flags and instructions before they look for their object. */
+static uint32_t form_check(const struct set_call *call)
+{
+    struct command nameless = *call->cmd;
+
+    nameless.name = NULL;
+    uint32_t code = call->handler(call->c, &nameless, call->reply);
+    return code == ERROR_GROUP_NOT_FOUND || code == ERROR_RESOURCE_NOT_FOUND ? 0 : code;
+}
+
+/* One busy member must not keep a client from starting or stopping the whole set. */
+static bool tolerates_busy(const struct command *cmd, const struct group *m)
+{
+    if (cmd->kind == COMMAND_GROUP_ONLINE)
+        return m->operation.cause != CAUSE_REQUESTED_OFFLINE;
+    return cmd->kind == COMMAND_GROUP_OFFLINE ||
+           (cmd->kind == COMMAND_RESOURCE_OFFLINE &&
+            (cmd->operate.flags & RESOURCE_OFFLINE_FORCE_WITH_TERMINATION) != 0);
+}
+
+static uint32_t member_check(const struct set_call *call, const struct group_record *m)
+{
+    const struct command *cmd = call->cmd;
+    const struct resource *locked = group_locked(m);
+    const struct resource *r = call->r != NULL ? &resource_in(call, m)->resource : NULL;
+    bool restarts = r != NULL && cmd->kind == COMMAND_RESOURCE_RESTART;
+
+    if (r != NULL && cmd->kind == COMMAND_RESOURCE_MAINTENANCE) {
+        if (cmd->maintenance.on == 0 && r->with_cluster && cluster_in_maintenance(call->c))
+            return refuse(call->reply, ERROR_INVALID_STATE, "the whole cluster is in maintenance");
+    } else if (locked != NULL &&
+               (restarts || (cmd->operate.flags & GROUP_OFFLINE_IGNORE_RESOURCE_STATUS) == 0)) {
+        return refuse(call->reply, ERROR_CLUSTER_RESOURCE_LOCKED_STATUS, "%s", locked->name);
+    }
+    if (restarts && r->state == RESOURCE_ONLINE && !node_has_type_of(&m->owner->node, r))
+        return target_lacks_type(m->owner, r, call->reply);
+    return tolerates_busy(cmd, &m->group) ? 0 : group_operable_check(m, call->reply);
+}
+
+static uint32_t call_check(const struct set_call *call)
+{
+    const struct command *cmd = call->cmd;
+    const struct group *set = &call->g->group;
+    bool has_host = false, is_online = false;
+    uint32_t code = form_check(call);
+
+    for (unsigned i = 0; code == 0 && i < set->member_count; i++) {
+        const struct group_record *m = group_record(set->members[i]);
+
+        code = member_check(call, m);
+        has_host |= node_can_host(m->owner);
+        is_online |= call->r != NULL && resource_in(call, m)->resource.state == RESOURCE_ONLINE;
+    }
+    if (code != 0)
+        return code;
+    if (command_brings_online(call->c) && !has_host)
+        return refuse(call->reply, ERROR_HOST_NODE_NOT_AVAILABLE,
+                      "no possible owner of %s can run a copy now", set->name);
+    if (!is_online && (cmd->kind == COMMAND_RESOURCE_RESTART ||
+                       (cmd->kind == COMMAND_RESOURCE_MAINTENANCE && cmd->maintenance.on != 0)))
+        return refuse(call->reply, ERROR_RESOURCE_NOT_ONLINE, "no copy of %s is Online", cmd->name);
+    if (cmd->kind == COMMAND_RESOURCE_ONLINE &&
+        (cmd->operate.flags & RESOURCE_ONLINE_DO_NOT_UPDATE_PERSISTENT_STATE) != 0 &&
+        !group_is_desired(call->g))
+        return refuse(call->reply, ERROR_INVALID_PARAMETER,
+                      "the set is offline: for a temporary start name one copy, as %s@NODE",
+                      cmd->name);
+    return 0;
+}
+
+/* ------------------------------------------------------------------ steps */
+
+/* Record the desired state Online in the set or a member. */
+static void desire_online(const struct set_call *call, struct group_record *g)
+{
+    struct cluster *c = call->c;
+    bool persists =
+        (call->cmd->operate.flags & RESOURCE_ONLINE_DO_NOT_UPDATE_PERSISTENT_STATE) == 0;
+
+    if (call->r == NULL) {
+        wanted_set_all(c, g, true);
+    } else if (persists && (g->group.persistent_online || !call->g->group.persistent_online)) {
+        c->visit++; /* The condition leaves out a member that a client has taken offline. */
+        mark_needed_providers(c, resource_in(call, g));
+        for (unsigned i = 0; i < g->group.resource_count; i++)
+            if (resource_record(g->group.resources[i])->visit == c->visit)
+                wanted_set(c, resource_record(g->group.resources[i]),
+                           g->group.persistent_online ? -1 : 1);
+    }
+    wanted_settle(c, g);
+    for (unsigned i = 0; g->group.spare != CAUSE_NONE && i < g->group.resource_count; i++) {
+        timer_set(c, &resource_record(g->group.resources[i])->retry, 0);
+        spare_retry_due(c, resource_record(g->group.resources[i]));
+    }
+}
+
+/* A member whose start would be refused now waits in the queue instead. */
+static void member_start(const struct set_call *call, struct group_record *m)
+{
+    if (!group_is_wanted(m) || is_accepted(set_call_forward(call, &m->group)))
+        return;
+    if (node_can_host(m->owner) && group_rests(m) && !m->group.operation.queued)
+        group_start(call->c, m, OPERATION_ONLINE, CAUSE_REQUESTED_ONLINE);
+}
+
+/* All members get their plans before any is settled, so that no dependent moves to a member that
+ * is about to stop. The stop replaces whatever the member is doing. */
+static void member_stop(const struct set_call *call, struct group_record *m)
+{
+    struct cluster *c = call->c;
+    bool was_online = m->group.persistent_online;
+
+    operation_drop(c, m, CAUSE_CANCELLED, ERROR_CANCELLED);
+    timer_set(c, &m->start, 0);
+    wanted_set_all(c, m, false);
+    operation_begin(c, m, OPERATION_OFFLINE, CAUSE_REQUESTED_OFFLINE);
+    m->group.operation.was_persistent_online = was_online;
+    operation_instruct(c, m, call->cmd);
+    plan_stop_all(c, m, CAUSE_REQUESTED_OFFLINE);
+    for (unsigned i = 0; i < m->group.resource_count; i++)
+        if (m->group.resources[i]->state == RESOURCE_FAILED)
+            resource_enter(c, resource_record(m->group.resources[i]), RESOURCE_OFFLINE,
+                           CAUSE_REQUESTED_OFFLINE);
+}
+
+static void member_forward(const struct set_call *call, struct group_record *m)
+{
+    set_call_forward(call, &m->group);
+}
+
+static uint32_t progress_code(const struct set_call *call)
+{
+    uint32_t code = 0;
+
+    for (unsigned i = 0; i < call->g->group.member_count; i++) {
+        struct group_record *m = group_record(call->g->group.members[i]);
+
+        group_settle(call->c, m);
+        if (!group_rests(m) || member_may_still_run(m))
+            code = ERROR_IO_PENDING;
+        else if (code == 0 && m->group.operation.queued && command_brings_online(call->c))
+            code = ERROR_CLUSTER_GROUP_QUEUED;
+    }
+    return code;
+}
+
+uint32_t set_operate(const struct set_call *call)
+{
+    const struct command *cmd = call->cmd;
+    uint32_t code = call_check(call);
+
+    if (code != 0)
+        return code;
+    if (command_brings_online(call->c)) {
+        desire_online(call, call->g);
+        for_members(call, desire_online);
+        seats_give_for_call(call->c, call->g);
+        for_members(call, member_start);
+    } else if (cmd->kind == COMMAND_GROUP_OFFLINE) {
+        wanted_set_all(call->c, call->g, false);
+        for_members(call, member_stop);
+    } else {
+        if (cmd->kind == COMMAND_RESOURCE_OFFLINE &&
+            (cmd->operate.flags & RESOURCE_OFFLINE_DO_NOT_UPDATE_PERSISTENT_STATE) == 0)
+            wanted_set(call->c, call->r, 0);
+        for_members(call, member_forward);
+    }
+    wanted_settle(call->c, call->g);
+    return cmd->kind == COMMAND_RESOURCE_MAINTENANCE ? 0 : progress_code(call);
+}
+
+uint32_t spare_online(const struct set_call *call)
+{
+    struct group_record *holder;
+    enum cause spare = call->g->group.spare;
+
+    if (!seat_find(call->g, &holder))
+        return refuse(call->reply, ERROR_INVALID_STATE,
+                      "Copies=%u is reached: take another copy of %s offline first, or raise Copies",
+                      call->g->group.set->copies, call->g->group.set->name);
+    spare_set(call->c, call->g, CAUSE_NONE);
+    uint32_t code = call->handler(call->c, call->cmd, call->reply);
+    if (!is_accepted(code))
+        spare_set(call->c, call->g, spare);
+    else if (holder != NULL)
+        seat_withdraw(call->c, holder);
+    return code;
+}

@@ -1,0 +1,38 @@
+/* Decides which members of a group set run (groupmgr/sets.h).
+ *
+ * A set has Copies seats. A member with a seat is treated like any group: it starts, waits in the
+ * queue and is restarted. A spare is stopped, and keeps its desired state for later. A member
+ * loses its seat if it is no longer wanted, if its node is lost or drained, or if it cannot run
+ * and a spare can. Otherwise one that runs stays.
+ *
+ * Invariant: a copy starts only while at most Copies members may be running. This holds because
+ * - nothing of a spare starts (start_is_vain());
+ * - a seat is given only while fewer than Copies members have one or may still run;
+ * - a member on a lost node counts until a group could have failed over from there: its
+ *   TerminateBudget is over, and the node is fenced if that is required.
+ * After Copies was lowered, the surplus runs until it has stopped. */
+#ifndef HOLDFAST_GROUPMGR_RULES_SEATS_H
+#define HOLDFAST_GROUPMGR_RULES_SEATS_H
+
+#include "groupmgr/state/record.h"
+
+/* Bring members, seats and states of the sets up to date. This decides by the state alone, so an
+ * extra run changes nothing. Returns whether groups are left to be settled. */
+bool sets_run(struct cluster *c);
+/* Give out the free seats of a set for a client's call, which starts the members itself. */
+void seats_give_for_call(struct cluster *c, struct group_record *set);
+/* Find a seat for a spare that a client wants to start: a free one, or that of a member that does
+ * not run (`*ret_holder`; else NULL). Returns false if there is none. */
+bool seat_find(const struct group_record *member, struct group_record **ret_holder);
+/* Set `spare` without starting or stopping anything; CAUSE_NONE gives a seat. */
+void spare_set(struct cluster *c, struct group_record *member, enum cause spare);
+/* Make a member a spare, and stop it. */
+void seat_withdraw(struct cluster *c, struct group_record *member);
+/* Return whether a resource of the member may still run on its lost node. */
+bool member_may_still_run(const struct group_record *member);
+/* Forget the failure of a spare's resource, so that the spare can replace another member again. */
+void spare_retry_due(struct cluster *c, struct resource_record *r);
+/* Check the members and seats of all sets: returns what is wrong, or NULL. */
+const char *sets_fault(const struct cluster *c);
+
+#endif

@@ -1,0 +1,39 @@
+#include "groupmgr/set_state.h"
+
+#include "groupmgr/state/predicates.h"
+
+bool member_is_expected(const struct group *member)
+{
+    enum cause wait = member->operation.wait;
+
+    if (!group_is_wanted(group_record(member)) || !node_is_up(group_record(member)->owner))
+        return false;
+    return wait == CAUSE_NONE || wait == CAUSE_WAITS_FOR_CAPACITY ||
+           !group_possible_on(group_record(member), group_record(member)->owner);
+}
+
+struct set_census set_census(const struct group *set)
+{
+    unsigned in[GROUP_PENDING + 1] = {0}, expected = 0;
+
+    for (unsigned i = 0; i < set->member_count; i++) {
+        const struct group *m = set->members[i];
+
+        in[m->state]++;
+        expected +=
+            set->copies == COPIES_ALL ? member_is_expected(m) : group_is_desired(group_record(m));
+    }
+    struct set_census census = {.online = in[GROUP_ONLINE],
+                                .expected = expected < set->copies ? expected : set->copies};
+    if (census.expected == 0 && set->persistent_online)
+        census.expected = 1;
+    if (in[GROUP_PENDING] > 0)
+        census.state = GROUP_PENDING;
+    else if (census.online > 0 && census.online >= census.expected)
+        census.state = GROUP_ONLINE;
+    else if (census.online + in[GROUP_PARTIAL_ONLINE] > 0)
+        census.state = GROUP_PARTIAL_ONLINE;
+    else
+        census.state = in[GROUP_FAILED] > 0 ? GROUP_FAILED : GROUP_OFFLINE;
+    return census;
+}
