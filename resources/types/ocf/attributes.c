@@ -4,24 +4,40 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/digest.h"
+#include "base/error.h"
+#include "base/file.h"
+#include "base/text.h"
 #include "resources/guardian/orphans.h"
 #include "resources/types/ocf/files.h"
+#include "resources/types/ocf/tool_call.h"
+
+static bool is_own(struct attribute_key key)
+{
+    return key.node != NULL && name_equal(key.node, tool_node());
+}
+
+static const char *store(const char *path, const char *text)
+{
+    if (path == NULL)
+        return strerror(errno);
+    if (text == NULL)
+        return unlink(path) == 0 || errno == ENOENT ? NULL : strerror(errno);
+    return file_replace(path, text, strlen(text), (struct file_options){0}) ? NULL
+                                                                            : strerror(errno);
+}
+
+/* ---------------------------------------------------------- files of this node */
 
 static const char *dir_of(bool lasting, struct arena *a)
 {
-    const char *own = getenv(ORPHANS_MARK), *dir;
+    const char *own = getenv(ORPHANS_MARK);
 
-    if (own == NULL) {
-        errno = EINVAL;
-        return NULL;
-    }
-    if (!lasting) /* A machine may run several nodes. */
-        return files_dir(
-            arena_printf(a, "ocf-attributes-%016" PRIx64, digest_bytes(own, strlen(own))), a);
-    dir = arena_printf(a, "%s/ocf-attributes", own);
-    return mkdir(dir, 0700) == 0 || errno == EEXIST ? dir : NULL;
+    if (own != NULL && lasting)
+        return arena_printf(a, "%s/ocf-attributes", own);
+    return files_node_dir("ocf-attributes", a);
 }
 
 /* Make a file's name of `name`: other characters, and a dot at the beginning, become %XX. */
@@ -38,9 +54,113 @@ static const char *file_name(const char *name, struct arena *a)
     return encoded;
 }
 
-const char *attribute_path(const char *name, bool lasting, struct arena *a)
+static const char *own_path(struct attribute_key key, struct arena *a)
 {
-    const char *dir = dir_of(lasting, a);
+    const char *dir = dir_of(key.lasting, a);
 
-    return dir != NULL ? arena_printf(a, "%s/%s", dir, file_name(name, a)) : NULL;
+    return dir != NULL ? arena_printf(a, "%s/%s", dir, file_name(key.name, a)) : NULL;
+}
+
+static const char *read_own(struct attribute_key key, struct arena *a)
+{
+    const char *path = is_own(key) ? own_path(key, a) : NULL;
+
+    return path != NULL ? file_read(path, a) : NULL;
+}
+
+static const char *write_own(struct attribute_key key, const char *value, struct arena *a)
+{
+    const char *dir = dir_of(key.lasting, a);
+
+    if (dir != NULL)
+        mkdir(dir, 0700);
+    return store(own_path(key, a), value);
+}
+
+/* ------------------------------------------------------------- after the lease */
+
+/* The file holds the time at which the lease expired, then "=" and the value unless it is deleted.
+ * The time keeps the write from counting after a later lease. */
+static const char *unsent_path(struct attribute_key key, struct arena *a)
+{
+    const char *dir = files_node_dir("ocf-unsent", a);
+    const char *id = arena_printf(a, "%s\n%d\n%s", either(key.node, ""), key.lasting, key.name);
+
+    return dir != NULL ? arena_printf(a, "%s/%016" PRIx64, dir, digest_bytes(id, strlen(id)))
+                       : NULL;
+}
+
+static bool read_unsent(struct attribute_key key, struct arena *a, const char **ret)
+{
+    const char *path = unsent_path(key, a), *text = path != NULL ? file_read(path, a) : NULL;
+    char *rest;
+
+    if (text == NULL || strtoull(text, &rest, 10) != cluster_view_lease_end_ms())
+        return false;
+    *ret = *rest == '=' ? rest + 1 : NULL;
+    return true;
+}
+
+/* Only an action that gives the service up may take an unsent write for a success. The monitor of
+ * pgsql, even a probe, marks a standby as stale and then acknowledges commits without it. */
+static bool may_write_unsent(struct attribute_key key, struct arena *a)
+{
+    const char *action = either(tool_meta("name", a), "");
+
+    if (strcmp(action, "monitor") == 0)
+        return is_own(key) && strcmp(either(tool_meta("interval", a), ""), "0") == 0;
+    return strcmp(action, "demote") == 0 || strcmp(action, "stop") == 0;
+}
+
+static const char *write_unsent(struct attribute_key key, const char *value, struct arena *a)
+{
+    const char *text = arena_printf(a, "%" PRIu64 "%s%s", cluster_view_lease_end_ms(),
+                                    value != NULL ? "=" : "", either(value, ""));
+
+    if (!may_write_unsent(key, a))
+        return "this node has lost its lease";
+    return store(unsent_path(key, a), text);
+}
+
+/* -------------------------------------------------------------- in the cluster */
+
+static bool is_same(const char *one, const char *other)
+{
+    return one == NULL || other == NULL ? one == other : strcmp(one, other) == 0;
+}
+
+const char *attribute_write(const struct cluster_view *v, struct attribute_key key,
+                            const char *value, struct arena *a)
+{
+    const char *why = NULL;
+    uint32_t code = 0;
+
+    if (v->kind == VIEW_NONE)
+        return write_own(key, value, a);
+    if (v->kind != VIEW_AFTER_LEASE && !is_same(cluster_view_attribute(v, key), value))
+        code = cluster_view_commit(&(struct attribute_change){.key = key, .value = value}, a, &why);
+    if (cluster_view_lease_end_ms() != 0)
+        return write_unsent(key, value, a);
+    /* A node that is down would have lost the attribute anyway. pgsql repeats failures forever. */
+    if (code != 0 && code != ERROR_CLUSTER_NODE_DOWN)
+        return why;
+    return read_own(key, a) != NULL ? write_own(key, NULL, a) : NULL;
+}
+
+const char *attribute_read(const struct cluster_view *v, struct attribute_key key, struct arena *a)
+{
+    const char *value;
+
+    if (v->kind == VIEW_NONE)
+        return read_own(key, a);
+    if (v->kind == VIEW_AFTER_LEASE && read_unsent(key, a, &value))
+        return value;
+    value = cluster_view_attribute(v, key);
+    if (value != NULL)
+        return value;
+    value = read_own(key, a);
+    /* An agent does not write what it finds, so the cluster would never get the value. */
+    if (value != NULL && v->kind == VIEW_CURRENT)
+        attribute_write(v, key, value, a);
+    return value;
 }

@@ -1,13 +1,20 @@
-/* Attributes of this node, which agents write and read through the substitutes for Pacemaker's
- * tools. Each is a file. No other node sees them, and nothing in Holdfast acts on them. The node's
- * directory is $HOLDFAST_FOLDER. */
+/* The attributes that agents read and write through the substitutes for Pacemaker's tools.
+ *
+ * Invariant: a write that succeeds under the lease is committed (cluster_view.h). After the lease,
+ * writes stay in this node's memory, where the same run can read them back: agents do not demote
+ * or stop without that. They are never sent.
+ *
+ * With VIEW_NONE an attribute is a file that no other node sees, and the key must be of this node.
+ * COMPAT(level 3): such a file moves into the cluster when an agent next uses it. Blocks. */
 #ifndef HOLDFAST_RESOURCES_OCF_ATTRIBUTES_H
 #define HOLDFAST_RESOURCES_OCF_ATTRIBUTES_H
 
-#include "base/value.h"
+#include "resources/types/ocf/cluster_view.h"
 
-/* Get the path of an attribute's file, and make its directory. A `lasting` attribute outlives a
- * reboot. NULL with errno. */
-const char *attribute_path(const char *name, bool lasting, struct arena *a);
+/* NULL: the attribute is not set. */
+const char *attribute_read(const struct cluster_view *v, struct attribute_key key, struct arena *a);
+/* Set the attribute, or delete it if `value` is NULL. Returns NULL, or why that has failed. */
+const char *attribute_write(const struct cluster_view *v, struct attribute_key key,
+                            const char *value, struct arena *a);
 
 #endif

@@ -56,7 +56,7 @@ static enum driver_outcome load(struct driver *d, bool for_start)
         return driver_say(DRIVER_NOT_HERE, ERROR_INVALID_DATA, "%s", wrong);
     if (wrong != NULL) /* A running resource must be checked and stopped all the same. */
         resource.metadata = (struct metadata){.description = ""};
-    resource.tools = tools_install(&d->arena);
+    resource.tools = tools_install(d, false);
     if (resource.tools == NULL && for_start)
         return driver_fail(error_from_errno(errno),
                            "cannot create the substitutes for Pacemaker's tools: %s",

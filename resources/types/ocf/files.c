@@ -2,10 +2,13 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/digest.h"
+#include "resources/guardian/orphans.h"
 #include "resources/holds/holds.h"
 
 const char *files_dir(const char *name, struct arena *a)
@@ -18,6 +21,17 @@ const char *files_dir(const char *name, struct arena *a)
     dir = arena_printf(a, "%s/%s", top, name);
     free(top);
     return mkdir(dir, 0700) == 0 || errno == EEXIST ? dir : NULL;
+}
+
+const char *files_node_dir(const char *name, struct arena *a)
+{
+    const char *own = getenv(ORPHANS_MARK);
+
+    if (own == NULL) {
+        errno = EINVAL;
+        return NULL;
+    }
+    return files_dir(arena_printf(a, "%s-%016" PRIx64, name, digest_bytes(own, strlen(own))), a);
 }
 
 const char *file_read_fd(int fd, struct arena *a)

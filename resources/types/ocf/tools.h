@@ -1,16 +1,21 @@
 /* Substitutes for the tools of Pacemaker that agents call, such as crm_attribute. They are links to
  * the driver itself, in a directory that agents get as HA_SBIN_DIR and at the front of PATH. They
- * keep attributes of this node (attributes.h), and refuse whatever concerns other nodes or the
- * cluster. They also hide the tools of a real Pacemaker, which agents must not change from here. */
+ * read and write attributes (attributes.h), and show nodes and resources. They also hide the tools
+ * of a real Pacemaker, which agents must not change from here. */
 #ifndef HOLDFAST_RESOURCES_OCF_TOOLS_H
 #define HOLDFAST_RESOURCES_OCF_TOOLS_H
 
-#include "base/value.h"
+#include "resources/driver/driver.h"
 
 #define TOOLS_REFUSAL_PREFIX "holdfast refuses: "
 
-/* Make the directory, unless it is there. Returns its path; NULL with errno. */
-const char *tools_install(struct arena *a);
+/* Make the directory, unless it is there, and add what the tools need to this process's
+ * environment. Returns the directory's path; NULL with errno. */
+const char *tools_install(struct driver *d, bool is_copy);
+/* Return whether the agent has banned its copy from this node since the last call. */
+bool tools_take_ban(struct driver *d);
+/* In a tool: leave a ban for the driver. False with errno. */
+bool tools_note_ban(struct arena *a);
 /* Return whether `program`, a name or a path, is one of the tools. */
 bool tools_has(const char *program);
 /* Act as the tool that argv[0] names; returns the exit status. */

@@ -1,0 +1,112 @@
+#include "resources/driver/daemon_call.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <stdio.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "net/msgpack.h"
+
+enum { POLL_MS = 20, PIECE_BYTES = 65536, ANSWER_BYTES_MAX = 64 << 20 };
+
+struct exchange {
+    const struct daemon_request *request;
+    int fd;
+    uint64_t end_ms;
+};
+
+/* After a call on the socket has failed: pause, and return whether to repeat it. */
+static bool may_repeat(const struct exchange *x, short events)
+{
+    if ((errno != EAGAIN && errno != EINTR) || clock_boot_ms() >= x->end_ms ||
+        (x->request->gives_up != NULL && x->request->gives_up()))
+        return false;
+    poll(&(struct pollfd){.fd = x->fd, .events = events}, events != 0, POLL_MS);
+    return true;
+}
+
+static bool connect_to_daemon(const struct exchange *x)
+{
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+
+    snprintf(address.sun_path, sizeof address.sun_path, "%s", x->request->socket);
+    while (connect(x->fd, (const struct sockaddr *)&address, sizeof address) != 0)
+        if (!may_repeat(x, 0))
+            return false;
+    return true;
+}
+
+static bool send_request(const struct exchange *x)
+{
+    struct bytes frame = BYTES_INIT;
+    struct msgpack_sink m;
+    size_t sent = 0;
+
+    msgpack_sink_init(&m, &frame);
+    sink_array(&m.sink, 4);
+    sink_uint(&m.sink, 0); /* A request. */
+    sink_uint(&m.sink, 1); /* The request id. */
+    sink_str(&m.sink, x->request->method);
+    bytes_append(&frame, x->request->params->data, x->request->params->len);
+    while (sent < frame.len) {
+        ssize_t len = send(x->fd, frame.data + sent, frame.len - sent, MSG_NOSIGNAL);
+
+        if (len >= 0)
+            sent += (size_t)len;
+        else if (!may_repeat(x, POLLOUT))
+            break;
+    }
+    bool is_sent = sent == frame.len;
+    bytes_release(&frame);
+    return is_sent;
+}
+
+static const struct value *receive_response(const struct exchange *x, struct arena *a)
+{
+    enum msgpack_scan_result scanned = MSGPACK_SCAN_MORE;
+    struct bytes received = BYTES_INIT;
+    struct msgpack_scan scan = {0};
+    const struct value *frame;
+
+    while (scanned == MSGPACK_SCAN_MORE) {
+        ssize_t len = recv(x->fd, bytes_reserve(&received, PIECE_BYTES), PIECE_BYTES, 0);
+
+        if (len < 0 && may_repeat(x, POLLIN))
+            continue;
+        if (len <= 0)
+            break;
+        received.len += (size_t)len;
+        scanned = msgpack_scan(&scan, received.data, received.len, ANSWER_BYTES_MAX);
+    }
+    bool is_whole =
+        scanned == MSGPACK_SCAN_DONE && msgpack_read(received.data, scan.position, a, &frame) == 0;
+    bytes_release(&received);
+    return is_whole && frame->type == VALUE_ARRAY && frame->len == 4 ? frame : NULL;
+}
+
+struct daemon_answer daemon_call(const struct daemon_request *r, struct arena *a)
+{
+    const struct exchange x = {
+        .request = r,
+        .fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0),
+        .end_ms = clock_boot_ms() + r->limit_ms,
+    };
+    struct daemon_answer answer = {RPC_S_CALL_FAILED, "holdfastd does not answer", NULL};
+    const struct value *frame;
+
+    if (x.fd < 0)
+        return answer;
+    frame = connect_to_daemon(&x) && send_request(&x) ? receive_response(&x, a) : NULL;
+    close(x.fd);
+    if (frame == NULL)
+        return answer;
+    if (frame->items[2].type == VALUE_NIL)
+        return (struct daemon_answer){0, "", &frame->items[3]};
+    value_get_u32(&frame->items[2], "code", &answer.code);
+    value_get_str(&frame->items[2], "message", SIZE_MAX, &answer.message);
+    return answer;
+}

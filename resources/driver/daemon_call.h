@@ -1,0 +1,27 @@
+/* Calls the daemon of this node on its Unix socket. net/client/client.h would link the TLS library
+ * into each driver. Blocks. */
+#ifndef HOLDFAST_RESOURCES_DRIVER_DAEMON_CALL_H
+#define HOLDFAST_RESOURCES_DRIVER_DAEMON_CALL_H
+
+#include "base/bytes.h"
+#include "base/value.h"
+
+#define DAEMON_SOCKET_VARIABLE "HOLDFAST_NODE_SOCKET"
+
+struct daemon_request {
+    const char *socket, *method;
+    const struct bytes *params; /* An encoded map. */
+    uint32_t limit_ms;
+    bool (*gives_up)(void); /* Asked every few ms during the wait. May be NULL. */
+};
+
+struct daemon_answer {
+    uint32_t code;              /* RPC_S_CALL_FAILED: no answer came. */
+    const char *message;        /* Never NULL. */
+    const struct value *result; /* NULL unless `code` is 0. */
+};
+
+/* The answer lives in `a`. */
+struct daemon_answer daemon_call(const struct daemon_request *r, struct arena *a);
+
+#endif

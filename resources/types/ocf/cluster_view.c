@@ -1,0 +1,287 @@
+#include "resources/types/ocf/cluster_view.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <sys/random.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/file.h"
+#include "base/text.h"
+#include "net/msgpack.h"
+#include "resources/driver/daemon_call.h"
+#include "resources/holds/holds.h"
+#include "resources/types/ocf/files.h"
+#include "resources/types/ocf/tool_call.h"
+
+enum { READ_MS = 2000, WRITE_MS = 5000, AGAIN_MS = 50, APPLY_MS = 5, VIEW_BYTES_MAX = 64 << 20 };
+
+uint64_t cluster_view_lease_end_ms(void)
+{
+    const char *path = getenv(HOLDS_VARIABLE);
+    uint64_t end_ms;
+    int fd;
+
+    if (path == NULL)
+        return 0;
+    fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return errno == ENOENT; /* The caller has outlived its run. */
+    end_ms = holds_lease_end_ms(fd);
+    close(fd);
+    return end_ms;
+}
+
+static bool lease_is_over(void)
+{
+    return cluster_view_lease_end_ms() != 0;
+}
+
+static bool is_copy(void)
+{
+    return getenv(COPY_VARIABLE) != NULL;
+}
+
+/* Releases `params`. */
+static struct daemon_answer call(const char *method, struct bytes *params, uint32_t limit_ms,
+                                 struct arena *a)
+{
+    const struct daemon_request request = {.socket = tool_variable(DAEMON_SOCKET_VARIABLE),
+                                           .method = method,
+                                           .params = params,
+                                           .limit_ms = limit_ms,
+                                           .gives_up = lease_is_over};
+    struct daemon_answer answer = daemon_call(&request, a);
+
+    bytes_release(params);
+    return answer;
+}
+
+/* --------------------------------------------------------------------- reading */
+
+static const struct value *list_in(const struct value *answer, const char *field)
+{
+    static const struct value empty = {.type = VALUE_ARRAY};
+    const struct value *list = value_get_array(answer, field);
+
+    return list != NULL ? list : &empty;
+}
+
+static struct cluster_view view_of(enum view_kind kind, const struct value *answer)
+{
+    return (struct cluster_view){.kind = kind,
+                                 .index = value_number(answer, "index"),
+                                 .nodes = list_in(answer, "nodes"),
+                                 .attributes = list_in(value_get(answer, "list"), "attributes"),
+                                 .resources = list_in(answer, "resources")};
+}
+
+static const char *memory_path(enum view_extent extent, struct arena *a)
+{
+    const char *dir = files_node_dir("ocf-view", a);
+
+    if (dir == NULL)
+        return NULL;
+    return arena_printf(a, "%s/%s", dir, extent == VIEW_ATTRIBUTES ? "attributes" : "resources");
+}
+
+static void remember(enum view_extent extent, const struct value *answer, struct arena *a)
+{
+    const char *path = memory_path(extent, a);
+    struct bytes encoded = BYTES_INIT;
+    struct msgpack_sink m;
+
+    if (path == NULL)
+        return;
+    msgpack_sink_init(&m, &encoded);
+    sink_value(&m.sink, answer);
+    file_replace(path, encoded.data, encoded.len,
+                 (struct file_options){.durability = FILE_SYNC_NOTHING});
+    bytes_release(&encoded);
+}
+
+static const struct value *recall(enum view_extent extent, struct arena *a)
+{
+    const char *path = memory_path(extent, a);
+    struct bytes encoded = BYTES_INIT;
+    const struct value *answer;
+    bool is_known = path != NULL && file_load(path, 0, VIEW_BYTES_MAX, &encoded) &&
+                    msgpack_read(encoded.data, encoded.len, a, &answer) == 0;
+
+    bytes_release(&encoded);
+    return is_known ? answer : NULL;
+}
+
+static struct daemon_answer ask(enum view_extent extent, struct arena *a)
+{
+    struct bytes params = BYTES_INIT;
+    struct daemon_answer answer;
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &params);
+    sink_map(&m.sink, 1);
+    sink_kv_bool(&m.sink, "resources", extent == VIEW_WITH_RESOURCES);
+    answer = call("attribute.view", &params, READ_MS, a);
+    if (answer.code == 0)
+        remember(extent, answer.result, a);
+    return answer;
+}
+
+void cluster_view_prepare(struct arena *a)
+{
+    if (getenv(DAEMON_SOCKET_VARIABLE) != NULL && !lease_is_over())
+        ask(VIEW_ATTRIBUTES, a);
+}
+
+static struct cluster_view view_from_memory(enum view_extent extent, struct arena *a)
+{
+    const struct value *answer = recall(extent, a);
+
+    if (answer == NULL)
+        answer = recall(VIEW_ATTRIBUTES, a);
+    if (answer == NULL && !is_copy())
+        return view_of(VIEW_NONE, NULL);
+    return view_of(lease_is_over() ? VIEW_AFTER_LEASE : VIEW_REMEMBERED, answer);
+}
+
+struct cluster_view cluster_view_get(enum view_extent extent, struct arena *a)
+{
+    uint64_t end_ms = is_copy() ? UINT64_MAX : clock_boot_ms() + READ_MS;
+
+    if (getenv(DAEMON_SOCKET_VARIABLE) == NULL) /* COMPAT(level 3): an older monitor. */
+        return view_of(VIEW_NONE, NULL);
+    while (!lease_is_over() && clock_boot_ms() < end_ms) {
+        struct daemon_answer answer = ask(extent, a);
+
+        if (answer.code == 0)
+            return view_of(VIEW_CURRENT, answer.result);
+        if (answer.code == ERROR_CLUSTER_INCOMPATIBLE_VERSIONS ||
+            answer.code == ERROR_INVALID_FUNCTION)
+            return view_of(VIEW_NONE, NULL);
+        poll(NULL, 0, AGAIN_MS);
+    }
+    return view_from_memory(extent, a);
+}
+
+const char *cluster_view_text(const struct value *item, const char *field)
+{
+    const char *text;
+
+    return value_get_str(item, field, SIZE_MAX, &text) ? text : "";
+}
+
+const char *cluster_view_attribute(const struct cluster_view *v, struct attribute_key key)
+{
+    /* A written value follows the configured one that it hides. */
+    for (uint32_t i = v->attributes->len; i-- > 0;) {
+        const struct value *item = &v->attributes->items[i];
+
+        if (strcmp(cluster_view_text(item, "name"), key.name) == 0 &&
+            name_equal(cluster_view_text(item, "node"), either(key.node, "")) &&
+            value_is_str(value_get(item, "lifetime"), "reboot") != key.lasting)
+            return cluster_view_text(item, "value");
+    }
+    return NULL;
+}
+
+/* --------------------------------------------------------------------- writing */
+
+/* All attempts have one `client` and sequence. So an attempt that is delayed on its way cannot
+ * undo the agent's next write. */
+static struct daemon_answer send_change(const struct attribute_change *change, uint64_t client,
+                                        uint64_t incarnation, struct arena *a)
+{
+    struct bytes params = BYTES_INIT;
+    struct daemon_answer time;
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &params);
+    sink_map(&m.sink, 0);
+    time = call("cluster.time", &params, READ_MS, a);
+    if (time.code != 0 || lease_is_over())
+        return (struct daemon_answer){.code = ERROR_TIMEOUT, .message = time.message};
+    sink_map(&m.sink, 10);
+    sink_kv_str(&m.sink, "name", change->key.name);
+    sink_kv_str(&m.sink, "node", change->key.node);
+    sink_kv_str(&m.sink, "lifetime", change->key.lasting ? "forever" : "reboot");
+    if (change->value != NULL)
+        sink_kv_str(&m.sink, "value", change->value);
+    else
+        sink_kv_str(&m.sink, "if_value", change->if_value);
+    sink_kv_str(&m.sink, "writer", tool_node());
+    sink_kv_uint(&m.sink, "incarnation", incarnation);
+    sink_kv_uint(&m.sink, "client", client);
+    sink_kv_uint(&m.sink, "seq", 1);
+    sink_kv_uint(&m.sink, "until_ms", value_number(time.result, "until_ms"));
+    sink_kv_uint(&m.sink, "timeout_ms", WRITE_MS);
+    return call(change->value != NULL ? "attribute.set" : "attribute.delete", &params, WRITE_MS, a);
+}
+
+static bool is_worth_waiting(uint32_t code)
+{
+    switch (code) {
+    case ERROR_CLUSTER_NO_QUORUM:
+    case ERROR_CLUSTER_NODE_NOT_READY:
+    case ERROR_CLUSTER_NODE_SHUTTING_DOWN:
+    case ERROR_CONNECTION_ABORTED:
+    case ERROR_INVALID_STATE: /* The node is deposed, so its lease is about to expire. */
+    case ERROR_NOT_READY:
+    case ERROR_TIMEOUT:
+    case RPC_S_CALL_FAILED:
+    case RPC_S_CALL_FAILED_DNE:
+    case RPC_S_SERVER_TOO_BUSY:
+        return true;
+    default:
+        return false;
+    }
+}
+
+static uint64_t new_client(void)
+{
+    uint64_t id;
+
+    return getrandom(&id, sizeof id, 0) == sizeof id ? id | 1 : clock_boot_ns();
+}
+
+/* The leader answers before this node has applied the write. */
+static void wait_until_applied(uint64_t index, uint64_t end_ms)
+{
+    for (int pause_ms = APPLY_MS;; pause_ms = pause_ms < AGAIN_MS ? 2 * pause_ms : pause_ms) {
+        struct arena a = {0};
+        struct cluster_view v = cluster_view_get(VIEW_ATTRIBUTES, &a);
+
+        arena_release(&a);
+        if (v.kind != VIEW_CURRENT || v.index >= index || clock_boot_ms() >= end_ms)
+            return;
+        poll(NULL, 0, pause_ms);
+    }
+}
+
+uint32_t cluster_view_commit(const struct attribute_change *change, struct arena *a,
+                             const char **ret_why)
+{
+    uint64_t action_ms = strtoull(either(tool_meta("timeout", a), "20000"), NULL, 10);
+    uint64_t end_ms = is_copy() ? UINT64_MAX : clock_boot_ms() + action_ms / 2;
+    uint64_t client = new_client(), incarnation = 0;
+
+    do {
+        struct daemon_answer answer = {.code = ERROR_NOT_READY};
+
+        if (incarnation == 0)
+            incarnation = value_number(ask(VIEW_ATTRIBUTES, a).result, "incarnation");
+        if (incarnation != 0)
+            answer = send_change(change, client, incarnation, a);
+        if (answer.code == 0)
+            wait_until_applied(value_number(answer.result, "index"), end_ms);
+        *ret_why = answer.message;
+        if (!is_worth_waiting(answer.code))
+            return answer.code;
+        poll(NULL, 0, AGAIN_MS);
+    } while (!lease_is_over() && clock_boot_ms() < end_ms);
+    *ret_why = lease_is_over() ? "this node has lost its lease"
+                               : "the cluster has not confirmed the write in time";
+    return ERROR_TIMEOUT;
+}

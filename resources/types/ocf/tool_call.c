@@ -1,0 +1,81 @@
+#include "resources/types/ocf/tool_call.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/utsname.h>
+
+#include "base/text.h"
+#include "resources/types/ocf/tools.h"
+
+bool tool_read_options(struct tool_call *c, const char *letters, const struct option *words)
+{
+    int letter;
+
+    opterr = 0;
+    while ((letter = getopt_long(c->argc, c->argv, letters, words, NULL)) != -1) {
+        if (letter == '?')
+            return false;
+        c->option[letter] = either(optarg, "");
+        c->last_option = letter;
+    }
+    return true;
+}
+
+int tool_refuse(const struct tool_call *c, const char *reason)
+{
+    fprintf(stderr, TOOLS_REFUSAL_PREFIX "%s", c->tool);
+    if (c->argc > 1) /* Later words may be secret values. */
+        fprintf(stderr, " %.*s", (int)strcspn(c->argv[1], "="), c->argv[1]);
+    fprintf(stderr, ": %s\n", reason);
+    return TOOL_UNIMPLEMENTED;
+}
+
+int tool_refuse_option(const struct tool_call *c)
+{
+    return tool_refuse(c, "one of the given options is not supported");
+}
+
+int tool_refuse_level(const struct tool_call *c)
+{
+    return tool_refuse(c, "agents see only their own node below functional level 4: upgrade and "
+                          "restart all nodes, then run `holdfast cluster update-level`");
+}
+
+int tool_fail(const struct tool_call *c, int status, const char *subject, const char *reason)
+{
+    fprintf(stderr, "%s: %s: %s\n", c->tool, subject, reason);
+    return status;
+}
+
+const char *tool_variable(const char *name)
+{
+    return either(getenv(name), "");
+}
+
+const char *tool_meta(const char *name, struct arena *a)
+{
+    char *variable = arena_printf(a, "OCF_RESKEY_CRM_meta_%s", name);
+
+    for (char *dash = variable; (dash = strchr(dash, '-')) != NULL;)
+        *dash = '_';
+    return getenv(variable);
+}
+
+const char *tool_node(void)
+{
+    return tool_variable("HOLDFAST_NODE");
+}
+
+bool tool_agent_is(const char *name)
+{
+    return strcmp(tool_variable("OCF_RESOURCE_TYPE"), name) == 0;
+}
+
+/* Many agents take the machine's name for the node's. */
+bool tool_is_this_node(const char *node)
+{
+    struct utsname machine;
+
+    return node == NULL || name_equal(node, tool_node()) || name_equal(node, "localhost") ||
+           name_equal(node, "auto") || (uname(&machine) == 0 && name_equal(node, machine.nodename));
+}

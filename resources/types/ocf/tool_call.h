@@ -1,0 +1,51 @@
+/* One run of a substitute for a tool of Pacemaker: its options and its environment. */
+#ifndef HOLDFAST_RESOURCES_OCF_TOOL_CALL_H
+#define HOLDFAST_RESOURCES_OCF_TOOL_CALL_H
+
+#include <getopt.h>
+#include <limits.h>
+
+#include "base/value.h"
+
+/* The exit statuses of Pacemaker's tools. */
+enum { TOOL_ERROR = 1, TOOL_UNIMPLEMENTED = 3, TOOL_NO_QUORUM = 106, TOOL_NO_SUCH = 105 };
+
+struct tool_call {
+    const char *tool;
+    int argc;
+    char **argv;
+    /* The options by their letters: the argument, "" without one, NULL if it was not given. */
+    const char *option[CHAR_MAX + 1];
+    int last_option;
+    struct arena *a;
+};
+
+/* Return false if there is an unknown option. */
+bool tool_read_options(struct tool_call *c, const char *letters, const struct option *words);
+/* These print a message, and return the exit status. */
+int tool_refuse(const struct tool_call *c, const char *reason);
+int tool_refuse_option(const struct tool_call *c);
+int tool_refuse_level(const struct tool_call *c);
+int tool_fail(const struct tool_call *c, int status, const char *subject, const char *reason);
+
+const char *tool_variable(const char *name);              /* "" if it is not set. */
+const char *tool_meta(const char *name, struct arena *a); /* OCF_RESKEY_CRM_meta_NAME, or NULL. */
+const char *tool_node(void);
+bool tool_agent_is(const char *name);
+/* Return whether `node`, which may be NULL, is one of the ways to name this node. */
+bool tool_is_this_node(const char *node);
+
+static inline const char *either(const char *first, const char *second)
+{
+    return first != NULL ? first : second;
+}
+
+/* The tools of tools_attributes.c and tools_status.c. Each returns its exit status. */
+int tool_crm_attribute(struct tool_call *c); /* Also crm_master. */
+int tool_attrd_updater(struct tool_call *c);
+int tool_resource_utilization(struct tool_call *c); /* crm_resource, with its options read. */
+int tool_crm_resource(struct tool_call *c);
+int tool_crm_node(struct tool_call *c);
+int tool_crm_mon(struct tool_call *c);
+
+#endif

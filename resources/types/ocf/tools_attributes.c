@@ -1,0 +1,188 @@
+/* The substitutes for crm_attribute, crm_master and attrd_updater. */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/text.h"
+#include "resources/types/ocf/attributes.h"
+#include "resources/types/ocf/tool_call.h"
+
+/* Nothing in the cluster acts on utilization, so it stays in files of this node. */
+static const struct cluster_view files_only = {.kind = VIEW_NONE};
+
+struct access {
+    struct attribute_key key; /* With the node as the agent names it. */
+    bool deletes;
+    const char *value;          /* To write; NULL: none. */
+    const char *preset;         /* A query prints this for an unset attribute; NULL: it fails. */
+    const char *before, *after; /* A query prints these around the value. */
+};
+
+/* Get the cluster's name for a node; NULL if it has no such node. */
+static const char *find_node(const struct cluster_view *v, const char *given)
+{
+    for (uint32_t i = 0; v->kind != VIEW_NONE && i < v->nodes->len; i++)
+        if (name_equal(cluster_view_text(&v->nodes->items[i], "name"), given))
+            return cluster_view_text(&v->nodes->items[i], "name");
+    if (tool_is_this_node(given))
+        return tool_node();
+    return v->kind == VIEW_AFTER_LEASE ? given : NULL;
+}
+
+static int access_attribute(const struct tool_call *c, const struct cluster_view *v,
+                            const struct access *x)
+{
+    struct attribute_key key = x->key;
+    const char *value, *why;
+
+    if (!name_is_valid(key.name))
+        return tool_refuse(c, "an attribute name is required");
+    if (key.node != NULL)
+        key.node = find_node(v, key.node);
+    if (key.node == NULL && v == &files_only)
+        return tool_refuse(c, "the utilization of other nodes cannot be reached");
+    if (key.node == NULL && v->kind == VIEW_NONE)
+        return tool_refuse_level(c);
+    if (key.node == NULL && x->key.node != NULL)
+        return tool_fail(c, TOOL_NO_SUCH, x->key.node, "the cluster has no such node");
+    if (x->deletes || x->value != NULL) {
+        why = attribute_write(v, key, x->deletes ? NULL : x->value, c->a);
+        return why == NULL ? 0 : tool_fail(c, TOOL_ERROR, key.name, why);
+    }
+    value = either(attribute_read(v, key, c->a), x->preset);
+    if (value == NULL)
+        return tool_fail(c, TOOL_NO_SUCH, key.name, "not set");
+    printf("%s%s%s\n", either(x->before, ""), value, either(x->after, ""));
+    return 0;
+}
+
+static bool is_crm_master(const struct tool_call *c)
+{
+    return strcmp(c->tool, "crm_master") == 0;
+}
+
+static const char *score_name(const struct tool_call *c)
+{
+    const char *of = either(c->option['r'], either(c->option['p'], ""));
+
+    if (of[0] == '\0') /* getopt does not see the argument in "-p NAME". */
+        of = optind < c->argc ? c->argv[optind] : tool_variable("OCF_RESOURCE_INSTANCE");
+    return arena_printf(c->a, "master-%s", of);
+}
+
+/* Get the section of Pacemaker's configuration that the options mean. */
+static const char *section_of(const struct tool_call *c, const char *node)
+{
+    const char *const *o = c->option, *given = either(o['l'], o['t']);
+
+    if (given != NULL && name_equal(given, "reboot"))
+        return "status";
+    if (given != NULL)
+        return name_equal(given, "forever") ? "nodes" : given;
+    /* COMPAT(level 3): other resources than copies have stored their scores until the reboot. */
+    if (is_crm_master(c))
+        return getenv(COPY_VARIABLE) != NULL ? "nodes" : "status";
+    if (o['p'] != NULL)
+        return "status";
+    return node != NULL || o['z'] != NULL ? "nodes" : "crm_config";
+}
+
+int tool_crm_attribute(struct tool_call *c)
+{
+    static const struct option words[] = {
+        {"name", 1, NULL, 'n'},       {"attr-name", 1, NULL, 'n'},   {"update", 1, NULL, 'v'},
+        {"attr-value", 1, NULL, 'v'}, {"query", 0, NULL, 'G'},       {"get-value", 0, NULL, 'G'},
+        {"delete", 0, NULL, 'D'},     {"delete-attr", 0, NULL, 'D'}, {"node", 1, NULL, 'N'},
+        {"node-uname", 1, NULL, 'N'}, {"lifetime", 1, NULL, 'l'},    {"type", 1, NULL, 't'},
+        {"default", 1, NULL, 'd'},    {"quiet", 0, NULL, 'q'},       {"set-name", 1, NULL, 's'},
+        {"promotion", 2, NULL, 'p'},  {"resource", 1, NULL, 'r'},    {"utilization", 0, NULL, 'z'},
+        {"uname", 1, NULL, 'N'},      {"verbose", 0, NULL, 'V'},     {NULL, 0, NULL, 0},
+    };
+    const char *const *o = c->option, *section, *node;
+    struct cluster_view v;
+    struct access x;
+
+    if (!tool_read_options(c, "n:v:GDN:U:l:t:d:qQs:p::r:zV", words))
+        return tool_refuse_option(c);
+    node = either(o['N'], o['U']);
+    section = section_of(c, node);
+    x = (struct access){.deletes = o['D'] != NULL, .value = o['v'], .preset = o['d']};
+    x.key.name = o['p'] != NULL || is_crm_master(c) ? score_name(c) : o['n'];
+    x.key.lasting = strcmp(section, "status") != 0;
+    if (!x.key.lasting || strcmp(section, "nodes") == 0)
+        x.key.node = either(node, tool_node());
+    else if (strcmp(section, "crm_config") != 0)
+        return tool_refuse(c, "only attributes of nodes and of the cluster are supported");
+    if (o['q'] == NULL && o['Q'] == NULL)
+        x.before = arena_printf(c->a, "scope=%s  name=%s value=", section, either(x.key.name, ""));
+    if (o['z'] != NULL && x.key.name != NULL) {
+        x.key.name = arena_printf(c->a, "utilization %s", x.key.name);
+        return access_attribute(c, &files_only, &x);
+    }
+    v = cluster_view_get(VIEW_ATTRIBUTES, c->a);
+    return access_attribute(c, &v, &x);
+}
+
+static const char *attrd_prefix(struct attribute_key key, struct arena *a)
+{
+    return arena_printf(a, "name=\"%s\" host=\"%s\" value=\"", either(key.name, ""), key.node);
+}
+
+static int query_all_nodes(const struct tool_call *c, const struct cluster_view *v,
+                           struct attribute_key key)
+{
+    bool is_set = false;
+
+    if (v->kind == VIEW_NONE)
+        return tool_refuse_level(c);
+    for (uint32_t i = 0; i < v->nodes->len; i++) {
+        key.node = cluster_view_text(&v->nodes->items[i], "name");
+        const char *value = attribute_read(v, key, c->a);
+
+        if (value != NULL)
+            printf("%s%s\"\n", attrd_prefix(key, c->a), value);
+        is_set |= value != NULL;
+    }
+    return is_set ? 0 : tool_fail(c, TOOL_NO_SUCH, key.name, "not set");
+}
+
+/* Delays are ignored: a group's ConditionDelay has their purpose. */
+int tool_attrd_updater(struct tool_call *c)
+{
+    static const struct option words[] = {
+        {"name", 1, NULL, 'n'},    {"update", 1, NULL, 'U'},   {"update-both", 1, NULL, 'B'},
+        {"query", 0, NULL, 'Q'},   {"delete", 0, NULL, 'D'},   {"node", 1, NULL, 'N'},
+        {"delay", 1, NULL, 'd'},   {"set", 1, NULL, 's'},      {"section", 1, NULL, 'S'},
+        {"private", 0, NULL, 'p'}, {"lifetime", 1, NULL, 'l'}, {"quiet", 0, NULL, 'q'},
+        {"all", 0, NULL, 'A'},     {"refresh", 0, NULL, 'R'},  {"update-delay", 0, NULL, 'Y'},
+        {"wait", 2, NULL, 'W'},    {"verbose", 0, NULL, 'V'},  {NULL, 0, NULL, 0},
+    };
+    const char *const *o = c->option;
+    struct cluster_view v;
+    struct access x;
+
+    if (!tool_read_options(c, "n:U:v:B:QDN:d:s:S:pl:qARYV", words))
+        return tool_refuse_option(c);
+    x = (struct access){.key = {.name = o['n'], .node = either(o['N'], tool_node())},
+                        .deletes = o['D'] != NULL,
+                        .value = either(o['U'], either(o['v'], o['B'])),
+                        .after = "\""};
+    x.before = attrd_prefix(x.key, c->a);
+    bool writes = x.deletes || x.value != NULL;
+    if (!writes && (o['R'] != NULL || o['Y'] != NULL))
+        return 0;
+    v = cluster_view_get(VIEW_ATTRIBUTES, c->a);
+    if (!writes && o['A'] != NULL && x.key.name != NULL)
+        return query_all_nodes(c, &v, x.key);
+    return access_attribute(c, &v, &x);
+}
+
+/* Keep what agents of guests note about their size. */
+int tool_resource_utilization(struct tool_call *c)
+{
+    const char *const *o = c->option, *name = either(o['g'], either(o['p'], o['d']));
+    struct access x = {.key.node = tool_node(), .deletes = o['d'] != NULL, .value = o['v']};
+
+    if (name != NULL)
+        x.key.name = arena_printf(c->a, "utilization %s %s", o['r'], name);
+    return access_attribute(c, &files_only, &x);
+}

@@ -1,0 +1,235 @@
+/* The substitutes for crm_node, crm_mon and crm_resource. After the lease they show this node alone
+ * and without quorum. */
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/text.h"
+#include "resources/types/ocf/cluster_view.h"
+#include "resources/types/ocf/tool_call.h"
+#include "resources/types/ocf/tools.h"
+
+static const char *name_of(const struct value *item)
+{
+    return cluster_view_text(item, "name");
+}
+
+static bool is_online(const struct cluster_view *v, const struct value *node)
+{
+    if (v->kind == VIEW_AFTER_LEASE)
+        return name_equal(name_of(node), tool_node());
+    return value_is_true(node, "up");
+}
+
+static uint64_t node_id(const struct cluster_view *v, const char *name)
+{
+    for (uint32_t i = 0; i < v->nodes->len; i++)
+        if (name_equal(name_of(&v->nodes->items[i]), name))
+            return value_number(&v->nodes->items[i], "id");
+    return 0;
+}
+
+/* -------------------------------------------------------------------- crm_node */
+
+static int print_nodes(const struct tool_call *c)
+{
+    const struct cluster_view v = cluster_view_get(VIEW_ATTRIBUTES, c->a);
+
+    if (v.kind == VIEW_NONE)
+        return tool_refuse_level(c);
+    for (uint32_t i = 0; i < v.nodes->len; i++) {
+        const struct value *n = &v.nodes->items[i];
+
+        if (c->last_option == 'l')
+            printf("%" PRIu64 " %s %s\n", value_number(n, "id"), name_of(n),
+                   is_online(&v, n) ? "member" : "lost");
+        else if (c->last_option == 'p' && is_online(&v, n))
+            printf("%s ", name_of(n));
+        else if (c->last_option == 'i' && name_equal(name_of(n), tool_node()))
+            printf("%" PRIu64 "\n", value_number(n, "id"));
+    }
+    if (c->last_option == 'p')
+        putchar('\n');
+    return 0;
+}
+
+int tool_crm_node(struct tool_call *c)
+{
+    static const struct option words[] = {
+        {"name", 0, NULL, 'n'},      {"quorum", 0, NULL, 'q'},     {"list", 0, NULL, 'l'},
+        {"partition", 0, NULL, 'p'}, {"cluster-id", 0, NULL, 'i'}, {NULL, 0, NULL, 0},
+    };
+    /* A node gets its lease only from a quorum. */
+    bool has_quorum = cluster_view_lease_end_ms() == 0;
+
+    if (!tool_read_options(c, "nqlpi", words) || c->last_option == 0)
+        return tool_refuse(c, "only -n, -q, -l, -p and -i are supported");
+    if (c->last_option == 'n') {
+        puts(tool_node());
+        return 0;
+    }
+    if (c->last_option == 'q') {
+        puts(has_quorum ? "1" : "0");
+        return has_quorum ? 0 : TOOL_NO_QUORUM;
+    }
+    return print_nodes(c);
+}
+
+/* --------------------------------------------------------------------- crm_mon */
+
+static const char *xml_bool(bool value)
+{
+    return value ? "true" : "false";
+}
+
+/* pgsql uses the output as the format of a printf, so % and \ are escaped, too. */
+static const char *xml_text(const char *text, struct arena *a)
+{
+    char *escaped = arena_alloc(a, strlen(text) * strlen("&#00;") + 1), *end = escaped;
+
+    for (; *text != '\0'; text++) {
+        if (strchr("<>&\"%\\", *text) != NULL)
+            end += sprintf(end, "&#%d;", *text);
+        else
+            *end++ = *text;
+    }
+    return escaped;
+}
+
+static const char *role_of(const struct value *resource)
+{
+    if (!value_is_true(resource, "active"))
+        return "Stopped";
+    if (value_is_true(resource, "promoted"))
+        return "Promoted";
+    return value_is_true(resource, "promotable") ? "Unpromoted" : "Started";
+}
+
+static void print_node(const struct cluster_view *v, const struct value *n, struct arena *a)
+{
+    bool is_unknown = v->kind == VIEW_AFTER_LEASE && !is_online(v, n);
+
+    printf("    <node name=\"%s\" id=\"%" PRIu64 "\" online=\"%s\" standby=\"%s\" unclean=\"%s\" "
+           "type=\"member\"/>\n",
+           xml_text(name_of(n), a), value_number(n, "id"), xml_bool(is_online(v, n)),
+           xml_bool(value_is_true(n, "paused")),
+           xml_bool(is_unknown || value_is_true(n, "unclean")));
+}
+
+static void print_resource(const struct cluster_view *v, const struct value *r, struct arena *a)
+{
+    const char *node = cluster_view_text(r, "node");
+    bool is_active = value_is_true(r, "active");
+
+    printf("    <resource id=\"%s\" resource_agent=\"%s\" role=\"%s\" active=\"%s\" "
+           "orphaned=\"false\" managed=\"%s\" failed=\"%s\" nodes_running_on=\"%d\"%s>\n",
+           xml_text(name_of(r), a), xml_text(cluster_view_text(r, "type"), a), role_of(r),
+           xml_bool(is_active), xml_bool(!value_is_true(r, "maintenance")),
+           xml_bool(value_is_true(r, "failed")), is_active, is_active ? "" : "/");
+    if (is_active)
+        printf("      <node name=\"%s\" id=\"%" PRIu64 "\"/>\n    </resource>\n", xml_text(node, a),
+               node_id(v, node));
+}
+
+/* Agents read this with grep: each element has its own line, and Pacemaker's order of fields. */
+int tool_crm_mon(struct tool_call *c)
+{
+    static const struct option words[] = {
+        {"one-shot", 0, NULL, '1'}, {"as-xml", 0, NULL, 'X'}, {"output-as", 1, NULL, 'o'},
+        {"inactive", 0, NULL, 'r'}, {NULL, 0, NULL, 0},
+    };
+    struct cluster_view v;
+    const char *root;
+
+    if (!tool_read_options(c, "1Xr", words) ||
+        (c->option['X'] == NULL && strcmp(either(c->option['o'], ""), "xml") != 0))
+        return tool_refuse(c, "only `crm_mon -1 --output-as=xml` is supported");
+    v = cluster_view_get(VIEW_WITH_RESOURCES, c->a);
+    if (v.kind == VIEW_NONE)
+        return tool_refuse_level(c);
+    root = c->option['X'] != NULL ? "crm_mon" : "pacemaker-result";
+    printf("<%s>\n  <nodes>\n", root);
+    for (uint32_t i = 0; i < v.nodes->len; i++)
+        print_node(&v, &v.nodes->items[i], c->a);
+    printf("  </nodes>\n  <resources>\n");
+    for (uint32_t i = 0; i < v.resources->len; i++)
+        print_resource(&v, &v.resources->items[i], c->a);
+    printf("  </resources>\n</%s>\n", root);
+    return 0;
+}
+
+/* ---------------------------------------------------------------- crm_resource */
+
+static int locate(const struct tool_call *c, const char *name)
+{
+    const struct cluster_view v = cluster_view_get(VIEW_WITH_RESOURCES, c->a);
+    /* The agent of drbd-utils 9.22 knows only the old word. */
+    const char *promoted = tool_agent_is("drbd") ? " Master" : " Promoted";
+    bool exists = v.kind == VIEW_AFTER_LEASE, runs = false;
+
+    if (v.kind == VIEW_NONE)
+        return tool_refuse_level(c);
+    for (uint32_t i = 0; i < v.resources->len; i++) {
+        const struct value *r = &v.resources->items[i];
+
+        exists |= name_equal(name_of(r), name);
+        if (!name_equal(name_of(r), name) || !value_is_true(r, "active"))
+            continue;
+        runs = true;
+        if (c->option['Q'] != NULL)
+            puts(cluster_view_text(r, "node"));
+        else
+            printf("resource %s is running on: %s%s\n", name, cluster_view_text(r, "node"),
+                   value_is_true(r, "promoted") ? promoted : "");
+    }
+    if (!exists)
+        return tool_fail(c, TOOL_NO_SUCH, name, "the cluster has no such resource");
+    if (!runs && c->option['Q'] == NULL)
+        fprintf(stderr, "resource %s is NOT running\n", name);
+    return 0;
+}
+
+static int print_parameter(const struct tool_call *c, const char *name)
+{
+    const char *value = c->option['m'] != NULL ? tool_meta(name, c->a)
+                                               : getenv(arena_printf(c->a, "OCF_RESKEY_%s", name));
+
+    if (value == NULL)
+        return tool_fail(c, TOOL_NO_SUCH, name, "not set");
+    puts(value);
+    return 0;
+}
+
+int tool_crm_resource(struct tool_call *c)
+{
+    static const struct option words[] = {
+        {"resource", 1, NULL, 'r'},
+        {"utilization", 0, NULL, 'z'},
+        {"meta", 0, NULL, 'm'},
+        {"get-parameter", 1, NULL, 'g'},
+        {"set-parameter", 1, NULL, 'p'},
+        {"delete-parameter", 1, NULL, 'd'},
+        {"parameter-value", 1, NULL, 'v'},
+        {"locate", 0, NULL, 'W'},
+        {"ban", 0, NULL, 'B'},
+        {"node", 1, NULL, 'N'},
+        {"quiet", 0, NULL, 'Q'},
+        {NULL, 0, NULL, 0},
+    };
+    const char *const *o = c->option;
+
+    if (!tool_read_options(c, "r:zmg:p:d:v:WBN:Q", words) || o['r'] == NULL)
+        return tool_refuse_option(c);
+    if (o['z'] != NULL)
+        return tool_resource_utilization(c);
+    if (o['W'] != NULL)
+        return locate(c, o['r']);
+    if (strcmp(o['r'], tool_variable("OCF_RESOURCE_INSTANCE")) != 0)
+        return tool_refuse(c, "agents can only locate other resources");
+    if (o['g'] != NULL)
+        return print_parameter(c, o['g']);
+    if (o['B'] == NULL || !tool_is_this_node(o['N']) || getenv(COPY_VARIABLE) == NULL)
+        return tool_refuse(c, "the only supported change is that a copy bans itself from its node");
+    return tools_note_ban(c->a) ? 0 : tool_fail(c, TOOL_ERROR, o['r'], strerror(errno));
+}
