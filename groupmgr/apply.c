@@ -17,8 +17,10 @@
 #include "groupmgr/rules/drain.h"
 #include "groupmgr/rules/failback.h"
 #include "groupmgr/rules/failure.h"
+#include "groupmgr/rules/give_way.h"
 #include "groupmgr/rules/queue.h"
 #include "groupmgr/rules/queue_sleep.h"
+#include "groupmgr/rules/requirements.h"
 #include "groupmgr/rules/rescue.h"
 #include "groupmgr/rules/seats.h"
 #include "groupmgr/rules/terminate_budget.h"
@@ -60,6 +62,9 @@ static void timer_due(struct cluster *c, struct timer *t)
         break;
     case TIMER_RETRY:
         retry_due(c, t->record);
+        break;
+    case TIMER_UNMET:
+        requirements_due(c, t->record);
         break;
     case TIMER_REFUSALS:
         refusals_expire(c, t->record);
@@ -147,6 +152,7 @@ static bool settle_all(struct cluster *c)
             queue_run(c);
             if (freed)
                 failures_look_elsewhere(c);
+            give_way_run(c);
             settle_touched(c);
         }
     } while ((sets_run(c) || drains_run(c)) && effort_round(c));

@@ -11,6 +11,7 @@
 #include "groupmgr/rules/lost_disk.h"
 #include "groupmgr/rules/placement.h"
 #include "groupmgr/rules/queue_sleep.h"
+#include "groupmgr/rules/requirements.h"
 #include "groupmgr/rules/rescue.h"
 #include "groupmgr/rules/seats.h"
 #include "groupmgr/rules/transfer.h"
@@ -469,6 +470,8 @@ const char *cluster_fault(const struct cluster *c)
         fault = networks_fault(c);
     if (fault == NULL)
         fault = attributes_fault(c);
+    if (fault == NULL)
+        fault = requirements_fault(c);
     if (fault == NULL)
         fault = registry_fault(c);
     if (fault != NULL)

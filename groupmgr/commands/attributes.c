@@ -4,6 +4,7 @@
 
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/commands/node_life.h"
+#include "groupmgr/rules/requirements.h"
 #include "groupmgr/state/attribute_store.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
@@ -95,6 +96,7 @@ uint32_t apply_attribute_write(struct cluster *c, const struct command *cmd, str
 
     if (code != 0 || attribute_write_is_idle(c, cmd))
         return code;
+    bool *was_met = n != NULL ? requirements_survey(c, n) : NULL;
     if (cmd->kind == COMMAND_ATTRIBUTE_DELETE)
         attribute_remove(c, n, cmd->name, cmd->attribute.lifetime);
     else
@@ -109,6 +111,7 @@ uint32_t apply_attribute_write(struct cluster *c, const struct command *cmd, str
     /* Some agents write at every health check, which would displace all other events. */
     if (cmd->attribute.writer == 0)
         node_note(c, n, CAUSE_CONFIGURED, cmd->name);
+    requirements_compare(c, n, was_met);
     attribute_changed(c, n, cmd->name);
     return 0;
 }

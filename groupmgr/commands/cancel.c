@@ -177,6 +177,9 @@ static uint32_t running_check(const struct group_record *g, struct reply *reply)
     if (op->cancelled)
         return refuse(reply, ERROR_INVALID_STATE, "%s: %s is cancelled already", name,
                       operation_kind_name(op->kind));
+    if (op->cause == CAUSE_GIVES_WAY && g->group.gives_way != 0)
+        return refuse(reply, ERROR_INVALID_STATE,
+                      "%s would give way again at once: set GivesWay=off first", name);
     if (op->returning || op->stayed)
         return refuse(reply, ERROR_INVALID_STATE, "%s is on its way back", name);
     if (op->kind == OPERATION_MOVE && !operation_is_leaving(g))

@@ -143,6 +143,8 @@ uint32_t apply_group_delete(struct cluster *c, const struct command *cmd, struct
 
 static void group_configure(struct cluster *c, struct group_record *g, const struct command *cmd)
 {
+    uint32_t former_delay_ms = g->group.condition_delay_ms;
+
     group_unindex(c, g);
     if (cmd->settings.has_owners)
         preferred_set(c, &g->group, &cmd->settings.owners);
@@ -150,6 +152,10 @@ static void group_configure(struct cluster *c, struct group_record *g, const str
     group_index(c, g);
     failback_replan(c, g);
     group_configured(c, g);
+    if (g->group.condition_delay_ms != former_delay_ms)
+        timer_set(c, &g->unmet, 0);
+    if (g->group.requirements.len > 0 || g->group.unmet_at_ms != 0)
+        group_touch(c, g, CAUSE_CONFIGURED);
     /* If the group waits for capacity, its new priority, preferred owners or needs may let it
      * in. */
     room_need_less(c, g);

@@ -2,6 +2,7 @@
 #include "groupmgr/commands/attributes.h"
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/rules/drain.h"
+#include "groupmgr/rules/requirements.h"
 #include "groupmgr/rules/rescue.h"
 #include "groupmgr/state/changed.h"
 #include "groupmgr/state/property.h"
@@ -21,11 +22,13 @@ uint32_t apply_node_set(struct cluster *c, const struct command *cmd, struct rep
     code = commons_check(c, OBJECT_NODE, &cmd->settings.properties, reply);
     if (code != 0)
         return code;
+    bool *was_met = requirements_survey(c, n);
     commons_set(c, OBJECT_NODE, &n->node, &cmd->settings.properties);
     changed_node(c, n);
     node_configured(c, n);
     node_note(c, n, CAUSE_CONFIGURED, settings_text(c, cmd, &(struct phrase){0}));
     attributes_follow_settings(c, n, &cmd->settings.properties);
+    requirements_compare(c, n, was_met);
     if (c->forming_until_ms == 0 || c->level < WAIT_GOES_ON_LEVEL)
         rescue_stranded(c);
     drains_retry(c);

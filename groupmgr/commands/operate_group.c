@@ -6,10 +6,12 @@
 
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/rules/dependency_order.h"
+#include "groupmgr/rules/displace.h"
 #include "groupmgr/rules/failure.h"
 #include "groupmgr/rules/preempt.h"
 #include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/queue.h"
+#include "groupmgr/rules/requirements.h"
 #include "groupmgr/rules/target.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/rules/wanted_state.h"
@@ -103,14 +105,13 @@ static void online_begin(struct cluster *c, struct group_record *g, const struct
     operation_instruct(c, g, cmd);
 }
 
-/* Queue the start of a group that lacks a provider, or for which no node has capacity. */
+/* Queue the start of a group that lacks a provider, or that no node can take yet. */
 static void online_queue(struct cluster *c, struct group_record *g, const struct command *cmd)
 {
     operation_begin(c, g, OPERATION_ONLINE, CAUSE_REQUESTED_ONLINE);
     operation_instruct(c, g, cmd);
-    queue_put(c, g,
-              group_awaited_provider(&g->group) != NULL ? CAUSE_WAITS_FOR_PROVIDER
-                                                        : CAUSE_WAITS_FOR_CAPACITY);
+    enum cause wait = c->level >= ATTRIBUTES_LEVEL ? queue_obstacle(c, g) : CAUSE_NONE;
+    queue_put(c, g, wait != CAUSE_NONE ? wait : CAUSE_WAITS_FOR_CAPACITY);
 }
 
 uint32_t apply_group_online(struct cluster *c, const struct command *cmd, struct reply *reply)
@@ -130,6 +131,9 @@ uint32_t apply_group_online(struct cluster *c, const struct command *cmd, struct
     waits = code == ERROR_CLUSTER_RESOURCE_VETOED_MOVE_NOT_ENOUGH_RESOURCES_ON_DESTINATION &&
             cmd->operate.target == NULL && !group_runs(g);
     waits |= cmd->operate.target == NULL && group_awaited_provider(&g->group) != NULL;
+    waits |= code != 0 && cmd->operate.target == NULL && !group_runs(g) &&
+             (requirements_exclude_a_node(c, g) ||
+              displacement_node(c, g, &(struct question){0}) != NULL);
     if (code != 0 && !waits)
         return code;
     code = lock_check(g, cmd, reply);

@@ -4,6 +4,7 @@
 #include "groupmgr/rules/placement.h"
 #include "groupmgr/rules/preempt.h"
 #include "groupmgr/rules/queue.h"
+#include "groupmgr/rules/requirements.h"
 #include "groupmgr/rules/rescue.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/affinity.h"
@@ -15,10 +16,7 @@
 
 enum { BUSY_RETRY_MS = 1000 };
 
-/* Queue the start of `g`. Either its owner has no capacity for it, or it must keep away from
- * another group on that node. The start replaces a queued move: what matters now is only that the
- * group runs. */
-static void start_wait(struct cluster *c, struct group_record *g, enum cause cause)
+void start_wait(struct cluster *c, struct group_record *g, enum cause cause)
 {
     const struct operation *op = &g->group.operation;
     bool lacks = need_lacking(g, g->owner) < g->need_count;
@@ -60,6 +58,11 @@ static void start_now(struct cluster *c, struct group_record *g, enum operation_
 {
     if (c->level >= ABLE_NODES_LEVEL && !group_possible_on(g, g->owner)) {
         start_elsewhere(c, g, cause);
+        return;
+    }
+    if (!node_meets_requirements(g->owner, g) && !group_runs(g)) {
+        if (!requirements_await_owner(c, g))
+            start_elsewhere(c, g, cause);
         return;
     }
     if (!start_admit(c, g, cause))
@@ -125,10 +128,12 @@ void start_due(struct cluster *c, struct group_record *g)
     start_now(c, g, OPERATION_ONLINE, cause);
 }
 
-/* Return whether `g` must keep away from a group that is now on its owner. Such a group may have
- * come while `g` did not run. */
+/* Return whether `g` must keep away from its owner, whose attributes or groups may have changed
+ * while `g` did not run. */
 static bool is_kept_away(const struct cluster *c, const struct group_record *g)
 {
+    if (!node_meets_requirements(g->owner, g))
+        return true;
     return c->settings.enforced_anti_affinity != 0 && class_list_others(&g->apart, g, g->owner) > 0;
 }
 

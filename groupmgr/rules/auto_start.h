@@ -14,6 +14,9 @@ void group_start(struct cluster *c, struct group_record *g, enum operation_kind 
  * `g` has its capacity there already. Returns false if the owner has no capacity: `g` then waits in
  * the queue and starts when its turn comes. */
 bool start_admit(struct cluster *c, struct group_record *g, enum cause cause);
+/* Queue the start of `g`, which its owner cannot take now. The start replaces a queued move: what
+ * matters is only that the group runs. */
+void start_wait(struct cluster *c, struct group_record *g, enum cause cause);
 /* True if the cluster would start the group's resources that are wanted online. */
 bool group_is_to_start(const struct group_record *g);
 void start_due(struct cluster *c, struct group_record *g);

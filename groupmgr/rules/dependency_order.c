@@ -2,10 +2,12 @@
 
 #include "groupmgr/disk_fencing.h"
 #include "groupmgr/rules/dependents.h"
+#include "groupmgr/rules/displace.h"
 #include "groupmgr/rules/drain.h"
 #include "groupmgr/rules/failure.h"
 #include "groupmgr/rules/preempt.h"
 #include "groupmgr/rules/queue.h"
+#include "groupmgr/rules/requirements.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/dependency.h"
 #include "groupmgr/state/digest.h"
@@ -209,7 +211,7 @@ static bool follow_up(struct cluster *c, struct group_record *g)
         return false;
     if (operation_is_leaving(g))
         transfer_arrive(c, g);
-    else
+    else if (!requirements_end_stop(c, g))
         operation_end(c, g);
     return true;
 }
@@ -222,5 +224,7 @@ void group_settle(struct cluster *c, struct group_record *g)
         walk(c, g);
     } while (dependencies_follow(c, g) || follow_up(c, g));
     group_update_state(c, g);
+    requirements_follow(c, g);
+    rivals_wake(c, g);
     drain_progress(c, g);
 }

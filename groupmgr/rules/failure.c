@@ -7,6 +7,7 @@
 #include "groupmgr/rules/call_outcome.h"
 #include "groupmgr/rules/cold_start.h"
 #include "groupmgr/rules/dependency_order.h"
+#include "groupmgr/rules/displace.h"
 #include "groupmgr/rules/placement.h"
 #include "groupmgr/rules/retry.h"
 #include "groupmgr/rules/seats.h"
@@ -187,6 +188,8 @@ static enum cause fail_over(struct cluster *c, struct group_record *g)
     if (!failover_is_left(c, &g->group))
         return CAUSE_FAILOVERS_USED_UP;
     if (placement_choose(c, g, &q, &d) == NULL)
+        decision_for_host(c, displace_for(c, g, &q), &d);
+    if (d.host == NULL)
         return CAUSE_NO_OTHER_NODE;
     taken = failover_take(c, &g->group);
     assert(taken);

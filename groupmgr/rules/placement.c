@@ -6,6 +6,7 @@
 #include "groupmgr/rules/providers.h"
 #include "groupmgr/sets.h"
 #include "groupmgr/state/affinity.h"
+#include "groupmgr/state/attribute_store.h"
 #include "groupmgr/state/capacity.h"
 #include "groupmgr/state/decision.h"
 #include "groupmgr/state/network.h"
@@ -117,6 +118,9 @@ static void judge_exclusion(struct judging *j, struct judged *one)
     one->value = 0;
     if (one->n == j->q->not_this)
         one->rule = PLACEMENT_LEFT_BEHIND;
+    else if (!node_meets_requirements(one->n, j->g) &&
+             (j->will_run || group_is_wanted(j->g) || group_runs(j->g)))
+        one->rule = PLACEMENT_REQUIRES;
     else if (j->will_run && !j->q->ignore_providers && provider_not_on(j->g, one->n) != NULL)
         one->rule = PLACEMENT_PROVIDER_NOT_THERE;
     else if (j->will_run)
@@ -159,6 +163,7 @@ static void judge_points(struct judging *j, struct judged *one)
     points[PLACEMENT_NOT_TARGET] = j->q->target != NULL && j->q->target != n;
     points[PLACEMENT_FAILED_THERE] = tried_rank(j->c, g, n->node.id);
     points[PLACEMENT_DEPENDENTS] = dependents_unable_on(j->g, n);
+    points[PLACEMENT_PREFERS] = g->preferences.len > 0 && conditions_unmet(&g->preferences, n);
     points[PLACEMENT_AVOIDED] = n->node.avoid_placement;
     points[PLACEMENT_LESS_PREFERRED] = preferred_rank(j, n);
     if (g->preferred_count == 0 && g->default_owner != UINT32_MAX)
@@ -196,7 +201,8 @@ static enum placement_rule first_difference(const struct judged *a, const struct
 {
     static const enum placement_rule first[] = {PLACEMENT_NOT_TARGET, PLACEMENT_LINK_FAILED,
                                                 PLACEMENT_REFUSED_BY_HANDLER,
-                                                PLACEMENT_FAILED_THERE, PLACEMENT_DEPENDENTS};
+                                                PLACEMENT_FAILED_THERE, PLACEMENT_DEPENDENTS,
+                                                PLACEMENT_PREFERS};
     enum placement_rule point = PLACEMENT_NOT_TARGET;
     int by_active = point_compare(a, b, PLACEMENT_MORE_ACTIVE);
 
@@ -394,6 +400,7 @@ uint32_t placement_target_code(struct cluster *c, struct group_record *g,
     case PLACEMENT_TYPE_MISSING:
         return ERROR_CLUSTER_RESTYPE_NOT_SUPPORTED;
     case PLACEMENT_PROVIDER_NOT_THERE:
+    case PLACEMENT_REQUIRES:
     case PLACEMENT_ANTI_AFFINITY_ENFORCED:
         return ERROR_NODE_CANT_HOST_RESOURCE;
     case PLACEMENT_CAPACITY:

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "groupmgr/rules/dependency_order.h"
+#include "groupmgr/rules/displace.h"
 #include "groupmgr/rules/placement.h"
 #include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/queue.h"
@@ -179,7 +180,7 @@ static void sacrifice_choose(const struct cluster *c, const struct group_record 
     }
 }
 
-static void push_out(struct cluster *c, struct group_record *v)
+void preempt_victim(struct cluster *c, struct group_record *v)
 {
     assert(v->group.operation.kind == OPERATION_NONE && !group_has_pending(v));
     v->group.preempted = true;
@@ -211,7 +212,7 @@ static bool preempt(struct cluster *c, struct group_record *g, unsigned promises
     promises = c->level >= OWN_VICTIMS_LEVEL && g->share.at != best.n &&
                (best.victims.count > 0 || (c->promising & node_bit(best.n)) != 0);
     for (unsigned i = 0; i < best.victims.count; i++)
-        push_out(c, best.victims.groups[i]);
+        preempt_victim(c, best.victims.groups[i]);
     group_list_release(&best.victims);
     if (promises)
         promise_make(c, g, best.n);
@@ -220,12 +221,12 @@ static bool preempt(struct cluster *c, struct group_record *g, unsigned promises
 
 bool preempt_for(struct cluster *c, struct group_record *g)
 {
-    return preempt(c, g, PROMISES_MAX);
+    return preempt(c, g, PROMISES_MAX) || displace_for(c, g, &(struct question){0}) != NULL;
 }
 
-void preempt_for_queued(struct cluster *c, struct group_record *g)
+bool preempt_for_queued(struct cluster *c, struct group_record *g)
 {
-    preempt(c, g, QUEUED_PROMISES_MAX);
+    return preempt(c, g, QUEUED_PROMISES_MAX);
 }
 
 bool preemption_is_due(const struct cluster *c, const struct group_record *g)

@@ -23,8 +23,10 @@ enum { PROMISES_MAX = 256, QUEUED_PROMISES_MAX = 4 };
 /* Take groups of lower priority offline so that `g` can go to some node; false if that would not
  * help, or not now. The groups taken offline wait for capacity in the queue. */
 bool preempt_for(struct cluster *c, struct group_record *g);
-/* As preempt_for(), at the turn of `g` in the queue. */
-void preempt_for_queued(struct cluster *c, struct group_record *g);
+/* As preempt_for(), at the turn of `g` in the queue, and only for capacity. */
+bool preempt_for_queued(struct cluster *c, struct group_record *g);
+/* Take `v`, which has no operation and no pending resource, offline for another group. */
+void preempt_victim(struct cluster *c, struct group_record *v);
 /* Return whether preempt_for() would take a group offline. Only for checks between commands. */
 bool preemption_is_due(const struct cluster *c, const struct group_record *g);
 /* Get the priority that all victims of `g` must be below; 0 if `g` may not preempt. */

@@ -6,6 +6,7 @@
 #include "groupmgr/rules/cold_start.h"
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/dependents.h"
+#include "groupmgr/rules/displace.h"
 #include "groupmgr/rules/preempt.h"
 #include "groupmgr/rules/queue_sleep.h"
 #include "groupmgr/rules/target.h"
@@ -150,7 +151,7 @@ static enum cause queue_wait(uint32_t code)
     return CAUSE_WAITS_FOR_NODE;
 }
 
-static bool queue_keep(struct cluster *c, struct group_record *g, enum cause wait)
+static void queue_keep(struct cluster *c, struct group_record *g, enum cause wait)
 {
     struct operation *op = &g->group.operation;
 
@@ -158,7 +159,6 @@ static bool queue_keep(struct cluster *c, struct group_record *g, enum cause wai
         op->wait = wait;
         group_note_operation(c, g, op, wait, 0);
     }
-    return false;
 }
 
 /* Get what the queued operation has to wait for. If that is nothing, it is to be dropped with
@@ -199,14 +199,17 @@ bool queue_try(struct cluster *c, struct group_record *g)
     uint32_t code = 0;
     enum cause wait;
 
-    if (!g->group.operation.queued || c->effort.cut_off)
+    if (!g->group.operation.queued || c->effort.cut_off || displacement_holds(c, g))
         return false;
     wait = queue_judge(c, g, &d, &code);
     if (wait == CAUSE_NONE)
         return d.host != NULL ? queue_begin(c, g, &d) : queue_end(c, g, code);
-    if (wait == CAUSE_WAITS_FOR_CAPACITY && g->group.operation.kind != OPERATION_MOVE)
-        preempt_for_queued(c, g);
-    return queue_keep(c, g, wait);
+    bool preempts = wait == CAUSE_WAITS_FOR_CAPACITY && g->group.operation.kind != OPERATION_MOVE &&
+                    preempt_for_queued(c, g);
+    queue_keep(c, g, wait);
+    if (!preempts && queued_start_displaces(c, g))
+        displace_for(c, g, &(struct question){0});
+    return false;
 }
 
 /* Go on with a queued operation of `g`, unless it waits for capacity. Capacity is given out only in

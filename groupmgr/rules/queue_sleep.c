@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "groupmgr/rules/cold_start.h"
+#include "groupmgr/rules/displace.h"
 #include "groupmgr/rules/placement.h"
 #include "groupmgr/rules/preempt.h"
 #include "groupmgr/rules/providers.h"
@@ -116,6 +117,13 @@ static bool sleeper_meets_rival(const struct sleeper *s, const struct node_recor
     return class_list_others(&s->group->apart, s->group, n) > 0;
 }
 
+static bool sleeper_outranks_rivals(const struct sleeper *s, const struct node_record *n)
+{
+    if (s->class != NULL && s->class->tops[n->slot] > s->displaces_below)
+        return false;
+    return s->displaces_below > 0 && class_list_top(&s->group->apart, n) < s->displaces_below;
+}
+
 /* Get an amount of `quantity` that no changed node has more capacity for. */
 static uint64_t survey_room(struct survey *v, struct quantity *quantity)
 {
@@ -149,8 +157,9 @@ static uint64_t nodes_with_room(struct survey *v, const struct sleeper *s, uint6
     return fit;
 }
 
-/* Find out again which of the changed nodes have no capacity for the group, or keep it away. */
-static void sleeper_update(struct survey *v, struct sleeper *s)
+/* Find out again which of the changed nodes have no capacity for the group, or keep it away.
+ * Returns true if the group may be able to displace its rivals on one of them. */
+static bool sleeper_update(struct survey *v, struct sleeper *s)
 {
     uint64_t changed = s->able & v->changed, recount = 0;
 
@@ -159,9 +168,14 @@ static void sleeper_update(struct survey *v, struct sleeper *s)
     for (uint64_t bits = s->classes; bits != 0; bits &= bits - 1)
         recount |= v->changed_by_class[__builtin_ctzll(bits)] & changed;
     s->apart &= ~recount;
-    for (; recount != 0; recount &= recount - 1)
-        if (sleeper_meets_rival(s, first_of(v, recount)))
-            s->apart |= node_bit(first_of(v, recount));
+    for (; recount != 0; recount &= recount - 1) {
+        if (!sleeper_meets_rival(s, first_of(v, recount)))
+            continue;
+        if (sleeper_outranks_rivals(s, first_of(v, recount)))
+            return true;
+        s->apart |= node_bit(first_of(v, recount));
+    }
+    return false;
 }
 
 /* All that the accounts decide about a try, apart from preemption. */
@@ -255,8 +269,8 @@ static bool sleeper_make(struct cluster *c, struct survey *v, struct group_recor
         s->preempts_below = preempts_below(c, g);
         s->preempts_on = placement_able_nodes(c, g, &(struct question){0});
     }
-    sleeper_update(v, s);
-    return !sleeper_may_preempt(v, s);
+    s->displaces_below = queued_start_displaces(c, g) ? displaces_below(c, g) : 0;
+    return !sleeper_update(v, s) && !sleeper_may_preempt(v, s);
 }
 
 /* ------------------------------------------------------------ all sleepers */
@@ -295,8 +309,7 @@ static struct group_record *sleepers_check(struct cluster *c, struct sleeper_wal
             continue;
         q->checks++;
         enum prospect was = sleeper_prospect(s);
-        sleeper_update(&v, s);
-        if (sleeper_prospect(s) != was || sleeper_may_preempt(&v, s))
+        if (sleeper_update(&v, s) || sleeper_prospect(s) != was || sleeper_may_preempt(&v, s))
             return s->group;
     }
     return NULL;
@@ -381,6 +394,8 @@ const char *queue_sleep_fault(const struct cluster *c)
             continue;
         const struct operation *op = &g->group.operation;
         MUST(queue_obstacle(asked, g) == op->wait);
+        MUST(!queued_start_displaces(c, g) ||
+             displacement_node(c, g, &(struct question){0}) == NULL);
         MUST(op->wait != CAUSE_WAITS_FOR_CAPACITY || op->kind == OPERATION_MOVE ||
              !preemption_is_due(c, g));
     }

@@ -1,5 +1,6 @@
 #include "groupmgr/rules/target.h"
 
+#include "groupmgr/attributes.h"
 #include "groupmgr/rules/placement.h"
 #include "groupmgr/rules/providers.h"
 #include "groupmgr/state/predicates.h"
@@ -65,6 +66,9 @@ uint32_t target_check(struct cluster *c, struct group_record *g, struct node_rec
     if (code != 0)
         return code;
     code = placement_target_code(c, g, n, &q);
+    if (code != 0 && placement_exclusion(c, g, n, &q) == PLACEMENT_REQUIRES)
+        return refuse(reply, code, "%s does not meet %s, which %s requires", n->node.name,
+                      group_unmet_requirement(&g->group, &n->node), g->group.name);
     if (code != 0)
         return refuse(reply, code, "%s", n->node.name);
     /* The target is given, but the event must still list the other candidates. */

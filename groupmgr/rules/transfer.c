@@ -12,6 +12,7 @@
 #include "groupmgr/rules/queue.h"
 #include "groupmgr/rules/terminate_budget.h"
 #include "groupmgr/rules/wanted_state.h"
+#include "groupmgr/state/affinity.h"
 #include "groupmgr/state/authorship.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/predicates.h"
@@ -233,6 +234,21 @@ static bool transfer_may_take(const struct cluster *c, const struct group_record
     return node_can_host(n) || (back && n->node.state == NODE_PAUSED && !n->node.leaving);
 }
 
+static bool transfer_may_start_on(const struct group_record *g, const struct node_record *n)
+{
+    return group_possible_on(g, n) && (node_meets_requirements(n, g) || !group_is_wanted(g));
+}
+
+/* Return whether a failover has arrived before the rivals that it displaces have stopped. */
+static bool transfer_meets_rivals(const struct cluster *c, const struct group_record *g)
+{
+    const struct operation *op = &g->group.operation;
+
+    return c->level >= DISPLACEMENT_LEVEL && c->settings.enforced_anti_affinity != 0 &&
+           op->kind == OPERATION_FAILOVER && op->source != g->group.owner &&
+           class_list_others(&g->apart, g, g->owner) > 0;
+}
+
 /* Find the new owner: the target, or another node if the target can no longer take the group. If
  * there is none, the old owner keeps it: the group still has its capacity there. */
 static struct node_record *transfer_host(struct cluster *c, struct group_record *g)
@@ -243,7 +259,7 @@ static struct node_record *transfer_host(struct cluster *c, struct group_record 
     struct question q = {.not_this = g->owner, .why = why.index != 0 ? &why : NULL};
 
     q.ignore_affinity = operation_ignores_affinity(&g->group.operation);
-    if (target != NULL && transfer_may_take(c, g, target) && group_possible_on(g, target))
+    if (target != NULL && transfer_may_take(c, g, target) && transfer_may_start_on(g, target))
         return target;
     if (placement_choose(c, g, &q, &d) == NULL)
         return g->owner;
@@ -257,9 +273,9 @@ void transfer_arrive(struct cluster *c, struct group_record *g)
     enum cause cause = g->group.operation.cause;
 
     operation_target(c, g, host);
-    /* The possible owners were changed during the move, and no other node can take the group
-     * now. */
-    if (c->level >= ABLE_NODES_LEVEL && !group_possible_on(g, host)) {
+    /* The possible owners or attributes have changed during the move, and no other node can take
+     * the group now. */
+    if (c->level >= ABLE_NODES_LEVEL && !transfer_may_start_on(g, host)) {
         operation_end(c, g);
         group_start(c, g, OPERATION_ONLINE, cause);
         return;
@@ -270,6 +286,11 @@ void transfer_arrive(struct cluster *c, struct group_record *g)
         g->group.operation.flags |= GROUP_MOVE_RETURN_TO_SOURCE_NODE_ON_ERROR;
     if (host != g->owner)
         group_give(c, g, host, cause);
+    if (transfer_meets_rivals(c, g)) {
+        operation_end(c, g);
+        start_wait(c, g, cause);
+        return;
+    }
     plan_start_wanted(c, g, cause);
 }
 

@@ -182,6 +182,8 @@ void group_configured(struct cluster *c, struct group_record *g)
 {
     if (g->group.copies != 0) /* Only the members of a set take places. */
         return;
+    group_set_include(&c->requiring, g, g->group.copies == 0 && g->group.requirements.len > 0);
+    group_set_include(&c->yielding, g, g->group.copies == 0 && g->group.gives_way != 0);
     if (class_list_equals(&c->apart, &g->apart, &g->group.anti_affinity) &&
         class_list_equals(&c->together, &g->together, &g->group.affinity) &&
         needs_equal(c, g, &g->group.needs)) {
@@ -189,6 +191,11 @@ void group_configured(struct cluster *c, struct group_record *g)
          * groups are still tried, since the new Priority may allow preemption. */
         if (g->share.at != NULL && (g->need_count > 0 || g->apart.count > 0))
             room_freed(c);
+        if (g->share.at != NULL && g->apart.count > 0) {
+            class_list_count(&g->apart, g->share.at, 0); /* Clears the cache of priorities. */
+            if (c->settings.enforced_anti_affinity != 0)
+                queue_note_place(c, g, g->share.at);
+        }
         victim_note(c, g);
         queue_note_group(g);
     } else {
@@ -212,6 +219,8 @@ void account_forget_group(struct cluster *c, struct group_record *g)
     const struct strings none = {NULL, 0};
 
     group_unbook(c, g);
+    group_set_include(&c->requiring, g, false);
+    group_set_include(&c->yielding, g, false);
     class_list_set(&c->apart, &g->apart, &none);
     class_list_set(&c->together, &g->together, &none);
     needs_set(c, g, &none);

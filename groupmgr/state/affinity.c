@@ -81,6 +81,7 @@ void class_list_count(const struct class_list *list, const struct node_record *n
 {
     for (unsigned i = 0; i < list->count; i++) {
         list->items[i]->counts[n->slot] = (uint16_t)(list->items[i]->counts[n->slot] + by);
+        list->items[i]->tops[n->slot] = 0;
         assert(list->items[i]->counts[n->slot] <= GROUPS_MAX);
     }
 }
@@ -95,6 +96,44 @@ unsigned class_list_others(const struct class_list *list, const struct group_rec
         others += list->items[i]->counts[n->slot] - itself;
     }
     return others;
+}
+
+bool groups_are_rivals(const struct group_record *a, const struct group_record *b)
+{
+    for (unsigned i = 0; a != b && i < a->apart.count; i++)
+        if (class_list_has(&b->apart, a->apart.items[i]))
+            return true;
+    return false;
+}
+
+static uint32_t class_top(const struct affinity_class *class, const struct node_record *n)
+{
+    uint32_t top = 0;
+    unsigned left = class->counts[n->slot];
+
+    for (unsigned i = 0; left > 0 && i < n->group_count; i++) {
+        const struct group_record *g = n->groups[i];
+
+        if (g->share.at == NULL || !class_list_has(&g->apart, class))
+            continue;
+        left--;
+        top = g->group.priority > top ? g->group.priority : top;
+    }
+    return left == 0 ? top : PRIORITY_THOUSANDS * 1000;
+}
+
+uint32_t class_list_top(const struct class_list *list, const struct node_record *n)
+{
+    uint32_t top = 1;
+
+    for (unsigned i = 0; i < list->count; i++) {
+        uint16_t *cached = &list->items[i]->tops[n->slot];
+
+        if (*cached == 0)
+            *cached = (uint16_t)(class_top(list->items[i], n) + 1);
+        top = *cached > top ? *cached : top;
+    }
+    return top - 1;
 }
 
 void classes_release(struct affinity_class **table)
@@ -149,6 +188,11 @@ static const char *class_fault(const struct cluster *c, const struct affinity_cl
             counts[g->share.at->slot]++;
         if (g->share.toward != NULL)
             counts[g->share.toward->slot]++;
+    }
+    for (unsigned i = 0; i < c->node_count; i++) {
+        uint32_t cached = class->tops[c->nodes[i]->slot];
+
+        MUST(cached == 0 || cached == class_top(class, c->nodes[i]) + 1);
     }
     if (users != class->users)
         return "the users of a class are as many as the groups that name it";

@@ -187,11 +187,14 @@ void attribute_remove(struct cluster *c, struct node_record *n, const char *name
         store_remove(store, at);
 }
 
-void attributes_expire(struct node_record *n)
+void attributes_expire(struct cluster *c, struct node_record *n)
 {
     for (unsigned at = n->attributes.count; at-- > 0;)
         if (n->attributes.items[at].lifetime == ATTRIBUTE_REBOOT)
             store_remove(&n->attributes, at);
+    /* If the node is up again within this command, the queue's premises show no change. */
+    for (unsigned i = 0; i < c->requiring.count; i++)
+        queue_note_group(c->requiring.groups[i]);
 }
 
 void attributes_uncover_configured(struct node_record *n)

@@ -15,7 +15,7 @@ void attribute_put(struct cluster *c, struct node_record *n, const struct attrib
 void attribute_remove(struct cluster *c, struct node_record *n, const char *name,
                       enum attribute_lifetime lifetime);
 /* Remove the attributes that last only as long as the incarnation of `n`. */
-void attributes_expire(struct node_record *n);
+void attributes_expire(struct cluster *c, struct node_record *n);
 /* Remove the permanent attributes that would hide a value of the property Attributes. */
 void attributes_uncover_configured(struct node_record *n);
 /* Get the value that the property Attributes has for `name`, or NULL. */

@@ -1,3 +1,4 @@
+#include "groupmgr/state/attribute_store.h"
 #include "groupmgr/state/predicates.h"
 
 
@@ -147,9 +148,14 @@ bool group_possible_on(const struct group_record *g, const struct node_record *n
            group_first_without_type(g, n) == g->group.resource_count;
 }
 
+bool node_meets_requirements(const struct node_record *n, const struct group_record *g)
+{
+    return g->group.requirements.len == 0 || conditions_unmet(&g->group.requirements, n) == NULL;
+}
+
 bool group_may_own(const struct group_record *g, const struct node_record *n)
 {
-    return node_can_host(n) && group_possible_on(g, n);
+    return node_can_host(n) && group_possible_on(g, n) && node_meets_requirements(n, g);
 }
 
 struct node_record *failback_target(const struct cluster *c, const struct group_record *g)

@@ -67,7 +67,9 @@ unsigned group_first_impossible(const struct group_record *g, const struct node_
 /* True if all resources of `g` have `n` among their possible owners, and `n` has their types,
  * whatever the state of `n`. */
 bool group_possible_on(const struct group_record *g, const struct node_record *n);
-/* True if `n` is a possible owner of the group and can host groups now. */
+/* True if the attributes of `n` meet the Requires of `g`. */
+bool node_meets_requirements(const struct node_record *n, const struct group_record *g);
+/* True if `n` is a possible owner of the group, meets its Requires, and can host groups now. */
 bool group_may_own(const struct group_record *g, const struct node_record *n);
 /* Get the position of the first resource whose type `n` lacks; resource_count if there is none. */
 unsigned group_first_without_type(const struct group_record *g, const struct node_record *n);

@@ -61,7 +61,7 @@ void node_enter(struct cluster *c, struct node_record *n, enum node_state next, 
     n->node.why = why_now(c, cause);
     if (next == NODE_DOWN) {
         log_lag_forget(n);
-        attributes_expire(n);
+        attributes_expire(c, n);
         n->node.suspicion = 0;
     }
     node_event_record(c, n, &e);
