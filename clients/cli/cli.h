@@ -93,6 +93,8 @@ enum option_id {
     OPTION_PREFERRED,
     OPTION_TYPE,
     OPTION_ON,
+    OPTION_SAME_NODE,
+    OPTION_START_ONLY,
     OPTION_GROUP,
     OPTION_FOLLOW,
     OPTION_SINCE,
@@ -147,12 +149,14 @@ enum option_id {
     OPTION_REMOVE,
     OPTION_COUNT
 };
+typedef unsigned __int128 option_set;
 /* The options before OPTION_STALE are allowed with every command, and have no bit. */
-_Static_assert(OPTION_COUNT - OPTION_STALE <= 64, "a command's options are the bits of a uint64_t");
-#define OPTION_BIT(id) (UINT64_C(1) << (OPTION_##id - OPTION_STALE))
-static inline uint64_t option_bit(unsigned id)
+_Static_assert(OPTION_COUNT - OPTION_STALE <= 128,
+               "a command's options are the bits of an option_set");
+#define OPTION_BIT(id) ((option_set)1 << (OPTION_##id - OPTION_STALE))
+static inline option_set option_bit(unsigned id)
 {
-    return id < OPTION_STALE ? 0 : UINT64_C(1) << (id - OPTION_STALE);
+    return id < OPTION_STALE ? 0 : (option_set)1 << (id - OPTION_STALE);
 }
 
 struct option_spec {
@@ -197,8 +201,8 @@ struct command {
     const char *summary;
     enum word_kind operand; /* WORD_NONE: takes none; otherwise exactly one. */
     enum rest_kind rest;
-    uint64_t options;            /* OPTION_BITs besides those allowed everywhere. */
-    uint64_t needed;             /* Options that must be given. */
+    option_set options;          /* OPTION_BITs besides those allowed everywhere. */
+    option_set needed;           /* Options that must be given. */
     const char *notes;           /* More lines for --help; may be NULL. */
     int (*run)(struct cli *cli); /* Returns an enum cli_exit. */
 };
@@ -338,6 +342,8 @@ int run_group_online(struct cli *cli);
 int run_group_offline(struct cli *cli);
 int run_group_move(struct cli *cli);
 int run_group_set(struct cli *cli);
+int run_group_depend(struct cli *cli);
+int run_group_undepend(struct cli *cli);
 int run_group_cancel(struct cli *cli);
 int run_resource_list(struct cli *cli);
 int run_resource_show(struct cli *cli);

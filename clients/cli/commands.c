@@ -93,6 +93,10 @@ static const char recover_notes[] =
     "confirmation. The daemon then restarts as a one-node cluster. Other nodes must rejoin with\n"
     "`holdfast node join --replace`. See docs/how-to/troubleshooting.md.\n";
 
+static const char group_depend_notes[] =
+    "The group starts after OTHER, stops before it, and comes back with it. It never keeps OTHER\n"
+    "from running. Repeat the command with other options to change the kind of dependency.\n";
+
 static const char depend_notes[] =
     "A name adds one dependency. An expression, with names in brackets, replaces them all:\n"
     "  holdfast resource depend web --on \"([disk1] and [ip]) or [disk2]\"\n"
@@ -250,6 +254,11 @@ const struct command commands[] = {
      0, instruction_notes, run_group_move},
     {"group", "cancel", "cancel a group's queued or running operation", WORD_GROUP, REST_NONE, 0, 0,
      NULL, run_group_cancel},
+    {"group", "depend", "make a group depend on another group", WORD_GROUP, REST_NONE,
+     OPTION_BIT(ON) | OPTION_BIT(SAME_NODE) | OPTION_BIT(START_ONLY), OPTION_BIT(ON),
+     group_depend_notes, run_group_depend},
+    {"group", "undepend", "remove a dependency between groups", WORD_GROUP, REST_NONE,
+     OPTION_BIT(ON), OPTION_BIT(ON), NULL, run_group_undepend},
     {"group", "rename", "rename a group", WORD_GROUP, REST_ONE_NAME, OPTION_BIT(RISK_TWICE), 0,
      NULL, run_plain_change},
     {"group", "set", "change properties of a group", WORD_GROUP, REST_SETTINGS,

@@ -79,7 +79,8 @@ static void offer_argument(struct completion *c, enum option_id id)
         offer(c, "policy");
     }
     /* A resource moves to a group, a group to a node. */
-    if (id == OPTION_TO && c->cli->noun != NULL && strcmp(c->cli->noun, "resource") == 0)
+    if (c->cli->noun != NULL && ((id == OPTION_TO && strcmp(c->cli->noun, "resource") == 0) ||
+                                 (id == OPTION_ON && strcmp(c->cli->noun, "group") == 0)))
         offer_kind(c, WORD_GROUP);
     else
         offer_kind(c, option_specs[id].kind);
@@ -87,7 +88,7 @@ static void offer_argument(struct completion *c, enum option_id id)
 
 static void offer_options(const struct completion *c)
 {
-    uint64_t own = c->cli->command == NULL ? 0 : c->cli->command->options;
+    option_set own = c->cli->command == NULL ? 0 : c->cli->command->options;
 
     for (unsigned id = 0; id < OPTION_COUNT; id++) {
         if (option_specs[id].everywhere || (own & option_bit(id)))

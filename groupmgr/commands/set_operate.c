@@ -2,6 +2,7 @@
 #include "groupmgr/commands/set_commands.h"
 #include "groupmgr/rules/auto_start.h"
 #include "groupmgr/rules/dependency_order.h"
+#include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/seats.h"
 #include "groupmgr/rules/target.h"
 #include "groupmgr/rules/transfer.h"
@@ -61,6 +62,9 @@ static uint32_t member_check(const struct set_call *call, const struct group_rec
     const struct resource *r = call->r != NULL ? &resource_in(call, m)->resource : NULL;
     bool restarts = r != NULL && cmd->kind == COMMAND_RESOURCE_RESTART;
 
+    if (locked == NULL && !command_brings_online(call->c) &&
+        m == group_instance(&call->g->group, 0))
+        locked = dependents_locked(call->g);
     if (r != NULL && cmd->kind == COMMAND_RESOURCE_MAINTENANCE) {
         if (cmd->maintenance.on == 0 && r->with_cluster && cluster_in_maintenance(call->c))
             return refuse(call->reply, ERROR_INVALID_STATE, "the whole cluster is in maintenance");

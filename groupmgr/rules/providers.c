@@ -334,13 +334,14 @@ static bool serves_without(const struct group *provider, const struct group_sear
     return false;
 }
 
-/* Find `g`, and after it the running groups that would stop with it. */
+/* Find `g` or its members, and then the running groups that would stop with them. */
 static struct group_search search_stopped_with(const struct group_record *g)
 {
     struct group_search s = {0};
 
-    if (group_dependent_at(&g->group, 0) != NULL)
-        group_search_add(&s, &g->group);
+    for (unsigned i = 0;
+         group_dependent_at(&g->group, 0) != NULL && group_instance(&g->group, i) != NULL; i++)
+        group_search_add(&s, &group_instance(&g->group, i)->group);
     for (unsigned i = 0; i < s.found.count; i++) {
         struct group_walk w = {.from = &s.found.groups[i]->group};
 

@@ -9,6 +9,7 @@
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "groupmgr/disk_fencing.h"
+#include "groupmgr/group_dependencies.h"
 #include "groupmgr/next_stop.h"
 #include "node/executor/executor_private.h"
 #include "node/relay/relay.h"
@@ -142,18 +143,26 @@ bool executor_owes_outcome(const struct executor *x)
     return x->owing > 0;
 }
 
-/* Look again at the resources in the group of `ended` whose start waits for a provider to end. The
+/* Look again at the resources in `g` whose start waits for a provider to end. The
  * state may give no other reason to look at them. */
-static void look_at_held(struct executor *x, const struct resource *ended)
+static void look_at_held_in(struct executor *x, const struct group *g)
 {
-    for (unsigned i = 0; x->held > 0 && ended != NULL && i < ended->group->resource_count; i++) {
-        struct local *l = executor_local(x, ended->group->resources[i]->id);
+    for (unsigned i = 0; i < g->resource_count; i++) {
+        struct local *l = executor_local(x, g->resources[i]->id);
 
         if (l == NULL || !l->held)
             continue;
         hold(x, l, false);
         executor_look_at(x, l->id);
     }
+}
+
+static void look_at_held(struct executor *x, const struct resource *ended)
+{
+    struct group_walk w = {.from = ended != NULL ? ended->group : NULL};
+
+    for (const struct group *g = w.from; x->held > 0 && g != NULL; g = group_next_dependent(&w))
+        look_at_held_in(x, g);
 }
 
 static void reports_look(struct executor *x, const struct sent_reports *s)
@@ -328,6 +337,11 @@ static enum report_event end_event(const struct executor *x, const struct local 
     return REPORT_FAILED;
 }
 
+static bool is_ending(const struct local *l)
+{
+    return l->state == MONITOR_TERMINATING || !local_runs(l);
+}
+
 /* Return whether `r` needs a provider that is ending, or has ended without the state knowing it
  * yet. When a lease has ended, the monitor ends all that runs here, and each resource takes its own
  * time. A resource that ends fast may be told to start again while a slow provider is still ending,
@@ -340,13 +354,13 @@ static bool provider_is_ending(const struct executor *x, const struct resource *
     for (unsigned i = 0; i < r->provider_count; i++) {
         const struct resource *p = r->providers[i];
         const struct local *l = executor_local(x, p->id);
-        bool ends = p->state == RESOURCE_ONLINE && l != NULL &&
-                    (l->state == MONITOR_TERMINATING || !local_runs(l));
+        bool ends = p->state == RESOURCE_ONLINE && l != NULL && is_ending(l);
 
         any |= ends;
         there[i] = p->state == RESOURCE_ONLINE && !ends;
     }
-    return any && !resource_has_what_it_needs(r, there);
+    return (any && !resource_has_what_it_needs(r, there)) ||
+           executor_find_in_providers(x, r->group, is_ending) != NULL;
 }
 
 /* A wait would block the group for as long as the maintenance lasts, and a failover would take the

@@ -140,6 +140,13 @@ struct local *executor_local(const struct executor *x, uint64_t id); /* NULL if 
 
 /* Get a resource that `r` needs, directly or not, and that has failed in maintenance; else NULL. */
 const struct resource *executor_ailing_provider(struct executor *x, const struct resource *r);
+/* Find an Online resource of a group on this node that `g` cannot do without. */
+const struct resource *executor_find_in_providers(const struct executor *x, const struct group *g,
+                                                  bool (*holds)(const struct local *));
+/* Return whether a group that needs `g` runs anything on this node. */
+bool executor_runs_dependent_group(const struct executor *x, const struct group *g);
+/* Fail all that runs on this node of the groups that need `g`, directly or not. */
+void executor_fail_dependent_groups(struct executor *x, const struct group *g, const char *why);
 /* If `disk`, which is Online in the state, is a failed disk that waits for its users: fail them. */
 void executor_free_failed_disk(struct executor *x, const struct local *l,
                                const struct resource *disk);

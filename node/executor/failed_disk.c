@@ -55,6 +55,7 @@ void executor_free_failed_disk(struct executor *x, const struct local *l,
                 monitor_fail_with(x->monitor, r->id, user->operation, why);
         }
     }
+    executor_fail_dependent_groups(x, g, why);
     arena_release(&a);
     free(lost);
 }

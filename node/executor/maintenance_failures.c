@@ -24,8 +24,16 @@ static uint64_t search(struct executor *x, const struct resource *r)
     return found != 0 && !resource_has_what_it_needs(r, there) ? found : 0;
 }
 
+static bool ails(const struct local *l)
+{
+    return l->ailing;
+}
+
 const struct resource *executor_ailing_provider(struct executor *x, const struct resource *r)
 {
     x->walk++;
-    return x->ailing > 0 ? cluster_resource(executor_state(x), search(x, r)) : NULL;
+    if (x->ailing == 0)
+        return NULL;
+    const struct resource *own = cluster_resource(executor_state(x), search(x, r));
+    return own != NULL ? own : executor_find_in_providers(x, r->group, ails);
 }

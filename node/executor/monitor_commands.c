@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "groupmgr/disk_fencing.h"
+#include "groupmgr/group_dependencies.h"
 #include "groupmgr/next_stop.h"
 #include "groupmgr/state_paths.h"
 #include "net/address.h"
@@ -252,7 +253,7 @@ static void wind_down_local(struct executor *x, struct local *l)
         return;
     if (r == NULL) {
         monitor_terminate(x->monitor, l->id);
-    } else if (!has_running_dependent(x, r)) {
+    } else if (!has_running_dependent(x, r) && !executor_runs_dependent_group(x, r->group)) {
         order_last_stop(x, l, r);
     }
 }
@@ -272,10 +273,13 @@ void executor_wind_down_after(struct executor *x, uint64_t id)
 
     if (r == NULL && l != NULL)
         wind_down_local(x, l);
-    for (unsigned i = 0; r != NULL && i < r->group->resource_count; i++) {
-        l = executor_local(x, r->group->resources[i]->id);
-        if (l != NULL)
-            wind_down_local(x, l);
+    struct group_walk w = {.from = r != NULL ? r->group : NULL};
+    for (const struct group *g = w.from; g != NULL; g = group_next_provider(&w)) {
+        for (unsigned i = 0; i < g->resource_count; i++) {
+            l = executor_local(x, g->resources[i]->id);
+            if (l != NULL)
+                wind_down_local(x, l);
+        }
     }
 }
 

@@ -5,6 +5,8 @@
 
 #include "base/digest.h"
 #include "base/memory.h"
+#include "groupmgr/group_dependencies.h"
+#include "groupmgr/sets.h"
 #include "groupmgr/state/level.h"
 #include "node/executor/executor_private.h"
 #include "node/executor/stop_timeouts.h"
@@ -19,6 +21,12 @@ const char *suspension_settings_obstacle(const struct cluster *c, const struct r
         return "its LeaseLossAction is stop";
     if (r->self_fencing != 0)
         return "it has SelfFencing";
+    /* The monitor decides for each group alone. It could resume a service whose file system, in
+     * another group, was unmounted meanwhile. */
+    const struct group *g = group_definition(r->group);
+    for (unsigned i = 0; i < g->provider_count; i++)
+        if (group_dependency_kind(&g->providers[i]) == GROUP_DEPENDENCY_SAME_NODE)
+            return "its group depends on another group on the same node";
     const struct value properties = properties_map(NULL, r, &a);
     const char *why =
         type_suspension_obstacle(type_find(r->type), &properties, r->terminate_budget_ms,

@@ -4,6 +4,7 @@
 #include "node/explain/attention_private.h"
 #include "node/views/badge.h"
 #include "node/views/disk_verdict.h"
+#include "node/views/group_dependencies.h"
 #include "node/views/parts.h"
 
 static const char *owner_name(const struct finder *f, const struct fold *fold)
@@ -143,7 +144,9 @@ static void describe_offline(const struct finder *f, const struct fold *fold,
     item->detail =
         fold_with_names(f, fold,
                         arena_printf(f->a, "%s is Offline on %s: %s", g->name, owner_name(f, fold),
-                                     view_group_cause(&v, g, why, "Offline", &phrase)));
+                                     g->operation.wait == CAUSE_WAITS_FOR_PROVIDER
+                                         ? view_wait_text(g, &g->operation, &phrase)
+                                         : view_group_cause(&v, g, why, "Offline", &phrase)));
     item->text =
         arena_printf(f->a, "%s %s %s and should be Online", fold_subject(f, fold),
                      fold_is_one(fold) ? "has been Offline for" : "have been Offline for up to",
@@ -268,7 +271,8 @@ static void describe_queued(const struct finder *f, const struct fold *fold,
 
     item->text = arena_printf(f->a, "%s: %s operation is queued: %s", fold_subject(f, fold),
                               fold_is_one(fold) ? "its" : "each one's",
-                              cause_text(fold->oldest.group->operation.wait, NULL, &phrase));
+                              view_wait_text(fold_is_one(fold) ? fold->oldest.group : NULL,
+                                             &fold->oldest.group->operation, &phrase));
     item->does = "begins the queued operation as soon as it can";
     item->advice = fold_ask_why(f, fold);
 }

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
+#include "groupmgr/group_dependencies.h"
 #include "groupmgr/rehearse.h"
 #include "node/explain/settings_warnings.h"
 #include "node/views/parts.h"
@@ -14,6 +15,7 @@ struct suspect {
     bool failed;
     bool given_up; /* The group has failed, and no restart or failover is under way. */
     bool preempted;
+    bool interrupted; /* The group has stopped for a provider. */
     enum cause wait;
     uint64_t wait_ms;
 };
@@ -93,11 +95,13 @@ static void on_change(const struct event *e, uint64_t after_ms, void *data)
     const struct suspects *s = data;
 
     (void)after_ms;
-    if (e->object != OBJECT_GROUP || e->cause != CAUSE_PREEMPTED)
+    if (e->object != OBJECT_GROUP ||
+        (e->cause != CAUSE_PREEMPTED && e->cause != CAUSE_PROVIDER_LOST &&
+         e->cause != CAUSE_PROVIDER_STOPS))
         return;
     struct suspect *victim = bsearch(&e->id, s->all, s->count, sizeof *s->all, compare_id);
     if (victim != NULL)
-        victim->preempted = true;
+        *(e->cause == CAUSE_PREEMPTED ? &victim->preempted : &victim->interrupted) = true;
 }
 
 static const char *on_start(const struct resource *r, void *data)
@@ -165,6 +169,10 @@ static void judge(const struct cluster *c, const struct suspect *s, struct arena
     if (!s->on_node) {
         if (s->preempted)
             add_fate(&f->fates[FATE_PREEMPTED], a, fated);
+        else if (s->interrupted)
+            add_fate(
+                &f->fates[moves || group_providers_are_coming(g) ? FATE_INTERRUPTED : FATE_FAILS],
+                a, fated);
         return;
     }
     if (s->failed && !moves)

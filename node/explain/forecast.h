@@ -12,14 +12,15 @@ enum { FORECAST_NAMES_MAX = 8 };
 /* Only a group that runs or is starting has a fate. A failed group has one if it would be
  * started again. */
 enum fate {
-    FATE_STRANDED,  /* No node can take the group. */
-    FATE_FAILS,     /* Bad properties, or what the other nodes lack, rule out a start. */
-    FATE_UNWANTED,  /* The group runs and is wanted Offline, so nothing starts it again. */
-    FATE_UNSTARTED, /* A node takes the group and does not start it: Priority 0. */
-    FATE_PREEMPTED, /* A group of another node is taken offline to free capacity. */
-    FATE_WAITS,     /* The group waits for a ResiliencyPeriod or a TerminateBudget. */
-    FATE_MOVES,     /* The group goes on elsewhere, after its wait if it has one. */
-    FATE_RETRIED,   /* The group has failed permanently, and the next owner tries it again. */
+    FATE_STRANDED,    /* No node can take the group. */
+    FATE_FAILS,       /* Bad properties, or what the other nodes lack, rule out a start. */
+    FATE_UNWANTED,    /* The group runs and is wanted Offline, so nothing starts it again. */
+    FATE_UNSTARTED,   /* A node takes the group and does not start it: Priority 0. */
+    FATE_PREEMPTED,   /* A group of another node is taken offline to free capacity. */
+    FATE_WAITS,       /* The group waits for a ResiliencyPeriod or a TerminateBudget. */
+    FATE_MOVES,       /* The group goes on elsewhere, after its wait if it has one. */
+    FATE_RETRIED,     /* The group has failed permanently, and the next owner tries it again. */
+    FATE_INTERRUPTED, /* A group of another node stops until its provider is back. */
     FATE_COUNT
 };
 

@@ -222,6 +222,9 @@ static const char *forecast_text(struct arena *a, const struct forecast *f)
         clauses[count++] = moves_clause(a, &fates[FATE_MOVES]);
     if (fates[FATE_PREEMPTED].count > 0)
         clauses[count++] = preempted_clause(a, f);
+    if (fates[FATE_INTERRUPTED].count > 0)
+        clauses[count++] = clause(a, &fates[FATE_INTERRUPTED], "restarts with its provider",
+                                  "restart with their providers");
     if (fates[FATE_WAITS].count > 0)
         clauses[count++] = waits_clause(a, &fates[FATE_WAITS]);
     if (fates[FATE_UNSTARTED].count > 0)
@@ -316,6 +319,7 @@ static void write_fated(enum fate fate, const struct fated *f, struct sink *s)
         [FATE_WAITS] = {"waits", "wait_count"},
         [FATE_MOVES] = {"moves", "move_count"},
         [FATE_RETRIED] = {"retried", "retried_count"},
+        [FATE_INTERRUPTED] = {"interrupted", "interrupted_count"},
     };
     unsigned named = f->count < FORECAST_NAMES_MAX ? f->count : FORECAST_NAMES_MAX;
 

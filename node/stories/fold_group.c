@@ -11,7 +11,8 @@
 /* Get the kind of story that the event begins on its own; STORY_NOTE: none. */
 static enum story_kind kind_of(const struct event *e)
 {
-    bool is_queued = e->cause >= CAUSE_WAITS_FOR_LOCK && e->cause <= CAUSE_WAITS_FOR_TURN &&
+    bool is_queued = ((e->cause >= CAUSE_WAITS_FOR_LOCK && e->cause <= CAUSE_WAITS_FOR_TURN) ||
+                      e->cause == CAUSE_WAITS_FOR_PROVIDER) &&
                      e->operation == e->index;
 
     if (e->cause == CAUSE_REQUESTED_ONLINE || (is_queued && e->command == COMMAND_GROUP_ONLINE))
@@ -25,6 +26,9 @@ static enum story_kind kind_of(const struct event *e)
         return STORY_RESTART;
     case CAUSE_FAILBACK:
         return STORY_FAILBACK;
+    case CAUSE_PROVIDER_STOPS:
+    case CAUSE_PROVIDER_LOST:
+        return STORY_DEPENDENCY;
     case CAUSE_PREEMPTED:
         return STORY_PREEMPTION;
     case CAUSE_ENDED_ITSELF:

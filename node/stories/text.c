@@ -171,6 +171,7 @@ static const struct {
     [STORY_AUTO_START] = {"auto-start", "started by the cluster", SIGN_OK},
     [STORY_FAILBACK] = {"failback", "moved back", SIGN_OK},
     [STORY_PREEMPTION] = {"preemption", "taken offline to free capacity", SIGN_WARNING},
+    [STORY_DEPENDENCY] = {"dependency", "stopped for a dependency", SIGN_WARNING},
 };
 
 static const char *verb_of(const struct story *s)
@@ -183,7 +184,7 @@ static const char *verb_of(const struct story *s)
 
         if (effect_has_missed_its_aim(effect))
             missed++;
-        else if (s->kind != STORY_PREEMPTION)
+        else if (s->kind != STORY_DEPENDENCY && s->kind != STORY_PREEMPTION)
             under_way |= effect->open && !effect->taken_over;
     }
     if (missed == s->effect_count)
@@ -207,7 +208,7 @@ static struct story_text of_operation(const struct story *s, struct arena *a)
         story_text_add(&t, a, "A preferred or previously drained node is available again");
     else if (s->kind == STORY_PREEMPTION)
         story_text_add(&t, a, "A group of higher priority needed the capacity");
-    else if (s->kind == STORY_AUTO_START)
+    else if (s->kind == STORY_AUTO_START || s->kind == STORY_DEPENDENCY)
         story_text_add(&t, a,
                        arena_printf(a, "The reason: %s", cause_text(s->cause, NULL, &phrase)));
     else

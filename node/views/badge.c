@@ -1,5 +1,6 @@
 #include "node/views/badge.h"
 
+#include "groupmgr/group_dependencies.h"
 #include "node/views/parts.h"
 
 /* ----------------------------------------------------------------- groups */
@@ -45,6 +46,10 @@ static struct badge of_missing(const struct view *v, const struct group *g, stru
 {
     if (view_group_may_still_run(v, g))
         return (struct badge){SIGN_CRITICAL, "waits for fencing"};
+    const struct group *provider = g->operation.queued ? group_awaited_provider(g) : NULL;
+    if (provider != NULL)
+        return (struct badge){group_providers_are_coming(g) ? SIGN_BUSY : SIGN_CRITICAL,
+                              arena_printf(a, "waits for %s", provider->name)};
     if (g->operation.queued)
         return (struct badge){SIGN_CRITICAL, word_of_wait(g->operation.wait)};
     if (group_awaits_owner(v->cluster, g) || view_cold_start_at_ms(v, g) != 0)

@@ -2,6 +2,7 @@
 #include "groupmgr/double_run.h"
 #include "node/executor/suspension.h"
 #include "node/views/disk_verdict.h"
+#include "node/views/group_dependencies.h"
 #include "node/views/parts.h"
 
 #define COUNT(array) ((unsigned)(sizeof(array) / sizeof((array)[0])))
@@ -42,7 +43,7 @@ static void write_operation(const struct view *v, const struct group *g, const s
     sink_kv_uint(s, "flags", op->flags);
     sink_kv_bool(s, "queued", op->queued);
     sink_kv_str(s, "wait", op->queued ? cause_name(op->wait) : NULL);
-    sink_kv_str(s, "wait_text", op->queued ? cause_text(op->wait, NULL, &phrase) : NULL);
+    sink_kv_str(s, "wait_text", op->queued ? view_wait_text(g, op, &phrase) : NULL);
     sink_kv_bool(s, "returning", op->returning);
     sink_kv_bool(s, "cancelled", op->cancelled);
     view_authorship(v, "by", op->by, s);
@@ -229,7 +230,7 @@ static void view_whole(const struct view *v, const struct group *g, struct sink 
 
 void view_group(const struct view *v, const struct group *g, bool whole, struct sink *s)
 {
-    sink_map(s, 19 + (whole ? WHOLE_PAIRS : 0));
+    sink_map(s, 19 + view_dependency_pairs(g) + (whole ? WHOLE_PAIRS : 0));
     sink_kv_uint(s, "id", g->id);
     sink_kv_str(s, "name", g->name);
     sink_kv_str(s, "state", group_state_name(g->state));
@@ -248,6 +249,7 @@ void view_group(const struct view *v, const struct group *g, bool whole, struct 
     view_failovers_used_up(v, g, s);
     view_obstacle(g, s);
     view_node_names(v, "preferred", g->preferred, g->preferred_count, s);
+    view_dependencies(g, s);
     view_operation_of(v, g, "operation", &g->operation, s);
     if (whole)
         view_whole(v, g, s);

@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "groupmgr/double_run.h"
+#include "groupmgr/group_dependencies.h"
 #include "node/executor/executor.h"
 #include "node/inventory/standby.h"
 #include "node/types/readiness.h"
@@ -76,6 +77,8 @@ bool view_group_recovers(const struct view *v, const struct group *g)
     for (unsigned i = 0; i < g->resource_count; i++)
         if (recovery_step(g->resources[i]) != NULL)
             return true;
+    if (g->operation.wait == CAUSE_WAITS_FOR_PROVIDER && group_providers_are_coming(g))
+        return true;
     return g->start_at_ms != 0 || g->rescue_at_ms != 0 || g->ending_ms != 0 ||
            view_cold_start_at_ms(v, g) != 0;
 }

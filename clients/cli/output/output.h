@@ -156,6 +156,8 @@ const char *text_refused(struct arena *a, const struct value *node);
 /* Get a warning for a group that runs and whose failovers are used up: "2 failovers since ..., as
  * many as FailoverThreshold allows: ..."; otherwise NULL. */
 const char *text_failovers(struct arena *a, const struct value *group);
+/* Get "db (any-node), store (same-node, not online)"; "" if the group has no providers. */
+const char *text_providers(struct arena *a, const struct value *group);
 
 /* -------------------------------------------------------------- old copies */
 

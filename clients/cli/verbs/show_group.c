@@ -191,6 +191,10 @@ int run_group_show(struct cli *cli)
         pairs_add(&t, "operation", text_operation(a, group));
     pairs_add(&t, "persistent", text_persistent(a, group));
     pairs_add(&t, "preferred", text_field(a, group, "preferred"));
+    if (value_get(group, "providers") != NULL)
+        pairs_add(&t, "depends on", text_providers(a, group));
+    if (value_get(group, "dependents") != NULL)
+        pairs_add(&t, "dependents", text_field(a, group, "dependents"));
     if (value_get_map(group, "why") != NULL)
         pairs_add(&t, "cause", text_field(a, value_get_map(group, "why"), "cause_text"));
     if (strcmp(text_field(a, group, "status"), "-") != 0)

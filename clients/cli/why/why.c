@@ -49,6 +49,8 @@ static void tell_status(const struct story *s)
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
         if (value_has_str(status, texts[i].name))
             fprintf(s->out, "%s\n", texts[i].text);
+    if (value_get(s->group, "providers") != NULL)
+        fprintf(s->out, "The group depends on %s.\n", text_providers(s->a, s->group));
     if (failovers != NULL)
         fprintf(
             s->out,

@@ -197,6 +197,12 @@ void why_print_next(struct story *s)
               s->out);
         printed++;
     }
+    const char *dependent = text_field(s->a, s->group, "awaited_dependent");
+    if (text_is_known(dependent)) {
+        fprintf(s->out, "  the group goes on when %s, which depends on it, has stopped\n",
+                dependent);
+        printed++;
+    }
     printed += print_pending(s);
     for (unsigned i = 0; i < s->plan_count; i++, printed++)
         fprintf(s->out, "  %s: %s\n", text_in(s->a, s->now_ms, s->plans[i].at_ms),

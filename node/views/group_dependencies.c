@@ -1,0 +1,60 @@
+#include "node/views/group_dependencies.h"
+
+#include <stdio.h>
+
+#include "groupmgr/sets.h"
+
+unsigned view_dependency_pairs(const struct group *g)
+{
+    return (group_definition(g)->provider_count > 0 ? 1u : 0u) +
+           (group_dependent_at(g, 0) != NULL ? 2u : 0u);
+}
+
+static void view_providers(const struct group *g, struct sink *s)
+{
+    const struct group *definition = group_definition(g);
+
+    sink_kv_array(s, "providers", definition->provider_count);
+    for (unsigned i = 0; i < definition->provider_count; i++) {
+        const struct group_dependency *d = &definition->providers[i];
+
+        sink_map(s, 5);
+        sink_kv_str(s, "name", d->group->name);
+        sink_kv_str(s, "kind", group_dependency_kind_name(group_dependency_kind(d)));
+        sink_kv_str(s, "declared",
+                    d->kind != GROUP_DEPENDENCY_NONE ? group_dependency_kind_name(d->kind) : NULL);
+        sink_kv_bool(s, "implied", d->implied);
+        sink_kv_bool(s, "met", group_dependency_is_met(g, d));
+    }
+}
+
+void view_dependencies(const struct group *g, struct sink *s)
+{
+    unsigned count = 0;
+
+    if (group_definition(g)->provider_count > 0)
+        view_providers(g, s);
+    while (group_dependent_at(g, count) != NULL)
+        count++;
+    if (count == 0)
+        return;
+    sink_kv_array(s, "dependents", count);
+    for (unsigned i = 0; i < count; i++)
+        sink_str(s, group_dependent_at(g, i)->name);
+    const struct group *awaited = group_awaited_dependent(g);
+    sink_kv_str(s, "awaited_dependent", awaited != NULL ? awaited->name : NULL);
+}
+
+const char *view_wait_text(const struct group *g, const struct operation *op, struct phrase *ret)
+{
+    const struct group *provider =
+        g != NULL && op->wait == CAUSE_WAITS_FOR_PROVIDER ? group_awaited_provider(g) : NULL;
+
+    if (provider == NULL)
+        return cause_text(op->wait, NULL, ret);
+    snprintf(ret->text, sizeof ret->text, "it depends on %s, which is %s", provider->name,
+             group_providers_are_coming(g)                        ? "not online yet"
+             : g->set != NULL && provider->state != GROUP_OFFLINE ? "not online on this node"
+                                                                  : "not online");
+    return ret->text;
+}

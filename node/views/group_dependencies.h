@@ -1,0 +1,15 @@
+/* Dependencies between groups, as the API shows them. */
+#ifndef HOLDFAST_NODE_VIEWS_GROUP_DEPENDENCIES_H
+#define HOLDFAST_NODE_VIEWS_GROUP_DEPENDENCIES_H
+
+#include "base/value.h"
+#include "groupmgr/group_dependencies.h"
+
+/* Write the pairs "providers", "dependents" and "awaited_dependent", as far as `g` has any. */
+unsigned view_dependency_pairs(const struct group *g);
+void view_dependencies(const struct group *g, struct sink *s);
+/* Get what the queued operation `op` of `g` waits for, with the name of a provider. `g` may be
+ * NULL. */
+const char *view_wait_text(const struct group *g, const struct operation *op, struct phrase *ret);
+
+#endif
