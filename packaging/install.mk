@@ -34,6 +34,7 @@ FILES_programs = \
     $(call into,755,$(addprefix $(OUT)/,holdfastd holdfast-monitor holdfast-web),$(PREFIX)/sbin) \
     $(call into,755,$(OUT)/holdfast,$(PREFIX)/bin) \
     $(call into,755,$(DRIVERS),$(PRIVATEDIR)/drivers) \
+    $(foreach verb,fence unfence,$(call as,755,packaging/drbd-handler,$(PRIVATEDIR)/drbd-$(verb)-peer)) \
     $(call into,755,$(wildcard clients/web/alerts/senders/*),$(PRIVATEDIR)/alerts) \
     $(call as,644,$(OUT)/libclusapi.so,$(LIBDIR)/libclusapi.so.0) \
     $(call as,644,packaging/completion/holdfast.bash-completion,$(COMPLETION)/holdfast)

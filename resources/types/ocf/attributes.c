@@ -109,6 +109,8 @@ static bool may_write_unsent(struct attribute_key key, struct arena *a)
 
     if (strcmp(action, "monitor") == 0)
         return is_own(key) && strcmp(either(tool_meta("interval", a), ""), "0") == 0;
+    if (strcmp(action, "notify") == 0 && is_own(key))
+        action = either(tool_meta("notify_operation", a), "");
     return strcmp(action, "demote") == 0 || strcmp(action, "stop") == 0;
 }
 

@@ -1,6 +1,7 @@
 #include "resources/types/ocf/commands.h"
 
 #include "net/msgpack.h"
+#include "resources/types/ocf/drbd.h"
 #include "resources/types/ocf/metadata.h"
 
 static int flushed(void)
@@ -52,6 +53,10 @@ int commands_run(int argc, char **argv)
     }
     if (argc == 3 && strcmp(argv[1], "describe") == 0)
         return describe(argv[2]);
+    if (argc == 2 && strcmp(argv[1], "drbd-fence-peer") == 0)
+        return drbd_fence_peer();
+    if (argc == 2 && strcmp(argv[1], "drbd-unfence-peer") == 0)
+        return drbd_unfence_peer();
     fprintf(stderr, "usage: %s list | describe ocf:PROVIDER:AGENT\n", argv[0]);
     return 2;
 }

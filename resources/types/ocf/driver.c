@@ -19,6 +19,7 @@
 #include "resources/types/ocf/actions.h"
 #include "resources/types/ocf/commands.h"
 #include "resources/types/ocf/controls.h"
+#include "resources/types/ocf/drbd.h"
 #include "resources/types/ocf/last_resort.h"
 #include "resources/types/ocf/roles.h"
 #include "resources/types/ocf/standby.h"
@@ -56,7 +57,7 @@ static enum driver_outcome load(struct driver *d, bool for_start)
         return driver_say(DRIVER_NOT_HERE, ERROR_INVALID_DATA, "%s", wrong);
     if (wrong != NULL) /* A running resource must be checked and stopped all the same. */
         resource.metadata = (struct metadata){.description = ""};
-    resource.tools = tools_install(d, false);
+    resource.tools = tools_install(d);
     if (resource.tools == NULL && for_start)
         return driver_fail(error_from_errno(errno),
                            "cannot create the substitutes for Pacemaker's tools: %s",
@@ -123,6 +124,7 @@ static struct ending run_in_budget(enum action action, uint32_t limit_ms)
 {
     struct request r = {.action = action};
 
+    drbd_release_frozen(&resource);
     holds_note_timely_stop(resource.d->holds, !last_resort_is_slow(&resource));
     if (!driver_is_overdue(resource.d))
         last_resort_hold(&resource);
@@ -326,6 +328,8 @@ static enum driver_outcome ocf_check(struct driver *d, bool thorough)
                                                .limit_ms = setting("MonitorTimeout"),
                                                .recurring = true,
                                                .level = thorough ? setting("CheckLevel") : 0});
+    if (tools_heed_ban(d, DRIVER_DONE) != DRIVER_DONE)
+        return DRIVER_NOT_HERE;
     if (!ending_runs(e)) {
         bool is_certain = e.status == OCF_NOT_RUNNING || e.status == OCF_FAILED_PROMOTED;
 
@@ -342,6 +346,7 @@ static enum driver_outcome ocf_check(struct driver *d, bool thorough)
                     ending_runs_promoted(e) ? "not " : "", e.text);
         return driver_no_recheck(thorough);
     }
+    drbd_check(&resource, thorough);
     if (is_degraded != (e.status >= OCF_DEGRADED)) {
         is_degraded = !is_degraded;
         driver_log("%s", e.text);
@@ -351,7 +356,9 @@ static enum driver_outcome ocf_check(struct driver *d, bool thorough)
 
 static enum driver_outcome ocf_act(struct driver *d, enum copy_action action)
 {
-    return load(d, false) == DRIVER_DONE ? copy_act(&resource, action) : DRIVER_FAILED;
+    if (load(d, false) != DRIVER_DONE)
+        return DRIVER_FAILED;
+    return tools_heed_ban(d, copy_act(&resource, action));
 }
 
 static enum driver_outcome ocf_find(struct driver *d)
@@ -533,13 +540,15 @@ static enum driver_outcome ocf_online(struct driver *d)
     if (outcome == DRIVER_DONE)
         outcome = check_properties(d);
     if (outcome == DRIVER_DONE)
+        outcome = drbd_register(&resource);
+    if (outcome == DRIVER_DONE)
         outcome = look(&found);
     if (outcome != DRIVER_DONE)
         return outcome;
     if (!hold(d))
         return driver_fail(error_from_errno(errno), "cannot write cleanup record: %s",
                            strerror(errno));
-    outcome = bring_up(d, found);
+    outcome = tools_heed_ban(d, bring_up(d, found));
     has_started = outcome == DRIVER_DONE;
     if (d->copy.instance != NULL && resource.metadata.has[ACTION_NOTIFY])
         driver_report_listening();

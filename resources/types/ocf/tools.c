@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/digest.h"
+#include "base/error.h"
 #include "base/file.h"
 #include "resources/schema/describe.h"
 #include "resources/types/ocf/cluster_view.h"
@@ -125,8 +126,14 @@ static const char *make_links(bool is_copy, struct arena *a)
     return dir;
 }
 
-const char *tools_install(struct driver *d, bool is_copy)
+static const char *ban_path(struct arena *a)
 {
+    return arena_printf(a, "%s.ban", tool_variable(HOLDS_VARIABLE));
+}
+
+const char *tools_install(struct driver *d)
+{
+    bool is_copy = d->copy.instance != NULL;
     char holds[PATH_MAX] = "";
 
     if (readlink(arena_printf(&d->call, "/proc/self/fd/%d", d->holds), holds, sizeof holds - 1) < 0)
@@ -141,15 +148,10 @@ const char *tools_install(struct driver *d, bool is_copy)
     if (is_copy && access("/bin/bash", X_OK) == 0)
         setenv("SHELL", "/bin/bash", 1);
     if (!holds_find(d->holds, HOLD_UNDO, NULL)) { /* The run begins. */
-        tools_take_ban(d);
+        unlink(ban_path(&d->call));
         cluster_view_prepare(&d->call);
     }
     return make_links(is_copy, &d->arena);
-}
-
-static const char *ban_path(struct arena *a)
-{
-    return arena_printf(a, "%s.ban", tool_variable(HOLDS_VARIABLE));
 }
 
 bool tools_note_ban(struct arena *a)
@@ -157,7 +159,12 @@ bool tools_note_ban(struct arena *a)
     return file_replace(ban_path(a), "", 0, (struct file_options){.durability = FILE_SYNC_NOTHING});
 }
 
-bool tools_take_ban(struct driver *d)
+enum driver_outcome tools_heed_ban(struct driver *d, enum driver_outcome outcome)
 {
-    return getenv(COPY_VARIABLE) != NULL && unlink(ban_path(&d->call)) == 0;
+    if (d->copy.instance == NULL || unlink(ban_path(&d->call)) != 0)
+        return outcome;
+    return driver_say(DRIVER_NOT_HERE, ERROR_RESOURCE_FAILED,
+                      "the agent has banned its copy from this node: `holdfast resource logs %s` "
+                      "has its reason",
+                      d->resource);
 }

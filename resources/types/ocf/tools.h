@@ -11,9 +11,9 @@
 
 /* Make the directory, unless it is there, and add what the tools need to this process's
  * environment. Returns the directory's path; NULL with errno. */
-const char *tools_install(struct driver *d, bool is_copy);
-/* Return whether the agent has banned its copy from this node since the last call. */
-bool tools_take_ban(struct driver *d);
+const char *tools_install(struct driver *d);
+/* Return `outcome`, or DRIVER_NOT_HERE if the agent has just banned its copy from this node. */
+enum driver_outcome tools_heed_ban(struct driver *d, enum driver_outcome outcome);
 /* In a tool: leave a ban for the driver. False with errno. */
 bool tools_note_ban(struct arena *a);
 /* Return whether `program`, a name or a path, is one of the tools. */

@@ -1,0 +1,39 @@
+/* Keeps a DRBD replica that lacks acknowledged writes from being promoted. The agent's score does
+ * not: a secondary keeps a positive one when it loses its primary.
+ *
+ * With `fencing resource-and-stonith`, a primary that loses its peer freezes its writes and calls
+ * the fence-peer handler. So does a promotion without the peer. The handler gives the other nodes
+ * the attribute outdated-RESOURCE, which excludes them from the promotion.
+ *
+ * Invariant: DRBD completes a write without its peer only while the peer has that attribute.
+ * - The handler succeeds only after its write is committed, which a deposed node cannot achieve.
+ * - It then checks that its own node is not outdated. Of two racing nodes, the later one fails.
+ * - The attribute is removed only by a node that is not outdated, that has read the value and then
+ *   found the peer up to date, and only if the value is still the same. Each fencing writes a new
+ *   value, so a late removal cannot undo it.
+ *
+ * The functions for the driver do nothing unless the resource is a copy of the agent drbd. */
+#ifndef HOLDFAST_RESOURCES_OCF_DRBD_H
+#define HOLDFAST_RESOURCES_OCF_DRBD_H
+
+#include "resources/types/ocf/actions.h"
+
+/* Leave this run's environment for the handlers, which the kernel starts. */
+enum driver_outcome drbd_register(const struct instance *in);
+/* After a successful check: unfence peers that are up to date, in case the handler for that has
+ * failed. Warn of outdated peers, and of a configuration that does not fence. */
+void drbd_check(const struct instance *in, bool thorough);
+/* Before a demote or stop: fail the frozen writes of a primary that has lost its lease. Without
+ * this the device could never be closed, and the node could not rejoin. */
+void drbd_release_frozen(const struct instance *in);
+
+/* The handlers, for $DRBD_RESOURCE. They return their exit statuses. */
+int drbd_fence_peer(void);
+int drbd_unfence_peer(void);
+
+enum { DRBD_STILL_OUTDATED = 2 }; /* An exit status of drbd_unfence_peer(). */
+
+/* Get the file of drbd_register(), with a NAME=VALUE on each line; NULL with errno. */
+const char *drbd_registration(const char *drbd_resource, struct arena *a);
+
+#endif
