@@ -22,7 +22,7 @@
 #define FLAGS INTEGER("flags"), UNUSED_ONE("instructions")
 #define HOW INTEGER("flags"), BYTES("instructions")
 #define OPERATION NAME, HOW, UNUSED_ONE("node")
-#define PAGE INTEGER("limit"), TEXT("after"), TEXT("detail"), TEXT("prefix")
+#define PAGE INTEGER("limit"), TEXT("after"), TEXT("detail"), TEXT("prefix"), BOOL("sets")
 #define SPEAKER                                                                   \
     TEXT("cluster"), INTEGER("id"), INTEGER("to"), TEXT("disk"), TEXT("address"), \
         INTEGER("epoch"), INTEGER("founders"), INTEGER("origin")

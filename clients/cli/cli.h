@@ -91,6 +91,7 @@ enum option_id {
     OPTION_NOT_NODE,
     OPTION_TO,
     OPTION_PREFERRED,
+    OPTION_COPIES,
     OPTION_TYPE,
     OPTION_ON,
     OPTION_SAME_NODE,

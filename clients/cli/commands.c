@@ -239,7 +239,7 @@ const struct command commands[] = {
     {"group", "show", "show a group and its resources, in start order", WORD_GROUP, REST_NONE,
      OPTION_BIT(STALE), 0, NULL, run_group_show},
     {"group", "create", "create an empty group", WORD_NEW_GROUP, REST_SETTINGS,
-     OPTION_BIT(PREFERRED), 0, setting_notes, run_group_create},
+     OPTION_BIT(PREFERRED) | OPTION_BIT(COPIES), 0, setting_notes, run_group_create},
     {"group", "delete", "remove an empty group", WORD_GROUP, REST_NONE, OPTION_BIT(RISK_TWICE), 0,
      NULL, run_plain_change},
     {"group", "online", "start a group's resources", WORD_GROUP, REST_NONE,

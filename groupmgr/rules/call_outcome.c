@@ -527,7 +527,8 @@ static bool member_is_awaited(const struct outcome *o, const struct group_record
     if (!m->group.operation.queued || !group_possible_on(m, m->owner))
         return m->group.start_at_ms != 0;
     return set->copies != COPIES_ALL || set->state == GROUP_OFFLINE ||
-           member_is_expected(&m->group);
+           member_is_expected(&m->group) ||
+           (group_is_queued_for_provider(m) && group_providers_are_coming(&m->group));
 }
 
 static bool set_is_as_asked(const struct outcome *o, const struct group *set)

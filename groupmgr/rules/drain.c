@@ -290,7 +290,8 @@ static bool drain_members(struct cluster *c, struct node_record *n)
 
         if (m == NULL)
             continue;
-        if (m->group.spare == CAUSE_NONE && !(drain_lets_remain(n) && group_is_locked(m)))
+        if (m->group.spare == CAUSE_NONE && !group_is_needed_here(m) &&
+            !(drain_lets_remain(n) && group_is_locked(m)))
             seat_withdraw(c, m);
         waits |= !group_rests(m);
     }

@@ -6,6 +6,7 @@
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/failure.h"
 #include "groupmgr/rules/placement.h"
+#include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/terminate_budget.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/set_state.h"
@@ -172,7 +173,7 @@ static unsigned rank_to_stop(const struct group_record *m)
 {
     if (!has_seat(m))
         return RANK_NEVER;
-    return group_runs(m) + (m->group.state == GROUP_ONLINE);
+    return (unsigned)(group_runs(m) + (m->group.state == GROUP_ONLINE) + group_is_needed_here(m));
 }
 
 /* Choose a member of the lowest rank: the one on the best node, or on the `worst`. */

@@ -45,6 +45,7 @@ static const struct measure_word priorities[] = {{"disabled", PRIORITY_DISABLED}
                                                  {NULL, 0}};
 static const struct measure_word join_secrets[] = {
     {"founding", JOIN_SECRET_FOUNDING}, {"always", JOIN_SECRET_ALWAYS}, {NULL, 0}};
+static const struct measure_word copy_counts[] = {{"none", 0}, {"all", COPIES_ALL}, {NULL, 0}};
 static const struct measure_word no_period[] = {{"never", UINT32_MAX}, {NULL, 0}};
 static const struct measure_word no_limit[] = {{"never", 0}, {NULL, 0}};
 static const struct measure_word of_type[] = {{"type", UINT32_MAX}, {NULL, 0}};
@@ -75,6 +76,7 @@ static const struct common_meaning resource_meanings[] = {
 
 static const struct common_meaning group_meanings[] = {
     {"Description", "free-form comment", PLAIN},
+    {"Copies", "number of nodes that run the group; give it when you create the group", CHOICE(copy_counts)},
     {"FailoverThreshold", "failovers allowed per FailoverPeriod; `nodes` allows one per other node", CHOICE(per_node)},
     {"FailoverPeriod", "period over which failovers are counted", IN(H)},
     {"Priority", "precedence for starts and capacity; disabled: never started automatically", CHOICE(priorities)},

@@ -12,6 +12,12 @@ bool member_is_expected(const struct group *member)
            !group_possible_on(group_record(member), group_record(member)->owner);
 }
 
+bool member_stands_by(const struct group *g)
+{
+    return g->set != NULL && g->set->copies == COPIES_ALL && g->operation.queued &&
+           !member_is_expected(g);
+}
+
 struct set_census set_census(const struct group *set)
 {
     unsigned in[GROUP_PENDING + 1] = {0}, expected = 0;

@@ -207,7 +207,7 @@ static void pass_on(struct call *c)
     }
     owner = cluster_node(cluster, resource->group->owner);
     if (owner == NULL) {
-        fail(c, ERROR_RESOURCE_NOT_ONLINE, "the resource's group has no owner");
+        fail(c, ERROR_RESOURCE_NOT_ONLINE, "the resource has copies: name one, as NAME@NODE");
         return;
     }
     snprintf(c->node, sizeof c->node, "%s", owner->name);

@@ -10,6 +10,7 @@
 #include "base/format/scan.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "groupmgr/sets.h"
 #include "net/msgpack.h"
 #include "node/replica/replica.h"
 #include "node/server/rights.h"
@@ -44,6 +45,7 @@ const char *list_wish_read(struct list_wish *w, const struct value *params)
     const char *text;
     uint32_t limit;
 
+    value_get_bool(params, "sets", &w->sets);
     if (param_is_given(params, "detail")) {
         if (!value_get_str(params, "detail", 16, &text) || !view_detail_read(text, &w->detail))
             return "`detail` must be all, state or name";
@@ -77,11 +79,18 @@ static const struct group *list_group(struct list_wish *w, const struct cluster 
 
     if (w->only != 0)
         return w->group == 0 || w->resource > 0 ? g : NULL;
-    if (g != NULL)
-        return w->resource > 0 ? g : cluster_next_group(c, g);
+    if (g != NULL && w->resource > 0)
+        return g;
     w->resource = 0;
-    for (g = cluster_next_group(c, NULL); g != NULL && g->id <= w->group;)
+    if (g != NULL && group_is_set(g))
+        g = NULL;
+    do
         g = cluster_next_group(c, g);
+    while (g != NULL && g->id <= w->group);
+    for (const struct group *set = NULL;
+         w->sets && w->group < COPY_ID_MIN && (set = cluster_next_set(c, set)) != NULL;)
+        if (set->id > w->group)
+            return g == NULL || set->id < g->id ? set : g;
     return g;
 }
 

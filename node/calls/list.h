@@ -20,6 +20,7 @@ enum { PAGE_OBJECTS_MAX = 1000, PIECE_OBJECTS = 4000, PIECE_BYTES = 512 << 10 };
 struct list_wish {
     const struct method *method;     /* The method's right is checked again before each piece. */
     bool resources;                  /* List resources; false: groups. */
+    bool sets;                       /* Include group sets, or their originals. */
     uint64_t only;                   /* List only the resources of this group; 0: of all. */
     enum view_detail detail;         /* The level of detail for each object. */
     char prefix[NAME_BYTES_MAX + 1]; /* List only names that begin with it; case does not matter. */

@@ -22,6 +22,7 @@
 #include "node/replica/replica.h"
 #include "node/server/server.h"
 #include "node/types/redact.h"
+#include "node/views/view_set.h"
 #include "resources/logs/read.h"
 #include "resources/os/secret_files.h"
 
@@ -356,6 +357,25 @@ static void serve_unread(const struct request *request, const struct wish *w)
                         "without quorum this node shows only its own logs: ask the other node");
 }
 
+/* Get the copy whose log stands for `original`; NULL: the node that was named has none. */
+static const struct resource *copy_meant(const struct cluster *c, const struct resource *original,
+                                         const struct value *params)
+{
+    const struct group *set = original->group;
+    const struct resource *telling = view_telling_copy(original);
+    const char *name;
+
+    if (value_get_str(params, "node", NAME_BYTES_MAX, &name) ||
+        value_get_str(params, "after_node", NAME_BYTES_MAX, &name)) {
+        const struct node *n = cluster_node_by_name(c, name);
+
+        return n != NULL ? resource_copy_on(original, n->id) : NULL;
+    }
+    if (telling != original)
+        return telling;
+    return set->member_count > 0 ? resource_copy_in(original, set->members[0]) : NULL;
+}
+
 /* Answer from this node's replica without waiting for a newer one: the caller has just
  * checked the resource. */
 void serve_logs(const struct request *request)
@@ -375,6 +395,10 @@ void serve_logs(const struct request *request)
     }
     if (r == NULL) {
         rpc_reply_error(request->rpc, ERROR_RESOURCE_NOT_FOUND, w.name);
+        return;
+    }
+    if (group_is_set(r->group) && (r = copy_meant(c, r, params)) == NULL) {
+        rpc_reply_error(request->rpc, ERROR_RESOURCE_NOT_FOUND, "that node has no copy of it");
         return;
     }
     snprintf(w.name, sizeof w.name, "%s", r->name); /* As the state has it; case may differ. */

@@ -26,6 +26,7 @@ static const struct attention_kind_info kinds[ATTENTION_KIND_COUNT] = {
     KIND(GROUP_LATE, "group-late", CRITICAL, GROUP),
     KIND(GROUP_FAILING, "group-failing", WARNING, GROUP),
     KIND(GROUP_INCOMPLETE, "group-incomplete", WARNING, GROUP),
+    KIND(COPIES_MISSING, "copies-missing", WARNING, GROUP),
     KIND(STATE_LOST, "state-lost", WARNING, GROUP),
     KIND(RESOURCE_WARNING, "resource-warning", WARNING, GROUP),
     KIND(GROUP_UNSTARTABLE, "group-unstartable", WARNING, GROUP),

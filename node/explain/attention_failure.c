@@ -2,6 +2,7 @@
 #include "base/error.h"
 #include "base/format/duration.h"
 #include "base/format/shell_quote.h"
+#include "groupmgr/sets.h"
 #include "node/explain/attention_private.h"
 #include "node/views/badge.h"
 #include "node/views/parts.h"
@@ -37,7 +38,7 @@ static const char *plan_after_failure(const struct finder *f, const struct group
     const struct resource *r = view_failed_resource(g);
     uint64_t at_ms = r->restart_at_ms != 0 ? r->restart_at_ms : r->retry_at_ms;
 
-    if (at_ms == 0 || cluster_in_maintenance(f->facts->cluster))
+    if (at_ms == 0 || g->spare != CAUSE_NONE || cluster_in_maintenance(f->facts->cluster))
         return NULL;
     return arena_printf(f->a, "starts resource %s again in %s", r->name,
                         attention_time_until(f, at_ms));
@@ -64,7 +65,7 @@ static void describe_failed(const struct finder *f, const struct fold *fold,
     item->text =
         fold_is_one(fold)
             ? arena_printf(f->a, "group %s has been Failed for %s%s", g->name, time,
-                           g->persistent_online ? " and should be Online" : "")
+                           group_should_run(g) ? " and should be Online" : "")
             : arena_printf(f->a, "%s have been Failed for up to %s", fold_subject(f, fold), time);
     item->detail = fold_with_names(f, fold, failure_in_words(f, g));
     item->does = plan_after_failure(f, g);

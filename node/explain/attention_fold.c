@@ -9,6 +9,7 @@
 #include "base/format/shell_quote.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "groupmgr/sets.h"
 #include "node/explain/attention_private.h"
 
 static const struct group_rule *const rules[] = {
@@ -185,6 +186,20 @@ static void tally_group(const struct finder *f, const struct group *g, struct co
     }
 }
 
+static void attention_of_sets(const struct finder *f)
+{
+    struct counters tally = {0};
+
+    for (const struct group *g = NULL; (g = cluster_next_set(f->facts->cluster, g)) != NULL;) {
+        struct finding found = {.group = g};
+
+        if (attention_copies_rule.applies(f, &found))
+            tally_rank(&tally, found);
+    }
+    add_items(f, &attention_copies_rule, &tally);
+    free(tally.folds);
+}
+
 void attention_of_groups(const struct finder *f)
 {
     struct counters *tallies = arena_alloc(f->a, RULE_COUNT * sizeof *tallies);
@@ -201,6 +216,7 @@ void attention_of_groups(const struct finder *f)
         add_items(f, rules[i], &tallies[i]);
         free(tallies[i].folds);
     }
+    attention_of_sets(f);
     if (in_maintenance.names.count > 0)
         add_maintenance(f, &in_maintenance);
 }

@@ -1,6 +1,7 @@
 /* The rules for groups that wait, or do not run as desired, without a failure of their own.
  * attention_fold.c makes items by them. */
 #include "base/format/shell_quote.h"
+#include "groupmgr/set_state.h"
 #include "node/explain/attention_private.h"
 #include "node/views/badge.h"
 #include "node/views/disk_verdict.h"
@@ -117,7 +118,8 @@ static bool is_offline(const struct finder *f, struct finding *found)
 
     found->cause = g->why.cause;
     found->since_ms = g->since_ms;
-    return g->state == GROUP_OFFLINE && g->persistent_online && !may_still_run(f, g);
+    return g->state == GROUP_OFFLINE && group_should_run(g) && !member_stands_by(g) &&
+           !may_still_run(f, g);
 }
 
 /* Get a node that was passed over for `g` because it is paused, and still is; NULL: none. */
@@ -261,7 +263,7 @@ static bool is_queued(const struct finder *f, struct finding *found)
     (void)f;
     found->cause = op->wait;
     found->since_ms = op->since_ms;
-    return op->queued;
+    return !member_stands_by(found->group) && op->queued;
 }
 
 static void describe_queued(const struct finder *f, const struct fold *fold,

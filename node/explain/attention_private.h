@@ -77,6 +77,7 @@ struct group_rule {
 };
 
 /* attention_group.c */
+extern const struct group_rule attention_copies_rule; /* The only one for sets. */
 extern const struct group_rule attention_obstacle_rule, attention_ending_rule,
     attention_unfenced_rule, attention_offline_rule, attention_incomplete_rule,
     attention_state_lost_rule, attention_queued_rule;

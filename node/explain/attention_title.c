@@ -24,6 +24,7 @@ static const struct {
     [ATTENTION_GROUP_LATE] = {"@ is still pending", "@ are still pending"},
     [ATTENTION_GROUP_FAILING] = {"@ keeps failing", "@ keep failing"},
     [ATTENTION_GROUP_INCOMPLETE] = {"@ is only partly online", "@ are only partly online"},
+    [ATTENTION_COPIES_MISSING] = {"@ runs too few copies", "@ run too few copies"},
     [ATTENTION_STATE_LOST] = {"@ has lost its state", "@ have lost their state"},
     [ATTENTION_RESOURCE_WARNING] = {"@ runs with a warning", "@ run with warnings"},
     [ATTENTION_GROUP_UNSTARTABLE] = {"@ would fail to restart", NULL},
@@ -214,7 +215,7 @@ static void offer_for(const struct finder *f, struct attention_item *item, const
     const struct cluster *c = f->facts->cluster;
     enum object_kind object = attention_kind_info(item->kind)->object;
 
-    if (object == OBJECT_GROUP) {
+    if (object == OBJECT_GROUP && item->kind != ATTENTION_COPIES_MISSING) {
         offer_for_group(f, item, cluster_group_by_name(c, name));
     } else if (object == OBJECT_NODE && cluster_node_by_name(c, name) != NULL) {
         offer_for_node(f, item, cluster_node_by_name(c, name));

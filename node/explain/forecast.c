@@ -5,6 +5,7 @@
 #include "base/memory.h"
 #include "groupmgr/group_dependencies.h"
 #include "groupmgr/rehearse.h"
+#include "groupmgr/set_state.h"
 #include "node/explain/settings_warnings.h"
 #include "node/views/parts.h"
 
@@ -162,6 +163,10 @@ static void judge(const struct cluster *c, const struct suspect *s, struct arena
                   struct forecast *f)
 {
     const struct group *g = cluster_group(c, s->id);
+
+    /* The loss of a copy matters only if it is the last one. */
+    if (g == NULL || (g->set != NULL && is_online(g->set) && !s->preempted))
+        return;
     const struct node *owner = cluster_node(c, g->owner);
     struct fated_group fated = {.name = g->name, .wait = s->wait, .wait_ms = s->wait_ms};
     bool moves = owner->state != NODE_DOWN && is_online(g);

@@ -3,6 +3,7 @@
  * An effect begins with an event whose cause is a reason of its own: a request, a node's loss, a
  * failure. All later events of the group belong to it, until the group is as it should be or
  * another such reason takes the group over. */
+#include "groupmgr/set_state.h"
 #include "node/stories/event_reason.h"
 #include "node/stories/fold.h"
 
@@ -19,6 +20,8 @@ static enum story_kind kind_of(const struct event *e)
         return STORY_START;
     if (e->cause == CAUSE_REQUESTED_MOVE || (is_queued && e->command == COMMAND_GROUP_MOVE))
         return STORY_MOVE;
+    if (e->cause == CAUSE_ENOUGH_COPIES && e->command == COMMAND_GROUP_SET)
+        return STORY_STOP;
     switch (e->cause) {
     case CAUSE_REQUESTED_OFFLINE:
         return STORY_STOP;
@@ -94,6 +97,12 @@ static struct story *story_of_event(const struct folding *f, const struct track 
     struct story *present = open_effect(t) != NULL ? last->story : NULL;
     enum story_kind kind = kind_of(e);
 
+    if (e->cause == CAUSE_COPY_DRAINED) {
+        const struct node *n = cluster_node(f->cluster, e->node);
+
+        return story_of_node(f, e->node,
+                             n != NULL && n->leaving ? CAUSE_NODE_LEAVING : CAUSE_DRAIN);
+    }
     if (cause_is_of_node(e->cause))
         return follows_new_owner(e, t) ? last->story : story_of_node(f, former, e->cause);
     if (kind != STORY_NOTE) {
@@ -165,7 +174,8 @@ static bool settles(const struct folding *f, const struct effect *effect)
         return false;
     const struct group *g = cluster_group(f->cluster, e->id);
     return g == NULL || effect->story->kind == STORY_STOP || effect->story->kind == STORY_END ||
-           g->resource_count == 0 || (!g->persistent_online && g->operation.kind == OPERATION_NONE);
+           g->resource_count == 0 || member_stands_by(g) ||
+           (!group_should_run(g) && g->operation.kind == OPERATION_NONE);
 }
 
 static uint32_t former_owner(const struct folding *f, const struct track *t)
@@ -206,6 +216,8 @@ void fold_group(const struct folding *f)
         }
         story_take(f, s);
     }
-    if (e->cause == CAUSE_DELETED && e->command == COMMAND_GROUP_DELETE)
+    if (e->cause == CAUSE_DELETED && 
+        (e->command == COMMAND_GROUP_DELETE ||
+         (e->id >= COPY_ID_MIN && cluster_group(f->cluster, e->id) == NULL)))
         track_delete(f->story_log, t);
 }

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
+#include "groupmgr/sets.h"
 #include "node/stories/event_reason.h"
 #include "node/stories/fold.h"
 #include "node/stories/text.h"
@@ -90,6 +91,8 @@ bool fold_settings(const struct folding *f)
 
     if (!is_setting(e))
         return false;
+    if (e->id >= COPY_ID_MIN && (e->object == OBJECT_GROUP || e->object == OBJECT_RESOURCE))
+        return true; /* The event of the set or the original stands for its copies. */
     struct story *s = story_of_sitting(f);
     struct sitting *sitting = s->sitting;
 

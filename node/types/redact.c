@@ -4,6 +4,7 @@
 
 #include "base/bytes.h"
 #include "base/secret.h"
+#include "groupmgr/sets.h"
 #include "node/types/type_names.h"
 #include "resources/schema/types.h"
 
@@ -119,6 +120,17 @@ bool secrets_visit_resource(const struct cluster *c, const struct resource *r, s
     return goes_on;
 }
 
+/* A copy has other secrets than its original only while it runs with former settings. */
+static bool secrets_visit_group(const struct cluster *c, const struct group *g,
+                                secret_visitor visit, void *data)
+{
+    for (unsigned i = 0; i < g->resource_count; i++)
+        if ((g->set == NULL || g->resources[i]->in_force_count > 0) &&
+            !secrets_visit_resource(c, g->resources[i], visit, data))
+            return false;
+    return true;
+}
+
 bool secrets_visit(const struct cluster *c, secret_visitor visit, void *data)
 {
     for (const struct fence_device *d = NULL; (d = cluster_next_fence_device(c, d)) != NULL;) {
@@ -130,9 +142,11 @@ bool secrets_visit(const struct cluster *c, secret_visitor visit, void *data)
         }
     }
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
-        for (unsigned i = 0; i < g->resource_count; i++)
-            if (!secrets_visit_resource(c, g->resources[i], visit, data))
-                return false;
+        if (!secrets_visit_group(c, g, visit, data))
+            return false;
+    for (const struct group *set = NULL; (set = cluster_next_set(c, set)) != NULL;)
+        if (!secrets_visit_group(c, set, visit, data))
+            return false;
     return true;
 }
 

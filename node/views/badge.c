@@ -1,13 +1,14 @@
 #include "node/views/badge.h"
 
 #include "groupmgr/group_dependencies.h"
+#include "groupmgr/set_state.h"
 #include "node/views/parts.h"
 
 /* ----------------------------------------------------------------- groups */
 
 static struct badge without_quorum(const struct group *g)
 {
-    if (g->state == GROUP_OFFLINE && !g->persistent_online)
+    if (g->state == GROUP_OFFLINE && !group_should_run(g))
         return (struct badge){SIGN_OFF, "Offline, as desired"};
     if (g->state == GROUP_ONLINE || g->state == GROUP_PARTIAL_ONLINE)
         return (struct badge){SIGN_CRITICAL, "was Online"};
@@ -108,6 +109,9 @@ struct badge badge_of_group(const struct view *v, const struct group *g, bool qu
                                          : (struct badge){SIGN_CRITICAL, "Failed"};
     if (g->state == GROUP_PENDING)
         return (struct badge){SIGN_BUSY, "restarting"};
+    if (g->state == GROUP_OFFLINE && g->persistent_online &&
+        (g->spare != CAUSE_NONE || member_stands_by(g)) && !view_group_may_still_run(v, g))
+        return (struct badge){SIGN_OFF, "spare"};
     if (g->state == GROUP_OFFLINE && g->persistent_online)
         return of_missing(v, g, a);
     if (g->operation.queued)

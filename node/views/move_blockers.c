@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/format/reason.h"
 #include "groupmgr/exclusions.h"
+#include "groupmgr/sets.h"
 
 enum { NODES_SHOWN_MAX = 4 };
 
@@ -55,6 +56,8 @@ const char *move_blocker_reason(const struct cluster *c, const struct group *g, 
     struct candidate others[NODES_MAX];
     const struct resource *pinned = pinned_resource(g);
 
+    if (group_is_set(group_definition(g)))
+        return "a copy never leaves its node";
     if (pinned != NULL)
         return arena_printf(a, "%s may run only on %s", pinned->name,
                             cluster_node_name(c, g->owner));
@@ -75,10 +78,11 @@ const char *move_blocker_after_drain(const struct cluster *c, const struct group
                                      struct arena *a)
 {
     const struct node *owner = cluster_node(c, g->owner);
+
+    if (owner == NULL || owner->drain != DRAIN_FAILED || g->spare != CAUSE_NONE)
+        return NULL;
     bool heeds_locks = (owner->drain_flags & NODE_PAUSE_REMAIN_ON_PAUSED_NODE_ON_MOVE_ERROR) != 0;
 
-    if (owner->drain != DRAIN_FAILED)
-        return NULL;
     if (g->drain_failed)
         return g->why.cause == CAUSE_STAYED_ONLINE
                    ? "the group could not be stopped, and is still running"
@@ -86,6 +90,8 @@ const char *move_blocker_after_drain(const struct cluster *c, const struct group
     for (unsigned i = 0; heeds_locks && i < g->resource_count; i++)
         if (g->resources[i]->locked)
             return arena_printf(a, "%s is locked", g->resources[i]->name);
+    if (g->set != NULL)
+        return "a group that stays needs this copy";
     const char *reason = move_blocker_reason(c, g, a);
     return reason != NULL ? reason : "the group could not move during the drain, but can now";
 }

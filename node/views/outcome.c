@@ -52,6 +52,9 @@ static const char *miss_in_words(const struct view *v, const struct outcome *o, 
 
     if (is_drain(o))
         return "a group could not leave the node";
+    if (o->owner == 0) /* A set. */
+        return g != NULL && g->resource_count == 0 ? "the group has no resources"
+                                                   : "too few copies are as requested";
     if (o->target != 0 && o->owner != o->target)
         return arena_printf(a, "the group did not get to %s, and is on %s",
                             name_of_node(v, o->target), name_of_node(v, o->owner));

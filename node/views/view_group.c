@@ -4,6 +4,7 @@
 #include "node/views/disk_verdict.h"
 #include "node/views/group_dependencies.h"
 #include "node/views/parts.h"
+#include "node/views/view_set.h"
 
 #define COUNT(array) ((unsigned)(sizeof(array) / sizeof((array)[0])))
 
@@ -127,7 +128,7 @@ bool view_group_may_still_run(const struct view *v, const struct group *g)
 {
     (void)v;
     for (unsigned i = 0; i < g->resource_count; i++)
-        if (resource_may_still_run(g->resources[i]))
+        if (resource_may_still_run(view_telling_copy(g->resources[i])))
             return true;
     return false;
 }
@@ -230,7 +231,7 @@ static void view_whole(const struct view *v, const struct group *g, struct sink 
 
 void view_group(const struct view *v, const struct group *g, bool whole, struct sink *s)
 {
-    sink_map(s, 19 + view_dependency_pairs(g) + (whole ? WHOLE_PAIRS : 0));
+    sink_map(s, 19 + view_set_pairs(g) + view_dependency_pairs(g) + (whole ? WHOLE_PAIRS : 0));
     sink_kv_uint(s, "id", g->id);
     sink_kv_str(s, "name", g->name);
     sink_kv_str(s, "state", group_state_name(g->state));
@@ -251,6 +252,7 @@ void view_group(const struct view *v, const struct group *g, bool whole, struct 
     view_node_names(v, "preferred", g->preferred, g->preferred_count, s);
     view_dependencies(g, s);
     view_operation_of(v, g, "operation", &g->operation, s);
+    view_set(v, g, s);
     if (whole)
         view_whole(v, g, s);
 }
@@ -274,7 +276,11 @@ void view_groups(const struct view *v, struct sink *s)
 
     for (g = cluster_next_group(v->cluster, NULL); g != NULL; g = cluster_next_group(v->cluster, g))
         count++;
+    while ((g = cluster_next_set(v->cluster, g)) != NULL)
+        count++;
     sink_array(s, count);
+    while ((g = cluster_next_set(v->cluster, g)) != NULL)
+        view_group(v, g, false, s);
     for (g = cluster_next_group(v->cluster, NULL); g != NULL; g = cluster_next_group(v->cluster, g))
         view_group(v, g, false, s);
 }

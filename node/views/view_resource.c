@@ -10,6 +10,7 @@
 #include "node/types/redact.h"
 #include "node/views/disk_verdict.h"
 #include "node/views/parts.h"
+#include "node/views/view_set.h"
 #include "resources/schema/types.h"
 
 #define COUNT(array) ((unsigned)(sizeof(array) / sizeof((array)[0])))
@@ -34,6 +35,8 @@ static void view_expression(const struct resource *r, struct sink *s)
 
 bool view_resource_is_wanted(const struct resource *r)
 {
+    if (r->group->spare != CAUSE_NONE)
+        return false;
     return r->persistent < 0 ? r->group->persistent_online : r->persistent > 0;
 }
 
@@ -94,7 +97,7 @@ static void view_policy(const struct view *v, const struct resource *r, struct s
         view_node_names(v, "possible", r->possible, r->possible_count, s);
     }
     view_node_names(v, "refused", r->refused, r->refused_count, s);
-    sink_kv_bool(s, "maintenance", r->maintenance);
+    sink_kv_bool(s, "maintenance", view_telling_copy(r)->maintenance);
     sink_kv_uint(s, "status_code", resource_status(r));
     view_bits("status", resource_status(r), status_names, COUNT(status_names), s);
     view_why_resource_is(v, "why", r, &r->why, resource_state_name(r->state), s);
@@ -196,7 +199,9 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
         view_resource_name(r, s);
         return;
     }
-    sink_map(s, 22 + POLICY_PAIRS + 6 * (detail == VIEW_ALL));
+    const struct resource *run = view_telling_copy(r);
+
+    sink_map(s, 22 + view_copies_pairs(r) + POLICY_PAIRS + 6 * (detail == VIEW_ALL));
     sink_kv_uint(s, "id", r->id);
     sink_kv_str(s, "name", r->name);
     sink_kv_str(s, "group", r->group->name);
@@ -204,11 +209,11 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
     sink_kv_str(s, "state", resource_state_name(shown));
     sink_kv_uint(s, "state_code", shown);
     sink_kv_str(s, "owner", view_node_name(v, r->group->owner));
-    sink_kv_uint(s, "since_ms", r->since_ms);
-    sink_kv_str(s, "cause", cause_name(r->why.cause));
+    sink_kv_uint(s, "since_ms", run->since_ms);
+    sink_kv_str(s, "cause", cause_name(run->why.cause));
     sink_kv_bool(s, "locked", r->locked);
-    sink_kv_uint(s, "code", r->status_code);
-    sink_kv_str(s, "text", r->status_text);
+    sink_kv_uint(s, "code", run->status_code);
+    sink_kv_str(s, "text", run->status_text);
     sink_kv_uint(s, "operation", r->operation);
     sink_kv_str(s, "persistent",
                 r->persistent < 0   ? "inherited"
@@ -219,13 +224,14 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
         sink_str(s, r->providers[i]->name);
     sink_kv_uint(s, "pid", here ? (uint64_t)executor_pid(v->executor, r->id) : 0);
     /* The state shown is pending, but the resource still waits for its turn. */
-    sink_kv_bool(s, "waits_turn", shown != r->state && !resource_may_be_ending(r));
+    sink_kv_bool(s, "waits_turn", run == r && shown != r->state && !resource_may_be_ending(r));
     sink_kv_uint(s, "ending_at_ms",
                  resource_may_be_ending(r) ? r->group->ending_since_ms + r->budget_ms : 0);
-    sink_kv_bool(s, "may_still_run", resource_may_still_run(r));
+    sink_kv_bool(s, "may_still_run", resource_may_still_run(run));
     sink_kv_str(s, "obstacle", r->obstacle);
     sink_kv_bool(s, "suspended", v->executor != NULL && executor_is_suspended(v->executor, r->id));
-    view_notice(r, s);
+    view_notice(run, s);
+    view_copies(v, r, s);
     view_policy(v, r, s);
     if (detail == VIEW_ALL) {
         struct arena a = {0};
@@ -234,7 +240,7 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
         view_index("changed_index", r->changed_index, s);
         view_index("wanted_index", r->group->wanted_index, s);
         view_properties(t, r, s);
-        view_pending(t, r, s);
+        view_pending(t, run, s);
         arena_release(&a);
         view_nodes_without(v, "type_missing_on", r->type, s);
         sink_str(s, "disk_guard");

@@ -183,7 +183,7 @@ void view_node(const struct view *v, const struct node *n, struct sink *s)
     for (const struct group *g = cluster_next_group(v->cluster, NULL); g != NULL;
          g = cluster_next_group(v->cluster, g)) {
         bool owned = g->owner == n->id, waits = owned && group_awaits_owner(v->cluster, g);
-        groups += owned;
+        groups += owned && (g->spare == CAUSE_NONE || g->state != GROUP_OFFLINE);
         isolated += waits;
         in_turn += owned && g->rescue_at_ms != 0 && !waits;
     }
@@ -480,7 +480,10 @@ void view_why_group(const struct view *v, const struct group *g, const struct re
     view_former(v, g, s);
     sink_kv_str(s, "resource", r == NULL ? NULL : r->name);
     sink_str(s, "node");
-    view_node(v, cluster_node(v->cluster, g->owner), s);
+    if (g->owner != 0)
+        view_node(v, cluster_node(v->cluster, g->owner), s);
+    else
+        sink_nil(s);
     sink_str(s, "group");
     view_group(v, g, true, s);
 }
@@ -490,6 +493,8 @@ enum { STAYS_SHOWN_MAX = 200 };
 
 static bool concerns_node(const struct group *g, const struct node *n)
 {
+    if (g->spare != CAUSE_NONE && g->state == GROUP_OFFLINE)
+        return false;
     return g->owner == n->id || g->drained_from == n->id;
 }
 

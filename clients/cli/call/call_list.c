@@ -2,8 +2,9 @@
 #include <string.h>
 
 #include "clients/cli/call/call.h"
+#include "groupmgr/sets.h"
 
-static int read_page(struct cli *cli, const struct list_call *l, const char *after,
+static int read_page(struct cli *cli, const struct list_call *l, bool sets, const char *after,
                      const struct value **ret)
 {
     struct call call;
@@ -14,12 +15,15 @@ static int read_page(struct cli *cli, const struct list_call *l, const char *aft
     call_str(&call, "detail", l->detail);
     call_uint(&call, "limit", LIST_PAGE);
     call_str(&call, "after", after);
+    if (sets)
+        call_true(&call, "sets");
     if (l->stale || cli_has(cli, OPTION_STALE))
         call_true(&call, "stale");
     return cli_call(cli, &call, l->about, &cli->arena, ret);
 }
 
-int cli_read_list(struct cli *cli, const struct list_call *l, const struct value **ret)
+static int read_pages(struct cli *cli, const struct list_call *l, bool sets,
+                      const struct value **ret)
 {
     struct value *list = arena_alloc(&cli->arena, sizeof *list);
     const struct value *page = NULL;
@@ -27,7 +31,7 @@ int cli_read_list(struct cli *cli, const struct list_call *l, const struct value
 
     *list = TREE_ARRAY;
     do {
-        int status = read_page(cli, l, after, &page);
+        int status = read_page(cli, l, sets, after, &page);
 
         if (status != CLI_DONE)
             return status;
@@ -35,4 +39,15 @@ int cli_read_list(struct cli *cli, const struct list_call *l, const struct value
     } while (after != NULL);
     *ret = list;
     return CLI_DONE;
+}
+
+/* COMPAT(level 3): older nodes refuse `sets`. So ask for them only if the list ends with copies. */
+int cli_read_list(struct cli *cli, const struct list_call *l, const struct value **ret)
+{
+    int status = read_pages(cli, l, false, ret);
+
+    if (status != CLI_DONE || (*ret)->len == 0 ||
+        value_number(&(*ret)->items[(*ret)->len - 1], "id") < COPY_ID_MIN)
+        return status;
+    return read_pages(cli, l, true, ret);
 }

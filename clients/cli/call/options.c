@@ -36,6 +36,8 @@ const struct option_spec option_specs[OPTION_COUNT] = {
     [OPTION_NOT_NODE] = {"not-node", "NODE", "Also wait until the group's owner is not NODE.",
                          WORD_NODE, false},
     [OPTION_TO] = {"to", "NODE", NULL, WORD_NODE, false},
+    [OPTION_COPIES] = {"copies", "all|N", "Run the group on all nodes, or on N of them.", WORD_NONE,
+                       false},
     [OPTION_PREFERRED] = {"preferred", "N1,N2",
                           "Set the group's preferred nodes, best first. \"\" clears the list.",
                           WORD_NODE, false},

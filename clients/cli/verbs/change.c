@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/format/shell_quote.h"
 #include "clients/cli/call/call.h"
+#include "clients/cli/output/copies.h"
 #include "clients/cli/output/disk_guard.h"
 #include "clients/cli/output/output.h"
 #include "clients/cli/wait/wait.h"
@@ -57,7 +58,7 @@ const char *change_find_offline(struct cli *cli, const struct change *change, ui
     (void)index;
     return value_is_true(object, "may_still_run")
                ? arena_printf(a, "desired state is offline; it may still run on %s, which is down",
-                              text_field(a, object, "owner"))
+                              text_owner(a, object))
                : change->done;
 }
 

@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "clients/cli/call/call.h"
+#include "clients/cli/output/copies.h"
 #include "clients/cli/output/output.h"
 #include "clients/cli/verbs/warnings.h"
 
@@ -78,9 +79,11 @@ void show_group_table(const struct cli *cli, struct arena *a, const struct value
     t.outdated = cli->outdated;
     for (uint32_t i = 0; i < groups->len; i++) {
         const struct value *group = &groups->items[i];
+        if (member_is_unremarkable(group))
+            continue;
         table_add(&t, text_field(a, group, "name"));
         table_add_state(&t, group, "state");
-        table_add(&t, text_field(a, group, "owner"));
+        table_add(&t, text_owner(a, group));
         table_add(&t, text_persistent(a, group));
         table_add(&t, text_field(a, value_get_map(group, "operation"), "kind"));
         table_add(&t, text_age(cli, a, group));

@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "clients/cli/call/call.h"
+#include "clients/cli/output/copies.h"
 #include "clients/cli/output/output.h"
 
 int run_group_list(struct cli *cli)
@@ -137,7 +138,7 @@ static void show_resources(const struct cli *cli, struct arena *a, const struct 
         table_add(&t, arena_printf(a, "%*s%s", depth < 10 ? 2 * (int)depth : 20, "",
                                    text_field(a, r, "name")));
         table_add_state(&t, r, "state");
-        table_add(&t, text_field(a, r, "owner"));
+        table_add(&t, text_owner(a, r));
         table_add(&t, text_since(a, r));
         table_add(&t, text_field(a, r, "type"));
         table_add(&t, text_pid(a, r));
@@ -184,7 +185,7 @@ int run_group_show(struct cli *cli)
     cli_note_outdated(cli);
     state = text_state_as_known(a, group, "state", cli->outdated);
     fprintf(cli->io->out, "group %s: %s on %s%s\n", text_field(a, group, "name"),
-            style_text(cli, a, style_of_state(state), state), text_field(a, group, "owner"),
+            style_text(cli, a, style_of_state(state), state), text_owner(a, group),
             cli->outdated ? "" : text_for(a, group));
     pairs_init(&t, a);
     if (value_get_map(group, "operation") != NULL)
@@ -195,7 +196,9 @@ int run_group_show(struct cli *cli)
         pairs_add(&t, "depends on", text_providers(a, group));
     if (value_get(group, "dependents") != NULL)
         pairs_add(&t, "dependents", text_field(a, group, "dependents"));
-    if (value_get_map(group, "why") != NULL)
+    if (value_get(group, "copies") != NULL)
+        pairs_add(&t, "copies", text_copies(a, group));
+    else if (value_get_map(group, "why") != NULL)
         pairs_add(&t, "cause", text_field(a, value_get_map(group, "why"), "cause_text"));
     if (strcmp(text_field(a, group, "status"), "-") != 0)
         pairs_add(&t, "status", text_field(a, group, "status"));
@@ -208,5 +211,9 @@ int run_group_show(struct cli *cli)
     table_print(&t, cli);
     fputc('\n', cli->io->out);
     show_resources(cli, a, value_get_array(group, "resources"));
+    if (value_get(group, "copies") != NULL) {
+        fputc('\n', cli->io->out);
+        show_members(cli, a, group);
+    }
     return CLI_DONE;
 }

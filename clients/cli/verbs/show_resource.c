@@ -2,6 +2,7 @@
 
 #include "clients/cli/call/call.h"
 #include "clients/cli/call/properties.h"
+#include "clients/cli/output/copies.h"
 #include "clients/cli/output/disk_guard.h"
 #include "clients/cli/output/output.h"
 
@@ -53,7 +54,7 @@ void show_resource_table(const struct cli *cli, struct arena *a, const struct va
         table_add(&t, text_field(a, r, "name"));
         table_add(&t, text_field(a, r, "group"));
         table_add_state(&t, r, "state");
-        table_add(&t, text_field(a, r, "owner"));
+        table_add(&t, text_owner(a, r));
         table_add(&t, text_field(a, r, "type"));
         table_add(&t, text_needs(a, r));
         table_add(&t, text_age(cli, a, r));
@@ -104,7 +105,7 @@ int run_resource_show(struct cli *cli)
     cli_note_outdated(cli);
     state = text_state_as_known(a, r, "state", cli->outdated);
     fprintf(cli->io->out, "resource %s: %s on %s%s\n", text_field(a, r, "name"),
-            style_text(cli, a, style_of_state(state), state), text_field(a, r, "owner"),
+            style_text(cli, a, style_of_state(state), state), text_owner(a, r),
             cli->outdated ? "" : text_for(a, r));
     pairs_init(&t, a);
     pairs_add(&t, "group", text_field(a, r, "group"));
@@ -123,7 +124,7 @@ int run_resource_show(struct cli *cli)
     if (text_is_known(text_field(a, r, "obstacle"))) {
         pairs_add(&t, "being stopped", text_field(a, r, "obstacle"));
         pairs_add(&t, "to fix",
-                  text_obstacle_remedy(a, text_field(a, r, "name"), text_field(a, r, "owner")));
+                  text_obstacle_remedy(a, text_field(a, r, "name"), text_owner(a, r)));
     }
     if (value_is_true(r, "suspended"))
         pairs_add(&t, "suspended",

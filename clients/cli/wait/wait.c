@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "base/format/shell_quote.h"
 #include "base/text.h"
+#include "clients/cli/output/copies.h"
 #include "clients/cli/output/disk_guard.h"
 #include "clients/cli/output/output.h"
 
@@ -94,7 +95,7 @@ bool wait_is_as_asked(const struct wait *w, struct arena *a, const struct value 
 {
     const struct change *change = w->change;
     const char *state = text_field(a, object, "state");
-    const char *owner = text_field(a, object, "owner");
+    const char *owner = text_owner(a, object);
 
     if (change->owner != NULL && !name_equal(owner, change->owner))
         return false;
@@ -209,7 +210,7 @@ static int end_well(const struct wait *w, struct arena *a, const struct value *o
         return json_print_value(cli, tree_merge(a, object, result));
     }
     fprintf(cli->io->out, "%s: %s on %s after %s\n", text_clean(a, w->about, strlen(w->about)),
-            text_field(a, object, "state"), text_field(a, object, "owner"), wait_duration(w, a));
+            text_field(a, object, "state"), text_owner(a, object), wait_duration(w, a));
     print_notices(cli, a, object);
     fflush(cli->io->out);
     if (!value_is_str(value_get(object, "state"), "Offline"))
@@ -332,13 +333,13 @@ static int end_badly(const struct wait *w, struct arena *a, const struct value *
     if (stayed != NULL && wait_is_as_asked(w, a, object))
         asked = "restarted";
     else if (change->want[0] == '\0' && change->owner != NULL &&
-             name_equal(change->owner, text_field(a, object, "owner")))
+             name_equal(change->owner, text_owner(a, object)))
         asked = "running there";
     else if (change->owner != NULL)
         asked = arena_printf(a, "%s%son %s", change->want, change->want[0] == '\0' ? "" : " ",
                              change->owner);
     message = arena_printf(a, "%s on %s after %s, not %s%s%s", text_field(a, object, "state"),
-                           text_field(a, object, "owner"), wait_elapsed(w, a), asked,
+                           text_owner(a, object), wait_elapsed(w, a), asked,
                            failures[0] == '\0' ? "" : ": ", failures);
     if (w->stage == STAGE_DECIDED)
         code = (uint32_t)value_number(w->outcome, "code");
@@ -362,7 +363,7 @@ static int end_decided(const struct wait *w, struct arena *a, const struct value
     cli_report_outcome(w->cli, NULL, result, code,
                        arena_printf(a, "%s It is %s on %s after %s",
                                     text_field(a, w->outcome, "message"),
-                                    text_state(a, object, "state"), text_field(a, object, "owner"),
+                                    text_state(a, object, "state"), text_owner(a, object),
                                     wait_elapsed(w, a)),
                        text_look(w, a, object));
     return CLI_FAILED;

@@ -16,6 +16,7 @@
 #include "base/format/shell_quote.h"
 #include "base/text.h"
 #include "clients/cli/call/call.h"
+#include "clients/cli/output/copies.h"
 #include "clients/cli/output/output.h"
 #include "net/client/exactly_once.h"
 
@@ -102,7 +103,7 @@ static const char *how_it_is(const struct goal *g, struct arena *a, const struct
         return value_get(v, "owner") == NULL
                    ? text_field(a, v, "state")
                    : arena_printf(a, "%s on %s", text_state(a, v, "state"),
-                                  text_field(a, v, "owner"));
+                                  text_owner(a, v));
     for (uint32_t i = 0; i < v->len; i++) {
         const char *state = text_field(a, &v->items[i], "state");
         if (!name_equal(state, g->state))

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "clients/cli/call/call.h"
 #include "clients/cli/call/properties.h"
+#include "clients/cli/output/copies.h"
 #include "clients/cli/output/disk_guard.h"
 #include "clients/cli/output/output.h"
 
@@ -133,6 +134,29 @@ static void tell_named(struct story *s, const char *name)
     fputc('\n', s->out);
 }
 
+static void tell_set(const struct story *s)
+{
+    const char *name = text_field(s->a, s->group, "name");
+
+    fprintf(s->out, "group %s: %s%s; desired state %s\n\nCopies: %s\n", name,
+            story_is_past(s) ? "was " : "", story_state(s, text_state(s->a, s->group, "state")),
+            text_persistent(s->a, s->group), text_copies(s->a, s->group));
+    show_members(s->cli, s->a, s->group);
+    fprintf(s->out, "\nFor one copy: `holdfast why %s`\n",
+            shell_operand(arena_printf(s->a, "%s@NODE", name)).text);
+}
+
+static void tell_membership(const struct story *s)
+{
+    const char *set = text_field(s->a, s->group, "set");
+    const char *spare = text_field(s->a, s->group, "spare");
+
+    fprintf(s->out, "\nThe group is a copy of %s, and never moves.\n", set);
+    if (text_is_known(spare))
+        fprintf(s->out, "  It is a spare (%s): see `holdfast why %s`.\n", spare,
+                shell_operand(set).text);
+}
+
 static void tell_group(struct story *s)
 {
     const char *state = text_state(s->a, s->group, "state"),
@@ -145,7 +169,10 @@ static void tell_group(struct story *s)
             text_field(s->a, s->group, "name"), story_is_past(s) ? "was " : "",
             story_state(s, state), text_field(s->a, s->group, "owner"),
             story_is_past(s) ? "" : text_for(s->a, s->group), wanted);
-    tell_place(s);
+    if (value_get(s->group, "set") != NULL)
+        tell_membership(s);
+    else
+        tell_place(s);
     fprintf(s->out, "\nThe group %s %s", s->is, state);
     story_print_why(s, value_get(s->group, "why"), "  ");
     story_print_asked(s);
@@ -195,7 +222,9 @@ int why_print(struct cli *cli, const char *kind, const char *name)
     s.group = value_get_map(s.answer, "group");
     s.is = story_is_past(&s) ? "was" : "is";
     replica_print(cli, s.a, value_get_map(s.answer, "copy"), s.out);
-    if (s.group != NULL)
+    if (value_get(s.group, "copies") != NULL)
+        tell_set(&s);
+    else if (s.group != NULL)
         tell_group(&s);
     else
         why_print_node(&s);

@@ -198,7 +198,8 @@ bool look_is_common(const struct web *web, const struct value *item)
         "node-paused",       "node-unsteady",  "group-ending",        "group-queued",
         "failovers-used-up", "maintenance",    "group-failing",       "group-incomplete",
         "node-off",          "group-late",     "maintenance-overdue", "disk-unguarded",
-        "disk-differs",      "state-lost",     "resource-warning",    "group-unstartable"};
+        "disk-differs",      "state-lost",     "resource-warning",    "group-unstartable",
+        "copies-missing"};
 
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++)
         if (value_is_str(value_get(item, "kind"), kinds[i]))

@@ -27,6 +27,7 @@ static const struct meaning {
     {NULL, "expression", NULL, "The dependencies, such as [a] and ([b] or [c])."},
     {NULL, "after", NULL, "The `next` of the previous page."},
     {NULL, "detail", "all|state|name", "The level of detail of each item."},
+    {NULL, "sets", NULL, "List group sets and their resources, too, and not only the copies."},
     {NULL, "prefix", NULL, "Only names that begin with this prefix."},
     {NULL, "at", NULL,
      "Milliseconds since 1970, an ISO time with its zone, or a time ago such as -5min."},

@@ -1,0 +1,17 @@
+/* Words and tables for group sets. */
+#ifndef HOLDFAST_CLIENTS_CLI_OUTPUT_COPIES_H
+#define HOLDFAST_CLIENTS_CLI_OUTPUT_COPIES_H
+
+#include "clients/cli/output/output.h"
+
+/* Get where a group or resource is: its owner, or the nodes that run its copies. If none does, the
+ * result is "all nodes", since the state then holds for all. */
+const char *text_owner(struct arena *a, const struct value *object);
+/* Get "2 of 3 Online (Copies=all)". */
+const char *text_copies(struct arena *a, const struct value *set);
+/* Return whether `group` is a member that its set's row in a table accounts for. */
+bool member_is_unremarkable(const struct value *group);
+/* Print the members of a set, each with the reason why it does not run. */
+void show_members(const struct cli *cli, struct arena *a, const struct value *set);
+
+#endif

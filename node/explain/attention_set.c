@@ -1,0 +1,40 @@
+/* The rule for group sets that run fewer copies than they should. */
+#include "groupmgr/set_state.h"
+#include "node/explain/attention_private.h"
+
+static bool lacks_copies(const struct finder *f, struct finding *found)
+{
+    const struct group *set = found->group;
+    unsigned running = 0;
+
+    (void)f;
+    if (!group_is_set(set) || !set->persistent_online || set->state == GROUP_PENDING)
+        return false;
+    for (unsigned i = 0; i < set->member_count; i++)
+        running += set->members[i]->state == GROUP_ONLINE ||
+                   set->members[i]->state == GROUP_PARTIAL_ONLINE;
+    found->cause = CAUSE_COPY_NEEDED;
+    found->since_ms = set->since_ms;
+    return running < set_census(set).expected;
+}
+
+static void describe_lack(const struct finder *f, const struct fold *fold,
+                          struct attention_item *item)
+{
+    const struct group *set = fold->oldest.group;
+    struct set_census census = set_census(set);
+
+    if (set->state != GROUP_PARTIAL_ONLINE)
+        item->severity = SEVERITY_CRITICAL;
+    if (!fold_is_one(fold))
+        item->text = arena_printf(f->a, "%s run too few copies", fold_subject(f, fold));
+    else if (set->state != GROUP_PARTIAL_ONLINE)
+        item->text = arena_printf(f->a, "group %s should be Online, and no copy runs", set->name);
+    else
+        item->text = arena_printf(f->a, "group %s runs %u of %u copies", set->name, census.online,
+                                  census.expected);
+    item->advice = fold_ask_why(f, fold);
+}
+
+const struct group_rule attention_copies_rule = {ATTENTION_COPIES_MISSING, BY_CAUSE, true,
+                                                 lacks_copies, describe_lack};

@@ -1,0 +1,139 @@
+#include "node/views/view_set.h"
+
+#include "groupmgr/double_run.h"
+#include "node/views/parts.h"
+
+static const char *spare_name(const struct group *member)
+{
+    return member->spare != CAUSE_NONE ? cause_name(member->spare) : NULL;
+}
+
+/* Get why a member does not simply run; NULL: it does. */
+static const char *member_reason(const struct view *v, const struct group *m, struct arena *a)
+{
+    const struct node *n = cluster_node(v->cluster, m->owner);
+    const struct resource *failed = view_failed_resource(m);
+    struct phrase *phrase = arena_alloc(a, sizeof *phrase);
+
+    if (m->state == GROUP_ONLINE)
+        return NULL;
+    if (failed != NULL)
+        return arena_printf(a, "%s failed: %s", failed->name,
+                            failed->status_text != NULL ? failed->status_text : "no details");
+    if (view_group_may_still_run(v, m))
+        return arena_printf(a, "%s is down, and the copy may still run there", n->name);
+    if (m->spare == CAUSE_NOT_WANTED)
+        return "its desired state is Offline";
+    if (n->state == NODE_DOWN)
+        return arena_printf(a, "%s is down", n->name);
+    if (m->spare == CAUSE_COPY_NODE_UNAVAILABLE && (n->paused || n->quarantined_until_ms != 0))
+        return arena_printf(a, "%s is %s", n->name, n->paused ? "paused" : "in quarantine");
+    if (m->spare == CAUSE_ENOUGH_COPIES && cluster_forming_until_ms(v->cluster) != 0)
+        return "the cluster has just started, and waits for its other nodes";
+    if (m->spare != CAUSE_NONE)
+        return cause_text(m->spare, n->name, phrase);
+    for (unsigned i = 0; m->operation.queued && i < m->resource_count; i++)
+        if (!node_has_type_of(n, m->resources[i]))
+            return arena_printf(a, "%s lacks the type %s", n->name, m->resources[i]->type);
+    if (m->operation.queued || m->held != CAUSE_NONE)
+        return cause_text(m->operation.queued ? m->operation.wait : m->held, n->name, phrase);
+    return view_group_cause(v, m, &m->why, group_state_name(m->state), phrase);
+}
+
+/* Write the nodes on which `original` runs, or with NULL any resource of the set. */
+static void view_hosts(const struct view *v, const struct group *set,
+                       const struct resource *original, struct sink *s)
+{
+    uint32_t nodes[NODES_MAX];
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < set->member_count; i++) {
+        const struct group *m = set->members[i];
+        bool runs = false;
+
+        for (unsigned k = 0; k < m->resource_count; k++) {
+            const struct resource *r = m->resources[k];
+
+            runs |= (original == NULL || original == r->original) &&
+                    ((r->state != RESOURCE_OFFLINE && r->state != RESOURCE_FAILED) ||
+                     resource_may_still_run(r));
+        }
+        if (runs)
+            nodes[count++] = m->owner;
+    }
+    view_node_names(v, "runs_on", nodes, count, s);
+}
+
+unsigned view_set_pairs(const struct group *g)
+{
+    return group_is_set(g) ? 5 : g->set != NULL ? 2 : 0;
+}
+
+void view_set(const struct view *v, const struct group *g, struct sink *s)
+{
+    if (g->set != NULL) {
+        sink_kv_str(s, "set", g->set->name);
+        sink_kv_str(s, "spare", spare_name(g));
+    }
+    if (!group_is_set(g))
+        return;
+    struct set_census census = set_census(g);
+    struct arena a = {0};
+
+    sink_kv_uint(s, "copies", g->copies);
+    sink_kv_uint(s, "copies_online", census.online);
+    sink_kv_uint(s, "copies_expected", census.expected);
+    view_hosts(v, g, NULL, s);
+    sink_kv_array(s, "members", g->member_count);
+    for (unsigned i = 0; i < g->member_count; i++) {
+        const struct group *m = g->members[i];
+
+        sink_map(s, 6);
+        sink_kv_str(s, "name", m->name);
+        sink_kv_str(s, "owner", view_node_name(v, m->owner));
+        sink_kv_str(s, "state", group_state_name(m->state));
+        sink_kv_uint(s, "since_ms", m->since_ms);
+        sink_kv_str(s, "spare", spare_name(m));
+        sink_kv_str(s, "reason", member_reason(v, m, &a));
+    }
+    arena_release(&a);
+}
+
+unsigned view_copies_pairs(const struct resource *r)
+{
+    return r->original != NULL || group_is_set(r->group);
+}
+
+void view_copies(const struct view *v, const struct resource *r, struct sink *s)
+{
+    if (r->original != NULL)
+        sink_kv_str(s, "original", r->original->name);
+    else if (group_is_set(r->group))
+        view_hosts(v, r->group, r, s);
+}
+
+static unsigned urgency(const struct resource *r)
+{
+    if (resource_may_still_run(r))
+        return 6;
+    if (r->state == RESOURCE_FAILED)
+        return 5;
+    if (r->in_force_count > 0)
+        return 4;
+    if (r->maintenance || r->notice != NULL)
+        return 3;
+    return r->state != RESOURCE_OFFLINE ? 2 : r->operation != 0;
+}
+
+const struct resource *view_telling_copy(const struct resource *r)
+{
+    const struct resource *telling = r;
+
+    for (unsigned i = 0; i < r->group->member_count; i++) {
+        const struct resource *copy = resource_copy_in(r, r->group->members[i]);
+
+        if (urgency(copy) > urgency(telling))
+            telling = copy;
+    }
+    return telling;
+}
