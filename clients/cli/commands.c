@@ -454,6 +454,9 @@ const struct command commands[] = {
      whatif_notes, run_whatif_fail},
     {"what-if", "restart", "simulate restarting a resource", WORD_RESOURCE, REST_NONE, WHATIF, 0,
      whatif_notes, run_whatif_restart},
+    {"what-if", "attribute", "simulate writing an attribute", WORD_NONE, REST_ATTRIBUTE_VALUE,
+     WHATIF | OPTION_BIT(NODE) | OPTION_BIT(TEMPORARY), OPTION_BIT(NODE), whatif_notes,
+     run_whatif_attribute},
     {"what-if", "set", "simulate changing a group's properties", WORD_GROUP, REST_SETTINGS,
      WHATIF | OPTION_BIT(PREFERRED), 0, whatif_notes, run_whatif_set},
 };

@@ -1,6 +1,6 @@
-#include "groupmgr/state/attribute_store.h"
 #include "groupmgr/state/predicates.h"
 
+#include "groupmgr/state/attribute_store.h"
 
 bool node_can_host(const struct node_record *n)
 {

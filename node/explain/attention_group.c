@@ -1,6 +1,7 @@
 /* The rules for groups that wait, or do not run as desired, without a failure of their own.
  * attention_fold.c makes items by them. */
 #include "base/format/shell_quote.h"
+#include "groupmgr/attributes.h"
 #include "groupmgr/set_state.h"
 #include "node/explain/attention_private.h"
 #include "node/views/badge.h"
@@ -156,6 +157,16 @@ static void describe_offline(const struct finder *f, const struct fold *fold,
     if (view_group_recovers(&v, g))
         item->does = arena_printf(f->a, "starts group %s when its wait is over", g->name);
     item->advice = fold_ask_why(f, fold);
+
+    const char *unmet = group_unmet_requirement(g, cluster_node(v.cluster, g->owner));
+    if (unmet != NULL && g->operation.wait == CAUSE_WAITS_FOR_NODE) {
+        item->detail = fold_with_names(
+            f, fold,
+            arena_printf(f->a, "%s requires %s, which %s does not meet%s", g->name, unmet,
+                         owner_name(f, fold),
+                         g->set == NULL ? ", and no other node can take it" : ""));
+        item->advice = arena_printf(f->a, "check `holdfast node attributes`; %s", item->advice);
+    }
 
     const struct node *paused = paused_candidate(f, g);
     if (paused != NULL)

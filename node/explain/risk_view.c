@@ -162,8 +162,8 @@ static const char *fails_clause(struct arena *a, const struct forecast *f)
 
 static const char *preempted_clause(struct arena *a, const struct forecast *f)
 {
-    return clause(a, &f->fates[FATE_PREEMPTED], "is stopped to free capacity",
-                  "are stopped to free capacity");
+    return clause(a, &f->fates[FATE_PREEMPTED], "is stopped for a higher priority",
+                  "are stopped for a higher priority");
 }
 
 static const char *wait_name(const struct fated_group *g)
@@ -302,7 +302,7 @@ static const char *summary(struct risks *all, enum danger worst)
     else if (worst == DANGER_BY_HAND)
         effect = "its groups wait until you confirm that it is off";
     else if (worst == DANGER_PREEMPTS)
-        effect = count == 1 ? preempted_clause(a, f) : "some groups are stopped to free capacity";
+        effect = count == 1 ? preempted_clause(a, f) : "some groups are stopped for a higher priority";
     return arena_printf(a, "If %s fails now, %s", listed(a, names, count, "or"), effect);
 }
 

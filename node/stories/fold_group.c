@@ -32,6 +32,10 @@ static enum story_kind kind_of(const struct event *e)
     case CAUSE_PROVIDER_STOPS:
     case CAUSE_PROVIDER_LOST:
         return STORY_DEPENDENCY;
+    case CAUSE_CONDITION_UNMET: /* The event that begins ConditionDelay has the condition. */
+        return e->text == NULL && e->to == GROUP_PENDING ? STORY_CONDITION : STORY_NOTE;
+    case CAUSE_GIVES_WAY:
+        return STORY_GIVE_WAY;
     case CAUSE_PREEMPTED:
         return STORY_PREEMPTION;
     case CAUSE_ENDED_ITSELF:

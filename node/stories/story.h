@@ -25,6 +25,8 @@ enum story_kind {
     STORY_AUTO_START, /* By the cluster, for no cause that another story reports. */
     STORY_FAILBACK,
     STORY_PREEMPTION,
+    STORY_CONDITION, /* The owner has failed Requires. */
+    STORY_GIVE_WAY,
     STORY_DEPENDENCY, /* Groups stop for their providers. */
     STORY_END,        /* A resource has stopped on its own. */
     /* Without effects. */

@@ -170,7 +170,9 @@ static const struct {
     [STORY_RESTART] = {"restart", "restarted", SIGN_OK},
     [STORY_AUTO_START] = {"auto-start", "started by the cluster", SIGN_OK},
     [STORY_FAILBACK] = {"failback", "moved back", SIGN_OK},
-    [STORY_PREEMPTION] = {"preemption", "taken offline to free capacity", SIGN_WARNING},
+    [STORY_PREEMPTION] = {"preemption", "taken offline for another group", SIGN_WARNING},
+    [STORY_CONDITION] = {"condition", "taken off an unsuitable node", SIGN_WARNING},
+    [STORY_GIVE_WAY] = {"give-way", "moved for anti-affinity", SIGN_OK},
     [STORY_DEPENDENCY] = {"dependency", "stopped for a dependency", SIGN_WARNING},
 };
 
@@ -184,7 +186,7 @@ static const char *verb_of(const struct story *s)
 
         if (effect_has_missed_its_aim(effect))
             missed++;
-        else if (s->kind != STORY_DEPENDENCY && s->kind != STORY_PREEMPTION)
+        else if (s->kind != STORY_CONDITION && s->kind != STORY_DEPENDENCY && s->kind != STORY_PREEMPTION)
             under_way |= effect->open && !effect->taken_over;
     }
     if (missed == s->effect_count)
@@ -207,7 +209,11 @@ static struct story_text of_operation(const struct story *s, struct arena *a)
     if (s->kind == STORY_FAILBACK)
         story_text_add(&t, a, "A preferred or previously drained node is available again");
     else if (s->kind == STORY_PREEMPTION)
-        story_text_add(&t, a, "A group of higher priority needed the capacity");
+        story_text_add(&t, a, "A group of higher priority needed the node or its capacity");
+    else if (s->kind == STORY_CONDITION)
+        story_text_add(&t, a, "The node's attributes no longer met the group's Requires");
+    else if (s->kind == STORY_GIVE_WAY)
+        story_text_add(&t, a, "The group has GivesWay, and shared its node with one of its class");
     else if (s->kind == STORY_AUTO_START || s->kind == STORY_DEPENDENCY)
         story_text_add(&t, a,
                        arena_printf(a, "The reason: %s", cause_text(s->cause, NULL, &phrase)));

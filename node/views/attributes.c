@@ -6,6 +6,36 @@
 #include "groupmgr/attributes.h"
 #include "node/views/parts.h"
 
+static const char *unmet_on(const struct group *g, const struct node *n)
+{
+    bool matters = !n->witness && n->state != NODE_DOWN && (g->set == NULL || g->owner == n->id);
+
+    return matters ? group_unmet_requirement(g, n) : NULL;
+}
+
+void view_unmet(const struct view *v, const struct group *g, struct sink *s)
+{
+    const struct node *n = NULL;
+    uint32_t count = 0;
+
+    while ((n = cluster_next_node(v->cluster, n)) != NULL)
+        count += unmet_on(g, n) != NULL;
+    sink_kv_uint(s, "unmet_at_ms", cluster_in_maintenance(v->cluster) ? 0 : g->unmet_at_ms);
+    sink_kv_array(s, "unmet", count);
+    while ((n = cluster_next_node(v->cluster, n)) != NULL) {
+        const char *condition = unmet_on(g, n);
+        char name[NAME_BYTES_MAX + 1];
+
+        if (condition == NULL)
+            continue;
+        snprintf(name, sizeof name, "%.*s", (int)attribute_name_length(condition), condition);
+        sink_map(s, 3);
+        sink_kv_str(s, "node", n->name);
+        sink_kv_str(s, "condition", condition);
+        sink_kv_str(s, "value", cluster_attribute(v->cluster, n->id, name));
+    }
+}
+
 struct listing {
     const struct view *view;
     const char *name;

@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "base/format/reason.h"
+#include "groupmgr/attributes.h"
 #include "groupmgr/exclusions.h"
 #include "groupmgr/sets.h"
 
@@ -41,6 +42,9 @@ static const char *exclusion_text(const struct cluster *c, const struct group *g
         return arena_printf(a, "%s is a witness", node);
     if (r != NULL)
         return arena_printf(a, "%s is not a possible owner of %s", node, r->name);
+    if (excluded->rule == PLACEMENT_REQUIRES)
+        return arena_printf(a, "%s does not meet %s", node,
+                            group_unmet_requirement(g, cluster_node(c, excluded->node)));
     if (excluded->rule == PLACEMENT_TYPE_MISSING)
         return arena_printf(a, "%s lacks the type %s", node, g->resources[excluded->value]->type);
     if (excluded->rule == PLACEMENT_REFUSED_BY_HANDLER)

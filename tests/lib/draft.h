@@ -109,6 +109,14 @@ static inline void draft_take_object(const struct draft *d, struct command *cmd)
     case COMMAND_NETWORK_RENAME:
         cmd->rename.new_name = d->other;
         break;
+    case COMMAND_ATTRIBUTE_SET:
+    case COMMAND_ATTRIBUTE_DELETE:
+        cmd->attribute.node = d->other;
+        cmd->attribute.value = d->expression;
+        cmd->attribute.lifetime = d->flags;
+        cmd->attribute.writer = d->node;
+        cmd->attribute.incarnation = d->incarnation;
+        break;
     case COMMAND_DISK_LOCK:
         cmd->disk_lock.flags = d->flags;
         cmd->disk_lock.token = d->attempt;

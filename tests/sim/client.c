@@ -16,6 +16,7 @@
 
 #include "base/error.h"
 #include "node/daemon.h"
+#include "tests/sim/attributes.h"
 #include "tests/sim/command.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/redirect.h"
@@ -221,6 +222,7 @@ static void submit(void *arg)
     p.command.again = call->until_ms == 0;
     if (p.command.expect != 0) /* The editor has just read this copy, which may be behind. */
         p.command.expect = oracle_changed_index(replica_cluster(d->replica), &p.command);
+    attributes_sign(replica_cluster(d->replica), &p.command);
     /* As the API does. A build that knows only the first level passes any property on, and has no
      * call or parameter for the rest. */
     struct command checked = p.command;

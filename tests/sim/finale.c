@@ -76,7 +76,7 @@ static bool owes_retry(const struct resource *r)
 
     return r->why.cause == CAUSE_CANNOT_ONLINE_HERE && r->status_code == ERROR_FILE_NOT_FOUND &&
            r->retry_at_ms != 0 && r->restart_action != 0 && resource_possible_on(r, g->owner) &&
-           g->needs.len == 0 && g->anti_affinity.len == 0;
+           g->needs.len == 0 && g->anti_affinity.len == 0 && g->requirements.len == 0;
 }
 
 static const char *unrest_of(const struct cluster *c)

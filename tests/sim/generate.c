@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "groupmgr/groupmgr.h"
+#include "tests/sim/attributes.h"
 #include "tests/sim/keys.h"
 #include "tests/sim/schedule.h"
 
@@ -36,6 +37,7 @@ enum feature {
     FEATURE_FIREWALLED,
     FEATURE_DUAL,
     FEATURE_HICCUPS,
+    FEATURE_ATTRIBUTES,
     FEATURES
 };
 
@@ -68,6 +70,7 @@ static struct {
     [FEATURE_DISKS] = {"disks", 250, true},
     [FEATURE_FIREWALLED] = {"firewalled", 250, true},
     [FEATURE_DUAL] = {"dual", 500, true},
+    [FEATURE_ATTRIBUTES] = {"attributes", 250, true},
     [FEATURE_HICCUPS] = {"hiccups", 120, true},
 };
 
@@ -995,6 +998,8 @@ void schedule_generate(struct schedule *to, uint64_t seed, const struct profile 
     plan_silent_leaders(to, seed, s);
     plan_recovery(to, seed, s, ready);
     plan_keys(to, seed, s, ready);
+    if (s->level == LEVEL_MAX && has_feature(seed, FEATURE_ATTRIBUTES))
+        attributes_plan(to, ready);
     if (s->guests != 0)
         episodes_plan(to, ready);
     if (s->disks != 0)

@@ -1,8 +1,9 @@
 /* Looks over the shoulder of every cluster_apply() (the linker puts the wrapper
  * below in its place). The first node that applies an index makes history: what
  * it did is judged, and every other node must do the same. */
-#include "tests/sim/oracle.h"
+#include "tests/sim/attributes.h"
 #include "tests/sim/keys.h"
+#include "tests/sim/oracle.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -520,6 +521,7 @@ static void watch(struct annals *a, struct cluster *c, uint64_t stamp_ms, const 
         commands_note(stamp_ms, cmd);
     oracle_judge_access(c, cmd, ret, may, !is_due && cluster_objects_digest(c) != before);
     oracle_judge_edit(c, cmd, ret, &edit);
+    oracle_judge_attributes(c, cmd, ret);
     oracle_judge_registry(c, cmd, ret, counter);
     bool inherited = is_inherited(a, index, &r);
     remember(a, index, &r);

@@ -66,31 +66,49 @@ static const char *subject(struct cli *cli, const char *name)
                         cli_has(cli, OPTION_NODE) ? cli->options[OPTION_NODE] : "the cluster");
 }
 
-/* A NULL `value` deletes the attribute. */
-static int write_attribute(struct cli *cli, const char *name, const char *value)
+static void add_address(const struct cli *cli, struct call *call, const char *name)
 {
-    const char *done = value != NULL ? "set" : "deleted";
-    struct call call;
+    call_str(call, "name", name);
+    call_str(call, "node", cli->options[OPTION_NODE]);
+    call_str(call, "lifetime", cli_has(cli, OPTION_TEMPORARY) ? "reboot" : NULL);
+}
 
-    call_init(&call, value != NULL ? "attribute.set" : "attribute.delete", true);
-    call_str(&call, "name", name);
-    call_str(&call, "value", value);
-    call_str(&call, "node", cli->options[OPTION_NODE]);
-    call_str(&call, "lifetime", cli_has(cli, OPTION_TEMPORARY) ? "reboot" : NULL);
+static int change(struct cli *cli, struct call *call, int status, const char *done)
+{
+    const char *name = cli->rest_count > 0 ? cli->rest[0] : "";
+
     return cli_change(
-        cli, &call, CLI_DONE,
+        cli, call, status,
         &(struct change){
             .kind = "attribute", .name = subject(cli, name), .doing = done, .done = done});
 }
 
-int run_attribute_set(struct cli *cli)
+int params_attribute_set(struct cli *cli, struct call *call)
 {
     const char *sign = cli->rest_count == 1 ? strchr(cli->rest[0], '=') : NULL;
 
     if (sign == NULL)
         return cli_usage(cli, "give one NAME=VALUE");
-    return write_attribute(
-        cli, arena_strndup(&cli->arena, cli->rest[0], (size_t)(sign - cli->rest[0])), sign + 1);
+    add_address(cli, call, arena_strndup(&cli->arena, cli->rest[0], (size_t)(sign - cli->rest[0])));
+    call_str(call, "value", sign + 1);
+    return CLI_DONE;
+}
+
+int run_attribute_set(struct cli *cli)
+{
+    struct call call;
+
+    call_init(&call, "attribute.set", true);
+    return change(cli, &call, params_attribute_set(cli, &call), "set");
+}
+
+static int delete_attribute(struct cli *cli, const char *name)
+{
+    struct call call;
+
+    call_init(&call, "attribute.delete", true);
+    add_address(cli, &call, name);
+    return change(cli, &call, CLI_DONE, "deleted");
 }
 
 /* The call succeeds for a missing attribute, as agents expect. An operator has mistyped then. */
@@ -110,7 +128,7 @@ int run_attribute_delete(struct cli *cli)
 
         if (text_is_known(text_field(&cli->arena, one, "node")) == cli_has(cli, OPTION_NODE) &&
             value_is_str(value_get(one, "lifetime"), "reboot") == cli_has(cli, OPTION_TEMPORARY))
-            return write_attribute(cli, name, NULL);
+            return delete_attribute(cli, name);
     }
     cli_report(cli, arena_printf(&cli->arena, "attribute %s", subject(cli, name)), ERROR_NOT_FOUND,
                "no such attribute has this lifetime",

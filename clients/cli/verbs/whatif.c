@@ -8,6 +8,7 @@
 #include "clients/cli/call/suggest.h"
 #include "clients/cli/output/disk_guard.h"
 #include "clients/cli/output/output.h"
+#include "clients/cli/verbs/attribute.h"
 
 /* The calls to rehearse, each with its parameters. */
 struct steps {
@@ -305,6 +306,11 @@ int run_whatif_fail(struct cli *cli)
 int run_whatif_restart(struct cli *cli)
 {
     return rehearse_one(cli, "resource.restart", params_resource);
+}
+
+int run_whatif_attribute(struct cli *cli)
+{
+    return rehearse_one(cli, "attribute.set", params_attribute_set);
 }
 
 int run_whatif_set(struct cli *cli)

@@ -37,7 +37,7 @@ static void tell_status(const struct story *s)
         {"locked-mode",
          "A resource of the group is locked: operations on the group are refused or queued."},
         {"preempted",
-         "The group was taken offline to free capacity for a group of higher priority."},
+         "The group was taken offline for a group of higher priority."},
         {"physical-resources-lacking", "No node has enough free capacity for the group."},
         {"embedded-failure", "A resource of the group reports an internal failure."},
         {"offline-due-to-antiaffinity-conflict",
@@ -63,6 +63,20 @@ static void tell_status(const struct story *s)
                 "The group left %s when that node was drained, and may go back when the node is "
                 "resumed.\n",
                 drained_from);
+}
+
+static void tell_unmet(const struct story *s)
+{
+    const struct value *list = value_get_array(s->group, "unmet");
+
+    for (uint32_t i = 0; list != NULL && i < list->len; i++) {
+        const struct value *one = &list->items[i], *value = value_get(one, "value");
+
+        fprintf(s->out, "%s  %s does not meet %s: the attribute is %s\n",
+                i == 0 ? "\nRequires excludes nodes:\n" : "", text_field(s->a, one, "node"),
+                text_field(s->a, one, "condition"),
+                value != NULL && value->type == VALUE_STR ? text_value(s->a, value) : "missing");
+    }
 }
 
 /* Get why no other node takes the group: either the nodes wait for something, or none can run
@@ -178,6 +192,7 @@ static void tell_group(struct story *s)
     story_print_asked(s);
     tell_status(s);
     tell_operation(s);
+    tell_unmet(s);
     why_print_resources(s, resource);
     if (!story_is_past(s))
         disk_guards_print(s->a, s->group, "\nDisk guards:\n", s->out);

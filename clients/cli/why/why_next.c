@@ -80,9 +80,14 @@ static void plan_group(struct story *s)
         strcmp(text_field(s->a, value_get_map(s->group, "properties"), "GroupStartDelay"), "0");
 
     plan_owner(s);
+    const struct value *unmet = value_get_array(s->group, "unmet");
     plan_add(s, s->group, "start_at_ms",
              delayed ? "GroupStartDelay expires, and the group starts"
+             : unmet != NULL && unmet->len > 0 ? "the group starts on a node that meets Requires"
                      : "the group reaches the front of the start queue, and starts");
+    plan_add(s, s->group, "unmet_at_ms",
+             "if the owner still fails Requires, the group moves or stops, unless it is busy, "
+             "locked or in maintenance");
     plan_add(s, s->group, "failback_at_ms", "the group may fail back to a preferred node");
     plan_add(s, s->group, "refusals_until_ms",
              "nodes where the group failed to start are no longer ranked last for its placement");

@@ -95,6 +95,7 @@ static const char *const lines[][8] = {
     {"network", "set", "lan", "Role=all"},
     {"network", "rename", "lan", "wan"},
     {"node", "attributes"},
+    {"what-if", "attribute", "a=1", "--node", "n1"},
     {"attribute", "list"},
     {"attribute", "set", "a=1"},
     {"attribute", "delete", "a"},
@@ -144,6 +145,8 @@ static void all_is_well(const struct fake_request *request, struct fake_answer *
     cluster_at_rest(request, answer, data);
     if (strcmp(request->method, "node.list") == 0)
         answer->json = "[{\"name\":\"n1\",\"state\":\"Up\"}]";
+    else if (strcmp(request->method, "attribute.list") == 0)
+        answer->json = "{\"attributes\":[{\"name\":\"a\",\"lifetime\":\"forever\"}]}";
     else if (strcmp(request->method, "operation.list") == 0)
         answer->json = "[]";
     else if (strcmp(request->method, "cluster.get") == 0)
