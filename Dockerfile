@@ -32,7 +32,7 @@ COPY --from=build /etc/apt/sources.list.d /etc/apt/sources.list.d
 COPY --from=build /libraft-version /usr/share/holdfast/libraft-version
 RUN apt-get update \
     && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \
-       libuv1 libinih1 libjansson4 libgnutls30 libmicrohttpd12 zlib1g tini \
+       libuv1 libinih1 libjansson4 libexpat1 libgnutls30 libmicrohttpd12 zlib1g tini \
        $(cat /usr/share/holdfast/libraft-version) python3 \
     && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/log/apt /var/log/dpkg.log
 COPY --from=build /out /

@@ -153,7 +153,7 @@ RESOURCES  := $(call archive,resources,$(filter-out $(call driver_sources,$(DRIV
 API        := $(call archive,api,$(call sources,api))
 NODE       := $(call archive,node,$(call sources,node))
 COMMON     := $(call archive,common,$(call sources,clients/common))
-DEFINITION := $(call archive,definition,$(call sources,clients/definition))
+DEFINITION := $(call archive,definition,$(call sources,clients/definition clients/import))
 CLI        := $(call archive,cli,$(call sources,clients/cli))
 WEB        := $(call archive,web,$(call sources,clients/web))
 # These two are linked whole, because their callers are outside: consensus/ replaces functions that
@@ -165,7 +165,7 @@ CLUSAPI    := $(call whole,clients/clusapi)
 DAEMON      := $(NODE) $(API) $(CONSENSUS) $(RESOURCES) $(GROUPMGR) $(NET) $(BASE)
 DAEMON_LIBS := raft ini z uv tls
 CLIENT      := $(DEFINITION) $(COMMON) $(API) $(RESOURCES) $(GROUPMGR) $(NET) $(BASE)
-CLI_LIBS    := tls
+CLI_LIBS    := tls expat
 WEB_LIBS    := http ini z tls
 PAGE        := $(BUILD)/clients/web/page.o $(BUILD)/clients/web/schemas.o
 DRIVERS     := $(DRIVER_NAMES:%=$(OUT)/drivers/%)

@@ -29,7 +29,7 @@ enum cli_exit {
     CLI_USAGE = 2,
     CLI_NO_CLUSTER = 3,
     CLI_TIMED_OUT = 4,
-    CLI_DIFFERS = 5, /* `plan` has found differences. */
+    CLI_DIFFERS = 5, /* `plan` has found differences, or `import` has omitted something. */
 };
 
 /* How a call to the cluster ended. */
@@ -148,6 +148,7 @@ enum option_id {
     OPTION_DISK,
     OPTION_PORT,
     OPTION_REMOVE,
+    OPTION_WITH_SECRETS,
     OPTION_COUNT
 };
 typedef unsigned __int128 option_set;
@@ -395,6 +396,7 @@ int run_registry_delete(struct cli *cli);
 int run_type_list(struct cli *cli);
 int run_type_show(struct cli *cli);
 int run_export(struct cli *cli);
+int run_import_pacemaker(struct cli *cli);
 int run_plan(struct cli *cli);
 int run_apply(struct cli *cli);
 int run_events(struct cli *cli);

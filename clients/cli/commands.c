@@ -11,6 +11,12 @@ static const char export_notes[] =
     "Prints TOML, omitting defaults and masking secrets. Name groups to export only those.\n"
     "  holdfast export >cluster.toml\n";
 
+static const char import_notes[] =
+    "Prints a definition file, and on standard error a report of what differs. Needs no cluster,\n"
+    "and changes nothing. Exits with 5 if anything was dropped or left out.\n"
+    "  cibadmin --query >cib.xml\n"
+    "  holdfast import pacemaker cib.xml >cluster.toml\n";
+
 static const char definition_notes[] =
     "FILE has the format of `holdfast export`; - is standard input. Objects that the file omits\n"
     "are unchanged. Omitted properties of a listed object revert to their defaults. `plan` is a\n"
@@ -407,6 +413,9 @@ const struct command commands[] = {
 
     {"export", NULL, "print the configuration as a definition file", WORD_NONE, REST_GROUPS,
      OPTION_BIT(STALE), 0, export_notes, run_export},
+    {"import", "pacemaker", "translate a Pacemaker CIB into a definition file", WORD_FILE,
+     REST_NONE, OPTION_BIT(VERBOSE) | OPTION_BIT(WITH_SECRETS), 0, import_notes,
+     run_import_pacemaker},
     {"plan", NULL, "show what applying a definition file would change", WORD_FILE, REST_NONE,
      OPTION_BIT(DELETE) | OPTION_BIT(RISK_TWICE), 0, definition_notes, run_plan},
     {"apply", NULL, "change the cluster to match a definition file", WORD_FILE, REST_NONE,

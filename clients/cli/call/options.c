@@ -159,6 +159,8 @@ const struct option_spec option_specs[OPTION_COUNT] = {
     [OPTION_FOLDER] = {"folder", "DIR",
                        "Save the login in DIR, such as /etc/holdfast/clusters/NAME.", WORD_FILE,
                        false},
+    [OPTION_WITH_SECRETS] = {"with-secrets", NULL, "Write passwords as they are, not as ********.",
+                             WORD_NONE, false},
     [OPTION_NO_START] = {"no-start", NULL, "Write the configuration, but do not start holdfastd.",
                          WORD_NONE, false},
 };
@@ -201,6 +203,7 @@ static const struct {
     {OPTION_LIMIT, "stories", "Show only the last N stories (events grouped by cause)."},
     {OPTION_VERBOSE, "events,replay",
      "Also show each event's command, author and candidate nodes."},
+    {OPTION_VERBOSE, "import", "Also list what is carried over or not needed."},
     {OPTION_VERBOSE, "what-if", "Also show the candidate nodes for each placement."},
     {OPTION_BEST_NODE, "group online,what-if online",
      "Start the group on the best node, which may not be its current owner."},

@@ -1,5 +1,4 @@
 /* `export`, `plan` and `apply`. */
-#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -8,10 +7,11 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "clients/cli/call/call.h"
+#include "clients/cli/call/input.h"
 #include "clients/cli/output/output.h"
 #include "clients/cli/verbs/show_plan.h"
 
-enum { FILE_BYTES_MAX = 256 << 20, READ_BYTES = 1 << 16 };
+enum { FILE_BYTES_MAX = 256 << 20 };
 
 /* The cluster as clients/definition/remote.h calls it, for one run of the command. */
 struct connection {
@@ -85,50 +85,16 @@ int run_export(struct cli *cli)
     return CLI_DONE;
 }
 
-/* Read all of `f`. Returns 0 or an errno. */
-static int read_all(FILE *f, struct bytes *text)
-{
-    size_t len;
-
-    do {
-        len = fread(bytes_reserve(text, READ_BYTES), 1, READ_BYTES, f);
-        text->len += len;
-    } while (len > 0 && text->len <= FILE_BYTES_MAX);
-    if (ferror(f))
-        return errno;
-    return text->len > FILE_BYTES_MAX ? EFBIG : 0;
-}
-
-static bool reads_input(const struct cli *cli)
-{
-    return strcmp(cli->operand, "-") == 0;
-}
-
-static int read_text(struct cli *cli, const char *path, struct bytes *text)
-{
-    FILE *f = reads_input(cli) ? cli->io->in : fopen(path, "re");
-    int error = f != NULL ? read_all(f, text) : reads_input(cli) ? EBADF : errno;
-
-    if (f != NULL && !reads_input(cli))
-        fclose(f);
-    if (error == 0)
-        return CLI_DONE;
-    cli_report(cli, path, error == ENOENT ? ERROR_FILE_NOT_FOUND : ERROR_INVALID_DATA,
-               arena_printf(&cli->arena, "cannot be read: %s", strerror(error)),
-               "give a file in the format of `holdfast export`, or - for standard input");
-    return CLI_FAILED;
-}
-
 static int make_plan(struct connection *c, struct planned *ret)
 {
     struct bytes text = BYTES_INIT;
     struct cli *cli = c->cli;
 
-    *ret = (struct planned){.path = reads_input(cli) ? "standard input" : cli->operand};
+    *ret = (struct planned){.path = input_name(cli)};
     if (cli_has(cli, OPTION_INDEX)) /* The parser has checked it. */
         ret->approved_index = strtoull(cli->options[OPTION_INDEX], NULL, 10);
     ret->risk_running_twice = cli_has(cli, OPTION_RISK_TWICE);
-    int status = read_text(cli, ret->path, &text);
+    int status = input_read(cli, FILE_BYTES_MAX, "holdfast export", &text);
     if (status == CLI_DONE && (!planned_read(&c->remote, ret, (const char *)text.data, text.len) ||
                                !planned_make(&c->remote, ret, cli_has(cli, OPTION_DELETE))))
         status = c->status;
@@ -173,7 +139,7 @@ static int confirm(struct cli *cli)
     uint64_t asked_ms = clock_boot_ms();
     char line[16] = "";
 
-    if (cli_has(cli, OPTION_YES) || reads_input(cli) || !isatty(fileno(io->out)) ||
+    if (cli_has(cli, OPTION_YES) || input_is_standard(cli) || !isatty(fileno(io->out)) ||
         io->in == NULL || !isatty(fileno(io->in)))
         return CLI_DONE;
     fputs("Apply this? [y/N] ", io->out);

@@ -7,8 +7,8 @@
 #include <strings.h>
 
 #include "base/bytes.h"
+#include "base/format/xml_line.h"
 #include "base/text.h"
-#include "resources/driver/xml_line.h"
 #include "resources/schema/describe.h"
 
 enum { DESCRIPTION_BYTES_MAX = 200, DEFAULT_BYTES_MAX = 1024 };

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "base/bytes.h"
-#include "resources/driver/xml_line.h"
+#include "base/format/xml_line.h"
 
 enum { DEPTH_MAX = 256 }; /* libvirt nests up to 200 backing files. */
 

@@ -1,6 +1,6 @@
-/* Where in a document expat has stopped, for the drivers that read XML. */
-#ifndef HOLDFAST_RESOURCES_DRIVER_XML_LINE_H
-#define HOLDFAST_RESOURCES_DRIVER_XML_LINE_H
+/* Where in a document expat has stopped, for the programs that read XML. */
+#ifndef HOLDFAST_BASE_FORMAT_XML_LINE_H
+#define HOLDFAST_BASE_FORMAT_XML_LINE_H
 
 #include <expat.h>
 

@@ -1,0 +1,15 @@
+/* The file that a command's operand names; "-" is standard input. */
+#ifndef HOLDFAST_CLIENTS_CLI_CALL_INPUT_H
+#define HOLDFAST_CLIENTS_CLI_CALL_INPUT_H
+
+#include "base/bytes.h"
+#include "clients/cli/cli.h"
+
+bool input_is_standard(const struct cli *cli);
+/* Get the file's name for messages. */
+const char *input_name(const struct cli *cli);
+/* Append the file to `text`. Returns CLI_DONE, or reports the failure and names `producer`, the
+ * command that writes such files. */
+int input_read(struct cli *cli, size_t bytes_max, const char *producer, struct bytes *text);
+
+#endif

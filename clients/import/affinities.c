@@ -1,0 +1,130 @@
+/* Turns optional and negative colocations into class names, and chooses the groups' priorities. */
+#include <stdlib.h>
+
+#include "clients/import/private.h"
+
+enum { PRIORITY_STEP = 10, PRIORITY_RANKS_MAX = 99 }; /* Within the band of `medium`. */
+
+/* Name the class after its constraint, and number it if that has several. */
+static const char *class_name(struct import *im, const struct link *l)
+{
+    struct xml *e = l->set != NULL ? l->set : l->xml;
+
+    if (l->set == NULL || e->class_name == NULL)
+        e->class_name = name_claim(im, &im->class_names, is_plain_word(e->id) ? e->id : "class");
+    return e->class_name;
+}
+
+static void add_class(struct import *im, const struct link *l, struct value *a, struct value *b)
+{
+    if (a->len == CLASSES_MAX || b->len == CLASSES_MAX) {
+        report(im, l->xml, FATE_DROPPED, "a group can have only %d class names", CLASSES_MAX);
+        return;
+    }
+    const char *name = class_name(im, l);
+    texts_add(im, a, name);
+    texts_add(im, b, name);
+}
+
+static bool avoids(struct import *im, const struct new_group *g, const struct new_group *other)
+{
+    import_spend(im, g->links.count);
+    EACH(link, l, g->links)
+        if ((l->kind == LINK_APART || l->kind == LINK_NEVER_TOGETHER) && l->dependent->group == g &&
+            l->provider->group == other)
+            return true;
+    return false;
+}
+
+static void keep_apart(struct import *im, const struct link *l, bool is_enforced)
+{
+    struct new_group *d = l->dependent->group, *p = l->provider->group;
+
+    if (d == p) {
+        report(im, l->xml, FATE_DROPPED, "%s and %s are in one group", l->dependent->name,
+               l->provider->name);
+    } else if (l->kind == LINK_APART && is_enforced) {
+        report(im, l->xml, FATE_DROPPED,
+               "anti-affinity is mandatory for all groups or for none, and "
+               "another colocation needs that. %s may run beside %s",
+               d->name, p->name);
+    } else {
+        add_class(im, l, &d->apart, &p->apart);
+        d->gives_way |= d->copies == 0 && !(p->gives_way && avoids(im, p, d));
+    }
+}
+
+/* Keep the order of Pacemaker's priorities, with 0 as the default. */
+static void rank_priorities(struct import *im)
+{
+    struct list distinct = {0};
+
+    EACH(service, s, im->services) {
+        bool is_new = s->priority != 0;
+
+        import_spend(im, 2ULL * distinct.count);
+        EACH(service, other, distinct)
+            is_new &= other->priority != s->priority;
+        if (is_new)
+            list_add(im, &distinct, s);
+    }
+    EACH(new_group, g, im->groups) {
+        int highest = -SCORE_INFINITY, rank = 0;
+
+        EACH(service, s, g->services)
+            highest = s->priority > highest ? s->priority : highest;
+        EACH(service, s, distinct)
+            if (abs(rank) < PRIORITY_RANKS_MAX)
+                rank += (s->priority > 0 && s->priority <= highest) -
+                        (s->priority < 0 && s->priority >= highest);
+        g->priority = PRIORITY_USUAL + rank * PRIORITY_STEP;
+    }
+}
+
+/* Of two groups that exclude each other, Pacemaker runs the one that the other refers to. */
+static void let_providers_displace(struct import *im)
+{
+    bool has_changed = true;
+
+    for (unsigned round = 0; has_changed && round < NODES_MAX; round++) {
+        has_changed = false;
+        EACH(link, l, im->links) {
+            struct new_group *d = l->dependent->group, *p = l->provider->group;
+
+            if (l->kind == LINK_NEVER_TOGETHER && d->priority >= p->priority && p->priority > 1 &&
+                !avoids(im, p, d)) {
+                d->priority = p->priority - 1;
+                has_changed = true;
+            }
+        }
+    }
+}
+
+void affinities_make(struct import *im)
+{
+    bool is_enforced = false;
+
+    im->class_names = TREE_MAP;
+    EACH(link, l, im->links)
+        is_enforced |= l->kind == LINK_NEVER_TOGETHER && l->dependent->group != l->provider->group;
+    if (is_enforced)
+        table_set(im, &im->cluster, "ClusterEnforcedAntiAffinity", "on");
+    EACH(link, l, im->links) {
+        struct new_group *d = l->dependent->group, *p = l->provider->group;
+
+        if (l->kind == LINK_APART || l->kind == LINK_NEVER_TOGETHER) {
+            keep_apart(im, l, is_enforced);
+        } else if (l->kind == LINK_TOGETHER && d != p) {
+            add_class(im, l, &d->together, &p->together);
+            report(im, l->xml, FATE_CHANGED,
+                   "an affinity, which ranks below preferred nodes and moves no running group");
+        }
+    }
+    EACH(link, l, im->links)
+        if (l->kind == LINK_LEAVE && !(l->dependent->group->gives_way &&
+                                       avoids(im, l->dependent->group, l->provider->group)))
+            report(im, l->xml, FATE_DROPPED, "the stop of %s does not wait for the start of %s",
+                   l->dependent->name, l->provider->name);
+    rank_priorities(im);
+    let_providers_displace(im);
+}

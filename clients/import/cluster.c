@@ -1,0 +1,160 @@
+/* Translates the cluster's options and its nodes. */
+#include "clients/import/private.h"
+#include "groupmgr/attributes.h"
+
+static const struct ruling option_rulings[] = {
+    {"dc-version cluster-infrastructure last-lrm-refresh have-watchdog expected-quorum-votes "
+     "probe_complete",
+     "*", FATE_NOT_NEEDED, "is Pacemaker's own record"},
+    {"pe-* batch-limit cluster-delay network-delay dc-deadtime election-timeout "
+     "shutdown-escalation "
+     "cluster-recheck-interval crmd-* join-* transition-* load-threshold node-action-limit "
+     "cluster-ipc-limit node-pending-timeout remove-after-stop *-orphan-actions *-removed-actions "
+     "concurrent-fencing migration-limit",
+     "*", FATE_NOT_NEEDED, "tunes Pacemaker's daemons"},
+    {"cluster-name", "*", FATE_NOT_NEEDED, "is given when the cluster is created"},
+    {"no-quorum-policy", "stop", FATE_CARRIED, "is always stop"},
+    {"no-quorum-policy", "*", FATE_CHANGED, "is always stop: a node without quorum runs nothing"},
+    {"maintenance-mode enable-acl shutdown-lock *-watchdog-timeout node-health-strategy",
+     FALSE_WORDS " 0s none", FATE_NOT_NEEDED, "is off"},
+    {"maintenance-mode", "*", FATE_CHANGED,
+     "ends with the hand-over; `holdfast cluster maintenance on` begins it again"},
+    {"enable-acl", "*", FATE_DROPPED, "has no equivalent in a definition. See `holdfast access`"},
+    {"shutdown-lock", "*", FATE_DROPPED, "has no equivalent. Groups leave a node that shuts down"},
+    {"*-watchdog-timeout", "*", FATE_DROPPED,
+     "belongs to SBD. Set SelfFencing on resources instead"},
+    {"node-health-strategy", "*", FATE_DROPPED,
+     "has no equivalent. Give groups a condition, such as Requires=#health-cpu!=red"},
+    {"node-health-* shutdown-lock-limit", "*", FATE_NOT_NEEDED, "has no effect alone"},
+    {"priority-fencing-delay", "*", FATE_NOT_NEEDED, "settles fence races, which quorum prevents"},
+    {"start-failure-is-fatal", FALSE_WORDS, FATE_CARRIED, "is always off"},
+    {"start-failure-is-fatal", "*", FATE_CHANGED, "is always off: RestartThreshold covers starts"},
+    {"enable-startup-probes", "*", FATE_CHANGED, "is fixed: only the node of a start is probed"},
+    {"startup-fencing fence-reaction fencing-reaction *-max-attempts", "*", FATE_CHANGED,
+     "is fixed: a lost node is fenced until that succeeds, or the node returns"},
+    {"stop-orphan-resources stop-removed-resources", "*", FATE_NOT_NEEDED,
+     "does not apply: only stopped resources can be deleted"},
+    {"default-resource-stickiness default-action-timeout is-managed-default stop-all-resources",
+     "*", FATE_NOT_NEEDED, "applies to no resource"},
+    {"*", "*", FATE_DROPPED, "is an option that the importer does not know"},
+};
+
+/* Report the values of a section of defaults as unused, until a resource takes them. */
+static void offer_defaults(struct import *im, const char *section)
+{
+    XML_EACH(set, xml_child(im->configuration, section), "meta_attributes") {
+        xml_get(set, "score", xml_get(set, "id-ref", NULL));
+        report_unused(im, set, "this default applies to nothing");
+    }
+}
+
+void options_read(struct import *im)
+{
+    settings_collect(im, &im->options, xml_child(im->configuration, "crm_config"),
+                     "cluster_property_set", (struct subject){0});
+    struct setting *strategy = setting_take(im, &im->options, "placement-strategy");
+
+    im->is_opt_in = !setting_flag(im, &im->options, "symmetric-cluster", true);
+    im->uses_capacity = strategy != NULL && !name_equal(strategy->value, "default");
+    if (im->uses_capacity && !name_equal(strategy->value, "utilization"))
+        report(im, strategy->xml, FATE_CHANGED,
+               "capacities are limits only: groups are spread by their number");
+    offer_defaults(im, "rsc_defaults");
+    offer_defaults(im, "op_defaults");
+    XML_EACH(alert, xml_child(im->configuration, "alerts"), "alert")
+        report(im, alert, FATE_DROPPED,
+               "alert agents are not run. Set up the alerts of holdfast-web");
+    struct xml *acls = xml_child(im->configuration, "acls");
+    for (struct xml *e = acls != NULL ? acls->first : NULL; e != NULL; e = e->next)
+        report(im, e, FATE_DROPPED, "a definition has no permissions. See `holdfast access`");
+}
+
+bool attribute_fits(const struct setting *s)
+{
+    return s->name[0] != '-' && attribute_name_is_valid(s->name) &&
+           attribute_value_is_valid(s->value);
+}
+
+void options_finish(struct import *im)
+{
+    EACH(setting, s, im->options)
+        if (attribute_is_of_agent(s->name) && attribute_fits(s)) {
+            s->is_taken = true;
+            hand_over_attribute(im, s, NULL, false);
+        }
+    settings_finish(im, &im->options, option_rulings);
+}
+
+struct cib_node *node_named(struct import *im, const char *name)
+{
+    import_spend(im, im->nodes.count);
+    EACH(cib_node, node, im->nodes)
+        if (name_equal(node->name, name))
+            return node;
+    return NULL;
+}
+
+static void translate_attributes(struct import *im, struct cib_node *node)
+{
+    struct value list = TREE_ARRAY;
+
+    EACH(setting, s, node->attributes) {
+        report_carried(im, s->xml);
+        if (is_among(s->name, "standby maintenance") && !is_true(s->value))
+            continue;
+        if (is_among(s->name, "standby")) {
+            report(im, s->xml, FATE_CHANGED, "a definition has no standby: the hand-over pauses %s",
+                   node->name);
+            node->is_standby = true;
+        } else if (is_among(s->name, "maintenance")) {
+            report(im, s->xml, FATE_DROPPED,
+                   "a node has no maintenance mode. Resources on %s will be managed", node->name);
+        } else if (!attribute_fits(s) || list.len == ATTRIBUTES_MAX) {
+            report(im, s->xml, FATE_DROPPED,
+                   "its name, its size or the number of attributes is beyond the limits");
+        } else if (attribute_is_of_agent(s->name)) {
+            hand_over_attribute(im, s, node, false);
+        } else {
+            texts_add(im, &list, TEXT(im, "%s=%s", s->name, s->value));
+        }
+    }
+    if (list.len > 0)
+        tree_put(im->arena, &node->table, "Attributes", list);
+}
+
+static void read_node(struct import *im, struct xml *e)
+{
+    struct cib_node *node = arena_alloc(im->arena, sizeof *node);
+    const char *name = xml_get(e, "uname", "");
+
+    if (!is_among(xml_get(e, "type", "member"), "member normal")) {
+        report(im, e, FATE_LEFT_OUT, "Holdfast has no %s nodes", xml_get(e, "type", ""));
+        return;
+    }
+    if (!name_is_valid(name) || name[0] == '-' || node_named(im, name) != NULL) {
+        report(im, e, FATE_LEFT_OUT, "its name is invalid, or that of another node");
+        return;
+    }
+    if (im->nodes.count == NODES_MAX)
+        import_refuse(im, e, TEXT(im, "the cluster is too large: over %d nodes", NODES_MAX));
+    *node = (struct cib_node){.name = name,
+                              .xml = e,
+                              .index = im->nodes.count,
+                              .bit = UINT64_C(1) << im->nodes.count,
+                              .table = TREE_MAP};
+    list_add(im, &im->nodes, node);
+    im->all_nodes |= node->bit;
+    report_carried(im, e);
+    settings_collect(im, &node->attributes, e, "instance_attributes",
+                     (struct subject){.node = node});
+    settings_collect(im, &node->capacities, e, "utilization", (struct subject){.node = node});
+    translate_attributes(im, node);
+}
+
+void nodes_read(struct import *im)
+{
+    XML_EACH(e, xml_child(im->configuration, "nodes"), "node")
+        read_node(im, e);
+    if (im->nodes.count == 2)
+        report_task(im, "two nodes need a witness");
+}

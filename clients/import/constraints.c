@@ -1,0 +1,414 @@
+/* Expands orders, colocations and tickets, with their sets, tags and templates, into links. */
+#include "clients/import/private.h"
+
+enum { LINKS_MAX = 200000 };
+
+bool link_is_mandatory(const struct link *l)
+{
+    return l->kind <= LINK_COLOCATION;
+}
+
+void link_add(struct import *im, struct link link)
+{
+    struct link *l = memcpy(arena_alloc(im->arena, sizeof link), &link, sizeof link);
+
+    if (link.dependent == link.provider)
+        return;
+    if (im->links.count == LINKS_MAX)
+        import_refuse(im, l->xml,
+                      TEXT(im, "the constraints are too large: over %d pairs", LINKS_MAX));
+    l->is_same_node |= l->kind == LINK_COPY || l->kind == LINK_COLOCATION;
+    list_add(im, &im->links, l);
+    list_add(im, &l->provider->links, l);
+}
+
+/* ---------------------------------------------------------------- parties */
+
+static void party_add(struct import *im, struct party *p, struct xml *constraint, const char *id,
+                      bool may_be_tag)
+{
+    struct xml *e =
+        element_find(im, "primitive group clone master master_slave bundle template", id);
+    struct xml *tag = may_be_tag ? element_find(im, "tag", id) : NULL;
+
+    if (e != NULL && e->resource != NULL) {
+        list_add(im, &p->resources, e->resource);
+    } else if (e != NULL && strcmp(e->name, "template") == 0) {
+        import_spend(im, im->resources.count);
+        EACH(cib_resource, r, im->resources)
+            if (r->template == e)
+                list_add(im, &p->resources, r);
+    } else if (tag != NULL) {
+        report_carried(im, tag);
+        XML_EACH(member, tag, "obj_ref")
+            party_add(im, p, constraint, member->id, false);
+    } else {
+        report(im, constraint, FATE_DROPPED, "the CIB has no resource `%s`", id);
+    }
+}
+
+static struct party *party_named(struct import *im, struct xml *constraint, const char *attribute)
+{
+    struct party *p = arena_alloc(im->arena, sizeof *p);
+
+    party_add(im, p, constraint, xml_get(constraint, attribute, ""), true);
+    return p;
+}
+
+static struct list sets_read(struct import *im, struct xml *constraint, const char *role)
+{
+    struct list parties = {0};
+
+    XML_EACH(reference, constraint, "resource_set") {
+        struct xml *set = element_resolve(im, reference);
+        struct party *p = arena_alloc(im->arena, sizeof *p);
+
+        *p = (struct party){.role = xml_get(set, "role", role),
+                            .action = xml_get(set, "action", "start"),
+                            .is_sequential = is_true(xml_get(set, "sequential", "true")),
+                            .set = set};
+        xml_get(set, "require-all", NULL); /* Only orders heed it. */
+        XML_EACH(member, set, "resource_ref")
+            party_add(im, p, constraint, member->id, true);
+        list_add(im, &parties, p);
+    }
+    return parties;
+}
+
+struct list parties_read(struct import *im, struct xml *constraint, const char *role_attribute)
+{
+    const char *role = xml_get(constraint, role_attribute, NULL);
+    struct list parties = sets_read(im, constraint, role);
+
+    if (parties.count == 0) {
+        struct party *p = party_named(im, constraint, "rsc");
+
+        p->role = role;
+        list_add(im, &parties, p);
+    }
+    return parties;
+}
+
+static struct list first_of(struct list list, bool is_chain)
+{
+    return is_chain && list.count > 1 ? (struct list){list.items, 1} : list;
+}
+
+static struct list last_of(struct list list, bool is_chain)
+{
+    return is_chain && list.count > 1 ? (struct list){list.items + list.count - 1, 1} : list;
+}
+
+/* A resource in a role, or with an action. */
+struct end {
+    struct cib_resource *resource;
+    const char *mode;
+};
+
+static bool is_promoted(struct end end)
+{
+    return is_among(end.mode, PROMOTED_WORDS " promote demote");
+}
+
+static struct list services_of(struct import *im, struct xml *e, struct end end)
+{
+    struct cib_resource *r = end.resource;
+
+    if (r->services.count == 0)
+        report(im, e, FATE_CHANGED, "%s is a fence device or empty, so it is ignored here",
+               r->xml->id);
+    else if (is_promoted(end) && r->promotions.count == 0 && !is_among(end.mode, PROMOTED_WORDS))
+        report(im, e, FATE_DROPPED, "%s is not promotable", r->xml->id);
+    else if (!is_promoted(end) || r->promotions.count == 0)
+        return r->services;
+    return r->promotions;
+}
+
+static void link_ends(struct import *im, struct link link, struct end dependent,
+                      struct end provider)
+{
+    struct list dependents =
+        first_of(services_of(im, link.xml, dependent), !dependent.resource->is_loose);
+    struct list providers =
+        last_of(services_of(im, link.xml, provider), !provider.resource->is_loose);
+
+    EACH(service, d, dependents)
+        EACH(service, p, providers) {
+            link.dependent = d;
+            link.provider = p;
+            link_add(im, link);
+        }
+}
+
+/* ------------------------------------------------------------ colocations */
+
+static void colocate(struct import *im, struct link link, int score, struct end dependent,
+                     struct end provider)
+{
+    bool has_roles = provider.resource->promotions.count > 0;
+    bool with_unpromoted = has_roles && is_among(provider.mode, UNPROMOTED_WORDS);
+
+    if (score == 0)
+        return;
+    if ((is_among(dependent.mode, UNPROMOTED_WORDS) && dependent.resource->promotions.count > 0) ||
+        (with_unpromoted && score < 0)) {
+        report(im, link.xml, FATE_DROPPED,
+               "a colocation for unpromoted copies only. %s may run "
+               "with or without %s",
+               dependent.resource->xml->id, provider.resource->xml->id);
+        return;
+    }
+    link.kind = score == SCORE_INFINITY    ? LINK_COLOCATION
+                : score == -SCORE_INFINITY ? LINK_NEVER_TOGETHER
+                : score > 0                ? LINK_TOGETHER
+                                           : LINK_APART;
+    if (link.kind == LINK_TOGETHER && has_roles && is_promoted(provider) &&
+        dependent.resource->clone == NULL) {
+        link.kind = LINK_COLOCATION;
+        report(im, link.xml, FATE_CHANGED, "now mandatory: %s runs only where %s is promoted",
+               dependent.resource->xml->id, provider.resource->xml->id);
+    }
+    link_ends(im, link, dependent, provider);
+    if (with_unpromoted)
+        colocate(im, link, -score, dependent, (struct end){provider.resource, "Promoted"});
+}
+
+static void colocate_within(struct import *im, struct xml *e, struct party *p, int score)
+{
+    bool follows_previous = name_equal(xml_get(p->set, "ordering", "group"), "group");
+
+    score_parse(xml_get(p->set, "score", ""), &score);
+    struct link link = {.xml = e, .set = score < 0 ? p->set : NULL};
+    for (unsigned i = 1; p->is_sequential && i < p->resources.count; i++) {
+        struct end pair[] = {{p->resources.items[i - 1], p->role},
+                             {p->resources.items[i], p->role}};
+
+        colocate(im, link, score, pair[follows_previous], pair[!follows_previous]);
+    }
+}
+
+/* Return whether equal values of the attribute imply the same node. */
+static bool identifies_nodes(struct import *im, const char *attribute)
+{
+    struct value values = TREE_ARRAY;
+
+    EACH(cib_node, node, im->nodes)
+        if (attribute_on(im, node, attribute) != NULL)
+            texts_add(im, &values, attribute_on(im, node, attribute));
+    return values.len == im->nodes.count;
+}
+
+static void read_colocation(struct import *im, struct xml *e)
+{
+    struct list parties = parties_read(im, e, "rsc-role");
+    const char *attribute = xml_get(e, "node-attribute", NULL);
+    int score;
+
+    if (!score_parse(xml_get(e, "score", "0"), &score)) {
+        report(im, e, FATE_DROPPED, "its score is not a number");
+        return;
+    }
+    if (attribute != NULL && !identifies_nodes(im, attribute)) {
+        report(im, e, FATE_DROPPED,
+               "a colocation by the node attribute %s. The resources are "
+               "placed independently",
+               attribute);
+        return;
+    }
+    if (xml_child(e, "resource_set") == NULL) {
+        struct party *with = party_named(im, e, "with-rsc");
+
+        with->role = xml_get(e, "with-rsc-role", NULL);
+        list_add(im, &parties, with);
+    }
+    xml_get(e, "influence", NULL); /* merge.c heeds it. */
+    EACH(party, p, parties)
+        colocate_within(im, e, p, score);
+    for (unsigned i = 1; i < parties.count; i++) {
+        struct party *a = parties.items[i - 1], *b = parties.items[i];
+
+        EACH(cib_resource, d, first_of(a->resources, a->is_sequential))
+            EACH(cib_resource, p, last_of(b->resources, b->is_sequential)) {
+                import_spend(im, 50);
+                colocate(im, (struct link){.xml = e}, score, (struct end){d, a->role},
+                         (struct end){p, b->role});
+            }
+    }
+}
+
+/* ----------------------------------------------------------------- orders */
+
+static bool has_only_addresses(const struct cib_resource *r)
+{
+    EACH(service, s, r->services)
+        if (!is_among(s->primitive->type, "IPaddr IPaddr2 IPv6addr"))
+            return false;
+    return true;
+}
+
+static bool is_interleaved(struct import *im, struct end dependent, struct end provider)
+{
+    return dependent.resource->clone != NULL && provider.resource->clone != NULL &&
+           !is_promoted(provider) &&
+           setting_flag(im, &dependent.resource->clone->meta, "interleave", false);
+}
+
+static void order(struct import *im, struct xml *e, const char *kind, struct end first,
+                  struct end then)
+{
+    bool is_symmetrical = is_true(xml_get(e, "symmetrical", "true"));
+    bool is_optional = name_equal(kind, "Optional");
+    bool starts = is_among(first.mode, "start promote"),
+         then_stops = is_among(then.mode, "stop demote");
+    struct link link = {.xml = e, .kind = is_optional ? LINK_OPTIONAL : LINK_ORDER};
+
+    if (!is_among(kind, "Mandatory Optional")) {
+        report(im, e, FATE_DROPPED, "an order of the kind %s. The actions may overlap", kind);
+    } else if (starts && is_among(then.mode, "start promote")) {
+        if (!is_optional && !is_symmetrical)
+            link.kind = LINK_START;
+        link.is_same_node = !is_optional && is_interleaved(im, then, first);
+        link_ends(im, link, then, first);
+    } else if (is_among(first.mode, "stop demote") && then_stops) {
+        if (!is_symmetrical)
+            link.kind = !is_optional && is_promoted(first) && has_only_addresses(then.resource)
+                            ? LINK_ADDRESS_STOP
+                            : LINK_STOP;
+        link_ends(im, link, first, then);
+    } else if (starts && then_stops && is_optional) {
+        link.kind = LINK_LEAVE;
+        link_ends(im, link, then, first);
+    } else {
+        report(im, e, FATE_DROPPED, "the %s of %s does not wait for the %s of %s", then.mode,
+               then.resource->xml->id, first.mode, first.resource->xml->id);
+    }
+}
+
+static void order_parties(struct import *im, struct xml *e, const char *kind, struct party *a,
+                          struct party *b)
+{
+    bool needs_all = is_true(xml_get(a->set, "require-all", "true")) || a->resources.count == 1;
+
+    if (!needs_all && name_equal(kind, "Mandatory")) {
+        report(im, e, FATE_DROPPED,
+               "require-all=false. The order is optional now: later "
+               "resources start even if none of the set runs");
+        kind = "Optional";
+    }
+    EACH(cib_resource, first, last_of(a->resources, a->is_sequential && needs_all))
+        EACH(cib_resource, then, first_of(b->resources, b->is_sequential)) {
+            import_spend(im, 50);
+            order(im, e, kind, (struct end){first, a->action}, (struct end){then, b->action});
+        }
+}
+
+static void read_order(struct import *im, struct xml *e)
+{
+    struct list parties = sets_read(im, e, NULL);
+    const char *kind =
+        xml_get(e, "kind", is_among(xml_get(e, "score", ""), "0") ? "Optional" : "Mandatory");
+
+    xml_get(e, "symmetrical", NULL);
+    xml_get(e, "require-all", NULL); /* One copy of a set always suffices. */
+    if (parties.count == 0) {
+        struct party *first = party_named(im, e, "first"), *then = party_named(im, e, "then");
+
+        first->action = xml_get(e, "first-action", "start");
+        then->action = xml_get(e, "then-action", first->action);
+        order_parties(im, e, kind, first, then);
+    }
+    EACH(party, p, parties) {
+        const char *own_kind = xml_get(p->set, "kind", kind);
+
+        for (unsigned i = 1; p->is_sequential && i < p->resources.count; i++)
+            order(im, e, own_kind, (struct end){p->resources.items[i - 1], p->action},
+                  (struct end){p->resources.items[i], p->action});
+        if (p_at > 0)
+            order_parties(im, e, kind, parties.items[p_at - 1], p);
+    }
+}
+
+/* ------------------------------------------------------- what is left out */
+
+static void read_ticket(struct import *im, struct xml *e)
+{
+    struct list parties = parties_read(im, e, "rsc-role");
+
+    report(im, e, FATE_DROPPED, "Holdfast has no tickets");
+    EACH(party, p, parties)
+        EACH(cib_resource, r, p->resources) {
+            struct list services = services_of(im, e, (struct end){r, p->role});
+
+            EACH(service, s, services)
+                service_leave_out(im, s, "without its ticket it could run at two sites");
+        }
+}
+
+static void leave_out_dependents(struct import *im)
+{
+    struct list lost = {0};
+
+    EACH(service, s, im->services)
+        if (s->is_left_out)
+            list_add(im, &lost, s);
+    EACH(service, s, lost)
+        EACH(link, l, s->links)
+            if (link_is_mandatory(l) && l->kind != LINK_ADDRESS_STOP &&
+                !l->dependent->is_left_out) {
+                service_leave_out(im, l->dependent,
+                                  TEXT(im, "it needs %s, which is left out", s->name));
+                list_add(im, &lost, l->dependent);
+            }
+}
+
+static void keep_the_rest(struct import *im)
+{
+    struct list links = {0};
+
+    EACH(service, s, im->services)
+        if (!s->is_left_out)
+            list_add(im, &s->group->services, s);
+    EACH(cib_resource, r, im->resources) {
+        bool is_lost = r->services.count > 0 && r->xml->fate != FATE_LEFT_OUT;
+
+        EACH(service, s, r->services)
+            is_lost &= s->is_left_out;
+        if (is_lost)
+            report(im, r->xml, FATE_LEFT_OUT, "all its resources are left out");
+    }
+    EACH(link, l, im->links) {
+        struct service *lost = l->provider->is_left_out ? l->provider : l->dependent;
+
+        if (lost->is_left_out && l->xml->resource == NULL)
+            report(im, l->xml, FATE_DROPPED, "%s is left out", lost->name);
+        if (lost->is_left_out)
+            continue;
+        list_add(im, &links, l);
+        list_add(im, &l->dependent->group->links, l);
+        if (l->provider->group != l->dependent->group)
+            list_add(im, &l->provider->group->links, l);
+    }
+    im->links = links;
+}
+
+void constraints_read(struct import *im)
+{
+    struct xml *section = xml_child(im->configuration, "constraints");
+
+    XML_EACH(tag, xml_child(im->configuration, "tags"), "tag") {
+        report(im, tag, FATE_NOT_NEEDED, "no constraint uses this tag");
+        report_unused(im, tag, "");
+    }
+    XML_EACH(e, section, "rsc_colocation") {
+        report_carried(im, e);
+        read_colocation(im, e);
+    }
+    XML_EACH(e, section, "rsc_order") {
+        report_carried(im, e);
+        read_order(im, e);
+    }
+    XML_EACH(e, section, "rsc_ticket")
+        read_ticket(im, e);
+    leave_out_dependents(im);
+    keep_the_rest(im);
+}

@@ -1,0 +1,181 @@
+/* Turns links into dependencies, within and between groups. They never form a circle. */
+#include "clients/import/private.h"
+
+static bool service_needs(struct import *im, struct service *first, const struct service *other)
+{
+    struct list *found = &im->scratch;
+
+    first->visit = ++im->visit;
+    found->items[0] = first;
+    found->count = 1;
+    EACH(service, s, *found) {
+        import_spend(im, s->needs.count + 1);
+        EACH(service, p, s->needs)
+            if (p->visit != im->visit) {
+                p->visit = im->visit;
+                found->items[found->count++] = p;
+            }
+    }
+    return other->visit == im->visit;
+}
+
+static bool group_needs(struct import *im, struct new_group *first, const struct new_group *other)
+{
+    struct list *found = &im->scratch;
+
+    first->visit = ++im->visit;
+    found->items[0] = first;
+    found->count = 1;
+    EACH(new_group, g, *found) {
+        import_spend(im, g->dependencies.count + 1);
+        EACH(link, l, g->dependencies)
+            if (l->provider->group->visit != im->visit) {
+                l->provider->group->visit = im->visit;
+                found->items[found->count++] = l->provider->group;
+            }
+    }
+    return other->visit == im->visit;
+}
+
+static void report_circle(struct import *im, const struct link *l)
+{
+    report(im, l->xml, FATE_DROPPED, "it would close a circle of dependencies. %s %s %s",
+           l->dependent->name,
+           l->kind == LINK_COLOCATION ? "may run apart from"
+           : l->kind == LINK_STOP     ? "stops after"
+                                      : "does not wait for",
+           l->provider->name);
+}
+
+static void report_symmetry(struct import *im, const struct link *l)
+{
+    if (l->kind == LINK_START)
+        report(im, l->xml, FATE_CHANGED, "now symmetrical: %s also stops before %s",
+               l->dependent->name, l->provider->name);
+}
+
+static bool waits_for_address(struct import *im, const struct link *start)
+{
+    import_spend(im, start->provider->group->links.count);
+    EACH(link, l, start->provider->group->links)
+        if (l->kind == LINK_ADDRESS_STOP && l->dependent == start->provider &&
+            service_needs(im, l->provider, start->dependent))
+            return true;
+    return false;
+}
+
+static void depend_within(struct import *im, struct link *l)
+{
+    struct service *d = l->dependent, *p = l->provider;
+
+    if (service_needs(im, d, p))
+        return;
+    if (!service_needs(im, p, d)) {
+        if (!link_is_mandatory(l) || d->needs.count == PROVIDERS_MAX)
+            report(im, l->xml, FATE_DROPPED, "%s and %s are in one group, and act in any order",
+                   d->name, p->name);
+        else
+            list_add(im, &d->needs, p);
+        report_symmetry(im, l);
+    } else if (l->kind == LINK_COLOCATION || (l->kind == LINK_START && waits_for_address(im, l))) {
+        report(im, l->xml, FATE_CHANGED, "%s starts before %s on its node, and stops after it",
+               d->name, p->name);
+    } else {
+        report_circle(im, l);
+    }
+}
+
+static struct link *dependency_on(const struct new_group *g, const struct new_group *provider)
+{
+    EACH(link, l, g->dependencies)
+        if (l->provider->group == provider)
+            return l;
+    return NULL;
+}
+
+static void depend_between(struct import *im, struct link *l)
+{
+    struct new_group *d = l->dependent->group, *p = l->provider->group;
+    struct link *present = dependency_on(d, p);
+
+    if (present != NULL) {
+        present->is_same_node |= l->is_same_node;
+    } else if (l->kind == LINK_STOP) {
+        if (!group_needs(im, d, p))
+            report(im, l->xml, FATE_DROPPED, "an order of stops only. %s may stop before %s",
+                   p->name, d->name);
+    } else if (d->dependencies.count == PROVIDERS_MAX) {
+        report(im, l->xml, FATE_DROPPED, "%s depends on too many groups", d->name);
+    } else if (!group_needs(im, p, d)) {
+        list_add(im, &d->dependencies, l);
+        report_symmetry(im, l);
+    } else if (l->kind == LINK_COLOCATION && (d->copies == 0) == (p->copies == 0)) {
+        struct service *dependent = l->dependent;
+
+        report(im, l->xml, FATE_CHANGED, "reversed, to agree with the order: %s follows %s",
+               p->name, d->name);
+        l->dependent = l->provider;
+        l->provider = dependent;
+        depend_between(im, l);
+    } else {
+        report_circle(im, l);
+    }
+}
+
+/* Report if a dependency between groups binds more services than its constraints did. */
+static void report_widening(struct import *im, struct new_group *g, struct link *dependency)
+{
+    struct new_group *p = dependency->provider->group;
+    struct list links = {0};
+    bool is_exact = true;
+
+    import_spend(im, g->links.count);
+    EACH(link, l, g->links)
+        if (link_is_mandatory(l) && l->provider->group == p)
+            list_add(im, &links, l);
+    for (int is_provider = 0; is_provider <= 1; is_provider++)
+        EACH(service, s, is_provider ? p->services : g->services) {
+            bool is_bound = false;
+
+            EACH(link, l, links)
+                is_bound = is_bound || (is_provider ? service_needs(im, l->provider, s)
+                                                    : service_needs(im, s, l->dependent));
+            is_exact &= is_bound;
+        }
+    if (!is_exact)
+        report(im, dependency->xml, FATE_CHANGED, "the whole group %s now needs the whole group %s",
+               g->name, p->name);
+}
+
+/* Get the length of the longest chain of dependencies from `s`, and refuse one that is too long. */
+static unsigned depth_of(struct import *im, struct service *s, unsigned above)
+{
+    if (above + s->depth >= DEPENDENCY_DEPTH_MAX)
+        import_refuse(im, s->primitive->xml,
+                      TEXT(im, "the group %s is too deep: a chain of over %d resources",
+                           s->group->name, DEPENDENCY_DEPTH_MAX));
+    if (s->depth == 0)
+        EACH(service, p, s->needs) {
+            unsigned depth = depth_of(im, p, above + 1) + 1;
+
+            s->depth = depth > s->depth ? depth : s->depth;
+        }
+    return s->depth;
+}
+
+void dependencies_make(struct import *im)
+{
+    for (enum link_kind kind = LINK_COPY; kind <= LINK_OPTIONAL; kind++)
+        EACH(link, l, im->links) {
+            if (l->kind == kind && l->dependent->group == l->provider->group)
+                depend_within(im, l);
+            else if (l->kind == kind)
+                depend_between(im, l);
+        }
+    EACH(service, s, im->services)
+        depth_of(im, s, 0);
+    EACH(new_group, g, im->groups)
+        EACH(link, l, g->dependencies)
+            if (link_is_mandatory(l) && l->kind != LINK_COPY)
+                report_widening(im, g, l);
+}

@@ -1,0 +1,290 @@
+/* Translates fence devices, their hosts and the fencing topology. */
+#include "clients/import/private.h"
+#include "groupmgr/state/fence_device.h"
+
+/* Agents whose address selects the machine, so that they ignore an outlet. */
+#define ONE_MACHINE_AGENTS                                                                \
+    "fence_ipmi* fence_ilo fence_ilo2 fence_ilo3* fence_ilo4* fence_ilo5* fence_ilo_ssh " \
+    "fence_idrac fence_imm fence_redfish fence_amt* fence_rsa fence_rsb"
+
+struct device {
+    const char *name;
+    uint64_t hosts;
+    const char *outlets[NODES_MAX]; /* By pcmk_host_map. */
+    bool takes_outlet;
+};
+
+static const struct ruling rulings[] = {
+    {"pcmk_delay_*", "*", FATE_NOT_NEEDED, "settles fence races, which quorum prevents"},
+    {"pcmk_host_check pcmk_action_limit pcmk_monitor_* pcmk_list_* pcmk_status_*", "*",
+     FATE_NOT_NEEDED, "tunes Pacemaker's fencer"},
+    {"action pcmk_reboot_action", "reboot", FATE_CARRIED, "is the default"},
+    {"action pcmk_reboot_action", "off", FATE_CHANGED,
+     "is a matter of the node: set FencingStaysOff"},
+    {"*", "*", FATE_DROPPED, "cannot be set for a fence device"},
+};
+
+static const char *agent_obstacle(struct import *im, const char *agent)
+{
+    if (is_among(agent, "*sbd fence_watchdog"))
+        return "SBD needs Pacemaker. Use a watchdog with SelfFencing, or a power switch";
+    if (is_among(agent, "fence_scsi fence_mpath"))
+        return "Holdfast takes reservations itself. Make the services depend on a resource of the "
+               "type disk";
+    if (is_among(agent, "fence_kdump fence_heuristics_* fence_compute fence_evacuate"))
+        return "the agent cannot report that a node is off";
+    if (!is_among(agent, "fence_*") || !is_plain_word(agent))
+        return TEXT(im, "%s is a plugin of cluster-glue. Use an agent of the package fence-agents",
+                    agent);
+    return NULL;
+}
+
+static struct list split(struct import *im, const char *text, const char *separators)
+{
+    struct list words = {0};
+
+    for (size_t len; *(text += strspn(text, separators)) != '\0'; text += len) {
+        len = strcspn(text, separators);
+        list_add(im, &words, arena_strndup(im->arena, text, len));
+    }
+    return words;
+}
+
+/* Read a host list, or a map of NODE:OUTLETS. Returns whether the device has that parameter. */
+static bool read_hosts(struct import *im, struct device *d, struct setting *s,
+                       const char *separators)
+{
+    struct list words = split(im, s != NULL ? s->value : "", separators);
+
+    for (unsigned i = 0; s != NULL && i < words.count; i++) {
+        char *name = words.items[i], *outlets = strpbrk(name, ":=");
+
+        if (outlets != NULL)
+            *outlets++ = '\0';
+        struct cib_node *node = node_named(im, name);
+        if (outlets != NULL && strchr(outlets, '\\') != NULL) {
+            report(im, s->xml, FATE_DROPPED, "the outlet of %s has an escaped character", name);
+        } else if (node == NULL) {
+            report(im, s->xml, FATE_CHANGED, "it names hosts that are not cluster nodes");
+        } else {
+            d->hosts |= node->bit;
+            d->outlets[node->index] = outlets;
+        }
+    }
+    return words.count > 0;
+}
+
+static void find_hosts(struct import *im, struct device *d, struct cib_resource *r,
+                       const struct list *parameters)
+{
+    struct setting *plug = setting_take(im, parameters, "plug port");
+    struct setting *argument = setting_take(im, parameters, "pcmk_host_argument");
+    bool has_list = read_hosts(im, d, setting_take(im, parameters, "pcmk_host_list"), " \t,;");
+    bool has_map = read_hosts(im, d, setting_take(im, parameters, "pcmk_host_map"), " \t;");
+
+    if (argument != NULL && !is_among(argument->value, "none port plug"))
+        report(im, argument->xml, FATE_DROPPED, "the outlet is always passed as port and plug");
+    d->takes_outlet = plug == NULL && (argument == NULL || !is_among(argument->value, "none")) &&
+                      !(is_among(r->type, ONE_MACHINE_AGENTS) &&
+                        setting_take(im, parameters, "ip ipaddr") != NULL);
+    if (has_list || has_map)
+        return;
+    /* A guess could power off the wrong machine, and count the lost one as fenced. */
+    if (d->takes_outlet) {
+        d->hosts = im->all_nodes;
+        report(im, r->xml, FATE_CHANGED,
+               "it lists no hosts, so each node's name is taken as its outlet");
+    } else if (plug != NULL && node_named(im, plug->value) != NULL) {
+        d->hosts = node_named(im, plug->value)->bit;
+    } else {
+        report(im, r->xml, FATE_CHANGED,
+               "it lists no hosts, so only fence levels that name it use it");
+    }
+}
+
+static void put_number(struct import *im, struct value *table, const char *name, uint32_t number,
+                       struct xml *e)
+{
+    if (fence_value_fault(name, TEXT(im, "%u", number)) == NULL)
+        table_put(im, table, name, tree_uint(number));
+    else
+        report(im, e, FATE_CHANGED, "%u is out of range for %s, which keeps its default", number,
+               name);
+}
+
+static struct value device_table(struct import *im, struct cib_resource *r, struct list *parameters)
+{
+    struct value table = tree_map_of(im->arena, "agent", tree_text(r->type));
+
+    settings_add_option(im, parameters, "stonith-timeout fencing-timeout", "stonith-timeout");
+    uint32_t timeout_ms =
+        setting_duration(im, parameters, "pcmk_reboot_timeout pcmk_off_timeout stonith-timeout");
+    int attempts = setting_score(im, parameters, "pcmk_reboot_retries pcmk_off_retries", 0);
+
+    if (timeout_ms > 0)
+        put_number(im, &table, "FenceTimeout", timeout_ms, r->xml);
+    if (attempts > 0)
+        put_number(im, &table, "FenceRetries", (uint32_t)attempts - 1, r->xml);
+    EACH(setting, p, *parameters) {
+        if (is_among(p->name, "pcmk_* stonith-timeout priority state parameters") ||
+            fence_value_fault(p->name, p->value) != NULL || table.len == FENCE_VALUES_MAX ||
+            tree_find(&table, p->name).type != VALUE_NIL)
+            continue;
+        p->is_taken = true;
+        report_carried(im, p->xml);
+        table_set(im, &table, p->name, setting_masked(im, p, r->xml->id));
+    }
+    settings_finish(im, parameters, rulings);
+    return table;
+}
+
+static void read_device(struct import *im, struct cib_resource *r, struct list *devices)
+{
+    struct list parameters = resource_settings(im, r, "instance_attributes");
+    struct setting *role = setting_take(im, &r->meta, "target-role");
+    const char *obstacle = agent_obstacle(im, r->type);
+    struct device *d = arena_alloc(im->arena, sizeof *d);
+
+    d->name = r->xml->id;
+    if (role != NULL && is_among(role->value, "Stopped"))
+        obstacle = "the device is disabled";
+    if (devices->count == FENCE_DEVICES_MAX || !fence_name_is_valid(d->name) ||
+        tree_find(&im->fences, d->name).type != VALUE_NIL)
+        obstacle = "its name is invalid or taken, or there are too many fence devices";
+    if (obstacle != NULL) {
+        report(im, r->xml, FATE_LEFT_OUT, "%s", obstacle);
+        return;
+    }
+    report_unused(im, r->xml, "a fence device is not started or monitored");
+    find_hosts(im, d, r, &parameters);
+    tree_put(im->arena, &im->fences, d->name, device_table(im, r, &parameters));
+    list_add(im, devices, d);
+}
+
+/* Add the device to a level of the node. Returns false if the level cannot have it. */
+static bool level_add(struct import *im, struct value *level, const struct device *d,
+                      const struct cib_node *node)
+{
+    const char *mapped = d->outlets[node->index];
+    struct list outlets = split(im, mapped != NULL ? mapped : node->name, ",");
+    struct fence_item parsed;
+
+    for (unsigned i = 0; i < outlets.count; i++) {
+        const char *item =
+            d->takes_outlet ? TEXT(im, "%s:%s", d->name, (char *)outlets.items[i]) : d->name;
+
+        if (!fence_item_parse(item, strlen(item), &parsed))
+            return false;
+        texts_add(im, level, item);
+    }
+    return outlets.count > 0 && level->len <= FENCE_ITEMS_MAX;
+}
+
+static bool level_targets(struct import *im, struct xml *e, const struct cib_node *node)
+{
+    const char *pattern = xml_get(e, "target-pattern", NULL),
+               *wanted = xml_get(e, "target-value", "");
+    const char *value = attribute_on(im, node, xml_get(e, "target-attribute", ""));
+
+    return name_equal(xml_get(e, "target", ""), node->name) ||
+           (value != NULL && strcmp(value, wanted) == 0) ||
+           (pattern != NULL && pattern_matches(im, e, pattern, node->name));
+}
+
+/* A level without one of its devices would report success with the power still on. */
+static void read_level(struct import *im, struct xml *e, const struct list *devices,
+                       const struct cib_node *node, struct value *levels)
+{
+    struct list names = split(im, xml_get(e, "devices", ""), ", ");
+    const char *index = xml_get(e, "index", "");
+    struct value level = TREE_ARRAY;
+    unsigned found = 0;
+
+    import_spend(im, (uint64_t)names.count * devices->count);
+    for (unsigned i = 0; i < names.count; i++)
+        EACH(device, d, *devices)
+            found += strcmp(d->name, names.items[i]) == 0 &&
+                     (d->hosts == 0 || (d->hosts & node->bit) != 0) &&
+                     level_add(im, &level, d, node);
+    report_carried(im, e);
+    if (found == 0 || found < names.count)
+        report(im, e, FATE_DROPPED, "one of its devices is left out, or cannot fence %s",
+               node->name);
+    else if (!is_among(index, "1 2 3 4 5 6 7 8 9") || value_get(levels, index) != NULL)
+        report(im, e, FATE_DROPPED, "its index is not a free level from 1 to 9");
+    else
+        tree_put(im->arena, levels, index, level);
+}
+
+static struct value levels_of(struct import *im, const struct cib_node *node,
+                              const struct list *devices)
+{
+    struct value levels = TREE_MAP;
+    bool has_topology = false;
+
+    XML_EACH(e, xml_child(im->configuration, "fencing-topology"), "fencing-level") {
+        report(im, e, FATE_NOT_NEEDED, "it targets no cluster node");
+        if (level_targets(im, e, node)) {
+            has_topology = true;
+            read_level(im, e, devices, node, &levels);
+        }
+    }
+    EACH(device, d, *devices) {
+        struct value level = TREE_ARRAY;
+
+        if (has_topology || (d->hosts & node->bit) == 0)
+            continue;
+        if (levels.len < FENCE_LEVELS_MAX && level_add(im, &level, d, node))
+            tree_put(im->arena, &levels, TEXT(im, "%u", levels.len + 1), level);
+        else
+            report(im, element_find(im, "primitive", d->name), FATE_DROPPED,
+                   "it fits no fence level of %s", node->name);
+    }
+    return levels;
+}
+
+void fencing_read(struct import *im)
+{
+    static const char switches[] = "stonith-enabled fencing-enabled";
+    struct setting *action = setting_take(im, &im->options, "stonith-action fencing-action");
+    struct setting *option = setting_take(im, &im->options, switches);
+    bool is_enabled = setting_flag(im, &im->options, switches, true);
+    struct list devices = {0};
+    uint64_t fenced = 0;
+
+    setting_take(im, &im->options, "stonith-timeout fencing-timeout");
+    EACH(cib_resource, r, im->devices)
+        read_device(im, r, &devices);
+    if (!is_enabled) {
+        XML_EACH(e, xml_child(im->configuration, "fencing-topology"), "fencing-level")
+            report(im, e, FATE_NOT_NEEDED, "fencing is disabled");
+        if (devices.count > 0)
+            report_task(
+                im,
+                "fencing is disabled, so no node has fence levels. Add them to use the devices");
+        return;
+    }
+    EACH(cib_node, node, im->nodes) {
+        struct value levels = levels_of(im, node, &devices);
+
+        if (action != NULL && is_among(action->value, "off poweroff"))
+            table_set(im, &node->table, "FencingStaysOff", "on");
+        if (levels.len > 0) {
+            fenced |= node->bit;
+            tree_put(im->arena, &node->table, "fence", levels);
+        }
+    }
+    if (fenced != 0)
+        report_task(im, "check the fence devices with `holdfast fence test NODE`");
+    if (fenced != 0 && fenced == im->all_nodes) {
+        table_set(im, &im->cluster, "FencingRequired", "on");
+        return;
+    }
+    EACH(cib_node, node, im->nodes)
+        if ((fenced & node->bit) != 0)
+            table_set(im, &node->table, "FencingRequired", "on");
+    if (option != NULL)
+        report(im, option->xml, FATE_CHANGED,
+               "a node without a fence device fails over when its lease expires");
+    report_task(im, "give every node a fence device, and set FencingRequired");
+}

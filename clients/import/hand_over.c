@@ -1,0 +1,211 @@
+/* Reads from the CIB's status where services run, and writes the commands that adopt them there.
+ *
+ * Holdfast probes only the node of a start, so a start elsewhere would run a service twice. Each
+ * group is therefore pinned to its nodes until it is Online. */
+#include <limits.h>
+#include <stdlib.h>
+
+#include "base/format/shell_quote.h"
+#include "clients/import/private.h"
+
+static const char *quoted(struct import *im, const char *word)
+{
+    const char *text = "'";
+
+    if (strcmp(shell_word(word).text, word) == 0)
+        return word;
+    for (const char *mark; (mark = strchr(word, '\'')) != NULL; word = mark + 1)
+        text = TEXT(im, "%s%.*s'\\''", text, (int)(mark - word), word);
+    return TEXT(im, "%s%s'", text, word);
+}
+
+static void add_command(struct import *im, const char *command)
+{
+    import_spend(im, 1);
+    tree_append(im->arena, &im->result.hand_over, tree_text(command));
+}
+
+void hand_over_attribute(struct import *im, const struct setting *s, const struct cib_node *node,
+                         bool is_temporary)
+{
+    add_command(im, TEXT(im, "holdfast attribute set %s%s%s",
+                         quoted(im, TEXT(im, "%s=%s", s->name, s->value)),
+                         node != NULL ? TEXT(im, " --node %s", quoted(im, node->name)) : "",
+                         is_temporary ? " --temporary" : ""));
+    report(im, s->xml, FATE_CARRIED, "an agent's state, which a command of the hand-over sets");
+}
+
+static long call_id(struct xml *e)
+{
+    long id = strtol(xml_get(e, "call-id", "0"), NULL, 10);
+
+    return id < 0 ? LONG_MAX : id; /* The operation is pending. */
+}
+
+static struct xml *last_operation(struct xml *history)
+{
+    struct xml *last = NULL;
+
+    XML_EACH(e, history, "lrm_rsc_op")
+        if (!is_among(xml_get(e, "operation", ""), "notify reload*") &&
+            (last == NULL || call_id(e) > call_id(last)))
+            last = e;
+    return last;
+}
+
+static void read_history(struct import *im, struct xml *history, const struct cib_node *node)
+{
+    struct xml *e = element_find(im, "primitive",
+                                 arena_strndup(im->arena, history->id, strcspn(history->id, ":")));
+    struct xml *last = last_operation(history);
+
+    if (e == NULL || e->resource == NULL || last == NULL)
+        return;
+    const char *action = xml_get(last, "operation", ""), *code = xml_get(last, "rc-code", "");
+    bool is_monitor = is_among(action, "monitor");
+    bool is_promoted = is_monitor ? is_among(code, "8 191") : is_among(action, "promote");
+    bool is_known = call_id(last) != LONG_MAX && !is_among(action, "migrate_to") &&
+                    is_among(code, is_monitor ? "0 5 7 8 190 191" : "0");
+
+    if (is_known && (is_among(action, "stop") || is_among(code, "5 7")))
+        return;
+    EACH(service, s, e->resource->services)
+        *(is_known ? &s->running : &s->failed) |= node->bit;
+    EACH(service, s, e->resource->promotions)
+        s->running |= is_promoted ? node->bit : 0;
+}
+
+/* Return whether the node is online, or has left cleanly. */
+static bool read_node_state(struct import *im, struct xml *state, const struct cib_node *node)
+{
+    if (is_among(xml_get(state, "in_ccm", "true"), FALSE_WORDS) ||
+        is_among(xml_get(state, "crmd", ""), "offline 0"))
+        return !is_among(xml_get(state, "expected", ""), "member");
+    XML_EACH(history, xml_child(xml_child(state, "lrm"), "lrm_resources"), "lrm_resource")
+        read_history(im, history, node);
+    /* An agent that finds its service running may not write its score again. */
+    XML_EACH(set, xml_child(state, "transient_attributes"), "instance_attributes")
+        XML_EACH(pair, set, "nvpair") {
+            struct setting s = {.name = xml_get(pair, "name", ""),
+                                .value = xml_get(pair, "value", ""),
+                                .xml = pair};
+
+            if (!is_among(
+                    s.name,
+                    "fail-count-* last-failure-* #* probe_complete shutdown terminate standby") &&
+                attribute_fits(&s))
+                hand_over_attribute(im, &s, node, true);
+        }
+    return true;
+}
+
+static const char *owners_command(struct import *im, const struct new_group *g, uint64_t nodes)
+{
+    const struct service *first = g->services.items[0];
+    const char *text = TEXT(im, "holdfast resource owners %s set", quoted(im, first->name));
+
+    EACH(cib_node, node, im->nodes)
+        if ((nodes & node->bit) != 0)
+            text = TEXT(im, "%s %s", text, quoted(im, node->name));
+    return text;
+}
+
+/* Get why the group cannot be adopted as it runs, or NULL. */
+static const char *adoption_obstacle(const struct new_group *g)
+{
+    EACH(service, s, g->services) {
+        if (s->failed != 0)
+            return "an operation has failed or is pending";
+        if (s->running != g->running && (s->running != 0 || g->copies != 0))
+            return "its resources run on different nodes";
+    }
+    if (g->copies != ON_ALL_NODES &&
+        __builtin_popcountll(g->running) > (g->copies > 0 ? g->copies : 1))
+        return "it runs on too many nodes";
+    if ((g->running & ~g->allowed) != 0)
+        return "it runs on a node where it is not allowed";
+    return NULL;
+}
+
+/* Append the adoptable groups to `order`, each after its providers. */
+static void sort_group(struct import *im, struct new_group *g, struct list *order)
+{
+    if (g->visit == im->visit)
+        return;
+    g->visit = im->visit;
+    EACH(link, l, g->dependencies)
+        sort_group(im, l->provider->group, order);
+    EACH(service, s, g->services)
+        g->running |= s->running;
+    const char *obstacle = adoption_obstacle(g);
+
+    EACH(link, l, g->dependencies)
+        if (g->running != 0 && link_is_mandatory(l) && !l->provider->group->runs_whole)
+            obstacle = "a group that it needs is not handed over whole";
+    if (obstacle != NULL) {
+        im->is_unsettled = true;
+        report_task(
+            im, TEXT(im, "no hand-over, because of %s: %s. Fix that in Pacemaker, and import again",
+                     g->name, obstacle));
+    } else if (g->running != 0) {
+        list_add(im, order, g);
+    }
+    g->runs_whole = true;
+    EACH(service, s, g->services)
+        g->runs_whole &= s->running != 0;
+}
+
+static bool has_promotion(const struct new_group *g)
+{
+    EACH(service, s, g->services)
+        if (s->copy != NULL)
+            return true;
+    return false;
+}
+
+static const char *online_command(struct import *im, const struct new_group *g, const char *options)
+{
+    const char *text = "";
+
+    if (g->runs_whole)
+        return TEXT(im, "holdfast group online %s%s", quoted(im, g->name), options);
+    EACH(service, s, g->services) {
+        import_spend(im, 1);
+        if (s->running != 0)
+            text = TEXT(im, "%s%sholdfast resource online %s%s", text,
+                        text[0] != '\0' ? " && " : "", quoted(im, s->name), options);
+    }
+    return text;
+}
+
+void hand_over_write(struct import *im)
+{
+    struct list order = {0};
+
+    XML_EACH(state, im->status, "node_state") {
+        struct cib_node *node = node_named(im, xml_get(state, "uname", ""));
+
+        if (node != NULL && !read_node_state(im, state, node))
+            report_task(
+                im, TEXT(im, "%s is lost but not fenced: make sure that it is off", node->name));
+    }
+    im->visit++;
+    EACH(new_group, g, im->groups)
+        sort_group(im, g, &order);
+    if (im->is_unsettled) { /* A part would do harm: copies without their promotion are demoted. */
+        im->result.hand_over = TREE_ARRAY;
+        return;
+    }
+    EACH(cib_node, node, im->nodes)
+        if (node->is_standby)
+            add_command(im, TEXT(im, "holdfast node pause %s", quoted(im, node->name)));
+    EACH(new_group, g, order)
+        add_command(im, owners_command(im, g, g->running));
+    /* A copy stays promoted only if its promotion is wanted on that node already. */
+    EACH(new_group, g, order)
+        if (has_promotion(g))
+            add_command(im, online_command(im, g, ""));
+    EACH(new_group, g, order)
+        add_command(im, TEXT(im, "%s && %s", online_command(im, g, " --wait"),
+                             owners_command(im, g, g->allowed != im->all_nodes ? g->allowed : 0)));
+}

@@ -1,0 +1,277 @@
+/* Turns location constraints into the scores, allowed nodes and conditions of groups. */
+#include <regex.h>
+
+#include "clients/import/private.h"
+
+enum { PATTERN_BYTES_MAX = 500, PATTERN_GROWTH_MAX = 64 };
+
+/* regcomp() copies what is repeated, and back references take exponential time. */
+static bool pattern_is_cheap(const char *pattern)
+{
+    unsigned growth = 1;
+
+    for (const char *c = pattern; *c != '\0' && growth <= PATTERN_GROWTH_MAX; c++) {
+        if (c[0] == '\\' && c[1] != '\0' && strchr("123456789bB<>`'", c[1]) != NULL)
+            return false;
+        if (*c == '{' && (c == pattern || c[-1] == ')' || strspn(c + 1, "0123456789") > 1 ||
+                          strcspn(c, "}") > 4))
+            return false;
+        if (strchr("*+?}", c[0]) != NULL && c[1] != '\0' && strchr("*+?{", c[1]) != NULL)
+            return false;
+        growth *= c[0] == ')' && (c[1] == '+' || c[1] == '*') ? 4 : 1;
+    }
+    return growth <= PATTERN_GROWTH_MAX && strlen(pattern) <= PATTERN_BYTES_MAX;
+}
+
+bool pattern_matches(struct import *im, struct xml *e, const char *pattern, const char *text)
+{
+    bool is_inverted = pattern[0] == '!';
+    regex_t regex;
+
+    import_spend(im, 100 * strlen(pattern) + 100);
+    if (!pattern_is_cheap(pattern) ||
+        regcomp(&regex, pattern + is_inverted, REG_EXTENDED | REG_NOSUB) != 0) {
+        report(im, e, FATE_DROPPED, "its pattern is invalid or too complex");
+        return false;
+    }
+    bool matches = regexec(&regex, text, 0, NULL, 0) == 0;
+    regfree(&regex);
+    return matches != is_inverted;
+}
+
+/* One location constraint, for one group. */
+struct location {
+    struct import *im;
+    struct xml *xml;
+    struct new_group *group;
+    struct service *service; /* The first one in the group that the constraint names. */
+    bool is_exclusive;
+};
+
+static void report_widening(const struct location *l)
+{
+    if (l->service != l->group->services.items[0])
+        report(l->im, l->xml, FATE_CHANGED, "it restricts all of %s, not only %s", l->group->name,
+               l->service->name);
+}
+
+static void add_score(const struct location *l, const struct cib_node *node, int score)
+{
+    l->group->scores[node->index] = score_add(l->group->scores[node->index], score);
+    l->group->offered |= node->bit;
+    l->group->exclusive |= l->is_exclusive ? node->bit : 0;
+    if (score == -SCORE_INFINITY)
+        report_widening(l);
+    else if (l->service->copy != NULL && score != 0)
+        report(l->im, l->xml, FATE_CHANGED, "it decides only between equal promotion scores");
+}
+
+/* Return whether one of the conditions compares the attribute `name`, and so needs it to exist. */
+static bool is_implied(const struct value *conditions, const char *name)
+{
+    size_t len = strlen(name);
+
+    for (uint32_t i = 0; i < conditions->len; i++) {
+        const struct value *c = &conditions->items[i];
+
+        if (c->len > len && strncmp(c->str, name, len) == 0 && strchr("=<>", c->str[len]) != NULL)
+            return true;
+    }
+    return false;
+}
+
+static void add_conditions(const struct location *l, struct residue r, bool is_required)
+{
+    struct value *list = is_required ? &l->group->required : &l->group->preferred;
+
+    for (uint32_t i = 0; i < r.conditions.len; i++)
+        if (!is_implied(&r.conditions, r.conditions.items[i].str))
+            texts_add(l->im, list, r.conditions.items[i].str);
+    if (is_required)
+        report_widening(l);
+    else
+        report(l->im, l->xml, FATE_CHANGED,
+               "Prefers outranks the preferred nodes, but moves no running group");
+    if (is_required && r.assumed != NULL)
+        report(l->im, l->xml, FATE_CHANGED, "%s now also cannot run where %s is not set",
+               l->service->name, r.assumed);
+}
+
+/* Reduce the rule for each node. Returns the conditions, which must be the same for all nodes but
+ * those where the rule is false. `ret_nodes` gets the others. */
+static struct residue reduce_everywhere(const struct location *l, struct xml *rule, bool negate,
+                                        uint64_t *ret_nodes)
+{
+    struct residue common = {.obstacle = l->im->nodes.count == 0 ? "a rule, but no nodes" : NULL};
+
+    *ret_nodes = 0;
+    EACH(cib_node, node, l->im->nodes) {
+        struct residue r = rule_reduce(l->im, rule, (struct subject){.node = node}, negate);
+
+        if (r.obstacle != NULL)
+            return r;
+        if (r.is_false)
+            continue;
+        if (*ret_nodes != 0 && !tree_equal(&r.conditions, &common.conditions))
+            return (struct residue){.obstacle = "a rule whose conditions differ between nodes"};
+        common = r;
+        *ret_nodes |= node->bit;
+    }
+    return common;
+}
+
+static void apply_rule(const struct location *l, struct xml *rule)
+{
+    struct import *im = l->im;
+    const char *attribute = xml_get(rule, "score-attribute", NULL);
+    int score = 0;
+    bool has_score = score_parse(xml_get(rule, "score", ""), &score);
+    uint64_t favored;
+    struct residue r = reduce_everywhere(l, rule, score < 0, &favored);
+
+    if (!has_score && !attribute_name_fits(attribute))
+        r.obstacle = "a rule without a usable score";
+    if (r.obstacle != NULL) {
+        report(im, l->xml, FATE_DROPPED, "%s. %s is placed without it", r.obstacle,
+               l->service->name);
+        return;
+    }
+    if (!has_score && !attribute_is_fixed(im, attribute))
+        texts_add(im, &r.conditions, TEXT(im, "%s>0", attribute));
+    EACH(cib_node, node, im->nodes) {
+        int own = score > 0 && r.conditions.len > 0 ? 0 : score;
+
+        if (!has_score && attribute_is_fixed(im, attribute) &&
+            attribute_on(im, node, attribute) != NULL)
+            score_parse(attribute_on(im, node, attribute), &own);
+        if (((favored & node->bit) != 0) == (score >= 0))
+            add_score(l, node, own);
+    }
+    if (r.conditions.len > 0)
+        add_conditions(l, r,
+                       score == -SCORE_INFINITY ||
+                           (score >= 0 && im->is_opt_in && l->service->copy == NULL &&
+                            !l->group->is_offered_by_name));
+}
+
+static void apply_node(const struct location *l)
+{
+    const char *name = xml_get(l->xml, "node", "");
+    struct cib_node *node = node_named(l->im, name);
+    int score;
+
+    if (!score_parse(xml_get(l->xml, "score", ""), &score))
+        report(l->im, l->xml, FATE_DROPPED, "its score is not a number");
+    else if (node == NULL)
+        report(l->im, l->xml, FATE_DROPPED, "`%s` is not a cluster node of the CIB", name);
+    else
+        add_score(l, node, score);
+    l->group->is_offered_by_name |= node != NULL && l->group->scores[node->index] >= 0;
+}
+
+/* `rule` NULL: the constraint names a node. */
+static void locate(struct import *im, struct xml *e, struct xml *rule, struct cib_resource *r,
+                   const char *role)
+{
+    bool is_promoted = is_among(role, PROMOTED_WORDS);
+    struct location l = {.im = im,
+                         .xml = e,
+                         .is_exclusive =
+                             name_equal(xml_get(e, "resource-discovery", ""), "exclusive")};
+
+    if (r->services.count == 0 || (is_promoted && r->promotions.count == 0)) {
+        report(im, e, FATE_NOT_NEEDED, "%s is %s", r->xml->id,
+               r->services.count == 0 ? "a fence device or empty" : "not promotable");
+        return;
+    }
+    EACH(service, s, is_promoted ? r->promotions : r->services) {
+        if (s->group == l.group)
+            continue;
+        l.group = s->group;
+        l.service = s;
+        l.group->is_exclusive |= l.is_exclusive;
+        report_carried(im, e);
+        if (s->is_left_out)
+            report(im, e, FATE_DROPPED, "%s is left out", s->name);
+        else if (rule != NULL)
+            apply_rule(&l, rule);
+        else
+            apply_node(&l);
+    }
+}
+
+static struct list parties_of(struct import *im, struct xml *e)
+{
+    const char *pattern = xml_get(e, "rsc-pattern", NULL);
+    struct list parties = {0};
+
+    if (pattern == NULL)
+        return parties_read(im, e, "role");
+    struct party *p = arena_alloc(im->arena, sizeof *p);
+    p->role = xml_get(e, "role", NULL);
+    EACH(cib_resource, r, im->resources)
+        if (r->parent == NULL && pattern_matches(im, e, pattern, r->xml->id))
+            list_add(im, &p->resources, r);
+    list_add(im, &parties, p);
+    return parties;
+}
+
+static void read_location(struct import *im, struct xml *e)
+{
+    struct list parties = parties_of(im, e);
+
+    report(im, e, FATE_NOT_NEEDED, "it matches no resource");
+    EACH(party, p, parties)
+        EACH(cib_resource, r, p->resources) {
+            import_spend(im, r->services.count);
+            if (xml_child(e, "rule") == NULL)
+                locate(im, e, NULL, r, p->role);
+            XML_EACH(reference, e, "rule") {
+                struct xml *rule = element_resolve(im, reference);
+
+                if (rule != NULL)
+                    locate(im, e, rule, r, xml_get(rule, "role", p->role));
+            }
+        }
+    if (e->fate == FATE_NOT_NEEDED)
+        report_unused(im, e, "");
+    else if (is_among(e->id, "cli-prefer-* cli-ban-* cli-standby-* drbd-fence-by-handler-*"))
+        report_task(im, TEXT(im,
+                             "%s is left from a move, a ban or DRBD's fencing. If it is obsolete, "
+                             "remove it and import again",
+                             e->id));
+}
+
+static void allow_nodes(struct import *im, struct new_group *g)
+{
+    const struct service *first = g->services.items[0];
+    int stickiness = 0;
+
+    EACH(service, s, g->services)
+        stickiness = score_add(stickiness, s->stickiness > 0 ? s->stickiness : 0);
+    if (first->copy != NULL)
+        g->allowed &= first->copy->group->allowed;
+    else if (g->is_exclusive || im->is_opt_in)
+        g->allowed &= g->is_exclusive ? g->exclusive : g->offered;
+    EACH(cib_node, node, im->nodes) {
+        int *score = &g->scores[node->index];
+
+        /* Pacemaker runs nothing where the sum is negative. An agent adds to a promotion's. */
+        if (score_add(*score, first->copy != NULL ? SCORE_INFINITY : stickiness) < 0)
+            g->allowed &= ~node->bit;
+        if (first->copy != NULL)
+            *score = score_add(*score, first->copy->group->scores[node->index]);
+    }
+}
+
+void locations_read(struct import *im)
+{
+    /* Rules come last: in an opt-in cluster their meaning depends on the other constraints. */
+    for (int has_rule = 0; has_rule <= 1; has_rule++)
+        XML_EACH(e, xml_child(im->configuration, "constraints"), "rsc_location")
+            if ((xml_child(e, "rule") != NULL) == has_rule)
+                read_location(im, e);
+    EACH(new_group, g, im->groups)
+        if (g->services.count > 0)
+            allow_nodes(im, g);
+}

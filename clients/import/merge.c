@@ -1,0 +1,287 @@
+/* Decides which colocated groups become one.
+ *
+ * A colocation is one-way, but a group is placed, and needed, as a whole. So groups merge only if
+ * that holds none of their services back, or if no dependency could keep them together. */
+#include "clients/import/private.h"
+
+/* Get `groups` and all that they need, and give those the mark im->visit. */
+static struct list closure(struct import *im, const struct list *groups, bool only_same_node)
+{
+    struct list *found = &im->scratch;
+
+    im->visit++;
+    found->count = 0;
+    EACH(new_group, g, *groups) {
+        g->visit = im->visit;
+        found->items[found->count++] = g;
+    }
+    EACH(new_group, g, *found) {
+        import_spend(im, g->links.count + 1);
+        EACH(link, l, g->links) {
+            struct new_group *p = l->provider->group;
+
+            if (p->visit != im->visit && link_is_mandatory(l) &&
+                (l->is_same_node || !only_same_node)) {
+                p->visit = im->visit;
+                found->items[found->count++] = p;
+            }
+        }
+    }
+    return *found;
+}
+
+#define ONE(g) (&(struct list){(void *[]){g}, 1})
+#define TWO(a, b) (&(struct list){(void *[]){a, b}, 2})
+
+static bool needs(struct import *im, struct new_group *g, const struct new_group *other,
+                  bool same_node)
+{
+    closure(im, ONE(g), same_node);
+    return other->visit == im->visit;
+}
+
+/* What restricts some of the groups that may merge. Those of a part are a subset of those of the
+ * whole, so counts suffice to compare them. */
+struct restrictions {
+    uint64_t allowed;
+    unsigned providers, local_providers, conditions;
+    bool is_stopped;
+};
+
+static struct restrictions restrictions_of(struct import *im, const struct list *part)
+{
+    struct restrictions r = {.allowed = im->all_nodes};
+    struct value conditions = TREE_ARRAY;
+    struct list found = closure(im, part, false);
+
+    EACH(new_group, g, found)
+        r.providers += !g->is_candidate;
+    found = closure(im, part, true);
+    EACH(new_group, g, found) {
+        r.allowed &= g->allowed;
+        r.local_providers += !g->is_candidate;
+        for (uint32_t i = 0; i < g->required.len; i++)
+            texts_add(im, &conditions, g->required.items[i].str);
+        EACH(service, s, g->services)
+            r.is_stopped |= s->is_stopped;
+    }
+    r.conditions = conditions.len;
+    return r;
+}
+
+static bool follows_candidate(const struct new_group *g)
+{
+    EACH(link, l, g->links)
+        if (l->kind == LINK_COLOCATION && l->provider->group != g &&
+            l->provider->group->is_candidate)
+            return true;
+    return false;
+}
+
+/* Return whether a link of the candidate `g` would mean more after the merge. */
+static bool link_widens(struct import *im, struct new_group *g, struct link *l,
+                        const struct list *all)
+{
+    struct new_group *d = l->dependent->group, *p = l->provider->group;
+
+    if (d == p)
+        return false;
+    if (d->is_candidate && p->is_candidate && l->kind == LINK_OPTIONAL)
+        return !needs(im, d, p, false) && !needs(im, p, d, false);
+    if (d->is_candidate && p->is_candidate)
+        return l->kind == LINK_NEVER_TOGETHER || !is_true(xml_get(l->xml, "influence", "true"));
+    if (l->kind == LINK_NEVER_TOGETHER)
+        return follows_candidate(g);
+    if (d->is_candidate || !link_is_mandatory(l))
+        return false;
+    closure(im, ONE(d), false);
+    EACH(new_group, other, *all)
+        if (other->visit != im->visit)
+            return true;
+    return false;
+}
+
+static bool is_unaffected(struct import *im, struct new_group *g, const struct list *all,
+                          struct restrictions whole)
+{
+    struct restrictions own = restrictions_of(im, ONE(g));
+
+    if (own.allowed != whole.allowed || own.providers != whole.providers ||
+        own.is_stopped != whole.is_stopped || own.local_providers != whole.local_providers ||
+        own.conditions != whole.conditions)
+        return false;
+    EACH(service, s, g->services)
+        if (im->uses_capacity && s->utilization.count > 0 && follows_candidate(g))
+            return false;
+    EACH(link, l, g->links)
+        if (link_widens(im, g, l, all))
+            return false;
+    return true;
+}
+
+static bool merge_is_harmless(struct import *im, const struct list *all)
+{
+    bool is_harmless = true;
+
+    EACH(new_group, g, *all)
+        g->is_candidate = true;
+    struct restrictions whole = restrictions_of(im, all);
+    EACH(new_group, g, *all)
+        is_harmless = is_harmless && is_unaffected(im, g, all, whole);
+    EACH(new_group, g, *all)
+        g->is_candidate = false;
+    return is_harmless;
+}
+
+/* The name of a group of the CIB is best, and an invented one worst. */
+static int name_rank(const struct new_group *g)
+{
+    return is_among(g->xml->name, "group") ? 2 : is_among(g->xml->name, "primitive");
+}
+
+static void add_preferences(struct import *im, struct new_group *to, const struct new_group *from)
+{
+    EACH(cib_node, node, im->nodes)
+        to->scores[node->index] = score_add(to->scores[node->index], from->scores[node->index]);
+    for (uint32_t i = 0; i < from->preferred.len; i++)
+        texts_add(im, &to->preferred, from->preferred.items[i].str);
+}
+
+static void merge(struct import *im, struct new_group *into, struct new_group *from)
+{
+    if (name_rank(from) > name_rank(into)) {
+        into->name = from->name;
+        into->xml = from->xml;
+    }
+    into->allowed &= from->allowed;
+    add_preferences(im, into, from);
+    for (uint32_t i = 0; i < from->required.len; i++)
+        texts_add(im, &into->required, from->required.items[i].str);
+    EACH(link, l, from->links)
+        if (l->dependent->group != into && l->provider->group != into)
+            list_add(im, &into->links, l);
+    EACH(service, s, from->services) {
+        s->group = into;
+        list_add(im, &into->services, s);
+    }
+    from->services = from->links = (struct list){0};
+}
+
+static bool joins_plain_groups(const struct link *l)
+{
+    const struct new_group *d = l->dependent->group, *p = l->provider->group;
+
+    return l->kind == LINK_COLOCATION && d != p && d->copies == 0 && p->copies == 0;
+}
+
+/* Merge all groups that colocations connect with `first`, if that is harmless. */
+static void merge_component(struct import *im, struct new_group *first)
+{
+    struct list all = {0}, links = {0};
+
+    first->has_component = true;
+    list_add(im, &all, first);
+    EACH(new_group, g, all)
+        EACH(link, l, g->links) {
+            struct new_group *other =
+                l->provider->group == g ? l->dependent->group : l->provider->group;
+
+            if (joins_plain_groups(l) && !other->has_component) {
+                other->has_component = true;
+                list_add(im, &all, other);
+                list_add(im, &links, l);
+            }
+        }
+    if (links.count > 0 && merge_is_harmless(im, &all))
+        EACH(link, l, links)
+            merge(im, l->provider->group, l->dependent->group);
+}
+
+static bool are_kept_apart(const struct new_group *a, const struct new_group *b)
+{
+    EACH(link, l, a->links)
+        if (l->kind == LINK_NEVER_TOGETHER && (l->provider->group == b || l->dependent->group == b))
+            return true;
+    return (a->allowed & b->allowed) == 0;
+}
+
+/* Get a group that must merge with the provider of the colocation `l`, or NULL. */
+static struct new_group *inseparable_from_provider(struct import *im, const struct link *l)
+{
+    struct new_group *d = l->dependent->group, *p = l->provider->group;
+
+    import_spend(im, d->links.count);
+    EACH(link, other, d->links) {
+        struct new_group *second = other->provider->group;
+
+        if (link_is_mandatory(other) && other->dependent->group == p)
+            return d; /* Two groups cannot depend on each other. */
+        if (joins_plain_groups(other) && second != d && second != p && !are_kept_apart(p, second) &&
+            !needs(im, p, second, false) && !needs(im, second, p, false))
+            return second; /* Nothing else would bring the two providers to one node. */
+    }
+    /* A dependent's condition does not move its provider, so the service would stay down. */
+    if (!are_kept_apart(p, d) &&
+        restrictions_of(im, ONE(d)).conditions > restrictions_of(im, ONE(p)).conditions &&
+        d->required.len > 0 && is_true(xml_get(l->xml, "influence", "true")))
+        return d;
+    return NULL;
+}
+
+static bool merge_pair(struct import *im, struct link *l, bool may_harm)
+{
+    struct new_group *p = l->provider->group;
+    struct new_group *other = may_harm ? inseparable_from_provider(im, l) : l->dependent->group;
+
+    if (other == NULL)
+        return false;
+    if (!merge_is_harmless(im, TWO(p, other))) {
+        if (!may_harm)
+            return false;
+        report(im, l->xml, FATE_CHANGED,
+               "%s and %s form one group, so the constraints of each apply to both", p->name,
+               other->name);
+    }
+    merge(im, p, other);
+    return true;
+}
+
+/* A dependent follows its provider, so the provider must have its preferences. */
+static void pass_preferences_on(struct import *im)
+{
+    struct new_group *before = arena_alloc(im->arena, im->groups.count * sizeof *before);
+
+    EACH(new_group, g, im->groups)
+        before[g_at] = *g;
+    EACH(new_group, g, im->groups) {
+        struct list providers = closure(im, ONE(g), true);
+
+        EACH(new_group, p, providers)
+            if (p != g && p->copies == 0 && g->copies == 0 && g->allowed != 0)
+                add_preferences(im, p, &before[g_at]);
+    }
+}
+
+void groups_merge(struct import *im)
+{
+    im->scratch.items =
+        arena_alloc(im->arena, (im->groups.count + im->services.count) * sizeof(void *));
+    EACH(new_group, g, im->groups)
+        if (!g->has_component)
+            merge_component(im, g);
+    for (bool has_merged = true; has_merged;) {
+        has_merged = false;
+        import_spend(im, im->links.count);
+        EACH(link, l, im->links)
+            has_merged |=
+                joins_plain_groups(l) && (merge_pair(im, l, false) || merge_pair(im, l, true));
+    }
+    pass_preferences_on(im);
+    EACH(cib_resource, r, im->resources) {
+        const struct service *s = r->services.count > 0 ? r->services.items[0] : NULL;
+
+        if (s != NULL && r->parent == NULL && !r->is_loose && s->group->xml != r->xml)
+            report(im, r->xml, is_among(r->xml->name, "group") ? FATE_CHANGED : FATE_CARRIED,
+                   "it is part of the group %s", s->group->name);
+    }
+}

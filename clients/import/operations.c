@@ -1,0 +1,183 @@
+/* Translates the operations of a primitive into timeouts, check intervals and failure policy. */
+#include "clients/import/private.h"
+
+enum { BUDGET_MS_MAX = 600000, INTERVAL_MS_MIN = 10, CHECK_LEVEL_MAX = 100 };
+
+static const struct ruling rulings[] = {
+    {"record-pending description", "*", FATE_NOT_NEEDED, "affects only what Pacemaker displays"},
+    {"start-delay", "0 0s", FATE_CARRIED, "is 0"},
+    {"start-delay interval-origin", "*", FATE_CHANGED, "is ignored: actions begin without delay"},
+    {"requires prereq", "*", FATE_CHANGED, "is the same for all resources"},
+    {"depth", "*", FATE_NOT_NEEDED, "has no effect; OCF_CHECK_LEVEL has"},
+    {"*", "*", FATE_DROPPED, "cannot be set for an operation"},
+};
+
+/* The value that one or more operations give a property. */
+struct choice {
+    uint32_t ms;
+    struct xml *xml;
+};
+
+struct operations {
+    struct import *im;
+    struct service *service, *promotion;
+    struct value defined; /* For each operation so far: its action, and 1 if promoted or else 0. */
+    struct choice start, stop, monitor, quick, promoted, thorough;
+    int check_level;
+};
+
+static void choose_longest(struct choice *c, uint32_t ms, struct xml *e)
+{
+    if (ms > c->ms)
+        *c = (struct choice){ms, e};
+}
+
+static void choose_interval(struct operations *o, struct choice *c, uint32_t ms, struct xml *e)
+{
+    if (c->ms != 0)
+        report(o->im, ms < c->ms ? c->xml : e, FATE_CHANGED,
+               "a more frequent monitor of %s replaces it", o->service->name);
+    if (c->ms == 0 || ms < c->ms)
+        *c = (struct choice){ms > INTERVAL_MS_MIN ? ms : INTERVAL_MS_MIN, e};
+}
+
+static void translate_on_fail(struct operations *o, struct setting *s, const char *action,
+                              struct service *target)
+{
+    struct import *im = o->im;
+
+    if (is_among(action, "stop demote")) {
+        if (!is_among(s->value, "block"))
+            report(im, s->xml, FATE_CHANGED,
+                   "on-fail=%s: a failed %s is repeated, and blocks the group", s->value, action);
+    } else if (is_among(action, "monitor") && is_among(s->value, "stop block")) {
+        table_set(im, &target->table, "RestartAction", "none");
+        if (is_among(s->value, "block"))
+            report(im, s->xml, FATE_CHANGED,
+                   "on-fail=block: a failed resource is stopped, and not restarted");
+    } else if (is_among(action, "monitor") && is_among(s->value, "fence standby")) {
+        table_put(im, &target->table, "RestartThreshold", tree_number(0));
+        report(im, s->xml, FATE_CHANGED,
+               "on-fail=%s: the group fails over, but its node stays in use", s->value);
+    } else if (!is_among(s->value, "restart")) {
+        report(im, s->xml, is_among(s->value, "ignore") ? FATE_DROPPED : FATE_CHANGED,
+               "on-fail=%s: a failed %s leads to a restart or failover", s->value, action);
+    }
+}
+
+/* `e` NULL: only defaults define the operation. */
+static void translate_action(struct operations *o, struct xml *e, const char *action,
+                             struct list *settings)
+{
+    struct import *im = o->im;
+    uint32_t interval_ms = setting_duration(im, settings, "interval");
+    bool is_promoted = o->promotion != NULL && is_among(xml_get(e, "role", ""), PROMOTED_WORDS);
+
+    settings_collect(im, settings, xml_child(im->configuration, "op_defaults"), "meta_attributes",
+                     (struct subject){.resource = o->service->primitive,
+                                      .action = action,
+                                      .interval_ms = interval_ms});
+    settings_add_option(im, settings, "default-action-timeout", "timeout");
+    struct setting *timeout = setting_take(im, settings, "timeout"),
+                   *on_fail = setting_take(im, settings, "on-fail");
+    int level = setting_score(im, settings, "OCF_CHECK_LEVEL", 0);
+
+    if (!setting_flag(im, settings, "enabled", true)) {
+        report(im, setting_take(im, settings, "enabled")->xml, FATE_CHANGED,
+               "the operation is disabled, but Holdfast always runs %s", action);
+    } else if (e != NULL && is_among(action, "monitor") && interval_ms > 0) {
+        choose_interval(o,
+                        level > 0     ? &o->thorough
+                        : is_promoted ? &o->promoted
+                                      : &o->quick,
+                        interval_ms, e);
+        if (o->thorough.xml == e)
+            o->check_level = level < CHECK_LEVEL_MAX ? level : CHECK_LEVEL_MAX;
+    }
+    if (timeout != NULL)
+        choose_longest(is_among(action, "monitor")       ? &o->monitor
+                       : is_among(action, "stop demote") ? &o->stop
+                                                         : &o->start,
+                       setting_duration(im, settings, "timeout"), timeout->xml);
+    if (on_fail != NULL)
+        translate_on_fail(o, on_fail, action, is_promoted ? o->promotion : o->service);
+    settings_finish(im, settings, rulings);
+}
+
+static void read_operation(struct operations *o, struct xml *e, const struct value *overriding)
+{
+    struct import *im = o->im;
+    const char *action = xml_get(e, "name", ""), *role = xml_get(e, "role", "Started");
+    const char *key = TEXT(im, "%s %d", action, is_among(role, PROMOTED_WORDS));
+    struct subject subject = {.resource = o->service->primitive};
+    struct list settings = {0};
+
+    import_spend(im, 100 + overriding->len);
+    if (value_has_str(overriding, key))
+        return;
+    if (!is_among(action, "start stop monitor") &&
+        (o->promotion == NULL || !is_among(action, "promote demote"))) {
+        report(im, e, FATE_NOT_NEEDED, "Holdfast has no settings for the action %s", action);
+        report_unused(im, e, "its operation is not needed");
+        return;
+    }
+    if (is_among(role, "Stopped")) {
+        report(im, e, FATE_DROPPED, "%s is not checked on nodes where it should not run",
+               o->service->name);
+        return;
+    }
+    report_carried(im, e);
+    texts_add(im, &o->defined, key);
+    for (unsigned i = 0; i < e->attribute_count; i++) {
+        const char *name = e->attributes[i].name;
+
+        if (!is_among(name, "id name role"))
+            settings_add(im, &settings,
+                         (struct setting){.name = name, .value = xml_get(e, name, ""), .xml = e});
+    }
+    settings_collect(im, &settings, e, "meta_attributes", subject);
+    settings_collect(im, &settings, e, "instance_attributes", subject);
+    translate_action(o, e, action, &settings);
+}
+
+static void read_operations(struct operations *o, struct xml *owner)
+{
+    struct value earlier = o->defined;
+
+    XML_EACH(section, owner, "operations")
+        XML_EACH(e, element_resolve(o->im, section), "op")
+            read_operation(o, e, &earlier);
+}
+
+static void put_time(struct operations *o, struct service *s, const char *property, struct choice c)
+{
+    if (c.ms > 0)
+        table_set(o->im, &s->table, property, duration_text(o->im, c.ms));
+}
+
+void operations_translate(struct import *im, struct service *s, struct service *promotion)
+{
+    static const char *const actions[] = {"start", "stop", "monitor"};
+    struct operations o = {.im = im, .service = s, .promotion = promotion};
+
+    read_operations(&o, s->primitive->xml);
+    read_operations(&o, s->primitive->template);
+    for (size_t i = 0; i < sizeof actions / sizeof actions[0]; i++)
+        if (!value_has_str(&o.defined, TEXT(im, "%s 0", actions[i])))
+            translate_action(&o, NULL, actions[i], &(struct list){0});
+    put_time(&o, s, "StartTimeout", o.start);
+    put_time(&o, s, "StopTimeout", o.stop);
+    put_time(&o, s, "LooksAlivePollInterval", o.quick);
+    put_time(&o, s, "IsAlivePollInterval", o.thorough);
+    if (promotion != NULL)
+        put_time(&o, promotion, "LooksAlivePollInterval", o.promoted);
+    if (!name_equal(s->primitive->class, "ocf"))
+        return;
+    put_time(&o, s, "MonitorTimeout", o.monitor);
+    if (o.check_level > 0)
+        table_put(im, &s->table, "CheckLevel", tree_number(o.check_level));
+    if (o.stop.ms > BUDGET_MS_MAX)
+        report(im, o.stop.xml, FATE_CHANGED,
+               "stop of %s: %u s is above the longest TerminateBudget. Set FencingRequired",
+               s->name, o.stop.ms / 1000);
+}

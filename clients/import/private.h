@@ -1,0 +1,302 @@
+/* The importer's model, and its passes. import.c runs them in order.
+ *
+ * Each primitive becomes a service, and so does its promoted role. Constraints become links between
+ * services. Services start in the groups that the CIB gives them, colocations merge some groups,
+ * and only then does a link become a dependency within a group or between two.
+ *
+ * Nothing is dropped in silence: report.c names every element and attribute that no pass read. */
+#ifndef HOLDFAST_CLIENTS_IMPORT_PRIVATE_H
+#define HOLDFAST_CLIENTS_IMPORT_PRIVATE_H
+
+#include <setjmp.h>
+
+#include "base/text.h"
+#include "clients/common/tree.h"
+#include "clients/import/xml.h"
+#include "groupmgr/names.h"
+
+enum { SCORE_INFINITY = 1000000, ON_ALL_NODES = -1, PRIORITY_USUAL = 2000 };
+
+/* Pointers, in the arena. */
+struct list {
+    void **items;
+    unsigned count;
+};
+
+/* Declare `struct type *item` for each item, including those that are added meanwhile. */
+/* NOLINTBEGIN(bugprone-macro-parentheses): `item` is declared. */
+#define EACH(type, item, list)                                                                    \
+    for (unsigned item##_at = 0, item##_once = 1; item##_once; item##_once = 0)                   \
+        for (struct type * item; item##_at < (list).count && (item = (list).items[item##_at], 1); \
+             item##_at++)
+/* NOLINTEND(bugprone-macro-parentheses) */
+
+/* An nvpair, or an attribute that stands for one. */
+struct setting {
+    const char *name, *value;
+    struct xml *xml;
+    bool is_taken;
+};
+
+struct cib_node {
+    const char *name;
+    struct xml *xml;
+    unsigned index;
+    uint64_t bit; /* In a set of nodes. */
+    bool is_standby;
+    struct list attributes, capacities; /* Settings. */
+    struct value table;
+};
+
+/* A primitive, group, clone or bundle. */
+struct cib_resource {
+    struct xml *xml, *template;
+    struct cib_resource *parent, *clone; /* `clone`: itself or an ancestor, or NULL. */
+    const char *class, *provider, *type; /* "" unless it is a primitive. */
+    struct list meta;                    /* Settings, with the inherited ones. */
+    struct list services, promotions;    /* Of all primitives in it, in order. */
+    bool is_loose;                       /* Its services do not form one chain in one group. */
+};
+
+/* A resource of the definition. */
+struct service {
+    const char *name;
+    struct cib_resource *primitive;
+    struct service *copy; /* Set for a promotion: what it promotes. */
+    struct new_group *group;
+    struct value table;
+    bool is_left_out, is_stopped;
+    unsigned depth; /* Of its dependencies. */
+    int stickiness, priority;
+    struct list utilization; /* Settings. */
+    struct list links;       /* Those in which it is the provider. */
+    struct list needs;       /* Services of its group. */
+    unsigned visit;
+    uint64_t running, failed; /* Nodes, by the CIB's status. */
+};
+
+/* A group of the definition. It is not written if it has no services. */
+struct new_group {
+    const char *name;
+    struct xml *xml; /* What it is named after. */
+    int copies;      /* 0: not a set. */
+    struct list services;
+    uint64_t allowed;            /* Its possible owners. */
+    uint64_t offered, exclusive; /* Nodes that locations name; those with exclusive discovery. */
+    bool is_offered_by_name, is_exclusive;
+    int scores[NODES_MAX];
+    struct value required, preferred; /* Arrays of conditions. */
+    struct value apart, together;     /* Arrays of class names. */
+    bool gives_way;
+    int priority;
+    struct list links;        /* Those with an end in this group. */
+    struct list dependencies; /* The accepted links to other groups, one for each provider. */
+    unsigned visit;
+    bool is_candidate, has_component; /* For merge.c. */
+    uint64_t running;                 /* For hand_over.c. */
+    bool runs_whole;
+};
+
+/* If links form a circle, the earlier kind wins. */
+enum link_kind {
+    LINK_COPY,         /* From a promotion to its copy. */
+    LINK_ORDER,        /* Mandatory and symmetrical. */
+    LINK_ADDRESS_STOP, /* The provider is an address, and stops after the demotion. */
+    LINK_START,        /* A mandatory order of starts only. */
+    LINK_COLOCATION,   /* Mandatory. */
+    LINK_STOP,         /* An order of stops only. */
+    LINK_OPTIONAL,     /* An optional order of starts. */
+    LINK_TOGETHER,
+    LINK_NEVER_TOGETHER,
+    LINK_APART,
+    LINK_LEAVE, /* The dependent should stop after the provider has started. */
+};
+
+struct link {
+    enum link_kind kind;
+    struct service *dependent, *provider;
+    struct xml *xml;
+    bool is_same_node;
+    struct xml *set; /* The resource set whose members all keep apart; or NULL. */
+};
+
+struct import {
+    struct arena *arena;
+    struct imported result;
+    struct import_error *error;
+    jmp_buf refused;
+    uint64_t work;
+    size_t bytes_before; /* Of the arena. */
+    bool with_secrets;
+
+    struct xml *configuration, *status;
+    struct list ids; /* Elements, sorted by id. */
+    struct list options, nodes, resources, devices, services, groups, links;
+    uint64_t all_nodes;
+    bool is_opt_in, uses_capacity;
+    struct value cluster, fences; /* Tables. */
+    struct value tasks;
+    struct value group_names, service_names, class_names; /* For name_claim(). */
+    struct value quantities;                              /* The names in utilizations. */
+    bool is_unsettled;   /* The status shows a group that cannot be handed over. */
+    struct list scratch; /* For searches: has space for all groups or services. */
+    unsigned visit;      /* The mark of the current search. */
+};
+
+#define TEXT(im, ...) arena_printf((im)->arena, __VA_ARGS__)
+
+/* --------------------------------------------------------------- import.c */
+
+/* Abandon the import. A pass may hold nothing but memory of the arena when it calls this function,
+ * or any other that takes `im`. `e` may be NULL. */
+_Noreturn void import_refuse(struct import *im, const struct xml *e, const char *cause);
+/* Count steps of work, and refuse if time or memory are used up. References multiply, so the size
+ * of a file does not bound them. */
+void import_spend(struct import *im, uint64_t steps);
+void list_add(struct import *im, struct list *list, void *item);
+/* Get `wanted`, numbered if the map `taken` has it in any case, and add the result to the map. */
+const char *name_claim(struct import *im, struct value *taken, const char *wanted);
+/* Append `text` to an array unless it is there. */
+void texts_add(struct import *im, struct value *texts, const char *text);
+/* Add a key to a table, or replace its value. */
+void table_put(struct import *im, struct value *table, const char *key, struct value v);
+void table_set(struct import *im, struct value *table, const char *key, const char *text);
+/* Get the element with this id whose name is among `names`, or NULL. */
+struct xml *element_find(struct import *im, const char *names, const char *id);
+/* Get the target of the id-ref of `e`, or `e` if it has none. NULL: it is missing, and reported. */
+struct xml *element_resolve(struct import *im, struct xml *e);
+
+/* --------------------------------------------------------------- report.c */
+
+/* Record what became of `e`. Its worst fate counts, with the remarks on that. */
+void report(struct import *im, struct xml *e, enum fate fate, const char *format, ...)
+    __attribute__((format(printf, 4, 5)));
+void report_carried(struct import *im, struct xml *e);
+/* Report the settings and operations below `e` as not needed, unless a pass uses them. */
+void report_unused(struct import *im, struct xml *e, const char *why);
+void report_task(struct import *im, const char *text);
+void report_finish(struct import *im);
+
+/* ------------------------------------------------------------- settings.c */
+
+/* Return whether `word` matches one of the space-separated `words`, ignoring case and the
+ * difference of - and _. A word in the list may begin or end with *. NULL matches nothing. */
+bool is_among(const char *word, const char *words);
+bool is_true(const char *text);
+/* Return whether `text` is a short word of ASCII letters, digits and _-. */
+bool is_plain_word(const char *text);
+bool score_parse(const char *text, int *ret);
+int score_add(int a, int b);
+bool duration_parse(const char *text, uint32_t *ret_ms);
+const char *duration_text(struct import *im, uint32_t ms);
+
+/* What a rule is evaluated for. Each member may be NULL. */
+struct subject {
+    const struct cib_node *node;
+    const struct cib_resource *resource;
+    const char *action;
+    uint32_t interval_ms;
+};
+
+/* Add a setting, unless `settings` has that name. */
+void settings_add(struct import *im, struct list *settings, struct setting s);
+/* Add an option of the cluster, if it is set, as the setting `name`. */
+void settings_add_option(struct import *im, struct list *settings, const char *option,
+                         const char *name);
+/* Add the pairs of those children of `owner` that are named `set_name` and apply to `subject`. */
+void settings_collect(struct import *im, struct list *settings, struct xml *owner,
+                      const char *set_name, struct subject subject);
+/* Get the first setting that is among `names`, or NULL, and report it as carried over. The typed
+ * variants drop an invalid value, and return `fallback` or 0. */
+struct setting *setting_take(struct import *im, const struct list *settings, const char *names);
+bool setting_flag(struct import *im, const struct list *settings, const char *names, bool fallback);
+int setting_score(struct import *im, const struct list *settings, const char *names, int fallback);
+uint32_t setting_duration(struct import *im, const struct list *settings, const char *names);
+
+/* The fate of settings that are not translated. A table ends with the names "*". */
+struct ruling {
+    const char *names, *values;
+    enum fate fate;
+    const char *text;
+};
+#define FALSE_WORDS "false no off n 0"
+
+/* Report each setting that was not taken, by the first ruling that matches. */
+void settings_finish(struct import *im, const struct list *settings, const struct ruling *rulings);
+/* Get the value of an agent's parameter, or the mask if it is a password. */
+const char *setting_masked(struct import *im, const struct setting *s, const char *owner);
+
+/* ---------------------------------------------------------------- rules.c */
+
+/* What remains of a rule when all fixed facts are filled in. */
+struct residue {
+    const char *obstacle; /* Why no list of conditions expresses it; or NULL. */
+    bool is_false;
+    struct value conditions; /* All must hold. None: the rule is true. */
+    const char *assumed;     /* An attribute that the conditions require, unlike the rule. */
+};
+
+struct residue rule_reduce(struct import *im, struct xml *rule, struct subject subject,
+                           bool negate);
+/* Return whether agents are known to write the attribute. */
+bool attribute_is_of_agent(const char *name);
+bool attribute_is_fixed(struct import *im, const char *name);
+/* Return whether a condition, or a list of NAME=VALUE, can contain this name. */
+bool attribute_name_fits(const char *name);
+/* Get the value of a fixed attribute, or NULL. */
+const char *attribute_on(struct import *im, const struct cib_node *node, const char *name);
+
+/* ----------------------------------------------------------------- passes */
+
+void options_read(struct import *im);
+void options_finish(struct import *im);
+void nodes_read(struct import *im);
+/* Return whether a Holdfast attribute can have this name and value. */
+bool attribute_fits(const struct setting *s);
+struct cib_node *node_named(struct import *im, const char *name);
+
+void resources_read(struct import *im);
+/* Collect the settings of `r`, its template and its ancestors. */
+struct list resource_settings(struct import *im, struct cib_resource *r, const char *set_name);
+/* Leave out `s`, and report why. */
+void service_leave_out(struct import *im, struct service *s, const char *why);
+/* Fill the tables of a service and its promotion, which may be NULL. */
+void service_translate(struct import *im, struct service *s, struct service *promotion);
+void operations_translate(struct import *im, struct service *s, struct service *promotion);
+
+void fencing_read(struct import *im);
+
+/* Resources that a constraint treats alike. */
+struct party {
+    struct list resources;
+    const char *role, *action;
+    bool is_sequential;
+    struct xml *set; /* Its resource_set, or NULL. */
+};
+#define PROMOTED_WORDS "Promoted Master"
+#define UNPROMOTED_WORDS "Unpromoted Slave"
+
+/* Get the resource sets of a constraint, or else the party of its attribute `rsc`. */
+struct list parties_read(struct import *im, struct xml *constraint, const char *role_attribute);
+void link_add(struct import *im, struct link link);
+/* Return whether the dependent cannot run without the provider. */
+bool link_is_mandatory(const struct link *l);
+/* Read orders, colocations and tickets. Then remove the services that are left out from their
+ * groups, with all that need them, and their links. */
+void constraints_read(struct import *im);
+
+/* Return whether the extended regular expression matches. Reports `e` if it is unusable. */
+bool pattern_matches(struct import *im, struct xml *e, const char *pattern, const char *text);
+void locations_read(struct import *im);
+void groups_merge(struct import *im);
+void dependencies_make(struct import *im);
+void affinities_make(struct import *im);
+void description_copy(struct import *im, struct xml *e, struct value *table);
+void definition_write(struct import *im);
+/* Set an agent's attribute by a command. In the definition, it would return when the agent deletes
+ * it. `node` NULL: it is the cluster's. */
+void hand_over_attribute(struct import *im, const struct setting *s, const struct cib_node *node,
+                         bool is_temporary);
+void hand_over_write(struct import *im);
+
+#endif

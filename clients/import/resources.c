@@ -1,0 +1,246 @@
+/* Reads the tree of resources, and makes the services and their first groups. */
+#include "clients/import/private.h"
+
+#define CLONE_ELEMENTS "clone master master_slave"
+#define RESOURCE_ELEMENTS "primitive group bundle " CLONE_ELEMENTS
+
+enum { ID_BYTES_MAX = 160 }; /* Leaves space for suffixes, and for a copy's node. */
+
+struct list resource_settings(struct import *im, struct cib_resource *r, const char *set_name)
+{
+    struct subject subject = {.resource = r};
+    struct list settings = {0};
+
+    for (; r != NULL; r = r->parent) {
+        settings_collect(im, &settings, r->xml, set_name, subject);
+        settings_collect(im, &settings, r->template, set_name, subject);
+    }
+    return settings;
+}
+
+static void read_meta(struct import *im, struct cib_resource *r)
+{
+    r->meta = resource_settings(im, r, "meta_attributes");
+    settings_collect(im, &r->meta, xml_child(im->configuration, "rsc_defaults"), "meta_attributes",
+                     (struct subject){.resource = r});
+    settings_add_option(im, &r->meta, "default-resource-stickiness", "resource-stickiness");
+    settings_add_option(im, &r->meta, "is-managed-default", "is-managed");
+}
+
+static const char *unique_name(struct import *im, struct value *taken, struct xml *e,
+                               const char *wanted)
+{
+    const char *name = name_claim(im, taken, wanted);
+
+    if (name != wanted)
+        report(im, e, FATE_CHANGED, "%s is named %s, because names ignore case", wanted, name);
+    return name;
+}
+
+static const char *promoted_name(struct import *im, const char *id)
+{
+    const char *name = TEXT(im, "%s-promoted", id);
+
+    return element_find(im, RESOURCE_ELEMENTS, name) == NULL ? name : TEXT(im, "%s-promotion", id);
+}
+
+static struct new_group *group_add(struct import *im, struct xml *e, const char *name)
+{
+    struct new_group *g = arena_alloc(im->arena, sizeof *g);
+
+    if (im->groups.count == GROUPS_MAX)
+        import_refuse(im, e, TEXT(im, "the CIB is too large: over %d groups", GROUPS_MAX));
+    *g = (struct new_group){
+        .name = unique_name(im, &im->group_names, e, name), .xml = e, .allowed = im->all_nodes};
+    list_add(im, &im->groups, g);
+    return g;
+}
+
+static struct service *service_add(struct import *im, struct cib_resource *r, struct new_group *g,
+                                   struct service *copy)
+{
+    struct service *s = arena_alloc(im->arena, sizeof *s);
+    const char *name = copy != NULL ? promoted_name(im, r->xml->id) : r->xml->id;
+
+    *s = (struct service){.name = unique_name(im, &im->service_names, r->xml, name),
+                          .primitive = r,
+                          .copy = copy,
+                          .group = g,
+                          .table = TREE_MAP};
+    list_add(im, &im->services, s);
+    for (struct cib_resource *up = r; up != NULL; up = up->parent)
+        list_add(im, copy != NULL ? &up->promotions : &up->services, s);
+    if (copy != NULL)
+        link_add(im,
+                 (struct link){.kind = LINK_COPY, .dependent = s, .provider = copy, .xml = r->xml});
+    return s;
+}
+
+void service_leave_out(struct import *im, struct service *s, const char *why)
+{
+    if (s->copy == NULL && !s->is_left_out)
+        report(im, s->primitive->xml, FATE_LEFT_OUT,
+               "%s. Nothing is written for it or for what needs it", why);
+    else if (!s->is_left_out)
+        report(im, s->primitive->xml, FATE_DROPPED, "it is never promoted: %s", why);
+    s->is_left_out = true;
+}
+
+/* Where the primitives below an element go. */
+struct destination {
+    struct new_group *group, *promoted; /* NULL: a group for each; no promotion. */
+    const char *obstacle;
+};
+
+static void read_primitive(struct import *im, struct cib_resource *r, struct destination to)
+{
+    if (name_equal(r->class, "stonith")) {
+        list_add(im, &im->devices, r);
+        return;
+    }
+    struct service *s =
+        service_add(im, r, to.group != NULL ? to.group : group_add(im, r->xml, r->xml->id), NULL);
+    struct service *promotion = to.promoted != NULL ? service_add(im, r, to.promoted, s) : NULL;
+
+    if (to.obstacle != NULL)
+        service_leave_out(im, s, to.obstacle);
+    else
+        service_translate(im, s, promotion);
+}
+
+static void set_copies(struct new_group *g, int copies)
+{
+    g->copies = copies < 0 || copies > NODES_MAX ? ON_ALL_NODES : copies;
+    if (copies == 0) {
+        g->copies = 1;
+        g->allowed = 0;
+    }
+}
+
+static struct destination read_clone(struct import *im, struct cib_resource *r)
+{
+    struct destination to = {.group = group_add(im, r->xml, r->xml->id)};
+    int copies = setting_score(im, &r->meta, "clone-max", ON_ALL_NODES);
+    int promoted = setting_score(im, &r->meta, "promoted-max master-max", 1);
+    bool shares_nodes = setting_score(im, &r->meta, "clone-node-max", 1) > 1 && copies != 1;
+    bool is_unique = setting_flag(im, &r->meta, "globally-unique", shares_nodes);
+
+    set_copies(to.group, copies);
+    if (shares_nodes && is_unique)
+        to.obstacle = "several copies on a node";
+    else if (is_unique)
+        report(im, r->xml, FATE_CHANGED,
+               "its copies are no longer globally unique: they share one name");
+    if (setting_flag(im, &r->meta, "ordered", false))
+        report(im, r->xml, FATE_CHANGED,
+               "its copies may start at the same time, despite `ordered`");
+    if (setting_flag(im, &r->meta, "promotable", false) || is_among(r->xml->name, "master*")) {
+        to.promoted = group_add(im, r->xml, promoted_name(im, r->xml->id));
+        if (promoted != 1)
+            set_copies(to.promoted, promoted);
+    }
+    return to;
+}
+
+static void chain(struct import *im, struct xml *e, const struct list *services)
+{
+    for (unsigned i = 1; i < services->count; i++)
+        link_add(im, (struct link){.kind = LINK_ORDER,
+                                   .dependent = services->items[i],
+                                   .provider = services->items[i - 1],
+                                   .xml = e});
+}
+
+static void read_children(struct import *im, struct xml *e, struct cib_resource *parent,
+                          const char *names, struct destination to);
+
+static void read_group(struct import *im, struct cib_resource *r, struct destination to)
+{
+    bool is_ordered = setting_flag(im, &r->meta, "ordered", true);
+    bool is_together = setting_flag(im, &r->meta, "collocated", true);
+
+    if (to.group == NULL && is_together)
+        to.group = group_add(im, r->xml, r->xml->id);
+    read_children(im, r->xml, r, "primitive", to);
+    for (struct cib_resource *up = r; up != NULL; up = up->parent)
+        up->is_loose = !is_together;
+    if (!is_ordered && is_together && r->services.count > 1)
+        report(im, r->xml, FATE_CHANGED, "its members now start in order");
+    if (is_ordered || is_together) {
+        chain(im, r->xml, &r->services);
+        chain(im, r->xml, &r->promotions);
+    }
+    if (r->promotions.count > 1)
+        report(im, r->xml, FATE_CHANGED, "it is promoted only where each member has a score");
+}
+
+static struct cib_resource *resource_add(struct import *im, struct xml *e,
+                                         struct cib_resource *parent)
+{
+    struct cib_resource *r = arena_alloc(im->arena, sizeof *r);
+    struct xml *template = element_find(im, "template", xml_get(e, "template", ""));
+
+    if (!name_is_valid(e->id) || strlen(e->id) > ID_BYTES_MAX || strpbrk(e->id, " /@=,") != NULL ||
+        e->id[0] == '-')
+        import_refuse(im, e,
+                      TEXT(im, "<%s> needs a valid id of up to %d bytes", e->name, ID_BYTES_MAX));
+    if (element_find(im, RESOURCE_ELEMENTS, e->id) != e)
+        import_refuse(im, e, TEXT(im, "two resources have the id %s", e->id));
+    *r =
+        (struct cib_resource){.xml = e,
+                              .template = template,
+                              .parent = parent,
+                              .clone = is_among(e->name, CLONE_ELEMENTS) ? r
+                                       : parent != NULL                  ? parent->clone
+                                                                         : NULL,
+                              .class = xml_get(e, "class", xml_get(template, "class", "")),
+                              .provider = xml_get(e, "provider", xml_get(template, "provider", "")),
+                              .type = xml_get(e, "type", xml_get(template, "type", ""))};
+    e->resource = r;
+    list_add(im, &im->resources, r);
+    report_carried(im, e);
+    if (template != NULL)
+        report_carried(im, template);
+    read_meta(im, r);
+    return r;
+}
+
+static void read_resource(struct import *im, struct cib_resource *r, struct destination to)
+{
+    if (is_among(r->xml->name, "primitive")) {
+        read_primitive(im, r, to);
+        return;
+    }
+    if (is_among(r->xml->name, "group")) {
+        read_group(im, r, to);
+    } else if (is_among(r->xml->name, "bundle")) {
+        to.obstacle = "Holdfast has no bundles";
+        to.group = to.promoted = group_add(im, r->xml, r->xml->id);
+        read_primitive(im, r, to);
+        read_children(im, r->xml, r, "primitive", to);
+    } else {
+        read_children(im, r->xml, r, "primitive group", read_clone(im, r));
+    }
+    if (r->services.count == 0)
+        report_unused(im, r->xml, "it applies to no service");
+}
+
+static void read_children(struct import *im, struct xml *e, struct cib_resource *parent,
+                          const char *names, struct destination to)
+{
+    for (struct xml *child = e != NULL ? e->first : NULL; child != NULL; child = child->next)
+        if (is_among(child->name, names))
+            read_resource(im, resource_add(im, child, parent), to);
+}
+
+void resources_read(struct import *im)
+{
+    struct xml *section = xml_child(im->configuration, "resources");
+
+    im->group_names = im->service_names = TREE_MAP;
+    XML_EACH(template, section, "template") {
+        report(im, template, FATE_NOT_NEEDED, "no resource uses this template");
+        report_unused(im, template, "no resource uses this value");
+    }
+    read_children(im, section, NULL, RESOURCE_ELEMENTS, (struct destination){0});
+}

@@ -1,0 +1,241 @@
+/* Evaluates rules as far as the CIB fixes their facts, and turns the rest into conditions. */
+#include <stdlib.h>
+
+#include "clients/import/private.h"
+
+enum { RULE_DEPTH_MAX = 40 }; /* An id-ref can lead back to its own rule. */
+
+static const struct comparison {
+    const char *name, *sign, *opposite;
+    bool if_less, if_equal, if_greater;
+} comparisons[] = {
+    {"eq", "=", "!=", false, true, false}, {"ne", "!=", "=", true, false, true},
+    {"lt", "<", ">=", true, false, false}, {"lte", "<=", ">", true, true, false},
+    {"gt", ">", "<=", false, false, true}, {"gte", ">=", "<", false, true, true},
+};
+
+static const char *value_in(struct import *im, const struct list *settings, const char *name)
+{
+    import_spend(im, settings->count);
+    EACH(setting, s, *settings)
+        if (strcmp(s->name, name) == 0)
+            return s->value;
+    return NULL;
+}
+
+const char *attribute_on(struct import *im, const struct cib_node *node, const char *name)
+{
+    if (strcmp(name, "#uname") == 0)
+        return node->name;
+    if (strcmp(name, "#id") == 0)
+        return node->xml->id;
+    if (strcmp(name, "#kind") == 0)
+        return "cluster";
+    if (strcmp(name, "#site-name") == 0 && value_in(im, &node->attributes, name + 1) != NULL)
+        return value_in(im, &node->attributes, name + 1);
+    if (is_among(name, "#site-name #cluster-name"))
+        return value_in(im, &im->options, "cluster-name");
+    return value_in(im, &node->attributes, name);
+}
+
+bool attribute_is_of_agent(const char *name)
+{
+    return is_among(name, "master-* *-data-status hana_* lpa_* runs_ers_* pingd *_REPL_INFO");
+}
+
+bool attribute_is_fixed(struct import *im, const char *name)
+{
+    if (attribute_is_of_agent(name))
+        return false;
+    EACH(cib_node, node, im->nodes)
+        if (attribute_on(im, node, name) != NULL)
+            return true;
+    return is_among(name, "#site-name #cluster-name");
+}
+
+bool attribute_name_fits(const char *name)
+{
+    return name_is_valid(name) && strpbrk(name, " ,=!<>%\"") == NULL;
+}
+
+static struct residue known(bool truth)
+{
+    return (struct residue){.is_false = !truth};
+}
+
+static struct residue obstacle(const char *text)
+{
+    return (struct residue){.obstacle = text};
+}
+
+static int compare_versions(const char *a, const char *b)
+{
+    while (*a != '\0' || *b != '\0') {
+        char *a_end, *b_end;
+        unsigned long x = strtoul(a, &a_end, 10), y = strtoul(b, &b_end, 10);
+
+        if (x != y)
+            return x < y ? -1 : 1;
+        a = *a_end == '.' ? a_end + 1 : "";
+        b = *b_end == '.' ? b_end + 1 : "";
+    }
+    return 0;
+}
+
+static int compare(const char *a, const char *b, const char *type)
+{
+    char *a_end, *b_end;
+    bool is_integer = name_equal(type, "integer");
+    long double x = is_integer ? (long double)strtoll(a, &a_end, 10) : strtold(a, &a_end);
+    long double y = is_integer ? (long double)strtoll(b, &b_end, 10) : strtold(b, &b_end);
+
+    if (name_equal(type, "version"))
+        return compare_versions(a, b);
+    if (name_equal(type, "string") || a_end == a || b_end == b)
+        return name_compare(a, b);
+    return (x > y) - (x < y);
+}
+
+static struct residue reduce_comparison(struct import *im, struct xml *e,
+                                        const struct cib_node *node, const struct comparison *c,
+                                        bool negate)
+{
+    const char *name = xml_get(e, "attribute", ""), *value = xml_get(e, "value", "");
+    bool is_ordering = c->if_less != c->if_greater;
+    const char *type = xml_get(e, "type", is_ordering ? "number" : "string");
+    struct residue r = {0};
+    int number;
+
+    if (attribute_is_fixed(im, name)) {
+        const char *present = attribute_on(im, node, name);
+
+        if (present == NULL)
+            return known((c->if_less && c->if_greater) != negate);
+        int order = compare(present, value, type);
+        return known((order < 0 ? c->if_less : order > 0 ? c->if_greater : c->if_equal) != negate);
+    }
+    if (!attribute_name_fits(value) ||
+        (is_ordering && (name_equal(type, "version") || !score_parse(value, &number))))
+        return obstacle("a comparison that conditions do not have");
+    texts_add(im, &r.conditions, TEXT(im, "%s%s%s", name, negate ? c->opposite : c->sign, value));
+    r.assumed = negate && is_ordering ? name : NULL;
+    return r;
+}
+
+static struct residue reduce_expression(struct import *im, struct xml *e,
+                                        const struct cib_node *node, bool negate)
+{
+    const char *name = xml_get(e, "attribute", ""), *operation = xml_get(e, "operation", "");
+    bool must_exist = name_equal(operation, "defined") != negate;
+    struct residue r = {0};
+
+    if (node == NULL && is_among(name, "#cluster-name") && im->nodes.count > 0)
+        node = im->nodes.items[0];
+    if (node == NULL)
+        return obstacle("a rule on nodes");
+    if (!name_equal(xml_get(e, "value-source", "literal"), "literal"))
+        return obstacle("a rule on a resource's parameters");
+    if (!attribute_is_fixed(im, name) &&
+        (!attribute_name_fits(name) || is_among(name, "#is_dc #role #ra-version fail-count-*")))
+        return obstacle(TEXT(im, "a rule on %s, which Holdfast does not have", name));
+    for (size_t i = 0; i < sizeof comparisons / sizeof comparisons[0]; i++)
+        if (name_equal(operation, comparisons[i].name))
+            return reduce_comparison(im, e, node, &comparisons[i], negate);
+    if (!is_among(operation, "defined not_defined"))
+        return obstacle("a rule with an unknown operation");
+    xml_get(e, "type", xml_get(e, "value", NULL)); /* Without effect here. */
+    if (attribute_is_fixed(im, name))
+        return known((attribute_on(im, node, name) != NULL) == must_exist);
+    if (!must_exist)
+        return (struct residue){.obstacle = "a rule that needs an attribute to be missing",
+                                .assumed = name};
+    texts_add(im, &r.conditions, name);
+    return r;
+}
+
+static bool matches_agent(struct xml *e, const struct cib_resource *r)
+{
+    return r != NULL && strcmp(xml_get(e, "class", r->class), r->class) == 0 &&
+           strcmp(xml_get(e, "provider", r->provider), r->provider) == 0 &&
+           strcmp(xml_get(e, "type", r->type), r->type) == 0;
+}
+
+static bool matches_action(struct xml *e, struct subject subject)
+{
+    uint32_t ms = subject.interval_ms;
+
+    duration_parse(xml_get(e, "interval", ""), &ms);
+    return subject.action != NULL && strcmp(xml_get(e, "name", ""), subject.action) == 0 &&
+           ms == subject.interval_ms;
+}
+
+static struct residue both(struct import *im, struct residue a, struct residue b)
+{
+    if (a.is_false || b.is_false)
+        return known(false);
+    if (a.obstacle != NULL || b.obstacle != NULL)
+        return obstacle(a.obstacle != NULL ? a.obstacle : b.obstacle);
+    for (uint32_t i = 0; i < b.conditions.len; i++)
+        texts_add(im, &a.conditions, b.conditions.items[i].str);
+    if (a.assumed == NULL || value_has_str(&a.conditions, a.assumed))
+        a.assumed =
+            b.assumed != NULL && !value_has_str(&a.conditions, b.assumed) ? b.assumed : NULL;
+    return a;
+}
+
+static bool is_certain(struct residue r)
+{
+    return !r.is_false && r.obstacle == NULL && r.conditions.len == 0;
+}
+
+static struct residue either(struct residue a, struct residue b)
+{
+    if (is_certain(a) || b.is_false)
+        return a;
+    if (is_certain(b) || a.is_false)
+        return b;
+    /* "X is missing, or X is not below 1" says no more than its second half. */
+    if (a.assumed != NULL && b.assumed != NULL && strcmp(a.assumed, b.assumed) == 0 &&
+        a.conditions.len + b.conditions.len == 1)
+        return a.obstacle == NULL ? a : b;
+    if (a.obstacle != NULL || b.obstacle != NULL)
+        return obstacle(a.obstacle != NULL ? a.obstacle : b.obstacle);
+    return obstacle("a rule with alternatives on changing attributes");
+}
+
+static struct residue reduce(struct import *im, struct xml *e, struct subject subject, bool negate,
+                             unsigned depth)
+{
+    import_spend(im, 100);
+    e->is_read = true;
+    if (strcmp(e->name, "expression") == 0)
+        return reduce_expression(im, e, subject.node, negate);
+    if (strcmp(e->name, "rsc_expression") == 0)
+        return known(matches_agent(e, subject.resource) != negate);
+    if (strcmp(e->name, "op_expression") == 0)
+        return known(matches_action(e, subject) != negate);
+    if (strcmp(e->name, "date_expression") == 0)
+        return obstacle("a rule on dates");
+    if (depth > RULE_DEPTH_MAX)
+        import_refuse(im, e, "the rules are too deep: a rule refers to itself");
+    struct xml *rule = strcmp(e->name, "rule") == 0 ? element_resolve(im, e) : NULL;
+    if (rule == NULL)
+        return obstacle("a rule with an unknown part");
+
+    const char *junction = xml_get(rule, "boolean-op", xml_get(rule, "boolean_op", "and"));
+    bool needs_all = name_equal(junction, "or") == negate;
+    struct residue sum = known(needs_all);
+
+    xml_get(rule, "score", NULL); /* Only that of a location's outermost rule counts. */
+    for (struct xml *child = rule->first; child != NULL; child = child->next) {
+        struct residue r = reduce(im, child, subject, negate, depth + 1);
+
+        sum = needs_all ? both(im, sum, r) : either(sum, r);
+    }
+    return sum;
+}
+
+struct residue rule_reduce(struct import *im, struct xml *rule, struct subject subject, bool negate)
+{
+    return reduce(im, rule, subject, negate, 0);
+}

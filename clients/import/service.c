@@ -1,0 +1,193 @@
+/* Translates a primitive's agent, parameters and meta attributes. */
+#include "clients/definition/entry.h"
+#include "clients/import/private.h"
+#include "groupmgr/claim.h"
+#include "resources/schema/types.h"
+#include "resources/types/systemd/given.h"
+
+enum { PARAMETERS_MAX = 100, RESTARTS_MAX = 100 };
+
+static const struct ruling meta_rulings[] = {
+    {"clone-max clone-node-max master-max master-node-max promoted-max promoted-node-max "
+     "promotable "
+     "globally-unique interleave ordered collocated",
+     "*", FATE_NOT_NEEDED, "has no effect here"},
+    {"notify", "*", FATE_CARRIED, "is on for each agent that has the action"},
+    {"clone-min", "0 1", FATE_CARRIED, "is always 1"},
+    {"clone-min", "*", FATE_DROPPED, "is always 1: dependents start when one copy runs"},
+    {"is-managed", FALSE_WORDS, FATE_DROPPED,
+     "is off, but Holdfast will manage what it starts. See `holdfast resource maintenance`"},
+    {"is-managed", "*", FATE_CARRIED, "is on"},
+    {"maintenance allow-migrate allow-unhealthy-nodes", FALSE_WORDS, FATE_CARRIED, "is off"},
+    {"maintenance", "*", FATE_DROPPED,
+     "is on, but Holdfast will manage what it starts. See `holdfast resource maintenance`"},
+    {"allow-migrate", "*", FATE_DROPPED,
+     "needs the type vm. With an agent, a move is a stop and a start"},
+    {"multiple-active", "*", FATE_CHANGED, "does not apply: other nodes are never probed"},
+    {"requires", "*", FATE_CHANGED,
+     "is the same for all resources: quorum, and fencing if FencingRequired is on"},
+    {"remote-* container*", "*", FATE_DROPPED, "has no equivalent: Holdfast has no guest nodes"},
+    {"description comment", "*", FATE_NOT_NEEDED, "is a comment"},
+    {"*", "*", FATE_DROPPED, "is a meta attribute that the importer does not know"},
+};
+
+static const struct {
+    const char *agents, *obstacle, *task;
+} special_agents[] = {
+    {"remote", "Holdfast has no remote nodes", NULL},
+    {"controld o2cb", "the lock manager needs Corosync", NULL},
+    {"rabbitmq-cluster rabbitmq-server-ha", "the agent needs cibadmin", NULL},
+    {"ClusterMon booth-site", "the agent needs Pacemaker itself", NULL},
+    {"drbd", NULL,
+     "give DRBD `fencing resource-and-stonith` and Holdfast's fence-peer handler, or "
+     "a stale disk can be promoted (docs/how-to/nfs-on-drbd.md)"},
+    {"SAPHana SAPHanaController", NULL,
+     "test the SAP HANA agents and their hooks: they call tools that Holdfast may lack"},
+};
+
+/* The functions for a type return why the service must be left out, or NULL. */
+
+static const char *choose_agent(struct import *im, struct service *s)
+{
+    const struct cib_resource *r = s->primitive;
+
+    if (!is_plain_word(r->provider) || !is_plain_word(r->type))
+        return TEXT(im, "ocf:%s:%s is not the name of an agent", r->provider, r->type);
+    for (size_t i = 0; i < sizeof special_agents / sizeof special_agents[0]; i++) {
+        if (!is_among(r->type, special_agents[i].agents))
+            continue;
+        if (special_agents[i].obstacle != NULL)
+            return special_agents[i].obstacle;
+        report_task(im, special_agents[i].task);
+    }
+    table_set(im, &s->table, "type", TEXT(im, "ocf:%s:%s", r->provider, r->type));
+    return NULL;
+}
+
+static const char *choose_unit(struct import *im, struct service *s)
+{
+    const struct cib_resource *r = s->primitive;
+    const char *unit = is_among(r->type, "/etc/init.d/*") ? strrchr(r->type, '/') + 1 : r->type;
+
+    if (r->class[0] == '\0')
+        return "it has no class, or its template is missing";
+    if (!is_among(r->class, "systemd service lsb upstart"))
+        return TEXT(im, "Holdfast cannot run the class %s", r->class);
+    if (given_unit_fault(unit, im->arena) != NULL)
+        return TEXT(im, "%s is not the name of a systemd service", unit);
+    if (r->promotions.count > 0)
+        return "only OCF agents can be promoted";
+    if (!name_equal(r->class, "systemd"))
+        report(im, r->xml, FATE_CHANGED, "%s:%s runs as the systemd unit of that name", r->class,
+               unit);
+    table_set(im, &s->table, "type", TEXT(im, "systemd:%s", unit));
+    return NULL;
+}
+
+static const char *check_copies(struct import *im, struct service *s, const struct list *parameters)
+{
+    struct property *items = arena_alloc(im->arena, parameters->count * sizeof *items);
+
+    EACH(setting, p, *parameters)
+        items[p_at] = (struct property){.name = (char *)p->name,
+                                        .type = PROPERTY_SZ,
+                                        .text = (char *)p->value,
+                                        .text_len = strlen(p->value)};
+    const char *why =
+        copy_obstacle(tree_text_at(&s->table, "type"),
+                      &(struct property_list){.items = items, .count = parameters->count});
+    return why != NULL ? TEXT(im, "it cannot have copies: %s", why) : NULL;
+}
+
+/* Return whether a property cannot carry the parameter. */
+static bool needs_environment(const struct service *s, const struct setting *p)
+{
+    struct property_info info;
+
+    return p->value[0] == '\0' || is_among(p->name, "trace_ra trace_file trace_dir CRM_meta_*") ||
+           property_find("resource", type_find("ocf"), p->name, &info) ||
+           (!entry_key_is_reserved(ENTRY_RESOURCE, p->name) &&
+            (is_among(p->name, "type state needs possible parameters") ||
+             tree_find(&s->table, p->name).type != VALUE_NIL));
+}
+
+static void translate_parameters(struct import *im, struct service *s,
+                                 const struct list *parameters)
+{
+    struct value reserved = TREE_MAP, environment = TREE_ARRAY;
+
+    EACH(setting, p, *parameters) {
+        report_carried(im, p->xml);
+        if (!is_plain_word(p->name) || p_at >= PARAMETERS_MAX)
+            report(im, p->xml, FATE_DROPPED,
+                   "its name is invalid, or the resource has over %d parameters", PARAMETERS_MAX);
+        else if (is_among(p->name, "target-role is-managed"))
+            report(im, p->xml, FATE_DROPPED, "%s belongs among the meta attributes", p->name);
+        else if (needs_environment(s, p))
+            texts_add(im, &environment,
+                      TEXT(im, "OCF_RESKEY_%s=%s", p->name, setting_masked(im, p, s->name)));
+        else
+            table_set(im, entry_key_is_reserved(ENTRY_RESOURCE, p->name) ? &reserved : &s->table,
+                      p->name, setting_masked(im, p, s->name));
+    }
+    if (environment.len > 0)
+        tree_put(im->arena, &s->table, "Environment", environment);
+    if (reserved.len > 0)
+        tree_put(im->arena, &s->table, "parameters", reserved);
+    table_set(im, &s->table, "Validate", "off"); /* Pacemaker does not validate before a start. */
+}
+
+static void translate_meta(struct import *im, struct service *s)
+{
+    struct cib_resource *r = s->primitive;
+    struct setting *role = setting_take(im, &r->meta, "target-role");
+    struct setting *threshold = setting_take(im, &r->meta, "migration-threshold");
+    int failures = setting_score(im, &r->meta, "migration-threshold", 0);
+    uint32_t period_ms = setting_duration(im, &r->meta, "failure-timeout");
+
+    s->stickiness = setting_score(im, &r->meta, "resource-stickiness", r->clone != NULL);
+    s->priority = setting_score(im, &r->meta, "priority", 0);
+    s->is_stopped =
+        setting_flag(im, &im->options, "stop-all-resources", false) ||
+        (role != NULL &&
+         is_among(role->value, s->copy != NULL ? "Stopped " UNPROMOTED_WORDS : "Stopped"));
+    if (!setting_flag(im, &r->meta, "critical", true))
+        table_set(im, &s->table, "RestartAction", "restart");
+    /* Failed starts count as restarts, so a huge threshold would prevent every failover. */
+    if (failures > 0 && failures <= RESTARTS_MAX)
+        table_put(im, &s->table, "RestartThreshold", tree_number(failures - 1));
+    else if (threshold != NULL)
+        report(im, threshold->xml, FATE_CHANGED,
+               "restarts are limited by the default RestartThreshold");
+    if (period_ms > 0)
+        table_set(im, &s->table, "RestartPeriod", duration_text(im, period_ms));
+}
+
+void service_translate(struct import *im, struct service *s, struct service *promotion)
+{
+    struct cib_resource *r = s->primitive;
+    struct list parameters = resource_settings(im, r, "instance_attributes");
+    bool is_ocf = name_equal(r->class, "ocf");
+    const char *obstacle = is_ocf ? choose_agent(im, s) : choose_unit(im, s);
+
+    if (obstacle == NULL && r->clone != NULL)
+        obstacle = check_copies(im, s, &parameters);
+    if (obstacle != NULL) {
+        service_leave_out(im, s, obstacle);
+        return;
+    }
+    description_copy(im, r->xml, &s->table);
+    EACH(setting, p, parameters)
+        report(im, p->xml, FATE_NOT_NEEDED, "a unit takes no parameters");
+    if (is_ocf)
+        translate_parameters(im, s, &parameters);
+    translate_meta(im, s);
+    if (promotion != NULL) {
+        table_set(im, &promotion->table, "type", "promotion");
+        table_set(im, &promotion->table, "Of", s->name);
+        translate_meta(im, promotion);
+    }
+    settings_finish(im, &r->meta, meta_rulings);
+    operations_translate(im, s, promotion);
+    s->utilization = resource_settings(im, r, "utilization");
+}

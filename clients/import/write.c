@@ -1,0 +1,185 @@
+/* Writes the model as the tree of a definition. */
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "clients/import/private.h"
+#include "groupmgr/attributes.h"
+
+enum { AMOUNT_DIGITS_MAX = 10, DESCRIPTION_BYTES_MAX = 1000 };
+
+void description_copy(struct import *im, struct xml *e, struct value *table)
+{
+    const char *text = xml_get(e, "description", "");
+
+    if (strlen(text) > DESCRIPTION_BYTES_MAX)
+        report(im, e, FATE_CHANGED, "its description is too long, and omitted");
+    else if (text[0] != '\0')
+        table_set(im, table, "Description", text);
+}
+
+static void put_filled(struct import *im, struct value *table, const char *key, struct value v)
+{
+    if (v.len > 0)
+        tree_put(im->arena, table, key, v);
+}
+
+static struct value node_names(struct import *im, uint64_t nodes)
+{
+    struct value names = TREE_ARRAY;
+
+    EACH(cib_node, node, im->nodes)
+        if ((nodes & node->bit) != 0)
+            texts_add(im, &names, node->name);
+    return names;
+}
+
+/* Add utilization to `sums`, which is indexed like im->quantities. */
+static void add_amounts(struct import *im, const struct list *settings,
+                        uint64_t sums[QUANTITIES_MAX])
+{
+    EACH(setting, s, *settings) {
+        size_t digits = strspn(s->value, "0123456789");
+        uint32_t at = 0;
+
+        while (at < im->quantities.len && !name_equal(im->quantities.items[at].str, s->name))
+            at++;
+        if (!im->uses_capacity) {
+            report(im, s->xml, FATE_NOT_NEEDED, "the placement-strategy ignores utilization");
+        } else if (digits == 0 || digits > AMOUNT_DIGITS_MAX || s->value[digits] != '\0' ||
+                   !is_plain_word(s->name) || at == QUANTITIES_MAX) {
+            report(im, s->xml, FATE_DROPPED,
+                   "its name or amount is invalid, or there are over %d names", QUANTITIES_MAX);
+        } else {
+            if (at == im->quantities.len)
+                texts_add(im, &im->quantities, s->name);
+            sums[at] += strtoull(s->value, NULL, 10);
+            report_carried(im, s->xml);
+        }
+    }
+}
+
+static struct value amounts_list(struct import *im, const uint64_t sums[QUANTITIES_MAX],
+                                 bool with_zeros)
+{
+    struct value list = TREE_ARRAY;
+
+    for (uint32_t i = 0; i < im->quantities.len; i++)
+        if (with_zeros || sums[i] > 0)
+            texts_add(im, &list, TEXT(im, "%s=%" PRIu64, im->quantities.items[i].str, sums[i]));
+    return list;
+}
+
+static void put_preferred(struct import *im, struct value *table, const struct new_group *g)
+{
+    struct cib_node *ranked[NODES_MAX];
+    struct value names = TREE_ARRAY;
+    unsigned count = 0;
+    int stickiness = 0;
+
+    EACH(cib_node, node, im->nodes) {
+        unsigned at = count;
+
+        if ((g->allowed & node->bit) == 0)
+            continue;
+        for (count++; at > 0 && g->scores[ranked[at - 1]->index] < g->scores[node->index]; at--)
+            ranked[at] = ranked[at - 1];
+        ranked[at] = node;
+    }
+    for (unsigned i = 0;
+         i < count && g->scores[ranked[i]->index] > g->scores[ranked[count - 1]->index]; i++)
+        texts_add(im, &names, ranked[i]->name);
+    put_filled(im, table, "preferred", names);
+    EACH(service, s, g->services)
+        stickiness = score_add(stickiness, s->stickiness);
+    if (count > 1 && names.len > 0 && g->copies == 0 &&
+        g->scores[ranked[0]->index] > score_add(g->scores[ranked[1]->index], stickiness))
+        table_set(im, table, "AutoFailbackType", "on");
+}
+
+static void put_dependencies(struct import *im, struct value *table, const struct new_group *g)
+{
+    struct value anywhere = TREE_ARRAY, here = TREE_ARRAY, after = TREE_ARRAY;
+
+    EACH(link, l, g->dependencies)
+        if (l->kind != LINK_COPY)
+            texts_add(im,
+                      l->is_same_node        ? &here
+                      : link_is_mandatory(l) ? &anywhere
+                                             : &after,
+                      l->provider->group->name);
+    put_filled(im, table, "needs", anywhere);
+    put_filled(im, table, "needs-here", here);
+    put_filled(im, table, "starts-after", after);
+}
+
+static struct value service_table(struct import *im, struct service *s)
+{
+    struct value needs = TREE_ARRAY;
+
+    EACH(service, p, s->needs)
+        texts_add(im, &needs, p->name);
+    put_filled(im, &s->table, "needs", needs);
+    if (s->group->allowed != im->all_nodes)
+        table_put(im, &s->table, "possible", node_names(im, s->group->allowed));
+    if (s->is_stopped) {
+        texts_add(im, &im->result.stopped, s->name);
+        report_task(im, TEXT(im, "Pacemaker keeps %s stopped: leave it offline", s->name));
+    }
+    return s->table;
+}
+
+static struct value group_table(struct import *im, struct new_group *g)
+{
+    struct value table = TREE_MAP, resources = TREE_MAP;
+    uint64_t needs[QUANTITIES_MAX] = {0};
+
+    if (g->required.len > CONDITIONS_MAX || g->preferred.len > CONDITIONS_MAX)
+        import_refuse(
+            im, g->xml,
+            TEXT(im, "the rules of %s are too large: over %d conditions", g->name, CONDITIONS_MAX));
+    if (g->allowed == 0 && im->all_nodes != 0)
+        report_task(
+            im, TEXT(im, "the CIB allows %s on no cluster node: give it possible owners", g->name));
+    if (g->copies != 0)
+        table_put(im, &table, "copies", g->copies > 0 ? tree_number(g->copies) : tree_text("all"));
+    description_copy(im, g->xml, &table);
+    put_preferred(im, &table, g);
+    put_dependencies(im, &table, g);
+    put_filled(im, &table, "Requires", g->required);
+    put_filled(im, &table, "Prefers", g->preferred);
+    put_filled(im, &table, "AffinityClassNames", g->together);
+    put_filled(im, &table, "AntiAffinityClassNames", g->apart);
+    if (g->gives_way)
+        table_set(im, &table, "GivesWay", "on");
+    if (g->priority != PRIORITY_USUAL)
+        table_put(im, &table, "Priority", tree_number(g->priority));
+    EACH(service, s, g->services) {
+        add_amounts(im, &s->utilization, needs);
+        tree_put(im->arena, &resources, s->name, service_table(im, s));
+    }
+    put_filled(im, &table, "Needs", amounts_list(im, needs, false));
+    put_filled(im, &table, "resource", resources);
+    return table;
+}
+
+void definition_write(struct import *im)
+{
+    struct value nodes = TREE_MAP, groups = TREE_MAP, *root = &im->result.definition;
+
+    EACH(new_group, g, im->groups)
+        if (g->services.count > 0)
+            tree_put(im->arena, &groups, g->name, group_table(im, g));
+    EACH(cib_node, node, im->nodes) {
+        uint64_t capacities[QUANTITIES_MAX] = {0};
+
+        /* A capacity that a node does not list is 0 in Pacemaker, but unlimited here. */
+        add_amounts(im, &node->capacities, capacities);
+        put_filled(im, &node->table, "Capacities", amounts_list(im, capacities, true));
+        description_copy(im, node->xml, &node->table);
+        put_filled(im, &nodes, node->name, node->table);
+    }
+    put_filled(im, root, "cluster", im->cluster);
+    put_filled(im, root, "fence", im->fences);
+    put_filled(im, root, "node", nodes);
+    put_filled(im, root, "group", groups);
+}

@@ -1,0 +1,46 @@
+/* An XML document as a tree that remembers which of its parts were read, so that the report can
+ * name all others. Text and comments are discarded. */
+#ifndef HOLDFAST_CLIENTS_IMPORT_XML_H
+#define HOLDFAST_CLIENTS_IMPORT_XML_H
+
+#include "clients/import/import.h"
+
+struct xml_attribute {
+    const char *name, *value;
+    bool is_read;
+};
+
+struct xml {
+    const char *name;
+    const char *id; /* "" if it has none. */
+    unsigned line;
+    struct xml_attribute *attributes;
+    unsigned attribute_count;
+    struct xml *parent, *first, *last, *next;
+    bool is_read;
+
+    /* For the reader of the tree. */
+    bool has_fate;
+    enum fate fate;
+    const char *remarks, *class_name;
+    struct cib_resource *resource;
+};
+
+/* Get the root element, or NULL with `error` filled. A document that declares or needs entities is
+ * refused. */
+struct xml *xml_parse(struct arena *a, const char *text, size_t len, struct import_error *error);
+
+/* These functions mark what they return as read. `e` may be NULL. */
+
+/* Get the value of an attribute, or `fallback`. */
+const char *xml_get(struct xml *e, const char *name, const char *fallback);
+struct xml *xml_child(struct xml *e, const char *name);
+/* Get `e` or its first later sibling with that name. */
+struct xml *xml_from(struct xml *e, const char *name);
+
+/* NOLINTBEGIN(bugprone-macro-parentheses): `e` is declared. */
+#define XML_EACH(e, parent, name) \
+    for (struct xml *e = xml_child(parent, name); e != NULL; e = xml_from(e->next, name))
+/* NOLINTEND(bugprone-macro-parentheses) */
+
+#endif
