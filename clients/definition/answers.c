@@ -47,7 +47,8 @@ static bool read_into(struct remote *r, const char *method, struct value *ret)
     return ask(r, &call, ret);
 }
 
-static bool read_names(struct remote *r, const char *method, struct value *ret)
+static bool read_names(struct remote *r, const char *method, const struct cluster_answers *all,
+                       struct value *ret)
 {
     const char *after = NULL;
 
@@ -58,6 +59,8 @@ static bool read_names(struct remote *r, const char *method, struct value *ret)
 
         tree_put(r->arena, &call.params, "detail", tree_text("name"));
         tree_put(r->arena, &call.params, "limit", tree_number(PAGE_ITEMS));
+        if (value_number(&all->cluster, "level") >= GROUP_DEPENDENCIES_LEVEL)
+            tree_put(r->arena, &call.params, "sets", tree_bool(true));
         if (after != NULL)
             tree_put(r->arena, &call.params, "after", tree_text(after));
         if (!ask(r, &call, &page))
@@ -81,6 +84,13 @@ static bool read_group(struct remote *r, const char *name, struct cluster_answer
 
     if (!remote_get(r, "group", name, r->arena, &group))
         return false;
+    const char *set = tree_text_at(group, "set");
+    if (set[0] != '\0') {
+        r->refuse(r, planned_object(r->arena, "group", name), ERROR_INVALID_PARAMETER,
+                  "a copy has no definition of its own",
+                  arena_printf(r->arena, "name its set, %s", set));
+        return false;
+    }
     tree_append(r->arena, &all->groups, *group);
     return true;
 }
@@ -89,13 +99,14 @@ static bool read_group(struct remote *r, const char *name, struct cluster_answer
 static bool read_groups(struct remote *r, const struct value *only, struct cluster_answers *all)
 {
     struct value groups;
-    bool ok = read_names(r, "group.list", &groups);
+    bool ok = read_names(r, "group.list", all, &groups);
 
     all->group_count = groups.len;
     for (uint32_t i = 0; ok && i < groups.len; i++) {
         const char *name = tree_text_at(&groups.items[i], "name");
 
-        if (only == NULL || tree_find_sorted(only, name).type != VALUE_NIL)
+        if (only != NULL ? tree_find_sorted(only, name).type != VALUE_NIL
+                         : tree_text_at(&groups.items[i], "set")[0] == '\0')
             ok = read_group(r, name, all);
     }
     return ok;
@@ -166,6 +177,6 @@ bool answers_for_plan(struct remote *r, const struct value *tree, struct cluster
         tree_put(r->arena, &named, groups->pairs[i].key.str, tree_bool(true));
     tree_sort(&named);
     *ret = (struct cluster_answers){.groups = TREE_ARRAY, .types = TREE_MAP};
-    return read_settings(r, ret) && read_names(r, "resource.list", &ret->resources) &&
+    return read_settings(r, ret) && read_names(r, "resource.list", ret, &ret->resources) &&
            read_groups(r, &named, ret) && read_types(r, tree, ret);
 }

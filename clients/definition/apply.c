@@ -39,7 +39,7 @@ static bool find_busy(struct remote *r, const struct value *groups, struct arena
         const char *group = tree_text_at(&operations->items[i], "group");
 
         any_runs |= !value_is_true(&operations->items[i], "queued");
-        if (tree_find_sorted(groups, group).type != VALUE_NIL)
+        if (has_name_or_original(groups, group))
             found = group;
     }
     *ret = any_runs ? found : NULL;

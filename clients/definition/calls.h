@@ -8,6 +8,9 @@
 /* Get "cluster.toml:12" for a key of the definition; the path alone if its line is unknown. */
 const char *planned_place(struct arena *a, const struct planned *p, const char *key);
 
+/* Return whether the sorted `map` has `name`, or the set or resource that `name` is a copy of. */
+bool has_name_or_original(const struct value *map, const char *name);
+
 /* Read all that definition_plan() needs for `tree`. (answers.c) */
 bool answers_for_plan(struct remote *r, const struct value *tree, struct cluster_answers *ret);
 

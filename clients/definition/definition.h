@@ -57,6 +57,7 @@ struct step {
     const char *noun;    /* Of the object that the call is about. */
     const char *name;    /* Likewise; as `key` of a fault, if the tree has the object. */
     const char *group;   /* The group concerned, or NULL. Equal groups have equal pointers. */
+    const char *family;  /* Like `group`, but equal for groups that dependencies connect. */
     const char *type;    /* Of the resource that the call is about, or NULL. */
     /* A step may be taken when the operations that steps of lower turns began have finished. From
      * turn 1 on, its group must have no other operation in progress either. */

@@ -12,12 +12,20 @@ const char *const entry_nouns[] = {
 const char *const wanted_words[] = {
     [WANTED_OFFLINE] = "offline", [WANTED_ONLINE] = "online", [WANTED_ABSENT] = "absent"};
 
+const struct link_words link_words[] = {[LINK_ANY_NODE] = {"needs", "any-node"},
+                                        [LINK_SAME_NODE] = {"needs-here", "same-node"},
+                                        [LINK_START_ONLY] = {"starts-after", "start-only"}};
+
 struct entry *entries_add(struct arena *a, struct entries *list, enum entry_kind kind,
                           const char *name)
 {
     list->items = tree_grow(a, list->items, list->count, sizeof *list->items);
-    list->items[list->count] = (struct entry){
-        .kind = kind, .name = name, .properties = TREE_MAP, .levels = TREE_MAP, .needs = ""};
+    list->items[list->count] = (struct entry){.kind = kind,
+                                              .name = name,
+                                              .properties = TREE_MAP,
+                                              .levels = TREE_MAP,
+                                              .links = TREE_MAP,
+                                              .needs = ""};
     return &list->items[list->count++];
 }
 
@@ -54,6 +62,59 @@ bool entry_key_is_reserved(enum entry_kind kind, const char *key)
         if (strcmp(*reserved, key) == 0)
             return true;
     return false;
+}
+
+/* Property names have no case, so `needs` may also be the property Needs: "memory=4096". */
+static bool is_quantities(const struct value *v)
+{
+    for (uint32_t i = 0; v->type == VALUE_ARRAY && i < v->len; i++)
+        if (!is_quantities(&v->items[i]))
+            return false;
+    if (v->type != VALUE_STR)
+        return v->type == VALUE_ARRAY && v->len > 0;
+    const char *equals = strrchr(v->str, '=');
+    return v->len == 0 || (equals != NULL && equals[strspn(equals, "= 0123456789,")] == '\0');
+}
+
+enum link_kind entry_link_kind(const struct value_pair *p)
+{
+    enum link_kind kind = 0;
+
+    while (kind < LINK_KINDS && !value_is_str(&p->key, link_words[kind].key))
+        kind++;
+    return kind == LINK_ANY_NODE && is_quantities(&p->value) ? LINK_KINDS : kind;
+}
+
+struct value entry_links(struct arena *a, const struct entry *group, enum link_kind kind)
+{
+    struct value names = TREE_ARRAY;
+
+    for (uint32_t i = 0; i < group->links.len; i++)
+        if (group->links.pairs[i].value.uint == kind)
+            tree_append(a, &names, group->links.pairs[i].key);
+    tree_sort(&names);
+    return names.len > 0 ? names : TREE_NIL;
+}
+
+struct value links_of_answer(struct arena *a, const struct value *group)
+{
+    struct value providers = tree_array_at(group, "providers"), links = TREE_MAP;
+
+    for (uint32_t i = 0; i < providers.len; i++)
+        for (enum link_kind kind = 0; kind < LINK_KINDS; kind++)
+            if (value_is_str(value_get(&providers.items[i], "declared"), link_words[kind].kind))
+                tree_put(a, &links, tree_text_at(&providers.items[i], "name"), tree_number(kind));
+    return links;
+}
+
+void entry_put_links(struct arena *a, const struct entry *group, struct value *table)
+{
+    for (enum link_kind kind = 0; kind < LINK_KINDS; kind++) {
+        struct value names = entry_links(a, group, kind);
+
+        if (names.len > 0)
+            tree_put(a, table, link_words[kind].key, names);
+    }
 }
 
 const struct type *entry_type_find(struct arena *a, const struct cluster_answers *answers,

@@ -21,6 +21,12 @@ extern const char *const entry_nouns[ENTRY_RESOURCE + 1];
 enum wanted { WANTED_AS_IS, WANTED_OFFLINE, WANTED_ONLINE, WANTED_ABSENT };
 extern const char *const wanted_words[WANTED_ABSENT + 1]; /* NULL for WANTED_AS_IS. */
 
+/* The kinds of dependencies between groups, with their words in a tree and in calls. */
+enum link_kind { LINK_ANY_NODE, LINK_SAME_NODE, LINK_START_ONLY, LINK_KINDS };
+extern const struct link_words {
+    const char *key, *kind;
+} link_words[LINK_KINDS];
+
 struct entries {
     struct entry *items; /* Sorted by name. */
     unsigned count;
@@ -39,6 +45,9 @@ struct entry {
     struct entries resources;
     bool start_is_coming;    /* The cluster may be about to start its resources. */
     struct entry **in_order; /* The resources, each after those that it needs. */
+    struct value links;      /* A map from its providers to their enum link_kind. */
+    unsigned depth;          /* Length of the longest chain of its providers in the tree. */
+    struct entry *relative;  /* The same for all groups that dependencies connect. */
 
     /* Of a resource. */
     const char *type_name;
@@ -50,7 +59,7 @@ struct entry {
     unsigned provider_count;
     const uint32_t *tokens; /* As in groupmgr/state/expression.h. */
     unsigned token_count;
-    enum { UNSEEN, ON_THE_WAY, ORDERED } visit; /* For needs.c. */
+    enum { UNSEEN, ON_THE_WAY, ORDERED } visit; /* For needs.c and group_needs.c. */
     bool is_blocked;                            /* A provider should be offline. */
     bool runs;
     const char *present_state; /* As the cluster names it: "Failed". */
@@ -73,6 +82,14 @@ struct entry *entries_find(const struct entries *list, const char *name); /* NUL
 
 /* Return whether `key` has a meaning of its own in the table of such an object. */
 bool entry_key_is_reserved(enum entry_kind kind, const char *key);
+/* Get the kind of dependency that a pair in the table of a group lists; LINK_KINDS: none. */
+enum link_kind entry_link_kind(const struct value_pair *p);
+/* Get the sorted names of the providers of one kind; nil: none. */
+struct value entry_links(struct arena *a, const struct entry *group, enum link_kind kind);
+/* Get `links` of an answer to group.get, which may be NULL. */
+struct value links_of_answer(struct arena *a, const struct value *group);
+/* Add the dependencies of `group` to its table. */
+void entry_put_links(struct arena *a, const struct entry *group, struct value *table);
 /* Get the type of that name; NULL if there is none. */
 const struct type *entry_type_find(struct arena *a, const struct cluster_answers *answers,
                                    const char *name);

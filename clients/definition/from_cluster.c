@@ -118,7 +118,8 @@ static void add_resource(struct arena *a, const struct cluster_answers *answers,
     r->runs = !value_is_str(state, "Offline") && !value_is_str(state, "Failed");
     r->present_state = tree_text_at(answer, "state");
     r->has_pending = r->runs && tree_find(answer, "pending_properties").len > 0;
-    r->is_unstarted = !r->runs && value_is_str(value_get(answer, "cause"), "created");
+    r->is_unstarted =
+        value_is_str(state, "Offline") && value_is_str(value_get(answer, "cause"), "created");
     r->lacks_start = r->is_unstarted && r->state == WANTED_ONLINE;
     if (possible != NULL) {
         r->owners = TREE_ARRAY;
@@ -152,6 +153,12 @@ static bool start_is_coming(const struct value *group)
            value_is_true(group, "recovers");
 }
 
+static bool has_only_partial_members(const struct value *set)
+{
+    return value_is_str(value_get(set, "state"), "PartialOnline") &&
+           value_number(set, "copies_online") == 0;
+}
+
 static void add_group(struct arena *a, struct definition *d, const struct cluster_answers *answers,
                       const struct value *answer)
 {
@@ -162,6 +169,7 @@ static void add_group(struct arena *a, struct definition *d, const struct cluste
 
     g->state = wanted_in(answer, WANTED_OFFLINE);
     g->owners = preferred.len > 0 ? preferred : TREE_NIL;
+    g->links = links_of_answer(a, answer);
     for (uint32_t i = 0; i < resources.len; i++)
         add_resource(a, answers, g, &resources.items[i]);
     entries_sort(&g->resources);
@@ -169,7 +177,9 @@ static void add_group(struct arena *a, struct definition *d, const struct cluste
         for (unsigned i = 0; i < g->resources.count; i++)
             g->in_order[i] = &g->resources.items[i];
     g->start_is_coming = start_is_coming(answer);
-    if (!g->start_is_coming)
+    /* The resources of a set never start themselves. One lacks its start if only others run. */
+    if (!g->start_is_coming &&
+        (value_get(answer, "members") == NULL || has_only_partial_members(answer)))
         count_unstarted_as_offline(g);
 }
 

@@ -53,6 +53,8 @@ static bool refuse_property(struct reading *r, const struct entry *e, const stru
     for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++)
         if (entry_key_is_reserved(e->kind, keys[i]))
             nearest_take(keys[i], &n);
+    for (enum link_kind kind = 0; e->kind == ENTRY_GROUP && kind < LINK_KINDS; kind++)
+        nearest_take(link_words[kind].key, &n);
     return REFUSE(r, name,
                   p->value.type == VALUE_MAP && n.best == NULL
                       ? "put a name in quotes if it has a dot, as in [group.\"a.b\"]"
@@ -71,7 +73,8 @@ static bool read_property(struct reading *r, struct entry *e, const struct value
         return refuse_property(r, e, p);
     for (const struct value_pair *earlier = table->pairs; earlier < p; earlier++)
         if (name_equal(earlier->key.str, p->key.str) &&
-            !entry_key_is_reserved(e->kind, earlier->key.str))
+            !entry_key_is_reserved(e->kind, earlier->key.str) &&
+            (e->kind != ENTRY_GROUP || entry_link_kind(earlier) == LINK_KINDS))
             return REFUSE(r, p->key.str, "remove the duplicate", "%s is given twice", info.name);
     wrong = entry_property_take(r->arena, e, &info, &p->value);
     return wrong == NULL || REFUSE(r, p->key.str, help_on(r, e), "%s", wrong);
@@ -162,6 +165,25 @@ static bool read_needs(struct reading *r, struct entry *e, const struct value_pa
                   "`needs` must be an expression, or a list of up to %d names", PROVIDERS_MAX);
 }
 
+static bool read_links(struct reading *r, struct entry *group, const struct value_pair *p)
+{
+    if (!check_names(r, p))
+        return false;
+    if (group->links.len + p->value.len > PROVIDERS_MAX)
+        return REFUSE(r, p->key.str, "remove dependencies",
+                      "a group can depend on %d groups at most", PROVIDERS_MAX);
+    for (uint32_t i = 0; i < p->value.len; i++) {
+        const char *name = p->value.items[i].str;
+
+        if (tree_find(&group->links, name).type != VALUE_NIL)
+            return REFUSE(r, p->key.str,
+                          "keep one: needs-here includes needs, which includes starts-after",
+                          "group %s depends on %s twice", group->name, name);
+        tree_put(r->arena, &group->links, name, tree_number(entry_link_kind(p)));
+    }
+    return true;
+}
+
 static bool read_subnet(struct reading *r, struct entry *e, const struct value_pair *p)
 {
     if (p->value.type != VALUE_STR)
@@ -214,6 +236,8 @@ static bool read_key(struct reading *r, struct entry *e, const struct value *tab
 {
     const char *key = p->key.str;
 
+    if (e->kind == ENTRY_GROUP && entry_link_kind(p) != LINK_KINDS)
+        return read_links(r, e, p);
     if (!entry_key_is_reserved(e->kind, key))
         return read_property(r, e, table, p);
     if (strcmp(key, "state") == 0)

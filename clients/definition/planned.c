@@ -1,7 +1,9 @@
 /* Makes the plan of a definition, and returns it as a tree. */
+#include <stdio.h>
 #include <string.h>
 
 #include "base/error.h"
+#include "base/text.h"
 #include "clients/definition/calls.h"
 
 const char *planned_place(struct arena *a, const struct planned *p, const char *key)
@@ -14,6 +16,15 @@ const char *planned_place(struct arena *a, const struct planned *p, const char *
 const char *planned_object(struct arena *a, const char *noun, const char *name)
 {
     return name[0] != '\0' ? arena_printf(a, "%s %s", noun, name) : noun;
+}
+
+bool has_name_or_original(const struct value *map, const char *name)
+{
+    char stem[NAME_BYTES_MAX + 1];
+
+    snprintf(stem, sizeof stem, "%.*s", (int)strcspn(name, "@"), name);
+    return tree_find_sorted(map, name).type != VALUE_NIL ||
+           tree_find_sorted(map, stem).type != VALUE_NIL;
 }
 
 bool planned_read(struct remote *r, struct planned *p, const char *text, size_t len)

@@ -2,8 +2,20 @@
 
 #include <stdlib.h>
 
-/* Until planner_finish(), a step's turn is its phase times this, and its turn in the phase. */
+/* Until planner_finish(), a step's turn is its stage times this, and its turn in the stage. */
 enum { PHASE_TURNS = 4 * RESOURCES_MAX };
+
+/* Dependents stop and are deleted before their providers, whose stop would make them busy. */
+static unsigned stage_of(const struct planner *p, enum phase phase)
+{
+    unsigned first = phase * GROUP_DEPTH_MAX;
+
+    if (phase == PHASE_SETTINGS || (phase == PHASE_START && p->start_can_wait))
+        return first;
+    return first + (phase == PHASE_START || phase == PHASE_LATE_NEEDS
+                        ? p->depth
+                        : GROUP_DEPTH_MAX - 1 - p->depth);
+}
 
 struct value *planner_step(struct planner *p, enum phase phase, const char *method,
                            const struct entry *e)
@@ -17,8 +29,9 @@ struct value *planner_step(struct planner *p, enum phase phase, const char *meth
                        .noun = entry_nouns[e->kind],
                        .name = e->name,
                        .group = p->group,
+                       .family = p->family,
                        .type = e->type_name,
-                       .turn = phase * PHASE_TURNS + p->turns[phase]};
+                       .turn = stage_of(p, phase) * PHASE_TURNS + p->turns[phase]};
     if (e->kind != ENTRY_CLUSTER)
         tree_put(p->arena, &s->params, "name", tree_text(e->name));
     return &s->params;

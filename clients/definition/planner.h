@@ -20,6 +20,8 @@ enum phase {
     PHASE_COUNT,
 };
 
+enum { GROUP_DEPTH_MAX = 1000 };
+
 struct planner {
     struct arena *arena;
     bool deletes;
@@ -30,6 +32,9 @@ struct planner {
     struct value groups_of_resources; /* A sorted map, for the whole cluster. */
     struct plan plan;
     const char *group;           /* The group whose steps are being made, or NULL. */
+    const char *family;          /* As in struct step. */
+    unsigned depth;              /* Of that group. */
+    bool start_can_wait;         /* The cluster queues its start until its providers are Online. */
     unsigned turns[PHASE_COUNT]; /* Operations that its steps begin in each phase. */
 };
 
@@ -60,6 +65,14 @@ bool planner_properties(struct planner *p, const struct entry *want, const struc
 
 /* Plan a group and its resources. (steps_group.c) */
 bool planner_group(struct planner *p, const struct entry *want);
+
+/* Get the groups of the tree, each after its providers, and fill in their `depth` and `relative`.
+ * NULL: the tree is invalid. (group_needs.c) */
+struct entry **planner_order_groups(struct planner *p);
+/* Note and plan the changes of a group's dependencies on others. (group_needs.c) */
+void planner_note_links(struct planner *p, const struct entry *want, const struct entry *have,
+                        struct value *settings);
+void planner_links(struct planner *p, const struct entry *want, const struct entry *have);
 
 /* Warn of each new resource of a group that is like one which the tree lacks. (renames.c) */
 void renames_warn(struct planner *p, const struct entry *want, const struct entry *have);

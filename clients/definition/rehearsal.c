@@ -1,5 +1,6 @@
 /* Rehearses a plan with whatif.run. A plan that is too long for one rehearsal is cut into parts:
- * each has some whole groups, and all steps that are about no group. */
+ * each has some whole groups with their providers and dependents, and all steps that are about no
+ * group. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -265,10 +266,10 @@ static bool rehearse_part(struct remote *r, struct planned *p, struct part *part
 
 /* ------------------------------------------------------------------- parts */
 
-static int by_group(const void *a, const void *b)
+static int by_family(const void *a, const void *b)
 {
-    const char *left = (*(const struct step *const *)a)->group;
-    const char *right = (*(const struct step *const *)b)->group;
+    const char *left = (*(const struct step *const *)a)->family;
+    const char *right = (*(const struct step *const *)b)->family;
 
     return strcmp(left != NULL ? left : "", right != NULL ? right : "");
 }
@@ -298,10 +299,10 @@ static unsigned *number_parts(struct arena *a, const struct plan *plan, unsigned
 
     for (unsigned i = 0; i < plan->step_count; i++)
         order[i] = &plan->steps[i];
-    qsort(order, plan->step_count, sizeof(struct step *), by_group);
+    qsort(order, plan->step_count, sizeof(struct step *), by_family);
     for (unsigned i = 0; i < plan->step_count; i++) {
         if (i > 0 && (steps >= PART_STEPS || bytes >= PART_BYTES) &&
-            order[i]->group != order[i - 1]->group) {
+            order[i]->family != order[i - 1]->family) {
             number++;
             steps = 0;
             bytes = 0;

@@ -179,8 +179,7 @@ bool definition_plan(struct arena *a, const struct value *tree,
     } parts[] = {{ENTRY_FENCE, plan_fence},
                  {ENTRY_NODE, plan_node},
                  {ENTRY_CLUSTER, plan_cluster},
-                 {ENTRY_NETWORK, plan_network},
-                 {ENTRY_GROUP, planner_group}};
+                 {ENTRY_NETWORK, plan_network}};
     struct planner p = {.arena = a,
                         .deletes = deletes,
                         .fault = fault,
@@ -198,6 +197,10 @@ bool definition_plan(struct arena *a, const struct value *tree,
         for (unsigned k = 0; k < wanted.of[parts[i].kind].count; k++)
             if (!parts[i].plan(&p, &wanted.of[parts[i].kind].items[k]))
                 return false;
+    struct entry **groups = planner_order_groups(&p);
+    for (unsigned i = 0; i < p.groups->count; i++)
+        if (groups == NULL || !planner_group(&p, groups[i]))
+            return false;
     planner_finish(&p);
     if (!check_limit(&p, "group", answers->group_count, GROUPS_MAX) ||
         !check_limit(&p, "resource", answers->resources.len, RESOURCES_MAX))

@@ -338,6 +338,7 @@ static bool plan_settings(const struct group_plan *g, const struct entry *have)
                      have != NULL ? tree_text(wanted_words[have->state]) : TREE_NIL,
                      tree_text(wanted_words[want->state]));
     bool prefers_others = planner_compare(p, &settings, "preferred", g->have->owners, want->owners);
+    planner_note_links(p, want, g->have, &settings);
     if (!planner_properties(p, want, have, &settings, &properties))
         return false;
     planner_difference(p, have != NULL ? DIFFERENCE_CHANGED : DIFFERENCE_NEW, want, settings,
@@ -355,11 +356,14 @@ static bool plan_settings(const struct group_plan *g, const struct entry *have)
 
 bool planner_group(struct planner *p, const struct entry *want)
 {
-    static const struct entry new_group = {.kind = ENTRY_GROUP, .state = WANTED_OFFLINE};
+    static const struct entry new_group = {
+        .kind = ENTRY_GROUP, .state = WANTED_OFFLINE, .links.type = VALUE_MAP};
     const struct entry *have = entries_find(&p->present.of[ENTRY_GROUP], want->name);
     struct group_plan g = {.p = p, .want = want, .have = have != NULL ? have : &new_group};
 
     p->group = want->name;
+    p->family = want->relative->name;
+    p->depth = want->depth;
     memset(p->turns, 0, sizeof p->turns);
     if (want->state == WANTED_ABSENT) {
         if (have != NULL)
@@ -375,6 +379,7 @@ bool planner_group(struct planner *p, const struct entry *want)
         g.as_a_whole &= r->state == want->state;
         g.has_starts |= must_start(r, present_resource(&g, r));
     }
+    p->start_can_wait = g.as_a_whole;
     if (!plan_settings(&g, have))
         return false;
     for (unsigned i = 0; i < want->resources.count; i++)
@@ -382,6 +387,7 @@ bool planner_group(struct planner *p, const struct entry *want)
             return false;
     if (have != NULL)
         renames_warn(p, want, have);
+    planner_links(p, want, g.have);
     plan_deletions(&g);
     plan_states(&g);
     plan_goals(&g);

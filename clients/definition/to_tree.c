@@ -14,6 +14,8 @@ static void put_properties(struct arena *a, struct value *table, const struct en
     for (uint32_t i = 0; i < e->properties.len; i++) {
         const char *name = e->properties.pairs[i].key.str;
 
+        if (e->kind == ENTRY_GROUP && strcmp(name, "Copies") == 0)
+            name = "copies";
         tree_put(a, entry_key_is_reserved(e->kind, name) ? &parameters : table, name,
                  entry_property_shown(a, e, name, e->properties.pairs[i].value));
     }
@@ -45,6 +47,7 @@ static struct value table_of(struct arena *a, const struct entry *e)
     put_unless_empty(a, &table, "subnet", tree_text(e->subnet));
     put_unless_empty(a, &table, "state", tree_text(wanted_words[e->state]));
     put_unless_empty(a, &table, "preferred", e->owners);
+    entry_put_links(a, e, &table);
     put_properties(a, &table, e);
     put_unless_empty(a, &table, "fence", e->levels);
     for (unsigned i = 0; i < e->resources.count; i++) {

@@ -93,7 +93,7 @@ void warnings_of_stops(struct arena *a, struct planned *p)
         const char *name = p->stopped.pairs[i].key.str;
         struct value effect = tree_find_sorted(&p->effects, p->stopped.pairs[i].value.str);
 
-        if (tree_find_sorted(&meant, name).type == VALUE_NIL &&
+        if (!has_name_or_original(&meant, name) &&
             !value_is_str(value_get(&effect, "state"), "Offline"))
             add(a, p, planned_object(a, "resource", name),
                 "the running resource will be stopped, because it depends on a resource that is "

@@ -62,7 +62,8 @@ static bool copy_properties(struct rest *r, const struct value *body, enum entry
     for (uint32_t i = 0; map != NULL && i < map->len; i++) {
         const struct value_pair *p = &map->pairs[i];
 
-        if (kind == ENTRY_GROUP && entry_key_is_reserved(kind, p->key.str))
+        if (kind == ENTRY_GROUP && (entry_key_is_reserved(kind, p->key.str) ||
+                                    (p->value.len > 0 && entry_link_kind(p) != LINK_KINDS)))
             return REST_REFUSE(r, "a group has no property `%s`", p->key.str);
         if (p->value.type == VALUE_REAL)
             return REST_REFUSE(r,
@@ -161,6 +162,8 @@ bool settings_of_group(struct rest *r, const char *name, const struct value *hav
     if (param_is_given(body, "resources") && value_get_array(body, "resources") == NULL)
         return REST_REFUSE(r, "`resources` must be a list");
     copy_field(r, body, "preferred", ret, "preferred");
+    /* Dependencies have their own endpoints, and stay as they are. */
+    entry_put_links(r->arena, &(struct entry){.links = links_of_answer(r->arena, have)}, ret);
     for (uint32_t i = 0; i < resources.len; i++) {
         const struct value *item = &resources.items[i];
         const char *resource = tree_text_at(item, "name");
