@@ -43,7 +43,7 @@ static const struct ruling option_rulings[] = {
 static void offer_defaults(struct import *im, const char *section)
 {
     XML_EACH(set, xml_child(im->configuration, section), "meta_attributes") {
-        xml_get(set, "score", xml_get(set, "id-ref", NULL));
+        xml_value(set, "score", xml_value(set, "id-ref", NULL));
         report_unused(im, set, "this default applies to nothing");
     }
 }
@@ -100,13 +100,13 @@ static void translate_attributes(struct import *im, struct cib_node *node)
 
     EACH(setting, s, node->attributes) {
         report_carried(im, s->xml);
-        if (is_among(s->name, "standby maintenance") && !is_true(s->value))
+        if (word_is(s->name, "standby maintenance") && !is_true(s->value))
             continue;
-        if (is_among(s->name, "standby")) {
+        if (word_is(s->name, "standby")) {
             report(im, s->xml, FATE_CHANGED, "a definition has no standby: the hand-over pauses %s",
                    node->name);
             node->is_standby = true;
-        } else if (is_among(s->name, "maintenance")) {
+        } else if (word_is(s->name, "maintenance")) {
             report(im, s->xml, FATE_DROPPED,
                    "a node has no maintenance mode. Resources on %s will be managed", node->name);
         } else if (!attribute_fits(s) || list.len == ATTRIBUTES_MAX) {
@@ -125,10 +125,10 @@ static void translate_attributes(struct import *im, struct cib_node *node)
 static void read_node(struct import *im, struct xml *e)
 {
     struct cib_node *node = arena_alloc(im->arena, sizeof *node);
-    const char *name = xml_get(e, "uname", "");
+    const char *name = xml_value(e, "uname", "");
 
-    if (!is_among(xml_get(e, "type", "member"), "member normal")) {
-        report(im, e, FATE_LEFT_OUT, "Holdfast has no %s nodes", xml_get(e, "type", ""));
+    if (!word_is(xml_value(e, "type", "member"), "member normal")) {
+        report(im, e, FATE_LEFT_OUT, "Holdfast has no %s nodes", xml_value(e, "type", ""));
         return;
     }
     if (!name_is_valid(name) || name[0] == '-' || node_named(im, name) != NULL) {

@@ -51,7 +51,7 @@ static struct party *party_named(struct import *im, struct xml *constraint, cons
 {
     struct party *p = arena_alloc(im->arena, sizeof *p);
 
-    party_add(im, p, constraint, xml_get(constraint, attribute, ""), true);
+    party_add(im, p, constraint, xml_value(constraint, attribute, ""), true);
     return p;
 }
 
@@ -63,11 +63,11 @@ static struct list sets_read(struct import *im, struct xml *constraint, const ch
         struct xml *set = element_resolve(im, reference);
         struct party *p = arena_alloc(im->arena, sizeof *p);
 
-        *p = (struct party){.role = xml_get(set, "role", role),
-                            .action = xml_get(set, "action", "start"),
-                            .is_sequential = is_true(xml_get(set, "sequential", "true")),
+        *p = (struct party){.role = xml_value(set, "role", role),
+                            .action = xml_value(set, "action", "start"),
+                            .is_sequential = is_true(xml_value(set, "sequential", "true")),
                             .set = set};
-        xml_get(set, "require-all", NULL); /* Only orders heed it. */
+        xml_value(set, "require-all", NULL); /* Only orders heed it. */
         XML_EACH(member, set, "resource_ref")
             party_add(im, p, constraint, member->id, true);
         list_add(im, &parties, p);
@@ -77,7 +77,7 @@ static struct list sets_read(struct import *im, struct xml *constraint, const ch
 
 struct list parties_read(struct import *im, struct xml *constraint, const char *role_attribute)
 {
-    const char *role = xml_get(constraint, role_attribute, NULL);
+    const char *role = xml_value(constraint, role_attribute, NULL);
     struct list parties = sets_read(im, constraint, role);
 
     if (parties.count == 0) {
@@ -107,7 +107,7 @@ struct end {
 
 static bool is_promoted(struct end end)
 {
-    return is_among(end.mode, PROMOTED_WORDS " promote demote");
+    return word_is(end.mode, PROMOTED_WORDS " promote demote");
 }
 
 static struct list services_of(struct import *im, struct xml *e, struct end end)
@@ -117,7 +117,7 @@ static struct list services_of(struct import *im, struct xml *e, struct end end)
     if (r->services.count == 0)
         report(im, e, FATE_CHANGED, "%s is a fence device or empty, so it is ignored here",
                r->xml->id);
-    else if (is_promoted(end) && r->promotions.count == 0 && !is_among(end.mode, PROMOTED_WORDS))
+    else if (is_promoted(end) && r->promotions.count == 0 && !word_is(end.mode, PROMOTED_WORDS))
         report(im, e, FATE_DROPPED, "%s is not promotable", r->xml->id);
     else if (!is_promoted(end) || r->promotions.count == 0)
         return r->services;
@@ -146,11 +146,11 @@ static void colocate(struct import *im, struct link link, int score, struct end 
                      struct end provider)
 {
     bool has_roles = provider.resource->promotions.count > 0;
-    bool with_unpromoted = has_roles && is_among(provider.mode, UNPROMOTED_WORDS);
+    bool with_unpromoted = has_roles && word_is(provider.mode, UNPROMOTED_WORDS);
 
     if (score == 0)
         return;
-    if ((is_among(dependent.mode, UNPROMOTED_WORDS) && dependent.resource->promotions.count > 0) ||
+    if ((word_is(dependent.mode, UNPROMOTED_WORDS) && dependent.resource->promotions.count > 0) ||
         (with_unpromoted && score < 0)) {
         report(im, link.xml, FATE_DROPPED,
                "a colocation for unpromoted copies only. %s may run "
@@ -175,9 +175,9 @@ static void colocate(struct import *im, struct link link, int score, struct end 
 
 static void colocate_within(struct import *im, struct xml *e, struct party *p, int score)
 {
-    bool follows_previous = name_equal(xml_get(p->set, "ordering", "group"), "group");
+    bool follows_previous = name_equal(xml_value(p->set, "ordering", "group"), "group");
 
-    score_parse(xml_get(p->set, "score", ""), &score);
+    score_parse(xml_value(p->set, "score", ""), &score);
     struct link link = {.xml = e, .set = score < 0 ? p->set : NULL};
     for (unsigned i = 1; p->is_sequential && i < p->resources.count; i++) {
         struct end pair[] = {{p->resources.items[i - 1], p->role},
@@ -201,10 +201,10 @@ static bool identifies_nodes(struct import *im, const char *attribute)
 static void read_colocation(struct import *im, struct xml *e)
 {
     struct list parties = parties_read(im, e, "rsc-role");
-    const char *attribute = xml_get(e, "node-attribute", NULL);
+    const char *attribute = xml_value(e, "node-attribute", NULL);
     int score;
 
-    if (!score_parse(xml_get(e, "score", "0"), &score)) {
+    if (!score_parse(xml_value(e, "score", "0"), &score)) {
         report(im, e, FATE_DROPPED, "its score is not a number");
         return;
     }
@@ -218,10 +218,10 @@ static void read_colocation(struct import *im, struct xml *e)
     if (xml_child(e, "resource_set") == NULL) {
         struct party *with = party_named(im, e, "with-rsc");
 
-        with->role = xml_get(e, "with-rsc-role", NULL);
+        with->role = xml_value(e, "with-rsc-role", NULL);
         list_add(im, &parties, with);
     }
-    xml_get(e, "influence", NULL); /* merge.c heeds it. */
+    xml_value(e, "influence", NULL); /* merge.c heeds it. */
     EACH(party, p, parties)
         colocate_within(im, e, p, score);
     for (unsigned i = 1; i < parties.count; i++) {
@@ -241,7 +241,7 @@ static void read_colocation(struct import *im, struct xml *e)
 static bool has_only_addresses(const struct cib_resource *r)
 {
     EACH(service, s, r->services)
-        if (!is_among(s->primitive->type, "IPaddr IPaddr2 IPv6addr"))
+        if (!word_is(s->primitive->type, "IPaddr IPaddr2 IPv6addr"))
             return false;
     return true;
 }
@@ -256,20 +256,20 @@ static bool is_interleaved(struct import *im, struct end dependent, struct end p
 static void order(struct import *im, struct xml *e, const char *kind, struct end first,
                   struct end then)
 {
-    bool is_symmetrical = is_true(xml_get(e, "symmetrical", "true"));
+    bool is_symmetrical = is_true(xml_value(e, "symmetrical", "true"));
     bool is_optional = name_equal(kind, "Optional");
-    bool starts = is_among(first.mode, "start promote"),
-         then_stops = is_among(then.mode, "stop demote");
+    bool starts = word_is(first.mode, "start promote"),
+         then_stops = word_is(then.mode, "stop demote");
     struct link link = {.xml = e, .kind = is_optional ? LINK_OPTIONAL : LINK_ORDER};
 
-    if (!is_among(kind, "Mandatory Optional")) {
+    if (!word_is(kind, "Mandatory Optional")) {
         report(im, e, FATE_DROPPED, "an order of the kind %s. The actions may overlap", kind);
-    } else if (starts && is_among(then.mode, "start promote")) {
+    } else if (starts && word_is(then.mode, "start promote")) {
         if (!is_optional && !is_symmetrical)
             link.kind = LINK_START;
         link.is_same_node = !is_optional && is_interleaved(im, then, first);
         link_ends(im, link, then, first);
-    } else if (is_among(first.mode, "stop demote") && then_stops) {
+    } else if (word_is(first.mode, "stop demote") && then_stops) {
         if (!is_symmetrical)
             link.kind = !is_optional && is_promoted(first) && has_only_addresses(then.resource)
                             ? LINK_ADDRESS_STOP
@@ -287,7 +287,7 @@ static void order(struct import *im, struct xml *e, const char *kind, struct end
 static void order_parties(struct import *im, struct xml *e, const char *kind, struct party *a,
                           struct party *b)
 {
-    bool needs_all = is_true(xml_get(a->set, "require-all", "true")) || a->resources.count == 1;
+    bool needs_all = is_true(xml_value(a->set, "require-all", "true")) || a->resources.count == 1;
 
     if (!needs_all && name_equal(kind, "Mandatory")) {
         report(im, e, FATE_DROPPED,
@@ -306,19 +306,19 @@ static void read_order(struct import *im, struct xml *e)
 {
     struct list parties = sets_read(im, e, NULL);
     const char *kind =
-        xml_get(e, "kind", is_among(xml_get(e, "score", ""), "0") ? "Optional" : "Mandatory");
+        xml_value(e, "kind", word_is(xml_value(e, "score", ""), "0") ? "Optional" : "Mandatory");
 
-    xml_get(e, "symmetrical", NULL);
-    xml_get(e, "require-all", NULL); /* One copy of a set always suffices. */
+    xml_value(e, "symmetrical", NULL);
+    xml_value(e, "require-all", NULL); /* One copy of a set always suffices. */
     if (parties.count == 0) {
         struct party *first = party_named(im, e, "first"), *then = party_named(im, e, "then");
 
-        first->action = xml_get(e, "first-action", "start");
-        then->action = xml_get(e, "then-action", first->action);
+        first->action = xml_value(e, "first-action", "start");
+        then->action = xml_value(e, "then-action", first->action);
         order_parties(im, e, kind, first, then);
     }
     EACH(party, p, parties) {
-        const char *own_kind = xml_get(p->set, "kind", kind);
+        const char *own_kind = xml_value(p->set, "kind", kind);
 
         for (unsigned i = 1; p->is_sequential && i < p->resources.count; i++)
             order(im, e, own_kind, (struct end){p->resources.items[i - 1], p->action},

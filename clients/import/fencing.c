@@ -26,14 +26,14 @@ static const struct ruling rulings[] = {
 
 static const char *agent_obstacle(struct import *im, const char *agent)
 {
-    if (is_among(agent, "*sbd fence_watchdog"))
+    if (word_is(agent, "*sbd fence_watchdog"))
         return "SBD needs Pacemaker. Use a watchdog with SelfFencing, or a power switch";
-    if (is_among(agent, "fence_scsi fence_mpath"))
+    if (word_is(agent, "fence_scsi fence_mpath"))
         return "Holdfast takes reservations itself. Make the services depend on a resource of the "
                "type disk";
-    if (is_among(agent, "fence_kdump fence_heuristics_* fence_compute fence_evacuate"))
+    if (word_is(agent, "fence_kdump fence_heuristics_* fence_compute fence_evacuate"))
         return "the agent cannot report that a node is off";
-    if (!is_among(agent, "fence_*") || !is_plain_word(agent))
+    if (!word_is(agent, "fence_*") || !is_plain_word(agent))
         return TEXT(im, "%s is a plugin of cluster-glue. Use an agent of the package fence-agents",
                     agent);
     return NULL;
@@ -82,10 +82,10 @@ static void find_hosts(struct import *im, struct device *d, struct cib_resource 
     bool has_list = read_hosts(im, d, setting_take(im, parameters, "pcmk_host_list"), " \t,;");
     bool has_map = read_hosts(im, d, setting_take(im, parameters, "pcmk_host_map"), " \t;");
 
-    if (argument != NULL && !is_among(argument->value, "none port plug"))
+    if (argument != NULL && !word_is(argument->value, "none port plug"))
         report(im, argument->xml, FATE_DROPPED, "the outlet is always passed as port and plug");
-    d->takes_outlet = plug == NULL && (argument == NULL || !is_among(argument->value, "none")) &&
-                      !(is_among(r->type, ONE_MACHINE_AGENTS) &&
+    d->takes_outlet = plug == NULL && (argument == NULL || !word_is(argument->value, "none")) &&
+                      !(word_is(r->type, ONE_MACHINE_AGENTS) &&
                         setting_take(im, parameters, "ip ipaddr") != NULL);
     if (has_list || has_map)
         return;
@@ -116,7 +116,7 @@ static struct value device_table(struct import *im, struct cib_resource *r, stru
 {
     struct value table = tree_map_of(im->arena, "agent", tree_text(r->type));
 
-    settings_add_option(im, parameters, "stonith-timeout fencing-timeout", "stonith-timeout");
+    setting_add_option(im, parameters, "stonith-timeout fencing-timeout", "stonith-timeout");
     uint32_t timeout_ms =
         setting_duration(im, parameters, "pcmk_reboot_timeout pcmk_off_timeout stonith-timeout");
     int attempts = setting_score(im, parameters, "pcmk_reboot_retries pcmk_off_retries", 0);
@@ -126,7 +126,7 @@ static struct value device_table(struct import *im, struct cib_resource *r, stru
     if (attempts > 0)
         put_number(im, &table, "FenceRetries", (uint32_t)attempts - 1, r->xml);
     EACH(setting, p, *parameters) {
-        if (is_among(p->name, "pcmk_* stonith-timeout priority state parameters") ||
+        if (word_is(p->name, "pcmk_* stonith-timeout priority state parameters") ||
             fence_value_fault(p->name, p->value) != NULL || table.len == FENCE_VALUES_MAX ||
             tree_find(&table, p->name).type != VALUE_NIL)
             continue;
@@ -146,7 +146,7 @@ static void read_device(struct import *im, struct cib_resource *r, struct list *
     struct device *d = arena_alloc(im->arena, sizeof *d);
 
     d->name = r->xml->id;
-    if (role != NULL && is_among(role->value, "Stopped"))
+    if (role != NULL && word_is(role->value, "Stopped"))
         obstacle = "the device is disabled";
     if (devices->count == FENCE_DEVICES_MAX || !fence_name_is_valid(d->name) ||
         tree_find(&im->fences, d->name).type != VALUE_NIL)
@@ -182,11 +182,11 @@ static bool level_add(struct import *im, struct value *level, const struct devic
 
 static bool level_targets(struct import *im, struct xml *e, const struct cib_node *node)
 {
-    const char *pattern = xml_get(e, "target-pattern", NULL),
-               *wanted = xml_get(e, "target-value", "");
-    const char *value = attribute_on(im, node, xml_get(e, "target-attribute", ""));
+    const char *pattern = xml_value(e, "target-pattern", NULL),
+               *wanted = xml_value(e, "target-value", "");
+    const char *value = attribute_on(im, node, xml_value(e, "target-attribute", ""));
 
-    return name_equal(xml_get(e, "target", ""), node->name) ||
+    return name_equal(xml_value(e, "target", ""), node->name) ||
            (value != NULL && strcmp(value, wanted) == 0) ||
            (pattern != NULL && pattern_matches(im, e, pattern, node->name));
 }
@@ -195,8 +195,8 @@ static bool level_targets(struct import *im, struct xml *e, const struct cib_nod
 static void read_level(struct import *im, struct xml *e, const struct list *devices,
                        const struct cib_node *node, struct value *levels)
 {
-    struct list names = split(im, xml_get(e, "devices", ""), ", ");
-    const char *index = xml_get(e, "index", "");
+    struct list names = split(im, xml_value(e, "devices", ""), ", ");
+    const char *index = xml_value(e, "index", "");
     struct value level = TREE_ARRAY;
     unsigned found = 0;
 
@@ -210,7 +210,7 @@ static void read_level(struct import *im, struct xml *e, const struct list *devi
     if (found == 0 || found < names.count)
         report(im, e, FATE_DROPPED, "one of its devices is left out, or cannot fence %s",
                node->name);
-    else if (!is_among(index, "1 2 3 4 5 6 7 8 9") || value_get(levels, index) != NULL)
+    else if (!word_is(index, "1 2 3 4 5 6 7 8 9") || value_get(levels, index) != NULL)
         report(im, e, FATE_DROPPED, "its index is not a free level from 1 to 9");
     else
         tree_put(im->arena, levels, index, level);
@@ -267,7 +267,7 @@ void fencing_read(struct import *im)
     EACH(cib_node, node, im->nodes) {
         struct value levels = levels_of(im, node, &devices);
 
-        if (action != NULL && is_among(action->value, "off poweroff"))
+        if (action != NULL && word_is(action->value, "off poweroff"))
             table_set(im, &node->table, "FencingStaysOff", "on");
         if (levels.len > 0) {
             fenced |= node->bit;

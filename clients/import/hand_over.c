@@ -37,7 +37,7 @@ void hand_over_attribute(struct import *im, const struct setting *s, const struc
 
 static long call_id(struct xml *e)
 {
-    long id = strtol(xml_get(e, "call-id", "0"), NULL, 10);
+    long id = strtol(xml_value(e, "call-id", "0"), NULL, 10);
 
     return id < 0 ? LONG_MAX : id; /* The operation is pending. */
 }
@@ -47,7 +47,7 @@ static struct xml *last_operation(struct xml *history)
     struct xml *last = NULL;
 
     XML_EACH(e, history, "lrm_rsc_op")
-        if (!is_among(xml_get(e, "operation", ""), "notify reload*") &&
+        if (!word_is(xml_value(e, "operation", ""), "notify reload*") &&
             (last == NULL || call_id(e) > call_id(last)))
             last = e;
     return last;
@@ -61,13 +61,13 @@ static void read_history(struct import *im, struct xml *history, const struct ci
 
     if (e == NULL || e->resource == NULL || last == NULL)
         return;
-    const char *action = xml_get(last, "operation", ""), *code = xml_get(last, "rc-code", "");
-    bool is_monitor = is_among(action, "monitor");
-    bool is_promoted = is_monitor ? is_among(code, "8 191") : is_among(action, "promote");
-    bool is_known = call_id(last) != LONG_MAX && !is_among(action, "migrate_to") &&
-                    is_among(code, is_monitor ? "0 5 7 8 190 191" : "0");
+    const char *action = xml_value(last, "operation", ""), *code = xml_value(last, "rc-code", "");
+    bool is_monitor = word_is(action, "monitor");
+    bool is_promoted = is_monitor ? word_is(code, "8 191") : word_is(action, "promote");
+    bool is_known = call_id(last) != LONG_MAX && !word_is(action, "migrate_to") &&
+                    word_is(code, is_monitor ? "0 5 7 8 190 191" : "0");
 
-    if (is_known && (is_among(action, "stop") || is_among(code, "5 7")))
+    if (is_known && (word_is(action, "stop") || word_is(code, "5 7")))
         return;
     EACH(service, s, e->resource->services)
         *(is_known ? &s->running : &s->failed) |= node->bit;
@@ -78,19 +78,19 @@ static void read_history(struct import *im, struct xml *history, const struct ci
 /* Return whether the node is online, or has left cleanly. */
 static bool read_node_state(struct import *im, struct xml *state, const struct cib_node *node)
 {
-    if (is_among(xml_get(state, "in_ccm", "true"), FALSE_WORDS) ||
-        is_among(xml_get(state, "crmd", ""), "offline 0"))
-        return !is_among(xml_get(state, "expected", ""), "member");
+    if (word_is(xml_value(state, "in_ccm", "true"), FALSE_WORDS) ||
+        word_is(xml_value(state, "crmd", ""), "offline 0"))
+        return !word_is(xml_value(state, "expected", ""), "member");
     XML_EACH(history, xml_child(xml_child(state, "lrm"), "lrm_resources"), "lrm_resource")
         read_history(im, history, node);
     /* An agent that finds its service running may not write its score again. */
     XML_EACH(set, xml_child(state, "transient_attributes"), "instance_attributes")
         XML_EACH(pair, set, "nvpair") {
-            struct setting s = {.name = xml_get(pair, "name", ""),
-                                .value = xml_get(pair, "value", ""),
+            struct setting s = {.name = xml_value(pair, "name", ""),
+                                .value = xml_value(pair, "value", ""),
                                 .xml = pair};
 
-            if (!is_among(
+            if (!word_is(
                     s.name,
                     "fail-count-* last-failure-* #* probe_complete shutdown terminate standby") &&
                 attribute_fits(&s))
@@ -183,7 +183,7 @@ void hand_over_write(struct import *im)
     struct list order = {0};
 
     XML_EACH(state, im->status, "node_state") {
-        struct cib_node *node = node_named(im, xml_get(state, "uname", ""));
+        struct cib_node *node = node_named(im, xml_value(state, "uname", ""));
 
         if (node != NULL && !read_node_state(im, state, node))
             report_task(

@@ -99,7 +99,7 @@ struct xml *element_find(struct import *im, const char *names, const char *id)
         import_spend(im, 20);
         if (strcmp(e->id, id) != 0)
             break;
-        if (is_among(e->name, names))
+        if (word_is(e->name, names))
             return e;
     }
     return NULL;
@@ -107,11 +107,11 @@ struct xml *element_find(struct import *im, const char *names, const char *id)
 
 struct xml *element_resolve(struct import *im, struct xml *e)
 {
-    const char *id = xml_get(e, "id-ref", NULL);
+    const char *id = xml_value(e, "id-ref", NULL);
     struct xml *target = id != NULL ? element_find(im, e->name, id) : e;
 
     import_spend(im, 20);
-    if (id != NULL && (target == NULL || xml_get(target, "id-ref", NULL) != NULL)) {
+    if (id != NULL && (target == NULL || xml_value(target, "id-ref", NULL) != NULL)) {
         report(im, e, FATE_DROPPED, "it refers to %s, which the CIB does not define", id);
         return NULL;
     }
@@ -181,7 +181,7 @@ bool import_pacemaker(struct arena *a, const char *text, size_t len, bool with_s
         error->remedy = text[0] == 'B' ? "unpack it with bunzip2" : "unpack it with gunzip";
         return false;
     }
-    struct xml *root = xml_parse(a, text, len, error);
+    struct xml *root = xml_load(a, text, len, error);
     if (root == NULL || !translate(&im, root))
         return false;
     *ret = im.result;

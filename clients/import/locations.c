@@ -123,9 +123,9 @@ static struct residue reduce_everywhere(const struct location *l, struct xml *ru
 static void apply_rule(const struct location *l, struct xml *rule)
 {
     struct import *im = l->im;
-    const char *attribute = xml_get(rule, "score-attribute", NULL);
+    const char *attribute = xml_value(rule, "score-attribute", NULL);
     int score = 0;
-    bool has_score = score_parse(xml_get(rule, "score", ""), &score);
+    bool has_score = score_parse(xml_value(rule, "score", ""), &score);
     uint64_t favored;
     struct residue r = reduce_everywhere(l, rule, score < 0, &favored);
 
@@ -156,11 +156,11 @@ static void apply_rule(const struct location *l, struct xml *rule)
 
 static void apply_node(const struct location *l)
 {
-    const char *name = xml_get(l->xml, "node", "");
+    const char *name = xml_value(l->xml, "node", "");
     struct cib_node *node = node_named(l->im, name);
     int score;
 
-    if (!score_parse(xml_get(l->xml, "score", ""), &score))
+    if (!score_parse(xml_value(l->xml, "score", ""), &score))
         report(l->im, l->xml, FATE_DROPPED, "its score is not a number");
     else if (node == NULL)
         report(l->im, l->xml, FATE_DROPPED, "`%s` is not a cluster node of the CIB", name);
@@ -173,11 +173,11 @@ static void apply_node(const struct location *l)
 static void locate(struct import *im, struct xml *e, struct xml *rule, struct cib_resource *r,
                    const char *role)
 {
-    bool is_promoted = is_among(role, PROMOTED_WORDS);
+    bool is_promoted = word_is(role, PROMOTED_WORDS);
     struct location l = {.im = im,
                          .xml = e,
                          .is_exclusive =
-                             name_equal(xml_get(e, "resource-discovery", ""), "exclusive")};
+                             name_equal(xml_value(e, "resource-discovery", ""), "exclusive")};
 
     if (r->services.count == 0 || (is_promoted && r->promotions.count == 0)) {
         report(im, e, FATE_NOT_NEEDED, "%s is %s", r->xml->id,
@@ -202,13 +202,13 @@ static void locate(struct import *im, struct xml *e, struct xml *rule, struct ci
 
 static struct list parties_of(struct import *im, struct xml *e)
 {
-    const char *pattern = xml_get(e, "rsc-pattern", NULL);
+    const char *pattern = xml_value(e, "rsc-pattern", NULL);
     struct list parties = {0};
 
     if (pattern == NULL)
         return parties_read(im, e, "role");
     struct party *p = arena_alloc(im->arena, sizeof *p);
-    p->role = xml_get(e, "role", NULL);
+    p->role = xml_value(e, "role", NULL);
     EACH(cib_resource, r, im->resources)
         if (r->parent == NULL && pattern_matches(im, e, pattern, r->xml->id))
             list_add(im, &p->resources, r);
@@ -230,12 +230,12 @@ static void read_location(struct import *im, struct xml *e)
                 struct xml *rule = element_resolve(im, reference);
 
                 if (rule != NULL)
-                    locate(im, e, rule, r, xml_get(rule, "role", p->role));
+                    locate(im, e, rule, r, xml_value(rule, "role", p->role));
             }
         }
     if (e->fate == FATE_NOT_NEEDED)
         report_unused(im, e, "");
-    else if (is_among(e->id, "cli-prefer-* cli-ban-* cli-standby-* drbd-fence-by-handler-*"))
+    else if (word_is(e->id, "cli-prefer-* cli-ban-* cli-standby-* drbd-fence-by-handler-*"))
         report_task(im, TEXT(im,
                              "%s is left from a move, a ban or DRBD's fencing. If it is obsolete, "
                              "remove it and import again",

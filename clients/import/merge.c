@@ -89,7 +89,7 @@ static bool link_widens(struct import *im, struct new_group *g, struct link *l,
     if (d->is_candidate && p->is_candidate && l->kind == LINK_OPTIONAL)
         return !needs(im, d, p, false) && !needs(im, p, d, false);
     if (d->is_candidate && p->is_candidate)
-        return l->kind == LINK_NEVER_TOGETHER || !is_true(xml_get(l->xml, "influence", "true"));
+        return l->kind == LINK_NEVER_TOGETHER || !is_true(xml_value(l->xml, "influence", "true"));
     if (l->kind == LINK_NEVER_TOGETHER)
         return follows_candidate(g);
     if (d->is_candidate || !link_is_mandatory(l))
@@ -136,7 +136,7 @@ static bool merge_is_harmless(struct import *im, const struct list *all)
 /* The name of a group of the CIB is best, and an invented one worst. */
 static int name_rank(const struct new_group *g)
 {
-    return is_among(g->xml->name, "group") ? 2 : is_among(g->xml->name, "primitive");
+    return word_is(g->xml->name, "group") ? 2 : word_is(g->xml->name, "primitive");
 }
 
 static void add_preferences(struct import *im, struct new_group *to, const struct new_group *from)
@@ -223,7 +223,7 @@ static struct new_group *inseparable_from_provider(struct import *im, const stru
     /* A dependent's condition does not move its provider, so the service would stay down. */
     if (!are_kept_apart(p, d) &&
         restrictions_of(im, ONE(d)).conditions > restrictions_of(im, ONE(p)).conditions &&
-        d->required.len > 0 && is_true(xml_get(l->xml, "influence", "true")))
+        d->required.len > 0 && is_true(xml_value(l->xml, "influence", "true")))
         return d;
     return NULL;
 }
@@ -281,7 +281,7 @@ void groups_merge(struct import *im)
         const struct service *s = r->services.count > 0 ? r->services.items[0] : NULL;
 
         if (s != NULL && r->parent == NULL && !r->is_loose && s->group->xml != r->xml)
-            report(im, r->xml, is_among(r->xml->name, "group") ? FATE_CHANGED : FATE_CARRIED,
+            report(im, r->xml, word_is(r->xml->name, "group") ? FATE_CHANGED : FATE_CARRIED,
                    "it is part of the group %s", s->group->name);
     }
 }

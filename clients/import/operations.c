@@ -46,21 +46,21 @@ static void translate_on_fail(struct operations *o, struct setting *s, const cha
 {
     struct import *im = o->im;
 
-    if (is_among(action, "stop demote")) {
-        if (!is_among(s->value, "block"))
+    if (word_is(action, "stop demote")) {
+        if (!word_is(s->value, "block"))
             report(im, s->xml, FATE_CHANGED,
                    "on-fail=%s: a failed %s is repeated, and blocks the group", s->value, action);
-    } else if (is_among(action, "monitor") && is_among(s->value, "stop block")) {
+    } else if (word_is(action, "monitor") && word_is(s->value, "stop block")) {
         table_set(im, &target->table, "RestartAction", "none");
-        if (is_among(s->value, "block"))
+        if (word_is(s->value, "block"))
             report(im, s->xml, FATE_CHANGED,
                    "on-fail=block: a failed resource is stopped, and not restarted");
-    } else if (is_among(action, "monitor") && is_among(s->value, "fence standby")) {
+    } else if (word_is(action, "monitor") && word_is(s->value, "fence standby")) {
         table_put(im, &target->table, "RestartThreshold", tree_number(0));
         report(im, s->xml, FATE_CHANGED,
                "on-fail=%s: the group fails over, but its node stays in use", s->value);
-    } else if (!is_among(s->value, "restart")) {
-        report(im, s->xml, is_among(s->value, "ignore") ? FATE_DROPPED : FATE_CHANGED,
+    } else if (!word_is(s->value, "restart")) {
+        report(im, s->xml, word_is(s->value, "ignore") ? FATE_DROPPED : FATE_CHANGED,
                "on-fail=%s: a failed %s leads to a restart or failover", s->value, action);
     }
 }
@@ -71,13 +71,13 @@ static void translate_action(struct operations *o, struct xml *e, const char *ac
 {
     struct import *im = o->im;
     uint32_t interval_ms = setting_duration(im, settings, "interval");
-    bool is_promoted = o->promotion != NULL && is_among(xml_get(e, "role", ""), PROMOTED_WORDS);
+    bool is_promoted = o->promotion != NULL && word_is(xml_value(e, "role", ""), PROMOTED_WORDS);
 
     settings_collect(im, settings, xml_child(im->configuration, "op_defaults"), "meta_attributes",
                      (struct subject){.resource = o->service->primitive,
                                       .action = action,
                                       .interval_ms = interval_ms});
-    settings_add_option(im, settings, "default-action-timeout", "timeout");
+    setting_add_option(im, settings, "default-action-timeout", "timeout");
     struct setting *timeout = setting_take(im, settings, "timeout"),
                    *on_fail = setting_take(im, settings, "on-fail");
     int level = setting_score(im, settings, "OCF_CHECK_LEVEL", 0);
@@ -85,7 +85,7 @@ static void translate_action(struct operations *o, struct xml *e, const char *ac
     if (!setting_flag(im, settings, "enabled", true)) {
         report(im, setting_take(im, settings, "enabled")->xml, FATE_CHANGED,
                "the operation is disabled, but Holdfast always runs %s", action);
-    } else if (e != NULL && is_among(action, "monitor") && interval_ms > 0) {
+    } else if (e != NULL && word_is(action, "monitor") && interval_ms > 0) {
         choose_interval(o,
                         level > 0     ? &o->thorough
                         : is_promoted ? &o->promoted
@@ -95,9 +95,9 @@ static void translate_action(struct operations *o, struct xml *e, const char *ac
             o->check_level = level < CHECK_LEVEL_MAX ? level : CHECK_LEVEL_MAX;
     }
     if (timeout != NULL)
-        choose_longest(is_among(action, "monitor")       ? &o->monitor
-                       : is_among(action, "stop demote") ? &o->stop
-                                                         : &o->start,
+        choose_longest(word_is(action, "monitor")       ? &o->monitor
+                       : word_is(action, "stop demote") ? &o->stop
+                                                        : &o->start,
                        setting_duration(im, settings, "timeout"), timeout->xml);
     if (on_fail != NULL)
         translate_on_fail(o, on_fail, action, is_promoted ? o->promotion : o->service);
@@ -107,21 +107,21 @@ static void translate_action(struct operations *o, struct xml *e, const char *ac
 static void read_operation(struct operations *o, struct xml *e, const struct value *overriding)
 {
     struct import *im = o->im;
-    const char *action = xml_get(e, "name", ""), *role = xml_get(e, "role", "Started");
-    const char *key = TEXT(im, "%s %d", action, is_among(role, PROMOTED_WORDS));
+    const char *action = xml_value(e, "name", ""), *role = xml_value(e, "role", "Started");
+    const char *key = TEXT(im, "%s %d", action, word_is(role, PROMOTED_WORDS));
     struct subject subject = {.resource = o->service->primitive};
     struct list settings = {0};
 
     import_spend(im, 100 + overriding->len);
     if (value_has_str(overriding, key))
         return;
-    if (!is_among(action, "start stop monitor") &&
-        (o->promotion == NULL || !is_among(action, "promote demote"))) {
+    if (!word_is(action, "start stop monitor") &&
+        (o->promotion == NULL || !word_is(action, "promote demote"))) {
         report(im, e, FATE_NOT_NEEDED, "Holdfast has no settings for the action %s", action);
         report_unused(im, e, "its operation is not needed");
         return;
     }
-    if (is_among(role, "Stopped")) {
+    if (word_is(role, "Stopped")) {
         report(im, e, FATE_DROPPED, "%s is not checked on nodes where it should not run",
                o->service->name);
         return;
@@ -131,9 +131,9 @@ static void read_operation(struct operations *o, struct xml *e, const struct val
     for (unsigned i = 0; i < e->attribute_count; i++) {
         const char *name = e->attributes[i].name;
 
-        if (!is_among(name, "id name role"))
-            settings_add(im, &settings,
-                         (struct setting){.name = name, .value = xml_get(e, name, ""), .xml = e});
+        if (!word_is(name, "id name role"))
+            setting_add(im, &settings,
+                        (struct setting){.name = name, .value = xml_value(e, name, ""), .xml = e});
     }
     settings_collect(im, &settings, e, "meta_attributes", subject);
     settings_collect(im, &settings, e, "instance_attributes", subject);

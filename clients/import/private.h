@@ -181,13 +181,13 @@ void report_finish(struct import *im);
 
 /* Return whether `word` matches one of the space-separated `words`, ignoring case and the
  * difference of - and _. A word in the list may begin or end with *. NULL matches nothing. */
-bool is_among(const char *word, const char *words);
+bool word_is(const char *word, const char *words);
 bool is_true(const char *text);
 /* Return whether `text` is a short word of ASCII letters, digits and _-. */
 bool is_plain_word(const char *text);
 bool score_parse(const char *text, int *ret);
 int score_add(int a, int b);
-bool duration_parse(const char *text, uint32_t *ret_ms);
+bool interval_parse(const char *text, uint32_t *ret_ms);
 const char *duration_text(struct import *im, uint32_t ms);
 
 /* What a rule is evaluated for. Each member may be NULL. */
@@ -199,10 +199,10 @@ struct subject {
 };
 
 /* Add a setting, unless `settings` has that name. */
-void settings_add(struct import *im, struct list *settings, struct setting s);
+void setting_add(struct import *im, struct list *settings, struct setting s);
 /* Add an option of the cluster, if it is set, as the setting `name`. */
-void settings_add_option(struct import *im, struct list *settings, const char *option,
-                         const char *name);
+void setting_add_option(struct import *im, struct list *settings, const char *option,
+                        const char *name);
 /* Add the pairs of those children of `owner` that are named `set_name` and apply to `subject`. */
 void settings_collect(struct import *im, struct list *settings, struct xml *owner,
                       const char *set_name, struct subject subject);

@@ -41,11 +41,11 @@ void report_carried(struct import *im, struct xml *e)
 void report_unused(struct import *im, struct xml *e, const char *why)
 {
     for (struct xml *child = e->first; child != NULL; child = child->next) {
-        if (!is_among(child->name, "nvpair op operations *attributes utilization rule *expression "
-                                   "date_spec duration obj_ref resource_set resource_ref"))
+        if (!word_is(child->name, "nvpair op operations *attributes utilization rule *expression "
+                                  "date_spec duration obj_ref resource_set resource_ref"))
             continue;
         child->is_read = true;
-        if (is_among(child->name, "nvpair op"))
+        if (word_is(child->name, "nvpair op"))
             report(im, child, FATE_NOT_NEEDED, "%s", why);
         else
             for (unsigned i = 0; i < child->attribute_count; i++)
@@ -64,7 +64,7 @@ static void add_entry(struct import *im, struct xml *e, enum fate fate, const ch
     struct value entry = tree_map_of(im->arena, "result", tree_text(fate_words[fate]));
 
     if (e != NULL) {
-        const char *id = strcmp(e->name, "node") == 0 ? xml_get(e, "uname", e->id) : e->id;
+        const char *id = strcmp(e->name, "node") == 0 ? xml_value(e, "uname", e->id) : e->id;
 
         table_set(im, &entry, "id", id[0] != '\0' ? id : TEXT(im, "line %u", e->line));
         table_set(im, &entry, "element", e->name);
@@ -82,7 +82,7 @@ static void report_unread(struct import *im, struct xml *e)
     if (e->has_fate && (e->fate == FATE_NOT_NEEDED || e->fate >= FATE_DROPPED))
         return;
     for (unsigned i = 0; i < e->attribute_count; i++)
-        if (!e->attributes[i].is_read && !is_among(e->attributes[i].name, "description xmlns*"))
+        if (!e->attributes[i].is_read && !word_is(e->attributes[i].name, "description xmlns*"))
             report(im, e, FATE_DROPPED, "the importer does not know its attribute %s",
                    e->attributes[i].name);
 }
@@ -90,7 +90,7 @@ static void report_unread(struct import *im, struct xml *e)
 /* `lost` is the nearest ancestor that is dropped or left out, whose entry covers its parts. */
 static void account_for(struct import *im, struct xml *e, const struct xml *lost)
 {
-    bool is_setting = is_among(e->name, "nvpair op");
+    bool is_setting = word_is(e->name, "nvpair op");
 
     if (lost == NULL)
         report_unread(im, e);

@@ -23,8 +23,8 @@ static void read_meta(struct import *im, struct cib_resource *r)
     r->meta = resource_settings(im, r, "meta_attributes");
     settings_collect(im, &r->meta, xml_child(im->configuration, "rsc_defaults"), "meta_attributes",
                      (struct subject){.resource = r});
-    settings_add_option(im, &r->meta, "default-resource-stickiness", "resource-stickiness");
-    settings_add_option(im, &r->meta, "is-managed-default", "is-managed");
+    setting_add_option(im, &r->meta, "default-resource-stickiness", "resource-stickiness");
+    setting_add_option(im, &r->meta, "is-managed-default", "is-managed");
 }
 
 static const char *unique_name(struct import *im, struct value *taken, struct xml *e,
@@ -134,7 +134,7 @@ static struct destination read_clone(struct import *im, struct cib_resource *r)
     if (setting_flag(im, &r->meta, "ordered", false))
         report(im, r->xml, FATE_CHANGED,
                "its copies may start at the same time, despite `ordered`");
-    if (setting_flag(im, &r->meta, "promotable", false) || is_among(r->xml->name, "master*")) {
+    if (setting_flag(im, &r->meta, "promotable", false) || word_is(r->xml->name, "master*")) {
         to.promoted = group_add(im, r->xml, promoted_name(im, r->xml->id));
         if (promoted != 1)
             set_copies(to.promoted, promoted);
@@ -178,7 +178,7 @@ static struct cib_resource *resource_add(struct import *im, struct xml *e,
                                          struct cib_resource *parent)
 {
     struct cib_resource *r = arena_alloc(im->arena, sizeof *r);
-    struct xml *template = element_find(im, "template", xml_get(e, "template", ""));
+    struct xml *template = element_find(im, "template", xml_value(e, "template", ""));
 
     if (!name_is_valid(e->id) || strlen(e->id) > ID_BYTES_MAX || strpbrk(e->id, " /@=,") != NULL ||
         e->id[0] == '-')
@@ -186,16 +186,16 @@ static struct cib_resource *resource_add(struct import *im, struct xml *e,
                       TEXT(im, "<%s> needs a valid id of up to %d bytes", e->name, ID_BYTES_MAX));
     if (element_find(im, RESOURCE_ELEMENTS, e->id) != e)
         import_refuse(im, e, TEXT(im, "two resources have the id %s", e->id));
-    *r =
-        (struct cib_resource){.xml = e,
-                              .template = template,
-                              .parent = parent,
-                              .clone = is_among(e->name, CLONE_ELEMENTS) ? r
-                                       : parent != NULL                  ? parent->clone
+    *r = (struct cib_resource){.xml = e,
+                               .template = template,
+                               .parent = parent,
+                               .clone = word_is(e->name, CLONE_ELEMENTS) ? r
+                                        : parent != NULL                 ? parent->clone
                                                                          : NULL,
-                              .class = xml_get(e, "class", xml_get(template, "class", "")),
-                              .provider = xml_get(e, "provider", xml_get(template, "provider", "")),
-                              .type = xml_get(e, "type", xml_get(template, "type", ""))};
+                               .class = xml_value(e, "class", xml_value(template, "class", "")),
+                               .provider =
+                                   xml_value(e, "provider", xml_value(template, "provider", "")),
+                               .type = xml_value(e, "type", xml_value(template, "type", ""))};
     e->resource = r;
     list_add(im, &im->resources, r);
     report_carried(im, e);
@@ -207,13 +207,13 @@ static struct cib_resource *resource_add(struct import *im, struct xml *e,
 
 static void read_resource(struct import *im, struct cib_resource *r, struct destination to)
 {
-    if (is_among(r->xml->name, "primitive")) {
+    if (word_is(r->xml->name, "primitive")) {
         read_primitive(im, r, to);
         return;
     }
-    if (is_among(r->xml->name, "group")) {
+    if (word_is(r->xml->name, "group")) {
         read_group(im, r, to);
-    } else if (is_among(r->xml->name, "bundle")) {
+    } else if (word_is(r->xml->name, "bundle")) {
         to.obstacle = "Holdfast has no bundles";
         to.group = to.promoted = group_add(im, r->xml, r->xml->id);
         read_primitive(im, r, to);
@@ -229,7 +229,7 @@ static void read_children(struct import *im, struct xml *e, struct cib_resource 
                           const char *names, struct destination to)
 {
     for (struct xml *child = e != NULL ? e->first : NULL; child != NULL; child = child->next)
-        if (is_among(child->name, names))
+        if (word_is(child->name, names))
             read_resource(im, resource_add(im, child, parent), to);
 }
 

@@ -33,14 +33,14 @@ const char *attribute_on(struct import *im, const struct cib_node *node, const c
         return "cluster";
     if (strcmp(name, "#site-name") == 0 && value_in(im, &node->attributes, name + 1) != NULL)
         return value_in(im, &node->attributes, name + 1);
-    if (is_among(name, "#site-name #cluster-name"))
+    if (word_is(name, "#site-name #cluster-name"))
         return value_in(im, &im->options, "cluster-name");
     return value_in(im, &node->attributes, name);
 }
 
 bool attribute_is_of_agent(const char *name)
 {
-    return is_among(name, "master-* *-data-status hana_* lpa_* runs_ers_* pingd *_REPL_INFO");
+    return word_is(name, "master-* *-data-status hana_* lpa_* runs_ers_* pingd *_REPL_INFO");
 }
 
 bool attribute_is_fixed(struct import *im, const char *name)
@@ -50,7 +50,7 @@ bool attribute_is_fixed(struct import *im, const char *name)
     EACH(cib_node, node, im->nodes)
         if (attribute_on(im, node, name) != NULL)
             return true;
-    return is_among(name, "#site-name #cluster-name");
+    return word_is(name, "#site-name #cluster-name");
 }
 
 bool attribute_name_fits(const char *name)
@@ -100,9 +100,9 @@ static struct residue reduce_comparison(struct import *im, struct xml *e,
                                         const struct cib_node *node, const struct comparison *c,
                                         bool negate)
 {
-    const char *name = xml_get(e, "attribute", ""), *value = xml_get(e, "value", "");
+    const char *name = xml_value(e, "attribute", ""), *value = xml_value(e, "value", "");
     bool is_ordering = c->if_less != c->if_greater;
-    const char *type = xml_get(e, "type", is_ordering ? "number" : "string");
+    const char *type = xml_value(e, "type", is_ordering ? "number" : "string");
     struct residue r = {0};
     int number;
 
@@ -125,25 +125,25 @@ static struct residue reduce_comparison(struct import *im, struct xml *e,
 static struct residue reduce_expression(struct import *im, struct xml *e,
                                         const struct cib_node *node, bool negate)
 {
-    const char *name = xml_get(e, "attribute", ""), *operation = xml_get(e, "operation", "");
+    const char *name = xml_value(e, "attribute", ""), *operation = xml_value(e, "operation", "");
     bool must_exist = name_equal(operation, "defined") != negate;
     struct residue r = {0};
 
-    if (node == NULL && is_among(name, "#cluster-name") && im->nodes.count > 0)
+    if (node == NULL && word_is(name, "#cluster-name") && im->nodes.count > 0)
         node = im->nodes.items[0];
     if (node == NULL)
         return obstacle("a rule on nodes");
-    if (!name_equal(xml_get(e, "value-source", "literal"), "literal"))
+    if (!name_equal(xml_value(e, "value-source", "literal"), "literal"))
         return obstacle("a rule on a resource's parameters");
     if (!attribute_is_fixed(im, name) &&
-        (!attribute_name_fits(name) || is_among(name, "#is_dc #role #ra-version fail-count-*")))
+        (!attribute_name_fits(name) || word_is(name, "#is_dc #role #ra-version fail-count-*")))
         return obstacle(TEXT(im, "a rule on %s, which Holdfast does not have", name));
     for (size_t i = 0; i < sizeof comparisons / sizeof comparisons[0]; i++)
         if (name_equal(operation, comparisons[i].name))
             return reduce_comparison(im, e, node, &comparisons[i], negate);
-    if (!is_among(operation, "defined not_defined"))
+    if (!word_is(operation, "defined not_defined"))
         return obstacle("a rule with an unknown operation");
-    xml_get(e, "type", xml_get(e, "value", NULL)); /* Without effect here. */
+    xml_value(e, "type", xml_value(e, "value", NULL)); /* Without effect here. */
     if (attribute_is_fixed(im, name))
         return known((attribute_on(im, node, name) != NULL) == must_exist);
     if (!must_exist)
@@ -155,17 +155,17 @@ static struct residue reduce_expression(struct import *im, struct xml *e,
 
 static bool matches_agent(struct xml *e, const struct cib_resource *r)
 {
-    return r != NULL && strcmp(xml_get(e, "class", r->class), r->class) == 0 &&
-           strcmp(xml_get(e, "provider", r->provider), r->provider) == 0 &&
-           strcmp(xml_get(e, "type", r->type), r->type) == 0;
+    return r != NULL && strcmp(xml_value(e, "class", r->class), r->class) == 0 &&
+           strcmp(xml_value(e, "provider", r->provider), r->provider) == 0 &&
+           strcmp(xml_value(e, "type", r->type), r->type) == 0;
 }
 
 static bool matches_action(struct xml *e, struct subject subject)
 {
     uint32_t ms = subject.interval_ms;
 
-    duration_parse(xml_get(e, "interval", ""), &ms);
-    return subject.action != NULL && strcmp(xml_get(e, "name", ""), subject.action) == 0 &&
+    interval_parse(xml_value(e, "interval", ""), &ms);
+    return subject.action != NULL && strcmp(xml_value(e, "name", ""), subject.action) == 0 &&
            ms == subject.interval_ms;
 }
 
@@ -222,11 +222,11 @@ static struct residue reduce(struct import *im, struct xml *e, struct subject su
     if (rule == NULL)
         return obstacle("a rule with an unknown part");
 
-    const char *junction = xml_get(rule, "boolean-op", xml_get(rule, "boolean_op", "and"));
+    const char *junction = xml_value(rule, "boolean-op", xml_value(rule, "boolean_op", "and"));
     bool needs_all = name_equal(junction, "or") == negate;
     struct residue sum = known(needs_all);
 
-    xml_get(rule, "score", NULL); /* Only that of a location's outermost rule counts. */
+    xml_value(rule, "score", NULL); /* Only that of a location's outermost rule counts. */
     for (struct xml *child = rule->first; child != NULL; child = child->next) {
         struct residue r = reduce(im, child, subject, negate, depth + 1);
 

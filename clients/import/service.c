@@ -54,7 +54,7 @@ static const char *choose_agent(struct import *im, struct service *s)
     if (!is_plain_word(r->provider) || !is_plain_word(r->type))
         return TEXT(im, "ocf:%s:%s is not the name of an agent", r->provider, r->type);
     for (size_t i = 0; i < sizeof special_agents / sizeof special_agents[0]; i++) {
-        if (!is_among(r->type, special_agents[i].agents))
+        if (!word_is(r->type, special_agents[i].agents))
             continue;
         if (special_agents[i].obstacle != NULL)
             return special_agents[i].obstacle;
@@ -67,11 +67,11 @@ static const char *choose_agent(struct import *im, struct service *s)
 static const char *choose_unit(struct import *im, struct service *s)
 {
     const struct cib_resource *r = s->primitive;
-    const char *unit = is_among(r->type, "/etc/init.d/*") ? strrchr(r->type, '/') + 1 : r->type;
+    const char *unit = word_is(r->type, "/etc/init.d/*") ? strrchr(r->type, '/') + 1 : r->type;
 
     if (r->class[0] == '\0')
         return "it has no class, or its template is missing";
-    if (!is_among(r->class, "systemd service lsb upstart"))
+    if (!word_is(r->class, "systemd service lsb upstart"))
         return TEXT(im, "Holdfast cannot run the class %s", r->class);
     if (given_unit_fault(unit, im->arena) != NULL)
         return TEXT(im, "%s is not the name of a systemd service", unit);
@@ -104,10 +104,10 @@ static bool needs_environment(const struct service *s, const struct setting *p)
 {
     struct property_info info;
 
-    return p->value[0] == '\0' || is_among(p->name, "trace_ra trace_file trace_dir CRM_meta_*") ||
+    return p->value[0] == '\0' || word_is(p->name, "trace_ra trace_file trace_dir CRM_meta_*") ||
            property_find("resource", type_find("ocf"), p->name, &info) ||
            (!entry_key_is_reserved(ENTRY_RESOURCE, p->name) &&
-            (is_among(p->name, "type state needs possible parameters") ||
+            (word_is(p->name, "type state needs possible parameters") ||
              tree_find(&s->table, p->name).type != VALUE_NIL));
 }
 
@@ -121,7 +121,7 @@ static void translate_parameters(struct import *im, struct service *s,
         if (!is_plain_word(p->name) || p_at >= PARAMETERS_MAX)
             report(im, p->xml, FATE_DROPPED,
                    "its name is invalid, or the resource has over %d parameters", PARAMETERS_MAX);
-        else if (is_among(p->name, "target-role is-managed"))
+        else if (word_is(p->name, "target-role is-managed"))
             report(im, p->xml, FATE_DROPPED, "%s belongs among the meta attributes", p->name);
         else if (needs_environment(s, p))
             texts_add(im, &environment,
@@ -150,7 +150,7 @@ static void translate_meta(struct import *im, struct service *s)
     s->is_stopped =
         setting_flag(im, &im->options, "stop-all-resources", false) ||
         (role != NULL &&
-         is_among(role->value, s->copy != NULL ? "Stopped " UNPROMOTED_WORDS : "Stopped"));
+         word_is(role->value, s->copy != NULL ? "Stopped " UNPROMOTED_WORDS : "Stopped"));
     if (!setting_flag(im, &r->meta, "critical", true))
         table_set(im, &s->table, "RestartAction", "restart");
     /* Failed starts count as restarts, so a huge threshold would prevent every failover. */

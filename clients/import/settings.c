@@ -12,7 +12,7 @@ static bool same_letters(const char *a, const char *b, size_t len)
     return true;
 }
 
-bool is_among(const char *word, const char *words)
+bool word_is(const char *word, const char *words)
 {
     size_t word_len = word != NULL ? strlen(word) : 0;
 
@@ -31,7 +31,7 @@ bool is_among(const char *word, const char *words)
 
 bool is_true(const char *text)
 {
-    return is_among(text, "true yes on y 1");
+    return word_is(text, "true yes on y 1");
 }
 
 bool is_plain_word(const char *text)
@@ -54,7 +54,7 @@ bool score_parse(const char *text, int *ret)
     char *end;
     long long score = strtoll(text, &end, 10);
 
-    if (is_among(text, "INFINITY +INFINITY -INFINITY inf +inf -inf"))
+    if (word_is(text, "INFINITY +INFINITY -INFINITY inf +inf -inf"))
         score = text[0] == '-' ? -SCORE_INFINITY : SCORE_INFINITY;
     else if (end == text || end[strspn(end, " ")] != '\0')
         return false;
@@ -90,7 +90,7 @@ static double period_ms(const char *text)
     return ms;
 }
 
-bool duration_parse(const char *text, uint32_t *ret_ms)
+bool interval_parse(const char *text, uint32_t *ret_ms)
 {
     static const struct {
         const char *words;
@@ -105,7 +105,7 @@ bool duration_parse(const char *text, uint32_t *ret_ms)
     const char *unit = end + strspn(end, " ");
 
     for (size_t i = 0; end > text && i < sizeof units / sizeof units[0]; i++)
-        if (is_among(*unit != '\0' ? unit : "s", units[i].words))
+        if (word_is(*unit != '\0' ? unit : "s", units[i].words))
             ms = count * units[i].ms;
     if (!(ms >= 0 && ms < UINT32_MAX))
         return false;
@@ -118,7 +118,7 @@ const char *duration_text(struct import *im, uint32_t ms)
     return ms % 1000 == 0 ? TEXT(im, "%us", ms / 1000) : TEXT(im, "%ums", ms);
 }
 
-void settings_add(struct import *im, struct list *settings, struct setting s)
+void setting_add(struct import *im, struct list *settings, struct setting s)
 {
     import_spend(im, settings->count);
     EACH(setting, earlier, *settings)
@@ -129,14 +129,13 @@ void settings_add(struct import *im, struct list *settings, struct setting s)
     list_add(im, settings, memcpy(arena_alloc(im->arena, sizeof s), &s, sizeof s));
 }
 
-void settings_add_option(struct import *im, struct list *settings, const char *option,
-                         const char *name)
+void setting_add_option(struct import *im, struct list *settings, const char *option,
+                        const char *name)
 {
     struct setting *s = setting_take(im, &im->options, option);
 
     if (s != NULL)
-        settings_add(im, settings,
-                     (struct setting){.name = name, .value = s->value, .xml = s->xml});
+        setting_add(im, settings, (struct setting){.name = name, .value = s->value, .xml = s->xml});
 }
 
 static bool set_applies(struct import *im, struct xml *set, struct subject subject)
@@ -160,14 +159,14 @@ static void collect_pairs(struct import *im, struct list *settings, struct xml *
 {
     XML_EACH(reference, set, "nvpair") {
         struct xml *pair = element_resolve(im, reference);
-        struct setting s = {.name = xml_get(reference, "name", xml_get(pair, "name", "")),
-                            .value = xml_get(pair, "value", "#default"),
+        struct setting s = {.name = xml_value(reference, "name", xml_value(pair, "name", "")),
+                            .value = xml_value(pair, "value", "#default"),
                             .xml = reference};
 
         if (name_equal(s.value, "#default"))
             report(im, reference, FATE_NOT_NEEDED, "it sets no value");
         else
-            settings_add(im, settings, s);
+            setting_add(im, settings, s);
     }
     XML_EACH(wrapper, set, "attributes") /* Before Pacemaker 1.0. */
         collect_pairs(im, settings, wrapper);
@@ -177,7 +176,7 @@ static int precedence(struct xml *set)
 {
     int score = 0;
 
-    score_parse(xml_get(set, "score", "0"), &score);
+    score_parse(xml_value(set, "score", "0"), &score);
     return strcmp(set->id, "cib-bootstrap-options") == 0 ? SCORE_INFINITY + 1 : score;
 }
 
@@ -211,7 +210,7 @@ struct setting *setting_take(struct import *im, const struct list *settings, con
 
     import_spend(im, 4ULL * settings->count);
     EACH(setting, s, *settings) {
-        if (!is_among(s->name, names))
+        if (!word_is(s->name, names))
             continue;
         s->is_taken = true;
         if (first == NULL)
@@ -226,7 +225,7 @@ bool setting_flag(struct import *im, const struct list *settings, const char *na
 {
     struct setting *s = setting_take(im, settings, names);
 
-    if (s != NULL && (is_true(s->value) || is_among(s->value, FALSE_WORDS)))
+    if (s != NULL && (is_true(s->value) || word_is(s->value, FALSE_WORDS)))
         return is_true(s->value);
     if (s != NULL)
         report(im, s->xml, FATE_DROPPED, "%s=%s is neither true nor false", s->name, s->value);
@@ -247,7 +246,7 @@ uint32_t setting_duration(struct import *im, const struct list *settings, const 
     struct setting *s = setting_take(im, settings, names);
     uint32_t ms = 0;
 
-    if (s != NULL && !duration_parse(s->value, &ms))
+    if (s != NULL && !interval_parse(s->value, &ms))
         report(im, s->xml, FATE_DROPPED, "%s=%s is not a time below 49 days", s->name, s->value);
     return ms;
 }
@@ -259,7 +258,7 @@ void settings_finish(struct import *im, const struct list *settings, const struc
 
         if (s->is_taken)
             continue;
-        while (!is_among(s->name, r->names) || !is_among(s->value, r->values))
+        while (!word_is(s->name, r->names) || !word_is(s->value, r->values))
             r++;
         import_spend(im, 100);
         report(im, s->xml, r->fate, "%s %s", s->name, r->text);
@@ -280,11 +279,10 @@ static bool embeds_password(const char *value)
 const char *setting_masked(struct import *im, const struct setting *s, const char *owner)
 {
     bool is_elsewhere = strcmp(s->value, "lrm://") == 0; /* Stored by cibsecret. */
-    bool is_secret =
-        embeds_password(s->value) ||
-        is_among(s->name, "*password *passwd *passphrase pass *_pass *_pw *pwd *secret "
-                          "*token *apikey *api_key *secret_key *secretkey *access_key "
-                          "community *credentials");
+    bool is_secret = embeds_password(s->value) ||
+                     word_is(s->name, "*password *passwd *passphrase pass *_pass *_pw *pwd *secret "
+                                      "*token *apikey *api_key *secret_key *secretkey *access_key "
+                                      "community *credentials");
 
     if (!is_elsewhere && (im->with_secrets || !is_secret))
         return s->value;

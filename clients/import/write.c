@@ -9,7 +9,7 @@ enum { AMOUNT_DIGITS_MAX = 10, DESCRIPTION_BYTES_MAX = 1000 };
 
 void description_copy(struct import *im, struct xml *e, struct value *table)
 {
-    const char *text = xml_get(e, "description", "");
+    const char *text = xml_value(e, "description", "");
 
     if (strlen(text) > DESCRIPTION_BYTES_MAX)
         report(im, e, FATE_CHANGED, "its description is too long, and omitted");

@@ -43,7 +43,7 @@ static void on_start(void *data, const char *name, const char **pairs)
     for (size_t i = 0; i < count; i++)
         e->attributes[i] = (struct xml_attribute){.name = copy(p, pairs[2 * i]),
                                                   .value = copy(p, pairs[2 * i + 1])};
-    e->id = xml_get(e, "id", "");
+    e->id = xml_value(e, "id", "");
     *(p->open->last != NULL ? &p->open->last->next : &p->open->first) = e;
     p->open->last = e;
     p->open = e;
@@ -91,7 +91,7 @@ static const char *describe_error(struct parsing *p)
                                                         : "");
 }
 
-struct xml *xml_parse(struct arena *a, const char *text, size_t len, struct import_error *error)
+struct xml *xml_load(struct arena *a, const char *text, size_t len, struct import_error *error)
 {
     struct xml *document = arena_alloc(a, sizeof *document);
     struct parsing p = {.parser = XML_ParserCreate(NULL), .arena = a, .open = document};
@@ -110,7 +110,7 @@ struct xml *xml_parse(struct arena *a, const char *text, size_t len, struct impo
     return ok ? document->first : NULL;
 }
 
-const char *xml_get(struct xml *e, const char *name, const char *fallback)
+const char *xml_value(struct xml *e, const char *name, const char *fallback)
 {
     for (unsigned i = 0; e != NULL && i < e->attribute_count; i++)
         if (strcmp(e->attributes[i].name, name) == 0) {

@@ -28,12 +28,12 @@ struct xml {
 
 /* Get the root element, or NULL with `error` filled. A document that declares or needs entities is
  * refused. */
-struct xml *xml_parse(struct arena *a, const char *text, size_t len, struct import_error *error);
+struct xml *xml_load(struct arena *a, const char *text, size_t len, struct import_error *error);
 
 /* These functions mark what they return as read. `e` may be NULL. */
 
 /* Get the value of an attribute, or `fallback`. */
-const char *xml_get(struct xml *e, const char *name, const char *fallback);
+const char *xml_value(struct xml *e, const char *name, const char *fallback);
 struct xml *xml_child(struct xml *e, const char *name);
 /* Get `e` or its first later sibling with that name. */
 struct xml *xml_from(struct xml *e, const char *name);
