@@ -3,6 +3,7 @@
 #include "groupmgr/commands/access.h"
 #include "groupmgr/commands/condition.h"
 #include "groupmgr/commands/handlers.h"
+#include "groupmgr/commands/promotions.h"
 #include "groupmgr/commands/set_commands.h"
 #include "groupmgr/double_run.h"
 #include "groupmgr/liveness/hosting.h"
@@ -15,6 +16,7 @@
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/dependents.h"
 #include "groupmgr/rules/drain.h"
+#include "groupmgr/rules/election.h"
 #include "groupmgr/rules/failback.h"
 #include "groupmgr/rules/failure.h"
 #include "groupmgr/rules/give_way.h"
@@ -155,7 +157,7 @@ static bool settle_all(struct cluster *c)
             give_way_run(c);
             settle_touched(c);
         }
-    } while ((sets_run(c) || drains_run(c)) && effort_round(c));
+    } while ((sets_run(c) || drains_run(c) || elections_run(c)) && effort_round(c));
     bool cut_off = c->effort.cut_off;
     if (cut_off)
         wakes_forget(c);
@@ -206,6 +208,8 @@ static void dispatch(struct cluster *c, const struct command *cmd, struct reply 
     reply->code = condition_check(c, cmd, reply);
     if (reply->code == 0 && c->level >= DOUBLE_RUN_LEVEL && !cmd->risk_running_twice)
         reply->code = double_run_check(c, cmd, reply);
+    if (reply->code == 0)
+        reply->code = promotions_check(c, cmd, reply);
     if (reply->code != 0)
         return;
     c->by = authorship_of(c, cmd);

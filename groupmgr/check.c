@@ -14,6 +14,7 @@
 #include "groupmgr/rules/requirements.h"
 #include "groupmgr/rules/rescue.h"
 #include "groupmgr/rules/seats.h"
+#include "groupmgr/rules/steps.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/access_list.h"
 #include "groupmgr/state/attribute_store.h"
@@ -474,6 +475,8 @@ const char *cluster_fault(const struct cluster *c)
         fault = requirements_fault(c);
     if (fault == NULL)
         fault = registry_fault(c);
+    if (fault == NULL)
+        fault = steps_fault(c);
     if (fault != NULL)
         return fault;
     MUST(!c->maintenance.on || c->maintenance.probes_until_ms == 0);

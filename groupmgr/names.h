@@ -330,8 +330,9 @@ enum placement_rule {
     PLACEMENT_LINK_FAILED, /* The node's interface for an address of the group is Failed. */
     /* Possible, but another was better. Overrules PLACEMENT_MORE_LOADED. */
     PLACEMENT_MORE_ACTIVE, /* More groups that run or are wanted online (value). */
-    /* Excluded, for a group with a promotion (value: its position). */
+    /* Excluded, for a group with a promotion. */
     PLACEMENT_NO_SCORE,
+    PLACEMENT_OUTDATED,
     PLACEMENT_COPIES_STARTING,    /* The scores are not complete yet. */
     PLACEMENT_PROMOTED_ELSEWHERE, /* The copy on another node was found promoted. */
     /* Possible, but another was better. Compared directly after PLACEMENT_NOT_TARGET. */

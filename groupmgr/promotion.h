@@ -15,9 +15,11 @@
 
 #include "groupmgr/objects.h"
 
-#define PROMOTION_TYPE "promotion"
+#define PROMOTION_TYPE "Promotion"
 #define PROMOTION_OF "Of"
-#define SCORE_PREFIX "master-" /* With the original's name: the node attribute that is the score. */
+/* With the name of an original, these are attributes of nodes. */
+#define SCORE_PREFIX "master-"
+#define OUTDATED_PREFIX "outdated-"
 
 /* ------------------------------------------------------------------- roles */
 
@@ -36,6 +38,8 @@ const struct resource *copy_promotion(const struct resource *copy);
 bool copy_is_promoted(const struct resource *copy);
 /* Get the score of a node for an original; false if it has none. */
 bool promotion_score(const struct resource *original, uint32_t node, int64_t *ret);
+/* Return whether the node's data is marked as outdated, which overrules its score. */
+bool promotion_is_outdated(const struct resource *original, uint32_t node);
 /* Return whether the start of `copy` may leave it promoted, if it finds it so. The node then
  * reports REPORT_FOUND_PROMOTED before REPORT_ONLINE. Otherwise the start must demote it. The
  * answer is fixed once the start is no longer held. */

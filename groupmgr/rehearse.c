@@ -4,8 +4,10 @@
 
 #include "base/error.h"
 #include "base/memory.h"
+#include "groupmgr/attributes.h"
 #include "groupmgr/state/network.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/role.h"
 
 /* A rehearsal under way. */
 struct play {
@@ -52,6 +54,10 @@ static void play_apply(struct play *p, const struct command *cmd, struct reply *
         if (p->how->changed != NULL)
             p->how->changed(e, p->now_ms - p->began_ms, p->how->data);
     }
+    unsigned count;
+    const uint64_t *ids = cluster_step_changes(p->cluster, &count);
+    for (unsigned i = 0; i < count; i++)
+        queue_push(p, ids[i]);
 }
 
 /* ----------------------------------------------------------- ideal handlers */
@@ -69,8 +75,13 @@ static bool handler_report(const struct resource *r, struct report *ret)
         ret->text = "failed on request";
         return true;
     }
+    if (copy_owes_notification(r)) {
+        ret->event = REPORT_NOTIFIED;
+        ret->code = resource_step(r).number;
+        return true;
+    }
     ret->event = r->state == RESOURCE_ONLINE_PENDING ? REPORT_ONLINE : REPORT_OFFLINE;
-    return r->state != RESOURCE_ONLINE;
+    return r->state != RESOURCE_ONLINE && !resource_is_held(r);
 }
 
 /* Get what the state itself knows against a start of `r` on `n`; NULL: nothing. */
@@ -85,6 +96,28 @@ static const char *known_lack(const struct cluster *c, const struct resource *r,
         return "its interface has no link";
     return is_among(n->id, r->refused, r->refused_count) ? "its last start on this node has failed"
                                                          : NULL;
+}
+
+/* Only an agent knows the score that it will give to a copy that starts. Assume the lowest. */
+static void play_score(struct play *p, const struct resource *r, const struct node *owner)
+{
+    struct reply reply;
+
+    if (resource_promotion(r) == NULL || !resource_has_agent(r) ||
+        promotion_score(r->original, owner->id, &(int64_t){0}))
+        return;
+    char *name = xasprintf(SCORE_PREFIX "%s", r->original->name);
+
+    play_apply(p,
+               &(struct command){.kind = COMMAND_ATTRIBUTE_SET,
+                                 .name = name,
+                                 .attribute = {.node = owner->name,
+                                               .value = "0",
+                                               .lifetime = ATTRIBUTE_REBOOT,
+                                               .writer = owner->id,
+                                               .incarnation = owner->incarnation}},
+               &reply);
+    free(name);
 }
 
 static void play_resource(struct play *p, uint64_t id)
@@ -107,6 +140,8 @@ static void play_resource(struct play *p, uint64_t id)
     if (report.event == REPORT_ONLINE && !p->how->hopeful &&
         (report.text = known_lack(p->cluster, r, owner)) != NULL)
         report.event = REPORT_CANNOT_ONLINE_HERE;
+    if (report.event == REPORT_ONLINE)
+        play_score(p, r, owner);
     play_apply(p,
                &(struct command){.kind = COMMAND_REPORT,
                                  .report = {.node = owner->id,

@@ -18,6 +18,7 @@
 #include "groupmgr/state/registry_store.h"
 #include "groupmgr/state/restore_group.h"
 #include "groupmgr/state/restore_node.h"
+#include "groupmgr/state/role.h"
 #include "groupmgr/state/session.h"
 #include "groupmgr/state/snapshot.h"
 #include "groupmgr/state/type_descriptions.h"
@@ -162,7 +163,8 @@ static bool cluster_read_all(struct cluster *c, const struct value *v)
     accounts_make(c);
     again = r;
     return fields_end(&r) && items_read(c, &again, "resources", providers_read) &&
-           items_read(c, &again, "groups", group_providers_read) && cluster_fault(c) == NULL;
+           items_read(c, &again, "groups", group_providers_read) && promotions_link(c) &&
+           cluster_fault(c) == NULL;
 }
 
 /* Check the level first: a snapshot of a higher level may hold what this build does not know. */

@@ -36,11 +36,6 @@ enum resource_state original_state(const struct resource *original)
     return sum;
 }
 
-bool resource_will_start(const struct resource *r)
-{
-    return (resource_record(r)->plan & PLAN_START) != 0;
-}
-
 uint32_t node_status(const struct cluster *c, const struct node *n)
 {
     static const uint32_t drain[] = {

@@ -4,6 +4,7 @@
 
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/commands/node_life.h"
+#include "groupmgr/rules/election.h"
 #include "groupmgr/rules/requirements.h"
 #include "groupmgr/state/attribute_store.h"
 #include "groupmgr/state/predicates.h"
@@ -13,6 +14,7 @@
 /* Run the rules that read the attribute `name` of `n`. NULL: any attribute may have changed. */
 static void attribute_changed(struct cluster *c, struct node_record *n, const char *name)
 {
+    elections_note_attribute(c, name);
     (void)c, (void)n, (void)name;
 }
 

@@ -7,6 +7,7 @@
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/displace.h"
+#include "groupmgr/rules/election.h"
 #include "groupmgr/rules/failure.h"
 #include "groupmgr/rules/preempt.h"
 #include "groupmgr/rules/providers.h"
@@ -132,7 +133,7 @@ uint32_t apply_group_online(struct cluster *c, const struct command *cmd, struct
             cmd->operate.target == NULL && !group_runs(g);
     waits |= cmd->operate.target == NULL && group_awaited_provider(&g->group) != NULL;
     waits |= code != 0 && cmd->operate.target == NULL && !group_runs(g) &&
-             (requirements_exclude_a_node(c, g) ||
+             (requirements_exclude_a_node(c, g) || scores_exclude_a_node(c, g) ||
               displacement_node(c, g, &(struct question){0}) != NULL);
     if (code != 0 && !waits)
         return code;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "groupmgr/commands/handlers.h"
+#include "groupmgr/commands/promotions.h"
 #include "groupmgr/rules/target.h"
 #include "groupmgr/rules/terminate_budget.h"
 #include "groupmgr/state/changed.h"
@@ -179,7 +180,11 @@ uint32_t apply_resource_move(struct cluster *c, const struct command *cmd, struc
     party = party_gather(c, r);
     code = party_check(&party, to, reply);
     for (unsigned i = 0; code == 0 && i < party.count; i++)
+        code = promotion_move_check(party.members[i], to, reply);
+    for (unsigned i = 0; code == 0 && i < party.count; i++) {
         member_move(c, party.members[i], to);
+        promotion_moved(c, party.members[i], from);
+    }
     free(party.members);
     if (code != 0)
         return code;

@@ -10,9 +10,11 @@
 
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/rules/call_outcome.h"
+#include "groupmgr/rules/election.h"
 #include "groupmgr/rules/failure.h"
 #include "groupmgr/rules/outcome.h"
 #include "groupmgr/rules/retry.h"
+#include "groupmgr/rules/steps.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/disk_state.h"
 #include "groupmgr/state/predicates.h"
@@ -208,8 +210,12 @@ static void report_count(struct cluster *c, struct resource_record *r, const str
         break;
     case REPORT_LISTENS:
     case REPORT_NOTIFIED:
+        steps_report(&r->resource, report);
+        break;
     case REPORT_FOUND_PROMOTED:
     case REPORT_STOPPED_BY_DEMOTE:
+        election_report(c, r, report->event);
+        break;
     case REPORT_STARTABLE:
     case REPORT_EVENT_END:
         break;

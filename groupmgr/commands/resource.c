@@ -4,6 +4,7 @@
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/commands/persistent.h"
 #include "groupmgr/commands/possible_owners.h"
+#include "groupmgr/commands/promotions.h"
 #include "groupmgr/double_run.h"
 #include "groupmgr/rules/failure.h"
 #include "groupmgr/sets.h"
@@ -56,6 +57,7 @@ uint32_t apply_resource_create(struct cluster *c, const struct command *cmd, str
     r->resource.why = why_now(c, CAUSE_CREATED);
     resource_properties_set(c, r, &cmd->settings.properties);
     disk_join_group(c, r);
+    promotion_attach(c, r);
     changed_resource(c, r);
     resource_note(c, r, CAUSE_CREATED);
     group_touch(c, group_record(r->resource.group), CAUSE_CREATED);
@@ -110,6 +112,7 @@ static void resource_delete(struct cluster *c, struct resource_record *r)
     if (r->resource.disk.reserved != NULL) /* The release that follows must not hit a new start. */
         group_take_token(c, g);
     description_unuse(c, r->resource.type);
+    promotion_detach(c, r);
     resource_remove(c, r);
     room_need_less(c, g);
 }
@@ -180,6 +183,7 @@ uint32_t apply_resource_set(struct cluster *c, const struct command *cmd, struct
     disk_settings_follow(r, &cmd->settings.properties);
     const struct resource old = r->resource;
     for_handler = properties_change(c, r, &cmd->settings.properties);
+    promotion_attach(c, r);
     if (!persistent_is_all(cmd)) {
         refusals_clear(c, r); /* With new settings, the handler may accept nodes that it refused. */
         room_need_less(c, group_record(r->resource.group));

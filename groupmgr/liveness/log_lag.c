@@ -1,6 +1,7 @@
 #include "groupmgr/liveness/log_lag.h"
 
 #include "groupmgr/liveness/hosting.h"
+#include "groupmgr/promotion.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
 
@@ -9,7 +10,7 @@ static bool group_asks_owner(const struct group_record *g)
 {
     for (unsigned i = 0; i < g->group.resource_count; i++)
         if (resource_is_pending(resource_record(g->group.resources[i])) ||
-            g->group.resources[i]->fail_requested)
+            g->group.resources[i]->fail_requested || copy_owes_notification(g->group.resources[i]))
             return true;
     return false;
 }

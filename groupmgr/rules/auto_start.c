@@ -1,6 +1,7 @@
 #include "groupmgr/rules/auto_start.h"
 
 #include "groupmgr/rules/dependency_order.h"
+#include "groupmgr/rules/election.h"
 #include "groupmgr/rules/placement.h"
 #include "groupmgr/rules/preempt.h"
 #include "groupmgr/rules/queue.h"
@@ -63,6 +64,10 @@ static void start_now(struct cluster *c, struct group_record *g, enum operation_
     if (!node_meets_requirements(g->owner, g) && !group_runs(g)) {
         if (!requirements_await_owner(c, g))
             start_elsewhere(c, g, cause);
+        return;
+    }
+    if (group_awaited_copies(g) != NULL || election_prefers_another(c, g)) {
+        start_wait(c, g, cause); /* The queue chooses the node by the scores. */
         return;
     }
     if (!start_admit(c, g, cause))

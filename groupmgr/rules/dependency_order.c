@@ -12,6 +12,7 @@
 #include "groupmgr/state/dependency.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/role.h"
 #include "groupmgr/state/transition.h"
 
 void plan_set(struct cluster *c, struct resource_record *r, enum plan plan, enum cause cause)
@@ -177,6 +178,11 @@ static void start(struct cluster *c, struct resource_record *r)
                 ? "not started: its disk is being tested or released"
                 : "not started: a node was lost while the disk was being tested or released. Wait "
                   "until it is back, or run `holdfast fence confirm` once it is off");
+    else if (c->level >= PROMOTION_LEVEL && resource_is_promotion(res) &&
+             promotion_original(res) == NULL)
+        resource_fails(c, r, CAUSE_CANNOT_ONLINE_ANYWHERE,
+                       ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
+                       "not started: set Of to the resource whose copy is to be promoted");
     else if (c->level < PLANNED_START_LEVEL || resource_may_start_here(r))
         resource_enter(c, r, RESOURCE_ONLINE_PENDING, r->plan_cause);
     else if (resource_possible_on(res, res->group->owner))
@@ -226,5 +232,6 @@ void group_settle(struct cluster *c, struct group_record *g)
     group_update_state(c, g);
     requirements_follow(c, g);
     rivals_wake(c, g);
+    roles_wake_group(g);
     drain_progress(c, g);
 }

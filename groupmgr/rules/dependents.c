@@ -4,6 +4,7 @@
 
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/drain.h"
+#include "groupmgr/rules/election.h"
 #include "groupmgr/rules/failback.h"
 #include "groupmgr/rules/placement.h"
 #include "groupmgr/rules/queue.h"
@@ -31,7 +32,7 @@ static bool keeps_running(const struct resource_record *r)
 
 static bool must_stop(const struct group_record *g)
 {
-    return group_runs(g) && group_broken_dependency(g) != NULL &&
+    return group_runs(g) && (group_broken_dependency(g) != NULL || group_lacks_score(g)) &&
            (!operation_runs(&g->group.operation) || any_resource(g, keeps_running));
 }
 
@@ -39,11 +40,13 @@ static bool must_stop(const struct group_record *g)
 static void stop(struct cluster *c, struct group_record *g)
 {
     const struct group_dependency *d = group_broken_dependency(g);
-    enum cause cause = broken_dependency_cause(g, d);
+    enum cause cause = d != NULL ? broken_dependency_cause(g, d) : CAUSE_SCORE_LOST;
 
+    if (d == NULL && !operation_runs(&g->group.operation) && election_leave(c, g))
+        return;
     if (!operation_runs(&g->group.operation))
         operation_begin(c, g, OPERATION_OFFLINE, cause);
-    group_note(c, g, cause, d->group->name);
+    group_note(c, g, cause, d != NULL ? d->group->name : NULL);
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         struct resource_record *r = resource_record(g->group.resources[i]);
 
@@ -72,7 +75,7 @@ static bool must_queue(const struct group_record *g)
 
     if (group_runs(g) || operation_is_leaving(g))
         return false;
-    if (group_stops_for_provider(g))
+    if (group_stops_for_provider(g) || group_lacks_score(g))
         return true;
     return any_resource(g, starts_some_time) &&
            provider_missing_on(g, g->owner,
@@ -164,8 +167,7 @@ static void touch_if_due(struct cluster *c, struct group_record *g)
         group_touch(c, g, CAUSE_REPORTED);
 }
 
-/* Wake all rules that may have found no node for `g`. */
-static void review(struct cluster *c, struct group_record *g)
+void dependent_review(struct cluster *c, struct group_record *g)
 {
     touch_if_due(c, g);
     if (g->group.operation.queued &&
@@ -194,7 +196,7 @@ static void announce(struct cluster *c, struct group_record *g)
     changed ^= g->announced.flags;
     digest_touch(c, &g->tracked);
     while ((other = group_next_dependent(&down)) != NULL)
-        review(c, group_record(other));
+        dependent_review(c, group_record(other));
     while ((changed & ANNOUNCED_RUNS) != 0 && (other = group_next_provider(&up)) != NULL)
         touch_if_due(c, group_record(other));
     /* Once one member serves, the others need not wait for the dependents of the set. */
@@ -230,8 +232,11 @@ void dependencies_review(struct cluster *c)
     struct group_record *g;
 
     for (unsigned i = 0; c->review_due && i < c->linked.count; i++)
-        for (unsigned k = 0; (g = group_instance(&c->linked.groups[i]->group, k)) != NULL; k++)
-            review(c, g);
+        for (unsigned k = 0; (g = group_instance(&c->linked.groups[i]->group, k)) != NULL; k++) {
+            dependent_review(c, g);
+            if (g->group.set == NULL || k == 0)
+                roles_wake_group(g);
+        }
     c->review_due = false;
 }
 

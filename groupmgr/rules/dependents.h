@@ -21,6 +21,8 @@
 
 /* Apply these rules to `g`, which is being settled. Returns true if its plans have changed. */
 bool dependencies_follow(struct cluster *c, struct group_record *g);
+/* Wake all rules that may have found no node for `g`. */
+void dependent_review(struct cluster *c, struct group_record *g);
 /* If `review_due` is set, touch the linked groups that have something to do. */
 void dependencies_review(struct cluster *c);
 /* Return whether the queued start of `g` may happen on its owner although that is paused. A pause

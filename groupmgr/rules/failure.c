@@ -8,6 +8,7 @@
 #include "groupmgr/rules/cold_start.h"
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/displace.h"
+#include "groupmgr/rules/election.h"
 #include "groupmgr/rules/placement.h"
 #include "groupmgr/rules/retry.h"
 #include "groupmgr/rules/seats.h"
@@ -111,10 +112,7 @@ void counters_reset(struct cluster *c, struct group_record *g)
 
 /* --------------------------------------------------------------- recovery */
 
-/* Stop and start again the dependents of `r` that have no other provider, and then their
- * dependents. If a dependent still has another provider, it is checked again when that provider
- * stops. */
-static void dependents_cycle(struct cluster *c, struct resource_record *r)
+void dependents_cycle(struct cluster *c, struct resource_record *r)
 {
     assert(!resource_supports(r));
     for (unsigned i = 0; i < r->dependent_count; i++) {
@@ -281,6 +279,9 @@ static enum cause recovery_choose(struct cluster *c, struct resource_record *r, 
     struct resource *res = &r->resource;
     enum cause cause = res->why.cause; /* The way in which it failed. */
     bool lapsed = ended_with_lease(c, res);
+    /* A failed promote is not repeated in place. */
+    bool may_restart = cause != CAUSE_CANNOT_ONLINE_HERE && !early &&
+                       !(r->start_failed && promotion_original(res) != NULL);
 
     if (res->restart_action == 0 && !lapsed)
         return CAUSE_RESTART_ACTION_NONE;
@@ -290,7 +291,7 @@ static enum cause recovery_choose(struct cluster *c, struct resource_record *r, 
         return owner_leave(c, group_record(res->group));
     /* After a lost lease the resource starts as it would after a restart of its node: whatever its
      * RestartAction, and without being counted. */
-    if (lapsed || (cause != CAUSE_CANNOT_ONLINE_HERE && !early && restart_take(c, res))) {
+    if (lapsed || (may_restart && restart_take(c, res))) {
         /* If the resource failed in maintenance, other groups may have taken its capacity by
          * now. */
         if (!start_admit(c, group_record(res->group), CAUSE_RESTART))
@@ -325,6 +326,10 @@ static void recover(struct cluster *c, struct resource_record *r, bool early)
     }
     if (recovery_is_deferred(c, r)) {
         verdict_record(c, r, CAUSE_IN_MAINTENANCE);
+        return;
+    }
+    if (r->start_failed && election_follow_agent(c, r)) {
+        verdict_record(c, r, CAUSE_ELECTION);
         return;
     }
     verdict = recovery_choose(c, r, early);

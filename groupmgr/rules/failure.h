@@ -13,6 +13,10 @@ void resource_fails(struct cluster *c, struct resource_record *r, enum cause cau
  * If it is Failed, stop what depends on it and, unless something is planned for `r` already, handle
  * the failure now. */
 void resource_recover(struct cluster *c, struct resource_record *r);
+/* Stop and start again the dependents of `r` that have no other provider, and then their
+ * dependents. If a dependent still has another provider, it is checked again when that provider
+ * stops. */
+void dependents_cycle(struct cluster *c, struct resource_record *r);
 /* Move groups that stayed Failed because no other node could take them. Call this when one more
  * node can host groups, or a node has more capacity. */
 void failures_look_elsewhere(struct cluster *c);

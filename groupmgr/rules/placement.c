@@ -4,6 +4,7 @@
 
 #include "groupmgr/rules/drain.h"
 #include "groupmgr/rules/providers.h"
+#include "groupmgr/rules/scores.h"
 #include "groupmgr/sets.h"
 #include "groupmgr/state/affinity.h"
 #include "groupmgr/state/attribute_store.h"
@@ -123,7 +124,9 @@ static void judge_exclusion(struct judging *j, struct judged *one)
         one->rule = PLACEMENT_REQUIRES;
     else if (j->will_run && !j->q->ignore_providers && provider_not_on(j->g, one->n) != NULL)
         one->rule = PLACEMENT_PROVIDER_NOT_THERE;
-    else if (j->will_run)
+    else if (j->will_run && j->electorate.votes)
+        one->rule = score_exclusion(j->g, one->n, &j->electorate);
+    if (one->rule == PLACEMENT_CHOSEN && j->will_run)
         judge_burden(j, one);
 }
 
@@ -161,6 +164,7 @@ static void judge_points(struct judging *j, struct judged *one)
     uint32_t *points = one->points;
 
     points[PLACEMENT_NOT_TARGET] = j->q->target != NULL && j->q->target != n;
+    points[PLACEMENT_LOWER_SCORE] = j->electorate.votes ? group_score(j->g, n) : 0;
     points[PLACEMENT_FAILED_THERE] = tried_rank(j->c, g, n->node.id);
     points[PLACEMENT_DEPENDENTS] = dependents_unable_on(j->g, n);
     points[PLACEMENT_PREFERS] = g->preferences.len > 0 && conditions_unmet(&g->preferences, n);
@@ -187,7 +191,7 @@ static void judge_points(struct judging *j, struct judged *one)
 /* Return whether the value `a` is better than `b` in this point. */
 static bool point_is_better(enum placement_rule point, uint32_t a, uint32_t b)
 {
-    return point == PLACEMENT_AFFINITY ? a > b : a < b;
+    return point == PLACEMENT_AFFINITY || point == PLACEMENT_LOWER_SCORE ? a > b : a < b;
 }
 
 static int point_compare(const struct judged *a, const struct judged *b, enum placement_rule point)
@@ -199,8 +203,8 @@ static int point_compare(const struct judged *a, const struct judged *b, enum pl
  * groups decide before all groups do, but are named only if they change the result. */
 static enum placement_rule first_difference(const struct judged *a, const struct judged *b)
 {
-    static const enum placement_rule first[] = {PLACEMENT_NOT_TARGET, PLACEMENT_LINK_FAILED,
-                                                PLACEMENT_REFUSED_BY_HANDLER,
+    static const enum placement_rule first[] = {PLACEMENT_NOT_TARGET, PLACEMENT_LOWER_SCORE,
+                                                PLACEMENT_LINK_FAILED, PLACEMENT_REFUSED_BY_HANDLER,
                                                 PLACEMENT_FAILED_THERE, PLACEMENT_DEPENDENTS,
                                                 PLACEMENT_PREFERS};
     enum placement_rule point = PLACEMENT_NOT_TARGET;
@@ -227,6 +231,7 @@ void judge_begin(struct judging *j, const struct cluster *c, const struct group_
     j->g = g;
     j->q = q;
     j->will_run = group_will_run(c, g);
+    j->electorate = electorate_of(g, q);
     for (unsigned i = 0; i < c->node_count; i++) {
         struct judged *one = &j->nodes[i];
         unsigned others = class_list_others(&g->apart, g, c->nodes[i]);
@@ -312,6 +317,7 @@ static enum placement_rule judge_alone(const struct cluster *c, const struct gro
     j.g = g;
     j.q = q;
     j.will_run = will_run;
+    j.electorate = electorate_of(g, q);
     one.n = node_record(&n->node);
     one.points[PLACEMENT_ANTI_AFFINITY] = will_run ? class_list_others(&g->apart, g, n) : 0;
     judge_exclusion(&j, &one);
@@ -401,6 +407,10 @@ uint32_t placement_target_code(struct cluster *c, struct group_record *g,
         return ERROR_CLUSTER_RESTYPE_NOT_SUPPORTED;
     case PLACEMENT_PROVIDER_NOT_THERE:
     case PLACEMENT_REQUIRES:
+    case PLACEMENT_NO_SCORE:
+    case PLACEMENT_OUTDATED:
+    case PLACEMENT_COPIES_STARTING:
+    case PLACEMENT_PROMOTED_ELSEWHERE:
     case PLACEMENT_ANTI_AFFINITY_ENFORCED:
         return ERROR_NODE_CANT_HOST_RESOURCE;
     case PLACEMENT_CAPACITY:

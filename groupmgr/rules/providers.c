@@ -3,6 +3,7 @@
 #include "groupmgr/rules/auto_start.h"
 #include "groupmgr/rules/cold_start.h"
 #include "groupmgr/rules/placement.h"
+#include "groupmgr/rules/scores.h"
 #include "groupmgr/rules/target.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/dependency.h"
@@ -58,6 +59,8 @@ bool group_stops_for_provider(const struct group_record *g)
 {
     const struct operation *op = &g->group.operation;
 
+    if (op->cause == CAUSE_SCORE_LOST)
+        return op->kind == OPERATION_OFFLINE;
     return (op->cause == CAUSE_PROVIDER_STOPS || op->cause == CAUSE_PROVIDER_LOST) && !op->stayed;
 }
 
@@ -239,14 +242,14 @@ const struct group *group_awaited_provider(const struct group *group)
     const struct group_dependency *d;
 
     if (missing == NULL || group_runs(g))
-        return NULL;
+        return group_awaited_copies(g);
     for (unsigned i = 0; (d = dependency_at(g, i)) != NULL; i++)
         if (!group_dependency_is_met(group, d))
             return d->group;
     /* Otherwise all dependents of a set would go to the member that happens to start first. */
     if (group_may_own(g, g->owner) && providers_come_to(g, group->owner))
         return missing;
-    return NULL;
+    return group_awaited_copies(g);
 }
 
 static bool allows_node(const struct group_dependency *d, uint32_t node)
@@ -321,7 +324,7 @@ bool groups_let_start(const struct resource_record *r)
     if (group_runs(g) ? group_broken_dependency(g) != NULL
                       : provider_missing_on(g, g->owner, g->group.operation.resource == 0) != NULL)
         return false;
-    return !group_awaits_local_dependent(g);
+    return !group_awaits_local_dependent(g) && !group_lacks_score(g);
 }
 
 static bool serves_without(const struct group *provider, const struct group_search *s)

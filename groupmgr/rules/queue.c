@@ -7,6 +7,7 @@
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/dependents.h"
 #include "groupmgr/rules/displace.h"
+#include "groupmgr/rules/election.h"
 #include "groupmgr/rules/preempt.h"
 #include "groupmgr/rules/queue_sleep.h"
 #include "groupmgr/rules/target.h"
@@ -144,11 +145,11 @@ static uint32_t queue_target(struct cluster *c, struct group_record *g, struct d
     return 0;
 }
 
-static enum cause queue_wait(uint32_t code)
+static enum cause queue_wait(const struct group_record *g, uint32_t code)
 {
     if (code == ERROR_CLUSTER_RESOURCE_VETOED_MOVE_NOT_ENOUGH_RESOURCES_ON_DESTINATION)
         return CAUSE_WAITS_FOR_CAPACITY;
-    return CAUSE_WAITS_FOR_NODE;
+    return scores_exclude_a_node(g->cluster, g) ? CAUSE_WAITS_FOR_SCORE : CAUSE_WAITS_FOR_NODE;
 }
 
 static void queue_keep(struct cluster *c, struct group_record *g, enum cause wait)
@@ -176,7 +177,7 @@ static enum cause queue_judge(struct cluster *c, struct group_record *g, struct 
         return CAUSE_WAITS_FOR_PROVIDER;
     code = queue_target(c, g, ret);
     if (code != 0 && !queue_is_vain(c, op, code))
-        return queue_wait(code);
+        return queue_wait(g, code);
     if (code != 0 || (op->kind == OPERATION_MOVE && ret->host == g->owner))
         ret->host = NULL;
     else if (group_locked(g) != NULL || (ret->host != g->owner && dependents_locked(g) != NULL))

@@ -9,6 +9,7 @@
 #include "groupmgr/rules/preempt.h"
 #include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/queue.h"
+#include "groupmgr/rules/scores.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/affinity.h"
 #include "groupmgr/state/capacity.h"
@@ -243,7 +244,7 @@ static bool sleeper_make(struct cluster *c, struct survey *v, struct group_recor
     *s = (struct sleeper){.group = g, .rank = queue_rank_of(g)};
     if (group_awaits_hold(c, g))
         return true;
-    if (g->promised_on != NULL || queue_obstacle(c, g) != op->wait)
+    if (g->promised_on != NULL || group_has_promotion(g) || queue_obstacle(c, g) != op->wait)
         return false;
     if (op->wait == CAUSE_WAITS_FOR_PENDING || op->wait == CAUSE_WAITS_FOR_PROVIDER)
         return true;

@@ -1,6 +1,7 @@
 #include "groupmgr/rules/target.h"
 
 #include "groupmgr/attributes.h"
+#include "groupmgr/rules/election.h"
 #include "groupmgr/rules/placement.h"
 #include "groupmgr/rules/providers.h"
 #include "groupmgr/state/predicates.h"
@@ -69,13 +70,15 @@ uint32_t target_check(struct cluster *c, struct group_record *g, struct node_rec
     if (code != 0 && placement_exclusion(c, g, n, &q) == PLACEMENT_REQUIRES)
         return refuse(reply, code, "%s does not meet %s, which %s requires", n->node.name,
                       group_unmet_requirement(&g->group, &n->node), g->group.name);
+    q.target = n;
+    if (code != 0 && rule_is_about_scores(placement_exclusion(c, g, n, &q)))
+        return refuse(reply, code, "%s %s", n->node.name,
+                      placement_rule_text(placement_exclusion(c, g, n, &q), NULL, &(struct phrase){0}));
     if (code != 0)
         return refuse(reply, code, "%s", n->node.name);
     /* The target is given, but the event must still list the other candidates. */
-    if (n != g->owner) {
-        q.target = n;
+    if (n != g->owner)
         placement_choose(c, g, &q, ret);
-    }
     return 0;
 }
 
@@ -116,6 +119,7 @@ uint32_t target_for_online(struct cluster *c, struct group_record *g, bool choos
 
     /* Make way for dependents, unless a client has chosen the owner. */
     choose |= g->group.default_owner != g->group.owner && dependents_unable_on(g, g->owner) > 0;
+    choose |= election_prefers_another(c, g);
     /* Even with `choose`, a group with a running resource stays on its owner if the owner can host
      * it. */
     if (owner_code != 0 || (choose && !group_runs(g)))

@@ -29,7 +29,7 @@ struct judged {
     enum placement_rule rule;              /* Rule that excluded it; PLACEMENT_CHOSEN: none did. */
     uint32_t value, best;                  /* As in struct candidate. */
     uint32_t points[PLACEMENT_RULE_COUNT]; /* By the rules that compare nodes; less is better,
-                                            * except for PLACEMENT_AFFINITY. */
+                                            * except for affinity and scores. */
 };
 
 /* The answer to a question: the node for the group, and why each other node was not chosen. */
@@ -40,6 +40,13 @@ struct decision {
     struct candidate candidates[NODES_MAX]; /* By node id. */
 };
 
+/* What the copies say about a group with promotions: rules/scores.h. */
+struct electorate {
+    bool votes;      /* The group has a promotion. */
+    bool waits;      /* The scores are not complete yet. */
+    uint64_t barred; /* Nodes (node_bit()) that a copy which was found promoted rules out. */
+};
+
 /* Nodes while they are being rated: private to placement.c and preempt.c. */
 struct judging {
     const struct cluster *c;
@@ -47,6 +54,7 @@ struct judging {
     const struct question *q;
     bool will_run;                                   /* The group uses capacity where it goes. */
     unsigned in_rack[NODES_MAX], in_site[NODES_MAX]; /* Groups to keep away from, by slot. */
+    struct electorate electorate;
     unsigned steps;
     struct judged nodes[NODES_MAX]; /* In the order of c->nodes. */
 };

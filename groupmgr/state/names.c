@@ -351,6 +351,7 @@ static const struct {
                                       "does not run a group that it needs on the same node"},
     [PLACEMENT_DEPENDENTS] = {"dependents", "cannot run the groups that depend on it"},
     [PLACEMENT_NO_SCORE] = {"no-score", "has no promotion score, or a negative one"},
+    [PLACEMENT_OUTDATED] = {"outdated", "has outdated data, and must not be promoted"},
     [PLACEMENT_COPIES_STARTING] = {"copies-starting",
                                    "must wait until the other copies have started"},
     [PLACEMENT_PROMOTED_ELSEWHERE] = {"promoted-elsewhere",

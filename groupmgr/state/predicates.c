@@ -235,3 +235,8 @@ bool node_awaits_fencing(const struct cluster *c, const struct node *n)
             return true;
     return false;
 }
+
+bool resource_will_start(const struct resource *r)
+{
+    return (resource_record(r)->plan & PLAN_START) != 0;
+}

@@ -16,6 +16,7 @@
 #include "groupmgr/state/property.h"
 #include "groupmgr/state/refused_nodes.h"
 #include "groupmgr/state/registry_store.h"
+#include "groupmgr/state/role.h"
 #include "groupmgr/state/session.h"
 #include "groupmgr/state/transition.h"
 
@@ -472,6 +473,7 @@ static void resource_free(struct cluster *c, struct resource_record *r)
     free(r->resource.obstacle);
     free(r->resource.notice);
     free(r->resource.unsuspendable);
+    free(r->role);
     free(r->former_claim);
     disk_state_release(&r->resource.disk);
     state_paths_forget(r);
@@ -526,6 +528,8 @@ void resource_remove(struct cluster *c, struct resource_record *r)
     timer_set(c, &r->restart, 0);
     timer_set(c, &r->retry, 0);
     refusals_clear(c, r);
+    if (stepping_original(&r->resource) != NULL) /* Its step may have waited for `r`. */
+        role_wake(stepping_original(&r->resource));
     registry_forget(c, OBJECT_RESOURCE, r->resource.id);
     digest_forget(c, &r->tracked);
     agenda_note_group(c, group_record(g));
@@ -574,6 +578,7 @@ void records_release(struct cluster *c)
     group_list_release(&c->failed);
     queue_release(c);
     account_release(c);
+    roles_free(c->roles);
     free(c->timers.heap);
 }
 

@@ -13,6 +13,7 @@
 #include "groupmgr/state/members.h"
 #include "groupmgr/state/property.h"
 #include "groupmgr/state/refused_nodes.h"
+#include "groupmgr/state/role.h"
 #include "groupmgr/state/session.h"
 #include "groupmgr/state/state_path_list.h"
 #include "groupmgr/state/waiting.h"
@@ -264,6 +265,7 @@ static bool resource_read_life(struct field_reader *r, struct resource_record *r
     res->unsuspendable = xstrdup(read_str(r, "unsuspendable"));
     record->former_claim = xstrdup(read_str(r, "former_claim"));
     state_paths_read(r, record);
+    role_read(record, r);
     disk_state_read(r, &res->disk);
     record->plan = (enum plan)read_uint(r, "plan", PLAN_CYCLE);
     record->plan_cause = (enum cause)read_uint(r, "plan_cause", CAUSE_COUNT - 1);

@@ -15,6 +15,7 @@
 #include "groupmgr/state/fields.h"
 #include "groupmgr/state/node_types.h"
 #include "groupmgr/state/outcome_store.h"
+#include "groupmgr/state/role.h"
 #include "groupmgr/state/state_path_list.h"
 #include "groupmgr/state/type_descriptions.h"
 
@@ -270,6 +271,7 @@ static void resource_fields(const void *object, struct field_writer *w)
     field_str(w, "unsuspendable", r->unsuspendable);
     field_str(w, "former_claim", record->former_claim);
     state_paths_write(record, w);
+    role_write(record, w);
     disk_state_write(&r->disk, w);
     field_uint(w, "plan", (uint64_t)record->plan);
     field_uint(w, "plan_cause", (uint64_t)record->plan_cause);

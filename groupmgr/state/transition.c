@@ -14,6 +14,7 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refused_nodes.h"
 #include "groupmgr/state/resource_claim.h"
+#include "groupmgr/state/role.h"
 #include "groupmgr/state/state_path_list.h"
 #include "groupmgr/state/waiting.h"
 
@@ -106,7 +107,8 @@ static bool resource_may_enter(const struct resource_record *r, enum resource_st
 {
     if (next == RESOURCE_OFFLINE && cause_ends_lives(cause))
         return r->resource.state != RESOURCE_OFFLINE;
-    if (next == RESOURCE_OFFLINE && cause == CAUSE_ENDED_ITSELF)
+    if (next == RESOURCE_OFFLINE &&
+        (cause == CAUSE_ENDED_ITSELF || cause == CAUSE_STOPPED_BY_DEMOTE))
         return resource_runs(r);
     if (next == RESOURCE_ONLINE && cause == CAUSE_STAYED_ONLINE)
         return r->resource.state == RESOURCE_OFFLINE_PENDING;
@@ -251,6 +253,7 @@ static void resource_move(struct cluster *c, struct resource_record *r, enum res
         res->notice_warns = false;
     }
     state_paths_follow(c, r, from);
+    role_follow(res, from);
     /* A plan is done once its state is reached. */
     if (!resource_runs(r))
         r->plan &= ~(unsigned)PLAN_STOP;
