@@ -11,6 +11,7 @@
 #include "groupmgr/disk_fencing.h"
 #include "groupmgr/group_dependencies.h"
 #include "groupmgr/next_stop.h"
+#include "groupmgr/promotion.h"
 #include "node/executor/executor_private.h"
 #include "node/relay/relay.h"
 #include "node/types/readiness.h"
@@ -95,6 +96,11 @@ static void local_set(struct executor *x, const struct monitor_resource *m)
     l->ailing = m->ailing;
     l->ended = m->ended;
     l->pid = m->pid;
+    l->promoted = m->promoted;
+    l->listens = m->listens;
+    l->notified = m->notified;
+    if (!m->listens) /* The monitor drops a notification then. */
+        l->notifying = 0;
     local_set_obstacle(x, l, m->obstacle);
     executor_note_suspension(x, l, m);
     free(l->text);
@@ -280,7 +286,18 @@ static bool is_outcome(enum report_event event)
     return event == REPORT_ONLINE || event == REPORT_OFFLINE || event == REPORT_FAILED ||
            event == REPORT_CANNOT_ONLINE_HERE || event == REPORT_CANNOT_ONLINE_ANYWHERE ||
            event == REPORT_EMBEDDED_FAILURE || event == REPORT_STAYS_ONLINE ||
-           event == REPORT_ENDED;
+           event == REPORT_ENDED || event == REPORT_STOPPED_BY_DEMOTE;
+}
+
+static struct queued_report *enqueue(struct executor *x, struct local *l, enum report_event event,
+                                     uint64_t operation)
+{
+    struct queued_report *q = &x->queue[x->queued++];
+
+    l->reporting++;
+    *q = (struct queued_report){
+        .report = {.resource = l->id, .operation = operation, .event = event}};
+    return q;
 }
 
 /* Queue a report. Returns false if it must wait for an earlier report; the resource is looked at
@@ -293,18 +310,24 @@ static bool report(struct executor *x, struct local *l, enum report_event event,
 
     if (x->incarnation == 0 || (l->reported > cluster_index(executor_state(x)) && !is_urgent))
         return false;
+    if (is_outcome(event) && event != REPORT_ONLINE && executor_awaits_copy(x, l->id))
+        return false;
     if (is_outcome(event))
         owe(x, l, true);
     if (l->reporting > 0)
         return false;
     l->told_outcome = is_outcome(event);
-    if (x->queued == REPORTS_PER_COMMAND_MAX)
+    /* The facts about a copy go into the command of its start, so that none is lost alone. */
+    bool has_facts = event == REPORT_ONLINE && (l->listens || l->promoted);
+    if (x->queued + (has_facts ? 2 : 0) >= REPORTS_PER_COMMAND_MAX)
         send_reports(x);
-    l->reporting++;
-    struct queued_report *q = &x->queue[x->queued++];
+    if (has_facts && l->listens)
+        enqueue(x, l, REPORT_LISTENS, operation);
+    if (has_facts && l->promoted)
+        enqueue(x, l, REPORT_FOUND_PROMOTED, operation);
+    struct queued_report *q = enqueue(x, l, event, operation);
     q->text = text != NULL && text[0] != '\0' ? xstrdup(text) : NULL;
-    q->report =
-        (struct report){.resource = l->id, .operation = operation, .event = event, .code = code};
+    q->report.code = code;
     return true;
 }
 
@@ -312,6 +335,12 @@ bool executor_report(struct executor *x, struct local *l, enum report_event even
                      uint64_t operation)
 {
     return report(x, l, event, 0, text, operation);
+}
+
+bool executor_report_code(struct executor *x, struct local *l, enum report_event event,
+                          uint32_t code, uint64_t operation)
+{
+    return report(x, l, event, code, NULL, operation);
 }
 
 /* ------------------------------------------------- wanted against real, by state */
@@ -402,7 +431,7 @@ static void order_or_hold(struct executor *x, struct local *l, const struct reso
     }
     /* After its maintenance the provider is soon either found or Failed. */
     hold(x, l, ailing != NULL || provider_is_ending(x, r));
-    if (l->held)
+    if (l->held || resource_is_held(r) || executor_copy_is_ending(x, r))
         l->idle = !local_may_run(l);
     else
         executor_order_online(x, l, r);
@@ -435,6 +464,8 @@ static const char *monitor_lack(const struct executor *x, const struct resource 
     if ((r->disk.presumed == DISK_GUARD_RESERVATION || r->disk.presumed == DISK_GUARD_WATCHDOG) &&
         !monitor_guards_disks(x->monitor))
         return OLD_MONITOR("DiskFencing");
+    if (!monitor_runs_copies(x->monitor) && executor_needs_copy_terms(r))
+        return OLD_MONITOR("copies");
     return NULL;
 }
 
@@ -539,7 +570,7 @@ static void while_offline_pending(struct executor *x, struct local *l, const str
         return;
     }
     if (l->operation != r->operation) {
-        if (l->ordered != r->operation || l->ordered_online)
+        if ((l->ordered != r->operation || l->ordered_online) && !resource_is_held(r))
             executor_order_offline(x, l, r);
         return;
     }
@@ -580,18 +611,19 @@ static void while_online(struct executor *x, struct local *l, const struct resou
         return;
     }
     if (l->ended && l->operation == r->operation) {
-        report(x, l, end_event(x, l), 0, l->text, r->operation);
+        bool is_demoted = r->original != NULL && resource_promotion(r) != NULL;
+
+        report(x, l, is_demoted ? REPORT_STOPPED_BY_DEMOTE : end_event(x, l), 0, l->text, r->operation);
         return;
     }
     if (!local_runs(l)) {
         bool ours = l->operation == r->operation;
-        report(x, l, REPORT_FAILED, ours ? l->code : ERROR_RESOURCE_NOT_ONLINE,
+        report(x, l, ours ? end_event(x, l) : REPORT_FAILED, ours ? l->code : ERROR_RESOURCE_NOT_ONLINE,
                ours ? l->text : "its monitor exited", r->operation);
         return;
     }
     executor_free_failed_disk(x, l, r);
-    if (l->state == MONITOR_ONLINE && l->unwatched != r->maintenance)
-        monitor_watch(x->monitor, r->id, r->operation, !r->maintenance);
+    executor_follow_maintenance(x, r);
     if (r->fail_requested)
         monitor_fail(x->monitor, r->id, r->operation);
     else if (l->locked != r->locked)
@@ -704,6 +736,9 @@ void executor_look_at(struct executor *x, uint64_t id)
         report_obstacle(x, r);
         report_repair(x, r);
         keep_suspension(x, r);
+        if (copy_owes_notification(r))
+            executor_notify(x, local_get(x, id), r);
+        executor_follow_partner(x, r);
     }
 }
 

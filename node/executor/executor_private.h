@@ -44,6 +44,9 @@ struct local {
     char *obstacle; /* Reason why the resource cannot end yet; NULL: none. */
     char *notice;   /* As in struct monitor_resource. */
     bool notice_warns;
+    bool promoted, listens; /* Likewise. */
+    uint64_t notified;
+    uint64_t notifying; /* The last notification that this daemon has ordered. */
     enum disk_guard guard; /* As in struct disk_report. */
     uint32_t guard_flags;
     char *guard_why;
@@ -154,6 +157,26 @@ void executor_free_failed_disk(struct executor *x, const struct local *l,
 /* Queue a report without a code. Returns false if it must wait; another look follows then. */
 bool executor_report(struct executor *x, struct local *l, enum report_event event, const char *text,
                      uint64_t operation);
+bool executor_report_code(struct executor *x, struct local *l, enum report_event event,
+                          uint32_t code, uint64_t operation);
+
+/* Fill in what an order to start `r` says about a copy or promotion. Texts are in `a`. */
+void executor_add_copy(const struct executor *x, const struct resource *r, struct arena *a,
+                       struct monitor_order *order);
+/* Return whether `r` must not start without that part of the order. */
+bool executor_needs_copy_terms(const struct resource *r);
+/* Get the `lists` of struct copy_terms for an action of `r`, in `a`; NULL outside a step. */
+const char *executor_lists(const struct executor *x, const struct resource *r, struct arena *a);
+/* Order or report the notification that `copy` owes. */
+void executor_notify(struct executor *x, struct local *l, const struct resource *copy);
+/* Pause or resume the checks of `r`. Those of a copy are also its promotion's. */
+void executor_follow_maintenance(const struct executor *x, const struct resource *r);
+/* Return whether `r` is a promotion whose copy is stopping, and the state does not know that. */
+bool executor_copy_is_ending(const struct executor *x, const struct resource *r);
+/* Return whether `id` is a promotion whose stop or failure must not be reported yet. */
+bool executor_awaits_copy(const struct executor *x, uint64_t id);
+/* Pass a change of `r` on to its copy, or to its promotion. */
+void executor_follow_partner(struct executor *x, const struct resource *r);
 
 /* Fill in what an order to start `r` says about suspension. */
 void executor_add_suspension(const struct executor *x, struct local *l, const struct resource *r,

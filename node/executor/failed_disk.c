@@ -1,10 +1,12 @@
 /* A "Physical Disk" without a reservation has stopped only when nothing uses the disk. But the
  * state stops dependents only once their provider is reported as Failed. After a failure of such a
- * disk each would wait for the other, so the executor fails the dependents itself. */
+ * disk each would wait for the other, so the executor fails the dependents itself. The same holds
+ * for a promotion: DRBD cannot be demoted while its device is open. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/memory.h"
+#include "groupmgr/promotion.h"
 #include "node/executor/executor_private.h"
 
 static bool is_among(const struct resource *r, const struct resource **list)
@@ -33,12 +35,13 @@ void executor_free_failed_disk(struct executor *x, const struct local *l,
                                const struct resource *disk)
 {
     if (l->state != MONITOR_TERMINATING || l->obstacle == NULL ||
-        strcmp(disk->type, "Physical Disk") != 0)
+        (strcmp(disk->type, "Physical Disk") != 0 && !resource_is_promotion(disk)))
         return;
     const struct group *g = disk->group;
     const struct resource **lost = xcalloc(g->resource_count + 1, sizeof *lost);
     struct arena a = {0};
-    const char *why = arena_printf(&a, "it depends on the disk %s, which has failed", disk->name);
+    const char *why = arena_printf(&a, "it depends on the %s %s, which has failed",
+                                   resource_is_promotion(disk) ? "promotion" : "disk", disk->name);
 
     lost[0] = disk;
     for (unsigned before = 0, count = 1; before < count;) {

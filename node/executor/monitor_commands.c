@@ -112,6 +112,7 @@ void executor_order_online(struct executor *x, struct local *l, const struct res
     bool runs = operation_runs(op) && op->kind != OPERATION_FAILOVER;
     struct value paths[STATE_PATHS_MAX];
     const struct value state_paths = state_paths_of(r, paths);
+    struct arena a = {0};
     struct bytes properties = BYTES_INIT;
 
     write_properties(x, r, &properties);
@@ -141,6 +142,7 @@ void executor_order_online(struct executor *x, struct local *l, const struct res
         order.watchdog_budget_ms = r->disk.watchdog_ms;
     }
     executor_add_suspension(x, l, r, &order);
+    executor_add_copy(x, r, &a, &order);
     l->ordered = r->operation;
     l->ordered_online = true;
     l->idle = false;
@@ -148,6 +150,7 @@ void executor_order_online(struct executor *x, struct local *l, const struct res
     l->instructions_of = 0;
     (void)note_stop_timeout(l, r);
     monitor_online(x->monitor, &order);
+    arena_release(&a);
     bytes_release(&properties);
 }
 
@@ -183,6 +186,7 @@ void executor_order_offline(struct executor *x, struct local *l, const struct re
     const struct node *to = destination_of(x, r->group);
     struct monitor_stop stop = {.next = r->operation, .may_stay = resource_may_stay(r)};
     struct address address;
+    struct arena a = {0};
 
     if (resource_stop_is_instructed(r)) {
         stop.instructions = op->instructions;
@@ -198,7 +202,9 @@ void executor_order_offline(struct executor *x, struct local *l, const struct re
     l->ordered_online = false;
     executor_tell_instructions(x, l, r);
     l->instructions_told = false; /* To be withdrawn if the resource stays online. */
+    stop.lists = executor_lists(x, r, &a);
     order_stop(x, l, r, stop);
+    arena_release(&a);
 }
 
 void executor_withdraw_stop(struct executor *x, struct local *l, const struct resource *r)

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
+#include "groupmgr/promotion.h"
 #include "node/executor/executor_private.h"
 
 #ifndef LOOKS_A_TURN /* The simulation sets fewer, since its groups have fewer resources. */
@@ -108,6 +109,15 @@ static void look_at_groups_later(struct executor *x, uint64_t ids[], unsigned co
             look_later(x, ids[i], LOOK_GROUP);
 }
 
+static void look_at_steps_later(struct executor *x)
+{
+    unsigned count;
+    const uint64_t *ids = cluster_step_changes(executor_state(x), &count);
+
+    for (unsigned i = 0; i < count; i++)
+        look_later(x, ids[i], LOOK_RESOURCE);
+}
+
 void executor_on_command(struct executor *x)
 {
     const struct cluster *c = executor_state(x);
@@ -135,6 +145,7 @@ void executor_on_command(struct executor *x)
     }
     look_at_groups_later(x, groups, group_count);
     free(groups);
+    look_at_steps_later(x);
     executor_on_reports_applied(x);
     if (behind)
         executor_act_later(x);

@@ -1,0 +1,162 @@
+/* Carries out the steps of copies and promotions (groupmgr/promotion.h). Like the rest of the
+ * executor this is level-triggered: the monitor remembers the last notification of each copy. */
+#include <string.h>
+
+#include "groupmgr/promotion.h"
+#include "groupmgr/sets.h"
+#include "node/executor/executor_private.h"
+#include "resources/schema/types.h"
+
+/* ----------------------------------------------------------- what agents get */
+
+static void append(struct bytes *out, const char *text)
+{
+    bytes_append(out, text, strlen(text));
+}
+
+/* An empty list is one space, as agents expect. */
+static void append_list(const struct executor *x, const struct resource *r, enum step_list list,
+                        const char *name, struct bytes *out)
+{
+    const struct resource *copies[NODES_MAX];
+    unsigned count = step_list_get(r, list, copies);
+    struct arena a = {0};
+
+    append(out, arena_printf(&a, "notify_%s_uname=%s", name, count == 0 ? " " : ""));
+    for (unsigned i = 0; i < count; i++) {
+        append(out, i > 0 ? " " : "");
+        append(out, cluster_node(executor_state(x), copies[i]->group->owner)->name);
+    }
+    append(out, arena_printf(&a, "\nnotify_%s_resource=%s", name, count == 0 ? " " : ""));
+    for (unsigned i = 0; i < count; i++)
+        append(out, arena_printf(&a, "%s%s:%u", i > 0 ? " " : "", copies[i]->original->name,
+                                 copy_meta(copies[i]).clone));
+    append(out, "\n");
+    arena_release(&a);
+}
+
+const char *executor_lists(const struct executor *x, const struct resource *r, struct arena *a)
+{
+    struct bytes out = BYTES_INIT;
+
+    if (resource_step(r).phase == STEP_NONE)
+        return NULL;
+    for (enum step_list list = 0; list < STEP_LIST_COUNT; list++)
+        append_list(x, r, list, step_list_name(list), &out);
+    append_list(x, r, STEP_MASTER, "promoted", &out);
+    append_list(x, r, STEP_SLAVE, "unpromoted", &out);
+    const char *lists = arena_strndup(a, (const char *)out.data, out.len);
+    bytes_release(&out);
+    return lists;
+}
+
+static const char *meta_text(struct copy_meta m, struct arena *a)
+{
+    const char *clone = arena_printf(
+        a, "clone=%u\nclone_max=%u\nclone_node_max=1\nglobally_unique=false\n", m.clone,
+        m.clone_max);
+
+    if (m.promoted_max == 0)
+        return arena_printf(a, "%spromotable=false\n", clone);
+    return arena_printf(a,
+                        "%spromotable=true\nmaster_max=%u\nmaster_node_max=1\npromoted_max=%u\n"
+                        "promoted_node_max=1\n",
+                        clone, m.promoted_max, m.promoted_max);
+}
+
+void executor_add_copy(const struct executor *x, const struct resource *r, struct arena *a,
+                       struct monitor_order *order)
+{
+    const struct resource *copy = promotion_copy(r);
+
+    if (!monitor_runs_copies(x->monitor))
+        return;
+    order->copy.lists = executor_lists(x, r, a);
+    if (resource_is_promotion(r)) {
+        order->promotes = copy != NULL ? copy->id : 0;
+    } else if (r->original != NULL) {
+        order->copy.instance = r->original->name;
+        order->copy.meta = meta_text(copy_meta(r), a);
+        order->copy.promotable = resource_promotion(r) != NULL;
+        order->copy.keeps_role = copy_may_stay_promoted(r);
+    }
+}
+
+bool executor_needs_copy_terms(const struct resource *r)
+{
+    return resource_is_promotion(r) ||
+           (r->original != NULL && (resource_promotion(r) != NULL || type_is_member(r->type)));
+}
+
+/* -------------------------------------------------------------------- copies */
+
+void executor_notify(struct executor *x, struct local *l, const struct resource *copy)
+{
+    const struct step step = resource_step(copy);
+    struct arena a = {0};
+
+    if (!l->listens || l->notified == step.number) {
+        executor_report_code(x, l, REPORT_NOTIFIED, step.number, copy->operation);
+    } else if (l->notifying != step.number) {
+        l->notifying = step.number;
+        monitor_notify(x->monitor, l->id, step.number,
+                       arena_printf(&a, "notify_type=%s\nnotify_operation=%s\n%s",
+                                    step_phase_name(step.phase), step_list_name(step.action),
+                                    executor_lists(x, copy, &a)));
+    }
+    arena_release(&a);
+}
+
+void executor_follow_maintenance(const struct executor *x, const struct resource *r)
+{
+    const struct resource *promotion = r->original != NULL ? copy_promotion(r) : NULL;
+    const struct local *l = executor_local(x, r->id);
+    bool unwatched = r->maintenance || (promotion != NULL && promotion->maintenance);
+
+    if (l != NULL && l->state == MONITOR_ONLINE && l->unwatched != unwatched)
+        monitor_watch(x->monitor, r->id, r->operation, !unwatched);
+}
+
+/* ---------------------------------------------------------------- promotions */
+
+static const struct local *copy_of(const struct executor *x, const struct resource *r)
+{
+    const struct resource *copy = r != NULL ? promotion_copy(r) : NULL;
+
+    return copy != NULL ? executor_local(x, copy->id) : NULL;
+}
+
+bool executor_copy_is_ending(const struct executor *x, const struct resource *r)
+{
+    const struct local *copy = copy_of(x, r);
+
+    if (copy == NULL || promotion_copy(r)->state != RESOURCE_ONLINE)
+        return false;
+    /* A stop that hangs must not keep the promotion from other nodes. */
+    return copy->state == MONITOR_TERMINATING ? copy->obstacle == NULL : !local_runs(copy);
+}
+
+bool executor_awaits_copy(const struct executor *x, uint64_t id)
+{
+    const struct local *copy = copy_of(x, cluster_resource(executor_state(x), id));
+
+    if (copy == NULL)
+        return false;
+    /* The monitor has not run this promotion, so it could not wait for a role that was kept. */
+    if (copy->promoted) {
+        monitor_demote(x->monitor, copy->id);
+        return true;
+    }
+    /* The cluster hears of the copy first, so that it does not choose this copy again. */
+    return copy->state == MONITOR_TERMINATING && copy->obstacle == NULL;
+}
+
+void executor_follow_partner(struct executor *x, const struct resource *r)
+{
+    const struct resource *copy = promotion_copy(r);
+
+    if (copy != NULL)
+        executor_follow_maintenance(x, copy);
+    else if (r->original != NULL && !resource_is_promotion(r) && copy_promotion(r) != NULL)
+        executor_look_at(x, copy_promotion(r)->id);
+}
