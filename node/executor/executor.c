@@ -855,6 +855,11 @@ bool executor_give_up_starts(struct executor *x)
     return x->lost != before;
 }
 
+uint64_t executor_incarnation(const struct executor *x)
+{
+    return x->incarnation;
+}
+
 uint64_t executor_lost(const struct executor *x)
 {
     return x->lost > x->lost_by_former ? x->lost : x->lost_by_former;

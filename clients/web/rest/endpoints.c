@@ -179,6 +179,7 @@ const struct unrouted unrouted_calls[] = {
     {"fence.confirm", "a false confirmation can cause split brain: use `holdfast fence confirm`"},
     {"fence.watchdog", "resets a machine, in a test that `holdfast fence` runs"},
     {"witness.step", "formats a disk, as a part of `holdfast cluster witness`"},
+    {"attribute.view", "is for a process of the node itself"},
     {"witness.poll", "is for a process of the node itself"},
     {"node.rekey", "rotates the key that identifies a node, and has no dry run"},
     {"node.down", "is only a step of POST /whatif"},
