@@ -804,8 +804,10 @@ static void look_at_group_of(struct executor *x, uint64_t id)
 {
     const struct resource *r = cluster_resource(executor_state(x), id);
 
-    for (unsigned i = 0; r != NULL && i < r->group->resource_count; i++)
-        executor_look_at(x, r->group->resources[i]->id);
+    struct group_walk w = {.from = r != NULL ? r->group : NULL};
+    for (const struct group *g = w.from; g != NULL; g = group_next_dependent(&w))
+        for (unsigned i = 0; i < g->resource_count; i++)
+            executor_look_at(x, g->resources[i]->id);
 }
 
 void executor_on_changed(struct executor *x, const struct monitor_resource *resource)

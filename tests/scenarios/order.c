@@ -33,6 +33,8 @@ static const struct flag node_pause_flags[] = {
 static const struct flag node_resume_flags[] = {
     {"failback-now", 0x1}, {"failback-per-policy", 0x2}, {NULL, 0}};
 static const struct flag node_evict_flags[] = {{"force", 0x1}, {"replace", 0x2}, {NULL, 0}};
+static const struct flag depend_flags[] = {
+    {"any-node", 1}, {"same-node", 2}, {"start-only", 3}, {NULL, 0}};
 static const struct flag fence_flags[] = {{"off", 0x1}, {"reboot", 0x2}, {NULL, 0}};
 static const struct flag maintenance_flags[] = {{"begin", 0x1}, {"end", 0}, {NULL, 0}};
 
@@ -66,8 +68,8 @@ static const struct verb {
     {"maintenance",
      {[ON_RESOURCE] = {COMMAND_RESOURCE_MAINTENANCE, maintenance_flags},
       [ON_CLUSTER] = {COMMAND_CLUSTER_MAINTENANCE, maintenance_flags}}},
-    {"depend", {[ON_RESOURCE] = {COMMAND_RESOURCE_DEPEND, NULL}}},
-    {"undepend", {[ON_RESOURCE] = {COMMAND_RESOURCE_UNDEPEND, NULL}}},
+    {"depend", {{COMMAND_GROUP_DEPEND, depend_flags}, {COMMAND_RESOURCE_DEPEND, NULL}}},
+    {"undepend", {{COMMAND_GROUP_UNDEPEND, NULL}, {COMMAND_RESOURCE_UNDEPEND, NULL}}},
     {"require", {[ON_RESOURCE] = {COMMAND_RESOURCE_DEPENDENCIES, NULL}}},
     {"allow", {[ON_RESOURCE] = {COMMAND_RESOURCE_ADD_OWNER, NULL}}},
     {"forbid", {[ON_RESOURCE] = {COMMAND_RESOURCE_REMOVE_OWNER, NULL}}},
