@@ -30,7 +30,6 @@ enum {
     /* Pause before the clean-up repeats a stop that has failed; doubled each time. */
     AGAIN_MS = 100,
     AGAIN_MS_MAX = 1000,
-    TOPIC_ADOPTED = 3,
 };
 
 /* A process is the driver of one resource, so these are the state of the process. */
@@ -293,8 +292,7 @@ static void ocf_clean_up(struct driver *d)
             return; /* The guardian gives the next clean-up the longer time. */
         }
         promoted = ending_is_promoted(s.probe) || (promoted && !ending_runs(s.probe));
-        /* Even without a lease: a standby that was killed may stop in no other way. */
-        recovers = !ending_runs(s.probe) && !ending_is_promoted(s.probe);
+        recovers = false;
         arena_release(&d->call);
         if (pause_ms > AGAIN_MS_MAX)
             pause_ms = AGAIN_MS_MAX;
@@ -436,7 +434,8 @@ static bool hold(struct driver *d)
  * promoted beside it. */
 static enum driver_outcome hold_promoted(struct driver *d, struct ending *found)
 {
-    if (!hold(d) || !holds_take_role(d->holds, 0, d->copy.keeps_role))
+    /* A primary that has crashed may have had a successor since, so it never keeps the role. */
+    if (!hold(d) || !holds_take_role(d->holds, 0, d->copy.keeps_role && ending_runs(*found)))
         return driver_fail(error_from_errno(errno), "cannot write cleanup record: %s",
                            strerror(errno));
     if (ending_runs(*found)) {
@@ -455,8 +454,9 @@ static enum driver_outcome hold_promoted(struct driver *d, struct ending *found)
         return DRIVER_DONE;
     drop_holds(d);
     return driver_say(DRIVER_NOT_HERE, ERROR_RESOURCE_FAILED,
-                      "the service crashed on this node while it was promoted: rebuild its data "
-                      "from the promoted copy; %s",
+                      "the service crashed on this node while it was promoted: if another copy has "
+                      "been promoted since, rebuild this one from it; otherwise start and stop "
+                      "the service manually once; %s",
                       s.probe.text);
 }
 
@@ -552,10 +552,8 @@ static enum driver_outcome ocf_online(struct driver *d)
     has_started = outcome == DRIVER_DONE;
     if (d->copy.instance != NULL && resource.metadata.has[ACTION_NOTIFY])
         driver_report_listening();
-    if (has_started && ending_runs(found) && d->copy.promotable)
-        driver_report_notice(TOPIC_ADOPTED, NOTICE_WARNING,
-                             "Holdfast has not started this copy, so it cannot kill the service if "
-                             "a demote fails: restart the copy once, or use fencing");
+    if (has_started && d->copy.instance != NULL)
+        copy_warn(&resource, ending_runs(found));
     if (has_started && ending_runs(found))
         return driver_say(DRIVER_DONE, 0,
                           "taken over: the agent found the service already running");

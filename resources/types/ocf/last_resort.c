@@ -111,7 +111,7 @@ bool last_resort_is_dead(const struct instance *in, struct ending probe)
     /* The agent says this only after it has found no server process. */
     if (probe.status == OCF_FAILED_PROMOTED)
         return true;
-    /* Its monitor hangs on a server that was killed during a shutdown. */
+    /* Its monitor fails on a killed standby, and hangs on a server killed during a shutdown. */
     const char *dir = action_parameter(in, "datadir");
     struct arena *a = &in->d->call;
 
@@ -119,7 +119,10 @@ bool last_resort_is_dead(const struct instance *in, struct ending probe)
     const char *text = file_read(arena_printf(a, "%s/postmaster.pid", dir), a);
     pid_t pid = text != NULL ? (pid_t)strtol(text, NULL, 10) : 0;
 
-    return probe.status < 0 && pid > 1 && kill(pid, 0) != 0 && errno == ESRCH;
+    if (text == NULL)
+        return errno == ENOENT && in->is_killed &&
+               file_read(arena_printf(a, "%s/PG_VERSION", dir), a) != NULL;
+    return pid > 1 && kill(pid, 0) != 0 && errno == ESRCH;
 }
 
 /* ------------------------------------------------------------------ releasing */

@@ -1,9 +1,13 @@
 #include "resources/types/ocf/roles.h"
 
+#include <sys/utsname.h>
+
 #include "base/clock.h"
 #include "base/error.h"
 #include "resources/schema/describe.h"
 #include "resources/types/ocf/files.h"
+
+enum { TOPIC_COPY = 3 };
 
 bool role_is_held(const struct instance *in)
 {
@@ -52,6 +56,22 @@ enum driver_outcome copy_check_properties(const struct instance *in)
                           "digits and _-.+",
                           copy->instance);
     return DRIVER_DONE;
+}
+
+void copy_warn(const struct instance *in, bool is_adopted)
+{
+    struct utsname machine;
+
+    if (is_adopted && in->d->copy.promotable)
+        driver_report_notice(TOPIC_COPY, NOTICE_WARNING,
+                             "Holdfast has not started this copy, so it cannot kill the service if "
+                             "a demote fails: restart the copy once, or use fencing");
+    else if (in->metadata.has[ACTION_NOTIFY] && uname(&machine) == 0 &&
+             strcmp(machine.nodename, in->d->node) != 0)
+        driver_report_notice(TOPIC_COPY, NOTICE_WARNING,
+                             "the node %s has the host name %s, so the agent may not find itself "
+                             "or its peers in notifications: make both names equal",
+                             in->d->node, machine.nodename);
 }
 
 /* ------------------------------------------------------------------- actions */
@@ -122,14 +142,13 @@ enum driver_outcome copy_act(const struct instance *in, enum copy_action action)
 /* ------------------------------------------------------------------ recovery */
 
 /* An agent that finds itself in the list `promote` may start its server as a primary. So that list
- * is empty unless this node has both the role and its lease. */
+ * is empty unless the cluster has given this node the role. */
 static const char *recovery_lists(const struct instance *in, enum action action)
 {
     struct driver *d = in->d;
     struct hold hold;
     bool demotes = action == ACTION_DEMOTE;
-    bool promotes = demotes && holds_lease_end_ms(d->holds) == 0 &&
-                    holds_find(d->holds, HOLD_ROLE, &hold) && hold.role.is_granted != 0;
+    bool promotes = demotes && holds_find(d->holds, HOLD_ROLE, &hold) && hold.role.is_granted != 0;
     const struct {
         const char *name;
         bool has_copy;
@@ -153,12 +172,13 @@ void copy_announce_recovery(const struct instance *in, enum action action)
 {
     struct driver *d = in->d;
 
-    if (d->copy.instance == NULL || !in->metadata.has[ACTION_NOTIFY])
+    if (d->copy.instance == NULL || !in->metadata.has[ACTION_NOTIFY] ||
+        holds_lease_end_ms(d->holds) != 0)
         return;
     action_run(in, (struct request){
                        .action = ACTION_NOTIFY,
                        .limit_ms = type_get_dword(&in->type, d->newest, "NotifyTimeout"),
                        .lists = recovery_lists(in, action),
-                       .within_budget = holds_lease_end_ms(d->holds) == 0,
+                       .within_budget = true,
                    });
 }

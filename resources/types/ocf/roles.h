@@ -17,10 +17,13 @@ uint32_t role_time_left_ms(const struct instance *in);
 
 /* Refuse a copy that its agent or its properties do not allow. */
 enum driver_outcome copy_check_properties(const struct instance *in);
+/* Warn of an adopted promotable copy, or else of a node that is not named like its machine. */
+void copy_warn(const struct instance *in, bool is_adopted);
 /* Do what act() of struct driver_ops does. */
 enum driver_outcome copy_act(const struct instance *in, enum copy_action action);
 /* Give a failed copy its own notification before `action`, a demote or a stop. The cluster hears of
- * a failure only after the stop, and some agents cannot stop a crashed server without this. */
+ * a failure only after the stop, and some agents cannot stop a crashed server without this. Does
+ * nothing after lease expiry. */
 void copy_announce_recovery(const struct instance *in, enum action action);
 
 #endif
