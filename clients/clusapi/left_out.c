@@ -43,9 +43,8 @@ BY_LAST_ERROR(ClusterGetVolumePathName);
 BY_LAST_ERROR(ClusterGetVolumeNameForVolumeMountPoint);
 BY_CODE(ClusterPrepareSharedVolumeForBackup);
 BY_CODE(ClusterClearBackupStateForSharedVolume);
-BY_CODE(AddClusterGroupDependency);
-BY_CODE(RemoveClusterGroupDependency);
-BY_CODE(SetGroupDependencyExpression);
+BY_CODE(ClusterAddGroupToGroupSet);
+BY_CODE(ClusterRemoveGroupFromGroupSet);
 
 BY_CODE(ResUtilStartResourceService);
 BY_CODE(ResUtilVerifyResourceService);

@@ -21,6 +21,8 @@ static const struct {
 } kinds[HANDLE_KIND_COUNT] = {
     [HANDLE_CLUSTER] = {.get = "cluster.get"},
     [HANDLE_GROUP] = {"group.get", GUID_GROUP, ERROR_GROUP_NOT_FOUND, ERROR_GROUP_NOT_AVAILABLE},
+    [HANDLE_GROUP_SET] = {"group.get", GUID_GROUP, ERROR_GROUPSET_NOT_FOUND,
+                          ERROR_GROUPSET_NOT_AVAILABLE},
     /* A node that was set up anew has another id, and is still the same node. */
     [HANDLE_NODE] = {.get = "node.get", .not_found = ERROR_CLUSTER_NODE_NOT_FOUND},
     [HANDLE_RESOURCE] = {"resource.get", GUID_RESOURCE, ERROR_RESOURCE_NOT_FOUND,
@@ -244,6 +246,9 @@ uint32_t object_look_up(struct session *s, enum handle_kind kind, const char *na
 
     if (code == ERROR_CLUSTER_NODE_NOT_FOUND && object_id_parse(kind, name) != 0)
         code = node_look_up_id(s, name, a, ret);
+    if (kind == HANDLE_GROUP_SET && (code == ERROR_GROUP_NOT_FOUND ||
+                                     (code == ERROR_SUCCESS && value_get(*ret, "copies") == NULL)))
+        code = ERROR_GROUPSET_NOT_FOUND;
     return code;
 }
 

@@ -7,6 +7,7 @@
 #include "clients/clusapi/wide.h"
 
 #define OF(object) (1U << CLUS_OBJECT_##object)
+#define FUNCTION(code) ((DWORD)(code) & ~((DWORD)CLUSCTL_OBJECT_MASK << CLUSCTL_OBJECT_SHIFT))
 #define OF_NAMED (OF(RESOURCE) | OF(GROUP) | OF(NODE) | OF(NETWORK) | OF(NETINTERFACE))
 #define OF_TYPED (OF(RESOURCE) | OF(RESOURCE_TYPE))
 #define OF_ALL (OF_NAMED | OF(RESOURCE_TYPE) | OF(CLUSTER))
@@ -23,7 +24,12 @@ static const struct code {
     {CLCTL_GET_NAME, OF_NAMED, control_get_name, 0},
     {CLCTL_GET_FQDN, OF(CLUSTER), control_get_name, 0},
     {CLCTL_SET_NAME, OF(RESOURCE), control_set_name, 0},
-    {CLCTL_GET_ID, OF_NAMED, control_get_id, 0},
+    {CLCTL_GET_ID, OF_NAMED | OF(GROUPSET), control_get_id, 0},
+    {FUNCTION(CLUSCTL_GROUPSET_GET_GROUPS), OF(GROUPSET), control_get_members, 0},
+    {FUNCTION(CLUSCTL_GROUPSET_GET_PROVIDER_GROUPS), OF(GROUPSET), control_get_providers, 0},
+    {FUNCTION(CLUSCTL_GROUPSET_GET_PROVIDER_GROUPSETS), OF(GROUPSET), control_get_provider_sets, 0},
+    {FUNCTION(CLUSCTL_GROUP_GET_PROVIDER_GROUPS), OF(GROUP), control_get_providers, 0},
+    {FUNCTION(CLUSCTL_GROUP_GET_PROVIDER_GROUPSETS), OF(GROUP), control_get_provider_sets, 0},
     {CLCTL_GET_NODE, OF(NETINTERFACE), control_get_node, 0},
     {CLCTL_GET_NETWORK, OF(NETINTERFACE), control_get_network, 0},
     {CLCTL_GET_RESOURCE_TYPE, OF(RESOURCE), control_get_type, 0},
@@ -119,11 +125,15 @@ static uint32_t subject_read(struct control *c, const struct arguments *args)
 static uint32_t code_serve(struct control *c, const struct arguments *args,
                            const struct object *host)
 {
-    const DWORD function = args->code & ~((DWORD)CLUSCTL_OBJECT_MASK << CLUSCTL_OBJECT_SHIFT);
+    const DWORD function = FUNCTION(args->code);
+    /* Windows numbers these two codes of groups as codes of sets. */
+    bool is_groups = args->code == CLUSCTL_GROUP_GET_PROVIDER_GROUPS ||
+                     args->code == CLUSCTL_GROUP_GET_PROVIDER_GROUPSETS;
+    DWORD object = is_groups ? CLUS_OBJECT_GROUP : CLUSCTL_GET_CONTROL_OBJECT(args->code);
     const struct code *row = NULL;
     bool is_users = CLUSCTL_GET_USER(args->code) && args->object == CLUS_OBJECT_RESOURCE;
 
-    if (!CLUSCTL_GET_USER(args->code) && CLUSCTL_GET_CONTROL_OBJECT(args->code) != args->object)
+    if (!CLUSCTL_GET_USER(args->code) && object != args->object)
         return ERROR_INVALID_PARAMETER;
     if (args->in == NULL && args->in_size > 0)
         return ERROR_INVALID_PARAMETER;
@@ -181,6 +191,7 @@ static uint32_t control(const struct arguments *args)
 
 CONTROL_FUNCTION(ClusterControl, HCLUSTER, CLUS_OBJECT_CLUSTER, HANDLE_CLUSTER)
 CONTROL_FUNCTION(ClusterGroupControl, HGROUP, CLUS_OBJECT_GROUP, HANDLE_GROUP)
+CONTROL_FUNCTION(ClusterGroupSetControl, HGROUPSET, CLUS_OBJECT_GROUPSET, HANDLE_GROUP_SET)
 CONTROL_FUNCTION(ClusterNodeControl, HNODE, CLUS_OBJECT_NODE, HANDLE_NODE)
 CONTROL_FUNCTION(ClusterResourceControl, HRESOURCE, CLUS_OBJECT_RESOURCE, HANDLE_RESOURCE)
 CONTROL_FUNCTION(ClusterNetworkControl, HNETWORK, CLUS_OBJECT_NETWORK, HANDLE_NETWORK)

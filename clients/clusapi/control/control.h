@@ -25,6 +25,7 @@ control_handler control_get_properties, control_enum_properties, control_get_for
 control_handler control_nothing, control_get_zero, control_get_name, control_set_name,
     control_get_id, control_get_node, control_get_network, control_get_type, control_get_class,
     control_get_failure_info, control_get_last_move, control_get_state_time, control_query_delete,
-    control_query_maintenance, control_set_maintenance, control_check_voter;
+    control_query_maintenance, control_set_maintenance, control_check_voter, control_get_members,
+    control_get_providers, control_get_provider_sets;
 
 #endif

@@ -55,6 +55,42 @@ uint32_t control_set_name(struct control *c)
     return SetClusterResourceName(c->handle, wide_from_utf8(name, c->subject.arena));
 }
 
+uint32_t control_get_members(struct control *c)
+{
+    const struct value *members = value_get(c->subject.answer, "members");
+
+    for (uint32_t i = 0; i < answer_count(members); i++)
+        wide_append(&c->out, tree_text_at(&members->items[i], "name"));
+    return text_answer(c, "");
+}
+
+static uint32_t providers_answer(struct control *c, bool sets)
+{
+    const struct value *providers = value_get(c->subject.answer, "providers"), *group = NULL;
+
+    for (uint32_t i = 0; i < answer_count(providers); i++) {
+        const char *name = tree_text_at(&providers->items[i], "name");
+        uint32_t code =
+            object_look_up(c->subject.session, HANDLE_GROUP, name, c->subject.arena, &group);
+
+        if (code != ERROR_SUCCESS)
+            return code;
+        if ((value_get(group, "copies") != NULL) == sets)
+            wide_append(&c->out, name);
+    }
+    return text_answer(c, "");
+}
+
+uint32_t control_get_providers(struct control *c)
+{
+    return providers_answer(c, false);
+}
+
+uint32_t control_get_provider_sets(struct control *c)
+{
+    return providers_answer(c, true);
+}
+
 uint32_t control_get_id(struct control *c)
 {
     return text_answer(c, answer_id(c->subject.answer, c->subject.kind, c->subject.arena));

@@ -240,6 +240,22 @@ ITEM_FAMILY(ClusterGroupEnumEx, ClusterGroupGetEnumCountEx, ClusterGroupCloseEnu
 ITEM_FAMILY(ClusterResourceEnumEx, ClusterResourceGetEnumCountEx, ClusterResourceCloseEnumEx,
             HRESENUMEX, HANDLE_RESOURCE_ENUM_EX, PCLUSTER_RESOURCE_ENUM_ITEM, resource_pack)
 
+DWORD WINAPI ClusterGroupSetGetEnumCount(HGROUPSETENUM hGroupSetEnum)
+{
+    return count_get(hGroupSetEnum, HANDLE_GROUP_SET_ENUM);
+}
+
+DWORD WINAPI ClusterGroupSetEnum(HGROUPSETENUM hGroupSetEnum, DWORD dwIndex, LPWSTR lpszName,
+                                 LPDWORD lpcchName)
+{
+    return name_get(hGroupSetEnum, HANDLE_GROUP_SET_ENUM, dwIndex, NULL, lpszName, lpcchName);
+}
+
+DWORD WINAPI ClusterGroupSetCloseEnum(HGROUPSETENUM hGroupSetEnum)
+{
+    return enumeration_close(hGroupSetEnum, HANDLE_GROUP_SET_ENUM);
+}
+
 DWORD WINAPI ClusterNetInterfaceEnum(HNETINTERFACEENUM hNetInterfaceEnum, DWORD dwIndex,
                                      LPWSTR lpszName, LPDWORD lpcchName)
 {

@@ -4,6 +4,7 @@
 #include "clients/clusapi/enum/enumeration.h"
 #include "clients/clusapi/listing.h"
 #include "clients/clusapi/resource_type.h"
+#include "clients/clusapi/session.h"
 #include "clients/clusapi/wide.h"
 
 static void texts_add(struct enumeration *e, DWORD type, const struct value *names)
@@ -95,6 +96,28 @@ HGROUPENUM WINAPI ClusterGroupOpenEnum(HGROUP hGroup, DWORD dwType)
     return enumeration_open(
         HANDLE_GROUP_ENUM, &(struct enumeration_request){hGroup, HANDLE_GROUP, dwType,
                                                          CLUSTER_GROUP_ENUM_ALL, NULL, group_fill});
+}
+
+/* The status has the sets among its groups, and every version of the cluster answers it. */
+static uint32_t sets_fill(struct enumeration *e, const struct object *o,
+                          const struct enumeration_request *r, struct arena *a)
+{
+    const struct value *status = NULL;
+    uint32_t code =
+        session_call(o->session, &(struct call){.method = "cluster.status"}, a, &status);
+    const struct value *groups = value_get(status, "groups");
+
+    for (uint32_t i = 0; i < answer_count(groups); i++)
+        if (value_get(&groups->items[i], "copies") != NULL)
+            enumeration_add_object(e, r->types, HANDLE_GROUP_SET, &groups->items[i]);
+    return code;
+}
+
+HGROUPSETENUM WINAPI ClusterGroupSetOpenEnum(HCLUSTER hCluster)
+{
+    return enumeration_open(
+        HANDLE_GROUP_SET_ENUM,
+        &(struct enumeration_request){hCluster, HANDLE_CLUSTER, 1, 1, NULL, sets_fill});
 }
 
 static uint32_t dependents_add(struct enumeration *e, const struct object *o,

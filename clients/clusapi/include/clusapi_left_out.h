@@ -71,9 +71,8 @@ BOOL WINAPI ClusterGetVolumeNameForVolumeMountPoint(LPCWSTR, LPWSTR, DWORD);
 DWORD WINAPI ClusterPrepareSharedVolumeForBackup(LPCWSTR, LPWSTR, LPDWORD, LPWSTR, LPDWORD);
 DWORD WINAPI ClusterClearBackupStateForSharedVolume(LPCWSTR);
 
-/* Left out: groups do not depend on groups. Priority and GroupStartDelay order their starts. */
-DWORD WINAPI AddClusterGroupDependency(HGROUP, HGROUP);
-DWORD WINAPI RemoveClusterGroupDependency(HGROUP, HGROUP);
-DWORD WINAPI SetGroupDependencyExpression(HGROUP, LPCWSTR);
+/* Left out: a set's members are its copies. Order other groups with AddClusterGroupDependency. */
+DWORD WINAPI ClusterAddGroupToGroupSet(HGROUPSET, HGROUP);
+DWORD WINAPI ClusterRemoveGroupFromGroupSet(HGROUP);
 
 #endif

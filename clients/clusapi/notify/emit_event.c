@@ -177,6 +177,11 @@ static bool is_new(const struct emitter *t, enum handle_kind kind, const struct 
     /* A resource that changes its group while the mirror is read may be on none of the pages. */
     if (kind == HANDLE_RESOURCE && is_move(event))
         return parent_in(t, kind, event) != 0;
+    /* Ports report the members of a set. The set and its own resources are on no node. */
+    const struct value *node = value_get(event, "node");
+    if ((kind == HANDLE_GROUP || kind == HANDLE_RESOURCE) && node != NULL &&
+        node->type == VALUE_NIL)
+        return false;
     /* Ids rise. If the mirror has a later object of that name, this one is gone already. */
     return (namesake == NULL || namesake->id < value_number(event, "id")) &&
            begins_with_any(event, "cause", kind == HANDLE_NODE ? "joined node-up" : "created");

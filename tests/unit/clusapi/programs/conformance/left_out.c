@@ -24,7 +24,7 @@ static void of_clusapi(void)
     FAILS(120, ClusterGetVolumeNameForVolumeMountPoint(L"x", text, ROOM));
     GIVES(120, ClusterPrepareSharedVolumeForBackup(L"x", INTO_TEXT, out.text, space(ROOM)));
     GIVES(120, ClusterClearBackupStateForSharedVolume(L"x"));
-    GIVES(120, AddClusterGroupDependency(NULL, NULL));
+    GIVES(120, ClusterAddGroupToGroupSet(NULL, NULL));
     GIVES(120, RemoveClusterGroupDependency(NULL, NULL));
     GIVES(120, SetGroupDependencyExpression(NULL, L""));
 }

@@ -16,6 +16,7 @@ static const struct {
     {"groups", group_checks},
     {"resources", resource_checks},
     {"dependencies", dependency_checks},
+    {"group_sets", group_set_checks},
     {"nodes", node_checks},
     {"enumerations", enumeration_checks},
     {"controls", control_checks},
