@@ -106,7 +106,7 @@ static void add_nodes(struct bench *b, unsigned first, unsigned last)
 }
 
 /* A disk, an address, a database on both, two services on it. */
-static void add_group(struct bench *b, unsigned g)
+static void add_group_with(struct bench *b, unsigned g, struct property_list properties)
 {
     static const char *const parts[RESOURCES] = {"disk", "ip", "db", "web", "mail"};
     static const struct {
@@ -119,6 +119,7 @@ static void add_group(struct bench *b, unsigned g)
     char group[32], names[RESOURCES][48];
     struct command create = {.kind = COMMAND_GROUP_CREATE, .name = group};
 
+    create.settings.properties = properties;
     group_name(g, group);
     apply(b, &create, 0);
     for (unsigned i = 0; i < RESOURCES; i++) {
@@ -208,7 +209,7 @@ static void measure_load(struct bench *b)
 
     add_nodes(b, 1, NODES);
     for (unsigned g = 0; g < GROUPS; g++)
-        add_group(b, g);
+        add_group_with(b, g, (struct property_list){0});
     tell(b, "load 8,000 groups of 5 resources on 64 nodes", seconds() - start, "s", 0);
     start = seconds();
     for (unsigned g = 0; g < GROUPS; g++) {
@@ -395,6 +396,57 @@ static void measure_loss_of_all(struct bench *b)
     tell(b, "loss of the node that has 8,192 groups of 8 resources", lose_node(&all, 1) * 1e3, "ms",
          0);
     cluster_free(all.cluster);
+}
+
+/* -------------------------------------------------------------- group sets */
+
+static void add_set(struct bench *b, unsigned g, uint32_t copies, bool depends)
+{
+    struct property p = {.name = "Copies", .type = PROPERTY_DWORD, .dword = copies};
+    char name[32], provider[32];
+    struct command depend = {.kind = COMMAND_GROUP_DEPEND,
+                             .name = name,
+                             .depend = {.provider = provider, .kind = GROUP_DEPENDENCY_SAME_NODE}};
+
+    group_name(g, name);
+    group_name(g - 1, provider);
+    add_group_with(b, g, (struct property_list){&p, 1});
+    if (depends)
+        apply(b, &depend, 0);
+    call(b, COMMAND_GROUP_ONLINE, g);
+    play_on(b);
+}
+
+/* With `depends`, each set has a plain group that needs a copy on its node. */
+static void measure_sets(struct bench *b, const char *which, uint32_t copies, bool depends)
+{
+    enum { SETS = 100, LOSSES = 5 };
+    struct bench sets = {.cluster = cluster_new(), .now_ms = 1700000000000};
+    double worst = 0;
+    char what[80];
+
+    add_nodes(&sets, 1, NODES);
+    for (unsigned g = 0; g < 2 * SETS; g += 2) {
+        add_set(&sets, g, copies, false);
+        if (depends)
+            add_set(&sets, g + 1, 0, true);
+    }
+    for (uint32_t id = 1; id <= LOSSES; id++) {
+        cluster_digest(sets.cluster); /* As the last pulse has. */
+        double took = lose_node(&sets, id);
+
+        worst = took > worst ? took : worst;
+        play_on(&sets);
+    }
+    for (unsigned g = 0; g < 2 * SETS; g += depends ? 1 : 2) {
+        if (find_group(&sets, g)->state != GROUP_ONLINE) {
+            fprintf(stderr, "%s has not recovered\n", find_group(&sets, g)->name);
+            exit(1);
+        }
+    }
+    snprintf(what, sizeof what, "loss of a node: 100 sets, %s", which);
+    tell(b, what, worst * 1e3, "ms", 10);
+    cluster_free(sets.cluster);
 }
 
 /* ------------------------------------------------------------ a long queue */
@@ -706,6 +758,9 @@ int main(int argc, char **argv)
     measure_losses(&b);
     measure_overview(&b);
     measure_loss_of_all(&b);
+    measure_sets(&b, "on all 64 nodes", COPIES_ALL, false);
+    measure_sets(&b, "on all, with dependents", COPIES_ALL, true);
+    measure_sets(&b, "on 48, with dependents", 48, true);
     measure_drains(&b, DRAIN_RATIO_MAX);
     measure_snapshot(&b);
     cluster_free(b.cluster);

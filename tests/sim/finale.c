@@ -392,7 +392,7 @@ static void judge_groups(bool strictly)
 
     for (const struct group *g = c != NULL ? cluster_next_group(c, NULL) : NULL; g != NULL;
          g = cluster_next_group(c, g))
-        judge_group(g, strictly && !was_refused(g->name));
+        judge_group(g, strictly && g->spare == CAUSE_NONE && !was_refused(g->name));
 }
 
 /* Nodes receive groups again. */

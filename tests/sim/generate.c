@@ -6,6 +6,7 @@
 #include "tests/sim/attributes.h"
 #include "tests/sim/keys.h"
 #include "tests/sim/schedule.h"
+#include "tests/sim/sets.h"
 
 /* ---------------------------------------------------------------- features
  * Whole kinds of trouble that a history has or has not. One that the product does not stand
@@ -38,6 +39,7 @@ enum feature {
     FEATURE_DUAL,
     FEATURE_HICCUPS,
     FEATURE_ATTRIBUTES,
+    FEATURE_SETS,
     FEATURES
 };
 
@@ -71,6 +73,7 @@ static struct {
     [FEATURE_FIREWALLED] = {"firewalled", 250, true},
     [FEATURE_DUAL] = {"dual", 500, true},
     [FEATURE_ATTRIBUTES] = {"attributes", 250, true},
+    [FEATURE_SETS] = {"sets", 250, true},
     [FEATURE_HICCUPS] = {"hiccups", 120, true},
 };
 
@@ -1000,6 +1003,8 @@ void schedule_generate(struct schedule *to, uint64_t seed, const struct profile 
     plan_keys(to, seed, s, ready);
     if (s->level == LEVEL_MAX && has_feature(seed, FEATURE_ATTRIBUTES))
         attributes_plan(to, ready);
+    if (s->level == LEVEL_MAX && has_feature(seed, FEATURE_SETS))
+        sets_plan(to, ready);
     if (s->guests != 0)
         episodes_plan(to, ready);
     if (s->disks != 0)

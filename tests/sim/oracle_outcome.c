@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "groupmgr/sets.h"
 #include "groupmgr/state/level.h"
 #include "node/daemon.h"
 #include "tests/sim/oracle.h"
@@ -143,9 +144,12 @@ static void judge_done(const struct cluster *c, const struct call *k, const stru
             continue;
         if (!asks_offline(k))
             judge_memory(k, p);
+        for (unsigned m = 0; m < g->member_count; m++)
+            if (asks_offline(k) && truth_is_active(resource_copy_in(r, g->members[m])->id))
+                refute(k, g->members[m]->name, "still runs");
         if (asks_offline(k) && truth_is_active(r->id))
             refute(k, r->name, "still runs");
-        if (asks_online(k))
+        if (asks_online(k) && !group_is_set(g))
             judge_start(c, k, p, r);
     }
 }
@@ -366,13 +370,21 @@ void oracle_judge_instruction(const struct run *r)
     }
 }
 
+static bool has_queued_member(const struct group *g)
+{
+    for (unsigned i = 0; g != NULL && i < g->member_count; i++)
+        if (g->members[i]->operation.queued)
+            return true;
+    return false;
+}
+
 uint64_t oracle_open_call(const struct cluster *c)
 {
     for (const struct call *k = calls; k != NULL; k = k->next) {
         const struct group *g = cluster_group(c, k->group);
         const struct node *n = is_drain(k) ? cluster_node(c, k->source) : NULL;
 
-        if (k->decided == 0 && (g == NULL || g->operation.id != k->id) &&
+        if (k->decided == 0 && !has_queued_member(g) && (g == NULL || g->operation.id != k->id) &&
             (n == NULL || n->drain != DRAIN_IN_PROGRESS))
             return k->id;
     }

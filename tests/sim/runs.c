@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "groupmgr/state_paths.h"
+#include "tests/sim/sets.h"
 
 static struct run *newest;
 
@@ -32,6 +33,7 @@ struct run *run_begin(const struct handler_context *context, uint64_t operation)
     if (value_get_str(context->properties, "Domain", sizeof r->claim - 1, &domain))
         snprintf(r->claim, sizeof r->claim, "%s", domain);
     newest = r;
+    oracle_judge_copies(r);
     return r;
 }
 

@@ -1,6 +1,7 @@
 /* Thousands of arbitrary commands, sensible and not, on two clusters. One of
  * them is written and read again at random points: nobody must be able to tell
  * them apart, by reply, event, digest or byte. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "tests/unit/groupmgr/throw.h"
@@ -135,6 +136,12 @@ Test(random, clusters_stay_equal_and_sound_with_authors)
 {
     for (uint64_t seed = 11; seed <= 15; seed++)
         play(seed, 2000, throw_with_access);
+}
+
+Test(random, clusters_stay_equal_and_sound_with_sets)
+{
+    for (uint64_t seed = 1; seed <= (getenv("HOLDFAST_TEST_LONG") != NULL ? 300 : 6); seed++)
+        play(seed, 3000, throw_with_sets);
 }
 
 /* Once owners do as they are told and time passes, everything comes to rest. */

@@ -427,6 +427,56 @@ void throw_with_disks(const struct cluster *c, struct dice *d, struct throw *t)
     t->cmd.risk_running_twice = roll(d, 4) == 0;
 }
 
+/* Let the reporting node finish some of its starts and stops, or report on what it runs. */
+static void reports_aim(const struct cluster *c, struct dice *d, struct throw *t)
+{
+    struct report *report = t->reports, *end = report + t->cmd.report.reports.count;
+
+    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;) {
+        for (unsigned i = 0; g->owner == t->cmd.report.node && i < g->resource_count; i++) {
+            const struct resource *r = g->resources[i];
+            bool pending = r->state >= RESOURCE_ONLINE_PENDING;
+
+            if (report == end || roll(d, 20) >= (pending ? 15 : 1))
+                continue;
+            report->resource = r->id;
+            report->operation = r->operation;
+            if (pending && roll(d, 6) > 0)
+                report->event =
+                    r->state == RESOURCE_ONLINE_PENDING ? REPORT_ONLINE : REPORT_OFFLINE;
+            report++;
+        }
+    }
+}
+
+void throw_with_sets(const struct cluster *c, struct dice *d, struct throw *t)
+{
+    static const uint32_t counts[] = {0, 1, 2, COPIES_ALL};
+    struct command *cmd = &t->cmd;
+
+    throw_with_maintenance(c, d, t);
+    if (cmd->kind == COMMAND_REGISTRY_WRITE) {
+        *cmd = (struct command){.kind = COMMAND_GROUP_ONLINE, .name = PICK(d, groups)};
+        if (roll(d, 4) == 0) {
+            cmd->kind = roll(d, 3) == 0 ? COMMAND_GROUP_DEPEND : COMMAND_GROUP_UNDEPEND;
+            cmd->depend.provider = PICK(d, groups);
+            cmd->depend.kind = (uint32_t)roll(d, 4);
+        }
+    }
+    if (cmd->kind == COMMAND_REPORT) {
+        reports_aim(c, d, t);
+    } else if (cmd->kind == COMMAND_GROUP_CREATE ||
+               (cmd->kind == COMMAND_GROUP_SET && roll(d, 3) == 0)) {
+        t->property = (struct property){
+            .name = (char *)"Copies", .type = PROPERTY_DWORD, .dword = counts[roll(d, 4)]};
+        cmd->settings.properties = (struct property_list){&t->property, 1};
+    } else if (cmd->name != NULL && strchr("gGr", cmd->name[0]) != NULL && roll(d, 3) == 0 &&
+               cmd->kind != COMMAND_RESOURCE_CREATE) {
+        snprintf(t->member, sizeof t->member, "%s@%s", cmd->name, PICK(d, nodes));
+        cmd->name = t->member;
+    }
+}
+
 void throw_with_access(const struct cluster *c, struct dice *d, struct throw *t)
 {
     const struct chooser chooser = {roll_below, d};

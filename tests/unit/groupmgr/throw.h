@@ -24,6 +24,7 @@ struct throw
     struct report reports[6];
     uint8_t instructions[8];
     char expression[256];
+    char member[32];
     struct draft_steps steps;
     struct draft_network network;
 };
@@ -34,6 +35,8 @@ void throw_any(const struct cluster *c, struct dice *d, struct throw *t);
 void throw_with_disks(const struct cluster *c, struct dice *d, struct throw *t);
 /* Like throw_any(), and the cluster is often in maintenance. */
 void throw_with_maintenance(const struct cluster *c, struct dice *d, struct throw *t);
+/* Like throw_with_maintenance(), but most groups are sets, and calls name their members, too. */
+void throw_with_sets(const struct cluster *c, struct dice *d, struct throw *t);
 /* As throw_any(), with an author; a third of the commands are about access. */
 void throw_with_access(const struct cluster *c, struct dice *d, struct throw *t);
 

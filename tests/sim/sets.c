@@ -1,0 +1,68 @@
+#include "tests/sim/sets.h"
+
+#include <string.h>
+
+#include "tests/sim/truth.h"
+
+/* The set "maxN" never has more than Copies=N. Its resources are "maxN.1" and "maxN.2". */
+static const unsigned limits[] = {1, 2, 9};
+
+static void plan_set(struct schedule *to, struct rng *r, uint64_t at_ms, unsigned n)
+{
+    schedule_add(to, at_ms, "call c3 group-create name=max%u Copies:%u", n,
+                 n == 9 ? UINT32_MAX : n);
+    for (unsigned i = 1; i <= 2; i++)
+        schedule_add(to, at_ms,
+                     "call c3 resource-create name=max%u.%u other=max%u type=Dummy "
+                     "PendingTimeout:2000 RetryPeriodOnFailure:5000 TerminateBudget:%u",
+                     n, i, n, rng_chance(r, 500) ? 5000 : 0);
+    schedule_add(to, at_ms, "call c3 resource-depend name=max%u.2 other=max%u.1", n, n);
+    schedule_add(to, at_ms, "call c3 group-online name=max%u", n);
+}
+
+static void plan_call(struct schedule *to, struct rng *r, uint64_t at_ms)
+{
+    unsigned n = limits[rng_below(r, 3)], node = 1 + (unsigned)rng_below(r, to->profile.machines);
+    const char *way = rng_chance(r, 650) ? "online" : "offline";
+    uint64_t what = rng_below(r, 10);
+
+    if (what < 3)
+        schedule_add(to, at_ms, "call c3 group-%s name=max%u", way, n);
+    else if (what < 5)
+        schedule_add(to, at_ms, "call c3 group-%s name=max%u@n%u", way, n, node);
+    else if (what < 7)
+        schedule_add(to, at_ms, "call c3 resource-fail name=max%u.2@n%u", n, node);
+    else if (what < 8)
+        schedule_add(to, at_ms, "call c3 resource-%s name=max%u.1", way, n);
+    else if (what < 9)
+        schedule_add(to, at_ms, "call c3 group-set name=max2 Copies:%u", 1 + node % 2);
+    else
+        schedule_add(to, at_ms, "call c3 resource-%s-owner name=max%u.1 other=n%u",
+                     rng_chance(r, 600) ? "add" : "remove", n, node);
+}
+
+void sets_plan(struct schedule *to, uint64_t at_ms)
+{
+    struct rng r;
+
+    rng_seed(&r, to->seed, 191);
+    for (size_t i = 0; i < sizeof limits / sizeof limits[0]; i++)
+        plan_set(to, &r, at_ms, limits[i]);
+    for (; at_ms < DURATION_MS; at_ms += rng_range(&r, 10, 1500))
+        plan_call(to, &r, at_ms);
+}
+
+void oracle_judge_copies(const struct run *begun)
+{
+    unsigned machines = 1U << begun->machine->id;
+
+    if (strncmp(begun->name, "max", 3) != 0 || sim.divided)
+        return;
+    for (const struct run *r = begun->earlier; r != NULL; r = r->earlier)
+        if (r->end == RUN_LIVE && strncmp(r->name, begun->name, strlen("maxN")) == 0 &&
+            truth_is_active(r->resource))
+            machines |= 1U << r->machine->id;
+    if (__builtin_popcount(machines) > begun->name[3] - '0')
+        fail("%s starts, and its set runs on %d machines", begun->name,
+             __builtin_popcount(machines));
+}
