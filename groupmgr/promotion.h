@@ -44,6 +44,8 @@ bool promotion_is_outdated(const struct resource *original, uint32_t node);
  * reports REPORT_FOUND_PROMOTED before REPORT_ONLINE. Otherwise the start must demote it. The
  * answer is fixed once the start is no longer held. */
 bool copy_may_stay_promoted(const struct resource *copy);
+/* Get a set whose copies must start before a node is chosen for `g`; NULL: none. */
+const struct group *group_awaited_copies(const struct group *g);
 
 /* The numbers that an agent gets as OCF_RESKEY_CRM_meta_*. */
 struct copy_meta {

@@ -66,7 +66,7 @@ static void start_now(struct cluster *c, struct group_record *g, enum operation_
             start_elsewhere(c, g, cause);
         return;
     }
-    if (group_awaited_copies(g) != NULL || election_prefers_another(c, g)) {
+    if (group_awaited_copies(&g->group) != NULL || election_prefers_another(c, g)) {
         start_wait(c, g, cause); /* The queue chooses the node by the scores. */
         return;
     }

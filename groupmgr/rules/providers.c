@@ -99,7 +99,8 @@ static bool is_available_or_coming(const struct group_record *g)
 
 static bool stops_for_recovery(const struct resource_record *r)
 {
-    return r->plan_cause == CAUSE_FAILOVER || r->plan_cause == CAUSE_PROVIDER_FAILED ||
+    return r->plan_cause == CAUSE_FAILOVER || r->plan_cause == CAUSE_SCORE_LOST ||
+           r->plan_cause == CAUSE_PROVIDER_FAILED ||
            r->plan_cause == CAUSE_PROVIDER_ENDED || r->plan_cause == CAUSE_PROVIDER_LOST;
 }
 
@@ -242,14 +243,14 @@ const struct group *group_awaited_provider(const struct group *group)
     const struct group_dependency *d;
 
     if (missing == NULL || group_runs(g))
-        return group_awaited_copies(g);
+        return group_awaited_copies(&g->group);
     for (unsigned i = 0; (d = dependency_at(g, i)) != NULL; i++)
         if (!group_dependency_is_met(group, d))
             return d->group;
     /* Otherwise all dependents of a set would go to the member that happens to start first. */
     if (group_may_own(g, g->owner) && providers_come_to(g, group->owner))
         return missing;
-    return group_awaited_copies(g);
+    return group_awaited_copies(&g->group);
 }
 
 static bool allows_node(const struct group_dependency *d, uint32_t node)

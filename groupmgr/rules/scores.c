@@ -124,8 +124,9 @@ static bool scores_are_incomplete(const struct resource *original)
     return any;
 }
 
-const struct group *group_awaited_copies(const struct group_record *g)
+const struct group *group_awaited_copies(const struct group *group)
 {
+    const struct group_record *g = group_record(group);
     const struct resource *p;
 
     for (unsigned at = 0; (p = next_promotion(g, &at)) != NULL && !group_runs(g);)
@@ -158,7 +159,7 @@ struct electorate electorate_of(const struct group_record *g, const struct quest
         e.votes = true;
         e.barred |= barred_nodes(promotion_original(p));
     }
-    e.waits = e.votes && q->target == NULL && !q->next && group_awaited_copies(g) != NULL;
+    e.waits = e.votes && q->target == NULL && !q->next && group_awaited_copies(&g->group) != NULL;
     return e;
 }
 

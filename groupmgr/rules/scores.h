@@ -22,8 +22,6 @@ bool rule_is_about_scores(enum placement_rule rule);
 /* Get the lowest score of `n` for the promotions of `g`; 0 if there is none. */
 uint32_t group_score(const struct group_record *g, const struct node_record *n);
 
-/* Get a set whose copies must start before a node is chosen for `g`; NULL: none. */
-const struct group *group_awaited_copies(const struct group_record *g);
 /* Return whether a promotion of `g` is Online or is to start, although the owner is excluded. */
 bool group_lacks_score(const struct group_record *g);
 /* Get the rule that keeps the promotion `p` from starting on its owner, or PLACEMENT_CHOSEN. */

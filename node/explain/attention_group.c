@@ -147,7 +147,8 @@ static void describe_offline(const struct finder *f, const struct fold *fold,
     item->detail =
         fold_with_names(f, fold,
                         arena_printf(f->a, "%s is Offline on %s: %s", g->name, owner_name(f, fold),
-                                     g->operation.wait == CAUSE_WAITS_FOR_PROVIDER
+                                     g->operation.wait == CAUSE_WAITS_FOR_PROVIDER ||
+                                             g->operation.wait == CAUSE_WAITS_FOR_SCORE
                                          ? view_wait_text(g, &g->operation, &phrase)
                                          : view_group_cause(&v, g, why, "Offline", &phrase)));
     item->text =

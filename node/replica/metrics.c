@@ -215,6 +215,7 @@ static bool is_failover(enum cause cause)
 {
     switch (cause) {
     case CAUSE_FAILOVER:
+    case CAUSE_SCORE_LOST:
     case CAUSE_CANNOT_ONLINE_HERE:
     case CAUSE_NODE_LEASE_EXPIRED:
     case CAUSE_NODE_RESTARTED:

@@ -13,7 +13,7 @@
 static enum story_kind kind_of(const struct event *e)
 {
     bool is_queued = ((e->cause >= CAUSE_WAITS_FOR_LOCK && e->cause <= CAUSE_WAITS_FOR_TURN) ||
-                      e->cause == CAUSE_WAITS_FOR_PROVIDER) &&
+                      e->cause == CAUSE_WAITS_FOR_PROVIDER || e->cause == CAUSE_WAITS_FOR_SCORE) &&
                      e->operation == e->index;
 
     if (e->cause == CAUSE_REQUESTED_ONLINE || (is_queued && e->command == COMMAND_GROUP_ONLINE))
@@ -34,6 +34,8 @@ static enum story_kind kind_of(const struct event *e)
         return STORY_DEPENDENCY;
     case CAUSE_CONDITION_UNMET: /* The event that begins ConditionDelay has the condition. */
         return e->text == NULL && e->to == GROUP_PENDING ? STORY_CONDITION : STORY_NOTE;
+    case CAUSE_SCORE_LOST:
+        return STORY_SCORE;
     case CAUSE_GIVES_WAY:
         return STORY_GIVE_WAY;
     case CAUSE_PREEMPTED:

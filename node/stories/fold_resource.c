@@ -151,7 +151,7 @@ static bool is_verdict(enum cause cause)
 {
     return cause == CAUSE_RESTART || cause == CAUSE_FAILOVER || cause == CAUSE_RETURNED ||
            cause == CAUSE_CANNOT_ONLINE_HERE || cause == CAUSE_CANNOT_ONLINE_ANYWHERE ||
-           cause == CAUSE_WAITS_FOR_CAPACITY ||
+           cause == CAUSE_WAITS_FOR_CAPACITY || cause == CAUSE_ELECTION ||
            (cause >= CAUSE_RESTART_ACTION_NONE && cause <= CAUSE_WAS_STOPPING);
 }
 

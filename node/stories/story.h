@@ -27,6 +27,7 @@ enum story_kind {
     STORY_PREEMPTION,
     STORY_CONDITION, /* The owner has failed Requires. */
     STORY_GIVE_WAY,
+    STORY_SCORE,      /* The owner has lost its promotion score. */
     STORY_DEPENDENCY, /* Groups stop for their providers. */
     STORY_END,        /* A resource has stopped on its own. */
     /* Without effects. */

@@ -73,6 +73,8 @@ static void add_verdict(struct story_text *t, const struct effect *effect, struc
                                     effect_is_not_back(effect) ? "to be " : "",
                                     effect->from == effect->to && effect->hops == NULL ? "in place"
                                                                                        : "there"));
+    else if (effect->verdict == CAUSE_ELECTION)
+        story_text_add(t, a, "The agent elected another copy, so its group went there");
     else if (effect->verdict == CAUSE_FAILOVER)
         story_text_add(t, a, "No restarts were left, so its group was failed over");
     else if (effect->verdict != CAUSE_NONE && effect->verdict != CAUSE_RETURNED &&
@@ -172,6 +174,7 @@ static const struct {
     [STORY_FAILBACK] = {"failback", "moved back", SIGN_OK},
     [STORY_PREEMPTION] = {"preemption", "taken offline for another group", SIGN_WARNING},
     [STORY_CONDITION] = {"condition", "taken off an unsuitable node", SIGN_WARNING},
+    [STORY_SCORE] = {"score", "demoted", SIGN_WARNING},
     [STORY_GIVE_WAY] = {"give-way", "moved for anti-affinity", SIGN_OK},
     [STORY_DEPENDENCY] = {"dependency", "stopped for a dependency", SIGN_WARNING},
 };
@@ -186,7 +189,8 @@ static const char *verb_of(const struct story *s)
 
         if (effect_has_missed_its_aim(effect))
             missed++;
-        else if (s->kind != STORY_CONDITION && s->kind != STORY_DEPENDENCY && s->kind != STORY_PREEMPTION)
+        else if (s->kind != STORY_CONDITION && s->kind != STORY_SCORE &&
+                 s->kind != STORY_DEPENDENCY && s->kind != STORY_PREEMPTION)
             under_way |= effect->open && !effect->taken_over;
     }
     if (missed == s->effect_count)
@@ -212,6 +216,8 @@ static struct story_text of_operation(const struct story *s, struct arena *a)
         story_text_add(&t, a, "A group of higher priority needed the node or its capacity");
     else if (s->kind == STORY_CONDITION)
         story_text_add(&t, a, "The node's attributes no longer met the group's Requires");
+    else if (s->kind == STORY_SCORE)
+        story_text_add(&t, a, "The agent withdrew the node's promotion score");
     else if (s->kind == STORY_GIVE_WAY)
         story_text_add(&t, a, "The group has GivesWay, and shared its node with one of its class");
     else if (s->kind == STORY_AUTO_START || s->kind == STORY_DEPENDENCY)

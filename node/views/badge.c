@@ -35,6 +35,8 @@ static const char *word_of_wait(enum cause wait)
         return "waits for a lock";
     case CAUSE_WAITS_FOR_CAPACITY:
         return "waits for capacity";
+    case CAUSE_WAITS_FOR_SCORE:
+        return "waits for a score";
     case CAUSE_WAITS_FOR_NODE:
         return "waits for a node";
     default:

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "groupmgr/promotion.h"
 #include "groupmgr/sets.h"
 
 unsigned view_dependency_pairs(const struct group *g)
@@ -52,6 +53,9 @@ const char *view_wait_text(const struct group *g, const struct operation *op, st
 
     if (provider == NULL)
         return cause_text(op->wait, NULL, ret);
+    if (provider == group_awaited_copies(g))
+        return phrase_fill("the choice of a primary waits until all copies of # have started", NULL,
+                           provider->name, ret);
     snprintf(ret->text, sizeof ret->text, "it depends on %s, which is %s", provider->name,
              group_providers_are_coming(g)                        ? "not online yet"
              : g->set != NULL && provider->state != GROUP_OFFLINE ? "not online on this node"

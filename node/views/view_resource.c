@@ -10,6 +10,7 @@
 #include "node/types/redact.h"
 #include "node/views/disk_verdict.h"
 #include "node/views/parts.h"
+#include "node/views/view_role.h"
 #include "node/views/view_set.h"
 #include "resources/schema/types.h"
 
@@ -201,7 +202,7 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
     }
     const struct resource *run = view_telling_copy(r);
 
-    sink_map(s, 22 + view_copies_pairs(r) + POLICY_PAIRS + 6 * (detail == VIEW_ALL));
+    sink_map(s, 22 + view_copies_pairs(r) + view_role_pairs(r) + POLICY_PAIRS + 6 * (detail == VIEW_ALL));
     sink_kv_uint(s, "id", r->id);
     sink_kv_str(s, "name", r->name);
     sink_kv_str(s, "group", r->group->name);
@@ -232,6 +233,7 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
     sink_kv_bool(s, "suspended", v->executor != NULL && executor_is_suspended(v->executor, r->id));
     view_notice(run, s);
     view_copies(v, r, s);
+    view_role(v, r, s);
     view_policy(v, r, s);
     if (detail == VIEW_ALL) {
         struct arena a = {0};

@@ -327,6 +327,8 @@ static const struct {
     {"startable", REPORT_STARTABLE},
     {"obstacle", REPORT_OBSTACLE},
     {"guard", REPORT_DISK_GUARD},
+    {"found-promoted", REPORT_FOUND_PROMOTED},
+    {"stopped-by-demote", REPORT_STOPPED_BY_DEMOTE},
 };
 
 static enum report_event take_event(struct stage *s, struct words *w)

@@ -6,6 +6,7 @@
 
 #include "base/error.h"
 #include "base/memory.h"
+#include "groupmgr/promotion.h"
 #include "tests/scenarios/stage.h"
 
 enum { REPORTS_MAX = 512 };
@@ -51,7 +52,8 @@ static uint64_t handler_until(const struct stage *s, const struct handler *h,
 
 static bool is_pending(const struct resource *r)
 {
-    return r->state == RESOURCE_ONLINE_PENDING || r->state == RESOURCE_OFFLINE_PENDING;
+    return (r->state == RESOURCE_ONLINE_PENDING || r->state == RESOURCE_OFFLINE_PENDING) &&
+           !resource_is_held(r);
 }
 
 static struct life *life_of(struct stage *s, const struct resource *r)
@@ -66,7 +68,7 @@ static struct life *life_of(struct stage *s, const struct resource *r)
         life = &s->lives[s->life_count++];
         *life = (struct life){.resource = r->id};
     }
-    if (life->operation != r->operation || life->state != r->state) {
+    if ((life->operation != r->operation || life->state != r->state) && !resource_is_held(r)) {
         struct handler *h = is_pending(r) ? handler_of(s, r) : NULL;
 
         life->operation = r->operation;
@@ -86,6 +88,12 @@ static struct report word_of_owner(struct stage *s, const struct resource *r)
 
     if (r->fail_requested) {
         report.event = REPORT_FAILED;
+        return report;
+    }
+    if (copy_owes_notification(r)) {
+        tell_notification(s, r);
+        report.event = REPORT_NOTIFIED;
+        report.code = resource_step(r).number;
         return report;
     }
     /* What is to be ended at once asks no handler. */
@@ -121,6 +129,10 @@ static bool node_report(struct stage *s, const struct node *n)
         for (unsigned i = 0; g->owner == n->id && i < g->resource_count; i++) {
             struct report report = word_of_owner(s, g->resources[i]);
 
+            if (report.event == REPORT_ONLINE && strcmp(g->resources[i]->type, "ocf:t:notified") == 0 &&
+                cmd.report.reports.count < REPORTS_MAX)
+                reports[cmd.report.reports.count++] = (struct report){
+                    .resource = report.resource, .operation = report.operation, .event = REPORT_LISTENS};
             if (report.event != 0 && cmd.report.reports.count < REPORTS_MAX)
                 reports[cmd.report.reports.count++] = report;
         }

@@ -246,6 +246,18 @@ static bool fact_due(struct stage *s, struct words *w, struct bytes *instead)
     return check(instead, due_ms == s->now_ms + in_ms, "due %s", text);
 }
 
+/* notified "LINE", or notified never "BEGINNING" */
+static bool fact_notified(struct stage *s, struct words *w, struct bytes *instead)
+{
+    bool never = words_take(w, "never");
+    char line[256];
+
+    snprintf(line, sizeof line, "%s%s", needed(s, w, "a notification"), never ? "" : "\n");
+    bool found = s->notified.len > 0 &&
+                 memmem(s->notified.data, s->notified.len, line, strlen(line)) != NULL;
+    return check(instead, found != never, "the notifications differ");
+}
+
 static bool fact_no(struct stage *s, struct words *w, struct bytes *instead)
 {
     struct object o;
@@ -260,6 +272,7 @@ static const struct {
 } facts[] = {
     {"reply", fact_reply}, {"unchanged", fact_unchanged}, {"due", fact_due},
     {"no", fact_no},       {"order", fact_order},         {"may", fact_may},
+    {"notified", fact_notified},
 };
 
 static bool one_fact(struct stage *s, struct words *w, struct bytes *instead)

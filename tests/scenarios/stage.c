@@ -314,6 +314,7 @@ void stage_release(struct stage *s)
         free(s->told[i].text);
     }
     free(s->told);
+    bytes_release(&s->notified);
     bytes_release(&s->lines);
 }
 

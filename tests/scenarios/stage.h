@@ -70,6 +70,9 @@ struct stage {
     unsigned told_count, told_size;
     unsigned story_from; /* Where the set-up ended. */
 
+    struct bytes notified; /* The notifications since the set-up, a line each. */
+    uint32_t notified_step;
+
     unsigned commands; /* Applied. */
 
     struct cluster *foreseen; /* The last command's end by rehearsal; NULL: not rehearsed. */
@@ -117,6 +120,8 @@ void foresee_check(struct stage *s);
 /* tell.c: lines of the transcript. */
 void tell_reply(struct stage *s);
 void tell_changes(struct stage *s);
+/* Record the notification that `copy` owes, once for all copies. */
+void tell_notification(struct stage *s, const struct resource *copy);
 void tell_clock(char text[48], uint64_t stamp_ms);
 const char *state_name(enum object_kind kind, uint32_t state);
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "groupmgr/promotion.h"
 #include "tests/scenarios/object.h"
 
 const char *state_name(enum object_kind kind, uint32_t state)
@@ -103,4 +104,28 @@ void tell_changes(struct stage *s)
 {
     for (unsigned i = 0; i < cluster_change_count(s->cluster); i++)
         tell_change(s, cluster_change(s->cluster, i));
+}
+
+void tell_notification(struct stage *s, const struct resource *copy)
+{
+    const struct resource *copies[NODES_MAX];
+    struct step step = resource_step(copy);
+    size_t from = s->notified.len;
+
+    if (s->quiet || s->notified_step == step.number)
+        return;
+    s->notified_step = step.number;
+    bytes_printf(&s->notified, "%s %s", step_phase_name(step.phase), step_list_name(step.action));
+    for (enum step_list list = 0; list <= STEP_SLAVE; list++) {
+        unsigned count = step_list_get(copy, list, copies);
+
+        if (count > 0)
+            bytes_printf(&s->notified, "; %s", step_list_name(list));
+        for (unsigned i = 0; i < count; i++)
+            bytes_printf(&s->notified, " %s", node_name(s, copies[i]->group->owner));
+    }
+    bytes_printf(&s->notified, "\n");
+    tell_time(s);
+    bytes_printf(&s->lines, "|    notify %.*s", (int)(s->notified.len - from),
+                 (const char *)s->notified.data + from);
 }

@@ -98,6 +98,9 @@ static const char *text_note(struct arena *a, const struct value *resource)
         note = arena_printf(a, "being stopped: %s", text_field(a, resource, "obstacle"));
     else if (outcome_stayed(resource) != NULL)
         note = arena_printf(a, "could not be stopped: %s", note);
+    else if (value_number(resource, "code") == 0 &&
+             text_is_known(text_field(a, resource, "role_text")))
+        note = text_field(a, resource, "role_text");
     if (text_notice(a, resource)[0] != '\0')
         note =
             arena_printf(a, "%s%s%s", note, note[0] != '\0' ? "; " : "", text_notice(a, resource));

@@ -118,6 +118,8 @@ int run_resource_show(struct cli *cli)
         pairs_add(&t, "cannot run on", text_field(a, r, "refused"));
     if (text_is_known(text_field(a, r, "type_missing_on")))
         pairs_add(&t, "type missing on", text_field(a, r, "type_missing_on"));
+    if (text_is_known(text_field(a, r, "role_text")))
+        pairs_add(&t, "role", text_field(a, r, "role_text"));
     pairs_add(&t, "cause", text_field(a, r, "cause"));
     if (text_failure(a, r)[0] != '\0')
         pairs_add(&t, "last result", text_failure(a, r));

@@ -260,6 +260,8 @@ void why_print_resource(struct story *s, const struct value *r)
                 "    The resource was taken offline on request: `holdfast resource online %s` "
                 "starts it again.\n",
                 shell_operand(text_field(s->a, r, "name")).text);
+    if (text_is_known(text_field(s->a, r, "role_text")))
+        fprintf(s->out, "    Role: %s.\n", text_field(s->a, r, "role_text"));
     print_ending(s, r);
     print_verdict(s, r);
     if (is_starting(r))

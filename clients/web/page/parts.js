@@ -119,7 +119,7 @@ export const cutTable = (titles, items, row, most = 100) => [
 /** The rules of placement that count groups. Other rules' numbers add nothing to the text. */
 const COUNTING_RULES = [
     'anti-affinity', 'anti-affinity-rack', 'anti-affinity-site', 'affinity', 'more-loaded',
-    'more-active',
+    'more-active', 'lower-score',
 ];
 
 /** @type {(candidates?: Candidate[]) => View} */
