@@ -75,14 +75,14 @@ const char *step_list_name(enum step_list list); /* "demote", "master" */
 enum step_phase { STEP_NONE, STEP_PRE, STEP_ACTION, STEP_POST };
 const char *step_phase_name(enum step_phase phase); /* "pre" */
 
-struct step {
+struct copy_step {
     enum step_phase phase;
     enum step_list action;
     uint32_t number; /* Differs for each notification of an original; never 0 in a step. */
 };
 
 /* Get the step of an original, of a copy's original, or of the one that a promotion promotes. */
-struct step resource_step(const struct resource *r);
+struct copy_step resource_step(const struct resource *r);
 /* Return whether the node must not yet begin the pending start or stop of `r`. */
 bool resource_is_held(const struct resource *r);
 /* Return whether `copy` must be notified of resource_step(). The node then reports REPORT_NOTIFIED,

@@ -112,7 +112,7 @@ static bool is_awaited(const struct resource *copy)
 
 static bool scores_are_incomplete(const struct resource *original)
 {
-    struct step step = resource_step(original);
+    struct copy_step step = resource_step(original);
     bool any = step.phase == STEP_POST && step.action == STEP_START; /* DRBD scores there. */
     const struct resource *copy;
 

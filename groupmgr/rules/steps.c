@@ -175,9 +175,9 @@ static bool first_action(const struct peers *all,
 
 static void notify(const struct peers *all, enum step_phase phase, enum step_list action)
 {
-    struct step *step = &role_edit(all->original)->step;
+    struct copy_step *step = &role_edit(all->original)->step;
 
-    *step = (struct step){phase, action, step->number % UINT32_MAX + 1};
+    *step = (struct copy_step){phase, action, step->number % UINT32_MAX + 1};
     lists_update(all, action);
     for (unsigned i = 0; all->listen && i < all->count; i++) {
         const struct resource *copy = all->items[i].copy;
@@ -228,7 +228,7 @@ static void pre_finish(const struct peers *all, enum step_list action)
     }
 }
 
-static void step_finish(const struct peers *all, struct step step)
+static void step_finish(const struct peers *all, struct copy_step step)
 {
     enum step_list news;
 
@@ -262,7 +262,7 @@ static bool plan_goes_on(const struct peers *all)
 /* Take one turn. Returns false if there is nothing to do now. */
 static bool advance(const struct peers *all)
 {
-    struct step step = resource_step(all->original);
+    struct copy_step step = resource_step(all->original);
     enum step_list action;
 
     if (step_awaited(all->original) != NULL) {
@@ -330,7 +330,7 @@ void steps_reset(const struct resource *original)
 
 static const char *original_fault(const struct resource *original)
 {
-    struct step step = resource_step(original);
+    struct copy_step step = resource_step(original);
     enum step_list action;
     struct peers all;
 

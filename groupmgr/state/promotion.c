@@ -114,12 +114,12 @@ const char *step_phase_name(enum step_phase phase)
     return names[phase];
 }
 
-struct step resource_step(const struct resource *r)
+struct copy_step resource_step(const struct resource *r)
 {
     const struct resource *original = stepping_original(r);
     const struct role *role = original != NULL ? resource_record(original)->role : NULL;
 
-    return role != NULL ? role->step : (struct step){0};
+    return role != NULL ? role->step : (struct copy_step){0};
 }
 
 bool resource_is_held(const struct resource *r)

@@ -35,7 +35,7 @@ enum {
 /* A resource without a role behaves like one whose role is all zero. */
 struct role {
     uint32_t flags;
-    struct step step;   /* Of an original. */
+    struct copy_step step;   /* Of an original. */
     uint32_t elections; /* Of a promotion: since it was last Online. */
     /* Not in snapshots. */
     struct resource_record *link; /* Between an original and the definition of its promotion. */

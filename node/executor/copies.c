@@ -92,7 +92,7 @@ bool executor_needs_copy_terms(const struct resource *r)
 
 void executor_notify(struct executor *x, struct local *l, const struct resource *copy)
 {
-    const struct step step = resource_step(copy);
+    const struct copy_step step = resource_step(copy);
     struct arena a = {0};
 
     if (!l->listens || l->notified == step.number) {

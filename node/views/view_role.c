@@ -56,7 +56,7 @@ static const char *scores_text(const struct cluster *c, const struct resource *o
 static const char *hold_text(const struct resource *r, struct arena *a)
 {
     const struct resource *awaited = step_awaited(r);
-    struct step step = resource_step(r);
+    struct copy_step step = resource_step(r);
 
     if (awaited == NULL)
         return "waits until the promoted copy is demoted";
