@@ -61,7 +61,8 @@ static bool step_look(struct remote *r, const struct planned *p, unsigned i, str
         if (!p->risk_running_twice)
             fail_unconfirmed(r->arena, object, f);
     } else if (stage != STAGE_MISSING) {
-        if (!value_is_true(outcome, "queued") || value_is_true(object, "recovers"))
+        if (!value_is_true(outcome, "queued") || value_is_true(object, "recovers") ||
+            value_is_str(value_get(outcome, "wait"), "waits-for-score"))
             *ret_stage = stage;
     } else if (step_is_stop(step) && !value_is_str(value_get(object, "state"), "Offline")) {
         f->code = ERROR_INVALID_STATE;

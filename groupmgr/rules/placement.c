@@ -203,10 +203,10 @@ static int point_compare(const struct judged *a, const struct judged *b, enum pl
  * groups decide before all groups do, but are named only if they change the result. */
 static enum placement_rule first_difference(const struct judged *a, const struct judged *b)
 {
-    static const enum placement_rule first[] = {PLACEMENT_NOT_TARGET, PLACEMENT_LOWER_SCORE,
-                                                PLACEMENT_LINK_FAILED, PLACEMENT_REFUSED_BY_HANDLER,
-                                                PLACEMENT_FAILED_THERE, PLACEMENT_DEPENDENTS,
-                                                PLACEMENT_PREFERS};
+    static const enum placement_rule first[] = {
+        PLACEMENT_NOT_TARGET,         PLACEMENT_LOWER_SCORE,  PLACEMENT_LINK_FAILED,
+        PLACEMENT_REFUSED_BY_HANDLER, PLACEMENT_FAILED_THERE, PLACEMENT_PREFERS,
+        PLACEMENT_DEPENDENTS};
     enum placement_rule point = PLACEMENT_NOT_TARGET;
     int by_active = point_compare(a, b, PLACEMENT_MORE_ACTIVE);
 

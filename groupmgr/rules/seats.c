@@ -149,6 +149,8 @@ static bool keeps_seat(const struct cluster *c, const struct group_record *m)
     if (m->share.at != NULL || !group_rests(m) || group_awaits_hold(c, m))
         return true;
     enum cause reason = spare_reason(m);
+    if (reason == CAUSE_COPY_NODE_UNAVAILABLE && m->group.operation.cause == CAUSE_PROVIDER_BACK)
+        return m->owner->node.state == NODE_PAUSED; /* group_returns_in_place() */
     /* Retries go on where a pause only keeps new work away. */
     return reason == CAUSE_ENOUGH_COPIES ||
            (reason == CAUSE_COPY_NODE_UNAVAILABLE && !group_is_idle(m));

@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "net/msgpack.h"
 #include "node/daemon.h"
+#include "tests/sim/dependencies.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/keys.h"
 #include "tests/sim/member.h"
@@ -47,7 +48,7 @@ static bool waits_in_vain(const struct group *g)
 {
     const struct operation *op = &g->operation;
 
-    if (!op->queued || waits_for_place(g))
+    if (!op->queued || dependencies_explain_wait(g) || waits_for_place(g))
         return false;
     for (unsigned i = 0; op->wait == CAUSE_WAITS_FOR_LOCK && i < g->resource_count; i++)
         if (g->resources[i]->locked)

@@ -4,6 +4,7 @@
 
 #include "groupmgr/groupmgr.h"
 #include "tests/sim/attributes.h"
+#include "tests/sim/dependencies.h"
 #include "tests/sim/keys.h"
 #include "tests/sim/schedule.h"
 #include "tests/sim/sets.h"
@@ -40,6 +41,7 @@ enum feature {
     FEATURE_HICCUPS,
     FEATURE_ATTRIBUTES,
     FEATURE_SETS,
+    FEATURE_DEPENDENCIES,
     FEATURES
 };
 
@@ -73,6 +75,7 @@ static struct {
     [FEATURE_FIREWALLED] = {"firewalled", 250, true},
     [FEATURE_DUAL] = {"dual", 500, true},
     [FEATURE_ATTRIBUTES] = {"attributes", 250, true},
+    [FEATURE_DEPENDENCIES] = {"dependencies", 250, false},
     [FEATURE_SETS] = {"sets", 250, true},
     [FEATURE_HICCUPS] = {"hiccups", 120, true},
 };
@@ -1003,6 +1006,8 @@ void schedule_generate(struct schedule *to, uint64_t seed, const struct profile 
     plan_keys(to, seed, s, ready);
     if (s->level == LEVEL_MAX && has_feature(seed, FEATURE_ATTRIBUTES))
         attributes_plan(to, ready);
+    if (s->level == LEVEL_MAX && has_feature(seed, FEATURE_DEPENDENCIES))
+        dependencies_plan(to, ready);
     if (s->level == LEVEL_MAX && has_feature(seed, FEATURE_SETS))
         sets_plan(to, ready);
     if (s->guests != 0)

@@ -1,9 +1,10 @@
 /* Looks over the shoulder of every cluster_apply() (the linker puts the wrapper
  * below in its place). The first node that applies an index makes history: what
  * it did is judged, and every other node must do the same. */
-#include "tests/sim/attributes.h"
-#include "tests/sim/keys.h"
 #include "tests/sim/oracle.h"
+#include "tests/sim/attributes.h"
+#include "tests/sim/dependencies.h"
+#include "tests/sim/keys.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -275,6 +276,7 @@ static void judge(const struct cluster *c, const struct command *cmd, const stru
     uint64_t index = cluster_index(c);
 
     cluster_check(c);
+    dependencies_judge(c);
     if (reply->code == 0 && reply->index == index)
         follow_members(c, cmd);
     if (is_refusal(reply->code) && changed && !may_change)

@@ -1,0 +1,49 @@
+#include "tests/sim/dependencies.h"
+
+#include <inttypes.h>
+
+#include "groupmgr/rules/providers.h"
+#include "tests/lib/dependency_oracle.h"
+
+void dependencies_plan(struct schedule *to, uint64_t at_ms)
+{
+    struct rng r;
+
+    rng_seed(&r, to->seed, 191);
+    for (unsigned i = 0; at_ms < DURATION_MS; at_ms += rng_range(&r, 10, i++ < 6 ? 500 : 5000)) {
+        unsigned group = 1 + (unsigned)rng_below(&r, 4), on = 1 + (unsigned)rng_below(&r, 4);
+        unsigned kind = (unsigned)rng_below(&r, GROUP_DEPENDENCY_START_ONLY + 1);
+
+        schedule_add(to, at_ms, "call c1 group-%s name=g%u other=g%u flags=%u",
+                     kind != GROUP_DEPENDENCY_NONE ? "depend" : "undepend", group, on, kind);
+        schedule_add(to, at_ms, "call c1 group-online name=g%u", on);
+    }
+}
+
+void dependencies_judge(const struct cluster *c)
+{
+    for (const struct group *g = NULL;
+         !cluster_in_maintenance(c) && (g = cluster_next_group(c, g)) != NULL;) {
+        for (unsigned i = 0; i < g->resource_count; i++) {
+            const char *breach = dependency_breach(g->resources[i]);
+
+            if (breach != NULL)
+                fail("[%" PRIu64 "] %s: %s", cluster_index(c), g->resources[i]->name, breach);
+        }
+    }
+}
+
+bool dependencies_explain_wait(const struct group *g)
+{
+    struct group_walk w = {.from = g};
+
+    if (g->operation.wait == CAUSE_WAITS_FOR_LOCK)
+        return dependents_locked(group_record(g)) != NULL;
+    if (g->operation.wait != CAUSE_WAITS_FOR_PROVIDER)
+        return false;
+    for (const struct group *p; (p = group_next_provider(&w)) != NULL;)
+        if (p->state != GROUP_ONLINE &&
+            group_dependency_kind(w.dependency) != GROUP_DEPENDENCY_START_ONLY)
+            return true;
+    return group_awaited_provider(g) != NULL && !group_providers_are_coming(g);
+}
