@@ -1,7 +1,6 @@
 /* The answer to node.metrics: what this daemon has counted (node/replica/metrics.h), and what its
  * replica shows, in the few fields that monitoring needs. The call never waits for other
  * nodes. Groups come in pages, so that no answer takes long to make. */
-#include "node/replica/metrics.h"
 #include "base/clock.h"
 #include "base/histogram.h"
 #include "base/version.h"
@@ -13,9 +12,11 @@
 #include "node/explain/attention.h"
 #include "node/peers/datagrams_serve.h"
 #include "node/peers/space.h"
+#include "node/replica/metrics.h"
 #include "node/replica/replica.h"
 #include "node/server/server.h"
 #include "node/views/badge.h"
+#include "node/views/copy_metrics.h"
 #include "node/views/parts.h"
 #include "node/views/quorum.h"
 
@@ -185,7 +186,7 @@ static void write_interfaces(const struct view *v, struct sink *s)
                 view_interface(v, n->interfaces[i], s);
 }
 
-enum { CLUSTER_PAIRS = 10 };
+enum { CLUSTER_PAIRS = 11 + COPY_METRICS_PAIRS };
 
 static void write_cluster(const struct api *a, const struct view *v, struct sink *s)
 {
@@ -200,6 +201,8 @@ static void write_cluster(const struct api *a, const struct view *v, struct sink
     write_interfaces(v, s);
     write_operations(v, s);
     write_resources(v, s);
+    sink_kv_bool(s, "cluster_maintenance", cluster_in_maintenance(v->cluster));
+    view_copy_metrics(v, s);
     sink_str(s, "restarts");
     metrics_write_restarts(a->config.metrics, v->cluster, s);
 }

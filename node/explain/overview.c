@@ -7,6 +7,8 @@
 #include "base/digest.h"
 #include "base/memory.h"
 #include "consensus/consensus.h"
+#include "groupmgr/promotion.h"
+#include "groupmgr/sets.h"
 #include "net/msgpack.h"
 #include "node/config/config.h"
 #include "node/explain/attention.h"
@@ -192,7 +194,8 @@ static struct badge of_groups(struct overview *o, enum sign sign, unsigned count
  * not. */
 static bool is_shown_by_badges(enum attention_kind kind)
 {
-    return attention_kind_info(kind)->object == OBJECT_GROUP && kind != ATTENTION_GROUP_FAILING;
+    return attention_kind_info(kind)->object == OBJECT_GROUP && kind != ATTENTION_GROUP_FAILING &&
+           kind != ATTENTION_COPIES_MISSING;
 }
 
 /* Get the worst item that no group's badge shows, if it is at least as bad as `severity`. */
@@ -271,9 +274,14 @@ static void write_tile(const struct overview *o, const struct tile *t, struct si
         return;
     sink_kv_array(s, "resources", g->resource_count);
     for (unsigned i = 0; i < g->resource_count; i++) {
-        sink_map(s, 2u + g->resources[i]->maintenance);
-        if (g->resources[i]->maintenance)
+        bool maintenance = g->resources[i]->maintenance && !g->resources[i]->with_cluster;
+        bool promoted = o->facts.quorum && g->set != NULL && copy_is_promoted(g->resources[i]);
+
+        sink_map(s, 2u + maintenance + promoted);
+        if (maintenance)
             sink_kv_bool(s, "maintenance", true);
+        if (promoted)
+            sink_kv_bool(s, "promoted", true);
         sink_kv_str(s, "name", g->resources[i]->name);
         sink_kv_str(s, "mark", sign_name(badge_of_resource(g->resources[i], o->facts.quorum)));
     }
@@ -284,6 +292,22 @@ static void write_tiles(const struct overview *o, const char *key, unsigned card
     sink_kv_array(s, key, o->first_tile[card + 1] - o->first_tile[card]);
     for (unsigned i = o->first_tile[card]; i < o->first_tile[card + 1]; i++)
         write_tile(o, &o->tiles[i], s);
+}
+
+static void write_sets(struct overview *o, struct sink *s)
+{
+    const struct group *set = NULL;
+    uint32_t count = 0;
+
+    while ((set = cluster_next_set(o->view->cluster, set)) != NULL)
+        count++;
+    sink_kv_array(s, "sets", count);
+    while ((set = cluster_next_set(o->view->cluster, set)) != NULL) {
+        const struct tile t = {.group = set,
+                               .standing = badge_of_set(o->view, set, o->facts.quorum, &o->arena)};
+
+        write_tile(o, &t, s);
+    }
 }
 
 /* Write the digest of a card's groups, and the groups unless the caller has them. Most changes
@@ -359,7 +383,7 @@ void view_overview(const struct view *v, uint64_t now_ms, const char *known, str
     attention_find(&o.facts, &o.attention);
     gather_cards(&o);
     gather_tiles(&o);
-    sink_map(s, 14);
+    sink_map(s, 15);
     write_head(&o, leader, s);
     sink_kv_array(s, "attention", o.attention.count);
     for (unsigned i = 0; i < o.attention.count; i++) {
@@ -372,6 +396,7 @@ void view_overview(const struct view *v, uint64_t now_ms, const char *known, str
     }
     write_cards(&o, leader, s);
     write_tiles(&o, "unplaced", o.card_count, s);
+    write_sets(&o, s);
     sink_str(s, "stories");
     view_stories(v, o.facts.quorum, UINT64_MAX, STORIES_SHOWN, s);
     free(o.tiles);

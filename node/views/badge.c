@@ -1,6 +1,7 @@
 #include "node/views/badge.h"
 
 #include "groupmgr/group_dependencies.h"
+#include "groupmgr/promotion.h"
 #include "groupmgr/set_state.h"
 #include "node/views/parts.h"
 
@@ -122,6 +123,35 @@ struct badge badge_of_group(const struct view *v, const struct group *g, bool qu
         return (struct badge){badge_culprit(g) != NULL ? SIGN_WARNING : SIGN_OK, "Partly online"};
     return g->state == GROUP_ONLINE ? (struct badge){SIGN_OK, "Online"}
                                     : (struct badge){SIGN_OFF, "Offline, as desired"};
+}
+
+static bool member_is_promoted(const struct group *member)
+{
+    for (unsigned i = 0; i < member->resource_count; i++)
+        if (copy_is_promoted(member->resources[i]))
+            return true;
+    return false;
+}
+
+struct badge badge_of_set(const struct view *v, const struct group *set, bool quorum,
+                          struct arena *a)
+{
+    const struct set_census census = set_census(set);
+    const char *node = NULL;
+    unsigned promoted = 0;
+
+    if (!quorum || (set->state == GROUP_OFFLINE && !set->persistent_online))
+        return without_quorum(set);
+    for (unsigned i = 0; i < set->member_count; i++)
+        if (member_is_promoted(set->members[i]) && promoted++ == 0)
+            node = view_node_name(v, set->members[i]->owner);
+    const char *word = arena_printf(a, "%u of %u Online", census.online, census.expected);
+    if (promoted > 0)
+        word = promoted == 1 ? arena_printf(a, "%s, promoted on %s", word, node)
+                             : arena_printf(a, "%s, %u promoted", word, promoted);
+    if (set->state == GROUP_ONLINE || set->state == GROUP_PENDING)
+        return (struct badge){set->state == GROUP_ONLINE ? SIGN_OK : SIGN_BUSY, word};
+    return (struct badge){set->state == GROUP_PARTIAL_ONLINE ? SIGN_WARNING : SIGN_CRITICAL, word};
 }
 
 bool badge_is_late(const struct group *g, uint64_t now_ms)

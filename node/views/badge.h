@@ -39,5 +39,8 @@ bool badge_runs_nothing(const struct cluster *c, const struct node *n);
 uint64_t badge_node_since_ms(const struct node *n);
 /* Only for a cluster with a quorum. */
 struct badge badge_of_node(const struct cluster *c, const struct node *n);
+/* Sum up the members of a set: "2 of 3 Online, promoted on n1". */
+struct badge badge_of_set(const struct view *v, const struct group *set, bool quorum,
+                          struct arena *a);
 
 #endif

@@ -39,6 +39,18 @@
            "2 Online, 3 Offline, 4 Failed, 129 OnlinePending, 130 OfflinePending.")               \
     FAMILY(RESTARTS, counter, "holdfast_resource_restarts_total",                                 \
            "Restarts of the resource on the node where it failed.")                               \
+    FAMILY(COPIES_ONLINE, gauge, "holdfast_group_copies_online",                                  \
+           "Copies of the group set that are Online.")                                            \
+    FAMILY(COPIES_EXPECTED, gauge, "holdfast_group_copies_expected",                              \
+           "Copies of the group set that should be Online.")                                      \
+    FAMILY(PROMOTED, gauge, "holdfast_resource_promoted",                                         \
+           "1 if the node's copy of the resource is promoted.")                                   \
+    FAMILY(DEPENDENCY_MET, gauge, "holdfast_group_dependency_met",                                \
+           "1 if the provider allows a start of the group.")                                      \
+    FAMILY(ATTRIBUTE, gauge, "holdfast_node_attribute",                                           \
+           "Value of a written attribute that is an integer, such as a promotion score.")         \
+    FAMILY(MAINTENANCE, gauge, "holdfast_cluster_maintenance",                                    \
+           "1 while the whole cluster is in maintenance.")                                        \
     FAMILY(WAITING, gauge, "holdfast_operations_waiting", "Operations that are queued.")          \
     FAMILY(OLDEST, gauge, "holdfast_operation_oldest_seconds",                                    \
            "Age of the oldest operation that runs or is queued.")                                 \

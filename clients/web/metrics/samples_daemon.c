@@ -29,6 +29,8 @@ static void add_field(struct exposition *e, enum metric m, const char *const *la
         exposition_add(e, m, labels, v->boolean);
     else if (v != NULL && v->type == VALUE_UINT)
         exposition_add(e, m, labels, (double)v->uint / unit);
+    else if (v != NULL && v->type == VALUE_INT)
+        exposition_add(e, m, labels, (double)v->integer / unit);
 }
 
 /* Add a sample for each pair of `counts`, with its key as the label `name`. `outer_name` and
@@ -156,6 +158,20 @@ static void add_resources(struct exposition *e, const struct value *answer)
     }
 }
 
+/* Add the `value` of each map in `list`, with two of its fields as labels. `second` may be NULL. */
+static void add_list(struct exposition *e, enum metric m, const struct value *list,
+                     const char *first, const char *second)
+{
+    for (uint32_t i = 0; list != NULL && i < list->len; i++) {
+        const struct value *one = &list->items[i];
+
+        add_field(e, m,
+                  LABELS(first, tree_text_at(one, first), second,
+                         second != NULL ? tree_text_at(one, second) : NULL),
+                  one, "value", 1);
+    }
+}
+
 void samples_of_node(struct exposition *e, const struct value *answer)
 {
     const struct value_pair *p;
@@ -169,6 +185,12 @@ void samples_of_node(struct exposition *e, const struct value *answer)
     add_nodes(e, answer);
     add_interfaces(e, answer);
     add_resources(e, answer);
+    add_field(e, METRIC_MAINTENANCE, NULL, answer, "cluster_maintenance", 1);
+    add_list(e, METRIC_COPIES_ONLINE, value_get_array(answer, "copies_online"), "group", NULL);
+    add_list(e, METRIC_COPIES_EXPECTED, value_get_array(answer, "copies_expected"), "group", NULL);
+    add_list(e, METRIC_PROMOTED, value_get_array(answer, "promoted"), "node", "resource");
+    add_list(e, METRIC_DEPENDENCY_MET, value_get_array(answer, "dependencies"), "group", "provider");
+    add_list(e, METRIC_ATTRIBUTE, value_get_array(answer, "attributes"), "attribute", "node");
     for (uint32_t i = 0; (p = pair_at(value_get(answer, "away"), i)) != NULL; i++)
         exposition_add_histogram(e, METRIC_AWAY, LABELS("cause", p->key.str), &p->value);
 }

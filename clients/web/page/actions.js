@@ -85,6 +85,15 @@ const ACTIONS = {
         words: p => [p.on ? 'on' : 'off'],
         means: p => p.on ? 'Holdfast then ignores its failures.' : 'Holdfast checks it again.',
     },
+    'cluster.maintenance': {
+        route: 'cluster/maintenance',
+        role: 'operate',
+        says: p => p.on ? 'Put the cluster into maintenance' : 'End the maintenance of the cluster',
+        words: p => [p.on ? 'on' : 'off'],
+        means: p => p.on ? 'Holdfast then checks, restarts and moves nothing. Leases go on: a ' +
+            'node that loses contact with the others still stops its services.' :
+            'Holdfast checks all resources first, and then recovers those that have failed.',
+    },
     'node.pause': {
         route: 'nodes/pause',
         role: 'operate',
@@ -143,7 +152,7 @@ export function requestOf(call) {
     const [folder, verb] = actionOf(call).route.split('/');
     const { name, ...body } = call.params;
 
-    return { target: path`/${folder}/${name}/${verb}`, body };
+    return { target: name ? path`/${folder}/${name}/${verb}` : path`/${folder}/${verb}`, body };
 }
 
 /** @type {(call: Call) => import('./dom.js').View} */

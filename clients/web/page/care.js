@@ -5,7 +5,7 @@ import { h } from './dom.js';
 import { logButton } from './logs.js';
 import { button, counted, ended, mark, prose, sentence, severityMark } from './parts.js';
 import { knownPeers, otherPages } from './peers.js';
-import { actionButton } from './preview.js';
+import { actionButton, clusterMaintenanceButton } from './preview.js';
 import { redraw, state } from './state.js';
 import { SHOW } from './subject.js';
 
@@ -33,6 +33,7 @@ function buttons(item) {
     return [
         calls.filter(call => !actionOf(call).dangerous)
         .map((call, i) => offer(call, item.severity === 'critical' && i === 0 ? 'main' : 'link')),
+        item.kind === 'cluster-maintenance' && !item.does && clusterMaintenanceButton(false),
         item.resource && logButton(item.resource, 'link'),
         show && names.map(name => button(names.length > 1 ? `Why ${name}?` : 'Why?',
             () => show(name), 'link', { key: name })),

@@ -67,7 +67,8 @@ const resourcesView = (resources, group) => resources?.length && h(
     'span.resources', {},
     resources.slice(0, RESOURCES_SHOWN).map(resource => h(
         'span', {}, resource.mark !== 'ok' && (resource.mark !== 'off' || group.mark !== 'off') &&
-        mark(resource.mark), resource.name, resource.maintenance && ' (maintenance)', ' ')),
+        mark(resource.mark), resource.name, resource.maintenance && ' (maintenance)',
+        resource.promoted && h('strong', {}, ' (promoted)'), ' ')),
     resources.length > RESOURCES_SHOWN && `and ${resources.length - RESOURCES_SHOWN} more`);
 
 /** @type {(group: GroupBrief, withResources: boolean) => View} */

@@ -30,7 +30,7 @@ function notDone({ outcome, message, end_text }, where) {
 async function operationProgress(id) {
     /** @type {Operation} */
     const op = await request('GET', path`/operations/${id}`);
-    const where = `${op.group} is ${op.state} on ${op.owner}`;
+    const where = `${op.group} is ${op.state}${op.owner ? ` on ${op.owner}` : ''}`;
 
     if (!op.ended && op.cancelled)
         return { mark: 'busy', text: 'It was cancelled, and is being undone…' };
@@ -71,10 +71,24 @@ async function fencingProgress(name) {
     return { mark: 'ok', text: `Done: ${name} was fenced` };
 }
 
+/** @type {(on?: boolean) => Promise<Progress>} */
+async function maintenanceProgress(on) {
+    /** @type {answers.Cluster} */
+    const { cluster_maintenance: now } = await request('GET', '/cluster');
+
+    if (!on && now?.probing)
+        return { mark: 'busy', text: 'Checking all resources…' };
+    if (!on && now)
+        return { mark: 'warning', text: 'The maintenance was turned on again' };
+    return { mark: 'ok', text: 'Done' };
+}
+
 /** @type {(call: Call, answer: {code: number, index: number}) => Promise<Progress>} */
 async function progress({ method, params }, { code, index }) {
     if (method === 'fence.node')
         return fencingProgress(params.name);
+    if (method === 'cluster.maintenance')
+        return maintenanceProgress(params.on);
     if (params.drain)
         return drainProgress(index, params.name);
     if (HAS_OUTCOME.test(method))

@@ -158,7 +158,7 @@ const quoted = word => /^[\w@%+=:,./-]+$/.test(word) ? word :
  */
 export function commandLine(verb, name, ...more) {
     const options = more.findIndex(word => word.startsWith('--'));
-    const operands = [name, ...more.splice(0, options < 0 ? more.length : options)];
+    const operands = [name || [], more.splice(0, options < 0 ? more.length : options)].flat();
     const words = name.startsWith('-') ? [...more, '--', ...operands] : [...operands, ...more];
 
     return h('p.command', {}, h('span.unseen', {}, 'The same in a shell: '),

@@ -3,6 +3,7 @@ import { lasting } from './clock.js';
 import { h } from './dom.js';
 import { groupsView } from './groups.js';
 import { button, counted, mark, nodeMark, note, prose } from './parts.js';
+import { clusterMaintenanceButton } from './preview.js';
 import { showNodeLoss } from './rehearsal.js';
 import { isLive, redraw, state } from './state.js';
 import { maintenanceButton, showNode } from './why_node.js';
@@ -11,6 +12,7 @@ import { maintenanceButton, showNode } from './why_node.js';
 
 const ROWS_UP_TO_GROUPS = 60;
 const ROWS_UP_TO_NODES = 6;
+const ROWS_UP_TO_SETS = 12;
 const SMALL_TILES_FROM_GROUPS = 1000;
 const CARDS_FIRST = 24; // More than a window of 1400 by 900 shows.
 const FRAME_MS = 17;
@@ -74,6 +76,13 @@ const unplacedCard = (groups, asTiles) => h(
         h('span.word', {}, counted(groups.length, 'group'))),
     h('div.holds', {}, groupsView(groups, 'on no node', asTiles)));
 
+/** @type {(sets: GroupBrief[]) => View} */
+const setsCard = sets => h(
+    'div.card.node.sets', { key: 'sets' },
+    h('div.head', {}, h('h3', {}, 'Groups with copies'),
+        h('span.word', {}, counted(sets.length, 'group set'))),
+    h('div.holds', {}, groupsView(sets, 'with copies', sets.length > ROWS_UP_TO_SETS)));
+
 let hasPainted = false;
 
 /**
@@ -91,7 +100,7 @@ function dueNodes(nodes) {
 }
 
 /** @type {(overview: Overview) => View} */
-export function placesView({ nodes, unplaced }) {
+export function placesView({ nodes, unplaced, sets }) {
     const count = (nodes ?? []).reduce((sum, node) => sum + (node.groups?.length ?? 0),
         unplaced?.length ?? 0);
     const asTiles = count > ROWS_UP_TO_GROUPS || (nodes?.length ?? 0) > ROWS_UP_TO_NODES;
@@ -103,11 +112,12 @@ export function placesView({ nodes, unplaced }) {
         h('ul.nodes', { 'key': 'nodes', 'data-size': size },
             dueNodes(ordered).map(node => nodeCard(node, asTiles)),
             unplaced?.length && unplacedCard(unplaced, asTiles)),
+        sets?.length && setsCard(sets),
     ];
 }
 
 /** @type {(overview: Overview) => View} */
-export function legendView({ nodes }) {
+export function legendView({ nodes, attention }) {
     /** @type {[Mark, string][]} */
     const meanings = [
         ['ok', 'Online'],
@@ -118,7 +128,9 @@ export function legendView({ nodes }) {
     ];
 
     return nodes && [
-        isLive() && h('p', {}, 'Choose a group or node to see its details and actions.'),
+        isLive() && h('p', {}, 'Choose a group or node to see its details and actions. ',
+            !attention?.some(item => item.kind === 'cluster-maintenance') &&
+            clusterMaintenanceButton(true)),
         h('p', { 'aria-hidden': 'true' },
             meanings.map(([name, text]) => h('span.meaning', {}, mark(name), text))),
     ];

@@ -114,3 +114,10 @@ function showPreview(offered) {
 export const actionButton = (label, call, look) => isOffered(call) &&
     button(label.replace(/(…|\.\.\.)?$/, '…'), () => showPreview(call),
         look, { key: label, title: actionOf(call).says(call.params) });
+
+/** @type {(on: boolean) => View} */
+export function clusterMaintenanceButton(on) {
+    const call = { method: 'cluster.maintenance', params: { name: '', on } };
+
+    return actionButton(on ? 'Cluster maintenance' : 'End the maintenance', call, 'link');
+}

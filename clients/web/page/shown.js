@@ -3,7 +3,7 @@
 import { knownPeers } from './peers.js';
 import { state } from './state.js';
 
-/** @type {WeakMap<Overview, Pick<Overview, 'nodes'|'unplaced'>>} */
+/** @type {WeakMap<Overview, Pick<Overview, 'nodes'|'unplaced'|'sets'>>} */
 const doubted = new WeakMap();
 
 /** @type {<T extends {mark?: Mark, word?: string}>(thing: T) => T} */
@@ -67,7 +67,8 @@ export function shown() {
         const nodes =
             last.nodes?.map(node =>
                 ({ ...doubt(node), leader: false, groups: doubtGroups(node.groups) }));
-        doubted.set(last, { nodes, unplaced: doubtGroups(last.unplaced) });
+        const [unplaced, sets] = [last.unplaced, last.sets].map(doubtGroups);
+        doubted.set(last, { nodes, unplaced, sets });
     }
     const node = state.session?.node ?? last.node ?? knownPeers().node;
     const item = silence(node ?? location.host);
@@ -82,8 +83,10 @@ export function shown() {
 }
 
 /** @type {(overview: Overview) => {group: GroupBrief, where: string}[]} */
-export function placedGroups({ nodes, unplaced }) {
-    const places = [...nodes ?? [], { name: 'no node', groups: unplaced }];
+export function placedGroups({ nodes, unplaced, sets }) {
+    const places = [
+        { name: 'its nodes', groups: sets }, ...nodes ?? [], { name: 'no node', groups: unplaced },
+    ];
     return places.flatMap(
         ({ name, groups }) => groups?.map(group => ({ group, where: name })) ?? []);
 }

@@ -17,6 +17,7 @@ import {
     stateText,
 } from './parts.js';
 import { actionButton } from './preview.js';
+import { conditionsView, copiesView, dependenciesView } from './relations.js';
 import { shown, shownGroup } from './shown.js';
 import { typeName } from './types.js';
 import { askedView, askWhyWithTypes, isOld, itemNotes, oldNote, stateWord } from './why.js';
@@ -36,6 +37,7 @@ function nextView(group) {
         [group.rescue_at_ms, 'the group will move to another node'],
         [group.cold_start_at_ms, `another node takes it, unless ${owner} comes back`],
         [group.ending_at_ms, `it is certain to be stopped on ${owner}, and may start elsewhere`],
+        [group.unmet_at_ms, `it moves or stops, if ${owner} still lacks what it requires`],
         [group.failback_at_ms, 'the group may fail back to a preferred node'],
     ];
 
@@ -43,6 +45,8 @@ function nextView(group) {
         operation && note('busy', `Its ${operation.kind ?? 'operation'}`,
             operation.target && ` to ${operation.target}`,
             operation.queued ? ` waits: ${ended(operation.wait_text)}` : ' is in progress.'),
+        group.awaited_dependent &&
+        note('busy', `It waits until ${group.awaited_dependent}, which needs it, has stopped.`),
         obstacle && note('critical', `${obstacle.resource} cannot stop: ${ended(obstacle.text)}`),
         group.may_still_run && note('warning',
             `It may still run on ${owner}, and waits until that is ruled out.`),
@@ -75,6 +79,7 @@ function resourcesView(answer, resources) {
         [
             stateWord(answer, r.state), doubtText(r), r.maintenance && ', in maintenance',
             r.locked && ', locked',
+            !isOld(answer) && r.role_text && h('div.quiet', {}, r.role_text),
         ],
         typeName(r),
         r.providers?.join(', '),
@@ -95,7 +100,8 @@ function body(answer) {
     if (!group)
         return null;
     const { state, owner, placement, nowhere } = group, resources = inStartOrder(group.resources);
-    const explained = state === 'Online' || state === 'Failed' || old;
+    const explained = state === 'Online' || state === 'Failed' || old || group.members;
+    const moves = !group.set && !group.members;
     return [
         oldNote(answer),
         h('p', {}, stateWord(answer, state), doubtText(group), owner && ` on ${owner}`,
@@ -103,17 +109,21 @@ function body(answer) {
             group.persistent && `; desired state ${group.persistent}`, '.'),
         group.preferred?.length && h('p', {}, `Preferred nodes: ${group.preferred.join(', ')}.`),
         !old && itemNotes(shown(),
-            item => ['group-failing', 'group-late', 'maintenance-overdue']
+            item => ['group-failing', 'group-late', 'maintenance-overdue', 'copies-missing']
             .includes(item.kind ?? ''),
             group.name),
         !old && [resources.map(failureView), resources.map(noticeView), nextView(group)],
         !explained && because(`It is ${stateText(state)}`, group.why),
-        !old && answer.stays && note('notice', `It cannot leave ${owner}: ${ended(answer.stays)}`),
+        copiesView(answer, group),
+        conditionsView(group),
+        !old && moves && answer.stays &&
+        note('notice', `It cannot leave ${owner}: ${ended(answer.stays)}`),
         !old && diskGuardsView(resources.map(resource => resource.disk_guard)),
         nowhere?.candidates?.length && h('h3', {}, 'No node can take it'),
         candidateTable(nowhere?.candidates),
-        because(`It ${old ? 'was' : 'is'} on ${owner}`, placement?.why),
-        candidateTable(placement?.candidates),
+        moves && because(`It ${old ? 'was' : 'is'} on ${owner}`, placement?.why),
+        moves && candidateTable(placement?.candidates),
+        dependenciesView(answer, group),
         resourcesView(answer, resources),
         askedView(answer),
     ];
@@ -141,11 +151,12 @@ function buttons(group) {
     return [
         state !== 'Online' && !operation &&
         actionButton('Start', { method: 'group.online', params }),
-        actionButton('Move', { method: 'group.move', params }),
+        !group.set && !group.members && actionButton('Move', { method: 'group.move', params }),
         (state !== 'Offline' || persistent === 'Online') &&
         actionButton('Stop', { method: 'group.offline', params }),
-        operation && actionButton('Cancel its operation', { method: 'group.cancel', params }),
-        resource && logButton(resource),
+        operation && !group.set && !group.members &&
+        actionButton('Cancel its operation', { method: 'group.cancel', params }),
+        resource && !group.members && logButton(resource),
     ];
 }
 

@@ -1,4 +1,5 @@
 // The dialog of a node: its state and the cause, its groups, its buttons.
+import { path, problemOf, read } from './api.js';
 import { ago, duration, lasting, until } from './clock.js';
 import { openDialog } from './dialog.js';
 import { h } from './dom.js';
@@ -78,7 +79,27 @@ function lapseView({ lapse, state }) {
         lapse.why ? `It reports that ${ended(lapse.why.cause_text)}` : unexplained);
 }
 
-/** @type {(answer: WhyAnswer) => View} */
+/** @type {(attributes?: answers.Attribute[]) => View} */
+const attributesView = attributes => attributes?.length && [
+    h('h3', {}, 'Attributes'),
+    cutTable(['Attribute', 'Value', 'Lifetime', 'Written by'], attributes, one => [
+        one.name,
+        [one.value, !one.in_effect && h('span.quiet', {}, ' (overridden)')],
+        one.lifetime === 'reboot' ? 'until the node is down' : one.lifetime,
+        [one.writer ?? 'an operator', one.since_ms && `, ${ago(one.since_ms)}`],
+    ]),
+];
+
+/** @type {(name: string) => Promise<WhyAnswer & Partial<answers.Attributes>>} */
+async function load(name) {
+    const answer = await askWhy('node', name);
+    const listed = isOld(answer) ? null :
+        await read(path`/attributes?node=${name}`).catch(error => problemOf(error) && null);
+
+    return { ...answer, ...listed };
+}
+
+/** @type {(answer: WhyAnswer & Partial<answers.Attributes>) => View} */
 function body(answer) {
     const { node } = answer, groups = answer.groups ?? [];
 
@@ -109,6 +130,7 @@ function body(answer) {
             [stateWord(answer, group.state), doubtText(group), group.owner && ` on ${group.owner}`],
             group.placed?.cause_text,
         ]),
+        attributesView(answer.attributes),
         askedView(answer),
     ];
 }
@@ -145,7 +167,7 @@ export function showNode(name) {
             name,
             h('span.quiet', {}, ' ', answer?.node?.address),
         ],
-        load: () => askWhy('node', name),
+        load: () => load(name),
         body,
         buttons: answer => answer?.node && buttons(answer.node),
         bottom: () => commandLine('why', name),

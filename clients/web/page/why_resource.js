@@ -69,14 +69,16 @@ function body(answer) {
     if (!resource)
         return null;
     const { state, owner, since_ms, why, providers, possible, maintenance, locked } = resource;
+    const hosts = resource.runs_on?.join(', ') ?? owner;
     const word = stateWord(answer, state);
     return [
         oldNote(answer),
-        h('p', {}, word, doubtText(resource), owner && ` on ${owner}`,
+        h('p', {}, word, doubtText(resource), hosts && ` on ${hosts}`,
             !isOld(answer) && lasting(since_ms),
             `, in group ${answer.group?.name}.`,
             providers?.length && ` It depends on ${providers.join(', ')}.`,
             possible && ` It may run only on ${possible.join(', ') || 'no node'}.`),
+        !isOld(answer) && resource.role_text && h('p', {}, `Role: ${ended(resource.role_text)}`),
         maintenance && note('warning', 'It is in maintenance: Holdfast does not act if it fails.'),
         !isOld(answer) && noticeView(resource),
         locked && note('busy', 'It is locked: it asks not to be stopped or moved now.'),
@@ -98,16 +100,16 @@ function buttons(resource) {
         state !== 'Offline' && actionButton('Stop', { method: 'resource.offline', params }),
         actionButton(maintenance ? 'End maintenance' :
             'Maintenance', { method: 'resource.maintenance', params: { name, on: !maintenance } }),
-        logButton(name),
+        !resource.runs_on && logButton(name),
     ];
 }
 
 /** @type {(name: string) => Promise<Answer>} */
 async function load(name) {
-    const [answer, settings] = await Promise.all([
-        askWhyWithTypes('resource', name),
-        read(path`/resources/${name}/settings`).catch(error => problemOf(error) && null),
-    ]);
+    const answer = await askWhyWithTypes('resource', name);
+    const settings = await read(path`/resources/${resourceOf(answer)?.original ?? name}/settings`)
+        .catch(error => problemOf(error) && null);
+
     return { ...answer, settings };
 }
 

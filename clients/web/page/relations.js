@@ -1,0 +1,55 @@
+// The parts of a group's dialog about its copies, its dependencies and its conditions.
+import { h } from './dom.js';
+import { button, cutTable, mark, table } from './parts.js';
+import { shownGroup } from './shown.js';
+import { isOld, stateWord } from './why.js';
+import { showGroup } from './why_group.js';
+
+/** @typedef {import('./dom.js').View} View */
+
+const ALL_NODES = 0xffffffff;
+
+/** @type {Record<string, string>} */
+const KIND_WORDS = {
+    'any-node': 'on any node',
+    'same-node': 'on the same node',
+    'start-only': 'only to start first',
+};
+
+/** @type {(name: string) => View} */
+const link = name => button(name, () => showGroup(name), 'link', { key: name });
+
+/** @type {(name: string) => View} */
+const markedLink = name => [mark(shownGroup(name)?.group.mark), link(name)];
+
+/** @type {(answer: WhyAnswer, group: Group) => View} */
+export const copiesView = (answer, { set, copies, members }) => [
+    set && h('p', {}, 'It is a copy of ', link(set), ', and never moves.'),
+    members && h('h3', {}, `Copies: ${copies === ALL_NODES ? 'one on each node' : copies}`),
+    members && table(['Copy', 'State', 'Reason'], members.map(
+        ({ name, state, reason }) => [markedLink(name), stateWord(answer, state), reason])),
+];
+
+/** @type {(answer: WhyAnswer, group: Group) => View} */
+export const dependenciesView = (answer, { providers, dependents }) => [
+    (providers || dependents) && h('h3', {}, 'Dependencies between groups'),
+    cutTable(['It needs', 'How', 'Met'], providers ?? [], ({ name, kind, implied, met }) => [
+        markedLink(name),
+        [KIND_WORDS[kind] ?? kind, implied && ', to promote its copy'],
+        isOld(answer) ? 'not known' : met ? 'yes' : h('strong', {}, 'no'),
+    ]),
+    dependents && h('p', {}, 'Needed by ', dependents.map((name, i) => [i > 0 && ', ', link(name)]),
+        '.'),
+];
+
+/** @type {(verb: string, conditions?: string[]) => View} */
+const conditionList = (verb, conditions) => conditions?.length &&
+    h('p', {}, `It ${verb} a node with `, h('code', {}, conditions.join(', ')), '.');
+
+/** @type {(group: Group) => View} */
+export const conditionsView = ({ properties, unmet }) => [
+    conditionList('prefers', /** @type {string[]} */ (properties?.Prefers)),
+    conditionList('requires', /** @type {string[]} */ (properties?.Requires)),
+    table(['Excluded node', 'Does not meet', 'The attribute is'], (unmet ?? []).map(
+        ({ node, condition, value }) => [node, h('code', {}, condition), value ?? 'missing'])),
+];

@@ -1,0 +1,100 @@
+#include "node/views/copy_metrics.h"
+
+#include "groupmgr/attributes.h"
+#include "groupmgr/group_dependencies.h"
+#include "groupmgr/promotion.h"
+#include "groupmgr/set_state.h"
+
+/* A longer list is left out: each sample would be a series on each node. */
+enum { SAMPLES_MAX = 2000 };
+
+struct samples {
+    const char *key, *labels[2];
+    void (*gather)(const struct cluster *c, struct samples *to);
+    struct sink *sink; /* NULL: only count. */
+    uint32_t count;
+};
+
+static void add(struct samples *to, const char *first, const char *second, int64_t value)
+{
+    to->count++;
+    if (to->sink == NULL)
+        return;
+    sink_map(to->sink, second != NULL ? 3 : 2);
+    sink_kv_str(to->sink, to->labels[0], first);
+    if (second != NULL)
+        sink_kv_str(to->sink, to->labels[1], second);
+    sink_str(to->sink, "value");
+    sink_int(to->sink, value);
+}
+
+static void gather_online(const struct cluster *c, struct samples *to)
+{
+    for (const struct group *set = NULL; (set = cluster_next_set(c, set)) != NULL;)
+        add(to, set->name, NULL, set_census(set).online);
+}
+
+static void gather_expected(const struct cluster *c, struct samples *to)
+{
+    for (const struct group *set = NULL; (set = cluster_next_set(c, set)) != NULL;)
+        add(to, set->name, NULL, set->persistent_online ? set_census(set).expected : 0);
+}
+
+static void gather_roles(const struct cluster *c, struct samples *to)
+{
+    for (const struct group *set = NULL; (set = cluster_next_set(c, set)) != NULL;)
+        for (unsigned i = 0; i < set->resource_count; i++) {
+            const struct resource *original = set->resources[i];
+
+            for (unsigned k = 0; resource_promotion(original) != NULL && k < set->member_count; k++)
+                add(to, cluster_node_name(c, set->members[k]->owner), original->name,
+                    copy_is_promoted(resource_copy_in(original, set->members[k])));
+        }
+}
+
+static void add_dependencies(struct samples *to, const struct group *g)
+{
+    for (unsigned i = 0; i < g->provider_count && to->count <= SAMPLES_MAX; i++)
+        add(to, g->name, g->providers[i].group->name, group_dependency_is_met(g, &g->providers[i]));
+}
+
+static void gather_dependencies(const struct cluster *c, struct samples *to)
+{
+    for (const struct group *set = NULL; (set = cluster_next_set(c, set)) != NULL;)
+        add_dependencies(to, set);
+    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
+        add_dependencies(to, g);
+}
+
+static void gather_attributes(const struct cluster *c, struct samples *to)
+{
+    const struct attribute *a = NULL;
+    int64_t number = 0;
+
+    for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;)
+        for (unsigned i = 0; (a = cluster_attribute_at(c, n->id, i)) != NULL; i++)
+            if (attribute_number(a->value, &number) &&
+                cluster_attribute(c, n->id, a->name) == a->value)
+                add(to, a->name, n->name, number);
+}
+
+void view_copy_metrics(const struct view *v, struct sink *s)
+{
+    static const struct samples lists[COPY_METRICS_PAIRS] = {
+        {"copies_online", {"group"}, .gather = gather_online},
+        {"copies_expected", {"group"}, .gather = gather_expected},
+        {"promoted", {"node", "resource"}, .gather = gather_roles},
+        {"dependencies", {"group", "provider"}, .gather = gather_dependencies},
+        {"attributes", {"attribute", "node"}, .gather = gather_attributes},
+    };
+
+    for (size_t i = 0; i < COPY_METRICS_PAIRS; i++) {
+        struct samples counted = lists[i], written = lists[i];
+
+        counted.gather(v->cluster, &counted);
+        sink_kv_array(s, counted.key, counted.count <= SAMPLES_MAX ? counted.count : 0);
+        written.sink = s;
+        if (counted.count <= SAMPLES_MAX)
+            written.gather(v->cluster, &written);
+    }
+}
