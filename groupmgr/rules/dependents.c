@@ -127,6 +127,9 @@ static void start_queue(struct cluster *c, struct group_record *g)
                                                      : 0;
         op->kind = OPERATION_ONLINE;
         op->target = 0;
+        /* A cause that names a node would name the wrong one by the time of the start. */
+        if (op->cause != CAUSE_REQUESTED_ONLINE && op->cause != CAUSE_REQUESTED_MOVE)
+            op->cause = CAUSE_PROVIDER_BACK;
         queue_put(c, g, CAUSE_WAITS_FOR_PROVIDER);
         return;
     }

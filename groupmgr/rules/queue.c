@@ -159,6 +159,8 @@ static void queue_keep(struct cluster *c, struct group_record *g, enum cause wai
     if (op->wait != wait) {
         op->wait = wait;
         group_note_operation(c, g, op, wait, 0);
+        if (group_is_linked(g)) /* Its dependents must learn whether it is still coming. */
+            group_touch(c, g, wait);
     }
 }
 
