@@ -187,10 +187,20 @@ void dependent_review(struct cluster *c, struct group_record *g)
     }
 }
 
+/* A walk finds only the members on the present owner of `g`. */
+static void review_members_left(struct cluster *c, const struct group_record *g, uint32_t node)
+{
+    const struct group *d;
+
+    for (unsigned i = 0; (d = group_dependent_at(&g->group, i)) != NULL; i++)
+        if (group_is_set(d) && group_member_on(d, node) != NULL)
+            dependent_review(c, group_instance_for(d, node));
+}
+
 static void announce(struct cluster *c, struct group_record *g)
 {
     struct group_walk up = {.from = &g->group}, down = up;
-    uint32_t changed = g->announced.flags;
+    uint32_t changed = g->announced.flags, owner = g->announced.owner;
     const struct group *other;
 
     if (is_announced(g))
@@ -200,6 +210,8 @@ static void announce(struct cluster *c, struct group_record *g)
     digest_touch(c, &g->tracked);
     while ((other = group_next_dependent(&down)) != NULL)
         dependent_review(c, group_record(other));
+    if (owner != g->group.owner)
+        review_members_left(c, g, owner);
     while ((changed & ANNOUNCED_RUNS) != 0 && (other = group_next_provider(&up)) != NULL)
         touch_if_due(c, group_record(other));
     /* Once one member serves, the others need not wait for the dependents of the set. */
