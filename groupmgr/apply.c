@@ -197,6 +197,19 @@ static void answer_unconfirmed_offline(const struct cluster *c, struct reply *re
                              owner->node.name);
 }
 
+/* The caller may not know that its call stops other groups, too. */
+static void answer_dependents(const struct cluster *c, struct reply *reply)
+{
+    const struct outcome *o = cluster_outcome(c, c->index);
+    const struct group_record *g = o != NULL ? find_group(c, o->group) : NULL;
+    const struct group *dependent = g != NULL ? group_running_dependent(g) : NULL;
+
+    if (dependent != NULL && outcome_operation_kind(o) != OPERATION_ONLINE &&
+        dependent->state == GROUP_PENDING)
+        refuse(reply, reply->code, "groups that depend on %s stop, too, such as %s", g->group.name,
+               dependent->name);
+}
+
 static void dispatch(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
     unsigned first_event = cluster_change_count(c);
@@ -224,6 +237,8 @@ static void dispatch(struct cluster *c, const struct command *cmd, struct reply 
         settled &= settle_all(c);
     outcome_open(c, cmd, reply->code);
     outcomes_follow(c, first_event);
+    if (reply->code == ERROR_IO_PENDING && c->linked.count > 0)
+        answer_dependents(c, reply);
     if (!settled)
         answer_cut_off(c, cmd, reply);
     if (reply->code == 0 && c->level >= KEPT_OUTCOMES_LEVEL)

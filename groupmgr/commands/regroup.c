@@ -5,6 +5,7 @@
 
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/commands/promotions.h"
+#include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/target.h"
 #include "groupmgr/rules/terminate_budget.h"
 #include "groupmgr/state/changed.h"
@@ -98,6 +99,20 @@ static uint32_t party_check(const struct party *p, const struct group_record *to
     return 0;
 }
 
+/* The move must not take a provider away from anything that runs. */
+static uint32_t dependents_check(const struct resource_record *r, const struct group_record *to,
+                                 struct reply *reply)
+{
+    const struct group_record *provider = resource_runs(r) ? group_record(r->resource.group) : to;
+    const struct group *dependent = group_running_dependent(provider);
+
+    if (dependent != NULL && r->resource.state != RESOURCE_OFFLINE)
+        return refuse(reply, ERROR_INVALID_STATE,
+                      "%s runs and depends on %s. Remove that dependency first", dependent->name,
+                      provider->group.name);
+    return resource_runs(r) ? group_provided_check(to, to->owner, reply) : 0;
+}
+
 /* ---------------------------------------------------------------- the move */
 
 static void list_leave(struct group *g, const struct resource *r)
@@ -179,6 +194,8 @@ uint32_t apply_resource_move(struct cluster *c, const struct command *cmd, struc
         return code;
     party = party_gather(c, r);
     code = party_check(&party, to, reply);
+    for (unsigned i = 0; code == 0 && i < party.count; i++)
+        code = dependents_check(party.members[i], to, reply);
     for (unsigned i = 0; code == 0 && i < party.count; i++)
         code = promotion_move_check(party.members[i], to, reply);
     for (unsigned i = 0; code == 0 && i < party.count; i++) {

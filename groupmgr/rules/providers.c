@@ -369,6 +369,16 @@ const struct resource *dependents_locked(const struct group_record *g)
     return locked;
 }
 
+const struct group *group_running_dependent(const struct group_record *g)
+{
+    struct group_search s = search_stopped_with(g);
+    unsigned own = group_is_set(&g->group) ? g->group.member_count : 1;
+    const struct group *d = s.found.count > own ? &s.found.groups[own]->group : NULL;
+
+    group_search_release(&s);
+    return d;
+}
+
 bool group_is_needed_here(const struct group_record *g)
 {
     struct group_search s = search_stopped_with(g);

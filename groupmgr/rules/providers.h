@@ -53,6 +53,8 @@ bool groups_let_stop(const struct resource_record *r);
 bool group_awaits_local_dependent(const struct group_record *g);
 /* Get a locked resource of the groups that a stop of `g` would stop; NULL: none. */
 const struct resource *dependents_locked(const struct group_record *g);
+/* Get a running group that a stop of `g` would stop; NULL: none. */
+const struct group *group_running_dependent(const struct group_record *g);
 /* Return whether a stop of `g` would stop a plain group on the same node. */
 bool group_is_needed_here(const struct group_record *g);
 /* Return whether `victim` must not stop in favour of `g`: `g` needs it, or a running group does

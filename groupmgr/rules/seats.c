@@ -115,6 +115,8 @@ void seat_withdraw(struct cluster *c, struct group_record *member)
 {
     spare_set(c, member, spare_reason(member));
     spare_stop(c, member);
+    if (group_stops_for_provider(member)) /* It has planned to start again. */
+        group_touch(c, member, member->group.spare);
 }
 
 void spare_retry_due(struct cluster *c, struct resource_record *r)

@@ -202,7 +202,8 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
     }
     const struct resource *run = view_telling_copy(r);
 
-    sink_map(s, 22 + view_copies_pairs(r) + view_role_pairs(r) + POLICY_PAIRS + 6 * (detail == VIEW_ALL));
+    sink_map(s, 22 + view_copies_pairs(r) + view_role_pairs(r) + POLICY_PAIRS +
+                    (detail == VIEW_ALL ? 6u : 0u));
     sink_kv_uint(s, "id", r->id);
     sink_kv_str(s, "name", r->name);
     sink_kv_str(s, "group", r->group->name);
