@@ -291,7 +291,7 @@ static bool drain_members(struct cluster *c, struct node_record *n)
         if (m == NULL)
             continue;
         if (m->group.spare == CAUSE_NONE && !group_is_needed_here(m) &&
-            !(drain_lets_remain(n) && group_is_locked(m)))
+            !(drain_lets_remain(n) && (group_is_locked(m) || dependents_locked(m) != NULL)))
             seat_withdraw(c, m);
         waits |= !group_rests(m);
     }

@@ -115,6 +115,8 @@ void seat_withdraw(struct cluster *c, struct group_record *member)
 {
     spare_set(c, member, spare_reason(member));
     spare_stop(c, member);
+    if (!member->touched) /* A stop that goes on may have planned to start again. */
+        group_touch(c, member, member->group.spare);
     if (group_stops_for_provider(member)) /* It has planned to start again. */
         group_touch(c, member, member->group.spare);
 }
@@ -205,6 +207,8 @@ static void seat_give(struct cluster *c, struct group_record *m, bool start)
     counters_reset(c, m);
     if (start)
         group_start(c, m, OPERATION_ONLINE, CAUSE_COPY_NEEDED);
+    else
+        group_touch(c, m, CAUSE_COPY_NEEDED);
 }
 
 /* A member that cannot start yet gets a seat, too, if no other can. It then waits in the queue,
