@@ -253,7 +253,7 @@ void member_remove(struct cluster *c, struct group_record *member)
 
 /* -------------------------------------------------------------- snapshots */
 
-void member_read(struct cluster *c, struct group_record *g, struct field_reader *r)
+void set_member_read(struct cluster *c, struct group_record *g, struct field_reader *r)
 {
     if (g->group.id < COPY_ID_MIN)
         return;

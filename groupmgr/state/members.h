@@ -25,7 +25,7 @@ void member_follow_names(struct cluster *c, struct group_record *member);
 uint32_t member_refuse(const struct group_record *g, struct reply *reply);
 
 /* For snapshots: link a group or resource that has just been inserted to its set or original. */
-void member_read(struct cluster *c, struct group_record *g, struct field_reader *r);
+void set_member_read(struct cluster *c, struct group_record *g, struct field_reader *r);
 bool copy_read(struct resource_record *r);
 /* Check a set's members against its definition: returns what is wrong, or NULL. */
 const char *members_fault(const struct cluster *c, const struct group_record *set);

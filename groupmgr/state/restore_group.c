@@ -116,7 +116,7 @@ bool group_read(struct cluster *c, const struct value *v)
         return false;
     if (group_is_set(group))
         set_adopt(c, g);
-    member_read(c, g, &r);
+    set_member_read(c, g, &r);
     group->token = read_uint(&r, "token", UINT64_MAX);
     group->persistent_online = read_bool(&r, "persistent_online");
     operation_read(c, &r, "operation", &group->operation);
