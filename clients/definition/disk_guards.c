@@ -7,7 +7,7 @@
 #include "groupmgr/claim.h"
 
 /* A slow node delays each question. The steps themselves report the disks that are left out. */
-enum { PATIENCE_MS = 5000, PROVIDERS_MAX = 64 };
+enum { PATIENCE_MS = 5000, DESCRIBED_MAX = 64 };
 
 static const struct step *find_step(const struct plan *plan, const char *method, const char *name)
 {
@@ -36,7 +36,7 @@ static void add_providers(struct arena *a, const struct plan *plan, const char *
     const struct step *step = find_step(plan, "resource.dependencies", name);
     const char *at = step != NULL ? tree_text_at(&step->params, "expression") : "";
 
-    while ((at = strchr(at, '[')) != NULL && providers->len < PROVIDERS_MAX) {
+    while ((at = strchr(at, '[')) != NULL && providers->len < DESCRIBED_MAX) {
         at++;
         const char *provider = arena_strndup(a, at, strcspn(at, "]"));
         if (tree_find_named(providers, provider) != NULL)
