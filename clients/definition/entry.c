@@ -76,16 +76,16 @@ static bool is_quantities(const struct value *v)
     return v->len == 0 || (equals != NULL && equals[strspn(equals, "= 0123456789,")] == '\0');
 }
 
-enum link_kind entry_link_kind(const struct value_pair *p)
+enum group_link entry_link_kind(const struct value_pair *p)
 {
-    enum link_kind kind = 0;
+    enum group_link kind = 0;
 
     while (kind < LINK_KINDS && !value_is_str(&p->key, link_words[kind].key))
         kind++;
     return kind == LINK_ANY_NODE && is_quantities(&p->value) ? LINK_KINDS : kind;
 }
 
-struct value entry_links(struct arena *a, const struct entry *group, enum link_kind kind)
+struct value entry_links(struct arena *a, const struct entry *group, enum group_link kind)
 {
     struct value names = TREE_ARRAY;
 
@@ -101,7 +101,7 @@ struct value links_of_answer(struct arena *a, const struct value *group)
     struct value providers = tree_array_at(group, "providers"), links = TREE_MAP;
 
     for (uint32_t i = 0; i < providers.len; i++)
-        for (enum link_kind kind = 0; kind < LINK_KINDS; kind++)
+        for (enum group_link kind = 0; kind < LINK_KINDS; kind++)
             if (value_is_str(value_get(&providers.items[i], "declared"), link_words[kind].kind))
                 tree_put(a, &links, tree_text_at(&providers.items[i], "name"), tree_number(kind));
     return links;
@@ -109,7 +109,7 @@ struct value links_of_answer(struct arena *a, const struct value *group)
 
 void entry_put_links(struct arena *a, const struct entry *group, struct value *table)
 {
-    for (enum link_kind kind = 0; kind < LINK_KINDS; kind++) {
+    for (enum group_link kind = 0; kind < LINK_KINDS; kind++) {
         struct value names = entry_links(a, group, kind);
 
         if (names.len > 0)

@@ -22,7 +22,7 @@ enum wanted { WANTED_AS_IS, WANTED_OFFLINE, WANTED_ONLINE, WANTED_ABSENT };
 extern const char *const wanted_words[WANTED_ABSENT + 1]; /* NULL for WANTED_AS_IS. */
 
 /* The kinds of dependencies between groups, with their words in a tree and in calls. */
-enum link_kind { LINK_ANY_NODE, LINK_SAME_NODE, LINK_START_ONLY, LINK_KINDS };
+enum group_link { LINK_ANY_NODE, LINK_SAME_NODE, LINK_START_ONLY, LINK_KINDS };
 extern const struct link_words {
     const char *key, *kind;
 } link_words[LINK_KINDS];
@@ -45,7 +45,7 @@ struct entry {
     struct entries resources;
     bool start_is_coming;    /* The cluster may be about to start its resources. */
     struct entry **in_order; /* The resources, each after those that it needs. */
-    struct value links;      /* A map from its providers to their enum link_kind. */
+    struct value links;      /* A map from its providers to their enum group_link. */
     unsigned depth;          /* Length of the longest chain of its providers in the tree. */
     struct entry *relative;  /* The same for all groups that dependencies connect. */
 
@@ -83,9 +83,9 @@ struct entry *entries_find(const struct entries *list, const char *name); /* NUL
 /* Return whether `key` has a meaning of its own in the table of such an object. */
 bool entry_key_is_reserved(enum entry_kind kind, const char *key);
 /* Get the kind of dependency that a pair in the table of a group lists; LINK_KINDS: none. */
-enum link_kind entry_link_kind(const struct value_pair *p);
+enum group_link entry_link_kind(const struct value_pair *p);
 /* Get the sorted names of the providers of one kind; nil: none. */
-struct value entry_links(struct arena *a, const struct entry *group, enum link_kind kind);
+struct value entry_links(struct arena *a, const struct entry *group, enum group_link kind);
 /* Get `links` of an answer to group.get, which may be NULL. */
 struct value links_of_answer(struct arena *a, const struct value *group);
 /* Add the dependencies of `group` to its table. */

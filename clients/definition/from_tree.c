@@ -53,7 +53,7 @@ static bool refuse_property(struct reading *r, const struct entry *e, const stru
     for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++)
         if (entry_key_is_reserved(e->kind, keys[i]))
             nearest_take(keys[i], &n);
-    for (enum link_kind kind = 0; e->kind == ENTRY_GROUP && kind < LINK_KINDS; kind++)
+    for (enum group_link kind = 0; e->kind == ENTRY_GROUP && kind < LINK_KINDS; kind++)
         nearest_take(link_words[kind].key, &n);
     return REFUSE(r, name,
                   p->value.type == VALUE_MAP && n.best == NULL

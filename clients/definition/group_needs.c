@@ -176,7 +176,7 @@ static bool has_link(const struct entry *g, const struct value_pair *link)
 void planner_note_links(struct planner *p, const struct entry *want, const struct entry *have,
                         struct value *settings)
 {
-    for (enum link_kind kind = 0; kind < LINK_KINDS; kind++) {
+    for (enum group_link kind = 0; kind < LINK_KINDS; kind++) {
         struct value from = entry_links(p->arena, have, kind),
                      to = entry_links(p->arena, want, kind);
         bool differs = from.len != to.len;
