@@ -266,9 +266,11 @@ void view_group_brief(const struct view *v, const struct group *g, enum view_det
         view_group(v, g, false, s);
         return;
     }
-    sink_map(s, 2);
+    sink_map(s, g->set != NULL ? 3 : 2);
     sink_kv_uint(s, "id", g->id);
     sink_kv_str(s, "name", g->name);
+    if (g->set != NULL)
+        sink_kv_str(s, "set", g->set->name);
 }
 
 void view_groups(const struct view *v, struct sink *s)

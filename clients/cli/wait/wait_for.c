@@ -71,10 +71,20 @@ static int take_state(struct cli *cli, const char **ret)
                      cli->rest[cli->rest_count - 1], all);
 }
 
-static bool is_on(const struct goal *g, const char *owner)
+static bool has_node(const struct value *object, const char *node)
 {
-    return (g->node == NULL || name_equal(g->node, owner)) &&
-           (g->not_node == NULL || !name_equal(g->not_node, owner));
+    struct value hosts = tree_array_at(object, "runs_on");
+
+    for (uint32_t i = 0; i < hosts.len; i++)
+        if (hosts.items[i].type == VALUE_STR && name_equal(hosts.items[i].str, node))
+            return true;
+    return name_equal(tree_text_at(object, "owner"), node);
+}
+
+static bool is_on(const struct goal *g, const struct value *object)
+{
+    return (g->node == NULL || has_node(object, g->node)) &&
+           (g->not_node == NULL || !has_node(object, g->not_node));
 }
 
 /* Returns whether `v`, an object or each object of a list, has the state that `g` asks for. */
@@ -86,7 +96,7 @@ static bool is_reached(const struct goal *g, struct arena *a, const struct value
         if (!name_equal(text_field(a, &v->items[i], "state"), g->state))
             return false;
     return v->type == VALUE_ARRAY ||
-           (name_equal(text_state(a, v, "state"), g->state) && is_on(g, text_field(a, v, "owner")));
+           (name_equal(text_state(a, v, "state"), g->state) && is_on(g, v));
 }
 
 /* Describe the present state: "Online on n2". If `v` is a list, name the objects that do not have
@@ -264,14 +274,14 @@ static int show_reached(struct cli *cli, const struct goal *g, struct arena *a,
 }
 
 /* Get the resource that has just stayed online, and so keeps `v` from the goal; NULL: none. */
-static const struct value *find_stayed(const struct goal *g, struct arena *a, const struct value *v)
+static const struct value *find_stayed(const struct goal *g, const struct value *v)
 {
     const struct value *r = g->state != NULL && v->type == VALUE_MAP ? outcome_stayed(v) : NULL;
 
     if (r == NULL || value_get_map(v, "operation") != NULL ||
         value_number(v, "since_ms") + STAYED_LATELY_MS < clock_wall_ms())
         return NULL;
-    return strcmp(g->state, "Offline") == 0 || !is_on(g, text_field(a, v, "owner")) ? r : NULL;
+    return strcmp(g->state, "Offline") == 0 || !is_on(g, v) ? r : NULL;
 }
 
 static int show_stayed(struct cli *cli, const struct goal *g, struct arena *a,
@@ -297,7 +307,7 @@ static int wait_for(struct cli *cli, struct goal *g)
         struct arena a = {0};
         int status = look(cli, g, true, &a, &v);
         bool reached = status == CLI_DONE && is_reached(g, &a, v);
-        bool settled = reached || (status == CLI_DONE && find_stayed(g, &a, v) != NULL);
+        bool settled = reached || (status == CLI_DONE && find_stayed(g, v) != NULL);
 
         /* An object that gets its state during the wait needs no proof: its node has reported
          * that state. */

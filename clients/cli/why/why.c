@@ -156,6 +156,7 @@ static void tell_set(const struct story *s)
             story_is_past(s) ? "was " : "", story_state(s, text_state(s->a, s->group, "state")),
             text_persistent(s->a, s->group), text_copies(s->a, s->group));
     show_members(s->cli, s->a, s->group);
+    tell_status(s);
     fprintf(s->out, "\nFor one copy: `holdfast why %s`\n",
             shell_operand(arena_printf(s->a, "%s@NODE", name)).text);
 }
