@@ -68,5 +68,6 @@ def import_and_start(servers: Servers) -> str:
 
 def scores(host: Host) -> dict[str, float]:
     """Of the nodes that have one, under Holdfast."""
-    return {a["node"]: float(a["value"]) for a in host.ask("attribute", "list") or []
+    listed = host.ask("attribute", "list") or {"attributes": []}
+    return {a["node"]: float(a["value"]) for a in listed["attributes"]
             if a["name"] == "master-server" and a["in_effect"]}

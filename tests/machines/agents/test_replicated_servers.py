@@ -1,15 +1,22 @@
-"""Debian's unchanged promotable agents with their servers, watched by a client outside."""
+"""Debian's unchanged promotable agents with their servers, watched by a client outside.
+
+The logs stay in build/agents-logs."""
 import contextlib
 import os
 import time
 
 import pytest
 from hosts import cluster, wait_for
+from paths import TOP
 from replicated import cib
 from replicated.client import PATIENCE_S, Client
 from replicated.servers import Galera, Pgsql, Pgsqlms, Redis, Stateful, how_to
 
 LEASE_MS = int(os.environ.get("LEASE_MS") or 5000)
+LOGS = {"events": "holdfast events --since -1h; holdfast node attributes; holdfast export",
+        "monitor": "cat /var/lib/holdfast/monitor.log",
+        "agent": "cat /var/lib/holdfast/resources/*.log /var/log/postgresql/agent.log",
+        "journal": "journalctl -o short-precise; cat /var/log/mysql/* /var/log/redis/*"}
 
 
 class Trial:
@@ -106,6 +113,16 @@ def cut_off_but_replicating(host):
     host.heal()
 
 
+def keep_logs(hosts):
+    test = os.environ["PYTEST_CURRENT_TEST"].rpartition(":")[2].split()[0]
+    directory = TOP / "build/agents-logs" / test.strip("]").rpartition("[")[2]
+    directory.mkdir(parents=True, exist_ok=True)
+    for host in hosts:
+        for name, script in LOGS.items():
+            text = host.machine.try_run("sh", "-c", script).stdout if host.machine.pid else ""
+            (directory / f"{host.name}.{name}").write_text(text)
+
+
 @contextlib.contextmanager
 def trial_of(kind):
     with cluster(3, lease_ms=LEASE_MS, shared_mounts=True) as hosts:
@@ -114,10 +131,8 @@ def trial_of(kind):
         with contextlib.closing(Client(servers)) as client:
             try:
                 yield Trial(servers, client)
-            except Exception:
-                for host in [host for host in hosts if host.machine.pid][:2]:
-                    print(host.sh("holdfast events && holdfast node attributes || true"))
-                raise
+            finally:
+                keep_logs(hosts)
 
 
 @pytest.mark.parametrize("kind", [Stateful, Redis, Pgsqlms, Pgsql, Galera])
