@@ -3,6 +3,7 @@
 #include "clients/common/request.h"
 #include "clients/definition/calls.h"
 #include "groupmgr/names.h"
+#include "groupmgr/sets.h"
 #include "groupmgr/state/level.h"
 
 enum { PAGE_ITEMS = 1000 };
@@ -106,7 +107,7 @@ static bool read_groups(struct remote *r, const struct value *only, struct clust
         const char *name = tree_text_at(&groups.items[i], "name");
 
         if (only != NULL ? tree_find_sorted(only, name).type != VALUE_NIL
-                         : tree_text_at(&groups.items[i], "set")[0] == '\0')
+                         : value_number(&groups.items[i], "id") < COPY_ID_MIN)
             ok = read_group(r, name, all);
     }
     return ok;
