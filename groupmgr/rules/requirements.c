@@ -63,7 +63,7 @@ void requirements_compare(struct cluster *c, struct node_record *n, bool *was_me
         else
             group_touch(c, g, met ? CAUSE_CONDITION_MET : CAUSE_CONDITION_UNMET);
         if (met && g->owner == n && g->group.start_at_ms == owner_awaited_until_ms(g))
-            timer_set_in(c, &g->start, 0);
+            timer_set_in(c, &g->start, 1);
         if (failback_target(c, g) == n)
             failback_due(c, g);
         else
@@ -95,7 +95,7 @@ void requirements_follow(struct cluster *c, struct group_record *g)
     if (is_counting)
         timer_set(c, &g->unmet, 0);
     else
-        timer_set_in(c, &g->unmet, g->group.condition_delay_ms);
+        timer_set_in(c, &g->unmet, g->group.condition_delay_ms > 0 ? g->group.condition_delay_ms : 1);
     if (!is_counting)
         group_note(c, g, CAUSE_CONDITION_UNMET, unmet);
     else if (unmet == NULL && group_rests(g))

@@ -136,6 +136,9 @@ uint32_t target_for_online(struct cluster *c, struct group_record *g, bool choos
     if (provider != NULL)
         return refuse(reply, code, "no node that runs %s can take %s", provider->name,
                       g->group.name);
+    if (placement_exclusion(c, g, g->owner, &q) == PLACEMENT_REQUIRES)
+        return refuse(reply, code, "%s requires %s, which %s does not meet, and no other node can take it",
+                      g->group.name, group_unmet_requirement(&g->group, &g->owner->node), g->owner->node.name);
     if (code == ERROR_CLUSTER_RESTYPE_NOT_SUPPORTED)
         return refuse(reply, code, "%s lacks the type %s, and there is no other node",
                       g->owner->node.name,

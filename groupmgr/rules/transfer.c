@@ -288,6 +288,7 @@ void transfer_arrive(struct cluster *c, struct group_record *g)
         group_give(c, g, host, cause);
     if (transfer_meets_rivals(c, g)) {
         operation_end(c, g);
+        account_update(c, g);
         start_wait(c, g, cause);
         return;
     }

@@ -164,8 +164,8 @@ void queue_unlink(struct group_record *g)
 
 void queue_wake(struct cluster *c)
 {
-    if (c->queue.count > 0)
-        c->queue_woken = true;
+    /* Groups with GivesWay wait for the same changes. */
+    c->queue_woken |= c->queue.count > 0 || c->yielding.count > 0;
 }
 
 void queue_release(struct cluster *c)

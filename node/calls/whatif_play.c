@@ -113,7 +113,7 @@ static void write_group(const struct whatif *w, const struct group *g, const str
     const struct node *is = w->quorum ? cluster_node(c, g->owner) : NULL;
     struct arena a = {0};
 
-    sink_map(s, 12);
+    sink_map(s, 13);
     sink_kv_str(s, "name", g->name);
     sink_kv_str(s, "owner_before", was != NULL ? was->name : NULL);
     sink_kv_str(s, "state_before", b != NULL ? group_state_name(b->state) : NULL);
@@ -125,6 +125,7 @@ static void write_group(const struct whatif *w, const struct group *g, const str
     sink_kv_str(s, "wait", w->quorum && g->operation.queued ? cause_name(g->operation.wait) : NULL);
     sink_kv_str(s, "stays", w->quorum ? move_blocker_after_drain(c, g, &a) : NULL);
     sink_kv_bool(s, "anyway", w->quorum && b != NULL && b->changes == b->changes_alone);
+    sink_kv_bool(s, "spare", g->spare != CAUSE_NONE);
     sink_kv_bool(s, "ends_maintenance", b != NULL && b->ends_maintenance);
     arena_release(&a);
 }

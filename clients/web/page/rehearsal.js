@@ -77,7 +77,8 @@ const runsNow = group => group.state_before === 'Online' || group.state_before =
  * A group that ran in part, and does so again, is not stranded.
  * @type {(group: RehearsedGroup) => boolean}
  */
-const isStranded = ({ persistent, state, state_before: before }) => persistent === 'Online' &&
+const isStranded = ({ persistent, state, state_before: before, spare }) =>
+    persistent === 'Online' && !spare &&
     state !== 'Online' && !(state === 'PartialOnline' && before === state);
 
 /** @type {(group: RehearsedGroup, drained?: string) => boolean} */
