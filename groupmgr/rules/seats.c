@@ -15,8 +15,9 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
 
-/* Members that fail everywhere must not take turns without a pause. */
-enum { SPARE_RETRY_MS_MIN = 5000 };
+/* Members that fail everywhere must not take turns without a pause. But what has kept a copy from
+ * starting often passes soon (retry.h). */
+enum { SPARE_RETRY_MS_MIN = 5000, START_RETRY_MS_MAX = 60 * 1000 };
 
 static struct group_record *member_at(const struct group_record *set, unsigned i)
 {
@@ -139,6 +140,8 @@ static void spare_follow(struct cluster *c, struct group_record *m)
         if (r->state != RESOURCE_FAILED || resource_record(r)->plan != PLAN_NONE ||
             (r->retry_at_ms | r->restart_at_ms) != 0 || ms == PERIOD_ENDLESS)
             continue;
+        if (resource_record(r)->start_failed && ms > START_RETRY_MS_MAX)
+            ms = START_RETRY_MS_MAX;
         r->retry_early = false;
         timer_set_in(c, &resource_record(r)->retry,
                      ms > SPARE_RETRY_MS_MIN ? ms : SPARE_RETRY_MS_MIN);

@@ -10,7 +10,9 @@ const char *text_owner(struct arena *a, const struct value *object)
         return text_field(a, object, "owner");
     if (nodes->len > NODES_NAMED_MAX)
         return arena_printf(a, "%u nodes", nodes->len);
-    return nodes->len > 0 ? text_value(a, nodes) : "all nodes";
+    if (nodes->len > 0)
+        return text_value(a, nodes);
+    return value_is_str(value_get(object, "state"), "Offline") ? "all nodes" : "its nodes";
 }
 
 const char *text_copies(struct arena *a, const struct value *set)

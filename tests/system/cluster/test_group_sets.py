@@ -24,7 +24,7 @@ def test_copies_start_stop_and_replace_each_other():
 
         run("group", "set", "proxies", "Copies=2")
         wait_for(lambda: running() == ["n2", "n3"])
-        assert "Online on n1" in run("what-if", "node", "down", "n3")
+        assert "Online on n1" in run("what-if", "node-down", "n3")
         run("node", "pause", "n2", "--drain", "--wait")
         wait_for(lambda: running() == ["n1", "n3"])
         assert "drained" in run("why", "proxies")
