@@ -4,6 +4,7 @@
  * failure. All later events of the group belong to it, until the group is as it should be or
  * another such reason takes the group over. */
 #include "groupmgr/set_state.h"
+#include "groupmgr/sets.h"
 #include "node/stories/event_reason.h"
 #include "node/stories/fold.h"
 
@@ -218,6 +219,8 @@ void fold_group(const struct folding *f)
         if (settles(f, effect)) {
             if (state_runs(e->to))
                 effects_tell_return(f->story_log, t, e->stamp_ms);
+            else if (e->id >= COPY_ID_MIN)
+                effect->left_ms = 0; /* A member that stays Offline as a spare was not away. */
             effects_settle(t, effect->state, e->stamp_ms);
         }
         story_take(f, s);

@@ -92,7 +92,8 @@ const ACTIONS = {
         words: p => [p.on ? 'on' : 'off'],
         means: p => p.on ? 'Holdfast then checks, restarts and moves nothing. Leases go on: a ' +
             'node that loses contact with the others still stops its services.' :
-            'Holdfast checks all resources first, and then recovers those that have failed.',
+            'Holdfast checks all resources first, and then recovers those that have failed. The ' +
+            'dry run below assumes that all checks succeed.',
     },
     'node.pause': {
         route: 'nodes/pause',

@@ -76,12 +76,16 @@ const unplacedCard = (groups, asTiles) => h(
         h('span.word', {}, counted(groups.length, 'group'))),
     h('div.holds', {}, groupsView(groups, 'on no node', asTiles)));
 
-/** @type {(sets: GroupBrief[]) => View} */
+/**
+ * The age of a set is left out, since it would read as that of its promotion.
+ * @type {(sets: GroupBrief[]) => View}
+ */
 const setsCard = sets => h(
     'div.card.node.sets', { key: 'sets' },
     h('div.head', {}, h('h3', {}, 'Groups with copies'),
         h('span.word', {}, counted(sets.length, 'group set'))),
-    h('div.holds', {}, groupsView(sets, 'with copies', sets.length > ROWS_UP_TO_SETS)));
+    h('div.holds', {}, groupsView(sets.map(set => ({ ...set, since_ms: 0 })), 'with copies',
+        sets.length > ROWS_UP_TO_SETS)));
 
 let hasPainted = false;
 

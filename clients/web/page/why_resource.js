@@ -78,7 +78,8 @@ function body(answer) {
             `, in group ${answer.group?.name}.`,
             providers?.length && ` It depends on ${providers.join(', ')}.`,
             possible && ` It may run only on ${possible.join(', ') || 'no node'}.`),
-        !isOld(answer) && resource.role_text && h('p', {}, `Role: ${ended(resource.role_text)}`),
+        !isOld(answer) && resource.role_text &&
+        h('p', {}, resource.role ? 'Role: ' : 'Promotion: ', ended(resource.role_text)),
         maintenance && note('warning', 'It is in maintenance: Holdfast does not act if it fails.'),
         !isOld(answer) && noticeView(resource),
         locked && note('busy', 'It is locked: it asks not to be stopped or moved now.'),

@@ -1,0 +1,119 @@
+"""Copies, roles, group dependencies, attributes and the cluster's maintenance, as the console,
+`holdfast watch` and /metrics show them."""
+
+import os
+
+import pytest
+
+from browser import DIALOG, Browser
+from console import WebCluster
+from harness import wait_for
+from scrapes import Scrape, promtool
+from visitor import Visitor, card
+
+pytestmark = pytest.mark.xdist_group("web-copies")
+
+SETUP = """group create disks --copies all
+resource create disks/disk --type dummy
+group create nfs
+resource create nfs/primary --type promotion Of=disk
+attribute set master-disk=10 --node n1
+attribute set master-disk=5 --node n2
+attribute set master-disk=-1 --node n3
+group create app Requires=pingd>=1
+resource create app/server --type dummy
+group depend app --on nfs
+attribute set pingd=1000 --node n2 --temporary
+attribute set pingd=0 --node n3 --temporary
+group online disks --wait
+group online nfs --wait
+group online app --wait"""
+
+
+def furnish(cluster):
+    for line in SETUP.splitlines():
+        cluster.cli("n1", *line.split())
+
+
+@pytest.fixture(scope="module")
+def cluster():
+    with WebCluster(lease_ms=60000) as made:
+        furnish(made)
+        yield made
+
+
+def test_metrics_and_watch(cluster, web):
+    s = Scrape(web)
+    promtool("check", "metrics", text=s.text)
+    assert s.by("holdfast_resource_promoted", "node", resource="disk") == {"n1": 1, "n2": 0, "n3": 0}
+    assert s.value("holdfast_group_copies_online", group="disks") == 3
+    assert s.value("holdfast_group_copies_expected", group="disks") == 3
+    assert s.value("holdfast_group_dependency_met", group="app", provider="nfs") == 1
+    assert s.value("holdfast_node_attribute", attribute="master-disk", node="n3") == -1
+    assert s.value("holdfast_cluster_maintenance") == 0
+    shown = cluster.cli("n1", "watch", "--once").stdout
+    assert "disk@n1 (promoted)" in shown and shown.count("(promoted)") == 1
+
+
+def test_the_verdict_counts_missing_copies(cluster, web):
+    cluster.cli("n1", "group", "set", "disks", "Copies=3")
+    cluster.cli("n1", "node", "pause", "n3", "--drain", "--wait")
+    overview = web.get("/api/v1/overview").json
+    cluster.cli("n1", "group", "set", "disks", "Copies=all")
+    cluster.cli("n1", "node", "resume", "n3")
+    cluster.cli("n1", "wait", "group", "disks@n3", "Online")
+    assert overview["verdict"]["mark"] == "warning"
+    assert overview["sets"][0]["word"] == "2 of 3 Online, promoted on n1"
+
+
+class Operator(Visitor):
+    def __init__(self, cluster, page):
+        self.cluster, self.page = cluster, page
+        page.open(cluster.web("n2"))
+
+
+@pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-web")
+def test_console(cluster):
+    with Browser() as page:
+        operator = Operator(cluster, page)
+        page.wait_text("disk@n1 (promoted)", within=card("n1"))
+        page.check()
+        page.press("app", within="#places")
+        page.wait_text("n3 pingd>=1 0", "n1 pingd>=1 missing", "on any node yes", within=DIALOG)
+        page.check()
+        page.press("nfs")
+        page.wait_text("to promote its copy", "Needed by app", within=DIALOG)
+        page.check()
+        page.press("disks")
+        page.wait_text("one on each node", within=DIALOG)
+        assert "Move…" not in page.text(DIALOG)
+        page.check()
+        page.press("disks@n1")
+        page.wait_text("It is a copy of disks", within=DIALOG)
+        page.check()
+        page.press("disk@n1")
+        page.wait_text("Role: promoted", within=DIALOG)
+        operator.close_dialogs()
+        page.press("n2", within=card("n2"))
+        page.wait_text("pingd 1000 until the node is down", within=DIALOG)
+        operator.close_dialogs()
+
+        page.press("Cluster maintenance…", within="#legend")
+        operator.confirm("Put the cluster into maintenance", "Leases go on",
+                         "holdfast cluster maintenance on")
+        wait_for(lambda: Scrape(cluster.web("n2")).value("holdfast_cluster_maintenance") == 1)
+        page.press("End the maintenance…", within="#care")
+        operator.confirm("End the maintenance of the cluster")
+        assert Scrape(cluster.web("n2")).value("holdfast_cluster_maintenance") == 0
+
+        page.press("Drain…", within=card("n1"))
+        page.wait_text("disks@n1", within=DIALOG)
+        assert page.count(f"{DIALOG} table [data-mark=warning]") == 0
+        operator.confirm("Drain n1 for maintenance", outcome="n1 is drained. Resume it")
+        page.wait_text("2 of 2 Online, promoted on n2", within=".sets")
+        page.check()
+        page.press("disks", within=".sets")
+        page.press("Stop…")
+        operator.confirm("Stop disks", "nfs", "app", outcome="Done: disks is Offline.")
+        page.wait_text("waits for nfs", within="#places")
+        page.check()
