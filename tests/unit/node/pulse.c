@@ -566,6 +566,9 @@ Test(pulse, a_later_renewal_does_not_make_this_node_forget_an_earlier_one)
     RUN_UNTIL(&w, w.joined > 1);
     settle(&w);                   /* No pulse is under way. */
     w.config.timing.pulse_ms = 1; /* From now on each renewal is late. */
+    /* The timer must not follow that pace: its renewals would be counted for those below. */
+    w.pulse->period_ms = lease_length_pulse_ms(w.pulse);
+    uv_timer_stop(&w.pulse->timer);
     for (unsigned i = 0; i < 3; i++) {
         unsigned leases = w.leases;
         w.first_deadline_ms = 0;
