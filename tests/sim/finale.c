@@ -323,6 +323,7 @@ static void rest(const char *phase)
         upgrade();
         renew_outdated();
         replace_refused();
+        switch_repair_for_join();
         recover_if_stuck();
         if (clients_idle())
             give_up_self_fencing();

@@ -27,6 +27,13 @@ void switch_cut(unsigned network, uint32_t machines)
     cut_machines = machines != 0 && all_know_all() ? machines : 0;
 }
 
+void switch_repair_for_join(void)
+{
+    for (uint32_t id = 1; cut_network == 0 && id <= sim.profile.machines; id++)
+        if (strstr(folder_text(&sim.machines[id], "addresses"), " 10.1.0.") == NULL)
+            cut_machines = 0;
+}
+
 bool switch_passes(const struct address *address, uint32_t first, uint32_t second)
 {
     unsigned network = strncmp(address->host, "10.1.", strlen("10.1.")) == 0;
