@@ -137,9 +137,14 @@ class Pacemaker(Cluster):
     def set_online(self, online: bool) -> None:
         self.sh(f"crm_attribute --name stop-all-resources --update {str(not online).lower()}")
 
+    def crmadmin(self, node: str, *options: str) -> str:
+        """The output, or "" after a failure. After packet loss, crmadmin may wait for ever."""
+        done = self.hosts[node].machine.try_run("timeout", "--signal=KILL", "10", "crmadmin",
+                                                "--timeout", "2s", *options)
+        return done.stdout if done.returncode == 0 else ""
+
     def controller(self, node: str) -> str:
-        done = self.hosts[node].machine.try_run("crmadmin", "--status", node, "--timeout", "2s")
-        found = re.search(r"\bS_\w+", done.stdout)
+        found = re.search(r"\bS_\w+", self.crmadmin(node, "--status", node))
         return found[0] if found else ""
 
     def sees_all(self, node: str) -> bool:
@@ -153,7 +158,7 @@ class Pacemaker(Cluster):
             sorted(map(self.controller, NAMES)) == ["S_IDLE", "S_NOT_DC", "S_NOT_DC"]
 
     def leader(self) -> str:
-        return self.sh("crmadmin --dc_lookup").split()[-1]
+        return self.wait(lambda: self.crmadmin("n1", "--dc_lookup").split(), "a DC is known")[-1]
 
     def move(self, group: str, node: str) -> None:
         def has_arrived() -> bool:
