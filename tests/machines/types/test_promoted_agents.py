@@ -1,0 +1,359 @@
+"""OCF agents as copies: roles, notifications, and never two promoted."""
+import itertools
+import os
+
+import pytest
+from debian_agents import install_agents
+from hosts import DATA, cluster, wait_for
+
+long = pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-types")
+numbers = itertools.count(1000)
+PATIENCE = 90
+AGENT_PATH = "/usr/lib/ocf/resource.d/test/Replica"
+# A primary is a process with a lock that all machines share. With the file NAME.kernel it is a
+# directory instead, which no kill removes. A file NAME.ACTION is run before that action.
+AGENT = """#!/bin/sh
+if [ $1 = meta-data ]; then
+    echo '<resource-agent name="Replica"><actions><action name="promote"/><action name="demote"/>
+          <action name="notify"/></actions></resource-agent>'
+    exit
+fi
+cd /tmp; me=$OCF_RESOURCE_INSTANCE; action=$1
+become_primary() {
+    touch $me.primary
+    if [ -e /shared/$me.kernel ]; then mkdir /shared/$me.role || touch /shared/$me.two; return; fi
+    exec 9>/shared/$me.lock
+    flock -n 9 || touch /shared/$me.two
+    setsid sleep 9${me#r} &
+    echo $! >$me.primary; exec 9>&-
+}
+is_alive() { [ -e /shared/$me.kernel ] || kill -0 $(cat $me.primary); }
+resign() {
+    [ -e $me.primary ] || return 0
+    if [ -e /shared/$me.kernel ]; then rmdir /shared/$me.role
+    else while kill $(cat $me.primary) 2>/dev/null; do sleep 0.01; done; fi
+    rm $me.primary
+}
+[ $1 = notify ] && action=$OCF_RESKEY_CRM_meta_notify_type-$OCF_RESKEY_CRM_meta_notify_operation
+env | sed -n s/^OCF_RESKEY_CRM_meta_//p >$me.$action.meta
+[ $1 = monitor ] || echo $HOLDFAST_NODE $action >>/shared/$me.calls
+[ -e $me.$action ] && . ./$me.$action
+case $1 in
+start) touch $me.up; crm_master -l reboot -v 10 ;;
+promote) become_primary ;;
+demote) resign ;;
+stop) resign; rm -f $me.up ;;
+monitor) if [ -e $me.primary ]; then is_alive && exit 8; exit 9; fi; [ -e $me.up ] || exit 7 ;;
+esac
+"""
+
+
+class Service:
+    """A set with one resource, and a group with its promotion that prefers n1, then n2."""
+
+    def __init__(self, nodes, agent="test:Replica", budget="1s"):
+        self.nodes, self.client = nodes, nodes[2]
+        self.name = name = f"r{next(numbers)}"
+        self.set, self.group, self.promotion = f"{name}-set", f"{name}-group", f"{name}-primary"
+        self.client.sh(f"""
+            holdfast group create {self.set} --copies all
+            holdfast resource create {self.set}/{name} --type ocf:{agent} StopTimeout=5min \
+                StartTimeout=5min NotifyTimeout=5min
+            holdfast group create {self.group} --preferred n1,n2
+            holdfast resource create {self.group}/{self.promotion} --type promotion Of={name} \
+                TerminateBudget={budget} LooksAlivePollInterval=500ms""")
+
+    def start_copies(self):
+        self.client.holdfast("group", "online", self.set, "--wait")
+        return self
+
+    def start(self):
+        self.start_copies()
+        self.client.holdfast("group", "online", self.group, "--node", "n1", "--wait")
+        return self
+
+    def shared(self, ending):
+        return self.client.path(f"/shared/{self.name}.{ending}")
+
+    def file(self, ending, node=0):
+        return self.nodes[node].path(f"/tmp/{self.name}.{ending}")
+
+    def before(self, actions, script):
+        for action in actions.split():
+            self.file("draft").write_text(script)
+            self.file("draft").rename(self.file(action))
+        return self
+
+    def calls(self, node="n1"):
+        lines = self.shared("calls").read_text().splitlines()
+        return [line.split()[1] for line in lines if node in (None, line.split()[0])]
+
+    def wait_for_call(self, action, count=1, node="n1"):
+        wait_for(lambda: self.calls(node).count(action) >= count, f"{self.name} has run {action}",
+                 PATIENCE)
+
+    def forget_calls(self):
+        self.wait_for_call("post-promote", 3, None)
+        self.shared("calls").write_text("")
+
+    def meta(self, action, node=0):
+        lines = self.file(f"{action}.meta", node).read_text().splitlines()
+        return dict(line.split("=", 1) for line in lines)
+
+    def wait_on(self, *owners):
+        def has_arrived():
+            shown = self.client.ask("group", "show", self.group)
+            return shown and shown["state"] == "Online" and shown["owner"] in owners
+        wait_for(has_arrived, f"{self.group} is online on {owners}", PATIENCE)
+        assert not self.shared("two").exists(), self.shared("calls").read_text()
+
+    def signal(self, signal, process):
+        pattern = {"driver": "drivers/ocf serve", "guardian": "^hf-guardian"}[process]
+        self.nodes[0].sh(f"kill -{signal} {self.nodes[0].pid(f'{pattern}.* {self.name}@n1')}")
+
+
+def daemon_of(node):
+    return node.sh("systemctl show --value -p MainPID holdfastd")
+
+
+def wait_for_type(nodes, name):
+    wait_for(lambda: len((nodes[2].ask("type", "show", name) or {}).get("nodes", [])) == len(nodes),
+             f"all nodes have {name}", PATIENCE)
+
+
+def install(nodes):
+    for node in nodes:
+        node.write(AGENT_PATH, AGENT, 0o755)
+    wait_for_type(nodes, "ocf:test:Replica")
+    return nodes
+
+
+@pytest.fixture(scope="module")
+def nodes():
+    with cluster(3) as hosts:
+        yield install(hosts)
+        for host in hosts:  # A daemon that has crashed is restarted, and tests would go on.
+            assert "Assertion" not in host.sh(f"journalctl -u holdfastd; cat {DATA}/*.log")
+
+
+def test_a_hand_over_is_announced_to_all_copies(nodes):
+    s = Service(nodes).start()
+    assert s.meta("start", 1).items() >= {
+        "clone": "1", "clone_max": "3", "promotable": "true", "master_max": "1", "notify": "true",
+        "on_node": "n2", "notify_stop_uname": " "}.items()
+    s.forget_calls()
+    s.client.holdfast("group", "move", s.group, "--to", "n2", "--wait")
+    s.wait_for_call("post-promote", 3, None)
+    assert s.calls(None) == [*["pre-demote"] * 3, "demote", *["post-demote"] * 3,
+                             *["pre-promote"] * 3, "promote", *["post-promote"] * 3]
+    plan = {"notify_demote_uname": "n1", "notify_promote_uname": "n2", "notify_master_uname": "n1",
+            "notify_unpromoted_uname": "n2 n3", "notify_promote_resource": f"{s.name}:1"}
+    for action, node in ("pre-demote", 2), ("demote", 0), ("pre-promote", 1), ("promote", 1):
+        assert s.meta(action, node).items() >= plan.items(), action
+    s.wait_on("n2")
+    s.forget_calls()
+    s.client.holdfast("group", "offline", s.set, "--wait")
+    assert [call for call in s.calls("n2") if "-" not in call] == ["demote", "stop"]
+
+
+@pytest.mark.parametrize("lie", ["exit 0", pytest.param("exit 1", marks=long)])
+def test_no_other_copy_is_promoted_until_the_demotion_is_known(nodes, lie):
+    s = Service(nodes)
+    s.shared("kernel").touch()
+    s.start().before("demote stop", f"[ -e $me.yield ] || {lie}")
+    s.client.holdfast("group", "move", s.group, "--to", "n2")
+    s.wait_for_call("demote", 4)
+    assert s.client.ask("resource", "show", s.promotion)["state"] == "OfflinePending"
+    s.file("yield").touch()
+    s.wait_on("n2")
+
+
+def test_a_copy_that_its_demote_stops_starts_again(nodes):
+    s = Service(nodes).start().before("demote", "rm $me.up")
+    s.client.holdfast("resource", "set", s.name, "RestartAction=none")
+    s.client.holdfast("group", "move", s.group, "--to", "n2", "--wait")
+    s.wait_for_call("start", 2)
+    s.client.wait("group", s.set, "Online")
+
+
+def test_a_crashed_primary_gets_its_own_notifications(nodes):
+    s = Service(nodes).start()
+    s.forget_calls()
+    nodes[0].sh(f"kill $(cat /tmp/{s.name}.primary)")
+    s.wait_for_call("promote", node=None)
+    assert s.calls()[:4] == ["pre-demote", "demote", "pre-stop", "stop"]
+    assert s.meta("pre-demote")["notify_promote_uname"] == "n1"
+    assert "notify_slave_uname" not in s.meta("stop")
+    s.wait_on("n1", "n2")
+
+
+@pytest.mark.parametrize("is_wanted", [False, True])
+def test_a_copy_that_is_found_promoted(nodes, is_wanted):
+    s = Service(nodes)
+    s.shared("kernel").touch()
+    s.shared("role").mkdir()
+    s.before("up primary", "").before("monitor", "crm_master -l reboot -v 10")
+    if is_wanted:
+        s.client.holdfast("group", "online", s.group)
+    s.start_copies()
+    if is_wanted:
+        s.wait_on("n1")
+    assert [call for call in s.calls() if "-" not in call] == ([] if is_wanted else ["demote"])
+
+
+def test_a_primary_that_is_found_crashed_is_not_asked_to_recover(nodes):
+    s = Service(nodes).before("up primary", "")
+    s.client.holdfast("group", "online", s.group)
+    s.start_copies()
+    assert s.calls()[:5] == ["pre-demote", "demote", "pre-stop", "stop", "start"]
+    assert s.meta("pre-demote")["notify_promote_uname"] == " "
+
+
+@pytest.mark.parametrize("promote, restarts", [
+    ("become_primary; exit 1", False),
+    # A probe finds nothing, but the promotion is still to come.
+    ("setsid sleep 8${me#r} & sleep 0.1; kill -KILL $PPID", True)], ids=["failed", "driver-died"])
+def test_a_promote_that_goes_wrong_is_undone(nodes, promote, restarts):
+    s = Service(nodes).start_copies().before("promote", promote)
+    s.client.holdfast("group", "online", s.group, "--node", "n1")
+    s.wait_on("n2")
+    assert s.calls().count("promote") == 1
+    assert ("stop" in s.calls()) == restarts
+    assert not nodes[0].pids(f"^sleep .{s.name[1:]}$")
+
+
+@long
+def test_a_primary_outlives_its_driver_and_its_daemon(nodes):
+    s = Service(nodes).start()
+    s.forget_calls()
+    s.signal("KILL", "driver")
+    s.before("pre-demote", "until [ -e $me.go ]; do sleep 0.1; done")
+    s.client.holdfast("group", "move", s.group, "--to", "n2")
+    s.wait_for_call("pre-demote")
+    nodes[0].sh(f"kill -KILL {daemon_of(nodes[0])}")
+    s.file("go").touch()
+    s.wait_on("n2")
+    assert s.calls()[:4] == ["pre-demote", "demote", "post-demote", "pre-promote"]
+
+
+@long
+def test_a_role_that_is_lost_fails_only_the_promotion(nodes):
+    s = Service(nodes).start()
+    s.forget_calls()
+    s.before("monitor", "resign; rm $me.monitor")
+    s.wait_for_call("promote", node=None)
+    s.wait_on("n1", "n2")
+    assert "stop" not in s.calls()
+
+
+@long
+def test_the_users_of_a_failed_promotion_stop_so_that_it_can_demote(nodes):
+    s = Service(nodes)
+    s.shared("kernel").touch()
+    s.client.sh(f"""holdfast resource create {s.group}/user --type process \
+                        'CommandLine=flock /tmp/open sleep 1000'
+                    holdfast resource depend user --on {s.promotion}""")
+    s.start().before("demote stop", "flock -n /tmp/open true || exit 1").forget_calls()
+    s.client.holdfast("resource", "fail", f"{s.name}@n1")
+    s.wait_for_call("promote", node=None)
+    s.wait_on("n1", "n2")
+
+
+@long
+def test_maintenance_of_a_promotion_pauses_the_checks_of_its_copy(nodes):
+    s = Service(nodes).start()
+    for switch, word in ("on", "suspended"), ("off", "resumed"):
+        s.client.holdfast("resource", "maintenance", s.promotion, switch)
+        nodes[0].wait_for_monitor_log(f"{s.name}@n1: health checks {word}")
+
+
+def troubled_services(nodes):
+    """Their copies have five minutes to stop, which the other nodes do not wait for."""
+    hang = "until [ -e /tmp/go ]; do sleep 0.2; done"
+    hung, promoting, recovering = (Service(nodes, budget="3s") for _ in range(3))
+    hung.start().before("demote", hang)
+    promoting.start_copies().before("promote", f"become_primary; {hang}")
+    nodes[2].holdfast("group", "online", promoting.group, "--node", "n1")
+    promoting.wait_for_call("promote")
+    recovering.start().before("pre-demote", "become_primary").before("demote", hang)
+    nodes[0].sh(f"kill $(cat /tmp/{recovering.name}.primary)")
+    recovering.wait_for_call("demote")
+    return [hung, promoting, recovering]
+
+
+@pytest.mark.parametrize("fault", ["monitor frozen later", *(pytest.param(f, marks=long) for f in (
+    "nothing", "killed monitor", "frozen monitor", "stopped daemon", "killed daemon",
+    "STOP driver", "KILL driver", "STOP guardian", "KILL guardian"))])
+def test_a_primary_that_is_cut_off_is_gone_before_the_next_one(fault):
+    with cluster(3, lease_ms=4000) as nodes:
+        n1 = install(nodes)[0]
+        busy = Service(nodes, budget="5s")
+        busy.shared("kernel").touch()
+        busy.start().before("demote stop", "echo >>$me.n; [ $(wc -l <$me.n) -gt 2 ] || exit 1")
+        busy.forget_calls()
+        services = [busy, *troubled_services(nodes)]
+        n1.cut()
+        daemon = daemon_of(n1)
+        if fault == "monitor frozen later":
+            services[1].wait_for_call("demote")
+        if "frozen" in fault:
+            n1.freeze_monitor()
+        elif fault == "killed monitor":
+            n1.sh(f"kill -KILL $(cat {DATA}/monitor.pid)")
+        elif fault.endswith("daemon"):
+            n1.sh(f"kill -{'STOP' if fault == 'stopped daemon' else 'KILL'} {daemon}")
+        elif fault != "nothing":
+            for s in services[:3] if fault.endswith("driver") else services:
+                s.signal(*fault.split())
+        for s in services:
+            s.wait_on("n2")
+        if fault not in ("killed monitor", "KILL guardian"):  # These fail under the lease.
+            assert set(busy.calls()) <= {"demote", "stop"}
+        assert busy.calls("n2").index("post-stop") < busy.calls("n2").index("promote")
+        if fault == "killed monitor":  # The node rejoins only after the budget of its copies.
+            return
+        n1.sh(f"touch /tmp/go; kill -CONT {daemon} || :")
+        if "frozen" in fault:
+            n1.freeze_monitor(False)
+        n1.heal()
+        for s in services:
+            s.client.wait("group", f"{s.set}@n1", "Online", PATIENCE)
+            s.wait_on("n2")
+
+
+@long
+def test_the_role_returns_after_all_nodes_have_lost_their_leases():
+    with cluster(3, lease_ms=3000) as nodes:
+        s = Service(install(nodes)).start()
+        s.forget_calls()
+        s.before("stop", "until [ -e $me.go ]; do sleep 0.1; done")
+        for node in nodes:
+            node.cut()
+        s.wait_for_call("stop", 3, None)
+        for node in nodes:
+            node.heal()
+        s.wait_for_call("start", node="n2")
+        s.file("go").touch()
+        s.wait_for_call("promote", node=None)
+        s.wait_on("n1", "n2")
+        s.client.wait("group", s.set, "Online")
+
+
+def test_stateful_is_promoted_moved_and_failed_over(nodes):
+    def promoted():
+        return [node.name for node in nodes
+                if node.succeeds(f"grep -qix 'promoted\\|master' /run/Stateful-{s.name}.state")]
+
+    for node in nodes:
+        install_agents(node)
+    wait_for_type(nodes, "ocf:pacemaker:Stateful")
+    s = Service(nodes, "pacemaker:Stateful").start()
+    assert promoted() == ["n1"]
+    s.client.holdfast("group", "move", s.group, "--to", "n2", "--wait")
+    assert promoted() == ["n2"]
+    nodes[1].sh("systemctl stop holdfastd")
+    s.wait_on("n1")
+    assert promoted() == ["n1"]
+    nodes[1].start()
+    s.client.wait("group", f"{s.set}@n2", "Online")
+    assert promoted() == ["n1"]
