@@ -82,8 +82,12 @@ static void plans_begin(const struct peers *all)
 /* Get the lists that `one` is in for what it has not done yet. */
 static uint32_t foreseen(const struct peers *all, const struct peer *one)
 {
-    bool promotes = will_start(one->promotion) || one->copy->group->owner == all->next_owner;
     bool stops = role_has(one->copy, ROLE_STARTED) && will_stop(one->copy);
+    /* A group that stops for its provider or its score keeps its starts planned. */
+    bool promotes = one->copy->group->owner == all->next_owner ||
+                    (will_start(one->promotion) &&
+                     promotion_exclusion(one->promotion) == PLACEMENT_CHOSEN &&
+                     (will_start(one->copy) || (role_has(one->copy, ROLE_STARTED) && !stops)));
     bool demotes = copy_is_promoted(one->copy) && (stops || will_stop(one->promotion));
 
     return (demotes ? ROLE_LISTED(STEP_DEMOTE) : 0) | (stops ? ROLE_LISTED(STEP_STOP) : 0) |
