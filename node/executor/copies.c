@@ -52,9 +52,9 @@ const char *executor_lists(const struct executor *x, const struct resource *r, s
 
 static const char *meta_text(struct copy_meta m, struct arena *a)
 {
-    const char *clone = arena_printf(
-        a, "clone=%u\nclone_max=%u\nclone_node_max=1\nglobally_unique=false\n", m.clone,
-        m.clone_max);
+    const char *clone =
+        arena_printf(a, "clone=%u\nclone_max=%u\nclone_node_max=1\nglobally_unique=false\n",
+                     m.clone, m.clone_max);
 
     if (m.promoted_max == 0)
         return arena_printf(a, "%spromotable=false\n", clone);

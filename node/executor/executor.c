@@ -613,13 +613,15 @@ static void while_online(struct executor *x, struct local *l, const struct resou
     if (l->ended && l->operation == r->operation) {
         bool is_demoted = r->original != NULL && resource_promotion(r) != NULL;
 
-        report(x, l, is_demoted ? REPORT_STOPPED_BY_DEMOTE : end_event(x, l), 0, l->text, r->operation);
+        report(x, l, is_demoted ? REPORT_STOPPED_BY_DEMOTE : end_event(x, l), 0, l->text,
+               r->operation);
         return;
     }
     if (!local_runs(l)) {
         bool ours = l->operation == r->operation;
-        report(x, l, ours ? end_event(x, l) : REPORT_FAILED, ours ? l->code : ERROR_RESOURCE_NOT_ONLINE,
-               ours ? l->text : "its monitor exited", r->operation);
+        report(x, l, ours ? end_event(x, l) : REPORT_FAILED,
+               ours ? l->code : ERROR_RESOURCE_NOT_ONLINE, ours ? l->text : "its monitor exited",
+               r->operation);
         return;
     }
     executor_free_failed_disk(x, l, r);

@@ -46,7 +46,7 @@ struct local {
     bool notice_warns;
     bool promoted, listens; /* Likewise. */
     uint64_t notified;
-    uint64_t notifying; /* The last notification that this daemon has ordered. */
+    uint64_t notifying;    /* The last notification that this daemon has ordered. */
     enum disk_guard guard; /* As in struct disk_report. */
     uint32_t guard_flags;
     char *guard_why;

@@ -24,10 +24,10 @@ struct unit_suspension {
 };
 
 struct unit_copy {
-    struct unit *promotion;   /* The live promotion of this run; NULL: none. */
-    bool promoted;            /* As last reported. */
-    enum copy_action running; /* The action that the handler has not answered. */
-    enum copy_action wanted;  /* The change of role that waits for its turn. */
+    struct unit *promotion;                     /* The live promotion of this run; NULL: none. */
+    bool promoted;                              /* As last reported. */
+    enum copy_action running;                   /* The action that the handler has not answered. */
+    enum copy_action wanted;                    /* The change of role that waits for its turn. */
     uint64_t notification, notifying, notified; /* The last one that was ordered, begun, done. */
     char *lists;                                /* Of `notification`. */
 };

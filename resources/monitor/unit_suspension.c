@@ -56,9 +56,8 @@ bool unit_can_suspend(const struct unit *u)
 {
     if (unit_suspension_terms(u).limit_ms == 0)
         return false;
-    return unit_is_suspended(u) ||
-           (u->state == MONITOR_ONLINE && !u->life->is_instructed &&
-            u->copy.running == COPY_IDLE && unit_unsuspendable(u) == NULL);
+    return unit_is_suspended(u) || (u->state == MONITOR_ONLINE && !u->life->is_instructed &&
+                                    u->copy.running == COPY_IDLE && unit_unsuspendable(u) == NULL);
 }
 
 bool unit_resumes_first(const struct unit *u)

@@ -29,8 +29,8 @@ struct instance {
     struct agent agent;
     struct metadata metadata;
     struct type type; /* The agent's description. */
-    enum role role; /* The property Role; a copy has none. */
-    bool is_killed; /* This is the clean-up: the guardian has killed all processes. */
+    enum role role;   /* The property Role; a copy has none. */
+    bool is_killed;   /* This is the clean-up: the guardian has killed all processes. */
     const char *tools; /* Directory of the substitutes for Pacemaker's tools; NULL: none. */
 };
 

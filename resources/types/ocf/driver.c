@@ -108,8 +108,11 @@ static bool is_gone(struct stop s)
 {
     if (s.left != NULL)
         return false;
-    return s.probe.status == OCF_NOT_RUNNING || last_resort_is_dead(&resource, s.probe) ||
-           (s.stop.status == OCF_SUCCESS && !ending_runs(s.probe) && !ending_is_promoted(s.probe));
+    if (s.probe.status == OCF_NOT_RUNNING || last_resort_is_dead(&resource, s.probe))
+        return true;
+    if (s.probe.status < 0 && holds_find(resource.d->holds, HOLD_ROLE, NULL))
+        return false; /* The end of a promoted role needs a probe that has answered. */
+    return s.stop.status == OCF_SUCCESS && !ending_runs(s.probe) && !ending_is_promoted(s.probe);
 }
 
 static uint32_t stop_ms(void)

@@ -117,8 +117,8 @@ static enum driver_outcome demote(const struct instance *in)
         return driver_fail(e.code, "%s", e.text);
     if (probe.status == OCF_NOT_RUNNING)
         return driver_say(DRIVER_ENDED, 0, "the agent's demote has stopped the service");
-    return driver_fail(probe.code, "the service may still be promoted after a successful demote: %s",
-                       probe.text);
+    return driver_fail(
+        probe.code, "the service may still be promoted after a successful demote: %s", probe.text);
 }
 
 static enum driver_outcome notify(const struct instance *in)

@@ -156,7 +156,10 @@ def test_a_hand_over_is_announced_to_all_copies(nodes):
     assert [call for call in s.calls("n2") if "-" not in call] == ["demote", "stop"]
 
 
-@pytest.mark.parametrize("lie", ["exit 0", pytest.param("exit 1", marks=long)])
+@pytest.mark.parametrize("lie", [
+    "exit 0", pytest.param("exit 1", marks=long),
+    "{ echo '[ -e $me.yield ] || kill -KILL $$' >$me.monitor; exit 0; }"],
+    ids=["lie", "refusal", "no-probe"])
 def test_no_other_copy_is_promoted_until_the_demotion_is_known(nodes, lie):
     s = Service(nodes)
     s.shared("kernel").touch()
