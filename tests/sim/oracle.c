@@ -2,6 +2,7 @@
  * below in its place). The first node that applies an index makes history: what
  * it did is judged, and every other node must do the same. */
 #include "tests/sim/oracle.h"
+#include "groupmgr/sets.h"
 #include "tests/sim/attributes.h"
 #include "tests/sim/dependencies.h"
 #include "tests/sim/keys.h"
@@ -114,9 +115,8 @@ static void forget_told(uint64_t group)
 
 /* Follow what clients were promised. Flag 1 of an offline call ignores locks;
  * others may mean that nothing is to be remembered. */
-static void note_promise(const struct cluster *c, const struct command *cmd)
+static void note_promise_for(const struct cluster *c, const struct command *cmd, const char *name)
 {
-    const char *name = cmd->name != NULL ? cmd->name : "";
     const struct group *g = cluster_group_by_name(c, name);
     const struct resource *r = cluster_resource_by_name(c, name);
     struct told_offline *t;
@@ -140,6 +140,19 @@ static void note_promise(const struct cluster *c, const struct command *cmd)
     t = malloc(sizeof *t);
     *t = (struct told_offline){g->id, cluster_index(c), told_offline};
     told_offline = t;
+}
+
+/* A call for a set is a call for each member. */
+static void note_promise(const struct cluster *c, const struct command *cmd)
+{
+    const struct group *g = cluster_group_by_name(c, cmd->name);
+    const struct resource *r = cluster_resource_by_name(c, cmd->name);
+
+    note_promise_for(c, cmd, cmd->name);
+    for (unsigned i = 0; g != NULL && i < g->member_count; i++)
+        note_promise_for(c, cmd, g->members[i]->name);
+    for (unsigned i = 0; r != NULL && i < r->group->member_count; i++)
+        note_promise_for(c, cmd, resource_copy_in(r, r->group->members[i])->name);
 }
 
 static void judge_promise(const struct resource *r, const struct event *e)
