@@ -503,6 +503,8 @@ void cluster_check(const struct cluster *c)
     if (fault == NULL)
         fault = queue_sleep_fault(c);
     if (fault == NULL)
+        fault = announcements_fault(c);
+    if (fault == NULL)
         return;
     fprintf(stderr, "cluster at index %llu: this must hold: %s\n", (unsigned long long)c->index,
             fault);

@@ -32,6 +32,12 @@ static const struct {
     {ERROR_INVALID_PARAMETER, {"%s cannot be set here", 1, "unknown-property"}},
     {ERROR_INVALID_STATE, {"%s is pending", 0, NULL}}, /* The name may contain " runs on ". */
     {ERROR_INVALID_STATE, {"%s runs on %s", 1, "runs-on-node"}},
+    {ERROR_INVALID_STATE, {"%s would have to stop, because %s", 0, "group-dependency"}},
+    {ERROR_INVALID_STATE, {"%s depends on %s", 0, "group-dependency"}},
+    {ERROR_INVALID_STATE, {"%s stops because of a group %s", 0, "group-dependency"}},
+    {0, {"%s needs %s, which is not Online%s", 0, "group-dependency"}},
+    {ERROR_NODE_CANT_HOST_RESOURCE, {"%s must run on the same node as %s", 0, "group-dependency"}},
+    {ERROR_DEPENDENT_RESOURCE_EXISTS, {"the group %s depends on %s", 0, "group-dependency"}},
     {ERROR_HOST_NODE_NOT_AVAILABLE, {"%sno other node can take %s", 2, "no-other-node"}},
     {ERROR_CLUSTER_NODE_DOWN, {"%sno other node can take what %s has", 2, "no-drain-target"}},
     {ERROR_CANT_EVICT_ACTIVE_NODE, {"%s runs on %s: drain it first", 2, "owns-groups"}},

@@ -108,10 +108,13 @@ static void operation_give_up(struct cluster *c, struct group_record *g)
 {
     struct operation *op = &g->group.operation;
     bool has_moved = op->kind == OPERATION_MOVE && g->group.next.kind == OPERATION_ONLINE;
+    enum cause cause = group_stops_for_provider(g) ? op->cause : CAUSE_NONE;
 
     if (op->code == 0 && op->kind != OPERATION_OFFLINE && !has_moved)
         op->code = ERROR_CLUSTER_RESOURCE_PROVIDER_FAILED;
     operation_end(c, g);
+    if (cause != CAUSE_NONE) /* The reason for the state that the group now gets. */
+        group_touch(c, g, cause);
 }
 
 static void start_queue(struct cluster *c, struct group_record *g)
@@ -170,7 +173,7 @@ static void touch_if_due(struct cluster *c, struct group_record *g)
         group_touch(c, g, CAUSE_REPORTED);
 }
 
-void dependent_review(struct cluster *c, struct group_record *g)
+static void review(struct cluster *c, struct group_record *g)
 {
     touch_if_due(c, g);
     if (g->group.operation.queued &&
@@ -178,6 +181,13 @@ void dependent_review(struct cluster *c, struct group_record *g)
         queue_note_group(g);
         queue_wake(c);
     }
+}
+
+/* Only a change of a provider can give `g` a new node. A review of all groups must not wake the
+ * rules that place groups: their timers would cause the next review. */
+void dependent_review(struct cluster *c, struct group_record *g)
+{
+    review(c, g);
     if (g->group.provider_count == 0)
         return;
     failback_progress(c, g);
@@ -248,7 +258,7 @@ void dependencies_review(struct cluster *c)
 
     for (unsigned i = 0; c->review_due && i < c->linked.count; i++)
         for (unsigned k = 0; (g = group_instance(&c->linked.groups[i]->group, k)) != NULL; k++) {
-            dependent_review(c, g);
+            review(c, g);
             if (g->group.set == NULL || k == 0)
                 roles_wake_group(g);
         }
@@ -257,7 +267,13 @@ void dependencies_review(struct cluster *c)
 
 const char *dependencies_fault(const struct group_record *g)
 {
-    MUST(is_announced(g));
     MUST(!must_stop(g) && !must_queue(g));
+    return NULL;
+}
+
+const char *announcements_fault(const struct cluster *c)
+{
+    for (const struct group_record *g = c->groups; g != NULL; g = g->next)
+        MUST(is_announced(g));
     return NULL;
 }

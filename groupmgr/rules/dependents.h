@@ -30,5 +30,7 @@ void dependencies_review(struct cluster *c);
 bool group_returns_in_place(const struct cluster *c, const struct group_record *g);
 /* Between commands: returns the invariant that does not hold, or NULL. */
 const char *dependencies_fault(const struct group_record *g);
+/* Likewise. The next review repairs this fault, so it is no reason to refuse a snapshot. */
+const char *announcements_fault(const struct cluster *c);
 
 #endif

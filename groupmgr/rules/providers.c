@@ -82,7 +82,8 @@ static bool is_coming(const struct group_record *g)
         return (g->announced.flags & ANNOUNCED_COMING) != 0;
     if (!node_is_up(g->owner))
         return group->set == NULL && group_is_to_start(g) &&
-               (g->cluster->forming_until_ms != 0 || group->rescue_at_ms != 0 ||
+               (g->cluster->forming_until_ms != 0 ||
+                (group->rescue_at_ms != 0 && group->nowhere.why.index == 0) ||
                 group->ending_ms != 0 || node_is_being_fenced(g->owner));
     if (operation_is_leaving(g) || group->start_at_ms != 0 || group_awaits_hold(g->cluster, g))
         return group_is_wanted(g);

@@ -61,6 +61,7 @@ static void group_wait(struct cluster *c, struct group_record *g, uint64_t wait_
     g->group.turn_ms = wait_ms > 0 ? (uint32_t)turn_ms : GROUP_TURN_ONLY;
     digest_touch(c, &g->tracked);
     timer_set_in(c, &g->rescue, wait_ms + turn_ms);
+    c->review_due = true; /* The group now counts as about to start. */
 }
 
 /* `turn_ms`: the group waits at least this long before it is placed. */

@@ -358,7 +358,7 @@ static void judge_group(const struct group *g, bool strictly)
         if (r->obstacle != NULL)
             fail("at rest the end of %s still %s", r->name, r->obstacle);
         if (strictly && wanted && g->persistent_online && r->state != RESOURCE_ONLINE &&
-            !is_excused(r) && !waits_for_place(g))
+            !is_excused(r) && !waits_for_place(g) && !dependencies_explain_wait(g))
             fail("at rest %s is wanted online and is %s", r->name, resource_state_name(r->state));
     }
     if (strictly && g->persistent_online && g->state != GROUP_ONLINE && g->resource_count > 0 &&

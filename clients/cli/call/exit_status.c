@@ -12,6 +12,8 @@
 #include "clients/cli/call/suggest.h"
 #include "clients/cli/output/output.h"
 
+static const char group_dependency_remedy[] =
+    "`holdfast group show GROUP` lists its dependencies, and `holdfast group undepend` removes one";
 const char refused_node_remedy[] =
     "correct the configuration of the misconfigured node, and restart holdfastd there";
 
@@ -64,6 +66,7 @@ static const struct {
 } advice_by_reason[] = {
     {"refused-by-peer", refused_node_remedy},
     {"runs-on-node", "first move its group to another node: holdfast group move GROUP"},
+    {"group-dependency", group_dependency_remedy},
     {"awaits-fencing",
      "repeat the command when the wait is over: `holdfast cluster status` shows what "
      "the node's groups are waiting for"},
@@ -97,6 +100,8 @@ static const char *advice_for_command(struct cli *cli, const struct call_outcome
         if (c->verb == NULL || (strcmp(c->noun, "resource") == 0 && c->rest == REST_SETTINGS))
             return NULL;
         return arena_printf(a, "holdfast %s %s --help", c->noun, c->verb);
+    case ERROR_CIRCULAR_DEPENDENCY:
+        return c->operand == WORD_GROUP ? group_dependency_remedy : NULL;
     case ERROR_BUSY:
     case ERROR_IO_DEVICE: /* The message has the remedy. */
         return strcmp(c->noun, "disk") == 0 ? "" : NULL;
