@@ -202,7 +202,7 @@ static void help_all(FILE *to)
     print_common_options(to);
     fputs("\nOptions of a command: holdfast NOUN VERB --help\n"
           "Exit status: 0 done, 1 refused or failed, 2 usage, 3 no cluster reached, 4 timed out,\n"
-          "5 `plan` has found differences\n",
+          "5 `plan` has found differences, or `import` has omitted something\n",
           to);
 }
 

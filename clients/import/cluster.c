@@ -147,6 +147,10 @@ static void read_node(struct import *im, struct xml *e)
     report_carried(im, e);
     settings_collect(im, &node->attributes, e, "instance_attributes",
                      (struct subject){.node = node});
+    XML_EACH(state, im->status, "node_state")
+        if (name_equal(xml_value(state, "uname", ""), name))
+            settings_collect(im, &node->capacities, xml_child(state, "transient_attributes"),
+                             "utilization", (struct subject){.node = node});
     settings_collect(im, &node->capacities, e, "utilization", (struct subject){.node = node});
     translate_attributes(im, node);
 }

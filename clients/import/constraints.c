@@ -267,7 +267,8 @@ static void order(struct import *im, struct xml *e, const char *kind, struct end
     } else if (starts && word_is(then.mode, "start promote")) {
         if (!is_optional && !is_symmetrical)
             link.kind = LINK_START;
-        link.is_same_node = !is_optional && is_interleaved(im, then, first);
+        link.is_same_node = !is_optional && is_interleaved(im, then, first) &&
+                            is_true(xml_value(e, "require-all", "true"));
         link_ends(im, link, then, first);
     } else if (word_is(first.mode, "stop demote") && then_stops) {
         if (!is_symmetrical)

@@ -172,6 +172,14 @@ void dependencies_make(struct import *im)
             else if (l->kind == kind)
                 depend_between(im, l);
         }
+    EACH(link, l, im->links) {
+        const struct new_group *d = l->dependent->group, *p = l->provider->group;
+
+        if (l->kind == LINK_COLOCATION && d != p && p->copies == 0 &&
+            is_true(xml_value(l->xml, "influence", "true")))
+            report(im, l->xml, FATE_CHANGED, "a failure of %s no longer moves %s", d->name,
+                   p->name);
+    }
     EACH(service, s, im->services)
         depth_of(im, s, 0);
     EACH(new_group, g, im->groups)

@@ -28,8 +28,16 @@ static void add_command(struct import *im, const char *command)
 void hand_over_attribute(struct import *im, const struct setting *s, const struct cib_node *node,
                          bool is_temporary)
 {
+    bool is_score = word_is(s->name, "master-*");
+    /* Old agents append the number of their copy. */
+    const char *name =
+        is_score ? arena_strndup(im->arena, s->name, strcspn(s->name, ":")) : s->name;
+    struct xml *scored = is_score ? element_find(im, "primitive", name + strlen("master-")) : NULL;
+
+    if (scored != NULL && scored->resource != NULL)
+        scored->resource->has_score = true;
     add_command(im, TEXT(im, "holdfast attribute set %s%s%s",
-                         quoted(im, TEXT(im, "%s=%s", s->name, s->value)),
+                         quoted(im, TEXT(im, "%s=%s", name, s->value)),
                          node != NULL ? TEXT(im, " --node %s", quoted(im, node->name)) : "",
                          is_temporary ? " --temporary" : ""));
     report(im, s->xml, FATE_CARRIED, "an agent's state, which a command of the hand-over sets");
@@ -99,7 +107,8 @@ static bool read_node_state(struct import *im, struct xml *state, const struct c
     return true;
 }
 
-static const char *owners_command(struct import *im, const struct new_group *g, uint64_t nodes)
+/* `nodes` 0 allows all. A set that runs wherever it may needs no pin. */
+static void set_owners(struct import *im, const struct new_group *g, uint64_t nodes)
 {
     const struct service *first = g->services.items[0];
     const char *text = TEXT(im, "holdfast resource owners %s set", quoted(im, first->name));
@@ -107,13 +116,27 @@ static const char *owners_command(struct import *im, const struct new_group *g, 
     EACH(cib_node, node, im->nodes)
         if ((nodes & node->bit) != 0)
             text = TEXT(im, "%s %s", text, quoted(im, node->name));
-    return text;
+    if (g->copies != ON_ALL_NODES && g->copies < __builtin_popcountll(g->allowed))
+        add_command(im, text);
+}
+
+static void move_to_its_node(struct import *im, const struct new_group *g)
+{
+    EACH(link, l, g->dependencies)
+        if (l->is_same_node && l->provider->group->copies == 0)
+            return; /* It follows that provider. */
+    EACH(cib_node, node, im->nodes)
+        if (g->copies == 0 && g->running == node->bit)
+            add_command(im, TEXT(im, "holdfast group move %s --to %s --wait", quoted(im, g->name),
+                                 quoted(im, node->name)));
 }
 
 /* Get why the group cannot be adopted as it runs, or NULL. */
 static const char *adoption_obstacle(const struct new_group *g)
 {
     EACH(service, s, g->services) {
+        if (s->copy != NULL && s->running != 0 && !s->primitive->has_score)
+            return "it is promoted without a score";
         if (s->failed != 0)
             return "an operation has failed or is pending";
         if (s->running != g->running && (s->running != 0 || g->copies != 0))
@@ -163,19 +186,45 @@ static bool has_promotion(const struct new_group *g)
     return false;
 }
 
-static const char *online_command(struct import *im, const struct new_group *g, const char *options)
+/* A copy stays promoted only if its promotion is wanted on that node before the copy starts. */
+static void queue_promotions(struct import *im, const struct new_group *g)
 {
-    const char *text = "";
+    if (g->runs_whole && has_promotion(g))
+        add_command(im, TEXT(im, "holdfast group online %s", quoted(im, g->name)));
+    EACH(service, s, g->services)
+        if (!g->runs_whole && s->running != 0 && s->copy != NULL)
+            add_command(im, TEXT(im, "holdfast resource online %s", quoted(im, s->name)));
+}
 
+static void await(struct import *im, const char *noun, const char *name, bool is_queued)
+{
+    add_command(
+        im,
+        TEXT(im, is_queued ? "holdfast wait %s %s --timeout 300" : "holdfast %s online %s --wait",
+             noun, quoted(im, name)));
+}
+
+static void bring_online(struct import *im, const struct new_group *g)
+{
     if (g->runs_whole)
-        return TEXT(im, "holdfast group online %s%s", quoted(im, g->name), options);
-    EACH(service, s, g->services) {
-        import_spend(im, 1);
-        if (s->running != 0)
-            text = TEXT(im, "%s%sholdfast resource online %s%s", text,
-                        text[0] != '\0' ? " && " : "", quoted(im, s->name), options);
-    }
-    return text;
+        await(im, "group", g->name, has_promotion(g));
+    for (int is_queued = 1; !g->runs_whole && is_queued >= 0; is_queued--)
+        EACH(service, s, g->services)
+            if (s->running != 0 && (s->copy != NULL) == is_queued)
+                await(im, "resource", s->name, is_queued);
+}
+
+/* Pacemaker also promotes by a location alone. Running copies without a score show such an agent.
+ */
+static void check_scores(struct import *im)
+{
+    EACH(service, s, im->services)
+        if (s->copy != NULL && s->copy->running != 0 && s->location != NULL &&
+            !s->primitive->has_score)
+            report(im, s->location, FATE_DROPPED,
+                   "a location alone promotes nothing, and the agent has set "
+                   "no score. Give nodes the attribute master-%s",
+                   s->copy->name);
 }
 
 void hand_over_write(struct import *im)
@@ -189,6 +238,7 @@ void hand_over_write(struct import *im)
             report_task(
                 im, TEXT(im, "%s is lost but not fenced: make sure that it is off", node->name));
     }
+    check_scores(im);
     im->visit++;
     EACH(new_group, g, im->groups)
         sort_group(im, g, &order);
@@ -199,13 +249,14 @@ void hand_over_write(struct import *im)
     EACH(cib_node, node, im->nodes)
         if (node->is_standby)
             add_command(im, TEXT(im, "holdfast node pause %s", quoted(im, node->name)));
+    EACH(new_group, g, order) {
+        move_to_its_node(im, g);
+        set_owners(im, g, g->running);
+    }
     EACH(new_group, g, order)
-        add_command(im, owners_command(im, g, g->running));
-    /* A copy stays promoted only if its promotion is wanted on that node already. */
+        queue_promotions(im, g);
     EACH(new_group, g, order)
-        if (has_promotion(g))
-            add_command(im, online_command(im, g, ""));
+        bring_online(im, g);
     EACH(new_group, g, order)
-        add_command(im, TEXT(im, "%s && %s", online_command(im, g, " --wait"),
-                             owners_command(im, g, g->allowed != im->all_nodes ? g->allowed : 0)));
+        set_owners(im, g, g->allowed != im->all_nodes ? g->allowed : 0);
 }

@@ -60,10 +60,14 @@ static void add_score(const struct location *l, const struct cib_node *node, int
     l->group->scores[node->index] = score_add(l->group->scores[node->index], score);
     l->group->offered |= node->bit;
     l->group->exclusive |= l->is_exclusive ? node->bit : 0;
+    if (score > 0)
+        l->service->location = l->xml;
     if (score == -SCORE_INFINITY)
         report_widening(l);
     else if (l->service->copy != NULL && score != 0)
-        report(l->im, l->xml, FATE_CHANGED, "it decides only between equal promotion scores");
+        report(l->im, l->xml, FATE_CHANGED,
+               "it decides only between equal promotion scores, and a node without one is never "
+               "promoted");
 }
 
 /* Return whether one of the conditions compares the attribute `name`, and so needs it to exist. */
@@ -235,11 +239,15 @@ static void read_location(struct import *im, struct xml *e)
         }
     if (e->fate == FATE_NOT_NEEDED)
         report_unused(im, e, "");
-    else if (word_is(e->id, "cli-prefer-* cli-ban-* cli-standby-* drbd-fence-by-handler-*"))
-        report_task(im, TEXT(im,
-                             "%s is left from a move, a ban or DRBD's fencing. If it is obsolete, "
-                             "remove it and import again",
-                             e->id));
+    else if (word_is(e->id, "cli-prefer-* cli-ban-* cli-standby-*"))
+        report_task(
+            im,
+            TEXT(im, "%s is left from a move or ban. If it is obsolete, clear it and import again",
+                 e->id));
+    else if (word_is(e->id, "drbd-fence-by-handler-*"))
+        report_task(im,
+                    TEXT(im, "%s shows an outdated DRBD peer. Resynchronize that, and import again",
+                         e->id));
 }
 
 static void allow_nodes(struct import *im, struct new_group *g)

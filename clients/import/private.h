@@ -55,6 +55,7 @@ struct cib_resource {
     const char *class, *provider, *type; /* "" unless it is a primitive. */
     struct list meta;                    /* Settings, with the inherited ones. */
     struct list services, promotions;    /* Of all primitives in it, in order. */
+    bool has_score;                      /* Some node has a promotion score for it. */
     bool is_loose;                       /* Its services do not form one chain in one group. */
 };
 
@@ -65,6 +66,7 @@ struct service {
     struct service *copy; /* Set for a promotion: what it promotes. */
     struct new_group *group;
     struct value table;
+    struct xml *location; /* The last constraint that gives it a positive score, or NULL. */
     bool is_left_out, is_stopped;
     unsigned depth; /* Of its dependencies. */
     int stickiness, priority;

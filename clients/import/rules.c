@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "clients/import/private.h"
+#include "groupmgr/attributes.h"
 
 enum { RULE_DEPTH_MAX = 40 }; /* An id-ref can lead back to its own rule. */
 
@@ -104,7 +105,7 @@ static struct residue reduce_comparison(struct import *im, struct xml *e,
     bool is_ordering = c->if_less != c->if_greater;
     const char *type = xml_value(e, "type", is_ordering ? "number" : "string");
     struct residue r = {0};
-    int number;
+    int64_t number;
 
     if (attribute_is_fixed(im, name)) {
         const char *present = attribute_on(im, node, name);
@@ -115,7 +116,7 @@ static struct residue reduce_comparison(struct import *im, struct xml *e,
         return known((order < 0 ? c->if_less : order > 0 ? c->if_greater : c->if_equal) != negate);
     }
     if (!attribute_name_fits(value) ||
-        (is_ordering && (name_equal(type, "version") || !score_parse(value, &number))))
+        (is_ordering && (name_equal(type, "version") || !attribute_number(value, &number))))
         return obstacle("a comparison that conditions do not have");
     texts_add(im, &r.conditions, TEXT(im, "%s%s%s", name, negate ? c->opposite : c->sign, value));
     r.assumed = negate && is_ordering ? name : NULL;

@@ -56,7 +56,7 @@ bool score_parse(const char *text, int *ret)
 
     if (word_is(text, "INFINITY +INFINITY -INFINITY inf +inf -inf"))
         score = text[0] == '-' ? -SCORE_INFINITY : SCORE_INFINITY;
-    else if (end == text || end[strspn(end, " ")] != '\0')
+    else if (end == text || end[strspn(end, " .0123456789")] != '\0')
         return false;
     *ret = score_clamp(score);
     return true;

@@ -181,5 +181,7 @@ void definition_write(struct import *im)
     put_filled(im, root, "cluster", im->cluster);
     put_filled(im, root, "fence", im->fences);
     put_filled(im, root, "node", nodes);
-    put_filled(im, root, "group", groups);
+    table_put(im, root, "group", groups); /* Even if empty: `plan` refuses an empty file. */
+    if (groups.len == 0)
+        report_task(im, "no service was imported: define the groups manually");
 }

@@ -40,9 +40,10 @@ static void print_report(struct cli *cli, const struct imported *result)
                 best == FATE_CHANGED ? " (--verbose lists all)" : "");
     fputs("\n", to);
     if (result->hand_over.len > 0)
-        fputs(
-            "\nTo hand over, apply the definition, stop Pacemaker in maintenance mode, and run:\n",
-            to);
+        fputs("\nTo hand over, apply the definition, stop Pacemaker in maintenance mode, and run "
+              "these.\n"
+              "Stop if one fails.\n",
+              to);
     for (uint32_t i = 0; i < result->hand_over.len; i++)
         fprintf(to, "    %s\n", clean(cli, result->hand_over.items[i].str));
 }

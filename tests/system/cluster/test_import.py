@@ -1,0 +1,312 @@
+"""`holdfast import pacemaker` (docs/reference/pacemaker.md)."""
+import bz2
+import json
+import subprocess
+import tomllib
+from xml.sax.saxutils import quoteattr
+
+import pytest
+
+from definitions import Site
+from harness import BIN, ROOMY_LEASE_MS, Cluster
+
+
+def xml(tag, id, *children, **attributes):
+    text = "".join(f" {k.strip('_').replace('_', '-')}={quoteattr(str(v))}"
+                   for k, v in {"id": id, **attributes}.items() if v is not None)
+    return f"<{tag}{text}>{''.join(children)}</{tag}>\n"
+
+
+def pairs(text, tag="instance_attributes", rule="", id=None, **attributes):
+    """Each pair's id is its NAME=VALUE."""
+    items = (xml("nvpair", p, name=p.partition("=")[0], value=p.partition("=")[2])
+             for p in text.split())
+    return xml(tag, id, rule, *items, **attributes)
+
+
+def meta(text, **more):
+    return pairs(text, "meta_attributes", **more)
+
+
+def agent(id, *children, type="Thing"):
+    return xml("primitive", id, *children, class_="ocf", provider="test", type=type)
+
+
+def agents(ids):
+    return "".join(map(agent, ids))
+
+
+def device(id, type, text):
+    return xml("primitive", id, pairs(text), class_="stonith", type=type)
+
+
+def promotable(id, text=""):
+    return xml("clone", id + "s", meta("promotable=true " + text), agent(id))
+
+
+def beside(rsc, other, score="INFINITY", role=None):
+    return xml("rsc_colocation", f"{rsc}-with-{other}", rsc=rsc, with_rsc=other, score=score,
+               with_rsc_role=role)
+
+
+def order(first, then, **more):
+    return xml("rsc_order", f"{first}-{more.get('first_action', 'then')}-{then}", first=first,
+               then=then, **more)
+
+
+def on(rsc, node, score):
+    return xml("rsc_location", f"{rsc}-on-{node}", rsc=rsc, node=node, score=score)
+
+
+def ruled(rsc, score, *tests, **more):
+    parts = (xml("expression", None, **dict(zip(("attribute", "operation", "value"), t.split())))
+             for t in tests)
+    return xml("rsc_location", f"{rsc}-rule", xml("rule", None, *parts, score=score, **more), rsc=rsc)
+
+
+def resource_set(ids, **more):
+    return xml("resource_set", "set-" + ids, *(xml("resource_ref", i) for i in ids), **more)
+
+
+def cib(resources, constraints="", options="", more="", status=""):
+    nodes = "".join(xml("node", i, pairs(f"floor={i}"), uname=f"n{i}") for i in (1, 2, 3))
+    return (f"<cib><configuration><crm_config>{pairs(options, 'cluster_property_set')}</crm_config>"
+            f"<nodes>{nodes}</nodes><resources>{resources}</resources><constraints>{constraints}"
+            f"</constraints>{more}</configuration><status>{status}</status></cib>")
+
+
+def run(data, *options):
+    return subprocess.run([BIN / "holdfast", "import", "pacemaker", "-", *options], timeout=300,
+                          input=data.encode() if isinstance(data, str) else data,
+                          capture_output=True)
+
+
+class Imported:
+    def __init__(self, *args, **more):
+        self.text = cib(*args, **more)
+        done = run(self.text, "--json")
+        self.all = json.loads(done.stdout)
+        self.tree = self.all["definition"]
+        self.groups = self.tree.get("group", {})
+        self.resources = {n: r for g in self.groups.values() for n, r in g["resource"].items()}
+        self.lost = self.ids("dropped") | self.ids("left out")
+        assert done.returncode == (5 if self.lost else 0)
+
+    def ids(self, result):
+        return {e["id"] for e in self.all["report"] if e["result"] == result}
+
+    def shape(self):
+        """As in "group needs=x: a b<a", where b depends on a."""
+        keys = ("copies", "needs", "needs-here", "starts-after")
+        return "; ".join(
+            name + "".join(f" {k}={','.join(g[k]) if k != 'copies' else g[k]}" for k in keys if k in g)
+            + ": " + " ".join("<".join([n, *r.get("needs", ())]) for n, r in g["resource"].items())
+            for name, g in sorted(self.groups.items()))
+
+
+@pytest.mark.parametrize("resources, constraints, shape, lost", [
+    (xml("group", "g", agents("abc")), "", "g: a b<a c<b", ""),
+    (agents("abc"), beside("b", "a") + beside("c", "a"), "a: a b<a c<a", ""),
+    # What restricts a dependent must not hold back its provider, or that one's other dependents.
+    (agents("ab"), beside("b", "a") + on("b", "n1", "-INFINITY"), "a: a; b needs-here=a: b", ""),
+    (agents("abc"), beside("b", "a") + order("c", "b"), "a: a; b needs=c needs-here=a: b; c: c", ""),
+    (agents("abc"), beside("b", "a") + order("a", "c"), "a: a; b needs-here=a: b; c needs=a: c", ""),
+    (agents("ab"), beside("b", "a") + order("b", "a"), "a: a<b b", ""),
+    (agents("ab"), order("a", "b", score=0), "a: a; b starts-after=a: b", ""),
+    (agents("ab"), order("a", "b", first_action="stop"), "a needs=b: a; b: b", ""),
+    (agents("ab"), order("a", "b", kind="Optional") + order("b", "a"), "a needs=b: a; b: b", "a-then-b"),
+    (agents("abc"), xml("rsc_order", "o", resource_set("ab", sequential="false"), resource_set("c")),
+     "a: a; b: b; c needs=a,b: c", ""),
+    (agents("abc"), xml("rsc_colocation", "o", resource_set("c"), resource_set("ab"), score="INFINITY"),
+     "a: a b<a c<b", ""),
+    (xml("master", "m", meta("clone_max=2 master_max=2"), agent("d")), "",
+     "m copies=2: d; m-promoted copies=2: d-promoted", ""),
+    (promotable("d") + promotable("e") + agent("a"),
+     beside("a", "ds", role="Master") + beside("a", "es", 2000, "Promoted"),
+     "a: d-promoted e-promoted a<d-promoted<e-promoted; ds copies=all: d; es copies=all: e", ""),
+    (promotable("d") + agent("a", type="IPaddr2"), beside("a", "ds", role="Promoted")
+     + order("ds", "a", first_action="promote", then_action="start", symmetrical="false")
+     + order("ds", "a", first_action="demote", then_action="stop", symmetrical="false"),
+     "a: d-promoted<a a; ds copies=all: d", ""),
+    (xml("group", "g", agent("a"), agent("b", type="controld"), agent("c")) + agent("d"),
+     order("g", "d"), "g: a", "b c d g-then-d"),
+    (agents("ab"), xml("rsc_ticket", "t", rsc="a", ticket="east"), "b: b", "a t"),
+    (xml("clone", "x", agent("a")) + xml("clone", "y", meta("interleave=true"), agent("b"))
+     + xml("clone", "z", meta("interleave=true"), agent("c")),
+     order("x", "y") + order("x", "z", require_all="false"),
+     "x copies=all: a; y copies=all needs-here=x: b; z copies=all needs=x: c", ""),
+    (agents("aA"), order("a", "A"), "A-2 needs=a: A-2; a: a", ""),
+], ids=lambda value: "" if "</" in value else value)
+def test_constraints_become_groups_and_dependencies(resources, constraints, shape, lost):
+    result = Imported(resources, constraints)
+    assert (result.shape(), result.lost) == (shape, set(lost.split()))
+
+
+def test_locations_become_owners_and_conditions():
+    result = Imported(
+        agents("abcde") + agent("f", meta("resource-stickiness=100")),
+        on("a", "n2", 5) + on("a", "n3", 9) + on("f", "n2", 5) + ruled("b", "-INFINITY", "floor gt 2")
+        + ruled("c", "-INFINITY", "up not_defined", "up lte 0", boolean_op="or")
+        + ruled("d", 50, "warm eq yes") + ruled("e", "-INFINITY", "x eq 1", "y eq 1"))
+    a, _, c, d, _, f = result.groups.values()
+    assert (a["preferred"], a["AutoFailbackType"]) == (["n3", "n2"], "on")
+    assert f["preferred"] == ["n2"] and "AutoFailbackType" not in f
+    assert result.resources["b"]["possible"] == ["n1", "n2"]
+    assert (c["Requires"], d["Prefers"], result.lost) == (["up>0"], ["warm=yes"], {"e-rule"})
+    opt_in = Imported(agents("ab"), on("a", "n2", 0), "symmetric-cluster=false")
+    assert [r["possible"] for r in opt_in.resources.values()] == [["n2"], []]
+
+
+def test_only_the_dependent_of_a_negative_colocation_gives_way():
+    result = Imported(agents("abc"), beside("b", "a", "-INFINITY") + beside("c", "a", -5))
+    a, b, _ = result.groups.values()
+    assert a["AntiAffinityClassNames"] == b["AntiAffinityClassNames"]
+    assert b["GivesWay"] == "on" and "GivesWay" not in a and b["Priority"] < 2000
+    assert result.tree["cluster"] == {"ClusterEnforcedAntiAffinity": "on"}
+    assert result.lost == {"c-with-a"}
+
+
+def test_values_come_from_templates_references_and_defaults():
+    operations = xml("operations", "ops", xml("op", "m", name="monitor", interval="PT1M30S"))
+    for_stops = xml("rule", None, xml("op_expression", None, name="stop"), score="INFINITY")
+    result = Imported(
+        xml("template", "t", pairs("x=1 y=1"), operations, class_="ocf", provider="p", type="T")
+        + xml("primitive", "a", pairs("x=2"), pairs("x=3 state=s role=r", id="p", score=5), template="t")
+        + agent("b", '<instance_attributes id-ref="p"/><operations id-ref="ops"/>') + agent("c"),
+        order("both", "c"),
+        more=xml("tags", None, xml("tag", "both", xml("obj_ref", "t"), xml("obj_ref", "b")))
+        + xml("rsc_defaults", None, meta("migration-threshold=3"))
+        + xml("op_defaults", None, meta("timeout=2min", rule=for_stops)))
+    assert result.resources["a"] == {
+        "type": "ocf:p:T", "x": "3", "y": "1", "parameters": {"state": "s"}, "Validate": "off",
+        "Environment": ["OCF_RESKEY_role=r"], "RestartThreshold": 2, "StopTimeout": "120s",
+        "LooksAlivePollInterval": "90s"}
+    assert result.resources["b"].items() >= {"x": "3", "LooksAlivePollInterval": "90s"}.items()
+    assert result.groups["c"]["needs"] == ["a", "b"]
+    assert result.ids("not needed") == {"x=1", "x=2"} and not result.lost
+
+
+def test_what_the_importer_does_not_know_is_reported():
+    by_day = xml("rule", None, xml("date_expression", None, operation="gt", start="2030-01-01"))
+    result = Imported(
+        agent("a", meta("colour=red priority=high"), xml("novelty", "inner"),
+              pairs("x=1", id="dated", rule=by_day)) + agent("b"),
+        order("a", "b", patience="much") + order("a", "nobody") + xml("rsc_wish", "wish"),
+        "magic=on", xml("future", "outer"))
+    assert result.ids("dropped") == {"colour=red", "priority=high", "inner", "dated", "a-then-b",
+                                     "a-then-nobody", "wish", "magic=on", "outer"}
+    done = run(result.text)
+    assert tomllib.loads(done.stdout.decode()) == result.tree
+    assert b"dropped   wish: " in done.stderr and b" 9 dropped, 0 left out" in done.stderr
+
+
+def test_a_node_gets_only_fence_levels_that_power_it_off():
+    result = Imported(
+        device("bmc", "fence_ipmilan", "ip=b pcmk_host_list=n1") + device("old", "external/ssh", "")
+        + device("whose", "fence_ipmilan", "ip=c")
+        + device("pdu", "fence_apc", "pcmk_host_map=n1:1,2;n2:3"),
+        more=xml("fencing-topology", None,
+                 xml("fencing-level", "half", target="n2", index=1, devices="pdu,old")))
+    assert [n.get("fence") for n in result.tree["node"].values()] == [
+        {"1": ["bmc"], "2": ["pdu:1", "pdu:2"]}, None, None]
+    assert result.lost == {"old", "half"} and "cluster" not in result.tree
+
+
+def test_passwords_are_masked_unless_asked_for():
+    text = cib(agent("a", pairs("db_passwd=hush options=ro,password=hush url=pg://me:hush@db/"))
+               + device("d", "fence_apc", "password=hush"))
+    done = run(text)
+    assert b"hush" not in done.stdout + done.stderr
+    assert done.stdout.count(b"********") == done.stderr.count(b"********") == 4
+    assert run(text, "--with-secrets").stdout.count(b"hush") == 4
+
+
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
+def test_a_file_saved_on_windows_reads_the_same(encoding):
+    text = cib(agent("a", pairs("place=Büro")))
+    assert run(text.replace("\n", "\r\n").encode(encoding)).stdout == run(text).stdout != b""
+
+
+REFUSALS = {
+    "is empty": lambda: "",
+    "does not begin with XML": lambda: "primitive a Dummy\n",
+    "not a CIB": lambda: "<html/>",
+    "truncated": lambda: cib("")[:-20],
+    "compressed": lambda: bz2.compress(cib("").encode()),
+    "DOCTYPE": lambda: '<!DOCTYPE cib [<!ENTITY x SYSTEM "other.xml">]>' + cib("&x;"),
+    "too deep": lambda: cib("<group>" * 1000),
+    "32 MiB": lambda: cib(" " * (32 << 20)),
+    "two resources": lambda: cib(agents("aa")),
+    "refers to itself": lambda: cib(agent("a", pairs("", rule='<rule id="r"><rule id-ref="r"/></rule>'))),
+    "constraints are too large": lambda: cib(agents("ab"), xml(
+        "rsc_order", "o", *(resource_set(r * 500, sequential="false") for r in "ab"))),
+}
+
+
+@pytest.mark.parametrize("cause", REFUSALS)
+def test_a_refusal_names_its_cause(cause):
+    done = run(REFUSALS[cause]())
+    assert (done.returncode, done.stdout) == (1, b"") and cause in done.stderr.decode()
+
+
+def state(node, attributes="", **codes):
+    history = (xml("lrm_resource", r, xml("lrm_rsc_op", None, operation="monitor", call_id=9, rc_code=c),
+                   xml("lrm_rsc_op", None, operation="stop", call_id=2, rc_code=0))
+               for r, c in codes.items())
+    return xml("node_state", None, xml("lrm", None, xml("lrm_resources", None, *history)),
+               xml("transient_attributes", None, pairs(attributes)), uname=node, in_ccm="true")
+
+
+@pytest.mark.parametrize("code", [0, 1], ids=["twice", "failed"])
+def test_an_unsettled_cluster_is_not_handed_over(code):
+    result = Imported(agents("ab"), status=state("n1", a=0, b=0) + state("n2", a=code))
+    assert result.all["hand_over"] == [] and "no hand-over" in result.all["report"][-1]["text"]
+
+
+def test_a_promotion_that_rests_on_a_location_alone_is_reported():
+    parts = promotable("d"), ruled("ds", 100, "#uname eq n1", role="Promoted")
+    assert Imported(*parts, status=state("n1", d=8)).lost == {"ds-rule"}
+    assert not Imported(*parts, status=state("n1", "master-d:0=5", d=8)).lost
+
+
+AGENT = """#!/bin/sh
+cd "$OCF_ROOT"
+me=$OCF_RESOURCE_INSTANCE-on-$OCF_RESKEY_CRM_meta_on_node
+case $1 in
+meta-data) echo '<resource-agent name="Thing"><parameters/><actions>
+    <action name="promote" timeout="20"/><action name="demote" timeout="20"/></actions></resource-agent>' ;;
+monitor) exit "$(cat "$me" || echo 7)" ;;
+*) echo "$1 $me" >>actions; rm -f "$me" ;;
+esac
+"""
+
+
+def test_the_hand_over_adopts_everything_where_it_runs(tmp_path, monkeypatch):
+    running = {"n1": {"d": 0}, "n2": {"d": 0, "c": 0, "x": 0}, "n3": {"d": 8, "a": 0, "b": 0, "c": 0}}
+    result = Imported(
+        promotable("d") + agents("ab") + xml("clone", "cs", meta("clone-max=2"), agent("c"))
+        + xml("group", "g", agent("x"), agent("y", meta("target-role=Stopped"))),
+        beside("a", "ds", role="Promoted") + beside("b", "a") + on("b", "n2", "-INFINITY")
+        + on("a", "n1", 50) + on("g", "n1", 50) + order("b", "g") + order("cs", "ds"),
+        status="".join(state(n, "master-d=5", **codes) for n, codes in running.items()))
+    path = tmp_path / "resource.d/test/Thing"
+    path.parent.mkdir(parents=True)
+    path.write_text(AGENT)
+    path.chmod(0o755)
+    (tmp_path / "actions").touch()
+    for node, codes in running.items():
+        for name, code in codes.items():
+            (tmp_path / f"{name}-on-{node}").write_text(str(code))
+    monkeypatch.setenv("OCF_ROOT", str(tmp_path))
+    with Cluster(3, lease_ms=ROOMY_LEASE_MS) as cluster:
+        site, definition = Site(cluster), run(result.text).stdout
+        site.apply(definition)
+        monkeypatch.setenv("HOLDFAST_SOCKET", str(cluster.socket("n1")))
+        monkeypatch.setenv("PATH", str(BIN), prepend=":")
+        subprocess.run(["timeout", "100", "sh", "-exc", "\n".join(result.all["hand_over"])], check=True)
+        online = {r["name"] for r in json.loads(site.run("resource", "list", "--json"))
+                  if r["state"] == "Online"}
+        assert online - {"c", "d"} == {"d@n1", "d@n2", "d@n3", "d-promoted", "a", "b", "c@n2", "c@n3", "x"}
+        assert (tmp_path / "actions").read_text() == ""
+        assert site.run("plan", "-", text=definition) == ""
+        site.client.close()
