@@ -31,6 +31,8 @@ def all_have_scores(cluster: Cluster) -> bool:
 
 
 def bring_back(cluster: Cluster, host: Host, primary: str) -> None:
+    if not isinstance(cluster, Pacemaker):
+        cib.confirm_off(host)
     host.machine.boot()
     cluster.mount(host)
     host.sh(how_to(f"rm -r {PG_DATA}").replace("-h n1", f"-h {primary}"))

@@ -71,3 +71,10 @@ def scores(host: Host) -> dict[str, float]:
     listed = host.ask("attribute", "list") or {"attributes": []}
     return {a["node"]: float(a["value"]) for a in listed["attributes"]
             if a["name"] == "master-server" and a["in_effect"]}
+
+
+def confirm_off(host: Host) -> None:
+    """These machines have no hardware identity, so the node would otherwise rejoin only after the
+    TerminateBudget of its copy."""
+    other = next(machine for machine in host.machine.site.machines if machine.pid)
+    other.run("holdfast", "fence", "confirm", host.name)

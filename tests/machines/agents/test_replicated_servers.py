@@ -92,6 +92,7 @@ def killed(host):
         host.machine.cut_power()
         yield
         host.machine.forget_addresses()
+        cib.confirm_off(host)
     host.machine.boot()
 
 
