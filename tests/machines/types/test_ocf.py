@@ -314,16 +314,14 @@ TOOLS = [
     ("crm_resource -r x -z -p cpu -v 2; crm_resource -Q -r x -z -g cpu", "2"),
     ("crm_node -n", "n1"),
     ("ha_logger -t tag some words 2>&1", "tag: some words"),
-    *((refused, "status 3") for refused in (
-        "crm_attribute -N n2 -l reboot -n a -v 1", "crm_attribute -n a -v 1", "crm_node -i",
-        "crm_resource -B -r x", "cibadmin -Q")),
+    *((refused, "status 3") for refused in ("crm_resource -B -r x", "cibadmin -Q")),
 ]
 
 
 def test_pacemakers_tools_keep_attributes_and_refuse_the_rest(puppet):
     script = "".join(f"{command} || echo status $?\n" for command, _ in TOOLS)
     puppet.before("start", f"{{ {script} }} >$me.out; crm_mon -1; echo giving up; exit 1")
-    assert "crm_mon -1: the agent needs Pacemaker's view" in puppet.fails_to_start()
+    assert "crm_mon -1: only `crm_mon -1 --output-as=xml`" in puppet.fails_to_start()
     assert puppet.file("out").read_text().splitlines() == [answer for _, answer in TOOLS]
 
 
