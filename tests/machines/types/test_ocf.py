@@ -7,7 +7,7 @@ import msgpack
 import pytest
 from disks import shared_disk, why_no_disks
 from hosts import cluster, wait_for
-from ocf_site import PUPPET, PUPPET_PATH, Puppet, Resource, commands_of
+from ocf_site import PUPPET, PUPPET_PATH, TOP, Puppet, Resource, commands_of
 
 HEARTBEAT = "/usr/lib/ocf/resource.d/heartbeat"
 POSTGRES = max(glob.glob("/usr/lib/postgresql/*/bin"), default="")
@@ -508,18 +508,19 @@ def test_the_guide_takes_running_services_over_and_all_its_commands_work(site):
     n1.sh("ip address add 10.99.0.81/24 dev eth0; nginx")
     # A new worker has the master's title for a moment.
     server = wait_for(lambda: len(pids := n1.pids("^nginx: master")) == 1 and pids, "nginx runs")
-    create, hand_over, *others = commands_of("how-to/migrate-from-pacemaker.md")
-    n3.sh(create + "holdfast resource set web-ip ip=10.98.0.81 "  # A typo.
+    n3.write("/srv/cib.xml", (TOP / "tests/fuzz/corpus/cib/web").read_text())
+    translate, apply, report, hand_over = commands_of("how-to/migrate-from-pacemaker.md")
+    n3.sh(f"cd /srv; {translate}{apply}holdfast resource set web-ip ip=10.98.0.81 "  # A typo.
           "RestartThreshold=0 RetryPeriodOnFailure=never")
+    assert n3.sh(f"cd /srv; exec 2>&1; {report}").replace("    ", "").endswith(hand_over.strip())
     assert not n3.succeeds(hand_over)
     assert "n1" in n3.sh("holdfast group list | grep web")
-    n3.sh("holdfast resource set web-ip ip=10.99.0.81\n" + hand_over.splitlines()[-1])
+    n3.sh("\n".join(["holdfast resource set web-ip ip=10.99.0.81", *hand_over.splitlines()[-2:]]))
     assert n1.pids("^nginx: master") == server
-    for block in others + commands_of("reference/pacemaker.md"):
+    for block in commands_of("reference/pacemaker.md"):
         n3.sh(block)
     assert n3.succeeds(serves(80, "10.99.0.81"))
-    n3.sh("holdfast group offline web --wait; holdfast cluster set FencingRequired=off")
-    n3.sh("holdfast fence level n1 1")
+    n3.sh("holdfast group offline web --wait")
 
 
 # ---------------------------------------------------------------- controls
