@@ -1,6 +1,7 @@
 #include "node/types/disk_settings.h"
 
 #include "base/mount_options.h"
+#include "groupmgr/promotion.h"
 
 enum { PROVIDERS_SEEN_MAX = 200 };
 
@@ -56,18 +57,46 @@ bool disk_is_written(const struct resource *r, bool in_force)
            mount_needs_guard(text_of(r, t->kind, in_force), text_of(r, t->options, in_force));
 }
 
-bool disk_is_below(const struct resource *r)
+static bool depends_on(const struct resource *r, bool (*matches)(const struct resource *))
 {
     const struct resource *seen[PROVIDERS_SEEN_MAX] = {r};
 
     for (unsigned next = 0, count = 1; next < count; next++) {
         for (unsigned i = 0; i < seen[next]->provider_count && count < PROVIDERS_SEEN_MAX; i++) {
-            if (strcmp(seen[next]->providers[i]->type, "Physical Disk") == 0)
+            if (matches(seen[next]->providers[i]))
                 return true;
             seen[count++] = seen[next]->providers[i];
         }
     }
     return false;
+}
+
+static bool is_disk(const struct resource *r)
+{
+    return strcmp(r->type, "Physical Disk") == 0;
+}
+
+bool disk_is_below(const struct resource *r)
+{
+    return depends_on(r, is_disk);
+}
+
+static bool promotes_drbd(const struct resource *r)
+{
+    const struct resource *original = r->id != 0 ? promotion_original(r) : NULL;
+
+    return original != NULL && strcmp(original->type, "ocf:linbit:drbd") == 0;
+}
+
+bool disk_is_left_to_drbd(const struct resource *r)
+{
+    enum disk_fencing fencing = DISK_FENCING_AUTO;
+
+    disk_fencing_parse(resource_private_text(r, "DiskFencing"), &fencing);
+    if (resource_has_disk(r) && (fencing != DISK_FENCING_NONE ||
+                                 (resource_uses_disk(r) && r->disk.fencing != DISK_FENCING_NONE)))
+        return false;
+    return (r->id == 0 || r->group->fencing_resource != r->id) && depends_on(r, promotes_drbd);
 }
 
 struct disk_order disk_next_order(const struct cluster *c, const struct resource *r)

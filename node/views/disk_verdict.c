@@ -11,7 +11,7 @@ bool disk_verdict_applies(const struct resource *r)
 {
     return disk_type_uses_storage(r->type) &&
            (disk_is_written(r, false) || disk_is_written(r, true)) &&
-           (resource_has_disk(r) || !disk_is_below(r));
+           (resource_has_disk(r) || !disk_is_below(r)) && !disk_is_left_to_drbd(r);
 }
 
 /* The text of a reservation is the WWID. That of another guard is its reason. */

@@ -49,7 +49,7 @@ struct disk_verdict {
 };
 
 /* Return whether `r` writes to storage that other nodes may reach, now or from its next start. An
- * agent that depends on a `disk` does not count: that resource speaks for it. */
+ * agent that depends on a `disk` or on DRBD does not count: that resource speaks for it. */
 bool disk_verdict_applies(const struct resource *r);
 void disk_hosts_find(const struct cluster *c, const struct lacks *predictions,
                      const struct group *g, struct disk_hosts *ret);

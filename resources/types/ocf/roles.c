@@ -62,7 +62,8 @@ void copy_warn(const struct instance *in, bool is_adopted)
 {
     struct utsname machine;
 
-    if (is_adopted && in->d->copy.promotable)
+    /* DRBD has no processes, so a restart would change nothing. */
+    if (is_adopted && in->d->copy.promotable && strcmp(in->agent.name, "drbd") != 0)
         driver_report_notice(TOPIC_COPY, NOTICE_WARNING,
                              "Holdfast has not started this copy, so it cannot kill the service if "
                              "a demote fails: restart the copy once, or use fencing");
