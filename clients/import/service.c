@@ -137,6 +137,15 @@ static void translate_parameters(struct import *im, struct service *s,
     table_set(im, &s->table, "Validate", "off"); /* Pacemaker does not validate before a start. */
 }
 
+/* The budget would be the stop timeout, and delay each failover by 20 s. A short one is safe where
+ * the driver removes the address without the agent: resources/types/ocf/last_resort.h. */
+static void shorten_address_budget(struct import *im, struct service *s)
+{
+    if (strcmp(tree_text_at(&s->table, "type"), "ocf:heartbeat:IPaddr2") == 0 &&
+        tree_find(&s->table, "network_namespace").type == VALUE_NIL)
+        table_set(im, &s->table, "TerminateBudget", "1s");
+}
+
 static void translate_meta(struct import *im, struct service *s)
 {
     struct cib_resource *r = s->primitive;
@@ -181,6 +190,7 @@ void service_translate(struct import *im, struct service *s, struct service *pro
         report(im, p->xml, FATE_NOT_NEEDED, "a unit takes no parameters");
     if (is_ocf)
         translate_parameters(im, s, &parameters);
+    shorten_address_budget(im, s);
     translate_meta(im, s);
     if (promotion != NULL) {
         table_set(im, &promotion->table, "type", "promotion");
