@@ -19,6 +19,7 @@ struct peers {
     uint32_t next_owner; /* The node that a wanted promotion is moving to; 0: none. */
     bool listen;         /* A copy takes notifications. */
     bool demote_is_planned, promote_is_held, take_over_is_possible;
+    bool promote_runs, has_primary;
 };
 
 static bool will_stop(const struct resource *r)
@@ -46,6 +47,8 @@ static void peers_get(const struct resource *original, struct peers *ret)
         ret->listen |= role_has(copy, ROLE_LISTENS);
         ret->demote_is_planned |= will_stop(here);
         ret->promote_is_held |= role_has(here, ROLE_HELD) && will_start(here);
+        ret->promote_runs |= here != NULL && here->state == RESOURCE_ONLINE_PENDING && !role_has(here, ROLE_HELD);
+        ret->has_primary |= copy_is_promoted(copy);
         ret->take_over_is_possible |= role_has(copy, ROLE_MAY_STAY);
     }
 }
@@ -149,6 +152,9 @@ static bool is_ready(const struct peers *all, const struct peer *one, enum step_
         return !all->listen || !all->demote_is_planned;
     if (action == STEP_START) /* A copy that keeps failing must not starve the promote. */
         return !all->promote_is_held || !copy_repeats_start(r);
+    /* Galera's first promote gives the others their scores. They can join only when it is over. */
+    if (action == STEP_PROMOTE && all->promote_runs && !all->has_primary)
+        return false;
     return action != STEP_PROMOTE || !all->take_over_is_possible;
 }
 

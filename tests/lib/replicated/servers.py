@@ -159,7 +159,7 @@ class Pgsql(Pgsqlms):
                   "config": f"{PG_CONFIG}/postgresql.conf", "rep_mode": "sync",
                   "node_list": "n1 n2 n3", "master_ip": ADDRESS, "repuser": "replicator",
                   "tmpdir": "/var/lib/postgresql/agent", "restore_command": "false",
-                  "logfile": "/var/log/postgresql/agent.log"}
+                  "logfile": "/var/log/postgresql/agent.log", "socketdir": "/var/run/postgresql"}
 
     def prepare(self) -> None:
         super().prepare()
