@@ -9,6 +9,9 @@
 #
 # This file builds the product. packaging/install.mk installs it, and tests/tests.mk tests it.
 
+# Searching the built-in rules for every header would take seconds.
+MAKEFLAGS += --no-builtin-rules
+
 V        =
 Q       := $(if $(V),,@)
 MODE    ?= release
