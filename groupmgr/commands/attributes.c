@@ -46,7 +46,8 @@ static uint32_t set_check(const struct cluster *c, const struct node_record *n,
     if (n != NULL && cmd->attribute.lifetime == ATTRIBUTE_REBOOT && !node_is_up(n))
         return refuse(reply, ERROR_CLUSTER_NODE_DOWN,
                       "%s is down, and can have only permanent attributes", n->node.name);
-    if (stored(c, cmd) == NULL && (n != NULL ? n->attributes : c->attributes).count == ATTRIBUTES_MAX)
+    if (stored(c, cmd) == NULL &&
+        (n != NULL ? n->attributes : c->attributes).count == ATTRIBUTES_MAX)
         return refuse(reply, ERROR_NOT_ENOUGH_QUOTA,
                       "%s has %d attributes: remove some with `holdfast attribute delete`",
                       n != NULL ? n->node.name : "the cluster", ATTRIBUTES_MAX);

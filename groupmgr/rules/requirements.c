@@ -95,7 +95,8 @@ void requirements_follow(struct cluster *c, struct group_record *g)
     if (is_counting)
         timer_set(c, &g->unmet, 0);
     else
-        timer_set_in(c, &g->unmet, g->group.condition_delay_ms > 0 ? g->group.condition_delay_ms : 1);
+        timer_set_in(c, &g->unmet,
+                     g->group.condition_delay_ms > 0 ? g->group.condition_delay_ms : 1);
     if (!is_counting)
         group_note(c, g, CAUSE_CONDITION_UNMET, unmet);
     else if (unmet == NULL && group_rests(g))

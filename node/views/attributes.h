@@ -4,8 +4,8 @@
 
 #include "node/views/views.h"
 
-/* Write the answer of attribute.list. `only` is NULL for the cluster and all nodes, and `name` is ""
- * for all names. */
+/* Write the answer of attribute.list. `only` is NULL for the cluster and all nodes, and `name` is
+ * "" for all names. */
 void view_attributes(const struct view *v, const struct node *only, const char *name,
                      struct sink *s);
 

@@ -19,6 +19,7 @@ static const struct witness {
     const char *fields[10];
 } witnesses[] = {
     {"cluster.", "cluster.get", false, {"name", "level", "properties", "cluster_maintenance"}},
+    {"attribute.", "attribute.list", true, {"attributes"}},
     {"node.", "node.get", true, {"name", "paused", "status_code", "disk", "properties"}},
     {"group.",
      "group.get",

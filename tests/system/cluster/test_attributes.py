@@ -13,7 +13,8 @@ def test_attributes_steer_a_group_and_keep_their_lifetimes():
             return group["state"], group["owner"]
 
         run("node set n3 Attributes=cache=yes")
-        run("group create db --preferred n1 ConditionDelay=100ms Requires=pingd>=1 Prefers=cache=yes")
+        run("group create db --preferred n1 ConditionDelay=100ms")
+        run("group set db Requires=pingd>=1 Prefers=cache=yes")
         run("resource create db/server --type dummy")
         assert "Requires" in run("group set db Requires=pingd=>1", check=False).stderr
         run("group online db")
@@ -36,6 +37,7 @@ def test_attributes_steer_a_group_and_keep_their_lifetimes():
         wait_for(lambda: place() == ("Online", "n2"))
         wait_for(lambda: c.json("n1", "node", "show", "n3")["state"] == "Down")
         listed = c.json("n2", "node", "attributes", "n3")["attributes"]
-        assert {a["name"]: a["lifetime"] for a in listed} == {"cache": "configured", "lsn": "forever"}
+        assert {a["name"]: a["lifetime"] for a in listed} == {
+            "cache": "configured", "lsn": "forever"}
         exported = run("export").stdout
         assert '"cache=yes"' in exported and "lsn" not in exported

@@ -45,7 +45,8 @@ def cluster():
 def test_metrics_and_watch(cluster, web):
     s = Scrape(web)
     promtool("check", "metrics", text=s.text)
-    assert s.by("holdfast_resource_promoted", "node", resource="disk") == {"n1": 1, "n2": 0, "n3": 0}
+    assert s.by("holdfast_resource_promoted", "node", resource="disk") == {
+        "n1": 1, "n2": 0, "n3": 0}
     assert s.value("holdfast_group_copies_online", group="disks") == 3
     assert s.value("holdfast_group_copies_expected", group="disks") == 3
     assert s.value("holdfast_group_dependency_met", group="app", provider="nfs") == 1

@@ -101,6 +101,23 @@ class Walk:
             assert self.api.end_of(answer)["outcome"] == "done"
 
 
+def walk_copies(api, change):
+    change("POST", "/groups", {"name": "set", "properties": {"Copies": "all"}})
+    change("POST", "/resources", {"name": "copy", "group": "set", "type": "dummy"})
+    change("POST", "/groups", {"name": "lead"})
+    change("POST", "/groups/lead/dependencies", {"on": "set"})
+    change("DELETE", "/groups/lead/dependencies/set")
+    change("POST", "/resources",
+           {"name": "role", "group": "lead", "type": "promotion", "properties": {"Of": "copy"}})
+    change("PUT", "/attributes/site", {"value": "east"})
+    assert not api("PUT", "/attributes/site", {"value": "east"}).json["changed"]
+    assert api.get("/attributes")["attributes"][0]["value"] == "east"
+    change("DELETE", "/attributes/site")
+    change("POST", "/cluster/maintenance", {"on": True})
+    change("POST", "/cluster/maintenance", {"on": False})
+    wait_for(lambda: not api.get("/cluster")["cluster_maintenance"])
+
+
 def walk_groups(api, change):
     change("POST", "/groups", {"name": "g"})
     change("PUT", "/groups/other", {"preferred": ["n2"]})
@@ -136,10 +153,10 @@ def walk_groups(api, change):
                  "/overview?at=-0s", f"/stories/{api.get('/stories?limit=1')[0]['id']}"):
         api.get(path)
     schemas = api.document["components"]["schemas"]
-    for name, answer in (("Group", api.get("/groups/g")), ("Resource", api.get("/resources/c")),
-                         ("Node", api.get("/nodes/n1"))):
-        assert sorted(answer) == sorted(schemas[name]["properties"]), \
-            "see api/reference.txt"
+    for kind, names in (("Group", ["g", "set", "set@n1", "lead"]), ("Node", ["n1"]),
+                        ("Resource", ["c", "copy", "copy@n1"])):
+        fields = {field for name in names for field in api.get(f"/{kind.lower()}s/{quoted(name)}")}
+        assert fields == schemas[kind]["properties"].keys(), "see api/reference.txt"
     change("PATCH", "/resources/c", {"properties": {"RestartAction": 0}})
     change("POST", "/resources/c/fail")
     wait_for(lambda: api.get("/resources/c")["state"] == "Failed")
@@ -195,6 +212,7 @@ def walk_cluster(api, change, cluster, agent):
 
 
 def test_each_path_answers_as_described(api, cluster):
+    walk_copies(api, Walk(api))
     walk_groups(api, Walk(api))
     walk_cluster(api, Walk(api), cluster, "/bin/true")
     token = cluster.cli("n1", "token", "create", "walker").stdout.strip()

@@ -22,12 +22,12 @@ static uint32_t put(struct world *w, const char *node, const char *name, const c
 Test(attributes, conditions_compare_numbers_as_numbers_and_the_rest_as_text)
 {
     static const char *const holding[][2] = {
-        {"a", ""},        {"a>=2", "10"},        {"a=1", "01.0"},  {"a=Yes", "yes"},
-        {"a!=1", NULL},   {"a<0", "-INFINITY"},  {"a<0", "-0.25"}, {"a>1.25", "1.5"},
+        {"a", ""},        {"a>=2", "10"},         {"a=1", "01.0"},  {"a=Yes", "yes"},
+        {"a!=1", NULL},   {"a<0", "-INFINITY"},   {"a<0", "-0.25"}, {"a>1.25", "1.5"},
         {"a!=1", "text"}, {"#a:b=x=y z", "x=y z"}};
-    static const char *const failing[][2] = {{"a", NULL},     {"a<1", NULL}, {"a<1", "text"},
-                                             {"a>1", "text"}, {"a=", NULL},  {"a>2", "2"},
-                                             {"a!=2", "+2"},  {"a>1", "99999999999999999999"}};
+    static const char *const failing[][2] = {
+        {"a", NULL},  {"a<1", NULL}, {"a<1", "text"}, {"a>1", "text"},
+        {"a=", NULL}, {"a>2", "2"},  {"a!=2", "+2"},  {"a>1", "99999999999999999999"}};
     static const char *const invalid[] = {"",    "=1",  "a==1", "a=>1", "a >= 1",
                                           "a>b", "a>=", "!a",   "a!",   "a<>1"};
 
@@ -87,9 +87,9 @@ static unsigned draw(uint64_t *state, unsigned count)
 static void act_at_random(struct world *w, uint64_t *state)
 {
     static const char *const settings[] = {
-        "Requires p>=1", "Requires p!=0", "Requires ,",    "Prefers p=2",      "GivesWay 1",
-        "Priority 1000", "Priority 1500", "Priority 3000", "ConditionDelay 0", "AutoFailbackType 1",
-        "Needs slots=1"};
+        "Requires p>=1",    "Requires p!=0",      "Requires ,",    "Prefers p=2",
+        "GivesWay 1",       "Priority 1000",      "Priority 1500", "Priority 3000",
+        "ConditionDelay 0", "AutoFailbackType 1", "Needs slots=1"};
     static const char *const classes[] = {"x", "x", "y", "x,y"};
     static const char *const of_group[] = {"online g", "online g", "online g", "offline g",
                                            "move g",   "cancel g", "fail r",   "restart r"};
@@ -108,7 +108,8 @@ static void act_at_random(struct world *w, uint64_t *state)
         world_do(w, "%s %s", of_node[draw(state, sizeof of_node / sizeof of_node[0])], node);
     else if (what == 13 && g < 2)
         world_do(w, "pause %s drain flags %u", node, NODE_PAUSE_RETRY_DRAIN_ON_FAILURE);
-    else if (what == 14 && world_group(w, (char[]){'g', (char)('0' + g), '\0'})->state == GROUP_OFFLINE)
+    else if (what == 14 &&
+             world_group(w, (char[]){'g', (char)('0' + g), '\0'})->state == GROUP_OFFLINE)
         world_do(w, "set g%u AntiAffinityClassNames %s", g, classes[draw(state, 4)]);
     else if (what == 15)
         world_do(w, "wait %u", draw(state, 6000));
