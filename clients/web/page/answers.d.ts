@@ -81,12 +81,25 @@ declare namespace answers {
         warnings?: string[];
         disk_guards?: DiskGuard[];
     }
-    interface Unmet {
-        name?: string;
-        group?: string;
+    interface SetMember {
+        name: string;
+        owner?: string;
         state?: string;
-        kind?: string;
-        text?: string;
+        since_ms?: number;
+        spare?: string;
+        reason?: string;
+    }
+    interface Provider {
+        name: string;
+        kind: string;
+        declared?: string;
+        implied?: boolean;
+        met?: boolean;
+    }
+    interface Unmet {
+        node: string;
+        condition: string;
+        value?: string;
     }
     interface GroupPage {
         items?: Group[];
@@ -181,7 +194,13 @@ declare namespace answers {
         open_at?: string;
         refused_by?: Record<string, unknown>[];
         maintenance?: string[];
+        cluster_maintenance?: Maintenance;
         witness?: Witness;
+    }
+    interface Maintenance {
+        since_ms?: number;
+        by?: Author;
+        probing?: boolean;
     }
     interface Witness {
         node?: string;
@@ -202,6 +221,7 @@ declare namespace answers {
         properties?: Record<string, unknown>;
         changed_index?: number;
         removed_index?: number;
+        cluster_maintenance?: Maintenance;
         voters?: string;
         timing?: Record<string, unknown>;
     }
@@ -297,6 +317,9 @@ declare namespace answers {
         since_ms?: number;
         operation?: Operation;
         preferred?: string[];
+        providers?: Provider[];
+        dependents?: string[];
+        awaited_dependent?: string;
         token?: number;
         description?: string;
         Priority?: number;
@@ -306,6 +329,13 @@ declare namespace answers {
         may_still_run?: boolean;
         ending_at_ms?: number;
         failovers_used_up?: Record<string, unknown>;
+        copies?: number;
+        copies_online?: number;
+        copies_expected?: number;
+        runs_on?: string[];
+        members?: SetMember[];
+        set?: string;
+        spare?: string;
         why?: Why;
         placement?: Placement;
         status?: string[];
@@ -314,6 +344,8 @@ declare namespace answers {
         preempted?: boolean;
         drained_from?: string;
         start_at_ms?: number;
+        unmet?: Unmet[];
+        unmet_at_ms?: number;
         failback_at_ms?: number;
         refusals_until_ms?: number;
         ending_resource?: string;
@@ -372,6 +404,11 @@ declare namespace answers {
         wanted_index?: number;
         pid?: number;
         possible?: string[];
+        original?: string;
+        runs_on?: string[];
+        role?: string;
+        score?: string;
+        role_text?: string;
         waits_turn?: boolean;
         verdict?: Why;
         recovery?: Record<string, unknown>;
@@ -439,6 +476,18 @@ declare namespace answers {
         state_code?: number;
         carries_cluster?: boolean;
         hardware_address?: string;
+    }
+    interface Attributes {
+        attributes: Attribute[];
+    }
+    interface Attribute {
+        node: string;
+        name: string;
+        value: string;
+        lifetime: string;
+        writer?: string;
+        since_ms?: number;
+        in_effect: boolean;
     }
     interface Type {
         name?: string;
@@ -581,6 +630,7 @@ declare namespace answers {
         copy?: Copy;
         group?: Group;
         resource?: string;
+        cluster_maintenance?: Maintenance;
         former?: Record<string, unknown>;
         failures?: Failure[];
         groups?: NodeGroup[];
@@ -691,6 +741,7 @@ declare namespace answers {
         state_before?: string;
         stays?: string;
         anyway?: boolean;
+        spare?: boolean;
         ends_maintenance?: boolean;
     }
     interface Risk {
@@ -712,6 +763,7 @@ declare namespace answers {
         unstarted_count?: number;
         retried_count?: number;
         preempted_count?: number;
+        interrupted_count?: number;
         mark?: Mark;
         stops_all?: boolean;
         fencing?: string;
@@ -723,6 +775,7 @@ declare namespace answers {
         unstarted?: string[];
         retried?: string[];
         preempted?: string[];
+        interrupted?: string[];
     }
     interface Overview {
         name?: string;
@@ -738,6 +791,7 @@ declare namespace answers {
         attention?: AttentionItem[];
         nodes?: NodeBrief[];
         unplaced?: GroupBrief[];
+        sets?: GroupBrief[];
         stories?: Story[];
     }
     interface Verdict {
@@ -773,6 +827,7 @@ declare namespace answers {
         name: string;
         mark?: Mark;
         maintenance?: boolean;
+        promoted?: boolean;
     }
     interface Story {
         id: number;
