@@ -105,6 +105,15 @@ class Emulated:
         file.unlink(missing_ok=True)
         file.symlink_to(to)
 
+    def mask_units(self) -> None:
+        """Leaves systemd only what a test needs."""
+        for enabled in pathlib.Path("/etc/systemd/system").glob("*.wants/*"):
+            self.link(f"/etc/systemd/system/{enabled.name}", "/dev/null")
+        for unit in [*WITHOUT, *WITHOUT_TOO]:
+            self.link(f"/etc/systemd/system/{unit}", "/dev/null")
+        for generator in pathlib.Path("/lib/systemd/system-generators").iterdir():
+            self.link(f"/etc/systemd/system-generators/{generator.name}", "/dev/null")
+
     # ------------------------------------------------------------ its life
 
     def power_on(self, options: str, kernel_options: str) -> None:
@@ -149,12 +158,7 @@ class Guest(Emulated):
         self.numbers = itertools.count(1)
         self.write("/opt/agent.py", AGENT_PROGRAM.read_text())
         self.write("/usr/lib/systemd/system/agent.service", AGENT)
-        for enabled in pathlib.Path("/etc/systemd/system").glob("*.wants/*"):
-            self.link(f"/etc/systemd/system/{enabled.name}", "/dev/null")
-        for unit in [*WITHOUT, *WITHOUT_TOO]:
-            self.link(f"/etc/systemd/system/{unit}", "/dev/null")
-        for generator in pathlib.Path("/lib/systemd/system-generators").iterdir():
-            self.link(f"/etc/systemd/system-generators/{generator.name}", "/dev/null")
+        self.mask_units()
         self.enable("agent.service")
 
     def install(self, package: pathlib.Path) -> None:

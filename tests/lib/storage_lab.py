@@ -26,13 +26,6 @@ from storage_image import IMAGE, make_image
 
 IQN = "iqn.2026-01.org.example:db"
 LEASE_MS = int(os.environ.get("LEASE_MS") or 2000)
-# For a busy machine. The intervals keep their default ratios to the lease.
-TIMING = f"""[timing]
-lease_ms = {LEASE_MS}
-pulse_ms = {LEASE_MS // 8}
-election_ms = {LEASE_MS // 5}
-heartbeat_ms = {LEASE_MS // 25}
-""" if os.environ.get("LEASE_MS") else ""
 PATIENCE_S = 240
 API_PORT = 7001
 MANUAL = TOP / "docs/how-to/shared-disks.md"
@@ -90,6 +83,12 @@ cd /run/freezer/holdfast
 for process in $(cat cgroup.procs); do echo $process >../cgroup.procs || :; done
 echo THAWED >freezer.state
 """
+
+
+def timing(lease_ms: int) -> str:
+    """For a busy machine. The intervals keep their default ratios to the lease."""
+    return (f"[timing]\nlease_ms = {lease_ms}\npulse_ms = {lease_ms // 8}\n"
+            f"election_ms = {lease_ms // 5}\nheartbeat_ms = {lease_ms // 25}\n")
 
 
 def until(condition: Callable[[], Got], what: str) -> Got:
@@ -174,6 +173,8 @@ class Node(LeanGuest):
 
 class Lab:
     """The nodes n1 and n2, and the witness w outside the guests if there is a `third_voter`."""
+    node_type = Node
+    timing = timing(LEASE_MS) if os.environ.get("LEASE_MS") else ""
 
     def __init__(self, site: Site, target: str, paths: int, luns: int, third_voter: bool):
         self.site = site
@@ -189,7 +190,7 @@ class Lab:
         self.lio = LeanGuest(site, "lio", 3) if target == "lio" else None
         self.portals = [address(network, self.lio.number if self.lio else OUTSIDE)
                         for network in (PATH_1, PATH_2)[:paths]]
-        self.nodes = [Node(self, 1), Node(self, 2)]
+        self.nodes = [self.node_type(self, 1), self.node_type(self, 2)]
 
     def configure(self, name: str, file: pathlib.Path, directory: str, more: str) -> None:
         """Writes a configuration file and its secret. The node knows their place as `directory`."""
@@ -197,11 +198,11 @@ class Lab:
                          for peer, number in self.members.items())
         file.parent.mkdir(parents=True)
         file.write_text(f"[cluster]\nname = lab\npeers = {peers}\nsecret = {directory}/secret\n"
-                        f"{TIMING}[node]\nname = {name}\n{more}\n")
+                        f"{self.timing}[node]\nname = {name}\n{more}\n")
         file.with_name("secret").touch(0o600)
         file.with_name("secret").write_text(self.secret)
 
-    def start(self) -> None:
+    def start_target(self) -> None:
         if self.lio:
             self.lio.options = " ".join(
                 f"-drive file=../lun{lun},format=raw,if=virtio" for lun in range(1, self.luns + 1))
@@ -209,13 +210,16 @@ class Lab:
             self.lio.sh(LIO.format(iqn=IQN))
         else:
             self.sh(TGT.format(iqn=IQN, luns=self.luns))
+
+    def start(self) -> None:
+        self.start_target()
         if "w" in self.members:
             own = f"{self.site.folder}/w"
             self.configure("w", self.directory / "w/holdfast.conf", own,
                            f"data = {own}/data\nsocket = {own}.sock\n[fencing]\nself = none")
             self.sh(f"programs/usr/local/sbin/holdfastd --config {own}/holdfast.conf "
                     "</dev/null >logs/w.log 2>&1 &")
-        at_once(self.nodes, Node.boot)
+        at_once(self.nodes, self.node_type.boot)
         self.wait_until_up()
 
     def try_sh(self, script: str) -> "subprocess.CompletedProcess[str]":
@@ -273,11 +277,11 @@ class Lab:
 
 @contextlib.contextmanager
 def storage_lab(logs: pathlib.Path, target: str = "tgt", paths: int = 1, luns: int = 1,
-                third_voter: bool = True) -> Iterator[Lab]:
+                third_voter: bool = True, kind: type[Lab] = Lab) -> Iterator[Lab]:
     """A lab that is ready for start(). It replaces the directory `logs`, which outlasts the lab."""
     make_image()
     shutil.rmtree(logs, ignore_errors=True)
     logs.mkdir(parents=True)
     with contextlib.closing(Site()) as site:
         site.inside(site.folder / "logs").symlink_to(logs.resolve())
-        yield Lab(site, target, paths, luns, third_voter)
+        yield kind(site, target, paths, luns, third_voter)
