@@ -40,7 +40,8 @@ class DrbdNode(Node):
         self.write("/opt/boot", BOOT.replace(
             "/bin/busybox init", "/lib/systemd/systemd --unit=shell.service --show-status=0"))
         self.write("/etc/systemd/system/shell.service",
-                   f"[Service]\nDelegate=yes\nExecStart=busybox nc -ll -p {SHELL_PORT} -e /bin/dash")
+                   "[Service]\nDelegate=yes\n"
+                   f"ExecStart=busybox nc -ll -p {SHELL_PORT} -e /bin/dash")
         self.write("/etc/resolv.conf", "")
         # drbdadm would report the installation to its makers. Emulated peers answer slowly.
         self.write("/etc/drbd.d/global_common.conf",

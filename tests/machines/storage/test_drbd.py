@@ -19,7 +19,8 @@ WARNING = "can lose acknowledged writes"
 
 def set_up(lab, origin):
     n1, n2 = lab.nodes
-    until(lambda: {"n1", "n2"} <= set((lab.ask("type show ocf:linbit:drbd") or {}).get("nodes", [])),
+    until(lambda: {"n1", "n2"}
+          <= set((lab.ask("type show ocf:linbit:drbd") or {}).get("nodes", [])),
           "both nodes have reported the agent")
     if origin == "how-to":
         n1.sh(manual("group create"))

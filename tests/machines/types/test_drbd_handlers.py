@@ -63,7 +63,7 @@ def test_a_fenced_peer_is_promoted_only_after_its_resync():
         assert not n1.succeeds("holdfast group move nfs --to n2")
 
         set_peer(n1, "Connected", "UpToDate")
-        wait_for(lambda: "outdated-disk" not in n1.holdfast("attribute", "list"), "a check unfences")
+        wait_for(lambda: "outdated-disk" not in n1.holdfast("attribute", "list"), "it is unfenced")
         n1.holdfast("group", "move", "nfs", "--to", "n2", "--wait")
 
         n1.freeze()

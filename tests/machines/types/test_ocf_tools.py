@@ -102,7 +102,8 @@ def test_attributes_of_level_3_move_into_the_cluster():
         wait_for(lambda: n1.succeeds("holdfast cluster update-level; holdfast attribute list"),
                  "the level is raised", 60)
         puppet.online()
-        assert as_agent(n1, puppet.name, "crm_attribute -N n1 -n a -q; crm_attribute -l reboot -qn b;"
+        assert as_agent(n1, puppet.name,
+                        "crm_attribute -N n1 -n a -q; crm_attribute -l reboot -qn b;"
                         "attrd_updater -n c -D; attrd_updater -n c -Q") == "1\n2\nstatus 105"
         assert [attributes(n1, name) for name in "abc"] == [{"n1": "1"}, {"n1": "2"}, {}]
 
