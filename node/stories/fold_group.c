@@ -179,6 +179,9 @@ static bool settles(const struct folding *f, const struct effect *effect)
         return e->from != e->to || (e->code != 0 && effect->left_ms == 0);
     if (e->to != GROUP_OFFLINE)
         return false;
+    if (e->cause == CAUSE_CANCELLED && e->command == COMMAND_GROUP_CANCEL &&
+        effect->story->kind == STORY_DEPENDENCY)
+        return true; /* The group no longer comes back with its provider. */
     const struct group *g = cluster_group(f->cluster, e->id);
     return g == NULL || effect->story->kind == STORY_STOP || effect->story->kind == STORY_END ||
            g->resource_count == 0 || member_stands_by(g) ||
