@@ -14,6 +14,7 @@ KINDS = {
     "cluster.time": Kind.READS,
     "cluster.get": Kind.READS,
     "cluster.set": Kind.COMMAND,
+    "cluster.maintenance": Kind.COMMAND,
     "cluster.update_level": Kind.COMMAND,
     "cluster.survey": Kind.READS,
     "cluster.recover": Kind.ACTS,
@@ -57,6 +58,8 @@ KINDS = {
     "group.move": Kind.COMMAND,
     "group.set": Kind.COMMAND,
     "group.cancel": Kind.COMMAND,
+    "group.depend": Kind.COMMAND,
+    "group.undepend": Kind.COMMAND,
     "group.rename": Kind.COMMAND,
     "resource.list": Kind.READS,
     "resource.get": Kind.READS,
@@ -87,6 +90,10 @@ KINDS = {
     "network.set": Kind.COMMAND,
     "network.rename": Kind.COMMAND,
     "interface.get": Kind.READS,
+    "attribute.list": Kind.READS,
+    "attribute.view": Kind.READS,
+    "attribute.set": Kind.COMMAND,
+    "attribute.delete": Kind.COMMAND,
     "registry.get": Kind.READS,
     "registry.read": Kind.READS,
     "registry.write": Kind.COMMAND,
@@ -347,6 +354,7 @@ class GroupCalls(Family[Read, Changed]):
         after: str | None = None,
         detail: str | None = None,
         prefix: str | None = None,
+        sets: bool | None = None,
         stale: bool | None = None,
     ) -> Read:
         return self._read("group.list", {
@@ -354,6 +362,7 @@ class GroupCalls(Family[Read, Changed]):
             "after": after,
             "detail": detail,
             "prefix": prefix,
+            "sets": sets,
             "stale": stale,
         })
 
@@ -455,6 +464,24 @@ class GroupCalls(Family[Read, Changed]):
     def cancel(self, name: str) -> Changed:
         return self._change("group.cancel", {"name": name})
 
+    def depend(
+        self,
+        name: str,
+        on: str,
+        *,
+        kind: str | None = None,
+        expect: int | None = None,
+    ) -> Changed:
+        return self._change("group.depend", {
+            "name": name,
+            "on": on,
+            "kind": kind,
+            "expect": expect,
+        })
+
+    def undepend(self, name: str, on: str, *, expect: int | None = None) -> Changed:
+        return self._change("group.undepend", {"name": name, "on": on, "expect": expect})
+
     def rename(
         self,
         name: str,
@@ -480,6 +507,7 @@ class ResourceCalls(Family[Read, Changed]):
         after: str | None = None,
         detail: str | None = None,
         prefix: str | None = None,
+        sets: bool | None = None,
         stale: bool | None = None,
     ) -> Read:
         return self._read("resource.list", {
@@ -488,6 +516,7 @@ class ResourceCalls(Family[Read, Changed]):
             "after": after,
             "detail": detail,
             "prefix": prefix,
+            "sets": sets,
             "stale": stale,
         })
 
@@ -740,6 +769,58 @@ class InterfaceCalls(Family[Read, Changed]):
         return self._read("interface.get", {"name": name, "stale": stale})
 
 
+class AttributeCalls(Family[Read, Changed]):
+    def list(
+        self,
+        *,
+        node: str | None = None,
+        name: str | None = None,
+        stale: bool | None = None,
+    ) -> Read:
+        return self._read("attribute.list", {"node": node, "name": name, "stale": stale})
+
+    def view(self, *, resources: bool | None = None, stale: bool | None = None) -> Read:
+        return self._read("attribute.view", {"resources": resources, "stale": stale})
+
+    def set(
+        self,
+        name: str,
+        value: str,
+        *,
+        node: str | None = None,
+        lifetime: str | None = None,
+        writer: str | None = None,
+        incarnation: int | None = None,
+    ) -> Changed:
+        return self._change("attribute.set", {
+            "name": name,
+            "value": value,
+            "node": node,
+            "lifetime": lifetime,
+            "writer": writer,
+            "incarnation": incarnation,
+        })
+
+    def delete(
+        self,
+        name: str,
+        *,
+        node: str | None = None,
+        lifetime: str | None = None,
+        writer: str | None = None,
+        incarnation: int | None = None,
+        if_value: str | None = None,
+    ) -> Changed:
+        return self._change("attribute.delete", {
+            "name": name,
+            "node": node,
+            "lifetime": lifetime,
+            "writer": writer,
+            "incarnation": incarnation,
+            "if_value": if_value,
+        })
+
+
 class RegistryCalls(Family[Read, Changed]):
     def get(self, key: str, *, data: bool | None = None, stale: bool | None = None) -> Read:
         return self._read("registry.get", {"key": key, "data": data, "stale": stale})
@@ -876,6 +957,9 @@ class ClusterCalls(Family[Read, Changed]):
     ) -> Changed:
         return self._change("cluster.set", {"properties": properties, "expect": expect})
 
+    def maintenance(self, on: bool) -> Changed:
+        return self._change("cluster.maintenance", {"on": on})
+
     def update_level(self, *, level: int | None = None) -> Changed:
         return self._change("cluster.update_level", {"level": level})
 
@@ -956,6 +1040,10 @@ class ClusterCalls(Family[Read, Changed]):
     @property
     def interface(self) -> InterfaceCalls[Read, Changed]:
         return InterfaceCalls(self._read, self._change)
+
+    @property
+    def attribute(self) -> AttributeCalls[Read, Changed]:
+        return AttributeCalls(self._read, self._change)
 
     @property
     def registry(self) -> RegistryCalls[Read, Changed]:
