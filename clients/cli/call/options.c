@@ -177,6 +177,7 @@ static const struct {
     {OPTION_SOCKET, "cluster create,node join", "Use PATH as the new node's Unix socket."},
     {OPTION_FORCE, "cluster witness", "Format the disk even if it is not empty. Its data is lost."},
     {OPTION_REPLACE, "cluster witness", "Replace the present witness, even if its disk is lost."},
+    {OPTION_WAIT, "cluster maintenance", "After `off`, wait until all resources are checked."},
     {OPTION_WAIT, "group online", "Wait until the group is Online." OR_FAIL},
     {OPTION_WAIT, "group offline", "Wait until the group is Offline." OR_FAIL},
     {OPTION_WAIT, "group move", "Wait until the group has moved." OR_FAIL},

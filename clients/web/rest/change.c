@@ -16,7 +16,7 @@ static const struct witness {
     const char *calls; /* How their names begin. The first row that fits counts. */
     const char *read;  /* NULL: nothing can be compared, and each accepted call is a change. */
     bool named;
-    const char *fields[10];
+    const char *fields[12];
 } witnesses[] = {
     {"cluster.", "cluster.get", false, {"name", "level", "properties", "cluster_maintenance"}},
     {"attribute.", "attribute.list", true, {"attributes"}},
@@ -25,7 +25,7 @@ static const struct witness {
      "group.get",
      true,
      {"name", "state", "owner", "persistent", "preferred", "properties", "operation", "resources",
-      "start_at_ms"}},
+      "start_at_ms", "providers", "members"}},
     {"resource.fail", NULL, false, {0}},
     {"resource.",
      "resource.get",

@@ -22,7 +22,8 @@ Test(complete, offers_nouns_verbs_and_options)
 {
     OFFERS(NULL,
            "cluster\nnode\ngroup\nresource\noperation\nwait\nfence\ndisk\naccess\ntoken\nwhoami\n"
-           "user\nlogin\nlogout\nnetwork\nregistry\ntype\nexport\nplan\napply\n"
+           "user\nlogin\nlogout\nnetwork\nattribute\nregistry\ntype\nexport\nimport\n"
+        "plan\napply\n"
            "watch\nevents\nstories\nwhy\nreplay\nwhat-if\n",
            "");
     OFFERS(NULL, "group\n", "--json", "g");
@@ -97,7 +98,7 @@ Test(complete, offers_what_a_new_group_will_have)
 {
     struct fake *f = fake_start(no_group_answer, NULL);
 
-    OFFERS(f, "Priority=\nPreferredSite=\n", "group", "create", "new", "Pr");
+    OFFERS(f, "Priority=\nPreferredSite=\nPrefers=\n", "group", "create", "new", "Pr");
     fake_stop(f);
 }
 
