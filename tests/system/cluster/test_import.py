@@ -61,7 +61,8 @@ def on(rsc, node, score):
 def ruled(rsc, score, *tests, **more):
     parts = (xml("expression", None, **dict(zip(("attribute", "operation", "value"), t.split())))
              for t in tests)
-    return xml("rsc_location", f"{rsc}-rule", xml("rule", None, *parts, score=score, **more), rsc=rsc)
+    return xml("rsc_location", f"{rsc}-rule", xml("rule", None, *parts, score=score, **more),
+               rsc=rsc)
 
 
 def resource_set(ids, **more):
@@ -99,7 +100,8 @@ class Imported:
         """As in "group needs=x: a b<a", where b depends on a."""
         keys = ("copies", "needs", "needs-here", "starts-after")
         return "; ".join(
-            name + "".join(f" {k}={','.join(g[k]) if k != 'copies' else g[k]}" for k in keys if k in g)
+            name + "".join(f" {k}={','.join(g[k]) if k != 'copies' else g[k]}"
+                           for k in keys if k in g)
             + ": " + " ".join("<".join([n, *r.get("needs", ())]) for n, r in g["resource"].items())
             for name, g in sorted(self.groups.items()))
 
@@ -109,15 +111,20 @@ class Imported:
     (agents("abc"), beside("b", "a") + beside("c", "a"), "a: a b<a c<a", ""),
     # What restricts a dependent must not hold back its provider, or that one's other dependents.
     (agents("ab"), beside("b", "a") + on("b", "n1", "-INFINITY"), "a: a; b needs-here=a: b", ""),
-    (agents("abc"), beside("b", "a") + order("c", "b"), "a: a; b needs=c needs-here=a: b; c: c", ""),
-    (agents("abc"), beside("b", "a") + order("a", "c"), "a: a; b needs-here=a: b; c needs=a: c", ""),
+    (agents("abc"), beside("b", "a") + order("c", "b"), "a: a; b needs=c needs-here=a: b; c: c",
+     ""),
+    (agents("abc"), beside("b", "a") + order("a", "c"), "a: a; b needs-here=a: b; c needs=a: c",
+     ""),
     (agents("ab"), beside("b", "a") + order("b", "a"), "a: a<b b", ""),
     (agents("ab"), order("a", "b", score=0), "a: a; b starts-after=a: b", ""),
     (agents("ab"), order("a", "b", first_action="stop"), "a needs=b: a; b: b", ""),
-    (agents("ab"), order("a", "b", kind="Optional") + order("b", "a"), "a needs=b: a; b: b", "a-then-b"),
-    (agents("abc"), xml("rsc_order", "o", resource_set("ab", sequential="false"), resource_set("c")),
+    (agents("ab"), order("a", "b", kind="Optional") + order("b", "a"), "a needs=b: a; b: b",
+     "a-then-b"),
+    (agents("abc"),
+     xml("rsc_order", "o", resource_set("ab", sequential="false"), resource_set("c")),
      "a: a; b: b; c needs=a,b: c", ""),
-    (agents("abc"), xml("rsc_colocation", "o", resource_set("c"), resource_set("ab"), score="INFINITY"),
+    (agents("abc"),
+     xml("rsc_colocation", "o", resource_set("c"), resource_set("ab"), score="INFINITY"),
      "a: a b<a c<b", ""),
     (xml("master", "m", meta("clone_max=2 master_max=2"), agent("d")), "",
      "m copies=2: d; m-promoted copies=2: d-promoted", ""),
@@ -145,7 +152,8 @@ def test_constraints_become_groups_and_dependencies(resources, constraints, shap
 def test_locations_become_owners_and_conditions():
     result = Imported(
         agents("abcde") + agent("f", meta("resource-stickiness=100")),
-        on("a", "n2", 5) + on("a", "n3", 9) + on("f", "n2", 5) + ruled("b", "-INFINITY", "floor gt 2")
+        on("a", "n2", 5) + on("a", "n3", 9) + on("f", "n2", 5)
+        + ruled("b", "-INFINITY", "floor gt 2")
         + ruled("c", "-INFINITY", "up not_defined", "up lte 0", boolean_op="or")
         + ruled("d", 50, "warm eq yes") + ruled("e", "-INFINITY", "x eq 1", "y eq 1"))
     a, _, c, d, _, f = result.groups.values()
@@ -171,7 +179,8 @@ def test_values_come_from_templates_references_and_defaults():
     for_stops = xml("rule", None, xml("op_expression", None, name="stop"), score="INFINITY")
     result = Imported(
         xml("template", "t", pairs("x=1 y=1"), operations, class_="ocf", provider="p", type="T")
-        + xml("primitive", "a", pairs("x=2"), pairs("x=3 state=s role=r", id="p", score=5), template="t")
+        + xml("primitive", "a", pairs("x=2"), pairs("x=3 state=s role=r", id="p", score=5),
+              template="t")
         + agent("b", '<instance_attributes id-ref="p"/><operations id-ref="ops"/>') + agent("c"),
         order("both", "c"),
         more=xml("tags", None, xml("tag", "both", xml("obj_ref", "t"), xml("obj_ref", "b")))
@@ -237,7 +246,8 @@ REFUSALS = {
     "too deep": lambda: cib("<group>" * 1000),
     "32 MiB": lambda: cib(" " * (32 << 20)),
     "two resources": lambda: cib(agents("aa")),
-    "refers to itself": lambda: cib(agent("a", pairs("", rule='<rule id="r"><rule id-ref="r"/></rule>'))),
+    "refers to itself": lambda: cib(
+        agent("a", pairs("", rule='<rule id="r"><rule id-ref="r"/></rule>'))),
     "constraints are too large": lambda: cib(agents("ab"), xml(
         "rsc_order", "o", *(resource_set(r * 500, sequential="false") for r in "ab"))),
 }
@@ -250,7 +260,8 @@ def test_a_refusal_names_its_cause(cause):
 
 
 def state(node, attributes="", **codes):
-    history = (xml("lrm_resource", r, xml("lrm_rsc_op", None, operation="monitor", call_id=9, rc_code=c),
+    history = (xml("lrm_resource", r,
+                   xml("lrm_rsc_op", None, operation="monitor", call_id=9, rc_code=c),
                    xml("lrm_rsc_op", None, operation="stop", call_id=2, rc_code=0))
                for r, c in codes.items())
     return xml("node_state", None, xml("lrm", None, xml("lrm_resources", None, *history)),
@@ -274,7 +285,8 @@ cd "$OCF_ROOT"
 me=$OCF_RESOURCE_INSTANCE-on-$OCF_RESKEY_CRM_meta_on_node
 case $1 in
 meta-data) echo '<resource-agent name="Thing"><parameters/><actions>
-    <action name="promote" timeout="20"/><action name="demote" timeout="20"/></actions></resource-agent>' ;;
+    <action name="promote" timeout="20"/><action name="demote" timeout="20"/>
+</actions></resource-agent>' ;;
 monitor) exit "$(cat "$me" || echo 7)" ;;
 *) echo "$1 $me" >>actions; rm -f "$me" ;;
 esac
@@ -282,7 +294,8 @@ esac
 
 
 def test_the_hand_over_adopts_everything_where_it_runs(tmp_path, monkeypatch):
-    running = {"n1": {"d": 0}, "n2": {"d": 0, "c": 0, "x": 0}, "n3": {"d": 8, "a": 0, "b": 0, "c": 0}}
+    running = {"n1": {"d": 0}, "n2": {"d": 0, "c": 0, "x": 0},
+               "n3": {"d": 8, "a": 0, "b": 0, "c": 0}}
     result = Imported(
         promotable("d") + agents("ab") + xml("clone", "cs", meta("clone-max=2"), agent("c"))
         + xml("group", "g", agent("x"), agent("y", meta("target-role=Stopped"))),
@@ -303,10 +316,12 @@ def test_the_hand_over_adopts_everything_where_it_runs(tmp_path, monkeypatch):
         site.apply(definition)
         monkeypatch.setenv("HOLDFAST_SOCKET", str(cluster.socket("n1")))
         monkeypatch.setenv("PATH", str(BIN), prepend=":")
-        subprocess.run(["timeout", "100", "sh", "-exc", "\n".join(result.all["hand_over"])], check=True)
+        subprocess.run(["timeout", "100", "sh", "-exc", "\n".join(result.all["hand_over"])],
+                       check=True)
         online = {r["name"] for r in json.loads(site.run("resource", "list", "--json"))
                   if r["state"] == "Online"}
-        assert online - {"c", "d"} == {"d@n1", "d@n2", "d@n3", "d-promoted", "a", "b", "c@n2", "c@n3", "x"}
+        assert online - {"c", "d"} == {"d@n1", "d@n2", "d@n3", "d-promoted", "a", "b", "c@n2",
+                                       "c@n3", "x"}
         assert (tmp_path / "actions").read_text() == ""
         assert site.run("plan", "-", text=definition) == ""
         site.client.close()
