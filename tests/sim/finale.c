@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "groupmgr/promotion.h"
 #include "net/msgpack.h"
 #include "node/daemon.h"
 #include "tests/sim/dependencies.h"
@@ -13,6 +14,7 @@
 #include "tests/sim/keys.h"
 #include "tests/sim/member.h"
 #include "tests/sim/oracle.h"
+#include "tests/sim/promoted.h"
 #include "tests/sim/schedule.h"
 #include "tests/sim/switches.h"
 #include "tests/sim/truth.h"
@@ -40,6 +42,7 @@ static struct machine *leader(void)
 static bool waits_for_place(const struct group *g)
 {
     return g->operation.queued && (g->operation.wait == CAUSE_WAITS_FOR_CAPACITY ||
+                                   g->operation.wait == CAUSE_WAITS_FOR_SCORE ||
                                    g->operation.wait == CAUSE_WAITS_FOR_NODE);
 }
 
@@ -352,7 +355,9 @@ static void judge_group(const struct group *g, bool strictly)
         const struct resource *r = g->resources[i];
         bool wanted = r->persistent < 0 ? g->persistent_online : r->persistent == 1;
         bool runs = truth_runs(r->id, g->owner);
-        if ((r->state == RESOURCE_ONLINE) != runs)
+        if (promotion_original(r) != NULL)
+            oracle_judge_resting_promotion(r);
+        else if ((r->state == RESOURCE_ONLINE) != runs)
             fail("at rest %s is %s, and on n%u it %s", r->name, resource_state_name(r->state),
                  g->owner, runs ? "runs" : "does not run");
         if (r->obstacle != NULL)

@@ -6,6 +6,7 @@
 #include "tests/sim/attributes.h"
 #include "tests/sim/dependencies.h"
 #include "tests/sim/keys.h"
+#include "tests/sim/promoted.h"
 #include "tests/sim/schedule.h"
 #include "tests/sim/sets.h"
 
@@ -42,6 +43,7 @@ enum feature {
     FEATURE_ATTRIBUTES,
     FEATURE_SETS,
     FEATURE_DEPENDENCIES,
+    FEATURE_PROMOTED,
     FEATURES
 };
 
@@ -77,6 +79,7 @@ static struct {
     [FEATURE_ATTRIBUTES] = {"attributes", 250, true},
     [FEATURE_DEPENDENCIES] = {"dependencies", 250, false},
     [FEATURE_SETS] = {"sets", 250, true},
+    [FEATURE_PROMOTED] = {"promoted", 400, true},
     [FEATURE_HICCUPS] = {"hiccups", 120, true},
 };
 
@@ -110,9 +113,11 @@ bool feature_is_in(int feature, uint64_t seed)
 {
     struct profile s;
 
-    if (feature != FEATURE_DUAL)
+    if (feature != FEATURE_DUAL && feature != FEATURE_PROMOTED)
         return has_feature(seed, (enum feature)feature);
     profile_choose(&s, seed); /* It depends on other features. */
+    if (feature == FEATURE_PROMOTED)
+        return has_feature(seed, FEATURE_PROMOTED) && s.level == LEVEL_MAX && s.typed == 0;
     return s.dual != 0;
 }
 
@@ -1010,6 +1015,8 @@ void schedule_generate(struct schedule *to, uint64_t seed, const struct profile 
         dependencies_plan(to, ready);
     if (s->level == LEVEL_MAX && has_feature(seed, FEATURE_SETS))
         sets_plan(to, ready);
+    if (feature_is_in(FEATURE_PROMOTED, seed))
+        promoted_plan(to, ready);
     if (s->guests != 0)
         episodes_plan(to, ready);
     if (s->disks != 0)

@@ -12,6 +12,7 @@
 #include "groupmgr/groupmgr.h"
 #include "resources/monitor/life.h"
 #include "tests/sim/oracle.h"
+#include "tests/sim/promoted.h"
 #include "tests/sim/redirect.h"
 #include "tests/sim/runs.h"
 #include "tests/sim/shared_disk.h"
@@ -35,6 +36,7 @@ struct running {
     bool ending;   /* Terminated; its processes are on their way out. */
     bool suspended; /* Frozen; it stays so if it is killed. */
     bool outlives; /* Them, until its machine is off (SelfFencing). */
+    bool promoted;
     struct running *prev, *next;
 };
 
@@ -45,6 +47,8 @@ struct handler {
     uint32_t checkpoint;
     uint32_t suspend_limit_ms;
     bool online, locked;
+    enum copy_action action;
+    bool expects_promote; /* Its last notification was `pre promote`. */
     unsigned open_handles;
 };
 
@@ -137,6 +141,7 @@ void truth_check(void)
     for (const struct running *a = all; a != NULL; a = a->next)
         for (const struct running *b = a->next; b != NULL; b = b->next)
             overlap(a, b);
+    oracle_count_copies();
 }
 
 /* A newer owner has begun already: this one is late. */
@@ -472,6 +477,61 @@ static void unlock_now(void *arg)
     set_lock(((const struct wish *)arg)->name, false);
 }
 
+/* Often the server was a primary already. Unless it may stay one, the start has demoted it. */
+static void copy_on_online(struct handler *h)
+{
+    h->running->promoted = h->context->copy.keeps_role && chance(400);
+    if (h->running->promoted)
+        trace(1, "%s is found promoted", h->running->name);
+    oracle_count_copies();
+    agent_score(h->context->copy.instance, sim.current->machine->id, (int)rng_below(script(), 9));
+}
+
+static void on_acted(uv_timer_t *t)
+{
+    struct handler *h = t->data;
+    bool fails = chance(h->action == COPY_PROMOTE ? 200 : 50);
+
+    stop_timers(h);
+    if (h->action == (fails ? COPY_PROMOTE : COPY_DEMOTE) && !(fails && chance(500)))
+        h->running->promoted = false;
+    trace(1, "%s has finished action %d%s", h->running->name, h->action, fails ? " in vain" : "");
+    if (h->action == COPY_DEMOTE && !fails && chance(200))
+        on_end(t); /* As with pgsql, the demote has stopped the server. */
+    else
+        h->context->events->acted(fails ? ERROR_RESOURCE_FAILED : 0, "", h->context->data);
+}
+
+static bool handler_listens(const struct handler *h)
+{
+    return agent_listens(h->context->copy.instance);
+}
+
+static void handler_act(struct handler *h, enum copy_action action, const struct copy_terms *terms)
+{
+    const char *original = h->context->copy.instance;
+    bool dawdles = action == COPY_DEMOTE && chance(300);
+
+    trace(1, "%s begins action %d", h->running->name, action);
+    h->action = action;
+    if (action == COPY_NOTIFY)
+        h->expects_promote = strstr(terms->lists, "=pre\nnotify_operation=promote\n") != NULL;
+    if (action == COPY_PROMOTE) {
+        if (handler_listens(h) && !h->expects_promote)
+            fail("%s is promoted without its notification", h->running->name);
+        h->running->promoted = h->running->run->was_promoted = true;
+        oracle_count_copies();
+        if (chance(300)) /* An election. */
+            agent_score(original, 1 + (uint32_t)rng_below(script(), sim.profile.machines), 10);
+    }
+    begin(h, dawdles ? rng_range(script(), 500, 5000) : rng_skewed(script(), 1, 300), false, on_acted);
+}
+
+static bool handler_is_promoted(const struct handler *h)
+{
+    return h->running != NULL && h->running->promoted;
+}
+
 static void on_online(uv_timer_t *t)
 {
     struct handler *h = t->data;
@@ -486,6 +546,8 @@ static void on_online(uv_timer_t *t)
         return;
     }
     h->online = true;
+    if (h->context->copy.promotable)
+        copy_on_online(h);
     if (chance(sim.profile.dies))
         uv_timer_start(&h->step, on_death, rng_range(script(), 200, 20000), 0);
     else if (feature_chance(sim.profile.ends))
@@ -728,6 +790,9 @@ const struct handler_ops *handler_find(const struct type *type)
                                            .offline = handler_offline,
                                            .withdraw = handler_withdraw,
                                            .terminate = handler_terminate,
+                                           .act = handler_act,
+                                           .is_promoted = handler_is_promoted,
+                                           .listens = handler_listens,
                                            .suspendability = handler_suspendability,
                                            .allow_suspension = handler_allow_suspension,
                                            .suspend = handler_suspend,
@@ -752,6 +817,25 @@ bool truth_is_active(uint64_t resource)
         if (r->resource == resource && counts(r))
             return true;
     return false;
+}
+
+bool truth_is_promoted(uint64_t copy)
+{
+    for (const struct running *r = all; r != NULL; r = r->next)
+        if (r->resource == copy && r->promoted && !r->machine->left_behind)
+            return true;
+    return false;
+}
+
+unsigned truth_count_copies(const char *original, bool promoted)
+{
+    size_t len = strlen(original);
+    unsigned count = 0;
+
+    for (const struct running *r = all; r != NULL; r = r->next)
+        count += strncmp(r->name, original, len) == 0 && r->name[len] == '@' && counts(r) &&
+                 (r->promoted || !promoted) && !(sim.divided && r->machine->left_behind);
+    return count;
 }
 
 void truth_on_node_down(uint32_t node, uint64_t index)

@@ -18,6 +18,7 @@
 #include "groupmgr/state/level.h"
 #include "node/daemon.h"
 #include "tests/sim/command.h"
+#include "tests/sim/promoted.h"
 #include "tests/sim/truth.h"
 
 void __real_cluster_apply(struct cluster *c, uint64_t stamp_ms, const struct command *cmd,
@@ -477,6 +478,7 @@ static void first_applied(struct annals *a, const struct cluster *c, const struc
     judge(c, cmd, reply, is_due, changed);
     oracle_judge_level(c, cmd, reply->code);
     oracle_judge_leaving(c);
+    oracle_judge_promotions(c, is_due);
     oracle_judge_outcomes(c, cmd, reply);
     oracle_note_keys(c);
     oracle_judge_death(c, cmd, reply->code);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "groupmgr/promotion.h"
 #include "groupmgr/sets.h"
 #include "groupmgr/state/level.h"
 #include "node/daemon.h"
@@ -106,10 +107,22 @@ static bool is_or_was_just_online(const struct cluster *c, const struct resource
     return r->state == RESOURCE_ONLINE;
 }
 
+static bool was_promoted(const struct resource *promotion, uint32_t node)
+{
+    const struct resource *copy = resource_copy_on(promotion_original(promotion), node);
+
+    for (const struct run *r = runs_newest(); copy != NULL && r != NULL; r = r->earlier)
+        if (r->resource == copy->id && r->was_promoted)
+            return true;
+    return false;
+}
+
 static void judge_start(const struct cluster *c, const struct call *k, const struct part *p,
                         const struct resource *r)
 {
-    if (last_online(r->id, cluster_outcome(c, k->id)->owner) == NULL)
+    uint32_t node = cluster_outcome(c, k->id)->owner;
+
+    if (resource_is_promotion(r) ? !was_promoted(r, node) : last_online(r->id, node) == NULL)
         refute(k, r->name, "has never been online there");
     if (k->is_overtaken)
         return;

@@ -12,6 +12,9 @@ bool truth_runs(uint64_t resource, uint32_t node);
 bool truth_runs_anything(uint32_t node);
 /* Return whether the resource runs on any machine, and is not frozen there. */
 bool truth_is_active(uint64_t resource);
+bool truth_is_promoted(uint64_t copy);
+/* Count the copies of an original that are active, or only those that are `promoted`. */
+unsigned truth_count_copies(const char *original, bool promoted);
 /* The command with this index has declared the node down. */
 void truth_on_node_down(uint32_t node, uint64_t index);
 /* A later group with this name is another group. */
