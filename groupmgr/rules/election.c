@@ -36,7 +36,8 @@ void elections_note_attribute(struct cluster *c, const char *name)
             role_change(p, 0, ROLE_RESCORED);
 }
 
-static bool finds_higher_score(struct cluster *c, const struct group_record *g, struct decision *ret)
+static bool finds_higher_score(struct cluster *c, const struct group_record *g,
+                               struct decision *ret)
 {
     const struct question q = {.not_this = g->owner, .next = true};
 

@@ -6,7 +6,8 @@
 #include "groupmgr/state/members.h"
 #include "groupmgr/state/predicates.h"
 
-#define ALL_ACTIONS(flag) (flag(STEP_DEMOTE) | flag(STEP_STOP) | flag(STEP_START) | flag(STEP_PROMOTE))
+#define ALL_ACTIONS(flag) \
+    (flag(STEP_DEMOTE) | flag(STEP_STOP) | flag(STEP_START) | flag(STEP_PROMOTE))
 #define LISTED_ACTIVE (ROLE_LISTED(STEP_MASTER) | ROLE_LISTED(STEP_SLAVE))
 
 /* The copies of an original, each with the promotion on its node, or NULL. */
@@ -47,7 +48,8 @@ static void peers_get(const struct resource *original, struct peers *ret)
         ret->listen |= role_has(copy, ROLE_LISTENS);
         ret->demote_is_planned |= will_stop(here);
         ret->promote_is_held |= role_has(here, ROLE_HELD) && will_start(here);
-        ret->promote_runs |= here != NULL && here->state == RESOURCE_ONLINE_PENDING && !role_has(here, ROLE_HELD);
+        ret->promote_runs |=
+            here != NULL && here->state == RESOURCE_ONLINE_PENDING && !role_has(here, ROLE_HELD);
         ret->has_primary |= copy_is_promoted(copy);
         ret->take_over_is_possible |= role_has(copy, ROLE_MAY_STAY);
     }
@@ -87,10 +89,10 @@ static uint32_t foreseen(const struct peers *all, const struct peer *one)
 {
     bool stops = role_has(one->copy, ROLE_STARTED) && will_stop(one->copy);
     /* A group that stops for its provider or its score keeps its starts planned. */
-    bool promotes = one->copy->group->owner == all->next_owner ||
-                    (will_start(one->promotion) &&
-                     promotion_exclusion(one->promotion) == PLACEMENT_CHOSEN &&
-                     (will_start(one->copy) || (role_has(one->copy, ROLE_STARTED) && !stops)));
+    bool promotes =
+        one->copy->group->owner == all->next_owner ||
+        (will_start(one->promotion) && promotion_exclusion(one->promotion) == PLACEMENT_CHOSEN &&
+         (will_start(one->copy) || (role_has(one->copy, ROLE_STARTED) && !stops)));
     bool demotes = copy_is_promoted(one->copy) && (stops || will_stop(one->promotion));
 
     return (demotes ? ROLE_LISTED(STEP_DEMOTE) : 0) | (stops ? ROLE_LISTED(STEP_STOP) : 0) |
@@ -98,8 +100,8 @@ static uint32_t foreseen(const struct peers *all, const struct peer *one)
            (promotes ? ROLE_LISTED(STEP_PROMOTE) : 0);
 }
 
-/* Return whether one plan cannot say what happens to `copy`. A primary whose node has come back must
- * not look like one that recovers in place, for which agents hold no election. */
+/* Return whether one plan cannot say what happens to `copy`. A primary whose node has come back
+ * must not look like one that recovers in place, for which agents hold no election. */
 static bool outgrows_plan(const struct resource *copy, uint32_t coming)
 {
     if (role_has(copy, ROLE_LOST) && (coming & ROLE_LISTED(STEP_START)) != 0)
@@ -216,8 +218,8 @@ static void post_begin(const struct peers *all, enum step_list action)
             role_change(all->items[i].copy, ROLE_UNTOLD(action), 0);
 }
 
-/* Let the actions run. If a copy has failed meanwhile, the agents have prepared for the wrong lists,
- * and the step is taken again later. */
+/* Let the actions run. If a copy has failed meanwhile, the agents have prepared for the wrong
+ * lists, and the step is taken again later. */
 static void pre_finish(const struct peers *all, enum step_list action)
 {
     enum step_list news;

@@ -35,8 +35,8 @@ enum {
 /* A resource without a role behaves like one whose role is all zero. */
 struct role {
     uint32_t flags;
-    struct copy_step step;   /* Of an original. */
-    uint32_t elections; /* Of a promotion: since it was last Online. */
+    struct copy_step step; /* Of an original. */
+    uint32_t elections;    /* Of a promotion: since it was last Online. */
     /* Not in snapshots. */
     struct resource_record *link; /* Between an original and the definition of its promotion. */
     bool woken[2];                /* By enum role_work. */

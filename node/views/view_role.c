@@ -45,10 +45,10 @@ static const char *scores_text(const struct cluster *c, const struct resource *o
     for (unsigned i = 0; i < original->group->member_count; i++) {
         const struct group *member = original->group->members[i];
 
-        text = arena_printf(a, "%s%s %s %s%s", text, i > 0 ? "," : "",
-                            cluster_node(c, member->owner)->name,
-                            score_text(original, member->owner, a),
-                            copy_is_promoted(resource_copy_in(original, member)) ? " (promoted)" : "");
+        text = arena_printf(
+            a, "%s%s %s %s%s", text, i > 0 ? "," : "", cluster_node(c, member->owner)->name,
+            score_text(original, member->owner, a),
+            copy_is_promoted(resource_copy_in(original, member)) ? " (promoted)" : "");
     }
     return text;
 }

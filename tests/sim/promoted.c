@@ -134,8 +134,9 @@ void agent_score(const char *original, uint32_t machine, int score)
         return;
     char *text = malloc(STEP_BYTES);
 
-    snprintf(text, STEP_BYTES, "attribute-set name=master-%s other=n%u node=%u flags=%d expression=%d",
-             original, machine, daemon->daemon->self, ATTRIBUTE_REBOOT, score);
+    snprintf(text, STEP_BYTES,
+             "attribute-set name=master-%s other=n%u node=%u flags=%d expression=%d", original,
+             machine, daemon->daemon->self, ATTRIBUTE_REBOOT, score);
     event_at(sim.now_ns, NULL, write_score, text, free);
 }
 

@@ -1,5 +1,5 @@
-/* The feature `promoted`: sets whose copies are promoted, a model of their agent, and what must hold
- * for them. Invariants about attributes are in attributes.h. */
+/* The feature `promoted`: sets whose copies are promoted, a model of their agent, and what must
+ * hold for them. Invariants about attributes are in attributes.h. */
 #ifndef HOLDFAST_SIM_PROMOTED_H
 #define HOLDFAST_SIM_PROMOTED_H
 
