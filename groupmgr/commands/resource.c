@@ -6,6 +6,7 @@
 #include "groupmgr/commands/possible_owners.h"
 #include "groupmgr/commands/promotions.h"
 #include "groupmgr/double_run.h"
+#include "groupmgr/promotion.h"
 #include "groupmgr/rules/failure.h"
 #include "groupmgr/sets.h"
 #include "groupmgr/state/changed.h"
@@ -207,6 +208,11 @@ uint32_t apply_resource_fail(struct cluster *c, const struct command *cmd, struc
                       resource_state_name(r->resource.state));
     if (r->resource.fail_requested)
         return 0;
+    if (r->resource.state == RESOURCE_ONLINE_PENDING && resource_is_held(&r->resource)) {
+        /* The owner has begun nothing, and must not promote a copy only to fail it. */
+        resource_fails(c, r, CAUSE_FAILED, ERROR_RESOURCE_FAILED, "failed on request");
+        return 0;
+    }
     /* Only request the failure: the owner carries it out, and only its report says that nothing of
      * the resource runs any more. */
     r->resource.fail_requested = true;

@@ -124,7 +124,8 @@ struct copy_step resource_step(const struct resource *r)
 
 bool resource_is_held(const struct resource *r)
 {
-    return role_has(r, ROLE_HELD) && !r->terminate && !r->fail_requested;
+    return role_has(r, ROLE_HELD) &&
+           (r->state == RESOURCE_ONLINE_PENDING || (!r->terminate && !r->fail_requested));
 }
 
 bool copy_owes_notification(const struct resource *copy)
