@@ -215,9 +215,10 @@ uint32_t spare_online(const struct set_call *call)
     enum cause spare = call->g->group.spare;
 
     if (!seat_find(call->g, &holder))
-        return refuse(call->reply, ERROR_INVALID_PARAMETER,
-                      "Copies=%u is reached: take another copy of %s offline first, or raise Copies",
-                      call->g->group.set->copies, call->g->group.set->name);
+        return refuse(
+            call->reply, ERROR_INVALID_PARAMETER,
+            "Copies=%u is reached: take another copy of %s offline first, or raise Copies",
+            call->g->group.set->copies, call->g->group.set->name);
     spare_set(call->c, call->g, CAUSE_NONE);
     uint32_t code = call->handler(call->c, call->cmd, call->reply);
     if (!is_accepted(code))

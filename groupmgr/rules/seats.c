@@ -380,7 +380,7 @@ bool sets_run(struct cluster *c)
         set_run(c, set);
         c->sets_woken |= set->set_watches;
     }
-    return c->touched != NULL || c->queue_woken;
+    return c->touched != NULL || c->queue_woken || c->room_freed;
 }
 
 /* ------------------------------------------------------------------ check */

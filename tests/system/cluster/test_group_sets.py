@@ -29,7 +29,7 @@ def test_copies_start_stop_and_replace_each_other():
         wait_for(lambda: running() == ["n1", "n3"])
         assert "drained" in run("why", "proxies")
 
-        c.kill("n3")
+        c.script("kill", "n3")
         wait_for(lambda: "runs 1 of 2 copies" in run("cluster", "status", check=False))
         assert c.cli("n1", "group", "online", "proxies", "--wait", check=False).returncode != 0
         run("node", "resume", "n2")

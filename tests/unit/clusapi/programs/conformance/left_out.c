@@ -25,8 +25,7 @@ static void of_clusapi(void)
     GIVES(120, ClusterPrepareSharedVolumeForBackup(L"x", INTO_TEXT, out.text, space(ROOM)));
     GIVES(120, ClusterClearBackupStateForSharedVolume(L"x"));
     GIVES(120, ClusterAddGroupToGroupSet(NULL, NULL));
-    GIVES(120, RemoveClusterGroupDependency(NULL, NULL));
-    GIVES(120, SetGroupDependencyExpression(NULL, L""));
+    GIVES(120, ClusterRemoveGroupFromGroupSet(NULL));
 }
 
 void left_out_checks(void)
