@@ -25,6 +25,11 @@ const IGNORE_LOCKED = {
     dangerous: true,
 };
 
+const MAINTENANCE_BEGINS = 'Holdfast then checks, restarts and moves nothing. Leases go on: a ' +
+    'node that loses contact with the others still stops its services.';
+const MAINTENANCE_ENDS = 'Holdfast checks all resources first, and then recovers those that have ' +
+    'failed. The dry run below assumes that all checks succeed.';
+
 /** @type {Record<string, Action>} */
 const ACTIONS = {
     'group.online': {
@@ -90,10 +95,7 @@ const ACTIONS = {
         role: 'operate',
         says: p => p.on ? 'Put the cluster into maintenance' : 'End the maintenance of the cluster',
         words: p => [p.on ? 'on' : 'off'],
-        means: p => p.on ? 'Holdfast then checks, restarts and moves nothing. Leases go on: a ' +
-            'node that loses contact with the others still stops its services.' :
-            'Holdfast checks all resources first, and then recovers those that have failed. The ' +
-            'dry run below assumes that all checks succeed.',
+        means: p => p.on ? MAINTENANCE_BEGINS : MAINTENANCE_ENDS,
     },
     'node.pause': {
         route: 'nodes/pause',
