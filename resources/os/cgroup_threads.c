@@ -21,7 +21,10 @@ static bool is_frozen_or_kernels(long thread)
 {
     char text[256];
 
-    if (read_about(thread, "wchan", text, sizeof text) && strstr(text, "do_freezer_trap") != NULL)
+    /* Some kernels have the trap inlined into get_signal(). A thread that sleeps there for another
+     * reason reaches the trap before it returns to user space. */
+    if (read_about(thread, "wchan", text, sizeof text) &&
+        (strstr(text, "do_freezer_trap") != NULL || strcmp(text, "get_signal") == 0))
         return true;
     const char *at = read_about(thread, "stat", text, sizeof text) ? strrchr(text, ')') : NULL;
     for (unsigned i = 0; at != NULL && i < FIELDS_TO_FLAGS; i++)

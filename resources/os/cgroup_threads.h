@@ -7,7 +7,7 @@
 #include <stdbool.h>
 
 /* Return whether each thread in the cgroup and below it is frozen, or is a kernel thread. False if
- * that cannot be read. */
+ * that cannot be read. Call it only after the freeze was requested. */
 bool cgroup_threads_are_frozen(const char *path);
 
 #endif
