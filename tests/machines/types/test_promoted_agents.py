@@ -342,6 +342,7 @@ def test_the_role_returns_after_all_nodes_have_lost_their_leases():
         s.client.wait("group", s.set, "Online")
 
 
+@long
 def test_stateful_is_promoted_moved_and_failed_over(nodes):
     def promoted():
         return [node.name for node in nodes
